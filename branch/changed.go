@@ -26,7 +26,7 @@ const (
 // table should follow one another.
 func PutChanged(b objectstore.Batch, block Block, keys [][]byte) error {
 	end := append(binary.BigEndian.AppendUint64(nil, ^uint64(block.Number)), block.ID[:idSize]...)
-	var table []byte
+	var table, entry []byte
 	for _, key := range keys {
 		if table == nil || !bytes.HasPrefix(key, table) {
 			tuple, err := wire.DecodeKey(key)
@@ -40,7 +40,9 @@ func PutChanged(b objectstore.Batch, block Block, keys [][]byte) error {
 				return err
 			}
 		}
-		if err := b.SetIndex(slices.Concat([]byte(changedRow), key, end), []byte{}); err != nil {
+		entry = append(entry[:0], changedRow...)
+		entry = append(append(entry, key...), end...)
+		if err := b.SetIndex(entry, []byte{}); err != nil {
 			return err
 		}
 	}

@@ -356,11 +356,11 @@ func (r *Ledger) Index(batch objectstore.Batch, b branch.Block) error {
 	return r.IndexRows(batch, b, leaves)
 }
 
-// IndexRows is Index without PutTransactions. txs is the block's list of transactions.
+// IndexRows is Index without PutTransactions. txs is the block's list of transactions. It does not check the values of the rows.
 func (r *Ledger) IndexRows(batch objectstore.Batch, b branch.Block, txs []objectstore.Leaf) error {
 	var named []sqlcontract.RowChange // the rows of one transaction that may name files; reading its arguments for each leaf would be slow
 	at := 0
-	err := r.EachChange(b, func(position int, rows []sqlcontract.RowChange) error {
+	err := r.eachChange(b, sqlcontract.SkimChanges, func(position int, rows []sqlcontract.RowChange) error {
 		if position != at {
 			if err := putFiles(batch, b, Listed(txs, at), named); err != nil {
 				return err
@@ -403,6 +403,10 @@ func (r *Ledger) Changes(b branch.Block) (map[int][]sqlcontract.RowChange, error
 // EachChange is Changes without holding the list. It calls fn for some hundred rows of one transaction at a time, in the order of the
 // transactions and their keys. fn may keep the rows.
 func (r *Ledger) EachChange(b branch.Block, fn func(position int, rows []sqlcontract.RowChange) error) error {
+	return r.eachChange(b, sqlcontract.DecodeChanges, fn)
+}
+
+func (r *Ledger) eachChange(b branch.Block, decode func(objectstore.Leaf) (sqlcontract.ChangeGroup, error), fn func(int, []sqlcontract.RowChange) error) error {
 	if err := r.CheckUnrestricted(wholeBlocks); err != nil {
 		return err
 	}
@@ -413,7 +417,7 @@ func (r *Ledger) EachChange(b branch.Block, fn func(position int, rows []sqlcont
 	for leaf, err := range list.Leaves() {
 		var g sqlcontract.ChangeGroup
 		if err == nil {
-			g, err = sqlcontract.DecodeChanges(leaf)
+			g, err = decode(leaf)
 		}
 		if err != nil {
 			return fmt.Errorf("block %s: %w", b.ID.Short(), err)

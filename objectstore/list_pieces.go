@@ -30,7 +30,7 @@ func pieceKey(list Hash, offset int) []byte {
 	return binary.BigEndian.AppendUint32(hashKey(spacePiece, list), uint32(offset))
 }
 
-// pendingList is a long list that is not stored yet.
+// pendingList is a list that is not stored yet.
 type pendingList struct {
 	*List
 	kind Kind
@@ -48,6 +48,8 @@ func (l *List) Put(to Batch, kind Kind, inPieces bool) error {
 	case own && inPieces && l.long():
 		b.long = append(b.long, pendingList{l, kind})
 		return b.room(0)
+	case own && b.db.over != nil && l.data != nil:
+		return b.putReceived(pendingList{l, kind})
 	}
 	data, err := l.Bytes()
 	switch {
@@ -210,6 +212,9 @@ func (r *pieceReader) next(want Hash) (leaf Leaf, err error) {
 		piece, err := r.db.get(pieceKey(r.list, r.offset))
 		if err != nil {
 			return leaf, r.unread(readError("a piece of list", r.list, err))
+		}
+		if isLargeLeaf := len(r.rest) > 4*pieceOfList; isLargeLeaf && cap(r.rest) < len(r.rest)+len(piece) {
+			r.rest = slices.Grow(r.rest, min(3*len(r.rest), r.end-r.offset)) // append would copy it again after each quarter
 		}
 		r.rest, r.offset = append(r.rest, piece...), r.offset+pieceOfList
 	}

@@ -33,22 +33,27 @@ type List struct {
 	foreign bool   // it may lack data beside its leaves
 }
 
-// NewList reads leaves to compute their root. If they are large, it does not keep them, and each use of the list reads them again.
+// NewList reads leaves to compute their root. If they are large, it does not keep them, and each use of the list reads them again. The
+// largest leaf does not count, because each use would have it in memory anyway.
 func NewList(leaves iter.Seq2[Leaf, error]) (*List, error) {
 	l := &List{leaves: leaves}
 	var kept []Leaf
+	largest, keeps := 0, true
 	for leaf, err := range leaves {
 		if err != nil {
 			return nil, err
 		}
 		if l.count(leaf); l.long() {
-			kept = nil
 			gcpace.Bulk()
-		} else {
+		}
+		largest = max(largest, len(leaf.Data)+len(leaf.Beside))
+		if keeps = keeps && l.body-largest <= longList; keeps {
 			kept = append(kept, leaf)
+		} else {
+			kept = nil
 		}
 	}
-	if l.root = object.RootOf(l.hashes); !l.long() {
+	if l.root = object.RootOf(l.hashes); keeps {
 		l.leaves = each(kept)
 	}
 	return l, nil
@@ -121,6 +126,18 @@ func (l *List) Leaves() iter.Seq2[Leaf, error] {
 	}
 }
 
+// Metered returns the same list, but reading a leaf calls count with the size of the leaf in bytes.
+func (l *List) Metered(count func(bytes int)) *List {
+	metered := *l
+	metered.leaves = func(yield func(Leaf, error) bool) {
+		l.leaves(func(leaf Leaf, err error) bool {
+			count(len(leaf.Data) + len(leaf.Beside))
+			return yield(leaf, err)
+		})
+	}
+	return &metered
+}
+
 // All returns all leaves at once.
 func (l *List) All() (all []Leaf, _ error) {
 	all = slices.Grow(all, l.Len())
@@ -166,9 +183,9 @@ func (l *List) Bytes() ([]byte, error) {
 // A ListBuffer takes the stored form of a list as it arrives. It moves a long one to a temporary file, which lives as long as the List.
 // The zero value is empty.
 type ListBuffer struct {
-	data []byte
-	file *os.File
-	size int64
+	parts [][]byte // until there is a file; one growing slice would be copied again and again
+	file  *os.File
+	size  int64
 }
 
 // Write implements io.Writer.
@@ -176,12 +193,28 @@ func (b *ListBuffer) Write(p []byte) (int, error) {
 	if b.size <= longList && b.size+int64(len(p)) > longList {
 		b.createFile()
 	}
-	if b.data, b.size = append(b.data, p...), b.size+int64(len(p)); b.file == nil {
+	b.size += int64(len(p))
+	if b.file == nil {
+		b.parts = append(b.parts, bytes.Clone(p))
 		return len(p), nil
 	}
-	_, err := b.file.Write(b.data)
-	b.data = nil
-	return len(p), fault.MarkOS(err)
+
+	unwritten := append(b.parts, p)
+	b.parts = nil
+	for _, part := range unwritten {
+		if _, err := b.file.Write(part); err != nil {
+			return 0, fault.MarkOS(err)
+		}
+	}
+	return len(p), nil
+}
+
+// joined returns the bytes that are in memory.
+func (b *ListBuffer) joined() []byte {
+	if len(b.parts) == 1 {
+		return b.parts[0]
+	}
+	return bytes.Join(b.parts, nil)
 }
 
 func (b *ListBuffer) createFile() {
@@ -195,7 +228,7 @@ func (b *ListBuffer) createFile() {
 // List returns the list that was written. Like DecodeList, it accepts only the exact form.
 func (b *ListBuffer) List() (*List, error) {
 	if b.file == nil {
-		return parseList(b.data)
+		return parseList(b.joined())
 	}
 	l, err := NewList(func(yield func(Leaf, error) bool) {
 		defer runtime.KeepAlive(b)

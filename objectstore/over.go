@@ -20,7 +20,10 @@ type over struct {
 	refs  map[string][]byte // value of each written ref in the store below; nil if the ref did not exist
 	long  []pendingList
 
-	// mu lets other goroutines read while a batch is committed. It guards the content of batch, and long. It is taken after DB.commit.
+	// received has the lists that are stored whole, unless batch has written or erased them since.
+	received heldLists
+
+	// mu lets other goroutines read while a batch is committed. It guards the content of batch, long and received. It is taken after DB.commit.
 	mu sync.RWMutex
 }
 
@@ -73,25 +76,51 @@ func (o *over) hold(b *batch) error {
 		}
 	}
 	o.long = append(o.long, b.long...)
-	return heldBatch(o).Apply(pebbleBatch(b), nil)
+	for _, l := range b.received {
+		o.received.add(l)
+	}
+	return o.copyWrites(b)
+}
+
+// copyWrites is Pebble's Batch.Apply, which grows a large batch by a quarter at a time, and so copies it again and again.
+func (o *over) copyWrites(b *batch) error {
+	for r := pebbleBatch(b).Reader(); ; {
+		kind, key, value, ok, err := r.Next()
+		if !ok {
+			return err
+		}
+		if id, isObject := objectOfKey(key); isObject {
+			o.received.hide(id)
+		}
+		if kind == pebble.InternalKeyKindSet {
+			err = heldBatch(o).Set(key, value, nil)
+		} else {
+			err = heldBatch(o).Delete(key, nil)
+		}
+		if err != nil {
+			return err
+		}
+	}
 }
 
 // hold replaces the unsaved writes.
-func (db *DB) hold(batch opaque, refs map[string][]byte, long []pendingList) error {
+func (db *DB) hold(batch opaque, refs map[string][]byte, long, received []pendingList) error {
 	old := heldBatch(db.over)
 	db.over.batch, db.over.refs, db.over.long, db.read = batch, refs, long, batch
+	db.over.received = heldListsOf(received)
 	return old.Close()
 }
 
 // Held returns the size of the unsaved writes in bytes.
 func (db *DB) Held() int {
-	return heldBatch(db.over).Len() + slicesx.Sum(db.over.long, pendingList.Size)
+	return heldBatch(db.over).Len() + db.over.received.bytes + slicesx.Sum(db.over.long, pendingList.Size)
 }
 
 // Mark returns a function that drops everything that was committed since Mark. It works only until
 // the next Save.
 func (db *DB) Mark() (back func() error) {
 	size, count, refs, long := heldBatch(db.over).Len(), heldBatch(db.over).Count(), maps.Clone(db.over.refs), db.over.long
+	received := db.over.received.log
 	return func() error {
 		data := bytes.Clone(heldBatch(db.over).Repr()[:size])
 		batchrepr.SetCount(data, count)
@@ -100,7 +129,7 @@ func (db *DB) Mark() (back func() error) {
 		if err == nil {
 			err = batch.Apply(kept, nil)
 		}
-		return errors.Join(err, kept.Close(), db.hold(batch, refs, long))
+		return errors.Join(err, kept.Close(), db.hold(batch, refs, long, received))
 	}
 }
 
@@ -108,9 +137,15 @@ func (db *DB) Mark() (back func() error) {
 // *ConflictError if a ref below has changed since it was set here. After an error nothing is lost.
 func (db *DB) Save() (err error) {
 	defer guard(&err)
-	b := db.over.below.NewBatch().(*batch)
+	size := heldBatch(db.over).Len() + db.over.received.bytes + (len(db.over.received.log)+1)*keyRoom
+	b := db.over.below.newBatch(size)
 	defer func() { err = errors.Join(err, b.Close()) }()
 	b.long = db.over.long
+	for root, l := range db.over.received.byRoot {
+		if err := b.putList(root, list{kind: l.kind, data: l.data, owned: true}); err != nil {
+			return err
+		}
+	}
 	settled := map[Hash]bool{}
 	for r := heldBatch(db.over).Reader(); ; {
 		kind, key, value, ok, err := r.Next()
@@ -148,5 +183,5 @@ func (db *DB) Save() (err error) {
 	if err := b.Commit(); err != nil {
 		return err
 	}
-	return db.hold(pebbleDB(db).NewIndexedBatch(), map[string][]byte{}, nil)
+	return db.hold(pebbleDB(db).NewIndexedBatch(), map[string][]byte{}, nil, nil)
 }

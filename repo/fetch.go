@@ -28,6 +28,7 @@ type Source = replicate.Source
 //	GiveBack           the source is the origin; if it is a host that lacks blocks which it has signed, it gets them back
 //	FollowHost         accept the history of a host that has lost blocks and continues without them; their calls are stored as requests
 //	Progress           is called with the received and the total blocks of a branch
+//	DataProgress       is called, also within a block, with the received bytes and the bytes of changed rows that were checked
 //	FileProgress       is called with the size of each received part of a file
 type FetchOptions = replicate.FetchOptions
 

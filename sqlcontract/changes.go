@@ -77,6 +77,12 @@ func DecodeChanges(l objectstore.Leaf) (ChangeGroup, error) {
 	return ChangeGroup{leaf.Transaction, rows}, err
 }
 
+// SkimChanges is DecodeChanges without comparing the values with their hashes. Use it for a leaf that Rebuild checks, too.
+func SkimChanges(l objectstore.Leaf) (ChangeGroup, error) {
+	leaf, rows, err := changeset.Skim[RowChange](l)
+	return ChangeGroup{leaf.Transaction, rows}, err
+}
+
 // idle tells whether the row has the same bytes as before.
 func (r RowChange) idle() bool { return (r.Old == nil) == (r.New == nil) && bytes.Equal(r.Old, r.New) }
 

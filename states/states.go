@@ -247,6 +247,13 @@ func (s *Store) Save() error {
 	return s.save(true, true)
 }
 
+// SaveTo is Save for a Store that reads through a result of db.Over. It writes to db, which must have the blocks already.
+func (s *Store) SaveTo(db *objectstore.DB) error {
+	s.saving.Lock()
+	defer s.saving.Unlock()
+	return s.saveTo(db, true, true)
+}
+
 // Close writes the states of the branches' heads if it would take long to compute them again.
 func (s *Store) Close() error {
 	s.saving.Lock()
@@ -267,7 +274,10 @@ func (s *Store) Close() error {
 // save drops the nodes that no newest state has. Then it writes the states of the branches' heads, and
 // the other newest states if all is set. It skips the writing if the store is read-only, or if must is
 // false and dropping freed enough memory. The caller holds saving.
-func (s *Store) save(all, must bool) error {
+func (s *Store) save(all, must bool) error { return s.saveTo(s.db, all, must) }
+
+// saveTo is save with the store that gets the batches.
+func (s *Store) saveTo(db *objectstore.DB, all, must bool) error {
 	var heads []branch.Block // a head that moves meanwhile is in s.tips
 	err := s.heads(func(b branch.Block) error {
 		heads = append(heads, b)
@@ -332,14 +342,14 @@ func (s *Store) save(all, must bool) error {
 		return err
 	}
 	// Readers can continue: the nodes stay in memory until all are stored.
-	batch, size := s.db.NewBatch(), 0
+	batch, size := db.NewBatch(), 0
 	defer func() { _ = batch.Close() }()
 	for _, e := range nodes {
 		if size += len(e.data); size > s.batch {
 			if err := errors.Join(batch.Commit(), batch.Close()); err != nil {
 				return fmt.Errorf("storing states: %w", err)
 			}
-			batch, size = s.db.NewBatch(), len(e.data)
+			batch, size = db.NewBatch(), len(e.data)
 		}
 		if err := errors.Join(batch.PutHashed(e.id, e.kind, e.data), Note(batch, e.id, e.kind, e.data)); err != nil {
 			return fmt.Errorf("storing states: %w", err)

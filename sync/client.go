@@ -1,6 +1,7 @@
 package sync
 
 import (
+	"bufio"
 	"bytes"
 	"cmp"
 	"context"
@@ -160,7 +161,13 @@ func (c *Client) Fetch(ctx context.Context, q Request) (Answer, error) {
 		return Answer{}, err
 	}
 	c.noteLedger(q.Ledger)
-	return c.ask(ctx, "fetch", bytesOf(body), pace{left: firstWait, pause: frameWait})
+	answer, err := c.ask(ctx, "fetch", bytesOf(body), pace{left: firstWait, pause: frameWait})
+	if err != nil {
+		return Answer{}, err
+	}
+	buffer := bufio.NewReaderSize(answer.from, MaxFrame)
+	answer.from, answer.buffer = buffer, buffer
+	return answer, nil
 }
 
 // body is the body of a request, which can be sent again.

@@ -58,14 +58,17 @@ func write(w io.Writer, k kind, payload ...[]byte) error {
 	return nil
 }
 
-// writeList writes a stored list as a message, without holding a long one in memory.
+// writeList writes a stored list as a message, without holding a long one in memory. No refusal can follow in the middle of a message,
+// so it reads the list beforehand, unless w passes errors on by itself.
 func writeList(w io.Writer, store objectstore.Source, want wanted) error {
 	_, list, err := objectstore.OpenList(store, want.Root)
 	if err != nil {
 		return err
 	}
-	if _, err := list.WriteTo(io.Discard); err != nil { // in the middle of a message, no error could be reported
-		return err
+	if _, passesErrors := w.(pipeWriter); !passesErrors {
+		if _, err := list.WriteTo(io.Discard); err != nil {
+			return err
+		}
 	}
 	m := &messageWriter{to: w, kind: kindList, left: 1 + list.Size()}
 	if _, err = m.Write([]byte{byte(want.kind)}); err == nil {
@@ -130,7 +133,7 @@ func read(r io.Reader) (kind, []byte, error) { return readAfter(r, 0) }
 // allocates as bytes arrive, not by the announced size.
 func readAfter(r io.Reader, kept int) (kind, []byte, error) {
 	var frames [][]byte // one growing slice would be copied again and again
-	k, err := readFrames(r, kept, func(_ kind, frame []byte) error {
+	k, err := readFrames(r, kept, newFrame, func(_ kind, frame []byte) error {
 		if last := len(frames) - 1; last >= 0 && len(frames[last]) < MaxFrame {
 			frames[last] = append(frames[last], frame...)
 		} else {
@@ -146,8 +149,10 @@ func readAfter(r io.Reader, kept int) (kind, []byte, error) {
 	return k, bytes.Join(frames, nil), nil
 }
 
-// readFrames is readAfter, but passes each frame to fn, which may keep it.
-func readFrames(r io.Reader, kept int, fn func(kind, []byte) error) (is kind, _ error) {
+func newFrame(size int) []byte { return slices.Grow([]byte(nil), size)[:size] }
+
+// readFrames is readAfter, but passes each frame to fn. allocate returns the memory for a frame.
+func readFrames(r io.Reader, kept int, allocate func(size int) []byte, fn func(kind, []byte) error) (is kind, _ error) {
 	came := 0
 	for begun := false; ; begun = true {
 		var head [frameHead]byte
@@ -174,7 +179,7 @@ func readFrames(r io.Reader, kept int, fn func(kind, []byte) error) (is kind, _ 
 			return 0, err
 		}
 		is = k
-		frame := slices.Grow([]byte(nil), int(size))[:size]
+		frame := allocate(int(size))
 		if _, err := io.ReadFull(r, frame); err != nil {
 			if err == io.EOF {
 				err = io.ErrUnexpectedEOF

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -214,11 +215,17 @@ type Reader struct {
 	lists []wanted // lists that must be read before the next message
 	state bool     // a state must be read before the next message
 
+	buffer peeker // the buffer that from reads, or nil; see Upcoming
+	frame  []byte // memory for the frames of lists
+
 	isForeign bool // the HTTP response is not that of a ledger server
 }
 
 // NewReader reads an answer from a file or a pipe.
-func NewReader(from io.Reader) *Reader { return &Reader{from: from} }
+func NewReader(from io.Reader) *Reader {
+	buffer, _ := from.(peeker)
+	return &Reader{from: from, buffer: buffer}
+}
 
 // Limit calls may with the number of bytes that have come, and fails with its error.
 func (r *Reader) Limit(may func(n int) error) { r.from = &limited{r.from, may} }
@@ -366,12 +373,18 @@ func (r *Reader) OpenLists(fn func(kind objectstore.Kind, list *objectstore.List
 	return nil
 }
 
+// listFrame returns memory for a frame, which is valid until the next call.
+func (r *Reader) listFrame(size int) []byte {
+	r.frame = slices.Grow(r.frame[:0], size)
+	return r.frame[:size]
+}
+
 // readList copies the stored form of the next list.
 func (r *Reader) readList(to io.Writer) (wanted, error) {
 	want := r.lists[0]
 	r.lists = r.lists[1:]
 	head := []byte{byte(want.kind)}
-	_, err := readFrames(r.from, r.Kept+r.size, func(k kind, frame []byte) error {
+	_, err := readFrames(r.from, r.Kept+r.size, r.listFrame, func(k kind, frame []byte) error {
 		frame, ok := bytes.CutPrefix(frame, head)
 		if head = nil; k != kindList || !ok {
 			return lie("the %s of a block does not follow the block", want.kind)

@@ -81,7 +81,7 @@ func Wanted(heads []Head, q Request) []Head {
 // Local returns the answer of a repository on this machine.
 func Local(ctx context.Context, what Readable, q Request) Answer {
 	from := stream(ctx, what, q)
-	return Answer{NewReader(from), func() { _ = from.Close() }}
+	return Answer{NewReader(bufio.NewReaderSize(from, MaxFrame)), func() { _ = from.Close() }}
 }
 
 // stream returns a reader of the data that Send writes.
@@ -96,7 +96,7 @@ func piped(send func(to io.Writer) error) io.ReadCloser {
 	go func() {
 		defer close(done)
 		buffered := bufio.NewWriterSize(to, MaxFrame)
-		err := send(buffered)
+		err := send(pipeWriter{buffered})
 		if err == nil {
 			err = buffered.Flush()
 		}
@@ -104,6 +104,9 @@ func piped(send func(to io.Writer) error) io.ReadCloser {
 	}()
 	return streaming{from, done}
 }
+
+// pipeWriter is the writer of piped. Its reader gets the error of the sender, wherever the data ends.
+type pipeWriter struct{ *bufio.Writer }
 
 type streaming struct {
 	*io.PipeReader

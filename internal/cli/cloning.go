@@ -94,8 +94,7 @@ func (a *app) clone(c *ucli.Context) error {
 		return fault.New(fault.AlreadyExists, "To update it: aergo -C "+human.ShellWord(given)+" fetch", "there is a ledger in %s already", given)
 	}
 	o.Remote = tracking.SourceOf(address)
-	bar := a.Progress("blocks", -1)
-	o.Progress = func(_ string, done, total int) { bar.Set(done, total) }
+	bar := a.fetchProgress(&o)
 	var filesEnd func()
 	o.FileProgress, filesEnd = a.filesComing()
 	defer filesEnd()

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
@@ -78,8 +79,7 @@ func (a *app) fetched(c *ucli.Context, then func(repo.Source, repo.FetchOptions,
 	o.Remote, o.Prune = tracking.SourceOf(address), c.Bool("prune")
 	o.GiveBack = a.isOrigin(given)
 	defer a.noteLocation(from, address)
-	bar := a.Progress("blocks", -1)
-	o.Progress = func(_ string, done, total int) { bar.Set(done, total) }
+	bar := a.fetchProgress(&o)
 	var filesEnd func()
 	o.FileProgress, filesEnd = a.filesComing()
 	defer filesEnd()
@@ -99,6 +99,21 @@ func (a *app) fetched(c *ucli.Context, then func(repo.Source, repo.FetchOptions,
 		a.recoverHost(did)
 	}
 	return did, err
+}
+
+// fetchProgress shows the progress of a fetch. A terminal also gets the megabytes, because a single block can take seconds.
+func (a *app) fetchProgress(o *repo.FetchOptions) *render.ProgressBar {
+	bar := a.Progress("blocks", -1)
+	o.Progress = func(_ string, done, total int) { bar.Set(done, total) }
+
+	var shown [2]int64
+	o.DataProgress = func(received, checked int64) {
+		if now := [2]int64{received >> 20, checked >> 20}; now != shown {
+			shown = now
+			bar.SetDetail(fmt.Sprintf("%d MB received, %d MB of rows checked", now[0], now[1]))
+		}
+	}
+	return bar
 }
 
 // failRefused sets the exit status if a branch could not move, and reports whether that is so. sayFetched prints the reasons.

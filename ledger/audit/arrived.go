@@ -20,6 +20,15 @@ type Arrival struct {
 	// NeedsEVM makes Block refuse (AG0446) a block that it should execute, if this machine lacks the EVM module for that.
 	NeedsEVM bool
 
+	// TreeDir is an empty folder for the working tree that executes the blocks. The files stay after Close, see BuildTree. If it is "",
+	// the tree is in memory.
+	TreeDir string
+	// Borrow, unless it is nil, may call use with an idle working tree for a block, and with the ledger whose states that tree reads.
+	// Then the block is executed there, and no tree has to be built for it.
+	Borrow func(b branch.Block, use func(*ledger.Ledger, *sqlcontract.Tree))
+	// Progress, unless it is nil, is called with the size in bytes of each part of a change list that is checked.
+	Progress func(bytes int)
+
 	run  *run
 	most int
 }
@@ -36,7 +45,8 @@ func Arriving(ctx context.Context, r *ledger.Ledger, execute int) (*Arrival, err
 		return nil, err
 	}
 	v.arriving, v.unsure = true, map[objectstore.Hash]bool{}
-	return &Arrival{run: v, most: execute}, nil
+	v.arrival = &Arrival{run: v, most: execute}
+	return v.arrival, nil
 }
 
 // Close frees the working trees.
@@ -64,6 +74,11 @@ func (a *Arrival) Block(id objectstore.Hash) (executed bool, err error) {
 	case a.NeedsEVM:
 		v.report.WithoutEVM = skipped
 		return false, evm.Refused(v.missing)
+	}
+	if isLastExecuted := v.full && v.work >= a.most; isLastExecuted && a.TreeDir != "" {
+		if err := v.r.States().Save(); err != nil { // the tree stays at this state, and BuildTree would have to compute it again
+			return false, err
+		}
 	}
 	v.checked[id] = true
 	return v.full && v.report.skipped() == before, nil
@@ -125,7 +140,7 @@ func (v *run) later(id objectstore.Hash) error {
 	if err := v.r.States().Need(parent); err != nil {
 		return err
 	}
-	return v.executed(b, parent.Header, state, c.verified, c.txs, c.receipts)
+	return v.executed(&execution{part: part, b: b, parent: parent.Header, state: state, txs: c.verified, receipts: c.receipts}, c.txs)
 }
 
 // Maker verifies that the producer of a block had the right to make it. It reads only the header

@@ -76,6 +76,7 @@ func (e *execution) confirm(tree *sqlcontract.Tree, block sqlcontract.Block, acc
 		return err
 	}
 	defer func() { _ = s.Rollback() }() // keep the first error
+	e.expectIn(s)
 	if err := ranked(s, e.b); err != nil {
 		return err
 	}

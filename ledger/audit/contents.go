@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -28,12 +29,23 @@ type contents struct {
 
 // readContents changes nothing in the run, so any goroutine may call it.
 func (v *run) readContents(b branch.Block) *contents {
+	return v.checkContents(b, v.readBodies(b))
+}
+
+// readBodies returns contents that are not checked yet.
+func (v *run) readBodies(b branch.Block) *contents {
+	c := &contents{}
+	c.txs, c.receipts, c.unread = v.r.Bodies(b)
+	return c
+}
+
+// checkContents completes a result of readBodies.
+func (v *run) checkContents(b branch.Block, c *contents) *contents {
 	part, err := v.r.PartOf(b.Ledger)
 	if err != nil {
 		return &contents{unread: err}
 	}
-	c := &contents{}
-	if c.txs, c.receipts, c.unread = v.r.Bodies(b); c.unread != nil {
+	if c.unread != nil {
 		return c
 	}
 	c.verified, c.invalid = part.Verifier.VerifyAll(slicesx.Map(c.txs, func(t ledger.Body) sqlcontract.Transaction { return t.Raw }))
@@ -64,7 +76,7 @@ func (v *run) transactions(c *contents) error {
 	return nil
 }
 
-// readAhead yields the contents of blocks by their index, while another processor reads the next two. It yields nil for a block
+// readAhead yields the contents of blocks by their index, while another processor reads the next ones. It yields nil for a block
 // that it has not read.
 func (v *run) readAhead(blocks []objectstore.Hash) iter.Seq2[int, *contents] {
 	return func(yield func(int, *contents) bool) {
@@ -78,16 +90,19 @@ func (v *run) readAhead(blocks []objectstore.Hash) iter.Seq2[int, *contents] {
 			if runtime.GOMAXPROCS(0) == 1 {
 				return
 			}
-			for _, id := range blocks {
-				b, err := v.r.History().Read(id)
-				if err != nil {
+			for rest := blocks; len(rest) > 0; {
+				group := v.readGroup(rest)
+				if len(group) == 0 {
 					return
 				}
-				select {
-				case read <- v.readContents(b):
-				case <-ctx.Done():
-					return
+				for _, next := range group {
+					select {
+					case read <- v.checkContents(next.block, next.contents):
+					case <-ctx.Done():
+						return
+					}
 				}
+				rest = rest[len(group):]
 			}
 		})
 		for i := range blocks {
@@ -96,4 +111,51 @@ func (v *run) readAhead(blocks []objectstore.Hash) iter.Seq2[int, *contents] {
 			}
 		}
 	}
+}
+
+// Blocks with at most fewTransactions are read in groups, whose signatures are verified together. A group ends at groupBlocks or
+// groupBytes of transactions.
+const (
+	fewTransactions = 16
+	groupBlocks     = 64
+	groupBytes      = 1 << 20
+)
+
+// readBlock is a block with a result of readBodies.
+type readBlock struct {
+	block    branch.Block
+	contents *contents
+}
+
+// readGroup reads some of the first blocks, and verifies their signatures ahead of their checks. It ends before a block that cannot
+// be read; the run reports that when it comes there.
+func (v *run) readGroup(blocks []objectstore.Hash) (group []readBlock) {
+	var ahead sign.Ahead
+	defer ahead.Verify()
+	size := 0
+	for _, id := range blocks[:min(len(blocks), groupBlocks)] {
+		b, err := v.r.History().Read(id)
+		if err != nil {
+			return group
+		}
+		seal, err := v.r.Store().Seal(id)
+		if err != nil {
+			return group
+		}
+		ahead.AddSeal(seal, sign.PurposeBlock, b.Ledger, id)
+
+		c := v.readBodies(b)
+		group = append(group, readBlock{b, c})
+		if len(c.txs) > fewTransactions { // they are a batch of their own
+			return group
+		}
+		for _, t := range c.txs {
+			ahead.AddSeal(t.Raw.Seal, sign.PurposeTransaction, b.Ledger, t.Id)
+			size += len(t.Raw.Data) + len(t.Raw.Arguments)
+		}
+		if size > groupBytes {
+			return group
+		}
+	}
+	return group
 }

@@ -21,7 +21,7 @@ import (
 // IncompleteCode is the code of a full verification that has found nothing false, but could not check all blocks in full.
 const IncompleteCode = fault.VerificationIncomplete
 
-// spare is the key in run.trees of a tree in memory, for a run that was given the tree of a branch.
+// spare is the key in run.trees of a tree in memory, for a run whose tree of the ledger outlives it.
 var spare objectstore.Hash
 
 // An execution is a block with all that is needed to execute it.
@@ -33,6 +33,14 @@ type execution struct {
 	m        *merged // nil for an ordinary block
 	txs      []sqlcontract.VerifiedTransaction
 	receipts []sqlcontract.Receipt
+	rebuilt  *sqlcontract.Sealed // the state that the change list gives, or nil if it is not computed yet
+}
+
+// expectIn lets a session of the run's engine compare its rows with the rebuilt state, so that the same state is not hashed twice.
+func (e *execution) expectIn(s *sqlcontract.Session) {
+	if e.rebuilt != nil {
+		s.Expect(e.rebuilt)
+	}
 }
 
 // begin opens a session for a block on its parent's state. tree is a key of run.trees.
@@ -42,7 +50,7 @@ func (v *run) begin(e *execution, tree objectstore.Hash) (*sqlcontract.Session, 
 		return nil, err
 	}
 	if v.trees[tree] == nil {
-		fresh, err := v.r.TreeIn(e.part, block.Parent)
+		fresh, err := v.openTree(e, tree)
 		if err != nil {
 			return nil, err
 		}
@@ -96,11 +104,27 @@ func (v *run) executeOrSkip(e *execution) error {
 // execute runs a block's transactions again on its parent's state and compares
 // every root.
 func (v *run) execute(e *execution) error {
-	b, m, txs, receipts := e.b, e.m, e.txs, e.receipts
-	s, err := v.begin(e, b.Ledger)
+	if v.confirmsInBorrowedTree(e) {
+		return nil
+	}
+	if err := v.ctx.Err(); err != nil {
+		return err
+	}
+
+	s, err := v.begin(e, e.b.Ledger)
 	if err != nil {
 		return err
 	}
+	e.expectIn(s)
+	if v.late {
+		return v.executeIn(s, e, v.r)
+	}
+	return v.executeIn(s, e, nil)
+}
+
+// executeIn is execute in a session that has begun. holder, unless it is nil, gets the state of the block.
+func (v *run) executeIn(s *sqlcontract.Session, e *execution, holder *ledger.Ledger) (err error) {
+	b, m, txs, receipts := e.b, e.m, e.txs, e.receipts
 	if otherSQLite(b) {
 		s.TrustGas(receipts)
 	}
@@ -126,8 +150,8 @@ func (v *run) execute(e *execution) error {
 		}
 		return undecided(b, s, err)
 	}
-	if v.late {
-		if err := v.r.States().Hold(branch.Block{ID: b.Parents[0], Header: e.parent}, b, sealed); err != nil {
+	if holder != nil {
+		if err := holder.States().Hold(branch.Block{ID: b.Parents[0], Header: e.parent}, b, sealed); err != nil {
 			_ = s.Rollback()
 			return err
 		}
@@ -198,7 +222,7 @@ func (v *run) partly(e *execution) error {
 		return err
 	}
 	tree := b.Ledger
-	if v.late {
+	if v.late || v.keepsTree(tree) {
 		tree = spare
 	}
 	s, err := v.begin(e, tree)

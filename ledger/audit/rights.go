@@ -48,7 +48,7 @@ func (v *run) admitted(b branch.Block, state dd.State, txs []ledger.Body, verifi
 	if imported, err := v.imported(b, state); imported || err != nil {
 		return errors.Join(err, allImported(txs))
 	}
-	rec, err := v.r.BranchByID(b.Branch)
+	rec, err := v.branch(b.Branch)
 	if err != nil {
 		return err
 	}

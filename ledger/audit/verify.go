@@ -1,12 +1,12 @@
 package audit
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -183,10 +183,12 @@ type run struct {
 	checksIndex bool
 	proposal    *Proposal // if set, it gets the block in place of the checks of its results
 	arriving    bool      // see Arrival
+	arrival     *Arrival  // nil unless the run is that of an Arrival
 	late        bool      // see Execute
 	erases      bool      // a directory is known to have erased something
 	branches    map[branch.ID]branch.Record
 	maker       objectstore.Hash          // the block whose seal was verified last
+	makerSeal   []byte                    // that seal
 	ahead       time.Duration             // how far the latest block is ahead of this machine's clock
 	unsure      map[objectstore.Hash]bool // blocks whose revocation names a last accepted block that has not arrived yet
 	history     *branch.History
@@ -209,13 +211,13 @@ type run struct {
 // block verifies a block. c is nil unless its contents were read ahead.
 func (v *run) block(id objectstore.Hash, c *contents) error {
 	r := v.r
-	b, err := r.History().Read(id)
+	b, err := r.History().ReadStored(id)
 	if err != nil {
 		return err
 	}
 	parents := make([]branch.Header, len(b.Parents))
 	for i, p := range b.Parents {
-		pb, err := r.History().Read(p)
+		pb, err := r.History().ReadStored(p)
 		if err != nil {
 			return fmt.Errorf("parent %s: %w", p.Short(), err)
 		}
@@ -278,38 +280,36 @@ func (v *run) block(id objectstore.Hash, c *contents) error {
 	} else if err != nil {
 		return err
 	}
+	e := &execution{part: part, b: b, parent: parents[0], state: state, txs: verified, receipts: receipts}
 	if v.proposal != nil {
-		return v.executed(b, parents[0], state, verified, txs, receipts)
+		return v.executed(e, txs)
 	}
-	large := isLarge(receipts)
-	if large && v.full {
-		r.States().Shed()
-	}
-	if v.arriving && (!large || !b.MergeRecord.IsZero()) { // its state is not here yet
-		if err := v.rebuild(b, parents[0], txs, receipts); err != nil {
-			return err
-		}
-		if err := v.executed(b, parents[0], state, verified, txs, receipts); err != nil {
-			return err
-		}
-		return v.counted(b, c)
-	}
-	// Rebuild the state and execute the transactions at the same time, unless that takes too much memory.
-	rebuild := sync.OnceValue(func() error { return v.rebuild(b, parents[0], txs, receipts) })
-	if !large {
-		go rebuild()
-	}
-	err = v.executed(b, parents[0], state, verified, txs, receipts)
-	// If both checks fail, return the error of the change lists: it is more specific, and does not
-	// depend on timing.
-	if other := rebuild(); other != nil {
-		err = other
-		v.workers.withdraw(id)
-	}
-	if err != nil {
+	if err := v.results(e, txs); err != nil {
 		return err
 	}
 	return v.counted(b, c)
+}
+
+// results checks the state of a block by its change list, and what depends on the results of its transactions.
+func (v *run) results(e *execution, bodies []ledger.Body) (err error) {
+	large := isLarge(e.receipts)
+	if large && v.full {
+		v.r.States().Shed()
+	}
+	needsState := v.arriving && !e.b.MergeRecord.IsZero() // the checks of a merge read its state, which is not here yet
+	if !large || needsState {
+		if e.rebuilt, err = v.rebuild(e.b, e.parent, bodies, e.receipts); err != nil {
+			return err
+		}
+		return v.executed(e, bodies)
+	}
+
+	// The rebuilt state and the executed rows would take too much memory together.
+	executionErr := v.executed(e, bodies)
+	if _, err := v.rebuild(e.b, e.parent, bodies, e.receipts); err != nil {
+		return err // it is more specific than that of the execution
+	}
+	return executionErr
 }
 
 // ancestors checks the root of a block's first-parent history.
@@ -336,30 +336,34 @@ func (v *run) counted(b branch.Block, c *contents) error {
 }
 
 // rebuild checks that the change lists lead from the state of the parent to the state of the block.
-func (v *run) rebuild(b branch.Block, parent branch.Header, txs []ledger.Body, receipts []sqlcontract.Receipt) error {
+func (v *run) rebuild(b branch.Block, parent branch.Header, txs []ledger.Body, receipts []sqlcontract.Receipt) (*sqlcontract.Sealed, error) {
 	changes, err := branch.OpenList(v.r.Store(), objectstore.KindChangeList, b.Changes)
 	if err != nil {
-		return err
+		return nil, err
+	}
+	if v.arrival != nil && v.arrival.Progress != nil {
+		changes = changes.Metered(v.arrival.Progress)
 	}
 	raw := slicesx.Map(txs, func(t ledger.Body) sqlcontract.Transaction { return t.Raw })
 	rebuilt, err := v.r.Engine().RebuildList(&sqlcontract.Sealed{State: parent.State}, b.Time, raw, receipts, changes)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if rebuilt.NeedsEngine2 && b.Engine < 2 {
-		return errors.New("it has engine 1, but a transaction, a result or a row that only engine 2 allows")
+		return nil, errors.New("it has engine 1, but a transaction, a result or a row that only engine 2 allows")
 	}
 	if rebuilt.State != b.State {
-		return fmt.Errorf("its changes lead to state %s, but the block names state %s", rebuilt.State.Short(), b.State.Short())
+		return nil, fmt.Errorf("its changes lead to state %s, but the block names state %s", rebuilt.State.Short(), b.State.Short())
 	}
 	if err := definitions.Check(v.r.Engine(), b.Header, parent, rebuilt); err != nil {
-		return err
+		return nil, err
 	}
-	return v.r.States().Hold(branch.Block{ID: b.Parents[0], Header: parent}, b, rebuilt)
+	return rebuilt, v.r.States().Hold(branch.Block{ID: b.Parents[0], Header: parent}, b, rebuilt)
 }
 
 // executed checks the merge record of a block. With Options.Full it also executes the block again.
-func (v *run) executed(b branch.Block, parent branch.Header, state dd.State, txs []sqlcontract.VerifiedTransaction, bodies []ledger.Body, receipts []sqlcontract.Receipt) error {
+func (v *run) executed(e *execution, bodies []ledger.Body) error {
+	b, parent, state, receipts := e.b, e.parent, e.state, e.receipts
 	if b.Engine > sqlcontract.LatestEngine {
 		v.report.OtherEngine++
 		return nil
@@ -394,11 +398,7 @@ func (v *run) executed(b branch.Block, parent branch.Header, state dd.State, txs
 	if !v.full {
 		return nil
 	}
-	part, err := v.r.PartOf(b.Ledger)
-	if err != nil {
-		return err
-	}
-	e := &execution{part, b, parent, state, m, txs, receipts}
+	e.m = m
 	if v.proposal != nil {
 		v.proposal.execution = e
 		return nil
@@ -499,12 +499,12 @@ func (v *run) permissions(part *ledger.Part, b branch.Block, parents []branch.He
 	if err != nil {
 		return state, err
 	}
-	if v.maker != b.ID { // otherwise the seal was just verified
+	if v.maker != b.ID || !bytes.Equal(v.makerSeal, data) { // otherwise the seal was just verified
 		if err := branch.VerifySeal(b, present, data); err != nil {
 			return state, err
 		}
 		v.report.Signatures++
-		v.maker = b.ID
+		v.maker, v.makerSeal = b.ID, data
 	}
 	return state, v.aboveAnchor(part, b, parents, state)
 }

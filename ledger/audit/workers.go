@@ -7,7 +7,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -42,8 +41,6 @@ type workers struct {
 	of      map[string]int // index in all, by contract
 	pending []*job         // in the order of verification
 	added   int            // transactions and changed rows of all jobs so far
-
-	withdrawn objectstore.Hash
 }
 
 type worker struct {
@@ -161,16 +158,9 @@ func (w *workers) catchUp() error {
 	})
 }
 
-// withdraw ignores the execution of a block that has failed a more specific check.
-func (w *workers) withdraw(id objectstore.Hash) {
-	if w != nil {
-		w.withdrawn = id
-	}
-}
-
-// settle settles the pending blocks, up to a withdrawn one.
+// settle settles all pending blocks.
 func (w *workers) settle() error {
-	return w.settleWhile(func(j *job) bool { return j.b.ID != w.withdrawn })
+	return w.settleWhile(func(*job) bool { return true })
 }
 
 // settleWhile adds the oldest pending blocks to the report, and returns the error of the first false one.

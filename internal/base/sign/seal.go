@@ -236,21 +236,12 @@ func (b *Batch) Verify() error {
 	}
 	b.items = nil
 	checked.Add(uint64(len(items)))
-	bad := make([]bool, len(items))
-	var wait sync.WaitGroup
-	slots := make(chan struct{}, runtime.GOMAXPROCS(0))
-	for from := 0; from < len(items); from += chunk {
-		to := min(from+chunk, len(items))
-		slots <- struct{}{}
-		wait.Go(func() {
-			b.Keys.verifyChunk(items[from:to], bad[from:to])
-			<-slots
-		})
+	if !slices.ContainsFunc(items, func(i batchItem) bool { return !i.isProven() }) {
+		return nil
 	}
-	wait.Wait()
 	var e BatchError
-	for i := range bad {
-		if bad[i] {
+	for i, isBad := range b.Keys.findBad(items) {
+		if isBad {
 			e.Bad = append(e.Bad, i)
 		}
 	}
@@ -258,6 +249,28 @@ func (b *Batch) Verify() error {
 		return &e
 	}
 	return nil
+}
+
+// findBad tells for each item whether it is invalid.
+func (c *KeyCache) findBad(items []batchItem) []bool {
+	bad := make([]bool, len(items))
+	if len(items) <= chunk { // waking another processor would only take time
+		c.verifyChunk(items, bad)
+		return bad
+	}
+
+	var wait sync.WaitGroup
+	slots := make(chan struct{}, runtime.GOMAXPROCS(0))
+	for from := 0; from < len(items); from += chunk {
+		to := min(from+chunk, len(items))
+		slots <- struct{}{}
+		wait.Go(func() {
+			c.verifyChunk(items[from:to], bad[from:to])
+			<-slots
+		})
+	}
+	wait.Wait()
+	return bad
 }
 
 // verifyChunk sets bad for each item that is not valid.

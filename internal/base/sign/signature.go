@@ -241,7 +241,11 @@ func (c *KeyCache) Verify(s Signature, p Purpose, ledger, hash [32]byte) error {
 		return err
 	}
 	checked.Add(1)
-	data, sig := s.onCurve(Message(p, ledger, hash)), s.Bytes[:ed25519.SignatureSize]
+	message := Message(p, ledger, hash)
+	if (batchItem{s, message}).isProven() {
+		return nil
+	}
+	data, sig := s.onCurve(message), s.Bytes[:ed25519.SignatureSize]
 	if c == nil {
 		if !voi.VerifyWithOptions(Point(s.Key), data, sig, verifyOptions) {
 			return errBadSignature

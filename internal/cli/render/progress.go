@@ -54,6 +54,13 @@ func (b *ProgressBar) Set(done, total int) {
 	b.p.Note("  %d%s %s", done, of, b.what)
 }
 
+// SetDetail shows a text beside the bar on a terminal.
+func (b *ProgressBar) SetDetail(text string) {
+	if b.bar != nil {
+		b.bar.Describe(b.what + " (" + text + ")")
+	}
+}
+
 func (b *ProgressBar) End() {
 	if b.bar != nil {
 		_ = b.bar.Finish()

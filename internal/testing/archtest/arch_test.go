@@ -96,7 +96,7 @@ var allowed = map[string]string{
 	"ledger":                              "internal/engine/importactions internal/engine/plaindb internal/base/tracking states merge sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire internal/engine/sqlvalue internal/engine/rowset internal/engine/rowproof",
 	"internal/bft/quorum":                 "internal/bft/simplex dd branch/header objectstore/object internal/base/sign internal/base/wire",
 	"internal/bft/validatorset":           "internal/bft/quorum internal/bft/simplex ledger dd branch objectstore internal/base/sign internal/base/wire",
-	"ledger/audit":                        "internal/bft/quorum internal/engine/evm internal/bft/validatorset request ledger merge sqlcontract dd branch internal/base/prolly objectstore internal/base/wire internal/engine/definitions",
+	"ledger/audit":                        "internal/bft/quorum internal/engine/evm internal/bft/validatorset request ledger merge sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire internal/engine/definitions",
 	"internal/base/format0":               "dd",
 	"ledger/proof":                        "internal/bft/quorum ledger/stamp ledger/stampbook internal/base/format0 internal/bft/lightclient files internal/bft/validatorset internal/bft/simplex ledger sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire internal/engine/definitions internal/engine/rowproof branch/header objectstore/object sqlcontract/txformat",
 	"ledger/proof/short":                  "ledger/proof/internal/check internal/engine/rowproof ledger/stamp objectstore/object",

@@ -91,7 +91,7 @@ func (b bundle) Fetch(context.Context, sync.Request) (sync.Answer, error) {
 }
 
 // bundleReader reads the messages of a bundle. The last message says that it is the last, so nobody reads up to the end of a whole file.
-type bundleReader struct{ io.Reader }
+type bundleReader struct{ *bufio.Reader }
 
 func (u bundleReader) Read(p []byte) (int, error) {
 	n, err := u.Reader.Read(p)

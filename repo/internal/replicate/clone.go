@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -27,7 +28,7 @@ func (r *Replica) Cloning() (bool, error) {
 
 // ResumeClone continues a clone that was interrupted. Call FinishClone afterwards.
 func (r *Replica) ResumeClone(ctx context.Context, from Source, o FetchOptions) (Fetched, error) {
-	o.partial = true
+	o.partial, o.cloning = true, true
 	return r.Fetch(ctx, from, o)
 }
 
@@ -35,7 +36,7 @@ func (r *Replica) ResumeClone(ctx context.Context, from Source, o FetchOptions) 
 func (r *Replica) Clone(ctx context.Context, ledger objectstore.Hash, from Source, o FetchOptions) (did Fetched, err error) {
 	defer r.hooks.EraseAfter(&err)
 	o.setSource(from)
-	o.partial = true
+	o.partial, o.cloning = true, true
 	answer, err := from.Fetch(ctx, sync.Request{Ledger: ledger, Branches: o.Branches, Shallow: o.shallow()})
 	if err != nil {
 		return did, err
@@ -79,16 +80,22 @@ func (r *Replica) FinishClone(did Fetched, wanted []string) error {
 		}
 		return fault.New(fault.NoSuchBranch, "Ask the owner which branches you may read.", "the source has no branch that you can read")
 	}
-	current := records[0].Name
-	if _, err := branch.Lookup(r.ledger.Store(), branch.Main); err == nil {
-		current = branch.Main
-	}
+	current := firstBranch(records).Name
 	return r.pipeline.Update(func(b objectstore.Batch) error {
 		if err := b.SetRef(refCloning, []byte{1}, nil); err != nil {
 			return err
 		}
 		return branch.SetCurrent(b, r.ledger.Store(), current)
 	})
+}
+
+// firstBranch returns the branch with which a clone begins: main, or else the first one. It is zero if there is none.
+func firstBranch(records []branch.Record) branch.Record {
+	if len(records) == 0 {
+		return branch.Record{}
+	}
+	main := slices.IndexFunc(records, func(rec branch.Record) bool { return rec.Name == branch.Main })
+	return records[max(main, 0)]
 }
 
 // CopyOrigin copies a block of an origin with its ancestors and directory into a store without a ledger, and verifies the copy.

@@ -10,6 +10,7 @@
 //
 //   - Every source is untrusted. All received blocks go through a receiver (receive.go), which keeps them in an in-memory overlay
 //     of the store and saves them only after their verification. The nodes of a received state are checked against its root.
+//   - A working tree commits only blocks whose execution has given their roots (receive_trees.go).
 //   - A head moves only forward, and only under commit.Pipeline.Exclusive. The exceptions are a change of the producer, and a user who
 //     follows a restored host (host_history.go). The branch then drops blocks and stores their calls as requests (dropped_blocks.go).
 //   - An interrupted transfer keeps what it has verified, and the next one continues there.

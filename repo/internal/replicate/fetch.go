@@ -33,6 +33,8 @@ type FetchOptions struct {
 	// If a host makes the blocks, 0 stands for hostedExecute, because nobody else has checked its results.
 	Execute  int
 	Progress func(branch string, done, total int) // blocks of a branch
+	// DataProgress is called often, also within a block, with the bytes that were received, and the bytes of changed rows that were checked.
+	DataProgress func(received, checked int64)
 
 	// Depth is the number of newest blocks of each branch that are fetched with their transactions. For
 	// older blocks, Fetch gets the headers and one state. 0 means all blocks, StateOnly none.
@@ -64,6 +66,7 @@ type FetchOptions struct {
 	pusher         objectstore.Account                        // the pushing account; its own new branches may be empty
 	mayNameFile    func(branch.Block, objectstore.Hash) error // decides whether a block may name a file; nil means yes
 	probeDirectory bool                                       // find out whether the source has the newest directory block, see Fetched.commonDirectory
+	cloning        bool                                       // the fetch is that of a clone, which has no working tree yet
 	partial        bool                                       // accept blocks without their lists
 	folder         bool                                       // the source is a local folder, see receiver.folder
 	bundle         bool                                       // the source is a bundle

@@ -19,7 +19,7 @@ import (
 )
 
 // receiveBranches takes the branches of an answer with their blocks.
-func (r *Replica) receiveBranches(ctx context.Context, did *Fetched, next any, from *sync.Reader, o FetchOptions) error {
+func (r *Replica) receiveBranches(ctx context.Context, did *Fetched, next any, from *sync.Reader, o FetchOptions) (err error) {
 	if o.Execute == 0 && o.pusher == "" && from.Live {
 		if hosted, err := r.ledger.Hosted(); err != nil {
 			return err
@@ -44,8 +44,14 @@ func (r *Replica) receiveBranches(ctx context.Context, did *Fetched, next any, f
 	in.partial, in.pusher, in.mayNameFile = in.partial || o.partial, o.pusher, o.mayNameFile
 	defer func() {
 		did.Report = in.audit.Report()
-		in.close()
+		if closeErr := r.closeReceiver(in, err == nil); err == nil {
+			err = closeErr
+		}
 	}()
+	if err := r.chooseTree(in, o); err != nil {
+		return err
+	}
+	in.reportData(from, o.DataProgress)
 	var all []sync.Head
 	for n := 0; err == nil; n++ {
 		h, ok := next.(sync.Head)
@@ -76,6 +82,23 @@ func (r *Replica) receiveBranches(ctx context.Context, did *Fetched, next any, f
 		}
 	}
 	return BlamePeer(ctx, err)
+}
+
+// reportData calls progress, unless it is nil, while bytes arrive and while changed rows are checked.
+func (a *receiver) reportData(from *sync.Reader, progress func(received, checked int64)) {
+	if progress == nil {
+		return
+	}
+	var received, checked int64
+	from.Limit(func(bytes int) error {
+		received += int64(bytes)
+		progress(received, checked)
+		return nil
+	})
+	a.audit.Progress = func(bytes int) {
+		checked += int64(bytes)
+		progress(received, checked)
+	}
 }
 
 // retryRefused tries to move the remaining branches again. A branch may have to wait for others, because a

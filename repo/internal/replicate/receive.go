@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -41,6 +42,8 @@ type receiver struct {
 
 	repeated map[objectstore.Hash]bool // blocks that came although they were here
 	skipped  int                       // bytes of blocks that were refused, or repeated more than once
+
+	blocksAhead int // upcoming blocks that verifyAhead has seen
 
 	// target is the branch whose blocks arrive. tips are the received blocks without a received
 	// child. They are noted in refArrived until the head moves, so that no source sends them again.
@@ -152,13 +155,27 @@ func (a *receiver) receiveBlock(b sync.Block, from *sync.Reader) error {
 	if b.Part.InHistory() {
 		a.tips = append(slices.DeleteFunc(a.tips, func(id objectstore.Hash) bool { return slices.Contains(b.Is.Parents, id) }), b.Is.ID)
 	}
+	a.verifyAhead(b, from)
 	if a.db.Held() < a.batchSize {
 		return nil
 	}
+	return a.saveBatch()
+}
+
+// saveBatch saves the verified blocks. It saves their states, too, or the next fetch would have to compute them again.
+func (a *receiver) saveBatch() error {
 	if err := a.saveTips(); err != nil {
 		return err
 	}
-	if err := a.ledger.States().Save(); err != nil { // save the states, too, or the next fetch would have to compute them again
+	if err := a.db.Save(); err != nil {
+		return err
+	}
+
+	to := a.store // so that the nodes are not copied to the overlay first
+	if len(a.erased) > 0 {
+		to = a.db // its Save keeps a stored leaf from which a value was erased
+	}
+	if err := a.ledger.States().SaveTo(to); err != nil {
 		return err
 	}
 	return a.db.Save()
@@ -246,6 +263,9 @@ func (a *receiver) indexRows(b branch.Block, txs []objectstore.Leaf) error {
 // putBlock writes a block with its lists to memory. It checks the producer before it reads the lists. check, unless it is nil, gets each list.
 func (a *receiver) putBlock(b sync.Block, from *sync.Reader, check func(objectstore.Batch, objectstore.Kind, *objectstore.List) error) error {
 	for _, p := range b.Is.Parents {
+		if slices.Contains(a.tips, p) { // it has just arrived
+			continue
+		}
 		if here, err := a.hasHistory(p); err != nil {
 			return err
 		} else if !here && b.Part.InHistory() {
@@ -310,9 +330,43 @@ func putHeader(batch objectstore.Batch, history *branch.History, b sync.Block) e
 	return batch.PutSeal(b.Is.ID, b.Seal)
 }
 
+// isNewAndComplete reports whether a list is a change list of several leaves that lacks no value, and of which the store has no other
+// copy. The verification of its block compares the values of such a list with their hashes.
+func (a *receiver) isNewAndComplete(kind objectstore.Kind, list *objectstore.List) (bool, error) {
+	if kind != objectstore.KindChangeList || list.Len() == 1 {
+		return false, nil
+	}
+	if isStored, err := a.db.Has(list.Root()); isStored || err != nil {
+		return false, err
+	}
+
+	for leaf, err := range list.Leaves() {
+		if err != nil {
+			return false, err
+		}
+		group, err := sqlcontract.SkimChanges(leaf)
+		if err != nil {
+			return false, err
+		}
+		if slices.ContainsFunc(group.Rows, lacksValue) {
+			return false, nil
+		}
+	}
+	return true, nil
+}
+
+func lacksValue(row sqlcontract.RowChange) bool {
+	_, lacksOld := wire.ErasedHash(row.Old)
+	_, lacksNew := wire.ErasedHash(row.New)
+	return lacksOld || lacksNew
+}
+
 // checkBeside checks the unhashed parts of a list's leaves. Such a part can be missing without changing the root, so the directory must
 // have erased every missing part.
 func (a *receiver) checkBeside(batch objectstore.Batch, kind objectstore.Kind, list *objectstore.List) error {
+	if isComplete, err := a.isNewAndComplete(kind, list); isComplete || err != nil {
+		return err
+	}
 	// A block that enters an erased row again shares its change list with an older one. What no head has is erased after the fetch.
 	replaced, err := a.db.BesideReplaced(list.Root())
 	if err != nil {

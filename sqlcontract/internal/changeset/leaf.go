@@ -2,7 +2,6 @@ package changeset
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"iter"
@@ -117,10 +116,15 @@ func Encode[R Row](position uint64, rows []R) (objectstore.Leaf, error) {
 }
 
 // Decode checks a leaf, and returns its hashed part and its rows.
-func Decode[R Row](l objectstore.Leaf) (Leaf, []R, error) {
+func Decode[R Row](l objectstore.Leaf) (Leaf, []R, error) { return decode[R](l, true) }
+
+// Skim is Decode without comparing the values with their hashes.
+func Skim[R Row](l objectstore.Leaf) (Leaf, []R, error) { return decode[R](l, false) }
+
+func decode[R Row](l objectstore.Leaf, checksHashes bool) (Leaf, []R, error) {
 	fail := func(err error) (Leaf, []R, error) { return Leaf{}, nil, fmt.Errorf("decoding a change group: %w", err) }
-	var g Leaf
-	if err := wire.UnmarshalLimit(l.Data, &g, maxLeaf); err != nil {
+	g, err := parseLeaf(l.Data)
+	if err != nil {
 		return fail(err)
 	}
 	if len(g.Rows) == 0 {
@@ -140,9 +144,12 @@ func Decode[R Row](l objectstore.Leaf) (Leaf, []R, error) {
 		case len(r.OldHash)+len(r.NewHash) == 0:
 			return fail(errors.New("a row is listed that did not exist before or after"))
 		}
-		old, err1 := readValue(r.OldSize, r.OldHash, values[2*i])
-		new, err2 := readValue(r.NewSize, r.NewHash, values[2*i+1])
-		if err := cmp.Or(err1, err2); err != nil {
+		old, err := readValue(r.OldSize, r.OldHash, values[2*i], checksHashes)
+		if err != nil {
+			return fail(err)
+		}
+		new, err := readValue(r.NewSize, r.NewHash, values[2*i+1], checksHashes)
+		if err != nil {
 			return fail(err)
 		}
 		rows[i] = R{Key: r.Key, Old: old, New: new}
@@ -174,7 +181,7 @@ func erasableValues(beside []byte, n int) ([][]byte, error) {
 
 // readValue checks a value against its listed length and hash. It gives nil if the row does not
 // exist, and wire.Erased for an erased value.
-func readValue(size uint64, hash, value []byte) ([]byte, error) {
+func readValue(size uint64, hash, value []byte, checksHash bool) ([]byte, error) {
 	switch {
 	case size == 0 && len(hash) == 0 && len(value) == 0:
 		return nil, nil
@@ -182,7 +189,7 @@ func readValue(size uint64, hash, value []byte) ([]byte, error) {
 		return nil, errors.New("a value is marked neither as present nor as absent")
 	case len(value) == 0:
 		return wire.Erased(objectstore.Hash(hash)), nil
-	case uint64(len(value)) != size || prolly.HashValue(value) != objectstore.Hash(hash):
+	case uint64(len(value)) != size, checksHash && prolly.HashValue(value) != objectstore.Hash(hash):
 		return nil, errors.New("a value that is stored beside it has another hash than the listed one")
 	}
 	if _, mark := wire.ErasedHash(value); mark {
