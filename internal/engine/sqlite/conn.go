@@ -41,6 +41,8 @@ type Conn struct {
 	stmts  *Stmt     // linked list of open statements
 	owned  []uintptr // names, and method tables of virtual tables; freed after the database is closed
 	names  interned
+	texts  *recentTexts // nil until a callback gets a text
+	json   keptJSON
 	vfs    uintptr // a countingVFS, or 0
 	space  space
 
@@ -114,8 +116,12 @@ func (c *Conn) open(path string, o Options) error {
 		}
 		defer c.free(vfs)
 	}
+	journaling, err := c.journalVFSOver(vfs)
+	if err != nil {
+		return err
+	}
 	// NOMUTEX: a connection belongs to one goroutine at a time.
-	rc := sqlite3.Xsqlite3_open_v2(c.tls, name, c.out, flags|sqlite3.SQLITE_OPEN_NOMUTEX, vfs)
+	rc := sqlite3.Xsqlite3_open_v2(c.tls, name, c.out, flags|sqlite3.SQLITE_OPEN_NOMUTEX, journaling)
 	c.db = *deref[uintptr](c.out)
 	if rc != sqlite3.SQLITE_OK {
 		if c.db == 0 {
@@ -125,6 +131,9 @@ func (c *Conn) open(path string, o Options) error {
 	}
 	pin(&c.pinner, c)
 	sqlite3.Xsqlite3_extended_result_codes(c.tls, c.db, 1)
+	if err := c.wrapJSONEach(); err != nil {
+		return err
+	}
 	for _, s := range []struct{ op, value int32 }{
 		{sqlite3.SQLITE_DBCONFIG_DQS_DDL, 0},
 		{sqlite3.SQLITE_DBCONFIG_DQS_DML, 0},

@@ -29,6 +29,7 @@
 //   - Open sets these for good, before any statement is prepared: double-quoted strings off,
 //     DEFENSIVE on, TRUSTED_SCHEMA off, stable query plans (QPSG) on, STAT4 plans off, extended
 //     result codes on, load_extension off, temp_store in memory, mmap off, busy timeout 0 (2 s with a WAL).
+//   - If a caller moves temporary data to files, the first 4 MB of a statement journal still stay in memory.
 //   - Open also installs the preupdate hook. A DELETE without WHERE that was prepared before
 //     the hook would empty its table without reporting the rows. This package does not use
 //     SQLite's session extension: a session and a preupdate hook on one connection crash the

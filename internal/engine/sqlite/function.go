@@ -16,26 +16,6 @@ type function struct {
 	name   string
 	fn     func(args []any) (any, error)
 	pinner runtime.Pinner
-
-	// texts has the last short text of each of the first arguments. A constant comes again and again, and is copied only once.
-	texts [4]any
-}
-
-const maxKeptText = 128
-
-// arg returns argument i, whose sqlite3_value is v.
-func (f *function) arg(i uintptr, v uintptr) any {
-	if i >= uintptr(len(f.texts)) || Type(sqlite3.Xsqlite3_value_type(f.c.tls, v)) != Text {
-		return valueOf(f.c.tls, v)
-	}
-	text := textView(f.c.tls, v)
-	if len(text) > maxKeptText {
-		return string(text)
-	}
-	if last, ok := f.texts[i].(string); !ok || last != string(text) {
-		f.texts[i] = string(text)
-	}
-	return f.texts[i]
 }
 
 // CreateFunction defines or replaces the SQL function name with nArg arguments (-1: any
@@ -80,7 +60,7 @@ func functionCallback(tls *libc.TLS, ctx uintptr, argc int32, argv uintptr) {
 		}
 	}()
 	for i := range uintptr(argc) {
-		f.c.args = append(f.c.args, f.arg(i, *deref[uintptr](argv + i*ptrSize)))
+		f.c.args = append(f.c.args, f.c.callbackValue(*deref[uintptr](argv + i*ptrSize)))
 	}
 	v, err := f.fn(slices.Clip(f.c.args[base:]))
 	if err == nil {

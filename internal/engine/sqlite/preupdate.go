@@ -74,7 +74,7 @@ func (ch *Change) value(rc int32) any {
 		ch.c.setFailure(&Error{Code: Code(rc), Message: "reading a row change failed", Offset: -1})
 		return nil
 	}
-	return valueOf(ch.c.tls, *deref[uintptr](ch.c.out))
+	return ch.c.callbackValue(*deref[uintptr](ch.c.out))
 }
 
 // SetPreupdate calls fn before each insert, update or delete of a row, in their order, but not

@@ -7,11 +7,11 @@ import (
 	sqlite3 "modernc.org/sqlite/lib"
 )
 
-// countingVFS is the VFS of one connection: a copy of SQLite's own, which reserves space before a temporary file grows. It is in
+// countingVFS is the VFS of one connection: a copy of its journalVFS, which reserves space before a temporary file grows. It is in
 // C memory, and is not registered, so attached databases do not use it.
 type countingVFS struct {
 	sqlite3.Tsqlite3_vfs
-	base uintptr // SQLite's VFS
+	base uintptr // the journalVFS
 	conn uintptr
 }
 
@@ -47,8 +47,7 @@ func goFunc[T any](p uintptr) T { return *(*T)(unsafe.Pointer(&p)) }
 
 func vfsOpen(tls *libc.TLS, vfs, name, file uintptr, flags int32, outFlags uintptr) int32 {
 	v := deref[countingVFS](vfs)
-	open := goFunc[func(*libc.TLS, uintptr, uintptr, uintptr, int32, uintptr) int32](deref[sqlite3.Tsqlite3_vfs](v.base).FxOpen)
-	if rc := open(tls, v.base, name, file, flags, outFlags); rc != sqlite3.SQLITE_OK || name != 0 { // only temporary files have no name
+	if rc := openWith(tls, v.base, name, file, flags, outFlags); rc != sqlite3.SQLITE_OK || name != 0 { // only temporary files have no name
 		return rc
 	}
 	opened, at := deref[sqlite3.Tsqlite3_file](file), file+v.countedOffset()
@@ -75,7 +74,7 @@ func fileWrite(tls *libc.TLS, file, data uintptr, n int32, offset int64) int32 {
 		}
 		f.size = end
 	}
-	return goFunc[func(*libc.TLS, uintptr, uintptr, int32, int64) int32](base.FxWrite)(tls, file, data, n, offset)
+	return goFunc[fileIO](base.FxWrite)(tls, file, data, n, offset)
 }
 
 func fileClose(tls *libc.TLS, file uintptr) int32 {
