@@ -7,8 +7,6 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
-
-	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 )
 
 // Escape begins the text that stands for a value which is no cell: +Inf, -Inf, -0, or x and the hexadecimal bytes of a text that is not UTF-8, has
@@ -79,10 +77,45 @@ func Of(declared string) Type {
 	return Numeric
 }
 
-var numberText = lazyregexp.New(`^[\t-\r ]*[+-]?([0-9]+\.?[0-9]*|\.[0-9]+)([eE][+-]?[0-9]+)?[\t-\r ]*$`)
-
 // IsNumber reports whether SQLite reads a text as a number.
-func IsNumber(text string) bool { return numberText().MatchString(text) }
+func IsNumber(text string) bool {
+	whole, rest := cutDigits(trimSign(trimSpace(text)))
+	fraction := ""
+	if strings.HasPrefix(rest, ".") {
+		fraction, rest = cutDigits(rest[1:])
+	}
+	if whole == "" && fraction == "" {
+		return false
+	}
+	if rest == "" {
+		return true
+	}
+
+	if rest[0] != 'e' && rest[0] != 'E' {
+		return false
+	}
+	exponent, rest := cutDigits(trimSign(rest[1:]))
+	return exponent != "" && rest == ""
+}
+
+func trimSpace(text string) string {
+	return strings.TrimFunc(text, func(r rune) bool { return r == ' ' || '\t' <= r && r <= '\r' })
+}
+
+func trimSign(text string) string {
+	if text != "" && (text[0] == '+' || text[0] == '-') {
+		return text[1:]
+	}
+	return text
+}
+
+func cutDigits(text string) (digits, rest string) {
+	n := 0
+	for n < len(text) && '0' <= text[n] && text[n] <= '9' {
+		n++
+	}
+	return text[:n], text[n:]
+}
 
 // isWhole reports whether NUMERIC stores a REAL as an INTEGER.
 func isWhole(f float64) bool { return f == math.Trunc(f) && math.Abs(f) < 1<<63 }

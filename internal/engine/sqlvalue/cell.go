@@ -9,7 +9,7 @@ import (
 
 // Cell returns the cell for v, a SQL value or a cell. ok is false unless v is exactly what a column of the type t stores.
 func (t Type) Cell(v any) (cell any, ok bool) {
-	if v == nil || t.Kind == Any {
+	if v == nil || t.Kind == Any || t.keepsValue(v, Any) {
 		return v, true
 	}
 	cell = Canonical(t.Kind.Result(v))

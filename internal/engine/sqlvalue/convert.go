@@ -65,6 +65,14 @@ func convert(v any, declared Kind, to Type, place Conversion) (any, error) {
 	if v == nil || to.Kind == Any {
 		return v, nil
 	}
+	if to.keepsValue(v, declared) {
+		return v, nil
+	}
+	return convertFully(v, declared, to, place)
+}
+
+// convertFully is convert for a value that may change. v is not NULL, and the kind of to is not Any.
+func convertFully(v any, declared Kind, to Type, place Conversion) (any, error) {
 	if _, isReal := v.(float64); isReal && declared == Integer { // SQLite's sign of an overflow
 		return nil, outOfRange(nil, Integer)
 	}
@@ -117,9 +125,6 @@ func convert(v any, declared Kind, to Type, place Conversion) (any, error) {
 		return boxed(v, checkJSON(v.(string), JSON))
 	case JSONB:
 		return boxed(normalizeJSON(v.(string)))
-	}
-	if to.Kind == Date && (from == Text || from == Date) && IsDate(v.(string)) {
-		return v, nil
 	}
 	return convertTemporal(v.(string), from, to)
 }

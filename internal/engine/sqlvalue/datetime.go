@@ -40,17 +40,26 @@ func (m moment) timeOfDay() moment { return (m%day + day) % day }
 
 // format returns m as a value of the kind k, or an error if it is out of range.
 func (m moment) format(k Kind) (string, error) {
-	switch {
-	case m < firstMoment || m >= endMoment:
+	if m < firstMoment || m >= endMoment {
 		return "", unsupported(outOfRange(nil, k))
-	case k == Date:
-		return m.time().Format(time.DateOnly), nil
-	case k == Time:
-		return string(appendClock(make([]byte, 0, 16), int64(m))), nil
-	case k == Timestamp:
-		return m.time().Format("2006-01-02 15:04:05.999999"), nil
 	}
-	return m.time().Format("2006-01-02 15:04:05.999999-07"), nil
+	text := make([]byte, 0, 32)
+	if k == Time {
+		return string(appendClock(text, int64(m))), nil
+	}
+
+	year, month, dayOfMonth := m.time().Date()
+	text = append(appendPadded(text, int64(year), 4), '-')
+	text = append(appendPadded(text, int64(month), 2), '-')
+	text = appendPadded(text, int64(dayOfMonth), 2)
+	if k == Date {
+		return string(text), nil
+	}
+	text = appendClock(append(text, ' '), int64(m.timeOfDay()))
+	if k != Timestamp {
+		text = append(text, "+00"...)
+	}
+	return string(text), nil
 }
 
 // appendClock appends microseconds, which are not negative, as HH:MM:SS.FFFFFF without trailing zeros.

@@ -3,7 +3,6 @@ package sqlvalue
 import (
 	"cmp"
 	"errors"
-	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/decimal"
@@ -31,7 +30,7 @@ type aggregateState = interface {
 //
 // Each gives NULL if an argument is NULL.
 func Register(c Conn) error {
-	var types recentTypes
+	types := recentTypes{}
 	assign := func(args []any) (any, error) {
 		cell, err := types.convert(args, Assignment)
 		if e, ok := errors.AsType[*Error](err); ok {
@@ -89,24 +88,32 @@ func strict(fn func([]any) (any, error)) func([]any) (any, error) {
 }
 
 // recentTypes spares the parsing of the type names that a statement passes for each row.
-type recentTypes struct {
-	names [8]string
-	types [8]Type
-	next  int
-}
+type recentTypes map[string]Type
 
-func (r *recentTypes) of(arg any) Type {
+// Bounds of recentTypes, because a statement can pass any text as a name.
+const (
+	maxRecentTypes = 256
+	maxTypeName    = 32 // bytes
+)
+
+func (r recentTypes) of(arg any) Type {
 	name, _ := arg.(string)
-	i := slices.Index(r.names[:], name)
-	if i < 0 {
-		i, r.next = r.next, (r.next+1)%len(r.names)
-		r.names[i], r.types[i] = name, Of(name)
+	t, known := r[name]
+	if known {
+		return t
 	}
-	return r.types[i]
+	t = Of(name)
+	if len(r) == maxRecentTypes {
+		clear(r)
+	}
+	if len(name) <= maxTypeName {
+		r[name] = t
+	}
+	return t
 }
 
 // convert converts a value, whose type and new type follow it in args. Most amounts fit as they are, and then need no allocation.
-func (r *recentTypes) convert(args []any, place Conversion) (any, error) {
+func (r recentTypes) convert(args []any, place Conversion) (any, error) {
 	from, to := r.of(args[1]).Kind, r.of(args[2])
 	if text, ok := args[0].(string); ok && to.Kind == Decimal && (from == Decimal || from == Any) {
 		if d, err := decimal.Parse(text); err == nil && d.String() == text && to.holds(d) {
