@@ -34,13 +34,23 @@ func NamesIn(data []byte) (names []objectstore.Hash) {
 		if i < 0 || len(data) < i+1+digits {
 			return names
 		}
-		if i > 0 && '0' <= data[i-1] && data[i-1] <= '9' {
+		if i > 0 && '0' <= data[i-1] && data[i-1] <= '9' && isLowerHex(data[i+1:][:digits]) {
 			if name, err := objectstore.ParseHash(string(data[i+1:][:digits])); err == nil {
 				names = append(names, name)
 			}
 		}
 		data = data[i+1:]
 	}
+}
+
+// isLowerHex spares NamesIn the error of ParseHash for each date in the data.
+func isLowerHex(text []byte) bool {
+	for _, c := range text {
+		if (c < '0' || c > '9') && (c < 'a' || c > 'f') {
+			return false
+		}
+	}
+	return true
 }
 
 // FileType is the type of columns and parameters that name a file. SQLite gets TEXT.

@@ -45,3 +45,6 @@ func ReadBytes(data []byte) (b, rest []byte, err error) {
 	end := at + int(arg)
 	return data[at:end:end], data[end:], nil
 }
+
+// AppendUint appends one unsigned integer.
+func AppendUint(dst []byte, n uint64) []byte { return appendHead(dst, majorUint, n) }

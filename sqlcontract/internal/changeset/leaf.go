@@ -98,20 +98,23 @@ func Split[R Row](rows []R) iter.Seq[[]R] {
 
 // Encode makes one leaf with rows of the transaction at a position of its block.
 func Encode[R Row](position uint64, rows []R) (objectstore.Leaf, error) {
+	if len(rows) > wire.MaxElements {
+		return objectstore.Leaf{}, fmt.Errorf("encoding changes of transaction %d: %d rows, at most %d are allowed", position, len(rows), wire.MaxElements)
+	}
+
 	const maxHead = 5 // bytes before a CBOR array or byte string
 	size := slicesx.Sum(rows, func(r R) int { return 2*maxHead + len(rowset.Change(r).Old) + len(rowset.Change(r).New) })
 	beside := wire.AppendArray(make([]byte, 0, maxHead+size), 2*len(rows))
-	listed, hashes := make([]listedRow, len(rows)), make([]objectstore.Hash, 2*len(rows))
-	for i, row := range rows {
+	data := appendLeafHead(make([]byte, 0, encodedSize(rows)), position, len(rows))
+
+	var oldHash, newHash objectstore.Hash
+	for _, row := range rows {
 		r := rowset.Change(row)
-		listed[i].Key = r.Key
-		listed[i].OldSize, listed[i].OldHash = listValue(r.Old, &hashes[2*i])
-		listed[i].NewSize, listed[i].NewHash = listValue(r.New, &hashes[2*i+1])
+		listed := listedRow{Key: r.Key}
+		listed.OldSize, listed.OldHash = listValue(r.Old, &oldHash)
+		listed.NewSize, listed.NewHash = listValue(r.New, &newHash)
+		data = listed.appendTo(data)
 		beside = wire.AppendBytes(wire.AppendBytes(beside, r.Old), r.New)
-	}
-	data, err := wire.Marshal(Leaf{Transaction: position, Rows: listed})
-	if err != nil {
-		return objectstore.Leaf{}, fmt.Errorf("encoding changes of transaction %d: %w", position, err)
 	}
 	return objectstore.Leaf{Data: data, Beside: beside}, nil
 }
