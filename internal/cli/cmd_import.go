@@ -269,12 +269,18 @@ func (u *importUser) Confirm(present *repo.Repository, file *importer.File, acti
 	return err
 }
 
+// bulkImport is the number of loaded rows from which an import is bulk work, and so has a limit on its heap.
+const bulkImport = 1 << 16
+
 func (u *importUser) Load(load importer.Loader) (importer.Loaded, error) {
-	// The heap of a load is mostly large buffers without pointers, so more collections cost little and save a third of the memory.
-	defer gcpace.Set(40)()
 	a := u.a
 	bar := a.Progress("rows", u.rows)
-	loaded, err := load(func(rows int64) { bar.Set(int(rows), u.rows) })
+	loaded, err := load(func(rows int64) {
+		if rows >= bulkImport {
+			gcpace.Bulk()
+		}
+		bar.Set(int(rows), u.rows)
+	})
 	bar.End()
 	u.report.Loaded = loaded
 

@@ -2,6 +2,7 @@ package gcpace
 
 import (
 	"runtime"
+	"runtime/debug"
 	"runtime/metrics"
 	"testing"
 	"time"
@@ -15,16 +16,15 @@ func percent() uint64 {
 
 func TestDelayEnds(t *testing.T) {
 	t.Setenv("GOGC", "")
-	defer Set(100)()
-	for name, end := range map[string]func(){"a collection": runtime.GC, "Set": func() { Set(40)() }} {
-		if Delay(); percent() != startPercent {
-			t.Fatalf("the percentage is %d at the start", percent())
-		}
-		end()
-		for began := time.Now(); percent() != 100; time.Sleep(time.Millisecond) {
-			if time.Since(began) > time.Minute {
-				t.Fatalf("the percentage is %d after %s", percent(), name)
-			}
+	defer debug.SetGCPercent(debug.SetGCPercent(100))
+	if Delay(); percent() != startPercent {
+		t.Fatalf("the percentage is %d at the start", percent())
+	}
+
+	runtime.GC()
+	for began := time.Now(); percent() != 100; time.Sleep(time.Millisecond) {
+		if time.Since(began) > time.Minute {
+			t.Fatalf("the percentage is %d after a collection", percent())
 		}
 	}
 }

@@ -81,11 +81,15 @@ func (f *File) planChange(ctx context.Context, r *repo.Repository, o LoadOptions
 
 // widen refuses a value that its deployed column cannot hold, unless a wider DECIMAL can.
 func (f *File) widen(ctx context.Context, t *Table, change *Change) error {
+	if !slices.ContainsFunc(t.Columns, func(c Column) bool { return !c.storesAll() }) {
+		return nil
+	}
+
 	was, because, why := slices.Clone(t.Columns), make([]string, len(t.Columns)), ""
 	err := f.source.scan(t, func(at int64, row []cell) error {
 		for i, v := range row {
 			col := &t.Columns[i]
-			if _, err := col.store(v); err == nil {
+			if col.canStore(v) {
 				continue
 			}
 			unfit := fmt.Sprintf("%s: %s.%s is %s, which cannot hold %q", t.place(at), t.Name, col.Name, col.Described(), short(v.text))

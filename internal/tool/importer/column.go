@@ -34,10 +34,11 @@ type Column struct {
 	parsed   parsedType
 
 	// In dialect 2:
-	guess     *typeGuess // nil in dialect 1
-	shift     int        // the INTEGERs of a database count units of 10^-shift, so the source gives them a decimal point
-	generator string     // the clause that generates a key, if the file declares one
-	labels    []string   // of an enum
+	guess     *typeGuess    // nil in dialect 1
+	fitsAll   sqlvalue.Type // the deployed type, as long as it holds every value that was observed
+	shift     int           // the INTEGERs of a database count units of 10^-shift, so the source gives them a decimal point
+	generator string        // the clause that generates a key, if the file declares one
+	labels    []string      // of an enum
 }
 
 // parsedType spares parsing the name of a type for each value.
@@ -108,12 +109,32 @@ func digits(s string) bool {
 	return true
 }
 
+// converts tells whether the values of the column are those that convert returns.
+func (c *Column) converts() bool { return c.guess != nil && c.Scale == 0 && c.Type != "BLOB" }
+
+// storesAll tells whether the first reading of the file has shown that store takes all its values.
+func (c *Column) storesAll() bool {
+	if c.field == numberOfRow && c.From == "" {
+		return c.Type == "INTEGER" && c.Scale == 0
+	}
+	return c.converts() && c.fitsAll.Kind != sqlvalue.Any && c.fitsAll == c.parsedType()
+}
+
+// canStore tells whether store takes a value.
+func (c *Column) canStore(v cell) bool {
+	if v.kind != null && c.converts() {
+		return holds(c.parsedType(), v)
+	}
+	_, err := c.store(v)
+	return err == nil
+}
+
 // store converts a value of the file into the type of the column.
 func (c *Column) store(v cell) (any, error) {
 	switch {
 	case v.kind == null && !c.filled:
 		return nil, nil
-	case c.guess != nil && c.Scale == 0 && c.Type != "BLOB":
+	case c.converts():
 		value, err := convert(c.parsedType(), v)
 		if err != nil {
 			return nil, fmt.Errorf("%s cannot hold %q", c.Type, short(v.text))
@@ -152,6 +173,9 @@ func (c *Column) observe(v cell) {
 	c.seen.add(v)
 	if c.guess == nil {
 		return
+	}
+	if c.fitsAll.Kind != sqlvalue.Any && v.kind != null && !holds(c.fitsAll, v) {
+		c.fitsAll = sqlvalue.Type{}
 	}
 	if c.guess.add(v); v.kind == text && c.guess.form == sqlvalue.Decimal {
 		before, _ := split(strings.TrimPrefix(v.text, "-"))

@@ -14,11 +14,16 @@ import (
 // errUnfit means that a type cannot hold a value with the same meaning.
 var errUnfit = errors.New("the type cannot hold the value")
 
-var (
-	// moment matches a date of ISO 8601. Its groups are the time of day and the zone.
-	moment = lazyregexp.New(`^\d{4}-\d\d-\d\d(?:[ T]((?:[01]\d|2[0-3]):[0-5]\d(?::[0-5]\d(?:\.\d{1,6}0*)?)?) ?(Z|UTC|[-+]\d\d(?::?\d\d){0,2})?)?$`)
-	clock  = lazyregexp.New(`^\d\d?:[0-5]\d(:[0-5]\d(\.\d{1,6}0*)?)?$`)
-)
+var clock = lazyregexp.New(`^\d\d?:[0-5]\d(:[0-5]\d(\.\d{1,6}0*)?)?$`)
+
+// holds reports whether convert takes a value.
+func holds(t sqlvalue.Type, v cell) bool {
+	if v.kind != blob && t.Keeps(v.text) {
+		return true
+	}
+	_, err := convert(t, v)
+	return err == nil
+}
 
 // convert returns the cell of a type of dialect 2 that means the same as a value of the file. Unlike an assignment in SQL, it
 // never rounds or cuts a value, drops its time zone, or assumes one.
@@ -26,23 +31,21 @@ func convert(t sqlvalue.Type, v cell) (any, error) {
 	if (v.kind == blob) != (t.Kind == sqlvalue.Blob) {
 		return nil, errUnfit
 	}
+	if t.Keeps(v.text) {
+		return v.text, nil
+	}
 	switch t.Kind {
 	case sqlvalue.Blob:
 		return []byte(v.text), nil
-	case sqlvalue.Text:
-		if !t.Limited {
-			return v.text, nil
-		}
 	case sqlvalue.Integer, sqlvalue.Decimal:
 		return convertNumber(t, v)
 	case sqlvalue.Real:
 		return convertReal(v)
 	case sqlvalue.Date, sqlvalue.Timestamp, sqlvalue.TimestampTZ:
-		if sqlvalue.IsDate(v.text) && t.Kind != sqlvalue.TimestampTZ {
-			break
-		}
-		found := moment().FindStringSubmatch(v.text)
-		if found == nil || (found[2] != "") != (t.Kind == sqlvalue.TimestampTZ) || t.Kind == sqlvalue.Date && strings.Trim(found[1], "0:.") != "" {
+		timeOfDay, zone, ok := splitMoment(v.text)
+		zoneFits := (zone != "") == (t.Kind == sqlvalue.TimestampTZ)
+		losesTime := t.Kind == sqlvalue.Date && strings.Trim(timeOfDay, "0:.") != ""
+		if !ok || !zoneFits || losesTime {
 			return nil, errUnfit
 		}
 	case sqlvalue.Time:

@@ -15,7 +15,7 @@
 //   - Column.store converts the values, and Table.fit adapts that to a deployed contract. File.planChange
 //     finds the columns that this contract must add or widen.
 //   - File.plan decides whether the table has the row already, by its key (byKey) or by its values (byValues).
-//   - sender sends it.
+//   - sender sends it, while another goroutine executes the calls before it.
 //
 // The definitions in a dump of PostgreSQL go to the parser and the translator of the SQL port. In dialect 2, dumpSource.addRules adds the checks,
 // defaults, generated columns, indexes and views that these can translate, and that all rows of the dump obey.

@@ -22,13 +22,13 @@ var (
 
 // formOf returns the kind of value that a text is written as.
 func formOf(s string) sqlvalue.Kind {
-	found := moment().FindStringSubmatch(s)
+	timeOfDay, zone, isMoment := splitMoment(s)
 	switch {
-	case found != nil && found[2] != "":
+	case zone != "":
 		return sqlvalue.TimestampTZ
-	case found != nil && found[1] != "":
+	case timeOfDay != "":
 		return sqlvalue.Timestamp
-	case found != nil:
+	case isMoment:
 		return sqlvalue.Date
 	case strings.EqualFold(s, "true"), strings.EqualFold(s, "false"):
 		return sqlvalue.Boolean
@@ -92,21 +92,22 @@ func (g *typeGuess) add(v cell) {
 	if v.kind == null || v.kind == text && g.holds == (sqlvalue.Type{Kind: sqlvalue.Text}) {
 		return
 	}
-	if g.holds.Kind != sqlvalue.Any {
-		if _, err := convert(g.holds, v); err != nil {
-			wide, ok := widened(g.holds, v)
-			if g.holds, g.beyond = wide, v.text; !ok {
-				g.holds = sqlvalue.Type{}
-			}
+	if g.holds.Kind != sqlvalue.Any && !holds(g.holds, v) {
+		wide, ok := widened(g.holds, v)
+		if g.holds, g.beyond = wide, v.text; !ok {
+			g.holds = sqlvalue.Type{}
 		}
 	}
-	if v.kind != text || g.form == sqlvalue.Text || g.declared.Kind == sqlvalue.Text || g.form == sqlvalue.Date && sqlvalue.IsDate(v.text) {
+	if v.kind != text || g.form == sqlvalue.Text || g.declared.Kind == sqlvalue.Text {
+		return
+	}
+	if g.form != sqlvalue.Any && (sqlvalue.Type{Kind: g.form}).Keeps(v.text) {
 		return
 	}
 	form := formOf(v.text)
 	if form == sqlvalue.Text && g.form == sqlvalue.Any {
 		g.form = form
-	} else if _, err := convert(sqlvalue.Type{Kind: form}, v); err != nil || form != cmp.Or(g.form, form) {
+	} else if !holds(sqlvalue.Type{Kind: form}, v) || form != cmp.Or(g.form, form) {
 		g.form, g.odd = sqlvalue.Text, new(v.text)
 	} else {
 		g.form = form

@@ -1,12 +1,9 @@
 package importer
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto"
-	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"iter"
@@ -15,11 +12,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
-	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -232,6 +227,7 @@ func chargesForLimit(r *repo.Repository, branch string) (bool, error) {
 func (s *sender) table(ctx context.Context, t *Table) error {
 	c, n, next := call{table: t}, -1, t.Plan.next
 	var lines []byte // as JSON; the lines of the call each come after a comma
+	var line []byte
 	flush := func() error {
 		if c.rows == 0 {
 			return nil
@@ -262,7 +258,7 @@ func (s *sender) table(ctx context.Context, t *Table) error {
 		case t.Counted():
 			row[0], next = next, next+1
 		}
-		line := toJSON(row)
+		line = appendJSON(line[:0], row)
 		if len(line) > limitsOf(s.file.Draft.Dialect).call { // too long for load_T
 			args := map[string]any{}
 			for i, v := range row {
@@ -360,25 +356,4 @@ func (s *sender) count(change func(l *Loaded)) {
 	if l := s.loaded; s.Progress != nil {
 		s.Progress(s.sent + l.Repeated + l.Skipped)
 	}
-}
-
-// toJSON gives a row as a JSON array, with BLOBs in hex. DECIMALs and REALs are texts, which no reader of JSON rounds.
-func toJSON(row []any) []byte {
-	cells := slices.Clone(row)
-	for i, v := range cells {
-		switch v := v.(type) {
-		case nil, int64, bool, string:
-		case []byte:
-			cells[i] = hex.EncodeToString(v)
-		case decimal.Decimal:
-			cells[i] = v.String()
-		default:
-			cells[i] = sqlvalue.CellText(v)
-		}
-	}
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false) // fewer bytes
-	_ = e.Encode(cells)    // texts, numbers and null can always be written
-	return bytes.TrimSpace(b.Bytes())
 }

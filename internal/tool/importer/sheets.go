@@ -168,6 +168,7 @@ func (s *sheetSource) columns(d *Draft, t *Table, kept *sqlcontract.Table) error
 		}
 		if c.stated = s.statedType(t, &c); deployed != nil && !s.retypes(t, &c, *deployed) {
 			want = sqlvalue.Of(deployed.Type)
+			c.fitsAll = want
 			want.Scale = max(want.Scale, units.Scale(kept.Name, deployed.Name))
 		}
 		if err := c.findNotation(d, t, cmp.Or(want, c.stated)); err != nil {
