@@ -15,6 +15,9 @@ import (
 // maxRow is the length of a row in bytes. It has room for the longest value in hexadecimal digits.
 const maxRow = 64 << 20
 
+// usualRow is the length of a row in bytes up to which reading it needs no new buffer.
+const usualRow = 4 << 10
+
 var errTooLong = pgvalue.Errorf("54000", "a row of COPY can have at most %d bytes", maxRow)
 
 func malformed(format string, args ...any) error { return pgvalue.Errorf("22P04", format, args...) }
@@ -27,10 +30,19 @@ type Reader struct {
 	in      *bufio.Reader
 	newline string // how the first line has ended
 	ended   bool   // by the end marker
+
+	special [256]bool // the bytes that readLine must look at
+	line    []byte    // a buffer that readLine uses again
 }
 
 // NewReader returns a reader of the format.
-func (f *Format) NewReader(in io.Reader) *Reader { return &Reader{format: f, in: bufio.NewReader(in)} }
+func (f *Format) NewReader(in io.Reader) *Reader {
+	r := &Reader{format: f, in: bufio.NewReader(in), line: make([]byte, 0, usualRow)}
+	for _, b := range []byte{'\n', '\r', '\\', f.quote, f.escape} {
+		r.special[b] = true
+	}
+	return r
+}
 
 // Read returns the next row. It returns io.EOF when it has read the whole stream. If fields are missing, it returns the others with the error.
 func (r *Reader) Read() ([][]byte, error) {
@@ -60,10 +72,14 @@ func (r *Reader) Read() ([][]byte, error) {
 	return r.Read()
 }
 
-// readLine returns the text of a row without its line break.
+// readLine returns the text of a row without its line break. It is valid until the next call.
 func (r *Reader) readLine() (line []byte, err error) {
 	f, quoted, escaped := r.format, false, false
+	line = r.line
 	for !r.ended {
+		if !escaped {
+			line = r.appendOrdinary(line)
+		}
 		b, err := r.in.ReadByte()
 		switch {
 		case err == io.EOF && len(line) > 0:
@@ -93,6 +109,18 @@ func (r *Reader) readLine() (line []byte, err error) {
 	}
 	_, err = io.Copy(io.Discard, r.in)
 	return nil, cmp.Or(err, io.EOF)
+}
+
+// appendOrdinary moves the buffered bytes before the next special one to a line, as far as that has room.
+func (r *Reader) appendOrdinary(line []byte) []byte {
+	buffered, _ := r.in.Peek(min(r.in.Buffered(), maxRow-len(line))) // these bytes are there
+	n := 0
+	for n < len(buffered) && !r.special[buffered[n]] {
+		n++
+	}
+	line = append(line, buffered[:n]...)
+	_, _ = r.in.Discard(n)
+	return line
 }
 
 // endLine reads the rest of a line break. All lines must end alike.

@@ -46,7 +46,8 @@ func (s *session) copy(p pgsql.Parsed, n *ast.CopyStmt) (*pgclient.Result, error
 	}
 	table, list := pgsql.Quote(r.Schema)+"."+pgsql.Quote(r.Name), strings.Join(slicesx.Map(namesOf(columns), pgsql.Quote), ", ")
 	if n.IsFrom {
-		return s.copyFrom(n, &loader{session: s, table: r, columns: columns, insert: "INSERT INTO " + table + " (" + list + ") OVERRIDING SYSTEM VALUE VALUES "})
+		insert := inserter{head: "INSERT INTO " + table + " (" + list + ") OVERRIDING SYSTEM VALUE VALUES ", columns: columns}
+		return s.copyFrom(n, &loader{session: s, table: r, columns: columns, insert: insert})
 	}
 	q, err := s.queryOf("SELECT " + list + " FROM " + table)
 	if err != nil {
@@ -159,10 +160,9 @@ type loader struct {
 	session *session
 	table   *pgsql.Relation
 	columns []pgsql.Column
-	insert  string // the statement up to its rows
+	insert  inserter
 	data    batchReader
 
-	query   *query // of the last batch
 	cells   []any
 	size    int
 	written int
@@ -193,30 +193,18 @@ func (l *loader) add(fields [][]byte, format int16) error {
 	return nil
 }
 
-func (l *loader) flush() (err error) {
+func (l *loader) flush() error {
 	if len(l.cells) == 0 {
 		return nil
 	}
-	if l.query == nil || len(l.query.translated.Params) != len(l.cells) {
-		if l.query, err = l.session.queryOf(l.insert + placeholders(len(l.cells), len(l.columns))); err != nil {
-			return err
-		}
+	q, args, err := l.insert.statementFor(l.session, l.cells)
+	if err != nil {
+		return err
 	}
-	_, written, err := l.session.run(l.query, l.cells)
+	_, written, err := l.session.run(q, args)
 	l.cells, l.size, l.written = l.cells[:0], 0, l.written+written
 	l.data.memory.Release()
 	l.session.client.Progress()
 	fairshare.Pause(l.session.client.Context())
 	return err
-}
-
-// placeholders returns ($1, $2), ($3, $4) for four values in two columns.
-func placeholders(values, columns int) string {
-	var rows, row []string
-	for i := range values {
-		if row = append(row, fmt.Sprint("$", i+1)); len(row) == columns {
-			rows, row = append(rows, "("+strings.Join(row, ", ")+")"), nil
-		}
-	}
-	return strings.Join(rows, ", ")
 }

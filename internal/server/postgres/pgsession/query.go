@@ -33,13 +33,13 @@ type query struct {
 // environment is what a translation depends on.
 type environment struct{ database, contracts, settings string }
 
-// queryOf translates a statement that the session has written itself.
-func (s *session) queryOf(sql string) (*query, error) {
+// queryOf translates a statement that the session has written itself. params are the OIDs of its parameters, as in query.
+func (s *session) queryOf(sql string, params ...uint32) (*query, error) {
 	list, err := pgsql.Parse(sql)
 	if err != nil {
 		return nil, err
 	}
-	q := &query{Parsed: list[0]}
+	q := &query{Parsed: list[0], params: params}
 	return q, s.translate(q)
 }
 
