@@ -31,6 +31,9 @@ type Options struct {
 	BoundTemporary bool
 }
 
+// exclusiveVFS is SQLite's VFS for Options.Exclusive.
+const exclusiveVFS = "unix-excl"
+
 // Conn is one connection to a database. Only one goroutine may use it at a time.
 type Conn struct {
 	memory
@@ -43,6 +46,8 @@ type Conn struct {
 	names  interned
 	vfs    uintptr // a countingVFS, or 0
 	space  space
+	origin *origin // nil before CheckpointAfter
+	fork   *fork   // nil unless the main database is one
 
 	charge              *charge // nil unless it works for a client, see Charge
 	preparing, stepping bool    // SQLite is compiling or running a statement
@@ -108,8 +113,14 @@ func (c *Conn) open(path string, o Options) error {
 		flags = sqlite3.SQLITE_OPEN_READONLY
 	}
 	var vfs uintptr // the default
-	if o.Exclusive && runtime.GOOS != "windows" {
-		if vfs, err = c.newString("unix-excl"); err != nil {
+	if c.fork = findFork(path); c.fork != nil {
+		registered, err := registeredForkVFS()
+		if err != nil {
+			return err
+		}
+		vfs = deref[forkVFS](registered).FzName
+	} else if o.Exclusive && runtime.GOOS != "windows" {
+		if vfs, err = c.newString(exclusiveVFS); err != nil {
 			return err
 		}
 		defer c.free(vfs)
@@ -194,8 +205,14 @@ func (c *Conn) Close() error {
 	for c.stmts != nil {
 		c.stmts.finalize()
 	}
+	if c.origin != nil {
+		c.origin.close()
+	}
 	var err error
 	if c.db != 0 {
+		if c.fork != nil { // nobody will read its pages again
+			err = c.config(sqlite3.SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1)
+		}
 		if rc := sqlite3.Xsqlite3_close_v2(c.tls, c.db); rc != sqlite3.SQLITE_OK {
 			err = c.fail(rc)
 		}

@@ -31,15 +31,15 @@ func (c *Conn) boundTemporary() error {
 	db := deref[sqlite3.Tsqlite3](c.db)
 	v := deref[countingVFS](c.vfs)
 	*v = countingVFS{Tsqlite3_vfs: *deref[sqlite3.Tsqlite3_vfs](db.FpVfs), base: db.FpVfs, conn: address(c)}
-	v.FszOsFile = int32(v.countedOffset() + unsafe.Sizeof(countedFile{}))
+	v.FszOsFile = int32(afterFile(v.base) + unsafe.Sizeof(countedFile{}))
 	v.FxOpen = cFunc(vfsOpen)
 	db.FpVfs = c.vfs
 	return c.Exec("PRAGMA temp_store=FILE")
 }
 
-// countedOffset returns where the countedFile of a file begins.
-func (v *countingVFS) countedOffset() uintptr {
-	return (uintptr(deref[sqlite3.Tsqlite3_vfs](v.base).FszOsFile) + 7) &^ 7
+// afterFile returns the first aligned offset after the structure that a VFS has for an open file.
+func afterFile(vfs uintptr) uintptr {
+	return (uintptr(deref[sqlite3.Tsqlite3_vfs](vfs).FszOsFile) + 7) &^ 7
 }
 
 // goFunc is the inverse of cFunc.
@@ -51,7 +51,7 @@ func vfsOpen(tls *libc.TLS, vfs, name, file uintptr, flags int32, outFlags uintp
 	if rc := open(tls, v.base, name, file, flags, outFlags); rc != sqlite3.SQLITE_OK || name != 0 { // only temporary files have no name
 		return rc
 	}
-	opened, at := deref[sqlite3.Tsqlite3_file](file), file+v.countedOffset()
+	opened, at := deref[sqlite3.Tsqlite3_file](file), file+afterFile(v.base)
 	f := deref[countedFile](at)
 	*f = countedFile{Tsqlite3_io_methods: *deref[sqlite3.Tsqlite3_io_methods](opened.FpMethods), base: opened.FpMethods, conn: v.conn}
 	f.FiVersion = 1 // without memory mapping, a file grows only by writes

@@ -295,6 +295,12 @@ const (
 	GE Operator = sqlite3.SQLITE_INDEX_CONSTRAINT_GE
 )
 
+// The LIMIT and OFFSET of a query on one virtual table appear as constraints, whose Column means nothing.
+const (
+	RowLimit  Operator = sqlite3.SQLITE_INDEX_CONSTRAINT_LIMIT
+	RowOffset Operator = sqlite3.SQLITE_INDEX_CONSTRAINT_OFFSET
+)
+
 // Constraint is a condition of a WHERE clause: Column Op value.
 type Constraint struct {
 	Column    int // from 0; -1 is the rowid
