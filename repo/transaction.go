@@ -302,7 +302,7 @@ func (t *Transaction) read(ctx context.Context, r *Repository, sql string, args 
 
 // inWorkspace runs fn on a workspace that has the transaction's changes.
 func (t *Transaction) inWorkspace(r *Repository, fn func(*sqlcontract.Workspace) error) error {
-	return r.pipeline.Scratch().WithWorkspace(t.begun, func(w *sqlcontract.Workspace) error {
+	return r.pipeline.Scratch().WithWorkspace(t.begun, t.Branch, func(w *sqlcontract.Workspace) error {
 		if w.Has(t.state, t.log) {
 			return fn(w)
 		}
@@ -311,7 +311,7 @@ func (t *Transaction) inWorkspace(r *Repository, fn func(*sqlcontract.Workspace)
 		if err := cmp.Or(err1, err2); err != nil {
 			return err
 		}
-		from, _, _ := r.pipeline.Head(rec.ID, r.slow) // without it, the workspace builds its files
+		from := r.pipeline.Origin(rec.ID, r.slow)
 		block := sqlcontract.Block{Parent: t.state, Branch: rec.ID, Number: uint64(at.Number) + 1, Time: max(at.Time, t.created.UnixMilli()), Engine: t.engine}
 		if err := w.MoveTo(block, t.log, from); err != nil {
 			return err

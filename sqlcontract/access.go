@@ -2,6 +2,7 @@ package sqlcontract
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -111,20 +112,35 @@ func mayHaveReadRules(source string) bool {
 	return strings.Contains(rest, "RULE")
 }
 
-// states is Engine.states, with the tree's files as the index for a restricted reader. A Workspace changes its files without the lock,
-// and perhaps while the rows of a query are still read.
+// states is Engine.states with the indexes of the tree or its origin. A Workspace changes its files without the lock, and perhaps while
+// the rows of a query are still read, so they are no index for a restricted reader.
 func (t *Tree) states(a *Access) query.States {
 	states := t.engine.states()
-	if a != nil && t.dir != "" && !t.unstored {
-		states.Index = t.search
+	origin := t.origin()
+	if origin == nil {
+		return states
+	}
+
+	forks := stateForks{origin, t.engine}
+	states.Forks = forks
+	if a != nil && !t.unstored {
+		states.Index = forks.search
 	}
 	return states
 }
 
-// search is an [access.Index] on the committed state.
-func (t *Tree) search(ctx context.Context, s access.Search) (state *prolly.Map, steps int64, err error) {
-	states := t.engine.states()
-	states.Index = t.search // for the subqueries of rules
+// search is an [access.Index]. It prefers a file with the wanted state, and otherwise reads the committed state of the origin.
+func (f stateForks) search(ctx context.Context, s access.Search) (state *prolly.Map, steps int64, err error) {
+	t, states := f.origin, f.engine.states()
+	states.Forks, states.Index = f, f.search // for the subqueries of rules
+	if s.State != t.Root() {
+		wanted := states.At(s.State)
+		steps, err = states.SearchForks(ctx, wanted, s)
+		if !errors.Is(err, query.ErrNoFork) {
+			return wanted.Map(), steps, err
+		}
+	}
+
 	steps, err = states.Search(ctx, s, func(open func(query.Source) error) error {
 		t.mu.Lock()
 		defer t.mu.Unlock()

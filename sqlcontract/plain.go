@@ -44,6 +44,10 @@ func (e *Engine) CompilePlain(name, source string) (*plaindb.Schema, error) {
 
 // CopyPlain copies the tree's file of a plain database to a new path, and returns the version that the copy has. That is faster than writing its rows.
 func (t *Tree) CopyPlain(s *plaindb.Schema, path string) (v plaindb.Version, err error) {
+	if origin := t.origin(); origin != nil && t.dir == "" {
+		return origin.CopyPlain(s, path)
+	}
+
 	c, err := t.engine.Compile(s.Name, s.Source)
 	if err != nil || t.dir == "" {
 		return v, cmp.Or(err, ErrBusy)

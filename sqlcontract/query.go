@@ -32,6 +32,13 @@ func (t *Tree) QueryAt(ctx context.Context, root objectstore.Hash, past Past, sq
 		}
 	}
 	now := func() *query.Stored { return t.engine.states().At(cmp.Or(root, t.Root())) }
+	if t.dir == "" {
+		if err := t.MoveTo(root); err != nil && past.Access == nil {
+			return nil, err
+		}
+		return t.states(past.Access).Query(ctx, now(), past, sql, args...)
+	}
+
 	rows, err := t.query(ctx, root, now, past, sql, args)
 	if past.Access != nil && errors.Is(err, ErrBusy) { // the tree is still an index for the tables that read rules filter
 		return t.states(past.Access).Query(ctx, now(), past, sql, args...)

@@ -2,10 +2,8 @@ package sqlcontract
 
 import (
 	"cmp"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
-	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -100,18 +98,19 @@ func (h *headState) Attach(conn *sqlite.Conn, name, sql string) (ok bool, err er
 	}
 	db, err := h.tree.ready(c)
 	if err == nil {
-		err = conn.Exec("ATTACH " + quoteText(db.path) + " AS " + aergosql.Name(name))
+		err = conn.Attach(db.path, name)
 	}
 	return err == nil, err
 }
 
-// hasFile tells whether the file of a contract can serve queries. That of a plain database cannot while a full-text index is stale.
-func (h *headState) hasFile(c *Contract) bool {
+// hasFile tells whether the file of a contract can serve queries.
+func (h *headState) hasFile(c *Contract) bool { return fileCanServe(c, h.tree.state) }
+
+// fileCanServe is false for a system contract, and for a plain database while a full-text index is stale.
+func fileCanServe(c *Contract, state *prolly.Map) bool {
 	if c.Plain() == nil {
 		return !IsSystem(c.Name)
 	}
-	stale, err := plaindb.Version{Schema: c.Plain(), Rows: h.tree.state}.Stale()
+	stale, err := plaindb.Version{Schema: c.Plain(), Rows: state}.Stale()
 	return len(stale) == 0 && err == nil // reading the state map meets the error again
 }
-
-func quoteText(s string) string { return "'" + strings.ReplaceAll(s, "'", "''") + "'" }

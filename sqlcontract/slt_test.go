@@ -277,7 +277,7 @@ func (s *sltState) Attach(conn *sqlite.Conn, name, _ string) (bool, error) {
 	if name != "plain" {
 		return false, nil // an alias or a table
 	}
-	return true, conn.Exec("ATTACH " + quoteText(s.run.path) + " AS plain")
+	return true, conn.Attach(s.run.path, "plain")
 }
 
 func (s *sltState) Contract(string) (*Contract, error) { return nil, nil }
@@ -305,3 +305,5 @@ func (b *sltBatch) stateOf(c *Contract, table string) (list [][]any) {
 	}
 	return list
 }
+
+func quoteText(s string) string { return "'" + strings.ReplaceAll(s, "'", "''") + "'" }

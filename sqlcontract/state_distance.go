@@ -17,7 +17,6 @@ const maxNearRows = 100
 // Near tells whether a tree moves quickly from one state to the other: they have the same contracts,
 // and few rows differ.
 func (e *Engine) Near(a, b objectstore.Hash) (bool, error) {
-	errFar := errors.New("far")
 	from, to := prolly.Load(e.nodes, a), prolly.Load(e.nodes, b)
 	contracts, seen := statetable.ContractPrefix(systemContract), statetable.ContractPrefix(systemSeen)
 	rows := 0

@@ -19,6 +19,11 @@ func (t *Tree) reader(name string) (*database, error) {
 		return nil, ir.NoContractError(name)
 	}
 	committed := t.open[name]
+	if origin := t.originLocked(); origin != nil && t.dir == "" && committed == nil && !t.unstored {
+		if db, err := (stateForks{origin, t.engine}).snapshot(d.contract, t.state.Root()); db != nil || err != nil {
+			return db, err
+		}
+	}
 	if committed == nil || !committed.lent {
 		return t.ready(d.contract)
 	}

@@ -63,7 +63,7 @@ func (w *Workspace) Has(state objectstore.Hash, log rowset.Log) bool {
 	return w.block.Parent == state && w.log == log && log != (rowset.Log{}) // without changes, it may have the block of another transaction
 }
 
-// MoveTo brings the workspace to the parent state of a block, and the changes of a log. It copies the files that it lacks from a tree, which may be nil.
+// MoveTo brings the workspace to the parent state of a block, and the changes of a log. It forks the files that it lacks from a tree, which may be nil.
 func (w *Workspace) MoveTo(b Block, log rowset.Log, from *Tree) (err error) {
 	state := prolly.Load(w.tree.engine.nodes, b.Parent)
 	changes, undo := w.log.Since(log)
@@ -84,7 +84,8 @@ func (w *Workspace) MoveTo(b Block, log rowset.Log, from *Tree) (err error) {
 		err = errors.Join(err, w.rollback())
 	}
 	if err == nil {
-		w.tree.state, w.tree.from, w.block, w.log = state, from, b, log
+		w.tree.state, w.block, w.log = state, b, log
+		err = w.tree.ForkFrom(from)
 	}
 	return err
 }

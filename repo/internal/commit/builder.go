@@ -362,5 +362,8 @@ func (b *Builder) Abort() {
 func (b *Builder) end(treeErr error) {
 	b.ended = true
 	b.p.returnTree(b.lane, treeErr != nil)
+	if treeErr != nil && b.spec.Preview {
+		b.p.scratch.dropPreviewTree()
+	}
 	b.unlock()
 }

@@ -24,7 +24,8 @@ type lane struct {
 	visibleHead objectstore.Hash
 }
 
-// previewLane is a pseudo-branch with its own lock and working tree, so that previews do not block calls.
+// previewLane is a pseudo-branch with its own lock, so that previews do not block calls. It has a working tree only if trees are in
+// memory, and otherwise uses that of Scratch.
 var previewLane = branch.ID(objectstore.Sum(objectstore.KindMergeRequest, nil))
 
 // SourceLane is a pseudo-branch for WithTree, on which a validator executes the sources of merges without delaying its own branch.

@@ -46,7 +46,6 @@ type Pipeline struct {
 	slotsFreed        atomic.Uint64 // counts the blocks that have given up a slot
 	verifySinglyUntil atomic.Int64  // in ms, see verify
 	promises          promiseCounter
-	provisionalOn     atomic.Pointer[branch.ID] // the last branch that a preview has seen with provisional blocks
 
 	mu         sync.Mutex // guards the following fields, and some of each lane
 	lanes      map[branch.ID]*lane
@@ -72,7 +71,6 @@ func New(c Config) *Pipeline {
 func (p *Pipeline) Close() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.leaveProvisionalStates()
 	errs := []error{p.scratch.clear()}
 	for _, l := range p.trees {
 		errs = append(errs, l.closeTree())

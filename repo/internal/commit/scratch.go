@@ -19,7 +19,7 @@ const scratchDir = "open"
 // maxWorkspaces is the number of workspaces from which a transaction takes that of another one, which then has to write its rows again.
 const maxWorkspaces = 4
 
-// Scratch has the files in which open transactions run. They are copies, and end with the working trees.
+// Scratch has the files in which open transactions and previews run. They are forks of the working trees, and end with them.
 type Scratch struct {
 	p *Pipeline
 
@@ -29,13 +29,17 @@ type Scratch struct {
 	idle   []*workspace // the least recently used first
 	shared map[any]io.Closer
 	era    int // counts the calls of clear
+
+	previews   *sqlcontract.Tree // nil until it is needed; only the holder of previewLane uses it
+	previewDir string
 }
 
 type workspace struct {
 	*sqlcontract.Workspace
-	dir  string
-	user any // nil: none
-	era  int
+	dir    string
+	user   any    // nil: none
+	branch string // of its last user
+	era    int
 }
 
 func (w *workspace) close() error { return errors.Join(w.Close(), os.RemoveAll(w.dir)) }
@@ -67,23 +71,24 @@ func (s *Scratch) newDir() (string, error) {
 	return os.MkdirTemp(s.dir, "")
 }
 
-// WithWorkspace runs fn on a workspace, if possible on the one that the same user had last.
-func (s *Scratch) WithWorkspace(user any, fn func(*sqlcontract.Workspace) error) error {
-	w, err := s.take(user)
+// WithWorkspace runs fn on a workspace, if possible on the one that the same user had last, or else on one of the same branch.
+func (s *Scratch) WithWorkspace(user any, branch string, fn func(*sqlcontract.Workspace) error) error {
+	w, err := s.take(user, branch)
 	if err != nil {
 		return fmt.Errorf("making the files of a transaction: %w", err)
 	}
 	err = fn(w.Workspace)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if w.user = user; w.era != s.era || len(s.idle) > maxWorkspaces {
+	w.user, w.branch = user, branch
+	if w.era != s.era || len(s.idle) > maxWorkspaces {
 		return errors.Join(err, w.close())
 	}
 	s.idle = append(s.idle, w)
 	return err
 }
 
-func (s *Scratch) take(user any) (w *workspace, err error) {
+func (s *Scratch) take(user any, branch string) (w *workspace, err error) {
 	if err := s.prepare(); err != nil {
 		return nil, err
 	}
@@ -91,6 +96,9 @@ func (s *Scratch) take(user any) (w *workspace, err error) {
 	defer s.mu.Unlock()
 	i := s.indexOf(user)
 	if i < 0 {
+		i = s.lastIndex(func(w *workspace) bool { return w.user == nil && w.branch == branch })
+	}
+	if i < 0 && len(s.idle) >= maxWorkspaces {
 		i = s.indexOf(nil)
 	}
 	if i >= 0 || len(s.idle) >= maxWorkspaces {
@@ -111,11 +119,45 @@ func (s *Scratch) take(user any) (w *workspace, err error) {
 
 // indexOf returns the newest idle workspace of a user, or -1.
 func (s *Scratch) indexOf(user any) int {
+	return s.lastIndex(func(w *workspace) bool { return w.user == user })
+}
+
+func (s *Scratch) lastIndex(matches func(*workspace) bool) int {
 	i := len(s.idle) - 1
-	for i >= 0 && s.idle[i].user != user {
+	for i >= 0 && !matches(s.idle[i]) {
 		i--
 	}
 	return i
+}
+
+// previewTree returns the tree in which previews run.
+func (s *Scratch) previewTree() (_ *sqlcontract.Tree, err error) {
+	if err := s.prepare(); err != nil {
+		return nil, err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.previews != nil {
+		return s.previews, nil
+	}
+
+	if s.previewDir, err = s.newDir(); err != nil {
+		return nil, fmt.Errorf("making the files of a preview: %w", err)
+	}
+	l := s.p.ledger
+	s.previews, err = sqlcontract.OpenTree(sqlcontract.Options{Engine: l.Engine(), Ledger: l.ID(), Owner: l.Owner(), Dir: s.previewDir})
+	return s.previews, err
+}
+
+// dropPreviewTree deletes that tree after it has failed. The next preview gets a new one.
+func (s *Scratch) dropPreviewTree() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.previews != nil {
+		_ = s.previews.Close()         // only a cache
+		_ = os.RemoveAll(s.previewDir) // clear tries again
+		s.previews = nil
+	}
 }
 
 // Forget makes the workspace of a user free for others.
@@ -177,6 +219,9 @@ func (s *Scratch) clear() (err error) {
 	}
 	for _, object := range s.shared {
 		err = errors.Join(err, object.Close())
+	}
+	if s.previews != nil {
+		err, s.previews = errors.Join(err, s.previews.Close()), nil
 	}
 	_ = os.RemoveAll(s.dir) // on Windows a session may still have a file open, which the next process deletes
 	_ = s.temp.Remove()     // likewise

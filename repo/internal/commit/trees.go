@@ -62,7 +62,7 @@ func (p *Pipeline) borrowTree(l *lane, head objectstore.Hash, slow func(why stri
 	return p.treeLocked(l, donor)
 }
 
-// showHead makes queries read the new head of a branch. They read the state map while the working tree has another state.
+// showHead makes queries read the new head of a branch. They read the state map or a fork while the working tree has another state.
 func (p *Pipeline) showHead(l *lane, head objectstore.Hash) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

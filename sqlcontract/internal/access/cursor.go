@@ -28,11 +28,11 @@ type cursor struct {
 // search is the progress of one call of Filter.
 type search struct {
 	terms      []statetable.Term
-	to         []byte         // the end of the keys that the terms allow
-	scan       *prolly.Cursor // at the next row; nil if only candidates are left
-	candidates [][]byte       // sorted
-	single     [1][]byte      // the memory of candidates, if the terms fix the key
-	hash       *hashIndex     // counts the work of this search; may be nil
+	to         []byte           // the end of the keys that the terms allow
+	scan       *prolly.Cursor   // at the next row; nil if only candidates are left
+	candidates [][]byte         // sorted
+	single     [1][]byte        // the memory of candidates, if the terms fix the key
+	hash       *statetable.Hash // counts the work of this search; may be nil
 
 	yielded, skipped int
 	askedIndex       bool
@@ -69,9 +69,10 @@ func (c *cursor) start(terms []statetable.Term) error {
 		c.candidates = c.single[:]
 		return c.advance()
 	}
-	keys, hashed, err := c.lookUpHash()
+	keys, hash, hashed, err := c.module.hashes.LookUp(c.module.state, c.Layout, terms, c.scanVisible)
+	c.hash = hash
 	if hashed {
-		c.candidates = within(keys, from, to)
+		c.candidates = statetable.Within(keys, from, to)
 	} else if err == nil {
 		err = c.startScan(from)
 	}
@@ -116,11 +117,11 @@ func (c *cursor) advance() error {
 			return err
 		}
 		c.skipped++
-		c.hash.addWork(1)
+		c.hash.AddWork(1)
 		if c.scan != nil && !c.askedIndex && c.skipped >= minSkipped+skippedPerRow*c.yielded {
 			c.askedIndex = true
 			if keys, ok := c.askIndex(); ok {
-				c.candidates, c.scan = within(keys, c.scan.Key(), c.to), nil
+				c.candidates, c.scan = statetable.Within(keys, c.scan.Key(), c.to), nil
 			}
 		}
 	}
@@ -205,9 +206,13 @@ func (c *cursor) Close() error {
 	return nil
 }
 
-// within returns the sorted keys from one key up to, but without, another.
-func within(keys [][]byte, from, to []byte) [][]byte {
-	first, _ := slices.BinarySearchFunc(keys, from, bytes.Compare)
-	n, _ := slices.BinarySearchFunc(keys[first:], to, bytes.Compare)
-	return keys[first : first+n]
+// scanVisible is the [statetable.RowScan] of the rows and cells that the reader sees.
+func (t *table) scanVisible(fn func(key []byte, cell func(column int) any) bool) error {
+	all := t.newCursor()
+	defer all.Close()
+	err := all.start(nil)
+	for err == nil && !all.EOF() && fn(all.key, all.storedCell) {
+		err = all.advance()
+	}
+	return err
 }

@@ -12,18 +12,20 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
-// An Index runs a Search on a working tree, which has the secondary indexes that the state map lacks. It returns the state that the
-// tree had, which may be any with this version of the contract, and the number of SQLite's steps.
+// An Index runs a Search on a working tree or a fork, which has the secondary indexes that the state map lacks. It returns the state that the
+// file had, which may be any with this version of the contract, and the number of SQLite's steps.
 type Index func(context.Context, Search) (state *prolly.Map, steps int64, err error)
 
 // A Search is a query on all rows of one contract.
 type Search struct {
 	Contract *ir.Contract
-	SQL      string // needs no binder
+	State    objectstore.Hash // the one whose rows are wanted
+	SQL      string           // needs no binder
 	Args     []any
 	Row      func(values []any) error
 
@@ -61,7 +63,7 @@ func (c *cursor) askIndex() (keys [][]byte, ok bool) {
 		return errors.Join(err, add(key))
 	}
 	tree, steps, err := q.Index(q.Context, search)
-	if c.hash.addWork(int(steps / stepsPerRow)); err != nil {
+	if c.hash.AddWork(int(steps / stepsPerRow)); err != nil {
 		return nil, false
 	}
 	err = prolly.Diff(tree, c.module.state.Map(), c.key, c.to, func(key, _, _ []byte) error { return add(bytes.Clone(key)) })
@@ -73,7 +75,7 @@ func (c *cursor) askIndex() (keys [][]byte, ok bool) {
 // select all rows. It leaves out the terms on cells that can be hidden, because its duration would tell their values.
 func (c *cursor) indexSearch() (s Search, ok bool) {
 	f := c.filter
-	s = Search{Contract: c.contract, Args: []any{ir.Named{Name: "caller", Value: c.module.query.Access.caller()}}}
+	s = Search{Contract: c.contract, State: c.module.state.Root(), Args: []any{ir.Named{Name: "caller", Value: c.module.query.Access.caller()}}}
 	var where []string
 	if f.always == nil {
 		if f.main.Code != c.contract.Code {

@@ -13,10 +13,6 @@ const (
 	skippedPerRow = 4
 	// maxCandidateBytes limits the keys that a cursor takes from the index. If there are more, it goes on scanning.
 	maxCandidateBytes = 2 << 20
-	// maxHashBytes limits the hash indexes of one query.
-	maxHashBytes = 64 << 20
-	// hashEntryBytes estimates the memory of an entry in a hash index, without its key and value.
-	hashEntryBytes = 64
 	// stepsPerRow is how many steps of SQLite take about as long as scanning one row of the state map.
 	stepsPerRow = 16
 )

@@ -24,10 +24,9 @@ type Tables struct {
 	query Query
 	state *statetable.Reader
 
-	scanning  map[*cursor]bool
-	hashes    map[hashedColumns]*hashIndex
-	hashBytes int
-	failure   error // of the last cursor that could not read the state
+	scanning map[*cursor]bool
+	hashes   statetable.Hashes
+	failure  error // of the last cursor that could not read the state
 }
 
 const moduleName = "aergo_visible"

@@ -56,6 +56,9 @@ func (e States) Open(ctx context.Context, now func() *Stored, past Past, sql str
 		o.home = nil
 		return nil, errors.Join(err, o.Close())
 	}
+	if err := o.useIndexes(e, args); err != nil {
+		return nil, errors.Join(err, o.Close())
+	}
 	return &o.Rows, nil
 }
 
@@ -191,6 +194,8 @@ type opening struct {
 	unqualified []string // the tables that the binder has looked for in all contracts
 	prepared    *statement
 	began       time.Time // the value of now()
+
+	attachedForks int // schemas besides attached, see forkOld
 }
 
 // schemas attaches each name that precedes a dot in the query: schemas of table functions, and contracts.

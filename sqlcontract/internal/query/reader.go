@@ -92,9 +92,8 @@ func (r *reader) pin(schemas []string) (err error) {
 	r.unpin()
 	for _, name := range schemas {
 		if r.pins[name] == nil {
-			r.pins[name], _, err = r.Prepare("SELECT 1 FROM " + aergosql.Name(name) + ".sqlite_schema")
-		}
-		if err == nil {
+			r.pins[name], err = r.holdSnapshot(name)
+		} else {
 			_, err = r.pins[name].Step()
 		}
 		if err != nil {
@@ -103,6 +102,15 @@ func (r *reader) pin(schemas []string) (err error) {
 	}
 	r.pinned = r.tables.Root()
 	return nil
+}
+
+// holdSnapshot returns a new statement that keeps the snapshot of a schema until it is reset.
+func (r *reader) holdSnapshot(schema string) (*sqlite.Stmt, error) {
+	st, _, err := r.Prepare("SELECT 1 FROM " + aergosql.Name(schema) + ".sqlite_schema")
+	if err == nil {
+		_, err = st.Step()
+	}
+	return st, err
 }
 
 func (r *reader) unpin() {

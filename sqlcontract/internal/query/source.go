@@ -1,8 +1,7 @@
-// Package query runs read-only SQL on a state: on the files of a working tree, or on the state map. Contracts are its schemas.
+// Package query runs read-only SQL on a state: on the files of a working tree, on forks of them, or on the state map. Contracts are its schemas.
 package query
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -95,6 +94,9 @@ type States struct {
 	At    func(root objectstore.Hash) *Stored
 	Cache *Cache
 	Index access.Index // speeds up the queries of restricted readers; may be nil
+	Forks Forks        // may be nil
+
+	tried *Stored // the queried state, if the query must fail with errNeedsIndexes rather than scan it
 }
 
 func (p *Stored) tables() statetable.Reader { return *p.Reader }
@@ -141,9 +143,4 @@ func (p *Stored) Deployed() (list []*ir.Contract, err error) {
 func (p *Stored) HasRelation(name, table string) (bool, error) {
 	c, err := p.find(name)
 	return c != nil && ir.HasRelation(c, table), err
-}
-
-// Query runs a query on a state.
-func (e States) Query(ctx context.Context, on *Stored, past Past, sql string, args ...any) (*Rows, error) {
-	return e.Open(ctx, func() *Stored { return on }, past, sql, args, func(open func(Source) error) error { return open(on) })
 }

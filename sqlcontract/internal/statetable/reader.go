@@ -19,7 +19,7 @@ import (
 )
 
 // A Reader lets a SQLite connection query a state through read-only virtual tables on the state map. It copies nothing, and
-// seeks by conditions on the leading key columns. Only tables with generated columns are copied into memory, so that SQLite
+// seeks by conditions on the leading key columns, or else in hash indexes that last for one query. Only tables with generated columns are copied into memory, so that SQLite
 // can compute these columns.
 type Reader struct {
 	Indexed *Indexed // finds rows by their whole key; may be nil
@@ -28,6 +28,7 @@ type Reader struct {
 	state *prolly.Map
 	find  func(name string) (*ir.Contract, error)
 
+	hashes    Hashes
 	visited   int   // see MaxRows
 	sawErased *bool // shared by the copies of a Reader
 }
@@ -159,7 +160,7 @@ func StorageType(typ string) string {
 }
 
 // Connect implements the module. Its arguments are the names of a contract and of a table.
-func (r *Reader) Connect(_ string, args []string) (string, sqlite.Table, error) {
+func (r *Reader) Connect(name string, args []string) (string, sqlite.Table, error) {
 	if len(args) != 2 {
 		return "", nil, fmt.Errorf("%s belongs to SQLite itself", stateModule)
 	}
@@ -167,7 +168,7 @@ func (r *Reader) Connect(_ string, args []string) (string, sqlite.Table, error) 
 	if err != nil {
 		return "", nil, err
 	}
-	return Declaration(t), &virtualTable{NewLayout(args[0], t), r, ir.IsSystem(args[0])}, nil
+	return Declaration(t), &virtualTable{NewLayout(args[0], t), r, name, ir.IsSystem(args[0])}, nil
 }
 
 // Table finds a table of the state.

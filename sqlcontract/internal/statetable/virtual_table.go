@@ -1,9 +1,11 @@
 package statetable
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
@@ -15,10 +17,11 @@ import (
 type virtualTable struct {
 	*Layout
 	reader *Reader
-	system bool // an Index may lack its rows
+	name   string // in SQLite
+	system bool   // an Index may lack its rows
 }
 
-// A plan is a text with a letter for each argument of Filter. 'e' fixes the next key column. After
+// The plan for the key has a letter for each of the first arguments of Filter. 'e' fixes the next key column. After
 // these, one lower and one upper bound on the following column are possible.
 const (
 	planEqual = 'e'
@@ -27,11 +30,6 @@ const (
 	planTo    = 'l' // <=
 	planUpTo  = 'L' // <
 )
-
-func (t *virtualTable) BestIndex(info *sqlite.IndexInfo) error {
-	t.planKey(info)
-	return nil
-}
 
 // isBinary reports whether a plan can use a constraint to compare stored values.
 func isBinary(k *sqlite.Constraint) bool {
@@ -108,13 +106,22 @@ type cursor struct {
 	c     *prolly.Cursor // nil if an Index has given the only row
 	ok    bool
 	cells []any // decoded cells of the current row, or nil
+
+	hash       *Hash    // counts the work of a scan; may be nil
+	isHashed   bool     // the search visits only the candidates
+	candidates [][]byte // their keys, after the current one
 }
 
 // Filter implements sqlite.Cursor. SQLite checks every condition again. So Filter may ignore a
 // bound whose value has another type than the column; the scan is only longer.
 func (c *cursor) Filter(plan string, args []any) error {
-	c.c, c.cells = nil, nil
-	from, to, single := c.t.keyRange(plan, args)
+	*c = cursor{t: c.t}
+	if slices.Contains(args, nil) { // no comparison with NULL is true
+		return nil
+	}
+
+	keyPlan, rest, _ := strings.Cut(plan, planSeparator)
+	from, to, single := c.t.keyRange(keyPlan, args)
 	if x := c.t.reader.Indexed; x != nil && single && !c.t.system {
 		if value, known := x.lookUp(from); known {
 			return c.only(from, value)
@@ -124,7 +131,35 @@ func (c *cursor) Filter(plan string, args []any) error {
 		to = wire.KeyPrefixEnd(from)
 	}
 	c.c = c.t.reader.state.Cursor()
+
+	equalities, _, _ := strings.Cut(rest, planSeparator)
+	if equalities != "" {
+		terms := c.t.AppendTerms(nil, equalities, args[len(keyPlan):])
+		keys, hash, isHashed, err := c.t.reader.hashes.LookUp(c.t.reader, c.t.Layout, terms, c.t.scan)
+		if err != nil {
+			return err
+		} else if isHashed {
+			c.isHashed, c.candidates = true, Within(keys, from, to)
+			return c.Next()
+		}
+		c.hash = hash
+	}
 	return c.arrive(c.c.Seek(from, to))
+}
+
+// scan is the [RowScan] of the table.
+func (t *virtualTable) scan(fn func(key []byte, cell func(column int) any) bool) error {
+	c := cursor{t: t}
+	err := c.Filter("", nil)
+	for ; err == nil && c.ok; err = c.Next() {
+		if err := c.decode(); err != nil {
+			return err
+		}
+		if !fn(bytes.Clone(c.c.Key()), func(i int) any { return c.cells[i] }) {
+			break
+		}
+	}
+	return err
 }
 
 // keyRange returns the keys that a plan selects. single says that it fixes the whole key; then to is nil.
@@ -179,29 +214,43 @@ func (c *cursor) arrive(ok bool, err error) error {
 }
 
 func (c *cursor) Next() error {
-	if c.c == nil {
+	switch {
+	case c.c == nil, c.isHashed && len(c.candidates) == 0:
 		return c.arrive(false, nil)
+	case c.isHashed:
+		key := c.candidates[0]
+		c.candidates = c.candidates[1:]
+		return c.arrive(c.c.Seek(key, nil))
 	}
+	c.hash.AddWork(1)
 	return c.arrive(c.c.Next())
 }
 
 func (c *cursor) EOF() bool { return !c.ok }
 
 func (c *cursor) Column(r *sqlite.Result, i int) error {
-	if c.cells == nil {
-		value, err := c.c.Value()
-		if errors.Is(err, prolly.ErrErased) {
-			*c.t.reader.sawErased = true
-			value, err = c.t.ErasedValue()
-		}
-		if err != nil {
-			return err
-		}
-		if c.cells, err = c.t.Cells(c.c.Key(), value); err != nil {
-			return err
-		}
+	if err := c.decode(); err != nil {
+		return err
 	}
 	return r.Set(c.cells[i])
+}
+
+// decode sets the cells of the current row, unless it has them.
+func (c *cursor) decode() error {
+	if c.cells != nil {
+		return nil
+	}
+
+	value, err := c.c.Value()
+	if errors.Is(err, prolly.ErrErased) {
+		*c.t.reader.sawErased = true
+		value, err = c.t.ErasedValue()
+	}
+	if err != nil {
+		return err
+	}
+	c.cells, err = c.t.Cells(c.c.Key(), value)
+	return err
 }
 
 // Rowid implements sqlite.Cursor. The tables have no rowid.

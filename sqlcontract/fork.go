@@ -1,0 +1,94 @@
+package sqlcontract
+
+import (
+	"errors"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+)
+
+// ForkFrom makes the tree take the files that it lacks from another tree, as forks: they share all pages that neither tree changes, so
+// they cost nothing to make, and end when the tree is closed. Call it before each session, with the tree whose state is nearest. A tree
+// in memory uses forks only for its queries and READONLY actions. An origin that is nil or in memory changes nothing.
+func (t *Tree) ForkFrom(origin *Tree) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if origin == nil || origin.dir == "" {
+		return nil
+	}
+
+	isSameOrigin := t.from == origin
+	t.from, t.makesForks = origin, true
+	if t.session != nil || len(t.reserved) > 0 {
+		return nil
+	}
+
+	for name, db := range t.open { // a new fork is cheaper than the rows that the origin has got meanwhile
+		if db.conn == nil || !db.conn.IsFork() || isSameOrigin && !db.conn.IsOldFork() {
+			continue
+		}
+		delete(t.open, name)
+		if err := db.close(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// openFork opens a fork of the origin's file, which must have the same version of the contract.
+func (t *Tree) openFork(c *Contract) (*database, error) {
+	_, path, release, err := t.from.forkFile(c.Name, t.dir)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	return t.openAt(c, path)
+}
+
+// forkFile makes a fork of the committed file of a contract in a folder, also while a session changes the file. It returns the version of
+// the contract that the file has. Open the path, and then call release.
+func (t *Tree) forkFile(name, dir string) (c *Contract, path string, release func(), err error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.closed {
+		return nil, "", nil, ErrBusy
+	}
+
+	db := t.open[name]
+	if db == nil || !db.lent {
+		if db, err = t.reader(name); err != nil {
+			return nil, "", nil, err
+		}
+	}
+	if db.conn == nil {
+		return nil, "", nil, ErrBusy
+	}
+	path, release, err = db.conn.Fork(dir)
+	return db.contract, path, release, err
+}
+
+// canFork reports whether forkFile is likely to find a file of a contract, and so need not build one.
+func (t *Tree) canFork(name string) (bool, error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.open[name] != nil || t.from != nil {
+		return true, nil
+	}
+
+	entries, err := os.ReadDir(t.dir)
+	return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return strings.HasPrefix(e.Name(), name+"-") }), err
+}
+
+// openSnapshot opens a read-only connection that keeps the present rows of a file.
+func openSnapshot(c *Contract, path string) (*database, error) {
+	db, err := openDatabase(c, path, sqlite.Options{ReadOnly: true, WAL: true, NoPreupdate: true})
+	if err != nil {
+		return nil, err
+	}
+	if err := db.conn.Exec("BEGIN; SELECT root FROM aergo_meta"); err != nil {
+		return nil, errors.Join(err, db.close())
+	}
+	return db, nil
+}
