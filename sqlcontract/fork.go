@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/treefile"
 )
 
 // ForkFrom makes the tree take the files that it lacks from another tree, as forks: they share all pages that neither tree changes, so
@@ -26,9 +27,20 @@ func (t *Tree) ForkFrom(origin *Tree) error {
 	}
 
 	for name, db := range t.open { // a new fork is cheaper than the rows that the origin has got meanwhile
-		if db.conn == nil || !db.conn.IsFork() || isSameOrigin && !db.conn.IsOldFork() {
+		if db.conn == nil || !db.conn.IsFork() {
 			continue
 		}
+		hasState := true
+		if !t.unstored {
+			var err error
+			if hasState, err = t.engine.hasState(db.state.Root()); err != nil { // it may have been a provisional one
+				return err
+			}
+		}
+		if isSameOrigin && hasState && !db.conn.IsOldFork() {
+			continue
+		}
+
 		delete(t.open, name)
 		if err := db.close(); err != nil {
 			return err
@@ -67,6 +79,26 @@ func (t *Tree) forkFile(name, dir string) (c *Contract, path string, release fun
 	}
 	path, release, err = db.conn.Fork(dir)
 	return db.contract, path, release, err
+}
+
+// forkEmpty makes a fork of an empty database in a folder. Unlike a file, it is deleted with its last connection.
+func forkEmpty(dir string) (path string, release func(), err error) {
+	file, err := os.CreateTemp(dir, "empty-")
+	if err != nil {
+		return "", nil, err
+	}
+	defer treefile.Remove(file.Name()) // the next process deletes the folder
+	if err := file.Close(); err != nil {
+		return "", nil, err
+	}
+
+	empty, err := sqlite.Open(file.Name(), sqlite.Options{WAL: true, Exclusive: true, NoPreupdate: true})
+	if err != nil {
+		return "", nil, err
+	}
+	defer empty.Close() // the fork then has its only page
+	empty.CheckpointAfter(checkpointPages)
+	return empty.Fork(dir)
 }
 
 // canFork reports whether forkFile is likely to find a file of a contract, and so need not build one.

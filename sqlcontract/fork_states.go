@@ -8,8 +8,10 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/query"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
@@ -182,6 +184,22 @@ func (s stateForks) open(c *Contract, goal forkGoal) (*queryFork, error) {
 	if err != nil {
 		return nil, err
 	}
+	f, err := s.forkOrigin(c, dir, goal)
+	if errors.Is(err, errOtherFile) || fault.Is(err, fault.NotDeployed) {
+		f, err = s.build(c, dir, goal)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	if err := f.reach(goal); err != nil {
+		return nil, errors.Join(err, f.db.close())
+	}
+	return f, nil
+}
+
+// forkOrigin forks the origin's file of a contract. It fails with errOtherFile if that has a version from which the fork cannot be altered.
+func (s stateForks) forkOrigin(c *Contract, dir string, goal forkGoal) (*queryFork, error) {
 	has, path, release, err := s.origin.forkFile(c.Name, dir)
 	if err != nil {
 		return nil, err
@@ -192,14 +210,30 @@ func (s stateForks) open(c *Contract, goal forkGoal) (*queryFork, error) {
 	if has.Code != c.Code && !isAlterable {
 		return nil, errOtherFile
 	}
-	f, err := openQueryFork(has, c, path)
+	return openQueryFork(has, c, path)
+}
+
+// build loads all rows of a contract for which the origin has no usable file.
+func (s stateForks) build(c *Contract, dir string, goal forkGoal) (*queryFork, error) {
+	if !goal.atAnyCost {
+		return nil, errFar
+	}
+
+	path, release, err := forkEmpty(dir)
 	if err != nil {
 		return nil, err
 	}
-	if err := f.reach(goal); err != nil {
-		return nil, errors.Join(err, f.db.close())
+	defer release()
+	db, err := openDatabase(c, path, sqlite.Options{WAL: true, NoPreupdate: true})
+	if err != nil {
+		return nil, err
 	}
-	return f, nil
+
+	err = db.load(prolly.Load(s.engine.nodes, goal.root))
+	if err := errors.Join(err, db.close()); err != nil {
+		return nil, err
+	}
+	return openQueryFork(c, c, path)
 }
 
 // roots returns the states that have forks, the least recently used first.

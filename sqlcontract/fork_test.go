@@ -7,26 +7,27 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
 const forkedShop = `DIALECT 2;
 CREATE TABLE client (region TEXT, id INTEGER, email TEXT UNIQUE, score INTEGER DEFAULT 0, PRIMARY KEY (region, id));
 CREATE TABLE sale (id INTEGER PRIMARY KEY, client INTEGER, amount DECIMAL(10,2), note TEXT);
-CREATE TABLE total (id INTEGER PRIMARY KEY, n INTEGER, twice INTEGER GENERATED ALWAYS AS (n * 2) STORED);
+CREATE TABLE tally (id INTEGER PRIMARY KEY, n INTEGER, twice INTEGER GENERATED ALWAYS AS (n * 2) STORED);
 CREATE INDEX sale_client ON sale (client);
 CREATE VIEW noted AS SELECT client, count(*) AS sales FROM sale WHERE note > 'n5' GROUP BY client;
-CREATE TRIGGER counted AFTER DELETE ON sale BEGIN UPDATE total SET n = n + 1 WHERE id = 1; END;
+CREATE TRIGGER counted AFTER DELETE ON sale BEGIN UPDATE tally SET n = n + 1 WHERE id = 1; END;
 CREATE ACTION spent(:client INTEGER) PUBLIC READONLY RETURNS (id INTEGER, note TEXT) AS
 BEGIN SELECT id, note FROM sale WHERE client = :client ORDER BY id; END;
 `
 
-// newForkedShop has n sales, 150 clients and 150 totals.
+// newForkedShop has n sales, 150 clients and 150 tallies.
 func newForkedShop(t *testing.T, n int) *world {
 	w := newAlterWorld(t, forkedShop)
 	const numbers = "WITH RECURSIVE n(i) AS (SELECT %d UNION ALL SELECT i + 1 FROM n WHERE i < %d) "
 	w.write(fmt.Sprintf(numbers, 1, 150) + "INSERT INTO crm.client (region, id, email) SELECT 'r' || (i % 3), i, 'e' || i FROM n")
-	w.write(fmt.Sprintf(numbers, 1, 150) + "INSERT INTO crm.total (id, n) SELECT i, i FROM n")
+	w.write(fmt.Sprintf(numbers, 1, 150) + "INSERT INTO crm.tally (id, n) SELECT i, i FROM n")
 	for first := 1; first <= n; first += 500 {
 		w.write(fmt.Sprintf(numbers, first, min(n, first+499)) + "INSERT INTO crm.sale SELECT i, i % 150, i, 'n' || i FROM n")
 	}
@@ -54,6 +55,7 @@ func (w *world) forkFor(root objectstore.Hash) *queryFork {
 }
 
 func TestForksAnswerLikeTheStateMap(t *testing.T) {
+	tier.Slow(t)
 	w, random := newForkedShop(t, 300), rand.New(rand.NewPCG(7, 7))
 	writes := []string{
 		"UPDATE crm.sale SET client = (client + 1) %% 150 WHERE id %% 9 = %d",
@@ -61,7 +63,7 @@ func TestForksAnswerLikeTheStateMap(t *testing.T) {
 		"UPDATE crm.sale SET amount = amount + 1 WHERE id %% 40 = %d",
 		"DELETE FROM crm.sale WHERE id %% 61 = %d",
 		"INSERT INTO crm.sale (id, client, note) SELECT max(id) + 1, %d, NULL FROM crm.sale",
-		"UPDATE crm.total SET n = n + 1 WHERE id %% 9 = %d",
+		"UPDATE crm.tally SET n = n + 1 WHERE id %% 9 = %d",
 	}
 	upgrades := map[int]string{
 		5:  "ALTER TABLE crm.sale ADD COLUMN coupon TEXT DEFAULT 'none'",
@@ -80,7 +82,7 @@ func TestForksAnswerLikeTheStateMap(t *testing.T) {
 		"SELECT count(*), sum(id) FROM client",
 		"SELECT id, email FROM client WHERE email < 'e2' ORDER BY email",
 		"SELECT * FROM client ORDER BY id",
-		"SELECT sum(twice) FROM total",
+		"SELECT sum(twice) FROM tally",
 		"SELECT count(*), sum(s.id) FROM sale s JOIN sale AS OF 'then' t ON t.client = s.client AND t.note <> s.note JOIN client c ON c.id = s.client",
 	}
 
@@ -125,7 +127,7 @@ func TestAForkWritesOnlyWhatAQueryReads(t *testing.T) {
 	root := w.tree.Root()
 	w.write("UPDATE crm.sale SET note = 'changed' WHERE id <= 300")
 	w.write("UPDATE crm.sale SET client = 7 WHERE id = 500")
-	w.write("UPDATE crm.client SET score = 1")
+	w.write("UPDATE crm.tally SET n = 1")
 	w.alter("ALTER TABLE crm.sale ADD COLUMN coupon TEXT")
 
 	tree := w.beside(root)
@@ -140,8 +142,8 @@ func TestAForkWritesOnlyWhatAQueryReads(t *testing.T) {
 	if written, err := f.db.conn.Value("SELECT total_changes()"); err != nil || written.(int64) > 30 { // with the rows of the schema
 		t.Errorf("the fork has written %v rows: %v", written, err)
 	}
-	if n := len(f.table("sale").unwritten); n != 300 || f.table("client").state == root {
-		t.Errorf("the fork has left %d sales unwritten, or has compared the clients", n)
+	if n := len(f.table("sale").unwritten); n != 300 || f.table("tally").state == root {
+		t.Errorf("the fork has left %d sales unwritten, or has compared the tallies", n)
 	}
 }
 
@@ -153,6 +155,21 @@ func TestAFarStateGetsItsForkWithTheSecondQuery(t *testing.T) {
 	for _, hasFork := range []bool{false, true} {
 		got := w.read(w.beside(root).Query(t.Context(), "SELECT min(id) FROM sale WHERE client = 7"))
 		if got != "7\n" || (w.forkFor(root) != nil) != hasFork {
+			t.Errorf("the query gives %q, and has the fork %v", got, w.forkFor(root))
+		}
+	}
+}
+
+func TestAContractThatTheOriginLacksGetsItsForkWithTheSecondQuery(t *testing.T) {
+	w := newForkedShop(t, 300)
+	root := w.tree.Root()
+	if err := w.tree.MoveTo(EmptyState()); err != nil {
+		t.Fatal(err)
+	}
+
+	for _, hasFork := range []bool{false, true} {
+		got := w.read(w.beside(root).Query(t.Context(), "SELECT max(id) FROM sale WHERE client = 7"))
+		if got != "157\n" || (w.forkFor(root) != nil) != hasFork {
 			t.Errorf("the query gives %q, and has the fork %v", got, w.forkFor(root))
 		}
 	}

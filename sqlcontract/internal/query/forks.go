@@ -32,6 +32,16 @@ type File struct {
 	Readers *Readers
 }
 
+// forkCacheKiB is a reader's page cache for a fork, where a miss costs twice as much as in a file. Unused pages take no memory.
+const forkCacheKiB = 16 << 10
+
+func (f *File) attach(conn *sqlite.Conn, schema string) error {
+	if err := conn.Attach(f.Path, schema); err != nil {
+		return err
+	}
+	return conn.Exec(fmt.Sprintf("PRAGMA %s.cache_size = -%d", aergosql.Name(schema), forkCacheKiB))
+}
+
 // FewRows is the size of a table up to which reading all of it from the state map is cheaper than a fork.
 const FewRows = 100
 
@@ -46,7 +56,7 @@ func (e States) Query(ctx context.Context, on *Stored, past Past, sql string, ar
 
 	trial := e
 	trial.tried = on
-	rows, err := trial.Open(ctx, now, past, sql, args, func(open func(Source) error) error { return open(&withoutCopies{on, e.Forks}) })
+	rows, err := trial.Open(ctx, now, past, sql, args, func(open func(Source) error) error { return open(&withoutCopies{on, e.Forks, sql}) })
 	if !errors.Is(err, errNeedsIndexes) {
 		return rows, err
 	}
@@ -82,6 +92,7 @@ func isLargeTable(forks Forks, on *Stored, contract, table string) (bool, error)
 type withoutCopies struct {
 	*Stored
 	forks Forks
+	sql   string
 }
 
 // Readers implements Source.
@@ -106,7 +117,8 @@ func (s *withoutCopies) Attach(conn *sqlite.Conn, name, query string) (bool, err
 
 func (s *withoutCopies) checkCopies(c *ir.Contract) error {
 	for _, t := range c.Tables {
-		if c.Plain() == nil && !statetable.IsCopied(t) {
+		isCopied := c.Plain() != nil || statetable.IsCopied(t) && MentionsOf(c, s.sql).Has(t.Name)
+		if !isCopied {
 			continue
 		}
 		large, err := isLarge(s.forks, s.Stored, statetable.TablePrefix(c.Name, t.StoredAs()))
@@ -162,7 +174,7 @@ func (s *forked) Attach(conn *sqlite.Conn, name, query string) (bool, error) {
 	} else if file == nil {
 		return s.Stored.Attach(conn, name, query)
 	}
-	return true, conn.Attach(file.Path, name)
+	return true, file.attach(conn, name)
 }
 
 // ErrNoFork is the error of SearchForks if the state has no fork for the contract.
@@ -252,7 +264,7 @@ func (o *opening) forkOld(forks Forks, t oldTable, name string) (replaced bool, 
 
 		o.guarded, replaced = false, true
 		o.attachedForks++
-		if err := o.conn.Attach(file.Path, name); err != nil {
+		if err := file.attach(o.conn.Conn, name); err != nil {
 			return err
 		}
 		_, err = o.conn.holdSnapshot(name) // it ends with the connection

@@ -115,7 +115,7 @@ func (p *Stored) Attach(conn *sqlite.Conn, name, query string) (bool, error) {
 	if c == nil || err != nil {
 		return false, err
 	} else if c.Plain() == nil {
-		return p.Reader.Attach(conn, name)
+		return p.AttachNamed(conn, name, MentionsOf(c, query).Has)
 	}
 	return true, p.AttachPlain(conn, c.Plain(), query)
 }

@@ -75,6 +75,11 @@ func (r *Reader) Prepare(conn *sqlite.Conn) error {
 
 // Attach attaches a contract as a schema of its name. It returns false if there is no such contract.
 func (r *Reader) Attach(conn *sqlite.Conn, name string) (bool, error) {
+	return r.AttachNamed(conn, name, func(string) bool { return true })
+}
+
+// AttachNamed is Attach for one query. Of the tables that must be copied, it leaves those empty that the query does not name.
+func (r *Reader) AttachNamed(conn *sqlite.Conn, name string, isNamed func(table string) bool) (bool, error) {
 	c, err := r.find(name)
 	if c == nil || err != nil {
 		return false, err
@@ -84,7 +89,7 @@ func (r *Reader) Attach(conn *sqlite.Conn, name string) (bool, error) {
 	}
 	for _, t := range c.Tables {
 		if IsCopied(t) {
-			err = r.copyTable(conn, c, NewLayout(name, t))
+			err = r.copyTable(conn, c, NewLayout(name, t), isNamed(t.Name))
 		} else {
 			err = CreateVirtual(conn, stateModule, c, t)
 		}
@@ -117,7 +122,7 @@ func IsCopied(t *ir.Table) bool {
 	return slices.ContainsFunc(t.Columns, func(c ir.Column) bool { return c.Generated })
 }
 
-func (r *Reader) copyTable(conn *sqlite.Conn, c *ir.Contract, l *Layout) error {
+func (r *Reader) copyTable(conn *sqlite.Conn, c *ir.Contract, l *Layout, withRows bool) error {
 	for _, s := range c.Schema {
 		if s.Type == "table" && s.Name == l.Name {
 			if err := conn.Exec(sqltext.InSchema(s.SQL, c.Name)); err != nil {
@@ -125,6 +130,10 @@ func (r *Reader) copyTable(conn *sqlite.Conn, c *ir.Contract, l *Layout) error {
 			}
 		}
 	}
+	if !withRows {
+		return nil
+	}
+
 	st, _, err := conn.Prepare(l.InsertInto(c.Name))
 	if err != nil {
 		return err
