@@ -26,7 +26,8 @@
 // # Structure
 //
 // This package has the transaction format and the executor: sessions (session*.go), statements (exec*.go), deploys (deploy*.go),
-// working trees (tree*.go), queries (query*.go) and traces (trace*.go). What needs no working tree is in the packages below
+// working trees (tree*.go), their forks for other states (fork*.go), queries (query*.go) and traces (trace*.go).
+// What needs no working tree is in the packages below
 // internal, each of which imports only those listed before it:
 //
 //	sqltext     operations on the tokens of SQL text

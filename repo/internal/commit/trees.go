@@ -12,7 +12,8 @@ import (
 
 // The number of working trees is small, however many branches there are. A branch without a tree takes over the tree of another
 // branch if few rows differ, so the first call on a new branch copies nothing. Otherwise it gets a new tree, whose files begin as
-// copies. A borrowed tree stays with its branch, so branches that are written concurrently have separate trees.
+// copies. A borrowed tree stays with its branch, so branches that are written concurrently have separate trees. Only writing gives a
+// branch other than the current one a tree; until then, its queries read forks (see origins.go).
 //
 // Methods that may open a tree take a function slow, which may be nil. They call it with the reason if all trees must be rebuilt.
 
