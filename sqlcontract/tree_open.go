@@ -11,8 +11,8 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/treefile"
 )
 
-// openFile opens the contract's file if it is valid. Otherwise it copies the file of another tree, or builds a new one. The database
-// may have another state, and another version of the contract.
+// openFile opens the contract's file if it is valid. Otherwise it forks or copies the file of another tree, or builds a new one. The
+// database may have another state, and another version of the contract.
 func (t *Tree) openFile(c *Contract) (*database, error) {
 	if t.dir == "" {
 		return t.rebuild(c)
@@ -22,7 +22,11 @@ func (t *Tree) openFile(c *Contract) (*database, error) {
 		return db, err
 	}
 
-	if t.from != nil {
+	if t.makesForks && t.from != nil {
+		if db, err := t.openFork(c); err == nil {
+			return db, nil
+		}
+	} else if t.from != nil {
 		path := filepath.Join(t.dir, fileName(c, 0))
 		if db, err := t.openCopy(c, path); err == nil {
 			return db, nil

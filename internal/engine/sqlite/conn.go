@@ -45,6 +45,8 @@ type Conn struct {
 	json   keptJSON
 	vfs    uintptr // a countingVFS, or 0
 	space  space
+	origin *origin // nil before CheckpointAfter
+	fork   *fork   // nil unless the main database is one
 
 	charge              *charge // nil unless it works for a client, see Charge
 	preparing, stepping bool    // SQLite is compiling or running a statement
@@ -109,7 +111,8 @@ func (c *Conn) open(path string, o Options) error {
 	if o.ReadOnly {
 		flags = sqlite3.SQLITE_OPEN_READONLY
 	}
-	vfs, err := vfsName(o)
+	c.fork = findFork(path)
+	vfs, err := c.vfsName(o)
 	if err != nil {
 		return err
 	}
@@ -200,8 +203,14 @@ func (c *Conn) Close() error {
 	for c.stmts != nil {
 		c.stmts.finalize()
 	}
+	if c.origin != nil {
+		c.origin.close()
+	}
 	var err error
 	if c.db != 0 {
+		if c.fork != nil { // nobody will read its pages again
+			err = c.config(sqlite3.SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1)
+		}
 		if rc := sqlite3.Xsqlite3_close_v2(c.tls, c.db); rc != sqlite3.SQLITE_OK {
 			err = c.fail(rc)
 		}

@@ -113,7 +113,14 @@ func (v *watchingVFS) register(tls *libc.TLS, name string, baseName uintptr) err
 }
 
 // vfsName returns the name of the VFS for a connection, as a C string.
-func vfsName(o Options) (uintptr, error) {
+func (c *Conn) vfsName(o Options) (uintptr, error) {
+	if c.fork != nil {
+		registered, err := registeredForkVFS()
+		if err != nil {
+			return 0, err
+		}
+		return deref[forkVFS](registered).FzName, nil
+	}
 	if err := registerVFS(); err != nil {
 		return 0, err
 	}

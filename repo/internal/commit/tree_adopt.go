@@ -2,7 +2,6 @@ package commit
 
 import (
 	"os"
-	"path/filepath"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -31,10 +30,11 @@ func (p *Pipeline) AdoptTree(id branch.ID, dir string) error {
 		return os.RemoveAll(dir)
 	}
 
-	if err := os.WriteFile(filepath.Join(dir, branchFile), []byte(id.String()), 0o600); err != nil {
+	l.treeDir = dir
+	if err := l.nameTreeDir(); err != nil {
+		l.treeDir = ""
 		return err
 	}
-	l.treeDir = dir
 	p.trees = append(p.trees, l)
 	return nil
 }

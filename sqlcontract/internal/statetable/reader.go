@@ -19,7 +19,7 @@ import (
 )
 
 // A Reader lets a SQLite connection query a state through read-only virtual tables on the state map. It copies nothing, and
-// seeks by conditions on the leading key columns. Only tables with generated columns are copied into memory, so that SQLite
+// seeks by conditions on the leading key columns, or else in hash indexes that last for one query. Only tables with generated columns are copied into memory, so that SQLite
 // can compute these columns.
 type Reader struct {
 	Indexed *Indexed // finds rows by their whole key; may be nil
@@ -28,6 +28,7 @@ type Reader struct {
 	state *prolly.Map
 	find  func(name string) (*ir.Contract, error)
 
+	hashes    Hashes
 	visited   int   // see MaxRows
 	sawErased *bool // shared by the copies of a Reader
 }
@@ -74,6 +75,11 @@ func (r *Reader) Prepare(conn *sqlite.Conn) error {
 
 // Attach attaches a contract as a schema of its name. It returns false if there is no such contract.
 func (r *Reader) Attach(conn *sqlite.Conn, name string) (bool, error) {
+	return r.AttachNamed(conn, name, func(string) bool { return true })
+}
+
+// AttachNamed is Attach for one query. Of the tables that must be copied, it leaves those empty that the query does not name.
+func (r *Reader) AttachNamed(conn *sqlite.Conn, name string, isNamed func(table string) bool) (bool, error) {
 	c, err := r.find(name)
 	if c == nil || err != nil {
 		return false, err
@@ -83,7 +89,7 @@ func (r *Reader) Attach(conn *sqlite.Conn, name string) (bool, error) {
 	}
 	for _, t := range c.Tables {
 		if IsCopied(t) {
-			err = r.copyTable(conn, c, NewLayout(name, t))
+			err = r.copyTable(conn, c, NewLayout(name, t), isNamed(t.Name))
 		} else {
 			err = CreateVirtual(conn, stateModule, c, t)
 		}
@@ -116,7 +122,7 @@ func IsCopied(t *ir.Table) bool {
 	return slices.ContainsFunc(t.Columns, func(c ir.Column) bool { return c.Generated })
 }
 
-func (r *Reader) copyTable(conn *sqlite.Conn, c *ir.Contract, l *Layout) error {
+func (r *Reader) copyTable(conn *sqlite.Conn, c *ir.Contract, l *Layout, withRows bool) error {
 	for _, s := range c.Schema {
 		if s.Type == "table" && s.Name == l.Name {
 			if err := conn.Exec(sqltext.InSchema(s.SQL, c.Name)); err != nil {
@@ -124,6 +130,10 @@ func (r *Reader) copyTable(conn *sqlite.Conn, c *ir.Contract, l *Layout) error {
 			}
 		}
 	}
+	if !withRows {
+		return nil
+	}
+
 	st, _, err := conn.Prepare(l.InsertInto(c.Name))
 	if err != nil {
 		return err
@@ -159,7 +169,7 @@ func StorageType(typ string) string {
 }
 
 // Connect implements the module. Its arguments are the names of a contract and of a table.
-func (r *Reader) Connect(_ string, args []string) (string, sqlite.Table, error) {
+func (r *Reader) Connect(name string, args []string) (string, sqlite.Table, error) {
 	if len(args) != 2 {
 		return "", nil, fmt.Errorf("%s belongs to SQLite itself", stateModule)
 	}
@@ -167,7 +177,7 @@ func (r *Reader) Connect(_ string, args []string) (string, sqlite.Table, error) 
 	if err != nil {
 		return "", nil, err
 	}
-	return Declaration(t), &virtualTable{NewLayout(args[0], t), r, ir.IsSystem(args[0])}, nil
+	return Declaration(t), &virtualTable{NewLayout(args[0], t), r, name, ir.IsSystem(args[0])}, nil
 }
 
 // Table finds a table of the state.
