@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"maps"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -12,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/gcpace"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/blockrows"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 	"github.com/aergo-git/aergo-git/states"
@@ -29,7 +29,7 @@ func (r *Ledger) Diff(ctx context.Context, a, b string, fn func(RowDiff) error) 
 	if err != nil {
 		return err
 	}
-	rows, ok, err := r.unfiltered().changesSince(from, to)
+	rows, ok, err := blockrows.Between(r.history, from, to)
 	if err != nil {
 		return err
 	}
@@ -61,53 +61,6 @@ func (r *Ledger) Diff(ctx context.Context, a, b string, fn func(RowDiff) error) 
 		}
 	}
 	return nil
-}
-
-// Up to these numbers of blocks and rows, Diff reads the change lists instead of comparing the two states.
-const (
-	fewBlocks = 100
-	fewRows   = 100_000
-	fewLeaves = 200 // full leaves in the change list of one block, with about fewRows small rows
-)
-
-// changesSince returns the rows changed by the blocks after from, up to and including to, in key order. An old state may have to
-// be computed again, but change lists are always stored. ok is false if it is better to compare the states: there are many
-// changes, or one of the blocks has a deploy.
-func (r *Ledger) changesSince(from, to branch.Block) (rows []sqlcontract.RowChange, ok bool, err error) {
-	if from.Number > to.Number || to.Number-from.Number > fewBlocks {
-		return nil, false, nil
-	}
-	changed := map[string]sqlcontract.RowChange{}
-	for b := to; b.ID != from.ID; {
-		shallow, err := r.history.Shallow(b.ID)
-		if err != nil || shallow || b.Number <= from.Number || len(changed) > fewRows || b.Changes.Count > b.Transactions.Count+fewLeaves {
-			return nil, false, err
-		}
-		groups, err := r.Changes(b)
-		if err != nil {
-			return nil, false, err
-		}
-		for _, position := range slices.Backward(slices.Sorted(maps.Keys(groups))) {
-			if _, deploys, err := sqlcontract.DeploymentIn(groups[position]); err != nil || deploys {
-				return nil, false, err
-			}
-			for _, c := range groups[position] {
-				if later, ok := changed[string(c.Key)]; ok {
-					c.New = later.New
-				}
-				changed[string(c.Key)] = c
-			}
-		}
-		if b, err = r.history.Read(b.Parents[0]); err != nil {
-			return nil, false, err
-		}
-	}
-	for _, key := range slices.Sorted(maps.Keys(changed)) {
-		if c := changed[key]; !bytes.Equal(c.Old, c.New) {
-			rows = append(rows, c)
-		}
-	}
-	return rows, true, nil
 }
 
 // DiffWith is Diff between the state of a block and a snapshot that belongs to no block. It stores nothing.

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/blockrows"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -254,6 +255,11 @@ func Consistent(ctx context.Context, in Input, s *sqlcontract.Session, choices [
 	}
 	if in.schemas {
 		m.TableIn = in.tableIn
+	}
+	if len(p.Bases) > 0 {
+		if m.Listed, err = blockrows.SidesSince(history, p.Bases[0], target, source); err != nil {
+			return p, err
+		}
 	}
 	if p.seen, err = s.Unseen(theirs.Root()); err != nil {
 		return p, err

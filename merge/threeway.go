@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/engine/blockrows"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -34,6 +35,9 @@ type threeWay struct {
 	// Twice has the cells of transactions that both sides have run, excluded or reverted, Denied the cells whose
 	// writer may not write on the target: see mark.
 	Twice, Denied Cells
+
+	// Listed has the rows that each side has changed since the first merge base, except in aergo_seen. If it is nil, the states are compared.
+	Listed *blockrows.Sides
 
 	Choices []Choice               // for conflicts
 	Plain   map[string]*plainMerge // by name
@@ -133,7 +137,7 @@ func (m *threeWay) each(ctx context.Context, fn func(Row) error) (unused []Choic
 		}
 		return nil
 	}
-	err = prolly.Walk3(joined.Map, m.Ours, m.Theirs, func(key, base, ours, theirs []byte) error {
+	err = m.walk(joined.Map, func(key, base, ours, theirs []byte) error {
 		if err := slip(key); err != nil {
 			return err
 		}
@@ -148,6 +152,14 @@ func (m *threeWay) each(ctx context.Context, fn func(Row) error) (unused []Choic
 		err = slip(nil)
 	}
 	return chosen.unused(m.Choices), err
+}
+
+// walk calls fn for each row that a side has changed since a state, which is that of the first merge base.
+func (m *threeWay) walk(base *prolly.Map, fn func(key, base, ours, theirs []byte) error) error {
+	if m.Listed != nil {
+		return m.Listed.Walk(fn)
+	}
+	return prolly.Walk3(base, m.Ours, m.Theirs, fn)
 }
 
 // Change gives the change of the row on our side. ok is false if the row stays as it is.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/progress"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/txlock"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -248,6 +249,7 @@ func (g *group) add(ctx context.Context, member Call) error {
 		rows = nil
 	}
 	g.result.Receipt.Changed = before.Changed + uint64(slicesx.Sum(rows, func(c sqlcontract.RowChange) int { return ledger.Rank(!c.Derived()) }))
+	progress.Report(ctx, int(g.result.Receipt.Changed))
 	return g.noteTeamTable(member)
 }
 

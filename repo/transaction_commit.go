@@ -252,7 +252,10 @@ func eachRowSet(p part, emit func(contract string, rows []rowset.Change) error) 
 		return nil
 	}}
 	changes, _ := p.to.Since(p.from)
-	for c := range changes {
+	for c, err := range changes {
+		if err != nil {
+			return err
+		}
 		if err := sets.Add(c); err != nil {
 			return err
 		}

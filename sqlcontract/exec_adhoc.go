@@ -106,6 +106,7 @@ func (r *run) collectResult(q *Query) error {
 	}
 	hashed, before := r.seen != nil || r.s.tried != nil, r.changes()
 	captured := len(r.s.capture.rows)
+	r.allowSpill(q)
 	err := r.query(q, func(st *statement) error {
 		row, err := r.readRow(st)
 		if err != nil {

@@ -125,6 +125,20 @@ type insertTarget struct {
 	sequence *Sequence // nil if there is none
 }
 
+// insertedSequence returns the sequence of an insertTarget, or nil.
+func insertedSequence(c *Contract, q *Query) *Sequence {
+	t := analysis.InsertTarget(c, q.SQL)
+	if t == nil {
+		return nil
+	}
+	for i := range t.Columns {
+		if s, ok := sequence.Of(c, t, i); ok {
+			return &s
+		}
+	}
+	return nil
+}
+
 // lastInserted finds the insertedKey of a statement that has just run. from is the number of rows that were captured before it.
 func (r *run) lastInserted(st *statement, from int) (last insertedKey, err error) {
 	c := r.contract.contract
@@ -132,13 +146,7 @@ func (r *run) lastInserted(st *statement, from int) (last insertedKey, err error
 		return last, nil
 	}
 	if !st.target.known {
-		st.target.known = true
-		t := analysis.InsertTarget(c, st.q.SQL)
-		for i := 0; t != nil && i < len(t.Columns) && st.target.sequence == nil; i++ {
-			if s, ok := sequence.Of(c, t, i); ok {
-				st.target.sequence = &s
-			}
-		}
+		st.target = insertTarget{known: true, sequence: insertedSequence(c, st.q)}
 	}
 	if s := st.target.sequence; s != nil {
 		last.key, last.known, err = sequence.FirstKey(*s, func(yield func(key, value []byte) bool) {

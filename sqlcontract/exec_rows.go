@@ -149,7 +149,8 @@ func checkKeyTypes(l *statetable.Layout, key []byte) error {
 
 // writeCaptured writes the captured rows, which are in the order of their keys, to SQLite. That checks their constraints.
 func (r *run) writeCaptured() error {
-	p, rows := patch{s: r.s}, r.s.capture.rows
+	rows := r.s.capture.rows
+	p := patch{s: r.s, rows: rows}
 	err := r.db.mark()
 	if err == nil {
 		err = p.write(r.db, rows)

@@ -1,10 +1,10 @@
 package sqlcontract
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
+	"iter"
 	"maps"
 	"slices"
 
@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/adhoc"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/changeset"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/query"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/sequence"
@@ -27,6 +28,9 @@ type Workspace struct {
 	block   Block      // its Parent is the stored state; zero if the tree's state is unknown
 	log     rowset.Log // the changes since then
 	session *Session   // has the last of these changes, which the tree's state lacks; may be nil
+	// unlisted has the changes of a large step, which the session has only in SQLite. It may be nil. Most such steps are the last of their
+	// transaction, so a state with their rows is computed only if another step or a query follows.
+	unlisted iter.Seq2[rowset.Change, error]
 
 	handOvers int // since SQLite's transaction began
 }
@@ -52,7 +56,8 @@ func (w *Workspace) Close() error {
 
 func (w *Workspace) rollback() error {
 	s := w.session
-	if w.session, w.block.Parent = nil, (objectstore.Hash{}); s == nil {
+	w.session, w.unlisted, w.block.Parent = nil, nil, objectstore.Hash{}
+	if s == nil {
 		return nil
 	}
 	return s.Rollback()
@@ -64,29 +69,47 @@ func (w *Workspace) Has(state objectstore.Hash, log rowset.Log) bool {
 }
 
 // MoveTo brings the workspace to the parent state of a block, and the changes of a log. It copies the files that it lacks from a tree, which may be nil.
-func (w *Workspace) MoveTo(b Block, log rowset.Log, from *Tree) (err error) {
-	state := prolly.Load(w.tree.engine.nodes, b.Parent)
+func (w *Workspace) MoveTo(b Block, log rowset.Log, from *Tree) error {
+	state, err := w.stateWith(b.Parent, log)
+	if err != nil {
+		return errors.Join(err, w.rollback())
+	}
+	if !w.handOver(b, state) {
+		if err := w.rollback(); err != nil {
+			return err
+		}
+	}
+	w.tree.state, w.tree.from, w.block, w.log = state, from, b, log
+	return nil
+}
+
+// stateWith returns a stored state with the changes of a log. If the workspace has come past that point, it undoes the later changes.
+func (w *Workspace) stateWith(parent objectstore.Hash, log rowset.Log) (*prolly.Map, error) {
+	state := prolly.Load(w.tree.engine.nodes, parent)
 	changes, undo := w.log.Since(log)
-	if undo = undo && w.block.Parent == b.Parent && log != (rowset.Log{}); undo {
-		err = w.flush()
+	undo = undo && w.block.Parent == parent && log != (rowset.Log{})
+	if undo {
+		if err := w.flush(); err != nil {
+			return nil, err
+		}
 		state = w.tree.state
 	} else {
 		changes, _ = log.Since(rowset.Log{})
 	}
-	edits := slicesx.Map(rowset.Net(slices.Collect(changes)), func(c rowset.Change) prolly.Edit {
+
+	var rows []rowset.Change
+	for c, err := range changes {
+		if err != nil {
+			return nil, err
+		}
+		rows = append(rows, c)
+	}
+	return state.Apply(slicesx.Map(rowset.Net(rows), func(c rowset.Change) prolly.Edit {
 		if undo {
 			return prolly.Edit{Key: c.Key, Value: c.Old}
 		}
 		return prolly.Edit{Key: c.Key, Value: c.New}
-	})
-	state, failed := state.Apply(edits)
-	if err = cmp.Or(err, failed); err != nil || !w.handOver(b, state) {
-		err = errors.Join(err, w.rollback())
-	}
-	if err == nil {
-		w.tree.state, w.tree.from, w.block, w.log = state, from, b, log
-	}
-	return err
+	}))
 }
 
 // Limits of handOver. SQLite commits after maxHandOvers, so that a rollback does not lead to a state that is long gone.
@@ -102,13 +125,20 @@ func (w *Workspace) handOver(b Block, to *prolly.Map) bool {
 	if s == nil || len(s.began) != 1 || b.Engine != s.block.Engine {
 		return false
 	}
+	if w.unlisted != nil || s.violatesDeferred() { // SQLite would go on counting the violation
+		return false
+	}
 	db, next := s.began[0], w.tree.newSession(b)
 	next.base = to
-	if d, _ := next.find(db.contract.Name); d == nil || d.contract.Code != db.contract.Code || db.writer != nil || linksRows(db.contract) {
+	if d, _ := next.find(db.contract.Name); d == nil || d.contract.Code != db.contract.Code || db.writer != nil {
 		return false
 	}
 	rows, err := s.overlay.Diff(s.base, to, statetable.ContractPrefix(db.contract.Name), maxHandOverRows)
-	if db.capture = nil; err != nil || db.writeRows(statetable.Changes(rows).Each) != nil {
+	if err != nil {
+		return false
+	}
+	db.capture = nil
+	if err := db.conn.WithoutActions(func() error { return db.writeRows(statetable.Changes(rows).Each) }); err != nil {
 		return false
 	}
 	db.capture, next.touched, next.began, next.inherited = &next.capture, s.touched, s.began, db
@@ -119,7 +149,10 @@ func (w *Workspace) handOver(b Block, to *prolly.Map) bool {
 
 // sessionFor returns the session for a step. An inherited SQLite transaction serves only statements of its own contract.
 func (w *Workspace) sessionFor(step Input) (_ *Session, err error) {
-	if s := w.session; s != nil && s.inherited != nil && (step.Kind != KindCall || step.Contract != s.inherited.contract.Name || w.handOvers >= maxHandOvers) {
+	s := w.session
+	inherits := s != nil && s.inherited != nil
+	needsOwn := inherits && (step.Kind != KindCall || step.Contract != s.inherited.contract.Name || w.handOvers >= maxHandOvers)
+	if needsOwn || w.unlisted != nil {
 		err = w.flush()
 	}
 	if w.session == nil && err == nil {
@@ -136,9 +169,13 @@ func (w *Workspace) flush() error {
 		return nil
 	}
 	state, err := s.next()
+	if err == nil && w.unlisted != nil {
+		state, err = changeset.AdvanceBy(state, w.unlisted)
+	}
 	if err != nil {
 		return errors.Join(err, w.rollback())
 	}
+	w.unlisted = nil
 	if w.session = nil; s.violatesDeferred() {
 		err, w.tree.state = s.Rollback(), state // SQLite would not commit, so the next use writes the rows again
 		return err
@@ -234,11 +271,12 @@ func (w *Workspace) Run(ctx context.Context, step Input) (e Effect, err error) {
 		return e, err
 	}
 	s.open = &openStep{Input: step, ctx: ctx}
+	defer s.open.runs.Discard()
 	s.tried, s.more, s.effort, s.tally, s.libraries = &e.Answer, step.Kind == KindCall, 0, tally{}, libraries{}
 	s.memory.charge(ctx)
 	done, f, err := s.execute(tx, nil)
 	s.memory.release() // the caller counts what the transaction keeps
-	if s.broken = cmp.Or(ctx.Err(), err); s.broken != nil {
+	if s.broken = cmp.Or(ctx.Err(), s.open.spillError, err); s.broken != nil {
 		return e, cmp.Or(w.rollback(), s.broken)
 	}
 	if e.Receipt, e.Draws, e.Gas = done.receipt, cmp.Or(s.open.drawn, step.Draws), s.effort; f != nil {
@@ -247,29 +285,50 @@ func (w *Workspace) Run(ctx context.Context, step Input) (e Effect, err error) {
 	if e.Used = []string{step.Contract}; len(s.touched) > 1 {
 		e.Used = slices.Sorted(maps.Keys(s.touched))
 	}
-	db, prefix := s.touched[step.Contract], []byte{0xff}
+	db := s.touched[step.Contract]
 	e.Written = s.open.written
 	e.Deferred = s.violatesDeferred()
 	e.Settled = step.Kind == KindCall && len(s.touched) == 1 && len(db.contract.Invariants) == 0 && !e.Deferred && e.Draws == nil && s.open.tier == 0
-	if rows := done.rows; len(rows) == 1 && e.Answer.Changed == 1 && rows[0].Old != nil && rows[0].New != nil {
+	if rows := done.rows; len(rows) == 1 && s.open.runs.Len() == 0 && e.Answer.Changed == 1 && rows[0].Old != nil && rows[0].New != nil {
 		e.Row, e.Code = string(rows[0].Key), db.contract.Code
 	}
-	if s.lay(done.rows...); step.Kind == KindDeploy || len(s.overlay.Rows()) > flushRows {
-		err = w.flush()
+
+	if err := w.keep(&e, db, done.rows); err != nil {
+		return e, errors.Join(err, w.rollback())
 	}
-	for i, row := range done.rows {
-		if w.session == nil {
-			done.rows[i] = RowChange{} // its bytes are freed while the log grows
-		}
-		if !bytes.HasPrefix(row.Key, prefix) {
-			if l := db.layoutOf(row.Key); l != nil {
-				prefix, e.NoRows = l.Prefix, cmp.Or(e.NoRows, RefusesRowChanges(db.contract, l.Table))
-			}
-		}
-		w.log, e.Size = w.log.With(rowset.Change(row)), e.Size+rowset.Change(row).Size()
+	return e, nil
+}
+
+// keep adds the changes of the session's step to the workspace and to the step's effect. rows are those that the step has not spilled, and db is
+// the database of its contract.
+func (w *Workspace) keep(e *Effect, db *database, rows []RowChange) error {
+	s := w.session
+	step, before := s.open, w.log
+	size := slicesx.Sum(rows, func(r RowChange) int { return rowset.Change(r).Size() })
+	isLarge := step.Kind == KindCall && (step.runs.Len() > 0 || size > spillSize)
+	if !isLarge {
+		s.lay(rows...)
 	}
-	e.Log = w.log
-	return e, err
+	if !isLarge && (step.Kind == KindDeploy || len(s.overlay.Rows()) > flushRows) {
+		if err := w.flush(); err != nil {
+			return err
+		}
+	}
+
+	logged := stepLog{Effect: e, db: db}
+	e.Log = before
+	err := logged.addAll(&step.runs, rows, isLarge || w.session == nil)
+	if errors.Is(err, rowset.ErrGap) {
+		s.capture.mismatch = step.Contract // the rollback discards the file
+	}
+	if err != nil {
+		return err
+	}
+	w.log = e.Log
+	if isLarge {
+		w.unlisted, _ = w.log.Since(before)
+	}
+	return nil
 }
 
 // openStep is the step that a session of a workspace runs.
@@ -280,6 +339,9 @@ type openStep struct {
 	tier  int    // of its last attempt
 
 	written int // see Effect.Written
+
+	runs       rowset.Runs // the changes that its last attempt has spilled
+	spillError error
 }
 
 // transactionOf returns a transaction without a signature. That of a statement is not even encoded.

@@ -65,7 +65,9 @@ func (a *app) submitCall(r *repo.Repository, key crypto.Signer, call repo.Call) 
 // has no block. With --json, runCall prints the result. done means that the call lacks signatures, and that the missing signers
 // were printed.
 func (a *app) runCall(r *repo.Repository, key crypto.Signer, call repo.Call) (res repo.Result, done bool, err error) {
-	res, err = a.sending(r).Call(a.ctx, key, call)
+	ctx, endProgress := a.ProgressOf(a.ctx, "rows signed")
+	res, err = a.sending(r).Call(ctx, key, call)
+	endProgress()
 	if missing, ok := errors.AsType[*repo.SignaturesMissing](err); ok {
 		return res, true, a.leave(a.repo, "", missing.Request)
 	}

@@ -119,9 +119,11 @@ func (s sqlRun) runStatement(ctx context.Context, r *repo.Repository, st sqlsess
 		}
 	}
 
+	ctx, endProgress := s.a.ProgressOf(ctx, "rows changed")
 	var submitted repo.Result
 	t := s.target(r)
 	t.Submit = func(call repo.Call) (_ repo.Result, err error) {
+		endProgress()
 		submitted, err = s.a.submitOrAsk(r, call)
 		return submitted, err
 	}
@@ -131,6 +133,7 @@ func (s sqlRun) runStatement(ctx context.Context, r *repo.Repository, st sqlsess
 		t.Repository = r.Ahead()
 	}
 	res, err := s.Session.Run(ctx, t, st)
+	endProgress()
 	switch {
 	case err != nil:
 		return err

@@ -1,10 +1,13 @@
 package render
 
 import (
+	"context"
 	"fmt"
 	"time"
 
 	"github.com/schollz/progressbar/v3"
+
+	"github.com/aergo-git/aergo-git/internal/base/progress"
 )
 
 // ProgressBar reports long work on standard error: a bar on a terminal, otherwise a line every two
@@ -29,6 +32,35 @@ func (p *Printer) Progress(what string, total int) *ProgressBar {
 			progressbar.OptionThrottle(100*time.Millisecond), progressbar.OptionClearOnFinish())
 	}
 	return b
+}
+
+// progressDelay is how long the work of ProgressOf runs before its bar appears.
+const progressDelay = 500 * time.Millisecond
+
+// ProgressOf returns a context for work that is usually short. If the work takes long and reports its progress, a terminal shows a bar until
+// end is called. Reports after that begin another bar.
+func (p *Printer) ProgressOf(ctx context.Context, what string) (_ context.Context, end func()) {
+	if !p.ErrTerminal {
+		return ctx, func() {}
+	}
+
+	began := time.Now()
+	var bar *ProgressBar
+	show := func(done int) {
+		if time.Since(began) < progressDelay {
+			return
+		}
+		if bar == nil {
+			bar = p.Progress(what, -1)
+		}
+		bar.Set(done, -1)
+	}
+	return progress.With(ctx, show), func() {
+		if bar != nil {
+			bar.End()
+			bar = nil
+		}
+	}
 }
 
 // Add counts n more. It is not safe for concurrent use.

@@ -85,6 +85,7 @@ func (l Layout) AppendValue(dst []byte, cells []any) ([]byte, error) {
 type Mapping struct {
 	from, to Layout
 	places   []int // for each value of from: its place in to, or -1
+	same     bool  // the layouts are equal
 }
 
 // To returns the mapping to another layout.
@@ -95,7 +96,7 @@ func (l Layout) To(to Layout) Mapping {
 			byName[c.Name] = i + 1
 		}
 	}
-	m := Mapping{l, to, make([]int, len(l.Values))}
+	m := Mapping{l, to, make([]int, len(l.Values)), l.Extends(to) && to.Extends(l)}
 	for i, c := range l.Values {
 		m.places[i] = byName[c.Name] - 1
 	}
@@ -131,6 +132,23 @@ var ErrStale = errors.New("the row has changed")
 // Apply returns the cells of a row after a change, or nil if it deletes the row. present is the row's value in the other layout. An update needs the
 // old values of the cells that it changes, and a deletion those of all cells.
 func (m Mapping) Apply(c Change, present []byte) ([]any, error) {
+	_, erased := wire.ErasedHash(present)
+	hasOldValue := (c.Old == nil) == (present == nil) && bytes.Equal(c.Old, present)
+	if !m.same || !hasOldValue || erased {
+		return m.applyByCell(c, present)
+	}
+
+	cells, err := m.to.Cells(c.New)
+	for i := range cells {
+		if m.to.Values[i].Type == "" {
+			cells[i] = nil
+		}
+	}
+	return cells, err
+}
+
+// applyByCell is Apply for any present value.
+func (m Mapping) applyByCell(c Change, present []byte) ([]any, error) {
 	old, err1 := m.from.Cells(c.Old)
 	new, err2 := m.from.Cells(c.New)
 	cells, err3 := m.to.Cells(present)

@@ -8,55 +8,140 @@ import (
 )
 
 // Log has the changes of an open transaction in the order of their time. It is a value: With leaves it as it is, so a copy is a savepoint. Logs that
-// come from one another share memory, and only one goroutine may extend them. The zero value is empty.
+// come from one another share memory, and only one goroutine may extend or read them. A long log keeps all but its end in a temporary file. The zero
+// value is empty.
 type Log struct {
 	last *chunk
-	end  int // in last.data
+	end  int // in the data of last
 }
 
 type chunk struct {
 	before Log
-	data   []byte
+	start  int    // the length of before, in bytes
+	data   []byte // nil once it is stored
+
+	// Invariant: if a chunk is stored, all chunks before it are.
+	stored extent
 }
 
-// chunkSize is the length from which a chunk takes no more changes.
-const chunkSize = 256 << 10
+const (
+	// chunkSize is the length from which a chunk takes no more changes.
+	chunkSize = 256 << 10
+	// logMemory is the length in bytes from which a log moves to a temporary file.
+	logMemory = 32 << 20
+)
 
 // With returns the log with one more change.
-func (l Log) With(c Change) Log {
-	if l.last == nil || l.end < len(l.last.data) || l.end >= chunkSize {
-		l.last = &chunk{before: l}
+func (l Log) With(c Change) (Log, error) {
+	isOpen := l.last != nil && l.end == len(l.last.data) && l.end < chunkSize
+	if !isOpen {
+		next, err := l.nextChunk()
+		if err != nil {
+			return l, err
+		}
+		l.last = next
 	}
 	l.last.data = appendChange(l.last.data, c)
-	return Log{l.last, len(l.last.data)}
+	return Log{l.last, len(l.last.data)}, nil
 }
 
-// Since returns the changes that the log has after an earlier one. ok is false if it does not come from that log.
-func (l Log) Since(earlier Log) (changes iter.Seq[Change], ok bool) {
-	var parts [][]byte
+// nextChunk returns an empty chunk that continues the log.
+func (l Log) nextChunk() (*chunk, error) {
+	next := &chunk{before: l}
+	if l.last == nil {
+		return next, nil
+	}
+
+	next.start = l.last.start + l.end
+	if l.end >= chunkSize {
+		next.data = make([]byte, 0, chunkSize+chunkSize/32) // the last change exceeds chunkSize
+	}
+	if next.start < logMemory {
+		return next, nil
+	}
+	return next, l.store()
+}
+
+// store moves all chunks to a temporary file.
+func (l Log) store() (err error) {
+	var inMemory []*chunk
+	c := l.last
+	for ; c != nil && c.data != nil; c = c.before.last {
+		inMemory = append(inMemory, c)
+	}
+
+	var to *spool
+	if c != nil {
+		to = c.stored.spool
+	} else if to, err = newSpool(); err != nil {
+		return err
+	}
+
+	for _, c := range slices.Backward(inMemory) {
+		if c.stored, err = to.append(c.data); err != nil {
+			return err
+		}
+		c.data = nil
+	}
+	return nil
+}
+
+// Since returns the changes that the log has after an earlier one. ok is false if it does not come from that log. The sequence ends after an error.
+func (l Log) Since(earlier Log) (changes iter.Seq2[Change, error], ok bool) {
+	var parts []span
 	for ; l.last != earlier.last && l.last != nil; l = l.last.before {
-		parts = append(parts, l.last.data[:l.end])
+		parts = append(parts, span{l.last, 0, l.end})
 	}
 	if l.last != earlier.last || l.end < earlier.end {
 		return nil, false
 	} else if l.last != nil {
-		parts = append(parts, l.last.data[earlier.end:l.end])
+		parts = append(parts, span{l.last, earlier.end, l.end})
 	}
-	return func(yield func(Change) bool) {
-		for _, data := range slices.Backward(parts) {
-			for len(data) > 0 {
-				var c Change
-				if c, data, _ = readChange(data); !yield(c) { // With has written it
-					return
-				}
+	return func(yield func(Change, error) bool) {
+		for _, part := range slices.Backward(parts) {
+			if !part.each(yield) {
+				return
 			}
 		}
 	}, true
 }
 
+// A span is a part of a chunk's data.
+type span struct {
+	chunk    *chunk
+	from, to int
+}
+
+// each yields the changes, and reports whether the sequence goes on.
+func (s span) each(yield func(Change, error) bool) (more bool) {
+	data, err := s.read()
+	if err != nil {
+		yield(Change{}, err)
+		return false
+	}
+	for len(data) > 0 {
+		var c Change
+		c, data, err = readChange(data)
+		if !yield(c, err) || err != nil {
+			return false
+		}
+	}
+	return true
+}
+
+func (s span) read() ([]byte, error) {
+	if s.chunk.data != nil {
+		return s.chunk.data[s.from:s.to], nil
+	}
+	stored := s.chunk.stored
+	return extent{stored.spool, stored.at + int64(s.from), s.to - s.from}.read()
+}
+
 // Net joins changes that are in the order of their time to one for each row that differs in the end. It reuses the slice.
 func Net(rows []Change) []Change {
-	slices.SortStableFunc(rows, func(a, b Change) int { return bytes.Compare(a.Key, b.Key) })
+	if !slices.IsSortedFunc(rows, inKeyOrder) {
+		slices.SortStableFunc(rows, inKeyOrder)
+	}
 	net := rows[:0]
 	for _, c := range rows {
 		if n := len(net) - 1; n >= 0 && bytes.Equal(net[n].Key, c.Key) {
@@ -67,6 +152,8 @@ func Net(rows []Change) []Change {
 	}
 	return slices.DeleteFunc(net, func(c Change) bool { return bytes.Equal(c.Old, c.New) })
 }
+
+func inKeyOrder(a, b Change) int { return bytes.Compare(a.Key, b.Key) }
 
 // Parts collects changes in the order of their time, and passes their net effect to Emit in parts of at most PartSize.
 type Parts struct {

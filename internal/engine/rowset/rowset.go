@@ -43,7 +43,7 @@ type Table struct {
 
 // Encode returns the set of changes with different keys, which it sorts. layoutOf gets the names that state keys have.
 func Encode(rows []Change, layoutOf func(contract, table string) (Layout, error)) ([]byte, error) {
-	slices.SortFunc(rows, func(a, b Change) int { return bytes.Compare(a.Key, b.Key) })
+	slices.SortFunc(rows, inKeyOrder)
 	size := 0
 	for _, r := range rows {
 		size += r.Size() - rowOverhead

@@ -22,7 +22,7 @@ const module = "github.com/aergo-git/aergo-git/"
 var openToAll = []string{
 	"decimal", "internal/base/activity", "internal/base/atomicfile", "internal/base/fault", "internal/base/gcpace", "internal/base/health",
 	"internal/base/jsontext", "internal/base/lazyregexp", "internal/base/membudget", "internal/base/memo", "internal/base/metadir",
-	"internal/base/notify", "internal/base/slicesx", "internal/base/tempdir",
+	"internal/base/notify", "internal/base/progress", "internal/base/slicesx", "internal/base/tempdir",
 }
 
 // allowed lists, for each package, the packages of ours that it may import.
@@ -48,6 +48,7 @@ var allowed = map[string]string{
 	"internal/base/memo":                  "",
 	"internal/base/portable":              "",
 	"internal/base/notify":                "",
+	"internal/base/progress":              "",
 	"internal/base/retry":                 "",
 	"internal/base/slicesx":               "",
 	"internal/base/jsontext":              "",
@@ -75,6 +76,7 @@ var allowed = map[string]string{
 	"internal/engine/affinity":            "",
 	"internal/engine/rowproof":            "branch/header objectstore/object internal/base/prolly internal/base/wire internal/engine/affinity internal/engine/sqlvalue",
 	"internal/engine/definitions":         "branch/header objectstore/object sqlcontract internal/base/wire internal/engine/rowproof",
+	"internal/engine/blockrows":           "branch objectstore sqlcontract internal/base/wire internal/engine/rowset",
 	"internal/engine/function":            "internal/engine/wasm",
 	"internal/engine/sqltype":             "internal/engine/aergosql internal/engine/sqlvalue internal/engine/pgvalue",
 	"internal/engine/aergosql":            "",
@@ -88,12 +90,12 @@ var allowed = map[string]string{
 	"internal/bft/lightclient":            "internal/bft/simplex dd branch/header internal/base/prolly objectstore/object internal/base/sign internal/base/wire",
 	"sqlcontract":                         "internal/base/goarg sqlcontract/txformat internal/engine/rowproof internal/engine/evm internal/engine/function internal/engine/wasm internal/bft/lightclient internal/base/prolly objectstore internal/base/sign internal/engine/sqlfunc internal/engine/aergosql internal/engine/sqlite internal/base/wire internal/engine/sqltype internal/engine/sqlvalue internal/engine/plaindb internal/engine/rowset internal/engine/pgvalue internal/engine/sqltext internal/engine/affinity",
 	"sqlcontract/txformat":                "internal/base/sign internal/base/wire objectstore/object",
-	"merge":                               "internal/base/sign merge/internal/statement internal/engine/plainmerge internal/engine/affinity internal/engine/importactions internal/engine/rowset internal/engine/aergosql internal/engine/pgvalue internal/engine/sqltext internal/engine/sqlvalue sqlcontract branch internal/base/prolly objectstore internal/base/wire internal/engine/plaindb",
+	"merge":                               "internal/engine/blockrows internal/base/sign merge/internal/statement internal/engine/plainmerge internal/engine/affinity internal/engine/importactions internal/engine/rowset internal/engine/aergosql internal/engine/pgvalue internal/engine/sqltext internal/engine/sqlvalue sqlcontract branch internal/base/prolly objectstore internal/base/wire internal/engine/plaindb",
 	"internal/engine/plainmerge":          "internal/engine/plaindb internal/engine/aergosql internal/engine/sqlite internal/engine/sqlvalue internal/base/prolly internal/base/wire",
 	"merge/internal/statement":            "internal/engine/aergosql internal/engine/sqltext",
 	"states":                              "sqlcontract branch internal/base/prolly objectstore",
 	"keys":                                "objectstore internal/base/sign",
-	"ledger":                              "internal/engine/importactions internal/engine/plaindb internal/base/tracking states merge sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire internal/engine/sqlvalue internal/engine/rowset internal/engine/rowproof",
+	"ledger":                              "internal/engine/blockrows internal/engine/importactions internal/engine/plaindb internal/base/tracking states merge sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire internal/engine/sqlvalue internal/engine/rowset internal/engine/rowproof",
 	"internal/bft/quorum":                 "internal/bft/simplex dd branch/header objectstore/object internal/base/sign internal/base/wire",
 	"internal/bft/validatorset":           "internal/bft/quorum internal/bft/simplex ledger dd branch objectstore internal/base/sign internal/base/wire",
 	"ledger/audit":                        "internal/bft/quorum internal/engine/evm internal/bft/validatorset request ledger merge sqlcontract dd branch internal/base/prolly objectstore internal/base/wire internal/engine/definitions",

@@ -3,6 +3,7 @@ package changeset
 import (
 	"bytes"
 	"errors"
+	"iter"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
@@ -105,4 +106,23 @@ func (o *Overlay) Advance(state *prolly.Map) (_ *prolly.Map, err error) {
 		}
 	}
 	return state, nil
+}
+
+// AdvanceBy returns a state with changes whose keys ascend. It holds only some of them in memory at a time.
+func AdvanceBy(state *prolly.Map, changes iter.Seq2[rowset.Change, error]) (*prolly.Map, error) {
+	var edits []prolly.Edit
+	for c, err := range changes {
+		if err != nil {
+			return nil, err
+		}
+		edits = append(edits, prolly.Edit{Key: c.Key, Value: c.New})
+		if len(edits) < prolly.BulkEdits {
+			continue
+		}
+		if state, err = state.Advance(edits); err != nil {
+			return nil, err
+		}
+		edits = edits[:0]
+	}
+	return state.Advance(edits)
 }
