@@ -173,7 +173,7 @@ func (d *deploy) capturePlain(old *plaindb.Schema) error {
 
 // valueCheck returns a function that fails unless the new value of a change is a row of a table in its one encoding.
 func valueCheck(l *statetable.Layout) func(rowset.Change) error {
-	slots := ir.Slots(l.Table)
+	types := typesOfSlots(l)
 	var again []byte
 	return func(c rowset.Change) error {
 		cells, err := l.DecodeRow(c.New)
@@ -183,7 +183,7 @@ func valueCheck(l *statetable.Layout) func(rowset.Change) error {
 		if err != nil || !bytes.Equal(again, c.New) || len(again) > maxLongRow {
 			return fail(fault.ArgumentMismatch, RowsArg)
 		}
-		return checkTypes(l, slots, c.Key, cells)
+		return types.check(c.Key, cells)
 	}
 }
 

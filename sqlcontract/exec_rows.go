@@ -87,7 +87,7 @@ func RefusesRowChanges(c *Contract, t *Table) string {
 
 // captureRows applies the signed changes of a table to its present rows.
 func (r *run) captureRows(l *statetable.Layout, signed rowset.Table) error {
-	layout, slots := ir.SignedLayout(l.Table), ir.Slots(l.Table)
+	layout, types := ir.SignedLayout(l.Table), typesOfSlots(l)
 	if !layout.SameKey(signed.Layout) {
 		return staleResult
 	}
@@ -109,7 +109,7 @@ func (r *run) captureRows(l *statetable.Layout, signed rowset.Table) error {
 		default:
 			if value, err = layout.AppendValue(value[:0], cells); err != nil || len(value) > maxLongRow {
 				return fail(fault.TransactionLimit, l.Name)
-			} else if err := checkTypes(l, slots, c.Key, cells); err != nil {
+			} else if err := types.check(c.Key, cells); err != nil {
 				return err
 			}
 			r.s.capture.record(l.Name, c.Key, present, value)
@@ -121,14 +121,32 @@ func (r *run) captureRows(l *statetable.Layout, signed rowset.Table) error {
 	return nil
 }
 
-// checkTypes fails unless SQLite would store a key and the cells of its slots as they are.
-func checkTypes(l *statetable.Layout, slots []ir.Slot, key []byte, cells []any) error {
-	if err := checkKeyTypes(l, key); err != nil {
+// slotTypes tests the cells of a table's rows.
+type slotTypes struct {
+	layout  *statetable.Layout
+	slots   []ir.Slot
+	hasType []func(cell any) bool // by slot; nil for a dropped column
+}
+
+func typesOfSlots(l *statetable.Layout) slotTypes {
+	t := slotTypes{layout: l, slots: ir.Slots(l.Table)}
+	t.hasType = make([]func(any) bool, len(t.slots))
+	for i, slot := range t.slots {
+		if slot.Column != nil {
+			t.hasType[i] = ir.TypeTest(slot.Column.Type)
+		}
+	}
+	return t
+}
+
+// check fails unless SQLite would store a key and the cells of its slots as they are.
+func (t slotTypes) check(key []byte, cells []any) error {
+	if err := checkKeyTypes(t.layout, key); err != nil {
 		return err
 	}
 	for i, cell := range cells {
-		if cell != nil && !ir.HasType(cell, slots[i].Column.Type) {
-			return fail(fault.UnstorableValue, l.Name+"."+slots[i].Column.Name)
+		if cell != nil && !t.hasType[i](cell) {
+			return fail(fault.UnstorableValue, t.layout.Name+"."+t.slots[i].Column.Name)
 		}
 	}
 	return nil

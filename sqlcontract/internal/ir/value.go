@@ -50,10 +50,7 @@ func HasType(v any, typ string) bool {
 		return affinity.Type(typ).Holds(v)
 	}
 	if !IsBasicType(typ) {
-		t := sqlvalue.Of(typ)
-		cell, stored := t.Cell(v)
-		text, isText := v.(string)
-		return stored && v != nil && t.Kind != sqlvalue.Any && SameCell(cell, v) && (!isText || ValidText(text))
+		return isCellOf(sqlvalue.Of(typ), v)
 	}
 	switch v := v.(type) {
 	case int64:
@@ -68,6 +65,21 @@ func HasType(v any, typ string) bool {
 		return typ == "BLOB"
 	}
 	return false
+}
+
+// TypeTest returns HasType for one type. It reads the name of the type only once.
+func TypeTest(typ string) func(v any) bool {
+	if affinity.IsLoose(typ) || IsBasicType(typ) {
+		return func(v any) bool { return HasType(v, typ) }
+	}
+	t := sqlvalue.Of(typ)
+	return func(v any) bool { return isCellOf(t, v) }
+}
+
+func isCellOf(t sqlvalue.Type, v any) bool {
+	cell, stored := t.Cell(v)
+	text, isText := v.(string)
+	return stored && v != nil && t.Kind != sqlvalue.Any && SameCell(cell, v) && (!isText || ValidText(text))
 }
 
 // TypeOf returns the name of a value's type, or NULL.
