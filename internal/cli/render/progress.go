@@ -24,12 +24,16 @@ type ProgressBar struct {
 const progressEvery = 2 * time.Second
 
 func (p *Printer) Progress(what string, total int) *ProgressBar {
+	return p.newBar(what, total, progressbar.OptionShowIts(), progressbar.OptionSetItsString(what))
+}
+
+func (p *Printer) newBar(what string, total int, options ...progressbar.Option) *ProgressBar {
 	b := &ProgressBar{p: p, what: what, total: total, last: time.Now()}
 	if p.ErrTerminal && !p.JSON && !p.Quiet {
-		b.bar = progressbar.NewOptions(total,
-			progressbar.OptionSetWriter(p.Err), progressbar.OptionSetDescription(what),
-			progressbar.OptionShowCount(), progressbar.OptionShowIts(), progressbar.OptionSetItsString(what),
+		options = append(options,
+			progressbar.OptionSetWriter(p.Err), progressbar.OptionSetDescription(what), progressbar.OptionShowCount(),
 			progressbar.OptionThrottle(100*time.Millisecond), progressbar.OptionClearOnFinish())
+		b.bar = progressbar.NewOptions(total, options...)
 	}
 	return b
 }
@@ -40,7 +44,7 @@ const progressDelay = 500 * time.Millisecond
 // ProgressOf returns a context for work that is usually short. If the work takes long and reports its progress, a terminal shows a bar until
 // end is called. Reports after that begin another bar.
 func (p *Printer) ProgressOf(ctx context.Context, what string) (_ context.Context, end func()) {
-	if !p.ErrTerminal {
+	if !p.ErrTerminal || p.JSON || p.Quiet {
 		return ctx, func() {}
 	}
 
@@ -51,7 +55,7 @@ func (p *Printer) ProgressOf(ctx context.Context, what string) (_ context.Contex
 			return
 		}
 		if bar == nil {
-			bar = p.Progress(what, -1)
+			bar = p.newBar(what, -1) // it has missed the beginning, so it cannot show a rate
 		}
 		bar.Set(done, -1)
 	}
