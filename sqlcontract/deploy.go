@@ -38,6 +38,8 @@ type deploy struct {
 	fresh  *database // database of the new version, under construction
 
 	merged *mergedDeploy // nil unless the source was merged into the active version
+
+	widened []*plaindb.Table // of a plain database, see widenedTables
 }
 
 // OriginArg is the argument of a deploy that gives the location of its source, such as the address of a commit: at most

@@ -85,12 +85,45 @@ func (d *deploy) alterPlain(old *plaindb.Schema, c *Contract) (err error) {
 	if d.db = d.fresh; err != nil {
 		return err
 	}
-	if d.db.unfilled, err = d.db.writer.Alter(old, c.Plain()); err != nil {
+	d.widened = d.widenedTables(old, c.Plain(), unfilled)
+	if d.db.unfilled, err = d.db.writer.AlterInPlace(old, c.Plain(), d.widened); err != nil {
 		return err
 	}
 	for t := range unfilled {
 		if now := c.Plain().Table(t.Name); now != nil {
 			d.db.unfilled[now] = true
+		}
+	}
+	return nil
+}
+
+// widenedTables returns the tables that get their new columns in place. Filling them again could not fail, so the result is the same.
+// A table with signed rows is filled again, because the order of the writes decides which violation the receipt names.
+func (d *deploy) widenedTables(old, new *plaindb.Schema, unfilled map[*plaindb.Table]bool) []*plaindb.Table {
+	widened := slices.DeleteFunc(slices.Clone(new.Tables), func(t *plaindb.Table) bool { return !t.Widens(old.Table(t.Name)) })
+	if len(widened) == 0 || d.block.Cells || len(unfilled) > 0 {
+		return nil
+	}
+
+	data, _ := d.args[RowsArg].([]byte)
+	signed, err := rowset.Decode(data)
+	if err != nil {
+		return nil // signedRows gives the verdict
+	}
+	return slices.DeleteFunc(widened, func(t *plaindb.Table) bool {
+		return slices.ContainsFunc(signed, func(rows rowset.Table) bool { return new.Table(rows.Name) == t })
+	})
+}
+
+// chargeWidened charges for a table that has got its columns in place, as if it were filled again.
+func (d *deploy) chargeWidened(t *plaindb.Table) error {
+	rows, err := d.s.overlay.Count(d.s.base, t.Prefix)
+	if err != nil {
+		return err
+	}
+	for range rows {
+		if d.meter.add(gasRowBuilt); d.meter.over() {
+			return fail(fault.OutOfGas, "")
 		}
 	}
 	return nil
@@ -104,6 +137,12 @@ func (d *deploy) eachReplaced(old *plaindb.Schema, fn replacedRow) error {
 	for _, was := range old.Tables {
 		var to *rowset.Mapping
 		is := d.db.contract.Plain().Table(was.Name)
+		if slices.Contains(d.widened, is) {
+			if err := d.chargeWidened(is); err != nil {
+				return err
+			}
+			continue
+		}
 		replaced := is == nil || !is.Layout.Extends(was.Layout)
 		if !replaced && !d.db.unfilled[is] {
 			continue

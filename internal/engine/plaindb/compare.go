@@ -3,8 +3,8 @@ package plaindb
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -26,6 +26,11 @@ type Comparison struct {
 	conn    *sqlite.Conn
 	written *Written    // nil: anything may have changed
 	stored  *prolly.Map // the rows of New, if two versions are compared and there is no connection
+
+	// These are only for CompareFile.
+	survey     *survey
+	found      *findings            // not nil if the connection must no longer be used
+	changeSums map[*Table]changeSum // of the tables whose changes Each has passed over
 }
 
 // Compiler is Parse, perhaps with a cache.
@@ -37,30 +42,57 @@ func Compare(conn *sqlite.Conn, old Version, written *Written, compile Compiler)
 	if written != nil && !written.schema && len(written.whole) == 0 {
 		return c, nil
 	}
-	stored := old.Schema
-	if old.Source == "" && written == nil {
-		stored = nil
-	}
-	d, err := definitionOf(conn, stored)
-	if err != nil {
+	if err := c.readSchema(compile); err != nil {
 		return nil, err
 	}
+	return c, nil
+}
+
+// readSchema sets New. A table gets the rowid as its key if a row has a primary key that no state key can hold.
+func (c *Comparison) readSchema(compile Compiler) error {
+	stored := c.Old.Schema
+	if c.Old.Source == "" && c.written == nil {
+		stored = nil
+	}
+	d, err := definitionOf(c.conn, stored)
+	if err != nil {
+		return err
+	}
+
 	for again := true; again; {
-		if c.New, err = compile(old.Name, d.text()); err != nil {
-			return nil, err
+		if c.New, err = compile(c.Old.Name, d.text()); err != nil {
+			return err
 		}
+		if c.survey != nil {
+			if err := c.narrowAll(); err != nil {
+				return err
+			}
+		}
+
 		again = false
 		for _, t := range c.New.Tables {
-			if t.HasRowidValue() && c.readsAll(t) {
-				if unfit, err := c.hasUnfitKey(t); err != nil {
-					return nil, err
-				} else if unfit {
-					again, d.byRowid[aergosql.Fold(t.Name)] = true, true
-				}
+			if _, isNarrowed := c.changedKeys(t); isNarrowed || !t.HasRowidValue() || !c.readsAll(t) {
+				continue
+			}
+			unfit, err := c.hasUnfitKey(t)
+			if err != nil {
+				return err
+			}
+			if unfit {
+				again, d.byRowid[aergosql.Fold(t.Name)] = true, true
 			}
 		}
 	}
-	return c, nil
+	return nil
+}
+
+// changedKeys returns the state keys of all rows of a table that differ, if the pages of the file have shown them.
+func (c *Comparison) changedKeys(t *Table) (keys [][]byte, areKnown bool) {
+	if c.survey == nil {
+		return nil, false
+	}
+	keys, areKnown = c.survey.changed[t]
+	return keys, areKnown
 }
 
 // hasUnfitKey reports whether the primary key of a row cannot be a state key.
@@ -95,41 +127,93 @@ func (c *Comparison) Each(fn func(RowChange) error) error {
 	if c.stored != nil {
 		return c.eachStored(fn)
 	}
+	if c.found != nil {
+		return c.found.each(fn)
+	}
 	stale, err := c.Old.staleTables()
+	if err != nil {
+		return err
+	}
+
 	changed := c.New.Source != c.Old.Source
-	of := func(was, is *Table) func(key, old, new []byte) error {
-		relaid := was != nil && is != nil && was != is && !is.Layout.Extends(was.Layout)
-		return func(key, old, new []byte) error {
-			if hash, erased := wire.ErasedHash(old); !relaid && (bytes.Equal(old, new) || erased && hash == prolly.HashValue(new)) {
-				return nil
-			}
-			changed = true
-			return fn(RowChange{rowset.Change{Key: key, Old: old, New: new}, was, is})
-		}
+	emit := func(r RowChange) error {
+		changed = true
+		return fn(r)
 	}
 	for _, t := range c.Old.Tables {
-		if err == nil && c.New.Table(t.Name) == nil {
-			emit := of(t, nil)
-			err = c.Old.scan(t, func(key, value []byte) error { return emit(key, value, nil) })
+		if c.New.Table(t.Name) != nil {
+			continue
+		}
+		err := c.Old.scan(t, func(key, value []byte) error { return emit(RowChange{rowset.Change{Key: key, Old: value}, t, nil}) })
+		if err != nil {
+			return err
 		}
 	}
 	for _, t := range c.New.Tables {
-		switch {
-		case err != nil || stale[t.Name]:
-		case t.Name == sequenceTable:
-			err = c.compareSequences(t, of(c.Old.Table(t.Name), t))
-		case c.readsAll(t):
-			err = c.compareAll(t, of(c.Old.Table(t.Name), t))
-		case c.written.rows[t.Name] != nil:
-			err = c.compareWritten(t, of(c.Old.Table(t.Name), t))
+		if stale[t.Name] {
+			continue
+		}
+		if err := c.eachIn(t, emit); err != nil {
+			return err
 		}
 	}
-	for _, t := range c.New.Tables { // a rebuilt index alone is no change
-		if err == nil && stale[t.Name] && changed {
-			err = c.compareAll(t, of(c.Old.Table(t.Name), t))
+	for _, t := range c.New.Tables {
+		if !stale[t.Name] || !changed { // a rebuilt index alone is no change
+			continue
 		}
+		if err := c.eachRebuilt(t, emit); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// eachIn is Each for one table of the database.
+func (c *Comparison) eachIn(t *Table, fn func(RowChange) error) (err error) {
+	var sum changeSum
+	emit := c.changesOf(t, func(r RowChange) error {
+		if c.survey != nil && !bytes.Equal(r.Old, r.New) {
+			sum.add(r.Key, r.New)
+		}
+		return fn(r)
+	})
+
+	keys, areKnown := c.changedKeys(t)
+	switch {
+	case t.Name == sequenceTable:
+		err = c.compareSequences(t, emit)
+	case areKnown && len(keys) == 0:
+	case areKnown:
+		err = c.compareKeys(t, slices.Values(keys), emit)
+	case c.readsAll(t):
+		err = c.compareAll(t, emit)
+	case c.written.rows[t.Name] != nil:
+		err = c.compareKeys(t, c.written.rows[t.Name].keys(), emit)
+	}
+	if err == nil && c.survey != nil {
+		c.changeSums[t] = sum
 	}
 	return err
+}
+
+// eachRebuilt is eachIn for a table of an index that was rebuilt. Written does not know of that.
+func (c *Comparison) eachRebuilt(t *Table, fn func(RowChange) error) error {
+	if c.written == nil {
+		return c.eachIn(t, fn)
+	}
+	return c.compareAll(t, c.changesOf(t, fn))
+}
+
+// changesOf returns a function that gives those rows of a table to fn that differ.
+func (c *Comparison) changesOf(is *Table, fn func(RowChange) error) func(key, old, new []byte) error {
+	was := c.Old.Table(is.Name)
+	relaid := was != nil && was != is && !is.Layout.Extends(was.Layout)
+	return func(key, old, new []byte) error {
+		if hash, erased := wire.ErasedHash(old); !relaid && (bytes.Equal(old, new) || erased && hash == prolly.HashValue(new)) {
+			return nil
+		}
+		return fn(RowChange{rowset.Change{Key: key, Old: old, New: new}, was, is})
+	}
 }
 
 // rowReader encodes the rows of a table, into the same memory each time.
@@ -145,6 +229,11 @@ func sortsAlike(cell any) bool {
 	_, isReal := cell.(float64)
 	text, _ := cell.(string)
 	return !isReal && !strings.HasPrefix(text, affinity.Escape)
+}
+
+func keySortsAlike(key []byte) bool {
+	cells, _ := wire.DecodeKey(key) // the first two name the database and the table
+	return !slices.ContainsFunc(cells[2:], func(cell any) bool { return !sortsAlike(cell) })
 }
 
 // readKey encodes the first values of a row as its key.
@@ -189,7 +278,7 @@ func (c *Comparison) compareAll(t *Table, emit func(key, old, new []byte) error)
 		for err == nil && stored.Key != nil && old == nil && (key == nil || bytes.Compare(stored.Key, key) <= 0) {
 			if bytes.Equal(stored.Key, key) {
 				old = stored.Old
-			} else if cells, _ := wire.DecodeKey(stored.Key); slices.ContainsFunc(cells[2:], func(cell any) bool { return !sortsAlike(cell) }) {
+			} else if !keySortsAlike(stored.Key) {
 				apart[string(stored.Key)] = [2][]byte{stored.Old, apart[string(stored.Key)][1]}
 			} else if err := emit(stored.Key, stored.Old, nil); err != nil {
 				return nil, err
@@ -226,30 +315,52 @@ func (c *Comparison) compareAll(t *Table, emit func(key, old, new []byte) error)
 	return err
 }
 
-// compareWritten looks up the rows of a table that statements have written.
-func (c *Comparison) compareWritten(t *Table, emit func(key, old, new []byte) error) error {
+// compareKeys looks up some rows of a table in the database and in the old version.
+func (c *Comparison) compareKeys(t *Table, keys iter.Seq[[]byte], emit func(key, old, new []byte) error) error {
+	return c.eachRowOf(t, keys, func(key, new []byte) error {
+		old, err := c.Old.value(key)
+		if err != nil {
+			return err
+		}
+		return emit(key, old, new)
+	})
+}
+
+// eachRowOf calls fn with the value that the database has for each of some state keys, or with nil.
+func (c *Comparison) eachRowOf(t *Table, keys iter.Seq[[]byte], fn func(key, value []byte) error) error {
 	st, _, err := c.conn.Prepare("SELECT " + t.stored() + t.from() + t.whereKey())
 	if err != nil {
 		return err
 	}
 	defer st.Finalize()
+
 	r := rowReader{Table: t}
-	for key := range c.written.rows[t.Name].keys() {
-		var new []byte
-		old, _, err1 := c.Old.Rows.Get(key)
-		err2 := t.bindKey(st, key)
-		found, err := st.Step()
-		if found {
-			if err = r.read(st); bytes.Equal(r.key, key) {
-				new = r.value
-			}
-		}
-		if err = errors.Join(err1, err2, err, st.Reset()); err == nil {
-			err = emit(key, old, new)
-		}
+	for key := range keys {
+		value, err := r.lookUp(st, key)
 		if err != nil {
+			return err
+		}
+		if err := st.Reset(); err != nil {
+			return err
+		}
+		if err := fn(key, value); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// lookUp runs a statement that selects the columns of Table.stored by whereKey. It returns the value of the row, or nil.
+func (r *rowReader) lookUp(st *sqlite.Stmt, key []byte) ([]byte, error) {
+	if err := r.bindKey(st, key); err != nil {
+		return nil, err
+	}
+	found, err := st.Step()
+	if err != nil || !found {
+		return nil, err
+	}
+	if err := r.read(st); err != nil || !bytes.Equal(r.key, key) {
+		return nil, err
+	}
+	return r.value, nil
 }

@@ -9,6 +9,8 @@
 //
 // [Parse] compiles a source to a [Schema]. A [Writer] makes a SQLite database equal to a [Version], and a [Comparison] finds what has changed in one.
 //
+// [CompareFile] finds the same with [Fingerprints] of the pages of a file, and reads only the rows on the pages that differ: see narrow.go.
+//
 // # Rows
 //
 // The key of a row is its primary key, or its rowid if the table has none. If a table has both, the rowid is the first value. A line ROWID KEY "name" in

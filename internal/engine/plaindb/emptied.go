@@ -8,6 +8,9 @@ import (
 
 // Emptied reports whether the database has lost all its tables, or all its rows. What SQLite writes for itself does not count.
 func (c *Comparison) Emptied() (bool, error) {
+	if c.found != nil {
+		return c.found.isEmptied, nil
+	}
 	was, is := c.Old.applicationTables(), c.New.applicationTables()
 	if len(is) == 0 {
 		return len(was) > 0, nil

@@ -41,7 +41,9 @@ func (f formula) String() string {
 	return fmt.Sprintf("the constraint CHECK (%.80s)", f.name)
 }
 
-func (f formula) isWholeIndex() bool { return f.kind == computedIndex && f.where == "" }
+func (f formula) isIndex() bool { return f.kind == computedIndex }
+
+func (f formula) isWholeIndex() bool { return f.isIndex() && f.where == "" }
 
 func (f formula) text() string { return strings.Join(f.terms, ", ") + " " + f.where }
 

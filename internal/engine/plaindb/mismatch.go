@@ -57,15 +57,77 @@ func (m Mismatch) Repair() string {
 // Mismatches returns what the linked SQLite computes differently from the program that wrote the compared database. It passes over the rows
 // that the old version has already, and reads no table without formulas.
 func (c *Comparison) Mismatches() ([]Mismatch, error) {
+	if c.found != nil {
+		return c.found.mismatches, nil
+	}
+
 	var list []Mismatch
 	for _, t := range c.New.Tables {
-		found, err := t.mismatches(c.conn, t.formulas, c.Old.lacksRowOf(t))
+		formulas := t.formulas
+		if keys, areKnown := c.rowsToCheck(t); areKnown {
+			var err error
+			if formulas, err = t.doubtfulFormulas(c.conn, formulas, keys); err != nil {
+				return nil, err
+			}
+		}
+		found, err := t.mismatches(c.conn, formulas, c.Old.lacksRowOf(t))
 		if err != nil {
 			return nil, err
 		}
 		list = append(list, found...)
 	}
 	return list, nil
+}
+
+// rowsToCheck returns the state keys of all rows of a table in which a mismatch matters, if the pages of the file have shown them.
+func (c *Comparison) rowsToCheck(t *Table) (keys [][]byte, areKnown bool) {
+	keys, areKnown = c.changedKeys(t)
+	return keys, areKnown && t.keeps(c.Old.Table(t.Name))
+}
+
+// doubtfulFormulas leaves out those formulas that have no mismatch in some rows. An index can be checked only as a whole.
+func (t *Table) doubtfulFormulas(conn *sqlite.Conn, formulas []formula, keys [][]byte) (doubtful []formula, err error) {
+	if len(keys) == 0 {
+		return nil, nil
+	}
+	for _, f := range formulas {
+		isDoubtful := f.isIndex()
+		if !isDoubtful {
+			if isDoubtful, err = t.hasMismatchIn(conn, f, keys); err != nil {
+				return nil, judged(err, fmt.Sprintf("%s of table %q", f, t.Name))
+			}
+		}
+		if isDoubtful {
+			doubtful = append(doubtful, f)
+		}
+	}
+	return doubtful, nil
+}
+
+// hasMismatchIn checks a CHECK or a stored column in some rows.
+func (t *Table) hasMismatchIn(conn *sqlite.Conn, f formula, keys [][]byte) (bool, error) {
+	if err := conn.AllowLegacySQL(); err != nil {
+		return false, err
+	}
+	rows, err := t.fromWithKeyIndex(conn)
+	if err != nil {
+		return false, err
+	}
+	st, _, err := conn.Prepare("SELECT 1" + rows + t.whereKey() + " AND (" + t.mismatchCondition(f, rows) + ")")
+	if err != nil {
+		return false, err
+	}
+	defer st.Finalize()
+
+	for _, key := range keys {
+		if err := t.bindKey(st, key); err != nil {
+			return false, err
+		}
+		if found, err := st.Exists(); err != nil || found {
+			return found, err
+		}
+	}
+	return false, nil
 }
 
 // ReplacedMismatches returns what the linked SQLite computes differently in the rows of a database that Writer.Update would replace.
@@ -207,8 +269,16 @@ func (t *Table) fromWithoutIndexes(conn *sqlite.Conn) (string, error) {
 	if withoutRowid, _ := optionsOf(t.sql); !withoutRowid {
 		return t.from() + " NOT INDEXED", nil
 	}
-	primary, err := conn.Value("SELECT name FROM pragma_index_list(?1) WHERE origin = 'pk'", t.Name)
-	return t.from() + " INDEXED BY " + quote(fmt.Sprint(primary)), err
+	return t.fromWithKeyIndex(conn)
+}
+
+// fromWithKeyIndex returns a FROM clause with which SQLite uses no index but that of the key.
+func (t *Table) fromWithKeyIndex(conn *sqlite.Conn) (string, error) {
+	if t.KeyIsRowid() {
+		return t.from() + " NOT INDEXED", nil
+	}
+	primary, err := t.primaryIndex(conn)
+	return t.from() + " INDEXED BY " + quote(primary), err
 }
 
 // mismatchCondition selects the rows for which the database has another result than the formula. rows is from fromWithoutIndexes.

@@ -150,10 +150,18 @@ func (v Version) After(step Step, compile Compiler) (Version, error) {
 }
 
 // Ranges returns where the compared database counts.
-func (c *Comparison) Ranges() (Ranges, error) { return RangesOf(c.conn, c.New) }
+func (c *Comparison) Ranges() (Ranges, error) {
+	if c.found != nil {
+		return c.found.ranges, nil
+	}
+	return RangesOf(c.conn, c.New)
+}
 
 // FileSize returns the size of the compared database in bytes.
 func (c *Comparison) FileSize() (int, error) {
+	if c.found != nil {
+		return c.found.fileSize, nil
+	}
 	size, err := c.conn.Value("SELECT page_count * page_size FROM pragma_page_count, pragma_page_size")
 	n, _ := size.(int64)
 	return int(n), err

@@ -16,8 +16,7 @@ func (v Version) scan(t *Table, fn func(key, value []byte) error) error {
 	for ; ok; ok, err = rows.Next() {
 		value, err := rows.Value()
 		if errors.Is(err, prolly.ErrErased) {
-			hash, _, failed := v.Rows.Hash(rows.Key())
-			value, err = wire.Erased(hash), failed
+			value, err = v.value(rows.Key())
 		}
 		if err == nil {
 			err = fn(rows.Key(), value)
@@ -27,6 +26,16 @@ func (v Version) scan(t *Table, fn func(key, value []byte) error) error {
 		}
 	}
 	return err
+}
+
+// value returns the value of a row, or nil. An erased value is its mark.
+func (v Version) value(key []byte) ([]byte, error) {
+	value, _, err := v.Rows.Get(key)
+	if !errors.Is(err, prolly.ErrErased) {
+		return value, err
+	}
+	hash, _, err := v.Rows.Hash(key)
+	return wire.Erased(hash), err
 }
 
 // storedRows scans a table in its own goroutine. Loading and hashing the state takes as long as reading the same rows from SQLite.

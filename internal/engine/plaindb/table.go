@@ -42,7 +42,8 @@ type Column struct {
 	Default                    any
 	NotNull, Generated, Hidden bool
 
-	unique bool // a UNIQUE index may depend on it
+	unique     bool   // a UNIQUE index may depend on it
+	defaultSQL string // empty if it has no DEFAULT
 }
 
 // KeyIsCollated reports whether a column of the key has a collation, under which different texts are equal.
@@ -81,7 +82,8 @@ func readTable(conn *sqlite.Conn, o sqlite.SchemaRow, byRowid bool) (*Table, err
 			c.Type = affinity.Blob
 		}
 		collation, counts, err := conn.Collation(t.Name, c.Name)
-		c.Default, c.Collation, t.autoincrement = constant(c.Type, row.ColumnText(4)), collation, t.autoincrement || counts
+		c.defaultSQL = row.ColumnText(4)
+		c.Default, c.Collation, t.autoincrement = constant(c.Type, c.defaultSQL), collation, t.autoincrement || counts
 		primary[row.ColumnInt64(5)], t.Columns = len(t.Columns), append(t.Columns, c)
 		return err
 	})
@@ -194,6 +196,9 @@ func (t *Table) bindKey(st *sqlite.Stmt, key []byte) error {
 
 // keeps reports whether the rows of an earlier version of the table, which may be nil, satisfy this one as they are.
 func (t *Table) keeps(earlier *Table) bool {
-	return earlier != nil && t.sql == earlier.sql && t.Layout.Extends(earlier.Layout) &&
-		!slices.ContainsFunc(t.indexes, func(sql string) bool { return !slices.Contains(earlier.indexes, sql) })
+	return earlier != nil && t.sql == earlier.sql && t.Layout.Extends(earlier.Layout) && !t.hasIndexBeyond(earlier)
+}
+
+func (t *Table) hasIndexBeyond(earlier *Table) bool {
+	return slices.ContainsFunc(t.indexes, func(sql string) bool { return !slices.Contains(earlier.indexes, sql) })
 }

@@ -71,6 +71,9 @@ func (v *Virtual) findIndex(s *Schema) {
 	}
 }
 
+// mayOwn reports whether a table has the name of one in which the virtual table keeps its data.
+func (v *Virtual) mayOwn(t *Table) bool { return strings.HasPrefix(t.Name, v.Name+"_") }
+
 // Stale returns the virtual tables whose index has to be rebuilt.
 func (v Version) Stale() (list []*Virtual, err error) {
 	for _, x := range v.Virtual {

@@ -56,10 +56,15 @@ func (w *Writer) Release() {
 
 // Alter changes the schema from one version to another. It returns the tables that it has created, or created again: they are empty.
 func (w *Writer) Alter(from, to *Schema) (empty map[*Table]bool, err error) {
+	return w.AlterInPlace(from, to, nil)
+}
+
+// AlterInPlace is Alter, but some tables of the new version keep their rows. Each of them must widen its old version.
+func (w *Writer) AlterInPlace(from, to *Schema, widened []*Table) (empty map[*Table]bool, err error) {
 	w.Release()
 	empty, kept := map[*Table]bool{}, map[string]bool{sequenceTable: true, ReservedTable: true}
 	for _, t := range to.Tables {
-		if t.keeps(from.Table(t.Name)) && !isStatistics(t.Name) { // DROP deletes statistics
+		if (t.keeps(from.Table(t.Name)) || slices.Contains(widened, t)) && !isStatistics(t.Name) { // DROP deletes statistics
 			kept[t.Name] = true
 		} else {
 			empty[t] = true
@@ -164,7 +169,8 @@ func (w *Writer) Update(from, to Version) error {
 	rebuilt, err := from.staleTables()
 	var empty map[*Table]bool
 	if err == nil && from.Source != to.Source {
-		empty, err = w.Alter(from.Schema, to.Schema)
+		isRewritten := func(t *Table) bool { return len(t.formulas) > 0 || !t.Widens(from.Table(t.Name)) } // as Forecast assumes
+		empty, err = w.AlterInPlace(from.Schema, to.Schema, slices.DeleteFunc(slices.Clone(to.Tables), isRewritten))
 	}
 	if err != nil {
 		return err

@@ -6,7 +6,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
-	"github.com/aergo-git/aergo-git/internal/engine/affinity"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
 
@@ -59,13 +58,7 @@ func (r *writtenRows) add(rowid int64, value func(column int) any) bool {
 		}
 		return true
 	}
-	err := r.readKey(func(i int) any {
-		v := value(r.Key[i])
-		if n, is := v.(int64); is && r.Columns[r.Key[i]].Type == affinity.Real { // a record has a whole REAL as an integer
-			return float64(n)
-		}
-		return v
-	})
+	err := r.readRecordKey(func(i int) any { return value(r.Key[i]) })
 	r.others = append(r.others, string(r.key))
 	return err == nil
 }

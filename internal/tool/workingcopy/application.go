@@ -37,10 +37,7 @@ func (c *Copy) applicationSQLite() string {
 }
 
 // checkCommit refuses changes that the ledger could not give back as they are, and asks before it lets an emptied file pass.
-func (c *Copy) checkCommit(conn *sqlite.Conn, changes *plaindb.Comparison) error {
-	if err := c.noteRelease(conn); err != nil {
-		return err
-	}
+func (c *Copy) checkCommit(changes *plaindb.Comparison) error {
 	mismatches, err := changes.Mismatches()
 	if err != nil {
 		return err

@@ -225,7 +225,11 @@ func (c *Copy) compareWithPresent() (t target, current bool, err error) {
 	}
 
 	if current && len(c.waiting)+len(t.commits) == 0 {
+		earlier, isInMemory := c.base, c.Patch != nil
 		c.setBase(t)
+		if isInMemory {
+			c.moveFingerprints(earlier)
+		}
 	}
 	return t, current, nil
 }

@@ -25,7 +25,7 @@ func (c *Copy) Guard(revision string) error {
 		return err
 	}
 	if revision == "" {
-		return write(c.set.ctx, c.File(), true, c.checkClean)
+		return write(c.set.ctx, c.File(), true, c.beginVisit().checkFileIsClean)
 	}
 
 	to, err := c.set.target(revision, c.Name)
@@ -39,7 +39,7 @@ func (c *Copy) Guard(revision string) error {
 	if err != nil || isCurrent || to.block == c.Block {
 		return err
 	}
-	if err := write(c.set.ctx, c.File(), true, c.checkClean); err != nil {
+	if err := write(c.set.ctx, c.File(), true, c.beginVisit().checkFileIsClean); err != nil {
 		return err
 	}
 	return c.rehearse(to)
@@ -116,11 +116,10 @@ func (c *Copy) assignRanges(to target) error {
 	if c.Branch = to.branch; !to.HasSequences() {
 		return nil
 	}
+	v := c.beginVisit()
 	return write(c.set.ctx, c.File(), false, func(conn *sqlite.Conn) error {
-		if err := c.noteRelease(conn); err != nil {
-			return err
-		}
-		changes, err := c.compare(conn)
+		file, _ := v.describe(conn)
+		changes, err := c.compare(file)
 		if err != nil {
 			return err
 		}
@@ -137,15 +136,17 @@ func (c *Copy) fill(conn *sqlite.Conn, from plaindb.Version, to target, force bo
 		return err
 	}
 	c.warnOf(doubts)
+	c.warnOfFingerprints(c.fingerprints().NoteWritten(conn, from, to.Version))
 	return to.AssignRanges(conn, to.Version)
 }
 
 // update writes the differences to the file, in one transaction of SQLite. With force it replaces whatever the file has.
 func (c *Copy) update(to target, force bool) error {
+	v := c.beginVisit()
 	err := write(c.set.ctx, c.File(), true, func(conn *sqlite.Conn) (err error) {
 		if force {
 			c.base = plaindb.Missing(c.Name, to.Rows)
-		} else if err = c.checkClean(conn); err == nil && !c.fits(to) {
+		} else if err = v.checkFileIsClean(conn); err == nil && !c.fits(to) {
 			err = c.waitingError()
 		}
 		if err == nil {
@@ -166,7 +167,18 @@ func (c *Copy) update(to target, force bool) error {
 	}
 	c.setBase(to)
 	c.Branch = to.branch
-	return c.set.save()
+	if err := c.set.save(); err != nil {
+		return err
+	}
+
+	// If commits wait, the next command finds the same rows in another state.
+	if len(to.commits) > 0 {
+		if err := c.findBase(); err != nil {
+			return err
+		}
+	}
+	c.moveFingerprints(to.Version)
+	return nil
 }
 
 // Checkout writes a plain database at a revision to a file. If the revision is empty, and the database has no other working copy, the file becomes that.
@@ -201,7 +213,7 @@ func (s *Set) Checkout(name, path, revision string, force bool) (tracked bool, e
 	if c.setBase(to); !exists(path) {
 		c.Branch = to.branch
 		err = create(s.ctx, path, to.Schema, func(conn *sqlite.Conn) error { return c.fill(conn, plaindb.Missing(name, to.Rows), to, force) })
-	} else if err = read(s.ctx, path, c.checkClean); fault.Of(err) != nil && !fault.Is(err, fault.FileInUse) {
+	} else if err = c.readChanges(c.checkClean); fault.Of(err) != nil && !fault.Is(err, fault.FileInUse) {
 		err = fault.New(fault.UncommittedChanges, "Name another file, or delete this one first.", "%s exists with other content, and is not the working copy of %s", c.Path, name)
 	} else if err == nil && tracked {
 		err = c.assignRanges(to)

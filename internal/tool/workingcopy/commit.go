@@ -7,17 +7,12 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
-	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
 // Submit signs a call, and commits it or leaves it for its producer.
 type Submit func(repo.Call) (repo.Result, error)
-
-func (c *Copy) compare(conn *sqlite.Conn) (*plaindb.Comparison, error) {
-	return plaindb.Compare(conn, c.base, nil, c.set.r.Ledger().Engine().CompilePlain)
-}
 
 // Status is what a working copy has besides its uncommitted rows.
 type Status struct {
@@ -40,11 +35,7 @@ func (c *Copy) Changes(fn func(plaindb.RowChange) error) (s Status, err error) {
 		return s, err
 	}
 	s.Behind, s.Absent, s.Waits = !current, head.Source == "", !c.fits(head)
-	err = read(c.set.ctx, c.File(), func(conn *sqlite.Conn) error {
-		changes, err := c.compare(conn)
-		if err != nil {
-			return err
-		}
+	err = c.readChanges(func(changes *plaindb.Comparison) error {
 		s.Base, s.Source = c.base.Source, changes.New.Source
 		s.Schema = append(s.Schema, changes.New.ChangesSince(c.base.Schema)...)
 		return changes.EachShown(fn)
@@ -70,12 +61,8 @@ func (c *Copy) CountChanges() (Status, map[string]int, error) {
 }
 
 // checkClean fails if the file differs from its base in more than its statistics.
-func (c *Copy) checkClean(conn *sqlite.Conn) error {
+func (c *Copy) checkClean(changes *plaindb.Comparison) error {
 	dirty := fault.New(fault.UncommittedChanges, fmt.Sprintf("Commit them: aergo commit -m TEXT. To discard them: aergo checkout %s %s --force", c.Name, c.word()), "%s has uncommitted changes", c.Path)
-	changes, err := c.compare(conn)
-	if err != nil {
-		return err
-	}
 	hasWork, err := changes.HasWork()
 	if err != nil || !hasWork {
 		return err
@@ -128,12 +115,8 @@ func (c *Copy) wasOvertaken(before target) (bool, error) {
 
 func (c *Copy) commitOnto(head target, current bool, submit Submit, take Take) error {
 	hasLostRanges := false
-	err := read(c.set.ctx, c.File(), func(conn *sqlite.Conn) error {
-		changes, err := c.compare(conn)
-		if err != nil {
-			return err
-		}
-		if err := c.checkCommit(conn, changes); err != nil {
+	err := c.readChanges(func(changes *plaindb.Comparison) error {
+		if err := c.checkCommit(changes); err != nil {
 			return err
 		}
 		counters, err := changes.Ranges()
@@ -228,7 +211,7 @@ func (s *Set) Track(name, path string, force bool, submit Submit) error {
 	if c.setBase(head); head.Source == "" || force {
 		c.Branch = head.branch // the file goes on counting where it is
 		err = checkOpens(path)
-	} else if err = read(s.ctx, path, c.checkClean); fault.Is(err, fault.UncommittedChanges) {
+	} else if err = c.readChanges(c.checkClean); fault.Is(err, fault.UncommittedChanges) {
 		err = fault.New(fault.AlreadyExists, "Choose another name with --as. To make the database equal to the file, add --force.", "the ledger has a plain database %s already, with other content", name)
 	}
 	if err == nil {

@@ -63,7 +63,7 @@ func inUse(path, by string) error {
 	return fault.New(fault.FileInUse, "Stop the application, and run the command again.", "%s is in use by %s", path, by)
 }
 
-// read calls fn with one consistent state of a file. Without a write-ahead log a reader keeps the application from committing, so fn gets a quick copy.
+// read calls fn in a transaction that reads a file. Without a write-ahead log, that keeps the application from committing.
 func read(ctx context.Context, path string, fn func(*sqlite.Conn) error) (err error) {
 	conn, err := open(path)
 	if err != nil {
@@ -74,20 +74,7 @@ func read(ctx context.Context, path string, fn func(*sqlite.Conn) error) (err er
 	if err := begin(ctx, conn, beginReading, lockWait); err != nil {
 		return err
 	}
-	if mode, err := conn.Value("PRAGMA journal_mode"); err != nil {
-		return err
-	} else if mode == "wal" {
-		return fn(conn)
-	}
-	snapshot, err := conn.TemporaryCopy()
-	if err != nil {
-		return err
-	}
-	defer snapshot.Close()
-	if err := cmp.Or(conn.Close(), begin(ctx, snapshot, beginReading, 0)); err != nil {
-		return err
-	}
-	return fn(snapshot)
+	return fn(conn)
 }
 
 // write calls fn in a transaction on a file, and commits it. If alone is set, no other program may have the file open.

@@ -7,15 +7,17 @@
 // The ledger, the file and this record cannot change together, so the record first names what is about to happen. After a crash, the
 // ledger or the file shows whether it did.
 //
-//	record.go    the record, and the set of working copies
-//	base.go      works out the base from what has become of the commits
-//	patch.go     the changes of a commit, as the file has made them
-//	target.go    a database at a revision, and after the work that waits for a push
-//	waiting.go   the work that waits for a push
-//	commit.go    finds and signs the changes of a file
-//	behind.go    merges them into a branch that has changed since the base
-//	checkout.go  writes a version to a file
-//	file.go      opens, locks and creates files
+//	record.go        the record, and the set of working copies
+//	base.go          works out the base from what has become of the commits
+//	patch.go         the changes of a commit, as the file has made them
+//	target.go        a database at a revision, and after the work that waits for a push
+//	waiting.go       the work that waits for a push
+//	compare.go       compares a file with its base, while the application may write
+//	fingerprints.go  keeps the digests of the pages that are equal to the base
+//	commit.go        signs the changes of a file
+//	behind.go        merges them into a branch that has changed since the base
+//	checkout.go      writes a version to a file
+//	file.go          opens, locks and creates files
 package workingcopy
 
 import (
@@ -112,7 +114,8 @@ type Copy struct {
 	set *Set
 
 	base    plaindb.Version
-	waiting []objectstore.Hash // the requests that have commits of the base
+	waiting []objectstore.Hash    // the requests that have commits of the base
+	known   *plaindb.Fingerprints // nil until they are needed
 }
 
 // With runs fn on the working copies, for a branch. Meanwhile no other command of this process uses them.
@@ -209,13 +212,20 @@ func (s *Set) put(c *Copy) error {
 		return fault.New(fault.InvalidArgument, "Rename it.", "the path of a working copy must be UTF-8, and %q is not", c.Path)
 	}
 	s.Copies = append(slices.DeleteFunc(s.Copies, func(x *Copy) bool { return x.Name == c.Name }), c)
-	return s.save()
+	if err := s.save(); err != nil {
+		return err
+	}
+	c.saveFingerprints()
+	return nil
 }
 
 // Forget ends the tie of a working copy. The file and the database stay.
 func (s *Set) Forget(c *Copy) error {
 	s.Copies = slices.DeleteFunc(s.Copies, func(x *Copy) bool { return x == c })
-	return s.save()
+	if err := s.save(); err != nil {
+		return err
+	}
+	return c.removeFingerprints()
 }
 
 // File returns the absolute path.

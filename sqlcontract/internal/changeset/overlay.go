@@ -71,6 +71,26 @@ func (o *Overlay) Scan(base *prolly.Map, prefix []byte, fn func(key, value []byt
 	return err
 }
 
+// Count returns the number of rows that Scan gives.
+func (o *Overlay) Count(base *prolly.Map, prefix []byte) (uint64, error) {
+	count, err := base.CountRange(prefix, wire.KeyPrefixEnd(prefix))
+	if err != nil {
+		return 0, err
+	}
+	for _, r := range o.Sorted(prefix) {
+		_, isInBase, err := base.Hash(r.Key)
+		if err != nil {
+			return 0, err
+		}
+		if r.New != nil && !isInBase {
+			count++
+		} else if r.New == nil && isInBase {
+			count--
+		}
+	}
+	return count, nil
+}
+
 var errManyRows = errors.New("too many rows differ")
 
 // Diff returns the changes under a prefix that lead from the present rows to those of another state. It fails rather than look at more than limit rows.

@@ -1,0 +1,5 @@
+//go:build !linux && !darwin
+
+package filestamp
+
+func stampOf(string) Stamp { return Stamp{} }
