@@ -18,6 +18,7 @@ type lineHistory struct {
 	inBase   *Past
 	replaced map[objectstore.Hash]map[string][]byte // cache of valuesReplacedBy
 	deleted  map[objectstore.Hash]map[string]bool   // cache of isRename
+	inserts  map[string]tableInserts                // cache of mayHaveInserted, by the prefix of a table
 	isOnLine bool                                   // the base is known to be on the line
 	commits  func() ([]plainmerge.Commit, error)    // nil if nobody needs them
 }
@@ -29,6 +30,7 @@ func (j *judge) historyOf(head, base objectstore.Hash) lineHistory {
 	return lineHistory{
 		line: j.lines[head], base: base, inBase: j.seenFrom(base),
 		replaced: map[objectstore.Hash]map[string][]byte{}, deleted: map[objectstore.Hash]map[string]bool{},
+		inserts: map[string]tableInserts{},
 	}
 }
 
@@ -88,6 +90,9 @@ func (h lineHistory) hasDeclined(key []byte) (bool, error) {
 
 // lastInsert returns the newest insertion under a key that the base has not seen, or nil.
 func (h lineHistory) lastInsert(key []byte) (*rowWrite, error) {
+	if isPossible, err := h.mayHaveInserted(key); err != nil || !isPossible {
+		return nil, err
+	}
 	writes, err := h.line.unseenWrites(h.base, key)
 	if i := slices.IndexFunc(writes, rowWrite.inserts); err == nil && i >= 0 {
 		return &writes[i], nil

@@ -82,16 +82,7 @@ func Of(declared string) Type {
 var numberText = lazyregexp.New(`^[\t-\r ]*[+-]?([0-9]+\.?[0-9]*|\.[0-9]+)([eE][+-]?[0-9]+)?[\t-\r ]*$`)
 
 // IsNumber reports whether SQLite reads a text as a number.
-func IsNumber(text string) bool {
-	for i := range len(text) { // most texts, and all dates, are ruled out faster than by the expression
-		c := text[i]
-		isMisplacedSign := c == '-' && i > 0 && text[i-1] >= '0' && text[i-1] <= '9'
-		if c > '9' && c != 'e' && c != 'E' || isMisplacedSign {
-			return false
-		}
-	}
-	return numberText().MatchString(text)
-}
+func IsNumber(text string) bool { return numberText().MatchString(text) }
 
 // isWhole reports whether NUMERIC stores a REAL as an INTEGER.
 func isWhole(f float64) bool { return f == math.Trunc(f) && math.Abs(f) < 1<<63 }

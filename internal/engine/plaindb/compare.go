@@ -30,6 +30,7 @@ type Comparison struct {
 	// These are only for CompareFile.
 	survey     *survey
 	found      *findings            // not nil if the connection must no longer be used
+	kept       []RowChange          // all changes, if Step has found too many
 	changeSums map[*Table]changeSum // of the tables whose changes Each has passed over
 }
 
@@ -128,7 +129,10 @@ func (c *Comparison) Each(fn func(RowChange) error) error {
 		return c.eachStored(fn)
 	}
 	if c.found != nil {
-		return c.found.each(fn)
+		return eachOf(c.found.rows, fn)
+	}
+	if c.kept != nil {
+		return eachOf(c.kept, fn)
 	}
 	stale, err := c.Old.staleTables()
 	if err != nil {
@@ -162,6 +166,15 @@ func (c *Comparison) Each(fn func(RowChange) error) error {
 			continue
 		}
 		if err := c.eachRebuilt(t, emit); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func eachOf(changes []RowChange, fn func(RowChange) error) error {
+	for _, r := range changes {
+		if err := fn(r); err != nil {
 			return err
 		}
 	}

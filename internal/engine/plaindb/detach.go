@@ -1,10 +1,6 @@
 package plaindb
 
-import (
-	"slices"
-
-	"github.com/aergo-git/aergo-git/internal/base/fault"
-)
+import "slices"
 
 // Without a write-ahead log, a reader keeps the application from committing. So the comparison of such a file either reads a copy, or, if
 // little has changed, reads at once all that it will be asked.
@@ -70,11 +66,14 @@ func (c *Comparison) detach() error {
 	}
 
 	found, err := c.findAll()
-	if err != nil { // whoever asks for the result that has failed gets the error from the copy
-		return c.leaveFile()
+	switch {
+	case err == nil:
+		c.found = found
+		return nil
+	case !c.conn.InTransaction(): // a copy could have other pages
+		return err
 	}
-	c.found = found
-	return nil
+	return c.leaveFile() // whoever asks for the result that has failed gets the error from the copy
 }
 
 // spendOnRest is spend for the dropped tables, and for those whose formulas are checked in all rows.
@@ -107,20 +106,9 @@ func (c *Comparison) spendOnRest() error {
 
 func (c *Comparison) findAll() (found *findings, err error) {
 	found = &findings{}
-	var copies arena
-	size := 0
-	err = c.Each(func(r RowChange) error {
-		if size += r.Size(); size > briefSize {
-			return fault.ErrEnough
-		}
-		r.Change = copies.of(r.Change)
-		found.rows = append(found.rows, r)
-		return nil
-	})
-	if err != nil {
+	if found.rows, _, err = c.collect(briefSize); err != nil {
 		return nil, err
 	}
-
 	if found.mismatches, err = c.Mismatches(); err != nil {
 		return nil, err
 	}
@@ -132,13 +120,4 @@ func (c *Comparison) findAll() (found *findings, err error) {
 	}
 	found.fileSize, err = c.FileSize()
 	return found, err
-}
-
-func (f *findings) each(fn func(RowChange) error) error {
-	for _, r := range f.rows {
-		if err := fn(r); err != nil {
-			return err
-		}
-	}
-	return nil
 }

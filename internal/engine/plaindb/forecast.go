@@ -66,11 +66,11 @@ func Forecast(conn *sqlite.Conn, from, to Version, release sqlite.Release) (cert
 	}
 
 	known, suspected := quirksOf(release)
-	possible, err = other.mismatches(suspected, tables, from)
+	possible, err = other.mismatches(suspected, tables, from, to)
 	if err != nil || len(possible) == 0 || known == (quirks{}) {
 		return nil, possible, err
 	}
-	certain, err = other.mismatches(known, tables, from)
+	certain, err = other.mismatches(known, tables, from, to)
 	return certain, possible, err
 }
 
@@ -87,7 +87,7 @@ type call struct {
 	arguments int
 }
 
-func (m *imitation) mismatches(q quirks, tables []*Table, from Version) ([]Mismatch, error) {
+func (m *imitation) mismatches(q quirks, tables []*Table, from, to Version) ([]Mismatch, error) {
 	m.quirks = q
 	digits := int32(17)
 	if q.shortFloats {
@@ -101,7 +101,11 @@ func (m *imitation) mismatches(q quirks, tables []*Table, from Version) ([]Misma
 
 	var list []Mismatch
 	for _, t := range tables {
-		found, err := t.mismatches(m.conn, t.formulas, from.lacksRowOf(t))
+		formulas, err := t.doubtfulSince(from, to, m.conn, t.formulas)
+		if err != nil {
+			return nil, err
+		}
+		found, err := t.mismatches(m.conn, formulas, from.lacksRowOf(t))
 		if err != nil {
 			return nil, err
 		}

@@ -104,6 +104,29 @@ func (t *Table) doubtfulFormulas(conn *sqlite.Conn, formulas []formula, keys [][
 	return doubtful, nil
 }
 
+// doubtfulSince is doubtfulFormulas for the rows that differ between two versions, if those are few. The table is that of the later one.
+func (t *Table) doubtfulSince(from, to Version, conn *sqlite.Conn, formulas []formula) ([]formula, error) {
+	if !t.keeps(from.Table(t.Name)) {
+		return formulas, nil
+	}
+	isOrdinary, err := t.hasOrdinaryKey(conn)
+	if err != nil || !isOrdinary {
+		return formulas, err
+	}
+
+	var keys [][]byte
+	err = prolly.Diff(from.Rows, to.Rows, t.Prefix, wire.KeyPrefixEnd(t.Prefix), func(key, _, _ []byte) error {
+		if keys = append(keys, slices.Clone(key)); len(keys) > briefCost {
+			return fault.ErrEnough
+		}
+		return nil
+	})
+	if err != nil {
+		return formulas, fault.Enough(err)
+	}
+	return t.doubtfulFormulas(conn, formulas, keys)
+}
+
 // hasMismatchIn checks a CHECK or a stored column in some rows.
 func (t *Table) hasMismatchIn(conn *sqlite.Conn, f formula, keys [][]byte) (bool, error) {
 	if err := conn.AllowLegacySQL(); err != nil {
@@ -145,6 +168,10 @@ func ReplacedMismatches(conn *sqlite.Conn, from, to Version) ([]Mismatch, error)
 			continue
 		}
 		lasting := slices.DeleteFunc(slices.Clone(was.formulas), func(f formula) bool { return !slices.ContainsFunc(is.formulas, f.equals) })
+		lasting, err = is.doubtfulSince(from, to, conn, lasting)
+		if err != nil {
+			return nil, err
+		}
 		found, err := was.mismatches(conn, lasting, func(f formula, key, value []byte) (bool, error) {
 			stored, exists, err := to.Rows.Hash(key)
 			if err != nil {

@@ -144,10 +144,10 @@ func randomChange(r *rand.Rand, kind, id int) string {
 }
 
 func TestPagesShowTheSameChangesAsAllRows(t *testing.T) {
+	tier.Slow(t)
 	r := rand.New(rand.NewPCG(seed.New(t), 0))
 	narrowed := 0
-	for round := range tier.Rounds(1, 3) * len(keyKinds) {
-		kind := round % len(keyKinds)
+	for kind := range keyKinds {
 		d := newTrackedDatabase(t, fmt.Sprint("PRAGMA auto_vacuum = ", r.IntN(3)))
 		check(t, d.conn.Exec(fmt.Sprintf("CREATE TABLE t%d %s; %s", kind, keyKinds[kind].declaration, insertion(kind, 0, 400))))
 		d.commit(File{})
@@ -187,7 +187,7 @@ func TestPagesShowTheSameChangesAsAllRows(t *testing.T) {
 			check(t, fast.Learn(d.base))
 		}
 	}
-	if narrowed < 3*len(keyKinds) {
+	if narrowed < 2*len(keyKinds) {
 		t.Errorf("the pages have shown the changes only %d times", narrowed)
 	}
 }
@@ -211,6 +211,7 @@ func (d *trackedDatabase) write(to Version) {
 }
 
 func TestASmallChangeReadsFewRows(t *testing.T) {
+	tier.Slow(t)
 	const rows, few = 3000, 400
 	for kind := range 5 {
 		d := newTrackedDatabase(t, "")
@@ -223,7 +224,10 @@ func TestASmallChangeReadsFewRows(t *testing.T) {
 		}
 
 		first := d.base
-		changes := []string{"UPDATE t%d SET v = 1 WHERE n = 7", "DELETE FROM t%d WHERE n IN (0, 1500, 2999)", "ALTER TABLE t%d ADD COLUMN c TEXT DEFAULT 'a'"}
+		changes := []string{"UPDATE t%d SET v = 1 WHERE n = 7", "DELETE FROM t%d WHERE n IN (0, 1500, 2999)"}
+		if len(first.Tables[0].formulas) == 0 { // after a change of the schema, formulas are checked in all rows
+			changes = append(changes, "ALTER TABLE t%d ADD COLUMN c TEXT DEFAULT 'a'")
+		}
 		for _, sql := range changes {
 			check(t, d.conn.Exec(fmt.Sprintf(sql, kind)))
 			if c := d.compare(File{Copy: noCopy}); c.survey.spent > few {

@@ -2,11 +2,12 @@ package plaindb
 
 import (
 	"cmp"
-	"reflect"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 )
 
@@ -21,22 +22,40 @@ func (s Step) IsEmpty() bool { return len(s.Rows) == 0 && s.Source == "" }
 
 // Step returns the transaction that leads from the old version to the new one. If the changes exceed rowset.PartSize, they need Steps.
 func (c *Comparison) Step() (step Step, fits bool, err error) {
-	var rows []rowset.Change
-	var copies arena
-	size := 0
-	err = c.Each(func(r RowChange) error {
-		if size += r.Size(); size > rowset.PartSize {
-			return fault.ErrEnough
-		}
-		rows = append(rows, copies.of(r.Change))
-		return nil
-	})
+	limit := rowset.PartSize
+	if c.survey != nil {
+		limit = maxKept
+	}
+	changes, size, err := c.collect(limit)
 	if err != nil {
 		return step, false, fault.Enough(err)
 	}
+	if size > rowset.PartSize {
+		c.kept = changes
+		return step, false, nil
+	}
+
+	rows := slicesx.Map(changes, func(r RowChange) rowset.Change { return r.Change })
 	step = c.schemaStep()
 	step.Rows, err = rowset.Encode(rows, c.New.layoutOf)
 	return step, true, err
+}
+
+// maxKept is the size up to which Step keeps the changes of a file, so that Steps does not compare it twice more.
+const maxKept = 48 << 20
+
+// collect returns all changes, and their size. It fails with fault.ErrEnough if that exceeds a limit.
+func (c *Comparison) collect(limit int) (changes []RowChange, size int, err error) {
+	var copies arena
+	err = c.Each(func(r RowChange) error {
+		if size += r.Size(); size > limit {
+			return fault.ErrEnough
+		}
+		r.Change = copies.of(r.Change)
+		changes = append(changes, r)
+		return nil
+	})
+	return changes, size, err
 }
 
 func (c *Comparison) schemaStep() Step {
@@ -102,14 +121,10 @@ func (r RowChange) inPlace() bool {
 	if r.Old == nil || r.New == nil || r.Is != r.Was && !r.Is.keeps(r.Was) {
 		return false
 	}
-	old, err1 := r.Is.Layout.Cells(r.Old)
-	new, err2 := r.Is.Layout.Cells(r.New)
-	for i, at := range r.Is.Values {
-		if err1 != nil || err2 != nil || r.Is.Columns[at].unique && !reflect.DeepEqual(old[i], new[i]) {
-			return false
-		}
+	if _, isErased := wire.ErasedHash(r.Old); !isErased && !r.Is.HasUniqueValue() && !r.Is.HasRowidValue() {
+		return true
 	}
-	return true
+	return r.Is.keepsUniqueValues(r.Old, r.New)
 }
 
 // arena makes many small copies with few allocations.

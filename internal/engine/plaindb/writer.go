@@ -38,11 +38,12 @@ func (v Version) Equal(other Version) (bool, error) {
 type Writer struct {
 	conn       *sqlite.Conn
 	statements map[*Table]*[2]*sqlite.Stmt // DELETE and INSERT
+	updates    map[updateKind]*sqlite.Stmt
 }
 
 // NewWriter prepares a connection for nothing but this.
 func NewWriter(conn *sqlite.Conn) (*Writer, error) {
-	return &Writer{conn, map[*Table]*[2]*sqlite.Stmt{}}, errors.Join(conn.AllowLegacySQL(), conn.WriteVerbatim())
+	return &Writer{conn, map[*Table]*[2]*sqlite.Stmt{}, map[updateKind]*sqlite.Stmt{}}, errors.Join(conn.AllowLegacySQL(), conn.WriteVerbatim())
 }
 
 // Release frees the prepared statements. The writer can still be used.
@@ -51,7 +52,11 @@ func (w *Writer) Release() {
 		pair[0].Finalize()
 		pair[1].Finalize()
 	}
+	for _, st := range w.updates {
+		st.Finalize()
+	}
 	clear(w.statements)
+	clear(w.updates)
 }
 
 // Alter changes the schema from one version to another. It returns the tables that it has created, or created again: they are empty.
@@ -103,29 +108,6 @@ func (w *Writer) drop(kept map[string]bool, to *Schema) error {
 		}
 	}
 	return err
-}
-
-// Changes gives changes of the rows of a table to fn.
-type Changes func(fn func(key, old, new []byte) error) error
-
-// Change applies changes to a table. It reads them twice, and deletes all old rows first, so that their order does not matter for UNIQUE.
-func (w *Writer) Change(t *Table, each Changes) error {
-	changed := false
-	err := each(func(key, old, _ []byte) error {
-		if changed = true; old == nil {
-			return nil
-		}
-		return w.Put(t, key, nil)
-	})
-	if err != nil || !changed {
-		return err
-	}
-	return each(func(key, _, new []byte) error {
-		if new == nil {
-			return nil
-		}
-		return w.Put(t, key, new)
-	})
 }
 
 // Put inserts a row, or deletes it if value is nil. For a cell that does not fit its column, the error is AG0416 with the name of the column.
@@ -182,9 +164,10 @@ func (w *Writer) Update(from, to Version) error {
 		if empty[t] || rebuilt[t.Name] {
 			err = cmp.Or(err, w.Fill(t, to.Rows))
 		} else {
-			err = w.Change(t, func(fn func(key, old, new []byte) error) error {
+			differences := func(fn func(key, old, new []byte) error) error {
 				return prolly.Diff(from.Rows, to.Rows, t.Prefix, wire.KeyPrefixEnd(t.Prefix), fn)
-			})
+			}
+			err = w.change(t, differences, t.allowsUpdates())
 		}
 		if err != nil {
 			return fmt.Errorf("table %s: %w", t.Name, err)

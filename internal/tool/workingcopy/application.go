@@ -63,6 +63,12 @@ func (c *Copy) uncommittable(m plaindb.Mismatch) error {
 		c.Path, sqlite.Linked, c.applicationSQLite(), m)
 }
 
+// Many rows are written all over their indexes, so those pages should stay in memory. Reading each page once is faster with a small cache.
+const (
+	largeCache = "PRAGMA cache_size = -65536"
+	usualCache = "PRAGMA cache_size = -2000"
+)
+
 // writeRows changes a database from one version to that of a target. Unless force is set, it fails if the application's SQLite is known to
 // compute a written row differently. It returns what that SQLite may compute differently.
 func (c *Copy) writeRows(conn *sqlite.Conn, from plaindb.Version, to target, force bool) (doubts []plaindb.Mismatch, err error) {
@@ -77,6 +83,9 @@ func (c *Copy) writeRows(conn *sqlite.Conn, from plaindb.Version, to target, for
 		return nil, c.unwritable(to, replaced[0])
 	}
 
+	if err := conn.Exec(largeCache); err != nil {
+		return nil, err
+	}
 	w, err := plaindb.NewWriter(conn)
 	if err != nil {
 		return nil, err
@@ -87,6 +96,9 @@ func (c *Copy) writeRows(conn *sqlite.Conn, from plaindb.Version, to target, for
 		}
 	}
 	if err := w.Update(from, to.Version); err != nil {
+		return nil, err
+	}
+	if err := conn.Exec(usualCache); err != nil {
 		return nil, err
 	}
 

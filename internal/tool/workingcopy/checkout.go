@@ -136,7 +136,9 @@ func (c *Copy) fill(conn *sqlite.Conn, from plaindb.Version, to target, force bo
 		return err
 	}
 	c.warnOf(doubts)
-	c.warnOfFingerprints(c.fingerprints().NoteWritten(conn, from, to.Version))
+	if err := c.fingerprints().NoteWritten(conn, from, to.Version); err != nil { // it may have ended the transaction
+		return err
+	}
 	return to.AssignRanges(conn, to.Version)
 }
 

@@ -102,11 +102,21 @@ func write(ctx context.Context, path string, alone bool, fn func(*sqlite.Conn) e
 
 // lastingUserOf is userOf, but looks twice. A program that is being started has the files of its parent for a moment.
 func lastingUserOf(path string) string {
-	if userOf(path) == "" {
+	if isUnused(path) || userOf(path) == "" {
 		return ""
 	}
 	time.Sleep(100 * time.Millisecond)
 	return userOf(path)
+}
+
+// isUnused reports whether it is certain that nobody has a file open. Unlike userOf, it does not look at all processes.
+func isUnused(path string) bool {
+	conn, err := open(path) // closing a descriptor that SQLite does not know would cancel the locks of this process
+	if err != nil {
+		return false // the caller opens the file too
+	}
+	defer conn.Close()
+	return conn.IsOnlyUser()
 }
 
 // userOf names a process that has a file open, or returns "". An idle connection may hold no lock, and only /proc shows it.
