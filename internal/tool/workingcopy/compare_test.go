@@ -278,6 +278,7 @@ func TestNoChangeIsMissed(t *testing.T) {
 }
 
 func TestTheApplicationCommitsWhileChangesAreShown(t *testing.T) {
+	tier.Slow(t)
 	for _, sql := range []string{"UPDATE a SET v = 1 WHERE n = 1", "UPDATE a SET v = zeroblob(20000)"} {
 		s := newShop(t, "PRAGMA journal_mode = DELETE")
 		s.run(sql)
