@@ -63,7 +63,7 @@ func inUse(path, by string) error {
 	return fault.New(fault.FileInUse, "Stop the application, and run the command again.", "%s is in use by %s", path, by)
 }
 
-// read calls fn with one consistent state of a file. Without a write-ahead log a reader keeps the application from committing, so fn gets a quick copy.
+// read calls fn in a transaction that reads a file. Without a write-ahead log, that keeps the application from committing.
 func read(ctx context.Context, path string, fn func(*sqlite.Conn) error) (err error) {
 	conn, err := open(path)
 	if err != nil {
@@ -74,20 +74,7 @@ func read(ctx context.Context, path string, fn func(*sqlite.Conn) error) (err er
 	if err := begin(ctx, conn, beginReading, lockWait); err != nil {
 		return err
 	}
-	if mode, err := conn.Value("PRAGMA journal_mode"); err != nil {
-		return err
-	} else if mode == "wal" {
-		return fn(conn)
-	}
-	snapshot, err := conn.TemporaryCopy()
-	if err != nil {
-		return err
-	}
-	defer snapshot.Close()
-	if err := cmp.Or(conn.Close(), begin(ctx, snapshot, beginReading, 0)); err != nil {
-		return err
-	}
-	return fn(snapshot)
+	return fn(conn)
 }
 
 // write calls fn in a transaction on a file, and commits it. If alone is set, no other program may have the file open.
@@ -115,11 +102,21 @@ func write(ctx context.Context, path string, alone bool, fn func(*sqlite.Conn) e
 
 // lastingUserOf is userOf, but looks twice. A program that is being started has the files of its parent for a moment.
 func lastingUserOf(path string) string {
-	if userOf(path) == "" {
+	if isUnused(path) || userOf(path) == "" {
 		return ""
 	}
 	time.Sleep(100 * time.Millisecond)
 	return userOf(path)
+}
+
+// isUnused reports whether it is certain that nobody has a file open. Unlike userOf, it does not look at all processes.
+func isUnused(path string) bool {
+	conn, err := open(path) // closing a descriptor that SQLite does not know would cancel the locks of this process
+	if err != nil {
+		return false // the caller opens the file too
+	}
+	defer conn.Close()
+	return conn.IsOnlyUser()
 }
 
 // userOf names a process that has a file open, or returns "". An idle connection may hold no lock, and only /proc shows it.
