@@ -43,6 +43,7 @@ type Conn struct {
 	names  interned
 	vfs    uintptr // a countingVFS, or 0
 	space  space
+	pages  *Stmt // see readPage
 
 	charge              *charge // nil unless it works for a client, see Charge
 	preparing, stepping bool    // SQLite is compiling or running a statement

@@ -172,6 +172,8 @@ type binder struct {
 	uses     []Use
 	notNull  NotNull
 
+	survey *survey // nil unless it works for a Planner
+
 	outlining bool // it works for OutlineOf
 	stars     []Star
 	fills     []Fill

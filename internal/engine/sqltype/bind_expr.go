@@ -30,6 +30,7 @@ func (b *binder) operand(e *expr, in *scope) value {
 	if e.kind != columnExpr {
 		v.column = ""
 	}
+	b.survey.noteExpr(e, v)
 	if v.typ == Real {
 		v.inexact = slices.Clip(b.inexact[inexact:])
 	}

@@ -41,6 +41,7 @@ type rangeTable struct {
 	schema, name string
 	source       *source
 	table        *Table // nil unless it is a table or view of the schema
+	definition   *query // of a subquery or a table of WITH
 	qualified    bool   // its columns are visible only after its name, as those of NEW in a trigger
 }
 
@@ -204,14 +205,14 @@ func (b *binder) merge(s *source, left, right []*rangeTable) {
 // source binds an entry of FROM.
 func (b *binder) source(s *source, in *scope) *rangeTable {
 	if s.query != nil {
-		return &rangeTable{name: s.alias, source: s, relation: *b.closed(b.query(s.query, in.outer, demand{}))}
+		return &rangeTable{name: s.alias, source: s, definition: s.query, relation: *b.closed(b.query(s.query, in.outer, demand{}))}
 	}
 	if s.called {
 		return b.tableFunction(s, in)
 	}
 	for at := in; at != nil && s.schema.text == "" && s.revision == "" && b.spend(1); at = at.outer {
 		if d := at.with[s.name.text]; d != nil {
-			return &rangeTable{name: s.alias, source: s, relation: *b.defined(d)}
+			return &rangeTable{name: s.alias, source: s, definition: d.query, relation: *b.defined(d)}
 		}
 	}
 	return b.table(s)

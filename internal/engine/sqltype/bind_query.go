@@ -37,6 +37,7 @@ func (b *binder) query(q *query, outer *scope, d demand) *relation {
 	for _, e := range q.limits {
 		b.basic(b.settle(b.expr(e, with), Integer), Integer) // SQLite refuses a value that it cannot convert exactly
 	}
+	b.survey.noteQuery(q, scopes, arms)
 	result := arms[0]
 	if len(arms) > 1 {
 		result = b.compound(arms)

@@ -136,18 +136,25 @@ func (p *parser) from(a *arm) (sources []*source) {
 	if !p.enter() {
 		return nil
 	}
-	for natural, outer := false, false; ; {
+	for join := (source{}); ; {
+		start := p.offset()
 		s := p.source(a)
-		s.natural, s.outer, sources = natural, outer, append(sources, s)
+		s.entry, sources = p.since(start), append(sources, s)
+		s.natural, s.cross, s.keepsLeft, s.keepsRight = join.natural, join.cross, join.keepsLeft, join.keepsRight
+		s.outer = s.keepsLeft || s.keepsRight
 		if p.accept("USING") {
 			s.using = p.names()
 		} else if !p.sees("ON", "CONFLICT") {
-			p.condition("ON", a)
+			s.on = p.condition("ON", a)
 		}
-		natural, outer = false, false
+		s.joinEnd = p.since(start).end
+
+		join = source{}
 		for more := true; more; more = p.acceptAny(joinWords...) {
-			natural = natural || p.sees("NATURAL")
-			outer = outer || p.sees("LEFT") || p.sees("RIGHT") || p.sees("FULL")
+			join.natural = join.natural || p.sees("NATURAL")
+			join.cross = join.cross || p.sees("CROSS")
+			join.keepsLeft = join.keepsLeft || p.sees("LEFT") || p.sees("FULL")
+			join.keepsRight = join.keepsRight || p.sees("RIGHT") || p.sees("FULL")
 		}
 		if !p.acceptAny(",", "JOIN") {
 			return sources

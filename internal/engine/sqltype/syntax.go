@@ -133,6 +133,12 @@ type source struct {
 	natural      bool
 	outer        bool // an outer join adds it
 	using        []name
+
+	entry                 span  // with the alias and INDEXED BY
+	on                    *expr // nil if it has no ON
+	joinEnd               int   // offset after its ON or USING
+	keepsLeft, keepsRight bool  // the join keeps the rows of that side that have no match
+	cross                 bool  // CROSS JOIN adds it
 }
 
 // assignment is SET columns = value.

@@ -76,7 +76,7 @@ var allowed = map[string]string{
 	"internal/engine/rowproof":            "branch/header objectstore/object internal/base/prolly internal/base/wire internal/engine/affinity internal/engine/sqlvalue",
 	"internal/engine/definitions":         "branch/header objectstore/object sqlcontract internal/base/wire internal/engine/rowproof",
 	"internal/engine/function":            "internal/engine/wasm",
-	"internal/engine/sqltype":             "internal/engine/aergosql internal/engine/sqlvalue internal/engine/pgvalue",
+	"internal/engine/sqltype":             "internal/engine/aergosql internal/engine/sqlvalue internal/engine/pgvalue internal/engine/sqlite",
 	"internal/engine/aergosql":            "",
 	"internal/engine/importactions":       "internal/engine/aergosql internal/engine/sqlvalue",
 	"internal/engine/sqlfunc":             "internal/engine/sqlite",

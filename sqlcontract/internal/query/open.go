@@ -36,6 +36,14 @@ const maxAttached = 10
 // Open opens a query. with calls its argument with the queried state, and may lock that state. So the tables AS OF other
 // revisions are opened first, because their states may have to be computed again.
 func (e States) Open(ctx context.Context, now func() *Stored, past Past, sql string, args []any, with func(open func(Source) error) error) (*Rows, error) {
+	if x := explanationIn(ctx, sql); x != nil {
+		query, err := e.Open(ctx, now, past, x.query, args, with)
+		if err != nil {
+			return nil, err
+		}
+		return x.answer(query)
+	}
+
 	args, err := ir.CopyArguments(args)
 	if err != nil {
 		return nil, err
@@ -141,6 +149,7 @@ func (o *opening) open(on Source, functions []TableFunction, args []any) error {
 	if err := o.prepare(); err != nil {
 		return err
 	}
+	o.allowPlanning(functions)
 	if len(o.attached) > 1 {
 		o.home = nil
 	}
@@ -152,6 +161,9 @@ func (o *opening) open(on Source, functions []TableFunction, args []any) error {
 func (o *opening) start(args []any) error {
 	r, st := &o.Rows, o.prepared
 	if err := r.conn.pin(o.attached); err != nil {
+		return err
+	}
+	if err := o.choosePlan(); err != nil {
 		return err
 	}
 	r.st, r.reads, r.present = st.Stmt, o.attached, len(o.contracts) > 0
@@ -188,7 +200,8 @@ type opening struct {
 	contracts []string      // the attached schemas that are deployed contracts
 	guarded   bool          // statements may only read
 
-	unqualified []string // the tables that the binder has looked for in all contracts
+	unqualified []string        // the tables that the binder has looked for in all contracts
+	functions   []TableFunction // see allowPlanning
 	prepared    *statement
 	began       time.Time // the value of now()
 }

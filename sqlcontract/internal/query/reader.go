@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/access"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
@@ -36,6 +37,9 @@ type reader struct {
 
 	hasTypes, hasHost bool     // see defineTypes and defineHost
 	mainTables        []string // see showMain
+
+	hasBounds bool // see defineBounds
+	samples   map[sqltype.TableName]*sampledTable
 }
 
 func newReader() (*reader, error) {

@@ -3,6 +3,7 @@ package query
 import (
 	"cmp"
 	"slices"
+	"sync/atomic"
 
 	"github.com/aergo-git/aergo-git/internal/base/memo"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
@@ -21,6 +22,7 @@ type statement struct {
 	places      map[int]int // see numberedParameters
 	unqualified []string    // the tables that it names without their contract
 	kept        bool        // by its reader
+	plan        plan
 
 	columns, types []string
 	kinds          []sqlvalue.Kind // see Rows
@@ -46,7 +48,7 @@ func keyOf(sql string, args []any) statementKey {
 
 func newStatement(st *sqlite.Stmt, bound sqltype.Bound, unqualified []string) *statement {
 	s := &statement{Stmt: st, params: bound.Params, notNull: bound.NotNull,
-		places: numberedParameters(st), unqualified: unqualified,
+		places: numberedParameters(st), unqualified: unqualified, plan: newPlan(st, bound.SQL),
 		columns: st.ColumnNames(), types: TypeNames(bound.Columns, st.ColumnCount())}
 	for i, typ := range s.types {
 		if typ == "" {
@@ -88,6 +90,7 @@ type Cache struct {
 	readers    Readers                  // of state maps; each file of a working tree has its own pool
 	restricted Readers                  // of the tables that read rules filter
 	contracts  memo.Map[string, string] // by the text of a query: the contract whose readers may have its statement
+	analyses   atomic.Uint64            // counts the calls of Analyze
 }
 
 // NewCache returns an empty Cache. Clear it after use, since SQLite's memory is not collected.

@@ -31,6 +31,8 @@ func (s *session) statementOf(p pgsql.Parsed) *statement {
 		}
 	case p.GetDeclareCursorStmt() != nil:
 		st.query = &query{Parsed: p.Part(p.GetDeclareCursorStmt().Query)}
+	case p.GetExplainStmt().GetQuery().GetSelectStmt() != nil:
+		st.query = &query{Parsed: p.Part(p.GetExplainStmt().Query)}
 	case p.HasData() && !pgschema.Handles(p):
 		st.query = &query{Parsed: p}
 	}
@@ -84,6 +86,8 @@ func (st *statement) Columns() ([]pgclient.Column, error) {
 	case st.query != nil && st.HasData():
 		err := st.translate()
 		return st.query.columns, err
+	case st.query != nil && st.GetExplainStmt() != nil:
+		return s.planColumns(), nil
 	case st.GetVariableShowStmt() != nil:
 		return pgclient.ColumnsOf(s.show(st.GetVariableShowStmt().Name))
 	case st.GetFetchStmt() != nil && !st.GetFetchStmt().Ismove:
@@ -123,6 +127,8 @@ func (st *statement) Run(args []any) (*pgclient.Result, error) {
 		return s.utility(st.Parsed)
 	case st.GetDeclareCursorStmt() != nil:
 		return s.declare(st.GetDeclareCursorStmt(), st.query, args)
+	case st.GetExplainStmt() != nil:
+		return s.explain(st.GetExplainStmt(), st.query, args)
 	}
 	a, _, err := s.run(st.query, args)
 	if err != nil || st.branch == "" {

@@ -46,6 +46,8 @@ func (s *session) utility(p pgsql.Parsed) (*pgclient.Result, error) {
 		return s.copy(p, n.CopyStmt)
 	case *ast.Node_VacuumStmt:
 		return s.vacuum(n.VacuumStmt)
+	case *ast.Node_ExplainStmt:
+		return nil, pgvalue.Unsupported("EXPLAIN of a statement other than SELECT")
 	case *ast.Node_CreateExtensionStmt:
 		return pgclient.Tag("CREATE EXTENSION"), s.extension(n.CreateExtensionStmt.Extname)
 	case *ast.Node_UnlistenStmt: // nobody listens
@@ -179,7 +181,7 @@ func (s *session) discard(what ast.DiscardMode) error {
 	return nil
 }
 
-// vacuum checks a VACUUM or ANALYZE. A ledger needs neither.
+// vacuum runs VACUUM or ANALYZE. A ledger needs no VACUUM, and statistics are so cheap that both statements discard all of them.
 func (s *session) vacuum(n *ast.VacuumStmt) (*pgclient.Result, error) {
 	for _, item := range n.Rels {
 		r, err := s.table(item.GetVacuumRelation().Relation)
@@ -190,6 +192,7 @@ func (s *session) vacuum(n *ast.VacuumStmt) (*pgclient.Result, error) {
 			return nil, err
 		}
 	}
+	s.client.Gate.View.Ledger().Engine().Analyze()
 	if n.IsVacuumcmd {
 		return pgclient.Tag("VACUUM"), s.checkAlone("VACUUM")
 	}

@@ -1,0 +1,75 @@
+package query
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
+)
+
+// explanation is a request for the plan of a query.
+type explanation struct {
+	query   string // with blanks in place of EXPLAIN, so that errors keep their offsets
+	asTable bool   // it is EXPLAIN QUERY PLAN, which has SQLite's columns
+}
+
+// explanationIn returns nil unless a statement is EXPLAIN or EXPLAIN QUERY PLAN.
+func explanationIn(ctx context.Context, sql string) *explanation {
+	const word = "EXPLAIN"
+	start := strings.TrimSpace(sql)
+	hasWord := len(start) > len(word) && strings.EqualFold(start[:len(word)], word)
+	hasComment := strings.HasPrefix(start, "--") || strings.HasPrefix(start, "/*")
+	if !hasWord && !hasComment || sqltype.SkipsBinding(ctx) {
+		return nil
+	}
+
+	words := aergosql.PlainText("", sql)
+	words.Tokens = aergosql.Split(sql)
+	asTable, first := words.Has(0, word, "QUERY", "PLAN"), 1
+	if asTable {
+		first = 3
+	}
+	if !words.Has(0, word) || first >= len(words.Tokens) || words.Has(first, word) {
+		return nil
+	}
+	end := words.Tokens[first-1].End
+	return &explanation{strings.Repeat(" ", end) + sql[end:], asTable}
+}
+
+// answer returns the plan of an open query that has not run, and closes the query.
+func (x *explanation) answer(query *Rows) (*Rows, error) {
+	steps, err := query.conn.query.planSteps()
+	if err := errors.Join(err, query.Close()); err != nil {
+		return nil, err
+	}
+	if x.asTable {
+		return Answer{Columns: []string{"id", "parent", "notused", "detail"}, Rows: steps}.Result(query.ctx), nil
+	}
+
+	tree := Answer{Columns: []string{"QUERY PLAN"}}
+	indents := map[any]string{}
+	for _, step := range steps {
+		id, parent, detail := step[0], step[1], step[3].(string)
+		indents[id] = indents[parent] + "  "
+		tree.Rows = append(tree.Rows, []any{indents[parent] + detail})
+	}
+	return tree.Result(query.ctx), nil
+}
+
+// planSteps returns the rows of https://sqlite.org/eqp.html for the prepared statement.
+func (o *opening) planSteps() (steps [][]any, err error) {
+	p := o.prepared.plan
+	st, err := o.readWith("EXPLAIN QUERY PLAN "+p.sql, p.statistics)
+	if err != nil {
+		return nil, err
+	}
+	for {
+		found, err := st.Step()
+		if !found {
+			return steps, errors.Join(err, st.Finalize())
+		}
+		steps = append(steps, []any{st.Column(0), st.Column(1), st.Column(2), st.ColumnText(3)})
+	}
+}
