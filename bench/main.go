@@ -8,6 +8,7 @@
 //	go run ./bench memory 100000     with so many rows
 //	go run ./bench proofs 100000     with so many blocks and members
 //	go run ./bench market 100000     with so many buyers
+//	go run ./bench reports 30000     with so many orders
 //
 // On Linux, strace makes a disk that needs 5 ms for a sync, as plain cloud disks do:
 //
@@ -63,6 +64,7 @@ var parts = []part{
 	{"market", market},
 	{"evm", solidity},
 	{"sql", overSQL},
+	{"reports", reports},
 	{"agents", agents},
 	{"rivals", rivals},
 	{"overhead", overhead},

@@ -68,6 +68,11 @@ func (d Decimal) add(e Decimal, sign int64) Decimal {
 
 // Mul returns d × e, with the sum of their scales.
 func (d Decimal) Mul(e Decimal) Decimal {
+	if len(d.text)+len(e.text) <= 18 { // so the product has at most 18 digits
+		a, _ := d.small(d.Scale())
+		b, _ := e.small(e.Scale())
+		return New(a*b, d.Scale()+e.Scale())
+	}
 	a, b := d.big(d.Scale()), e.big(e.Scale())
 	return fromBig(a.Mul(a, b), d.Scale()+e.Scale())
 }

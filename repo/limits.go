@@ -20,7 +20,7 @@ const defaultWait = 10 * time.Second
 const statementLife = 30 * 24 * time.Hour
 
 // servedTimeout is how long a pushed call or deploy may run, because other callers of the branch
-// have to wait.
+// have to wait. Node.SetCallTimeout changes it.
 const servedTimeout = 10 * time.Second
 
 // maxDailyChanges is how many directory changes a server runs per day for an account that is not an admin of all branches.

@@ -3,6 +3,7 @@ package repo
 import (
 	"cmp"
 	"crypto"
+	"time"
 )
 
 // Node is a repository together with the key with which this machine makes blocks. It has the methods
@@ -21,17 +22,21 @@ type Node struct {
 }
 
 // Node returns the repository as a node with a key, which may be nil. The node refuses calls and deploys of others (AG0439)
-// if they take longer than Options.Patience; zero means 10 seconds here.
+// if they take longer than Options.Patience; zero means 10 seconds here, or the time of [Node.SetCallTimeout].
 func (r *Repository) Node(key crypto.Signer) Node {
 	if r.timeout == 0 || r.includePending || r.allowChanged {
 		r = r.viewForOthers()
-		r.timeout = cmp.Or(r.timeout, servedTimeout)
+		r.timeout = cmp.Or(r.timeout, time.Duration(r.callTimeout.Load()), servedTimeout)
 	}
 	if key != nil {
 		r.nodeKeys.add(key)
 	}
 	return Node{Repository: r, key: key}
 }
+
+// SetCallTimeout replaces the limit of 10 seconds in all nodes of the open repository that are made afterwards. Zero restores it.
+// While a call runs, the other callers of its branch may have to wait.
+func (s Node) SetCallTimeout(d time.Duration) { s.callTimeout.Store(int64(d)) }
 
 // WithoutQueue returns a node whose Accept refuses a request for another producer (AG0809) instead of storing it. A validator
 // still accepts the requests for its own branch.

@@ -254,7 +254,7 @@ func (e *Engine) CheckFunctions(state objectstore.Hash, c *Contract, modules Mod
 	var wrong *notLoaded
 	switch {
 	case m.late:
-		return fault.New(fault.ExecutionTimeout, "Deploy again: the producer keeps what it has compiled.", "loading the functions of %s took longer than %s, which is the limit of this producer", c.Name, timeout)
+		return fault.New(fault.ExecutionTimeout, "Deploy again: the producer keeps what it has compiled. The operator of a server can raise serve.call-timeout.", "loading the functions of %s took longer than %s, which is the limit of this producer", c.Name, timeout)
 	case errors.As(err, &wrong):
 	case m.used > m.limit && !fault.IsLocalFailure(err):
 		return fault.New(fault.OutOfGas, "Split the contract, or do less at the start of its modules.", "loading the functions of %s needs more than %d gas", c.Name, MaxGas)

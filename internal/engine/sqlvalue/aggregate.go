@@ -61,22 +61,60 @@ func (s *integerSum) fits() bool { return int64(s.high) == int64(s.low)>>63 }
 type decimalSum struct {
 	average bool
 	sum     decimal.Decimal
-	scales  []int64 // how many values have each scale
+	pending smallDecimal // the sum of the latest values, which sum does not have yet
+	scales  []int64      // how many values have each scale
 }
 
-func (s *decimalSum) add(d decimal.Decimal, sign int64) {
-	if sign < 0 {
-		s.sum = s.sum.Sub(d)
-	} else {
-		s.sum = s.sum.Add(d)
+// addend is an argument of decimalSum.
+type addend struct {
+	isSmall bool
+	small   smallDecimal
+	large   decimal.Decimal
+}
+
+func decimalAggregate(name string, average bool) Overload {
+	return aggregate(name, form[addend]{kind: Decimal, read: readAddend}, func() total[addend] { return &decimalSum{average: average} })
+}
+
+func readAddend(v any) (a addend, err error) {
+	if text, is := v.(string); is {
+		a.small, a.isSmall = parseSmall(text)
 	}
-	for len(s.scales) <= d.Scale() {
+	if !a.isSmall {
+		a.large, err = decimals.read(v)
+	}
+	return a, err
+}
+
+func (s *decimalSum) add(a addend, sign int64) {
+	scale := a.small.scale
+	switch {
+	case a.isSmall:
+		const full = 1 << 62 // below this, 18 more digits cannot overflow
+		if scale != s.pending.scale || max(s.pending.units, -s.pending.units) >= full {
+			s.addPending()
+		}
+		s.pending = smallDecimal{s.pending.units + sign*a.small.units, scale}
+	case sign < 0:
+		s.sum, scale = s.sum.Sub(a.large), a.large.Scale()
+	default:
+		s.sum, scale = s.sum.Add(a.large), a.large.Scale()
+	}
+
+	for len(s.scales) <= scale {
 		s.scales = append(s.scales, 0)
 	}
-	s.scales[d.Scale()] += sign
+	s.scales[scale] += sign
+}
+
+func (s *decimalSum) addPending() {
+	if s.pending.units != 0 {
+		s.sum, s.pending.units = s.sum.Add(decimal.New(s.pending.units, s.pending.scale)), 0
+	}
 }
 
 func (s *decimalSum) result(count int64) (any, error) {
+	s.addPending()
 	scale := len(s.scales) - 1
 	for scale > 0 && s.scales[scale] == 0 {
 		scale--

@@ -44,13 +44,16 @@ func (m moment) format(k Kind) (string, error) {
 	case m < firstMoment || m >= endMoment:
 		return "", unsupported(outOfRange(nil, k))
 	case k == Date:
-		return m.time().Format(time.DateOnly), nil
+		return string(appendDate(make([]byte, 0, 16), m)), nil
 	case k == Time:
 		return string(appendClock(make([]byte, 0, 16), int64(m))), nil
-	case k == Timestamp:
-		return m.time().Format("2006-01-02 15:04:05.999999"), nil
 	}
-	return m.time().Format("2006-01-02 15:04:05.999999-07"), nil
+
+	text := append(appendDate(make([]byte, 0, 32), m), ' ')
+	if text = appendClock(text, int64(m.timeOfDay())); k != Timestamp {
+		text = append(text, "+00"...)
+	}
+	return string(text), nil
 }
 
 // appendClock appends microseconds, which are not negative, as HH:MM:SS.FFFFFF without trailing zeros.
@@ -77,7 +80,7 @@ func appendPadded(text []byte, n int64, width int) []byte {
 
 // dateOf returns the start of a day. ok is false if the calendar has no such day.
 func dateOf(year, month, dayOfMonth int64) (m moment, ok bool) {
-	if year < 1 || year > 9999 || month < 1 || month > 12 || dayOfMonth < 1 || dayOfMonth > int64(daysIn(int(year), time.Month(month))) {
+	if year < 1 || year > 9999 || month < 1 || month > 12 || dayOfMonth < 1 || dayOfMonth > 28 && dayOfMonth > int64(daysIn(int(year), time.Month(month))) {
 		return 0, false
 	}
 	return moment(dayNumber(int(year), time.Month(month), int(dayOfMonth)) * day), true
@@ -134,6 +137,14 @@ func (s *scanner) offset() (sign int64, c clock, ok bool) {
 // parseMoment reads an ISO 8601 date, time and offset as a value of the kind k. Like PostgreSQL, it checks the parts that k does
 // not have and then leaves them out. Without an offset, the time is in UTC.
 func parseMoment(text string, k Kind) (moment, error) {
+	if m, ok := parseStoredMoment(text, k); ok {
+		return m, nil
+	}
+	return scanMoment(text, k)
+}
+
+// scanMoment is parseMoment for any form.
+func scanMoment(text string, k Kind) (moment, error) {
 	s := scanner{trimSpace(text)}
 	var date, timeOfDay, offset moment
 	inRange, offsetInRange, hasTime, farYear := true, true, true, false

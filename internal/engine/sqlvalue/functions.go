@@ -38,8 +38,8 @@ func numeric() []Overload {
 		checked("/", reals, reals, reals, divideReal),
 		unary("-", reals, reals, func(f float64) float64 { return -f }),
 
-		aggregate("sum", decimals, func() total[number] { return &decimalSum{} }),
-		aggregate("avg", decimals, func() total[number] { return &decimalSum{average: true} }),
+		decimalAggregate("sum", false),
+		decimalAggregate("avg", true),
 		aggregate("bool_and", booleans, func() total[bool] { return &truths{all: true} }),
 		aggregate("every", booleans, func() total[bool] { return &truths{all: true} }),
 		aggregate("bool_or", booleans, func() total[bool] { return &truths{} }),

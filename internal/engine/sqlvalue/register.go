@@ -44,7 +44,7 @@ func Register(c Conn) error {
 		c.CreateFunction("aergo_assign", 4, true, strict(assign)),
 		c.CreateFunction("aergo_cast", 3, true, strict(cast)),
 		c.CreateFunction("aergo_unquote", 1, true, strict(unquoteFunction)),
-		createCollations(c, Decimal, collate(decimal.Parse, decimal.Decimal.Cmp)),
+		createCollations(c, Decimal, decimalOrder()),
 		createCollations(c, Interval, collate(parseInterval, interval.compare)),
 		createCollations(c, JSONB, collate(parseJSON, document.compare)),
 	)

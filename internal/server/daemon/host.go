@@ -37,6 +37,7 @@ func ServeHost(ctx context.Context, c Config, root string, set tenant.Settings) 
 		if err != nil {
 			return nil, err
 		}
+		h.CallTimeout = s.timeouts.call
 		if err := h.UseProducerKey(); err != nil {
 			return nil, errors.Join(err, h.Close())
 		}

@@ -72,6 +72,7 @@ func (s *server) openLedger(open func() (Ledger, error)) (service, error) {
 		return nil, err
 	}
 	mergerequest.EnforceRefusals(l.Repository)
+	l.Repository.Node(nil).SetCallTimeout(s.timeouts.call)
 	o := ledgerService{Repository: l.Repository, place: PlaceOf(s.dir), key: cmp.Or(l.Key, machine), closer: l.Close, answering: &answering{}}
 	o.follower = &Follower{repo: o.Repository, Key: o.key, machine: keys.Account(machine), machineKey: machine, log: s.Log}
 	o.hooks = newHookRunner(o.Repository, o.key, machine, o.follower.connected, s.Log)

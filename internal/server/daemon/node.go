@@ -38,7 +38,7 @@ func ServeNode(ctx context.Context, c Config, root string, set tenant.Settings, 
 		if err != nil {
 			return nil, errors.Join(err, hub.Close())
 		}
-		h.Key = key
+		h.Key, h.CallTimeout = key, s.timeouts.call
 		n := nodeService{hostService: hostService{Host: h, root: root, set: set}, Node: &horde.Node{
 			Host: h, Dir: root, Key: key, Hub: hub, Address: s.address(horde.Folder, objectstore.Hash{}), Store: store, Log: s.Log,
 			Hooks: func(r *repo.Repository, carried func() bool) *hook.Runner {

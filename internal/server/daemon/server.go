@@ -40,6 +40,7 @@ type server struct {
 	checks      checks
 	activity    *activity.Tracker
 	memory      *membudget.Budget // nil: no limit
+	timeouts    timeouts
 	manyOwners  bool              // it is a host or a node
 	health      *health.Board     // the problems of background work
 	dir         string            // the served folder
@@ -95,6 +96,9 @@ func (s *server) start(ctx context.Context, open func() (service, error)) (err e
 	if s.memory, err = s.newBudget(); err != nil {
 		return err
 	}
+	if s.timeouts, err = s.Settings.timeouts(); err != nil {
+		return err
+	}
 	if at := s.Settings.Serve.SQL; at != "" {
 		if _, err := s.Settings.sqlConnections(); err != nil {
 			return err
@@ -138,6 +142,7 @@ func (s *server) run(ctx context.Context, what service, socket *control.Socket) 
 	s.checks, s.activity = s.checksOf(what), activity.New(activity.Options{Log: s.Log, Counters: s.metrics, AccountOf: what.accountOf, Memory: s.memory})
 	admit := what.gateway(s)
 	admit.Certificate, admit.Ending, admit.Failed, admit.Activity = s.cert, ending.Done(), s.logFailure, s.activity
+	admit.RequestTimeout = s.timeouts.request
 	s.gateway = gateway.New(admit)
 	if s.web != nil {
 		s.web.Handler, s.web.Checks, s.web.Activity = what.handler(s), s.checks, s.activity

@@ -31,6 +31,9 @@ type Settings struct {
 		GossipKey   string `toml:"gossip-key" json:"gossip-key"`
 		Join        string `toml:"join" json:"join"`
 		Gossip      string `toml:"gossip" json:"gossip"`
+
+		CallTimeout    string `toml:"call-timeout" json:"call-timeout"`
+		RequestTimeout string `toml:"request-timeout" json:"request-timeout"`
 	} `toml:"serve" json:"serve"`
 }
 
@@ -52,6 +55,8 @@ func (s *Settings) List() []Setting {
 		{"sql-connections", &s.Serve.Connections, "how many SQL connections the server accepts"},
 		{"memory", &s.Serve.Memory, "memory budget for the work of all clients, such as 2GB"},
 		{"owner-memory", &s.Serve.OwnerMemory, "the part of that budget that the ledgers of one owner may use"},
+		{"call-timeout", &s.Serve.CallTimeout, "how long a client's call, transaction or migration may run, such as 10m"},
+		{"request-timeout", &s.Serve.RequestTimeout, "how long a SQL statement may take for its next row, and a request or page for its response"},
 		{"metrics", &s.Serve.Metrics, "where Prometheus finds /metrics"},
 		{"gossip-key", &s.Serve.GossipKey, "file of gossip keys; servers that share a key discover each other"},
 		{"join", &s.Serve.Join, "servers to contact first for gossip: HOST,HOST"},

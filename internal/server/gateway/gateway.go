@@ -5,6 +5,7 @@ import (
 	"crypto"
 	"crypto/x509"
 	"net/http"
+	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/base/fairshare"
@@ -28,7 +29,12 @@ type Options struct {
 	Failed func(path string, err error)
 	// Activity has the sessions of the server. If it is nil, New makes a tracker without a log.
 	Activity *activity.Tracker
+	// RequestTimeout is how long a response or a page may take, and a SQL statement for its next rows. Zero selects the default.
+	RequestTimeout time.Duration
 }
+
+// DefaultRequestTimeout is explained at Options.RequestTimeout.
+const DefaultRequestTimeout = 30 * time.Second
 
 // Ledger is an open ledger that a server offers.
 type Ledger struct {
@@ -93,6 +99,9 @@ func New(o Options) *Gateway {
 	}
 	if o.Activity == nil {
 		o.Activity = activity.New(activity.Options{})
+	}
+	if o.RequestTimeout == 0 {
+		o.RequestTimeout = DefaultRequestTimeout
 	}
 	return &Gateway{Options: o, slots: fairshare.NewLimiter(Slots()), strangers: fairshare.NewLimiter(1)}
 }

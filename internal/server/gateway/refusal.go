@@ -29,7 +29,7 @@ func (g *Gateway) Refuse(path string, c Client, err error) Refusal {
 	case errors.Is(err, context.Canceled) && c.Activity.Cancelled():
 		return Refusal{Fault: fault.New(fault.TooManyRequests, "Ask the person who runs the server.", "the request was cancelled"), Status: http.StatusServiceUnavailable}
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
-		return Refusal{Fault: fault.New(fault.TooManyRequests, "Ask for less data in one request.", "the request takes too long"), Status: http.StatusServiceUnavailable}
+		return Refusal{Fault: fault.New(fault.TooManyRequests, "Ask for less data in one request. The operator can raise serve.request-timeout.", "the request takes too long"), Status: http.StatusServiceUnavailable}
 	case fault.IsOverBudget(err):
 		return Refusal{f, http.StatusServiceUnavailable, time.Second}
 	case f == nil || fault.IsLocalFailure(err) || fault.StatusOf(f.ID) == fault.Internal:

@@ -86,6 +86,8 @@ func (s Settings) Check() error {
 type Host struct {
 	// Key makes the blocks of ledgers that have appointed it. It may be nil. Set it before Serve, see UseProducerKey.
 	Key crypto.Signer
+	// CallTimeout is the argument of [repo.Node.SetCallTimeout] for all ledgers. Set it before Serve.
+	CallTimeout time.Duration
 	// Health has the problems of the background work of the host and of its open ledgers.
 	Health  *health.Board
 	Records Records
@@ -358,6 +360,7 @@ func (h *Host) acquire(place string) (*openRepo, error) {
 					return
 				}
 				mergerequest.EnforceRefusals(is.r)
+				is.r.Node(nil).SetCallTimeout(h.CallTimeout)
 				is.loaded.Store(true)
 			})
 			h.open[place] = is

@@ -10,12 +10,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/txlock"
 )
 
-// The limits of the server, which no setting raises.
-const (
-	// MaxSilence is how long a query may take for its next rows, and a client for reading them.
-	MaxSilence = 30 * time.Second
-	maxWait    = time.Hour // see Client.Wait
-)
+// maxWait is the limit of Client.Wait.
+const maxWait = time.Hour
 
 // Timeouts are the limits that a client has set. Zero means none.
 type Timeouts struct{ Statement, Lock, IdleInTransaction, Idle time.Duration }
@@ -23,8 +19,15 @@ type Timeouts struct{ Statement, Lock, IdleInTransaction, Idle time.Duration }
 var (
 	errCancelled = NewError("57014", "the statement was cancelled", "")
 	errTimeout   = NewError("57014", "canceling statement due to statement timeout", "")
-	errSlow      = NewError("57014", "the query produced no row for "+MaxSilence.String(), "Select fewer rows, or filter by a key or an indexed column.")
 )
+
+// LimitSilence sets how long a statement may take for its next rows, whatever the client's own timeouts are. Call it before Watch.
+func (c *Client) LimitSilence(d time.Duration) { c.watch.maxSilence = d }
+
+func (w *watch) silenceError() error {
+	return NewError("57014", "the query produced no row for "+w.maxSilence.String(),
+		"Select fewer rows, or filter by a key or an indexed column. The operator can raise serve.request-timeout.")
+}
 
 // watch ends the running statement. Each has a context of its own, so that the open rows of others stay readable.
 type watch struct {
@@ -34,10 +37,12 @@ type watch struct {
 	unlink  []func() bool // see Client.Use
 	earlier error         // why a result that the statement uses had been cancelled already
 
+	maxSilence time.Duration // see Client.LimitSilence
+
 	mu        sync.Mutex              // guards the following fields
 	interrupt context.CancelCauseFunc // nil between statements
 	due       time.Time               // when the running statement has been silent for too long
-	silence   *time.Timer             // nil, or calls checkSilence within MaxSilence; setting it for each statement would wake a thread
+	silence   *time.Timer             // nil, or calls checkSilence within maxSilence; setting it for each statement would wake a thread
 }
 
 // Watch runs fn within the time limits. Interrupt and the end of ctx, which is the same in each call, cancel it. Rows that fn opens can be read later.
@@ -75,11 +80,11 @@ func (w *watch) onInterrupt(cancel context.CancelCauseFunc) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.interrupt = cancel; cancel != nil && w.silence == nil {
-		w.silence = time.AfterFunc(MaxSilence, w.checkSilence)
+		w.silence = time.AfterFunc(w.maxSilence, w.checkSilence)
 	}
 }
 
-// allowSilence gives the running statement more time, at least MaxSilence.
+// allowSilence gives the running statement more time, at least maxSilence.
 func (w *watch) allowSilence(d time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -92,9 +97,9 @@ func (w *watch) checkSilence() {
 	if w.silence = nil; w.interrupt == nil {
 		return
 	} else if left := time.Until(w.due); left > 0 {
-		w.silence = time.AfterFunc(min(left, MaxSilence), w.checkSilence)
+		w.silence = time.AfterFunc(min(left, w.maxSilence), w.checkSilence)
 	} else {
-		w.interrupt(errSlow)
+		w.interrupt(w.silenceError())
 	}
 }
 
@@ -132,11 +137,11 @@ func (c *Client) Use(a *Result) {
 }
 
 // Progress notes that the running statement has produced rows.
-func (c *Client) Progress() { c.watch.allowSilence(MaxSilence) }
+func (c *Client) Progress() { c.watch.allowSilence(c.watch.maxSilence) }
 
 // Wait runs fn, which only waits, and holds nothing of the ledger. Meanwhile the statement needs no slot and no progress.
 func (c *Client) Wait(fn func() error) error {
-	c.watch.allowSilence(maxWait)
+	c.watch.allowSilence(max(maxWait, c.watch.maxSilence))
 	defer c.Progress()
 	defer c.yield(c.Context())()
 	return fn()

@@ -1,6 +1,7 @@
 package pgclient
 
 import (
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -8,9 +9,11 @@ import (
 
 func TestSilenceCountsFromTheLastProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
+		const limit = 10 * time.Minute
 		var c Client
+		c.LimitSilence(limit)
 		defer c.watch.close()
-		for _, idle := range []time.Duration{0, MaxSilence / 3, 2 * MaxSilence} {
+		for _, idle := range []time.Duration{0, limit / 3, 2 * limit} {
 			_ = c.Watch(t.Context(), func() error { return nil })
 			time.Sleep(idle)
 			began := time.Now()
@@ -21,7 +24,7 @@ func TestSilenceCountsFromTheLastProgress(t *testing.T) {
 				<-c.Context().Done()
 				return c.Context().Err()
 			})
-			if took := time.Since(began); err != errSlow || took != 100*time.Second+MaxSilence {
+			if took := time.Since(began); !strings.Contains(err.Error(), "no row for 10m") || took != 100*time.Second+limit {
 				t.Errorf("after %v without a statement: %v after %v", idle, err, took)
 			}
 		}
@@ -31,6 +34,7 @@ func TestSilenceCountsFromTheLastProgress(t *testing.T) {
 // A cancel request arrives while Describe opens the rows. Only the Execute that follows notices it.
 func TestALaterReadReportsWhyItsResultWasCancelled(t *testing.T) {
 	var c Client
+	c.LimitSilence(time.Minute)
 	defer c.watch.close()
 	var rows Result
 	if err := c.Watch(t.Context(), func() error {

@@ -65,6 +65,7 @@ const (
 	acceptPause       = 50 * time.Millisecond
 	loginTimeout      = 10 * time.Second // from the connection to the end of the login
 	idlePortalTimeout = 10 * time.Minute // until a client asks for more rows of an open query
+	readTimeout       = 30 * time.Second // for a client to read the next rows
 	discardTimeout    = 5 * time.Second  // for the rest of a message that is too long
 	maxLogin          = 10_000           // bytes of a message before the login
 	maxMessage        = 33 << 20         // with the longest value in hexadecimal digits

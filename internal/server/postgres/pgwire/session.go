@@ -46,6 +46,7 @@ type session struct {
 func (s *Server) newSession(conn net.Conn) *session {
 	c := &session{server: s, findUser: s.User, address: fairshare.Client(conn.RemoteAddr().String()), portals: map[string]*portal{}}
 	c.Peer, c.Log, c.LedgerName, c.Oversized = c, s.Log, s.Name, s.oversized
+	c.LimitSilence(s.Gateway.RequestTimeout)
 	c.attach(direct(conn))
 	return c
 }
@@ -85,7 +86,7 @@ type deadlineConn struct {
 func (p *deadlineConn) Write(data []byte) (int, error) {
 	if time.Since(p.renewed) > time.Second {
 		p.renewed = time.Now()
-		_ = p.SetWriteDeadline(p.renewed.Add(pgclient.MaxSilence))
+		_ = p.SetWriteDeadline(p.renewed.Add(readTimeout))
 	}
 	return p.Conn.Write(data)
 }

@@ -3,8 +3,8 @@ package httpapi
 import "time"
 
 const (
-	// requestTimeout is how long one response may take.
-	requestTimeout = 30 * time.Second
+	// bodyTimeout is how long a client may take to send the body of a request.
+	bodyTimeout = 30 * time.Second
 
 	// immutableCache is the cache lifetime of data that is addressed by a block id. The data never changes, but an erased value must
 	// eventually leave the caches.
@@ -19,7 +19,7 @@ const (
 	textMemoryFactor = 4
 	jsonMemoryFactor = 64
 
-	// listTimeout is the time limit for a response with a million rows, including the transfer.
+	// listTimeout is the time limit for a response with a million rows, including the transfer. A longer request timeout replaces it.
 	listTimeout = 10 * time.Minute
 
 	// defaultPage is the number of rows in a page of a query that names no limit.

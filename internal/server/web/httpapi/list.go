@@ -41,7 +41,7 @@ func addList[I any](api huma.API, method, path, id, summary string, answers cont
 }
 
 func (l *list) write(fn func(ctx context.Context) error) error {
-	ctx, cancel := context.WithTimeout(l.to.Context(), listTimeout)
+	ctx, cancel := context.WithTimeout(l.to.Context(), max(listTimeout, l.gateway.RequestTimeout))
 	defer cancel()
 	_ = l.conn.SetReadDeadline(time.Time{}) // the deadline was for the body; expiring later, it would look like a disconnect
 	if err := fn(ctx); err != nil {

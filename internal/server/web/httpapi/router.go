@@ -34,7 +34,7 @@ func addRawRoute[I any](api huma.API, method, path, id, summary string, answers 
 	huma.Register(api, operation(method, path, id, summary, answers), func(ctx context.Context, in *I) (*huma.StreamResponse, error) {
 		c := callFrom(ctx)
 		_ = c.conn.SetReadDeadline(time.Time{}) // the deadline was for the body; expiring later, it would look like a disconnect
-		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+		ctx, cancel := context.WithTimeout(ctx, c.gateway.RequestTimeout)
 		defer cancel()
 		write, err := fn(ctx, c, in)
 		if err != nil {
@@ -46,7 +46,7 @@ func addRawRoute[I any](api huma.API, method, path, id, summary string, answers 
 
 func operation(method, path, id, summary string, answers content) huma.Operation {
 	return huma.Operation{
-		OperationID: id, Method: method, Path: path, Summary: summary, MaxBodyBytes: -1, BodyReadTimeout: requestTimeout, // limitClient bounds the bytes
+		OperationID: id, Method: method, Path: path, Summary: summary, MaxBodyBytes: -1, BodyReadTimeout: bodyTimeout, // limitClient bounds the bytes
 		Responses: map[string]*huma.Response{"200": {Description: "OK", Content: answers}},
 	}
 }

@@ -178,7 +178,7 @@ func New(o Options) *Pages {
 	show := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		securityHeaders(w.Header())
 		r.Body = http.MaxBytesReader(w, r.Body, maxProof)
-		ctx, cancel := context.WithTimeout(r.Context(), renderTimeout)
+		ctx, cancel := context.WithTimeout(r.Context(), p.RequestTimeout)
 		defer cancel()
 		slot, err := p.Acquire(ctx, fairshare.Sender(r))
 		if err != nil {
@@ -186,7 +186,7 @@ func New(o Options) *Pages {
 		}
 		defer slot.Release()
 		if r.Method == http.MethodPost { // a slow sender must not hold its slot
-			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(renderTimeout))
+			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(formTimeout))
 		}
 		client, err := p.Visitor(r)
 		if err != nil { // the visitor gets the page on which to log in

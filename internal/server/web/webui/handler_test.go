@@ -389,7 +389,7 @@ func TestSlowUpload(t *testing.T) {
 	s.change(dd.SetVisibility{Public: true})
 	w := &timed{ResponseRecorder: httptest.NewRecorder()}
 	s.pages.ServeHTTP(w, httptest.NewRequest("POST", "/-/post/shop/trust", nil))
-	if wait := time.Until(w.until); wait <= 0 || wait > renderTimeout {
+	if wait := time.Until(w.until); wait <= 0 || wait > formTimeout {
 		t.Errorf("the server reads for %v", wait)
 	}
 }

@@ -3,8 +3,8 @@ package webui
 import "time"
 
 const (
-	// renderTimeout is how long the making of a page may take.
-	renderTimeout = 30 * time.Second
+	// formTimeout is how long a visitor may take to send a form.
+	formTimeout = 30 * time.Second
 
 	// timingQuantum is the unit of the time that a page takes. A page about a hidden branch costs up to 0.2 ms more than one about
 	// nothing, so each response waits for the next multiple of it.
@@ -40,7 +40,7 @@ const (
 	activityCalls    = 1000
 	cachedActivities = 32
 
-	// historySamples is at how many blocks a chart of the history runs its query. All runs share renderTimeout.
+	// historySamples is at how many blocks a chart of the history runs its query. All runs share the timeout of the request.
 	historySamples = 40
 
 	// maxProof is the size of a proof file that the server checks.

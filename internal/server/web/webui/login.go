@@ -19,7 +19,7 @@ import (
 func (p *Pages) logins(mux *http.ServeMux) {
 	step := func(do func(ctx context.Context, key []byte, body *json.Decoder) (any, error)) http.HandlerFunc {
 		return func(w http.ResponseWriter, r *http.Request) {
-			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(renderTimeout))
+			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(formTimeout))
 			slot, err := p.Acquire(r.Context(), fairshare.Sender(r))
 			if err != nil {
 				return // the client has disconnected
