@@ -46,6 +46,18 @@ func (a *Account) Close() {
 	a.held, a.closed = 0, true
 }
 
+// HasRoom reports whether the account could hold so many more bytes now. It is for memory that is only useful, such as a cache, so
+// without a budget it reports false.
+func (a *Account) HasRoom(bytes int64) bool {
+	if a == nil {
+		return false
+	}
+	b := a.budget
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.checkRoom(a.owner, bytes) == nil
+}
+
 // change adds bytes to the account, or frees them. If there is no room and mayWait is set, it also returns a channel that is closed when
 // bytes have become free. The channel is nil if the account alone would exceed its share.
 func (a *Account) change(bytes int64, mayWait bool) (freed <-chan struct{}, err error) {

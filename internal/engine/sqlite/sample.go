@@ -146,7 +146,7 @@ type keyChanges struct{ withinLeaves, betweenLeaves int64 }
 // rowsPerKey estimates IndexStatistics.RowsPerKey from the sample of an index.
 func (s sample) rowsPerKey(rows int64, columns int) []int64 {
 	changes := make([]keyChanges, columns)
-	var neighbours int64
+	var neighbours, entries, values int64
 	var previous []byte
 	for i, l := range s {
 		if i > 0 && l.number == s[i-1].number {
@@ -154,6 +154,12 @@ func (s sample) rowsPerKey(rows int64, columns int) []int64 {
 		}
 		for cell := range l.cellCount() {
 			record := l.record(cell)
+			if entries++; beginsWithNull(record) { // no equation finds a NULL
+				continue
+			}
+			if values++; cell > 0 {
+				neighbours++
+			}
 			for column := equalFields(previous, record, columns); column < columns; column++ {
 				if cell == 0 {
 					changes[column].betweenLeaves++
@@ -163,9 +169,9 @@ func (s sample) rowsPerKey(rows int64, columns int) []int64 {
 			}
 			previous = record
 		}
-		neighbours += int64(max(l.cellCount()-1, 0))
 	}
 
+	rows = rows * values / max(entries, 1)
 	estimates := make([]int64, columns)
 	for i, c := range changes {
 		if estimates[i] = c.rowsPerKey(rows, neighbours); i > 0 {
@@ -204,6 +210,12 @@ func equalFields(a, b []byte, most int) int {
 		aData, bData = aData[size:], bData[size:]
 	}
 	return most
+}
+
+func beginsWithNull(record []byte) bool {
+	types, _ := splitRecord(record)
+	first, _ := cutVarint(types)
+	return first == 0
 }
 
 // splitRecord returns the serial types of a record, and its values.

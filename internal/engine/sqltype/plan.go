@@ -54,11 +54,17 @@ func (p *Planner) Rewrite(statistics []*sqlite.TableStatistics) string {
 
 	apply((*survey).numberParameters)
 	numbered := s.sql
+	if slices.ContainsFunc(aergosql.Split(numbered), func(t aergosql.Token) bool {
+		return t.Kind == aergosql.Variable && paramNumber(numbered[t.Start:t.End]) == 0
+	}) {
+		return original
+	}
 
 	apply((*survey).addBounds)
 	for n := 0; n < maxRewrites && apply((*survey).fixFirstJoin); n++ {
 	}
 	apply((*survey).walkOrderedIndexes)
+	apply((*survey).narrowOpenRanges)
 
 	if s.sql == numbered {
 		return original

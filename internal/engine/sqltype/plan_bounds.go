@@ -65,8 +65,8 @@ func (s *survey) addBound(comparison *expr, operator string, side *expr, others 
 	}
 
 	column := s.text(c.span)
-	lowest := func(e *expr) string { return c.bound(sqlvalue.LowestFunction, s.operandText(e)) }
-	highest := func(e *expr) string { return c.bound(sqlvalue.HighestFunction, s.operandText(e)) }
+	lowest := func(e *expr) string { return c.bound(sqlvalue.LowestFunction, s.operandText(e.withoutCollation())) }
+	highest := func(e *expr) string { return c.bound(sqlvalue.HighestFunction, s.operandText(e.withoutCollation())) }
 	between := func(low, high *expr) string { return column + " BETWEEN " + lowest(low) + " AND " + highest(high) }
 
 	var condition string
@@ -93,6 +93,9 @@ func (s *survey) addBound(comparison *expr, operator string, side *expr, others 
 func (c convertedColumn) bound(function, value string) string {
 	for _, step := range c.steps {
 		value = function + "(" + value + ", " + step + ")"
+	}
+	if c.kind.Collation() == "" && !mentionsCollation(value) { // a COLLATE keeps SQLite from searching for the terms of an OR
+		return value
 	}
 	return "(" + value + " COLLATE " + cmp.Or(c.kind.Collation(), "BINARY") + ")"
 }

@@ -149,9 +149,6 @@ func (s *survey) isSearchable(key *expr, t *rangeTable) bool {
 	if !s.isColumn(column) {
 		return s.hasExpressionIndex(t)
 	}
-	if t.source.called {
-		return false
-	}
 	origin, _ := originOf(column.reads[0])
 	return origin != nil || isMaterialized(t)
 }
@@ -183,7 +180,7 @@ func (s *survey) isIndexed(a *boundArm, t *rangeTable, equations []equation) boo
 
 	statistics := s.statisticsOf(searched)
 	if statistics == nil {
-		return searched.table != nil && searched.table.View == ""
+		return searched.hasOwnSearch()
 	}
 	return statistics.Rows <= fewRows || slices.ContainsFunc(statistics.Indexes, func(x sqlite.IndexStatistics) bool {
 		n, used := boundPrefix(x, known), 0
@@ -196,10 +193,18 @@ func (s *survey) isIndexed(a *boundArm, t *rangeTable, equations []equation) boo
 	})
 }
 
-// originOf follows a column through views and subqueries to a stored table. It returns nil if the column is computed.
+// hasOwnSearch reports whether a table is stored, or is a function that may find rows by some columns, as those of the history do.
+func (t *rangeTable) hasOwnSearch() bool {
+	if t.source.called {
+		return tableFunctions[t.source.name.text] == nil || len(t.source.args) == 0
+	}
+	return t.table != nil && t.table.View == ""
+}
+
+// originOf follows a column through views and subqueries to such a table. It returns nil if the column is computed.
 func originOf(r columnRead) (table *rangeTable, column string) {
 	for range maxDepth {
-		if r.table.table != nil && r.table.table.View == "" {
+		if r.table.hasOwnSearch() {
 			return r.table, aergosql.Fold(r.column)
 		}
 		i := slices.IndexFunc(r.table.fields, func(f field) bool { return f.name == r.column })
@@ -234,7 +239,7 @@ func (s *survey) canMaterialize(a *boundArm, t *rangeTable) bool {
 	if t.name == "" || isLateral || t.source.indexed || !slices.Contains(a.from, t.source) {
 		return false
 	}
-	if t.table == nil || t.table.View != "" {
+	if !t.hasOwnSearch() {
 		return !s.isRecursiveUse(t)
 	}
 	statistics := s.statisticsOf(t)
@@ -256,8 +261,10 @@ func (s *survey) rowsOf(t *rangeTable) int64 {
 
 // canIndex reports whether the collation of an equation is certain to stay the same when its key becomes a column.
 func (s *survey) canIndex(e equation) bool {
-	return e.key.isOperator("COLLATE") || !strings.Contains(strings.ToUpper(s.text(e.key.span)), "COLLATE") || s.isNumeric(e.value)
+	return e.key.isOperator("COLLATE") || !mentionsCollation(s.text(e.key.span)) || s.isNumeric(e.value)
 }
+
+func mentionsCollation(sql string) bool { return strings.Contains(strings.ToUpper(sql), "COLLATE") }
 
 // materialize replaces a table by a subquery that has the keys of the equations as columns.
 func (s *survey) materialize(a *boundArm, t *rangeTable, equations []equation) {
@@ -277,15 +284,18 @@ func (s *survey) materialize(a *boundArm, t *rangeTable, equations []equation) {
 	}
 
 	filters := s.filtersOf(a, t)
-	if s.followsGrouping(a) {
-		// SQLite takes a subquery after GROUP BY to run once, and then builds an index only on what looks small.
-		filters = append(filters, "likelihood(typeof("+list[0]+") <> '', 0.001)")
-	}
 	where := ""
 	if len(filters) > 0 {
 		where = " WHERE " + strings.Join(filters, " AND ")
 	}
 	s.surround(t.source.entry, " (SELECT "+strings.Join(list, ", ")+" FROM ", where+" LIMIT -1 OFFSET 0) AS "+quoted(t.name)+" ")
+
+	// SQLite expects a subquery after GROUP BY to run once, and builds no index for a single search. So the search goes into a loop
+	// that seems to have two rows.
+	if t.source == a.from[0] && s.followsGrouping(a) {
+		loop := s.newName("loop")
+		s.surround(t.source.entry, " (SELECT 1 AS "+loop+" UNION ALL SELECT 1 WHERE 0 LIMIT -1 OFFSET 0) AS "+loop+" CROSS JOIN ", "")
+	}
 }
 
 // addKey puts a condition on a new column before an equation, and returns the value of that column. The condition holds wherever the
@@ -296,7 +306,7 @@ func (s *survey) addKey(e equation, t *rangeTable, name string) (key string) {
 	case s.isNumeric(e.value):
 		key, value = "CAST("+key+" AS NUMERIC)", "CAST("+value+" AS NUMERIC)"
 	case s.isText(e.value) && !s.hasAffinity(e.key):
-		key = "CAST(" + key + " AS TEXT)"
+		key, value = "CAST("+key+" AS TEXT)", "CAST("+value+" AS TEXT)"
 	}
 
 	column := quoted(t.name) + "." + name

@@ -39,7 +39,7 @@ func (s *survey) needsSplit(a *boundArm, right *source) bool {
 		if !right.contains(t.source.span) || len(equations) == 0 {
 			continue
 		}
-		if t.table == nil || t.table.View != "" || right.nested != nil {
+		if !t.hasOwnSearch() || right.nested != nil {
 			return !s.isRecursiveUse(t)
 		}
 

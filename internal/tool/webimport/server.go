@@ -58,7 +58,7 @@ func (s *server) respond(w http.ResponseWriter, r *http.Request, client gateway.
 	if client.Key == nil || client.Signer != nil {
 		return nil, fault.New(fault.PermissionDenied, "Load the page again.", "an import needs the key of a browser")
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), requestTimeout)
+	ctx, cancel := context.WithTimeout(r.Context(), max(requestTimeout, s.gateway.RequestTimeout))
 	defer cancel()
 	slot, err := s.gateway.Acquire(ctx, fairshare.Sender(r))
 	if err != nil {

@@ -59,13 +59,16 @@ type Generators struct {
 	Now     func() (any, error)
 	UUID    func(site string) (any, error)
 	NextKey func(table, column string) (any, error)
+
+	// ConstantNow lets SQLite call Now once for each run of a statement. That changes the number of steps, so only queries set it.
+	ConstantNow bool
 }
 
 // DefineGenerators defines the generators and [sqltype.HiddenFunction] on a connection.
 func DefineGenerators(conn *sqlite.Conn, g Generators) error {
 	text := func(v any) string { s, _ := v.(string); return s }
 	return errors.Join(
-		conn.CreateFunction(sqltype.NowFunction, 0, false, func([]any) (any, error) { return g.Now() }),
+		conn.CreateFunction(sqltype.NowFunction, 0, g.ConstantNow, func([]any) (any, error) { return g.Now() }),
 		conn.CreateFunction(sqltype.UUIDFunction, 1, false, func(x []any) (any, error) { return g.UUID(text(x[0])) }),
 		conn.CreateFunction(ir.NextKeyFunction, 2, false, func(x []any) (any, error) { return g.NextKey(text(x[0]), text(x[1])) }),
 		conn.CreateFunction(sqltype.HiddenFunction, 1, false, func(x []any) (any, error) { return nil, txfail.OnData(fault.Restricted, text(x[0])) }),

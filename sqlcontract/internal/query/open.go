@@ -164,7 +164,7 @@ func (o *opening) start(args []any) error {
 		return err
 	}
 	if err := o.choosePlan(); err != nil {
-		return err
+		return o.planningError(err)
 	}
 	r.st, r.reads, r.present = st.Stmt, o.attached, len(o.contracts) > 0
 	r.columns, r.types, r.kinds = slices.Clone(st.columns), slices.Clone(st.types), st.kinds

@@ -62,6 +62,9 @@ func (o *opening) choosePlan() error {
 	if err != nil {
 		return err
 	}
+	if err := o.sizeCache(sampled); err != nil {
+		return err
+	}
 	if planner == nil && slices.Equal(sampled, p.sampled) {
 		return schema.err
 	}
@@ -82,6 +85,17 @@ func (o *opening) choosePlan() error {
 		return schema.err
 	}
 	return o.runRewritten(sql, sampled)
+}
+
+// planningError returns the reason why choosePlan has failed.
+func (o *opening) planningError(err error) error {
+	if cancelled := o.ctx.Err(); cancelled != nil {
+		return cancelled
+	}
+	if stopped := o.conn.Stopped(); stopped != nil {
+		return stopped
+	}
+	return err
 }
 
 // runRewritten makes the statement run a rewritten query. If that exceeds a limit of SQLite, or needs a name that the rewrite has

@@ -38,8 +38,9 @@ type reader struct {
 	hasTypes, hasHost bool     // see defineTypes and defineHost
 	mainTables        []string // see showMain
 
-	hasBounds bool // see defineBounds
-	samples   map[sqltype.TableName]*sampledTable
+	hasBounds     bool // see defineBounds
+	hasLargeCache bool // see sizeCache
+	samples       map[sqltype.TableName]*sampledTable
 }
 
 func newReader() (*reader, error) {
@@ -78,7 +79,8 @@ func (r *reader) defineHost() error {
 	r.hasHost = true
 	host := pgvalue.Host{Session: func() context.Context { return r.query.ctx }, Work: func(int) error { return r.query.ctx.Err() }}
 	return errors.Join(r.defineTypes(), host.Register(r.Conn), compiler.DefineGenerators(r.Conn, compiler.Generators{
-		Now: func() (any, error) { return ir.Timestamp(r.query.began) },
+		ConstantNow: true,
+		Now:         func() (any, error) { return ir.Timestamp(r.query.began) },
 		UUID: func(string) (any, error) {
 			var random [16]byte
 			_, err := rand.Read(random[:])

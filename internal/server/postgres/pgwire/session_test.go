@@ -123,7 +123,7 @@ func TestSessionRefusals(t *testing.T) {
 	m := open(t)
 	c := m.app()
 	for _, sql := range []string{
-		"LISTEN x", "EXPLAIN SELECT 1", "DO ''", "PREPARE TRANSACTION 'x'", "SET TRANSACTION SNAPSHOT 'x'", "SET DateStyle = German", "SET IntervalStyle = iso_8601",
+		"LISTEN x", "EXPLAIN DELETE FROM shop.item", "EXPLAIN (FORMAT JSON) SELECT 1", "DO ''", "PREPARE TRANSACTION 'x'", "SET TRANSACTION SNAPSHOT 'x'", "SET DateStyle = German", "SET IntervalStyle = iso_8601",
 		"SET ROLE excel", "SHOW shared_buffers", "COPY shop.item TO 'x'", "DECLARE c SCROLL CURSOR FOR SELECT 1; FETCH PRIOR c",
 	} {
 		m.is(last(c, sql)+" "+sql, "0A000 "+sql)

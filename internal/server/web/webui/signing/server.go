@@ -84,7 +84,7 @@ func (s *Server) respond(out *stream, r *http.Request, client gateway.Client) (e
 	if len(client.Key) != ed25519.PublicKeySize || client.Signer != nil {
 		return event{}, fault.New(fault.PermissionDenied, "Load the page again.", "a change needs the key of a browser")
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), planTimeout)
+	ctx, cancel := context.WithTimeout(r.Context(), max(planTimeout, s.Gateway.RequestTimeout))
 	defer cancel()
 	slot, err := s.Gateway.Acquire(ctx, fairshare.Sender(r))
 	if err != nil {
@@ -110,7 +110,7 @@ func (s *Server) respond(out *stream, r *http.Request, client gateway.Client) (e
 	case in.Confirmed != change.digest():
 		return event{}, fault.New(fault.StateConflict, "Load the page again, and review the change.", "nothing was signed, because the ledger has changed since you read the summary")
 	}
-	ctx, cancel = context.WithTimeout(r.Context(), runTimeout)
+	ctx, cancel = context.WithTimeout(r.Context(), max(runTimeout, s.Gateway.RequestTimeout))
 	defer cancel()
 	result, err := s.run(ctx, session, change, browserKey{ctx, client.Key, out, &s.pending})
 	return event{Result: &result}, err
