@@ -61,6 +61,7 @@ func (p *Planner) Rewrite(statistics []*sqlite.TableStatistics) string {
 	}
 
 	apply((*survey).addBounds)
+	apply((*survey).shortenRowMisses)
 	for n := 0; n < maxRewrites && apply((*survey).fixFirstJoin); n++ {
 	}
 	apply((*survey).walkOrderedIndexes)

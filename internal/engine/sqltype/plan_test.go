@@ -155,6 +155,8 @@ var linearQueries = []string{
 	`SELECT id FROM sale s WHERE EXISTS (SELECT 1 FROM lead l JOIN lead m ON m.id = l.n WHERE l.mail = s.mail)`,
 	`WITH x AS (SELECT mail, n FROM lead WHERE id > ?) SELECT id FROM sale s WHERE NOT EXISTS (SELECT 1 FROM x WHERE x.mail = s.mail) AND n > ?`,
 	`SELECT id, (SELECT l.id FROM lead l WHERE l.price = s.price ORDER BY l.id DESC LIMIT 1) FROM sale s`,
+	`SELECT id FROM sale WHERE (id, coalesce(n, 0)) NOT IN (SELECT id, id FROM lead)`,
+	`SELECT id FROM sale WHERE NOT ((id, id % 3) IN (SELECT id, id % 2 FROM lead) OR id = 5)`,
 	`SELECT * FROM sale s JOIN lead l ON lower(l.mail) = lower(s.mail)`,
 	`SELECT s.id, l.id FROM sale s LEFT JOIN lead l ON s.mail = upper(l.mail) AND l.status = 'paid' WHERE s.id > 3`,
 	`SELECT s.id FROM sale s LEFT JOIN lead l ON CAST(l.n AS TEXT) = substr(s.mail, 2) WHERE l.id IS NULL`,
@@ -191,6 +193,8 @@ func TestPlansKeepResults(t *testing.T) {
 		`SELECT id FROM sale WHERE day NOT BETWEEN TIMESTAMP '2021-03-27 10:00' AND TIMESTAMP '2021-03-28 10:00'`,
 		`SELECT id FROM sale WHERE day NOT IN (TIMESTAMP '2021-03-27 00:00') AND NOT at > TIMESTAMPTZ '2021-03-29 01:00+00'`,
 		`SELECT id FROM sale WHERE day > TIMESTAMP '0001-01-01 00:00' AND timezone('Asia/Seoul', at) < TIMESTAMPTZ '9999-12-31 23:59+00'`,
+		`SELECT id FROM sale WHERE (n, status) NOT IN (SELECT n, status FROM lead WHERE n NOTNULL)`,
+		`SELECT id FROM sale WHERE (n, status) NOT IN (SELECT n, status FROM lead WHERE n NOTNULL AND status NOTNULL)`,
 		`WITH RECURSIVE r(i) AS (SELECT 1 UNION SELECT l.id FROM r JOIN lead l ON l.n + 1 = r.i + 1) SELECT i FROM r`,
 	})
 
