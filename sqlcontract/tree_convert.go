@@ -3,8 +3,10 @@ package sqlcontract
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/deployplan"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
@@ -88,7 +90,9 @@ func (db *database) convertTable(l *statetable.Layout, a *deployplan.Alteration,
 }
 
 func (db *database) convertPlain(old *Contract, to *prolly.Map) error {
-	empty, err := db.writer.Alter(old.Plain(), db.contract.Plain())
+	from := old.Plain()
+	widened := slices.DeleteFunc(slices.Clone(db.contract.Plain().Tables), func(t *plaindb.Table) bool { return !t.Widens(from.Table(t.Name)) })
+	empty, err := db.writer.AlterInPlace(from, db.contract.Plain(), widened)
 	if err != nil {
 		return err
 	}

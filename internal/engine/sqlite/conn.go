@@ -47,6 +47,7 @@ type Conn struct {
 	space  space
 	origin *origin // nil before CheckpointAfter
 	fork   *fork   // nil unless the main database is one
+	pages  *Stmt   // see readPage
 
 	charge              *charge // nil unless it works for a client, see Charge
 	preparing, stepping bool    // SQLite is compiling or running a statement

@@ -48,10 +48,7 @@ func (m moment) format(k Kind) (string, error) {
 		return string(appendClock(text, int64(m))), nil
 	}
 
-	year, month, dayOfMonth := m.time().Date()
-	text = append(appendPadded(text, int64(year), 4), '-')
-	text = append(appendPadded(text, int64(month), 2), '-')
-	text = appendPadded(text, int64(dayOfMonth), 2)
+	text = appendDate(text, m)
 	if k == Date {
 		return string(text), nil
 	}
@@ -86,7 +83,7 @@ func appendPadded(text []byte, n int64, width int) []byte {
 
 // dateOf returns the start of a day. ok is false if the calendar has no such day.
 func dateOf(year, month, dayOfMonth int64) (m moment, ok bool) {
-	if year < 1 || year > 9999 || month < 1 || month > 12 || dayOfMonth < 1 || dayOfMonth > int64(daysIn(int(year), time.Month(month))) {
+	if year < 1 || year > 9999 || month < 1 || month > 12 || dayOfMonth < 1 || dayOfMonth > 28 && dayOfMonth > int64(daysIn(int(year), time.Month(month))) {
 		return 0, false
 	}
 	return moment(dayNumber(int(year), time.Month(month), int(dayOfMonth)) * day), true
@@ -143,6 +140,14 @@ func (s *scanner) offset() (sign int64, c clock, ok bool) {
 // parseMoment reads an ISO 8601 date, time and offset as a value of the kind k. Like PostgreSQL, it checks the parts that k does
 // not have and then leaves them out. Without an offset, the time is in UTC.
 func parseMoment(text string, k Kind) (moment, error) {
+	if m, ok := parseStoredMoment(text, k); ok {
+		return m, nil
+	}
+	return scanMoment(text, k)
+}
+
+// scanMoment is parseMoment for any form.
+func scanMoment(text string, k Kind) (moment, error) {
 	s := scanner{trimSpace(text)}
 	var date, timeOfDay, offset moment
 	inRange, offsetInRange, hasTime, farYear := true, true, true, false

@@ -78,7 +78,7 @@ var allowed = map[string]string{
 	"internal/engine/definitions":         "branch/header objectstore/object sqlcontract internal/base/wire internal/engine/rowproof",
 	"internal/engine/blockrows":           "branch objectstore sqlcontract internal/base/wire internal/engine/rowset",
 	"internal/engine/function":            "internal/engine/wasm",
-	"internal/engine/sqltype":             "internal/engine/aergosql internal/engine/sqlvalue internal/engine/pgvalue",
+	"internal/engine/sqltype":             "internal/engine/aergosql internal/engine/sqlvalue internal/engine/pgvalue internal/engine/sqlite",
 	"internal/engine/aergosql":            "",
 	"internal/engine/importactions":       "internal/engine/aergosql internal/engine/sqlvalue",
 	"internal/engine/sqlfunc":             "internal/engine/sqlite",

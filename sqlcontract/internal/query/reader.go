@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/access"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
@@ -36,6 +37,10 @@ type reader struct {
 
 	hasTypes, hasHost bool     // see defineTypes and defineHost
 	mainTables        []string // see showMain
+
+	hasBounds     bool // see defineBounds
+	hasLargeCache bool // see sizeCache
+	samples       map[sqltype.TableName]*sampledTable
 }
 
 func newReader() (*reader, error) {
@@ -74,7 +79,8 @@ func (r *reader) defineHost() error {
 	r.hasHost = true
 	host := pgvalue.Host{Session: func() context.Context { return r.query.ctx }, Work: func(int) error { return r.query.ctx.Err() }}
 	return errors.Join(r.defineTypes(), host.Register(r.Conn), compiler.DefineGenerators(r.Conn, compiler.Generators{
-		Now: func() (any, error) { return ir.Timestamp(r.query.began) },
+		ConstantNow: true,
+		Now:         func() (any, error) { return ir.Timestamp(r.query.began) },
 		UUID: func(string) (any, error) {
 			var random [16]byte
 			_, err := rand.Read(random[:])
