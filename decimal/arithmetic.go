@@ -90,10 +90,27 @@ func (d Decimal) Div(e Decimal) (Decimal, error) {
 		weight--
 	}
 	scale := min(max(16-4*weight, d.Scale(), e.Scale()), MaxDigits)
-	// One more digit, which is cut, decides the rounding.
+	return d.quotient(e, scale+1).Round(scale), nil // one more digit, which is cut, decides the rounding
+}
+
+// quotient returns d / e, cut after scale digits. e is not zero.
+func (d Decimal) quotient(e Decimal, scale int) Decimal {
 	shift := max(d.Scale(), e.Scale())
-	a, b := d.big(shift+scale+1), e.big(shift)
-	return fromBig(a.Quo(a, b), scale+1).Round(scale), nil
+	a, aIsSmall := d.Abs().small(shift)
+	b, bIsSmall := e.Abs().small(shift)
+	if !aIsSmall || !bIsSmall {
+		dividend := d.big(shift + scale)
+		return fromBig(dividend.Quo(dividend, e.big(shift)), scale)
+	}
+
+	digits := strconv.AppendInt(make([]byte, 0, 64), a/b, 10)
+	remainder, divisor := uint64(a%b), uint64(b)
+	for range scale {
+		remainder *= 10 // it has at most 19 digits
+		digits = append(digits, byte('0'+remainder/divisor))
+		remainder %= divisor
+	}
+	return fromDigits(d.Sign()*e.Sign() < 0, digits, scale)
 }
 
 // leadingGroup returns the position and the value of d's first digit in base 10,000, from which PostgreSQL estimates the size of

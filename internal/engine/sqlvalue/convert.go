@@ -228,6 +228,13 @@ func toBoolean(v any, place Conversion) (bool, error) {
 
 // lower changes only the letters of ASCII, whose case no version of Unicode changes.
 func lower(s string) string {
+	mayChange := false
+	for i := range len(s) {
+		mayChange = mayChange || 'A' <= s[i] && s[i] <= 'Z' || s[i] >= utf8.RuneSelf // Map also replaces invalid bytes
+	}
+	if !mayChange {
+		return s
+	}
 	return strings.Map(func(r rune) rune {
 		if 'A' <= r && r <= 'Z' {
 			return r + 'a' - 'A'

@@ -42,6 +42,9 @@ func parseSmall(text string) (d smallDecimal, ok bool) {
 func decimalOrder() func(a, b string) int {
 	general := collate(decimal.Parse, decimal.Decimal.Cmp)
 	return func(a, b string) int {
+		if a == b {
+			return 0
+		}
 		x, isSmall := parseSmall(a)
 		if !isSmall {
 			return general(a, b)
