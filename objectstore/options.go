@@ -65,6 +65,12 @@ const (
 	// caused one. Filters keep reads from searching every table.
 	newTables = 16
 
+	// baseLevelBytes bounds the level into which flushed tables are compacted. Keys are hashes, so each such compaction rewrites all of
+	// that level, and the command that causes it waits for it.
+	baseLevelBytes = 4 << 20
+	// blobDepth is how many blob files may hold the values of one table before a compaction copies them, and compresses them again.
+	blobDepth = 64
+
 	// formatVersion is pinned, so that a newer Pebble writes files that this one can
 	// read. FormatValueSeparation is the first version with blob files.
 	formatVersion = pebble.FormatValueSeparation
@@ -139,6 +145,7 @@ func pebbleOptions(o Options, fs vfs.FS, health *health) *pebble.Options {
 		MemTableSize:                uint64(min(o.share, memTableBytes)),
 		MemTableStopWritesThreshold: memTables,
 		L0CompactionThreshold:       newTables,
+		LBaseMaxBytes:               baseLevelBytes,
 		L0StopWritesThreshold:       4 * newTables,
 		ReadOnly:                    o.ReadOnly,
 		CompactionConcurrencyRange:  func() (int, int) { return 1, max(1, runtime.GOMAXPROCS(0)/2) },
@@ -160,7 +167,7 @@ func pebbleOptions(o Options, fs vfs.FS, health *health) *pebble.Options {
 		p.TargetFileSizes[i] = targetFileBytes
 	}
 	p.Experimental.ValueSeparationPolicy = func() pebble.ValueSeparationPolicy {
-		depth := 10
+		depth := blobDepth
 		if o.cold != nil && o.cold.some.Load() {
 			depth = 100 // a compaction that copies values reads them from the bucket, and the next base sends them again
 		}

@@ -11,11 +11,10 @@ import (
 
 // explanation is a request for the plan of a query.
 type explanation struct {
-	query   string // with blanks in place of EXPLAIN, so that errors keep their offsets
-	asTable bool   // it is EXPLAIN QUERY PLAN, which has SQLite's columns
+	query string // with blanks in place of EXPLAIN, so that errors keep their offsets
 }
 
-// explanationIn returns nil unless a statement is EXPLAIN or EXPLAIN QUERY PLAN.
+// explanationIn returns nil unless a statement is EXPLAIN QUERY PLAN. EXPLAIN alone stays SQLite's list of bytecode.
 func explanationIn(ctx context.Context, sql string) *explanation {
 	const word = "EXPLAIN"
 	start := strings.TrimSpace(sql)
@@ -27,15 +26,12 @@ func explanationIn(ctx context.Context, sql string) *explanation {
 
 	words := aergosql.PlainText("", sql)
 	words.Tokens = aergosql.Split(sql)
-	asTable, first := words.Has(0, word, "QUERY", "PLAN"), 1
-	if asTable {
-		first = 3
-	}
-	if !words.Has(0, word) || first >= len(words.Tokens) || words.Has(first, word) {
+	const first = 3 // the first word of the query
+	if !words.Has(0, word, "QUERY", "PLAN") || first >= len(words.Tokens) || words.Has(first, word) {
 		return nil
 	}
 	end := words.Tokens[first-1].End
-	return &explanation{strings.Repeat(" ", end) + sql[end:], asTable}
+	return &explanation{strings.Repeat(" ", end) + sql[end:]}
 }
 
 // answer returns the plan of an open query that has not run, and closes the query.
@@ -44,18 +40,7 @@ func (x *explanation) answer(query *Rows) (*Rows, error) {
 	if err := errors.Join(err, query.Close()); err != nil {
 		return nil, err
 	}
-	if x.asTable {
-		return Answer{Columns: []string{"id", "parent", "notused", "detail"}, Rows: steps}.Result(query.ctx), nil
-	}
-
-	tree := Answer{Columns: []string{"QUERY PLAN"}}
-	indents := map[any]string{}
-	for _, step := range steps {
-		id, parent, detail := step[0], step[1], step[3].(string)
-		indents[id] = indents[parent] + "  "
-		tree.Rows = append(tree.Rows, []any{indents[parent] + detail})
-	}
-	return tree.Result(query.ctx), nil
+	return Answer{Columns: []string{"id", "parent", "notused", "detail"}, Rows: steps}.Result(query.ctx), nil
 }
 
 // planSteps returns the rows of https://sqlite.org/eqp.html for the prepared statement.

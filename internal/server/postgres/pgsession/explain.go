@@ -75,12 +75,26 @@ func (s *session) planOf(q *query, args []any) ([][]any, error) {
 	}
 
 	explained := *q
-	explained.classified.Text, explained.columns = "EXPLAIN "+q.classified.Text, s.planColumns()
+	explained.classified.Text = "EXPLAIN QUERY PLAN " + q.classified.Text
+	number := s.describe(pgsql.Column{Type: pgvalue.Int8.Plain()})
+	explained.columns = append([]pgclient.Column{number, number, number}, s.planColumns()...)
 	result, _, err := s.start(&explained, args)
 	if err != nil {
 		return nil, err
 	}
-	return s.collect(result)
+	steps, err := s.collect(result)
+	return indented(steps), err
+}
+
+// indented turns the rows of SQLite's EXPLAIN QUERY PLAN into lines, in which a step is indented below its parent.
+func indented(steps [][]any) (lines [][]any) {
+	indents := map[any]string{}
+	for _, step := range steps {
+		id, parent, detail := step[0], step[1], step[3]
+		indents[id] = indents[parent] + "  "
+		lines = append(lines, []any{fmt.Sprint(indents[parent], detail)})
+	}
+	return lines
 }
 
 // countRows runs a query, and discards its rows.
