@@ -228,7 +228,7 @@ var harmless = map[string]string{
 	"it signs only ballots, and the directory says whose count: TestFourCompaniesShareABranch": `RunValidator Sit`,
 	"it signs what its key's account asks for; Submit and the origin judge it":                 `Sign CallAhead CallFinal Follow Push PushWork RequestMerge UpdateTeam WithOwnersApprovals`,
 	"it changes what only this repository has: names, a setting, an open merge, what is kept of files": `AbortMerge Archive Collect DeleteBranch Drop
-		RenameBranch SetCarefulMerges Switch SwitchAt Unsettle`,
+		RenameBranch SetCallTimeout SetCarefulMerges Switch SwitchAt Unsettle`,
 	"it keeps what has been verified, and its signers are asked for":                                                  `Fetch FetchFile FollowBucket Keep KeepGitTag NoteFile Refresh TakeBackDirectory TakeDirectory`,
 	"it asks the right to read for whoever asks":                                                                      `As Files Hear Judge Moved Node Readable Reconfigured Take Unpublished WriteBundle`,
 	"it executes blocks that are here, to note that they are right":                                                   `ExecuteBranch`,

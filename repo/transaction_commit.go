@@ -251,7 +251,7 @@ func eachRowSet(p part, emit func(contract string, rows []rowset.Change) error) 
 		}
 		return nil
 	}}
-	changes, _ := p.to.Since(p.from)
+	changes, _ := p.to.ReadSince(p.from)
 	for c, err := range changes {
 		if err != nil {
 			return err

@@ -139,7 +139,18 @@ func (t *Tree) versionToCopy(c *Contract) (*Contract, error) {
 		}
 	}
 
-	if db == nil || !isConvertible(db.contract, c) {
+	if db == nil {
+		return c, nil
+	}
+
+	isAtHand, err := t.engine.hasState(db.state.Root())
+	if err != nil {
+		return nil, err
+	}
+	if !isAtHand { // the copy would have to wait until the state of another branch is computed again
+		return nil, errOtherFile
+	}
+	if !isConvertible(db.contract, c) {
 		return c, nil
 	}
 	return db.contract, nil

@@ -86,7 +86,7 @@ func (w *Workspace) MoveTo(b Block, log rowset.Log, from *Tree) error {
 // stateWith returns a stored state with the changes of a log. If the workspace has come past that point, it undoes the later changes.
 func (w *Workspace) stateWith(parent objectstore.Hash, log rowset.Log) (*prolly.Map, error) {
 	state := prolly.Load(w.tree.engine.nodes, parent)
-	changes, undo := w.log.Since(log)
+	changes, undo := w.log.ReadSince(log)
 	undo = undo && w.block.Parent == parent && log != (rowset.Log{})
 	if undo {
 		if err := w.flush(); err != nil {
@@ -94,7 +94,7 @@ func (w *Workspace) stateWith(parent objectstore.Hash, log rowset.Log) (*prolly.
 		}
 		state = w.tree.state
 	} else {
-		changes, _ = log.Since(rowset.Log{})
+		changes, _ = log.ReadSince(rowset.Log{})
 	}
 
 	var rows []rowset.Change
@@ -326,7 +326,7 @@ func (w *Workspace) keep(e *Effect, db *database, rows []RowChange) error {
 	}
 	w.log = e.Log
 	if isLarge {
-		w.unlisted, _ = w.log.Since(before)
+		w.unlisted, _ = w.log.ReadSince(before)
 	}
 	return nil
 }

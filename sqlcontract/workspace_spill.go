@@ -131,7 +131,7 @@ func (l *stepLog) addAll(spilled *rowset.Runs, rows []RowChange, ownsRows bool) 
 	return nil
 }
 
-func (l *stepLog) add(c rowset.Change) (err error) {
+func (l *stepLog) add(c rowset.Change) error {
 	if l.prefix == nil || !bytes.HasPrefix(c.Key, l.prefix) {
 		if table := l.db.layoutOf(c.Key); table != nil {
 			l.prefix = table.Prefix
@@ -139,6 +139,6 @@ func (l *stepLog) add(c rowset.Change) (err error) {
 		}
 	}
 	l.Size += c.Size()
-	l.Log, err = l.Log.With(c)
-	return err
+	l.Log = l.Log.With(c)
+	return l.Log.Spill()
 }

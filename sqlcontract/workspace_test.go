@@ -127,7 +127,7 @@ CREATE TRIGGER counted AFTER INSERT ON page BEGIN UPDATE tally SET n = n + 1; EN
 	}
 
 	var logged []rowset.Change
-	changes, _ := e.Log.Since(rowset.Log{})
+	changes, _ := e.Log.ReadSince(rowset.Log{})
 	for c, err := range changes {
 		w.check(err)
 		logged = append(logged, c)

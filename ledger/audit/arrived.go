@@ -23,11 +23,6 @@ type Arrival struct {
 	// TreeDir is an empty folder for the working tree that executes the blocks. The files stay after Close, see BuildTree. If it is "",
 	// the tree is in memory.
 	TreeDir string
-	// Borrow, unless it is nil, may call use with an idle working tree for a block, and with the ledger whose states that tree reads.
-	// Then the block is executed there, and no tree has to be built for it.
-	Borrow func(b branch.Block, use func(*ledger.Ledger, *sqlcontract.Tree))
-	// Progress, unless it is nil, is called with the size in bytes of each part of a change list that is checked.
-	Progress func(bytes int)
 
 	run  *run
 	most int
@@ -48,6 +43,15 @@ func Arriving(ctx context.Context, r *ledger.Ledger, execute int) (*Arrival, err
 	v.arrival = &Arrival{run: v, most: execute}
 	return v.arrival, nil
 }
+
+// BorrowTrees sets a function that may call use with an idle working tree for a block, and with the ledger whose states that tree
+// reads. Then the block is executed there, and no tree has to be built for it.
+func (a *Arrival) BorrowTrees(lend func(b branch.Block, use func(*ledger.Ledger, *sqlcontract.Tree))) {
+	a.run.lendTree = lend
+}
+
+// OnProgress sets a function that is called with the size in bytes of each part of a change list that is checked.
+func (a *Arrival) OnProgress(progress func(bytes int)) { a.run.progress = progress }
 
 // Close frees the working trees.
 func (a *Arrival) Close() { a.run.close() }

@@ -40,16 +40,16 @@ func (a *Arrival) BuildTree(head branch.Block) error {
 	return v.trees[v.r.ID()].Build(v.ctx, head.State)
 }
 
-// confirmsInBorrowedTree executes a block in a tree of Arrival.Borrow, and reports whether that gives the roots of the block. A failure
+// confirmsInBorrowedTree executes a block in a tree of Arrival.BorrowTrees, and reports whether that gives the roots of the block. A failure
 // is no verdict, because the lender may lack a state. The run then has to execute the block in a tree of its own.
 func (v *run) confirmsInBorrowedTree(e *execution) bool {
-	canBorrow := v.arrival != nil && v.arrival.Borrow != nil && e.b.Ledger == v.r.ID()
+	canBorrow := v.lendTree != nil && e.b.Ledger == v.r.ID()
 	if !canBorrow || v.trees[e.b.Ledger] != nil {
 		return false
 	}
 
 	confirmed := false
-	v.arrival.Borrow(e.b, func(lender *ledger.Ledger, tree *sqlcontract.Tree) {
+	v.lendTree(e.b, func(lender *ledger.Ledger, tree *sqlcontract.Tree) {
 		confirmed = v.executeInTreeOf(lender, tree, e) == nil
 	})
 	return confirmed

@@ -206,6 +206,9 @@ type run struct {
 	reverts     map[objectstore.Hash][]objectstore.Hash // reverts in verified blocks, by the id that they revert
 	unlisted    map[objectstore.Hash][]objectstore.Hash // blocks that list a transaction but are missing in the index, by transaction
 	states      map[objectstore.Hash]dd.State
+
+	lendTree func(branch.Block, func(*ledger.Ledger, *sqlcontract.Tree)) // see Arrival.BorrowTrees
+	progress func(bytes int)                                             // see Arrival.OnProgress
 }
 
 // block verifies a block. c is nil unless its contents were read ahead.
@@ -341,8 +344,8 @@ func (v *run) rebuild(b branch.Block, parent branch.Header, txs []ledger.Body, r
 	if err != nil {
 		return nil, err
 	}
-	if v.arrival != nil && v.arrival.Progress != nil {
-		changes = changes.Metered(v.arrival.Progress)
+	if v.progress != nil {
+		changes = changes.Metered(v.progress)
 	}
 	raw := slicesx.Map(txs, func(t ledger.Body) sqlcontract.Transaction { return t.Raw })
 	rebuilt, err := v.r.Engine().RebuildList(&sqlcontract.Sealed{State: parent.State}, b.Time, raw, receipts, changes)

@@ -28,10 +28,8 @@ type Comparison struct {
 	stored  *prolly.Map // the rows of New, if two versions are compared and there is no connection
 
 	// These are only for CompareFile.
-	survey     *survey
-	found      *findings            // not nil if the connection must no longer be used
-	kept       []RowChange          // all changes, if Step has found too many
-	changeSums map[*Table]changeSum // of the tables whose changes Each has passed over
+	survey *survey
+	found  *findings // not nil if the connection must no longer be used
 }
 
 // Compiler is Parse, perhaps with a cache.
@@ -131,8 +129,8 @@ func (c *Comparison) Each(fn func(RowChange) error) error {
 	if c.found != nil {
 		return eachOf(c.found.rows, fn)
 	}
-	if c.kept != nil {
-		return eachOf(c.kept, fn)
+	if c.survey != nil && c.survey.kept != nil {
+		return eachOf(c.survey.kept, fn)
 	}
 	stale, err := c.Old.staleTables()
 	if err != nil {
@@ -204,7 +202,7 @@ func (c *Comparison) eachIn(t *Table, fn func(RowChange) error) (err error) {
 		err = c.compareKeys(t, c.written.rows[t.Name].keys(), emit)
 	}
 	if err == nil && c.survey != nil {
-		c.changeSums[t] = sum
+		c.survey.changeSums[t] = sum
 	}
 	return err
 }

@@ -186,7 +186,7 @@ func (c *Comparison) Learn(v Version) error {
 	tables := s.Known.byName()
 	for _, t := range c.New.Tables {
 		current, hasPages := s.current[t]
-		found, isComplete := c.changeSums[t]
+		found, isComplete := s.changeSums[t]
 		if !hasPages || !isComplete {
 			continue
 		}

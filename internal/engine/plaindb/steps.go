@@ -31,7 +31,7 @@ func (c *Comparison) Step() (step Step, fits bool, err error) {
 		return step, false, fault.Enough(err)
 	}
 	if size > rowset.PartSize {
-		c.kept = changes
+		c.survey.kept = changes
 		return step, false, nil
 	}
 

@@ -34,7 +34,7 @@ func CompareFile(file File, old Version, compile Compiler) (*Comparison, error) 
 	}
 	defer s.pages.Release()
 
-	c := &Comparison{Old: old, conn: file.Conn, survey: s, changeSums: map[*Table]changeSum{}}
+	c := &Comparison{Old: old, conn: file.Conn, survey: s}
 	if len(s.known) == 0 {
 		if err := c.leaveFile(); err != nil {
 			return nil, err
@@ -58,10 +58,13 @@ type survey struct {
 	changed map[*Table][][]byte    // the state keys of all rows that differ; a table that is missing must be read whole
 	sizes   map[*Table]int         // the rows and pages of a table, if they were counted
 	spent   int                    // the rows and pages that the comparison reads before it leaves the file
+
+	kept       []RowChange          // all changes, if Step has found too many
+	changeSums map[*Table]changeSum // of the tables whose changes Each has passed over
 }
 
 func newSurvey(file File) (*survey, error) {
-	s := &survey{File: file, roots: map[string]int64{}, known: file.Known.byName()}
+	s := &survey{File: file, roots: map[string]int64{}, known: file.Known.byName(), changeSums: map[*Table]changeSum{}}
 	objects, err := file.Conn.Schema()
 	if err != nil {
 		return nil, err

@@ -8,8 +8,7 @@ import (
 )
 
 // Log has the changes of an open transaction in the order of their time. It is a value: With leaves it as it is, so a copy is a savepoint. Logs that
-// come from one another share memory, and only one goroutine may extend or read them. A long log keeps all but its end in a temporary file. The zero
-// value is empty.
+// come from one another share memory, and only one goroutine may extend or read them. The zero value is empty.
 type Log struct {
 	last *chunk
 	end  int // in the data of last
@@ -32,34 +31,35 @@ const (
 )
 
 // With returns the log with one more change.
-func (l Log) With(c Change) (Log, error) {
+func (l Log) With(c Change) Log {
 	isOpen := l.last != nil && l.end == len(l.last.data) && l.end < chunkSize
 	if !isOpen {
-		next, err := l.nextChunk()
-		if err != nil {
-			return l, err
-		}
-		l.last = next
+		l.last = l.nextChunk()
 	}
 	l.last.data = appendChange(l.last.data, c)
-	return Log{l.last, len(l.last.data)}, nil
+	return Log{l.last, len(l.last.data)}
 }
 
 // nextChunk returns an empty chunk that continues the log.
-func (l Log) nextChunk() (*chunk, error) {
+func (l Log) nextChunk() *chunk {
 	next := &chunk{before: l}
 	if l.last == nil {
-		return next, nil
+		return next
 	}
 
 	next.start = l.last.start + l.end
 	if l.end >= chunkSize {
 		next.data = make([]byte, 0, chunkSize+chunkSize/32) // the last change exceeds chunkSize
 	}
-	if next.start < logMemory {
-		return next, nil
+	return next
+}
+
+// Spill moves all but the end of a long log to a temporary file. It costs nothing if there is nothing to move.
+func (l Log) Spill() error {
+	if l.last == nil || l.last.start < logMemory || l.last.before.last.data == nil {
+		return nil
 	}
-	return next, l.store()
+	return l.last.before.store()
 }
 
 // store moves all chunks to a temporary file.
@@ -86,8 +86,26 @@ func (l Log) store() (err error) {
 	return nil
 }
 
-// Since returns the changes that the log has after an earlier one. ok is false if it does not come from that log. The sequence ends after an error.
-func (l Log) Since(earlier Log) (changes iter.Seq2[Change, error], ok bool) {
+// Since is ReadSince for a log that fits in memory. ok is also false if the log cannot be read.
+func (l Log) Since(earlier Log) (changes iter.Seq[Change], ok bool) {
+	read, ok := l.ReadSince(earlier)
+	if !ok {
+		return nil, false
+	}
+
+	var all []Change
+	for c, err := range read {
+		if err != nil {
+			return nil, false
+		}
+		all = append(all, c)
+	}
+	return slices.Values(all), true
+}
+
+// ReadSince returns the changes that the log has after an earlier one. ok is false if it does not come from that log. The sequence ends
+// after an error.
+func (l Log) ReadSince(earlier Log) (changes iter.Seq2[Change, error], ok bool) {
 	var parts []span
 	for ; l.last != earlier.last && l.last != nil; l = l.last.before {
 		parts = append(parts, span{l.last, 0, l.end})

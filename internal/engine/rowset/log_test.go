@@ -35,16 +35,15 @@ func (h history) with(t *testing.T, name string, count int, value []byte) histor
 	h.changes = slices.Clip(h.changes)
 	for i := range count {
 		c := Change{Key: fmt.Append(nil, name, i), New: value}
-		longer, err := h.log.With(c)
-		check(t, err)
-		h.log, h.changes = longer, append(h.changes, c)
+		h.log, h.changes = h.log.With(c), append(h.changes, c)
+		check(t, h.log.Spill())
 	}
 	return h
 }
 
 func (h history) checkSince(t *testing.T, earlier history) {
 	t.Helper()
-	changes, ok := h.log.Since(earlier.log)
+	changes, ok := h.log.ReadSince(earlier.log)
 	if !ok {
 		t.Fatal("the log does not come from the earlier one")
 	}

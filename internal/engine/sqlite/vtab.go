@@ -307,6 +307,7 @@ type Constraint struct {
 	Op        Operator
 	Usable    bool   // false: this plan does not know the value
 	Collation string // how texts are compared; seek only under "BINARY"
+	IsList    bool   // Column IN (...). If Filter gets the value, SQLite calls it once for each value of the list.
 
 	ArgIndex int  // set by BestIndex: Filter gets the value as args[ArgIndex-1]; 0: Filter does not get it
 	Omit     bool // set by BestIndex: the cursor guarantees the condition, so SQLite need not check it
@@ -340,6 +341,7 @@ func vtabBestIndex(tls *libc.TLS, p, pInfo uintptr) (rc int32) {
 	for i, k := range in {
 		info.Constraints[i] = Constraint{Column: int(k.FiColumn), Op: Operator(k.Fop), Usable: k.Fusable != 0,
 			Collation: t.names.get(sqlite3.Xsqlite3_vtab_collation(tls, pInfo, int32(i)))}
+		info.Constraints[i].IsList = sqlite3.Xsqlite3_vtab_in(tls, pInfo, int32(i), -1) != 0
 	}
 	for _, o := range unsafe.Slice(deref[sqlite3.Tsqlite3_index_orderby](x.FaOrderBy), x.FnOrderBy) {
 		info.OrderBy = append(info.OrderBy, Order{int(o.FiColumn), o.Fdesc != 0})

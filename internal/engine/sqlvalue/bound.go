@@ -18,7 +18,7 @@ const (
 
 // RegisterBounds defines [LowestFunction] and [HighestFunction]. Only queries that are not signed use them.
 func RegisterBounds(c Conn) error {
-	var types recentTypes
+	types := recentTypes{}
 	define := func(name string, highest bool) error {
 		return c.CreateFunction(name, -1, true, strict(func(args []any) (any, error) {
 			if len(args) < 3 {

@@ -95,10 +95,10 @@ func (a *receiver) reportData(from *sync.Reader, progress func(received, checked
 		progress(received, checked)
 		return nil
 	})
-	a.audit.Progress = func(bytes int) {
+	a.audit.OnProgress(func(bytes int) {
 		checked += int64(bytes)
 		progress(received, checked)
-	}
+	})
 }
 
 // retryRefused tries to move the remaining branches again. A branch may have to wait for others, because a

@@ -12,7 +12,7 @@ import (
 // A fetch executes blocks in the working trees that the replica has already. A clone has none, so it keeps the one in which it has
 // executed its first blocks, and completes it.
 
-// lendTree is audit.Arrival.Borrow. A block runs in the tree of its own branch, which then has the new rows for the next query. The
+// lendTree serves audit.Arrival.BorrowTrees. A block runs in the tree of its own branch, which then has the new rows for the next query. The
 // blocks of new branches share a tree, so that they delay no other branch.
 func (r *Replica) lendTree(b branch.Block, use func(*ledger.Ledger, *sqlcontract.Tree)) {
 	on, of := b.Branch, b.Branch
@@ -35,7 +35,7 @@ func (r *Replica) chooseTree(in *receiver, o FetchOptions) (err error) {
 		return nil
 	}
 	if !o.cloning {
-		in.audit.Borrow = r.lendTree
+		in.audit.BorrowTrees(r.lendTree)
 		return nil
 	}
 	if hasAllRows := !o.Headers && o.Contract == ""; hasAllRows {

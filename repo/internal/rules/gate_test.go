@@ -21,7 +21,7 @@ const (
 	serving = "Ask KeyCounter ProveConsistency ProveRow ProveTransaction Readable SignCall SignFor WithOwnersApprovals WriteBundle"
 	// These return no error.
 	infallible = `Ahead AllowChanged As Brief Dir Follow FullProofs GitDir IsAhead Ledger LinkProofs Moved
-		NeedsTransaction Node Observe Offline OnErase OnMerge OnReview QueueLength Reconfigured RetryFailed RunValidator Sealing Sit
+		NeedsTransaction Node Observe Offline OnErase OnMerge OnReview QueueLength Reconfigured RetryFailed RunValidator Sealing SetCallTimeout Sit
 		Unpublished Via With WithMessage WithPromises WithoutQueue`
 )
 

@@ -52,6 +52,9 @@ func (t *virtualTable) planEqualities(info *sqlite.IndexInfo) string {
 		if k.ArgIndex > 0 || k.Op != sqlite.EQ || !isBinary(k) || k.Column < 0 {
 			continue
 		}
+		if k.IsList { // the rows would come in the order of the list, and no longer in that of the key
+			continue
+		}
 		arguments++
 		k.ArgIndex = arguments
 		plan = append(plan, planBase+rune(k.Column), planBase+rune(k.Op))
