@@ -88,7 +88,7 @@ type Stop struct {
 // NewGuard returns a guard for a block on past.Target.
 func NewGuard(past *Past, sources Sources) *Guard {
 	return &Guard{
-		past: past, sources: sources, rows: sourceRows{Past: past, blocks: changeLists{}},
+		past: past, sources: sources, rows: sourceRows{Past: past, blocks: &changeLists{}},
 		positions: map[objectstore.Hash]int{}, inserted: map[string]insertion{}, effects: map[objectstore.Hash]map[string]tableEffect{},
 		origins: map[objectstore.Hash]*origin{}, versions: map[versionsKey][]sqlcontract.ContractVersion{}, insertions: map[string]rowHistory{},
 		missing: map[string]bool{}, histories: map[string]targetHistory{},
