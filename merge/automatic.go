@@ -78,6 +78,9 @@ func Automatic(ctx context.Context, past *Past, s *sqlcontract.Session,
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
+		if i > 0 && candidates[i-1].Block != c.Block {
+			rows.blocks.dropIfLarge(candidates[i-1].Block)
+		}
 		t := verified[i]
 		status, err := past.Status(s, t)
 		if err != nil {

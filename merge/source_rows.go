@@ -12,8 +12,10 @@ import (
 const (
 	// keptBlocks is the number of decoded blocks in a cache, because the candidates of a merge come from few blocks.
 	keptBlocks = 8
-	// keptBytes limits the size of the cached change lists, except for the last two: a step is often compared with another block.
-	keptBytes = 16 << 20
+	// keptLarge is the number of large change lists among them. It is not one, because a step may be compared with another block.
+	keptLarge = 2
+	// largeLeaves is the number of full leaves from which a change list is large: some 25,000 small rows.
+	largeLeaves = 50
 )
 
 // sourceRows reads the change lists of the source's blocks, with a cache for the last ones.
@@ -33,8 +35,12 @@ func (s *sourceRows) of(block objectstore.Hash, position int) ([]sqlcontract.Row
 		return list.rows[uint64(position)], nil
 	}
 
-	s.blocks.makeRoom()
-	list, err := readChangeList(s.History, block)
+	b, err := s.History.Read(block)
+	if err != nil {
+		return nil, err
+	}
+	s.blocks.makeRoom(hasLargeChanges(b))
+	list, err := readChangeList(s.History, b)
 	if err != nil {
 		return nil, err
 	}
@@ -44,29 +50,26 @@ func (s *sourceRows) of(block objectstore.Hash, position int) ([]sqlcontract.Row
 
 // A changeList has the rows that a block has changed.
 type changeList struct {
-	block objectstore.Hash
-	rows  map[uint64][]sqlcontract.RowChange // by position
-	bytes int                                // of the leaves, which the rows keep in memory
+	block   objectstore.Hash
+	rows    map[uint64][]sqlcontract.RowChange // by position
+	isLarge bool
 }
 
-func readChangeList(history *branch.History, block objectstore.Hash) (changeList, error) {
-	b, err := history.Read(block)
-	if err != nil {
-		return changeList{}, err
-	}
+func hasLargeChanges(b branch.Block) bool { return b.Changes.Count >= b.Transactions.Count+largeLeaves }
+
+func readChangeList(history *branch.History, b branch.Block) (changeList, error) {
 	leaves, err := history.Leaves(b, objectstore.KindChangeList)
 	if err != nil {
 		return changeList{}, err
 	}
 
-	list := changeList{block: block, rows: map[uint64][]sqlcontract.RowChange{}}
+	list := changeList{block: b.ID, rows: map[uint64][]sqlcontract.RowChange{}, isLarge: hasLargeChanges(b)}
 	for _, leaf := range leaves {
 		group, err := sqlcontract.DecodeChanges(leaf)
 		if err != nil {
-			return changeList{}, fmt.Errorf("block %s: %w", block.Short(), err)
+			return changeList{}, fmt.Errorf("block %s: %w", b.ID.Short(), err)
 		}
 		list.rows[group.Transaction] = append(list.rows[group.Transaction], group.Rows...)
-		list.bytes += len(leaf.Data) + len(leaf.Beside)
 	}
 	return list, nil
 }
@@ -87,17 +90,26 @@ func (c *changeLists) find(block objectstore.Hash) (changeList, bool) {
 	return list, true
 }
 
-// makeRoom drops the lists that were used longest ago, before another one is read.
-func (c *changeLists) makeRoom() {
-	for len(c.recent) >= keptBlocks || len(c.recent) > 1 && c.bytes() > keptBytes {
+// makeRoom drops the lists that were used longest ago, before another one is read. A small list never takes the place of a large one
+// while there is room for both.
+func (c *changeLists) makeRoom(isLarge bool) {
+	var large []objectstore.Hash
+	for _, list := range c.recent {
+		if list.isLarge {
+			large = append(large, list.block)
+		}
+	}
+	if isLarge && len(large) >= keptLarge {
+		c.dropIfLarge(large[0])
+	}
+	if len(c.recent) >= keptBlocks {
 		c.recent = slices.Delete(c.recent, 0, 1)
 	}
 }
 
-func (c *changeLists) bytes() int {
-	var sum int
-	for _, list := range c.recent {
-		sum += list.bytes
+// dropIfLarge frees the memory of a block's list. The cache may be nil.
+func (c *changeLists) dropIfLarge(block objectstore.Hash) {
+	if c != nil {
+		c.recent = slices.DeleteFunc(c.recent, func(list changeList) bool { return list.isLarge && list.block == block })
 	}
-	return sum
 }
