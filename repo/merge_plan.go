@@ -234,7 +234,7 @@ func (r *Repository) mergeLarge(ctx context.Context, by signer, first MergeResul
 		}
 		defer release()
 	}
-	o.contained = first.contained
+	o.contained, by.noInserts = first.contained, map[objectstore.Hash]bool{}
 	whole, err := r.planWhole(ctx, by, first, at, o)
 	if err != nil {
 		return whole, err
@@ -242,9 +242,13 @@ func (r *Repository) mergeLarge(ctx context.Context, by signer, first MergeResul
 
 	o.planned, by.holdsHead = whole.head, true
 	res, err := r.mergePart(ctx, by, first.Source, policy, at, o)
-	by.inParts, by.noInserts = true, map[objectstore.Hash]bool{}
+	by.inParts = true
 	for err == nil && !res.Part.IsZero() && !o.DryRun {
 		gcpace.Bulk()
+		// The last part is no head, so its state would be dropped for lack of room, and computed again through all earlier parts.
+		if err := r.ledger.States().Save(); err != nil {
+			return whole, err
+		}
 		by.onto = res.Block
 		var next MergeResult
 		if next, err = r.mergePart(ctx, by, first.Source, policy, at, o); err != nil {
