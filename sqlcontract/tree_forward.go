@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/gcpace"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
@@ -117,10 +118,21 @@ func linksRows(c *Contract) bool {
 // tableChanges gives the changes of one table to fn.
 type tableChanges func(l *statetable.Layout, fn func(key, old, new []byte) error) error
 
+// bulkDifference is the number of differing rows of a table from which listing them is bulk work. The caches would otherwise fill with
+// the nodes of both states.
+const bulkDifference = 200_000
+
 // diffOf lists the rows in which two states differ.
 func diffOf(from, to *prolly.Map) tableChanges {
 	return func(l *statetable.Layout, fn func(key, old, new []byte) error) error {
-		return prolly.Diff(from, to, l.Prefix, wire.KeyPrefixEnd(l.Prefix), fn)
+		var listed int
+		return prolly.Diff(from, to, l.Prefix, wire.KeyPrefixEnd(l.Prefix), func(key, old, new []byte) error {
+			listed++
+			if listed%bulkDifference == 0 {
+				gcpace.Bulk()
+			}
+			return fn(key, old, new)
+		})
 	}
 }
 
