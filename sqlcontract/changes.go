@@ -84,7 +84,7 @@ func SkimChanges(l objectstore.Leaf) (ChangeGroup, error) {
 }
 
 // idle tells whether the row has the same bytes as before.
-func (r RowChange) idle() bool { return (r.Old == nil) == (r.New == nil) && bytes.Equal(r.Old, r.New) }
+func (r RowChange) idle() bool { return sameValue(r.Old, r.New) }
 
 func inKeyOrder(a, b RowChange) int { return bytes.Compare(a.Key, b.Key) }
 

@@ -105,14 +105,14 @@ func (r *run) captureRows(l *statetable.Layout, signed rowset.Table) error {
 		case err != nil:
 			return fail(fault.ArgumentMismatch, RowsArg)
 		case cells == nil:
-			r.s.capture.record(l.Name, c.Key, present, nil)
+			r.s.capture.recordSigned(l.Name, RowChange(c), present, nil)
 		default:
 			if value, err = layout.AppendValue(value[:0], cells); err != nil || len(value) > maxLongRow {
 				return fail(fault.TransactionLimit, l.Name)
 			} else if err := types.check(c.Key, cells); err != nil {
 				return err
 			}
-			r.s.capture.record(l.Name, c.Key, present, value)
+			r.s.capture.recordSigned(l.Name, RowChange(c), present, value)
 		}
 		if r.s.capture.full() {
 			return r.tooLarge()
