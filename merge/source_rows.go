@@ -14,8 +14,8 @@ const (
 	keptBlocks = 8
 	// keptLarge is the number of large change lists among them. It is not one, because a step may be compared with another block.
 	keptLarge = 2
-	// largeLeaves is the number of full leaves from which a change list is large: some 25,000 small rows.
-	largeLeaves = 50
+	// largeLeaves is the number of full leaves from which a change list is large: some 10,000 small rows.
+	largeLeaves = 20
 )
 
 // sourceRows reads the change lists of the source's blocks, with a cache for the last ones.

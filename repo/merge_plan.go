@@ -234,6 +234,7 @@ func (r *Repository) mergeLarge(ctx context.Context, by signer, first MergeResul
 		}
 		defer release()
 	}
+	gcpace.Bulk()
 	o.contained, by.noInserts = first.contained, map[objectstore.Hash]bool{}
 	whole, err := r.planWhole(ctx, by, first, at, o)
 	if err != nil {
