@@ -1,6 +1,7 @@
 package sqlcontract
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -16,7 +17,8 @@ import (
 )
 
 // A queryFork is a fork of a contract's file that follows the queries of other states lazily. A table is brought to a state when a query
-// names it, and a row is written when a query names a column in which it differs.
+// names it, and a row is written when a query names a column in which it differs. If the other rows are too many to keep, the fork
+// forgets them, and serves only the queries that do not name their columns.
 type queryFork struct {
 	db        *database // its state is not set
 	tables    []*forkTable
@@ -83,7 +85,14 @@ func openQueryFork(has, c *Contract, path string) (_ *queryFork, err error) {
 	return f, nil
 }
 
-// reach makes the fork show what a goal asks for. After an error, close the fork.
+// hasForgotten reports whether a query may read a column whose changes the fork has omitted.
+func (f *queryFork) hasForgotten(m *query.Mentions) bool {
+	return slices.ContainsFunc(f.tables, func(t *forkTable) bool {
+		return t.unknown != 0 && m.Has(t.Name) && t.unknown&t.wantedBy(m) != 0
+	})
+}
+
+// reach makes the fork show what a goal asks for, none of which it may have forgotten. After an error, close the fork.
 func (f *queryFork) reach(goal forkGoal) error {
 	var behind []*forkTable
 	for _, t := range f.tables {
@@ -140,7 +149,7 @@ func (f *queryFork) findDifferences(tables []*forkTable, goal forkGoal) error {
 
 		for _, t := range group {
 			if err := f.findFor([]*forkTable{t}, goal); errors.Is(err, errFar) {
-				t.state, t.unwritten = objectstore.Hash{}, nil
+				t.state, t.unwritten, t.unknown = objectstore.Hash{}, nil, 0
 			} else if err != nil {
 				return err
 			}
@@ -158,6 +167,9 @@ func (f *queryFork) findFor(group []*forkTable, goal forkGoal) error {
 	if !goal.atAnyCost || f.db.writer == nil { // loading a table anew is cheaper than replacing most of it
 		diff.maxRows = cheapRows + diff.rows/2
 	}
+	if !goal.atAnyCost && f.db.writer == nil {
+		diff.omits = omitsUnwanted(group, goal.mentions)
+	}
 	changes, err := diff.find()
 	if err != nil {
 		return err
@@ -172,6 +184,18 @@ func (f *queryFork) findFor(group []*forkTable, goal forkGoal) error {
 		t.state = goal.root
 	}
 	return nil
+}
+
+// omitsUnwanted returns a function that omits the changes of some tables which a query does not see.
+func omitsUnwanted(tables []*forkTable, m *query.Mentions) func(RowChange) bool {
+	wanted := make([]columnSet, len(tables))
+	for i, t := range tables {
+		wanted[i] = t.wantedBy(m)
+	}
+	return func(c RowChange) bool {
+		i := slices.IndexFunc(tables, func(t *forkTable) bool { return bytes.HasPrefix(c.Key, t.Prefix) })
+		return tables[i].omit(c, wanted[i])
+	}
 }
 
 func (f *queryFork) rowsToWrite(tables []*forkTable, goal forkGoal) (rows int) {

@@ -153,7 +153,9 @@ func (s stateForks) prepare(state *otherState, c *Contract, goal forkGoal) *quer
 		if goal.sameVersion && f.isAltered {
 			return nil
 		}
-		if err := f.reach(goal); err == nil {
+		if f.hasForgotten(goal.mentions) {
+			goal.atAnyCost = true // the new fork omits nothing, so that queries of different columns do not keep replacing it
+		} else if err := f.reach(goal); err == nil {
 			return f
 		}
 	}

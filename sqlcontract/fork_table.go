@@ -21,12 +21,13 @@ import (
 
 // A forkTable is a table of a queryFork.
 //
-// Invariant: unless state is zero, SQLite's rows are those of state, except for the unwritten ones.
+// Invariant: unless state is zero, SQLite's rows are those of state, except for the unwritten rows and the unknown columns.
 type forkTable struct {
 	*statetable.Layout
 	state          objectstore.Hash // zero if its rows must be loaded
 	unwritten      []unwrittenRow   // in the order of their keys
 	stale          columnSet        // the columns in which they differ
+	unknown        columnSet        // the columns that may be wrong in any row, because changes were omitted
 	missingIndexes []string         // their SQL
 	rows           int              // about how many the last goal has
 }
@@ -67,6 +68,16 @@ func (t *forkTable) wantedBy(m *query.Mentions) columnSet {
 
 func (t *forkTable) isBehind(goal forkGoal) bool {
 	return t.state != goal.root || len(t.missingIndexes) > 0 || t.stale&t.wantedBy(goal.mentions) != 0
+}
+
+// omit reports whether a change leaves the wanted columns alone. If so, its columns become unknown, and the caller need not keep it.
+func (t *forkTable) omit(c RowChange, wanted columnSet) bool {
+	differs := t.differingColumns(c)
+	if differs&wanted != 0 {
+		return false
+	}
+	t.unknown |= differs
+	return true
 }
 
 func (t *forkTable) unwrittenBytes() int {
@@ -166,6 +177,8 @@ func (t *forkTable) write(ctx context.Context, db *database, wanted columnSet) e
 			}
 			inserts = append(inserts, more...)
 			continue
+		} else if violatesConstraint(err) && t.unknown != 0 { // the change of that row may have been omitted
+			return errFar
 		} else if err != nil {
 			return err
 		}

@@ -3,6 +3,7 @@ package sqlcontract
 import (
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
@@ -144,6 +145,34 @@ func TestAForkWritesOnlyWhatAQueryReads(t *testing.T) {
 	}
 	if n := len(f.table("sale").unwritten); n != 300 || f.table("tally").state == root {
 		t.Errorf("the fork has left %d sales unwritten, or has compared the tallies", n)
+	}
+}
+
+func TestAForkForgetsManyRowsThatAQueryDoesNotRead(t *testing.T) {
+	tier.Slow(t)
+	const sales, noteBytes = 900, 10_000
+	w := newForkedShop(t, sales)
+	setNotes := func(letter string) {
+		for part := range 10 {
+			w.write(fmt.Sprintf("UPDATE crm.sale SET note = '%s' WHERE id %% 10 = %d", strings.Repeat(letter, noteBytes), part))
+		}
+	}
+	setNotes("a")
+	root := w.tree.Root()
+	setNotes("b")
+	w.write("UPDATE crm.sale SET client = 7 WHERE id = 899")
+
+	tree := w.beside(root)
+	if got := w.read(tree.Query(t.Context(), "SELECT count(*) FROM sale WHERE client = 7")); got != "6\n" {
+		t.Errorf("the count is %q", got)
+	}
+	written, err := w.forkFor(root).db.conn.Value("SELECT total_changes()")
+	if err != nil || written.(int64) != 1 {
+		t.Errorf("the fork has written %v rows: %v", written, err)
+	}
+
+	if got := w.read(tree.Query(t.Context(), "SELECT count(*) FROM sale WHERE note < 'b'")); got != fmt.Sprintln(sales) {
+		t.Errorf("%q sales have their old note", got)
 	}
 }
 

@@ -35,6 +35,8 @@ const (
 	replayBytes = 64 << 20
 	// maxDiffBytes limits the memory of the result.
 	maxDiffBytes = 64 << 20
+	// spareBytes is the memory of the result up to which it also takes the changes that only later queries may need.
+	spareBytes = maxUnwrittenBytes / 2
 	// changeBytes is the memory of a change without its key and values.
 	changeBytes = 96
 )
@@ -49,9 +51,12 @@ type stateDiff struct {
 	prefixes [][]byte
 	rows     int // about how many rows have the prefixes
 	maxRows  int // of the result
+	// omits reports whether the result can do without a change. It is asked once the result has spareBytes, and may be nil.
+	omits func(RowChange) bool
 
-	found []RowChange
-	bytes int // of found
+	found   []RowChange
+	bytes   int // of found
+	omitted int // these changes count as rows of the result
 }
 
 // find returns the rows in the order of their keys, or fails with errFar. It reads the state maps or the change lists of the blocks
@@ -84,8 +89,16 @@ func (d *stateDiff) find() ([]RowChange, error) {
 
 // add adds a copy of a change, so that the result keeps no node or list in memory.
 func (d *stateDiff) add(c RowChange, maxRows int) error {
+	if len(d.found)+d.omitted >= maxRows {
+		return errFar
+	}
+	if d.bytes > spareBytes && d.omits != nil && d.omits(c) {
+		d.omitted++
+		return d.ctx.Err()
+	}
+
 	d.bytes += changeBytes + len(c.Key) + len(c.Old) + len(c.New)
-	if len(d.found) >= maxRows || d.bytes > maxDiffBytes {
+	if d.bytes > maxDiffBytes {
 		return errFar
 	}
 	d.found = append(d.found, RowChange{Key: bytes.Clone(c.Key), Old: bytes.Clone(c.Old), New: bytes.Clone(c.New)})
@@ -93,7 +106,7 @@ func (d *stateDiff) add(c RowChange, maxRows int) error {
 }
 
 func (d *stateDiff) compareMaps(maxRows int) error {
-	d.found, d.bytes = nil, 0
+	d.found, d.bytes, d.omitted = nil, 0, 0
 	from, to := prolly.Load(d.engine.nodes, d.from), prolly.Load(d.engine.nodes, d.to)
 	for _, prefix := range d.prefixes {
 		err := prolly.Diff(from, to, prefix, wire.KeyPrefixEnd(prefix), func(key, old, new []byte) error {
@@ -114,16 +127,20 @@ func (d *stateDiff) readChangeLists(maxBytes int) (bool, error) {
 		return false, nil
 	}
 
-	d.found, d.bytes = nil, 0
+	d.found, d.bytes, d.omitted = nil, 0, 0
 	places := map[string]int{}
 	isComplete, err := store.ChangesTo([2]objectstore.Hash{d.from, d.to}, d.prefixes, maxBytes, func(side int, c RowChange) error {
 		i, isKnown := places[string(c.Key)]
 		if !isKnown {
-			places[string(c.Key)] = len(d.found)
 			if side == 0 {
 				c.Old, c.New = c.New, c.Old
 			}
-			return d.add(c, d.maxRows)
+			place := len(d.found)
+			err := d.add(c, d.maxRows)
+			if len(d.found) > place {
+				places[string(c.Key)] = place
+			}
+			return err
 		}
 
 		value := &d.found[i].New
