@@ -84,7 +84,17 @@ func (s stateForks) With(ctx context.Context, root objectstore.Hash, fn func(que
 	state := s.lock(root)
 	defer state.mu.Unlock()
 	return fn(func(c *Contract, m *query.Mentions) (*query.File, error) {
-		f := s.prepare(state, c, forkGoal{ctx: ctx, forks: s, root: root, mentions: m, atAnyCost: state.isFar[c.Name]})
+		goal := forkGoal{ctx: ctx, forks: s, root: root, mentions: m, atAnyCost: state.isFar[c.Name]}
+		f := s.prepare(state, c, goal)
+		if f == nil && state.isFar[c.Name] && !goal.atAnyCost {
+			rows, err := s.CountRows(root, statetable.ContractPrefix(c.Name))
+			if err != nil {
+				return nil, err
+			}
+			if goal.atAnyCost = rows > statetable.MaxHashedRows; goal.atAnyCost { // a join would scan a table for each row of another
+				f = s.prepare(state, c, goal)
+			}
+		}
 		if f == nil {
 			return nil, ctx.Err()
 		}

@@ -15,6 +15,8 @@ const (
 	maxHashBytes = 64 << 20
 	// hashEntryBytes estimates the memory of an entry in a hash index, without its key and value.
 	hashEntryBytes = 64
+	// MaxHashedRows is the number of rows up to which a hash index of usual keys fits.
+	MaxHashedRows = maxHashBytes / (4 * hashEntryBytes)
 )
 
 // Hashes has the hash indexes of one query. SQLite builds no automatic index for a virtual table, so without them a join or an IN on
