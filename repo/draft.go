@@ -24,6 +24,7 @@ type draft struct {
 	effect    *merge.Effect         // of a merge; nil until it is computed
 	// ignoresNeeds is set where a clone tries its waiting work. There the plan of the push decides what becomes of a dependent edit.
 	ignoresNeeds bool
+	gate         *rowGate // for the next transaction; may be nil
 }
 
 // draftOf returns the signer's draft of a block that the pipeline has begun.

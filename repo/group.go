@@ -31,13 +31,17 @@ type commitOf struct {
 	ends    *atomic.Bool                // the transaction's flag that it has ended
 	signed  func(id objectstore.Hash) error
 
-	members       func(emit func(Call) error) error // of a group
-	size          int                               // of its row changes, roughly
-	unchanged     func(state objectstore.Hash) error
-	tried         func(outcome)   // gets the outcome of a member; it may be nil
-	drawsKeys     bool            // a member reserves the keys that it generates
-	deployOptions []DeployOptions // of a member that is a deploy
-	checksAnswer  bool            // a member gets the precondition that a replay gives the same results
+	isFirstTry  bool                    // only a block of this replica may run it, see Transaction.CommitBy
+	expectsRows bool                    // it must make exactly the expected changes, see rowGate
+	expected    []sqlcontract.RowChange // in the order of their keys
+
+	members       func(emit func(Call) error) error  // of a group
+	size          int                                // of its row changes, roughly
+	unchanged     func(state objectstore.Hash) error // may refuse the state before it; nil for most single calls
+	tried         func(outcome)                      // gets the outcome of a member; it may be nil
+	drawsKeys     bool                               // a member reserves the keys that it generates
+	deployOptions []DeployOptions                    // of a member that is a deploy
+	checksAnswer  bool                               // a member gets the precondition that a replay gives the same results
 
 	// checkActive may refuse the version that a member which is a deploy would replace. It may be nil.
 	checkActive func(*sqlcontract.Replaced) error
@@ -95,16 +99,7 @@ func (s signer) lockBranch(ctx context.Context, owner *txlock.Owner) (release fu
 	return release, err
 }
 
-// awaitTurn lets a call wait for the open transactions on its contract, unless it commits one.
-func (s signer) awaitTurn(ctx context.Context, c Call) (release func(), err error) {
-	keys := []txlock.Key{s.wholeBranch()}
-	if own := (txlock.Key{Branch: s.record.ID, Contract: c.Contract}); !c.owner.Of(&s.r.locks) || !c.owner.Holds(own) {
-		keys = append(keys, own)
-	}
-	return s.r.locks.Share(ctx, objectstore.Hash{}, keys...)
-}
-
-// awaitTurnOf is awaitTurn for signed transactions. A timeout is no verdict on them, so their sender is told to try again.
+// awaitTurnOf lets signed transactions wait for the open transactions that have locked their contracts.
 func (s signer) awaitTurnOf(ctx context.Context, b batch) (release func(), err error) {
 	keys := []txlock.Key{s.wholeBranch()}
 	for i := range b.txs {
@@ -112,10 +107,15 @@ func (s signer) awaitTurnOf(ctx context.Context, b batch) (release func(), err e
 			keys = append(keys, key)
 		}
 	}
-	if release, err = s.r.locks.Share(ctx, b.txs[0].ID(), keys...); fault.Is(err, fault.LockTimeout) {
-		err = &sync.Busy{After: time.Second, Why: fault.Of(err)}
+	return s.r.locks.Share(ctx, b.txs[0].ID(), keys...)
+}
+
+// busyAfterTimeout returns an error of waiting for a lock. A timeout is no verdict on signed transactions, so their sender is told to try again.
+func busyAfterTimeout(err error) error {
+	if fault.Is(err, fault.LockTimeout) {
+		return &sync.Busy{After: time.Second, Why: fault.Of(err)}
 	}
-	return release, err
+	return err
 }
 
 // callGroup runs a group. Its result is that of the last transaction, with the changed rows and the gas of all.

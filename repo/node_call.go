@@ -5,6 +5,7 @@ import (
 	"crypto"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -36,6 +37,9 @@ func (s Node) SignFor(ctx context.Context, key crypto.Signer, c Call) (SignedCal
 	}
 
 	by, direct := s.directSigner(key, c)
+	if !direct && c.isFirstTry {
+		return SignedCall{}, notCommitted(errNoGate)
+	}
 	if !direct {
 		st, err := s.Ask(ctx, key, c, "")
 		return SignedCall{request: st.Request}, err
@@ -54,7 +58,7 @@ func (s Node) SignFor(ctx context.Context, key crypto.Signer, c Call) (SignedCal
 	if err != nil {
 		return SignedCall{}, err
 	}
-	return SignedCall{request: q, own: &batch{on: by.record, txs: []sqlcontract.Transaction{t.Raw()}, own: &t}}, nil
+	return SignedCall{request: q, own: &batch{on: by.record, txs: []sqlcontract.Transaction{t.Raw()}, own: &t, commits: c.commitOf}}, nil
 }
 
 // SignCall is SignFor for a server that passes the request to Accept of the returned node. [Node.CallFor] is faster, because Accept
@@ -85,7 +89,9 @@ func (s Node) CallFor(ctx context.Context, account objectstore.Account, call Sig
 	if err != nil {
 		return Answer{}, err
 	}
-	if admitted := len(answers) == 1 && answers[0].Err == nil; !admitted {
+	isAdmitted := len(answers) == 1 && answers[0].Err == nil
+	isStale := len(answers) == 1 && fault.Is(answers[0].Err, fault.SerializationFailure) // another run would lack the checks of its commit
+	if !isAdmitted && !isStale {
 		answers, err = ac.acceptRefused(ctx, call.request)
 	}
 	ac.hideChanges(answers)

@@ -109,7 +109,7 @@ func (d *draft) runSigned(t sqlcontract.VerifiedTransaction) (sqlcontract.Receip
 	}
 
 	if !t.Header().HasBasis() || t.Header().Kind != sqlcontract.KindCall || d.r.allowChanged {
-		return d.Session().Run(t)
+		return d.gate.run(d, t)
 	}
 	g := d.Guard()
 	receipt, err := g.Run(d.Session(), t)

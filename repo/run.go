@@ -180,6 +180,8 @@ type batch struct {
 	txs   []sqlcontract.Transaction
 	own   *sqlcontract.VerifiedTransaction // the only one of txs, if this process has signed it
 	brief bool                             // see CallOptions
+
+	commits commitOf // of own
 }
 
 // header returns the header of a transaction. It is empty if it is invalid, which verifying it reports.
@@ -205,11 +207,29 @@ func (r *Repository) submit(ctx context.Context, producer crypto.Signer, b batch
 	if err != nil {
 		return nil, err
 	}
-	release, err := by.awaitTurnOf(ctx, b)
-	if err != nil {
-		return nil, err
+
+	if len(b.txs) > 1 {
+		release, err := by.awaitTurnOf(ctx, b)
+		if err != nil {
+			return nil, busyAfterTimeout(err)
+		}
+		defer release()
+		return r.submitInTurn(ctx, by, b, nil)
 	}
-	defer release()
+
+	var answers []Answer
+	err = by.runInTurn(ctx, b.txs[0].ID(), b.header(0).Contract, b.commits, func(gate *rowGate) (err error) {
+		answers, err = r.submitInTurn(ctx, by, b, gate)
+		if err == nil && errors.Is(answers[0].Err, errRowsLocked) {
+			err, answers = answers[0].Err, nil
+		}
+		return err
+	})
+	return answers, busyAfterTimeout(err)
+}
+
+// submitInTurn is submit for a batch that has its turn. gate is nil unless it has one transaction.
+func (r *Repository) submitInTurn(ctx context.Context, by signer, b batch, gate *rowGate) ([]Answer, error) {
 	h, txs := b.header(0), b.txs
 	answers, verified := make([]Answer, len(txs)), make([]sqlcontract.VerifiedTransaction, len(txs))
 	called := ""
@@ -241,6 +261,7 @@ func (r *Repository) submit(ctx context.Context, producer crypto.Signer, b batch
 		if a.Err != nil {
 			return nil
 		}
+		d.gate = gate
 		out, err := d.runTransaction(verified[i], r.timeout)
 		if err != nil {
 			return err

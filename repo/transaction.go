@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -26,7 +27,8 @@ import (
 //
 // On engine 2 a transaction waits for those before it that use the same contracts, and misses none of their writes. So end it with Commit or Rollback. If it is
 // idle for five seconds, or has only read and is older than one second, others go ahead. Commit then fails (AG0444) if they have changed what it has read,
-// so no update is lost. On engine 1 nobody waits.
+// so no update is lost. The locks of Lock and FOR UPDATE last until its end. On engine 1 nobody waits. With [Transaction.SetIsolation] it locks only
+// rows, and its queries are not signed.
 //
 // A Transaction can outlive the Repository. It is not safe for concurrent use. A copy of the struct is a savepoint: later statements on the original do not
 // affect it. Commit and Rollback end the transaction with all its copies, whose methods then fail with ErrTxDone.
@@ -48,6 +50,9 @@ type Transaction struct {
 	bytes    int // of the rows and statements that it keeps, see charge
 
 	recordsMigration bool // it has inserted into one of migrationTables
+
+	claims   int           // how many row locks it has
+	selected *selectedRows // the last ones
 }
 
 // begun is what all copies of a transaction share.
@@ -67,6 +72,10 @@ type begun struct {
 	follows bool // see Refresh
 	earlier []reading
 	locked  []string // the contracts that it may write
+
+	isolation    Isolation
+	joined       []string         // the contracts in which it locks rows
+	firstWritten objectstore.Hash // the state at the first of them
 
 	owner *txlock.Owner
 	claim *rowClaim // nil unless all its statements have updated one row each
@@ -183,17 +192,37 @@ func (t *Transaction) checkSeenBlock(r *Repository) error {
 	return err
 }
 
-// Lock waits until the transaction may write some contracts, as BEGIN IMMEDIATE and FOR UPDATE do. It returns the owner of its locks.
+// Lock waits until the transaction may write some contracts, as BEGIN IMMEDIATE and LOCK TABLE do. It keeps them until it ends, also while it is idle.
+// Lock returns the owner of its locks.
 func (t *Transaction) Lock(ctx context.Context, r *Repository, contracts ...string) (*txlock.Owner, error) {
 	if err := t.enter(r); err != nil {
 		return nil, err
 	}
 	defer t.owner.Rest()
-	return t.owner, t.lock(ctx, r, txlock.Write, contracts...)
+	if txlock.IsImplicit(ctx) {
+		return t.owner, t.lock(ctx, r, txlock.Write, contracts...)
+	}
+	return t.owner, t.lockExplicitly(ctx, r, contracts)
+}
+
+func (t *Transaction) lockExplicitly(ctx context.Context, r *Repository, contracts []string) error {
+	err := t.lock(ctx, r, txlock.Write, contracts...)
+	if err == nil && len(contracts) > 0 {
+		t.owner.Keep()
+	}
+	return err
 }
 
 // lock waits for contracts, and moves on to the head of the branch unless that changes what the transaction has seen.
 func (t *Transaction) lock(ctx context.Context, r *Repository, mode txlock.Mode, contracts ...string) error {
+	if t.locksRows() && mode == txlock.Read {
+		t.noteUsed(contracts...)
+		return nil
+	}
+	if t.locksRows() {
+		t.owner.Keep()
+	}
+
 	if err := t.catchUp(ctx, r); err != nil {
 		return err
 	}
@@ -205,7 +234,7 @@ func (t *Transaction) lock(ctx context.Context, r *Repository, mode txlock.Mode,
 			continue
 		}
 		if mode == txlock.Write || t.authorize(name) == nil { // who cannot write keeps nobody waiting
-			if err := t.owner.Lock(ctx, txlock.Key{Branch: t.on.record.ID, Contract: name}, mode); err != nil {
+			if err := t.owner.Lock(ctx, t.keyOf(name), mode); err != nil {
 				return err
 			}
 		}
@@ -214,7 +243,8 @@ func (t *Transaction) lock(ctx context.Context, r *Repository, mode txlock.Mode,
 		}
 	}
 	var err error
-	if len(fresh) > 0 || mode == txlock.Write && t.follows && !t.writes() && t.on.isBranch {
+	followsHead := t.follows && !t.writes() || t.isolation == ReadCommitted
+	if len(fresh) > 0 || mode == txlock.Write && followsHead && t.on.isBranch {
 		err = t.advance(r)
 	}
 	if t.used = append(t.used, fresh...); mode == txlock.Write {
@@ -231,12 +261,25 @@ func (t *Transaction) authorize(contract string) error {
 }
 
 // Query runs one statement in the transaction: a query, an INSERT, UPDATE or DELETE, or a CALL. A
-// statement that fails changes nothing, and the transaction goes on. Close the rows.
+// statement that fails changes nothing, and the transaction goes on. A SELECT may end with FOR UPDATE or another
+// locking clause of PostgreSQL. Close the rows.
 func (t *Transaction) Query(ctx context.Context, r *Repository, sql string, args ...any) (rows *sqlcontract.Rows, err error) {
 	if err := t.enter(r); err != nil {
 		return nil, err
 	}
 	defer t.owner.Rest()
+	if t.isolation == ReadCommitted && !t.follows { // otherwise the caller refreshes
+		if err := t.advance(r); err != nil {
+			return nil, err
+		}
+	}
+	if sql, err = t.lockSelected(ctx, r, sql, args); err != nil {
+		return nil, err
+	}
+	if !t.checksReads() && isSelect(sql) {
+		return t.readUnchecked(ctx, r, sql, args)
+	}
+
 	called, _ := sqlcontract.ParseCall(sql) // Typed reports what is wrong with it
 	if called != nil && t.onlyReturns(r, called) {
 		return t.callReadOnly(ctx, r, called, args)
@@ -269,6 +312,22 @@ func (t *Transaction) Query(ctx context.Context, r *Repository, sql string, args
 		}
 	}
 	return rows, nil
+}
+
+// isSelect reports whether a text is one SELECT. It misses some, such as those that begin with WITH.
+func isSelect(sql string) bool {
+	const verb = "SELECT "
+	return len(sql) > len(verb) && strings.EqualFold(sql[:len(verb)], verb) && !strings.Contains(sql, ";")
+}
+
+// readUnchecked runs a query that the commit will not repeat, so it need not be compiled for a contract.
+func (t *Transaction) readUnchecked(ctx context.Context, r *Repository, sql string, args []any) (*sqlcontract.Rows, error) {
+	rows, err := t.read(ctx, r, sql, args)
+	if err == nil && rows.Present() {
+		t.noteUsed(rows.Contracts()...)
+		t.reads, t.sawRows = true, true
+	}
+	return rows, err
 }
 
 // Peek runs a query on what the transaction sees. The transaction does not depend on the result, so use it only to describe a query.

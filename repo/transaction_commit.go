@@ -5,17 +5,15 @@ import (
 	"cmp"
 	"context"
 	"crypto"
+	"errors"
 	"slices"
 	"sort"
-	"strings"
-	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -23,22 +21,53 @@ import (
 // was written. Commit ends the transaction, unless [Transaction.Call] fails: then further statements may still repair
 // it, for example to satisfy an INVARIANT.
 func (t *Transaction) Commit(ctx context.Context, r *Repository, key crypto.Signer) (Result, error) {
-	call, writes, err := t.Call(r)
-	if err != nil {
-		t.release()
-		return Result{}, err
-	}
-
-	defer t.Rollback()
-	if !writes {
-		return Result{}, nil
-	}
-	return r.Call(ctx, key, call)
+	res, _, err := t.CommitBy(r, func(call Call) (Result, error) { return r.Call(ctx, key, call) })
+	return res, err
 }
+
+// CommitBy is Commit for a caller that signs and runs the call itself. writes is false if there was nothing to sign.
+//
+// submit may get a second call, if no block has admitted the first one. That is because the first call is not tried before it is signed,
+// and may prove to have another effect than the statements had.
+func (t *Transaction) CommitBy(r *Repository, submit func(Call) (Result, error)) (res Result, writes bool, err error) {
+	for how := untried; ; {
+		call, writes, err := t.commitCall(r, how)
+		if err != nil {
+			t.release()
+			return Result{}, false, err
+		}
+		if writes {
+			res, err = submit(call)
+		}
+
+		switch {
+		case !call.isFirstTry || !fault.Is(err, fault.SerializationFailure):
+			t.Rollback()
+			return res, writes, err
+		case errors.Is(err, errNoGate):
+			how = tried
+		default:
+			how = afterRefusal
+		}
+	}
+}
+
+// An attempt says how careful a commit has to be.
+type attempt int
+
+const (
+	untried      attempt = iota // this replica may refuse the call without a trace, and then gets another one
+	tried                       // the call is the only one
+	afterRefusal                // as tried, and the statements have failed as one call, or have changed other rows
+)
 
 // Call gives the call that commits the transaction. It gives false if the transaction wrote nothing:
 // then there is nothing to sign. Call Rollback when the call has run.
 func (t *Transaction) Call(r *Repository) (call Call, writes bool, err error) {
+	return t.commitCall(r, tried)
+}
+
+func (t *Transaction) commitCall(r *Repository, how attempt) (call Call, writes bool, err error) {
 	if err := t.checkActive(r); err != nil {
 		return call, false, err
 	}
@@ -48,60 +77,88 @@ func (t *Transaction) Call(r *Repository) (call Call, writes bool, err error) {
 		return call, false, err
 	}
 	defer t.owner.Rest()
-	if t.Branch == string(t.target.Name) {
-		if err := r.checkSameBranch(t.Branch, t.target.ID); err != nil {
-			return call, false, err
-		}
-	}
-	if err := t.checkEarlier(r); err != nil {
+	if err := t.beginCommit(r); err != nil {
 		return call, false, err
 	}
-	t.earlier = nil
-	if c := t.claim; c != nil {
-		r.pipeline.Scratch().Forget(t.begun) // so the next one needs no other workspace, which would have to catch up too
-		t.owner.KeepRows(c.lock, c.own)
-	}
+
 	whole := *t
-	if whole.endPart(); len(whole.parts) == 1 && whole.parts[0].text != nil && (whole.unsigned == "" || whole.parts[0].noRows) {
+	whole.endPart()
+	if len(whole.parts) == 1 && whole.parts[0].text != nil && (whole.unsigned == "" || whole.parts[0].noRows) {
 		p := &whole.parts[0]
-		if call, err = t.replayed(r, *p); err == nil && whole.unsigned != "" {
-			err = t.Check(r)
-		}
-		if whole.backfills(*p) {
-			call.Preconditions = nil
-		}
-		if err == nil || p.noRows || !onlyTextFails(err) {
+		call, isSigned, err := whole.textCommit(r, *p, how)
+		if isSigned || err != nil {
 			return call, err == nil, err
 		}
 		p.text = nil
 	}
-	size := slicesx.Sum(whole.parts, func(p part) int { return p.size })
-	if err = t.Check(r); err == nil && size > rowset.PartSize {
-		err = r.pipeline.Scratch().Discard(t.begun)
+	return whole.partsCommit(r)
+}
+
+// beginCommit makes the checks that every commit needs, and gives up what others can use meanwhile.
+func (t *Transaction) beginCommit(r *Repository) error {
+	if t.Branch == string(t.target.Name) {
+		if err := r.checkSameBranch(t.Branch, t.target.ID); err != nil {
+			return err
+		}
 	}
+	if err := t.checkEarlier(r); err != nil {
+		return err
+	}
+	t.earlier = nil
+	if err := t.checkSelected(r); err != nil {
+		return err
+	}
+
+	if t.claim != nil || t.locksRows() {
+		r.pipeline.Scratch().Forget(t.begun) // so the next one needs no other workspace, which would have to catch up too
+	}
+	if c := t.claim; c != nil {
+		t.owner.KeepRows(c.lock, c.own)
+	}
+	return nil
+}
+
+// partsCommit returns the call or the group that signs each part by itself.
+func (t *Transaction) partsCommit(r *Repository) (call Call, writes bool, err error) {
+	if err := t.Check(r); err != nil {
+		return call, false, err
+	}
+	size := slicesx.Sum(t.parts, func(p part) int { return p.size })
+	if size > rowset.PartSize {
+		if err := r.pipeline.Scratch().Discard(t.begun); err != nil {
+			return call, false, err
+		}
+	}
+
+	call, writes, err = groupOf(func(emit func(Call) error) error { return t.eachCall(r, emit) })
 	if err != nil {
 		return call, false, err
 	}
-	call, writes, err = groupOf(func(emit func(Call) error) error { return whole.eachCall(r, emit) })
-	if err != nil {
-		return call, false, err
-	}
-	if call, err = r.groupIfTeamTable(t.state, call); call.IsGroup() {
-		call.unchanged = func(head objectstore.Hash) error { return r.checkUnchanged(t.state, head, t.used) }
+	call, err = r.groupIfTeamTable(t.state, call)
+	if call.IsGroup() {
 		call.size, call.ends = size, &t.ended
+	}
+	if call.IsGroup() || t.isolation == Serializable {
+		call.unchanged = t.unchangedCheck(r, t.reliedOn())
 	}
 	return call, writes, err
 }
 
-// onlyTextFails reports whether statements that have run one by one cannot be replayed as one call.
-func onlyTextFails(err error) bool {
-	return fault.Of(err) != nil && slices.Contains([]string{
-		fault.NotInTransaction, fault.DeployDoesNotCompile, fault.OutOfGas, fault.TransactionLimit, fault.ChangesTooLarge, fault.MalformedTransaction,
-		fault.ArgumentMismatch, fault.NumericOverflow, fault.UnstorableValue, fault.StatementFailed,
-	}, fault.Of(err).ID)
+// reliedOn returns the contracts that must not have changed at all, unless the transaction is signed as its statements.
+func (t *Transaction) reliedOn() []string {
+	if t.checksReads() {
+		return t.used
+	}
+	return t.locked
 }
 
-// Check fails (AG0444) if the head of the branch has other rows than the transaction sees, in a contract that it has used.
+// unchangedCheck returns a commitOf.unchanged for some contracts.
+func (t *Transaction) unchangedCheck(r *Repository, contracts []string) func(objectstore.Hash) error {
+	return func(head objectstore.Hash) error { return r.checkUnchanged(t.state, head, contracts) }
+}
+
+// Check fails (AG0444) if the head of the branch has other rows than the transaction sees, in a contract that it has used. Under
+// ReadCommitted and RepeatableRead only the contracts count that it has locked whole.
 func (t *Transaction) Check(r *Repository) error {
 	if err := t.checkActive(r); err != nil {
 		return err
@@ -110,7 +167,7 @@ func (t *Transaction) Check(r *Repository) error {
 	if err != nil {
 		return err
 	}
-	return cmp.Or(r.checkUnchanged(t.state, head, t.used), t.checkEarlier(r))
+	return cmp.Or(r.checkUnchanged(t.state, head, t.reliedOn()), t.checkEarlier(r))
 }
 
 func (r *Repository) checkUnchanged(state, head objectstore.Hash, contracts []string) error {
@@ -135,76 +192,12 @@ func (t *Transaction) own(c Call) Call {
 	return c
 }
 
-// textCall returns the statements of a part as a call.
-func (t *Transaction) textCall(p part) Call {
-	var list []sqlcontract.Typed
-	for s := p.text; s != nil; s = s.before {
-		list = append(list, s.Typed)
-	}
-	slices.Reverse(list)
-	all := sqlcontract.JoinTyped(list)
-	call := Call{Contract: all.Contract, Action: all.Text, Args: all.Args}
-	if p.draws != nil {
-		call.reservation = p.draws.Reservation()
-	}
-	if 2*p.gas > sqlcontract.DefaultGas { // a merge may find more rows
-		call.GasLimit = min(2*p.gas, sqlcontract.MaxGas)
-	}
-	return t.own(call)
-}
-
-// replayed returns the call of the only part, with the precondition that a replay gives the results that the client has seen.
-func (t *Transaction) replayed(r *Repository, p part) (Call, error) {
-	call, now := t.textCall(p), r.ledger.Now()
-	if t.alone && !t.reads {
-		return call, nil
-	} else if !p.mustTry {
-		call.Preconditions = answerIs(p.answer)
-		return call, nil
-	}
-	answer, err := t.try(r, call, now)
-	if err == nil && strings.Contains(call.Action, "@") { // @time, for instance
-		var later objectstore.Hash
-		if later, err = t.try(r, call, now.Add(time.Second)); err == nil && later != answer {
-			err = fault.New(fault.NotInTransaction, "Statements may store the time, but must not return it.", "COMMIT could not check a result that depends on the time")
-		}
-	}
-	call.Preconditions = answerIs(answer)
-	return call, err
-}
-
-func answerIs(hash objectstore.Hash) []sqlcontract.Precondition {
-	if hash.IsZero() {
-		return nil
-	}
-	return []sqlcontract.Precondition{{Kind: sqlcontract.AnswerIs, Hash: hash[:]}}
-}
-
-// try runs a call on the block that the transaction sees, and returns the hash of its results.
-func (t *Transaction) try(r *Repository, call Call, now time.Time) (none objectstore.Hash, err error) {
-	by, err := r.previewSigner(t.Branch)
-	if err != nil {
-		return none, err
-	}
-	by.account, by.state = t.who, t.state
-	d, err := r.beginOnto(by, now, commit.Ordinary, t.Block)
-	if err != nil {
-		return none, err
-	}
-	defer d.Abort()
-	q, err := d.complete(call.request())
-	if err != nil {
-		return none, err
-	}
-	receipt, answer, err := d.Session().Try(q, false)
-	return answer.Hash, cmp.Or(err, receiptError(receipt))
-}
-
 // eachCall gives the calls and deploys of all parts in order.
 func (t *Transaction) eachCall(r *Repository, emit func(Call) error) (err error) {
 	contracts := map[string]*sqlcontract.Contract{}
 	for _, p := range t.parts {
-		mayBeStale := t.reads && !t.backfills(p)
+		isUnlocked := t.locksRows() && p.text != nil && !slices.Contains(t.locked, p.text.Contract)
+		mayBeStale := (t.reads || isUnlocked) && !t.backfills(p)
 		switch {
 		case p.deploys != nil:
 			call := t.own(deployCall(p.deploys))

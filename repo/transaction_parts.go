@@ -34,8 +34,10 @@ type part struct {
 	seed           objectstore.Hash
 	draws          *sqlcontract.Draws
 
-	answer  objectstore.Hash // of the results of its writes
-	mustTry bool             // only running the text as one call shows whether it succeeds, and with which answer
+	answer     objectstore.Hash // of the results of its writes
+	mustTry    bool             // only running the text as one call shows whether it succeeds
+	unanswered bool             // and with which answer
+	usesBlock  bool             // a statement may use a value of its block, such as @time
 }
 
 // textNode is a list of statements that copies of a transaction share.
@@ -69,8 +71,9 @@ func (p *part) addText(s statement, engine uint64) {
 func (t *Transaction) noteRead(sql string, s statement, compiled bool) error {
 	next := t.open
 	switch next.addText(s, t.engine); {
+	case !t.checksReads():
 	case compiled && !next.noText:
-		next.mustTry = true
+		next.mustTry, next.unanswered = true, true
 		t.open = next
 	case t.engine < 2 && t.writes():
 		return cannotRepeat(sql)
@@ -104,9 +107,9 @@ func (t *Transaction) write(ctx context.Context, r *Repository, s statement) (*s
 	}
 	next, e, err := t.with(ctx, r, s)
 	if err == nil && next.open.noText && next.open.noRows { // the generated keys of a part depend on its seed, so the statement runs again
-		next = *t
-		next.endPart()
-		e, err = next.add(ctx, r, s)
+		ended := *t
+		ended.endPart()
+		next, e, err = ended.with(ctx, r, s)
 	}
 	if err != nil {
 		return nil, err
@@ -143,12 +146,15 @@ func (t *Transaction) add(ctx context.Context, r *Repository, s statement) (e sq
 	if err := r.seedIf(t.engine > 1, &q); err != nil {
 		return e, err
 	}
-	if e, err = t.run(ctx, r, sqlcontract.Input{Request: q, Once: s.once, After: p.answer, Draws: p.draws, Reserve: t.on.reserve}); err != nil {
+	step := sqlcontract.Input{Request: q, Once: s.once, After: p.answer, Draws: p.draws, Reserve: t.on.reserve, ListsRows: t.locksRows()}
+	if e, err = t.run(ctx, r, step); err != nil {
 		return e, err
 	}
 	p.to, p.writes, p.seed, p.draws, p.size, p.gas = t.log, true, q.Reservation.Seed, e.Draws, p.size+e.Size, p.gas+e.Gas
 	p.noRows = p.noRows || s.Acts || s.restricted || e.NoRows != "" || t.engine < 2
-	p.answer, p.mustTry = e.Answer.Hash, p.mustTry || t.engine < 2 || !e.Settled || p.gas > maxUntriedGas || !s.joins()
+	p.answer, p.unanswered = e.Answer.Hash, p.unanswered || t.engine < 2 || !s.joins()
+	p.usesBlock = p.usesBlock || s.usesBlock()
+	p.mustTry = p.mustTry || p.unanswered || !e.Settled || p.gas > maxUntriedGas
 	p.addText(s, t.engine)
 	return e, nil
 }
@@ -156,12 +162,14 @@ func (t *Transaction) add(ctx context.Context, r *Repository, s statement) (e sq
 // joins reports whether the statement does within a signed call what it does alone: it is one INSERT, UPDATE or DELETE, uses no value of the block such
 // as @time, and its values can be signed.
 func (s statement) joins() bool {
-	if s.Steps != 1 || !s.Writes || s.Acts || strings.Contains(s.Text, "@") {
+	if s.Steps != 1 || !s.Writes || s.Acts || s.usesBlock() {
 		return false
 	}
 	_, err := wire.AppendRow(nil, slices.Collect(maps.Values(s.Args)))
 	return err == nil
 }
+
+func (s statement) usesBlock() bool { return strings.Contains(s.Text, "@") }
 
 // run runs a step in the workspace, and adds its changes to the log.
 func (t *Transaction) run(ctx context.Context, r *Repository, step sqlcontract.Input) (e sqlcontract.Effect, err error) {

@@ -7,7 +7,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Transactions that only update single rows by their keys commute unless they have a row in common. So at COMMIT such a transaction keeps only its rows
+// Even without row locks, transactions that only update single rows by their keys commute unless they have a row in common. So at COMMIT such a transaction keeps only its rows
 // locked, and the next one runs while the block is made. They can then share a block, in any order.
 //
 // The next one still reads a durable block, and never the changes of those that are committing. Before it needs one of their rows, or runs any other kind
@@ -24,7 +24,11 @@ type rowClaim struct {
 
 // lockFor waits until a statement may write.
 func (t *Transaction) lockFor(ctx context.Context, r *Repository, s statement) error {
-	key := txlock.Key{Branch: t.on.record.ID, Contract: s.Contract}
+	if t.locksRows() {
+		return t.join(ctx, r, s.Contract)
+	}
+
+	key := t.keyOf(s.Contract)
 	first := t.engine > 1 && t.on.isBranch && len(t.used) == 0 && !t.reads
 	if !s.OneRow || s.once || !first && (t.claim == nil || t.claim.lock != key) {
 		return t.lock(ctx, r, txlock.Write, s.Contract)
@@ -45,6 +49,10 @@ func (t *Transaction) lockFor(ctx context.Context, r *Repository, s statement) e
 
 // with returns the transaction with one more statement, whose result no commit in progress can change.
 func (t *Transaction) with(ctx context.Context, r *Repository, s statement) (next Transaction, e sqlcontract.Effect, err error) {
+	if t.locksRows() {
+		return t.withRowLocks(ctx, r, s)
+	}
+
 	next = *t
 	e, err = next.add(ctx, r, s)
 	switch c := t.claim; {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto"
 	"errors"
-	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/txlock"
@@ -13,7 +12,6 @@ import (
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
-	"github.com/aergo-git/aergo-git/sync"
 )
 
 // A unit is a request with several signed transactions, of which all take effect or none. This file runs it at a single producer, which
@@ -62,13 +60,8 @@ func (r *Repository) verifyMembers(members []sqlcontract.Transaction) ([]sqlcont
 }
 
 // awaitTurnOfUnit waits for the open transactions on the contracts of a unit, except one that the unit commits. Then it locks the branch.
-// A timeout is no verdict on the unit, so its sender is told to try again.
 func (s signer) awaitTurnOfUnit(ctx context.Context, members []sqlcontract.VerifiedTransaction) (release func(), err error) {
-	defer func() {
-		if fault.Is(err, fault.LockTimeout) {
-			err = &sync.Busy{After: time.Second, Why: fault.Of(err)}
-		}
-	}()
+	defer func() { err = busyAfterTimeout(err) }()
 
 	var keys []txlock.Key
 	seen := map[string]bool{}

@@ -237,6 +237,8 @@ type Input struct {
 	// Draws is the Effect.Draws of the previous statement with the same Reservation, or nil. Reserve gives it one more key, or none.
 	Draws   *Draws
 	Reserve func(KeyNeed) (KeySpan, error)
+	// ListsRows asks for Effect.Rows.
+	ListsRows bool
 }
 
 // Effect is the result of a Input.
@@ -255,6 +257,9 @@ type Effect struct {
 	Settled bool
 	Row     string           // the state key of the row that it has updated, if it has matched and changed no other
 	Code    objectstore.Hash // of the contract, if Row is set
+
+	Rows         []RowChange // that it has written, also with their old values; see Input.ListsRows
+	RowsUnlisted bool        // they were too many for Rows
 }
 
 // flushRows is the number of changed rows from which the state map, which is more compact, takes them.
@@ -274,7 +279,14 @@ func (w *Workspace) Run(ctx context.Context, step Input) (e Effect, err error) {
 	defer s.open.runs.Discard()
 	s.tried, s.more, s.effort, s.tally, s.libraries = &e.Answer, step.Kind == KindCall, 0, tally{}, libraries{}
 	s.memory.charge(ctx)
-	done, f, err := s.execute(tx, nil)
+	var listRows func([]RowChange) string
+	if step.ListsRows {
+		listRows = func(written []RowChange) string {
+			e.Rows, e.RowsUnlisted = written, s.open.runs.Len() > 0
+			return ""
+		}
+	}
+	done, f, err := s.execute(tx, listRows)
 	s.memory.release() // the caller counts what the transaction keeps
 	if s.broken = cmp.Or(ctx.Err(), s.open.spillError, err); s.broken != nil {
 		return e, cmp.Or(w.rollback(), s.broken)

@@ -1,21 +1,22 @@
 // Package txlock lets writers wait for their turn. An open transaction holds a lock for each contract that it uses, and single calls share it.
 //
-// The locks only avoid conflicts: a commit still checks what its transaction has read. So a lock can be taken from a transaction that seems abandoned.
+// The locks only avoid conflicts: a commit still checks what its transaction has read. So a lock can be taken from a transaction that seems abandoned,
+// unless its client has asked for the lock (see [Owner.Keep]).
 //
 // A transaction that reads and then writes would fail if another one wrote in between. So its first read takes the lock, too. Such a reader waits for
 // no long transaction, and nobody waits long for it.
 //
 // A transaction that commits may keep only some rows of its lock. It then excludes everybody except a transaction that undertakes to avoid these rows.
+//
+// A transaction with row locks does not lock a contract, but joins it together with others, and then claims items in it (rows.go). These locks are
+// never taken away.
 package txlock
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"sync"
 	"time"
-
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
 const (
@@ -47,6 +48,8 @@ const (
 	Write
 	exceptRows
 	shared
+	joining  // see Owner.Join
+	claiming // see Owner.Claim
 )
 
 // Table has the locks of one repository. The zero value is ready.
@@ -58,6 +61,10 @@ type Table struct {
 	queue   []*Owner
 	keepers []keeper
 	closed  error // see Close
+
+	members   map[Key][]*Owner // that have joined a contract
+	items     map[Item][]hold
+	unclaimed map[Key]int // the running calls that claim no items, so nobody can join
 }
 
 // Close makes all that wait for a lock, now or later, fail with an error.
@@ -88,8 +95,14 @@ type Owner struct {
 	busy        int
 	began, last time.Time // its first lock; the end of its last statement
 	commits     [32]byte  // see Commits
+	keeps       bool      // see Keep
+
+	joined []Key
+	claims []Claim // in the order in which they were granted
+	isCall bool    // see Call
 
 	wantsAs Mode
+	wanted  Claim         // if wantsAs is claiming
 	wake    chan struct{} // nil unless it sleeps in the queue
 }
 
@@ -111,6 +124,13 @@ func (o *Owner) Rest() {
 	o.table.mu.Lock()
 	defer o.table.mu.Unlock()
 	o.busy, o.last = o.busy-1, time.Now()
+}
+
+// Keep makes the owner's locks last until Release, however long it is idle.
+func (o *Owner) Keep() {
+	o.table.mu.Lock()
+	defer o.table.mu.Unlock()
+	o.keeps = true
 }
 
 // Holds reports whether the owner has a lock for writing, or keeps rows of it.
@@ -181,9 +201,27 @@ func WithYield(ctx context.Context, yield func(context.Context) (resume func()))
 	return context.WithValue(ctx, yieldKey{}, yield)
 }
 
+// yield calls the function of WithYield, if the context has one.
+func yield(ctx context.Context) (resume func()) {
+	if fn, _ := ctx.Value(yieldKey{}).(func(context.Context) func()); fn != nil {
+		return fn(ctx)
+	}
+	return func() {}
+}
+
+type implicitKey struct{}
+
+// Implicitly returns a context for taking a lock that the client has not asked for, such as that of a CREATE TABLE.
+func Implicitly(ctx context.Context) context.Context {
+	return context.WithValue(ctx, implicitKey{}, true)
+}
+
+// IsImplicit reports whether a context comes from Implicitly.
+func IsImplicit(ctx context.Context) bool { return ctx.Value(implicitKey{}) != nil }
+
 type timeoutKey struct{}
 
-// WithTimeout returns a context with which nobody waits longer than d for a lock. Zero sets no limit.
+// WithTimeout returns a context with which nobody waits longer than d for a lock, instead of [Timeout]. Zero keeps that.
 func WithTimeout(ctx context.Context, d time.Duration) context.Context {
 	return context.WithValue(ctx, timeoutKey{}, d)
 }
@@ -206,14 +244,13 @@ func (o *Owner) Lock(ctx context.Context, k Key, mode Mode) error {
 	if t.holders[k] == o && !taken {
 		return nil
 	}
-	if yield, is := ctx.Value(yieldKey{}).(func(context.Context) func()); is && (taken || t.sharers[k]+len(t.queue) > 0) {
+	if taken || t.sharers[k]+len(t.members[k])+len(t.queue) > 0 {
 		resume = yield(ctx)
 	}
 	free, err := t.await(ctx, o, mode, k)
 	if free {
-		if t.holders[k], o.last = o, time.Now(); o.began.IsZero() {
-			o.began = o.last
-		}
+		t.holders[k], o.last = o, time.Now()
+		o.begin()
 	}
 	t.wakeNext()
 	return err
@@ -235,135 +272,49 @@ func (o *Owner) Release() {
 			t.readers[k] = streak{t.readers[k].n + 1, time.Now()}
 		}
 	}
-	o.used, o.mode, o.began, o.commits = nil, Read, time.Time{}, [32]byte{}
+	t.leave(o)
+	o.used, o.mode, o.began, o.commits, o.keeps = nil, Read, time.Time{}, [32]byte{}, false
 	t.keepers = slices.DeleteFunc(t.keepers, func(x keeper) bool { return x.Owner == o })
 	t.wakeNext()
 }
 
-// Share waits until no transaction holds the locks, and keeps all of them out until release. id is that of a signed transaction, or zero.
+// Share waits until no transaction holds the locks, and keeps all of them out until release. It neither waits for row locks nor delays them.
+// id is that of a signed transaction, or zero.
 func (t *Table) Share(ctx context.Context, id [32]byte, keys ...Key) (release func(), err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	defer t.wakeNext()
 	keys = slices.DeleteFunc(keys, func(k Key) bool { return id != [32]byte{} && t.has(k, func(x *Owner) bool { return x.commits == id }) })
-	if _, err := t.await(ctx, &Owner{mode: shared}, shared, keys...); err != nil {
+	if err := t.share(ctx, keys); err != nil {
 		return nil, err
-	}
-	for _, k := range keys {
-		t.sharers[k]++
 	}
 	return func() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		for _, k := range keys {
-			if t.sharers[k]--; t.sharers[k] == 0 {
-				delete(t.sharers, k)
-				t.wakeNext()
-			}
-		}
+		t.unshare(keys)
 	}, nil
 }
 
-// await waits in the queue until some locks are free. The caller holds mu, and calls wakeNext when it has taken them.
-func (t *Table) await(ctx context.Context, o *Owner, mode Mode, keys ...Key) (free bool, err error) {
-	if t.holders == nil {
-		t.holders, t.sharers, t.readers = map[Key]*Owner{}, map[Key]int{}, map[Key]streak{}
+func (t *Table) share(ctx context.Context, keys []Key) error {
+	if _, err := t.await(ctx, &Owner{mode: shared}, shared, keys...); err != nil {
+		return err
 	}
-	o.wants, o.wantsAs, t.queue = keys, mode, append(t.queue, o)
-	defer func() {
-		o.wants, o.wake, t.queue = nil, nil, slices.DeleteFunc(t.queue, func(x *Owner) bool { return x == o })
-	}()
-	limit, _ := ctx.Value(timeoutKey{}).(time.Duration)
-	for since := time.Now(); ctx.Err() == nil; {
-		late := limit > 0 && time.Since(since) >= limit
-		holder, k := t.blockerOf(o)
-		switch {
-		case t.closed != nil:
-			return false, t.closed
-		case holder == nil && t.isNext(o):
-			return true, nil
-		case holder == nil:
-		case mode == Read && (late || holder.isLong() || t.waitsFor(holder, o)):
-			return false, nil
-		case t.waitsFor(holder, o):
-			return false, fault.New(fault.Deadlock, "Roll back, and run the transaction again. Write contracts in the same order everywhere.",
-				"deadlock: another transaction has %s, and waits for this one", k.Contract)
-		case late:
-			return false, fault.New(fault.LockTimeout, "Try again when it has ended.", "lock timeout: another transaction has %s", k.Contract)
-		case min(time.Since(since), time.Since(holder.began)) > Timeout:
-			return false, fault.New(fault.LockTimeout, "Try again when it has ended.", "nothing was written, because another transaction has kept %s busy for more than %s", cmp.Or(k.Contract, "the branch"), Timeout)
-		}
-		wake := make(chan struct{})
-		o.wake = wake
-		t.mu.Unlock()
-		select {
-		case <-wake:
-		case <-time.After(poll):
-		case <-ctx.Done():
-		}
-		t.mu.Lock()
+	for _, k := range keys {
+		t.sharers[k]++
 	}
-	return false, ctx.Err()
+	return nil
 }
 
-// wakeNext wakes the waiters whose turn has come.
-func (t *Table) wakeNext() {
-	for _, o := range t.queue {
-		if o.wake == nil {
-			continue
-		} else if blocker, _ := t.blockerOf(o); blocker == nil && t.isNext(o) {
-			close(o.wake)
-			o.wake = nil
-		}
+func (t *Table) unshare(keys []Key) {
+	for _, k := range keys {
+		t.countDown(t.sharers, k)
 	}
 }
 
-// isLong reports whether readers have waited enough for the owner.
-func (o *Owner) isLong() bool {
-	return time.Since(o.began) > Idle || time.Since(o.began) > Brief && o.busy == 0
-}
-
-// isAbandoned reports whether others may take the owner's locks.
-func (o *Owner) isAbandoned() bool {
-	return o.mode == Read && o.isLong() || o.mode == Write && o.busy == 0 && time.Since(o.last) >= Idle
-}
-
-// blockerOf returns a transaction that has one of the locks that a waiter wants, or nil. It takes them from abandoned transactions.
-func (t *Table) blockerOf(waiter *Owner) (*Owner, Key) {
-	for _, k := range waiter.wants {
-		if o := t.holders[k]; o != nil && o != waiter {
-			if !o.isAbandoned() {
-				return o, k
-			}
-			delete(t.holders, k)
-		}
+// countDown ends one of the uses of a lock that a map counts.
+func (t *Table) countDown(uses map[Key]int, k Key) {
+	if uses[k]--; uses[k] == 0 {
+		delete(uses, k)
+		t.wakeNext()
 	}
-	t.keepers = slices.DeleteFunc(t.keepers, keeper.isAbandoned)
-	for _, x := range t.keepers {
-		if waiter.wantsAs != exceptRows && x.Owner != waiter && slices.Contains(waiter.wants, x.key) {
-			return x.Owner, x.key
-		}
-	}
-	return nil, Key{}
-}
-
-// isNext reports whether no call and no earlier waiter comes before an owner. One that has a lock goes first, because a waiter may want that, too.
-func (t *Table) isNext(o *Owner) bool {
-	if o.mode != shared && t.sharers[o.wants[0]] > 0 {
-		return false
-	}
-	return !o.began.IsZero() || !slices.ContainsFunc(t.queue[:slices.Index(t.queue, o)], func(earlier *Owner) bool {
-		return (o.mode != shared || earlier.mode != shared) && slices.ContainsFunc(earlier.wants, func(k Key) bool { return slices.Contains(o.wants, k) })
-	})
-}
-
-// waitsFor reports whether one transaction waits for another, perhaps through others.
-func (t *Table) waitsFor(waiter, o *Owner) bool {
-	for range t.queue {
-		if waiter == nil || waiter == o || len(waiter.wants) == 0 {
-			break
-		}
-		waiter = t.holders[waiter.wants[0]]
-	}
-	return waiter == o
 }

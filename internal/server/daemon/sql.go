@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto"
 	"net"
+	"os"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/server/auth/tlscert"
@@ -52,5 +53,5 @@ func sqlUser(list []token.Token, name string) (pgwire.User, bool) {
 		return pgwire.User{}, false
 	}
 	t := list[i]
-	return pgwire.User{Login: t.Login, Key: t.Signer(), May: t.May, Schema: t.Schema, Released: t.Semantics == token.SQLite}, true
+	return pgwire.User{Login: t.Login, Key: t.Signer(), May: t.May, Schema: t.Schema, Released: t.Semantics == token.SQLite, RowLocks: os.Getenv("AERGO_LOCKING") == "rows"}, true
 }

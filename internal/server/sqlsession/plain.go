@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/txlock"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/server/sqlsession/plainsql"
@@ -66,7 +67,7 @@ func (s *Session) beginPlain(ctx context.Context, t Target, name string) (err er
 		return errMixed
 	}
 	target, sql := s.plainTarget(t), "BEGIN IMMEDIATE"
-	if target.Owner, err = s.tx.Lock(ctx, t.Repository, name); err == nil {
+	if target.Owner, err = s.tx.Lock(txlock.Implicitly(ctx), t.Repository, name); err == nil {
 		err = s.tx.Check(t.Repository)
 	}
 	for _, saved := range s.tx.savepoints {

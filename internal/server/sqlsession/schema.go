@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -46,7 +47,7 @@ func (s *Session) alter(ctx context.Context, t Target, st Statement) error {
 func (s *Session) Alter(ctx context.Context, t Target, contract, sql string) error {
 	if s.inPlain() {
 		return errMixed
-	} else if err := s.Lock(ctx, t, contract); err != nil {
+	} else if err := s.LockToChange(ctx, t, contract); err != nil {
 		return err
 	}
 	before := s.tx.progress
@@ -116,7 +117,7 @@ func (s *Session) Contracts(r *repo.Repository, deployed []*sqlcontract.Contract
 
 // Peek opens a query only for its columns.
 func (s *Session) Peek(ctx context.Context, t Target, sql string, args ...any) (*sqlcontract.Rows, error) {
-	if sql, _ = CutLocking(sql); s.inPlain() {
+	if sql = sqltype.LockingOf(sql).SQL; s.inPlain() {
 		res, err := s.runPlain(ctx, t, Statement{Text: sql}, args)
 		return res.Rows, err
 	} else if t.Caller != nil {

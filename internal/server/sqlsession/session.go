@@ -32,6 +32,9 @@ type Target struct {
 	ReadOnly bool
 	// More says that further statements of the same batch may follow. A write then begins an implicit transaction.
 	More bool
+	// RowLocks makes transactions lock rows instead of contracts. Isolation is then their default level; zero means repo.ReadCommitted.
+	RowLocks  bool
+	Isolation repo.Isolation
 
 	// Submit signs a call and commits it.
 	Submit func(repo.Call) (repo.Result, error)
@@ -107,6 +110,11 @@ func (s *Session) Run(ctx context.Context, t Target, st Statement, args ...any) 
 	}
 	if t.Caller != nil {
 		return s.runAsCaller(ctx, t, st, args)
+	}
+	s.chooseIsolation(t)
+	st = s.chooseLocks(t, st)
+	if st.locking != "" && s.tx == nil {
+		return s.runLocking(ctx, t, st, args)
 	}
 	if st.Kind != Query { // a query counts for itself while its rows are open
 		hold := membudget.HoldFor(ctx)
@@ -218,8 +226,8 @@ func (s *Session) query(ctx context.Context, t Target, st Statement, args []any)
 		if err := s.tx.reserveRead(ctx, st.Text, args); err != nil {
 			return Result{}, err
 		}
-		res.Rows, err = s.tx.Query(ctx, t.Repository, st.Text, args...)
-		if err == nil && len(s.tx.savepoints) > 0 {
+		res.Rows, err = s.tx.Query(ctx, t.Repository, cmp.Or(st.locking, st.Text), args...)
+		if err == nil && s.tx.keepsReads() {
 			s.tx.reads = append(s.tx.reads, read{st.Text, args})
 		}
 	} else {
@@ -339,9 +347,9 @@ func (s *Session) add(ctx context.Context, t Target, st Statement, args []any) (
 		return Result{}, err
 	}
 	if st.splits(t, args) {
-		return s.addEach(ctx, t, st.Text)
+		return s.addEach(ctx, t, cmp.Or(st.locking, st.Text))
 	}
-	rows, err := s.tx.Query(ctx, t.Repository, st.Text, args...)
+	rows, err := s.tx.Query(ctx, t.Repository, cmp.Or(st.locking, st.Text), args...)
 	if err != nil {
 		return Result{}, err
 	}

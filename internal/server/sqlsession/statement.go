@@ -6,6 +6,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
+	"github.com/aergo-git/aergo-git/repo"
 )
 
 // Kind is the class of a statement.
@@ -48,18 +49,23 @@ type Statement struct {
 	Name    string // of a savepoint
 	Restore func() // of Savepoint: each ROLLBACK TO calls it, unless it is nil
 
+	Isolation repo.Isolation // of Begin and SetTransaction, for Target.RowLocks; zero if it is not specified
+
 	message string // of SetMessage
 	several bool   // a Write of a script has more than one statement
 	steps   bool   // it has steps of an action, which may belong together
 	locks   bool   // BEGIN IMMEDIATE, or a query FOR UPDATE
 	local   bool
+
+	locking       string // the text with its locking clauses, if it has some
+	avoidsWaiting bool   // one of them has NOWAIT or SKIP LOCKED
 }
 
 // Parse classifies one statement. It reads a statement that controls the transaction to its end. The other kinds are read when
 // they run.
 func Parse(text string) (Statement, error) {
 	if strings.HasPrefix(text, "INSERT ") || strings.HasPrefix(text, "UPDATE ") { // these need no tokens, and may have thousands
-		return Statement{Text: text, Kind: Write}, nil
+		return Statement{Text: text, Kind: Write}.withoutLocking(), nil
 	}
 	p := newParser(text)
 	st := Statement{Text: text}
@@ -82,10 +88,12 @@ func Parse(text string) (Statement, error) {
 		err := p.control(&st)
 		return st, err
 	}
+	if st.Kind == Query || st.Kind == Write && !st.steps {
+		st = st.withoutLocking()
+	}
 	if st.Kind != Query {
 		return st, nil
 	}
-	st.Text, st.locks = CutLocking(text)
 	for i := range p.Tokens {
 		if strings.HasPrefix(p.Upper(i), "PRAGMA_") && p.Op(i+1, "(") && (p.Has(i-1, "FROM") || p.Has(i-1, "JOIN") || p.Op(i-1, ",")) {
 			return st, fault.New(fault.ReadOnlyQuery, "", "a ledger has no pragma functions: the source of a contract declares its tables")
@@ -109,11 +117,14 @@ func (p parser) control(st *Statement) error {
 	case p.Take("BEGIN"):
 		st.locks = !p.Take("DEFERRED") && p.TakeOne("IMMEDIATE", "EXCLUSIVE")
 		p.TakeOne("TRANSACTION", "WORK")
-		st.Kind, st.Access = Begin, p.modes()
+		st.Kind = Begin
+		p.modes(st)
 	case p.Take("START", "TRANSACTION"):
-		st.Kind, st.Access = Begin, p.modes()
+		st.Kind = Begin
+		p.modes(st)
 	case p.Take("SET", "TRANSACTION"):
-		st.Kind, st.Access = SetTransaction, p.modes()
+		st.Kind = SetTransaction
+		p.modes(st)
 	case p.Take("SAVEPOINT"):
 		st.Kind = Savepoint
 	case p.TakeOne("RELEASE SAVEPOINT", "RELEASE"):
@@ -154,37 +165,26 @@ func (p parser) control(st *Statement) error {
 	return nil
 }
 
-// modes reads the modes of a transaction. Every transaction is serializable, which satisfies each isolation level.
-func (p parser) modes() (access Access) {
+// modes reads the modes of a transaction.
+func (p parser) modes(st *Statement) {
 	for {
 		switch {
 		case p.Take("READ", "ONLY"):
-			access = ReadOnly
+			st.Access = ReadOnly
 		case p.Take("READ", "WRITE"):
-			access = ReadWrite
-		case p.TakeOne("ISOLATION LEVEL SERIALIZABLE", "ISOLATION LEVEL REPEATABLE READ", "ISOLATION LEVEL READ COMMITTED", "ISOLATION LEVEL READ UNCOMMITTED",
-			"DEFERRABLE", "NOT DEFERRABLE", "WITH CONSISTENT SNAPSHOT"):
+			st.Access = ReadWrite
+		case p.TakeOne("ISOLATION LEVEL SERIALIZABLE"):
+			st.Isolation = repo.Serializable
+		case p.TakeOne("ISOLATION LEVEL REPEATABLE READ"):
+			st.Isolation = repo.RepeatableRead
+		case p.TakeOne("ISOLATION LEVEL READ COMMITTED", "ISOLATION LEVEL READ UNCOMMITTED"):
+			st.Isolation = repo.ReadCommitted
+		case p.TakeOne("DEFERRABLE", "NOT DEFERRABLE", "WITH CONSISTENT SNAPSHOT"):
 		default:
-			return access
+			return
 		}
 		if p.Sees(",") && p.Upper(p.Next+1) != "" {
 			p.Next++
 		}
 	}
-}
-
-// CutLocking removes FOR UPDATE or FOR SHARE from the end of a query, and reports whether it was there.
-func CutLocking(query string) (string, bool) {
-	p := newParser(query)
-	end := len(p.Tokens)
-	for p.Op(end-1, ";") {
-		end--
-	}
-	for start := max(1, end-4); start < end; start++ {
-		p.Next = start
-		if p.TakeOne("FOR UPDATE", "FOR NO KEY UPDATE", "FOR SHARE", "FOR KEY SHARE") && p.Next == end {
-			return query[:p.Tokens[start-1].End], true
-		}
-	}
-	return query, false
 }

@@ -22,6 +22,10 @@ type transaction struct {
 	savepoints []savepoint
 	reads      []read         // the queries since the first savepoint
 	readMemory membudget.Hold // of reads
+
+	askedFor      repo.Isolation // by BEGIN or SET TRANSACTION
+	changesTables bool
+	postponed     map[string]func() error // see Session.Postpone
 }
 
 // progress is the part of a transaction that ROLLBACK TO restores.
@@ -79,9 +83,12 @@ func (tx *transaction) discard() {
 	tx.Rollback()
 }
 
+// keepsReads reports whether a ROLLBACK TO would have to repeat the next query.
+func (tx *transaction) keepsReads() bool { return len(tx.savepoints) > 0 && tx.checksReads() }
+
 // reserveRead counts the memory for one more entry of reads, if the transaction keeps them.
 func (tx *transaction) reserveRead(ctx context.Context, text string, args []any) error {
-	if len(tx.savepoints) == 0 {
+	if !tx.keepsReads() {
 		return nil
 	}
 	if tx.readMemory.Account() == nil {
@@ -124,9 +131,9 @@ func (s *Session) control(ctx context.Context, t Target, st Statement) (Result, 
 			}
 		}
 		s.tx.implicit, s.tx.locks = false, st.locks // the earlier writes of the batch become part of the transaction
-		return Result{}, s.setAccess(st.Access)
+		return Result{}, s.setModes(t, st)
 	case st.Kind == SetTransaction && (s.tx != nil || t.More):
-		return Result{}, s.setAccess(st.Access)
+		return Result{}, s.setModes(t, st)
 	case s.tx == nil && (st.Kind == Commit || st.Kind == Rollback || st.Kind == SetTransaction):
 		s.access = Unspecified
 		return Result{}, fault.New(fault.InvalidArgument, "BEGIN;", "%w", ErrNoTransaction)
@@ -159,6 +166,7 @@ func (s *Session) Atomic(t Target, single bool) error {
 
 // Refresh moves a transaction to the head of its branch before its first statement, unless it is READ ONLY. With readCommitted it is [repo.Transaction.Refresh].
 func (s *Session) Refresh(t Target, readCommitted bool) error {
+	s.chooseIsolation(t)
 	switch {
 	case s.tx == nil || s.tx.plain || s.tx.failed:
 		return nil
@@ -170,16 +178,6 @@ func (s *Session) Refresh(t Target, readCommitted bool) error {
 	head, err := t.Repository.Ledger().Resolve(t.Revision)
 	if err == nil {
 		s.tx.Block = head
-	}
-	return err
-}
-
-// Lock waits until the open transaction may write a contract.
-func (s *Session) Lock(ctx context.Context, t Target, contract string) error {
-	err := s.MayWrite(t, contract)
-	if err == nil {
-		s.tx.used = true
-		_, err = s.tx.Lock(ctx, t.Repository, contract)
 	}
 	return err
 }
@@ -212,7 +210,23 @@ func (s *Session) begin(t Target) error {
 	}
 	tx.Authorize, tx.Unshared = t.Authorize, t.Unshared
 	s.tx = &transaction{progress: progress{Transaction: *tx, readOnly: s.IsReadOnly(t.ReadOnly), message: messages{s.message, s.message}}}
+	s.chooseIsolation(t)
 	return nil
+}
+
+// setModes applies the modes of BEGIN or SET TRANSACTION.
+func (s *Session) setModes(t Target, st Statement) error {
+	if t.RowLocks && st.Isolation != repo.ContractLocks {
+		if err := s.beginImplicit(t); err != nil {
+			return err
+		}
+		if s.tx.used && hasEngine2(t) && st.Isolation != s.tx.Isolation() {
+			return fault.New(fault.UnsupportedTransactionControl, "Name it in BEGIN.", "the isolation level cannot change after the first query")
+		}
+		s.tx.askedFor = st.Isolation
+		s.chooseIsolation(t)
+	}
+	return s.setAccess(st.Access)
 }
 
 func (s *Session) setAccess(access Access) error {
@@ -256,11 +270,16 @@ func (s *Session) submitWrites(ctx context.Context, t Target) (submitted bool, e
 	} else if err := s.ApplySchema(ctx, t); err != nil {
 		return false, err
 	}
-	call, writes, err := s.tx.Call(t.Repository)
-	if err == nil && writes {
-		call.Message = s.tx.message.now
-		_, err = t.Submit(call)
+
+	if len(s.tx.postponed) > 0 {
+		if err := s.finishPostponed(t); err != nil {
+			return false, err
+		}
 	}
+	_, writes, err := s.tx.CommitBy(t.Repository, func(call repo.Call) (repo.Result, error) {
+		call.Message = s.tx.message.now
+		return t.Submit(call)
+	})
 	return writes && err == nil, err
 }
 
@@ -300,6 +319,7 @@ func (tx *transaction) savepoint(ctx context.Context, r *repo.Repository, st Sta
 			}
 		default:
 			tx.progress, tx.failed, tx.savepoints = saved.progress, false, tx.savepoints[:i+1]
+			tx.ReleaseLaterLocks()
 			if saved.restore != nil {
 				saved.restore()
 			}

@@ -118,7 +118,7 @@ var allowed = map[string]string{
 	"internal/tool/csvfile":               "",
 	"internal/tool/tablefile":             "internal/tool/csvfile internal/engine/aergosql internal/engine/sqlvalue",
 	"internal/tool/importer":              "internal/engine/importactions internal/base/compatmode branch ledger objectstore internal/base/wire internal/tool/tablefile internal/engine/sqlvalue internal/tool/csvfile repo sqlcontract internal/engine/aergosql internal/engine/sqlite internal/engine/sqlfunc internal/engine/sqltext internal/engine/pgvalue internal/server/postgres/pgschema internal/server/postgres/pgsql",
-	"internal/server/sqlsession":          "internal/base/wire repo sqlcontract objectstore internal/engine/aergosql internal/engine/sqltype internal/engine/sqlvalue ledger ledger/history internal/engine/plaindb internal/server/sqlsession/plainsql internal/engine/affinity internal/engine/sqltext",
+	"internal/server/sqlsession":          "internal/base/txlock internal/base/wire repo sqlcontract objectstore internal/engine/aergosql internal/engine/sqltype internal/engine/sqlvalue ledger ledger/history internal/engine/plaindb internal/server/sqlsession/plainsql internal/engine/affinity internal/engine/sqltext",
 	"sqldriver":                           "internal/base/compatmode internal/base/goarg internal/server/sqlsession repo sqlcontract keys internal/engine/sqlvalue internal/engine/plaindb internal/engine/sqlite internal/server/sqlsession/plainsql objectstore internal/engine/affinity",
 	"internal/server/output/jsonview":     "repo request ledger/proof ledger/audit ledger sqlcontract dd objectstore internal/engine/sqlvalue ledger/stamp ledger/history merge",
 	"internal/server/hook/stdwebhook":     "",

@@ -26,6 +26,7 @@ type User struct {
 
 	Schema   string // a contract whose tables and rows the user may change, unless the branch is protected; or empty
 	Released bool   // statements have SQLite's meaning on engine 2, too
+	RowLocks bool   // see [sqlsession.Target.RowLocks]
 }
 
 // Login says who is connected to what.
@@ -57,6 +58,7 @@ type Client struct {
 	Log     *slog.Logger
 
 	Oversized Oversized
+	Isolation repo.Isolation // of the next transaction, if the user has row locks
 
 	SQL       sqlsession.Session
 	ReadOnly  bool // READ ONLY is the default
@@ -147,6 +149,7 @@ func (c *Client) Warn(state, what string) {
 func (c *Client) Target() sqlsession.Target {
 	t := sqlsession.Target{Repository: c.Gate.View, Revision: c.Branch, Account: c.Gate.Account, ReadOnly: c.ReadOnly, More: c.More, Authorize: c.authorize}
 	t.Unshared = c.User.Schema != "" // it belongs to an application, which would never revoke an editor's role
+	t.RowLocks, t.Isolation = c.User.RowLocks, c.Isolation
 	t.Submit = func(call repo.Call) (repo.Result, error) { return c.Gate.Commit(c.Context(), call) }
 	if c.caller != nil {
 		t.Caller = c.caller

@@ -149,8 +149,19 @@ func store(h Host, q *Sequence, at position, onward bool) error {
 	if at.called {
 		called = 1
 	}
-	_, _, err := h.Run("INSERT INTO "+qualified(q.schema, q.row.Name)+" VALUES (1, ?1, ?2) ON CONFLICT (id) DO UPDATE SET last_value = "+last+", is_called = ?2", at.last, called)
-	return err
+
+	table := qualified(q.schema, q.row.Name)
+	write := func() error {
+		_, _, err := h.Run("INSERT INTO "+table+" VALUES (1, ?1, ?2) ON CONFLICT (id) DO UPDATE SET last_value = "+last+", is_called = ?2", at.last, called)
+		return err
+	}
+	if onward { // or each transaction that draws a value would wait for the end of the one before it
+		return h.Postpone(table, write)
+	}
+	if err := h.Postpone(table, nil); err != nil {
+		return err
+	}
+	return write()
 }
 
 func keyCounter(h Host, q *Sequence) (repo.KeyCounter, error) {

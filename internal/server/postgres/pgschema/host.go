@@ -31,6 +31,8 @@ type Host interface {
 	AddLabel(enum *pgvalue.Type, label string)
 	// Lock waits until no other transaction writes a contract.
 	Lock(contract string) error
+	// Postpone is [sqlsession.Session.Postpone].
+	Postpone(name string, write func() error) error
 	// Timing returns the same value until the transaction ends. HasDeferred is [repo.Transaction.HasDeferred].
 	Timing() *Timing
 	HasDeferred() bool

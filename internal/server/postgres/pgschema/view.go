@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgsql"
+	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -57,7 +58,7 @@ func (d *ddl) newView(s *Schema, as declaration, query *ast.Node, aliases []*ast
 	for _, c := range s.resultColumns(v, st, aliases) {
 		names, noted = append(names, c.Name), append(noted, quote(c.Name)+" "+s.typeNote(c.Type))
 	}
-	v.body = v.list(names) + " AS " + withoutSchemas(st.SQL)
+	v.body = v.list(names) + " AS " + withoutSchemas(withoutInnerLocks(st.SQL))
 	v.notes = v.notes.With(sqltext.ColumnsNote, commas(noted)).With(sqltext.QueryNote, d.queryText(query, st.Columns, names))
 	v.notes[sqltext.ZoneNote] = zoneNote(zoneMatters)
 	return v
@@ -163,4 +164,12 @@ func (s *Schema) viewsOn(t *Table, c *pgsql.Column) (views []*Table) {
 		}
 	}
 	return views
+}
+
+// withoutInnerLocks removes the locking clauses of subqueries, since a view locks nothing. One at the end stays, and is refused.
+func withoutInnerLocks(query string) string {
+	if _, endsWithLock := sqlsession.CutLocking(query); endsWithLock {
+		return query
+	}
+	return sqltype.LockingOf(query).SQL
 }

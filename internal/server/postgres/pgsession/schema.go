@@ -30,7 +30,11 @@ func (s *session) HasDeferred() bool { return s.client.SQL.HasDeferred() }
 
 func (s *session) Lock(contract string) error {
 	s.names = nil
-	return s.client.SQL.Lock(s.client.Context(), s.client.Target(), contract)
+	return s.client.SQL.LockToChange(s.client.Context(), s.client.Target(), contract)
+}
+
+func (s *session) Postpone(name string, write func() error) error {
+	return s.client.SQL.Postpone(name, write)
 }
 
 func (s *session) MayWrite(contract string) error {

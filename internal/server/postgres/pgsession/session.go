@@ -13,7 +13,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -25,6 +24,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgschema"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgsetting"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgsql"
+	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -118,10 +118,17 @@ func (s *session) forget() {
 
 // enter begins the work on a statement other than the end of a transaction.
 func (s *session) enter() error {
-	if s.forget(); !s.client.SQL.InTransaction() {
+	s.forget()
+	c := s.client
+	c.Isolation = sqlsession.IsolationNamed(s.settings.Value(pgsetting.Isolation))
+	if !c.SQL.InTransaction() {
 		return nil
 	}
-	return cmp.Or(s.client.SQL.Err(), s.client.SQL.Refresh(s.client.Target(), strings.HasPrefix(s.settings.Value(pgsetting.Isolation), "read ")))
+
+	if err := c.SQL.Err(); err != nil {
+		return err
+	}
+	return c.SQL.Refresh(c.Target(), c.Isolation == repo.ReadCommitted)
 }
 
 // atomic makes the running statement part of a transaction.

@@ -45,6 +45,7 @@ type field struct {
 // rangeVar is a table under its name in a query.
 type rangeVar struct {
 	schema, name string
+	alias        string // in the translation
 	scope        *scope
 	fields       []field
 	key          []*expr
@@ -122,7 +123,7 @@ func (t *translator) rangeOf(r *Relation, as *ast.Alias, in *scope) source {
 }
 
 func (t *translator) rangeWith(r *Relation, as *ast.Alias, in *scope, alias string, read func(int, *Column) string) source {
-	v := &rangeVar{schema: r.Schema, name: r.Name, scope: in}
+	v := &rangeVar{schema: r.Schema, name: r.Name, alias: alias, scope: in}
 	for i := range r.Columns {
 		c := &r.Columns[i]
 		e := t.node(c.Type, read(i, c))

@@ -91,7 +91,7 @@ func (t *translator) query(n *ast.SelectStmt, outer *scope) (q *query) {
 		q.tail, q.sorted = q.tail+t.orderBy(keys, nil), len(keys) > 0
 	}
 	t.limit(n, q, in)
-	t.lock(n, in)
+	t.lock(n, q, in)
 	q.with = with
 	t.node(pgvalue.Void.Plain(), q.tail) // counts against the budget
 	return q
@@ -309,16 +309,27 @@ func (t *translator) limit(n *ast.SelectStmt, q *query, in *scope) {
 	}
 }
 
-// lock translates FOR UPDATE and the like, which lock the contracts of the whole statement.
-func (t *translator) lock(n *ast.SelectStmt, in *scope) {
+var (
+	lockStrengths = map[ast.LockClauseStrength]string{
+		ast.LockClauseStrength_LCS_FORKEYSHARE: " FOR KEY SHARE", ast.LockClauseStrength_LCS_FORSHARE: " FOR SHARE",
+		ast.LockClauseStrength_LCS_FORNOKEYUPDATE: " FOR NO KEY UPDATE", ast.LockClauseStrength_LCS_FORUPDATE: " FOR UPDATE",
+	}
+	lockWaits = map[ast.LockWaitPolicy]string{ast.LockWaitPolicy_LockWaitSkip: " SKIP LOCKED", ast.LockWaitPolicy_LockWaitError: " NOWAIT"}
+)
+
+// lock translates FOR UPDATE and the like. The transaction that runs the statement takes them out again, see [sqltype.Locking].
+func (t *translator) lock(n *ast.SelectStmt, q *query, in *scope) {
 	for _, item := range n.LockingClause {
 		c := item.GetLockingClause()
-		refuseIf(c.WaitPolicy != ast.LockWaitPolicy_LockWaitBlock, "NOWAIT or SKIP LOCKED")
 		refuseIf(n.Larg != nil || n.DistinctClause != nil || n.GroupClause != nil || in.counts != counts{}, "FOR UPDATE of rows that a query has computed")
 		tables := slicesx.Map(c.LockedRels, func(n *ast.Node) *rangeVar { return in.mustTable([]string{n.GetRangeVar().Relname}) })
-		if t.locks = true; len(tables) == 0 {
+		aliases := slicesx.Map(tables, func(v *rangeVar) string { return v.alias })
+		if len(tables) == 0 {
 			tables = in.tables
 		}
 		refuseIf(slices.ContainsFunc(tables, func(v *rangeVar) bool { return v.optional }), "FOR UPDATE on the nullable side of an outer join")
+
+		q.tail += lockStrengths[c.Strength] + clause("OF", aliases...) + lockWaits[c.WaitPolicy]
+		t.locks = true
 	}
 }

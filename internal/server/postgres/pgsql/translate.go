@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
 
@@ -194,8 +195,9 @@ func (t *translator) statement(n *ast.Node) string {
 	switch n := n.Node.(type) {
 	case *ast.Node_SelectStmt:
 		q := t.closed(t.query(n.SelectStmt, nil))
-		if t.Verb, t.Columns = "SELECT", q.columns(); t.locks && t.ledger {
-			return q.sql() + " FOR UPDATE"
+		t.Verb, t.Columns = "SELECT", q.columns()
+		if t.locks && !t.ledger {
+			return sqltype.LockingOf(q.sql()).SQL
 		}
 		return q.sql()
 	case *ast.Node_InsertStmt:
