@@ -339,6 +339,31 @@ func (t *Transaction) Peek(ctx context.Context, r *Repository, sql string, args 
 	return t.read(ctx, r, sql, args)
 }
 
+// QueryBefore runs a query without the writes that came after earlier was copied from t. No replay could check its result, so the
+// transaction is then signed as the rows that it has changed. A locking clause must name only tables that those writes have not changed.
+func (t *Transaction) QueryBefore(ctx context.Context, r *Repository, earlier *Transaction, sql string, args ...any) (*sqlcontract.Rows, error) {
+	if err := t.enter(r); err != nil {
+		return nil, err
+	}
+	defer t.owner.Rest()
+	sql, err := t.lockSelected(ctx, r, sql, args)
+	if err != nil {
+		return nil, err
+	}
+	if err := t.lock(ctx, r, txlock.Read, r.ledger.Engine().ContractsIn(t.state, sql)...); err != nil {
+		return nil, err
+	}
+
+	then := *t
+	then.log = earlier.log
+	rows, err := then.read(ctx, r, sql, args)
+	if err != nil {
+		return nil, err
+	}
+	t.unsigned, t.reads, t.sawRows = sql, true, true
+	return rows, nil
+}
+
 func (t *Transaction) writes() bool { return t.open.writes || len(t.parts) > 0 }
 
 func (t *Transaction) read(ctx context.Context, r *Repository, sql string, args []any) (rows *sqlcontract.Rows, err error) {

@@ -226,7 +226,11 @@ func (s *Session) query(ctx context.Context, t Target, st Statement, args []any)
 		if err := s.tx.reserveRead(ctx, st.Text, args); err != nil {
 			return Result{}, err
 		}
-		res.Rows, err = s.tx.Query(ctx, t.Repository, cmp.Or(st.locking, st.Text), args...)
+		if st.At != nil {
+			res.Rows, err = s.tx.QueryBefore(ctx, t.Repository, &st.At.tx, cmp.Or(st.locking, st.Text), args...)
+		} else {
+			res.Rows, err = s.tx.Query(ctx, t.Repository, cmp.Or(st.locking, st.Text), args...)
+		}
 		if err == nil && s.tx.keepsReads() {
 			s.tx.reads = append(s.tx.reads, read{st.Text, args})
 		}

@@ -49,6 +49,8 @@ type Statement struct {
 	Name    string // of a savepoint
 	Restore func() // of Savepoint: each ROLLBACK TO calls it, unless it is nil
 
+	At *Snapshot // of Query: what it reads, unless that is nil
+
 	Isolation repo.Isolation // of Begin and SetTransaction, for Target.RowLocks; zero if it is not specified
 
 	message string // of SetMessage

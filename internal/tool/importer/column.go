@@ -39,6 +39,7 @@ type Column struct {
 	shift     int           // the INTEGERs of a database count units of 10^-shift, so the source gives them a decimal point
 	generator string        // the clause that generates a key, if the file declares one
 	labels    []string      // of an enum
+	typeNote  string        // applies if the column gets the type DECIMAL
 }
 
 // parsedType spares parsing the name of a type for each value.

@@ -198,6 +198,9 @@ func (t *Table) create(circles bool, rules []rule) string {
 		case c.NotNull || slices.Contains(t.Key, c.Name):
 			constraint = " NOT NULL"
 		}
+		if c.Type == "DECIMAL" {
+			constraint += c.typeNote
+		}
 		lines = append(lines, aergosql.Name(c.Name)+" "+c.Type+c.generator+t.defaultOf(c, rules)+constraint+c.check())
 	}
 	lines = append(lines, t.clauses(generatedRule, rules)...)

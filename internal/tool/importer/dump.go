@@ -24,6 +24,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/server/postgres/pgsql"
 	"github.com/aergo-git/aergo-git/internal/tool/csvfile"
 	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
 )
@@ -220,6 +221,10 @@ func (c dumpColumn) value(v cell, dolt bool, dialect int) (any, error) {
 		if f, err := strconv.ParseFloat(v.text, 64); err == nil && literalValue().MatchString(v.text) {
 			return written(f).text, nil
 		}
+	case dialect > 1 && pgsql.IsWide(c.wide):
+		if d, err := v.number(); err == nil { // NaN stays as it is
+			return pgsql.Compact(d).String(), nil
+		}
 	case dialect == 1 && c.kind == "numeric" && c.scale == 0 && strings.Contains(v.text, "."): // 1.5 and 1.50 are one number
 		return strings.TrimSuffix(strings.TrimRight(v.text, "0"), "."), nil
 	}
@@ -234,6 +239,7 @@ func (s *dumpSource) tables(ctx context.Context, d *Draft) error {
 			c := &t.Columns[i]
 			dumped := s.dumped[t.From].column(c.From)
 			c.guess, c.generator = d.newGuess(dumped.declared), dumped.generator
+			c.typeNote = typeNote(dumped.wide)
 			if len(dumped.labels) > 0 && d.Dialect > 1 {
 				c.labels = dumped.labels
 				d.note(t.Name+"."+c.Name, "is TEXT with a CHECK of its labels; unlike an enum, it sorts alphabetically")

@@ -195,7 +195,7 @@ func (x *translation) generatedColumns(t *Table, dumped *dumpTable, r *pgsql.Rel
 			clause += " NOT NULL"
 		}
 		r.Columns = append(r.Columns, column)
-		sql := aergosql.Name(column.Stored) + " " + typ.Stored().String() + " " + clause
+		sql := aergosql.Name(column.Stored) + " " + typ.Stored().String() + " " + clause + typeNote(typ)
 		rules = append(rules, rule{kind: generatedRule, name: name, table: t, sql: sql})
 	}
 	return rules

@@ -10,6 +10,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
 
@@ -38,6 +40,7 @@ type dumpColumn struct {
 	declared  sqlvalue.Type // in dialect 2
 	generator string
 	labels    []string
+	wide      pgvalue.Sized // its type, if that is a numeric with more digits than a DECIMAL
 
 	typeName   *ast.TypeName // of PostgreSQL; for a domain, its base type
 	expression *ast.Node     // its default, or the expression that generates it
@@ -48,6 +51,13 @@ func newDumpColumn(name, kind string, size []string, zoned bool) dumpColumn {
 	c := dumpColumn{name: name, kind: kind, bytes: bytesType().MatchString(kind)}
 	if len(size) == 2 {
 		c.scale, _ = strconv.Atoi(size[1]) // no number: no scale
+	}
+
+	if (kind == "numeric" || kind == "decimal") && len(size) > 0 {
+		precision, _ := strconv.Atoi(size[0]) // no number: no precision
+		if t, err := pgvalue.Numeric.With(precision, c.scale); err == nil && precision > sqlvalue.MaxPrecision {
+			c.wide = t
+		}
 	}
 
 	sql := kind + "(" + strings.Join(size, ",") + ")"
@@ -64,6 +74,14 @@ func newDumpColumn(name, kind string, size []string, zoned bool) dumpColumn {
 	c.declared = declaredType(sql)
 	c.declared.Kind = cmp.Or(c.declared.Kind, sqlvalue.Text)
 	return c
+}
+
+// typeNote returns the note by which the SQL port shows a DECIMAL column as a numeric with more digits, or "".
+func typeNote(t pgvalue.Sized) string {
+	if t.Type != pgvalue.Numeric || t.Size <= sqlvalue.MaxPrecision {
+		return ""
+	}
+	return " " + sqltext.NoteClause(sqltext.TypeNote, t.String())
 }
 
 // column returns a column, or the zero value.

@@ -106,15 +106,20 @@ func ColumnsOf(a *Result, err error) ([]Column, error) {
 	return a.Columns, nil
 }
 
+// TagOf returns the tag of a verb without the number of rows.
+func TagOf(verb string) string {
+	if verb == "INSERT" {
+		return "INSERT 0"
+	}
+	return verb
+}
+
 // ResultOf returns the result of a SELECT, INSERT, UPDATE, DELETE or CALL on the ledger.
 func (c *Client) ResultOf(verb string, columns []Column, res sqlsession.Result) (*Result, error) {
 	if c.Committed = c.Committed || res.Submitted; res.Withheld {
 		c.Warn("01000", "the action has run, but returns no rows in a transaction or a batch")
 	}
-	tag := verb
-	if verb == "INSERT" {
-		tag = "INSERT 0"
-	}
+	tag := TagOf(verb)
 	if r := res.Rows; r != nil {
 		next := func() ([]any, error) {
 			if !r.Next() {

@@ -200,7 +200,7 @@ func (d *ddl) changeType(t *Table, c *pgsql.Column, n *ast.ColumnDef) {
 			}
 		})
 	}
-	if next.Type.Is(c.Type.Type) {
+	if next.Type.Is(c.Type.Type) && !pgsql.IsWide(c.Type) && !pgsql.IsWide(next.Type) {
 		change()
 	} else {
 		d.retranslate(t, c.Name, change)

@@ -96,7 +96,7 @@ func (t *Table) original(o object, from, to int) (text string, columns []string)
 	if from >= to {
 		return "", nil
 	}
-	ed := sqltext.NewEditor("", o.Between(from, to))
+	ed := sqltext.NewEditor("", withoutPadding(o.Between(from, to)))
 	for i, token := range ed.Tokens {
 		name := unquote(ed.Val(i))
 		if digits := strings.Trim(name, "'"); token.Kind == aergosql.String && ed.Op(i+1, "::") && ed.Has(i+2, "DECIMAL") && strings.Trim(digits, "0123456789") == "" {
@@ -218,6 +218,7 @@ func (d *ddl) defaultOf(n *ast.Node, c *pgsql.Column) (sql, note string) {
 	if x.Constant && x.Value == nil {
 		return "", ""
 	}
+	checkDigits(x.Value, c)
 	sql, note = x.SQL, expressionText(d.qualify(n))
 	if x.needsPort() {
 		return "", note

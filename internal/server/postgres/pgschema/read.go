@@ -171,7 +171,7 @@ func (t *Table) readFilling(o object, c *pgsql.Column, clauses []sqltext.Clause,
 		case x.Kind == sqltext.Identity:
 			c.Always = o.Has(x.Body+1, "ALWAYS")
 		case x.Kind == sqltext.Generated && c.Generated:
-			t.Defaults[c.Name], t.generators[c.Name] = t.enclosed(o, x.Body)
+			t.Defaults[c.Name], t.generators[c.Name] = t.enclosed(o, o.generatedValue(x.Body, c.Type))
 		case x.Kind != sqltext.Default || o.Has(x.Body+1, "NULL"):
 		case constant != nil:
 			t.Defaults[c.Name] = constantText(constant, c.Type)
@@ -233,11 +233,18 @@ func (t *Table) readConstraints(o object, tables map[string]*Table) {
 
 func (t *Table) addConstraint(k Constraint) {
 	t.OnlyUTC = t.OnlyUTC || k.notes[sqltext.ZoneNote] != ""
+	if k.Kind == 'f' {
+		cascades := changesRows(k.OnDelete) || changesRows(k.OnUpdate)
+		t.References = append(t.References, pgsql.Reference{Parent: k.Parent, ParentColumns: k.ParentColumns, Cascades: cascades})
+	}
 	if t.Constraints = append(t.Constraints, k); k.Kind == 'p' || k.Kind == 'u' {
 		keys := slicesx.Map(k.Columns, func(name string) IndexKey { return IndexKey{Column: name} })
 		t.Unique[k.Name], t.Indexes = k.Columns, append(t.Indexes, Index{Name: k.Name, Unique: true, Primary: k.Kind == 'p', Keys: keys, columns: k.Columns})
 	}
 }
+
+// changesRows reports whether an action of a foreign key writes the rows that refer to the parent.
+func changesRows(action string) bool { return action != noAction && action != "RESTRICT" }
 
 // readReference reads the rest of a foreign key. It reports whether the parent exists, which a plain database does not require.
 func (k *Constraint) readReference(o object, x sqltext.Clause, tables map[string]*Table) bool {

@@ -45,6 +45,7 @@ func translateQuery(c pgsql.Catalog, query *ast.Node) (st *pgsql.Statement, zone
 	st, zoneMatters = forEveryZone(c, func(c pgsql.Catalog) (*pgsql.Statement, error) {
 		return pgsql.Translate(c, pgsql.Parsed{Node: query}, nil)
 	}, func(st *pgsql.Statement) string { return st.SQL })
+	refuseIf(st.Plan != nil, "a write in the WITH of a view")
 	refuseIf(st.UsesSession(), "a function that depends on the session or the machine in a view")
 	return st, zoneMatters
 }

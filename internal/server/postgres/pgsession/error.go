@@ -31,6 +31,9 @@ func (s *session) Explain(err error) error {
 	} else if wrong, is := errors.AsType[*sqlvalue.Error](err); is {
 		return wrong
 	}
+	if s.explainLimit(e, f) {
+		return e
+	}
 	switch {
 	case f.ID == fault.TransactionAborted:
 		e.What = "current transaction is aborted, commands ignored until end of transaction block"

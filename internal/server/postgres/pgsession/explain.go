@@ -70,6 +70,9 @@ func (s *session) planOf(q *query, args []any) ([][]any, error) {
 	if len(args) < len(q.translated.Params) {
 		return nil, pgvalue.Errorf("42P02", "there is no parameter $%d", len(q.translated.Params))
 	}
+	if q.translated.Plan != nil {
+		return nil, pgvalue.Unsupported("EXPLAIN of a write in WITH")
+	}
 	if q.translated.Local {
 		return [][]any{{"COMPUTE IN THE SESSION"}}, nil
 	}

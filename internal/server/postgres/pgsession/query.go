@@ -70,6 +70,10 @@ func (s *session) translate(q *query) error {
 	t, err := pgsql.Translate(s, p, declared)
 	if err != nil {
 		return err
+	} else if t.Plan != nil {
+		if err := s.checkPlan(t.Plan); err != nil {
+			return err
+		}
 	} else if t.Verb != "SELECT" && len(t.Reads) > 0 && s.isPlain(t.Reads[0].Schema) {
 		return pgvalue.Unsupported("this way to write a plain database")
 	} else if q.classified, err = sqlsession.Parse(t.SQL); err != nil {
@@ -116,6 +120,9 @@ func (s *session) run(q *query, cells []any) (a *pgclient.Result, written int, e
 	t := q.translated
 	if s.running.Statement, s.batch.queried = t, true; len(cells) < len(t.Params) {
 		return nil, 0, pgvalue.Errorf("42P02", "there is no parameter $%d", len(t.Params))
+	}
+	if t.Plan != nil {
+		return s.runPlan(q, cells)
 	}
 	effects := t.Effects && t.UsesSession()
 	limited := s.client.Timeouts.Statement+s.client.Timeouts.Lock > 0 // nothing ends a call that has been submitted

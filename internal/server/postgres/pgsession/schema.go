@@ -48,7 +48,7 @@ func (s *session) Alter(contract, sql string) error {
 	} else if err := c.MayAlter(contract); err != nil {
 		return err
 	}
-	s.names = nil
+	s.names, s.batch.altered = nil, true
 	return c.SQL.Alter(c.Context(), c.Target(), contract, sql)
 }
 

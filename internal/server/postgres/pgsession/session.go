@@ -60,6 +60,7 @@ type batch struct {
 	now     time.Time // see session.now
 	queried bool
 	several bool     // it has more than one statement
+	altered bool     // it has changed a schema
 	undo    []func() // see OnRollback
 	labels  []label  // see IsNewLabel
 	timing  pgschema.Timing

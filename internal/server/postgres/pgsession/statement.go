@@ -68,7 +68,7 @@ func (st *statement) Prepare(declared []uint32) (none pgclient.Signature, err er
 		return none, err
 	}
 	q.params = slicesx.Map(q.translated.Params, func(t *pgvalue.Type) uint32 { return t.OID })
-	return pgclient.Signature{Params: q.params, OnlyReads: st.GetSelectStmt() != nil && !q.translated.Effects}, nil
+	return pgclient.Signature{Params: q.params, OnlyReads: st.GetSelectStmt() != nil && !q.translated.Effects && q.translated.Plan == nil}, nil
 }
 
 // translate begins the work on the statement, and brings its query up to date.

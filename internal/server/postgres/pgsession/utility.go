@@ -73,6 +73,8 @@ func (s *session) declare(n *ast.DeclareCursorStmt, q *query, args []any) (*pgcl
 		return nil, pgvalue.Unsupported("a BINARY cursor")
 	case !hold && !s.inBlock():
 		return nil, errNoBlock("DECLARE CURSOR")
+	case q.translated.Plan != nil:
+		return nil, pgvalue.Unsupported("a write in the WITH of a cursor")
 	case q.translated.Effects && q.translated.UsesSession():
 		return nil, pgvalue.Unsupported("a function with side effects in a cursor")
 	}

@@ -57,9 +57,17 @@ type Relation struct {
 	Columns      []Column
 	Key          []string            // the columns of its primary key
 	Unique       map[string][]string // the columns of its primary key and UNIQUE constraints, by the constraint's name
+	References   []Reference
 	View         bool
 	OnlyUTC      bool // its query or one of its checks would differ in another time zone
 	Local        bool // it is in the session's own database, and not in the ledger
+}
+
+// Reference is a foreign key to a table of the same schema.
+type Reference struct {
+	Parent        string
+	ParentColumns []string
+	Cascades      bool // deleting or updating the parent can change the rows that refer to it
 }
 
 // Column is a column of a relation or of a result.

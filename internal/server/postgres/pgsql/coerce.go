@@ -131,6 +131,8 @@ func (t *translator) assign(e *expr, c *Column) *expr {
 	switch {
 	case !converts(scalar(e).Type, to.Type, sqlvalue.Assignment):
 		panic(errorf("42804", "column %q is of type %s but expression is of type %s", c.Name, to.SQL, e.SQL))
+	case IsWide(to):
+		return t.compacted(t.convert(e, to, false))
 	case t.stored != "" || e.constant || e.hole != nil:
 	case to.Type == pgvalue.Int8 && strings.HasPrefix(e.sql, "pg_int8(") && len(e.args) == 2: // the column refuses an overflow, also in dialect 1
 		return t.node(to, strings.TrimPrefix(e.sql, "pg_int8"), e.args...)

@@ -74,6 +74,7 @@ type commonTable struct {
 	alias   string
 	columns []Column // nil until they are known
 	uses    int
+	part    *part // nil unless its WITH has writes
 }
 
 func (in *scope) commonTable(name string) *commonTable {
@@ -102,13 +103,36 @@ func (c *commonTable) setColumns(columns []Column) {
 
 // with translates a WITH clause, which may be nil, and returns the scope that has its tables.
 func (t *translator) with(n *ast.WithClause, outer *scope) (string, *scope) {
-	if n == nil {
+	if n == nil || n == t.top.clause {
 		return "", outer
 	}
+	refuseIf(hasWrites(n), "a write in a WITH that is not at the top level")
+	tables, in := t.commonTables(n, outer)
+	keyword := "WITH "
+	if n.Recursive {
+		keyword = "WITH RECURSIVE "
+	}
+	return keyword + commas(slicesx.Map(tables, func(c *commonTable) string {
+		effects := t.effects
+		sql := t.define(c, n.Recursive, in)
+		in.with[c.Ctename] = c
+		return definition(c.alias, sql, t.effects > effects)
+	})) + " ", in
+}
+
+// definition writes one table of a WITH.
+func definition(alias, query string, once bool) string {
+	if once {
+		return alias + " AS MATERIALIZED (" + query + ")"
+	}
+	return alias + " AS (" + query + ")"
+}
+
+// commonTables returns the tables of a WITH clause, and the scope for them. That has them already only if the clause is recursive.
+func (t *translator) commonTables(n *ast.WithClause, outer *scope) ([]*commonTable, *scope) {
 	all := map[string]*commonTable{}
 	tables := slicesx.Map(n.Ctes, func(n *ast.Node) *commonTable {
 		c := &commonTable{CommonTableExpr: n.GetCommonTableExpr(), alias: t.alias("pg_with")}
-		refuseIf(c.Ctequery.GetSelectStmt() == nil, Feature(c.Ctequery)+" in WITH")
 		refuseIf(c.SearchClause != nil || c.CycleClause != nil, "SEARCH or CYCLE")
 		if all[c.Ctename] != nil {
 			panic(errorf("42712", "WITH query name %q specified more than once", c.Ctename))
@@ -116,18 +140,10 @@ func (t *translator) with(n *ast.WithClause, outer *scope) (string, *scope) {
 		all[c.Ctename] = c
 		return c
 	})
-	in, keyword := &scope{outer: outer, with: map[string]*commonTable{}}, "WITH "
 	if n.Recursive {
-		in.with, keyword = all, "WITH RECURSIVE "
+		return tables, &scope{outer: outer, with: all}
 	}
-	return keyword + commas(slicesx.Map(tables, func(c *commonTable) string {
-		effects := t.effects
-		sql := t.define(c, n.Recursive, in)
-		if in.with[c.Ctename] = c; t.effects > effects {
-			return c.alias + " AS MATERIALIZED (" + sql + ")"
-		}
-		return c.alias + " AS (" + sql + ")"
-	})) + " ", in
+	return tables, &scope{outer: outer, with: map[string]*commonTable{}}
 }
 
 // define translates the query of a common table.

@@ -65,7 +65,7 @@ func (c *Column) read(sql string) string {
 	if c.Loose {
 		return "CAST(" + sql + " AS TEXT)"
 	}
-	return sql
+	return padded(sql, c.Type)
 }
 
 // asParameter gives an argument without a type that of a routine's parameter. The routine checks the others.

@@ -58,6 +58,9 @@ func (t *translator) relation(n *ast.RangeVar) *Relation {
 func (t *translator) table(n *ast.RangeVar, in *scope) source {
 	revision, past := t.revisions[n.Location]
 	if c := in.commonTable(n.Relname); c != nil && n.Schemaname == "" && !past {
+		if c.part != nil {
+			t.readPart(c)
+		}
 		s := t.rangeOf(c.read(), n.Alias, in)
 		s.sql = c.alias + " AS " + s.sql
 		return s

@@ -136,7 +136,7 @@ func (t *translator) operands(op string, a, b *expr) (_, _ *expr) {
 	if as == nil {
 		panic(errorf("42883", "operator does not exist: %s %s %s", a.SQL, op, b.SQL))
 	}
-	if a, b = t.coerce(a, as), t.coerce(b, as); isOrdering(op) || hasForms(as) {
+	if a, b = unpadded(t.coerce(a, as)), unpadded(t.coerce(b, as)); isOrdering(op) || hasForms(as) {
 		return t.sortKey(a), t.sortKey(b)
 	}
 	return a, b
@@ -165,7 +165,7 @@ func (t *translator) nullIf(a, b *expr) *expr {
 		typ = a.Sized
 	}
 	refuseIf(hasForms(a.Type) || (a.Category == pgvalue.Moments || x.Type == pgvalue.Bpchar) && a.Type != x.Type, "NULLIF of "+a.SQL+" and "+b.SQL)
-	return t.node(typ, "nullif("+x.sql+", "+y.sql+")", x, y)
+	return t.node(typ, padded("nullif("+x.sql+", "+y.sql+")", typ), x, y)
 }
 
 func (t *translator) between(op string, e *expr, bounds []*expr) *expr {

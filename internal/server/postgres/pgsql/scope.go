@@ -238,6 +238,9 @@ func (t *translator) use(e *expr, in *scope) *expr {
 	}
 	short := *e
 	short.sql = e.column.read(e.column.sql())
+	if strings.HasPrefix(t.stored, "index ") { // ON CONFLICT must find the index by its SQL, whichever release has made it
+		return unpadded(&short)
+	}
 	return &short
 }
 

@@ -223,7 +223,7 @@ func (t *translator) sortKeys(list []*ast.Node, q *query, in *scope) []sortKey {
 // orderBy writes the clause. It gives the columns of q, which may be nil, by their numbers. NULLS is left out where it can be, because it keeps SQLite from using an index.
 func (t *translator) orderBy(keys []sortKey, q *query) string {
 	return clause("ORDER BY", slicesx.Map(keys, func(k sortKey) string {
-		sql := term(t.sortKey(k.expr))
+		sql := term(t.sortKey(unpadded(k.expr)))
 		if at := slices.Index(sqlOf(cmp.Or(q, &query{}).exprs), sql); at >= 0 {
 			sql = strconv.Itoa(at + 1)
 		}

@@ -33,6 +33,7 @@ type hole struct {
 type conversion struct {
 	to       pgvalue.Sized
 	explicit bool
+	compacts bool // translator.compacted follows
 }
 
 // holeMark stands before and after the number of a hole in the SQL. No statement has this byte.
@@ -46,7 +47,7 @@ var errNoTemplate = errors.New("the translation depends on the value of a litera
 // NewTemplate returns the template for a statement that is a whole script with this shape, or nil if there is none. translated is the
 // result of Translate. A write has a template only if that keeps none of its values, which may be erased later.
 func NewTemplate(c Catalog, p Parsed, declared []*pgvalue.Type, shape Shape, translated *Statement) *Template {
-	if translated.Local || translated.UsesSession() || len(p.revisions) > 0 {
+	if translated.Plan != nil || translated.Local || translated.UsesSession() || len(p.revisions) > 0 {
 		return nil
 	}
 	m := &Template{fixed: map[int]string{}}
@@ -136,6 +137,9 @@ func (t *translator) fill(h *hole, shape Shape) *expr {
 	e := shape.literals[h.literal].value()
 	for _, c := range h.conversions {
 		e = t.convert(e, c.to, c.explicit)
+		if c.compacts {
+			e = t.compacted(e)
+		}
 	}
 	if !e.constant || !e.Is(h.typ) {
 		check(errNoTemplate)
@@ -152,7 +156,7 @@ func (t *translator) newHole(literal int, typ pgvalue.Sized, conversions []conve
 
 // convertHole records a conversion.
 func (t *translator) convertHole(h *hole, to pgvalue.Sized, explicit bool) *expr {
-	return t.newHole(h.literal, to, append(slices.Clip(h.conversions), conversion{to, explicit}))
+	return t.newHole(h.literal, to, append(slices.Clip(h.conversions), conversion{to: to, explicit: explicit}))
 }
 
 // openLiterals returns the constants of a statement that become holes, with their indexes in the shape. These are the values of a write or a call,

@@ -30,6 +30,8 @@ type Statement struct {
 	// Distinct is the number of values after Columns that identify a written row. If two rows have the same, the statement must be undone, and
 	// fail with ErrAffectedTwice.
 	Distinct int
+	// Plan is set if the statement has writes inside WITH. Then it has no SQL, and its steps run in its place.
+	Plan *Plan
 
 	args     []int         // for ?1, ?2, …: the index in Params
 	literals []any         // the further arguments, see Template.UseArguments
@@ -84,6 +86,8 @@ type translator struct {
 	catalog   Catalog
 	revisions map[int32]string
 	stored    string // the place of an expression that a contract stores, or ""
+
+	top topWith // zero unless the statement has writes inside WITH
 
 	open  map[*ast.A_Const]int // see openLiterals; nil unless it makes a Template
 	holes []*hole
@@ -178,34 +182,41 @@ func Translate(c Catalog, p Parsed, declared []*pgvalue.Type) (s *Statement, err
 
 func (t *translator) translate(p Parsed, declared []*pgvalue.Type) *Statement {
 	t.Params, t.revisions, t.spend = slices.Clone(declared), p.revisions, p.spend
-	t.numberArguments(t.statement(p.Node))
+	if with := withOf(p.Node); hasWrites(with) {
+		t.Statement = t.statementWithWrites(p.Node, with)
+	} else {
+		t.numberArguments(t.statement(p.Node))
+		t.Local = t.isLocal()
+	}
 	if t.pasts < len(t.revisions) {
 		check(errMisplacedAsOf)
 	}
 	if i := slices.Index(t.Params, nil); i >= 0 {
 		panic(errorf("42P18", "could not determine data type of parameter $%d", i+1))
 	}
-	refuseIf(t.ledger && slices.ContainsFunc(t.Reads, func(r *Relation) bool { return r.Local }), "a statement on both system catalogs and tables")
 	check(t.folding)
-	t.Local, t.Effects = !t.ledger, t.effects > 0
+	t.Effects = t.effects > 0
 	return new(t.Statement)
 }
 
+// isLocal reports whether the session's own database can run what has been translated.
+func (t *translator) isLocal() bool {
+	refuseIf(t.ledger && slices.ContainsFunc(t.Reads, func(r *Relation) bool { return r.Local }), "a statement on both system catalogs and tables")
+	return !t.ledger
+}
+
 func (t *translator) statement(n *ast.Node) string {
+	if w := t.write(n); w != nil {
+		return w.statement()
+	}
 	switch n := n.Node.(type) {
 	case *ast.Node_SelectStmt:
-		q := t.closed(t.query(n.SelectStmt, nil))
+		q := t.closed(t.query(n.SelectStmt, t.top.scope))
 		t.Verb, t.Columns = "SELECT", q.columns()
 		if t.locks && !t.ledger {
 			return sqltype.LockingOf(q.sql()).SQL
 		}
 		return q.sql()
-	case *ast.Node_InsertStmt:
-		return t.insert(n.InsertStmt)
-	case *ast.Node_UpdateStmt:
-		return t.update(n.UpdateStmt)
-	case *ast.Node_DeleteStmt:
-		return t.delete(n.DeleteStmt)
 	case *ast.Node_CallStmt:
 		return t.action(n.CallStmt.Funccall)
 	}
@@ -213,8 +224,8 @@ func (t *translator) statement(n *ast.Node) string {
 }
 
 // numberArguments sets SQL. It numbers the parameters without gaps, because the ledger refuses an unused argument.
-func (t *translator) numberArguments(sql string) {
-	if t.SQL = sql; len(t.Params) == 0 {
+func (s *Statement) numberArguments(sql string) {
+	if s.SQL = sql; len(s.Params) == 0 {
 		return
 	}
 	var out strings.Builder
@@ -225,13 +236,13 @@ func (t *translator) numberArguments(sql string) {
 		}
 		n := must(strconv.Atoi(sql[token.Start+1 : token.End]))
 		if numbers[n] == 0 {
-			t.args = append(t.args, n-1)
-			numbers[n] = len(t.args)
+			s.args = append(s.args, n-1)
+			numbers[n] = len(s.args)
 		}
 		out.WriteString(sql[at:token.Start+1] + strconv.Itoa(numbers[n]))
 		at = token.End
 	}
-	t.SQL = out.String() + sql[at:]
+	s.SQL = out.String() + sql[at:]
 }
 
 // Expression is a translated expression of a table's definition.

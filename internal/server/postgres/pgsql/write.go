@@ -16,13 +16,80 @@ type target struct {
 	with string
 }
 
+// write is a translated INSERT, UPDATE or DELETE in its clauses.
+type write struct {
+	target
+	verb string
+
+	columns   []*Column  // that get the values of rows or source
+	rows      [][]string // of VALUES, or the one of SET
+	source    string     // what an INSERT without rows has in their place
+	overrides bool
+	upsert    string
+	assigned  []*Column // that it changes in stored rows
+
+	from  []string
+	where string
+
+	returned  []string
+	lateReads []*Relation // those of ON CONFLICT and RETURNING
+}
+
+// statement returns the SQL of the write.
+func (w write) statement() string {
+	returning := clause("RETURNING", w.returned...)
+	switch w.verb {
+	case "INSERT":
+		return w.with + "INSERT INTO " + w.sql() + " " + w.newRows() + w.upsert + returning
+	case "UPDATE":
+		return w.with + "UPDATE " + w.sql() + setClause(w.columns, w.rows[0]) + clause("FROM", w.from...) + w.where + returning
+	}
+	return w.with + "DELETE FROM " + w.sql() + w.where + returning
+}
+
+// newRows returns what follows the table of an INSERT.
+func (w write) newRows() string {
+	sql := w.source
+	if w.rows != nil {
+		sql = "VALUES " + commas(slicesx.Map(w.rows, func(row []string) string { return "(" + commas(row) + ")" }))
+	}
+	if w.overrides {
+		sql = "OVERRIDING SYSTEM VALUE " + sql
+	}
+	if len(w.columns) > 0 {
+		sql = "(" + commas(slicesx.Map(w.columns, (*Column).sql)) + ") " + sql
+	}
+	return sql
+}
+
+func setClause(columns []*Column, values []string) string {
+	list := make([]string, len(columns))
+	for i, c := range columns {
+		list[i] = c.sql() + " = " + values[i]
+	}
+	return clause("SET", list...)
+}
+
+// write translates an INSERT, UPDATE or DELETE. It returns nil for any other statement.
+func (t *translator) write(n *ast.Node) *write {
+	switch n := n.Node.(type) {
+	case *ast.Node_InsertStmt:
+		return t.insert(n.InsertStmt)
+	case *ast.Node_UpdateStmt:
+		return t.update(n.UpdateStmt)
+	case *ast.Node_DeleteStmt:
+		return t.delete(n.DeleteStmt)
+	}
+	return nil
+}
+
 // target begins a write. The table keeps its own name in the translation, because SQLite's RETURNING knows no alias.
 func (t *translator) target(verb string, n *ast.RangeVar, with *ast.WithClause) target {
 	w := target{Relation: t.relation(n), in: &scope{}}
 	refuseIf(w.Local, "writing a system catalog")
 	refuseIf(w.OnlyUTC && verb != "DELETE" && t.catalog.Zone() != "", "a check that depends on the time zone, outside of UTC,")
 	t.Verb, w.own = verb, t.rangeOf(w.Relation, n.Alias, w.in)
-	w.with, w.in.outer = t.with(with, nil)
+	w.with, w.in.outer = t.with(with, t.top.scope)
 	w.in.add(w.own)
 	return w
 }
@@ -69,28 +136,34 @@ func (t *translator) store(e *expr, c *Column, overrides bool) *expr {
 	return t.assign(e, c)
 }
 
-func (t *translator) insert(n *ast.InsertStmt) string {
-	w, rows := t.target("INSERT", n.Relation, n.WithClause), n.SelectStmt.GetSelectStmt()
+func (t *translator) insert(n *ast.InsertStmt) *write {
+	w, rows := &write{target: t.target("INSERT", n.Relation, n.WithClause), verb: "INSERT"}, n.SelectStmt.GetSelectStmt()
 	refuseIf(n.Override == ast.OverridingKind_OVERRIDING_USER_VALUE, "OVERRIDING USER VALUE")
-	overrides := n.Override == ast.OverridingKind_OVERRIDING_SYSTEM_VALUE
-	var columns []*Column
-	var sql string
+	w.overrides = n.Override == ast.OverridingKind_OVERRIDING_SYSTEM_VALUE
 	if rows == nil || rows.ValuesLists != nil && rows.SortClause == nil && rows.LimitCount == nil && rows.LimitOffset == nil && rows.WithClause == nil {
-		columns, sql = t.insertValues(w, n, overrides)
+		t.insertValues(w, n)
 	} else {
-		columns, sql = t.insertQuery(w, n, overrides)
+		w.columns, w.source = t.insertQuery(w.target, n, w.overrides)
 	}
-	if overrides {
-		sql = "OVERRIDING SYSTEM VALUE " + sql
+
+	t.onConflict(n.OnConflictClause, w)
+	t.returning(n.ReturningClause, w)
+	isOneRow := rows == nil || len(rows.ValuesLists) == 1
+	if w.assigned != nil && !isOneRow {
+		key := w.keyColumns()
+		w.returned, t.Distinct = append(w.returned, slicesx.Map(key, (*Column).sql)...), len(key)
 	}
-	if len(columns) > 0 {
-		sql = "(" + commas(slicesx.Map(columns, (*Column).sql)) + ") " + sql
+	return w
+}
+
+// keyColumns returns the columns that identify a row.
+func (w target) keyColumns() (key []*Column) {
+	for i, c := range w.Columns {
+		if slices.Contains(w.Key, c.Name) || len(w.Key) == 0 && c.Hidden {
+			key = append(key, &w.Columns[i])
+		}
 	}
-	upsert, identity := t.onConflict(n.OnConflictClause, w)
-	if rows == nil || len(rows.ValuesLists) == 1 {
-		identity = nil
-	}
-	return w.with + "INSERT INTO " + w.sql() + " " + sql + upsert + t.returning(n.ReturningClause, w, identity...)
+	return key
 }
 
 // inserted returns the columns that get so many values, and after them the others whose default the statement must supply.
@@ -118,28 +191,29 @@ func (w target) inserted(list []*ast.Node, values int) (columns []*Column) {
 	return columns
 }
 
-func (t *translator) insertValues(w target, n *ast.InsertStmt, overrides bool) (columns []*Column, sql string) {
+func (t *translator) insertValues(w *write, n *ast.InsertStmt) {
 	rows := slicesx.Map(n.SelectStmt.GetSelectStmt().GetValuesLists(), func(n *ast.Node) []*ast.Node { return n.GetList().Items })
 	if len(rows) == 0 {
 		rows = append(rows, nil)
 	}
 	columns, in := w.inserted(n.Cols, len(rows[0])), &scope{outer: w.in.outer, clause: "VALUES"}
 	if len(columns) == 0 {
-		return nil, "DEFAULT VALUES"
+		w.source = "DEFAULT VALUES"
+		return
 	}
-	lists := slicesx.Map(rows, func(row []*ast.Node) string {
+	w.rows = slicesx.Map(rows, func(row []*ast.Node) []string {
 		if len(row) != len(rows[0]) {
 			panic(errValuesLength)
 		}
 		var values []string
 		for i, n := range slices.Concat(row, make([]*ast.Node, len(columns)-len(row))) {
-			if value := t.value(n, columns[i], in, overrides); !columns[i].Generated {
+			if value := t.value(n, columns[i], in, w.overrides); !columns[i].Generated {
 				values = append(values, value)
 			}
 		}
-		return "(" + commas(values) + ")"
+		return values
 	})
-	return slices.DeleteFunc(columns, func(c *Column) bool { return c.Generated }), "VALUES " + commas(lists)
+	w.columns = slices.DeleteFunc(columns, func(c *Column) bool { return c.Generated })
 }
 
 func (t *translator) insertQuery(w target, n *ast.InsertStmt, overrides bool) (columns []*Column, sql string) {
@@ -155,28 +229,26 @@ func (t *translator) insertQuery(w target, n *ast.InsertStmt, overrides bool) (c
 	return columns, q.sql()
 }
 
-// onConflict translates the clause, which may be nil. For DO UPDATE it also returns what identifies a written row.
-func (t *translator) onConflict(n *ast.OnConflictClause, w target) (sql string, identity []string) {
+// onConflict translates the clause, which may be nil.
+func (t *translator) onConflict(n *ast.OnConflictClause, w *write) {
 	if n == nil {
-		return "", nil
-	} else if sql = " ON CONFLICT"; n.Infer != nil {
-		sql += t.conflictTarget(n.Infer, w)
+		return
+	} else if w.upsert = " ON CONFLICT"; n.Infer != nil {
+		w.upsert += t.conflictTarget(n.Infer, w.target)
 	}
 	if n.Action == ast.OnConflictAction_ONCONFLICT_NOTHING {
-		return sql + " DO NOTHING", nil
+		w.upsert += " DO NOTHING"
+		return
 	} else if n.Infer == nil {
 		panic(errorf("42601", "ON CONFLICT DO UPDATE requires inference specification or constraint name"))
 	}
+
 	in, reads := &scope{outer: w.in.outer, namespace: w.own.namespace}, len(t.Reads)
-	in.add(t.rangeWith(w.Relation, &ast.Alias{Aliasname: "excluded"}, in, "", func(_ int, c *Column) string { return "excluded." + c.sql() }))
-	sql += " DO UPDATE" + t.assignments(n.TargetList, w, in) + t.where(n.WhereClause, in)
-	refuseIf(t.readSince(reads, w), "a subquery on the written table in ON CONFLICT")
-	for _, c := range w.Columns {
-		if slices.Contains(w.Key, c.Name) || len(w.Key) == 0 && c.Hidden {
-			identity = append(identity, c.sql())
-		}
-	}
-	return sql, identity
+	in.add(t.rangeWith(w.Relation, &ast.Alias{Aliasname: "excluded"}, in, "", func(_ int, c *Column) string { return padded("excluded."+c.sql(), c.Type) }))
+	columns, values := t.assignments(n.TargetList, w.target, in)
+	w.upsert += " DO UPDATE" + setClause(columns, values) + t.where(n.WhereClause, in)
+	refuseIf(t.readSince(reads, w.target), "a subquery on the written table in ON CONFLICT")
+	w.assigned, w.lateReads = columns, slices.Clone(t.Reads[reads:])
 }
 
 // conflictTarget names an index, by the SQL with which that was declared.
@@ -200,21 +272,21 @@ func (t *translator) conflictTarget(n *ast.InferClause, w target) string {
 }
 
 // assignments translates a SET clause.
-func (t *translator) assignments(list []*ast.Node, w target, in *scope) string {
+func (t *translator) assignments(list []*ast.Node, w target, in *scope) (columns []*Column, values []string) {
 	defer in.during("UPDATE")()
 	seen := map[*Column]bool{}
 	var row []*expr // of a subquery for several columns
-	return clause("SET", slicesx.Map(list, func(n *ast.Node) string {
+	values = slicesx.Map(list, func(n *ast.Node) string {
 		c, value := w.column(n), n.GetResTarget().Val
 		if seen[c] {
 			panic(errorf("42601", "multiple assignments to same column %q", c.Name))
 		}
-		seen[c] = true
+		seen[c], columns = true, append(columns, c)
 		several := value.GetMultiAssignRef()
 		if several == nil {
-			return c.sql() + " = " + t.value(value, c, in, false)
+			return t.value(value, c, in, false)
 		} else if values := several.Source.GetRowExpr().GetArgs(); len(values) == int(several.Ncolumns) {
-			return c.sql() + " = " + t.value(values[several.Colno-1], c, in, false)
+			return t.value(values[several.Colno-1], c, in, false)
 		} else if several.Colno == 1 {
 			refuseIf(several.Source.GetRowExpr() == nil && several.Source.GetSubLink() == nil, "this source for several columns")
 			row = t.rowOperand(several.Source, in).members()
@@ -222,8 +294,9 @@ func (t *translator) assignments(list []*ast.Node, w target, in *scope) string {
 		if len(row) != int(several.Ncolumns) {
 			panic(errorf("42601", "number of columns does not match number of values"))
 		}
-		return c.sql() + " = " + t.store(row[several.Colno-1], c, false).sql
-	})...)
+		return t.store(row[several.Colno-1], c, false).sql
+	})
+	return columns, values
 }
 
 // others translates the further tables of an UPDATE or DELETE, which cannot see the written one.
@@ -236,42 +309,46 @@ func (t *translator) others(list []*ast.Node, w target) []string {
 	return from
 }
 
-func (t *translator) update(n *ast.UpdateStmt) string {
-	w := t.target("UPDATE", n.Relation, n.WithClause)
-	from := t.others(n.FromClause, w)
-	where, returning := t.where(n.WhereClause, w.in), t.returning(n.ReturningClause, w)
+func (t *translator) update(n *ast.UpdateStmt) *write {
+	w := &write{target: t.target("UPDATE", n.Relation, n.WithClause), verb: "UPDATE"}
+	w.from = t.others(n.FromClause, w.target)
+	w.where = t.where(n.WhereClause, w.in)
+	t.returning(n.ReturningClause, w)
+
 	reads := len(t.Reads)
 	if n.WithClause != nil {
 		reads = 1
 	}
-	set := t.assignments(n.TargetList, w, w.in)
-	if len(from) == 0 && t.readSince(reads, w) { // only with FROM does SQLite compute all values before it writes any
-		from = []string{"(SELECT 1 AS pg_0) AS " + t.alias("pg_query")}
+	columns, values := t.assignments(n.TargetList, w.target, w.in)
+	w.columns, w.assigned, w.rows = columns, columns, [][]string{values}
+	if len(w.from) == 0 && t.readSince(reads, w.target) { // only with FROM does SQLite compute all values before it writes any
+		w.from = []string{"(SELECT 1 AS pg_0) AS " + t.alias("pg_query")}
 	}
-	return w.with + "UPDATE " + w.sql() + set + clause("FROM", from...) + where + returning
+	return w
 }
 
-func (t *translator) delete(n *ast.DeleteStmt) string {
-	w := t.target("DELETE", n.Relation, n.WithClause)
-	using := t.others(n.UsingClause, w)
-	where := t.where(n.WhereClause, w.in)
+func (t *translator) delete(n *ast.DeleteStmt) *write {
+	w := &write{target: t.target("DELETE", n.Relation, n.WithClause), verb: "DELETE"}
+	using := t.others(n.UsingClause, w.target)
+	w.where = t.where(n.WhereClause, w.in)
 	if len(using) > 0 {
-		where = " WHERE EXISTS (SELECT 1" + clause("FROM", using...) + where + ")"
+		w.where = " WHERE EXISTS (SELECT 1" + clause("FROM", using...) + w.where + ")"
 	}
-	return w.with + "DELETE FROM " + w.sql() + where + t.returning(n.ReturningClause, w)
+	t.returning(n.ReturningClause, w)
+	return w
 }
 
-// returning translates the clause, which may be nil. identity has the values for Statement.Distinct.
-func (t *translator) returning(n *ast.ReturningClause, w target, identity ...string) string {
-	if t.Distinct = len(identity); n == nil {
-		return clause("RETURNING", identity...)
+// returning translates the clause, which may be nil.
+func (t *translator) returning(n *ast.ReturningClause, w *write) {
+	if n == nil {
+		return
 	}
 	defer w.in.during("RETURNING")()
 	refs, reads := len(t.refs), len(t.Reads)
 	q := t.closed(t.targets(n.Exprs, w.in))
 	refuseIf(n.Options != nil, "RETURNING WITH")
 	refuseIf(t.reads(refs, w.in.tables[1:]), "a column of another table in RETURNING")
-	refuseIf(t.readSince(reads, w), "a subquery on the written table in RETURNING")
+	refuseIf(t.readSince(reads, w.target), "a subquery on the written table in RETURNING")
 	t.Columns = q.columns()
-	return clause("RETURNING", append(sqlOf(q.exprs), identity...)...)
+	w.returned, w.lateReads = sqlOf(q.exprs), append(w.lateReads, t.Reads[reads:]...)
 }

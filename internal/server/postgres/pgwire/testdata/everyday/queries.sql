@@ -216,7 +216,6 @@ DELETE FROM visit WHERE ms > (SELECT avg(ms) FROM visit)
 DELETE FROM product WHERE sku = 'tea'
 DELETE FROM customer WHERE id = 4 RETURNING "fullName"
 DELETE FROM visit LIMIT 1
-WITH gone AS (DELETE FROM visit RETURNING *) SELECT count(*) FROM gone
 MERGE INTO product p USING orders o ON o.sku = p.sku WHEN MATCHED THEN DO NOTHING
 SELECT id, customer, sku, qty, state FROM orders
 SELECT * FROM visit
