@@ -92,6 +92,26 @@ func smallDump(statements string) []byte {
 	return []byte("--\n-- PostgreSQL database dump\n--\n" + statements + "\n-- PostgreSQL database dump complete\n")
 }
 
+func TestADumpKeepsWideNumerics(t *testing.T) {
+	zeros := strings.Repeat("0", 30)
+	f, err := openBytes(t, smallDump("CREATE TABLE public.t (id integer NOT NULL, amount numeric(65,30), twice numeric(65,30) GENERATED ALWAYS AS ((amount * (2)::numeric)) STORED);\n"+
+		"COPY public.t (id, amount) FROM stdin;\n1\t1."+zeros+"\n2\t5000000000."+zeros+"\n\\.\n"), Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, o := books(t)
+	if _, err := f.Load(t.Context(), r, o); err != nil {
+		t.Fatal(err)
+	}
+
+	if source := f.Draft.Source(); strings.Count(source, "POSTGRESQL TYPE 'numeric(65,30)'") != 2 {
+		t.Errorf("the contract lacks the types:\n%s", source)
+	}
+	if got, want := query(t, r, "SELECT amount, twice FROM t ORDER BY id"), "1."+zeros+" 2."+zeros+"|5000000000 10000000000"; got != want {
+		t.Errorf("the rows are %s, want %s", got, want)
+	}
+}
+
 const chain = `CREATE TABLE public.t (id integer NOT NULL, next integer, n integer DEFAULT 1, CONSTRAINT positive CHECK ((n > 0)));
 COPY public.t (id, next, n) FROM stdin;
 1	1	5

@@ -30,7 +30,8 @@ func (s *session) explainLimit(e *pgclient.Error, f *fault.Error) bool {
 		e.State, e.Hint = "0A000", "The digits before and after the point count together. Round the value to fewer places."
 	case fault.TransactionLimit:
 		limit = strings.TrimPrefix(f.What, "a limit is exceeded: ")
-		if strings.HasPrefix(limit, "the returned rows") {
+		isAlone := s.running.target() != nil && !s.client.SQL.InTransaction()
+		if isAlone && strings.HasPrefix(limit, "the returned rows") {
 			limit, e.Hint = "outside a transaction, RETURNING can give at most 64 KiB", "Run the statement between BEGIN and COMMIT."
 		}
 	case fault.OutOfGas, fault.ChangesTooLarge:
@@ -39,10 +40,7 @@ func (s *session) explainLimit(e *pgclient.Error, f *fault.Error) bool {
 		}
 		limit, e.Hint = limitsOfDeploy[f.ID], "A change of a table converts or checks all its rows at once. Add a new column or table, and fill it in several steps."
 	case fault.ContractTooLarge:
-		limit = f.What
-		if place, is := errors.AsType[*aergosql.Place](f); is { // the excerpt shows the translation, which the client has never seen
-			limit = place.What
-		}
+		limit, e.Hint = limitOfCompiler(f), strings.ReplaceAll(e.Hint, "the contract", "the schema")
 		if s.running.Statement != nil {
 			e.State = "0A000"
 		}
@@ -98,6 +96,18 @@ func (s *session) numericColumnIn(text string) string {
 		}
 	}
 	return ""
+}
+
+// limitOfCompiler returns the compiler's message without its excerpt of the translation, which the client has never seen.
+func limitOfCompiler(f *fault.Error) string {
+	limit, _, _ := strings.Cut(f.What, "\n")
+	if place, is := errors.AsType[*aergosql.Place](f); is {
+		limit = place.What
+	}
+	if strings.HasSuffix(limit, "open parentheses") {
+		return limit + ", where each operator in a chain counts as one"
+	}
+	return limit
 }
 
 // limitOfQuery returns the limit that a message of SQLite is about, or "".

@@ -55,13 +55,16 @@ func applicationPort(t testing.TB) (*repo.Repository, string) {
 	return applicationPortOf(t, succeeds(keys.New(nil)))
 }
 
-func applicationPortOf(t testing.TB, key crypto.Signer) (*repo.Repository, string) {
-	return applicationPortBehind(t, gateway.New(gateway.Options{}), key)
+func applicationPortOf(t testing.TB, key crypto.Signer, edits ...func(*pgwire.User)) (*repo.Repository, string) {
+	return applicationPortBehind(t, gateway.New(gateway.Options{}), key, edits...)
 }
 
-func applicationPortBehind(t testing.TB, g *gateway.Gateway, key crypto.Signer) (*repo.Repository, string) {
+func applicationPortBehind(t testing.TB, g *gateway.Gateway, key crypto.Signer, edits ...func(*pgwire.User)) (*repo.Repository, string) {
 	r, listener := succeeds(repo.Init(t.TempDir(), key, repo.Options{})), succeeds(net.Listen("tcp", "localhost:0"))
 	user := pgwire.User{Login: succeeds(token.NewLogin("secret")), Key: key, May: token.Token{Calls: []string{token.All}}.May, Schema: "public"}
+	for _, edit := range edits {
+		edit(&user)
+	}
 	server := pgwire.New(pgwire.Options{
 		Gateway: g, Ledger: gateway.Ledger{Repository: r, Producer: key}, Name: "ledger",
 		Log: slog.New(slog.NewTextHandler(t.Output(), nil)), User: func(string) (pgwire.User, bool, error) { return user, true, nil },
