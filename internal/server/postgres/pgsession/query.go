@@ -70,10 +70,6 @@ func (s *session) translate(q *query) error {
 	t, err := pgsql.Translate(s, p, declared)
 	if err != nil {
 		return err
-	} else if t.Plan != nil {
-		if err := s.checkPlan(t.Plan); err != nil {
-			return err
-		}
 	} else if t.Verb != "SELECT" && len(t.Reads) > 0 && s.isPlain(t.Reads[0].Schema) {
 		return pgvalue.Unsupported("this way to write a plain database")
 	} else if q.classified, err = sqlsession.Parse(t.SQL); err != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// checkPlan refuses the plan for writes inside WITH if it cannot know what its steps change.
+// checkPlan refuses the plan for writes inside WITH if it cannot know what its steps change, or if a merge could not check them.
 func (s *session) checkPlan(plan *pgsql.Plan) error {
 	n, err := s.namespace()
 	if err != nil {
@@ -26,6 +26,13 @@ func (s *session) checkPlan(plan *pgsql.Plan) error {
 		if c != nil && slices.ContainsFunc(c.Schema, func(o sqlcontract.Object) bool { return o.Type == "trigger" }) {
 			return pgvalue.Unsupported("a write in WITH on a contract with triggers")
 		}
+
+		// Only signed row changes tell a merge that the selected values are out of date.
+		refusesRows := c != nil && slices.ContainsFunc(c.Tables, func(t *sqlcontract.Table) bool { return sqlcontract.RefusesRowChanges(c, t) != "" })
+		if plan.WritesSelected() && (refusesRows || n.access.Restricts(name)) {
+			return pgclient.NewError("0A000", "a write that depends on a table which another part of the statement writes is not supported in schema "+name,
+				"Its contract or its read rules forbid row changes. Pass the values with RETURNING, or run the writes one after another.")
+		}
 	}
 	return nil
 }
@@ -33,6 +40,9 @@ func (s *session) checkPlan(plan *pgsql.Plan) error {
 // runPlan is run for a statement with writes inside WITH.
 func (s *session) runPlan(q *query, cells []any) (*pgclient.Result, int, error) {
 	c, plan := s.client, q.translated.Plan
+	if err := s.checkPlan(plan); err != nil {
+		return nil, 0, err
+	}
 	if err := s.atomic(); err != nil {
 		return nil, 0, err
 	}

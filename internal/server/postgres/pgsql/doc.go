@@ -4,6 +4,7 @@
 //	text -> Parse -> syntax tree -> Translate -> SQL of dialect 2, with the types of its parameters and columns
 //
 // A [Template] skips both steps for a statement that differs from an earlier one only in its values.
+// A statement with writes inside WITH becomes a [Plan] of several statements.
 //
 // # Invariants
 //

@@ -20,6 +20,11 @@ type Plan struct {
 	IsExclusive bool
 }
 
+// WritesSelected reports whether a step may write values that another one has read at the snapshot.
+func (p *Plan) WritesSelected() bool {
+	return p.IsExclusive || slices.ContainsFunc(p.Steps, func(s *Step) bool { return s.AtSnapshot && !s.Local && !s.isMain })
+}
+
 // Step is a statement of a plan. Its SQL has marks for the rows of earlier steps.
 type Step struct {
 	Statement

@@ -32,10 +32,15 @@ READ RULE ON pay FOR PUBLIC WHERE account = @caller;`)
 		{"DELETE FROM pay WHERE id IN ($1, $2) OR note LIKE 'x%'", "DELETE 1", []any{1, 2}},
 		{"SELECT * FROM pay", "SELECT 1", nil},
 		{"COMMIT", "COMMIT", nil},
+		{"WITH d AS (DELETE FROM pay RETURNING *) INSERT INTO pay SELECT * FROM d", "INSERT 0 1", nil},
+		{"WITH u AS (UPDATE pay SET note = 'm' RETURNING id) SELECT id FROM u UNION ALL SELECT id FROM pay", "SELECT 2", nil},
 	} {
 		if tag, err := c.Exec(ctx, step.sql, step.args...); err != nil || tag.String() != step.want {
 			t.Errorf("%s: %v, %v, want %s", step.sql, tag, err, step.want)
 		}
+	}
+	if _, err := c.Exec(ctx, "WITH d AS (DELETE FROM pay) INSERT INTO pay (note) VALUES ('n')"); err == nil || !strings.Contains(err.Error(), "0A000") {
+		t.Errorf("a write of selected keys: %v", err)
 	}
 	if _, err := c.Exec(ctx, "TRUNCATE pay"); err == nil || !strings.Contains(err.Error(), "cannot truncate pay") {
 		t.Errorf("TRUNCATE of a table with hidden rows: %v", err)
