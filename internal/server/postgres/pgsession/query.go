@@ -117,6 +117,9 @@ func (s *session) run(q *query, cells []any) (a *pgclient.Result, written int, e
 	if s.running.Statement, s.batch.queried = t, true; len(cells) < len(t.Params) {
 		return nil, 0, pgvalue.Errorf("42P02", "there is no parameter $%d", len(t.Params))
 	}
+	if t.Plan != nil {
+		return s.runPlan(q, cells)
+	}
 	effects := t.Effects && t.UsesSession()
 	limited := s.client.Timeouts.Statement+s.client.Timeouts.Lock > 0 // nothing ends a call that has been submitted
 	if effects && t.Verb != "CALL" || t.Distinct > 0 || q.classified.Kind == sqlsession.Write && (limited || t.UsesSession()) {
