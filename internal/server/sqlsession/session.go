@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/server/sqlsession/plainsql"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -38,6 +39,9 @@ type Target struct {
 
 	// Submit signs a call and commits it.
 	Submit func(repo.Call) (repo.Result, error)
+	// ExplainCommit may reword the error of a commit, while [Session.Inspect] still sees the transaction's writes. It can get its own result
+	// again, and may be nil.
+	ExplainCommit func(error) error
 	// Alter runs CREATE, ALTER and DROP statements as one deploy, and signs [Session.Message] into it. If it is nil, they need a
 	// transaction on engine 2, and Submit gets the deploy.
 	Alter func(statements ...string) error
@@ -173,6 +177,21 @@ func (t Target) authorize(contract string) error {
 		return nil
 	}
 	return t.Authorize(contract)
+}
+
+func (t Target) explainCommit(err error) error {
+	if err == nil || t.ExplainCommit == nil {
+		return err
+	}
+	return t.ExplainCommit(err)
+}
+
+// Inspect runs a query on the rows that the session sees, to explain an error. The open transaction does not depend on the result.
+func (s *Session) Inspect(ctx context.Context, t Target, sql string, args ...any) (*sqlcontract.Rows, error) {
+	if s.tx == nil || s.inPlain() {
+		return s.Peek(ctx, t, sql, args...)
+	}
+	return s.tx.Peek(ctx, t.Repository, sqltype.LockingOf(sql).SQL, args...)
 }
 
 // Revision returns the revision that the next statement reads.

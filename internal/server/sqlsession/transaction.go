@@ -278,9 +278,10 @@ func (s *Session) submitWrites(ctx context.Context, t Target) (submitted bool, e
 	}
 	_, writes, err := s.tx.CommitBy(t.Repository, func(call repo.Call) (repo.Result, error) {
 		call.Message = s.tx.message.now
-		return t.Submit(call)
+		res, err := t.Submit(call)
+		return res, t.explainCommit(err) // CommitBy ends the transaction next
 	})
-	return writes && err == nil, err
+	return writes && err == nil, t.explainCommit(err)
 }
 
 // repeatReads adds queries to the transaction again after a ROLLBACK TO has removed them. The client still knows their answers, so

@@ -125,7 +125,7 @@ func (d *dump) writeTable(t *dumpTable) {
 	var lines []string
 	for i := range t.columns {
 		c := &t.columns[i]
-		lines = append(lines, "\n    "+pgvalue.QuoteIdentifier(c.Name)+" "+d.target.TypeName(c.Type)+d.filling(t, c))
+		lines = append(lines, "\n    "+pgvalue.QuoteIdentifier(c.Name)+" "+d.target.TypeName(c.Type)+pgschema.CollateClause(c.Collation)+d.filling(t, c))
 	}
 	d.statement("\nCREATE TABLE %s (%s\n)", t.name, strings.Join(lines, ","))
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgschema"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgsql"
@@ -47,7 +48,7 @@ func (c *Catalog) current() (*model, error) {
 		return nil, err
 	}
 	path, chosen := c.host.Path(), c.host.ChosenPath()
-	if m := c.model; m == nil || m.rules != access.Fingerprint() || !slices.Equal(m.schemas, schemas) || !slices.Equal(m.setting, path) || !slices.Equal(m.chosen, chosen) {
+	if m := c.model; m == nil || m.style != c.host.Style() || m.rules != access.Fingerprint() || !slices.Equal(m.schemas, schemas) || !slices.Equal(m.setting, path) || !slices.Equal(m.chosen, chosen) {
 		c.model = newModel(c.host, schemas, access, path, chosen)
 	}
 	return c.model, nil
@@ -97,4 +98,29 @@ func (c *Catalog) NameOf(alias *pgvalue.Type, oid int64) (string, error) {
 		return "", err
 	}
 	return m.nameOf(alias, oid), nil
+}
+
+// ColumnNumbers returns the attrelid and attnum for a column of a table or view, or zeros if there is none. It builds no model, since every query
+// with a result needs it.
+func ColumnNumbers(schemas []*pgschema.Schema, o pgsql.Origin) (table uint32, column uint16) {
+	var t *pgschema.Table
+	if o.Schema == catalogSchema || o.Schema == informationSchema {
+		own := system()[o.Table]
+		t, table = &own.Table, uint32(own.oid)
+	} else if s := slicesx.Find(schemas, func(s *pgschema.Schema) bool { return s.Name == o.Schema }); s != nil {
+		t, table = s.Table(o.Table), uint32(oidOf("relation", o.Schema, o.Table))
+	}
+	if t == nil {
+		return 0, 0
+	}
+
+	for _, c := range t.Columns {
+		if !c.Hidden {
+			column++
+		}
+		if c.Name == o.Column {
+			return table, column
+		}
+	}
+	return 0, 0
 }

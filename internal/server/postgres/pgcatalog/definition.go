@@ -68,7 +68,7 @@ func (m *model) keyExpression(of *relation, sql string) pgsql.Column {
 		_, c.Name = pgsql.Qualified(call.Funcname)
 	}
 	if x, err := pgsql.TranslateExpression(m.host, n, "index expressions", &of.table.Relation, nil); err == nil {
-		c.Type = x.Type
+		c.Type, c.Collation = x.Type, x.Collation
 	}
 	return c
 }

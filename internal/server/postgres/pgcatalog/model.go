@@ -17,10 +17,11 @@ import (
 type model struct {
 	host     Host
 	schemas  []*pgschema.Schema
-	rules    string   // the fingerprint of the read rules that apply
-	setting  []string // Host.Path
-	chosen   []string // Host.ChosenPath
-	database string   // empty until a table is filled
+	rules    string      // the fingerprint of the read rules that apply
+	setting  []string    // Host.Path
+	chosen   []string    // Host.ChosenPath
+	style    pgsql.Style // of the constants in definitions
+	database string      // empty until a table is filled
 
 	spaces      []*namespace
 	path        []*namespace // with pg_catalog
@@ -84,7 +85,7 @@ type procedure struct {
 }
 
 func newModel(h Host, schemas []*pgschema.Schema, access *sqlcontract.Access, path, chosen []string) *model {
-	m := &model{host: h, schemas: schemas, rules: access.Fingerprint(), setting: path, chosen: chosen, objects: map[int64]any{}, filled: map[string]*table{}}
+	m := &model{host: h, style: h.Style(), schemas: schemas, rules: access.Fingerprint(), setting: path, chosen: chosen, objects: map[int64]any{}, filled: map[string]*table{}}
 	m.addSchema(&pgschema.Schema{Name: catalogSchema})
 	m.addSchema(&pgschema.Schema{Name: informationSchema})
 	for _, name := range slices.Sorted(maps.Keys(system())) {
@@ -176,7 +177,7 @@ func (m *model) addParts(r *relation) {
 
 func (m *model) addConstraints(r *relation) {
 	for _, declared := range r.table.Constraints {
-		c := &constraint{Constraint: declared, of: r}
+		c := &constraint{Constraint: declared.Declared(), of: r}
 		switch c.Kind {
 		case 'p', 'u':
 			c.index = slicesx.Find(r.indexes, func(x *relation) bool { return x.name == c.Name })

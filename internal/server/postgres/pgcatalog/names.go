@@ -198,6 +198,8 @@ func (m *model) lookup(alias *pgvalue.Type, text string) (int64, error) {
 		return int64(oid), nil
 	} else if alias == pgvalue.Regtype {
 		return m.lookupType(text)
+	} else if alias == pgsql.Regprocedure {
+		return m.lookupSignature(text)
 	}
 	switch schema, name, err := m.splitName(text); {
 	case err != nil:
@@ -234,6 +236,35 @@ func (m *model) lookupFunction(schema, name string) (int64, error) {
 		}
 	}
 	return 0, pgvalue.Errorf("42883", "function %q does not exist", name)
+}
+
+// lookupSignature finds a built-in function of pg_proc by a text such as array_in(cstring,oid,integer).
+func (m *model) lookupSignature(text string) (int64, error) {
+	function, params, _ := strings.Cut(text, "(")
+	params, isClosed := strings.CutSuffix(strings.TrimSpace(params), ")")
+	if !isClosed {
+		return 0, pgvalue.Errorf("22P02", "expected a function with its types in parentheses: %.80q", text)
+	}
+	schema, name, err := m.splitName(strings.TrimSpace(function))
+	if err != nil {
+		return 0, err
+	}
+	var types []string
+	for param := range strings.FieldsFuncSeq(params, func(r rune) bool { return r == ',' }) {
+		oid, err := m.lookupType(param)
+		if err != nil {
+			return 0, err
+		}
+		types = append(types, strconv.FormatInt(oid, 10))
+	}
+
+	isBuiltIn := schema == "" || schema == catalogSchema
+	for _, r := range system()["pg_proc"].rows {
+		if isBuiltIn && r["proname"] == name && r["proargtypes"] == strings.Join(types, " ") {
+			return r["oid"].(int64), nil
+		}
+	}
+	return 0, pgvalue.Unsupported("the OID of the function %.80s", text)
 }
 
 func (m *model) lookupType(text string) (int64, error) {

@@ -64,11 +64,23 @@ func (m *model) attributes(r *relation) []pgsql.Column {
 		return r.columns
 	}
 	return slicesx.Map(r.index.Keys, func(k pgschema.IndexKey) pgsql.Column {
+		var key pgsql.Column
 		if c := r.of.table.Column(k.Column); c != nil {
-			return pgsql.Column{Name: c.Name, Type: c.Type}
+			key = pgsql.Column{Name: c.Name, Type: c.Type, Collation: c.Collation}
+		} else {
+			key = m.keyExpression(r.of, k.Expression)
 		}
-		return m.keyExpression(r.of, k.Expression)
+		key.Collation = cmp.Or(k.Collation, key.Collation)
+		return key
 	})
+}
+
+// collationOID returns the OID of a column's collation, or 0 if its type has none.
+func collationOID(c pgsql.Column) any {
+	if c.Collation == "" {
+		return typeRow(c.Type.Type)["typcollation"]
+	}
+	return builtIn("pg_collation", "collname", c.Collation)["oid"]
 }
 
 // typeRow returns the row in pg_type of a built-in type, or of one that is stored in the same way.
@@ -92,10 +104,10 @@ func (m *model) pgAttribute(add emit) {
 			if ofType[t] == nil {
 				stored := typeRow(t)
 				ofType[t] = row{"atttypid": t.OID, "attlen": stored["typlen"], "attbyval": stored["typbyval"], "attalign": stored["typalign"], "attstorage": stored["typstorage"],
-					"attcollation": stored["typcollation"], "attndims": t.Elem != nil, "attstattarget": -1, "attcacheoff": -1, "attislocal": true}
+					"attndims": t.Elem != nil, "attstattarget": -1, "attcacheoff": -1, "attislocal": true}
 			}
 			add(ofType[t], row{"attrelid": r.oid, "attname": c.Name, "attnum": i + 1, "atttypmod": int(c.Type.Modifier()), "attnotnull": c.NotNull && r.kind != "v",
-				"atthasdef": filled, "attgenerated": when(c.Generated && filled, "s"), "attidentity": when(r.identity(c.Name) != nil, choose(c.Always, "a", "d"))})
+				"attcollation": collationOID(c), "atthasdef": filled, "attgenerated": when(c.Generated && filled, "s"), "attidentity": when(r.identity(c.Name) != nil, choose(c.Always, "a", "d"))})
 		}
 	}
 }
@@ -158,7 +170,7 @@ func (m *model) pgIndex(add emit) {
 		add(row{"indexrelid": r.oid, "indrelid": r.of.oid, "indnatts": len(x.Keys), "indnkeyatts": len(x.Keys), "indisunique": x.Unique, "indisprimary": x.Primary,
 			"indimmediate": true, "indisvalid": true, "indisready": true, "indislive": true,
 			"indkey":       join(r.keyColumns(), " ", r.of.number),
-			"indcollation": join(columns, " ", func(c pgsql.Column) any { return typeRow(c.Type.Type)["typcollation"] }),
+			"indcollation": join(columns, " ", collationOID),
 			"indclass":     join(r.operatorClasses(columns), " ", func(class row) any { return cmp.Or(class["oid"], 0) }),
 			"indoption":    join(x.Keys, " ", func(k pgschema.IndexKey) int { return choose(k.Descending, descendingNullsFirst, 0) }),
 			"indexprs":     when(slices.Contains(r.keyColumns(), ""), tree(r.oid, true)),

@@ -97,7 +97,11 @@ func (m *model) columns(add emit) {
 				identity = row{"is_identity": true, "identity_generation": choose(c.Always, "ALWAYS", "BY DEFAULT"), "identity_start": q.Start,
 					"identity_increment": q.Increment, "identity_maximum": q.Max, "identity_minimum": q.Min, "identity_cycle": q.Cycle}
 			}
-			add(table, m.dataType(c.Type.Type), sizes(c.Type), row{"column_name": c.Name, "ordinal_position": i + 1, "dtd_identifier": i + 1,
+			var collation row
+			if c.Collation != "" {
+				collation = m.names("collation", catalogSchema, c.Collation)
+			}
+			add(table, collation, m.dataType(c.Type.Type), sizes(c.Type), row{"column_name": c.Name, "ordinal_position": i + 1, "dtd_identifier": i + 1,
 				choose(c.Generated, "generation_expression", "column_default"): m.expressionOf(r.defaults[c.Name], false, false),
 				"is_nullable": !c.NotNull || r.kind == "v", "is_self_referencing": false, "is_identity": false, "identity_cycle": false,
 				"is_generated": choose(c.Generated, "ALWAYS", "NEVER"), "is_updatable": r.kind == "r"}, identity)

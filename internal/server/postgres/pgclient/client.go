@@ -57,6 +57,8 @@ type Client struct {
 	Dialect Dialect
 	Log     *slog.Logger
 
+	ExplainCommit func(error) error // see [sqlsession.Target.ExplainCommit]; a dialect may set it
+
 	Oversized Oversized
 	Isolation repo.Isolation // of the next transaction, if the user has row locks
 
@@ -150,6 +152,7 @@ func (c *Client) Target() sqlsession.Target {
 	t := sqlsession.Target{Repository: c.Gate.View, Revision: c.Branch, Account: c.Gate.Account, ReadOnly: c.ReadOnly, More: c.More, Authorize: c.authorize}
 	t.Unshared = c.User.Schema != "" // it belongs to an application, which would never revoke an editor's role
 	t.RowLocks, t.Isolation = c.User.RowLocks, c.Isolation
+	t.ExplainCommit = c.ExplainCommit
 	t.Submit = func(call repo.Call) (repo.Result, error) { return c.Gate.Commit(c.Context(), call) }
 	if c.caller != nil {
 		t.Caller = c.caller

@@ -12,6 +12,18 @@ import (
 type Error struct {
 	State, What, Hint, Detail, Where  string
 	Schema, Table, Column, Constraint string
+
+	Cause error // the ledger's error that it rewords; may be nil
+}
+
+func (e *Error) Unwrap() error { return e.Cause }
+
+// AddDetail adds a line to the detail.
+func (e *Error) AddDetail(line string) {
+	if e.Detail != "" {
+		e.Detail += "\n"
+	}
+	e.Detail += line
 }
 
 func (e *Error) Error() string { return e.What }

@@ -42,6 +42,10 @@ type Column struct {
 	Size     int16
 	Modifier int32
 	Encode   func(v any, format int16) ([]byte, error) // writes a value other than NULL
+
+	// Table is the OID of the table or view whose column it shows unchanged, and Number that column's attnum. Otherwise both are 0.
+	Table  uint32
+	Number uint16
 }
 
 func (c Column) equal(other Column) bool {
@@ -51,7 +55,7 @@ func (c Column) equal(other Column) bool {
 // TextColumns returns columns whose values are strings.
 func TextColumns(names ...string) []Column {
 	return slicesx.Map(names, func(name string) Column {
-		return Column{name, pgvalue.Text.OID, -1, -1, func(v any, _ int16) ([]byte, error) { return []byte(v.(string)), nil }}
+		return Column{Name: name, Type: pgvalue.Text.OID, Size: -1, Modifier: -1, Encode: func(v any, _ int16) ([]byte, error) { return []byte(v.(string)), nil }}
 	})
 }
 

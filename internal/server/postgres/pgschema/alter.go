@@ -96,6 +96,8 @@ func (d *ddl) tableAction(t *Table, a *ast.AlterTableCmd) {
 		} else {
 			d.changeSequence(q, a.Def.GetList().Items)
 		}
+	case ast.AlterTableType_AT_DisableTrigAll, ast.AlterTableType_AT_EnableTrigAll:
+		d.switchTriggers(t, a.Subtype == ast.AlterTableType_AT_DisableTrigAll)
 	case ast.AlterTableType_AT_SetStatistics, ast.AlterTableType_AT_SetStorage:
 		t.column(a.Name)
 	case ast.AlterTableType_AT_SetRelOptions, ast.AlterTableType_AT_ResetRelOptions:
@@ -177,16 +179,20 @@ func (d *ddl) defaultActions(c *pgsql.Column, n *ast.Node) []string {
 }
 
 func (d *ddl) changeType(t *Table, c *pgsql.Column, n *ast.ColumnDef) {
-	checkCollation(n.CollClause.GetCollname())
 	s, next := d.schema(t.Schema), *c
 	next.Type = must(pgsql.TypeOf(d, n.TypeName))
+	next.Collation = must(pgsql.CollationOf(n.CollClause.GetCollname(), next.Type.Type))
+	keepsCollation := next.Collation == c.Collation
 	using := d.conversion(t, c, &next, n.RawDefault)
 	s.checkRetyped(t, &next)
-	if using == "" && next.Type == c.Type {
+	if using == "" && next.Type == c.Type && keepsCollation {
 		return
 	}
 	sql, note := s.columnType(next.Type)
 	actions := []string{"TYPE " + sql + using, setNote(sqltext.TypeNote, note)}
+	if !keepsCollation {
+		actions = append(actions, setNote(collationNote, next.Collation))
+	}
 	if value := optionalExpression(t.Defaults[c.Name]); value != nil {
 		actions = slices.Concat([]string{"DROP DEFAULT"}, actions, d.defaultActions(&next, value))
 	}
@@ -200,7 +206,7 @@ func (d *ddl) changeType(t *Table, c *pgsql.Column, n *ast.ColumnDef) {
 			}
 		})
 	}
-	if next.Type.Is(c.Type.Type) {
+	if next.Type.Is(c.Type.Type) && keepsCollation {
 		change()
 	} else {
 		d.retranslate(t, c.Name, change)

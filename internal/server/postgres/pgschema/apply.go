@@ -152,9 +152,14 @@ func setNote(key, text string) string { return "SET " + sqltext.NoteClause(key, 
 
 // validate checks the stored rows now, and fails with broken if one does not fit.
 func (d *ddl) validate(broken failure) {
+	d.validateWith(func() failure { return broken })
+}
+
+// validateWith is validate for an error that needs a search.
+func (d *ddl) validateWith(broken func() failure) {
 	err := d.Validate()
 	if _, ofValue := errors.AsType[*sqlvalue.Error](err); !ofValue && fault.Is(err, fault.DeployBreaksConstraint) {
-		panic(broken)
+		panic(broken())
 	}
 	check(err)
 }

@@ -2,7 +2,6 @@ package pgschema
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -12,7 +11,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
-	"github.com/aergo-git/aergo-git/internal/server/postgres/pgclient"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgsql"
 )
 
@@ -164,23 +162,32 @@ func (k Constraint) add() string { return "ADD CONSTRAINT " + k.sql() }
 func (k Constraint) drop() string { return "DROP CONSTRAINT " + quote(k.stored) }
 
 // violation is the error for stored rows that break the constraint.
-func (k Constraint) violation(t *Table) failure {
+func (d *ddl) violation(t *Table, k Constraint) failure {
 	switch k.Kind {
 	case 'c':
 		return t.violated("23514", k.Name, "", "check constraint %q of relation %q is violated by some row", k.Name, t.Name)
 	case 'f':
-		return t.violated("23503", k.Name, "", "insert or update on table %q violates foreign key constraint %q", t.Name, k.Name)
+		e := t.noParentError(k)
+		if key := Inspector(d.Inspect).danglingKey(t, k); key != nil {
+			e.Detail = noParentDetail(k, key)
+		}
+		return failure{&e}
 	}
-	return t.notUnique(k.Name)
+	return d.notUnique(t, k.Name)
 }
 
 // violated returns the error for stored rows that break a constraint, or the NOT NULL of a column.
 func (t *Table) violated(state, constraint, column, format string, args ...any) failure {
-	return failure{&pgclient.Error{State: state, What: fmt.Sprintf(format, args...), Schema: t.Schema, Table: t.Name, Column: column, Constraint: constraint}}
+	return failure{new(t.errorOf(state, constraint, column, format, args...))}
 }
 
-func (t *Table) notUnique(index string) failure {
-	return t.violated("23505", index, "", "could not create unique index %q", index)
+// notUnique is the error for stored rows that break a new index.
+func (d *ddl) notUnique(t *Table, index string) failure {
+	e := t.errorOf("23505", index, "", "could not create unique index %q", index)
+	if t, x := d.schema(t.Schema).index(index); x != nil {
+		e.Detail = Inspector(d.Inspect).duplicateKey(d, t, *x)
+	}
+	return failure{&e}
 }
 
 func (d *ddl) addConstraint(t *Table, n *ast.Constraint) {
@@ -193,7 +200,7 @@ func (d *ddl) addConstraint(t *Table, n *ast.Constraint) {
 	if n.SkipValidation {
 		d.validate(unsupported("a constraint that is NOT VALID for the stored rows"))
 	}
-	d.validate(k.violation(t))
+	d.validateWith(func() failure { return d.violation(t, k) })
 }
 
 func (t *Table) noConstraint(name string) failure {
@@ -230,6 +237,7 @@ func (d *ddl) alterConstraint(t *Table, n *ast.ATAlterConstraint) {
 	if k.Kind != 'f' {
 		panic(errorf("42809", "constraint %q of relation %q is not a foreign key constraint", k.Name, t.Name))
 	}
+	refuseIf(k.isSuspended(), "altering a foreign key whose triggers are disabled")
 	k.Deferrable, k.Deferred = n.Deferrable, n.Initdeferred
 	k.body = k.referenceSQL(t, d.schema(t.Schema).Table(k.Parent))
 	d.redeclare(t, k, k.declaration)

@@ -12,6 +12,8 @@
 // Two users have no session. An import gives the definitions of a dump to [TranslateCheck] and its siblings. An export asks a [Destination] for
 // definitions, which have the same [Wording] as those in the catalog.
 //
+// [FailedWrite] and [ExplainCommit] give the violation of a constraint PostgreSQL's words, and search for the values that it shows.
+//
 // A table without a primary key gets a hidden one. An enum is a view of its labels.
 //
 // A sequence has one of two forms, and changes it when a statement requires that. If it counts up by one for the column that owns it, the ledger generates the

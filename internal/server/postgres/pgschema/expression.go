@@ -152,6 +152,7 @@ func (c inZone) Zone() string { return c.zone }
 // forEveryZone translates SQL that a contract stores. Its constants are read in the session's time zone. If the zone also matters when it runs, the result
 // is that for UTC.
 func forEveryZone[T any](c pgsql.Catalog, translate func(pgsql.Catalog) (T, error), sql func(T) string) (result T, zoneMatters bool) {
+	c = pgsql.Stored(c)
 	result = must(translate(inZone{c, ""}))
 	other, err := translate(inZone{c, cmp.Or(c.Zone(), "Asia/Tokyo")})
 	if zoneMatters = err != nil || len(aergosql.Split(sql(other))) != len(aergosql.Split(sql(result))); !zoneMatters && c.Zone() != "" {

@@ -18,6 +18,8 @@ type Host interface {
 	// Run runs a query or write of dialect 2 with the session's rights, and Exec a statement of PostgreSQL. Both return its rows and the number of written ones.
 	Run(sql string, args ...any) (rows [][]any, written int, err error)
 	Exec(p pgsql.Parsed) (rows [][]any, written int, err error)
+	// Inspect is an [Inspector].
+	Inspect(query string) []string
 	// MayWrite fails unless the session may write a contract now.
 	MayWrite(contract string) error
 	// Branch returns where the session is, and its account.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/sqlc-dev/oliphant/ast"
 
@@ -51,13 +50,14 @@ func newIndex(c pgsql.Catalog, t *Table, n *ast.IndexStmt) (x Index, naming []st
 		panic(errorf("54011", "cannot use more than %d columns in an index", maxIndexKeys))
 	}
 
-	var keys, classes []string
+	var keys, classes, collations []string
 	for i, item := range slices.Concat(n.IndexParams, n.IndexIncludingParams) {
 		e := item.GetIndexElem()
 		sql, typ := indexKey(c, t, e)
 		if i < len(n.IndexParams) {
 			checkKeyType(typ, n.Unique)
 			keys, classes = append(keys, sql), append(classes, operatorClass(e, typ, method))
+			collations = append(collations, keyCollation(e, typ))
 		}
 		base := cmp.Or(e.Name, pgsql.NameOf(e.Expr), "expr")
 		name := base
@@ -69,7 +69,7 @@ func newIndex(c pgsql.Catalog, t *Table, n *ast.IndexStmt) (x Index, naming []st
 
 	x.Unique = n.Unique
 	x.body = indexBody(c, t, keys, n.WhereClause)
-	x.notes = sqltext.Notes{sqltext.MethodNote: method, sqltext.ColumnsNote: strings.TrimRight(strings.Join(classes, ","), ",")}
+	x.notes = sqltext.Notes{sqltext.MethodNote: method, sqltext.ColumnsNote: listNote(classes), keyCollationsNote: listNote(collations)}
 	return x, naming
 }
 
@@ -80,10 +80,18 @@ func indexKey(c pgsql.Catalog, t *Table, e *ast.IndexElem) (sql string, typ pgva
 		x := immutable(c, e.Expr, "index expressions", t, nil)
 		sql, typ = x.SQL, x.Type
 	}
-	if checkCollation(e.Collation); e.Ordering == ast.SortByDir_SORTBY_DESC {
+	if e.Ordering == ast.SortByDir_SORTBY_DESC {
 		sql += " DESC"
 	}
 	return sql, typ
+}
+
+// keyCollation returns the value of IndexKey.Collation.
+func keyCollation(e *ast.IndexElem, typ pgvalue.Sized) string {
+	if e.Collation == nil {
+		return ""
+	}
+	return cmp.Or(must(pgsql.CollationOf(e.Collation, typ.Type)), defaultCollation)
 }
 
 func operatorClass(e *ast.IndexElem, typ pgvalue.Sized, method string) string {
@@ -120,7 +128,7 @@ func (x Index) create(schema string, as declaration) string {
 
 func (d *ddl) addIndex(t *Table, x Index) {
 	if d.alter(t.Schema, x.create(t.Schema, x.declaration)); x.Unique {
-		d.validate(t.notUnique(x.name()))
+		d.validateWith(func() failure { return d.notUnique(t, x.name()) })
 	} else {
 		check(d.Validate())
 	}
@@ -150,7 +158,7 @@ func (d *ddl) retranslate(t *Table, column string, change func()) {
 		again := newCheck(d, t, must(parseExpression(k.Check)))
 		k.body, k.notes = again.body, k.notes.With(sqltext.ZoneNote, again.notes[sqltext.ZoneNote])
 		d.alterTable(t, k.add())
-		d.validate(k.violation(t))
+		d.validate(d.violation(t, k))
 	}
 	for _, x := range indexes {
 		x.body = indexBody(d, t, slicesx.Map(x.Keys, func(k IndexKey) string {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
@@ -148,6 +147,7 @@ func (s *Schema) readTable(o object, stored *sqlcontract.Table) *Table {
 			c.Name = hiddenKey
 		}
 		c.Stored, c.NotNull, c.Generated = unless(x.Name, c.Name), stored.Columns[i].NotNull, x.Generated
+		c.Collation = notedCollation(notes[collationNote])
 		if c.Identity = generates; generates {
 			s.readKeys(t, c, notes, keys)
 		}
@@ -273,7 +273,7 @@ func (t *Table) readIndex(o object) {
 	if method := o.notes[sqltext.MethodNote]; slices.Contains(indexMethods, method) {
 		x.Method = method
 	}
-	classes, end := strings.Split(o.notes[sqltext.ColumnsNote], ","), 0
+	end := 0
 	for i, d := range o.list(0) {
 		key := IndexKey{Descending: o.Has(d.To-1, "DESC")}
 		if end = d.To; key.Descending || o.Has(d.To-1, "ASC") {
@@ -288,8 +288,11 @@ func (t *Table) readIndex(o object) {
 		} else {
 			key.Expression = text
 		}
-		if i < len(classes) && operatorClasses[classes[i]] != nil {
-			key.Class = classes[i]
+		if class := noteEntry(o.notes[sqltext.ColumnsNote], i); operatorClasses[class] != nil {
+			key.Class = class
+		}
+		if name := noteEntry(o.notes[keyCollationsNote], i); name == defaultCollation || notedCollation(name) != "" {
+			key.Collation = name
 		}
 		x.Keys, x.columns = append(x.Keys, key), append(x.columns, columns...)
 	}
@@ -320,7 +323,8 @@ func (s *Schema) readView(o object) *Table {
 	stored, noted := o.names(0), notedColumn().FindAllStringSubmatch(o.notes[sqltext.ColumnsNote], -1)
 	for i, m := range noted[:min(len(noted), len(stored))] {
 		if typ, ok := s.notedType(m[2]); ok {
-			t.Columns = append(t.Columns, pgsql.Column{Name: unquote(m[1]), Stored: unless(stored[i], unquote(m[1])), Type: typ})
+			collation := notedCollation(noteEntry(o.notes[collationNote], i))
+			t.Columns = append(t.Columns, pgsql.Column{Name: unquote(m[1]), Stored: unless(stored[i], unquote(m[1])), Type: typ, Collation: collation})
 		}
 	}
 	if _, err := parseQuery(t.Query); err == nil && t.Columns != nil && len(t.Columns) == len(stored) {

@@ -85,6 +85,7 @@ type IndexKey struct {
 	Column, Expression string
 	Descending         bool
 	Class              string // its operator class, unless that is the default
+	Collation          string // C, POSIX or default if the key names one
 }
 
 // Sequence is a sequence.

@@ -36,7 +36,6 @@ func (s *Schema) newColumn(t *Table, name string, typ pgvalue.Sized) *newColumn 
 }
 
 func (d *ddl) readColumn(s *Schema, t *Table, n *ast.ColumnDef) (c *newColumn) {
-	checkCollation(n.CollClause.GetCollname())
 	fillings, nullable := 0, false
 	if schema, name := pgsql.Qualified(n.TypeName.Names); serials[name] != nil && schema == "" {
 		refuseIf(n.TypeName.ArrayBounds != nil || n.TypeName.Typmods != nil, "an array or a length of serial")
@@ -45,6 +44,7 @@ func (d *ddl) readColumn(s *Schema, t *Table, n *ast.ColumnDef) (c *newColumn) {
 	} else {
 		c = s.newColumn(t, n.Colname, must(pgsql.TypeOf(d, n.TypeName)))
 	}
+	c.collate(must(pgsql.CollationOf(n.CollClause.GetCollname(), c.Type.Type)))
 	last := &ast.Constraint{}
 	for _, item := range n.Constraints {
 		k := proto.CloneOf(item.GetConstraint())
@@ -154,6 +154,7 @@ func (d *ddl) createTable(n *ast.CreateStmt) {
 			for _, from := range d.table(like.Relation).visible() {
 				c := s.newColumn(t, from.Name, from.Type)
 				c.NotNull = from.NotNull
+				c.collate(from.Collation)
 				add(c)
 			}
 		} else if k := item.GetConstraint(); k != nil {
@@ -218,6 +219,7 @@ func (s *Schema) resultColumns(t *Table, query *pgsql.Statement, aliases []*ast.
 			result.Name = aliases[i].GetString_().Sval
 		}
 		c := s.newColumn(t, result.Name, result.Type)
+		c.collate(result.Collation)
 		t.Columns, columns = append(t.Columns, c.Column), append(columns, c)
 	}
 	return columns

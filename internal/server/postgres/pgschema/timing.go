@@ -68,13 +68,13 @@ func (timing *Timing) Check(h Host) error {
 	}
 	schemas, err := h.Schemas()
 	var probes []string
-	var violations []error
+	var violations []func() error
 	for _, s := range schemas {
 		for _, t := range s.Tables {
 			for _, k := range t.Constraints {
 				if k.Deferred && timing.immediate[constraintName{s.Name, t.Name, k.Name}] {
 					probes = append(probes, fmt.Sprintf("WHEN EXISTS (%s) THEN %d", k.dangling(t, s.Table(k.Parent)), len(probes)))
-					violations = append(violations, k.violation(t).error)
+					violations = append(violations, func() error { return k.immediateError(h, t) })
 				}
 			}
 		}
@@ -83,10 +83,19 @@ func (timing *Timing) Check(h Host) error {
 		if rows, _, err := h.Run("SELECT CASE " + strings.Join(some, " ") + " END"); err != nil {
 			return err
 		} else if i, broken := rows[0][0].(int64); broken {
-			return violations[i]
+			return violations[i]()
 		}
 	}
 	return err
+}
+
+// immediateError is the error for a row of the open transaction that breaks a foreign key of a table.
+func (k Constraint) immediateError(h Host, t *Table) error {
+	_, base, _ := h.Branch()
+	if e := Inspector(h.Inspect).danglingError(t, k, base); e != nil {
+		return e
+	}
+	return new(t.noParentError(k))
 }
 
 // dangling returns a query for the rows that break a foreign key.

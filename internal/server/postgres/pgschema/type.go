@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/sqlc-dev/oliphant/ast"
-
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
@@ -62,14 +60,6 @@ func typeName(t *pgvalue.Type) string {
 		return t.Name
 	}
 	return t.SQL
-}
-
-// checkCollation takes the collations that are the default one.
-func checkCollation(names []*ast.Node) {
-	if names != nil {
-		_, name := pgsql.Qualified(names)
-		refuseIf(name != "default" && name != "C.utf8", "the collation "+name)
-	}
 }
 
 // checkKeyType fails unless an index can have values of a type. An array is stored as its text, which may differ for equal elements.

@@ -54,13 +54,15 @@ func (d *ddl) newView(s *Schema, as declaration, query *ast.Node, aliases []*ast
 	refuseIf(slices.ContainsFunc(st.Reads, func(r *pgsql.Relation) bool { return r.Schema != s.Name || r.Local }), "a view on another schema")
 	v := s.newTable(as)
 	v.View = true
-	var names, noted []string
+	var names, noted, collations []string
 	for _, c := range s.resultColumns(v, st, aliases) {
 		names, noted = append(names, c.Name), append(noted, quote(c.Name)+" "+s.typeNote(c.Type))
+		collations = append(collations, c.Collation)
 	}
 	v.body = v.list(names) + " AS " + withoutSchemas(withoutInnerLocks(st.SQL))
 	v.notes = v.notes.With(sqltext.ColumnsNote, commas(noted)).With(sqltext.QueryNote, d.queryText(query, st.Columns, names))
 	v.notes[sqltext.ZoneNote] = zoneNote(zoneMatters)
+	v.notes[collationNote] = listNote(collations)
 	return v
 }
 

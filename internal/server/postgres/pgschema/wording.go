@@ -82,10 +82,19 @@ func (w Wording) IndexKey(k IndexKey) string {
 	return "(" + text + ")"
 }
 
+// ownCollation returns the collation that a key names, unless its value has that anyway.
+func (w Wording) ownCollation(k IndexKey) string {
+	inherited := ""
+	if c := w.Row.Column(k.Column); c != nil {
+		inherited = c.Collation
+	}
+	return unless(k.Collation, cmp.Or(inherited, defaultCollation))
+}
+
 // Index writes the statement that creates an index. table is the SQL for its table.
 func (w Wording) Index(x Index, table string) string {
 	keys := slicesx.Map(x.Keys, func(k IndexKey) string {
-		text := strings.TrimSpace(w.IndexKey(k) + " " + k.Class)
+		text := strings.TrimSpace(w.IndexKey(k) + CollateClause(w.ownCollation(k)) + " " + k.Class)
 		if k.Descending {
 			text += " DESC"
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
+	"github.com/aergo-git/aergo-git/internal/server/postgres/pgcatalog"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgclient"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgschema"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgsql"
@@ -258,3 +259,14 @@ func (s *session) NameOf(alias *pgvalue.Type, oid int64) (string, error) {
 }
 
 func (s *session) Zone() string { return s.derived.zone }
+
+func (s *session) Style() pgsql.Style { return s.derived.style }
+
+// numbersOf returns the attrelid and attnum that the catalog has for a column, or zeros if it lacks the column.
+func (s *session) numbersOf(o pgsql.Origin) (table uint32, column uint16) {
+	if o == (pgsql.Origin{}) {
+		return 0, 0
+	}
+	schemas, _ := s.Schemas() // the statement has read them already
+	return pgcatalog.ColumnNumbers(schemas, o)
+}

@@ -156,7 +156,7 @@ func (s *session) start(q *query, cells []any) (a *pgclient.Result, written int,
 	}
 	res, err := c.SQL.Run(ctx, c.Target(), q.classified, args...)
 	if err != nil {
-		return nil, 0, err
+		return nil, 0, s.explainWrite(q, cells, err)
 	}
 	if res.Inserted && t.Verb == "INSERT" && !t.ChoosesKeys {
 		s.sequences.Inserted(t.Reads[0], res.LastInsertID)

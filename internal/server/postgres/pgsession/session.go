@@ -75,6 +75,7 @@ type Shared struct {
 func New(c *pgclient.Client, plain pgclient.Dialect, shared *Shared) pgclient.Dialect {
 	s := &session{client: c, plain: plain, shared: shared, locks: shared.locks.NewHolder(), settings: pgsetting.New(c.Name)}
 	s.catalog, s.sequences, s.functions = pgcatalog.New(s), pgschema.NewSequences(s), s.ownFunctions()
+	c.ExplainCommit = s.explainCommit
 	s.applySettings()
 	return s
 }

@@ -21,6 +21,7 @@ type derived struct {
 	path     []string
 	onlyPath bool // somebody has chosen the path, so other contracts are not searched
 	zone     string
+	style    pgsql.Style
 	id       string // of all the above
 	reported []pgclient.Setting
 }
@@ -28,19 +29,32 @@ type derived struct {
 // applySettings lets changed settings take effect.
 func (s *session) applySettings() {
 	c, set := s.client, &s.settings
-	d := derived{path: set.Path(), zone: set.Zone(), reported: s.values(pgsetting.Reported...)}
+	d := derived{path: set.Path(), zone: set.Zone(), style: styleOf(set), reported: s.values(pgsetting.Reported...)}
 	if i := slices.Index(d.path, "$user"); i >= 0 {
 		d.path[i] = c.Name
 	}
 	_, d.onlyPath = set.Chosen("search_path")
 	d.onlyPath = d.onlyPath || c.User.Schema != ""
-	d.id = fmt.Sprintf("%q %t %s", d.path, d.onlyPath, d.zone)
+	d.id = fmt.Sprintf("%q %t %s %v", d.path, d.onlyPath, d.zone, d.style)
 	s.derived = d
 
 	c.ReadOnly, c.Quiet = set.Value("default_"+pgsetting.ReadOnly) == "on", set.Value("client_min_messages") == "error"
 	c.Timeouts = pgclient.Timeouts{Statement: set.Duration("statement_timeout"), Lock: set.Duration("lock_timeout"),
 		IdleInTransaction: set.Duration("idle_in_transaction_session_timeout"), Idle: set.Duration("idle_session_timeout")}
 	_ = c.SQL.SetMessage(set.Value(sqlsession.MessageSetting), false) // Set has checked it
+}
+
+func styleOf(set *pgsetting.Settings) (style pgsql.Style) {
+	if name := set.Value("IntervalStyle"); name != "postgres" {
+		style.Interval = name
+	}
+	if order := set.DateOrder(); order != "MDY" {
+		style.DateOrder = order
+	}
+	if digits := set.ExtraFloatDigits(); digits <= 0 {
+		style.RoundsFloats, style.FloatDigits = true, digits
+	}
+	return style
 }
 
 func (s *session) Start(settings []pgclient.Setting) error {

@@ -154,11 +154,14 @@ func (s *session) decode(t pgvalue.Sized, data []byte, format int16) (any, error
 
 // describe returns a column as the protocol needs it.
 func (s *session) describe(c pgsql.Column) pgclient.Column {
-	return pgclient.Column{Name: c.Name, Type: c.Type.OID, Size: c.Type.Type.Size, Modifier: c.Type.Modifier(), Encode: func(v any, format int16) ([]byte, error) {
+	column := pgclient.Column{Name: c.Name, Type: c.Type.OID, Size: c.Type.Type.Size, Modifier: c.Type.Modifier()}
+	column.Table, column.Number = s.numbersOf(c.Origin)
+	column.Encode = func(v any, format int16) ([]byte, error) {
 		if format == pgclient.Binary {
 			return c.Type.Send(v)
 		}
 		text, err := pgsql.Output(s, c.Type, v)
 		return []byte(text), err
-	}}
+	}
+	return column
 }

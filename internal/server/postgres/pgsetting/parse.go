@@ -98,19 +98,6 @@ func encoding(text string) (string, error) {
 	return "UTF8", nil
 }
 
-func dateStyle(text string) (string, error) {
-	for word := range strings.SplitSeq(strings.ToLower(text), ",") {
-		switch strings.TrimSpace(word) {
-		case "iso", "mdy", "us", "noneuro", "noneuropean", "default":
-		case "sql", "postgres", "german", "ymd", "dmy", "euro", "european":
-			return "", errRefused
-		default:
-			return "", errInvalid
-		}
-	}
-	return "ISO, MDY", nil
-}
-
 // units are those of a quantity, from the largest one. A number without a unit has that of the size 1.
 type units []unit
 

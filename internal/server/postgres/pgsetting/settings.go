@@ -140,6 +140,9 @@ func (s *Settings) check(d definition, text string) (*string, error) {
 	if len(d.name)+len(text) > maxLength {
 		return nil, pgvalue.Errorf("54000", "a setting can have at most %d bytes", maxLength)
 	}
+	if d.name == dateStyleName {
+		d.parse = s.dateStyle
+	}
 	value, err := d.parse(strings.Clone(text))
 	if (d.name == "role" && value != "none" || d.name == "session_authorization") && value != s.defaults["session_authorization"] {
 		err = errRefused // a session has the rights of its token

@@ -25,18 +25,16 @@ func (t *translator) scalarCall(f *pgvalue.Func, result pgvalue.Sized, args []*e
 	if e := t.inZone(f, args); e != nil {
 		return e
 	}
-	checkCollation(f.Name, args)
+	if e := t.inASCII(f.Name, args); e != nil {
+		return e
+	}
 	return t.apply(f, result, args)
 }
 
-// checkCollation refuses the functions that know only the letters of ASCII under the collation "C".
-func checkCollation(name string, args []*expr) {
-	if slices.Contains([]string{"upper", "lower", "initcap"}, name) || strings.HasSuffix(name, "~*") {
-		refuseIf((&expr{args: args}).has(func(e *expr) bool { return e.ascii }), name+` with the collation "C"`)
-	}
-}
-
 var volatile = lazyregexp.New(`^(random|gen_random_uuid|clock_timestamp|nextval|setval|set_config|pg_sleep|pg_(cancel|terminate)_backend|pg_\w*advisory\w+)$`)
+
+// IsVolatile reports whether a call has an effect, or gives another value each time.
+func IsVolatile(n *ast.FuncCall) bool { return volatile().MatchString(FunctionName(n)) }
 
 // maxFolded is the length up to which a computed constant takes the place of a shorter call.
 const maxFolded = 256
@@ -58,20 +56,27 @@ func (t *translator) apply(f *pgvalue.Func, result pgvalue.Sized, args []*expr) 
 	}
 	switch cells := slicesx.Map(args, func(e *expr) any { return e.cell }); {
 	case f.SQL == "$1":
-		return constant(cells[0], result)
+		return e.foldedTo(cells[0])
 	case f.Call == nil, f.Name == "ORDER" && t.stored != "": // a definition keeps the label of an enum
 	case !f.Lax && slices.ContainsFunc(cells, func(v any) bool { return v == nil }):
 		return constant(nil, result)
 	default:
 		if cell, err := f.Call(sizesOf(args), cells); err != nil {
 			t.folding = cmp.Or(t.folding, err)
-		} else if folded := constant(cell, result); len(folded.sql) <= max(len(e.sql), maxFolded) {
+		} else if folded := e.foldedTo(cell); len(folded.sql) <= max(len(e.sql), maxFolded) {
 			return folded
 		} else if t.budget -= len(folded.sql); t.budget < 0 {
 			check(errTooComplex)
 		}
 	}
 	return e
+}
+
+// foldedTo returns the constant that takes the place of a call.
+func (e *expr) foldedTo(cell any) *expr {
+	folded := constant(cell, e.Sized)
+	folded.collation = e.collation
+	return folded
 }
 
 // guardedBy returns a function that takes the conditions of a construct such as CASE. If one of them is constant, PostgreSQL may never reach the

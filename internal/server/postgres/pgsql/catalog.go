@@ -32,6 +32,8 @@ type Catalog interface {
 	NameOf(alias *pgvalue.Type, oid int64) (string, error)
 	// Zone returns the time zone as AT TIME ZONE takes it, or "" for UTC.
 	Zone() string
+	// Style says how values are read and written.
+	Style() Style
 }
 
 // NoSession has the methods of a Catalog that only a session can answer. A catalog for stored definitions embeds it, and adds its relations and enums.
@@ -41,6 +43,7 @@ func (NoSession) IsNewLabel(*pgvalue.Type, string) bool { return false }
 func (NoSession) Functions(string) []*pgvalue.Func      { return nil }
 func (NoSession) Routine(_, _ string) *sqltype.Routine  { return nil }
 func (NoSession) Zone() string                          { return "" }
+func (NoSession) Style() Style                          { return Style{} }
 
 func (NoSession) Lookup(alias *pgvalue.Type, _ string) (int64, error) {
 	return 0, pgvalue.Unsupported("the type %s outside of a session", alias.SQL)
@@ -71,10 +74,24 @@ type Column struct {
 	NotNull bool
 	Hidden  bool // a star and an INSERT without columns leave it out
 
+	Collation string // C or POSIX; empty for the default
+	Origin    Origin // of a result
+
 	Generated bool      // by an expression
 	Identity  bool      // the ledger generates its keys
 	Always    bool      // GENERATED ALWAYS AS IDENTITY
 	Default   *ast.Node // a default that the ledger cannot compute, such as nextval
+}
+
+// Origin is the column of a table or view whose values a result has unchanged. It is zero for a computed result.
+type Origin struct{ Schema, Table, Column string }
+
+// originOf returns the origin of one of the relation's columns. A relation without a schema stands for a query or a function.
+func (r *Relation) originOf(c *Column) Origin {
+	if r.Schema == "" {
+		return c.Origin
+	}
+	return Origin{r.Schema, r.Name, c.Name}
 }
 
 func (r *Relation) sql() string { return Quote(r.Schema) + "." + Quote(cmp.Or(r.Stored, r.Name)) }
@@ -118,6 +135,12 @@ func Input(c Catalog, t pgvalue.Sized, text string) (any, error) {
 	} else if t.Category == pgvalue.Enums && c.IsNewLabel(t.Type, text) {
 		return nil, pgvalue.Errorf("55P04", "unsafe use of new value %q of enum type %s: it must be committed first", text, t.Name)
 	}
+	if style := c.Style(); style.changesInput(t.Type) {
+		return style.input(t, text, c.Zone())
+	}
+	if t.Type == pgvalue.Interval {
+		return inputInterval(t, text)
+	}
 	return t.Input(text, c.Zone())
 }
 
@@ -129,6 +152,9 @@ func Output(c Catalog, t pgvalue.Sized, v any) (string, error) {
 		return mapArray(v.(string), t.Elem, pgvalue.Text, func(v any) (any, error) { return c.NameOf(t.Elem, v.(int64)) })
 	} else if sqlvalue.IsNegativeZero(v) {
 		return "-0", nil
+	}
+	if style := c.Style(); style.changesOutput(t.Type) {
+		return style.output(t, v)
 	}
 	return t.Output(v, c.Zone())
 }

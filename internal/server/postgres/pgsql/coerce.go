@@ -58,6 +58,11 @@ func (t *translator) convert(e *expr, to pgvalue.Sized, explicit bool) *expr {
 		return t.convertHole(e.hole, to, explicit)
 	case e.constant && e.cell != nil && e.Type == pgvalue.Int4 && to.Type == pgvalue.Int8: // the most frequent conversion needs no function
 		return &expr{Sized: to, sql: e.sql, constant: true, cell: e.cell}
+	}
+	if styled := t.convertInStyle(e, to, explicit); styled != nil {
+		return styled
+	}
+	switch {
 	case (cmp.Or(e.Elem, e.Type).IsAlias() || zoned) && to.Category == pgvalue.Strings:
 		return t.convert(t.inSession(pgvalue.Text, e, func(v any) (any, error) { return Output(t.catalog, e.Sized, v) }), to, explicit)
 	case (cmp.Or(to.Elem, to.Type).IsAlias() || zoned) && e.Category == pgvalue.Strings:
@@ -104,6 +109,8 @@ func (t *translator) typeCast(c *ast.TypeCast, in *scope) *expr {
 	switch {
 	case list == nil || to.Elem == nil:
 		return t.cast(t.expr(c.Arg, in), to)
+	case to.Type == pgvalue.OIDVector, to.Type == pgvalue.Int2Vector:
+		return t.vector(t.exprs(list.Elements, in), to)
 	case len(list.Elements) == 0:
 		return constant("{}", to)
 	}
@@ -111,6 +118,16 @@ func (t *translator) typeCast(c *ast.TypeCast, in *scope) *expr {
 		refuseIf(e.Elem != nil, "an array of several dimensions")
 		return t.cast(e, to.Elem.Plain())
 	})), to)
+}
+
+// vector translates ARRAY[…] with a cast to a type such as oidvector, whose cell has blanks between the numbers.
+func (t *translator) vector(elements []*expr, to pgvalue.Sized) *expr {
+	if len(elements) == 0 {
+		return constant("", to)
+	}
+	numbers := t.array(slicesx.Map(elements, func(e *expr) *expr { return t.cast(e, to.Elem.Plain()) }))
+	joined := t.call("array_to_string", numbers, text(" "))
+	return t.node(to, joined.sql, joined)
 }
 
 // require converts the argument of a construct that takes one type.

@@ -36,7 +36,7 @@ func (t *translator) values(lists []*ast.Node, in *scope) (sql string, columns [
 		for j, e := range values {
 			rows[j][i] = e
 		}
-		columns = append(columns, Column{Name: name, Type: typ})
+		columns = append(columns, Column{Name: name, Type: typ, Collation: commonCollation(values).name})
 	}
 	return "VALUES " + commas(slicesx.Map(rows, func(row []*expr) string { return "(" + commas(sqlOf(row)) + ")" })), columns
 }
@@ -49,6 +49,7 @@ func (t *translator) setOperation(n *ast.SelectStmt, left, right *query) (sql st
 	columns = left.columns()
 	for i := range columns {
 		pair, typ := t.unify(op, []*expr{left.exprs[i], right.exprs[i]})
+		columns[i].Collation, columns[i].Origin = commonCollation(pair).name, Origin{}
 		if columns[i].Type, columns[i].NotNull = typ, false; op != "UNION" || !n.All {
 			t.comparable(pair[0])
 		}

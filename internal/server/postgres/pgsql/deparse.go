@@ -15,7 +15,7 @@ import (
 // Deparse writes an expression of a table as pg_get_expr does: each constant has its type, and each conversion is a cast. into is the column that
 // gets its value, or nil. It fails for the rarer forms.
 func Deparse(c Catalog, n *ast.Node, row *Relation, into *Column, pretty bool) (sql string, err error) {
-	err = run(c, func(t *translator) {
+	err = run(Stored(c), func(t *translator) {
 		d := deparser{t, &scope{clause: "definitions", bare: true}, pretty}
 		t.stored, t.budget = d.in.clause, maxDeparsed
 		d.in.add(t.rangeOf(row, nil, d.in))

@@ -32,11 +32,12 @@ type expr struct {
 	aggregate bool     // it is the call of one
 	names     []string // of the values of a row
 	list      bool     // it is ARRAY[args]
-	ascii     bool     // it has the collation "C"
+	collation collation
 
 	// If it is a column of a table or subquery:
 	column *Column
 	table  *rangeVar
+	origin Origin
 }
 
 func sqlOf(list []*expr) []string { return slicesx.Map(list, func(e *expr) string { return e.sql }) }
@@ -49,7 +50,11 @@ func (t *translator) node(typ pgvalue.Sized, sql string, args ...*expr) *expr {
 		check(errTooComplex)
 	}
 	t.charge(len(sql) + membudget.PerParsedToken)
-	return &expr{Sized: typ, sql: sql, args: args, volatile: slices.ContainsFunc(args, func(e *expr) bool { return e.volatile })}
+	e := &expr{Sized: typ, sql: sql, args: args, volatile: slices.ContainsFunc(args, func(e *expr) bool { return e.volatile })}
+	if isCollatable(typ.Type) {
+		e.collation = commonCollation(args)
+	}
+	return e
 }
 
 // test returns a condition. The format has a %s for each operand.
@@ -358,16 +363,4 @@ func (t *translator) keyword(f *ast.SQLValueFunction) *expr {
 		return t.call(name)
 	}
 	return t.call("current_user")
-}
-
-// collate takes the collations that sort as the default one does. "C" also limits upper() to ASCII, see checkCollation.
-func (t *translator) collate(c *ast.CollateClause, in *scope) *expr {
-	e := *t.known(t.expr(c.Arg, in))
-	_, name := Qualified(c.Collname)
-	if cmp.Or(e.Elem, e.Type).Category != pgvalue.Strings {
-		panic(errorf("42804", "collations are not supported by type %s", e.SQL))
-	}
-	e.ascii = slices.Contains([]string{"C", "POSIX", "ucs_basic"}, name)
-	refuseIf(!e.ascii && name != "default" && name != "C.utf8", "the collation "+name)
-	return &e
 }

@@ -28,6 +28,9 @@ func (t *translator) operation(n *ast.A_Expr, in *scope) *expr {
 	if left.Type == pgvalue.Record && n.Kind == ast.A_Expr_Kind_AEXPR_OP {
 		return t.operator(op, left, t.rowOperand(n.Rexpr, in))
 	}
+	if function := t.functionOID(n.Rexpr); function != nil && n.Kind == ast.A_Expr_Kind_AEXPR_OP && isComparison(op) {
+		return t.compare(op, left, function)
+	}
 	switch right := t.expr(n.Rexpr, in); n.Kind {
 	case ast.A_Expr_Kind_AEXPR_OP_ANY, ast.A_Expr_Kind_AEXPR_OP_ALL:
 		return t.overArray(op, n.Kind == ast.A_Expr_Kind_AEXPR_OP_ALL, left, right)
@@ -40,6 +43,19 @@ func (t *translator) operation(n *ast.A_Expr, in *scope) *expr {
 	default:
 		return t.operator(op, left, right)
 	}
+}
+
+// Regprocedure stands for that type in [Catalog.Lookup]. No value has it, but a query can compare an OID with one of its constants.
+var Regprocedure = &pgvalue.Type{Name: "regprocedure", SQL: "regprocedure"}
+
+// functionOID translates a constant of the type regprocedure as an oid. It returns nil for any other expression.
+func (t *translator) functionOID(n *ast.Node) *expr {
+	cast := n.GetTypeCast()
+	signature := cast.GetArg().GetAConst().GetSval()
+	if signature == nil || builtIn(cast.TypeName.Names) != Regprocedure.Name || cast.TypeName.ArrayBounds != nil {
+		return nil
+	}
+	return constant(must(t.catalog.Lookup(Regprocedure, signature.Sval)), pgvalue.OID.Plain())
 }
 
 // builtIn returns the name of an operator or function without the schema that has them.

@@ -11,7 +11,6 @@ import (
 
 	"github.com/sqlc-dev/oliphant"
 	"github.com/sqlc-dev/oliphant/ast"
-	"github.com/sqlc-dev/oliphant/parser"
 
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/membudget"
@@ -56,7 +55,7 @@ func ParseFor(script string, spend func(bytes int) error) ([]Parsed, error) {
 		return nil, err
 	}
 	standard, revisions := cutRevisions(script, scanned.Tokens)
-	tree, err := parser.ParseToTree(standard)
+	tree, err := parseTree(standard, scanned.Tokens)
 	if err != nil && strings.HasSuffix(strings.ToUpper(err.Error()), `"IS"`) && chainedTests().MatchString(script) {
 		return nil, pgvalue.Unsupported("IS after another IS without parentheses")
 	} else if err != nil {

@@ -38,6 +38,7 @@ func (t *translator) overloads(name string) (list []*pgvalue.Func, exists bool) 
 // resolve chooses an overload. It returns the converted arguments in the order of the parameters, and the type of the result. names has those of the last arguments.
 func (t *translator) resolve(name string, args []*expr, names []string) (*pgvalue.Func, []*expr, pgvalue.Sized) {
 	all, exists := t.overloads(name)
+	args = t.styledArguments(name, args)
 	types := typesOf(slicesx.Map(args, scalar))
 	var list []candidate
 	for _, f := range all {

@@ -128,6 +128,7 @@ func (t *translator) rangeWith(r *Relation, as *ast.Alias, in *scope, alias stri
 		c := &r.Columns[i]
 		e := t.node(c.Type, read(i, c))
 		e.column, e.table = c, v
+		e.collation.name, e.origin = c.Collation, r.originOf(c)
 		if v.fields = append(v.fields, field{c.Name, e}); slices.Contains(r.Key, c.Name) {
 			v.key = append(v.key, e)
 		}

@@ -35,7 +35,8 @@ func (q *query) sql() string {
 func (q *query) columns() []Column {
 	columns := []Column{}
 	for i, stored := range numbered("pg_", len(q.exprs)) {
-		columns = append(columns, Column{Name: q.names[i], Stored: stored, Type: q.exprs[i].Sized, NotNull: q.exprs[i].neverNull()})
+		e := q.exprs[i]
+		columns = append(columns, Column{Name: q.names[i], Stored: stored, Type: e.Sized, NotNull: e.neverNull(), Collation: e.collation.name, Origin: e.origin})
 	}
 	return columns
 }

@@ -43,12 +43,16 @@ func (t *translator) subLink(n *ast.SubLink, in *scope) *expr {
 // onlyRow returns the values of a query that must not have several rows. SQLite would take the first one.
 func (t *translator) onlyRow(q *query, outer *expr) (values []*expr) {
 	if len(q.exprs) == 1 && q.single {
-		return []*expr{t.node(q.exprs[0].Sized, "("+q.sql()+")", outer)}
+		value := t.node(q.exprs[0].Sized, "("+q.sql()+")", outer)
+		value.collation.name = q.exprs[0].collation.name
+		return []*expr{value}
 	} else if len(q.exprs) > 1 {
 		repeatable(outer)
 	}
 	for _, c := range q.columns() {
-		values = append(values, t.node(c.Type, "(SELECT CASE WHEN pg_one_row(count(*)) THEN min("+c.Stored+") END FROM ("+q.sql()+"))", outer))
+		value := t.node(c.Type, "(SELECT CASE WHEN pg_one_row(count(*)) THEN min("+c.Stored+") END FROM ("+q.sql()+"))", outer)
+		value.collation.name = c.Collation
+		values = append(values, value)
 	}
 	return values
 }

@@ -243,6 +243,7 @@ type Expression struct {
 	Columns   []string // those that it names
 	Session   bool     // only a session can compute it, so a contract cannot have it
 	Extension bool     // it calls a function that PostgreSQL lacks
+	Collation string   // as in Column
 }
 
 // TranslateExpression translates an expression at a place such as "check constraints". It sees the columns of row, and is assigned to into. Both may be nil.
@@ -259,7 +260,7 @@ func TranslateExpression(c Catalog, n *ast.Node, place string, row *Relation, in
 		if e = t.known(e); len(t.Params) > 0 {
 			panic(errorf("42P02", "there is no parameter $%d", len(t.Params)))
 		}
-		x = Expression{e.sql, e.Sized, e.constant, e.cell, slicesx.Map(t.refs, func(e *expr) string { return e.column.Name }), len(t.calls) > 0, t.ledger}
+		x = Expression{e.sql, e.Sized, e.constant, e.cell, slicesx.Map(t.refs, func(e *expr) string { return e.column.Name }), len(t.calls) > 0, t.ledger, e.collation.name}
 	})
 	return x, err
 }

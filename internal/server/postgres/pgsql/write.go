@@ -6,6 +6,7 @@ import (
 	"github.com/sqlc-dev/oliphant/ast"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 )
 
 // target is the table that a statement writes.
@@ -187,7 +188,8 @@ func (t *translator) conflictTarget(n *ast.InferClause, w target) string {
 	keys := slicesx.Map(w.Unique[n.Conname], func(name string) string { return w.named(name).sql() })
 	for _, item := range n.IndexElems {
 		x := item.GetIndexElem()
-		if refuseIf(x.Collation != nil || x.Opclass != nil, "a collation or operator class in ON CONFLICT"); x.Expr != nil {
+		must(CollationOf(x.Collation, pgvalue.Text)) // all collations find the same texts equal
+		if refuseIf(x.Opclass != nil, "an operator class in ON CONFLICT"); x.Expr != nil {
 			keys = append(keys, t.known(t.expr(x.Expr, w.in)).sql)
 		} else {
 			keys = append(keys, w.named(x.Name).sql())

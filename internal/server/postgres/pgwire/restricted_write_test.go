@@ -51,4 +51,10 @@ READ RULE ON pay FOR PUBLIC WHERE account = @caller;`)
 
 	m.exec("", "INSERT INTO bid VALUES (1, 5), (2, 6)")
 	m.is(one(c, "SELECT id::text FROM bid ORDER BY offer LIMIT 1"), "2") // a hidden cell sorts last, like any NULL
+
+	for _, sql := range []string{"UPDATE bid SET id = 1 WHERE id = 2", "UPDATE bid SET offer = NULL WHERE id = 2", "INSERT INTO pay (id) VALUES (2)"} {
+		if failure := failureOf(t, c.PgConn(), sql); strings.Contains(failure.Detail, "(") {
+			t.Errorf("%s shows values: %s", sql, failure.Detail)
+		}
+	}
 }

@@ -16,7 +16,10 @@ func (c *session) sendColumns(columns []pgclient.Column, formats []int16) {
 	}
 	list := make([]pgproto3.FieldDescription, len(columns))
 	for i, x := range columns {
-		list[i] = pgproto3.FieldDescription{Name: []byte(x.Name), DataTypeOID: x.Type, DataTypeSize: x.Size, TypeModifier: x.Modifier, Format: pgclient.FormatOf(formats, i)}
+		list[i] = pgproto3.FieldDescription{
+			Name: []byte(x.Name), TableOID: x.Table, TableAttributeNumber: x.Number,
+			DataTypeOID: x.Type, DataTypeSize: x.Size, TypeModifier: x.Modifier, Format: pgclient.FormatOf(formats, i),
+		}
 	}
 	c.Send(&pgproto3.RowDescription{Fields: list})
 }

@@ -341,7 +341,7 @@ func (c *session) sendError(severity string, err error) {
 	}
 	c.Activity.FailWith(e.State, isRefusal(e.State) || fault.Is(err, fault.TooManyRequests))
 	if c.Committed {
-		e.Detail = "What was written before this error is committed, and is not rolled back."
+		e.AddDetail("What was written before this error is committed, and is not rolled back.")
 	}
 	c.Send(&pgproto3.ErrorResponse{Severity: severity, SeverityUnlocalized: severity, Code: e.State, Message: e.What, Hint: e.Hint, Detail: e.Detail, Where: e.Where,
 		SchemaName: e.Schema, TableName: e.Table, ColumnName: e.Column, ConstraintName: e.Constraint})

@@ -55,7 +55,8 @@ func converse(t *testing.T, c *pgx.Conn, message string) (answer string) {
 			answer, rows = cmp.Or(rows, string(m.CommandTag)), ""
 		case *pgproto3.ErrorResponse:
 			if answer = m.Code; strings.HasPrefix(m.Code, "23") {
-				answer += fmt.Sprintf(" %s.%s.%s%s: %s", m.SchemaName, m.TableName, m.ColumnName, m.ConstraintName, m.Message)
+				detail, _, _ := strings.Cut(m.Detail, "\n") // the ledger's own message follows
+				answer += strings.TrimRight(fmt.Sprintf(" %s.%s.%s%s: %s; %s", m.SchemaName, m.TableName, m.ColumnName, m.ConstraintName, m.Message, detail), "; ")
 			}
 		case *pgproto3.ReadyForQuery:
 			return answer
@@ -123,7 +124,7 @@ func TestSessionRefusals(t *testing.T) {
 	m := open(t)
 	c := m.app()
 	for _, sql := range []string{
-		"LISTEN x", "EXPLAIN DELETE FROM shop.item", "EXPLAIN (FORMAT JSON) SELECT 1", "DO ''", "PREPARE TRANSACTION 'x'", "SET TRANSACTION SNAPSHOT 'x'", "SET DateStyle = German", "SET IntervalStyle = iso_8601",
+		"LISTEN x", "EXPLAIN DELETE FROM shop.item", "EXPLAIN (FORMAT JSON) SELECT 1", "DO ''", "PREPARE TRANSACTION 'x'", "SET TRANSACTION SNAPSHOT 'x'", "SET DateStyle = German",
 		"SET ROLE excel", "SHOW shared_buffers", "COPY shop.item TO 'x'", "DECLARE c SCROLL CURSOR FOR SELECT 1; FETCH PRIOR c",
 	} {
 		m.is(last(c, sql)+" "+sql, "0A000 "+sql)

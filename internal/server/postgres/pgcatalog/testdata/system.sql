@@ -12,12 +12,14 @@ CREATE TEMP VIEW classes AS SELECT * FROM pg_opclass WHERE opcmethod IN (SELECT 
 CREATE TEMP TABLE kept (relation regclass, condition text);
 INSERT INTO kept VALUES
   ('pg_am', 'oid IN (SELECT oid FROM methods)'),
+  ('pg_cast', $$casttarget = 'text'::regtype AND castsource IN (SELECT oid FROM types)$$),
   ('pg_collation', 'oid < 1000'),
   ('pg_conversion', $$conname = 'iso_8859_1_to_utf8'$$),
   ('pg_language', 'true'),
   ('pg_opclass', 'oid IN (SELECT oid FROM classes)'),
   ('pg_opfamily', 'oid IN (SELECT opcfamily FROM classes)'),
   ('pg_proc', $$proname ~ '^enum_(in|out|recv|send)$' OR oid IN (SELECT amhandler FROM methods)
+    OR oid = 'lower(text)'::regprocedure -- with it and pg_cast, Rails finds out which columns it can compare without case
     OR oid IN (SELECT unnest(ARRAY[typinput, typoutput, typreceive, typsend, typmodin, typmodout, typanalyze, typsubscript]) FROM types)$$),
   ('pg_tablespace', 'true'),
   ('pg_type', 'oid IN (SELECT oid FROM types)');
