@@ -199,10 +199,22 @@ func (c *change) insertedRows(t *Table, n *ast.InsertStmt) (columns []pgsql.Colu
 		columns = columns[:len(rows.ValuesLists[0].GetList().Items)]
 		query = "VALUES " + commas(slicesx.Map(rows.ValuesLists, func(row *ast.Node) string { return c.rowOf(t, columns, row.GetList().Items) }))
 	} else {
+		columns = columns[:cmp.Or(resultCount(rows), len(columns))]
 		query = statementText(n.SelectStmt)
 	}
 	names := slicesx.Map(columns, func(c pgsql.Column) string { return c.Name })
 	return columns, " FROM (" + query + ") AS v(" + columnsIn("", names) + ")"
+}
+
+// resultCount returns the number of columns of a query, or 0 if its syntax does not tell.
+func resultCount(query *ast.SelectStmt) int {
+	for _, target := range query.TargetList {
+		path := target.GetResTarget().Val.GetColumnRef().GetFields()
+		if len(path) > 0 && path[len(path)-1].GetAStar() != nil {
+			return 0
+		}
+	}
+	return len(query.TargetList)
 }
 
 // rowOf writes one row of VALUES.
