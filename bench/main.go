@@ -10,6 +10,7 @@
 //	go run ./bench proofs 100000     with so many blocks and members
 //	go run ./bench market 100000     with so many buyers
 //	go run ./bench reports 30000     with so many orders
+//	go run ./bench migration 60      with so many tables
 //
 // On Linux, strace makes a disk that needs 5 ms for a sync, as plain cloud disks do:
 //
@@ -67,6 +68,7 @@ var parts = []part{
 	{"market", market},
 	{"evm", solidity},
 	{"sql", overSQL},
+	{"migration", migration},
 	{"reports", reports},
 	{"agents", agents},
 	{"rivals", rivals},

@@ -72,23 +72,35 @@ func (p *postgreSQL) stop() {
 	_ = os.RemoveAll(p.dir)
 }
 
+// serveSQL starts a server with a SQL port. It returns what follows the user and the password in its URL, and a function that stops it
+// and returns its CPU time.
+func serveSQL(s shell) (at string, stop func() time.Duration) {
+	server := exec.Command(s.bin, "serve", "--listen", "localhost:0", "--sql", "localhost:0")
+	server.Dir, server.Env = s.dir, s.env
+	said := bufio.NewReader(must(server.StdoutPipe()))
+	check(server.Start())
+	var found []string
+	for found == nil {
+		found = regexp.MustCompile(`postgres://NAME(@\S+)`).FindStringSubmatch(must(said.ReadString('\n')))
+	}
+
+	return found[1], func() time.Duration {
+		_ = server.Process.Signal(os.Interrupt) // it may have ended
+		_ = server.Wait()
+		return server.ProcessState.UserTime() + server.ProcessState.SystemTime()
+	}
+}
+
 // overSQL measures reads over PostgreSQL's protocol from a table of a million rows, beside PostgreSQL with the same rows.
 func overSQL(b *bench) {
 	rows := cmp.Or(b.count, 1_000_000)
 	s := newShell(b, build(b))
 	writeOrders(filepath.Join(s.dir, "orders.csv"), rows)
 	steps(s, "init .", "import orders.csv --yes")
-	server := exec.Command(s.bin, "serve", "--listen", "localhost:0", "--sql", "localhost:0")
-	server.Dir, server.Env = s.dir, s.env
-	said := bufio.NewReader(must(server.StdoutPipe()))
-	check(server.Start())
-	defer func() { _ = server.Process.Signal(os.Interrupt); _ = server.Wait() }()
-	var at []string
-	for at == nil {
-		at = regexp.MustCompile(`postgres://NAME(@\S+)`).FindStringSubmatch(must(said.ReadString('\n')))
-	}
+	at, stop := serveSQL(s)
+	defer stop()
 	secret := regexp.MustCompile(`only now: (\w+)`).FindStringSubmatch(s.run("token", "new", "reader"))
-	reading("aergo-git", "postgresql://reader:"+secret[1]+at[1], rows)
+	reading("aergo-git", "postgresql://reader:"+secret[1]+at, rows)
 	if pg := startPostgres(b); pg != nil {
 		writeOrders(filepath.Join(pg.dir, "orders.csv"), rows)
 		must(pg.do("psql", pg.url("postgres"), "-c", "CREATE TABLE orders (id BIGINT PRIMARY KEY, customer TEXT, day TEXT, amount FLOAT8)", "-c", `\copy orders FROM orders.csv CSV HEADER`, "-c", "VACUUM ANALYZE"))

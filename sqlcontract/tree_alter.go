@@ -71,7 +71,7 @@ func (db *database) alterSchema(old *Contract, a *deployplan.Alteration) error {
 			statements = append(statements, "DROP INDEX "+name)
 		}
 	}
-	if err := db.conn.SetSchema(rows); err != nil {
+	if err := db.conn.ReviseSchema(rows); err != nil {
 		return err
 	}
 	for _, sql := range append(statements, fresh...) {
@@ -195,7 +195,7 @@ func (db *database) sortSchema() error {
 		return nil
 	}
 	slices.SortStableFunc(rows, compare)
-	return db.conn.SetSchema(rows)
+	return db.conn.ReviseSchema(rows)
 }
 
 // refill builds the schema and all rows of a successor again, after SQLite has rolled back its block.

@@ -52,13 +52,36 @@ func DialectOf(text string) int {
 
 // NewSourceIn is NewSource for a given dialect.
 func NewSourceIn(dialect int, name, text string) (*Source, error) {
+	return NewPartialSource(dialect, name, text, [][2]int{{0, len(text)}})
+}
+
+// NewPartialSource is NewSourceIn that reads only some ranges of the text. They are in order, and each has whole statements.
+func NewPartialSource(dialect int, name, text string, ranges [][2]int) (*Source, error) {
 	s := PlainText(name, text)
 	s.Dialect = dialect
 	if most := SourceLimit(dialect); len(text) > most {
 		return nil, fault.New(CodeLimit, "split the contract in two", "contract %s has %d bytes of source, but only %d are allowed", name, len(text), most)
 	}
+
+	for _, r := range ranges {
+		if err := s.checkCharacters(r[0], r[1]); err != nil {
+			return nil, err
+		}
+		if err := s.addTokens(r[0], r[1]); err != nil {
+			return nil, err
+		}
+	}
+	if err := s.checkFence(); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// checkCharacters refuses the characters between two offsets that are not allowed anywhere.
+func (s *Source) checkCharacters(start, end int) error {
+	text := s.Text[start:end]
 	if i := strings.IndexByte(text, 0); i >= 0 {
-		return nil, s.Fail(CodeSyntax, i, "", "the source has a NUL byte")
+		return s.Fail(CodeSyntax, start+i, "", "the source has a NUL byte")
 	}
 	if !utf8.ValidString(text) {
 		i := 0
@@ -69,25 +92,29 @@ func NewSourceIn(dialect int, name, text string) (*Source, error) {
 			}
 			i += n
 		}
-		return nil, s.Fail(CodeSyntax, i, "save the file as UTF-8", "the source is not valid UTF-8 here")
+		return s.Fail(CodeSyntax, start+i, "save the file as UTF-8", "the source is not valid UTF-8 here")
 	}
 	for i, r := range text {
 		if hides(r) && !(r == '\r' && strings.HasPrefix(text[i:], "\r\n")) {
-			return nil, s.Fail(CodeSyntax, i, fmt.Sprintf("in a text write char(%d)", r), "%U can hide a part of the source from its readers", r)
+			return s.Fail(CodeSyntax, start+i, fmt.Sprintf("in a text write char(%d)", r), "%U can hide a part of the source from its readers", r)
 		}
 	}
-	for _, t := range LexDialect(text, dialect) {
+	return nil
+}
+
+// addTokens checks and adds the tokens between two offsets.
+func (s *Source) addTokens(start, end int) error {
+	for _, t := range LexDialect(s.Text[start:end], s.Dialect) {
+		t.Start += start
+		t.End += start
 		if err := s.checkToken(t); err != nil {
-			return nil, err
+			return err
 		}
 		if t.Kind != Space {
 			s.Tokens = append(s.Tokens, t)
 		}
 	}
-	if err := s.checkFence(); err != nil {
-		return nil, err
-	}
-	return s, nil
+	return nil
 }
 
 // hides tells whether a character can make the displayed source differ from the compiled source: control characters, line ends
@@ -104,11 +131,10 @@ func PlainText(name, text string) *Source {
 
 // lineStarts gives the offset of the first byte of each line.
 func lineStarts(text string) []int {
-	lines := []int{0}
-	for i := 0; i < len(text); i++ {
-		if text[i] == '\n' {
-			lines = append(lines, i+1)
-		}
+	lines := make([]int, 1, 1+strings.Count(text, "\n"))
+	for at := 0; len(lines) < cap(lines); {
+		at += strings.IndexByte(text[at:], '\n') + 1
+		lines = append(lines, at)
 	}
 	return lines
 }
@@ -196,12 +222,24 @@ func PlainName(x string) (name string, ok bool) {
 
 // Fold lowers A-Z and nothing else, as SQLite compares names.
 func Fold(x string) string {
+	if isLowerASCII(x) {
+		return x
+	}
 	return strings.Map(func(r rune) rune {
 		if r >= 'A' && r <= 'Z' {
 			return r + 'a' - 'A'
 		}
 		return r
 	}, x)
+}
+
+func isLowerASCII(x string) bool {
+	for i := range len(x) {
+		if c := x[i]; c >= 'A' && c <= 'Z' || c >= utf8.RuneSelf {
+			return false
+		}
+	}
+	return true
 }
 
 // Val returns the text of token i, or "" after the last one.

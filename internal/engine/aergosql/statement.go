@@ -82,3 +82,33 @@ func skipEmpty(script string) string {
 	}
 	return script
 }
+
+// IndexSemicolon returns the offset of the first token of a text that is a semicolon, or -1. It is several times as fast as [Scan].
+func IndexSemicolon(text string) int {
+	for at := 0; at < len(text); at++ {
+		if !concernsSemicolons[text[at]] {
+			continue
+		}
+		switch text[at] {
+		case ';':
+			return at
+		case ':', '@', '$', '#': // what these begin depends on the tokens before them
+			return scanToSemicolon(text)
+		}
+		_, n := Next(text[at:])
+		at += n - 1
+	}
+	return -1
+}
+
+// concernsSemicolons has the semicolon, and the first bytes of the tokens that can contain one.
+var concernsSemicolons = [256]bool{';': true, '\'': true, '"': true, '`': true, '[': true, '-': true, '/': true, ':': true, '@': true, '$': true, '#': true}
+
+func scanToSemicolon(text string) int {
+	for t := range Scan(text) {
+		if text[t.Start] == ';' {
+			return t.Start
+		}
+	}
+	return -1
+}

@@ -17,27 +17,39 @@ type SchemaRow struct {
 }
 
 // Schema returns the schema of the main database, in the order in which SQLite reads it.
-func (c *Conn) Schema() (rows []SchemaRow, err error) {
-	st, _, err := c.Prepare("SELECT type, name, tbl_name, rootpage, sql FROM main.sqlite_schema ORDER BY rowid")
+func (c *Conn) Schema() ([]SchemaRow, error) {
+	rows, _, err := c.numberedSchema()
+	return rows, err
+}
+
+// numberedSchema is Schema that also returns the rowids.
+func (c *Conn) numberedSchema() (rows []SchemaRow, rowids []int64, err error) {
+	st, _, err := c.Prepare("SELECT type, name, tbl_name, rootpage, sql, rowid FROM main.sqlite_schema ORDER BY rowid")
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	defer st.Finalize()
 	for {
 		if ok, err := st.Step(); err != nil || !ok {
-			return rows, err
+			return rows, rowids, err
 		}
 		rows = append(rows, SchemaRow{st.ColumnText(0), st.ColumnText(1), st.ColumnText(2), st.ColumnInt64(3), st.ColumnText(4)})
+		rowids = append(rowids, st.ColumnInt64(5))
 	}
 }
 
 // SetSchema replaces the schema of the main database in the open transaction, and touches no b-tree. The caller must know that each
 // b-tree fits its new declaration, or the database is corrupt. After a rollback, call ForgetSchema.
 func (c *Conn) SetSchema(rows []SchemaRow) error {
+	return c.changeSchema(func() error { return c.writeSchema(rows) })
+}
+
+// changeSchema calls write, which changes sqlite_schema, and makes all connections read that again.
+func (c *Conn) changeSchema(write func() error) error {
 	if !c.InTransaction() {
 		return misuse("the schema can be replaced only in a transaction")
 	}
-	err := c.writeSchema(rows)
+	err := write()
 	if err == nil {
 		err = c.undefended(c.nextSchemaVersion)
 	}

@@ -162,7 +162,7 @@ func (a *alteration) add() error {
 	if err != nil {
 		return err
 	}
-	added, t := sqltext.NewEditor("statement", "("+text+")"), a.table()
+	added, t := sqltext.NewEditor("statement", "("+text+")"), tableOnly(a.contract, a.text, a.object)
 	definitions := sqltext.Definitions(added.Source, 0, len(added.Tokens))
 	if len(definitions) != 1 || definitions[0].To != len(added.Tokens)-1 || definitions[0].Dropped {
 		return a.fail(fault.ContractSyntax, at, "", "expected one column or constraint")

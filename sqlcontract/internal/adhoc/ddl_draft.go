@@ -206,7 +206,7 @@ const keptMigrations = 200
 // withoutMigrations removes the oldest MIGRATION blocks if there are many, and the block for the active version: that was written for
 // another change.
 func withoutMigrations(contract, source string, version int64) string {
-	m := sqltext.NewEditor(contract, source)
+	m := sqltext.NewPartialEditor(contract, source, func(s sqltext.Section) bool { return s.Kind == "" })
 	blocks := slices.DeleteFunc(m.Declarations(), func(d sqltext.Declaration) bool { return d.Kind != "migration" })
 	for i, d := range blocks {
 		if i < len(blocks)-keptMigrations || m.Val(d.From+2) == fmt.Sprint(version) {

@@ -17,7 +17,22 @@ type declaredTable struct {
 
 // tableIn finds a table that the source declares.
 func tableIn(contract, source, name string) declaredTable {
-	t := declaredTable{Editor: sqltext.NewEditor(contract, source)}
+	return tableAmong(sqltext.NewEditor(contract, source), name)
+}
+
+// tableOnly is tableIn for an edit that reads no other table or index.
+func tableOnly(contract, source, name string) declaredTable {
+	follows := false // the next token limits the comments of the table
+	isNeeded := func(s sqltext.Section) bool {
+		needed := follows
+		follows = s.Kind == "" || s.Name == aergosql.Fold(name)
+		return needed || follows
+	}
+	return tableAmong(sqltext.NewPartialEditor(contract, source, isNeeded), name)
+}
+
+func tableAmong(ed *sqltext.Editor, name string) declaredTable {
+	t := declaredTable{Editor: ed}
 	for _, d := range t.Declarations() {
 		if d.Kind == "table" && d.Name == aergosql.Fold(name) {
 			t.Declaration, t.definitions = d, sqltext.Definitions(t.Source, d.From, d.To)

@@ -18,6 +18,9 @@ import (
 // the first error.
 func Compile(name, source string) (*ir.Contract, error) {
 	if !plaindb.Is(source) {
+		if c := recentParts.recompile(name, source); c != nil {
+			return c, nil
+		}
 		return compile(name, source, options{dialect: aergosql.DialectOf(source)})
 	} else if err := ir.CheckContractName(name, false); err != nil {
 		return nil, err
@@ -71,15 +74,28 @@ func compile(name, source string, o options) (done *ir.Contract, err error) {
 	if o.dialect > 1 {
 		steps = []func() error{c.boundSchema, c.checkStoredTables, c.checkForeignKeyTypes, c.checkDML}
 	}
-	for _, step := range append(steps, c.functions, c.queries, c.rules, c.checkReadRules, c.ownerRights, c.ownCalls) {
-		if err := step(); err != nil {
-			return nil, err
-		}
+	if err := run(append(steps, c.code)...); err != nil {
+		return nil, err
 	}
 	if o.dialect > 1 {
 		ir.CompilationOf(p.contract).Mentions = c.mentions()
 	}
 	return p.contract, nil
+}
+
+// run runs steps until one fails.
+func run(steps ...func() error) error {
+	for _, step := range steps {
+		if err := step(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// code compiles all that is not the schema.
+func (c *compiler) code() error {
+	return run(c.functions, c.queries, c.rules, c.checkReadRules, c.ownerRights, c.ownCalls)
 }
 
 // compiler has the parser's result and a scratch database for preparing SQL.
@@ -96,6 +112,7 @@ type compiler struct {
 	old *ir.Contract // previous version, when preparing a MIGRATION; else nil
 
 	linting bool          // see options
+	isPart  bool          // the source has one table or index of a contract, see part
 	uses    []sqltype.Use // what the binder has resolved so far
 }
 

@@ -227,7 +227,7 @@ func (c *compiler) readForeignKeys(o *object, t *ir.Table) error {
 	for _, r := range rows { // pragma_foreign_key_list has a row for each column; rows of one key are together
 		text := func(i int) string { s, _ := r[i].(string); return s }
 		parent := aergosql.Fold(text(1))
-		if !slices.ContainsFunc(c.objects, func(x *object) bool { return x.Type == "table" && strings.EqualFold(x.Name, parent) }) {
+		if !c.isPart && !slices.ContainsFunc(c.objects, func(x *object) bool { return x.Type == "table" && strings.EqualFold(x.Name, parent) }) {
 			return c.Fail(fault.UnknownName, c.find(o, parent), "a FOREIGN KEY can refer only to tables of the same contract", "no such table: %s%s", parent, aergosql.DidYouMean(parent, c.tableNames()))
 		}
 		if r[0] != id {

@@ -16,15 +16,28 @@ import (
 // boundSchema is the step schema for dialect 2. It writes the SQL of each object for SQLite, and creates the objects in
 // canonical order.
 func (c *compiler) boundSchema() error {
+	return run(c.checkSchemaName, c.openForSchema, c.createObjects)
+}
+
+func (c *compiler) checkSchemaName() error {
 	if name := c.contract.Name; name == "main" || name == "temp" {
 		return c.Fail(fault.InvalidSchema, 0, "give the contract another name", "queries could not read the contract: SQLite has a schema %s of its own", name)
 	}
+	return nil
+}
+
+func (c *compiler) openForSchema() error {
 	if err := c.open(); err != nil {
 		return fmt.Errorf("opening a scratch database for contract %s: %w", c.contract.Name, err)
 	}
-	ordered := c.canonicalOrder()
+	return nil
+}
+
+// createObjects creates the parsed objects, and adds them to the contract after those that it has.
+func (c *compiler) createObjects() error {
+	first, ordered := len(c.contract.Schema), c.canonicalOrder()
 	for _, o := range ordered {
-		ir.SetDeclared(&o.Object, c.Text[c.Tokens[o.from].Start:c.Tokens[o.to-1].End], c.Text[c.Tokens[o.to-1].End:c.Offset(o.to)])
+		c.noteDeclared(o)
 		c.contract.Schema = append(c.contract.Schema, o.Object)
 	}
 	for _, o := range c.objects {
@@ -32,20 +45,11 @@ func (c *compiler) boundSchema() error {
 			c.contract.Tables = append(c.contract.Tables, tableOf(o, c.Line(o.from)))
 		}
 	}
-	err := c.conn.CreateAll(len(ordered), func(i int) (err error) {
-		o := ordered[i]
-		if o.Type == "table" {
-			err = c.createTable(o, c.contract.Table(o.Name))
-		} else {
-			err = c.createBound(o)
-		}
-		if err != nil {
+	err := c.conn.CreateAll(len(ordered), func(i int) error {
+		if err := c.bindAndCreate(ordered[i]); err != nil {
 			return err
 		}
-		c.contract.Schema[i] = o.Object
-		for i := o.from; i < o.to; i++ {
-			c.longest = max(c.longest, c.Tokens[i].LiteralLen())
-		}
+		c.contract.Schema[first+i] = ordered[i].Object
 		return nil
 	})
 	if err != nil {
@@ -55,6 +59,23 @@ func (c *compiler) boundSchema() error {
 	c.auth = NewAuthorizer(c.contract)
 	c.conn.SetAuthorizer(c.auth.Authorize)
 	return c.oneTriggerPerEvent()
+}
+
+// noteDeclared records how the source writes an object.
+func (c *compiler) noteDeclared(o *object) {
+	end := c.Tokens[o.to-1].End
+	ir.SetDeclared(&o.Object, c.Text[c.Tokens[o.from].Start:end], c.Text[end:c.Offset(o.to)])
+}
+
+// bindAndCreate writes the SQL of an object, and runs it.
+func (c *compiler) bindAndCreate(o *object) error {
+	for i := o.from; i < o.to; i++ {
+		c.longest = max(c.longest, c.Tokens[i].LiteralLen())
+	}
+	if o.Type == "table" {
+		return c.createTable(o, c.contract.Table(o.Name))
+	}
+	return c.createBound(o)
 }
 
 // tableOf returns a table with the columns of its definition, but still without its key.

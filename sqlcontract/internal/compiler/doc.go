@@ -13,6 +13,10 @@
 // compiled only later, against a compiled contract: a MIGRATION block needs the version that it replaces ([CompileMigration]), and
 // ad-hoc statements arrive with a transaction ([CompileAdhoc]). Callers cache the results.
 //
+// A migration compiles hundreds of versions that differ in one statement. So [Compile] remembers the tables and indexes of large
+// contracts (part.go), and assembles a later version from them (assembly.go). It then prepares only what the changes can affect.
+// The result is the same, with the same [Work]. An error always comes from compiling the whole source.
+//
 // The executor must prepare statements under the same conditions as the compiler. So it calls [SetLimits] on each connection, and
 // installs the result of [NewAuthorizer].
 //

@@ -18,10 +18,7 @@ type mentions struct {
 
 // mentions returns what the binder has resolved, and the names in the declarations that it does not see.
 func (c *compiler) mentions() []ir.Mention {
-	m := &mentions{Editor: &sqltext.Editor{Source: c.Source}, tables: map[string]*ir.Table{}}
-	for _, t := range c.contract.Tables {
-		m.tables[aergosql.Fold(t.Name)] = t
-	}
+	m := &mentions{Editor: &sqltext.Editor{Source: c.Source}, tables: tablesByName(c.contract)}
 	for _, u := range c.uses {
 		t := m.tables[aergosql.Fold(u.Table.Name)]
 		if t == nil || u.Star || u.End > len(c.Text) || aergosql.NameOf(c.Text[u.Start:u.End]) != aergosql.Fold(cmp.Or(u.Column, t.Name)) {
@@ -39,9 +36,26 @@ func (c *compiler) mentions() []ir.Mention {
 			m.invariant(d)
 		}
 	}
+	return m.sorted()
+}
+
+// tablesByName returns the tables of a contract by their names in small letters.
+func tablesByName(c *ir.Contract) map[string]*ir.Table {
+	tables := make(map[string]*ir.Table, len(c.Tables))
+	for _, t := range c.Tables {
+		tables[aergosql.Fold(t.Name)] = t
+	}
+	return tables
+}
+
+// sorted returns the list in the order of the source, with the first mention of each place.
+func (m *mentions) sorted() []ir.Mention {
 	slices.SortStableFunc(m.list, func(a, b ir.Mention) int { return cmp.Compare(a.Start, b.Start) })
 	return slices.CompactFunc(m.list, func(a, b ir.Mention) bool { return a.Start == b.Start })
 }
+
+// parent records the table and the columns after the word REFERENCES at token i.
+func (m *mentions) parent(i int) { m.columns(m.table(i+1), i+2) }
 
 // table records token i if it names a table, and returns that.
 func (m *mentions) table(i int) *ir.Table {
@@ -88,7 +102,7 @@ func (m *mentions) declaredTable(table sqltext.Declaration) {
 			}
 			for i := c.Body; i < c.To && c.Kind == sqltext.ForeignKey; i++ {
 				if m.Has(i, "REFERENCES") {
-					m.columns(m.table(i+1), i+2)
+					m.parent(i)
 				}
 			}
 		}

@@ -19,6 +19,7 @@ type parser struct {
 	engine1 bool
 
 	contract *ir.Contract
+	starts   []int // the offsets of the statements after DIALECT
 	objects  []*object
 	pending  []*pending // queries to prepare, in source order
 	offsets  map[any]int
@@ -103,6 +104,7 @@ func parse(s *aergosql.Source, o options) (*parser, error) {
 		return nil, err
 	}
 	for p.i < len(p.Tokens) {
+		p.starts = append(p.starts, p.off())
 		if err := p.statement(); err != nil {
 			return nil, err
 		}

@@ -71,12 +71,15 @@ func (p *Plan) alterTable(oldContract, newContract outline, old, new *ir.Table) 
 	if old.Name != new.Name {
 		p.rename(old, "table "+old.Name, new.Name)
 	}
-	for _, c := range new.Columns {
+	for i, c := range new.Columns {
+		if i < len(old.Columns) && old.Columns[i].Name == c.Name && old.Columns[i].StoredAs() == c.StoredAs() {
+			continue
+		}
 		if was := ir.ColumnStoredAs(old, c.StoredAs()); was != nil && was.Name != c.Name {
 			p.rename(old, "column "+new.Name+"."+was.Name, c.Name)
 		}
 	}
-	if oldContract.meaning("table", old.Name) == newContract.meaning("table", new.Name) {
+	if sameMeaning(oldContract, newContract, "table", old.Name, new.Name) {
 		a.Kept[id] = true
 		return
 	}
@@ -234,25 +237,29 @@ func (p *Plan) alterColumn(t *ir.Table, old, new *ir.Column, key bool) {
 func (p *Plan) alterObjects(old, new outline) {
 	a, gone := p.alteration, map[string][]string{} // the indexes that have lost their names, by meaning
 	for _, o := range old.Schema {
-		if meaning := old.meaning(o.Type, o.Name); o.Type == "index" && new.meaning(o.Type, o.Name) == "" {
+		if o.Type == "index" && !new.declares(o.Type, o.Name) {
+			meaning := old.meaning(o.Type, o.Name)
 			gone[meaning] = append(gone[meaning], o.Name)
 		}
 	}
 	renamed := map[string]bool{}
 	for _, o := range new.Schema {
+		if o.Type == "table" {
+			continue
+		}
+		if sameMeaning(old, new, o.Type, o.Name, o.Name) {
+			if o.Type == "index" {
+				a.Indexes[aergosql.Fold(o.Name)] = o.Name
+			}
+			continue
+		}
+
 		was, is := old.meaning(o.Type, o.Name), new.meaning(o.Type, o.Name)
 		class, sign := PlanSafe, "~"
 		if was == "" {
 			sign = "+"
 		}
 		switch {
-		case o.Type == "table":
-			continue
-		case was == is:
-			if o.Type == "index" {
-				a.Indexes[aergosql.Fold(o.Name)] = o.Name
-			}
-			continue
 		case o.Type == "view":
 			a.viewChanged = a.viewChanged || was != ""
 		case o.Type == "index" && was == "" && len(gone[is]) > 0:
@@ -275,7 +282,7 @@ func (p *Plan) alterObjects(old, new outline) {
 		p.addObject(class, sign, o)
 	}
 	for _, o := range old.Schema {
-		if o.Type != "table" && new.meaning(o.Type, o.Name) == "" && !renamed[o.Name] {
+		if o.Type != "table" && !new.declares(o.Type, o.Name) && !renamed[o.Name] {
 			p.addObject(PlanSafe, "-", o)
 		}
 	}

@@ -9,26 +9,33 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
-// An outline has the declarations of a contract in the form of ir.Meaning, so that a rename changes none of them.
+// An outline gives the declarations of a contract in the form of ir.Meaning, so that a rename changes none of them.
 type outline struct {
 	*ir.Contract
-	meanings map[[2]string]string // by kind and name; the text after the name
-	tables   map[string]*ir.Table // by identity
-	units    aergosql.Units
+	bodies map[[2]string]body   // by kind and name
+	tables map[string]*ir.Table // by identity
+	units  aergosql.Units
+}
+
+// body is the part of a declaration that follows its name.
+type body struct {
+	start, end int // offsets in the source
+	unique     bool
 }
 
 func outlineOf(c *ir.Contract) outline {
-	o := outline{Contract: c, meanings: map[[2]string]string{}, tables: map[string]*ir.Table{}, units: aergosql.UnitsOf(c.Source)}
-	ed := sqltext.NewEditor(c.Name, c.Source)
-	for _, d := range ed.Declarations() {
-		if d.Name == "" {
+	o := outline{Contract: c, bodies: make(map[[2]string]body, len(c.Schema)), tables: make(map[string]*ir.Table, len(c.Tables)), units: aergosql.UnitsOf(c.Source)}
+	for _, s := range sqltext.Sections(c.Source) {
+		if s.Kind != "" {
+			o.bodies[[2]string{s.Kind, s.Name}] = body{s.Start + s.NameEnd, s.Start + s.End, s.Unique}
 			continue
 		}
-		meaning := ir.Meaning(c, ed.Tokens[d.At].End, ed.Tokens[d.To-1].End)
-		if ed.Has(d.From, "CREATE", "UNIQUE") {
-			meaning = "unique " + meaning
+		ed := sqltext.NewEditor(c.Name, s.Text)
+		for _, d := range ed.Declarations() {
+			if d.Name != "" {
+				o.bodies[[2]string{d.Kind, d.Name}] = body{s.Start + ed.Tokens[d.At].End, s.Start + ed.Tokens[d.To-1].End, ed.Has(d.From, "CREATE", "UNIQUE")}
+			}
 		}
-		o.meanings[[2]string{d.Kind, d.Name}] = meaning
 	}
 	for _, t := range c.Tables {
 		o.tables[t.StoredAs()] = t
@@ -36,9 +43,32 @@ func outlineOf(c *ir.Contract) outline {
 	return o
 }
 
+// body returns the zero value if there is no such declaration.
+func (o outline) body(kind, name string) body { return o.bodies[[2]string{kind, aergosql.Fold(name)}] }
+
+func (o outline) declares(kind, name string) bool { return o.body(kind, name) != body{} }
+
 // meaning returns the text of a declaration after its name, or "" if there is no such declaration.
 func (o outline) meaning(kind, name string) string {
-	return o.meanings[[2]string{kind, aergosql.Fold(name)}]
+	b := o.body(kind, name)
+	meaning := ir.Meaning(o.Contract, b.start, b.end)
+	if b.unique {
+		return "unique " + meaning
+	}
+	return meaning
+}
+
+// sameMeaning compares the meanings of two declarations. It does not compute them for a declaration that is unchanged.
+func sameMeaning(old, new outline, kind, oldName, newName string) bool {
+	was, is := old.body(kind, oldName), new.body(kind, newName)
+	sameMention := func(a, b ir.Mention) bool {
+		return a.Start-was.start == b.Start-is.start && a.StoredAs() == b.StoredAs()
+	}
+	sameText := was.unique == is.unique && old.Source[was.start:was.end] == new.Source[is.start:is.end]
+	if sameText && slices.EqualFunc(ir.Mentions(old.Contract, was.start, was.end), ir.Mentions(new.Contract, is.start, is.end), sameMention) {
+		return true
+	}
+	return old.meaning(kind, oldName) == new.meaning(kind, newName)
 }
 
 // A tableOutline has the parts of a CREATE TABLE that decide whether stored rows must be read again. Columns are named by their

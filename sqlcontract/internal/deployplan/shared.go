@@ -30,7 +30,7 @@ func SharedStorage(file, queried *ir.Contract) (tables, indexes map[string]bool)
 		if o.Type != "index" || !tables[queried.Table(o.Table).StoredAs()] {
 			continue
 		}
-		isSame := has.meaning(o.Type, o.Name) == wants.meaning(o.Type, o.Name)
+		isSame := sameMeaning(has, wants, o.Type, o.Name, o.Name)
 		indexes[aergosql.Fold(o.Name)] = isSame
 	}
 	return tables, indexes

@@ -99,6 +99,17 @@ func ForeignKeys(t *Table) []ForeignKey { return t.foreign }
 // AddForeignKey adds a FOREIGN KEY to a table that is being compiled.
 func AddForeignKey(t *Table, k ForeignKey) { t.foreign = append(t.foreign, k) }
 
+// CopyTable returns a table for another version of its contract. Only the line and the foreign keys of the copy may be changed.
+func CopyTable(t *Table) *Table {
+	copied := *t
+	copied.foreign = slices.Clone(t.foreign)
+	for i, k := range t.foreign {
+		copied.foreign[i].From = slices.Clone(k.From)
+		copied.foreign[i].To = slices.Clone(k.To)
+	}
+	return &copied
+}
+
 // ColumnsRead returns the columns of a proven row that the action uses.
 func ColumnsRead(o *RowOf) []string { return o.reads }
 

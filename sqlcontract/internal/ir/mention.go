@@ -17,6 +17,14 @@ type Mention struct {
 	Result     bool    // the name also names a column of a result, which has no AS
 }
 
+// StoredAs returns the identity of the table or column.
+func (m Mention) StoredAs() string {
+	if m.Column != nil {
+		return m.Column.StoredAs()
+	}
+	return m.Table.StoredAs()
+}
+
 // Mentions returns the mentions between two offsets of the source, in order.
 func Mentions(c *Contract, start, end int) []Mention {
 	all := c.compilation.Mentions
@@ -33,11 +41,7 @@ func Meaning(c *Contract, start, end int) string {
 		word := text[t.Start:t.End]
 		switch {
 		case len(mentions) > 0 && mentions[0].Start == start+t.Start:
-			word = mentions[0].Table.StoredAs()
-			if column := mentions[0].Column; column != nil {
-				word = column.StoredAs()
-			}
-			word, mentions = aergosql.Name(word), mentions[1:]
+			word, mentions = aergosql.Name(mentions[0].StoredAs()), mentions[1:]
 		case t.Kind == aergosql.Quoted:
 			word = aergosql.Name(aergosql.NameOf(word))
 		case t.Kind == aergosql.Word:

@@ -9,9 +9,9 @@ import (
 // is three unsigned varints and a text: skip bytes of source, copy bytes of it, and append a text of this length.
 func Delta(base, source string) (delta []byte) {
 	offsets, at := map[string]int{}, 0
-	for _, p := range parse(source) {
-		offsets[p.text()] = at
-		at += len(p.text())
+	for _, text := range partTexts(source) {
+		offsets[text] = at
+		at += len(text)
 	}
 	var literal strings.Builder
 	done, from, to := 0, 0, 0 // in source: the end of the last instruction, and the bytes to copy
@@ -22,8 +22,7 @@ func Delta(base, source string) (delta []byte) {
 		delta, done = append(delta, literal.String()...), to
 		literal.Reset()
 	}
-	for _, p := range parse(base) {
-		text := p.text()
+	for _, text := range partTexts(base) {
 		at, ok := offsets[text]
 		if !ok || at < to {
 			literal.WriteString(text)

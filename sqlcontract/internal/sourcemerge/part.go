@@ -80,6 +80,29 @@ func parse(text string) (list source) {
 	return append(list, &part{key: endKey, lead: text[at:], code: endKey})
 }
 
+// partTexts returns the text of each part that parse returns, without reading the tables and indexes.
+func partTexts(text string) (texts []string) {
+	at := 0
+	add := func(s sqltext.Section, end, next int) {
+		end = s.Start + end + len(sameLine(s.Text[end:next]))
+		texts = append(texts, text[at:end])
+		at = end
+	}
+
+	for _, s := range sqltext.Sections(text) {
+		if s.Kind != "" {
+			add(s, s.End, len(s.Text))
+			continue
+		}
+		ed := sqltext.NewEditor("", s.Text)
+		for i := 0; i < len(ed.Tokens); {
+			i = ed.End(i)
+			add(s, ed.Tokens[i-1].End, ed.Offset(i))
+		}
+	}
+	return append(texts, text[at:])
+}
+
 // identify names the statement that has the first n tokens of ed.
 func (p *part) identify(ed *sqltext.Editor, n int) {
 	name := func(i int) string { return aergosql.NameOf(ed.Val(i)) }
@@ -201,7 +224,7 @@ func aroundComma(before, after string) (trail, lead string) {
 // sameLine returns the beginning of a gap between tokens, up to the end of the last comment that begins on its first line.
 func sameLine(gap string) string {
 	end := 0
-	for _, t := range aergosql.Lex(gap) {
+	for t := range aergosql.Scan(gap) {
 		text := gap[t.Start:t.End]
 		if strings.TrimSpace(text) == "" {
 			if strings.Contains(text, "\n") {

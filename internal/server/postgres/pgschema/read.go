@@ -77,23 +77,64 @@ func (o object) names(i int) []string {
 	return slicesx.Map(o.list(i), func(d sqltext.Definition) string { return unquote(o.Val(d.From)) })
 }
 
-// read describes a contract. The drafts of a transaction share the tables that a statement has not changed, so it takes these from an earlier schema.
-func read(c *sqlcontract.Contract, earlier *Schema) *Schema {
-	s := &Schema{Name: c.Name, Contract: c, Positions: map[string][]float32{}, labels: map[string]string{}, tables: map[*sqlcontract.Table]*Table{}}
-	var views []object
-	objects := map[string][]*sqlcontract.Object{} // by table: itself, and then its indexes
-	for i, o := range c.Schema {
-		if table := aergosql.Fold(o.Table); o.Type == "table" {
-			objects[table] = slices.Insert(objects[table], 0, &c.Schema[i])
-		} else if o.Type == "index" {
-			objects[table] = append(objects[table], &c.Schema[i])
-		} else if x := objectOf(&o); o.Type == "view" && !s.readEnum(x) {
-			views = append(views, x)
+// origin says from what a schema was read.
+type origin struct {
+	enums   []sqlcontract.Object
+	objects map[string][]*sqlcontract.Object // by table: itself, and then its indexes
+	tables  map[string]*Table                // as objects, by stored name in small letters
+}
+
+// sharesTypes reports whether the same declaration describes the same columns in two schemas.
+func (s *Schema) sharesTypes(earlier *Schema) bool {
+	hasNotes := func(c *sqlcontract.Contract) bool { return c != nil && c.Dialect > 1 && c.Plain() == nil }
+	return s.Name == earlier.Name && hasNotes(s.Contract) && hasNotes(earlier.Contract) && slices.Equal(s.origin.enums, earlier.origin.enums)
+}
+
+// unchanged returns the description of a table if it also holds for a later version, and otherwise nil.
+func (o origin) unchanged(name string, later origin) *Table {
+	same := func(a, b *sqlcontract.Object) bool { return *a == *b }
+	t := o.tables[name]
+	if t == nil || t.choseNames || !slices.EqualFunc(o.objects[name], later.objects[name], same) {
+		return nil
+	}
+	for _, parent := range t.parents {
+		was, is := o.objects[parent], later.objects[parent]
+		if len(was) == 0 || len(is) == 0 || !same(was[0], is[0]) {
+			return nil
 		}
 	}
-	tables, unread := map[string]*Table{}, map[*Table][]object{}
+	return t
+}
+
+// read describes a contract. It takes the tables that have not changed from an earlier schema.
+func read(c *sqlcontract.Contract, earlier *Schema) *Schema {
+	s := &Schema{Name: c.Name, Contract: c, Positions: map[string][]float32{}, labels: map[string]string{}}
+	var views []object
+	objects, tables := make(map[string][]*sqlcontract.Object, len(c.Tables)), make(map[string]*Table, len(c.Tables))
+	s.origin = origin{objects: objects, tables: tables}
+	for i, o := range c.Schema {
+		switch table := aergosql.Fold(o.Table); o.Type {
+		case "table":
+			objects[table] = slices.Insert(objects[table], 0, &c.Schema[i])
+		case "index":
+			objects[table] = append(objects[table], &c.Schema[i])
+		case "view":
+			if x := objectOf(&c.Schema[i]); s.readEnum(x) {
+				s.origin.enums = append(s.origin.enums, o)
+			} else {
+				views = append(views, x)
+			}
+		}
+	}
+
+	var known origin
+	if s.sharesTypes(earlier) {
+		known, s.Enums = earlier.origin, earlier.Enums
+	}
+	unread := map[*Table][]object{}
 	for _, stored := range c.Tables {
-		t, name := earlier.tables[stored], aergosql.Fold(stored.Name)
+		name := aergosql.Fold(stored.Name)
+		t := known.unchanged(name, s.origin)
 		if t == nil {
 			own := slicesx.Map(objects[name], objectOf)
 			if len(own) == 0 || s.readSequence(own[0], stored) {
@@ -102,7 +143,7 @@ func read(c *sqlcontract.Contract, earlier *Schema) *Schema {
 			t = s.readTable(own[0], stored)
 			unread[t] = own
 		}
-		s.Tables, s.Sequences, s.tables[stored], tables[name] = append(s.Tables, t), append(s.Sequences, t.sequences...), t, t
+		s.Tables, s.Sequences, tables[name] = append(s.Tables, t), append(s.Sequences, t.sequences...), t
 	}
 	for t, own := range unread {
 		t.readConstraints(own[0], tables)
@@ -161,6 +202,11 @@ func (s *Schema) readTable(o object, stored *sqlcontract.Table) *Table {
 		q.always = t.Column(q.Column).Always
 	}
 	t.Key = t.named(stored.KeyNames())
+	for i := range o.Tokens {
+		if o.Has(i, "REFERENCES") {
+			t.parents = append(t.parents, aergosql.NameOf(o.Val(i+1)))
+		}
+	}
 	return t
 }
 
@@ -354,6 +400,7 @@ func (s *Schema) readKeys(t *Table, c pgsql.Column, notes sqltext.Notes, keys sq
 	q := s.newSequence(cmp.Or(notes[sqltext.SerialNote], notes[sqltext.SequenceNote]), c.Type.Type)
 	if q.Name == "" {
 		q.Name = chooseName(t.Name, []string{c.Name}, "seq", s.hasRelation)
+		t.choseNames = true
 	}
 	if q.Table, q.Column, q.Start, q.keys, q.Identity = t.Name, c.Name, keys.Start, &keys, notes[sqltext.SerialNote] == ""; !q.Identity {
 		t.Defaults[c.Name] = q.nextval()

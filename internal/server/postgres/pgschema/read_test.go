@@ -68,3 +68,35 @@ func TestNotesKeepAnyText(t *testing.T) {
 		}
 	}
 }
+
+func TestReadSharesOnlyUnchangedTables(t *testing.T) {
+	const (
+		parent = "CREATE TABLE parent (id INTEGER PRIMARY KEY);"
+		child  = "CREATE TABLE child (id INTEGER PRIMARY KEY REFERENCES parent);"
+		other  = "CREATE TABLE other (id INTEGER PRIMARY KEY);"
+		serial = "CREATE TABLE numbered (id SERIAL PRIMARY KEY);" // the name of its sequence depends on the other tables
+		enum   = "CREATE VIEW mood (label) AS VALUES ('sad') POSTGRESQL TYPE 'mood';"
+	)
+	earlier := describe(t, "DIALECT 2;"+parent+child+other+serial)
+	for source, want := range map[string]string{
+		other + child + parent + serial:                                "other child parent",
+		parent + child + other + "CREATE INDEX i ON parent (id DESC);": "child other",
+		"CREATE TABLE parent (k INTEGER PRIMARY KEY);" + child + other: "other",
+		parent + child + other + enum:                                  "",
+	} {
+		c := must(sqlcontract.Compile("shop", "DIALECT 2;"+source))
+		s := read(c, earlier)
+		var shared []string
+		for _, table := range s.Tables {
+			if table == earlier.Table(table.Name) {
+				shared = append(shared, table.Name)
+			}
+		}
+		if got := strings.Join(shared, " "); got != want {
+			t.Errorf("%s shares %q, want %q", source, got, want)
+		}
+		if got, want := fmt.Sprint(outline(s)), fmt.Sprint(outline(read(c, &Schema{}))); got != want {
+			t.Errorf("%s is described as %s, want %s", source, got, want)
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgsql"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -19,7 +20,11 @@ func (s *Schema) SeenBy(a *sqlcontract.Access) *Schema {
 		return s
 	}
 	hidden, masked := map[string]bool{}, map[string][]string{} // by table: whether rows are hidden, and the columns that may read as NULL
-	for stored, t := range s.tables {
+	for _, stored := range s.Contract.Tables {
+		t := s.origin.tables[aergosql.Fold(stored.Name)]
+		if t == nil { // it has the position of a sequence
+			continue
+		}
 		hidden[t.Name] = a.HidesRows(s.Name, stored)
 		for _, c := range t.Columns {
 			i := slices.IndexFunc(stored.Columns, func(x sqlcontract.Column) bool { return x.Name == cmp.Or(c.Stored, c.Name) })

@@ -27,7 +27,7 @@ type Schema struct {
 	Positions map[string][]float32
 
 	labels map[string]string // by the name of an enum: the view that has its labels
-	tables map[*sqlcontract.Table]*Table
+	origin origin
 }
 
 // Table is a table or a view.
@@ -43,6 +43,9 @@ type Table struct {
 	columnNotes map[string]sqltext.Notes
 	generators  map[string][]string // by generated column: those that it uses
 	sequences   []*Sequence         // of the columns whose keys the ledger generates
+
+	parents    []string // the stored names of the tables that it refers to, in small letters
+	choseNames bool     // the name of a sequence is not in the source, and so depends on the other relations
 }
 
 // Constraint is a constraint of a table.
