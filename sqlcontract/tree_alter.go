@@ -51,30 +51,20 @@ func (db *database) retire() {
 // alterSchema gives the file the tables, indexes and views of db.contract, but not its triggers. The tables that a keeps have the rows
 // that they had in the version old. The others are empty. The new indexes of kept tables are left to the caller, see newIndexes.
 func (db *database) alterSchema(old *Contract, a *deployplan.Alteration) error {
-	present, err := db.conn.Schema()
-	if err != nil {
-		return err
-	}
-	rows, fresh, err := db.keptSchema(present, old, a)
-	if err != nil {
-		return err
-	}
-	used := map[int64]bool{0: true}
-	for _, r := range rows {
-		used[r.Root] = true
-	}
-	var statements []string
-	for _, r := range present {
-		if !used[r.Root] { // every b-tree has the form of an index, since no table has a rowid
-			name := fmt.Sprint("aergo_unused_", r.Root)
-			rows = append(rows, sqlite.SchemaRow{Type: "index", Name: name, Table: metaName, Root: r.Root, SQL: "CREATE INDEX " + name + " ON " + metaName + "(one)"})
-			statements = append(statements, "DROP INDEX "+name)
+	var drops, fresh []string
+	err := db.conn.ReviseSchema(func(present []sqlite.SchemaRow) (rows []sqlite.SchemaRow, err error) {
+		rows, fresh, err = db.keptSchema(present, old, a)
+		if err != nil {
+			return nil, err
 		}
-	}
-	if err := db.conn.ReviseSchema(rows); err != nil {
+		rows, drops = withUnused(rows, present)
+		return rows, nil
+	})
+	if err != nil {
 		return err
 	}
-	for _, sql := range append(statements, fresh...) {
+
+	for _, sql := range append(drops, fresh...) {
 		if err := db.conn.Exec(sql); err != nil {
 			return fmt.Errorf("changing the working tree of contract %s: %w", db.contract.Name, err)
 		}
@@ -85,22 +75,38 @@ func (db *database) alterSchema(old *Contract, a *deployplan.Alteration) error {
 	return db.sortSchema()
 }
 
+// withUnused adds rows for the present b-trees that a schema does not use, and returns the statements that drop them.
+func withUnused(rows, present []sqlite.SchemaRow) (all []sqlite.SchemaRow, drops []string) {
+	used := make(map[int64]bool, len(rows))
+	for _, r := range rows {
+		used[r.Root] = true
+	}
+	for _, r := range present {
+		if r.Root != 0 && !used[r.Root] { // every b-tree has the form of an index, since no table has a rowid
+			name := fmt.Sprint("aergo_unused_", r.Root)
+			rows = append(rows, sqlite.SchemaRow{Type: "index", Name: name, Table: metaName, Root: r.Root, SQL: "CREATE INDEX " + name + " ON " + metaName + "(one)"})
+			drops = append(drops, "DROP INDEX "+name)
+		}
+	}
+	return rows, drops
+}
+
 // keptSchema returns the rows of sqlite_schema for all that stays, and the statements that create the rest.
 func (db *database) keptSchema(present []sqlite.SchemaRow, old *Contract, a *deployplan.Alteration) (rows []sqlite.SchemaRow, fresh []string, err error) {
-	byName, unique := map[string]sqlite.SchemaRow{}, map[string][]sqlite.SchemaRow{}
+	byName, unique := make(map[string]sqlite.SchemaRow, len(present)), map[string][]sqlite.SchemaRow{}
 	for _, r := range present {
 		if byName[aergosql.Fold(r.Name)] = r; r.SQL == "" {
 			unique[aergosql.Fold(r.Table)] = append(unique[aergosql.Fold(r.Table)], r)
 		}
 	}
-	before, tables := map[string]*Table{}, map[string]*Table{}
+	before, tables := make(map[string]*Table, len(old.Tables)), make(map[string]*Table, len(db.contract.Tables))
 	for _, t := range old.Tables {
 		before[t.StoredAs()] = t
 	}
 	for _, t := range db.contract.Tables {
 		tables[aergosql.Fold(t.Name)] = t
 	}
-	rows = append(rows, byName[metaName])
+	rows = append(make([]sqlite.SchemaRow, 0, len(present)), byName[metaName])
 	for _, o := range db.contract.Schema {
 		t, row := tables[aergosql.Fold(o.Table)], sqlite.SchemaRow{Type: o.Type, Name: o.Name, Table: o.Table, SQL: o.SQL}
 		switch {
@@ -176,11 +182,7 @@ func (db *database) indexedColumns(index string, t *Table) (string, error) {
 
 // sortSchema puts sqlite_schema into the order of the contract's objects.
 func (db *database) sortSchema() error {
-	rows, err := db.conn.Schema()
-	if err != nil {
-		return err
-	}
-	order := map[string]int{}
+	order := make(map[string]int, len(db.contract.Schema))
 	for i, o := range db.contract.Schema {
 		order[aergosql.Fold(o.Name)] = 1 + i
 	}
@@ -191,11 +193,11 @@ func (db *database) sortSchema() error {
 		return order[aergosql.Fold(r.Name)]
 	}
 	compare := func(a, b sqlite.SchemaRow) int { return cmp.Compare(place(a), place(b)) }
-	if slices.IsSortedFunc(rows, compare) {
-		return nil
-	}
-	slices.SortStableFunc(rows, compare)
-	return db.conn.ReviseSchema(rows)
+	return db.conn.ReviseSchema(func(present []sqlite.SchemaRow) ([]sqlite.SchemaRow, error) {
+		rows := slices.Clone(present)
+		slices.SortStableFunc(rows, compare)
+		return rows, nil
+	})
 }
 
 // refill builds the schema and all rows of a successor again, after SQLite has rolled back its block.

@@ -26,7 +26,7 @@ var integerType = lazyregexp.New(`^(integer|(tiny|small|medium|big)?int|int[248]
 // that it says, and only for the INTEGER column that comes directly before it on its line.
 func UnitsOf(source string) Units {
 	units := Units{}
-	if !strings.Contains(source, "in 1/10") {
+	if !strings.Contains(source, "/10") { // a search is fast if it begins with a rare byte
 		return units
 	}
 	var (

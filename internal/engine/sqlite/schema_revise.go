@@ -5,10 +5,14 @@ import "slices"
 // rowidStep is the distance between the rowids that ReviseSchema gives to a whole schema. It leaves room for later rows.
 const rowidStep = 1 << 20
 
-// ReviseSchema is SetSchema for a file whose schema changes often and little. It writes only the rows that are new or out of order.
-// If there are none, no connection reads the schema again.
-func (c *Conn) ReviseSchema(rows []SchemaRow) error {
+// ReviseSchema is SetSchema for a file whose schema changes often and little. revise gets the present rows, must not modify them, and
+// returns the new ones. Only the rows that are new or out of order are written. If nothing differs, no connection reads the schema again.
+func (c *Conn) ReviseSchema(revise func(present []SchemaRow) ([]SchemaRow, error)) error {
 	present, had, err := c.numberedSchema()
+	if err != nil {
+		return err
+	}
+	rows, err := revise(present)
 	if err != nil {
 		return err
 	}

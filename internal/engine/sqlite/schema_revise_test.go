@@ -16,7 +16,7 @@ func revise(t *testing.T, c *Conn, rows []SchemaRow) int {
 	t.Helper()
 	before, had, err := c.numberedSchema()
 	check(t, err)
-	check(t, c.ReviseSchema(rows))
+	check(t, c.ReviseSchema(func([]SchemaRow) ([]SchemaRow, error) { return rows, nil }))
 	after, has, err := c.numberedSchema()
 	check(t, err)
 	if !slices.Equal(after, rows) {

@@ -115,6 +115,9 @@ func (a *assembly) completeParts() error {
 			}
 		}
 	}
+	if len(a.tables) == 0 {
+		return errNeedsWhole
+	}
 	if len(a.compiled) == 0 {
 		return nil
 	}
@@ -235,9 +238,7 @@ func (a *assembly) addParts() error {
 	slices.SortFunc(tables, byName)
 	slices.SortFunc(indexes, byName)
 	a.ordered = append(tables, indexes...)
-	if len(tables) > 0 {
-		a.steps += a.ordered[0].firstSteps
-	}
+	a.steps += a.ordered[0].firstSteps
 	a.contract.Schema = slices.Grow(a.contract.Schema, len(a.ordered)+len(a.objects))
 	for _, p := range a.ordered {
 		a.contract.Schema = append(a.contract.Schema, p.object)

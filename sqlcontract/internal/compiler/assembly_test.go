@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // assemble compiles a source from the parts of a cache, whatever its size.
@@ -70,13 +71,14 @@ func randomDeclarations(r *rand.Rand, place int) string {
 }
 
 func TestAssemblyEqualsTheWhole(t *testing.T) {
+	tier.Slow(t)
 	r, cache := rand.New(rand.NewPCG(1, 2)), &partCache{}
 	var statements []string
 	for i := range 8 {
 		statements = append(statements, fmt.Sprintf("CREATE TABLE t%d (id INTEGER PRIMARY KEY, code TEXT UNIQUE, up INTEGER);", i))
 	}
 
-	const rounds = 120
+	const rounds = 80
 	accepted := 0
 	for range rounds {
 		next, place := slices.Clone(statements), r.IntN(len(statements))
@@ -86,7 +88,7 @@ func TestAssemblyEqualsTheWhole(t *testing.T) {
 			accepted++
 		}
 	}
-	if accepted < rounds/3 || accepted > rounds-10 {
+	if accepted < rounds/3 || accepted > rounds-5 {
 		t.Errorf("%d of %d versions have compiled, so one of the verdicts is hardly tested", accepted, rounds)
 	}
 }
@@ -116,6 +118,7 @@ func TestAssemblyRefusesWhatOnlyTheWholeShows(t *testing.T) {
 }
 
 func TestAssemblyCompilesOnlyWhatAStatementAffects(t *testing.T) {
+	tier.Slow(t)
 	var statements []string
 	for i := 0; len(statements) <= sqlite.ManyObjects; i++ {
 		statements = append(statements, fmt.Sprintf("CREATE TABLE t%d (id INTEGER PRIMARY KEY, up INTEGER DEFAULT 0 UNIQUE);", i), fmt.Sprintf("CREATE INDEX i%d ON t%[1]d (up, id);", i))

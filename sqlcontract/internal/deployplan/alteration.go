@@ -37,7 +37,7 @@ func AlterationBetween(old, new *ir.Contract) *Alteration {
 
 // alter compares the schemas of two versions, of which the new one has dialect 2.
 func (p *Plan) alter(old, new outline) {
-	p.alteration = &Alteration{Kept: map[string]bool{}, Rebuilt: map[string]bool{}, Indexed: map[string]bool{}, Indexes: map[string]string{},
+	p.alteration = &Alteration{Kept: make(map[string]bool, len(new.Tables)), Rebuilt: map[string]bool{}, Indexed: map[string]bool{}, Indexes: map[string]string{},
 		References: map[string]bool{}, Invariants: map[string]bool{}, redefined: map[string]bool{}}
 	for _, t := range new.Tables {
 		first := len(p.Entries)
@@ -71,8 +71,9 @@ func (p *Plan) alterTable(oldContract, newContract outline, old, new *ir.Table) 
 	if old.Name != new.Name {
 		p.rename(old, "table "+old.Name, new.Name)
 	}
-	for i, c := range new.Columns {
-		if i < len(old.Columns) && old.Columns[i].Name == c.Name && old.Columns[i].StoredAs() == c.StoredAs() {
+	for i := range new.Columns {
+		c := &new.Columns[i]
+		if i < len(old.Columns) && old.Columns[i].Name == c.Name && ir.ColumnStorage(&old.Columns[i]).Name == ir.ColumnStorage(c).Name {
 			continue
 		}
 		if was := ir.ColumnStoredAs(old, c.StoredAs()); was != nil && was.Name != c.Name {

@@ -47,6 +47,10 @@ func (p *Plan) owner(old, new *ir.Contract) {
 // appendOnly forbids changes to the rows of an APPEND ONLY table, and a version that removes APPEND
 // ONLY.
 func (p *Plan) appendOnly(old, new *ir.Contract) {
+	isAppendOnly := func(t *ir.Table) bool { return t.AppendOnly }
+	if !slices.ContainsFunc(old.Tables, isAppendOnly) && !slices.ContainsFunc(new.Tables, isAppendOnly) {
+		return
+	}
 	for _, t := range old.Tables {
 		next := new.TableStoredAs(t.StoredAs())
 		switch {

@@ -62,7 +62,8 @@ func (o outline) meaning(kind, name string) string {
 func sameMeaning(old, new outline, kind, oldName, newName string) bool {
 	was, is := old.body(kind, oldName), new.body(kind, newName)
 	sameMention := func(a, b ir.Mention) bool {
-		return a.Start-was.start == b.Start-is.start && a.StoredAs() == b.StoredAs()
+		sharesColumn := a.Column != nil && a.Column == b.Column
+		return a.Start-was.start == b.Start-is.start && (sharesColumn || a.StoredAs() == b.StoredAs())
 	}
 	sameText := was.unique == is.unique && old.Source[was.start:was.end] == new.Source[is.start:is.end]
 	if sameText && slices.EqualFunc(ir.Mentions(old.Contract, was.start, was.end), ir.Mentions(new.Contract, is.start, is.end), sameMention) {
