@@ -160,7 +160,7 @@ type partKey struct{ contract, text string }
 // recentParts serves all engines, as parts depend on their texts alone.
 var recentParts partCache
 
-// maxPartBytes bounds the texts in a partCache before it gets those of one more source. A part takes about 15 times its text in memory.
+// maxPartBytes bounds the texts in a partCache beyond those of the source that is being compiled. A part takes many times its text in memory.
 const maxPartBytes = 2 << 20
 
 // find returns the part of each section, or nil. isFirst is true if the cache has not been asked about the contract before.
