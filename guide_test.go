@@ -111,7 +111,7 @@ func TestGuide(t *testing.T) {
 
 	key, err := keys.LoadOrCreate("office.key")
 	check(err)
-	db, err := aergo.Open(ctx, "office", aergo.Options{Key: key})
+	db, err := aergo.Open(ctx, "office", aergo.Options{Key: key, Locking: "rows"})
 	check(err)
 	defer db.Close()
 

@@ -8,11 +8,13 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"os"
 	"path/filepath"
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/lockmode"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
@@ -25,6 +27,9 @@ type Options struct {
 	Key crypto.Signer
 	// Branch is the branch of the DB, which must exist. The default is main.
 	Branch string
+	// Locking says what the transactions of [DB.SQL] lock. With "contracts" they run one after another. With "rows" they run side by
+	// side, and have PostgreSQL's isolation levels: see package sqldriver. The default is AERGO_LOCKING in the environment, or else "contracts".
+	Locking string
 
 	// Remote is the address of the replica to clone and to sync with, such as "https://office.example/ledger". The default is the
 	// address from which the folder was cloned. Add "#" and the [DB.ID] of the ledger, so that no other one is accepted.
@@ -74,6 +79,9 @@ func Open(ctx context.Context, dir string, o Options) (*DB, error) {
 }
 
 func newShared(dir string, o Options) (*shared, error) {
+	if _, err := lockmode.LocksRows(o.Locking, os.Getenv); err != nil {
+		return nil, err
+	}
 	if o.Key == nil && dir == "" && o.Remote == "" {
 		key, err := keys.New(o.Repo.Random)
 		if err != nil {

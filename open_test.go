@@ -110,6 +110,18 @@ func TestUpdateLosesNothingUnderContention(t *testing.T) {
 	wantTea(t, db, "stock", "18")
 }
 
+func TestUpdateLosesNothingWithRowLocks(t *testing.T) {
+	t.Setenv("AERGO_LOCKING", "rows")
+	TestUpdateLosesNothingUnderContention(t)
+}
+
+func TestUnknownLocking(t *testing.T) {
+	_, err := aergo.Open(ctx, "", aergo.Options{Locking: "tables"})
+	if !strings.Contains(fmt.Sprint(err), "locking is rows or contracts") {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestChangesResumeAndWait(t *testing.T) {
 	db := newShop(t)
 	var last string

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/lockmode"
 	"github.com/aergo-git/aergo-git/sqldriver"
 )
 
@@ -17,7 +18,9 @@ import (
 // include them.
 //
 // Every call returns the same handle, which Close closes. Package sqldriver describes its values and transactions.
-func (db *DB) SQL() *sql.DB { return db.poolOf(poolName{branch: db.branch}) }
+func (db *DB) SQL() *sql.DB {
+	return db.poolOf(poolName{branch: db.branch, locking: db.options.Locking})
+}
 
 // Database is [DB.SQL] for a plain database: one with SQLite's own rules, as GORM and goose expect them. It needs no contract, and
 // its first write creates it. Each connection gets the pragmas, such as "foreign_keys = ON".
@@ -28,17 +31,26 @@ func (db *DB) Database(name string, pragmas ...string) *sql.DB {
 	return db.poolOf(poolName{branch: db.branch, database: name, pragmas: strings.Join(pragmas, ";")})
 }
 
-// maxAttempts is how often Update runs its function at most.
-const maxAttempts = 50
+const (
+	// maxAttempts is how often Update runs its function at most.
+	maxAttempts = 50
+	// After so many collisions Update locks whole contracts, because with row locks it could lose against others again and again.
+	maxAttemptsWithRowLocks = 3
+)
 
-// Update runs fn in a transaction of [DB.SQL], and commits it if fn returns nil. If the transaction collides with another one,
+// Update runs fn in a serializable transaction of [DB.SQL], and commits it if fn returns nil. If the transaction collides with another one,
 // Update runs fn again, so fn should have no other effects.
 func (db *DB) Update(ctx context.Context, fn func(*sql.Tx) error) error {
 	for attempt := 1; ; attempt++ {
 		if err := db.admit(ctx); err != nil {
 			return err
 		}
-		err := db.updateOnce(ctx, fn)
+		handle := db.SQL()
+		if attempt > maxAttemptsWithRowLocks {
+			handle = db.poolOf(poolName{branch: db.branch, locking: lockmode.Contracts})
+		}
+
+		err := updateOnce(ctx, handle, fn)
 		hasCollided := errors.Is(err, ErrSerialization) || fault.Is(err, fault.Deadlock)
 		if !hasCollided || attempt == maxAttempts {
 			return err
@@ -46,8 +58,8 @@ func (db *DB) Update(ctx context.Context, fn func(*sql.Tx) error) error {
 	}
 }
 
-func (db *DB) updateOnce(ctx context.Context, fn func(*sql.Tx) error) error {
-	tx, err := db.SQL().BeginTx(ctx, nil)
+func updateOnce(ctx context.Context, handle *sql.DB, fn func(*sql.Tx) error) error {
+	tx, err := handle.BeginTx(ctx, &sql.TxOptions{Isolation: sql.LevelSerializable})
 	if err != nil {
 		return err
 	}
@@ -60,7 +72,7 @@ func (db *DB) updateOnce(ctx context.Context, fn func(*sql.Tx) error) error {
 }
 
 // poolName identifies a database/sql handle.
-type poolName struct{ branch, database, pragmas string }
+type poolName struct{ branch, locking, database, pragmas string }
 
 // A pool is a database/sql handle, and its connector. A program that closes the handle gets a new one from the next call.
 type pool struct {
@@ -82,7 +94,7 @@ func (s *shared) poolOf(name poolName) *sql.DB {
 		return p.handle
 	}
 
-	o := sqldriver.Options{Branch: name.branch, Key: s.options.Key, Database: name.database, Pragmas: name.pragmas}
+	o := sqldriver.Options{Branch: name.branch, Key: s.options.Key, Locking: name.locking, Database: name.database, Pragmas: name.pragmas}
 	o.Immediate = name.database != ""
 	p := &pool{Connector: sqldriver.Connector(s.repo, o)}
 	p.handle = sql.OpenDB(p)

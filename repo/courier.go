@@ -39,6 +39,9 @@ func parcelOf(t sqlcontract.VerifiedTransaction, trial outcome) (*parcel, error)
 // queues reports whether the requests follow those that wait in this replica. They then record what they rely on, see sqlcontract.Basis.
 func (c courier) queues() bool { return c.to == toOrigin || c.to == toWaiting }
 
+// triesInTurn reports whether changes are tried and stored one after another, so that later reads here see what the trial has done.
+func (c courier) triesInTurn() bool { return c.to == toWaiting && c.r.await == nil }
+
 // prepare fetches before a change is planned for the origin. If that is unreachable, or earlier changes wait, the change waits too.
 func (c *courier) prepare(ctx context.Context, p pace) error {
 	r := c.r
@@ -101,7 +104,7 @@ func (r *Repository) hasOwnWaiting(key crypto.Signer) (bool, error) {
 // takeWritersTurn waits until no other change is between its trial and the store. Otherwise two changes could both succeed in their trials, although
 // only the first one can. The turn is taken after the locks of transactions. A change that gets the producer's answer needs none.
 func (c courier) takeWritersTurn(ctx context.Context) (end func(), err error) {
-	if c.to != toWaiting || c.r.await != nil {
+	if !c.triesInTurn() {
 		return func() {}, nil
 	}
 	return takeTurn(ctx, c.r.outbox.writersTurn)

@@ -34,6 +34,7 @@ type commitOf struct {
 	isFirstTry  bool                    // only a block of this replica may run it, see Transaction.CommitBy
 	expectsRows bool                    // it must make exactly the expected changes, see rowGate
 	expected    []sqlcontract.RowChange // in the order of their keys
+	trialGate   *rowGate                // for the trial of a call that will wait here; it may be nil
 
 	members       func(emit func(Call) error) error  // of a group
 	size          int                                // of its row changes, roughly

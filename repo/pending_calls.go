@@ -68,6 +68,9 @@ func (r *Repository) queueTransaction(ctx context.Context, to courier, what Requ
 	}
 
 	call, _ := what.(Call)
+	if err := call.trialGate.checkPresent(ctx, r, st.Branch); err != nil {
+		return st, res, err
+	}
 	trial, err := r.tryAfterPending(ctx, st.Branch, call, t)
 	if err != nil {
 		return st, res, err
@@ -112,6 +115,7 @@ func (r *Repository) tryAfterPending(ctx context.Context, name string, call Call
 	h := t.Header()
 	call.Args = t.Arguments() // as the types of SQL
 	err = r.afterPending(ctx, name, func(d *draft) (err error) {
+		d.gate = call.trialGate
 		if out, err = d.runCall(call, h.Account, h.Salt, signedAlready(t)); err != nil {
 			return err
 		}

@@ -108,7 +108,8 @@ func (d *draft) runSigned(t sqlcontract.VerifiedTransaction) (sqlcontract.Receip
 		return sqlcontract.Receipt{}, err
 	}
 
-	if !t.Header().HasBasis() || t.Header().Kind != sqlcontract.KindCall || d.r.allowChanged {
+	hasNewBasis := d.gate != nil && d.gate.isTrial // it was recorded on the state of this trial
+	if !t.Header().HasBasis() || t.Header().Kind != sqlcontract.KindCall || d.r.allowChanged || hasNewBasis {
 		return d.gate.run(d, t)
 	}
 	g := d.Guard()

@@ -12,7 +12,7 @@ import (
 )
 
 // Nobody knows which rows a call writes before it has run. So the block runs it, and a gate then looks at its rows. If the gate refuses
-// them, the block undoes the call and does not record it.
+// them, the block undoes the call and does not record it. In a clone whose writes wait for a push, the trial of the call takes the place of the block.
 
 var (
 	errRowsLocked = errors.New("another transaction has locked a row that it writes")
@@ -30,6 +30,7 @@ type rowGate struct {
 	locks   *txlock.Call
 	key     txlock.Key
 	commits commitOf
+	isTrial bool           // it guards a trial, and not a block
 	refused []txlock.Claim // after errRowsLocked
 }
 
@@ -88,13 +89,29 @@ func (g *rowGate) run(d *draft, t sqlcontract.VerifiedTransaction) (sqlcontract.
 
 // checkState applies commitOf.unchanged. That needs the state before the call, so the call has to be the first of its block.
 func (g *rowGate) checkState(d *draft) error {
-	if g.commits.unchanged == nil {
+	if g.commits.unchanged == nil || g.isTrial {
 		return nil
 	}
 	if d.Session().Len() > 0 {
 		return sqlcontract.ErrFull
 	}
 	return g.commits.unchanged(d.Parent().State)
+}
+
+// checkPresent is checkState for a trial, which follows the transactions that wait for the producer of a branch. The gate may be nil.
+func (g *rowGate) checkPresent(ctx context.Context, r *Repository, branch string) error {
+	if g == nil || g.commits.unchanged == nil {
+		return nil
+	}
+	record, err := r.ledger.Record(branch)
+	if err != nil {
+		return err
+	}
+	state, err := r.presentState(ctx, record)
+	if err != nil {
+		return err
+	}
+	return g.commits.unchanged(state)
 }
 
 // checkOfRows returns the check for the rows of a call, or nil if it may write any.
@@ -135,8 +152,5 @@ func (g *rowGate) checkExpected(written []sqlcontract.RowChange) error {
 
 // changesOfUsers returns the rows that have really changed, without those of the engine.
 func changesOfUsers(rows []sqlcontract.RowChange) []sqlcontract.RowChange {
-	isUnchanged := func(c sqlcontract.RowChange) bool {
-		return (c.Old == nil) == (c.New == nil) && slices.Equal(c.Old, c.New)
-	}
-	return slices.DeleteFunc(sqlcontract.WithoutDerived(rows), isUnchanged)
+	return slices.DeleteFunc(sqlcontract.WithoutDerived(rows), keepsValues)
 }

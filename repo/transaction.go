@@ -53,6 +53,7 @@ type Transaction struct {
 
 	claims   int           // how many row locks it has
 	selected *selectedRows // the last ones
+	touched  *touches
 }
 
 // begun is what all copies of a transaction share.
@@ -73,9 +74,9 @@ type begun struct {
 	earlier []reading
 	locked  []string // the contracts that it may write
 
-	isolation    Isolation
-	joined       []string         // the contracts in which it locks rows
-	firstWritten objectstore.Hash // the state at the first of them
+	startedAt time.Time // by the clock of the process, see touchedRows
+	isolation Isolation
+	joined    []string // the contracts in which it locks rows
 
 	owner *txlock.Owner
 	claim *rowClaim // nil unless all its statements have updated one row each
@@ -87,7 +88,7 @@ type begun struct {
 
 // Begin begins a transaction on a branch (empty: the one that is current now) for an account.
 func (r *Repository) Begin(branch string, who objectstore.Account) (*Transaction, error) {
-	t := &Transaction{Branch: branch, begun: &begun{who: who, created: r.ledger.Now()}}
+	t := &Transaction{Branch: branch, begun: &begun{who: who, created: r.ledger.Now(), startedAt: time.Now()}}
 	err := r.admit(context.Background(), &t.Branch)
 	if err != nil {
 		return t, err

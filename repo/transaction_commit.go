@@ -42,14 +42,28 @@ func (t *Transaction) CommitBy(r *Repository, submit func(Call) (Result, error))
 
 		switch {
 		case !call.isFirstTry || !fault.Is(err, fault.SerializationFailure):
-			t.Rollback()
-			return res, writes, err
+			return res, writes, t.endCommit(r, err)
 		case errors.Is(err, errNoGate):
 			how = tried
 		default:
 			how = afterRefusal
 		}
 	}
+}
+
+// endCommit ends a transaction whose call has had a result, and returns the error for its client.
+func (t *Transaction) endCommit(r *Repository, err error) error {
+	defer t.Rollback()
+	if err == nil && t.touched != nil {
+		r.touched.note(t.on.record.ID, t.touched)
+	}
+
+	// If each statement has satisfied a constraint, only a concurrent transaction can have made the commit violate it.
+	isViolation := fault.Is(err, fault.UniqueViolation) || fault.Is(err, fault.ForeignKeyViolation)
+	if isViolation && len(t.joined) > 0 && !t.deferred && !t.alone {
+		return notCommitted(errors.New("it collides with a concurrent one: " + err.Error()))
+	}
+	return err
 }
 
 // An attempt says how careful a commit has to be.

@@ -44,6 +44,7 @@ func (t *Transaction) SetIsolation(level Isolation) {
 	isFresh := len(t.used) == 0 && !t.reads && !t.writes()
 	if isFresh || t.isolation == RepeatableRead && level == ReadCommitted {
 		t.isolation = level
+		t.follows = t.follows && level == ReadCommitted // a Refresh under the default level must not let the snapshot move
 	}
 }
 
@@ -87,9 +88,6 @@ func (t *Transaction) join(ctx context.Context, r *Repository, contract string) 
 		}
 	}
 
-	if len(t.joined) == 0 {
-		t.firstWritten = t.state
-	}
 	t.joined = append(t.joined, contract)
 	t.noteUsed(contract)
 	return nil
@@ -134,7 +132,7 @@ func (t *Transaction) withRowLocks(ctx context.Context, r *Repository, s stateme
 		}
 		return t.lockWritten(ctx, r, ranOn, e)
 	})
-	next.Block, next.claims = t.Block, t.owner.Claims()
+	next.Block, next.claims, next.touched = t.Block, t.owner.Claims(), t.touched.with(e.Rows)
 	return next, e, err
 }
 
@@ -182,7 +180,7 @@ func (t *Transaction) lockWritten(ctx context.Context, r *Repository, ranOn obje
 		if err := t.owner.Claim(ctx, claims); err != nil {
 			return false, err
 		}
-		if isCurrent, err := t.isCurrent(r, ranOn, keys, claims); !isCurrent {
+		if isCurrent, err := t.isCurrent(r, ranOn, keys, claims, t.isolation == ReadCommitted); !isCurrent {
 			return false, err
 		}
 	}
@@ -209,19 +207,24 @@ func (t *Transaction) keysAt(r *Repository, state objectstore.Hash, name string)
 	return r.rowKeys.Of(t.keyOf(name), contract), nil
 }
 
-// isCurrent reports whether nobody has changed, since a state, what some granted claims of one contract stand for. Only ReadCommitted looks
-// at unique values and references, because the other levels could not run the statement again. Their commit checks the constraints.
-func (t *Transaction) isCurrent(r *Repository, since objectstore.Hash, keys rowkeys.Keys, claims []txlock.Claim) (bool, error) {
+// isCurrent reports whether nobody has changed, since a state, what some granted claims of one contract stand for. It looks at unique values
+// and references only if checksValues is set. Different values may have one lock, so a write asks for that only if it can run again.
+// Otherwise its commit checks the constraints.
+func (t *Transaction) isCurrent(r *Repository, since objectstore.Hash, keys rowkeys.Keys, claims []txlock.Claim, checksValues bool) (bool, error) {
 	if len(claims) == 0 {
 		return true, nil
+	}
+	rows := rowkeys.RowsOf(claims)
+	if t.isolation != ReadCommitted && r.touched.hasAnySince(t.startedAt, t.on.record.ID, rows) {
+		return false, nil
 	}
 	head, _, err := t.head(r)
 	if err != nil || head.State == since {
 		return err == nil, err
 	}
 
-	isSame, err := isUnchanged(r.checkSameRows(since, head.State, claims[0].Contract, rowkeys.RowsOf(claims)))
-	if !isSame || t.isolation != ReadCommitted {
+	isSame, err := isUnchanged(r.checkSameRows(since, head.State, claims[0].Contract, rows))
+	if !isSame || !checksValues {
 		return isSame, err
 	}
 	nodes := r.ledger.Nodes()

@@ -124,7 +124,8 @@ func (t *Transaction) lockRowsOf(ctx context.Context, r *Repository, s *selectio
 			return false, err
 		}
 		for _, table := range s.tables {
-			if isCurrent, err := t.isCurrent(r, ranOn, table.keys, s.claims[table.contract]); !isCurrent {
+			locksOnlyValues := table.strength == sqltype.ForKeyShare
+			if isCurrent, err := t.isCurrent(r, ranOn, table.keys, s.claims[table.contract], locksOnlyValues); !isCurrent {
 				return false, err
 			}
 		}

@@ -76,19 +76,13 @@ func (t *Transaction) textWithRowLocks(r *Repository, p part, how attempt) (call
 			call.unchanged = t.unchangedCheck(r, t.joined)
 		}
 		return call, true, err
-	case how == afterRefusal:
-		return call, false, nil
+	case how == tried && !t.sawRows: // so the statements may as well run at the time of their block
+		call, err = t.replayed(r, p)
+		return call, true, err
 	}
-
-	head, _, err := t.head(r)
-	if err != nil {
-		return call, false, err
-	}
-	if isSame, err := isUnchanged(r.checkUnchanged(t.firstWritten, head.State, t.joined)); !isSame {
-		return call, false, err
-	}
-	call, err = t.exactReplay(r, p)
-	return call, true, err
+	// No gate will compare the rows. Only row changes then fail if a writer that did not see the locks, such as the client of another
+	// validator, has changed a row from which this client has computed a value.
+	return call, false, nil
 }
 
 // isCheaperAsRows reports whether the statements have done much more work than writing their rows takes. They then run only once.

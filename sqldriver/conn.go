@@ -57,7 +57,7 @@ func (c *conn) checkOpen() error {
 // run runs a statement in the connection's session.
 func (c *conn) run(ctx context.Context, st sqlsession.Statement, args ...any) (sqlsession.Result, error) {
 	t := sqlsession.Target{
-		Repository: c.repo, Revision: c.target,
+		Repository: c.repo, Revision: c.target, RowLocks: c.locksRows,
 		Submit: func(call repo.Call) (repo.Result, error) { return c.repo.Call(ctx, c.key, call) },
 		Alter: func(statements ...string) error {
 			_, err := c.repo.WithMessage(c.session.Message()).Alter(ctx, c.key, c.target, statements...)
@@ -102,12 +102,23 @@ func (c *conn) Ping(ctx context.Context) error {
 
 func (c *conn) Begin() (driver.Tx, error) { return c.BeginTx(context.Background(), driver.TxOptions{}) }
 
-// checkIsolation accepts every level, because transactions are serializable.
+// checkIsolation accepts every level that database/sql has.
 func checkIsolation(o driver.TxOptions) error {
 	if level := sql.IsolationLevel(o.Isolation); level < sql.LevelDefault || level > sql.LevelLinearizable {
 		return fault.New(fault.UnsupportedTransactionControl, "Use the default isolation level.", "there is no isolation level %d", o.Isolation)
 	}
 	return nil
+}
+
+// isolationFor returns the weakest level with row locks that is at least as strong as one of database/sql.
+func isolationFor(level sql.IsolationLevel) repo.Isolation {
+	switch {
+	case level <= sql.LevelReadCommitted:
+		return repo.ReadCommitted
+	case level <= sql.LevelSnapshot:
+		return repo.RepeatableRead
+	}
+	return repo.Serializable
 }
 
 func (c *conn) BeginTx(ctx context.Context, o driver.TxOptions) (driver.Tx, error) {
@@ -117,7 +128,7 @@ func (c *conn) BeginTx(ctx context.Context, o driver.TxOptions) (driver.Tx, erro
 	if err := c.fixTarget(); err != nil {
 		return nil, err
 	}
-	begin := sqlsession.Statement{Kind: sqlsession.Begin}
+	begin := sqlsession.Statement{Kind: sqlsession.Begin, Isolation: isolationFor(sql.IsolationLevel(o.Isolation))}
 	if o.ReadOnly {
 		begin.Access = sqlsession.ReadOnly
 	}

@@ -33,6 +33,7 @@
 //	             branch (branch=eu&at=~3 is eu~3), any other stands for itself
 //	wait=2s      how long to wait for another process that has the ledger open
 //	key=FILE     write, and sign with this key
+//	locking=rows see "Row locks"; the other value is contracts
 //
 //	database=site            use this plain database
 //	_pragma=foreign_keys(1)  see Options.Pragmas; it may be repeated
@@ -44,8 +45,8 @@
 //
 // # Consistency
 //
-// Each query reads the state at the head when the query begins, so two queries may read two states. In a transaction (DB.Begin,
-// any isolation level) all queries read the same state and what the transaction itself has written. SAVEPOINT, RELEASE and
+// Each query reads the state at the head when the query begins, so two queries may read two states. Without row locks, all queries of a
+// transaction (DB.Begin, any isolation level) read the same state and what the transaction itself has written. SAVEPOINT, RELEASE and
 // ROLLBACK TO work in a transaction.
 //
 // On engine 2 a transaction waits for earlier ones that use the same contracts, so always end it. It may contain DDL, the clock and any query. It is signed as
@@ -53,6 +54,15 @@
 // On engine 1 nobody waits, and a transaction cannot contain CREATE, ALTER or DROP.
 //
 // Commit fails with AG0444 if a row that the transaction has read has changed since: begin again.
+//
+// # Row locks
+//
+// With locking=rows or Options.Locking, transactions on different rows do not wait for each other. AERGO_LOCKING=rows in the environment
+// does the same for every DB that does not choose. It takes effect on engine 2, and not for plain databases.
+//
+// Transactions then have PostgreSQL's isolation levels, which sql.TxOptions selects. The default is READ COMMITTED: each statement reads the
+// newest state, and Commit does not check what the transaction has read. So if you compute a write from a query, end the query with FOR UPDATE,
+// or use a higher level. NOWAIT and SKIP LOCKED work. After a serialization failure (AG0444) or a deadlock, roll back and begin again.
 //
 // # Scripts and row counts
 //
@@ -76,7 +86,7 @@
 //
 // # Plain databases
 //
-// A plain database needs engine 2, and its first write creates it. SQLite runs each statement as it is, so the two sections above do not apply. Each COMMIT
+// A plain database needs engine 2, and its first write creates it. SQLite runs each statement as it is, so the sections above do not apply. Each COMMIT
 // that has changed something is one signed transaction of row changes, and so is a write outside a transaction. A very large one is signed in
 // parts that take effect together. The rights of the key are checked then.
 //

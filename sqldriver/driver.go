@@ -6,12 +6,14 @@ import (
 	"database/sql"
 	"database/sql/driver"
 	"net/url"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/lockmode"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -32,6 +34,9 @@ type Options struct {
 	Branch string        // empty means the current branch
 	At     string        // a revision; see the package comment
 	Key    crypto.Signer // signs the writes; nil: the DB only reads
+	// Locking says what transactions lock: "rows" or "contracts". If it is empty, AERGO_LOCKING in the environment decides, and then
+	// "contracts". See "Row locks" in the package comment.
+	Locking string
 	// Database names a plain database. The DB is then that one SQLite database, and its first write creates it.
 	Database string
 	// Pragmas are set on each connection to a plain database, such as "foreign_keys = ON; recursive_triggers = ON".
@@ -47,10 +52,20 @@ func (o Options) revision() string {
 	return o.Branch + o.At
 }
 
+// locksRows reports whether transactions lock rows.
+func (o Options) locksRows() (bool, error) {
+	if o.Locking == lockmode.Rows && o.Database != "" {
+		return false, fault.New(fault.InvalidArgument, "Leave out the locking.", "a plain database has no row locks")
+	}
+	return lockmode.LocksRows(o.Locking, os.Getenv)
+}
+
 // Connector connects sql.OpenDB to a repository that is open already. Closing the DB does
-// not close the repository. Close the DB first.
+// not close the repository. Close the DB first. If the options are not valid, each connection fails.
 func Connector(r *repo.Repository, o Options) driver.Connector {
-	return &connector{repo: r, rev: o.revision(), branch: o.Branch, key: o.Key, plain: o.plain()}
+	c := &connector{repo: r, rev: o.revision(), branch: o.Branch, key: o.Key, plain: o.plain()}
+	c.locksRows, c.invalid = o.locksRows()
+	return c
 }
 
 // ledgerDriver implements driver.Driver and driver.DriverContext.
@@ -80,7 +95,9 @@ type connector struct {
 	dir    string        // folder of the ledger; empty if the caller has opened it
 	wait   time.Duration
 
-	plain plainOptions
+	plain     plainOptions
+	locksRows bool
+	invalid   error // why the Options are not valid, or nil
 
 	mu      sync.Mutex // guards the fields below
 	repo    *repo.Repository
@@ -89,7 +106,7 @@ type connector struct {
 
 func parse(source string) (*connector, error) {
 	dir, query, _ := strings.Cut(source, "?")
-	form := `"/path/to/ledger?branch=eu", "?at=main~10", "?wait=2s", "?key=/path/to/key", "?database=site"`
+	form := `"/path/to/ledger?branch=eu", "?at=main~10", "?wait=2s", "?key=/path/to/key", "?locking=rows", "?database=site"`
 	if dir == "" {
 		return nil, fault.New(fault.InvalidDataSource, form, "a data source must begin with the folder of a ledger")
 	}
@@ -117,6 +134,11 @@ func parse(source string) (*connector, error) {
 			if o.Immediate = v[0] == "immediate" || v[0] == "exclusive"; !o.Immediate && v[0] != "deferred" {
 				return nil, fault.New(fault.InvalidDataSource, form, "_txlock= is deferred, immediate or exclusive, and not %q", v[0])
 			}
+		case "locking":
+			if err := lockmode.Check(v[0]); err != nil {
+				return nil, fault.New(fault.InvalidDataSource, form, "%w", err)
+			}
+			o.Locking = v[0]
 		case "at":
 			o.At = v[0]
 		case "key":
@@ -138,6 +160,9 @@ func parse(source string) (*connector, error) {
 	if c.key != nil && o.At != "" {
 		return nil, fault.New(fault.InvalidDataSource, form, "a data source cannot have both key= and at=, because an older state cannot be written")
 	}
+	if c.locksRows, err = o.locksRows(); err != nil {
+		return nil, fault.New(fault.InvalidDataSource, form, "%w", err)
+	}
 	return c, nil
 }
 
@@ -158,6 +183,9 @@ func (c *connector) open() (*repo.Repository, error) {
 func (c *connector) Connect(ctx context.Context) (driver.Conn, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
+	}
+	if c.invalid != nil {
+		return nil, c.invalid
 	}
 	r, err := c.open()
 	if err != nil {

@@ -118,7 +118,7 @@ func TestGuide(t *testing.T) {
 		}
 	}()
 
-	db := sql.OpenDB(sqldriver.Connector(r, sqldriver.Options{Branch: "main", Key: key}))
+	db := sql.OpenDB(sqldriver.Connector(r, sqldriver.Options{Branch: "main", Key: key, Locking: "rows"}))
 	defer db.Close()
 	_, err = db.Exec("UPDATE visits.counter SET n = n + 1 WHERE name = ?", "front door")
 	check(err)

@@ -163,7 +163,7 @@ func (s sqlRun) runStatement(ctx context.Context, r *repo.Repository, st sqlsess
 // target tells the session where the shell's statements run.
 func (s sqlRun) target(r *repo.Repository) sqlsession.Target {
 	t := sqlsession.Target{
-		Repository: r, Revision: s.Revision(), Account: s.a.account(),
+		Repository: r, Revision: s.Revision(), Account: s.a.account(), RowLocks: s.a.locksRows,
 		Alter: func(sql ...string) error {
 			return s.alter(r.WithMessage(cmp.Or(s.Session.Message(), s.a.message)), sql)
 		},

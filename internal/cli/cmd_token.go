@@ -32,6 +32,7 @@ import (
 func tokenCommand(a *app) *cmdline.Command {
 	expires := &ucli.StringFlag{Name: "expires", Usage: "the token expires after `TIME`, such as 90d, or on a day, or never"}
 	semantics := &ucli.StringFlag{Name: "semantics", Usage: "at the PostgreSQL port, statements mean what they do in `SYSTEM`: postgresql (the default) or sqlite"}
+	locking := &ucli.StringFlag{Name: "locking", Usage: "at the PostgreSQL port, transactions lock `WHAT`: rows or contracts; the default is the server's AERGO_LOCKING, or else contracts"}
 	return &cmdline.Command{
 		Name: "token", Usage: "manage access tokens for HTTP and PostgreSQL clients", ArgsUsage: "[list]", Category: "trust", Action: a.withTokens(listTokens),
 		Subcommands: []*cmdline.Command{
@@ -43,7 +44,7 @@ func tokenCommand(a *app) *cmdline.Command {
 					&ucli.BoolFlag{Name: "no-read", Usage: "with --call: the token reads nothing but the results of its own calls"},
 					&ucli.BoolFlag{Name: "local", Usage: "on a validator: the token works only on this server, and no other validator can sign for it"},
 					&ucli.StringFlag{Name: "schema", Usage: "let the token create and write the tables of the new contract `NAME`, at the PostgreSQL port"},
-					expires, semantics,
+					expires, semantics, locking,
 				},
 				Description: `A token is a name and secret that a client sends as HTTP Basic credentials. The server signs the
 client's calls with the token's own key, so the ledger records the token's name.
@@ -54,7 +55,10 @@ changes. An action with a ROLE also requires that role. The tokens of a publishe
 its host. With --no-read a token gets the role caller, which needs engine 2.
 
 With --schema, an application can use the printed DATABASE_URL and run its own migrations, on the
-current branch and in previews. The token becomes the owner of that contract. It needs engine 2.`,
+current branch and in previews. The token becomes the owner of that contract. It needs engine 2.
+
+With --locking rows, transactions on different rows do not wait for each other. They then have
+PostgreSQL's isolation levels, and can deadlock. It takes effect on engine 2.`,
 			},
 			{
 				Name: "edit", Usage: "change what a token may call, or its secret", ArgsUsage: "NAME", Action: a.withTokens(tokenEdit),
@@ -64,11 +68,12 @@ current branch and in previews. The token becomes the owner of that contract. It
 					&ucli.BoolFlag{Name: "validators", Usage: "make the token work on the present validators of main, and on no other server"},
 					&ucli.StringFlag{Name: "sender", Usage: "accept only Standard Webhooks messages signed with `KEY`: whsec_… or whpk_…"},
 					&ucli.StringFlag{Name: "endpoint", Usage: "with --sender: the endpoint `ID` that v2a signatures name, such as those of another ledger"},
-					expires, semantics,
+					expires, semantics, locking,
 				},
 				Description: `On engine 2, a statement at the PostgreSQL port has PostgreSQL's result, or is refused. With
 --semantics sqlite it means what it does on engine 1: for example, LIKE ignores case and 1/0 is NULL.
-Such a token changes tables only on its own branches. Open connections keep their semantics.`,
+Such a token changes tables only on its own branches. Open connections keep their semantics
+and their locking.`,
 			},
 			{
 				Name: "revoke", Usage: "revoke a token", ArgsUsage: "NAME", Action: a.withTokens(tokenRevoke),
@@ -102,11 +107,12 @@ type tokenJSON struct {
 
 	Schema    string `json:"schema,omitempty"`
 	Semantics string `json:"semantics,omitempty"`
+	Locking   string `json:"locking,omitempty"`
 	URL       string `json:"url,omitempty"` // for an application, with a new secret
 }
 
 func tokenOf(t token.Token) tokenJSON {
-	return tokenJSON{Name: t.Name, Account: t.Account(), Calls: append([]string{}, t.Calls...), NoRead: t.NoRead, Shared: t.Shared != nil, Expires: t.Expires, Schema: t.Schema, Semantics: t.Semantics}
+	return tokenJSON{Name: t.Name, Account: t.Account(), Calls: append([]string{}, t.Calls...), NoRead: t.NoRead, Shared: t.Shared != nil, Expires: t.Expires, Schema: t.Schema, Semantics: t.Semantics, Locking: t.Locking}
 }
 
 func listTokens(a *app, c *ucli.Context, r *repo.Repository, store token.Store) error {
@@ -204,8 +210,9 @@ func tokenEdit(a *app, c *ucli.Context, r *repo.Repository, store token.Store) e
 	if err != nil {
 		return err
 	}
-	if !c.IsSet("call") && !c.Bool("new-secret") && !c.IsSet("sender") && !c.IsSet("expires") && !c.IsSet("semantics") && !c.Bool("validators") {
-		return fault.New(fault.InvalidArgument, "aergo token edit "+name+" --call CONTRACT.ACTION", "token edit needs --call, --expires, --new-secret, --semantics, --sender or --validators")
+	hasSetting := slices.ContainsFunc([]string{"call", "sender", "expires", "semantics", "locking"}, c.IsSet)
+	if !hasSetting && !c.Bool("new-secret") && !c.Bool("validators") {
+		return fault.New(fault.InvalidArgument, "aergo token edit "+name+" --call CONTRACT.ACTION", "token edit needs --call, --expires, --locking, --new-secret, --semantics, --sender or --validators")
 	}
 	if c.IsSet("sender") || c.IsSet("endpoint") {
 		if t, err = token.SignedBy(store, name, c.String("sender"), c.String("endpoint")); err != nil {

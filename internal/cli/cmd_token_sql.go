@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/lockmode"
 	"github.com/aergo-git/aergo-git/internal/server/auth/token"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
@@ -15,10 +16,12 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// configureSQL stores the schema of a token, and the value of --semantics. For a token with a schema it returns the database.
+// configureSQL stores the schema of a token, and the values of --semantics and --locking. For a token with a schema it returns the database.
 func configureSQL(a *app, r *repo.Repository, store token.Store, t token.Token) (d sqlDatabase, err error) {
-	if a.cmd.IsSet("schema") || a.cmd.IsSet("semantics") {
-		_, err = token.SetSQL(store, t.Name, t.Schema, cmp.Or(a.cmd.String("semantics"), t.Semantics))
+	if a.cmd.IsSet("schema") || a.cmd.IsSet("semantics") || a.cmd.IsSet("locking") {
+		t.Semantics = cmp.Or(a.cmd.String("semantics"), t.Semantics)
+		t.Locking = cmp.Or(a.cmd.String("locking"), t.Locking)
+		_, err = token.SetSQL(store, t)
 	}
 	switch current := r.Ledger().Current(); {
 	case err != nil || t.Schema == "":
@@ -95,6 +98,9 @@ func sqlText(t token.Token) (text string) {
 	if t.Semantics == token.SQLite {
 		text += "; SQLite's semantics"
 	}
+	if t.Locking != "" {
+		text += "; locks " + human.Clean(t.Locking)
+	}
 	return text
 }
 
@@ -104,5 +110,8 @@ func saySQL(a *app, t token.Token) {
 		a.Say("  At the PostgreSQL port its statements have SQLite's semantics.")
 	} else if t.Schema != "" {
 		a.Say("  At the PostgreSQL port it can create and write the tables of the schema %s.", t.Schema)
+	}
+	if t.Locking == lockmode.Rows {
+		a.Say("  Its transactions lock rows, and have PostgreSQL's isolation levels.")
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/lockmode"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/server/auth/token"
 	"github.com/aergo-git/aergo-git/internal/server/gateway/preview"
@@ -25,6 +26,11 @@ func (a *app) withTokens(action func(*app, *ucli.Context, *repo.Repository, toke
 		}
 		if c.IsSet("semantics") {
 			if err := token.CheckSemantics(c.String("semantics")); err != nil {
+				return err
+			}
+		}
+		if c.IsSet("locking") {
+			if err := lockmode.Check(c.String("locking")); err != nil {
 				return err
 			}
 		}

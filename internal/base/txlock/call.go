@@ -3,6 +3,7 @@ package txlock
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
@@ -42,7 +43,11 @@ func (c *Call) Enter(ctx context.Context) (leave func(), err error) {
 	if c.rows != nil && c.rows == c.committer {
 		keys = []Key{c.branch}
 	}
-	if err := t.share(ctx, keys); err != nil {
+	var began time.Time
+	if c.rows != nil && c.rows != c.committer { // those in the queue may wait for a transaction that waits for its claims
+		began = c.rows.began
+	}
+	if err := t.share(ctx, began, keys); err != nil {
 		return nil, err
 	}
 

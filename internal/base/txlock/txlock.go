@@ -285,7 +285,7 @@ func (t *Table) Share(ctx context.Context, id [32]byte, keys ...Key) (release fu
 	defer t.mu.Unlock()
 	defer t.wakeNext()
 	keys = slices.DeleteFunc(keys, func(k Key) bool { return id != [32]byte{} && t.has(k, func(x *Owner) bool { return x.commits == id }) })
-	if err := t.share(ctx, keys); err != nil {
+	if err := t.share(ctx, time.Time{}, keys); err != nil {
 		return nil, err
 	}
 	return func() {
@@ -295,8 +295,9 @@ func (t *Table) Share(ctx context.Context, id [32]byte, keys ...Key) (release fu
 	}, nil
 }
 
-func (t *Table) share(ctx context.Context, keys []Key) error {
-	if _, err := t.await(ctx, &Owner{mode: shared}, shared, keys...); err != nil {
+// share waits for shared locks. began is the time of the first lock that the caller has already, or zero.
+func (t *Table) share(ctx context.Context, began time.Time, keys []Key) error {
+	if _, err := t.await(ctx, &Owner{mode: shared, began: began}, shared, keys...); err != nil {
 		return err
 	}
 	for _, k := range keys {

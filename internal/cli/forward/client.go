@@ -17,6 +17,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/compatmode"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/lockmode"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
@@ -30,7 +31,7 @@ import (
 )
 
 // environment has the variables that the commands read.
-var environment = [...]string{"AERGO_KEY", compatmode.Variable, "NO_COLOR", "TERM", "TZ"}
+var environment = [...]string{"AERGO_KEY", compatmode.Variable, lockmode.Variable, "NO_COLOR", "TERM", "TZ"}
 
 // IsServed tells whether a daemon has the repository in a folder or above it.
 func IsServed(dir string) bool {

@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"net/http"
+	"os"
 	"path"
 	"path/filepath"
 	"strings"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/lockmode"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/server/auth/token"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
@@ -78,7 +80,10 @@ func (h *hostedDatabase) Name() string { return path.Base(h.place) }
 func (h *hostedDatabase) User(name string) (u pgwire.User, ok bool, err error) {
 	if h.api != nil {
 		list, err := h.api.Tokens(h.place, name)
-		if u, ok = sqlUser(list, name); ok {
+		if err != nil {
+			return u, false, err
+		}
+		if u, ok, err = sqlUser(list, name); ok {
 			h.key, err = keys.PublicKey(u.Key)
 		}
 		if ok || err != nil {
@@ -97,10 +102,18 @@ func (h *hostedDatabase) User(name string) (u pgwire.User, ok bool, err error) {
 	if err == nil {
 		err = json.Unmarshal(text, &p)
 	}
+	if err != nil {
+		return u, false, err
+	}
+	locksRows, err := lockmode.LocksRows("", os.Getenv)
+	if err != nil {
+		return u, false, err
+	}
+
 	h.key = p.Key
-	return pgwire.User{Login: p.Login, Key: keys.Public(p.Key), May: func(string, string) error {
+	return pgwire.User{Login: p.Login, Key: keys.Public(p.Key), RowLocks: locksRows, May: func(string, string) error {
 		return fault.New(fault.NotProducer, "Write in your own replica, and then: aergo push. For psql to write, run aergo publish and aergo token new.", "this password has no key to sign writes, so psql can only read here")
-	}}, err == nil, err
+	}}, true, nil
 }
 
 func (h *hostedDatabase) Open() (gateway.Ledger, error) { return h.Stay(h.place, h.key) }

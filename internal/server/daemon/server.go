@@ -18,6 +18,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/base/lockmode"
 	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/server/control"
@@ -101,6 +102,9 @@ func (s *server) start(ctx context.Context, open func() (service, error)) (err e
 	}
 	if at := s.Settings.Serve.SQL; at != "" {
 		if _, err := s.Settings.sqlConnections(); err != nil {
+			return err
+		}
+		if _, err := lockmode.LocksRows("", os.Getenv); err != nil {
 			return err
 		}
 		if s.sql, err = net.Listen("tcp", at); err != nil {

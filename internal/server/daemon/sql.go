@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/lockmode"
 	"github.com/aergo-git/aergo-git/internal/server/auth/tlscert"
 	"github.com/aergo-git/aergo-git/internal/server/auth/token"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgwire"
@@ -40,18 +41,25 @@ func (o ledgerService) serveSQL(ctx context.Context, s *server) error {
 	tokens := Tokens(o.Repository, o.key)
 	opts := pgwire.Options{Ledger: o.gatewayLedger(s), Name: o.place, Log: s.Log, User: func(name string) (u pgwire.User, ok bool, err error) {
 		list, err := tokens.Load()
-		u, ok = sqlUser(list, name)
-		return u, ok, err
+		if err != nil {
+			return u, false, err
+		}
+		return sqlUser(list, name)
 	}}
 	return s.serveSQL(ctx, opts)
 }
 
 // sqlUser returns the user of a token that can log in now.
-func sqlUser(list []token.Token, name string) (pgwire.User, bool) {
+func sqlUser(list []token.Token, name string) (u pgwire.User, ok bool, err error) {
 	i := slices.IndexFunc(list, func(t token.Token) bool { return t.Name == name && t.Hash != nil && t.Sender == "" && !t.Expired() })
 	if i < 0 {
-		return pgwire.User{}, false
+		return u, false, nil
 	}
+
 	t := list[i]
-	return pgwire.User{Login: t.Login, Key: t.Signer(), May: t.May, Schema: t.Schema, Released: t.Semantics == token.SQLite, RowLocks: os.Getenv("AERGO_LOCKING") == "rows"}, true
+	locksRows, err := lockmode.LocksRows(t.Locking, os.Getenv)
+	if err != nil {
+		return u, false, err
+	}
+	return pgwire.User{Login: t.Login, Key: t.Signer(), May: t.May, Schema: t.Schema, Released: t.Semantics == token.SQLite, RowLocks: locksRows}, true, nil
 }

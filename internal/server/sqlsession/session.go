@@ -157,9 +157,14 @@ func (s *Session) admit(ctx context.Context, t Target, st Statement) error {
 		}
 		return t.MayAlter()
 	}
-	if err := s.ApplySchema(ctx, t); err != nil || s.tx == nil || st.Kind == Write || !st.locks && !s.tx.locks || s.mayWrite(t) != nil {
+	if err := s.ApplySchema(ctx, t); err != nil || s.tx == nil {
 		return err
 	}
+	locksByItself := st.Kind == Write && !t.RowLocks
+	if locksByItself || !st.locks && !s.tx.locks || s.mayWrite(t) != nil {
+		return nil
+	}
+
 	state, err := s.State(t)
 	if err == nil {
 		names := t.Repository.Ledger().Engine().ContractsIn(state, st.Text)

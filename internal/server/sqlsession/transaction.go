@@ -70,6 +70,8 @@ func (s *Session) Fail() {
 	if s.tx != nil && !s.tx.implicit {
 		if s.tx.failed = true; len(s.tx.savepoints) == 0 { // it can never commit
 			s.tx.discard()
+		} else { // nor can the statements since the last savepoint
+			s.tx.savepoints[len(s.tx.savepoints)-1].ReleaseLaterLocks()
 		}
 		return
 	}

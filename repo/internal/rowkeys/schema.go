@@ -43,7 +43,7 @@ func tablesOf(c *sqlcontract.Contract) map[string]*table {
 		case object.Type == "table":
 			t.addConstraints(sqltext.NewCursor(object.Name, object.SQL))
 		case object.Type == "index":
-			t.addIndex(sqltext.NewCursor(object.Name, object.SQL))
+			t.addIndex(sqltext.NewCursor(object.Name, object.Statement()))
 		}
 	}
 	return byStoredName

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/lockmode"
 	"github.com/aergo-git/aergo-git/internal/server/hook/stdwebhook"
 )
 
@@ -17,6 +18,11 @@ func (t Token) CheckSettings() error {
 
 	if t.Semantics != "" {
 		if err := CheckSemantics(t.Semantics); err != nil {
+			return err
+		}
+	}
+	if t.Locking != "" {
+		if err := lockmode.Check(t.Locking); err != nil {
 			return err
 		}
 	}

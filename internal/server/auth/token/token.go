@@ -47,6 +47,7 @@ type Token struct {
 
 	Schema    string `json:"schema,omitempty"`    // the contract whose tables and rows it may change at the PostgreSQL port
 	Semantics string `json:"semantics,omitempty"` // of its statements there; absent: PostgreSQL
+	Locking   string `json:"locking,omitempty"`   // what its transactions lock there, see package lockmode
 
 	Expires time.Time `json:"expires,omitzero"`  // zero: never
 	Holders []string  `json:"holders,omitempty"` // on a host: the accounts that have seen its key or a secret
@@ -215,9 +216,11 @@ func SetNoRead(store Store, name string, noRead bool) (Token, error) {
 	return edit(store, name, func(t *Token) { t.NoRead = noRead })
 }
 
-// SetSQL sets how a token uses the PostgreSQL port.
-func SetSQL(store Store, name, schema, semantics string) (Token, error) {
-	return edit(store, name, func(t *Token) { t.Schema, t.Semantics = schema, semantics })
+// SetSQL stores how a token uses the PostgreSQL port.
+func SetSQL(store Store, t Token) (Token, error) {
+	return edit(store, t.Name, func(stored *Token) {
+		stored.Schema, stored.Semantics, stored.Locking = t.Schema, t.Semantics, t.Locking
+	})
 }
 
 // Expire sets the end of a token. Zero means never.

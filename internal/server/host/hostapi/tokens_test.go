@@ -30,6 +30,8 @@ func TestHostChecksTheSettingsOfTokens(t *testing.T) {
 		{"SQLite's semantics", token.Token{Hash: hash, Semantics: token.SQLite}, true},
 		{"unknown semantics", token.Token{Hash: hash, Semantics: "mysql"}, false},
 		{"revoked, with unknown semantics", token.Token{Semantics: "mysql"}, true},
+		{"row locks", token.Token{Hash: hash, Locking: "rows"}, true},
+		{"unknown locking", token.Token{Hash: hash, Locking: "tables"}, false},
 		{"a sender without a valid key", token.Token{Hash: hash, Sender: "secret"}, false},
 		{"no reading, and an action", token.Token{Hash: hash, NoRead: true, Calls: sell}, true},
 		{"no reading, and all actions", token.Token{Hash: hash, NoRead: true, Calls: []string{token.All}}, true},

@@ -58,7 +58,7 @@ type Client struct {
 	Log     *slog.Logger
 
 	Oversized Oversized
-	Isolation repo.Isolation // of the next transaction, if the user has row locks
+	Isolation repo.Isolation // of the next transaction, if the user has row locks; zero in a dialect that calls all transactions serializable
 
 	SQL       sqlsession.Session
 	ReadOnly  bool // READ ONLY is the default
@@ -149,7 +149,7 @@ func (c *Client) Warn(state, what string) {
 func (c *Client) Target() sqlsession.Target {
 	t := sqlsession.Target{Repository: c.Gate.View, Revision: c.Branch, Account: c.Gate.Account, ReadOnly: c.ReadOnly, More: c.More, Authorize: c.authorize}
 	t.Unshared = c.User.Schema != "" // it belongs to an application, which would never revoke an editor's role
-	t.RowLocks, t.Isolation = c.User.RowLocks, c.Isolation
+	t.RowLocks, t.Isolation = c.User.RowLocks, cmp.Or(c.Isolation, repo.Serializable)
 	t.Submit = func(call repo.Call) (repo.Result, error) { return c.Gate.Commit(c.Context(), call) }
 	if c.caller != nil {
 		t.Caller = c.caller

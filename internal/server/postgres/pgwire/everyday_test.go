@@ -50,6 +50,9 @@ func succeeds[T any](v T, err error) T {
 	return v
 }
 
+// userWithRowLocks is the only user of an applicationPort whose transactions lock rows.
+const userWithRowLocks = "rows"
+
 // applicationPort serves a new ledger to an application that has the schema public, and returns its URL.
 func applicationPort(t testing.TB) (*repo.Repository, string) {
 	return applicationPortOf(t, succeeds(keys.New(nil)))
@@ -64,7 +67,11 @@ func applicationPortBehind(t testing.TB, g *gateway.Gateway, key crypto.Signer) 
 	user := pgwire.User{Login: succeeds(token.NewLogin("secret")), Key: key, May: token.Token{Calls: []string{token.All}}.May, Schema: "public"}
 	server := pgwire.New(pgwire.Options{
 		Gateway: g, Ledger: gateway.Ledger{Repository: r, Producer: key}, Name: "ledger",
-		Log: slog.New(slog.NewTextHandler(t.Output(), nil)), User: func(string) (pgwire.User, bool, error) { return user, true, nil },
+		Log: slog.New(slog.NewTextHandler(t.Output(), nil)), User: func(name string) (pgwire.User, bool, error) {
+			named := user
+			named.RowLocks = name == userWithRowLocks
+			return named, true, nil
+		},
 	})
 	ended := make(chan error)
 	go func() { ended <- server.Serve(t.Context(), listener) }()
