@@ -174,7 +174,7 @@ vulnerabilities: ## known vulnerabilities in the Go code that the programs call;
 
 KILLS ?= 1000
 kills: $(LATER_RELEASES:%=$(COMMITS)/%/bin/aergo) ## a server is killed under transfers and a job queue, for SOAK; the machine that writes to an S3 engine is killed and replaced, KILLS times
-	AERGO_SOAK=$(SOAK) AERGO_LATER_RELEASES='$(LATER_RELEASES:%=$(COMMITS)/%)' go test -count=1 -timeout 6h -run 'TestTransfersAndJobsThroughKills' -v ./internal/cli
+	AERGO_SOAK=$(SOAK) AERGO_LATER_RELEASES='$(LATER_RELEASES:%=$(COMMITS)/%)' go test -count=1 -timeout 6h -run 'TestTransfersAndJobs' -v ./internal/cli
 	AERGO_KILLS=$(KILLS) go test -count=1 -timeout 6h -run 'TestKilledMachinesAreReplaced' -v ./repo
 
 # It needs minio, nginx, slapd, prometheus, promtool and openssl, and root on Linux, to mount a small tmpfs.

@@ -81,7 +81,9 @@ func TestTransfersAndJobsThroughKills(t *testing.T) {
 
 // TestTransfersAndJobsUnderValidators has the same clients at one of four validators, where no block asks for their locks.
 func TestTransfersAndJobsUnderValidators(t *testing.T) {
-	tier.Slow(t)
+	if os.Getenv("AERGO_SOAK") == "" {
+		t.Skip("four validators take many seconds, so only make kills starts them")
+	}
 	t.Parallel()
 	b := newBusyBank(t)
 	b.start()
