@@ -265,8 +265,9 @@ func (p *producers) look() {
 	}
 }
 
+// column queries the last real block. At main, a query would also show the calls that wait, as provisional blocks.
 func (p *producers) column(m *machine, sql string) []string {
-	list := strings.Split(strings.TrimSpace(m.aergo("", "query", sql, "--format", "csv")), "\n")
+	list := strings.Split(strings.TrimSpace(m.aergo("", "query", "--at", "main~0", sql, "--format", "csv")), "\n")
 	if len(list) < 2 {
 		p.Fatalf("%s has no answer to %s", m.name, sql)
 	}
