@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -307,7 +308,7 @@ func (t *Transaction) Query(ctx context.Context, r *Repository, sql string, args
 		if err := t.charge(ctx, t.open.textBytes(s.Text, s.Args)); err != nil {
 			return nil, errors.Join(err, rows.Close())
 		}
-		if err := t.noteRead(sql, s, replayable); err != nil {
+		if err := t.noteRead(sql, s, replayable, rows); err != nil {
 			return nil, errors.Join(err, rows.Close())
 		}
 	}
@@ -341,7 +342,7 @@ func (t *Transaction) Peek(ctx context.Context, r *Repository, sql string, args 
 
 func (t *Transaction) writes() bool { return t.open.writes || len(t.parts) > 0 }
 
-func (t *Transaction) read(ctx context.Context, r *Repository, sql string, args []any) (rows *sqlcontract.Rows, err error) {
+func (t *Transaction) read(ctx context.Context, r *Repository, sql string, args []any) (*sqlcontract.Rows, error) {
 	ctx = sqltype.WithNow(ctx, t.created.Truncate(time.Millisecond)) // as in a signed header
 	if t.log == (rowset.Log{}) {
 		return r.Query(ctx, t.Block.String(), sql, args...)
@@ -350,18 +351,28 @@ func (t *Transaction) read(ctx context.Context, r *Repository, sql string, args 
 	if err != nil {
 		return nil, err
 	}
-	return rows, t.inWorkspace(r, func(w *sqlcontract.Workspace) error {
-		open := func(ctx context.Context, past sqlcontract.Past) (*sqlcontract.Rows, error) {
-			return w.Query(ctx, past, sql, args...)
+
+	past := sqlcontract.Past{Access: access, Load: func() sqlcontract.Past { return r.pastOf(t.Block, access) }}
+	return r.openQuery(ctx, past, func(ctx context.Context, past sqlcontract.Past) (*sqlcontract.Rows, error) {
+		rows, err := r.ledger.Engine().LookUp(ctx, t.state, t.log, access, sql, args...)
+		if rows != nil || err != nil {
+			return rows, err
 		}
-		rows, err = r.openQuery(ctx, r.pastOf(t.Block, access), open)
-		return err
+		err = t.inWorkspace(r, func(w *sqlcontract.Workspace) (err error) {
+			rows, err = w.Query(ctx, past, sql, args...)
+			return err
+		})
+		return rows, err
 	})
 }
 
 // inWorkspace runs fn on a workspace that has the transaction's changes.
 func (t *Transaction) inWorkspace(r *Repository, fn func(*sqlcontract.Workspace) error) error {
-	return r.pipeline.Scratch().WithWorkspace(t.begun, t.Branch, func(w *sqlcontract.Workspace) error {
+	use := commit.Use{User: t.begun, Branch: t.Branch}
+	if t.isolation == ReadCommitted && len(t.joined) > 0 {
+		use.Follows = t.joined[0]
+	}
+	return r.pipeline.Scratch().WithWorkspace(use, func(w *sqlcontract.Workspace) error {
 		if w.Has(t.state, t.log) {
 			return fn(w)
 		}
@@ -387,7 +398,7 @@ type statement struct {
 }
 
 func (t *Transaction) prepare(ctx context.Context, r *Repository, sql string, args []any) (s statement, err error) {
-	if t.writes() {
+	if t.hasDeployed() {
 		err = t.inWorkspace(r, func(w *sqlcontract.Workspace) (err error) {
 			s.Typed, s.once, err = w.TypedContext(ctx, sql, args...)
 			return err
@@ -442,7 +453,7 @@ func (t *Transaction) callReadOnly(ctx context.Context, r *Repository, c *sqlcon
 	}
 	receipt, err := t.runReadOnly(ctx, r, call)
 	if err == nil {
-		err = t.noteRead(c.Text, statement{}, false)
+		err = t.noteRead(c.Text, statement{}, false, nil)
 	}
 	if err != nil {
 		return nil, err
@@ -478,6 +489,10 @@ func (t *Transaction) Deployed() map[string]*sqlcontract.Contract {
 		}
 	}
 	return deployed
+}
+
+func (t *Transaction) hasDeployed() bool {
+	return slices.ContainsFunc(t.parts, func(p part) bool { return p.deploys != nil })
 }
 
 // HasDeferred reports whether a deferred foreign key was violated after one of the statements. A later one may have repaired that.

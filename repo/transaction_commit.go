@@ -40,8 +40,9 @@ func (t *Transaction) CommitBy(r *Repository, submit func(Call) (Result, error))
 			res, err = submit(call)
 		}
 
+		isRefused := fault.Is(err, fault.SerializationFailure) || errors.Is(err, sqlcontract.ErrUndecided)
 		switch {
-		case !call.isFirstTry || !fault.Is(err, fault.SerializationFailure):
+		case !call.isFirstTry || !isRefused:
 			t.Rollback()
 			return res, writes, err
 		case errors.Is(err, errNoGate):

@@ -34,7 +34,7 @@ type part struct {
 	seed           objectstore.Hash
 	draws          *sqlcontract.Draws
 
-	answer     objectstore.Hash // of the results of its writes
+	answer     objectstore.Hash // of the results of its statements
 	mustTry    bool             // only running the text as one call shows whether it succeeds
 	unanswered bool             // and with which answer
 	usesBlock  bool             // a statement may use a value of its block, such as @time
@@ -67,13 +67,14 @@ func (p *part) addText(s statement, engine uint64) {
 	}
 }
 
-// noteRead adds a query to the text, so that a replay checks its result. compiled is false if a contract could not run it.
-func (t *Transaction) noteRead(sql string, s statement, compiled bool) error {
+// noteRead adds a query to the text, so that a replay checks its result. compiled is false if a contract could not run it. Otherwise
+// rows has the result, which the client has not begun to read.
+func (t *Transaction) noteRead(sql string, s statement, compiled bool, rows *sqlcontract.Rows) error {
 	next := t.open
 	switch next.addText(s, t.engine); {
 	case !t.checksReads():
 	case compiled && !next.noText:
-		next.mustTry, next.unanswered = true, true
+		next.addAnswer(s, rows, t.engine)
 		t.open = next
 	case t.engine < 2 && t.writes():
 		return cannotRepeat(sql)
@@ -82,6 +83,22 @@ func (t *Transaction) noteRead(sql string, s statement, compiled bool) error {
 	}
 	t.reads, t.sawRows = true, true
 	return nil
+}
+
+// Limits of the queries whose results are hashed without a trial. Only a trial shows whether a longer text compiles as one call.
+const (
+	maxAnsweredSteps = 64
+	maxAnsweredText  = 4 << 10
+)
+
+// addAnswer adds the result of a query to the answer of the part, or notes that a trial has to compute it.
+func (p *part) addAnswer(s statement, rows *sqlcontract.Rows, engine uint64) {
+	isShort := p.steps <= maxAnsweredSteps && len(s.Text) <= maxAnsweredText
+	isAnswered := !p.unanswered && engine > 1 && isShort && s.joins()
+	if isAnswered {
+		p.answer, isAnswered = rows.PeekHash(p.answer)
+	}
+	p.mustTry, p.unanswered = true, !isAnswered
 }
 
 const upgradeAdvice = " Engine 2 has no such limit: aergo dd engine 2"
@@ -152,17 +169,17 @@ func (t *Transaction) add(ctx context.Context, r *Repository, s statement) (e sq
 	}
 	p.to, p.writes, p.seed, p.draws, p.size, p.gas = t.log, true, q.Reservation.Seed, e.Draws, p.size+e.Size, p.gas+e.Gas
 	p.noRows = p.noRows || s.Acts || s.restricted || e.NoRows != "" || t.engine < 2
-	p.answer, p.unanswered = e.Answer.Hash, p.unanswered || t.engine < 2 || !s.joins()
+	p.answer, p.unanswered = e.Answer.Hash, p.unanswered || t.engine < 2 || !s.Writes || !s.joins()
 	p.usesBlock = p.usesBlock || s.usesBlock()
 	p.mustTry = p.mustTry || p.unanswered || !e.Settled || p.gas > maxUntriedGas
 	p.addText(s, t.engine)
 	return e, nil
 }
 
-// joins reports whether the statement does within a signed call what it does alone: it is one INSERT, UPDATE or DELETE, uses no value of the block such
-// as @time, and its values can be signed.
+// joins reports whether the statement does within a signed call what it does alone: it is one SELECT, INSERT, UPDATE or DELETE, uses no value of the block
+// such as @time, and its values can be signed.
 func (s statement) joins() bool {
-	if s.Steps != 1 || !s.Writes || s.Acts || s.usesBlock() {
+	if s.Steps != 1 || s.Acts || s.usesBlock() {
 		return false
 	}
 	_, err := wire.AppendRow(nil, slices.Collect(maps.Values(s.Args)))

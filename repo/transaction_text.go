@@ -103,15 +103,11 @@ func (t *Transaction) exactReplay(r *Repository, p part) (Call, error) {
 		return call, err
 	}
 
-	var rows []rowset.Change
-	changes, _ := p.to.ReadSince(p.from)
-	for c, err := range changes {
-		if err != nil {
-			return call, err
-		}
-		rows = append(rows, c)
+	rows, err := p.to.NetSince(p.from)
+	if err != nil {
+		return call, err
 	}
-	net := slicesx.Map(rowset.Net(rows), func(c rowset.Change) sqlcontract.RowChange { return sqlcontract.RowChange(c) })
+	net := slicesx.Map(rows, func(c rowset.Change) sqlcontract.RowChange { return sqlcontract.RowChange(c) })
 	call.expectsRows, call.expected = true, changesOfUsers(net)
 	return call, nil
 }

@@ -43,7 +43,7 @@ func (e *Engine) CheckGuardHolds(a *Access, state objectstore.Hash, contract str
 		return err
 	}
 	then, now := prolly.Load(e.nodes, state), prolly.Load(e.nodes, a.Main())
-	same, err := sameCode(then, now, contract)
+	same, err := e.sameCode(then, now, contract)
 	for _, name := range rules.Deciding() {
 		if prefix := statetable.TablePrefix(contract, rules.Contract.Table(name).StoredAs()); same {
 			same, err = prolly.Same(then, now, prefix, wire.KeyPrefixEnd(prefix))

@@ -138,7 +138,7 @@ func (e *Engine) SameContract(a, b objectstore.Hash, name string) (bool, error) 
 		return true, nil
 	}
 	x, y, prefix := prolly.Load(e.nodes, a), prolly.Load(e.nodes, b), statetable.ContractPrefix(name)
-	if same, err := sameCode(x, y, name); !same {
+	if same, err := e.sameCode(x, y, name); !same {
 		return false, err
 	}
 	return prolly.Same(x, y, prefix, wire.KeyPrefixEnd(prefix))
@@ -152,10 +152,13 @@ func (e *Engine) SameRows(a, b objectstore.Hash, name string, keys []string) (bo
 			return false, err
 		}
 	}
-	return sameCode(x, y, name)
+	return e.sameCode(x, y, name)
 }
 
-func sameCode(x, y *prolly.Map, name string) (bool, error) {
+func (e *Engine) sameCode(x, y *prolly.Map, name string) (bool, error) {
+	if e.SharesContracts(x.Root(), y.Root()) {
+		return true, nil
+	}
 	was, err1 := replacedIn(x.Get, name)
 	is, err2 := replacedIn(y.Get, name)
 	err := cmp.Or(err1, err2)

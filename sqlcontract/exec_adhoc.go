@@ -4,10 +4,8 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
@@ -100,8 +98,8 @@ func (r *run) collectResult(q *Query) error {
 	var rows [][]any
 	var hashes []objectstore.Hash
 	hash := func(row ...any) error {
-		b, err := wire.AppendRow(nil, row)
-		hashes = append(hashes, objectstore.Sum(objectstore.KindAnswer, b))
+		ofRow, err := query.HashOfRow(row)
+		hashes = append(hashes, ofRow)
 		return err
 	}
 	hashed, before := r.seen != nil || r.s.tried != nil, r.changes()
@@ -147,13 +145,7 @@ func (r *run) collectResult(q *Query) error {
 			return err
 		}
 	}
-	// The order of the rows does not count: it can depend on other rows.
-	slices.SortFunc(hashes, func(a, b objectstore.Hash) int { return bytes.Compare(a[:], b[:]) })
-	all := r.answers[:]
-	for _, h := range hashes {
-		all = append(all, h[:]...)
-	}
-	r.answers = objectstore.Sum(objectstore.KindAnswer, all)
+	r.answers = query.HashOfAnswer(r.answers, hashes)
 	if r.s.open != nil {
 		r.s.open.written = changed
 	}

@@ -14,15 +14,10 @@ import (
 // they cost nothing to make, and end when the tree is closed. Call it before each session, with the tree whose state is nearest. A tree
 // in memory uses forks only for its queries and READONLY actions. An origin that is nil or in memory changes nothing.
 func (t *Tree) ForkFrom(origin *Tree) error {
+	isSameOrigin, canFork := t.setOrigin(origin)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if origin == nil || origin.dir == "" {
-		return nil
-	}
-
-	isSameOrigin := t.from == origin
-	t.from, t.makesForks = origin, true
-	if t.session != nil || len(t.reserved) > 0 {
+	if !canFork || t.session != nil || len(t.reserved) > 0 {
 		return nil
 	}
 
@@ -47,6 +42,18 @@ func (t *Tree) ForkFrom(origin *Tree) error {
 		}
 	}
 	return nil
+}
+
+// setOrigin is ForkFrom, but keeps the forks that the tree has.
+func (t *Tree) setOrigin(origin *Tree) (isSame, canFork bool) {
+	if origin == nil || origin.dir == "" {
+		return false, false
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	isSame = t.from == origin
+	t.from, t.makesForks = origin, true
+	return isSame, true
 }
 
 // openFork opens a fork of the origin's file, which may have another version of the contract if that can be converted.

@@ -18,7 +18,6 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/query"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/sequence"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
 // A Workspace runs the statements of an open transaction, each once, on a working tree of its own. It is a cache: a transaction is a stored state and a log
@@ -32,7 +31,8 @@ type Workspace struct {
 	// transaction, so a state with their rows is computed only if another step or a query follows.
 	unlisted iter.Seq2[rowset.Change, error]
 
-	handOvers int // since SQLite's transaction began
+	contract  string // of the last step
+	handOvers int    // to other states, since SQLite's transaction began
 }
 
 // OpenWorkspace opens a workspace. Its folder is of no use afterwards.
@@ -63,90 +63,6 @@ func (w *Workspace) rollback() error {
 	return s.Rollback()
 }
 
-// Has reports whether the workspace is at a state and a log.
-func (w *Workspace) Has(state objectstore.Hash, log rowset.Log) bool {
-	return w.block.Parent == state && w.log == log && log != (rowset.Log{}) // without changes, it may have the block of another transaction
-}
-
-// MoveTo brings the workspace to the parent state of a block, and the changes of a log. It forks the files that it lacks from a tree, which may be nil.
-func (w *Workspace) MoveTo(b Block, log rowset.Log, from *Tree) error {
-	state, err := w.stateWith(b.Parent, log)
-	if err != nil {
-		return errors.Join(err, w.rollback())
-	}
-	if !w.handOver(b, state) {
-		if err := w.rollback(); err != nil {
-			return err
-		}
-	}
-	w.tree.state, w.block, w.log = state, b, log
-	return w.tree.ForkFrom(from)
-}
-
-// stateWith returns a stored state with the changes of a log. If the workspace has come past that point, it undoes the later changes.
-func (w *Workspace) stateWith(parent objectstore.Hash, log rowset.Log) (*prolly.Map, error) {
-	state := prolly.Load(w.tree.engine.nodes, parent)
-	changes, undo := w.log.ReadSince(log)
-	undo = undo && w.block.Parent == parent && log != (rowset.Log{})
-	if undo {
-		if err := w.flush(); err != nil {
-			return nil, err
-		}
-		state = w.tree.state
-	} else {
-		changes, _ = log.ReadSince(rowset.Log{})
-	}
-
-	var rows []rowset.Change
-	for c, err := range changes {
-		if err != nil {
-			return nil, err
-		}
-		rows = append(rows, c)
-	}
-	return state.Apply(slicesx.Map(rowset.Net(rows), func(c rowset.Change) prolly.Edit {
-		if undo {
-			return prolly.Edit{Key: c.Key, Value: c.Old}
-		}
-		return prolly.Edit{Key: c.Key, Value: c.New}
-	}))
-}
-
-// Limits of handOver. SQLite commits after maxHandOvers, so that a rollback does not lead to a state that is long gone.
-const (
-	maxHandOvers    = 32
-	maxHandOverRows = 256
-)
-
-// handOver replaces the session by one on a nearby state, which inherits its SQLite transaction. Writing the rows that differ is much cheaper than a
-// rollback, a commit of the new state and another BEGIN. If it reports false, roll the session back; the next use of the file then handles any error.
-func (w *Workspace) handOver(b Block, to *prolly.Map) bool {
-	s := w.session
-	if s == nil || len(s.began) != 1 || b.Engine != s.block.Engine {
-		return false
-	}
-	if w.unlisted != nil || s.violatesDeferred() { // SQLite would go on counting the violation
-		return false
-	}
-	db, next := s.began[0], w.tree.newSession(b)
-	next.base = to
-	if d, _ := next.find(db.contract.Name); d == nil || d.contract.Code != db.contract.Code || db.writer != nil {
-		return false
-	}
-	rows, err := s.overlay.Diff(s.base, to, statetable.ContractPrefix(db.contract.Name), maxHandOverRows)
-	if err != nil {
-		return false
-	}
-	db.capture = nil
-	if err := db.conn.WithoutActions(func() error { return db.writeRows(statetable.Changes(rows).Each) }); err != nil {
-		return false
-	}
-	db.capture, next.touched, next.began, next.inherited = &next.capture, s.touched, s.began, db
-	w.session, w.tree.session = next, next
-	w.handOvers++
-	return true
-}
-
 // sessionFor returns the session for a step. An inherited SQLite transaction serves only statements of its own contract.
 func (w *Workspace) sessionFor(step Input) (_ *Session, err error) {
 	s := w.session
@@ -156,10 +72,16 @@ func (w *Workspace) sessionFor(step Input) (_ *Session, err error) {
 		err = w.flush()
 	}
 	if w.session == nil && err == nil {
-		w.handOvers = 0
-		w.session, err = w.tree.Begin(w.block)
+		err = w.begin()
 	}
+	w.contract = step.Contract
 	return w.session, err
+}
+
+func (w *Workspace) begin() (err error) {
+	w.handOvers = 0
+	w.session, err = w.tree.Begin(w.block)
+	return err
 }
 
 // flush moves the changes of the session to the tree, where queries see them.
@@ -223,6 +145,22 @@ func (w *Workspace) Query(ctx context.Context, past Past, sql string, args ...an
 		return nil, err
 	}
 	return w.tree.query(ctx, objectstore.Hash{}, func() *query.Stored { return w.tree.engine.pastState(w.tree.state) }, past, sql, args)
+}
+
+// LookUp tries to answer a query of a transaction without a workspace, from its stored state and its log. It returns nil unless the log is short,
+// and the query is a repeated one that finds at most one row by its primary key.
+func (e *Engine) LookUp(ctx context.Context, state objectstore.Hash, log rowset.Log, access *Access, sql string, args ...any) (*Rows, error) {
+	if !log.IsShort() {
+		return nil, nil
+	}
+	rows, err := log.NetSince(rowset.Log{})
+	if err != nil || slices.ContainsFunc(rows, isOfDeploy) {
+		return nil, err
+	}
+
+	on := e.pastState(prolly.Load(e.nodes, state))
+	on.Changes = rows
+	return e.states().Lookup(ctx, on, access, sql, args), nil
 }
 
 // Draws has the keys that the statements of a transaction have generated so far.

@@ -87,6 +87,7 @@ func (o *Owner) Claim(ctx context.Context, claims []Claim) error {
 	for _, c := range claims {
 		if len(t.rivalsFor(o, c)) > 0 {
 			o.wanted = c
+			t.announceWaiter()
 			if _, err := t.await(ctx, o, claiming); err != nil {
 				return err
 			}

@@ -65,6 +65,8 @@ type Table struct {
 	members   map[Key][]*Owner // that have joined a contract
 	items     map[Item][]hold
 	unclaimed map[Key]int // the running calls that claim no items, so nobody can join
+
+	moreWaiters chan struct{} // see RowWaiters; may be nil
 }
 
 // Close makes all that wait for a lock, now or later, fail with an error.

@@ -28,7 +28,20 @@ const (
 	chunkSize = 256 << 10
 	// logMemory is the length in bytes from which a log moves to a temporary file.
 	logMemory = 32 << 20
+	// shortLog is the length in bytes up to which reading a whole log costs about as much as a few statements.
+	shortLog = 16 << 10
 )
+
+// Size returns the length of the log in bytes.
+func (l Log) Size() int {
+	if l.last == nil {
+		return 0
+	}
+	return l.last.start + l.end
+}
+
+// IsShort reports whether the log is so short that each statement of its transaction may read all of it.
+func (l Log) IsShort() bool { return l.Size() <= shortLog }
 
 // With returns the log with one more change.
 func (l Log) With(c Change) Log {
@@ -122,6 +135,19 @@ func (l Log) ReadSince(earlier Log) (changes iter.Seq2[Change, error], ok bool) 
 			}
 		}
 	}, true
+}
+
+// NetSince returns the [Net] changes that the log has after an earlier one, from which it must come.
+func (l Log) NetSince(earlier Log) ([]Change, error) {
+	var rows []Change
+	changes, _ := l.ReadSince(earlier)
+	for c, err := range changes {
+		if err != nil {
+			return nil, err
+		}
+		rows = append(rows, c)
+	}
+	return Net(rows), nil
 }
 
 // A span is a part of a chunk's data.

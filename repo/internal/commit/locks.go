@@ -2,6 +2,7 @@ package commit
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -15,6 +16,8 @@ type lane struct {
 	building  sync.Mutex       // held while a block of the branch is built
 	lastBuilt objectstore.Hash // the last block built here, whose state is therefore complete; guarded by building
 	lineage   branch.Lineage   // guarded by building
+
+	readyHead atomic.Pointer[objectstore.Hash] // see Pipeline.readyHead
 
 	// Pipeline.mu guards the following fields.
 	queues  map[string]*queue // by the producer that signs the blocks

@@ -12,12 +12,25 @@ import (
 
 // Origin returns the working tree of a branch, for forks near its head, or nil.
 func (p *Pipeline) Origin(id branch.ID, slow func(why string)) *sqlcontract.Tree {
+	if tree := p.borrowedTree(id); tree != nil {
+		return tree
+	}
 	tree, head, err := p.Head(id, slow)
 	if err != nil {
 		return nil
 	}
 	_ = tree.MoveTo(head.State) // if a block is being made, the tree is at its parent
 	return tree
+}
+
+// borrowedTree returns the working tree of a branch while blocks are built in it, and otherwise nil. It does not wait for their commits.
+func (p *Pipeline) borrowedTree(id branch.ID) *sqlcontract.Tree {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if l := p.laneLocked(id); l.borrowed() {
+		return l.tree
+	}
+	return nil
 }
 
 // NearestOrigin is Origin, but takes the tree of the most recently used branch if this one has none. It computes no state.

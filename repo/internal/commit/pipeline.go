@@ -26,6 +26,8 @@ type Config struct {
 
 	// Approaching reports whether open transactions on a branch will soon commit without waiting for the open block. It may be nil.
 	Approaching func(branch.ID) bool
+	// Stalled returns how many transactions on a branch wait for a row, and a channel that is closed when they may be more. It may be nil.
+	Stalled func(branch.ID) (n int, more <-chan struct{})
 	// ChangesErased reports whether a sealed block changes a row with an erased value.
 	ChangesErased func(*sqlcontract.Session) bool
 	// Stored is called with the last block of each batch when the batch is durable. changesErased is true if ChangesErased was

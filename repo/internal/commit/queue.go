@@ -153,6 +153,9 @@ func (p *Pipeline) enqueue(t *ticket, entries []entry) error {
 		if id := t.Block.Branch.ID; p.config.Approaching != nil {
 			q.gatherer.approaching = func() bool { return p.config.Approaching(id) }
 		}
+		if id := t.Block.Branch.ID; p.config.Stalled != nil {
+			q.gatherer.stalled = func() (int, <-chan struct{}) { return p.config.Stalled(id) }
+		}
 	}
 	q.noteContract(t)
 	if !q.waiting.Add(string(t.Account), entries...) {

@@ -16,8 +16,15 @@ import (
 // scratchDir is the folder of Scratch among the working trees.
 const scratchDir = "open"
 
-// maxWorkspaces is the number of workspaces from which a transaction takes that of another one, which then has to write its rows again.
-const maxWorkspaces = 4
+// Limits of the idle workspaces. A transaction that loses its workspace has to write its rows again.
+const (
+	// usualWorkspaces is the number from which a transaction takes the workspace of another one whose log is short.
+	usualWorkspaces = 4
+	// maxWorkspaces is the number from which it also takes one with a long log.
+	maxWorkspaces = 16
+	// sharedLog is the length in bytes up to which writing the rows of a log again costs less than keeping one more workspace at the head.
+	sharedLog = 2 << 10
+)
 
 // Scratch has the files in which open transactions and previews run. They are forks of the working trees, and end with them.
 type Scratch struct {
@@ -36,10 +43,29 @@ type Scratch struct {
 
 type workspace struct {
 	*sqlcontract.Workspace
-	dir    string
-	user   any    // nil: none
-	branch string // of its last user
-	era    int
+	Use // the last one; its User is nil once that has ended
+	dir string
+	era int
+}
+
+// Use says for whom a workspace is wanted.
+type Use struct {
+	User   any
+	Branch string
+	// Follows is the contract that the user writes if each of its statements moves to the head of the branch, and otherwise "". Such users
+	// take turns in one workspace while their logs are very short.
+	Follows string
+}
+
+func (w *workspace) isFree() bool { return w.User == nil }
+
+// isReserved reports whether the workspace has the long log of an open transaction.
+func (w *workspace) isReserved() bool { return !w.isFree() && !w.Log().IsShort() }
+
+// isSharedWith reports whether a user should take the workspace even if there are others.
+func (w *workspace) isSharedWith(u Use) bool {
+	isAlike := u.Follows != "" && w.Follows == u.Follows && w.Branch == u.Branch
+	return isAlike && (w.isFree() || w.Log().Size() <= sharedLog)
 }
 
 func (w *workspace) close() error { return errors.Join(w.Close(), os.RemoveAll(w.dir)) }
@@ -72,41 +98,81 @@ func (s *Scratch) newDir() (string, error) {
 }
 
 // WithWorkspace runs fn on a workspace, if possible on the one that the same user had last, or else on one of the same branch.
-func (s *Scratch) WithWorkspace(user any, branch string, fn func(*sqlcontract.Workspace) error) error {
-	w, err := s.take(user, branch)
+func (s *Scratch) WithWorkspace(u Use, fn func(*sqlcontract.Workspace) error) error {
+	w, err := s.take(u)
 	if err != nil {
 		return fmt.Errorf("making the files of a transaction: %w", err)
 	}
 	err = fn(w.Workspace)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	w.user, w.branch = user, branch
-	if w.era != s.era || len(s.idle) > maxWorkspaces {
-		return errors.Join(err, w.close())
-	}
-	s.idle = append(s.idle, w)
-	return err
+	w.Use = u
+	return errors.Join(err, s.giveBack(w))
 }
 
-func (s *Scratch) take(user any, branch string) (w *workspace, err error) {
+// giveBack makes a workspace idle, and closes one if they are too many.
+func (s *Scratch) giveBack(w *workspace) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if w.era != s.era {
+		return w.close()
+	}
+
+	i := s.leastNeeded(usualWorkspaces + 1)
+	s.idle = append(s.idle, w)
+	if i < 0 {
+		return nil
+	}
+	return s.remove(i).close()
+}
+
+// choose returns the idle workspace for a use, or -1 if it needs a new one.
+func (s *Scratch) choose(u Use) int {
+	if i := s.indexOf(u.User); i >= 0 {
+		return i
+	}
+	if i := s.lastIndex(func(w *workspace) bool { return w.isSharedWith(u) }); i >= 0 {
+		return i
+	}
+	if i := s.lastIndex(func(w *workspace) bool { return w.isFree() && w.Branch == u.Branch }); i >= 0 {
+		return i
+	}
+	return s.leastNeeded(usualWorkspaces)
+}
+
+// leastNeeded returns the idle workspace that is missed least. It returns -1 if there may be more, and fewer than enough are not reserved.
+func (s *Scratch) leastNeeded(enough int) int {
+	unreserved := 0
+	for _, w := range s.idle {
+		if !w.isReserved() {
+			unreserved++
+		}
+	}
+	if unreserved < enough && len(s.idle) < maxWorkspaces {
+		return -1
+	}
+
+	if i := slices.IndexFunc(s.idle, (*workspace).isFree); i >= 0 {
+		return i
+	}
+	return max(slices.IndexFunc(s.idle, func(w *workspace) bool { return !w.isReserved() }), 0)
+}
+
+// remove takes a workspace out of the idle ones.
+func (s *Scratch) remove(i int) *workspace {
+	w := s.idle[i]
+	s.idle = slices.Delete(s.idle, i, i+1)
+	return w
+}
+
+func (s *Scratch) take(u Use) (w *workspace, err error) {
 	if err := s.prepare(); err != nil {
 		return nil, err
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	i := s.indexOf(user)
-	if i < 0 {
-		i = s.lastIndex(func(w *workspace) bool { return w.user == nil && w.branch == branch })
+	if i := s.choose(u); i >= 0 {
+		return s.remove(i), nil
 	}
-	if i < 0 && len(s.idle) >= maxWorkspaces {
-		i = s.indexOf(nil)
-	}
-	if i >= 0 || len(s.idle) >= maxWorkspaces {
-		i = max(i, 0)
-		w = s.idle[i]
-		s.idle = slices.Delete(s.idle, i, i+1)
-		return w, nil
-	}
+
 	if w = (&workspace{era: s.era}); s.p.config.TreeDir != "" {
 		if w.dir, err = s.newDir(); err != nil {
 			return nil, err
@@ -119,7 +185,7 @@ func (s *Scratch) take(user any, branch string) (w *workspace, err error) {
 
 // indexOf returns the newest idle workspace of a user, or -1.
 func (s *Scratch) indexOf(user any) int {
-	return s.lastIndex(func(w *workspace) bool { return w.user == user })
+	return s.lastIndex(func(w *workspace) bool { return w.User == user })
 }
 
 func (s *Scratch) lastIndex(matches func(*workspace) bool) int {
@@ -165,7 +231,7 @@ func (s *Scratch) Forget(user any) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if i := s.indexOf(user); i >= 0 {
-		s.idle[i].user = nil
+		s.idle[i].User = nil
 	}
 }
 
@@ -174,7 +240,7 @@ func (s *Scratch) Discard(user any) (err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if i := s.indexOf(user); i >= 0 {
-		err, s.idle = s.idle[i].close(), slices.Delete(s.idle, i, i+1)
+		err = s.remove(i).close()
 	}
 	return err
 }

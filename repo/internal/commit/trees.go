@@ -84,14 +84,17 @@ func (p *Pipeline) findDonor(l *lane, slow func(why string)) *lane {
 	p.mu.Lock()
 	err := p.prepareTreeDir(slow) // treeLocked returns the error
 	hasTree := slices.Contains(p.trees, l)
-	idle := slices.DeleteFunc(slices.Clone(p.trees), (*lane).borrowed)
+	var idle []*lane
+	if !hasTree {
+		idle = slices.DeleteFunc(slices.Clone(p.trees), (*lane).borrowed)
+	}
 	p.mu.Unlock()
 	if err != nil {
 		return nil
 	}
 	at, err := p.ledger.History().ReadHead(p.ledger.Store(), l.id)
 	if err == nil {
-		err = p.ledger.States().Ready(at) // otherwise the state would be computed while the tree is locked
+		err = p.readyHead(l, at) // otherwise the state would be computed while the tree is locked
 	}
 	if err != nil || hasTree {
 		return nil
@@ -105,6 +108,19 @@ func (p *Pipeline) findDonor(l *lane, slow func(why string)) *lane {
 			return other
 		}
 	}
+	return nil
+}
+
+// readyHead computes the state of a lane's head if it is missing. It asks the store once for each head, because a head keeps its state.
+func (p *Pipeline) readyHead(l *lane, head branch.Block) error {
+	if ready := l.readyHead.Load(); ready != nil && *ready == head.ID {
+		return nil
+	}
+	if err := p.ledger.States().Ready(head); err != nil {
+		return err
+	}
+	id := head.ID
+	l.readyHead.Store(&id)
 	return nil
 }
 

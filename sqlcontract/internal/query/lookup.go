@@ -29,7 +29,8 @@ func (e States) Lookup(ctx context.Context, on *Stored, a *access.Access, sql st
 	if rows.Next() {
 		held = append(held, rows.Values())
 	}
-	if more := rows.Next(); rows.Close() != nil || rows.Err() != nil || more {
+	readsOthers := len(rows.reads) > 1 || len(rows.reads) == 1 && rows.reads[0] != contract // they may have tables that are not virtual
+	if more := rows.Next(); rows.Close() != nil || rows.Err() != nil || more || readsOthers {
 		return nil
 	}
 	rows.held = held

@@ -27,7 +27,7 @@ type Rows struct {
 	reads   []string
 	err     error
 	present bool
-	held    [][]any // rows of an Answer, after the current one
+	held    [][]any // the current row and those after it, of an Answer or read ahead
 	stream  Stream  // has the rows after those, or nil
 	changed int
 	memory  membudget.Hold // for its text and its types
@@ -116,6 +116,7 @@ func (r *Rows) Values() []any {
 	row := make([]any, len(r.columns))
 	if len(r.held) > 0 {
 		copy(row, r.held[0])
+		return row
 	}
 	if r.st == nil {
 		return row

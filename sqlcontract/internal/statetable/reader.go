@@ -24,6 +24,8 @@ import (
 type Reader struct {
 	Indexed *Indexed // finds rows by their whole key; may be nil
 	MaxRows int      // unless it is zero, the virtual tables fail when they have looked for more rows
+	// Changes are laid over the state for the virtual tables. A search that would meet one fails, unless it has the whole key.
+	Changes Changes
 
 	state *prolly.Map
 	find  func(name string) (*ir.Contract, error)

@@ -122,6 +122,14 @@ func (c *cursor) Filter(plan string, args []any) error {
 
 	keyPlan, rest, _ := strings.Cut(plan, planSeparator)
 	from, to, single := c.t.keyRange(keyPlan, args)
+	for _, changed := range c.t.reader.Changes {
+		if single && bytes.Equal(changed.Key, from) {
+			return c.only(from, changed.New)
+		}
+		if !single && bytes.Compare(from, changed.Key) <= 0 && bytes.Compare(changed.Key, to) < 0 {
+			return errChangedRows
+		}
+	}
 	if x := c.t.reader.Indexed; x != nil && single && !c.t.system {
 		if value, known := x.lookUp(from); known {
 			return c.only(from, value)
@@ -202,7 +210,10 @@ func (c *cursor) only(key, value []byte) (err error) {
 	return err
 }
 
-var errTooManyRows = errors.New("the query reads too many rows of the state map")
+var (
+	errTooManyRows = errors.New("the query reads too many rows of the state map")
+	errChangedRows = errors.New("the query scans rows that the state map lacks")
+)
 
 func (c *cursor) arrive(ok bool, err error) error {
 	c.ok, c.cells = ok, nil

@@ -76,14 +76,15 @@ func (w *Writer) change(key, old, new []byte) error {
 	}
 
 	err := w.insertRow(key, new)
-	if isDuplicate(err) {
+	if IsDuplicate(err) {
 		w.postponed = append(w.postponed, [2][]byte{bytes.Clone(key), bytes.Clone(new)})
 		return nil
 	}
 	return err
 }
 
-func isDuplicate(err error) bool {
+// IsDuplicate reports whether SQLite has refused a row because of a unique index or the primary key.
+func IsDuplicate(err error) bool {
 	if err == nil {
 		return false
 	}
@@ -140,7 +141,7 @@ func (w *Writer) updateRow(key, old, new []byte) (updated bool, err error) {
 
 	w.key = arguments // keeps the larger buffer
 	err = st.Run(arguments...)
-	if isDuplicate(err) {
+	if IsDuplicate(err) {
 		return false, nil
 	}
 	return err == nil && w.conn.Changes() == 1, err

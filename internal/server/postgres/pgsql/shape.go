@@ -79,7 +79,8 @@ func nextPiece(before, s string) (n int, kind byte) {
 // beginsOperand reports whether a minus after some text can only be the sign of an operand.
 func beginsOperand(before string) bool {
 	last := lastSign(before)
-	return last == '(' || last == ',' || last == '=' && lastByte(before) == ' '
+	endsOperator := (last == '=' || last == '+' || last == '-') && lastByte(before) == ' '
+	return last == '(' || last == ',' || endsOperator
 }
 
 // number is nextPiece for a number.
