@@ -10,6 +10,7 @@
 //	go run ./bench proofs 100000     with so many blocks and members
 //	go run ./bench market 100000     with so many buyers
 //	go run ./bench reports 30000     with so many orders
+//	go run ./bench writers 10        with turns of so many seconds
 //
 // On Linux, strace makes a disk that needs 5 ms for a sync, as plain cloud disks do:
 //
@@ -70,6 +71,7 @@ var parts = []part{
 	{"reports", reports},
 	{"agents", agents},
 	{"rivals", rivals},
+	{"writers", writers},
 	{"overhead", overhead},
 	{"read-rules", readRules},
 	{"floor", floor},

@@ -24,6 +24,7 @@ type rival struct {
 	name    string
 	db      *sql.DB
 	data    string // its folder
+	pid     int    // of a server that launch has started
 	call    bool   // it has the procedure transfer
 	command *shell // nil for the other products
 	api     string // its address, with the token
@@ -178,7 +179,7 @@ func (b *bench) launch(name string, s shell, driver, url, args string) *rival {
 	cmd.Dir, cmd.Env = s.dir, s.env
 	check(cmd.Start())
 	b.stops = append(b.stops, func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
-	r := &rival{name: name, db: must(sql.Open(driver, port.Replace(url))), data: s.dir}
+	r := &rival{name: name, db: must(sql.Open(driver, port.Replace(url))), data: s.dir, pid: cmd.Process.Pid}
 	for began := time.Now(); ; time.Sleep(100 * time.Millisecond) {
 		if _, err := r.db.Exec("SELECT 1"); err == nil {
 			return r

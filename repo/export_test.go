@@ -332,3 +332,6 @@ func FillQueue(t *testing.T, r *Repository, key crypto.Signer, account objectsto
 		time.Sleep(time.Millisecond)
 	}
 }
+
+// IsFirstTry reports whether a transaction has made the call without a trial.
+func (c Call) IsFirstTry() bool { return c.isFirstTry }

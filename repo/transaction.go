@@ -377,7 +377,7 @@ func (t *Transaction) inWorkspace(r *Repository, fn func(*sqlcontract.Workspace)
 			return fn(w)
 		}
 		rec, err1 := r.ledger.Record(t.Branch)
-		at, err2 := r.ledger.History().Read(t.Block)
+		at, err2 := r.ledger.History().ReadStored(t.Block)
 		if err := cmp.Or(err1, err2); err != nil {
 			return err
 		}

@@ -22,7 +22,7 @@ import (
 // Limits of handOver. SQLite commits after maxHandOvers states, so that a rollback does not lead to a state that is long gone.
 const (
 	maxHandOvers    = 32
-	maxHandOverRows = 256
+	maxHandOverRows = 1024
 )
 
 // errLogConflict means that the changes of a log do not fit a newer state. Its rows are locked, so only a writer without locks can cause that.

@@ -188,7 +188,7 @@ func (s *Session) State(t Target) (objectstore.Hash, error) {
 	l := t.Repository.Ledger()
 	if s.tx != nil {
 		if _, err := l.Resolve(s.tx.Branch); err == nil { // the client may still read the branch, so the block needs no search
-			at, err := l.History().Read(s.tx.Block)
+			at, err := l.History().ReadStored(s.tx.Block)
 			return at.State, err
 		}
 	}

@@ -39,3 +39,20 @@ func TestGathererWaitsOnlyWhileThatPays(t *testing.T) {
 		}
 	})
 }
+
+func TestGathererDoesNotWaitForCallersWhoWaitForARow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		stalled, more := 0, make(chan struct{})
+		g := gatherer{stalled: func() (int, <-chan struct{}) { return stalled, more }}
+		g.expected.Store(2)
+		g.callers.Store(1)
+
+		began := time.Now()
+		close(more)
+		looksAgain := g.wait(nil)
+		stalled = 1
+		if !looksAgain || g.wait(nil) || time.Since(began) > 0 {
+			t.Errorf("the block has waited for %v; it has looked again: %t", time.Since(began), looksAgain)
+		}
+	})
+}

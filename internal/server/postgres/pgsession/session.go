@@ -105,7 +105,9 @@ func (s *session) Split(script string) ([]pgclient.Statement, error) {
 	}
 	s.forget()
 	list, err := s.parse(script)
-	if s.hasPlain() {
+	known := s.recent.shapes[script]
+	isControl := known != nil && known.control != nil // it names no table, so the contracts need not be looked up
+	if !isControl && s.hasPlain() {
 		return s.withPlain(script, list, err)
 	}
 	return list, err
