@@ -44,7 +44,7 @@ func (t *Transaction) CommitBy(r *Repository, submit func(Call) (Result, error))
 		switch {
 		case !call.isFirstTry || !isRefused:
 			t.Rollback()
-			return res, writes, err
+			return res, writes, t.commitError(err)
 		case errors.Is(err, errNoGate):
 			how = tried
 		default:
@@ -52,6 +52,17 @@ func (t *Transaction) CommitBy(r *Repository, submit func(Call) (Result, error))
 		}
 	}
 }
+
+// commitError returns the error of a commit for its client. Under ReadCommitted each statement has checked and locked its unique values, so
+// only a writer without locks can have taken one since.
+func (t *Transaction) commitError(err error) error {
+	if !fault.Is(err, fault.UniqueViolation) || t.Isolation() != ReadCommitted || t.alone {
+		return err
+	}
+	return notCommitted(errValueTaken)
+}
+
+var errValueTaken = errors.New("another writer, such as a merge, has taken a unique value that it writes")
 
 // An attempt says how careful a commit has to be.
 type attempt int

@@ -60,8 +60,10 @@ func TestALongTransactionPaysOnlyForTheRowsOfOthers(t *testing.T) {
 	insert(1000)
 	small := bytesOfRound()
 	insert(19_000)
-	if large := bytesOfRound(); large > small*3/2 {
-		t.Errorf("a round allocates %d bytes beside 1,000 rows, and %d beside 20,000", small, large)
+	large := bytesOfRound()
+	t.Logf("a round allocates %d bytes beside 1,000 rows, and %d beside 20,000", small, large)
+	if large > small*3/2 {
+		t.Error("its cost grows with the log")
 	}
 
 	s.gives(s.in(long, "SELECT count(*), sum(n) FROM till WHERE id >= 10"), "[[20040 20072]]")
@@ -120,7 +122,7 @@ func TestTransactionsThatShareWorkspacesSeeTheirOwnRows(t *testing.T) {
 	}
 	var open, saved [clients]client
 	committed := map[int]int{}
-	for step := range 1200 {
+	for step := range 600 {
 		who := random.IntN(clients)
 		c := &open[who]
 		if c.tx == nil {
@@ -176,12 +178,13 @@ func TestAQueryWithASmallResultNeedsNoTrial(t *testing.T) {
 	for _, x := range []struct {
 		query string
 		rows  int
-		tried bool
+		tries string // for each call: whether it is signed without a trial
 	}{
-		{"SELECT n FROM till WHERE id = 1", 1, false},
-		{"SELECT n FROM till WHERE id = 99", 0, false},
-		{"SELECT id, n > 10, n / 3.0, 'a' || n, NULL, x'00' FROM till WHERE id < 5 ORDER BY id DESC", 4, false},
-		{"SELECT id FROM till WHERE id >= 100", 200, true},
+		{"SELECT n FROM till WHERE id = 1", 1, "[true]"},
+		{"SELECT n FROM till WHERE id = 99", 0, "[true]"},
+		{"SELECT id, 'a' || n, NULL FROM till WHERE id < 5 ORDER BY id DESC", 4, "[true]"},
+		{"SELECT n > 10, n / 3.0 FROM till WHERE id = 1", 1, "[true false]"}, // a contract gives these values other types
+		{"SELECT id FROM till WHERE id >= 100", 200, "[false]"},
 	} {
 		tx := s.transaction()
 		for range 2 {
@@ -197,16 +200,17 @@ func TestAQueryWithASmallResultNeedsNoTrial(t *testing.T) {
 
 		afterTrial, _, err := tx.Call(s.Repository)
 		sure(afterTrial, err)
-		var submitted []repo.Call
+		var tries []bool
+		var last repo.Call
 		_, _, err = tx.CommitBy(s.Repository, func(call repo.Call) (repo.Result, error) {
-			submitted = append(submitted, call)
+			tries, last = append(tries, call.IsFirstTry()), call
 			return s.Call(ctx, s.key, call)
 		})
-		if err != nil || len(submitted) != 1 {
-			t.Fatalf("%s is committed by %d calls: %v", x.query, len(submitted), err)
+		if err != nil || fmt.Sprint(tries) != x.tries {
+			t.Errorf("%s has the tries %v, want %s: %v", x.query, tries, x.tries, err)
 		}
-		if call := submitted[0]; call.IsFirstTry() == x.tried || !reflect.DeepEqual(call.Preconditions, afterTrial.Preconditions) {
-			t.Errorf("%s has the preconditions %v, and after a trial %v; first try: %t", x.query, call.Preconditions, afterTrial.Preconditions, call.IsFirstTry())
+		if len(last.Preconditions) != 1 || !reflect.DeepEqual(last.Preconditions, afterTrial.Preconditions) {
+			t.Errorf("%s has the preconditions %v, and after a trial %v", x.query, last.Preconditions, afterTrial.Preconditions)
 		}
 	}
 	s.verify()

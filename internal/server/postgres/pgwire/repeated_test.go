@@ -35,6 +35,7 @@ func TestRepeatedStatementsKeepTheirMeaning(t *testing.T) {
 		"SELECT id, b FROM t WHERE id <> # ORDER BY #", "SELECT # FROM t WHERE id IN (#, 7) LIMIT 1", "SELECT id FROM t WHERE n NOT BETWEEN # AND 2",
 		"SELECT id FROM t WHERE v LIKE #", "SELECT id FROM t WHERE v = ''\n#", `SELECT id AS "#" FROM t WHERE id = # OR s = $1 \bind -5`,
 		"UPDATE t SET s = s - (#), n = n * # RETURNING *", "INSERT INTO t (id, v) VALUES (8, #), (#, 'x') RETURNING *", "DELETE FROM t WHERE id = #",
+		"UPDATE t SET s = s + #, n = n - # RETURNING *", "SELECT id FROM t WHERE id = - #", "SELECT id FROM t WHERE id = 1 + # ^ 2",
 	}
 	for column := range strings.FieldsSeq("id s n f v c d b m y") {
 		forms = append(forms, "SELECT id FROM t WHERE "+column+" = #", "SELECT id FROM t WHERE "+column+" > #", "UPDATE t SET "+column+" = # WHERE id = 1 RETURNING *")
