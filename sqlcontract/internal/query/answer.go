@@ -38,7 +38,12 @@ const (
 // larger, fails, or has a value that cannot be hashed. Call it before Next, which still gives all rows.
 func (r *Rows) PeekHash(before objectstore.Hash) (hash objectstore.Hash, ok bool) {
 	held, size := [][]any{nil}, 0
-	defer func() { r.held = held }()
+	defer func() {
+		if len(r.held) > 1 { // the rest of a result that was in memory already
+			held = append(held, r.held[1:]...)
+		}
+		r.held = held
+	}()
 
 	var hashes []objectstore.Hash
 	for r.Next() {
