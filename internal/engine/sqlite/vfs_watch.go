@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"strings"
 	"sync"
+	"unsafe"
 
 	"modernc.org/libc"
 	sqlite3 "modernc.org/sqlite/lib"
@@ -106,6 +107,7 @@ func (v *watchingVFS) register(tls *libc.TLS, name string, baseName uintptr) err
 	}
 	v.Tsqlite3_vfs = *deref[sqlite3.Tsqlite3_vfs](v.base)
 	v.FzName, v.FpNext, v.FxOpen = stringAddress(name), 0, cFunc(watchedOpen)
+	v.FszOsFile = int32(afterFile(v.base) + unsafe.Sizeof(watchedMethods{}))
 	if rc := sqlite3.Xsqlite3_vfs_register(tls, address(v), 0); rc != sqlite3.SQLITE_OK {
 		return bug(fmt.Errorf("SQLite refuses a VFS with the code %d", rc))
 	}
@@ -130,9 +132,15 @@ func (c *Conn) vfsName(o Options) (uintptr, error) {
 	return watchingShared.FzName, nil
 }
 
-// watchedFile is the method table of an open database file or log that has a watcher.
-type watchedFile struct {
+// watchedMethods is the method table of a watchedFile, and follows SQLite's structure of the open file. It has to be in C memory, because
+// the race detector stops a program in which SQLite reads from Go's heap.
+type watchedMethods struct {
 	sqlite3.Tsqlite3_io_methods
+	file uintptr // the watchedFile
+}
+
+// watchedFile is an open database file or log that has a watcher.
+type watchedFile struct {
 	base    *sqlite3.Tsqlite3_io_methods
 	watcher Watcher
 }
@@ -141,7 +149,8 @@ type watchedFile struct {
 var watchedFiles sync.Map
 
 func watched(file uintptr) *watchedFile {
-	return deref[watchedFile](deref[sqlite3.Tsqlite3_file](file).FpMethods)
+	methods := deref[watchedMethods](deref[sqlite3.Tsqlite3_file](file).FpMethods)
+	return deref[watchedFile](methods.file)
 }
 
 func watchedOpen(tls *libc.TLS, vfs, name, file uintptr, flags int32, outFlags uintptr) int32 {
@@ -163,18 +172,21 @@ func watchedOpen(tls *libc.TLS, vfs, name, file uintptr, flags int32, outFlags u
 	}
 
 	opened := deref[sqlite3.Tsqlite3_file](file)
-	methods := deref[sqlite3.Tsqlite3_io_methods](opened.FpMethods)
-	f := &watchedFile{Tsqlite3_io_methods: *methods, base: methods, watcher: watcher.(Watcher)}
-	f.FiVersion = min(f.FiVersion, 2) // without memory mapping, every page passes through readPage
-	f.FxClose = cFunc(closeWatched)
-	if isLog {
-		f.FxWrite = cFunc(writeLog)
-	} else {
-		f.FxRead, f.FxWrite, f.FxTruncate = cFunc(readPage), cFunc(writePage), cFunc(truncatePages)
-		f.FxDeviceCharacteristics = cFunc(wholePagesOnly)
-	}
+	f := &watchedFile{base: deref[sqlite3.Tsqlite3_io_methods](opened.FpMethods), watcher: watcher.(Watcher)}
 	watchedFiles.Store(f, true)
-	opened.FpMethods = address(f)
+
+	at := file + afterFile(base)
+	methods := deref[watchedMethods](at)
+	*methods = watchedMethods{Tsqlite3_io_methods: *f.base, file: address(f)}
+	methods.FiVersion = min(methods.FiVersion, 2) // without memory mapping, every page passes through readPage
+	methods.FxClose = cFunc(closeWatched)
+	if isLog {
+		methods.FxWrite = cFunc(writeLog)
+	} else {
+		methods.FxRead, methods.FxWrite, methods.FxTruncate = cFunc(readPage), cFunc(writePage), cFunc(truncatePages)
+		methods.FxDeviceCharacteristics = cFunc(wholePagesOnly)
+	}
+	opened.FpMethods = at
 	return sqlite3.SQLITE_OK
 }
 
