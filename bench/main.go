@@ -10,11 +10,8 @@
 //	go run ./bench proofs 100000     with so many blocks and members
 //	go run ./bench market 100000     with so many buyers
 //	go run ./bench reports 30000     with so many orders
-<<<<<<< HEAD
 //	go run ./bench migration 60      with so many tables
-=======
 //	go run ./bench writers 10        with turns of so many seconds
->>>>>>> w-hot
 //
 // On Linux, strace makes a disk that needs 5 ms for a sync, as plain cloud disks do:
 //
