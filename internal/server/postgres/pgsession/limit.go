@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgclient"
+	"github.com/aergo-git/aergo-git/internal/server/postgres/pgsql"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -67,6 +68,14 @@ var limitsOfDeploy = map[string]string{
 }
 
 func (s *session) isChangingSchema() bool { return s.running.Statement == nil && s.batch.altered }
+
+// target returns the table that the statement writes, or nil.
+func (r running) target() *pgsql.Relation {
+	if r.Statement == nil || r.Verb == "SELECT" || r.Verb == "CALL" {
+		return nil
+	}
+	return r.Reads[0]
+}
 
 func (s *session) subjectOfLimit() string {
 	switch target := s.running.target(); {
