@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/membudget"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/txlock"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
@@ -380,7 +381,7 @@ func (t *Transaction) read(ctx context.Context, r *Repository, sql string, args 
 
 	past := sqlcontract.Past{Access: access, Load: func() sqlcontract.Past { return r.pastOf(t.Block, access) }}
 	return r.openQuery(ctx, past, func(ctx context.Context, past sqlcontract.Past) (*sqlcontract.Rows, error) {
-		rows, err := r.ledger.Engine().LookUp(ctx, t.state, t.log, access, sql, args...)
+		rows, err := t.lookUp(ctx, r, access, sql, args)
 		if rows != nil || err != nil {
 			return rows, err
 		}
@@ -390,6 +391,20 @@ func (t *Transaction) read(ctx context.Context, r *Repository, sql string, args 
 		})
 		return rows, err
 	})
+}
+
+// lookUp tries to answer a query without a workspace, which pays only while the log is short. It returns nil if it cannot.
+func (t *Transaction) lookUp(ctx context.Context, r *Repository, access *sqlcontract.Access, sql string, args []any) (*sqlcontract.Rows, error) {
+	if !t.log.IsShort() {
+		return nil, nil
+	}
+	net, err := t.log.NetSince(rowset.Log{})
+	if err != nil {
+		return nil, err
+	}
+
+	changes := slicesx.Map(net, func(c rowset.Change) sqlcontract.RowChange { return sqlcontract.RowChange(c) })
+	return r.ledger.Engine().LookUp(ctx, t.state, changes, access, sql, args...), nil
 }
 
 // inWorkspace runs fn on a workspace that has the transaction's changes.

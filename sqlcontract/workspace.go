@@ -147,20 +147,17 @@ func (w *Workspace) Query(ctx context.Context, past Past, sql string, args ...an
 	return w.tree.query(ctx, objectstore.Hash{}, func() *query.Stored { return w.tree.engine.pastState(w.tree.state) }, past, sql, args)
 }
 
-// LookUp tries to answer a query of a transaction without a workspace, from its stored state and its log. It returns nil unless the log is short,
-// and the query is a repeated one that finds at most one row by its primary key.
-func (e *Engine) LookUp(ctx context.Context, state objectstore.Hash, log rowset.Log, access *Access, sql string, args ...any) (*Rows, error) {
-	if !log.IsShort() {
-		return nil, nil
-	}
-	rows, err := log.NetSince(rowset.Log{})
-	if err != nil || slices.ContainsFunc(rows, isOfDeploy) {
-		return nil, err
+// LookUp tries to answer a query of a transaction without a workspace, from its stored state and its net changes. It returns nil unless
+// the query is a repeated one that finds at most one row by its primary key.
+func (e *Engine) LookUp(ctx context.Context, state objectstore.Hash, changes []RowChange, access *Access, sql string, args ...any) *Rows {
+	rows := slicesx.Map(changes, func(c RowChange) rowset.Change { return rowset.Change(c) })
+	if slices.ContainsFunc(rows, isOfDeploy) {
+		return nil
 	}
 
 	on := e.pastState(prolly.Load(e.nodes, state))
 	on.Changes = rows
-	return e.states().Lookup(ctx, on, access, sql, args), nil
+	return e.states().Lookup(ctx, on, access, sql, args)
 }
 
 // Draws has the keys that the statements of a transaction have generated so far.

@@ -34,8 +34,11 @@ func (w *Workspace) Has(state objectstore.Hash, log rowset.Log) bool {
 	return w.block.Parent == state && w.log == log && log != (rowset.Log{}) // without changes, it may have the block of another transaction
 }
 
-// Log returns the changes that the workspace has beyond its stored state.
-func (w *Workspace) Log() rowset.Log { return w.log }
+// LogSize returns the size in bytes of the changes that the workspace has beyond its stored state.
+func (w *Workspace) LogSize() int { return w.log.Size() }
+
+// HasLongLog reports whether these changes are too many to be written again for each statement.
+func (w *Workspace) HasLongLog() bool { return !w.log.IsShort() }
 
 // MoveTo brings the workspace to the parent state of a block, and the changes of a log. It forks the files that it lacks from a tree, which may be nil.
 // If the changes do not fit that state, MoveTo or the next step fails (AG0444).

@@ -217,7 +217,7 @@ func TestLockedRowsNeedNoRetry(t *testing.T) {
 func TestMergeChangesALockedRow(t *testing.T) {
 	tier.Slow(t)
 	const insertParcel = "INSERT INTO depot.parcel (n) VALUES (1)"
-	for name, c := range map[string]struct{ before, merged, after, commit string }{
+	for name, c := range map[string]struct{ before, merged, after, failure string }{
 		"written":  {"UPDATE depot.total SET n = n + 1 WHERE id = 1", "UPDATE depot.total SET n = 100 WHERE id = 1", insertParcel, fault.SerializationFailure},
 		"selected": {"SELECT n FROM depot.total WHERE id = 1 FOR UPDATE", "UPDATE depot.total SET n = 100 WHERE id = 1", "UPDATE depot.total SET n = 1 WHERE id = 1", fault.SerializationFailure},
 		"inserted": {"INSERT INTO depot.total VALUES (3, 1)", "INSERT INTO depot.total VALUES (3, 100)", insertParcel, fault.SerializationFailure},
@@ -234,8 +234,13 @@ func TestMergeChangesALockedRow(t *testing.T) {
 			d.runs(tx, c.before)
 			_, err = d.repo.Merge(t.Context(), d.key, "side", repo.MergeOptions{Into: "main"})
 			d.ends(err, "")
-			d.runs(tx, c.after)
-			d.ends(tx.Commit(), c.commit)
+			_, err = tx.Exec(c.after) // a statement that meets the merged row fails at once
+			if err == nil {
+				err = tx.Commit()
+			} else {
+				d.ends(tx.Rollback(), "")
+			}
+			d.ends(err, c.failure)
 			d.reads(d.db, 100, "SELECT sum(n) FROM depot.total")
 		})
 	}

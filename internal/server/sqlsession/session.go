@@ -39,6 +39,8 @@ type Target struct {
 
 	// Submit signs a call and commits it.
 	Submit func(repo.Call) (repo.Result, error)
+	// SignsElsewhere says that Submit only keeps the call for another signer. There is no second try then, so a commit tries its call first.
+	SignsElsewhere bool
 	// ExplainCommit may reword the error of a commit, while [Session.Inspect] still sees the transaction's writes. It can get its own result
 	// again, and may be nil.
 	ExplainCommit func(error) error

@@ -278,12 +278,26 @@ func (s *Session) submitWrites(ctx context.Context, t Target) (submitted bool, e
 			return false, err
 		}
 	}
-	_, writes, err := s.tx.CommitBy(t.Repository, func(call repo.Call) (repo.Result, error) {
+	submit := func(call repo.Call) (repo.Result, error) {
 		call.Message = s.tx.message.now
 		res, err := t.Submit(call)
 		return res, t.explainCommit(err) // CommitBy ends the transaction next
-	})
+	}
+	if t.SignsElsewhere {
+		return s.submitTried(t, submit)
+	}
+	_, writes, err := s.tx.CommitBy(t.Repository, submit)
 	return writes && err == nil, t.explainCommit(err)
+}
+
+// submitTried submits the call of the transaction once, after a trial.
+func (s *Session) submitTried(t Target, submit func(repo.Call) (repo.Result, error)) (submitted bool, err error) {
+	call, writes, err := s.tx.Call(t.Repository)
+	if err != nil || !writes {
+		return false, t.explainCommit(err)
+	}
+	_, err = submit(call)
+	return err == nil, err
 }
 
 // repeatReads adds queries to the transaction again after a ROLLBACK TO has removed them. The client still knows their answers, so

@@ -60,12 +60,12 @@ type Use struct {
 func (w *workspace) isFree() bool { return w.User == nil }
 
 // isReserved reports whether the workspace has the long log of an open transaction.
-func (w *workspace) isReserved() bool { return !w.isFree() && !w.Log().IsShort() }
+func (w *workspace) isReserved() bool { return !w.isFree() && w.HasLongLog() }
 
 // isSharedWith reports whether a user should take the workspace even if there are others.
 func (w *workspace) isSharedWith(u Use) bool {
 	isAlike := u.Follows != "" && w.Follows == u.Follows && w.Branch == u.Branch
-	return isAlike && (w.isFree() || w.Log().Size() <= sharedLog)
+	return isAlike && (w.isFree() || w.LogSize() <= sharedLog)
 }
 
 func (w *workspace) close() error { return errors.Join(w.Close(), os.RemoveAll(w.dir)) }

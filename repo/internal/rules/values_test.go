@@ -114,6 +114,12 @@ var echoes = map[string]func(s *shop, value any) *sqlcontract.Rows{
 	"Transaction.Peek": func(s *shop, value any) *sqlcontract.Rows {
 		return must(must(s.Begin("", s.owner)).Peek(ctx, s.Repository, "SELECT ?", value))
 	},
+	"Transaction.QueryBefore": func(s *shop, value any) *sqlcontract.Rows {
+		tx := must(s.Begin("", s.owner))
+		defer tx.Rollback()
+		earlier := *tx
+		return must(tx.QueryBefore(ctx, s.Repository, &earlier, "SELECT ?", value))
+	},
 	"Transaction.CallReadOnly": func(s *shop, value any) *sqlcontract.Rows {
 		tx := s.selling()
 		defer tx.Rollback()

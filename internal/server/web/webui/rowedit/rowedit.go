@@ -92,7 +92,7 @@ func (e Editor) rehearse(ctx context.Context, statements []statement, message st
 	if err := session.SetMessage(message, false); err != nil {
 		return call, err
 	}
-	target := sqlsession.Target{Repository: e.View, Revision: e.Branch, Account: e.Account, More: true}
+	target := sqlsession.Target{Repository: e.View, Revision: e.Branch, Account: e.Account, More: true, SignsElsewhere: true}
 	target.Submit = func(c repo.Call) (repo.Result, error) {
 		call = c
 		return repo.Result{}, errRehearsed
