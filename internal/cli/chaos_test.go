@@ -429,7 +429,7 @@ func (c *chaos) end(patience time.Duration) {
 		c.machines[1].aergo("AG0202 AG0604", "proof", "promise", c.promises[i], c.promises[i+1]) // perhaps the server has ended after one, or after both
 	}
 	for _, m := range c.machines {
-		history := m.aergo("", "query", "SELECT tx FROM txs()", "--format", "csv")
+		history := m.aergo("", "query", "--at", "main~0", "SELECT tx FROM txs()", "--format", "csv") // without the calls that wait
 		var refused []string
 		for _, q := range m.requests() {
 			if refused = append(refused, q.ID); !slices.Contains([]string{"AG0203", "AG0411", "AG0501", "AG0513", "AG0705"}, q.Code) && !(q.Code == "AG0202" && q.Kind == "merge") {
