@@ -123,7 +123,7 @@ func (t *translator) typeCast(c *ast.TypeCast, in *scope) *expr {
 // vector translates ARRAY[…] with a cast to a type such as oidvector, whose cell has blanks between the numbers.
 func (t *translator) vector(elements []*expr, to pgvalue.Sized) *expr {
 	if len(elements) == 0 {
-		return constant("", to)
+		panic(errorf("42804", "array is not a valid %s", to.SQL))
 	}
 	numbers := t.array(slicesx.Map(elements, func(e *expr) *expr { return t.cast(e, to.Elem.Plain()) }))
 	joined := t.call("array_to_string", numbers, text(" "))

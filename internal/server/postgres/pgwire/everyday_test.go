@@ -209,9 +209,12 @@ func TestRegressionFiles(t *testing.T) {
 	}
 	judge, total := pgtest.Start(t), map[verdict]int{}
 	psqlOnly := regexp.MustCompile(`(?ims)^\\[^\n]*|^COPY [^\n]* FROM stdin[^\n]*;\n.*?^\\\.|^\s*--[^\n]*`)
+	showsPlan := regexp.MustCompile(`(?i)^\s*EXPLAIN\b`) // each server has plans of its own
 	statements := func(name string) []string {
 		text := psqlOnly.ReplaceAllString(string(succeeds(os.ReadFile(filepath.Join(dir, name+".sql")))), "")
-		return regexp.MustCompile(`;[ \t]*(--.*)?\n`).Split(strings.ReplaceAll(strings.ReplaceAll(text, " TEMP TABLE ", " TABLE "), " temp table ", " table "), -1)
+		text = strings.NewReplacer(" TEMP TABLE ", " TABLE ", " temp table ", " table ").Replace(text)
+		all := regexp.MustCompile(`;[ \t]*(--.*)?\n`).Split(text, -1)
+		return slices.DeleteFunc(all, showsPlan.MatchString)
 	}
 	setup := slices.DeleteFunc(statements("test_setup"), func(sql string) bool { return !strings.Contains(sql, "_TBL") })
 	for name := range strings.FieldsSeq(regressionFiles) {
