@@ -56,8 +56,9 @@ OPERATIONS ?= 1
 matrix: ## each operation in each deployment; OPERATIONS=merge/ selects some, and DEPLOYMENT=member one deployment
 	AERGO_MATRIX=$(OPERATIONS) go test -count=1 -timeout 1h -run 'TestMatrix$(if $(DEPLOYMENT),/^$(DEPLOYMENT)$$)' ./internal/cli
 
-spreadsheet: ## LibreOffice reads the workbook of an auditor's report
-	AERGO_SPREADSHEET=1 go test -count=1 -run TestLibreOffice ./internal/cli/auditreport
+# It needs soffice, and Debian's python3-xlsxwriter and python3-openpyxl.
+spreadsheet: ## LibreOffice reads the workbook of an auditor's report, and the import reads workbooks of LibreOffice, XlsxWriter and openpyxl
+	AERGO_SPREADSHEET=1 go test -count=1 -run 'TestLibreOffice|TestWorkbooksOfOtherPrograms' ./internal/cli/auditreport ./internal/tool/tablefile
 
 limits: ## the stories that reach a large limit or a long timeout
 	AERGO_SOAK=1s go test -count=1 -timeout 1h -run 'TestLimits|TestLargestValues' ./internal/cli ./clients

@@ -245,7 +245,8 @@ func (b *batch) read(ctx context.Context, next batchfile.NextLine, send func(con
 		if err == io.EOF {
 			return nil
 		}
-		if err != nil && !fault.Is(err, fault.InvalidBatchLine) {
+		aboutLine := fault.Is(err, fault.InvalidBatchLine) || fault.Is(err, fault.ArgumentMismatch)
+		if err != nil && !aboutLine {
 			return err
 		}
 		if err := ctx.Err(); err != nil {

@@ -71,6 +71,9 @@ func (b *Batch) open(ctx context.Context, file io.ReadSeeker, o Options) error {
 		} else if t.beside < 0 {
 			return fault.New(fault.InvalidArgument, suggest.JoinHints(suggest.DidYouMean(t.key, head), "Its columns: "+strings.Join(head, ", ")), "there is no column %q for the idempotency key", t.key)
 		}
+		if _, err := table.Notation(t.beside, tablefile.Want{Kind: sqlvalue.Text}); err != nil {
+			return err
+		}
 	}
 	if b.Unused, err = t.unused(head, table.Empty); err != nil {
 		return err
@@ -156,8 +159,40 @@ func (t *csvTable) next(table *tablefile.Table, rows *tablefile.Rows) (int, []by
 	if row.Fault != "" {
 		return int(row.Line), []byte(table.Join(row.Fields)), fault.New(fault.InvalidBatchLine, "", "the line %s", row.Fault)
 	}
-	line, err := json.Marshal(t.line(row.Fields))
-	return int(row.Line), line, err
+
+	args := t.arguments(row.Fields)
+	call := map[string]any{"call": t.call, "args": args}
+	if t.beside >= 0 {
+		call[t.key] = row.Fields[t.beside].Text
+	}
+	line, err := json.Marshal(call)
+	if err != nil {
+		return 0, nil, err
+	}
+	return int(row.Line), line, t.checkFilled(args, row.Fields, table.Columns)
+}
+
+// checkFilled explains a field without a value, if its argument needs one.
+func (t *csvTable) checkFilled(args map[string]any, fields []tablefile.Field, head []string) error {
+	for _, p := range t.params {
+		value, given := args[p.Name]
+		at, fromFile := t.columns[p.Name]
+		takesNull := p.HasDefault && p.Default == nil
+		if !given || value != nil || !fromFile || takesNull {
+			continue
+		}
+
+		column, state := "column "+strconv.Itoa(at+1), "is empty"
+		if head[at] != "" {
+			column = fmt.Sprintf("column %q", head[at])
+		}
+		if !fields[at].Blank() {
+			state = fmt.Sprintf("has %q, which means no value", fields[at].Text)
+		}
+		return fault.New(fault.ArgumentMismatch, "Fill in the field, or give the argument a default in the contract, such as DEFAULT NULL.",
+			"the field in %s %s, but %s needs a value of type %s for %s", column, state, t.call, p.Type, p.Name)
+	}
+	return nil
 }
 
 // plain returns the words of a name in lower case, with _ between them.
@@ -277,8 +312,8 @@ func (t *csvTable) arrange(action *sqlcontract.Action, head, mappings, constants
 	return nil
 }
 
-// line turns a record into a line of a batch. If a field has no value, and the action has a default, the argument is left out.
-func (t *csvTable) line(fields []tablefile.Field) map[string]any {
+// arguments returns the arguments of a record. If a field has no value, and the action has a default, the argument is left out.
+func (t *csvTable) arguments(fields []tablefile.Field) map[string]any {
 	args := make(map[string]any, len(t.params))
 	for _, p := range t.params {
 		if v, ok := t.constants[p.Name]; ok {
@@ -289,11 +324,7 @@ func (t *csvTable) line(fields []tablefile.Field) map[string]any {
 			}
 		}
 	}
-	l := map[string]any{"call": t.call, "args": args}
-	if t.beside >= 0 {
-		l[t.key] = fields[t.beside].Text
-	}
-	return l
+	return args
 }
 
 // csvCell turns a field into JSON. A field that should be an INTEGER but is not stays a text, so

@@ -18,7 +18,7 @@ import (
 const maxBatchLine = 33 << 20
 
 // NextLine returns the next line of a batch: its number in the file and its text as JSON with "call" and "args". If
-// the line is refused, the error is AG0491. Any other error ends the batch; io.EOF means the
+// the line is refused, the error is AG0491, or says that an argument has no value. Any other error ends the batch; io.EOF means the
 // normal end.
 type NextLine func() (n int, line []byte, err error)
 

@@ -72,11 +72,14 @@ func isSpaced(head []byte, comma byte) bool {
 	return n > 0 && n == bytes.Count(line, []byte{comma, ' '})
 }
 
-// formats lists file formats that are not CSV: a pattern for the first bytes, a name, and advice.
-var formats = []struct {
+// format is a file format that is not CSV: a test of the first bytes, a name, and advice.
+type format struct {
 	begins   func(head []byte) bool
 	is, next string
-}{
+}
+
+// formats lists the other formats but for dumps.
+var formats = []format{
 	{with("PK\x03\x04"), "a workbook or a ZIP archive", "Open it in a spreadsheet program and save the sheet as CSV; unzip an archive first."},
 	{with("\xd0\xcf\x11\xe0"), "a workbook of an old Excel, or one with a password", "Open it in a spreadsheet program, and save it as xlsx without a password."},
 	{with("\x1f\x8b"), "compressed by gzip", "gunzip FILE, then import the unpacked file."},
@@ -84,7 +87,6 @@ var formats = []struct {
 	{with("\xfd7zXZ"), "compressed by xz", "unxz FILE, then import the unpacked file."},
 	{with("\x28\xb5\x2f\xfd"), "compressed by zstd", "unzstd FILE, then import the unpacked file."},
 	{with("%PDF"), "a PDF", "Ask for the table as CSV, or copy it into a spreadsheet program."},
-	{with("PGDMP"), "an archive of pg_dump", "Write it as SQL, and import that: pg_restore -f dump.sql FILE"},
 	{with("PAR1"), "a Parquet file", `Save it as CSV: duckdb -c "COPY 'FILE' TO 'FILE.csv'"`},
 	{with("SQLite format 3\x00"), "an SQLite database", "Import it as it is: aergo import FILE"},
 	{with("```"), "a code block of Markdown", "Delete its first and last line."},
@@ -93,9 +95,6 @@ var formats = []struct {
 		"Let the program that printed it write CSV: psql --csv, or in the shells of MySQL and SQLite an option."},
 	{like(`(?i)^\s*(<!doctype|<html|<head|<body|<table|<\?xml|<[a-z][a-z0-9:]*[ >])`), "a web page or XML",
 		"Open it in a browser or spreadsheet program and save the table as CSV."},
-	// A CSV file may begin with a name that is an SQL keyword.
-	{like(`(?is)^(\s+|(--|\\(restrict|connect) )[^\n]*(\n|$)|/\*.*?\*/;?)*(create\s+(or\s+replace\s+)?(temp\w*\s+|unique\s+)?(table|database|schema|index|view|extension|type|sequence)\b|insert\s+(or\s+\w+\s+)?into\b|replace\s+into\b|begin(\s+transaction)?\s*;|start\s+transaction\s*;|pragma\s+\w+\s*[=;(]|drop\s+(table|database|schema|view)\b|set\s+[@\w.]+\s*(=|to\b)|use\s+\S+\s*;|copy\s+\S+\s*(\([^)]*\)\s*)?from\b)`),
-		"SQL", "aergo import reads only the SQL that pg_dump and dolt dump write for one database. If this is the SQL of SQLite, import its database: sqlite3 dump.sqlite < FILE"},
 	{like(`^[^\n]*\x00`), "a binary file", "Save the table as CSV with the program that made the file."},
 }
 
@@ -110,7 +109,7 @@ func like(pattern string) func([]byte) bool {
 
 // rejectOtherFormats refuses files whose first bytes show another format. head is decoded already.
 func rejectOtherFormats(name string, head []byte) error {
-	for _, f := range formats {
+	for _, f := range slices.Concat(dumps, formats) {
 		if f.begins(head) {
 			return fault.New(fault.ImportRefused, strings.ReplaceAll(f.next, "FILE", name), "%s is %s, not a table", name, f.is)
 		}

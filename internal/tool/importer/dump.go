@@ -30,9 +30,9 @@ import (
 )
 
 var (
-	// dumpStart matches the beginning of what pg_dump writes, or, as its first group, dolt dump.
-	editedDump   = lazyregexp.New(`^--\s+-- PostgreSQL database dump\s`)
-	dumpStart    = lazyregexp.New(`^--\r?\n-- PostgreSQL database dump\r?\n|(?m:^(SET FOREIGN_KEY_CHECKS=0;\r?\nSET UNIQUE_CHECKS=0;))`)
+	editedDump = lazyregexp.New(`^--\s+-- PostgreSQL database dump\s`)
+	// dumpStart matches the beginning of what pg_dump writes, also below other comments, or, as its first group, dolt dump.
+	dumpStart    = lazyregexp.New(`^(?:\s|--.*\n|(?s:/\*.*?\*/))*?--\r?\n-- PostgreSQL database dump\r?\n|(?m:^(SET FOREIGN_KEY_CHECKS=0;\r?\nSET UNIQUE_CHECKS=0;))`)
 	literalValue = lazyregexp.New(`^(true|false|-?[0-9.]+(e[-+]?[0-9]+)?)$`)
 	numberType   = lazyregexp.New(`^((tiny|small|medium|big)?int|integer|boolean|year|numeric|decimal|money|real|float|double)$`)
 	bytesType    = lazyregexp.New(`^(bytea|(tiny|medium|long)?blob|(var)?binary)$`)
@@ -83,16 +83,37 @@ func openDump(ctx context.Context, path string, dolt bool, o Options) (_ source,
 		return nil, err
 	}
 	s.conn.SetProgress(100, func() bool { return ctx.Err() != nil })
-	schema := []string{"PRAGMA journal_mode=OFF; PRAGMA synchronous=OFF; BEGIN"}
-	for _, name := range slices.Sorted(maps.Keys(s.dumped)) {
-		if t := s.dumped[name]; t.parent == nil {
-			schema = append(schema, "CREATE TABLE "+aergosql.Name(name)+" ("+t.definitions()+")")
-		}
-	}
-	if err = s.conn.Exec(strings.Join(append(schema, s.indexes...), ";\n")); err != nil {
-		return nil, cmp.Or(ctx.Err(), error(fault.New(fault.ImportRefused, "Leave the table out of the dump.", "the tables of %s cannot be made: %v", s.name, err)))
+	if err = s.createTables(); err != nil {
+		return nil, cmp.Or(ctx.Err(), err)
 	}
 	return s, s.pass(ctx, file, dolt)
+}
+
+// createTables makes the tables and indexes of the temporary database.
+func (s *dumpSource) createTables() error {
+	if err := s.conn.Exec("PRAGMA journal_mode=OFF; PRAGMA synchronous=OFF; BEGIN"); err != nil {
+		return s.broken(err)
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.dumped)) {
+		t := s.dumped[name]
+		if t.parent != nil {
+			continue
+		}
+		const next = "Correct its definition, or leave the table out of the dump; nothing was written."
+		if len(t.columns) == 0 {
+			return fault.New(fault.ImportRefused, next, "table %s of %s has no columns", short(name), s.name)
+		}
+		if err := s.conn.Exec("CREATE TABLE " + aergosql.Name(name) + " (" + t.definitions() + ")"); err != nil {
+			return fault.New(fault.ImportRefused, next, "table %s of %s cannot be made: %v", short(name), s.name, err)
+		}
+	}
+
+	for _, sql := range s.indexes {
+		if err := s.conn.Exec(sql); err != nil {
+			return fault.New(fault.ImportRefused, "Leave the index out of the dump.", "an index of %s cannot be made: %s: %v", s.name, short(sql), err)
+		}
+	}
+	return nil
 }
 
 // pass reads the whole dump: its schema if there is no database yet, and otherwise its rows.
@@ -110,6 +131,8 @@ func (s *dumpSource) pass(ctx context.Context, file *os.File, dolt bool) error {
 				s.omit("views, triggers and procedures", "from line "+strconv.Itoa(line)+" on")
 			}
 			return s.err
+		case ts.take("SET standard_conforming_strings"):
+			s.escapes = len(ts) > 0 && containsFold([]string{"off", "false"}, ts[len(ts)-1].text)
 		case ts.take("COPY"):
 			for s.read() != '\n' && s.err == nil {
 			}
@@ -132,8 +155,13 @@ func (s *dumpSource) omit(kind, name string) { addName(s.omitted, kind, name) }
 // declare notes what a statement adds to the schema.
 func (s *dumpSource) declare(ts tokens) {
 	switch {
-	case ts.take("UPDATE"), ts.take("DELETE"), ts.take("REPLACE"), ts.take("INSERT"):
-		s.fail(notPlain, "this statement is not expected in a dump")
+	case ts.take("UPDATE"), ts.take("DELETE"), ts.take("REPLACE"), ts.take("INSERT"), ts.take("MERGE"), ts.take("WITH"):
+		ts.take("FROM")
+		ts.take("INTO")
+		ts.take("ONLY")
+		s.fail(notPlain, "this statement about %s is not expected in a dump", short(ts.name()))
+	case ts.take("DO"), ts.take("CALL"):
+		s.omit("statements that were not run", "line "+strconv.Itoa(s.line))
 	case s.dolt:
 		s.declareDolt(ts)
 	default:
@@ -149,13 +177,17 @@ func (s *dumpSource) rows(ctx context.Context, ts tokens, isCopy bool) {
 		s.fail("Make a dump with both schema and rows.", "the dump has rows of %s, but not its CREATE TABLE", short(name))
 		return
 	}
-	columns := t.columns // a partition may have them in another order
 	name = t.root().name
-	if names := ts.names(); names != nil {
-		columns = slicesx.Map(names[:min(len(names), maxDumpColumns+1)], t.column)
+	columns := s.listedColumns(t, ts.names())
+	isPlainCopy := ts.take("FROM stdin") && len(ts) == 0
+	if isCopy && !isPlainCopy {
+		s.fail(notPlain, "the COPY of %s has options, or reads another file", short(name))
 	}
+	s.table = name
+	defer func() { s.table = "" }()
+
 	var insert *sqlite.Stmt
-	if s.conn != nil && (len(s.only) == 0 || containsFold(s.only, name)) {
+	if s.conn != nil && s.imports(t) {
 		list := slicesx.Map(columns, func(c dumpColumn) string { return c.name })
 		var err error
 		if insert, _, err = s.conn.Prepare("INSERT INTO " + aergosql.Name(name) + " (" + aergosql.Names(list...) + ") VALUES (?" + strings.Repeat(", ?", max(len(list)-1, 0)) + ")"); err != nil {
@@ -175,10 +207,39 @@ func (s *dumpSource) rows(ctx context.Context, ts tokens, isCopy bool) {
 		if insert != nil && s.err == nil {
 			if err := s.store(insert, columns, row); err != nil {
 				s.line = line
-				s.fail("To import the other tables, name them with --table; nothing was written.", "a row of %s: %v", short(name), err)
+				s.fail("To import the other tables, name them with --table; nothing was written.", "%v", err)
 			}
 		}
 	}
+}
+
+// imports tells whether the user wants the rows of a table.
+func (s *dumpSource) imports(t *dumpTable) bool {
+	return len(s.only) == 0 || containsFold(s.only, t.root().name)
+}
+
+// listedColumns returns the columns that a COPY or an INSERT names. Without names, these are all columns in the order of the table, which
+// a partition may have changed.
+func (s *dumpSource) listedColumns(t *dumpTable, names []string) []dumpColumn {
+	if names == nil {
+		return t.columns
+	}
+	names = names[:min(len(names), maxDumpColumns+1)]
+	if s.conn != nil || !s.imports(t) { // the first pass checks them
+		return slicesx.Map(names, t.column)
+	}
+
+	for _, name := range names {
+		if t.column(name).kind == "" {
+			s.fail(notPlain, "table %s has no column %s", short(t.name), short(name))
+		}
+	}
+	for _, c := range t.columns {
+		if c.hasDefault && !slices.Contains(names, c.name) {
+			s.fail("Run the file in its database system, and import a new dump; nothing was written.", "the rows of %s leave %s to its default, which the import does not compute", short(t.name), short(c.name))
+		}
+	}
+	return slicesx.Map(names, t.column)
 }
 
 func (s *dumpSource) store(insert *sqlite.Stmt, columns []dumpColumn, row []cell) error {
@@ -208,9 +269,9 @@ func (c dumpColumn) value(v cell, dolt bool, dialect int) (any, error) {
 		return []byte(v.text), nil
 	case c.bytes:
 		return nil, errors.New(short(c.name) + " is not written in hex: set bytea_output")
-	case c.kind == "boolean" && strings.HasPrefix(v.text, "t"):
+	case c.kind == "boolean" && containsFold([]string{"t", "true", "y", "yes", "on"}, v.text):
 		return "1", nil
-	case c.kind == "boolean" && strings.HasPrefix(v.text, "f"):
+	case c.kind == "boolean" && containsFold([]string{"f", "false", "n", "no", "off"}, v.text):
 		return "0", nil
 	case c.kind == "money":
 		if number, ok := tablefile.ReadMoney(v.text); ok {

@@ -38,6 +38,7 @@ func (s *dumpSource) doltColumn(t *dumpTable, ts tokens) {
 
 	c := newDumpColumn(name, kind, size, false)
 	c.notNull = ts.has("NOT NULL")
+	c.hasDefault = ts.has("AUTO_INCREMENT") || ts.has("DEFAULT") && !ts.has("DEFAULT NULL")
 	if kind == "enum" {
 		c.labels, c.scale = size, 0
 	}

@@ -30,6 +30,7 @@ func (s *dumpSource) declarePostgreSQL(whole tokens) {
 			s.omit(checkRule, name)
 		}
 	case ts.take("ALTER TABLE"):
+		ts.take("IF EXISTS")
 		ts.take("ONLY")
 		s.declareObject("ALTER TABLE", ts.name(), whole)
 	case ts.take("CREATE"):
@@ -37,6 +38,7 @@ func (s *dumpSource) declarePostgreSQL(whole tokens) {
 			ts.take(words)
 		}
 		kind := ts.name()
+		ts.take("IF NOT EXISTS")
 		s.declareObject(kind, ts.name(), whole)
 	}
 }

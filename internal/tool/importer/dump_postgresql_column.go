@@ -114,11 +114,28 @@ func sizeOf(n *ast.TypeName) (size []string) {
 	return size
 }
 
+var serialTypes = map[string]string{"smallserial": "int2", "serial2": "int2", "serial": "int4", "serial4": "int4", "bigserial": "int8", "serial8": "int8"}
+
+// withoutSerial returns the integer type that serial stands for, or else the type itself.
+func withoutSerial(n *ast.TypeName) (_ *ast.TypeName, isSerial bool) {
+	schema, name := pgsql.Qualified(n.Names)
+	if schema != "" || serialTypes[name] == "" {
+		return n, false
+	}
+	n = proto.CloneOf(n)
+	n.Names = []*ast.Node{oliphant.MakeStrNode("pg_catalog"), oliphant.MakeStrNode(serialTypes[name])}
+	return n, true
+}
+
 // readColumn adds a column, and returns its other constraints in the form of a table's.
 func (s *dumpSource) readColumn(t *dumpTable, n *ast.ColumnDef) (constraints []*ast.Constraint) {
-	typ := s.domainOf(n.TypeName)
+	typeName, isSerial := withoutSerial(n.TypeName)
+	typ := s.domainOf(typeName)
 	c := s.typedColumn(n.Colname, typ.base)
-	c.notNull = typ.notNull
+	c.notNull = typ.notNull || isSerial
+	if isSerial {
+		s.setIdentity(t, &c, &ast.Constraint{})
+	}
 	for _, check := range typ.checks {
 		check.column = c.name
 		t.checks = append(t.checks, check)
@@ -184,6 +201,7 @@ func (s *dumpSource) alterColumn(t *dumpTable, action *ast.AlterTableCmd) {
 }
 
 func (s *dumpSource) setIdentity(t *dumpTable, c *dumpColumn, k *ast.Constraint) {
+	c.hasDefault = true
 	if s.dialect > 1 && c.declared.Kind == sqlvalue.Integer {
 		c.generator = identity
 		return
@@ -200,6 +218,7 @@ func (s *dumpSource) setDefault(t *dumpTable, c *dumpColumn, value *ast.Node) {
 	if call := value.GetFuncCall(); call != nil {
 		function = pgsql.FunctionName(call)
 	}
+	c.hasDefault = c.hasDefault || value != nil && !value.GetAConst().GetIsnull()
 	switch {
 	case value == nil:
 	case s.dialect == 1:

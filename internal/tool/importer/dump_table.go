@@ -36,6 +36,7 @@ type dumpColumn struct {
 	scale      int
 	bytes      bool
 	notNull    bool
+	hasDefault bool // a row that leaves it out does not get NULL
 
 	declared  sqlvalue.Type // in dialect 2
 	generator string

@@ -4,10 +4,13 @@ import (
 	"bufio"
 	"bytes"
 	"cmp"
+	"fmt"
 	"io"
+	"strconv"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
@@ -136,8 +139,10 @@ func (t token) sql() string {
 type lexer struct {
 	in      *bufio.Reader
 	file    string
-	dolt    bool // MySQL's quotes and escapes, not PostgreSQL's
-	longest int  // bytes of a text
+	dolt    bool   // MySQL's quotes and escapes, not PostgreSQL's
+	escapes bool   // a backslash begins an escape in every text, as in old dumps of PostgreSQL
+	table   string // whose rows are being read, or ""
+	longest int    // bytes of a text
 	line    int
 	offset  int64 // counts the bytes that were read
 	ended   bool  // pg_dump's last comment was read
@@ -146,7 +151,11 @@ type lexer struct {
 }
 
 func (l *lexer) fail(next, format string, args ...any) {
-	l.err = cmp.Or(l.err, error(fault.New(fault.ImportRefused, next, "line %d of %s: "+format, append([]any{l.line, l.file}, args...)...)))
+	place := fmt.Sprintf("line %d of %s", l.line, l.file)
+	if l.table != "" {
+		place += ": a row of " + short(l.table)
+	}
+	l.err = cmp.Or(l.err, error(fault.New(fault.ImportRefused, next, "%s: %s", place, fmt.Sprintf(format, args...))))
 }
 
 // peek tells whether the next bytes are s.
@@ -192,6 +201,48 @@ func (l *lexer) unescape(pairs string) byte {
 	return b
 }
 
+// addEscaped reads what follows a backslash in a text of PostgreSQL, and adds it to the current text.
+func (l *lexer) addEscaped() {
+	ahead, _ := l.in.Peek(len("U0001F600")) // read reports an error
+	if len(ahead) == 0 || !strings.Contains("01234567xuU", string(ahead[0])) {
+		l.add(l.unescape("b\bf\fn\nr\rt\t"))
+		return
+	}
+
+	value, isRune, rest, err := strconv.UnquoteChar(`\`+string(ahead), 0)
+	if err != nil {
+		l.fail(notPlain, "the escape %q cannot be read", `\`+string(ahead))
+		return
+	}
+	for range len(ahead) - len(rest) {
+		l.read()
+	}
+	if !isRune {
+		l.add(byte(value))
+		return
+	}
+	for _, b := range []byte(string(value)) {
+		l.add(b)
+	}
+}
+
+// skipComment reads a comment from its /* on. PostgreSQL nests them.
+func (l *lexer) skipComment() {
+	for depth := 0; l.err == nil; {
+		switch {
+		case l.peek("/*") && (depth == 0 || !l.dolt):
+			depth++
+			l.read()
+		case l.peek("*/"):
+			depth--
+			l.read()
+		}
+		if l.read(); depth == 0 {
+			return
+		}
+	}
+}
+
 // more skips blanks, comments and the commands of psql, and tells whether a token follows.
 func (l *lexer) more() bool {
 	for l.err == nil {
@@ -201,6 +252,8 @@ func (l *lexer) more() bool {
 			return false
 		case err != nil, bytes.ContainsAny(b, " \t\r\n"):
 			l.read()
+		case l.peek("/*"):
+			l.skipComment()
 		case l.peek("--"), l.peek(`\`):
 			l.ended = l.ended || l.peek("-- PostgreSQL database dump complete")
 			for !l.atEnd() && l.read() != '\n' && l.err == nil {
@@ -227,9 +280,22 @@ func (l *lexer) next() token {
 	return t
 }
 
+// peekDollarTag tells whether the rest of a quote such as $$, $_$ or $body$ follows a dollar sign.
+func (l *lexer) peekDollarTag() bool {
+	ahead, _ := l.in.Peek(64) // read reports an error
+	return dollarTag().Match(ahead)
+}
+
+var dollarTag = lazyregexp.New(`^([\pL_][\pL\w]*)?\$`)
+
 // token reads the token that begins at the next byte.
 func (l *lexer) token() token {
 	first := l.read()
+	escapes := l.escapes
+	if first|0x20 == 'e' && !l.dolt && l.peek("'") {
+		first, escapes = l.read(), true
+	}
+
 	l.text = l.text[:0]
 	switch {
 	case first == '\'' || first == '"' || first == '`' && l.dolt:
@@ -238,6 +304,9 @@ func (l *lexer) token() token {
 				l.read()
 			} else if b == '\\' && l.dolt && first != '`' {
 				b = l.unescape("0\x00b\bn\nr\rt\tZ\x1a")
+			} else if b == '\\' && escapes && first == '\'' {
+				l.addEscaped()
+				continue
 			}
 			l.add(b)
 		}
@@ -245,7 +314,7 @@ func (l *lexer) token() token {
 			first = '"'
 		}
 		return token{quote: first, text: string(l.text)}
-	case first == '$' && !l.dolt && (l.peek("$") || l.peek("_")): // pg_dump quotes the body of a function with $$, $_$, $_X$ and so on
+	case first == '$' && !l.dolt && l.peekDollarTag():
 		tag := ""
 		for !strings.HasSuffix(tag, "$") && len(tag) < 64 {
 			tag += string(l.read())
@@ -322,32 +391,4 @@ func (l *lexer) copyRow() (row []cell) {
 		}
 	}
 	return row
-}
-
-// insertRow reads a row of an INSERT, and tells whether another follows.
-func (l *lexer) insertRow() (row []cell, more bool) {
-	for t := l.next(); (t.is("(") || t.is(",")) && len(row) <= maxDumpColumns; {
-		first := l.next()
-		v := first.text
-		for t = l.next(); t.quote == 0 && !t.is(",") && !t.is(")") && l.err == nil && len(v) < 400; t = l.next() {
-			v += t.text // -1.5e-07 is several tokens
-		}
-		switch {
-		case first.is("NULL"):
-			row = append(row, cell{})
-		case first.quote == '\'' && v == first.text, first.quote == 0 && literalValue().MatchString(v):
-			row = append(row, cell{text, v})
-		case first.quote == 0 && strings.HasPrefix(v, "0x"):
-			row = append(row, cell{blob, v})
-		default:
-			l.fail(notPlain, "%q is not a plain value", short(v))
-		}
-		if t.is(")") {
-			if t = l.next(); t.is(",") || t.is(";") {
-				return row, t.is(",")
-			}
-		}
-	}
-	l.fail(notPlain, "this is not a row of plain values")
-	return nil, false
 }

@@ -129,7 +129,7 @@ func (s *sheetSource) read(ctx context.Context, d *Draft, t *Table, sheet *table
 	for _, flag := range s.Format.Flags() {
 		err = cmp.Or(err, t.format.Set(flag[0], flag[1]))
 	}
-	for _, note := range sheet.Notes {
+	for _, note := range t.sheet.Notes {
 		d.note("", "%s", note)
 	}
 	if err = cmp.Or(err, s.columns(d, t, kept)); err != nil {
@@ -216,6 +216,12 @@ func (c *Column) findNotation(d *Draft, t *Table, want sqlvalue.Type) (err error
 	c.notation, err = t.sheet.Notation(c.field, want)
 	if q, ok := errors.AsType[*tablefile.Question](err); ok && want.Kind == sqlvalue.Any {
 		fault.Of(q).Next += " To keep the values as they are written, add --type " + c.Name + "=TEXT."
+	}
+	if err == nil && d.Dialect > 1 {
+		err = t.sheet.CheckCells(c.field, want)
+	}
+	if f := fault.Of(err); fault.Is(err, fault.ImportMismatch) && d.Dialect > 1 {
+		f.Next += " If the column is to hold any text, add --type " + c.Name + "=TEXT."
 	}
 	c.wanted, c.guess = want.Kind != sqlvalue.Any, d.newGuess(sqlvalue.Type{})
 	c.unfilled = !c.wanted && d.Dialect > 1 && t.sheet.Empty(c.field)

@@ -14,4 +14,5 @@
 //   - If the file leaves two readings open, the error is a *Question, which names the flag that settles it.
 //   - Table.LeftOut lists each line with content that is no row.
 //   - A field that is no number or date of its column's notation keeps its text.
+//   - A formula that nobody has computed is no value: Table.Notation refuses its column.
 package tablefile

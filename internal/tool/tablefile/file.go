@@ -16,6 +16,7 @@ import (
 type Field struct {
 	Kind Kind
 	Text string
+	unit string // that the format of a cell shows beside its Number
 }
 
 // Kind is what the file says about the type of a field.
@@ -30,6 +31,10 @@ const (
 	Number              // digits, with a sign and a decimal point if it needs them
 	Clock               // a time of day
 	Nested              // a JSON object or array
+
+	Error      // a cell with an error such as #N/A, or with a number that cannot be read
+	NoDate     // a number that is formatted as a date, but is none
+	Uncomputed // a formula without a real result; the text is the formula
 )
 
 // Blank tells whether the field has nothing but spaces.
@@ -54,8 +59,9 @@ type Sheet struct {
 	Notes []string // what the user should know about how the file is read
 
 	start     func() (nextRecord, error)
-	keys      []string // of JSON objects, which need no header
-	separator byte     // of a CSV, once it was started
+	keys      []string       // of JSON objects, which need no header
+	separator byte           // of a CSV, once it was started
+	declared  *declaredTable // to whose columns the records of a workbook are limited, or nil
 }
 
 // Open returns the sheets of a file that the options choose. name is the file's name in messages. The sheets read from in, one at a time.
@@ -146,7 +152,7 @@ func csvSheet(text *csvfile.Text, name string, separator byte) *Sheet {
 			}
 			fields = slices.Grow(fields[:0], len(read.Fields))[:len(read.Fields)]
 			for i, text := range read.Fields {
-				if fields[i] = (Field{Untyped, text}); read.Null[i] {
+				if fields[i] = (Field{Kind: Untyped, Text: text}); read.Null[i] {
 					fields[i].Kind = Null
 				}
 			}

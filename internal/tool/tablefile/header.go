@@ -26,6 +26,9 @@ func classOf(f Field) class {
 	if text == "" || isMissing(text) {
 		return blank
 	}
+	if f.Kind == Uncomputed {
+		return number
+	}
 	if len(text) == 4 && allDigits(text) && (text[:2] == "19" || text[:2] == "20") {
 		return year
 	}
@@ -78,6 +81,9 @@ func filled(fields []Field) (n int) {
 
 // findHeader sets the columns, and the line at which the table begins.
 func (t *Table) findHeader() error {
+	if t.declared != nil && t.options.HeaderRow == 0 {
+		t.options.HeaderRow = t.declared.top
+	}
 	lines, err := t.sample(t.options.HeaderRow)
 	switch stated := t.options.HeaderRow; {
 	case err != nil:
@@ -98,6 +104,9 @@ func (t *Table) findHeader() error {
 	t.Headless, t.first, t.width, t.Columns = !named, head.line, len(head.fields), make([]string, len(head.fields))
 	if !named {
 		return nil
+	}
+	if i := slices.IndexFunc(head.fields, func(f Field) bool { return f.Kind == Uncomputed }); i >= 0 {
+		return t.refuseUncomputed(i, example{head.line, head.fields[i].Text})
 	}
 	t.Columns = slicesx.Map(head.fields, func(f Field) string { return f.Text })
 	if rest := lines[first+1:]; len(rest) > 0 { // only the header or only the rows may end with a separator

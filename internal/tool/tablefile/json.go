@@ -211,15 +211,15 @@ func jsonField(value []byte) (f Field, err error) {
 	case 'n':
 		return f, nil
 	case 't', 'f':
-		return Field{Untyped, string(value)}, nil
+		return Field{Kind: Untyped, Text: string(value)}, nil
 	case '"':
 		err = json.Unmarshal(value, &f.Text)
-		return Field{String, f.Text}, err
+		return Field{Kind: String, Text: f.Text}, err
 	case '{', '[':
 		var compact bytes.Buffer
 		err = json.Compact(&compact, value)
-		return Field{Nested, compact.String()}, err
+		return Field{Kind: Nested, Text: compact.String()}, err
 	}
 	d, err := decimal.Parse(string(value))
-	return Field{Number, d.String()}, err
+	return Field{Kind: Number, Text: d.String()}, err
 }

@@ -10,4 +10,8 @@ const (
 	// A workbook is read in memory, at about ten times its unpacked size. maxCells counts the empty cells between values too.
 	maxUnpacked = 256 << 20
 	maxCells    = 10_000_000
+	// maxFormulaText bounds a formula whose result is checked, in bytes, and so the depth of its parentheses.
+	maxFormulaText = 1000
+	// maxDeclaredTables bounds the tables of a workbook whose ranges are used, because each is compared with all rows of its sheet.
+	maxDeclaredTables = 200
 )

@@ -33,6 +33,7 @@ type Notation struct {
 	order    string // of dates; "" if no date may depend on it
 	midnight bool   // other dates of the column have a time
 	plain    bool   // each number is written as the kind Number has it
+	units    bool   // each number keeps the unit of its cell, in a text
 
 	verbatimMarks string // the decimal marks of a column that is read by Options.Verbatim
 }
@@ -41,6 +42,9 @@ type Notation struct {
 func (n *Notation) Read(f Field) Field {
 	if n.verbatimMarks != "" {
 		return n.readVerbatim(f)
+	}
+	if n.units && f.unit != "" {
+		return Field{Kind: Literal, Text: f.withItsUnit()}
 	}
 	if !n.trim && (n.Kind != sqlvalue.JSON || !f.Blank()) {
 		return f
@@ -54,16 +58,16 @@ func (n *Notation) Read(f Field) Field {
 	case n.Kind == sqlvalue.Decimal && f.Kind != Number:
 		if a, ok := splitAmount(f.Text); ok {
 			if number, ok := a.read(n.mark); ok {
-				return Field{Number, number}
+				return Field{Kind: Number, Text: number}
 			}
 		}
 		f.Kind = Literal
 	case n.Kind == sqlvalue.Date:
 		if d, ok := splitDate(f.Text, true); ok && (n.order != "" || !d.shortYear()) {
 			if iso, ok := d.read(cmp.Or(n.order, "ymd")); ok && n.midnight && len(iso) == len(time.DateOnly) {
-				return Field{Untyped, iso + " 00:00:00"}
+				return Field{Kind: Untyped, Text: iso + " 00:00:00"}
 			} else if ok {
-				return Field{Untyped, iso}
+				return Field{Kind: Untyped, Text: iso}
 			}
 		}
 	}
@@ -79,7 +83,7 @@ func (n *Notation) readVerbatim(f Field) Field {
 	if !bareNumber().MatchString(text) {
 		return f
 	}
-	return Field{Number, text}
+	return Field{Kind: Number, Text: text}
 }
 
 var bareNumber = lazyregexp.New(`^-?\d+(\.\d+)?$`)
@@ -99,9 +103,12 @@ func (t *Table) HasDates(column int) bool {
 	return s.values > 0 && s.dates.count == s.values
 }
 
-// Notation decides how to read a column.
+// Notation decides how to read a column. It fails if the column has a formula that nobody has computed.
 func (t *Table) Notation(column int, want Want) (n Notation, err error) {
 	s := &t.surveys[column]
+	if s.uncomputed.found() {
+		return n, t.refuseUncomputed(column, s.uncomputed)
+	}
 	stated := want.Kind != sqlvalue.Any
 	if t.options.Verbatim && (!stated || want.Kind == sqlvalue.Integer) {
 		usable := strings.ReplaceAll(marks, string(t.separator), "")
@@ -110,6 +117,9 @@ func (t *Table) Notation(column int, want Want) (n Notation, err error) {
 	if !stated {
 		want.Kind, n.Notes = t.infer(column)
 	}
+	if odd := t.describeOddCell(column); odd != "" && stated {
+		n.note("%s", odd)
+	}
 	switch n.Kind, n.trim = want.Kind, true; want.Kind {
 	case sqlvalue.Text, sqlvalue.JSON:
 		if n.trim = false; s.spaced.found() {
@@ -117,6 +127,9 @@ func (t *Table) Notation(column int, want Want) (n Notation, err error) {
 		}
 		if shown := cmp.Or(s.numbers.only[1], s.numbers.changed[0]); stated && s.values == s.numbers.count && s.numbers.sure && shown.found() {
 			n.note("is TEXT, so %s is not stored as a number", shown.text)
+		}
+		if n.units = t.mixedUnits(column) != ""; !n.units {
+			t.noteUnit(&n, column)
 		}
 		return n, nil
 	case sqlvalue.Integer, sqlvalue.Decimal, sqlvalue.Real:
@@ -144,10 +157,16 @@ func (t *Table) infer(column int) (kind sqlvalue.Kind, notes []string) {
 	switch {
 	case s.values == 0, s.kinds[Literal] == s.values:
 		return sqlvalue.Text, nil
+	case t.describeOddCell(column) != "":
+		return text("%s", t.describeOddCell(column))
+	case t.mixedUnits(column) != "":
+		return text("%s", t.mixedUnits(column))
 	case s.kinds[Nested] == s.values:
 		return sqlvalue.JSON, nil
 	case s.kinds[Clock] == s.values:
 		return sqlvalue.Time, nil
+	case s.kinds[Clock] > 0 && s.literal.found():
+		return text("%.60q in %s is not a time of day", s.literal.text, t.cell(column, s.literal))
 	case dates.count == s.values && len(dates.orders()) == 0:
 		return text("%s", t.mixedOrders(dates))
 	case dates.count == s.values:
@@ -166,6 +185,10 @@ func (t *Table) infer(column int) (kind sqlvalue.Kind, notes []string) {
 		return text("%s has a leading zero", t.quote(numbers.padded))
 	case t.mixedNumbers(numbers) != "":
 		return text("%s", t.mixedNumbers(numbers))
+	case t.hasLists(column):
+		return text("%s may be a list; if it is a number, add --decimal-mark comma", t.quote(numbers.only[1]))
+	case t.isFootnoteMark(numbers.loneMark):
+		return text("%s is the mark of a footnote", t.quote(numbers.loneMark))
 	case numbers.code && !numbers.sure:
 		return text("%s may be a code or a phone number", t.quote(cmp.Or(numbers.changed[0], numbers.changed[1])))
 	case s.kinds[String] == s.values && !numbers.changed[0].found() && !numbers.only[1].found() && (numbers.uneven || numbers.decimals == 0):
@@ -203,9 +226,10 @@ func (t *Table) mixedNumbers(s *numberSurvey) string {
 
 func (t *Table) numberNotation(n *Notation, column int, want Want) (err error) {
 	s := &t.surveys[column].numbers
-	if why := t.mixedNumbers(s); why != "" {
+	if why := cmp.Or(t.mixedNumbers(s), t.mixedUnits(column)); why != "" {
 		return t.refuse(column, why)
 	}
+	t.noteUnit(n, column)
 	if s.count == 0 && t.surveys[column].values >= sampledLines { // the survey has given up
 		return t.refuse(column, t.quote(s.other)+" is not a number")
 	}
@@ -222,9 +246,9 @@ func (t *Table) numberNotation(n *Notation, column int, want Want) (err error) {
 		if strings.IndexByte(s.ambiguous.text, n.mark) >= 0 {
 			role = "does not separate thousands"
 		}
-		n.note("%s is read as %s: its mark %s", s.ambiguous.text, n.Read(Field{Untyped, s.ambiguous.text}).Text, role)
+		n.note("%s is read as %s: its mark %s", s.ambiguous.text, n.Read(Field{Kind: Untyped, Text: s.ambiguous.text}).Text, role)
 	case shown.found():
-		n.note("%s is read as %s", shown.text, n.Read(Field{Untyped, shown.text}).Text)
+		n.note("%s is read as %s", shown.text, n.Read(Field{Kind: Untyped, Text: shown.text}).Text)
 	}
 	return nil
 }
@@ -239,7 +263,7 @@ func (t *Table) decimalMark(column int, want Want) (byte, error) {
 	written := a.digits[strings.IndexAny(a.digits, marks)]
 	var evidence []byte
 	for i := range t.surveys {
-		if other := &t.surveys[i]; other.numbers.count == other.values {
+		if other := &t.surveys[i]; other.numbers.count == other.values && !t.hasLists(i) {
 			evidence = append(evidence, other.numbers.provenMark())
 		}
 	}
@@ -295,7 +319,7 @@ func (t *Table) dateNotation(n *Notation, column int) (err error) {
 	}
 	n.midnight = s.days && s.time
 	if shown := cmp.Or(s.ambiguous, s.changed); shown.found() {
-		n.note("%s is read as %s", shown.text, n.Read(Field{Untyped, shown.text}).Text)
+		n.note("%s is read as %s", shown.text, n.Read(Field{Kind: Untyped, Text: shown.text}).Text)
 	}
 	if s.shortYear.found() {
 		n.note("a year of two digits is read as one from 1969 to 2068")

@@ -18,6 +18,11 @@ const marks = ".,"
 var currencies = strings.Fields(`EUR USD GBP CHF JPY CNY KRW INR CAD AUD NZD SEK NOK DKK PLN CZK HUF RON BRL MXN ZAR SGD HKD TRY RUB UAH ILS AED
 	US$ CA$ AU$ NZ$ HK$ R$ A$ C$ Fr. kr. kr zł Kč Ft 원 円 元`)
 
+func isCurrency(text string) bool {
+	symbol, size := utf8.DecodeRuneInString(text)
+	return size == len(text) && unicode.Is(unicode.Sc, symbol) || slices.Contains(currencies, text)
+}
+
 // amount is the text of a number, taken apart without knowing its decimal mark.
 type amount struct {
 	digits   string // with their marks and separators
@@ -103,9 +108,8 @@ func (a *amount) readAround(before, after string) bool {
 		signs++
 		return ' '
 	}, before+" "+after))
-	symbol, size := utf8.DecodeRuneInString(a.currency)
-	known := a.currency == "" || size == len(a.currency) && unicode.Is(unicode.Sc, symbol) ||
-		slices.Contains(currencies, a.currency) && before != a.currency+"-" // CAD-1001 is a name
+	isName := slices.Contains(currencies, a.currency) && before == a.currency+"-" // CAD-1001
+	known := a.currency == "" || isCurrency(a.currency) && !isName
 	return known && signs <= 1 && !strings.Contains(after, "+") // 65+ is an age group
 }
 

@@ -22,12 +22,28 @@ func (e *example) noteIf(is bool, at example) {
 // survey collects what the fields of a column show about its notation.
 type survey struct {
 	values  int64 // fields that are not blank or missing
-	kinds   [Nested + 1]int64
+	kinds   [Uncomputed + 1]int64
 	missing example // a word such as NULL
 	spaced  example // has blanks at an end
 	prose   bool    // some value is neither true nor false, and lacks the length of a UUID
+	longest int     // bytes of a value
 	numbers numberSurvey
 	dates   dateSurvey
+	cellSurvey
+}
+
+// cellSurvey collects what only the cells of a workbook show. Each example is the first of its kind.
+type cellSurvey struct {
+	literal, failed, noDate, uncomputed example
+	units                               unitSurvey
+}
+
+func (s *cellSurvey) add(at example, f Field) {
+	s.literal.noteIf(f.Kind == Literal, at)
+	s.failed.noteIf(f.Kind == Error, at)
+	s.noDate.noteIf(f.Kind == NoDate, at)
+	s.uncomputed.noteIf(f.Kind == Uncomputed, at)
+	s.units.add(at, f)
 }
 
 // isMissing tells whether a text stands for no value among numbers or dates.
@@ -44,6 +60,10 @@ func (s *survey) add(line int64, f Field) {
 	}
 	s.values++
 	s.kinds[f.Kind]++
+	s.longest = max(s.longest, len(at.text))
+	if f.Kind != Untyped {
+		s.cellSurvey.add(at, f)
+	}
 	s.prose = s.prose || len(at.text) != 36 && !strings.EqualFold(at.text, "true") && !strings.EqualFold(at.text, "false")
 	// After many values of another kind, the column is not worth the time.
 	if s.values-s.numbers.count < sampledLines || s.numbers.count > 0 {
@@ -67,11 +87,14 @@ type numberSurvey struct {
 	changed   [2]example // is not written as the kind Number has it
 	padded    example
 	currency  [2]example // the first, and another one
+	loneMark  example    // may be the mark of a footnote
+	commas    commaSurvey
 
-	whole, round bool // some number has no mark; some ambiguous one ends in 0
-	code, sure   bool // some number could be a phone number or a code; some number is surely an amount
-	decimals     int  // of the last number
-	uneven       bool // the numbers differ in their decimals
+	whole, round  bool // some number has no mark; some ambiguous one ends in 0
+	code, sure    bool // some number could be a phone number or a code; some number is surely an amount
+	decimals      int  // of the last number
+	uneven        bool // the numbers differ in their decimals
+	typedFraction bool // some field of the kind Number has decimals
 
 	nonzero         bool       // some number is not 0
 	sum, sumAtTotal [2]float64 // of all rows, and of those before the last total line
@@ -114,9 +137,13 @@ func (s *numberSurvey) add(at example, typed bool) {
 	}
 	s.uneven, s.decimals = s.uneven || s.count > 0 && decimals != s.decimals, decimals
 	if s.count++; typed {
-		s.sure = true
+		s.sure, s.typedFraction = true, s.typedFraction || decimals > 0
 		return
 	}
+	if as[0] == "" {
+		s.commas.add(at.text)
+	}
+	s.loneMark.noteIf(at.text[0] == '(' && loneMark().MatchString(at.text), at)
 	ambiguous := as[0] != as[1] && as[0] != "" && as[1] != ""
 	s.ambiguous.noteIf(ambiguous, at)
 	s.whole, s.round = s.whole || as[0] == as[1], s.round || ambiguous && strings.HasSuffix(a.digits, "0")

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -19,12 +20,22 @@ type Table struct {
 	Headless bool
 	Count    int64 // of the rows
 	LeftOut  []LeftOut
+	Notes    []string // those of the sheet, and those about its lines
 
-	options   Options
-	first     int64 // the line of the header, or of the first row if Headless
-	width     int   // the number of fields in each row
-	surveys   []survey
-	afterRows bool // the last line with content was no row
+	options Options
+	first   int64 // the line of the header, or of the first row if Headless
+	width   int   // the number of fields in each row
+	surveys []survey
+	progress
+}
+
+// progress is what the lines so far say about the next one.
+type progress struct {
+	lastRow       int64    // its line
+	afterRows     bool     // the last line with content was no row
+	held          []record // may be footnotes
+	hasLoneValues bool     // some row has only one value
+	pastDeclared  bool     // a gap or a total has ended the declared table
 }
 
 // LeftOut is a line that is no row, or several empty ones.
@@ -63,7 +74,7 @@ func (s *Sheet) Read(ctx context.Context, o Options) (*Table, error) {
 	isCSV := s.Unit == "line" && s.keys == nil
 	o.Verbatim = o.Verbatim && isCSV && len(o.Flags()) == 0 && len(o.Earlier.Flags()) == 0
 
-	t := &Table{Sheet: s, options: o, Columns: s.keys, width: len(s.keys)}
+	t := &Table{Sheet: s, Notes: slices.Clone(s.Notes), options: o, Columns: s.keys, width: len(s.keys)}
 	if s.keys == nil {
 		if err := t.findHeader(); err != nil {
 			return nil, err
@@ -95,13 +106,17 @@ func (t *Table) survey(ctx context.Context) error {
 			}
 			continue
 		}
-		if err := cmp.Or(t.examine(held, err == io.EOF), ctx.Err()); err != nil {
+		if err := t.examineOrHold(held, err == io.EOF); err != nil {
+			return err
+		}
+		if err := ctx.Err(); err != nil {
 			return err
 		}
 		if empty.Line != 0 {
 			t.LeftOut, empty = append(t.LeftOut, empty), LeftOut{}
 		}
 		if err == io.EOF {
+			slices.SortFunc(t.LeftOut, func(a, b LeftOut) int { return cmp.Compare(a.Line, b.Line) }) // held lines come late
 			return nil
 		}
 		held, gap = record{r.line, append(held.fields[:0], r.fields...), r.afterBlank || gap}, false
@@ -133,13 +148,16 @@ func (t *Table) examine(r record, last bool) (err error) {
 			return err
 		}
 	}
-	if t.afterRows = why == totalLine || why == remark; why != "" {
-		t.LeftOut = append(t.LeftOut, LeftOut{r.line, r.line, why, t.lineText(r.fields)})
-		for i := 0; why == totalLine && i < len(t.surveys); i++ {
-			t.surveys[i].numbers.sumAtTotal = t.surveys[i].numbers.sum
-		}
+	if why != "" {
+		t.leaveOut(r, why)
 		return nil
 	}
+
+	if hasOneValue(r.fields) {
+		t.noteLoneRow(r)
+	}
+	t.noteAppendedRow(r)
+	t.lastRow, t.afterRows = r.line, false
 	if t.Count++; t.options.Progress != nil && t.Count%4096 == 0 {
 		t.options.Progress(t.Count)
 	}
@@ -147,6 +165,14 @@ func (t *Table) examine(r record, last bool) (err error) {
 		t.surveys[i].add(r.line, r.fields[i])
 	}
 	return nil
+}
+
+func (t *Table) leaveOut(r record, why string) {
+	t.afterRows = why == totalLine || why == remark
+	t.LeftOut = append(t.LeftOut, LeftOut{r.line, r.line, why, t.lineText(r.fields)})
+	for i := 0; why == totalLine && i < len(t.surveys); i++ {
+		t.surveys[i].numbers.sumAtTotal = t.surveys[i].numbers.sum
+	}
 }
 
 // fits tells whether a line has a field for each column, and no more.

@@ -20,13 +20,17 @@ import (
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
 )
 
-// rowsOf returns the rows of a file with | between fields and ~ for no value.
-func rowsOf(file string, o Options) (string, error) {
+func tableOf(file string, o Options) (*Table, error) {
 	sheets, err := Open(strings.NewReader(file), "file", o)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	table, err := sheets[0].Read(context.Background(), o)
+	return sheets[0].Read(context.Background(), o)
+}
+
+// rowsOf returns the rows of a file with | between fields and ~ for no value.
+func rowsOf(file string, o Options) (string, error) {
+	table, err := tableOf(file, o)
 	if err != nil {
 		return "", err
 	}
@@ -67,6 +71,31 @@ func expect(t *testing.T, file string, o Options, want string) {
 		}
 	} else if err != nil || got != want {
 		t.Errorf("%.200q\ngives %s, %v\nwant  %s", file, got, err, want)
+	}
+}
+
+// expectNote looks for a text in all that is said about a file.
+func expectNote(t *testing.T, file, want string) {
+	t.Helper()
+	table, err := tableOf(file, Options{})
+	if err != nil {
+		t.Errorf("%.200q: %v", file, err)
+		return
+	}
+
+	notes := table.Notes
+	for _, l := range table.LeftOut {
+		notes = append(notes, l.Describe(table.Unit))
+	}
+	for i := range table.Columns {
+		n, err := table.Notation(i, Want{})
+		if err != nil {
+			t.Errorf("%.200q: %v", file, err)
+		}
+		notes = append(notes, n.Notes...)
+	}
+	if !strings.Contains(strings.Join(notes, "\n"), want) {
+		t.Errorf("%.200q has the notes %q, want %q", file, notes, want)
 	}
 }
 

@@ -1,6 +1,7 @@
 package tablefile
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strconv"
@@ -26,10 +27,16 @@ const (
 	units       = "the units of the columns"
 	totalLine   = "a total"
 	remark      = "a remark"
+	belowTable  = "below the declared table"
 )
 
 // whyNoRow says why a line below the header is no row of the table, or returns "". last is set if no line with content follows.
 func (t *Table) whyNoRow(r record, last bool) (why string, err error) {
+	if t.declared != nil && !t.keepsAllLines() {
+		if why := t.whyOutsideTable(r); why != "" {
+			return why, nil
+		}
+	}
 	switch {
 	case t.keys != nil, t.width == 1, t.options.Verbatim:
 		return "", nil
@@ -37,7 +44,7 @@ func (t *Table) whyNoRow(r record, last bool) (why string, err error) {
 		return headerAgain, nil
 	case t.Count == 0 && !t.Headless && !last && r.fields[0].Blank() && !slices.ContainsFunc(r.fields, func(f Field) bool { return !unit().MatchString(f.Text) }):
 		return units, nil
-	case t.options.Totals == "keep", t.options.Totals == "" && t.options.Earlier.Totals == "keep":
+	case t.keepsAllLines():
 		return "", nil
 	}
 	// The first column with values mostly has ids or dates, which a total lacks.
@@ -52,6 +59,11 @@ func (t *Table) whyNoRow(r record, last bool) (why string, err error) {
 		return "", nil
 	}
 	return t.whyNoOddRow(r, first, odd, last)
+}
+
+// keepsAllLines tells whether the user has said that totals and remarks are rows.
+func (t *Table) keepsAllLines() bool {
+	return cmp.Or(t.options.Totals, t.options.Earlier.Totals) == "keep"
 }
 
 // whyNoOddRow examines a line that may be a total. odd tells that it does not begin as the rows do.
@@ -88,6 +100,9 @@ func atAnEnd(label string) bool {
 // the id 3 follows 1 and 2, unless it has amounts.
 func (t *Table) hasSum(r record) bool {
 	for i, f := range r.fields[:min(len(r.fields), len(t.surveys))] {
+		if f.isUncomputedSum() {
+			return true
+		}
 		s := &t.surveys[i].numbers
 		if s.count == 0 || i == 0 && !s.sure {
 			continue

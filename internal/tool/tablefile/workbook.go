@@ -5,26 +5,23 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/xuri/excelize/v2"
 
-	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 )
 
-// workbook reads the values that cells store. A number format decides only whether a number is a date, and adds zeros.
+// workbook reads the values that cells store. A number format decides only whether a number is a date, adds zeros, and shows its unit.
 type workbook struct {
 	*excelize.File
-	from1904 bool
-	computed bool                 // a program that computes formulas may have saved the file
-	formats  map[int]numberFormat // by style
-	cells    int
+	from1904    bool
+	calculation calculation
+	definitions []declaredTable      // of all sheets
+	formats     map[int]numberFormat // by style
+	cells       int
 }
 
 // openWorkbook reads the chosen sheet, or all visible ones with content.
@@ -47,20 +44,22 @@ func openWorkbook(in io.Reader, name string, o Options) (sheets []*Sheet, err er
 		return nil, err
 	}
 	w := &workbook{File: file, from1904: properties.Date1904 != nil && *properties.Date1904, formats: map[int]numberFormat{}}
-	about, err := file.GetAppProps()
-	if err != nil {
+	if w.calculation, err = readCalculation(file); err != nil {
 		return nil, err
 	}
-	w.computed = !strings.Contains(about.Application, "Excelize") // it stores each formula with an empty text as its result
+	if w.definitions, err = readDefinitions(file); err != nil {
+		return nil, err
+	}
 	return w.sheets(name, o)
 }
 
 func (w *workbook) sheets(file string, o Options) (sheets []*Sheet, err error) {
 	names := w.GetSheetList()
-	chosen, err := chooseSheet(names, file, o)
+	chosen, table, err := w.choose(names, file, o)
 	if err != nil {
 		return nil, err
 	}
+
 	var notes []string
 	for _, name := range names {
 		if chosen != "" && name != chosen {
@@ -72,19 +71,83 @@ func (w *workbook) sheets(file string, o Options) (sheets []*Sheet, err error) {
 			notes = append(notes, fmt.Sprintf("the sheet %q is hidden, and left out", name))
 			continue
 		}
-		records, err := w.records(name)
-		if err != nil {
+		sheet, err := w.sheet(name, table, file, o)
+		if fault.Of(err) != nil {
+			return nil, err
+		} else if err != nil {
 			return nil, fmt.Errorf("sheet %q: %w", name, err)
 		}
-		if len(records) > 0 {
-			sheets = append(sheets, &Sheet{Name: name, From: fmt.Sprintf("sheet %q of %s", name, file), Unit: "row", start: listed(records)})
+		if sheet != nil {
+			sheets = append(sheets, sheet)
 		}
 	}
 	if len(sheets) == 0 {
 		return nil, errors.New("it has no sheet with values")
 	}
-	sheets[0].Notes, sheets[0].Alone = notes, len(names) == 1 || chosen == "" && len(sheets) == 1
+
+	sheets[0].Notes = append(notes, sheets[0].Notes...)
+	sheets[0].Alone = table == "" && len(names) == 1 || chosen == "" && len(sheets) == 1
 	return sheets, nil
+}
+
+// choose returns the sheet that the options name, or "" for all. If they name a declared table instead, it returns that too.
+func (w *workbook) choose(names []string, file string, o Options) (sheet, table string, err error) {
+	isWanted := func(name string) bool { return name != "" && strings.EqualFold(name, cmp.Or(o.Sheet, o.Earlier.Sheet)) }
+	namesTable := slices.ContainsFunc(w.definitions, func(d declaredTable) bool { return isWanted(d.Name) })
+	if namesTable && !slices.ContainsFunc(names, isWanted) {
+		for _, name := range names {
+			tables, err := w.declaredTables(name)
+			if err != nil {
+				return "", "", err
+			}
+			if d := slicesx.Find(tables, func(d *declaredTable) bool { return isWanted(d.Name) }); d != nil {
+				return name, d.Name, nil
+			}
+		}
+	}
+
+	sheet, err = chooseSheet(names, file, o)
+	return sheet, "", err
+}
+
+// sheet reads a sheet, or the declared table on it that has the name table. It returns nil for a sheet without values.
+func (w *workbook) sheet(name, table, file string, o Options) (*Sheet, error) {
+	records, warning, err := w.records(name)
+	if err != nil || len(records) == 0 {
+		return nil, err
+	}
+	tables, err := w.declaredTables(name)
+	if err != nil {
+		return nil, err
+	}
+	for _, d := range tables {
+		d.widen(records, tables)
+	}
+
+	s := &Sheet{Name: cmp.Or(table, name), From: fmt.Sprintf("sheet %q of %s", name, file), Unit: "row", start: listed(records)}
+	if warning != "" {
+		s.Notes = append(s.Notes, warning)
+	}
+	if table != "" {
+		s.declared = slicesx.Find(tables, func(d *declaredTable) bool { return d.Name == table })
+	} else if s.declared, err = mainTable(slices.Clone(tables), records, s.From, o); err != nil {
+		return nil, err
+	}
+	if s.declared == nil {
+		return s, nil
+	}
+
+	records, note := s.declared.clip(records)
+	s.start = listed(records)
+	if note != "" {
+		s.Notes = append(s.Notes, note)
+	}
+	for _, other := range tables {
+		if other != s.declared && table == "" {
+			s.Notes = append(s.Notes, fmt.Sprintf("to read %v instead, add --sheet %s", other, other.Name))
+		}
+	}
+	return s, nil
 }
 
 func listed(records []record) func() (nextRecord, error) {
@@ -100,33 +163,51 @@ func listed(records []record) func() (nextRecord, error) {
 	}
 }
 
-// records returns the rows of a sheet that have a cell, all of one width.
-func (w *workbook) records(sheet string) (records []record, err error) {
+// records returns the rows of a sheet that have a cell, all of one width, and a warning about its formulas or "".
+func (w *workbook) records(sheet string) (records []record, warning string, err error) {
 	values, width, err := w.values(sheet)
 	if err != nil || width == 0 {
-		return nil, err
+		return nil, "", err
 	}
 	// This parses the sheet strictly, which the reader of rows does not. It also spares a search of the merged ranges for each cell.
 	if err := w.UnmergeCell(sheet, "A1", "XFD1048576"); err != nil {
-		return nil, err
+		return nil, "", err
 	}
+
+	cells := make([][]Field, len(values))
+	var formulas []formula
 	for y, row := range values {
 		if len(row) == 0 {
 			continue
 		}
-		r := record{line: int64(y + 1), fields: make([]Field, width), afterBlank: y > 0 && len(values[y-1]) == 0}
-		for x, value := range append(row, make([]string, width-len(row))...) {
-			cell, err := excelize.CoordinatesToCellName(x+1, y+1)
-			if err == nil {
-				r.fields[x], err = w.field(sheet, cell, value)
-			}
+		cells[y] = make([]Field, width)
+		for x, value := range row {
+			field, found, err := w.readCell(sheet, position{x, y}, value)
 			if err != nil {
-				return nil, fmt.Errorf("cell %s: %w", cell, err)
+				return nil, "", fmt.Errorf("cell %s: %w", cellName(x, int64(y+1)), err)
+			}
+			cells[y][x] = field
+			if found != nil {
+				formulas = append(formulas, *found)
 			}
 		}
-		records = append(records, r)
+		records = append(records, record{line: int64(y + 1), fields: cells[y], afterBlank: y > 0 && len(values[y-1]) == 0})
 	}
-	return records, nil
+
+	unproven := w.markUncomputed(cells, formulas)
+	warning, err = w.noteOnlyZeros(sheet, cells, unproven)
+	return records, warning, err
+}
+
+// readCell returns the field of a cell, and its formula if the result needs a check.
+func (w *workbook) readCell(sheet string, at position, value string) (f Field, found *formula, err error) {
+	if value != "" {
+		if f, err = w.field(sheet, cellName(at.x, int64(at.y+1)), value); err != nil {
+			return f, nil, err
+		}
+	}
+	found, err = w.formulaAt(sheet, at, value, f)
+	return f, found, err
 }
 
 // values returns the stored texts of all cells.
@@ -146,126 +227,4 @@ func (w *workbook) values(sheet string) (values [][]string, width int, err error
 	}
 	w.cells += filled * width
 	return values, width, cmp.Or(err, rows.Close())
-}
-
-func (w *workbook) field(sheet, cell, value string) (Field, error) {
-	kind, err := w.GetCellType(sheet, cell)
-	if err != nil {
-		return Field{}, err
-	}
-	text := kind == excelize.CellTypeInlineString || kind == excelize.CellTypeSharedString
-	if value == "" && !text {
-		formula, err := w.GetCellFormula(sheet, cell)
-		if formula != "" && (kind != excelize.CellTypeFormula || !w.computed) { // that type is a formula whose result is a text
-			err = errors.New("the file does not store the result of its formula")
-		}
-		return Field{}, err
-	}
-	format, err := w.formatOf(sheet, cell)
-	switch {
-	case err != nil:
-		return Field{}, err
-	case text && format.text:
-		return Field{Literal, value}, nil
-	case kind == excelize.CellTypeBool:
-		return Field{Untyped, strconv.FormatBool(value == "1" || value == "true")}, nil
-	case kind != excelize.CellTypeNumber && kind != excelize.CellTypeUnset:
-		return Field{String, value}, nil
-	}
-	n, err := strconv.ParseFloat(value, 64)
-	if err != nil {
-		return Field{}, err
-	}
-	if format.date || format.clock {
-		return w.moment(n, format)
-	}
-	if !allDigits(strings.TrimPrefix(value, "-")) { // a spreadsheet computes with 15 digits: it stores 0.3 as 0.29999999999999999
-		value = strconv.FormatFloat(n, 'g', 15, 64)
-	}
-	d, err := decimal.Parse(value)
-	if digits := d.String(); allDigits(digits) && len(digits) < format.width {
-		return Field{String, strings.Repeat("0", format.width-len(digits)) + digits}, err
-	}
-	return Field{Number, d.Round(max(d.Scale(), format.decimals)).String()}, err
-}
-
-// moment converts a number of days to a date, a time or a duration, to the millisecond.
-func (w *workbook) moment(days float64, format numberFormat) (Field, error) {
-	const day, lastDay = 86_400_000, 2_958_466 // milliseconds; the year 10000
-	if !(math.Abs(days) < lastDay) || format.date && !w.from1904 && days >= 0 && days < 61 {
-		return Field{}, fmt.Errorf("it is formatted as a date, but spreadsheet programs disagree about day %v", days)
-	}
-	ms, epoch := int64(math.Round(days*day)), time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC)
-	if w.from1904 {
-		epoch = time.Date(1904, 1, 1, 0, 0, 0, 0, time.UTC)
-	}
-	t := time.UnixMilli(epoch.UnixMilli() + ms).UTC()
-	switch {
-	case format.elapsed || !format.date && ms < 0:
-		sign, size := strings.Repeat("-", int(min(max(-ms, 0), 1))), max(ms, -ms)
-		return Field{Literal, fmt.Sprintf("%s%02d:%s", sign, size/3_600_000, time.UnixMilli(size).UTC().Format("04:05.999"))}, nil
-	case !format.date && ms < day:
-		return Field{Clock, t.Format("15:04:05.999")}, nil
-	case !format.clock && ms%day == 0:
-		return Field{Untyped, t.Format(time.DateOnly)}, nil
-	}
-	return Field{Untyped, t.Format("2006-01-02 15:04:05.999")}, nil
-}
-
-// numberFormat is what the format of a cell says about its value.
-type numberFormat struct {
-	text, date, clock, elapsed bool
-	decimals                   int // that it always shows
-	width                      int // to which it fills whole numbers with leading zeros
-}
-
-var (
-	elapsedTime = lazyregexp.New(`\[(h+|m+|s+)\]`)
-	// decoration matches what a format code prints as it is, and its colors, conditions and locales.
-	decoration = lazyregexp.New(`"[^"]*"|[\\_*].|\[[^\]]*\]|general|standard|am/pm`)
-)
-
-func (w *workbook) formatOf(sheet, cell string) (numberFormat, error) {
-	id, err := w.GetCellStyle(sheet, cell)
-	if f, known := w.formats[id]; known || err != nil || id == 0 {
-		return f, err
-	}
-	style, err := w.GetStyle(id)
-	if err != nil {
-		return numberFormat{}, err
-	}
-	code := builtInFormat(style.NumFmt)
-	if style.CustomNumFmt != nil {
-		code = strings.ToLower(*style.CustomNumFmt)
-	}
-	f := numberFormat{text: code == "@", elapsed: elapsedTime().MatchString(code)}
-	code, _, _ = strings.Cut(decoration().ReplaceAllString(code, ""), ";")
-	f.clock = f.elapsed || strings.ContainsAny(code, "hs")
-	f.date = strings.ContainsAny(code, "yd") || !f.clock && strings.Contains(code, "m")
-	if _, after, ok := strings.Cut(code, "."); ok {
-		f.decimals = len(after) - len(strings.TrimLeft(after, "0"))
-	} else if strings.Trim(code, "0") == "" {
-		f.width = len(code)
-	}
-	w.formats[id] = f
-	return f, nil
-}
-
-// builtInFormat returns a code of the same kind as a numbered format, including those of East Asia.
-func builtInFormat(id int) string {
-	switch {
-	case slices.Contains([]int{2, 4, 7, 8, 39, 40, 43, 44}, id):
-		return "0.00"
-	case id == 22:
-		return "y h"
-	case id == 46:
-		return "[h]"
-	case id >= 18 && id <= 21, id == 32, id == 33, id == 45, id == 47:
-		return "h"
-	case id >= 14 && id <= 17, id >= 27 && id <= 36, id >= 50 && id <= 58:
-		return "y"
-	case id == 49:
-		return "@"
-	}
-	return ""
 }
