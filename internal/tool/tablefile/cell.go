@@ -29,11 +29,15 @@ func cellName(column int, line int64) string {
 	return letters + strconv.FormatInt(line, 10)
 }
 
-// field reads the stored value of a cell, which is not empty.
+// field reads the stored value of a cell.
 func (w *workbook) field(sheet, cell, value string) (Field, error) {
 	kind, err := w.GetCellType(sheet, cell)
 	if err != nil {
 		return Field{}, err
+	}
+	isText := kind == excelize.CellTypeInlineString || kind == excelize.CellTypeSharedString
+	if value == "" && !isText {
+		return Field{}, nil
 	}
 	format, err := w.formatOf(sheet, cell)
 	if err != nil {

@@ -147,7 +147,7 @@ func (w *workbook) hasRealResult(sheet string, cells [][]Field, column int) (boo
 // contradicts tells whether a stored result is not the computed one. largest is the largest number in the computation.
 func contradicts(stored Field, result, largest float64) bool {
 	const cent, precision = 0.011, 1e-9
-	if stored.Kind != Number && stored.Kind != NoDate && stored.Kind != String {
+	if stored.Blank() || stored.Kind != Number && stored.Kind != NoDate && stored.Kind != String {
 		return false
 	}
 	n, err := strconv.ParseFloat(stored.Text, 64)

@@ -119,6 +119,7 @@ func TestSavedFilesGiveTheCleanRows(t *testing.T) {
 		"Konto:;DE02 1203\r\nVon:;01.01.2026\r\nBis:;28.02.2026\r\nKontostand:;5,00 EUR\r\n\r\n" + german + "Summe;;;1.233,51 €\r\n",
 		"Sales\n" + head + body, "Sales,,,\n,,,\n" + head + body + ",,,\n,Total,,1233.51\n\nPrinted by the office\n", "When,Where,,\n" + head + body,
 		head + strings.Replace(body, "\n", "\n  \n,,,\n"+head, 1) + ",,,1233.51\n",
+		head + "-,,-,$\n" + body,
 		head + ",,,(EUR)\n" + strings.Replace(body, "1234.50", "１２３４．５０", 1),
 		head + "1/31/2026,Köln,01234,\"$1,234.50\"\n2/3/2026,Ulm,89073,($.99)\n",
 		head + "\"Jan 31st, 2026\",Köln,01234,+1'234.50\n3-FEB-26,Ulm,89073,−0.99\n",

@@ -17,7 +17,21 @@ var totalWord = lazyregexp.New(`(?i)(^|\s)((sub-?|sous-)?tota(ls?|le|al|ux|lt)|s
 	`balance|solde|\pL*saldo|kontostand|итого|всего|[合小総总]\s*[計计]|[합소총]\s*계)($|[\s:(])`)
 
 // unit matches a field of a second header line that names units.
-var unit = lazyregexp.New(`^\s*(\p{Sc}|%|EUR|USD|GBP|CHF|kg|[(\[]\D{1,10}[)\]])?\s*$`)
+var unit = lazyregexp.New(`^\s*(\p{Sc}|%|EUR|USD|GBP|CHF|kg|[(\[]\D{1,10}[)\]])\s*$`)
+
+// namesUnits tells whether a line has only units, and none in its first field. A dash stands for no unit.
+func namesUnits(fields []Field) (found bool) {
+	for i, f := range fields {
+		switch {
+		case f.Blank(), strings.TrimSpace(f.Text) == "-":
+		case i > 0 && unit().MatchString(f.Text):
+			found = true
+		default:
+			return false
+		}
+	}
+	return found
+}
 
 // Why a line is no row.
 const (
@@ -42,7 +56,7 @@ func (t *Table) whyNoRow(r record, last bool) (why string, err error) {
 		return "", nil
 	case !t.Headless && len(r.fields) >= len(t.Columns) && slices.EqualFunc(r.fields[:len(t.Columns)], t.Columns, func(f Field, name string) bool { return f.Text == name }):
 		return headerAgain, nil
-	case t.Count == 0 && !t.Headless && !last && r.fields[0].Blank() && !slices.ContainsFunc(r.fields, func(f Field) bool { return !unit().MatchString(f.Text) }):
+	case t.Count == 0 && !t.Headless && !last && namesUnits(r.fields):
 		return units, nil
 	case t.keepsAllLines():
 		return "", nil

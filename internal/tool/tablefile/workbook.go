@@ -181,7 +181,7 @@ func (w *workbook) records(sheet string) (records []record, warning string, err 
 			continue
 		}
 		cells[y] = make([]Field, width)
-		for x, value := range row {
+		for x, value := range append(row, make([]string, width-len(row))...) { // the last cells may have empty texts
 			field, found, err := w.readCell(sheet, position{x, y}, value)
 			if err != nil {
 				return nil, "", fmt.Errorf("cell %s: %w", cellName(x, int64(y+1)), err)
@@ -201,10 +201,9 @@ func (w *workbook) records(sheet string) (records []record, warning string, err 
 
 // readCell returns the field of a cell, and its formula if the result needs a check.
 func (w *workbook) readCell(sheet string, at position, value string) (f Field, found *formula, err error) {
-	if value != "" {
-		if f, err = w.field(sheet, cellName(at.x, int64(at.y+1)), value); err != nil {
-			return f, nil, err
-		}
+	f, err = w.field(sheet, cellName(at.x, int64(at.y+1)), value)
+	if err != nil {
+		return f, nil, err
 	}
 	found, err = w.formulaAt(sheet, at, value, f)
 	return f, found, err
