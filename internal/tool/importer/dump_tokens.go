@@ -237,7 +237,8 @@ func (l *lexer) skipComment() {
 			depth--
 			l.read()
 		}
-		if l.read(); depth == 0 {
+		l.read()
+		if depth == 0 {
 			return
 		}
 	}

@@ -61,9 +61,13 @@ func (t *Table) releaseHeld() error {
 	return nil
 }
 
+// mayHaveRemarks tells whether the next line can be anything but a row.
+func (t *Table) mayHaveRemarks() bool {
+	return t.Count > 0 && t.keys == nil && t.width > 1 && !t.options.Verbatim && !t.keepsAllLines()
+}
+
 func (t *Table) mayBeFootnote(r record, last bool) bool {
-	hasOnlyRows := t.keys != nil || t.width == 1 || t.options.Verbatim || t.keepsAllLines() || t.declared != nil
-	if hasOnlyRows || t.Count == 0 || len(t.held) == sampledLines {
+	if !t.mayHaveRemarks() || t.declared != nil || len(t.held) == sampledLines {
 		return false
 	}
 	first := slices.IndexFunc(r.fields, func(f Field) bool { return !f.Blank() })
@@ -106,7 +110,7 @@ func (t *Table) noteLoneRow(r record) {
 		return
 	}
 	t.hasLoneValues = true
-	if t.width > 1 && t.keys == nil && t.Count > 0 && r.afterBlank && !t.keepsAllLines() {
+	if r.afterBlank && t.mayHaveRemarks() {
 		t.Notes = append(t.Notes, fmt.Sprintf("%s is read as a row, although it has only %q; if it is a remark, delete it", t.Place(r.line), t.lineText(r.fields)))
 	}
 }
