@@ -20,13 +20,17 @@ import (
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
 )
 
-// rowsOf returns the rows of a file with | between fields and ~ for no value.
-func rowsOf(file string, o Options) (string, error) {
+func tableOf(file string, o Options) (*Table, error) {
 	sheets, err := Open(strings.NewReader(file), "file", o)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	table, err := sheets[0].Read(context.Background(), o)
+	return sheets[0].Read(context.Background(), o)
+}
+
+// rowsOf returns the rows of a file with | between fields and ~ for no value.
+func rowsOf(file string, o Options) (string, error) {
+	table, err := tableOf(file, o)
 	if err != nil {
 		return "", err
 	}
@@ -70,6 +74,31 @@ func expect(t *testing.T, file string, o Options, want string) {
 	}
 }
 
+// expectNote looks for a text in all that is said about a file.
+func expectNote(t *testing.T, file, want string) {
+	t.Helper()
+	table, err := tableOf(file, Options{})
+	if err != nil {
+		t.Errorf("%.200q: %v", file, err)
+		return
+	}
+
+	notes := table.Notes
+	for _, l := range table.LeftOut {
+		notes = append(notes, l.Describe(table.Unit))
+	}
+	for i := range table.Columns {
+		n, err := table.Notation(i, Want{})
+		if err != nil {
+			t.Errorf("%.200q: %v", file, err)
+		}
+		notes = append(notes, n.Notes...)
+	}
+	if !strings.Contains(strings.Join(notes, "\n"), want) {
+		t.Errorf("%.200q has the notes %q, want %q", file, notes, want)
+	}
+}
+
 func must[T any](v T, err error) T {
 	if err != nil {
 		panic(err)
@@ -90,6 +119,7 @@ func TestSavedFilesGiveTheCleanRows(t *testing.T) {
 		"Konto:;DE02 1203\r\nVon:;01.01.2026\r\nBis:;28.02.2026\r\nKontostand:;5,00 EUR\r\n\r\n" + german + "Summe;;;1.233,51 €\r\n",
 		"Sales\n" + head + body, "Sales,,,\n,,,\n" + head + body + ",,,\n,Total,,1233.51\n\nPrinted by the office\n", "When,Where,,\n" + head + body,
 		head + strings.Replace(body, "\n", "\n  \n,,,\n"+head, 1) + ",,,1233.51\n",
+		head + "-,,-,$\n" + body,
 		head + ",,,(EUR)\n" + strings.Replace(body, "1234.50", "１２３４．５０", 1),
 		head + "1/31/2026,Köln,01234,\"$1,234.50\"\n2/3/2026,Ulm,89073,($.99)\n",
 		head + "\"Jan 31st, 2026\",Köln,01234,+1'234.50\n3-FEB-26,Ulm,89073,−0.99\n",

@@ -1,6 +1,7 @@
 package tablefile
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strconv"
@@ -16,7 +17,21 @@ var totalWord = lazyregexp.New(`(?i)(^|\s)((sub-?|sous-)?tota(ls?|le|al|ux|lt)|s
 	`balance|solde|\pL*saldo|kontostand|итого|всего|[合小総总]\s*[計计]|[합소총]\s*계)($|[\s:(])`)
 
 // unit matches a field of a second header line that names units.
-var unit = lazyregexp.New(`^\s*(\p{Sc}|%|EUR|USD|GBP|CHF|kg|[(\[]\D{1,10}[)\]])?\s*$`)
+var unit = lazyregexp.New(`^\s*(\p{Sc}|%|EUR|USD|GBP|CHF|kg|[(\[]\D{1,10}[)\]])\s*$`)
+
+// namesUnits tells whether a line has only units, and none in its first field. A dash stands for no unit.
+func namesUnits(fields []Field) (found bool) {
+	for i, f := range fields {
+		switch {
+		case f.Blank(), strings.TrimSpace(f.Text) == "-":
+		case i > 0 && unit().MatchString(f.Text):
+			found = true
+		default:
+			return false
+		}
+	}
+	return found
+}
 
 // Why a line is no row.
 const (
@@ -26,18 +41,24 @@ const (
 	units       = "the units of the columns"
 	totalLine   = "a total"
 	remark      = "a remark"
+	belowTable  = "below the declared table"
 )
 
 // whyNoRow says why a line below the header is no row of the table, or returns "". last is set if no line with content follows.
 func (t *Table) whyNoRow(r record, last bool) (why string, err error) {
+	if t.declared != nil && !t.keepsAllLines() {
+		if why := t.whyOutsideTable(r); why != "" {
+			return why, nil
+		}
+	}
 	switch {
 	case t.keys != nil, t.width == 1, t.options.Verbatim:
 		return "", nil
 	case !t.Headless && len(r.fields) >= len(t.Columns) && slices.EqualFunc(r.fields[:len(t.Columns)], t.Columns, func(f Field, name string) bool { return f.Text == name }):
 		return headerAgain, nil
-	case t.Count == 0 && !t.Headless && !last && r.fields[0].Blank() && !slices.ContainsFunc(r.fields, func(f Field) bool { return !unit().MatchString(f.Text) }):
+	case t.Count == 0 && !t.Headless && !last && namesUnits(r.fields):
 		return units, nil
-	case t.options.Totals == "keep", t.options.Totals == "" && t.options.Earlier.Totals == "keep":
+	case t.keepsAllLines():
 		return "", nil
 	}
 	// The first column with values mostly has ids or dates, which a total lacks.
@@ -52,6 +73,11 @@ func (t *Table) whyNoRow(r record, last bool) (why string, err error) {
 		return "", nil
 	}
 	return t.whyNoOddRow(r, first, odd, last)
+}
+
+// keepsAllLines tells whether the user has said that totals and remarks are rows.
+func (t *Table) keepsAllLines() bool {
+	return cmp.Or(t.options.Totals, t.options.Earlier.Totals) == "keep"
 }
 
 // whyNoOddRow examines a line that may be a total. odd tells that it does not begin as the rows do.
@@ -88,6 +114,9 @@ func atAnEnd(label string) bool {
 // the id 3 follows 1 and 2, unless it has amounts.
 func (t *Table) hasSum(r record) bool {
 	for i, f := range r.fields[:min(len(r.fields), len(t.surveys))] {
+		if f.isUncomputedSum() {
+			return true
+		}
 		s := &t.surveys[i].numbers
 		if s.count == 0 || i == 0 && !s.sure {
 			continue
