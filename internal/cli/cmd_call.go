@@ -147,7 +147,7 @@ func runCall(a *app, c *ucli.Context) error {
 		return err
 	}
 	if c.Bool("create") {
-		if err := a.deliverFirst(r, ""); err != nil {
+		if err := a.deliverOrWarn(r, ""); err != nil {
 			return err
 		}
 		if _, err := r.CreateBranch(branch, r.Ledger().Current(), key, c.Bool("scratch")); err != nil {

@@ -131,7 +131,7 @@ func callBatch(a *app, c *ucli.Context) (failed error) {
 	}
 	branch := c.String("branch")
 	if c.Bool("create") {
-		if err := a.deliverFirst(r, ""); err != nil {
+		if err := a.deliverOrWarn(r, ""); err != nil {
 			return err
 		}
 		if _, err := r.CreateBranch(branch, r.Ledger().Current(), key, false); err != nil {
