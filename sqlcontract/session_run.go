@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/txfail"
 	"github.com/aergo-git/aergo-git/sqlcontract/txformat"
 )
@@ -48,6 +49,7 @@ func (s *Session) attempt(r *run, tx VerifiedTransaction, accept func([]RowChang
 		s.capture.most = wideChanges
 	}
 	var d *deploy
+	memory := sqlite.WatchAllocations()
 	if tx.header.Kind == KindDeploy {
 		d = &deploy{run: r, name: tx.header.Contract, author: tx.header.Account, blind: tx.raw.Blind, pre: func() error { return s.preconditions(&r.meter, tx) }}
 		err = d.do()
@@ -67,6 +69,9 @@ func (s *Session) attempt(r *run, tx VerifiedTransaction, accept func([]RowChang
 	}
 	if err == nil && s.capture.full() { // for example because of the totals of an INVARIANT
 		err = r.tooLarge()
+	}
+	if lost := memory.Err(); lost != nil { // whatever the transaction has found, another machine may find something else
+		err = lost
 	}
 	undecided := r.undecided(err)
 	if undecided != nil {

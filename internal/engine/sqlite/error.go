@@ -4,11 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strings"
-	"sync"
 	"sync/atomic"
 
-	"modernc.org/libc"
 	sqlite3 "modernc.org/sqlite/lib"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -147,28 +144,6 @@ func tempFolder() string {
 		}
 	}
 	return os.TempDir()
-}
-
-// lostMemory is set when an allocation of SQLite has failed in this process.
-var lostMemory atomic.Bool
-
-// watchMemory sets lostMemory when SQLite logs a failed allocation. Call it before opening the
-// first connection.
-var watchMemory = sync.OnceFunc(func() {
-	tls := libc.NewTLS()
-	defer tls.Close()
-	const size = 2 * 8
-	if list := libc.Xmalloc(tls, size); list != 0 {
-		defer libc.Xfree(tls, list)
-		sqlite3.Xsqlite3_config(tls, sqlite3.SQLITE_CONFIG_LOG, libc.VaList(list, cFunc(logCallback), uintptr(0)))
-		wrapAllocator(tls, list)
-	}
-})
-
-func logCallback(_ *libc.TLS, _ uintptr, code int32, text uintptr) {
-	if Code(code).Primary() == CodeNoMem && strings.HasPrefix(cString(text), "failed ") {
-		lostMemory.Store(true)
-	}
 }
 
 // failing is the function that Fail has set.

@@ -84,7 +84,7 @@ func resize(tls *libc.TLS, from, to int32) bool {
 }
 
 func boundedMalloc(tls *libc.TLS, n int32) uintptr {
-	if !resize(tls, 0, n) || !chargeAllocation(tls, 0, n) {
+	if isRefused() || !resize(tls, 0, n) || !chargeAllocation(tls, 0, n) {
 		return 0
 	}
 	p := heap.malloc(tls, n)
@@ -96,7 +96,7 @@ func boundedMalloc(tls *libc.TLS, n int32) uintptr {
 
 func boundedRealloc(tls *libc.TLS, p uintptr, n int32) uintptr {
 	before := heap.size(tls, p)
-	if !resize(tls, before, n) || !chargeAllocation(tls, before, n) {
+	if isRefused() || !resize(tls, before, n) || !chargeAllocation(tls, before, n) {
 		return 0
 	}
 	p = heap.realloc(tls, p, n)

@@ -18,10 +18,7 @@ import (
 // the first error.
 func Compile(name, source string) (*ir.Contract, error) {
 	if !plaindb.Is(source) {
-		if c := recentParts.recompile(name, source); c != nil {
-			return c, nil
-		}
-		return compile(name, source, options{dialect: aergosql.DialectOf(source)})
+		return withEnoughMemory(func() (*ir.Contract, error) { return compileWithCache(name, source) })
 	} else if err := ir.CheckContractName(name, false); err != nil {
 		return nil, err
 	}
@@ -30,6 +27,16 @@ func Compile(name, source string) (*ir.Contract, error) {
 		return nil, err
 	}
 	return ir.OfPlain(schema), nil
+}
+
+// compileWithCache compiles only what differs from recent versions of the contract, if it can.
+func compileWithCache(name, source string) (*ir.Contract, error) {
+	if !hasLackedMemory() {
+		if c := recentParts.recompile(name, source); c != nil {
+			return c, nil
+		}
+	}
+	return compile(name, source, options{dialect: aergosql.DialectOf(source)})
 }
 
 // MayNeedEngine2 tells whether Compile and CompileDialect1 can differ for a source.
@@ -54,7 +61,11 @@ type options struct {
 	linting bool // the result is for the author, so it may depend on SQLite's plans
 }
 
-func compile(name, source string, o options) (done *ir.Contract, err error) {
+func compile(name, source string, o options) (*ir.Contract, error) {
+	return withEnoughMemory(func() (*ir.Contract, error) { return compileWhole(name, source, o) })
+}
+
+func compileWhole(name, source string, o options) (done *ir.Contract, err error) {
 	if err := ir.CheckContractName(name, o.system); err != nil {
 		return nil, err
 	}

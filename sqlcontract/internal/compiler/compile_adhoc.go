@@ -20,7 +20,11 @@ import (
 // its parameters have no declared types. In dialect 2 the binder takes their types from args, so the result holds for all arguments
 // with the same [Signature]. Compiling stops when its work exceeds limit or [WorkLimit].
 // The end of ctx and the memory budget of its client stop it with a local failure.
-func CompileAdhoc(ctx context.Context, c *ir.Contract, text string, args map[string]any, limit uint64) (with *ir.Contract, err error) {
+func CompileAdhoc(ctx context.Context, c *ir.Contract, text string, args map[string]any, limit uint64) (*ir.Contract, error) {
+	return withEnoughMemory(func() (*ir.Contract, error) { return compileAdhoc(ctx, c, text, args, limit) })
+}
+
+func compileAdhoc(ctx context.Context, c *ir.Contract, text string, args map[string]any, limit uint64) (with *ir.Contract, err error) {
 	s, err := aergosql.NewSourceIn(AdhocDialect(c, text), "statement", text)
 	if err != nil {
 		return nil, err

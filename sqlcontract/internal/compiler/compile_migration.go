@@ -19,6 +19,10 @@ func CompileMigration(old, new *ir.Contract, from int) (*ir.Migration, error) {
 	if new.Migration(from) == nil {
 		return nil, nil
 	}
+	return withEnoughMemory(func() (*ir.Migration, error) { return compileMigration(old, new, from) })
+}
+
+func compileMigration(old, new *ir.Contract, from int) (*ir.Migration, error) {
 	s, err := aergosql.NewSource(new.Name, new.Source)
 	if err != nil {
 		return nil, err
