@@ -11,9 +11,10 @@ import (
 )
 
 // An import that adds or widens a column also generates the table's actions again. So two such imports conflict in SQL that nobody wrote.
-// This file makes the same change of columns on the target's version, and generates the actions for the result.
+// So do two ALTER TABLE statements on an imported table. This file makes the same change on the target's version, and generates the actions
+// for the result.
 
-// restateDeploy restates the excluded deploy of an import. Any other deploy stays excluded.
+// restateDeploy restates an excluded deploy that has changed an imported table. Any other deploy stays excluded.
 func (r *restater) restateDeploy(e *step, o Outcome) error {
 	source, ok, err := r.sourceAgain(e)
 	if err != nil {
@@ -46,7 +47,7 @@ func (r *restater) restateDeploy(e *step, o Outcome) error {
 	return r.judgeDeploy(r.s, e, made)
 }
 
-// sourceAgain returns the target's contract with the columns that a deploy has added or widened. ok is false unless the deploy has done only that.
+// sourceAgain returns the target's contract with the changes that a deploy has made to imported tables. ok is false if these conflict.
 func (r *restater) sourceAgain(e *step) (source string, ok bool, err error) {
 	ours, err := r.s.Versions(e.contract())
 	if err != nil || len(ours) == 0 {
@@ -75,10 +76,13 @@ func (r *restater) sourceAgain(e *step) (source string, ok bool, err error) {
 
 	// Only an import's deploy is the same if it is made again on the version that it has replaced.
 	again, ok, err := r.withColumns(before[0], replaced, wanted)
-	if !ok || !statement.SameSchema(again, wanted.Source) {
+	if err != nil {
 		return "", false, err
 	}
-	return r.withColumns(ours[0], replaced, wanted)
+	if ok && statement.SameSchema(again, wanted.Source) {
+		return r.withColumns(ours[0], replaced, wanted)
+	}
+	return r.Engine.MergeImported(before[0], ours[0], after[0])
 }
 
 // withColumns returns the source of a version with the changes of columns between two other versions, and with actions for them.
@@ -106,7 +110,7 @@ func (r *restater) withColumns(v sqlcontract.ContractVersion, before, after *sql
 	was, wanted := importactions.In(before.Source), importactions.In(after.Source)
 	for _, t := range after.Tables {
 		table := altered.TableStoredAs(t.StoredAs())
-		generated := importactions.Table{Name: t.Name}
+		generated := importactions.Table{Name: t.Name, Suffix: wanted.Suffix(t.Name)}
 		load, remove := generated.ActionName("load"), generated.ActionName("remove")
 		if was[load].Text == wanted[load].Text && was[remove].Text == wanted[remove].Text && !slices.Contains(tables, t.StoredAs()) {
 			continue
@@ -115,7 +119,7 @@ func (r *restater) withColumns(v sqlcontract.ContractVersion, before, after *sql
 			return "", false, nil
 		}
 
-		generated = actionTable(table)
+		generated.Name, generated.Columns = table.Name, actionColumns(table)
 		present, fresh := importactions.In(source), importactions.In(generated.Actions(true))
 		for _, name := range []string{load, remove} {
 			if wanted[name].Text != "" && present[name].Text == "" && fresh[name].Text != "" {
@@ -167,12 +171,11 @@ func columnChanges(c, before, after *sqlcontract.Contract) (statements, tables [
 	return statements, tables, true
 }
 
-func actionTable(t *sqlcontract.Table) importactions.Table {
-	table := importactions.Table{Name: t.Name}
+func actionColumns(t *sqlcontract.Table) (columns []importactions.Column) {
 	for i, c := range t.Columns {
 		if !c.Generated {
-			table.Columns = append(table.Columns, importactions.Column{Name: c.Name, Type: c.Type, NotNull: c.NotNull, InKey: slices.Contains(t.Key, i)})
+			columns = append(columns, importactions.Column{Name: c.Name, Type: c.Type, NotNull: c.NotNull, InKey: slices.Contains(t.Key, i)})
 		}
 	}
-	return table
+	return columns
 }

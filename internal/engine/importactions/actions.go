@@ -53,28 +53,32 @@ func (a Action) Inserts(table string) []string {
 // Refresh returns a source whose generated actions list all columns of a table, because load_T takes values by their position. actions
 // are those of the source. It changes only actions that are still as they were generated. edited tells that load_T is not.
 func (actions Actions) Refresh(source string, t Table) (_ string, edited bool) {
-	load, fresh := t.ActionName("load"), In(t.Actions(true))
-	listed := actions[load].Inserts(t.Name)
-	if slices.Equal(listed, fresh[load].Inserts(t.Name)) {
+	listed := actions[t.ActionName("load")].Inserts(t.Name)
+	if slices.Equal(listed, t.columnNames()) {
 		return source, false
 	}
-
-	old := Table{Name: t.Name}
-	for _, name := range listed {
-		old.Columns = append(old.Columns, slicesx.Find(t.Columns, func(c Column) bool { return aergosql.Fold(c.Name) == name }))
-	}
-	generated := In(old.Actions(true))
-	if !slices.Equal(actions[load].words, generated[load].words) {
+	if _, isDrafted := actions.drafted(t, "load"); !isDrafted {
 		return source, true
 	}
 
-	for name, a := range fresh {
-		if was, ok := actions[name]; ok && slices.Equal(was.words, generated[name].words) {
-			if was.isShared {
-				a.Text = a.forEditors()
-			}
-			source = strings.Replace(source, was.Text, a.Text, 1)
+	for _, verb := range []string{"add", "change", "load"} {
+		d, isDrafted := actions.drafted(t, verb)
+		has := d.table.columnNames()
+		omitsColumn := slices.ContainsFunc(listed, func(name string) bool { return !slices.Contains(has, name) })
+		if !isDrafted || omitsColumn {
+			continue
 		}
+		wide := d.table
+		wide.Columns = nil
+		for _, c := range t.Columns {
+			if known, isKnown := d.table.column(aergosql.Fold(c.Name)); isKnown {
+				c.parameter = known.parameter
+			} else {
+				c.parameter = newParameter(c, slices.Concat(d.table.Columns, wide.Columns))
+			}
+			wide.Columns = append(wide.Columns, c)
+		}
+		source = strings.Replace(source, d.text(), d.textFor(wide), 1)
 	}
 	return source, false
 }

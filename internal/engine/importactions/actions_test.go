@@ -14,7 +14,7 @@ var item = Table{Name: "item", Columns: []Column{
 }}
 
 func TestGeneratedActionsAreRecognised(t *testing.T) {
-	for _, table := range []Table{{"item", item.Columns}, {"select", item.Columns[:2]}} {
+	for _, table := range []Table{item, {Name: "select", Columns: item.Columns[:2]}} {
 		actions := In(table.Actions(true))
 		for _, verb := range []string{"load", "add", "remove"} {
 			if name, ok := actions.Generated(table.ActionName(verb)); !ok || name != table.Name {
@@ -25,7 +25,7 @@ func TestGeneratedActionsAreRecognised(t *testing.T) {
 }
 
 func TestAnEditedActionIsNotGenerated(t *testing.T) {
-	source := Table{"item", item.Columns}.Actions(true)
+	source := item.Actions(true)
 	for _, edit := range [][2]string{
 		{"price = excluded.price", "price = excluded.price + price"},
 		{"price = excluded.price", "price = max(price, excluded.price)"},
@@ -41,7 +41,7 @@ func TestAnEditedActionIsNotGenerated(t *testing.T) {
 }
 
 func TestRefreshAddsAColumn(t *testing.T) {
-	narrow, wide := Table{"item", item.Columns[:3]}, Table{"item", item.Columns}
+	narrow, wide := Table{Name: "item", Columns: item.Columns[:3]}, item
 	source := narrow.Actions(true)
 	got, edited := In(source).Refresh(source, wide)
 	if edited || len(In(got)["load_item"].Inserts("item")) != len(wide.Columns) {

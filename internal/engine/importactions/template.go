@@ -1,10 +1,12 @@
 // Package importactions writes and recognises the actions that an import generates for a table: add_T, change_T, remove_T and load_T.
 //
 // The importer deploys and calls them. A merge must know them too, because nobody wrote their SQL: a call of load_T sets all columns of
-// its rows, although its author has changed only some cells.
+// its rows, although its author has changed only some cells. ALTER TABLE writes them again for the changed table, unless somebody has
+// edited them; see [Drafted].
 package importactions
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -58,6 +60,7 @@ const MaxParams = 64
 type Table struct {
 	Name    string
 	Columns []Column
+	Suffix  string // follows the verb in the names of the actions; "" for the name of the table
 }
 
 // Column describes a column for the actions of its table.
@@ -66,19 +69,38 @@ type Column struct {
 	Type    string
 	NotNull bool
 	InKey   bool
+
+	// Only for [Drafted.Follow]:
+	StoredAs string // identifies the column in all versions of the table
+	IsFilled bool   // an INSERT that leaves the column out gives it a value
+
+	parameter parameter // as an action declares it; the zero value stands for the usual one
 }
+
+// A parameter is the declaration with which an action takes the value of a column.
+type parameter struct {
+	name, typ  string
+	isOptional bool
+}
+
+// declared returns the parameter for the column.
+func (c Column) declared() parameter {
+	if c.parameter.name != "" {
+		return c.parameter
+	}
+	name := aergosql.Fold(c.Name)
+	if strings.HasPrefix(name, "_") { // unlike a column, a parameter must begin with a letter
+		name = "c" + name
+	}
+	return parameter{name: name, typ: c.Type, isOptional: !c.InKey && !c.NotNull}
+}
+
+// byVerb has the texts of the actions.
+var byVerb = map[string]string{"add": addAction, "change": changeAction, "remove": removeAction, "load": loadAction}
 
 // Actions gives the actions of the table. Without oneRow it gives only the action for many rows.
 func (t Table) Actions(oneRow bool) string {
-	var keys, others []Column
-	for _, c := range t.Columns {
-		if c.InKey {
-			keys = append(keys, c)
-		} else {
-			others = append(others, c)
-		}
-	}
-
+	_, others := t.split()
 	text := ""
 	if oneRow && len(t.Columns) <= MaxParams {
 		text += addAction
@@ -89,14 +111,32 @@ func (t Table) Actions(oneRow bool) string {
 	if oneRow {
 		text += removeAction
 	}
-	return t.placeholders(keys, others).Replace(text + loadAction)
+	return t.placeholders().Replace(text + loadAction)
+}
+
+// action returns one action of the table.
+func (t Table) action(verb string) Action {
+	return In(t.placeholders().Replace(byVerb[verb]))[t.ActionName(verb)]
+}
+
+// split returns the columns of the key, and the others.
+func (t Table) split() (keys, others []Column) {
+	for _, c := range t.Columns {
+		if c.InKey {
+			keys = append(keys, c)
+		} else {
+			others = append(others, c)
+		}
+	}
+	return keys, others
 }
 
 // placeholders fills in the texts of the actions.
-func (t Table) placeholders(keys, others []Column) *strings.Replacer {
+func (t Table) placeholders() *strings.Replacer {
+	keys, others := t.split()
 	var sameKey []string
 	for _, key := range keys {
-		sameKey = append(sameKey, aergosql.Name(key.Name)+" = :"+aergosql.Fold(key.Name))
+		sameKey = append(sameKey, aergosql.Name(key.Name)+" = :"+key.declared().name)
 	}
 	blobs := ""
 	if slices.ContainsFunc(t.Columns, func(c Column) bool { return c.Type == "BLOB" }) {
@@ -109,7 +149,7 @@ func (t Table) placeholders(keys, others []Column) *strings.Replacer {
 
 	return strings.NewReplacer(
 		"{name}", t.Name,
-		"{plain}", aergosql.Fold(t.Name),
+		"{plain}", t.suffix(),
 		"{table}", aergosql.Name(t.Name),
 		"{add parameters}", list(2, ":NAME TYPE OPTIONAL", t.Columns),
 		"{change parameters}", list(2, ":NAME TYPE IFGIVEN", t.Columns),
@@ -138,13 +178,14 @@ func list(indent int, text string, columns []Column) string {
 		default:
 			cell = fmt.Sprintf("CAST(%s AS %s)", cell, kind) // without the limits of the column, which may be widened
 		}
-		if c.InKey || c.NotNull {
+		p := c.declared()
+		if !p.isOptional {
 			optional = ""
 		}
 		if c.InKey {
 			ifGiven = ""
 		}
-		s := strings.NewReplacer(":NAME", ":"+aergosql.Fold(c.Name), "NAME", aergosql.Name(c.Name), "TYPE", c.Type, "CELL", cell, " OPTIONAL", optional, " IFGIVEN", ifGiven).Replace(text)
+		s := strings.NewReplacer(":NAME", ":"+p.name, "NAME", aergosql.Name(c.Name), "TYPE", p.typ, "CELL", cell, " OPTIONAL", optional, " IFGIVEN", ifGiven).Replace(text)
 		switch {
 		case i > 0 && at+len(s) > 100:
 			b.WriteString(",\n" + strings.Repeat(" ", indent))
@@ -159,4 +200,6 @@ func list(indent int, text string, columns []Column) string {
 }
 
 // ActionName returns the name of the table's action for a verb.
-func (t Table) ActionName(verb string) string { return verb + "_" + aergosql.Fold(t.Name) }
+func (t Table) ActionName(verb string) string { return verb + "_" + t.suffix() }
+
+func (t Table) suffix() string { return cmp.Or(t.Suffix, aergosql.Fold(t.Name)) }

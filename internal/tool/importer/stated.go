@@ -2,7 +2,6 @@ package importer
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
 )
@@ -92,8 +92,6 @@ func (c *Column) takeStatedType(dialect int) {
 
 var rememberedFlag = lazyregexp.New(`^ +--([a-z-]+) +("(?:[^"\\]|\\.)*"|[^\s"]+)`)
 
-func formatPrefix(table string) string { return "-- Files for " + short(table) + " are read with" }
-
 // formatComment returns the line that remembers the format of the table's files, or "".
 func (t *Table) formatComment() string {
 	line := ""
@@ -106,17 +104,12 @@ func (t *Table) formatComment() string {
 	if line == "" {
 		return ""
 	}
-	return formatPrefix(t.Name) + line + "\n"
-}
-
-// findFormatComment returns the line of a contract that remembers the format of a table's files, or "".
-func findFormatComment(source, table string) string {
-	return regexp.MustCompile(`(?m)^` + regexp.QuoteMeta(formatPrefix(table)) + `.*\n?`).FindString(source)
+	return importactions.FormatPrefix(t.Name) + line + "\n"
 }
 
 func rememberedFormat(source, table string) (f tablefile.Format, err error) {
-	line := strings.TrimSpace(findFormatComment(source, table))
-	for rest := strings.TrimPrefix(line, formatPrefix(table)); rest != ""; {
+	line := strings.TrimSpace(importactions.FormatComment(source, table))
+	for rest := strings.TrimPrefix(line, importactions.FormatPrefix(table)); rest != ""; {
 		found := rememberedFlag().FindStringSubmatch(rest)
 		if found != nil && strings.HasPrefix(found[2], `"`) {
 			found[2], err = strconv.Unquote(found[2])
@@ -135,7 +128,7 @@ func (t *Table) withFormat(source string) (string, error) {
 	if err != nil || t.sheet == nil || slices.Equal(earlier.Flags(), t.format.Flags()) {
 		return source, err
 	}
-	if old := findFormatComment(source, t.Name); old != "" {
+	if old := importactions.FormatComment(source, t.Name); old != "" {
 		return strings.Replace(source, old, t.formatComment(), 1), nil
 	}
 	return source + "\n" + t.formatComment(), nil

@@ -268,13 +268,16 @@ func (s *ddl) storeNewTable(end int) {
 	}
 }
 
-// drop returns the source without an object. Indexes and triggers go with their table or view.
+// drop returns the source without an object. Indexes and triggers go with their table or view, and so do the unedited actions of an import.
 func (s *ddl) drop(text string) (string, error) {
 	gone := map[[2]string]bool{{s.kind, s.object}: true}
 	for _, o := range s.old.Schema {
 		if (s.kind == "table" || s.kind == "view") && aergosql.Fold(o.Table) == s.object {
 			gone[[2]string{o.Type, aergosql.Fold(o.Name)}] = true
 		}
+	}
+	if s.kind == "table" {
+		text = withoutImport(s.old, s.old.Table(s.object))
 	}
 	m := sqltext.NewEditor(s.contract, text)
 	for _, d := range m.Declarations() {

@@ -122,8 +122,10 @@ func (s *ddl) apply() (err error) {
 	if err != nil {
 		return locate(s.Source, nil, err)
 	}
+	var altered *ir.Table
 	if s.command == "ALTER" && s.dialect > 1 && s.exists {
-		if text, err = s.alter(); err != nil {
+		altered = s.old.Table(s.object)
+		if text, err = s.alterWithActions(); err != nil {
 			return err
 		}
 	}
@@ -134,6 +136,11 @@ func (s *ddl) apply() (err error) {
 	d.Source, d.extended = text, false
 	if d.base == nil || text == d.base.Source && len(d.fills) == 0 {
 		return nil
+	}
+	if altered != nil {
+		if err := s.tryKey(altered); err != nil {
+			return err
+		}
 	}
 	if s.dialect > 1 {
 		d.Source = withoutMigrations(s.contract, text, d.Replaces)

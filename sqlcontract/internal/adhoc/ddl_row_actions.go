@@ -12,7 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
-// retypeRowActions lets the actions that an import drafts for a table take all values of a column that gets the type to.
+// retypeRowActions lets the actions that an import has drafted for a table, and that were edited since, take all values of a column that gets the type to.
 // These are add_TABLE, change_TABLE and remove_TABLE, with a parameter for each column, and load_TABLE, which reads JSON arrays.
 func retypeRowActions(ed *sqltext.Editor, table *ir.Table, column ir.Column, to string) error {
 	was, kind := sqlvalue.Of(column.Type).Kind, sqlvalue.Of(to).Kind
