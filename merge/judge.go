@@ -247,7 +247,11 @@ func (j *judge) judgeExcluded(s *sqlcontract.Session, e *step, receipt sqlcontra
 		return err
 	}
 
-	f := Finding{Kind: Omitted, Text: "would be excluded", Receipt: receipt, listed: refused || !e.isGenerated()}
+	isNeedless, err := j.conflictsInGeneratedActions(s, e, receipt)
+	if err != nil {
+		return err
+	}
+	f := Finding{Kind: Omitted, Text: "would be excluded", Receipt: receipt, listed: refused || !e.isGenerated() && !isNeedless}
 	if isStale(receipt.Code) {
 		f.Kind = Stale
 	}

@@ -47,42 +47,78 @@ func (r *restater) restateDeploy(e *step, o Outcome) error {
 	return r.judgeDeploy(r.s, e, made)
 }
 
+// deployVersions has the versions of a contract that the merge of a deploy compares.
+type deployVersions struct {
+	ours          sqlcontract.ContractVersion // on the target
+	before, after sqlcontract.ContractVersion // on the source; before is zero for a first deploy
+}
+
+// versionsOfDeploy returns nil if the target lacks the contract.
+func (j *judge) versionsOfDeploy(s *sqlcontract.Session, e *step) (*deployVersions, error) {
+	ours, err := s.Versions(e.contract())
+	if err != nil || len(ours) == 0 {
+		return nil, err
+	}
+	after, state, err := j.guard.versionsIn(e.Block, e.position, e.contract())
+	if err != nil {
+		return nil, err
+	}
+	v := &deployVersions{ours: ours[0], after: after[0]}
+	if v.after.Number == 1 {
+		return v, nil
+	}
+
+	before, err := j.Engine.VersionsAt(state, e.contract(), map[string]int{e.contract(): int(v.after.Number) - 1})
+	if err != nil {
+		return nil, err
+	}
+	v.before = before[0]
+	return v, nil
+}
+
+// mayRepeat tells whether the deploy has changed an earlier version, and its migrations only copy the rows.
+func (v *deployVersions) mayRepeat() bool {
+	changesValues := func(m statement.Migration) bool { return !m.KeepsValues() }
+	return v.before.Number > 0 && !slices.ContainsFunc(newMigrations(v.before.Contract(), v.after.Contract()), changesValues)
+}
+
+// conflictsInGeneratedActions tells whether a deploy is excluded only because both sides have generated the actions of a table again.
+func (j *judge) conflictsInGeneratedActions(s *sqlcontract.Session, e *step, receipt sqlcontract.Receipt) (bool, error) {
+	if e.class != deployment || receipt.Code != fault.DeployOutdated || !s.MergesSchemas() || j.terms.OnlyReplay {
+		return false, nil
+	}
+	v, err := j.versionsOfDeploy(s, e)
+	if err != nil || v == nil || !v.mayRepeat() {
+		return false, err
+	}
+	_, merges, err := j.Engine.MergeImported(v.before, v.ours, v.after)
+	return merges, err
+}
+
 // sourceAgain returns the target's contract with the changes that a deploy has made to imported tables. ok is false if these conflict.
 func (r *restater) sourceAgain(e *step) (source string, ok bool, err error) {
-	ours, err := r.s.Versions(e.contract())
-	if err != nil || len(ours) == 0 {
+	v, err := r.versionsOfDeploy(r.s, e)
+	if err != nil || v == nil {
 		return "", false, err
 	}
-	after, state, err := r.guard.versionsIn(e.Block, e.position, e.contract())
-	if err != nil {
-		return "", false, err
-	}
-	wanted, present := after[0].Contract(), ours[0].Contract()
+	wanted, present := v.after.Contract(), v.ours.Contract()
 	if e.unit.imports() && statement.SameSchema(wanted.Source, present.Source) { // both sides have imported a file with these columns
 		return present.Source, true, nil
 	}
-	if after[0].Number == 1 {
-		return "", false, nil
-	}
-
-	before, err := r.Engine.VersionsAt(state, e.contract(), map[string]int{e.contract(): int(after[0].Number) - 1})
-	if err != nil {
-		return "", false, err
-	}
-	replaced := before[0].Contract()
-	if slices.ContainsFunc(newMigrations(replaced, wanted), func(m statement.Migration) bool { return !m.KeepsValues() }) {
+	if !v.mayRepeat() {
 		return "", false, nil
 	}
 
 	// Only an import's deploy is the same if it is made again on the version that it has replaced.
-	again, ok, err := r.withColumns(before[0], replaced, wanted)
+	replaced := v.before.Contract()
+	again, ok, err := r.withColumns(v.before, replaced, wanted)
 	if err != nil {
 		return "", false, err
 	}
 	if ok && statement.SameSchema(again, wanted.Source) {
-		return r.withColumns(ours[0], replaced, wanted)
+		return r.withColumns(v.ours, replaced, wanted)
 	}
-	return r.Engine.MergeImported(before[0], ours[0], after[0])
+	return r.Engine.MergeImported(v.before, v.ours, v.after)
 }
 
 // withColumns returns the source of a version with the changes of columns between two other versions, and with actions for them.

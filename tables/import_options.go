@@ -12,7 +12,8 @@ type ImportOptions struct {
 	Database string
 	// Tables chooses tables of a SQLite file or a dump. For another file it names the table, which is added if the database lacks it (--table).
 	Tables []string
-	// PrimaryKey has the key columns of a new table from CSV, xlsx or JSON, as the file names them (--primary-key). The default is detected.
+	// PrimaryKey has the key columns of a table from CSV, xlsx or JSON, as the file names them (--primary-key). The default is detected, and
+	// "none" numbers the rows of a new table. An existing table with another key gets this one, unless its rows violate it.
 	PrimaryKey []string
 	// Types replaces detected types. Each entry is COLUMN=TYPE, such as "zip=TEXT" or "price=DECIMAL(12,2)" (--type).
 	Types []string
@@ -37,7 +38,7 @@ type Mode uint8
 const (
 	Refuse  Mode = iota // fail if a stored row has the same key and other values
 	Skip                // keep such a stored row
-	Update              // give it the values of the file
+	Update              // give it the values of the file, which needs only the key and the columns to change
 	Append              // as Refuse, but a table without a key gets every row, even if an equal one is stored
 	Replace             // as Update, and delete the rows that the file lacks
 )

@@ -28,10 +28,10 @@ func importCommand(a *app) *cmdline.Command {
 		Flags: append([]ucli.Flag{
 			&ucli.StringFlag{Name: "as", Usage: "name the contract `N` (default: the name of the file)"},
 			&ucli.StringSliceFlag{Name: "table", Usage: "for a database or dump: import only table `T`, may be repeated; for another file: name its table T"},
-			&ucli.StringFlag{Name: "primary-key", Usage: "for CSV, xlsx and JSON: use column `COL` as primary key, or several separated by commas"},
+			&ucli.StringFlag{Name: "primary-key", Usage: "for CSV, xlsx and JSON: use column `COL` as primary key, or several separated by commas, or none; changes the key of an existing table"},
 			&ucli.StringSliceFlag{Name: "type", Usage: "for `COL=TYPE`, give column COL this type; may be repeated"},
 			&ucli.BoolFlag{Name: "skip", Usage: "if a stored row has the same key and other values, keep the stored row"},
-			&ucli.BoolFlag{Name: "update", Usage: "if a stored row has the same key and other values, replace its values"},
+			&ucli.BoolFlag{Name: "update", Usage: "if a stored row has the same key and other values, replace its values; the file may have only some columns"},
 			&ucli.BoolFlag{Name: "append", Usage: "in a table without a key, add every row, even if an equal one is stored"},
 			&ucli.BoolFlag{Name: "replace", Usage: "make the table equal to the file: update rows, and delete those that the file lacks"},
 			&ucli.BoolFlag{Name: "all-or-nothing", Usage: "keep no row if the import fails or is interrupted; other calls on the branch wait meanwhile"},
@@ -52,15 +52,17 @@ loads the rows as signed calls. To resume, repeat the command.
 
 FILE is CSV, xlsx, JSON, JSON Lines, an SQLite database, or the plain output of pg_dump or dolt dump.
 If a value such as 1.200 or 03/04/2026 has two readings, the command asks, or names the flag that
-decides. The contract remembers these flags for the table's next file.
+decides. The contract remembers these flags for the table's next file. On a terminal, the command
+also asks which column is the key of a new table.
 
 An empty field is NULL, or '' in a TEXT column that is NOT NULL. "" is '' for TEXT, and NULL for
 other types. An import never rounds. On a ledger of engine 1, amounts become INTEGERs in their last
 decimal.
 
 With --as, a later file goes to the same contract. Stored rows are not stored again, and new or
-wider columns are offered as a change of the schema. To edit the generated contract, save it with
---draft -o FILE.sql, and deploy it yourself.`,
+wider columns are offered as a change of the schema. The plan lists the rows that would be deleted,
+changed and added. To edit the generated contract, save it with --draft -o FILE.sql, and deploy it
+yourself.`,
 	}
 }
 
@@ -81,6 +83,7 @@ func runImport(a *app, c *ucli.Context) error {
 	defer done()
 
 	if c.Bool("draft") {
+		noteIdleFlags(a, c)
 		return runDraft(a, c, path, reading)
 	}
 	return importLoad(a, c, path, choices)
@@ -109,13 +112,63 @@ func importMode(c *ucli.Context) (mode tables.Mode, err error) {
 	return mode, nil
 }
 
-// readImport reads a file with a progress bar, and asks about what is ambiguous.
-func (a *app) readImport(o importer.Options, open importer.Opener) (file *importer.File, err error) {
+// noteIdleFlags names the flags that say how to load rows, which --draft does not do. They are no error, because messages advise adding
+// --draft to a command that has them.
+func noteIdleFlags(a *app, c *ucli.Context) {
+	for _, name := range []string{"skip", "update", "append", "replace", "all-or-nothing", "in-parts", "dry-run", "message"} {
+		if c.IsSet(name) {
+			a.Note("--%s has no effect with --draft, which imports nothing.", name)
+		}
+	}
+}
+
+// readImport reads a file, and asks for the keys of its new tables if there is a terminal.
+func (a *app) readImport(o importer.Options, open importer.Opener) (*importer.File, error) {
+	file, err := a.readTables(&o, open)
+	if err != nil {
+		return nil, err
+	}
+	o.Keys, err = a.chooseKeys(file)
+	if err == nil && len(o.Keys) == 0 {
+		return file, nil
+	}
+	if err := errors.Join(err, file.Close()); err != nil {
+		return nil, err
+	}
+	return a.readTables(&o, open)
+}
+
+// chooseKeys returns the keys that the user wants instead of the guessed ones, by the tables of the file.
+func (a *app) chooseKeys(file *importer.File) (map[string][]string, error) {
+	if err := file.ProposeKeys(a.ctx); err != nil {
+		return nil, err
+	}
+	isDecided := a.cmd.Bool("yes") || a.cmd.Bool("dry-run") || a.cmd.Bool("draft")
+	if !a.inTerminal || a.JSON || isDecided {
+		return nil, nil
+	}
+
+	keys := map[string][]string{}
+	for _, t := range file.Draft.Tables {
+		if t.Proposal == nil {
+			continue
+		}
+		answer, err := a.prompt(importview.KeyQuestion(t))
+		if err != nil {
+			return nil, err
+		}
+		keys[t.From] = importview.KeyOfAnswer(t.Proposal, answer)
+	}
+	return keys, nil
+}
+
+// readTables reads a file with a progress bar, and asks about what is ambiguous.
+func (a *app) readTables(o *importer.Options, open importer.Opener) (file *importer.File, err error) {
 	err = a.untilClear(&o.Format, func() (err error) {
 		bar := a.Progress("rows read", -1)
 		defer bar.End()
 		o.Progress = func(rows int64) { bar.Set(int(rows), -1) }
-		file, err = open(o)
+		file, err = open(*o)
 		return err
 	})
 	return file, err
@@ -151,6 +204,7 @@ func importDraft(a *app, file *importer.File, j importview.Report, output string
 		return err
 	}
 	j.Files = files
+	importview.NoteLikelyKeys(&a.Printer, file.Draft)
 	if a.JSON {
 		return a.emit(j)
 	}
@@ -329,7 +383,8 @@ func importPlan(a *app, c *ucli.Context, r *repo.Repository, file *importer.File
 	importview.PrintNotes(&a.Printer, file.Draft)
 	a.Say("%s", strings.TrimSpace(human.CleanLines(text)))
 	for _, t := range file.Draft.Tables {
-		importview.PrintPlan(&a.Printer, t)
+		importview.PrintPlan(&a.Printer, j.Contract, t)
 	}
+	importview.NoteLikelyKeys(&a.Printer, file.Draft)
 	return j, nil
 }

@@ -2,6 +2,7 @@
 package importview
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/internal/tool/importer"
 	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
+	"github.com/aergo-git/aergo-git/ledger"
 )
 
 // maxLeftOut is how many lines that are no rows are printed one by one.
@@ -41,6 +43,10 @@ type Table struct {
 	Columns []Column            `json:"columns"`
 	LeftOut []tablefile.LeftOut `json:"left_out,omitempty"`
 	Planned map[string]int64    `json:"planned,omitempty"` // numbers of rows by what happens to them
+	// Changes has the first deleted, changed and added rows of an existing table, and MoreChanges counts the others.
+	Changes     []jsonview.Row `json:"changes,omitempty"`
+	MoreChanges int64          `json:"more_changes,omitempty"`
+	LikelyKey   string         `json:"likely_key,omitempty"` // the value for --primary-key, if Key is a guess that is probably wrong
 }
 
 // Column is a column as it is stored.
@@ -53,10 +59,11 @@ type Column struct {
 
 // ReportOf describes a file.
 func ReportOf(name string, d *importer.Draft) Report {
-	return Report{File: name, Contract: d.Contract, Tables: slicesx.Map(d.Tables, tableOf), Notes: append([]importer.Note{}, d.Notes...), Plan: []string{}, Files: []string{}}
+	tables := slicesx.Map(d.Tables, func(t *importer.Table) Table { return tableOf(d.Contract, t) })
+	return Report{File: name, Contract: d.Contract, Tables: tables, Notes: append([]importer.Note{}, d.Notes...), Plan: []string{}, Files: []string{}}
 }
 
-func tableOf(t *importer.Table) Table {
+func tableOf(contract string, t *importer.Table) Table {
 	j, plan := Table{Table: t.Name, From: t.From, Rows: t.Rows, Key: t.Key, LeftOut: t.LeftOut()}, t.Plan
 	for i := range t.Columns {
 		c := Column{Name: t.Columns[i].Name, Type: t.Columns[i].Described()}
@@ -72,6 +79,11 @@ func tableOf(t *importer.Table) Table {
 			"new": plan.Count(importer.Inserted), "repeated": plan.Count(importer.Repeated), "updated": plan.Count(importer.Updated),
 			"skipped": plan.Count(importer.Skipped), "deleted": int64(len(plan.Removed)),
 		}
+		rows, more := t.Diff(contract)
+		j.Changes, j.MoreChanges = jsonview.Rows(rows), more
+	}
+	if t.Proposal != nil && !t.Proposal.IsGuessed() {
+		j.LikelyKey = cmp.Or(t.Proposal.Likely, importer.NoKey)
 	}
 	return j
 }
@@ -102,12 +114,16 @@ func PrintNotes(p *render.Printer, d *importer.Draft) {
 	}
 }
 
-// PrintPlan prints a line for each column of a table: its type, its first values and its sum.
-func PrintPlan(p *render.Printer, t *importer.Table) {
-	j := tableOf(t)
+// PrintPlan prints a line for each column of a table with its type, its first values and its sum. For an existing table it then prints the
+// rows that change, and their numbers.
+func PrintPlan(p *render.Printer, contract string, t *importer.Table) {
+	j := tableOf(contract, t)
 	p.Say("  %s for table %s, key %s", human.Plural(int(t.Rows), "row"), human.Clean(t.Name), human.Clean(strings.Join(t.Key, ", ")))
 	var lines [][]string
 	for i, c := range j.Columns {
+		if !t.Columns[i].InFile() {
+			continue
+		}
 		line := append([]string{"    " + human.Clean(c.Name), c.Type}, slicesx.Map(t.Plan.Samples, func(row []any) string { return human.ShortCell(row[i]) })...)
 		if c.Sum != nil {
 			line = append(line, "sum "+c.Sum.String())
@@ -115,16 +131,42 @@ func PrintPlan(p *render.Printer, t *importer.Table) {
 		lines = append(lines, line)
 	}
 	p.Columns(lines)
-	if n := j.Planned; n["new"] < t.Rows || n["deleted"] > 0 {
+
+	if t.Exists {
+		printChanges(p, j)
+		printCounts(p, t, j.Planned)
+	}
+}
+
+// printChanges prints the changed rows as aergo diff does.
+func printChanges(p *render.Printer, j Table) {
+	if len(j.Changes) == 0 {
+		return
+	}
+	p.Say("  Changes to %s:", human.Clean(j.Table))
+	p.Columns(slicesx.Map(j.Changes, func(row jsonview.Row) []string {
+		mark, values := p.RowValues(ledger.RowDiff(row))
+		return []string{"    " + mark + " " + human.KeyTextWith(ledger.RowDiff(row), human.ShortCell), values}
+	}))
+	if j.MoreChanges > 0 {
+		p.Say("    … and %d more", j.MoreChanges)
+	}
+}
+
+// printCounts prints what becomes of the rows. In a table without a key, only the user knows whether equal rows are the same, so it names them.
+func printCounts(p *render.Printer, t *importer.Table, n map[string]int64) {
+	repeated := "stored already"
+	if t.Counted() {
 		places := strings.Join(slicesx.Map(t.Plan.Repeated, func(at int64) string { return fmt.Sprint(at) }), ", ")
 		if n["repeated"] > int64(len(t.Plan.Repeated)) {
 			places += ", …"
 		}
-		p.Say("  %d new%s", n["new"], counted(n["repeated"], "stored already ("+t.Unit()+" "+places+")")+counted(n["updated"], "to update")+
-			counted(n["skipped"], "with other values to skip")+counted(n["deleted"], "to delete from the table"))
-		if n["repeated"] > 0 && t.Counted() {
-			p.Say("  If those equal rows are new ones, add --append.")
-		}
+		repeated += " (" + t.Unit() + " " + places + ")"
+	}
+	p.Say("  %d new%s", n["new"], counted(n["repeated"], repeated)+counted(n["updated"], "to update")+
+		counted(n["skipped"], "with other values to skip")+counted(n["deleted"], "to delete from the table"))
+	if n["repeated"] > 0 && t.Counted() {
+		p.Say("  If those equal rows are new ones, add --append.")
 	}
 }
 

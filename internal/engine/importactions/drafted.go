@@ -55,14 +55,16 @@ func (actions Actions) Suffix(table string) string {
 	return freeName(own, func(suffix string) bool { return actions["load_"+suffix].Text != "" })
 }
 
-// Parameter returns the name under which an action of the table takes the value of a column.
-func (actions Actions) Parameter(t Table, verb, column string) string {
-	column = aergosql.Fold(column)
+// Parameters returns the names under which an action of the table takes the values of some columns.
+func (actions Actions) Parameters(t Table, verb string, columns []string) []string {
 	d, _ := actions.drafted(t, verb)
-	if c, isListed := d.table.column(column); isListed {
+	return slicesx.Map(columns, func(name string) string {
+		c, isListed := d.table.column(aergosql.Fold(name))
+		if !isListed {
+			c = Column{Name: name}
+		}
 		return c.declared().name
-	}
-	return Column{Name: column}.declared().name
+	})
 }
 
 var anyCell = lazyregexp.New(cell)

@@ -63,17 +63,11 @@ func (d Drafted) keptColumns(after Table) (kept []Column) {
 	return kept
 }
 
-// gains tells whether the action has to take a column that it does not list.
+// gains tells whether the action has to take a column that it does not list. An optional column waits for the first import that has it:
+// earlier callers of load_T would clear it, and two branches that each add a column would conflict in the actions.
 func (d Drafted) gains(c Column, isNew bool) bool {
-	switch {
-	case c.InKey:
-		return true
-	case !isNew || c.IsFilled || d.verb == "remove":
-		return false
-	case d.verb == "load": // the rows of earlier callers lack the value, and an update would clear it
-		return c.NotNull
-	}
-	return true
+	isRequired := isNew && c.NotNull && !c.IsFilled
+	return c.InKey || isRequired && d.verb != "remove"
 }
 
 // textFor returns the action for a table. It keeps its layout if its words stay. Columns beyond the limit of parameters are left out.

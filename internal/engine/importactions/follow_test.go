@@ -38,16 +38,16 @@ func TestActionsKeepTheirNamesAndParameters(t *testing.T) {
 	renamed.Columns[2].Name = "cost"
 	source := followed(counted.Actions(true), counted, renamed)
 
-	wider := Table{Name: "u", Columns: append(slices.Clone(renamed.Columns), Column{Name: "price", StoredAs: "price_2", Type: "TEXT"})}
+	wider := Table{Name: "u", Columns: append(slices.Clone(renamed.Columns), Column{Name: "price", StoredAs: "price_2", Type: "TEXT", NotNull: true}, column("note", "TEXT", false))}
 	actions := In(followed(source, renamed, wider))
 	wider.Suffix = actions.Suffix("u")
 	if wider.Suffix != "t" || actions.Suffix("t") != "t_2" {
 		t.Errorf("the suffixes are %s for u and %s for a new t", wider.Suffix, actions.Suffix("t"))
 	}
-	if cost, price := actions.Parameter(wider, "add", "cost"), actions.Parameter(wider, "add", "price"); cost != "price" || price != "price_2" {
-		t.Errorf("add_t takes cost as %s, and price as %s", cost, price)
+	if got := actions.Parameters(wider, "add", []string{"cost", "price"}); !slices.Equal(got, []string{"price", "price_2"}) {
+		t.Errorf("add_t takes cost and price as %v", got)
 	}
-	if listed := actions["load_t"].Inserts("u"); slices.Contains(listed, "price") {
+	if listed := actions["load_t"].Inserts("u"); slices.Contains(listed, "note") {
 		t.Errorf("load_t would clear the new column: it lists %v", listed)
 	}
 }

@@ -28,7 +28,7 @@ func (t *Table) generated() importactions.Table {
 	for i, c := range t.Columns {
 		columns[i] = importactions.Column{Name: c.Name, Type: c.Type, NotNull: c.NotNull, InKey: slices.Contains(t.Key, c.Name)}
 	}
-	return importactions.Table{Name: t.Name, Columns: columns}
+	return importactions.Table{Name: t.Name, Columns: columns, Suffix: t.deployed.suffix}
 }
 
 // actions gives the actions of the table. Without oneRow it gives only the action for many rows.
@@ -38,7 +38,14 @@ func (t *Table) actions(oneRow bool) string { return t.generated().Actions(oneRo
 func (t *Table) LoadAction() string { return t.action("load") }
 
 // action returns the name of the table's action for a verb.
-func (t *Table) action(verb string) string { return importactions.Table{Name: t.Name}.ActionName(verb) }
+func (t *Table) action(verb string) string {
+	return importactions.Table{Name: t.Name, Suffix: t.deployed.suffix}.ActionName(verb)
+}
+
+// parameters returns the names under which an action takes the values of some columns. A renamed column keeps its parameter.
+func (t *Table) parameters(verb string, columns []string) []string {
+	return t.deployed.actions.Parameters(t.generated(), verb, columns)
+}
 
 // withActions returns a source whose actions load all columns of the table, and with removes also delete a row. actions are those of
 // the source. A contract with actions of its own gets no new ones, which would bypass its rules.

@@ -17,7 +17,7 @@ import (
 
 const nextForUnfit = "Correct the file; nothing was written. To import into a new contract, add --as NAME."
 
-// Change is the next version of a deployed contract. It has the new tables and the new and wider columns of a file, the actions that load them, and the
+// Change is the next version of a deployed contract. It has the new tables and the new and wider columns of a file, its key, the actions that load them, and the
 // flags that the user has given.
 type Change struct {
 	Source string
@@ -26,6 +26,7 @@ type Change struct {
 	replaces   int64    // the version that Source was made from
 	statements []string // ALTER TABLE
 	why        string   // the first thing that fails without it; "" if it only remembers flags
+	changesKey bool
 }
 
 // failed adds what needs the new version to the error that prevents it.
@@ -58,6 +59,10 @@ func (f *File) planChange(ctx context.Context, r *repo.Repository, o LoadOptions
 				f.Draft.note(t.Name+"."+col.Name, "is new, and is added as %s; stored rows get NULL there", col.Described())
 			}
 		}
+		if t.deployed.changesKey {
+			change.alter(f.Draft, t, t.keyActions(), "the import cannot change the key of "+t.Name)
+			change.changesKey = true
+		}
 	}
 	err := change.write(r, o, f.Draft, c)
 	if err == nil && change.Source == c.Source {
@@ -73,6 +78,8 @@ func (f *File) planChange(ctx context.Context, r *repo.Repository, o LoadOptions
 		return err
 	case change.why == "":
 		f.Draft.note("", "the flags cannot be remembered: %v", err)
+	case change.changesKey: // the file is not at fault
+		return fault.New(fault.ImportMismatch, fault.Of(err).Next, "%v", change.failed(err))
 	default:
 		return fault.New(fault.ImportMismatch, nextForUnfit, "%v", change.failed(err))
 	}
@@ -132,6 +139,7 @@ func (c *Change) write(r *repo.Repository, o LoadOptions, d *Draft, active *sqlc
 			c.why = cmp.Or(c.why, fmt.Sprintf("%s has no table %s, and the import cannot add it", d.Contract, t.Name))
 			continue
 		}
+		t.deployed.actions = actions
 		before := c.Source
 		if c.Source, err = t.withActions(t.withUnits(c.Source), actions, active, o.Other == Replace); err != nil {
 			return err

@@ -28,6 +28,11 @@ type Column struct {
 	retyped  bool // the deployed column gets its type
 	seen     columnStats
 
+	// If the file lacks the column:
+	keeps    bool // stored rows keep their values
+	counts   bool // it was the key that counted the rows, so new rows get the next numbers
+	fallback any  // otherwise they get this
+
 	stated   sqlvalue.Type      // by the user
 	notation tablefile.Notation // of a sheet's column
 	wanted   bool               // the notation is for a known type
@@ -115,6 +120,9 @@ func (c *Column) converts() bool { return c.guess != nil && c.Scale == 0 && c.Ty
 
 // storesAll tells whether the first reading of the file has shown that store takes all its values.
 func (c *Column) storesAll() bool {
+	if c.field == absent {
+		return true
+	}
 	if c.field == numberOfRow && c.From == "" {
 		return c.Type == "INTEGER" && c.Scale == 0
 	}
@@ -165,6 +173,12 @@ func (c *Column) Described() string {
 	}
 	return c.Type
 }
+
+// InFile tells whether the import decides the values of the column. It does not for one that the file lacks, and whose stored values stay.
+func (c *Column) InFile() bool { return !c.keeps }
+
+// IsAdded tells whether the import adds the column to a deployed table.
+func (c *Column) IsAdded() bool { return c.added }
 
 // kind returns the kind of the column's type.
 func (c *Column) kind() sqlvalue.Kind { return c.parsedType().Kind }

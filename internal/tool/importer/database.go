@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -218,8 +219,13 @@ func (s *sqliteSource) query(sql string, args ...string) (list [][]string, err e
 
 // scan reads a table in the order of its key, which stays the same within a read transaction.
 func (s *sqliteSource) scan(t *Table, fn func(at int64, row []cell) error) error {
-	columns := slicesx.Map(t.Columns, func(c Column) string { return c.From })
-	return s.each("SELECT "+aergosql.Names(columns...)+" FROM "+aergosql.Name(t.From)+" NOT INDEXED", nil, func(at int64, row []cell) error {
+	columns := slicesx.Map(t.Columns, func(c Column) string {
+		if c.field == absent {
+			return "NULL"
+		}
+		return aergosql.Name(c.From)
+	})
+	return s.each("SELECT "+strings.Join(columns, ", ")+" FROM "+aergosql.Name(t.From)+" NOT INDEXED", nil, func(at int64, row []cell) error {
 		for i, v := range row {
 			if scale := t.Columns[i].shift; scale > 0 && (v.kind == whole || v.kind == fraction) {
 				d, err := v.number()

@@ -13,8 +13,9 @@
 //   - Table.observeRow collects statistics of the values, and Column.inferType decides the column types
 //     (Column.chooseType in dialect 1).
 //   - Column.store converts the values, and Table.fit adapts that to a deployed contract. File.planChange
-//     finds the columns that this contract must add or widen.
+//     finds the columns that this contract must add or widen, and changes its key.
 //   - File.plan decides whether the table has the row already, by its key (byKey) or by its values (byValues).
+//   - differ keeps it for Table.Diff if it is among the first changes, and Table.fillLacking adds the values that the file lacks.
 //   - sender sends it, while another goroutine executes the calls before it.
 //
 // The definitions in a dump of PostgreSQL go to the parser and the translator of the SQL port. In dialect 2, dumpSource.addRules adds the checks,

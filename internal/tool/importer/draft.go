@@ -44,6 +44,14 @@ func (d *Draft) note(what, format string, args ...any) {
 	d.Notes = append(d.Notes, Note{What: what, Text: fmt.Sprintf(format, args...)})
 }
 
+// noteOnce is note for a step that may be repeated.
+func (d *Draft) noteOnce(what, format string, args ...any) {
+	note := Note{What: what, Text: fmt.Sprintf(format, args...)}
+	if !slices.Contains(d.Notes, note) {
+		d.Notes = append(d.Notes, note)
+	}
+}
+
 // Table is one table of the draft.
 type Table struct {
 	Name    string
@@ -56,6 +64,8 @@ type Table struct {
 	Rows    int64
 	Plan    *Plan // set by Prepare
 	Exists  bool  // the deployed contract has the table; set by Prepare
+	// Proposal is set by File.ProposeKeys if the key of a new table is a guess.
+	Proposal *KeyProposal
 
 	sheet     *tablefile.Table // nil for a table of a database
 	format    tablefile.Format // to remember for the next file
@@ -64,6 +74,8 @@ type Table struct {
 	storedAs  string           // its name in the state, if it is deployed
 	line      string           // what the file calls a row: line or row
 	rowid     string           // the column of a database that has the number of a row
+	deployed  deployedTable    // set by Prepare
+	keyless   bool             // the user wants a key that counts the rows
 
 	// While the rows are read:
 	keys      keySet

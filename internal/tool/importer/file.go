@@ -30,7 +30,7 @@ type Options struct {
 	Progress func(rows int64) // gets the number of rows read
 
 	// Only for files without a schema:
-	Key []string // columns of the primary key, by their names in the file
+	Key []string // columns of the primary key, by their names in the file; or NoKey
 	// Keys replaces Key for some tables, by Table.From. With an empty list, the key counts the rows.
 	Keys map[string][]string
 	// AddTables adds a table that the deployed contract lacks. Otherwise such a file is refused.
@@ -48,6 +48,14 @@ func (o Options) checkForDatabase() error {
 	}
 	if flags := o.Flags(); len(flags) > 0 {
 		return fault.New(fault.InvalidArgument, "", "--%s is not for a database or a dump", flags[0][0])
+	}
+	return nil
+}
+
+// checkForSheets refuses the options that say nothing about a file without a schema.
+func (o Options) checkForSheets() error {
+	if len(o.Tables) > 1 {
+		return fault.New(fault.InvalidArgument, "", "a CSV is one table: give --table once")
 	}
 	return nil
 }
@@ -111,6 +119,9 @@ func Read(ctx context.Context, name string, data []byte, o Options) (*File, erro
 	if bytes.HasPrefix(data, []byte(sqliteMagic)) || dumpStart().Match(head) || editedDump().Match(head) {
 		return nil, fault.New(fault.ImportRefused, "Import it with the command: aergo import FILE", "%s is a database or a dump, not a table", f.Draft.From)
 	}
+	if err := o.checkForSheets(); err != nil {
+		return nil, err
+	}
 	f.source = &sheetSource{&f.options, bytes.NewReader(data), f.Draft.From}
 	if err := f.draft(ctx); err != nil {
 		return nil, err
@@ -171,6 +182,11 @@ func (f *File) draft(ctx context.Context) error {
 	}
 	if err := f.options.stateTypes(d); err != nil {
 		return err
+	}
+	for from := range f.options.Keys {
+		if !slices.ContainsFunc(d.Tables, func(t *Table) bool { return t.From == from }) {
+			return fault.New(fault.InvalidArgument, "", "a key is given for %s, which is no table of the file", short(from))
+		}
 	}
 	if len(d.Tables) == 0 {
 		return fault.New(fault.ImportRefused, "Virtual tables are left out. If another program has the database open, copy the file "+d.From+"-wal, too.", "%s has no table to import", d.From)

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -106,6 +107,10 @@ func (f *File) Prepare(ctx context.Context, r *repo.Repository, o LoadOptions) (
 		if err := f.plan(ctx, r, o, t); err != nil {
 			return "", err
 		}
+		f.noteIdleMode(o.Other, t)
+	}
+	if err := f.noteSimilarTable(r, o); err != nil {
+		return "", err
 	}
 	f.prepared = preparation{head, o.Other}
 	return sourceOf(c), nil
@@ -137,15 +142,19 @@ func (f *File) fit(ctx context.Context, r *repo.Repository, o LoadOptions, c *sq
 			return err
 		}
 	}
+	actions := importactions.In(c.Source)
 	for _, t := range f.Draft.Tables {
 		table := cmp.Or(tableNamed(c, t.Name), tableNamed(c, t.From))
 		switch t.Exists = table != nil; {
 		case t.Exists:
-			if err := t.fit(f.Draft, c, table); err != nil {
+			t.deployed = deployedTable{actions: actions, suffix: actions.Suffix(table.Name)}
+			if err := t.fit(f.Draft, c, table, o.Other); err != nil {
 				return err
 			}
-		case !sheets || !f.options.AddTables:
+		case !sheets || !f.options.AddTables && len(c.Tables) > 0:
 			return mismatch(c, "it has no table %s", t.Name)
+		default:
+			t.deployed = deployedTable{suffix: actions.Suffix(t.Name)}
 		}
 	}
 	f.Draft.noteMissingRules(c)
@@ -189,27 +198,45 @@ func storedNames(t *sqlcontract.Table) (list []string) {
 	return list
 }
 
+const nextForMismatch = "To see the contract that the file needs, add --draft. To import into a new contract, add --as NAME."
+
 func mismatch(c *sqlcontract.Contract, what string, args ...any) error {
-	return fault.New(fault.ImportMismatch, "To see the contract that the file needs, add --draft. To import into a new contract, add --as NAME.",
-		"the deployed contract %s does not fit the file: %s", c.Name, fmt.Sprintf(what, args...))
+	return fault.New(fault.ImportMismatch, nextForMismatch, "the deployed contract %s does not fit the file: %s", c.Name, fmt.Sprintf(what, args...))
+}
+
+// currentName returns the name of the column that a file calls by its name before a rename. inFile has the names of all its columns.
+func currentName(table *sqlcontract.Table, name string, inFile []string) string {
+	if table == nil || columnNamed(table, name) != nil {
+		return name
+	}
+	for _, c := range table.Columns {
+		if c.StoredAs() == name && !slices.Contains(inFile, plainName(c.Name)) {
+			return plainName(c.Name)
+		}
+	}
+	return name
+}
+
+// deployedTable is what the deployed contract says about a table of the file.
+type deployedTable struct {
+	suffix  string                // of the names of its actions
+	actions importactions.Actions // of the contract
+	keyChange
 }
 
 // fit adapts the table to a deployed contract. Its columns get the order of the contract, and new ones come last.
-func (t *Table) fit(d *Draft, c *sqlcontract.Contract, table *sqlcontract.Table) error {
-	if t.Columns[0].field == numberOfRow {
-		t.Columns = t.Columns[1:]
+func (t *Table) fit(d *Draft, c *sqlcontract.Contract, table *sqlcontract.Table, other Other) error {
+	t.Columns = slices.DeleteFunc(t.Columns, func(c Column) bool { return c.field == numberOfRow || c.field == absent })
+	inFile := names(t.Columns)
+	for i := range t.Columns {
+		t.Columns[i].Name = currentName(table, t.Columns[i].Name, inFile)
 	}
-	inFile := strings.Join(names(t.Columns), ", ")
-	if first := table.Columns[0].Name; strings.HasPrefix(first, rowNumber) && t.index(first) < 0 {
-		t.numberRows("")
+	key, err := t.fitKey(d, c, table)
+	if err != nil {
+		return err
 	}
-	want, units := storedNames(table), aergosql.UnitsOf(c.Source)
-	if t.hiddenKey != "" { // the column that counts the rows comes first
-		t.numberRows("")
-		t.Columns[0].Name = t.hiddenKey
-		want = slices.DeleteFunc(want, func(name string) bool { return name == t.hiddenKey })
-		want = slices.Insert(want, 0, t.hiddenKey)
-	}
+
+	want, units := t.loadedNames(d, table), aergosql.UnitsOf(c.Source)
 	columns := make([]Column, len(want))
 	for _, col := range t.Columns {
 		kept, what := columnNamed(table, col.Name), t.Name+"."+col.Name
@@ -218,7 +245,8 @@ func (t *Table) fit(d *Draft, c *sqlcontract.Contract, table *sqlcontract.Table)
 			columns = append(columns, col)
 			continue
 		}
-		if col.retyped = col.retyped && col.Type != kept.Type && !kept.Generated; col.retyped {
+		hasOtherLimits := d.Dialect > 1 && col.stated.Kind == sqlvalue.Of(kept.Type).Kind
+		if col.retyped = (col.retyped || hasOtherLimits) && col.Type != kept.Type && !kept.Generated; col.retyped {
 			d.note(what, "changes from %s to %s", kept.Type, col.Type)
 			col.Name = kept.Name
 			columns[slices.Index(want, kept.Name)] = col
@@ -234,18 +262,20 @@ func (t *Table) fit(d *Draft, c *sqlcontract.Contract, table *sqlcontract.Table)
 		}
 		columns[slices.Index(want, kept.Name)] = col
 	}
+	t.Name, t.storedAs, t.Key, t.Columns = table.Name, table.StoredAs(), key, columns
+
 	for i, name := range want {
 		if columns[i].Name != "" {
 			continue
 		}
-		if t.sheet == nil || !t.sheet.Sparse() || len(columns) > len(want) {
-			return mismatch(c, "%s has the columns %s, the file has %s; %s is missing", t.Name, strings.Join(want, ", "), inFile, name)
-		}
 		kept := columnNamed(table, name)
-		columns[i] = Column{Name: name, Type: kept.Type, NotNull: kept.NotNull, field: absent}
-		d.note(t.Name+"."+name, "no object has it, so it is NULL in the file's rows")
+		columns[i] = Column{Name: name, Type: kept.Type, Scale: units.Scale(table.Name, name), NotNull: kept.NotNull, field: absent}
+		if !t.mayLack(d, &columns[i], *kept, other) {
+			refusal := mismatch(c, "%s has the columns %s, the file has %s; %s is missing", t.Name, strings.Join(want, ", "), strings.Join(inFile, ", "), name)
+			fault.Of(refusal).Next = t.adviceForLacking(c.Name, name) + " " + nextForMismatch
+			return refusal
+		}
 	}
-	t.Name, t.storedAs, t.Key, t.Columns = table.Name, table.StoredAs(), table.KeyNames(), columns
 	return nil
 }
 
@@ -255,6 +285,9 @@ func (c *Column) fit(d *Draft, t *Table, kept sqlcontract.Column, scale int) (wh
 	switch {
 	case c.stated.Kind != sqlvalue.Any && c.kind() != is:
 		return fmt.Sprintf("is %s, not %s as --type says", kept.Type, c.stated)
+	case c.stated.Kind != sqlvalue.Any && d.Dialect == 1 && c.Scale != scale:
+		deployed := Column{Type: kept.Type, Scale: scale}
+		return fmt.Sprintf("is %s, not %s as --type says", deployed.Described(), c.stated)
 	case d.Dialect == 1 && kept.Type == "INTEGER" && c.Type == "INTEGER" && scale < c.Scale && c.seen.needed > scale-c.scaled:
 		return fmt.Sprintf("counts in units of %s, the file has %d decimals", strings.TrimPrefix(aergosql.Unit(scale), "in "), c.Scale)
 	case t.sheet != nil, d.Dialect > 1 && is != sqlvalue.Blob: // widen looks at each value

@@ -120,7 +120,7 @@ func (t *Table) keyOf(row []any) []any {
 const (
 	rowNumber   = "row_number"
 	numberOfRow = -1
-	absent      = -2 // the field of a column that no JSON object has
+	absent      = -2 // the field of a column that the file lacks
 )
 
 // numberRows adds a first column as the key. It has the rowids of a database, or counts the rows of a CSV.

@@ -48,6 +48,12 @@ const (
 	headBytes    = 512  // at the beginning of a file, which show its format
 	sampleRows   = 3
 	listedPlaces = 10 // of the rows that a table has already
+	listedRows   = 50 // of each kind of change in a plan
+
+	// The search for likely keys follows all columns through the first rows, and then only the best ones, each of which needs memory for every row.
+	surveyedRows  = 10_000
+	survivingKeys = 2
+	proposedKeys  = 5
 )
 
 // Limits on databases, which may be hostile.

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -66,7 +65,7 @@ type Loaded struct {
 }
 
 // Load deploys the draft, or changes the deployed contract if necessary (see Prepare), and loads the rows
-// that the table does not have yet. With Replace or AllOrNothing, and for another producer, all of that is one unit. Otherwise, rows that
+// that the table does not have yet. With Replace or AllOrNothing, for an update of some columns, and for another producer, all of that is one unit. Otherwise, rows that
 // were loaded before an error stay, and another Load continues from there.
 func (f *File) Load(ctx context.Context, r *repo.Repository, o LoadOptions) (Loaded, error) {
 	s := &sender{LoadOptions: o, file: f, repo: r}
@@ -75,7 +74,9 @@ func (f *File) Load(ctx context.Context, r *repo.Repository, o LoadOptions) (Loa
 		return s.loaded, err
 	}
 
-	unit := repo.UnitOptions{Branch: o.Branch, Resumable: o.Resumable || o.Other != Replace && !o.AllOrNothing}
+	// An update of some columns sends the stored values of the others, which nobody may change meanwhile.
+	isWhole := o.Other == Replace || o.AllOrNothing || slices.ContainsFunc(f.Draft.Tables, (*Table).sendsStoredValues)
+	unit := repo.UnitOptions{Branch: o.Branch, Resumable: o.Resumable || !isWhole}
 	_, err := r.AsUnit(ctx, o.Key, unit, func(r *repo.Repository) error { return s.load(ctx, r) })
 	if err != nil {
 		if s.refusal != nil && !errors.Is(err, s.refusal) { // it names the lines
@@ -258,11 +259,12 @@ func (s *sender) table(ctx context.Context, t *Table) error {
 		case t.Counted():
 			row[0], next = next, next+1
 		}
+		t.fillLacking(row, n)
 		line = appendJSON(line[:0], row)
 		if len(line) > limitsOf(s.file.Draft.Dialect).call { // too long for load_T
 			args := map[string]any{}
-			for i, v := range row {
-				args[aergosql.Fold(t.Columns[i].Name)] = v
+			for i, name := range t.parameters("add", names(t.Columns)) {
+				args[name] = row[i]
 			}
 			return s.send(ctx, call{t, at, at, 1, 0}, "add", args)
 		}
@@ -287,10 +289,11 @@ func (s *sender) table(ctx context.Context, t *Table) error {
 
 // remove deletes the rows of a table that the file lacks.
 func (s *sender) remove(ctx context.Context, t *Table) error {
+	parameters := t.parameters("remove", t.Key)
 	for _, key := range slices.Backward(t.Plan.Removed) { // later rows may refer to earlier ones
 		args := map[string]any{}
 		for i, v := range key {
-			args[aergosql.Fold(t.Key[i])] = v
+			args[parameters[i]] = v
 		}
 		if err := ctx.Err(); err != nil {
 			return err

@@ -24,7 +24,11 @@ type Plan struct {
 	Repeated []int64           // the places of the first rows that the table has already
 	Removed  [][]any           // the keys of the stored rows that Replace deletes
 
-	fates []Fate // by row of the file
+	fates  []Fate // by row of the file
+	differ *differ
+	// If the file lacks columns, see fillLacking:
+	kept      map[int][]any // by row of the file: the values of the stored row that it updates
+	lastCount int64
 	// If the key counts the rows:
 	next    int64         // the number of the first new row
 	numbers map[int]int64 // by row of the file: the number of the stored row that it updates, or of the deleted one that it restores
@@ -54,7 +58,7 @@ func (p *Plan) Count(fate Fate) (n int64) {
 // Summed tells whether a column has amounts: numbers that are not named like a key.
 func (t *Table) Summed(column int) bool {
 	c := &t.Columns[column]
-	return !slices.Contains(t.Key, c.Name) && (c.isAmount() || c.Type == "INTEGER" && !identifier().MatchString(c.Name))
+	return !slices.Contains(t.Key, c.Name) && !c.keeps && (c.isAmount() || c.Type == "INTEGER" && !identifier().MatchString(c.Name))
 }
 
 // matcher compares the rows of a file with those of a table.
@@ -85,12 +89,15 @@ func (f *File) plan(ctx context.Context, r *repo.Repository, o LoadOptions, t *T
 	if refusal != nil && mayAlign {
 		return f.planByPosition(ctx, r, o, t)
 	}
-	return refusal
+	if refusal != nil {
+		return refusal
+	}
+	return f.readChanged(ctx, r, o.Branch, t)
 }
 
 // matchRows begins t.Plan, and gives each row of the file its fate.
 func (f *File) matchRows(ctx context.Context, r *repo.Repository, o LoadOptions, t *Table) (m matcher, err error) {
-	p := &Plan{Sums: make([]decimal.Decimal, len(t.Columns)), fates: make([]Fate, 0, t.Rows)}
+	p := &Plan{Sums: make([]decimal.Decimal, len(t.Columns)), fates: make([]Fate, 0, t.Rows), differ: newDiffer(t)}
 	t.Plan, t.appends = p, o.Other == Append
 	m = &byKey{Table: t, other: o.Other, stored: map[uint64]uint64{}}
 	if t.Counted() {
@@ -102,6 +109,9 @@ func (f *File) matchRows(ctx context.Context, r *repo.Repository, o LoadOptions,
 	if err != nil {
 		return nil, err
 	}
+	if err := f.findLastCount(ctx, r, o.Branch, t); err != nil {
+		return nil, err
+	}
 	summed := make([]bool, len(t.Columns))
 	for i := range summed {
 		summed[i] = t.Summed(i)
@@ -111,9 +121,14 @@ func (f *File) matchRows(ctx context.Context, r *repo.Repository, o LoadOptions,
 		if p.fates = append(p.fates, fate); fate == Repeated && len(p.Repeated) < listedPlaces {
 			p.Repeated = append(p.Repeated, at)
 		}
+		n := len(p.fates) - 1
+		if fate == Inserted {
+			t.fillLacking(row, n)
+		}
+		p.differ.addFileRow(row, n, fate)
 		for i, v := range row {
-			if v == nil && t.Columns[i].NotNull && err == nil && fate != Skipped {
-				err = fault.New(fault.NotNullViolation, nextForUnfit, "%s: %s is empty, but the column is NOT NULL", t.place(at), t.Columns[i].Name)
+			if v == nil && t.Columns[i].NotNull && err == nil {
+				err = t.checkEmpty(&t.Columns[i], at, fate)
 			} else if summed[i] {
 				d, _ := sqlvalue.Exact(sqlvalue.Scaled(v, t.Columns[i].Scale)) // NULL adds 0
 				p.Sums[i] = p.Sums[i].Add(d)
@@ -127,20 +142,50 @@ func (f *File) matchRows(ctx context.Context, r *repo.Repository, o LoadOptions,
 	return m, err
 }
 
-// eachStored reads a table of the ledger in the order of its key, with NULL in the columns that it does not have yet.
+// checkEmpty refuses a row that has no value in a column that is NOT NULL, unless the stored value stays.
+func (t *Table) checkEmpty(c *Column, at int64, fate Fate) error {
+	switch {
+	case fate == Skipped, c.keeps && fate != Inserted:
+		return nil
+	case c.keeps:
+		return fault.New(fault.NotNullViolation, nextForUnfit, "%s is a new row, but the file lacks the column %s, which is NOT NULL", t.place(at), c.Name)
+	}
+	return fault.New(fault.NotNullViolation, nextForUnfit, "%s: %s is empty, but the column is NOT NULL", t.place(at), c.Name)
+}
+
+// eachStored reads a table of the ledger as the rows of the file are compared with it. Columns whose values stay are NULL, as in the file.
 func (f *File) eachStored(ctx context.Context, r *repo.Repository, branch string, t *Table, fn func(row []any)) error {
-	columns := slicesx.Map(t.Columns, func(c Column) string {
-		if c.added {
+	return f.readStored(ctx, r, branch, t, func(c *Column) string {
+		if c.keeps {
 			return "NULL"
 		}
-		if c.retyped && c.kind() == sqlvalue.Text {
-			return "CAST(" + aergosql.Name(c.Name) + " AS TEXT)"
-		} else if c.retyped {
-			return "CAST(nullif(CAST(" + aergosql.Name(c.Name) + " AS TEXT), '') AS " + c.Type + ")"
-		}
-		return aergosql.Name(c.Name)
-	})
-	rows, err := r.Query(ctx, branch, "SELECT "+strings.Join(columns, ", ")+" FROM "+aergosql.Name(f.Draft.Contract)+"."+aergosql.Name(t.Name)+" ORDER BY "+aergosql.Names(t.Key...))
+		return c.storedValue()
+	}, fn)
+}
+
+// storedValue returns the expression for the value that a stored row has in the column once the contract has changed.
+func (c *Column) storedValue() string {
+	name := aergosql.Name(c.Name)
+	switch {
+	case c.added:
+		return "NULL"
+	case c.retyped && c.kind() == sqlvalue.Text:
+		return "CAST(" + name + " AS TEXT)"
+	case c.retyped:
+		return "CAST(nullif(CAST(" + name + " AS TEXT), '') AS " + c.Type + ")"
+	}
+	return name
+}
+
+// path returns the name of a table in a query.
+func (f *File) path(t *Table) string {
+	return aergosql.Name(f.Draft.Contract) + "." + aergosql.Name(t.Name)
+}
+
+// readStored reads a table of the ledger in the order of its key. value gives the expression for each column.
+func (f *File) readStored(ctx context.Context, r *repo.Repository, branch string, t *Table, value func(*Column) string, fn func(row []any)) error {
+	values := slicesx.Map(t.Columns, func(c Column) string { return value(&c) })
+	rows, err := r.Query(ctx, branch, "SELECT "+strings.Join(values, ", ")+" FROM "+f.path(t)+" ORDER BY "+aergosql.Names(t.Key...))
 	if err != nil {
 		return err
 	}

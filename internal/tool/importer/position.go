@@ -55,10 +55,14 @@ func (f *File) planByPosition(ctx context.Context, r *repo.Repository, o LoadOpt
 		default:
 			plan.numbers[i] = number
 		}
+		if i < len(plan.differ.added) {
+			plan.differ.added[i].new[0] = number
+		}
 		if i < len(plan.Samples) {
 			plan.Samples[i][0] = number
 		}
 	}
+	plan.differ.added = slices.DeleteFunc(plan.differ.added, func(c rowChange) bool { return plan.fates[c.n] != Inserted })
 	if again > 0 {
 		f.Draft.note(t.Name, "gets %s again, because no key shows that equal rows are the same", aergosql.Plural(again, "row"))
 	}

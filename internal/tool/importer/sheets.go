@@ -31,8 +31,8 @@ type sheetSource struct {
 }
 
 func openSheets(path string, o *Options) (source, error) {
-	if len(o.Tables) > 1 {
-		return nil, fault.New(fault.InvalidArgument, "", "a CSV is one table: give --table once")
+	if err := o.checkForSheets(); err != nil {
+		return nil, err
 	}
 	file, err := os.Open(path)
 	if err != nil {
@@ -141,6 +141,9 @@ func (s *sheetSource) read(ctx context.Context, d *Draft, t *Table, sheet *table
 	}
 	if !stated && len(key) == 0 && kept == nil {
 		t.guessKey()
+	}
+	if t.keyless = stated && len(key) == 0 || t.meansNoKey(key); t.keyless {
+		return nil
 	}
 	return t.takeKey(key)
 }

@@ -2,6 +2,8 @@ package webimport
 
 import (
 	"context"
+	"maps"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/membudget"
@@ -21,6 +23,8 @@ type choices struct {
 	Types    map[string]map[string]string // by importer.Table.From, and then by column
 	Keys     map[string][]string          // by importer.Table.From
 	Message  string
+	// LikelyKeys gives each new table without an entry in Keys its likely key, about which the page asks.
+	LikelyKeys bool
 }
 
 var modes = map[string]importer.Other{
@@ -78,7 +82,7 @@ func (s *server) prepare(ctx context.Context, session *gateway.Session, u upload
 	if err != nil {
 		return nil, err
 	}
-	file, err := importer.Read(ctx, u.name, u.data, o)
+	file, err := read(ctx, u, o, in.LikelyKeys)
 	if err != nil {
 		return nil, err
 	}
@@ -86,6 +90,42 @@ func (s *server) prepare(ctx context.Context, session *gateway.Session, u upload
 		return file, err
 	}
 	return file, checkRights(session, in.Branch, file)
+}
+
+// read reads an upload. With likelyKeys, each new table has a Proposal for its key, and has the likely one unless the person has chosen.
+func read(ctx context.Context, u upload, o importer.Options, likelyKeys bool) (*importer.File, error) {
+	if !likelyKeys {
+		return importer.Read(ctx, u.name, u.data, o)
+	}
+	chosen := o.Keys
+	o.Keys = nil
+	guessed, err := importer.Read(ctx, u.name, u.data, o)
+	if err != nil {
+		return nil, err
+	}
+	if err := guessed.ProposeKeys(ctx); err != nil {
+		return nil, err
+	}
+
+	o.Keys = map[string][]string{}
+	for _, t := range guessed.Draft.Tables {
+		if t.Proposal != nil && !t.Proposal.IsGuessed() {
+			o.Keys[t.From] = strings.Fields(t.Proposal.Likely)
+		}
+	}
+	maps.Copy(o.Keys, chosen)
+	if len(o.Keys) == 0 {
+		return guessed, nil
+	}
+
+	file, err := importer.Read(ctx, u.name, u.data, o)
+	if err != nil {
+		return nil, err
+	}
+	for i, t := range file.Draft.Tables {
+		t.Proposal = guessed.Draft.Tables[i].Proposal
+	}
+	return file, nil
 }
 
 // checkRights tells a person early that the contract would refuse the rows. On an own branch they become proposals.

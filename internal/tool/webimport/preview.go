@@ -1,6 +1,7 @@
 package webimport
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/web/webui"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui/edit"
 	"github.com/aergo-git/aergo-git/internal/tool/importer"
 	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
@@ -22,6 +24,7 @@ type preview struct {
 	Contract string          `json:"contract,omitempty"`
 	Tables   []table         `json:"tables,omitempty"`
 	Notes    []string        `json:"notes,omitempty"`
+	Change   string          `json:"change,omitempty"` // the HTML of what changes in existing tables
 	Question *question       `json:"question,omitempty"`
 	Problem  *jsonview.Error `json:"problem,omitempty"`
 }
@@ -32,6 +35,13 @@ type table struct {
 	Exists  bool     `json:"exists"`
 	Effect  string   `json:"effect"`
 	Columns []column `json:"columns"`
+	// Candidates has the columns that could be the key of a new table, the best one first.
+	Candidates []candidate `json:"candidates,omitempty"`
+}
+
+type candidate struct {
+	Name     string   `json:"name"`
+	Examples []string `json:"examples"`
 }
 
 type column struct {
@@ -77,7 +87,41 @@ func (s *server) preview(ctx context.Context, session *gateway.Session, in choic
 		p.Contract, p.Notes = file.Draft.Contract, notes(file.Draft)
 		p.Tables = slicesx.Map(file.Draft.Tables, func(t *importer.Table) table { return tableOf(t, err == nil) })
 	}
-	return p, nil
+	if err != nil {
+		return p, nil
+	}
+	p.Change, err = changeHTML(ctx, session, in.Branch, file)
+	return p, err
+}
+
+// changeHTML renders what an import changes in existing tables, in the view that all changes have. It returns "" if all tables are new.
+func changeHTML(ctx context.Context, session *gateway.Session, branch string, file *importer.File) (string, error) {
+	d := file.Draft
+	if !slices.ContainsFunc(d.Tables, func(t *importer.Table) bool { return t.Exists }) {
+		return "", nil
+	}
+	schema, err := file.SchemaChanges()
+	if err != nil {
+		return "", err
+	}
+
+	change := webui.Change{Schema: jsonview.SchemaChanges(schema), Headers: map[[3]string]string{}}
+	var omitted int64
+	var effects []string
+	for _, t := range d.Tables {
+		rows, more := t.Diff(d.Contract)
+		change.Rows, omitted = append(change.Rows, jsonview.Rows(rows)...), omitted+more
+		effects = append(effects, t.Name+": "+effect(t)+".")
+		for _, c := range t.Columns {
+			if c.IsAdded() {
+				change.Headers[[3]string{d.Contract, t.Name, c.Name}] = cmp.Or(c.From, c.Name)
+			}
+		}
+	}
+	if omitted > 0 {
+		change.RowsNote = "These are the first changes of each kind. " + strings.Join(effects, " ")
+	}
+	return webui.ChangeHTML(ctx, session, branch, change)
 }
 
 // tableOf describes a table. Only a complete plan has its samples, sums and effect.
@@ -86,7 +130,13 @@ func tableOf(t *importer.Table, planned bool) table {
 	if planned {
 		shown.Effect = effect(t)
 	}
+	if t.Proposal != nil {
+		shown.Candidates = slicesx.Map(t.Proposal.Candidates, func(c importer.KeyCandidate) candidate { return candidate(c) })
+	}
 	for i, c := range t.Columns {
+		if !c.InFile() {
+			continue
+		}
 		col := column{Name: c.Name, From: c.From, Type: c.Described(), Key: slices.Contains(t.Key, c.Name), Counter: i == 0 && t.Counted()}
 		if planned {
 			col.Samples = slicesx.Map(t.Plan.Samples, func(row []any) string { return sample(row[i]) })

@@ -11,6 +11,8 @@ import (
 
 // controls pairs the importer's advice about flags with the same advice about the controls of pages/import.html.
 var controls = []string{
+	"add --primary-key COL --update", "mark it as the key, and choose “Update them”",
+	"add --primary-key COL", "mark a column as the key",
 	"add --update", "choose “Update them”",
 	"add --skip", "choose “Keep them”",
 	"add --append", "choose “Add all rows again”",
@@ -30,9 +32,17 @@ var controls = []string{
 	"Import some tables only, with --table.", "Import one sheet at a time.",
 }
 
-var typeAdvice = lazyregexp.New(`add --type (\w+)=TEXT`)
+var (
+	typeAdvice  = lazyregexp.New(`add --type (\w+)=TEXT`)
+	tableAdvice = lazyregexp.New(`add --as (\w+) --table (\w+)`)
+	sheetAdvice = lazyregexp.New(`add --as ([a-z]\w*)$`)
+	dropAdvice  = lazyregexp.New(`To remove the column: aergo sql '[^']*'\.`)
+)
 
 func adviceForPage(text string) string {
+	text = tableAdvice().ReplaceAllString(text, "choose $1.$2 under “Import into”")
+	text = sheetAdvice().ReplaceAllString(text, "enter $1 under “Contract”")
+	text = dropAdvice().ReplaceAllString(text, "To remove the column, open the settings of the table.")
 	return typeAdvice().ReplaceAllString(strings.NewReplacer(controls...).Replace(text), "choose the type “Text” for $1")
 }
 

@@ -3,10 +3,11 @@ import { element } from './sign.js'
 
 /**
  * @typedef {{ name: string, from: string, type: string, key: boolean, counter: boolean, samples?: string[], sum: string }} Column
- * @typedef {{ name: string, from: string, exists: boolean, effect: string, columns: Column[] }} Table
+ * @typedef {{ name: string, examples: string[] }} Candidate
+ * @typedef {{ name: string, from: string, exists: boolean, effect: string, columns: Column[], candidates?: Candidate[] }} Table
  * @typedef {{ flag: string, text: string, answers: { value: string, meaning: string }[] }} Question
  * @typedef {{ what: string, next?: string }} Problem
- * @typedef {{ contract?: string, tables?: Table[], notes?: string[], question?: Question, problem?: Problem }} Preview
+ * @typedef {{ contract?: string, tables?: Table[], notes?: string[], change?: string, question?: Question, problem?: Problem }} Preview
  * @typedef {{ types: Record<string, Record<string, string>>, keys: Record<string, string[]> }} ColumnChoices By the `from` of a table.
  */
 
@@ -38,9 +39,31 @@ export function tableCard (contract, table, choices) {
     element('div', { className: 'card-head' },
       element('h2', {}, `${contract}.${table.name} `, table.exists ? '' : element('span', { className: 'chip yes' }, 'new')),
       element('span', { className: 'sub' }, table.effect)),
+    table.candidates ? keyQuestion(table, table.candidates, choices) : '',
     element('div', { className: 'wide' }, element('table', {},
       element('thead', {}, element('tr', {}, ...headings, element('th', { className: 'number' }, 'Sum'))),
       element('tbody', {}, ...lines))))
+}
+
+/**
+ * Asks for the key of a new table. The server has chosen the likely answer.
+ * @param {Table} table
+ * @param {Candidate[]} candidates
+ * @param {ColumnChoices} choices
+ */
+function keyQuestion (table, candidates, { keys }) {
+  const present = table.columns.filter(column => column.key && !column.counter).map(column => column.name).join()
+  /** @type {(key: string[], label: string, hint: string) => HTMLElement} */
+  const answer = (key, label, hint) => {
+    const radio = element('input', { type: 'radio', name: `key.${table.name}`, id: `answer.${table.name}.${key.join()}`, checked: key.join() === present })
+    radio.addEventListener('change', () => { keys[table.from] = key })
+    return element('label', {}, radio, element('b', {}, label), element('span', { className: 'sub' }, hint))
+  }
+  const header = (/** @type {string} */ name) => table.columns.find(column => column.name === name)?.from || name
+  return element('fieldset', { className: 'key-question' },
+    element('legend', {}, 'Which column identifies a row? A later file updates the row that has the same key.'),
+    ...candidates.map(({ name, examples }) => answer([name], header(name), examples.join(', '))),
+    answer([], 'None', 'Number the rows, as for payments or other events'))
 }
 
 /**
@@ -65,7 +88,7 @@ function typeSelect (table, column, { types }) {
  */
 function keyBox (table, column, { keys }) {
   const box = element('input', {
-    type: 'checkbox', id: `key.${table.name}.${column.name}`, ariaLabel: `${column.name} is part of the key`, checked: column.key, disabled: table.exists || column.counter
+    type: 'checkbox', id: `key.${table.name}.${column.name}`, ariaLabel: `${column.name} is part of the key`, checked: column.key, disabled: column.counter
   })
   box.addEventListener('change', () => {
     column.key = box.checked

@@ -32,6 +32,7 @@ function choices () {
     upload,
     branch,
     ...columns,
+    likelyKeys: true,
     ...Object.fromEntries(['contract', 'table', 'mode', 'message'].map(name => [name, field(name).value.trim()])),
     format: Object.fromEntries(formatFields.filter(input => input.value).map(input => [input.name, input.value]))
   }
@@ -82,7 +83,7 @@ function reset () {
   upload = ''
   columns = noColumnChoices()
   for (const id of ['#done', '#file-name', '#destination', '#mode', '#confirm']) part(id).hidden = true
-  for (const id of ['#attention', '#preview']) part(id).replaceChildren()
+  for (const id of ['#attention', '#change', '#preview']) part(id).replaceChildren()
 }
 
 /** Asks for a preview of the present choices, and abandons an earlier request. */
@@ -104,6 +105,7 @@ function show (response) {
   showProgress('')
   part('#destination').hidden = false
   part('#attention').replaceChildren()
+  part('#change').innerHTML = preview.change ?? '' // the server has rendered it, and has escaped the values
   button.disabled = Boolean(question ?? problem)
   field('into').value = `${field('contract').value}.${field('table').value}`
   field('into').value ||= '' // no option has matched
@@ -116,7 +118,7 @@ function show (response) {
 /** @param {Preview} preview */
 function showTables ({ contract = '', tables = [], notes }) {
   const focused = document.activeElement?.id
-  part('#preview').replaceChildren(...tables.map(table => tableCard(contract, table, columns)), notes ? notesBox(notes) : '')
+  part('#preview').replaceChildren(notes ? notesBox(notes) : '', ...tables.map(table => tableCard(contract, table, columns)))
   if (focused) document.getElementById(focused)?.focus()
 
   const only = tables.length === 1 ? tables[0] : undefined
@@ -135,7 +137,7 @@ function showTables ({ contract = '', tables = [], notes }) {
 async function answer (flag, value) {
   field(flag).value = value
   await refresh()
-  part('#attention button, #preview select')?.focus()
+  part('#attention button, #preview :is(:checked[type=radio], select)')?.focus()
 }
 
 /** Fills in the names for the choice under "Import into". A new table gets the name of the file, with a number if that is taken. */
@@ -180,7 +182,7 @@ form.addEventListener('change', event => {
   if (name === 'sheet' && !field('into').value) field('table').value = ''
   if (['into', 'sheet', 'header-row', 'separator', 'encoding'].includes(name)) { // the columns may be others now
     columns = noColumnChoices()
-    part('#preview').replaceChildren()
+    for (const id of ['#change', '#preview']) part(id).replaceChildren()
   }
   refresh()
 })

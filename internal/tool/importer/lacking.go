@@ -1,0 +1,118 @@
+package importer
+
+import (
+	"context"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A file may lack columns of its table. The action load_T sets all columns that it lists, so the import sends the stored values of these
+// columns with each changed row. The block then records only the cells that differ, and a merge brings only these.
+
+// loadedNames returns the columns of a deployed table whose values the import sends, in their order. It leaves out the columns that neither
+// the file nor the load action has, such as one that ALTER TABLE has added.
+func (t *Table) loadedNames(d *Draft, table *sqlcontract.Table) (list []string) {
+	listed := t.deployed.actions[t.action("load")].Inserts(table.Name)
+	for _, name := range storedNames(table) {
+		isUnknown := listed != nil && !slices.Contains(listed, aergosql.Fold(name)) && !t.hasColumn(table, name)
+		switch {
+		case name == t.deployed.droppedCounter:
+		case name == t.hiddenKey: // the column that counts the rows comes first
+			list = slices.Insert(list, 0, name)
+		case isUnknown:
+			d.noteOnce(table.Name+"."+name, "is not in the file, so stored rows keep their values")
+		default:
+			list = append(list, name)
+		}
+	}
+	return list
+}
+
+// mayLack tells whether the import can do without a column of the deployed table, and decides what the column gets.
+func (t *Table) mayLack(d *Draft, c *Column, kept sqlcontract.Column, other Other) bool {
+	what := t.Name + "." + c.Name
+	addsColumn := slices.ContainsFunc(t.Columns, func(c Column) bool { return c.added })
+	isSparse := t.sheet != nil && t.sheet.Sparse() && !addsColumn
+	keepsValues := other == Update && !t.Counted() || other == Replace && !isSparse
+
+	switch {
+	case slices.Contains(t.Key, c.Name) && !isSparse:
+		return false
+	case isCounter(kept) && kept.Type == "INTEGER":
+		c.keeps, c.counts = true, true
+	case keepsValues:
+		c.keeps, c.fallback = true, kept.Default
+		d.noteOnce(what, "is not in the file, so stored rows keep their values")
+	case isSparse:
+		d.noteOnce(what, "no object has it, so it is NULL in the file's rows")
+	default:
+		return false
+	}
+	return true
+}
+
+// adviceForLacking returns the ways to import a file that lacks a column.
+func (t *Table) adviceForLacking(contract, column string) string {
+	if slices.Contains(t.Key, column) {
+		return "It belongs to the key, which tells the import which row is meant."
+	}
+	drop := "To remove the column: " + sqlCommand(contract, t.Name, "DROP COLUMN "+aergosql.Name(column)) + "."
+	if t.Counted() {
+		return "If a column identifies the rows, add --primary-key COL --update. " + drop
+	}
+	return "To leave that column as it is, add --update. " + drop
+}
+
+// keepsValues tells whether stored rows keep their values in a column that the file lacks.
+func (t *Table) keepsValues() bool {
+	return slices.ContainsFunc(t.Columns, func(c Column) bool { return c.keeps })
+}
+
+// sendsStoredValues tells whether the plan updates rows with some of the values that they have now.
+func (t *Table) sendsStoredValues() bool { return t.Plan != nil && len(t.Plan.kept) > 0 }
+
+// findLastCount sets Plan.lastCount, if a column has counted the rows before the table got its key.
+func (f *File) findLastCount(ctx context.Context, r *repo.Repository, branch string, t *Table) error {
+	i := slices.IndexFunc(t.Columns, func(c Column) bool { return c.counts })
+	if i < 0 {
+		return nil
+	}
+	rows, err := r.Query(ctx, branch, "SELECT max("+aergosql.Name(t.Columns[i].Name)+") FROM "+f.path(t))
+	if err != nil {
+		return err
+	}
+	defer rows.Close()
+	if rows.Next() {
+		t.Plan.lastCount, _ = rows.Values()[0].(int64) // an empty table gives NULL
+	}
+	return rows.Err()
+}
+
+// fillLacking gives the n-th row of the file its values in the columns that the file lacks.
+func (t *Table) fillLacking(row []any, n int) {
+	stored := t.Plan.kept[n]
+	for i := range t.Columns {
+		switch c := &t.Columns[i]; {
+		case !c.keeps:
+		case stored != nil:
+			row[i], stored = stored[0], stored[1:]
+		case c.counts:
+			row[i] = t.Plan.lastCount + int64(n) + 1
+		default:
+			row[i] = c.fallback
+		}
+	}
+}
+
+// keptValues returns the values of a stored row in the columns that the file lacks.
+func (t *Table) keptValues(stored []any) (values []any) {
+	for i := range t.Columns {
+		if t.Columns[i].keeps {
+			values = append(values, stored[i])
+		}
+	}
+	return values
+}
