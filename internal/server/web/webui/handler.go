@@ -18,6 +18,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fairshare"
 	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/headers"
 	"github.com/aergo-git/aergo-git/internal/server/auth/sso"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
@@ -74,6 +75,8 @@ type visit struct {
 	names map[string]bool           // see isName
 	units map[string]aergosql.Units // by contract; see Amount
 	bytes int                       // see chargeBytes
+
+	headers map[[2]string]headers.Table // by revision and table; see HeaderAt
 
 	memory membudget.Hold // for the values of the page, until the request ends
 

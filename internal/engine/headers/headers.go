@@ -1,0 +1,121 @@
+// Package headers reads and writes the comments in which a contract keeps the headers that its columns had in an imported file.
+//
+//	margin   INTEGER, -- "Margin %"
+//	margin_2 INTEGER, -- "Margin $" -- in 1/100
+//
+// Such a comment ends the line on which its column ends. It begins with the header in double quotes, with the escapes of Go, and only
+// another comment may follow. It is a part of its column for ALTER TABLE and for the merge of two sources, and the engine gives it no meaning.
+package headers
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
+)
+
+// Table has the headers of one table, by the names of its columns in small letters.
+type Table map[string]header
+
+type header struct {
+	text    string
+	renamed bool // ALTER TABLE has given the column another name since
+}
+
+// Shown returns what people call a column: its header, or its name if it has no header or was renamed.
+func (t Table) Shown(column string) string {
+	h := t[aergosql.Fold(column)]
+	if h.text == "" || h.renamed {
+		return column
+	}
+	return h.text
+}
+
+// Stored returns the header in the comment of a column, also if the column was renamed. It returns "" if there is none.
+func (t Table) Stored(column string) string { return t[aergosql.Fold(column)].text }
+
+// Comment returns the comment that keeps a header, with a blank before it.
+func Comment(header string) string { return " -- " + strconv.Quote(header) }
+
+var headerComment = lazyregexp.New(`^--\s*("(?:[^"\\]|\\.)*")\s*(--.*)?$`)
+
+// Of reads the headers of a table from the source of its contract.
+func Of(source, table string) Table {
+	headers := Table{}
+	ed, columns := columnsOf(source, table)
+	for _, d := range columns {
+		found := headerComment().FindStringSubmatch(commentAfter(ed, d))
+		if found == nil {
+			continue
+		}
+		text, err := strconv.Unquote(found[1])
+		if err != nil { // somebody has written another comment in quotes
+			continue
+		}
+		headers[aergosql.NameOf(ed.Val(d.From))] = header{text: text, renamed: isRenamed(ed, d)}
+	}
+	return headers
+}
+
+// Annotate returns a source in which comments follow some columns of a table that had none. comments has them by the names of the columns,
+// and each begins with a blank and two hyphens.
+func Annotate(source, table string, comments map[string]string) string {
+	ed, columns := columnsOf(source, table)
+	for _, d := range columns {
+		comment := comments[aergosql.NameOf(ed.Val(d.From))]
+		if comment == "" {
+			continue
+		}
+		last := lastToken(ed, d)
+		if end, hasComment := ed.LineEnd(last); end < 0 || hasComment {
+			comment += "\n"
+		}
+		ed.Append(last, comment)
+	}
+	return ed.Edited()
+}
+
+// columnsOf returns the definitions of a table's columns, and an editor that has their tokens.
+func columnsOf(source, table string) (ed *sqltext.Editor, columns []sqltext.Definition) {
+	ed = sqltext.NewPartialEditor("", source, func(s sqltext.Section) bool { return s.Kind == "table" && s.Name == aergosql.Fold(table) })
+	for _, d := range sqltext.Definitions(ed.Source, 0, len(ed.Tokens)) {
+		if !d.Constraint {
+			columns = append(columns, d)
+		}
+	}
+	return ed, columns
+}
+
+// lastToken returns the comma after a column if that is on the column's line, and otherwise the last token of the column.
+func lastToken(ed *sqltext.Editor, d sqltext.Definition) int {
+	if end, _ := ed.LineEnd(d.To - 1); end < 0 && ed.Op(d.To, ",") {
+		return d.To
+	}
+	return d.To - 1
+}
+
+// commentAfter returns what follows a column on its line, if no token does.
+func commentAfter(ed *sqltext.Editor, d sqltext.Definition) string {
+	last := lastToken(ed, d)
+	end, _ := ed.LineEnd(last)
+	if end < 0 {
+		return ""
+	}
+	return strings.TrimSpace(ed.Text[ed.Tokens[last].End:end])
+}
+
+// isRenamed reports whether a column is stored under an earlier name. A column that takes the name of a dropped one is stored under
+// that name with a number, and was not renamed.
+func isRenamed(ed *sqltext.Editor, d sqltext.Definition) bool {
+	for _, c := range sqltext.Clauses(ed.Source, d) {
+		if c.Kind != sqltext.StoredAs {
+			continue
+		}
+		name, stored := aergosql.NameOf(ed.Val(d.From)), aergosql.NameOf(ed.Val(c.From+2))
+		number, hasName := strings.CutPrefix(stored, name+"_")
+		return !hasName || strings.Trim(number, "0123456789") != ""
+	}
+	return false
+}
