@@ -28,6 +28,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/hook"
 	"github.com/aergo-git/aergo-git/internal/tool/contracttest"
+	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
 	"github.com/aergo-git/aergo-git/internal/tool/webimport"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -92,7 +93,8 @@ func Serve(ctx context.Context, r *repo.Repository, o Options) error {
 	s.Certificate, s.Key = cmp.Or(o.CertFile, s.Certificate), cmp.Or(o.KeyFile, s.Key)
 	config := daemon.Config{
 		Settings: settings, Log: cmp.Or(o.Log, slog.Default()), Version: "embedded", RunCommand: cli.RunInDaemon, Test: contracttest.Summary, Import: webimport.Mount,
-		Embedded: true,
+		ReadTyped: tablefile.ReadTyped,
+		Embedded:  true,
 		Announce: func(started daemon.Started) error {
 			if o.Ready != nil {
 				o.Ready(addressesOf(started))

@@ -21,6 +21,9 @@ type ExportOptions struct {
 	Database string   // only the tables of this contract or plain database (--contract)
 	Tables   []string // only these, each as TABLE or DATABASE.TABLE (--table)
 	At       string   // a revision: a branch, a tag or a block (--at); HEAD is the head of the DB's branch
+
+	// OriginalHeaders calls each column by the header that it had in an imported file (--original-headers). It is for CSV and xlsx only.
+	OriginalHeaders bool
 }
 
 // Exported says what an export has written. All of it is the state after one block.
@@ -145,7 +148,8 @@ func (o ExportOptions) job(ctx context.Context, db DB) (export.Job, Exported, er
 	if err != nil {
 		return export.Job{}, Exported{}, err
 	}
-	return export.Job{Repo: r, At: id.String(), Contracts: contracts, Only: o.Tables}, Exported{Block: id, Number: block.Number}, nil
+	job := export.Job{Repo: r, At: id.String(), Contracts: contracts, Only: o.Tables, OriginalHeaders: o.OriginalHeaders}
+	return job, Exported{Block: id, Number: block.Number}, nil
 }
 
 // contractsAt returns the contract with a name, or all contracts if the name is empty.

@@ -26,6 +26,7 @@ func exportCommand(a *app) *cmdline.Command {
 			&ucli.StringFlag{Name: "at", Usage: "export the state at revision `REV`"},
 			&ucli.StringFlag{Name: "contract", Usage: "export only the tables of contract `N`"},
 			&ucli.StringSliceFlag{Name: "table", Usage: "export only table `T`; may be repeated"},
+			&ucli.BoolFlag{Name: "original-headers", Usage: "in CSV and xlsx, call the columns by the headers of the imported file"},
 		},
 		Action: a.action(runExport), ShowsWaiting: true,
 		Rights: func(c *ucli.Context) forward.Rights {
@@ -35,7 +36,8 @@ func exportCommand(a *app) *cmdline.Command {
 indexes, views and triggers, and .sql is a script for PostgreSQL. A .csv or .jsonl file has one table.
 A new folder DIR receives one CSV file per table.
 
-CSV is raw: a spreadsheet may run a text such as =1+1 as a formula. For a spreadsheet, export .xlsx.`,
+CSV is raw: a spreadsheet may run a text such as =1+1 as a formula. For a spreadsheet, export .xlsx.
+To bring an edited export back, run aergo import with --update or --replace.`,
 	}
 }
 
@@ -53,7 +55,7 @@ func runExport(a *app, c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	o := tables.ExportOptions{Database: c.String("contract"), Tables: c.StringSlice("table"), At: c.String("at")}
+	o := tables.ExportOptions{Database: c.String("contract"), Tables: c.StringSlice("table"), At: c.String("at"), OriginalHeaders: c.Bool("original-headers")}
 	if o.Database != "" {
 		if _, err := a.contract(r, o.At, o.Database); err != nil { // its error suggests a similar name
 			return err

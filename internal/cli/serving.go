@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/internal/tool/contracttest"
+	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
 	"github.com/aergo-git/aergo-git/internal/tool/webimport"
 )
 
@@ -27,7 +28,10 @@ func (a *app) daemonConfig(set daemon.Settings) daemon.Config {
 	if a.JSON {
 		log = slog.New(slog.NewJSONHandler(a.Err, nil))
 	}
-	return daemon.Config{Settings: set, Log: log, Version: thisVersion().Version, Build: build(), RunCommand: RunInDaemon, Test: contracttest.Summary, Import: webimport.Mount}
+	return daemon.Config{
+		Settings: set, Log: log, Version: thisVersion().Version, Build: build(), RunCommand: RunInDaemon, Test: contracttest.Summary,
+		Import: webimport.Mount, ReadTyped: tablefile.ReadTyped,
+	}
 }
 
 // serveLedger serves the repository in dir until an interrupt. doing begins the first line of the output.

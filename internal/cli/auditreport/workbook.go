@@ -14,7 +14,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
-	"github.com/aergo-git/aergo-git/internal/tool/export"
+	"github.com/aergo-git/aergo-git/internal/server/output/xlsx"
 )
 
 // continued is the first cell of a row that has the rest of the long texts above it.
@@ -242,7 +242,7 @@ func (w *workbook) cell(v any) excelize.Cell {
 		v, kind = x.Format(time.DateTime), sqlvalue.Timestamp
 	}
 	_, marked := v.(mark)
-	value, format := export.CellOf(v, kind)
+	value, format := xlsx.CellOf(v, kind)
 	return w.styled(value, style{format: format, mark: marked})
 }
 

@@ -8,6 +8,7 @@
 package headers
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 
@@ -33,7 +34,8 @@ func (t Table) Shown(column string) string {
 	return h.text
 }
 
-// Stored returns the header in the comment of a column, also if the column was renamed. It returns "" if there is none.
+// Stored returns the header in the comment of a column, also if the column was renamed. For a renamed column without a comment, that is
+// its first name. Otherwise it returns "".
 func (t Table) Stored(column string) string { return t[aergosql.Fold(column)].text }
 
 // Comment returns the comment that keeps a header, with a blank before it.
@@ -46,17 +48,24 @@ func Of(source, table string) Table {
 	headers := Table{}
 	ed, columns := columnsOf(source, table)
 	for _, d := range columns {
-		found := headerComment().FindStringSubmatch(commentAfter(ed, d))
-		if found == nil {
-			continue
-		}
-		text, err := strconv.Unquote(found[1])
-		if err != nil { // somebody has written another comment in quotes
-			continue
-		}
-		headers[aergosql.NameOf(ed.Val(d.From))] = header{text: text, renamed: isRenamed(ed, d)}
+		name := aergosql.NameOf(ed.Val(d.From))
+		former := formerName(ed, d)
+		headers[name] = header{text: cmp.Or(headerIn(commentAfter(ed, d)), former), renamed: former != ""}
 	}
 	return headers
+}
+
+// headerIn returns the header with which a comment begins, or "".
+func headerIn(comment string) string {
+	found := headerComment().FindStringSubmatch(comment)
+	if found == nil {
+		return ""
+	}
+	text, err := strconv.Unquote(found[1])
+	if err != nil { // somebody has written another comment in quotes
+		return ""
+	}
+	return text
 }
 
 // Annotate returns a source in which comments follow some columns of a table that had none. comments has them by the names of the columns,
@@ -106,16 +115,18 @@ func commentAfter(ed *sqltext.Editor, d sqltext.Definition) string {
 	return strings.TrimSpace(ed.Text[ed.Tokens[last].End:end])
 }
 
-// isRenamed reports whether a column is stored under an earlier name. A column that takes the name of a dropped one is stored under
+// formerName returns the first name of a column that was renamed, or "". A column that takes the name of a dropped one is stored under
 // that name with a number, and was not renamed.
-func isRenamed(ed *sqltext.Editor, d sqltext.Definition) bool {
+func formerName(ed *sqltext.Editor, d sqltext.Definition) string {
 	for _, c := range sqltext.Clauses(ed.Source, d) {
 		if c.Kind != sqltext.StoredAs {
 			continue
 		}
 		name, stored := aergosql.NameOf(ed.Val(d.From)), aergosql.NameOf(ed.Val(c.From+2))
 		number, hasName := strings.CutPrefix(stored, name+"_")
-		return !hasName || strings.Trim(number, "0123456789") != ""
+		if !hasName || strings.Trim(number, "0123456789") != "" {
+			return stored
+		}
 	}
-	return false
+	return ""
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/host/tenant"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui"
+	"github.com/aergo-git/aergo-git/internal/server/web/webui/rowedit"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
@@ -36,6 +37,8 @@ type Config struct {
 	Test mergerequest.Tester
 	// Import serves the page on which people import tables.
 	Import webui.Importer
+	// ReadTyped reads the numbers and dates that people type into the grid.
+	ReadTyped rowedit.Reader
 	// Announce is called when the ports are open, and again after each restart. An error ends the server.
 	Announce func(Started) error
 }

@@ -30,6 +30,7 @@ func (s *server) routes(copies *sync.Server, pages webui.Options, follows *Follo
 	}
 	s.pages = webui.New(webui.Options{
 		Gateway: g, Greeted: copies.Greeted, Server: server, Clone: s.address, Login: pages.Login, Host: pages.Host, Test: s.Test, Import: s.Import,
+		ReadTyped: s.ReadTyped,
 		Copies: func(l *ledger.Ledger, who func(objectstore.Account) string) ([]jsonview.Copy, error) {
 			return CompareReplicas(l, follows, copies, who)
 		},

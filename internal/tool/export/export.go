@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/headers"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -62,6 +63,8 @@ type Job struct {
 	Contracts []*sqlcontract.Contract
 	Only      []string // TABLE or CONTRACT.TABLE; empty: all
 	Format    Format
+	// OriginalHeaders calls the columns by the headers that they had in an imported file.
+	OriginalHeaders bool
 
 	// Create makes the file of the export, or the file of this name in its folder. Make lets a function make the file at a path.
 	Create func(name string) (io.WriteCloser, error)
@@ -96,7 +99,8 @@ func (e *exporter) note(format string, args ...any) {
 type table struct {
 	*sqlcontract.Table
 	contract *sqlcontract.Contract
-	scales   []int // by column: the decimals that a unit comment gives an INTEGER
+	scales   []int         // by column: the decimals that a unit comment gives an INTEGER
+	headers  headers.Table // empty without Job.OriginalHeaders
 }
 
 func (t table) fullName() string { return t.contract.Name + "." + t.Name }
@@ -133,6 +137,9 @@ func Run(ctx context.Context, j Job) (Result, error) {
 
 // choose returns the tables of the job, if the format can hold them.
 func (e *exporter) choose() (tables []table, err error) {
+	if e.OriginalHeaders && e.Format != Folder && e.Format != CSV && e.Format != Workbook {
+		return nil, fault.New(fault.InvalidArgument, "Leave --original-headers out, or export .xlsx or .csv.", "only CSV and xlsx have headers; in this format, programs know a column by its name")
+	}
 	for _, c := range e.Contracts {
 		if c.Plain() != nil && (e.Format == SQLite || e.Format == PostgreSQL) {
 			return nil, fault.New(fault.UnsupportedDatabase, "For a SQLite file: aergo checkout "+c.Name+" FILE. To export a contract, add --contract NAME.",
@@ -140,7 +147,11 @@ func (e *exporter) choose() (tables []table, err error) {
 		}
 		units := aergosql.UnitsOf(c.Source)
 		for _, t := range c.Tables {
-			tables = append(tables, table{t, c, slicesx.Map(t.Columns, func(c sqlcontract.Column) int { return units.Scale(t.Name, c.Name) })})
+			chosen := table{Table: t, contract: c, scales: slicesx.Map(t.Columns, func(c sqlcontract.Column) int { return units.Scale(t.Name, c.Name) })}
+			if e.OriginalHeaders {
+				chosen.headers = headers.Of(c.Source, t.Name)
+			}
+			tables = append(tables, chosen)
 		}
 	}
 	all := "The tables: " + strings.Join(slicesx.Map(tables, table.fullName), ", ")

@@ -10,13 +10,19 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 )
 
-// csv writes the values raw, for programs: a text that begins like a formula is not escaped.
+// csv writes the values raw, for programs: a text that begins like a formula is not escaped. An original header is, because it is for people.
 func (e *exporter) csv(out *bufio.Writer, t table) error {
 	write := func(row []any) error {
 		_, err := out.Write(jsonview.AppendCSV(out.AvailableBuffer(), row))
 		return err
 	}
-	if err := write(slicesx.Map(t.columnNames(), func(name string) any { return name })); err != nil {
+	header := slicesx.Map(t.columnNames(), func(name string) any {
+		if shown := t.headers.Shown(name); shown != name {
+			return jsonview.EscapeFormula(shown)
+		}
+		return name
+	})
+	if err := write(header); err != nil {
 		return err
 	}
 	return e.rows(t, write)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
@@ -133,7 +132,7 @@ func (c *Change) write(r *repo.Repository, o LoadOptions, d *Draft, active *sqlc
 			continue
 		}
 		before := c.Source
-		if c.Source, err = t.withActions(t.withUnits(c.Source), actions, active, o.Other == Replace); err != nil {
+		if c.Source, err = t.withActions(t.withComments(c.Source), actions, active, o.Other == Replace); err != nil {
 			return err
 		}
 		if c.Source != before {
@@ -147,19 +146,4 @@ func (c *Change) write(r *repo.Repository, o LoadOptions, d *Draft, active *sqlc
 		c.Source = importactions.Share(c.Source)
 	}
 	return nil
-}
-
-// withUnits writes the unit comments of the columns that were added.
-func (t *Table) withUnits(source string) string {
-	for _, col := range t.Columns {
-		declared := aergosql.Name(col.Name) + " INTEGER"
-		for at := 0; col.added && col.Scale > 0 && strings.Contains(source[at:], declared); {
-			at += strings.Index(source[at:], declared) + len(declared)
-			if with := source[:at] + " -- " + aergosql.Unit(col.Scale) + "\n" + source[at:]; aergosql.UnitsOf(with).Scale(t.Name, col.Name) == col.Scale {
-				source = with
-				break
-			}
-		}
-	}
-	return source
 }

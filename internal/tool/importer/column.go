@@ -19,6 +19,8 @@ type Column struct {
 	Scale   int    // a stored INTEGER counts units of 10^-Scale
 	NotNull bool
 
+	header string // of a sheet's column, as the contract keeps it
+
 	computed bool // a generated column of a database
 	filled   bool // an empty field of a CSV becomes '', since the deployed contract takes no NULL
 	scaled   int  // the INTEGERs of a database count units of 10^-scaled already, as those of an export do
@@ -189,6 +191,8 @@ type columnStats struct {
 	has   [blob + 1]bool   // by kind
 	first [blob + 1]string // of each kind
 
+	hasApostrophe bool // some text begins with one
+
 	// Of the numbers:
 	before, after int  // most digits before and after the point
 	uneven        bool // the fractions differ in length
@@ -201,6 +205,7 @@ func (s *columnStats) add(v cell) {
 	if !s.has[v.kind] {
 		s.has[v.kind], s.first[v.kind] = true, v.text
 	}
+	s.hasApostrophe = s.hasApostrophe || strings.HasPrefix(v.text, "'")
 	if v.kind != whole && v.kind != fraction {
 		return
 	}

@@ -65,6 +65,8 @@ type Table struct {
 	line      string           // what the file calls a row: line or row
 	rowid     string           // the column of a database that has the number of a row
 
+	restored map[int64][]restoredCell // by the place of their row; see restoreAltered
+
 	// While the rows are read:
 	keys      keySet
 	guessed   string // the column that looked like the key
@@ -243,11 +245,7 @@ func (c *Column) check() string {
 // comment gives the comment beside a column: its name in the file, if the draft changed it, and the
 // unit of a scaled column, which a later import reads.
 func (c *Column) comment() string {
-	comment := ""
-	plain := strings.NewReplacer(" ", "_", "-", "_").Replace(strings.ToLower(c.From))
-	if c.field != numberOfRow && plain != strings.TrimRight(c.Name, "_") {
-		comment = fmt.Sprintf(" -- %q", short(c.From))
-	}
+	comment := c.headerComment()
 	if c.unfilled {
 		comment += unfilledComment
 	}

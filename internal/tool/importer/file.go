@@ -38,6 +38,7 @@ type Options struct {
 	tablefile.Format
 
 	unfilled map[string]bool // TABLE.COLUMN, see findUnfilled
+	query    rowQuery        // of the branch; set with unfilled
 	verbatim bool            // see tablefile.Options
 }
 
@@ -221,6 +222,7 @@ func (f *File) rows(ctx context.Context, t *Table, fn func(at int64, row []any) 
 		if err := ctx.Err(); err != nil {
 			return err
 		}
+		t.restore(at, stored)
 		return fn(at, stored)
 	})
 }

@@ -36,7 +36,7 @@ func (o *Options) Target(ctx context.Context, r *repo.Repository, branch, path s
 
 // findUnfilled finds the columns that are TEXT only because no file has had a value for them. The draft has marked these.
 func (o *Options) findUnfilled(ctx context.Context, r *repo.Repository, branch string) error {
-	o.unfilled = map[string]bool{}
+	o.unfilled, o.query = map[string]bool{}, queryOn(ctx, r, branch)
 	for _, marked := range unfilledColumn().FindAllStringSubmatch(sourceOf(o.Deployed), -1) {
 		for _, t := range o.Deployed.Tables {
 			if c := columnNamed(t, marked[1]); c == nil || c.Type != "TEXT" {

@@ -22,24 +22,38 @@ var (
 // digits becomes kind plus its position. Each name has at most 40 characters, so that names of actions can contain it.
 func rename(kind string, from ...string) []string {
 	var list []string
-	for i, name := range from {
-		name = strings.Trim(noName().ReplaceAllString(strings.ToLower(unidecode.Unidecode(name)), "_"), "_")
-		if name == "" {
-			name = fmt.Sprintf("%s_%d", kind, i+1)
-		}
-		if reserved().MatchString(name) {
-			name = kind[:1] + "_" + name
-		}
-		plain := strings.TrimRight(name[:min(len(name), 40)], "_")
-		if name = plain; name == "rowid" || name == "oid" {
-			name += "_"
-		}
+	for i, text := range from {
+		base := baseName(kind, text, i)
+		name := numberedName(base, 1)
 		for n := 2; slices.Contains(list, name); n++ {
-			name = fmt.Sprintf("%s_%d", plain, n)
+			name = numberedName(base, n)
 		}
 		list = append(list, name)
 	}
 	return list
+}
+
+// baseName returns the name for a text at a position, from 0, before numberedName makes it distinct.
+func baseName(kind, text string, position int) string {
+	name := strings.Trim(noName().ReplaceAllString(strings.ToLower(unidecode.Unidecode(text)), "_"), "_")
+	if name == "" {
+		name = fmt.Sprintf("%s_%d", kind, position+1)
+	}
+	if reserved().MatchString(name) {
+		name = kind[:1] + "_" + name
+	}
+	return strings.TrimRight(name[:min(len(name), 40)], "_")
+}
+
+// numberedName returns the name of the n-th thing with a base name, from 1.
+func numberedName(base string, n int) string {
+	switch {
+	case n > 1:
+		return fmt.Sprintf("%s_%d", base, n)
+	case base == "rowid", base == "oid":
+		return base + "_"
+	}
+	return base
 }
 
 // short makes a text of the file fit a message or a comment.

@@ -96,10 +96,17 @@ func (f *File) matchRows(ctx context.Context, r *repo.Repository, o LoadOptions,
 	if t.Counted() {
 		m, err = matchByValues(r, o, t)
 	}
+	altered := t.searchAlterations()
 	if err == nil && t.Exists {
-		err = f.eachStored(ctx, r, o.Branch, t, m.addStored)
+		err = f.eachStored(ctx, r, o.Branch, t, func(row []any) {
+			m.addStored(row)
+			altered.addStored(row)
+		})
 	}
 	if err != nil {
+		return nil, err
+	}
+	if err := f.restoreAltered(ctx, altered); err != nil {
 		return nil, err
 	}
 	summed := make([]bool, len(t.Columns))

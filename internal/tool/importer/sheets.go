@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -106,8 +105,7 @@ func (s *sheetSource) target(single bool, names ...string) *sqlcontract.Table {
 // optionsFor returns the options for a file of a deployed table, which may be nil.
 func (s *sheetSource) optionsFor(kept *sqlcontract.Table) (o tablefile.Options, err error) {
 	if o = (tablefile.Options{Format: s.Format, Verbatim: s.verbatim, Progress: s.Progress}); kept != nil {
-		known := slicesx.Set(slicesx.Map(kept.Columns, func(c sqlcontract.Column) string { return plainName(c.Name) }))
-		o.Expects = func(name string) bool { return known[plainName(name)] }
+		o.Expects, o.Stored = s.expects(kept), s.evidence(kept)
 		o.Earlier, err = rememberedFormat(s.Deployed.Source, kept.Name)
 	}
 	return o, err
@@ -156,11 +154,12 @@ func (s *sheetSource) columns(d *Draft, t *Table, kept *sqlcontract.Table) error
 			header = list[len(list)-len(header):]
 		}
 	}
-	for i, name := range s.columnNames(header, kept) {
+	for i, name := range s.columnNames(d, t, header, kept) {
 		if bad := badText(header[i]); bad != "" {
 			return fault.New(fault.ImportRefused, "", "the name of column %d of %s %s", i+1, t.From, bad)
 		}
 		c, deployed, want := Column{From: strings.TrimSpace(header[i]), Name: name, Type: "TEXT", field: i}, columnNamed(kept, name), sqlvalue.Type{}
+		c.header = keptHeader(c.From, d.Dialect)
 		unused := c.From == "" && t.sheet.Empty(i) && deployed == nil && !t.sheet.Headless
 		draftsAll := s.verbatim && kept == nil
 		if unused && !draftsAll {
@@ -180,22 +179,6 @@ func (s *sheetSource) columns(d *Draft, t *Table, kept *sqlcontract.Table) error
 		return fault.New(fault.ImportRefused, "", "%s is empty", t.From)
 	}
 	return nil
-}
-
-// columnNames returns the names for a header. "Amount ($)" and "Amount (%)" become amount and amount_2 by their order, so in a later file
-// the comments of the contract say which is which.
-func (s *sheetSource) columnNames(header []string, kept *sqlcontract.Table) []string {
-	list := rename("column", header...)
-	for i := 0; kept != nil && i < len(header); i++ {
-		from := strings.TrimSpace(header[i])
-		before, after, found := strings.Cut(s.Deployed.Source, fmt.Sprintf(" -- %q", short(from)))
-		if words := strings.Fields(before[strings.LastIndex(before, "\n")+1:]); found && len(words) > 0 && !strings.Contains(after, fmt.Sprintf(" -- %q", short(from))) {
-			if j := slices.Index(list, aergosql.NameOf(words[0])); j >= 0 && strings.TrimSpace(header[j]) != from && plainName(header[j]) == plainName(from) {
-				list[i], list[j] = list[j], list[i]
-			}
-		}
-	}
-	return list
 }
 
 // retypes tells whether a deployed column gets another type: the stated one or, if earlier files left it empty, that of its first values.

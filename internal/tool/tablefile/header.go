@@ -118,6 +118,9 @@ func (t *Table) locate(lines []sampled) (first int, named bool, err error) {
 	if o.HeaderRow != 0 {
 		return 0, o.HeaderRow > 0, nil
 	}
+	if t.namesKnownColumns(lines[0]) {
+		return 0, true, nil
+	}
 	first, most := afterTitles(lines), 0
 	for i := 0; o.Expects != nil && i < len(lines); i++ {
 		known := len(slices.DeleteFunc(slices.Clone(lines[i].fields), func(f Field) bool { return f.Blank() || !o.Expects(f.Text) }))

@@ -235,6 +235,9 @@ func (t *Table) decimalMark(column int, want Want) (byte, error) {
 	if mark := cmp.Or(t.options.DecimalMark, s.provenMark()); mark != 0 || !s.ambiguous.found() {
 		return cmp.Or(mark, '.'), nil
 	}
+	if isStored, err := t.hasStoredPoints(column); isStored || err != nil {
+		return '.', err
+	}
 	a, as := readings(s.ambiguous.text, false)
 	written := a.digits[strings.IndexAny(a.digits, marks)]
 	var evidence []byte

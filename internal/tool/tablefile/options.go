@@ -34,6 +34,8 @@ type Options struct {
 	Verbatim bool
 	// Expects tells whether the caller knows a column of this name, which helps to find the header. It may be nil.
 	Expects func(name string) bool
+	// Stored is the table that gets the rows. It may be nil.
+	Stored Stored
 	// Progress gets the number of rows that were read. It may be nil.
 	Progress func(rows int64)
 }

@@ -129,7 +129,7 @@ func (t *Table) examine(r record, last bool) (err error) {
 	}
 	why := aboveHeader
 	if r.line >= t.first {
-		if why, err = t.whyNoRow(r, last); err != nil {
+		if why, err = t.whyNoStoredRow(r, last); err != nil {
 			return err
 		}
 	}

@@ -2,6 +2,7 @@ package jsonview
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 )
@@ -23,14 +24,31 @@ func Download(raw bool) func(row []any) string {
 	return func(row []any) string { return CSV(escapeFormulas(row)) }
 }
 
-// escapeFormulas puts an apostrophe before each text that looks like a formula, because a formula that one writer has stored could leak
-// the other cells of every reader. Numbers stay unchanged.
+// escapeFormulas applies EscapeFormula to the texts of a row. Numbers stay unchanged.
 func escapeFormulas(row []any) []any {
 	row = slices.Clone(row)
 	for i, cell := range row {
-		if text, ok := cell.(string); ok && formulaStart().MatchString(text) && !harmless().MatchString(text) {
-			row[i] = "'" + text
+		if text, ok := cell.(string); ok {
+			row[i] = EscapeFormula(text)
 		}
 	}
 	return row
+}
+
+// EscapeFormula puts an apostrophe before a text that looks like a formula, because a formula that one writer has stored could leak
+// the other cells of every reader.
+func EscapeFormula(text string) string {
+	if formulaStart().MatchString(text) && !harmless().MatchString(text) {
+		return "'" + text
+	}
+	return text
+}
+
+// UnescapeFormula returns the other text for which EscapeFormula gives this one, or the text itself if there is none. The caller must
+// know that the text was escaped, because one that begins with an apostrophe is written as it is.
+func UnescapeFormula(text string) string {
+	if rest, ok := strings.CutPrefix(text, "'"); ok && EscapeFormula(rest) == text {
+		return rest
+	}
+	return text
 }

@@ -15,14 +15,22 @@ import (
 
 // csvLine returns the function that formats a line of the CSV download, as the URL parameters ask.
 func (v *visit) csvLine() (func([]any) string, error) {
-	if v.Number() > 1 {
-		return nil, fault.New(fault.InvalidArgument, "Leave out the parameter page.", "a CSV download has all rows, so it has no page %d", v.Number())
+	if err := v.checkNoPage("a CSV download"); err != nil {
+		return nil, err
 	}
 	raw, err := strconv.ParseBool(cmp.Or(v.Asked("raw"), "0"))
 	if err != nil {
 		return nil, fault.New(fault.InvalidArgument, "Write raw=1 to get the texts unchanged.", "the parameter raw is 0 or 1, not %q", v.Asked("raw"))
 	}
 	return jsonview.Download(raw), nil
+}
+
+// checkNoPage refuses an address that asks for a later page of a download.
+func (v *visit) checkNoPage(download string) error {
+	if v.Number() > 1 {
+		return fault.New(fault.InvalidArgument, "Leave out the parameter page.", "%s has all rows, so it has no page %d", download, v.Number())
+	}
+	return nil
 }
 
 // queryCSV formats all rows of a query. The download is complete before it is sent, so that an error gets its HTTP status.

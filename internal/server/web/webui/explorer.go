@@ -110,7 +110,7 @@ func (e *explorer) tables() (list []browse.Selection, err error) {
 
 // emptyTable returns the Table into which the rows of a selection are read.
 func emptyTable(s browse.Selection) Table {
-	return Table{Table: s.Name(), Key: s.Table.KeyNames(), name: s.Table.Name, units: s.Units}
+	return Table{Table: s.Name(), Key: s.Table.KeyNames(), name: s.Table.Name, units: s.Units, headers: s.Headers()}
 }
 
 // rows reads at most limit of the selected rows, after the first offset.

@@ -25,6 +25,7 @@ type sheet struct {
 
 type sheetColumn struct {
 	Name     string `json:"name"`
+	Header   string `json:"header"`
 	Type     string `json:"type"`
 	Kind     string `json:"kind"`               // the type without its size
 	NullText string `json:"nullText,omitempty"` // see Table.NullText
@@ -56,7 +57,7 @@ func (t *tableView) Sheet() (string, error) {
 			return "", err
 		}
 		column := sheetColumn{
-			Name: c.Name, Type: c.Type, Kind: sqlvalue.Of(c.Type).Kind.String(), NullText: t.NullText(i),
+			Name: c.Name, Header: t.Header(c.Name), Type: c.Type, Kind: sqlvalue.Of(c.Type).Kind.String(), NullText: t.NullText(i),
 			Key: slices.Contains(t.Key, c.Name), NotNull: c.NotNull, ReadOnly: rowedit.ReadOnly(c),
 		}
 		if s.Units.Scale(s.Table.Name, name) > 0 {

@@ -25,6 +25,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui/edit"
+	"github.com/aergo-git/aergo-git/internal/server/web/webui/rowedit"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui/signing"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -50,6 +51,8 @@ type Options struct {
 	Test mergerequest.Tester
 	// Import serves the import page; nil: there is none.
 	Import Importer
+	// ReadTyped reads the numbers and dates that people type into the grid.
+	ReadTyped rowedit.Reader
 	// Copies compares this replica with those to which the server has a connection. who names an account.
 	Copies func(l *ledger.Ledger, who func(objectstore.Account) string) ([]jsonview.Copy, error)
 }
@@ -67,12 +70,11 @@ type visit struct {
 	began          time.Time           // see timingQuantum
 	Place          string              // address of the ledger, without a slash at its end
 	Path           string              // of the page, below Place and without format
-	format         string              // .json, .csv, .proof or empty
+	format         string              // .json, .csv, .xlsx, .proof or empty
 	Account        objectstore.Account // of the visitor; empty: anonymous
 	Address        string              // for aergo clone
 	ByLink         bool                // the session is that of a link of aergo serve --open
 	Options
-	names map[string]bool           // see isName
 	units map[string]aergosql.Units // by contract; see Amount
 	bytes int                       // see chargeBytes
 
@@ -95,6 +97,8 @@ type page struct {
 	proof   func(by crypto.Signer) ([]byte, error) // what .proof gives
 	to      string                                 // redirect target
 	policy  string                                 // a Content-Security-Policy that replaces the default
+
+	workbook []byte // what .xlsx gives
 }
 
 // pages are by their path in a ledger.
@@ -167,7 +171,7 @@ func New(o Options) *Pages {
 	mux.HandleFunc("GET /-/open/{token}/{place...}", p.open)
 	mux.HandleFunc("POST /-/session", p.beginSession)
 	mux.HandleFunc("POST /-/logout/{place...}", p.endSession)
-	changes := edit.Changes()
+	changes := edit.Changes(p.ReadTyped)
 	if p.Import != nil {
 		changes["import"] = p.Import(mux, p.Gateway)
 	}
@@ -268,7 +272,7 @@ func (p *Pages) visit(ctx context.Context, s *gateway.Session, place, rest strin
 	}
 	v.reader = string(v.Account) + rules.String()
 	v.Path, err = url.PathUnescape(rest)
-	if v.format = path.Ext(v.Path); v.format != ".json" && v.format != ".csv" && v.format != ".proof" {
+	if v.format = path.Ext(v.Path); v.format != ".json" && v.format != ".csv" && v.format != ".proof" && !asksForWorkbook(v.Path) {
 		v.format = ""
 	}
 	if v.Path = strings.TrimSuffix(v.Path, v.format); v.Path == "" || v.Path == "/index" {

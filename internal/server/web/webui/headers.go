@@ -13,6 +13,9 @@ func (v *visit) Header(table, column string) (string, error) {
 	return v.HeaderAt(v.At(), table, column)
 }
 
+// Header returns what people call a column of the table.
+func (t Table) Header(column string) string { return t.headers.Shown(column) }
+
 // HeaderAt is Header for another revision, such as the source of a comparison.
 func (v *visit) HeaderAt(revision, table, column string) (string, error) {
 	key := [2]string{revision, table}

@@ -33,6 +33,9 @@ const (
 	// produce gigabytes.
 	maxPageBytes = 32 << 20
 
+	// workbookCellBytes is about how much XML a cell of a workbook needs beside its value. It counts towards maxPageBytes.
+	workbookCellBytes = 32
+
 	// maxText is how many bytes of a text file a page shows.
 	maxText = 64 << 10
 

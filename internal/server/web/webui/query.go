@@ -3,6 +3,7 @@ package webui
 import (
 	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/headers"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -21,6 +22,7 @@ type Table struct {
 	csv      string         // in place of Rows, for the download of a query
 	name     string         // of the table, without its contract
 	units    aergosql.Units // of the contract
+	headers  headers.Table
 
 	hidden map[string]sqlcontract.Column // see hiddenColumns
 }

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
+	"mime"
 	"net/http"
 	"net/url"
 	"path"
@@ -47,6 +48,10 @@ func (v *visit) write(w http.ResponseWriter, p page, err error) {
 		kind = "text/csv; charset=utf-8; header=present"
 		lines, err = v.csvOf(p.list)
 		text.WriteString(lines)
+	case v.format == ".xlsx":
+		kind = workbookType
+		w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": path.Base(v.Path) + v.format}))
+		text.Write(p.workbook)
 	case v.format == ".proof" && p.proof != nil:
 		var data []byte
 		kind = "application/octet-stream"
@@ -147,7 +152,7 @@ func (p *Pages) refuse(w http.ResponseWriter, r *http.Request, client gateway.Cl
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Cache-Control", "no-store")
 	status := http.StatusNotFound
-	if ext := path.Ext(r.URL.Path); ext == ".csv" || ext == ".json" { // spreadsheets send a token only after this
+	if ext := path.Ext(r.URL.Path); ext == ".csv" || ext == ".json" || ext == ".xlsx" { // spreadsheets send a token only after this
 		w.Header().Set("WWW-Authenticate", `Basic realm="aergo-git", charset="UTF-8"`)
 		status = http.StatusUnauthorized
 	}

@@ -35,6 +35,10 @@ func tablePage(v *visit) (page, error) {
 	if err != nil {
 		return page{}, err
 	}
+	if v.format == ".xlsx" {
+		file, err := e.workbookOf(s)
+		return page{workbook: file}, err
+	}
 	if v.format == ".csv" {
 		sql, args, err := s.SQL()
 		if err != nil {
@@ -112,6 +116,12 @@ func (t *tableView) LastPage() int { return max(1, int((t.Matching+tableLines-1)
 
 // Signs lists the comparisons of a filter.
 func (t *tableView) Signs() []string { return browse.Signs() }
+
+// Describe words a filter with the header of its column.
+func (t *tableView) Describe(f browse.Filter) string {
+	f.Column = t.Selection.Headers().Shown(f.Column)
+	return f.String()
+}
 
 // ToggleFilter returns the address of the view without a filter that it has, or with one that it lacks.
 func (t *tableView) ToggleFilter(f browse.Filter) string {

@@ -138,7 +138,7 @@ func (v *visit) With(pairs ...any) string {
 // As returns the address of the page's data in a format.
 func (v *visit) As(format string) string {
 	u := url.URL{Path: v.Place + v.Path + format, RawQuery: v.r.URL.RawQuery}
-	if q := v.r.URL.Query(); format == ".csv" && q.Has("page") { // a download has all pages
+	if q := v.r.URL.Query(); (format == ".csv" || format == ".xlsx") && q.Has("page") { // a download has all pages
 		q.Del("page")
 		u.RawQuery = q.Encode()
 	}
@@ -167,7 +167,8 @@ func (v *visit) Signer(account, person string) string {
 	return v.Who(person) + " for " + v.Who(account)
 }
 
-// Cell returns a value of a column for people: an account as its name, a time as a time, a large number with commas.
+// Cell returns a value of a column for people: an account as its name, and a time as a time. A number has no commas between
+// its thousands, because it may be a year or a postcode, and because 1,250 is a fraction in many countries.
 func (v *visit) Cell(column string, value any) string {
 	if t, ok := jsonview.TimeIn(column, value); ok {
 		return t.Local().Format(minute)
@@ -178,10 +179,6 @@ func (v *visit) Cell(column string, value any) string {
 	case string:
 		if strings.HasPrefix(x, "ag1") {
 			return v.Who(x)
-		}
-	case int64:
-		if (x >= 1000 || x <= -1000) && !v.isName(column) {
-			return thousands(x)
 		}
 	}
 	return sqlvalue.CellText(value)
@@ -196,27 +193,6 @@ func (v *visit) Show(column string, value any) any {
 	}
 	u := url.URL{Path: "/-/files" + v.Place + "/", RawQuery: url.Values{"file": {text}}.Encode()}
 	return template.HTML(fmt.Sprintf(`<a href="%s">%s %s bytes</a>`, template.HTMLEscapeString(u.String()), f.Type, thousands(f.Size))) //nolint:gosec // all parts are escaped or plain
-}
-
-// isName tells whether the numbers in a column are identifiers, such as order numbers or years, and not quantities.
-func (v *visit) isName(column string) bool {
-	if v.names == nil {
-		v.names = map[string]bool{}
-		all, _ := v.contracts() // without contracts, there are no such columns
-		for _, c := range all {
-			for _, t := range c.ABI.Tables {
-				for _, name := range t.Key {
-					v.names[name] = true
-				}
-				for _, r := range t.References {
-					for _, name := range r.Columns {
-						v.names[name] = true
-					}
-				}
-			}
-		}
-	}
-	return v.names[column] || strings.HasSuffix(column, "year") || strings.HasSuffix(column, "date") || strings.HasSuffix(column, "_id")
 }
 
 func thousands(n int64) string {

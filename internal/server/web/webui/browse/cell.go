@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -34,7 +33,7 @@ func (s Selection) Parse(c sqlcontract.Column, text *string) (any, error) {
 	switch kind := sqlvalue.Of(c.Type).Kind; {
 	case kind == sqlvalue.Any:
 		return value, nil
-	case kind == sqlvalue.Integer && (isText || strings.Contains(*text, ",")): // 1,250 is a fraction in many countries
+	case kind == sqlvalue.Integer && isText:
 		return nil, fmt.Errorf("%q is not a whole number of 64 bits, such as 1250", *text)
 	case kind == sqlvalue.Blob && isText:
 		return nil, errors.New("bytes are written as 0x and pairs of hexadecimal digits")

@@ -155,7 +155,7 @@ func untypedValue(text string) any {
 
 var groupedInteger = lazyregexp.New(`^-?[1-9][0-9]{0,2}(,[0-9]{3})+$`)
 
-// ungrouped removes the commas with which pages show large integers.
+// ungrouped removes the commas between the thousands of an integer.
 func ungrouped(text string) string {
 	if groupedInteger().MatchString(text) {
 		return strings.ReplaceAll(text, ",", "")

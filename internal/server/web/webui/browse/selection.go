@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/headers"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -29,6 +30,9 @@ func All(c *sqlcontract.Contract, t *sqlcontract.Table) Selection {
 
 // Name returns contract.table.
 func (s Selection) Name() string { return s.Contract.Name + "." + s.Table.Name }
+
+// Headers returns the headers that the table's columns had in an imported file.
+func (s Selection) Headers() headers.Table { return headers.Of(s.Contract.Source, s.Table.Name) }
 
 // Narrowed tells whether the selection has a filter or a search.
 func (s Selection) Narrowed() bool { return len(s.Filters) > 0 || s.Search != "" }

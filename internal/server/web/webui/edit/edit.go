@@ -12,18 +12,19 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
+	"github.com/aergo-git/aergo-git/internal/server/web/webui/rowedit"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui/signing"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// Changes returns all changes, by the names that pages use.
-func Changes() map[string]signing.Planner {
+// Changes returns all changes, by the names that pages use. read is for the cells of the grid.
+func Changes(read rowedit.Reader) map[string]signing.Planner {
 	return map[string]signing.Planner{
 		"create-branch":         signing.Typed(createBranch),
 		"delete-branch":         signing.Typed(deleteBranch),
 		"enable-merge-requests": signing.Typed(enableMergeRequests),
 		"update-team":           signing.Typed(updateTeam),
-		"save-rows":             signing.Typed(saveRows),
+		"save-rows":             rowSaver(read),
 		"merge":                 signing.Typed(askForMerge),
 		"rebase":                signing.Typed(rebaseBranch),
 		"approve":               signing.Typed(approveMerge),

@@ -17,6 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/web/webui/signing"
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
+	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -67,7 +68,7 @@ func newOffice(t *testing.T) office {
 		Failed: func(path string, err error) { t.Errorf("%s: %v", path, err) },
 	})
 	mux := http.NewServeMux()
-	(&signing.Server{Restricted: []string{"save-rows"}, Gateway: g, Changes: Changes()}).Mount(mux)
+	(&signing.Server{Restricted: []string{"save-rows"}, Gateway: g, Changes: Changes(tablefile.ReadTyped)}).Mount(mux)
 	server := httptest.NewServer(mux)
 	t.Cleanup(server.Close)
 	o.url = server.URL

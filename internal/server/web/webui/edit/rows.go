@@ -47,7 +47,13 @@ func CheckRows(view *repo.Repository, account objectstore.Account, branch, contr
 	return nil
 }
 
-func saveRows(ctx context.Context, s *gateway.Session, in rowsInput) (signing.Change, error) {
+func rowSaver(read rowedit.Reader) signing.Planner {
+	return signing.Typed(func(ctx context.Context, s *gateway.Session, in rowsInput) (signing.Change, error) {
+		return saveRows(ctx, s, in, read)
+	})
+}
+
+func saveRows(ctx context.Context, s *gateway.Session, in rowsInput, read rowedit.Reader) (signing.Change, error) {
 	if err := CheckRows(s.View, s.Account, in.Branch, in.Contract); err != nil {
 		return signing.Change{}, err
 	}
@@ -59,13 +65,13 @@ func saveRows(ctx context.Context, s *gateway.Session, in rowsInput) (signing.Ch
 	if table == nil {
 		return signing.Change{}, ledger.NoTable(contract, in.Table)
 	}
-	editor := rowedit.Editor{Selection: browse.All(contract, table), View: s.View, Branch: in.Branch, Account: s.Account}
+	editor := rowedit.Editor{Selection: browse.All(contract, table), View: s.View, Branch: in.Branch, Account: s.Account, Read: read}
 	plan, err := editor.Plan(ctx, in.Edits)
 	if err != nil {
 		return signing.Change{}, err
 	}
 	summary := signing.Summary{Title: "Save changes to " + editor.Name(), Fields: []signing.Field{{"Branch", in.Branch}, {"Message", in.Message}}}
-	for _, edit := range in.Edits {
+	for _, edit := range plan.Edits {
 		summary.Fields = append(summary.Fields, describeEdit(table, edit))
 	}
 	run := func(ctx context.Context, key crypto.Signer) (signing.Result, error) {

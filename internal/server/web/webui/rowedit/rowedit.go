@@ -34,6 +34,7 @@ type Editor struct {
 	View    *repo.Repository // as Account may read it
 	Branch  string
 	Account objectstore.Account
+	Read    Reader
 }
 
 // ReadOnly tells whether the values of a column cannot be typed.
@@ -41,6 +42,8 @@ func ReadOnly(c sqlcontract.Column) bool { return c.Generated || c.Type == sqlco
 
 // Plan has edits whose values fit their types, and whose cells nobody else has changed so far.
 type Plan struct {
+	Edits []Edit // with their numbers and dates as they were read
+
 	editor     Editor
 	statements []statement
 }
@@ -50,8 +53,12 @@ func (e Editor) Plan(ctx context.Context, edits []Edit) (Plan, error) {
 	if len(edits) > MaxEdits {
 		return Plan{}, fault.New(fault.InvalidArgument, "Import a file instead.", "at most %d rows can be saved at once", MaxEdits)
 	}
+	edits, refused, err := e.readNotations(ctx, edits)
+	if err != nil {
+		return Plan{}, err
+	}
+
 	var statements []statement
-	var refused Refusals
 	for i, edit := range edits {
 		s, err := e.translate(ctx, i, edit)
 		if list, ok := errors.AsType[Refusals](err); ok {
@@ -66,7 +73,7 @@ func (e Editor) Plan(ctx context.Context, edits []Edit) (Plan, error) {
 		return Plan{}, refused
 	}
 	slices.SortStableFunc(statements, func(a, b statement) int { return cmp.Compare(a.kind, b.kind) })
-	return Plan{e, statements}, nil
+	return Plan{edits, e, statements}, nil
 }
 
 // Call tries the edits against the contract, and returns the call that makes them, or [Refusals]. It uses up generated keys, but stores no rows.

@@ -2,7 +2,7 @@
 
 /**
  * @typedef {string | null | undefined} Value Undefined leaves a cell of a new row to its default.
- * @typedef {{ name: string, type: string, kind: string, nullText?: string, key: boolean, notNull: boolean, readOnly: boolean }} Column
+ * @typedef {{ name: string, header: string, type: string, kind: string, nullText?: string, key: boolean, notNull: boolean, readOnly: boolean }} Column
  * @typedef {{ branch: string, contract: string, table: string, appendOnly: boolean, maxEdits: number, columns: Column[], rows: Value[][] }} Sheet
  * @typedef {{ edit: number, column: string, text: string, stale: boolean, current: string | null }} Refusal
  * @typedef {{ old?: Value[], values: Value[], deleted?: boolean, refusals?: string[] }} Row A new row has no old values. All lists are by column.
@@ -44,7 +44,7 @@ export class Draft {
    */
   whyLocked (row, x) {
     const column = this.sheet.columns[x]
-    if (column.readOnly) return `The column ${column.name} cannot be edited here.`
+    if (column.readOnly) return `The column ${column.header} cannot be edited here.`
     if (column.nullText && column.notNull && row.old?.[x] === null) return 'Read rules hide this cell from you.'
     if (row.deleted) return 'Revert a deleted row before you edit it.'
     return row.old && this.sheet.appendOnly ? 'This table only takes new rows.' : ''

@@ -15,7 +15,7 @@ Tabulator.registerModule(Object.values(modules))
 const isNumeric = column => ['INTEGER', 'DECIMAL', 'REAL'].includes(column.kind)
 
 /** @param {Column} column */
-const typeOf = column => column.type.toLowerCase() + (column.key ? ', key' : '')
+const detailsOf = column => (column.header === column.name ? '' : column.name + ': ') + column.type.toLowerCase() + (column.key ? ', key' : '')
 
 /**
  * Estimates the pixels that a column needs. Long texts are cut, but numbers never.
@@ -28,7 +28,7 @@ function widthOf ({ sheet, rows }, x) {
   const share = Math.max(26, innerWidth / sheet.columns.length / 8)
   const characters = isNumeric(column) ? longest : Math.min(Math.max(longest, 15), share)
   const refusal = rows.some(row => row.refusals?.[x]) ? 26 : 0
-  return Math.ceil(24 + 8 * Math.max(7, characters, refusal, column.name.length, 0.8 * typeOf(column).length))
+  return Math.ceil(24 + 8 * Math.max(7, characters, refusal, Math.min(column.header.length, 40), 0.8 * detailsOf(column).length))
 }
 
 /** @param {CellComponent} cell */
@@ -161,7 +161,7 @@ export class GridView {
     return {
       field: String(x),
       title: '', // Tabulator takes a title for HTML
-      titleFormatter: () => element('span', {}, column.name, element('small', {}, typeOf(column))),
+      titleFormatter: () => element('span', { title: column.header }, column.header, element('small', {}, detailsOf(column))),
       cssClass: isNumeric(column) ? 'number' : undefined,
       headerHozAlign: isNumeric(column) ? 'right' : 'left',
       width: widthOf(this.draft, x),
@@ -209,10 +209,10 @@ export class GridView {
       close()
       if (changed && complete) this.onEdit({ top: y, bottom: y, left: x, right: x }, value)
     }
-    field.ariaLabel = column.name
+    field.ariaLabel = column.header
     field.oninput = () => { changed = true }
     field.onblur = ({ relatedTarget }) => {
-      if (!field.validity.valid) this.onProblem(new Error(`The date in ${column.name} was incomplete, so the cell keeps its value.`))
+      if (!field.validity.valid) this.onProblem(new Error(`The date in ${column.header} was incomplete, so the cell keeps its value.`))
       finish()
       if (relatedTarget instanceof HTMLElement && !this.host.contains(relatedTarget)) relatedTarget.focus() // Tabulator has taken it back
     }
