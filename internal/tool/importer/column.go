@@ -191,7 +191,7 @@ type columnStats struct {
 	has   [blob + 1]bool   // by kind
 	first [blob + 1]string // of each kind
 
-	hasApostrophe bool // some text begins with one
+	fileSigns
 
 	// Of the numbers:
 	before, after int  // most digits before and after the point
@@ -205,7 +205,7 @@ func (s *columnStats) add(v cell) {
 	if !s.has[v.kind] {
 		s.has[v.kind], s.first[v.kind] = true, v.text
 	}
-	s.hasApostrophe = s.hasApostrophe || strings.HasPrefix(v.text, "'")
+	s.fileSigns.add(v.text)
 	if v.kind != whole && v.kind != fraction {
 		return
 	}

@@ -190,7 +190,8 @@ func (m *headerMatch) mayTake(column, field string) bool {
 		return true
 	}
 	return !slices.ContainsFunc(m.table.Columns, func(other sqlcontract.Column) bool {
-		return other.Name != column && plainName(m.stored.Shown(other.Name)) == plainName(header)
+		isNumbered := other.Name == numberedName(column, 2) && m.stored.Stored(other.Name) == "" // release 1.1 kept no header of an added column
+		return isNumbered || other.Name != column && plainName(m.stored.Shown(other.Name)) == plainName(header)
 	})
 }
 

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
@@ -251,6 +252,8 @@ func (c *Column) cellOf(f tablefile.Field) cell {
 			}
 		}
 		return v
+	case c.notation.Kind == sqlvalue.JSON: // no JSON begins with an apostrophe
+		return cell{text, jsonview.UnescapeFormula(f.Text)}
 	case c.notation.Kind == sqlvalue.Blob && (strings.HasPrefix(f.Text, "0x") || strings.HasPrefix(f.Text, `\x`)):
 		if data, err := hex.DecodeString(f.Text[2:]); err == nil {
 			return cell{blob, string(data)}

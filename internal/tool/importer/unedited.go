@@ -4,65 +4,104 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/output/xlsx"
 )
 
-// Some texts change on their way out and back although nobody edits them. A cell alone does not show that: '=x is the download of both =x
+// Some values change on their way out and back although nobody edits them. A cell alone does not show that: '=x is the download of both =x
 // and '=x. So the file is compared with the stored rows, and an alteration is undone if the file shows it throughout.
 
-// An alteration is what a download or a spreadsheet program does to all texts of some kind.
+// An alteration is what a download or a spreadsheet program does to all values of some kind.
 type alteration int
 
 const (
-	escapedFormula alteration = iota // the CSV of a page has '=x for =x
-	droppedEmptyText
-	changedLineEnds
-	alterations // their number
+	escapedFormula  alteration = iota // the CSV of a page has '=x for =x
+	droppedText                       // the empty text, or \N without its quotes, has become NULL
+	changedLineEnds                   // CR LF has become LF
+	shortenedNumber                   // a CSV has 7 for 007, or 15 digits for more
+	alterations                       // their number
 )
 
-// lineEnds writes line ends as spreadsheet programs do.
-var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
+// fileSigns says what some cell of a file has. The first reading collects it for each column.
+type fileSigns struct {
+	escape        bool // a text such as '=x
+	fragileNumber bool
+}
 
-// zeroPadded matches a number that loses its first digits when a spreadsheet program opens a CSV.
-var zeroPadded = lazyregexp.New(`^0\d+$`)
+func (s *fileSigns) add(text string) {
+	s.escape = s.escape || jsonview.UnescapeFormula(text) != text
+	s.fragileNumber = s.fragileNumber || isFragileNumber(text)
+}
+
+// isFragileNumber reports whether a spreadsheet that opens a CSV takes digits from a field: leading zeros, or those after the fifteenth.
+func isFragileNumber(text string) bool {
+	if len(text) > 1 && text[0] == '0' && digits(text) {
+		return true
+	}
+	if len(text) <= xlsx.ExactDigits {
+		return false
+	}
+	before, after := split(strings.TrimPrefix(text, "-"))
+	return digits(before) && digits(after) && len(strings.Trim(before+after, "0")) > xlsx.ExactDigits
+}
+
+// spreadsheetNumber returns the number that a spreadsheet keeps of a value, or "" if that is no number.
+func spreadsheetNumber(value any) string {
+	number, err := strconv.ParseFloat(sqlvalue.CellText(value), 64)
+	if err != nil {
+		return ""
+	}
+	return strconv.FormatFloat(number, 'g', xlsx.ExactDigits, 64)
+}
+
+var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
 // A restoredCell is the value that a cell had before an alteration.
 type restoredCell struct {
 	at     int64
 	column int
-	text   string
+	value  any
 }
 
-// An alterationSearch compares a file with the stored rows that a download or a spreadsheet program would alter.
+// A fragileRow is a stored row that a download or a spreadsheet program would alter.
+type fragileRow struct {
+	key, values uint64         // hashes: of the key as it is stored, and unalteredHash of the row
+	cells       []restoredCell // that would be altered
+}
+
+// An alterationSearch compares a file with the stored rows.
 type alterationSearch struct {
 	*Table
-	texts  []int              // the file's columns of type TEXT
-	stored map[uint64][][]any // by identity; a row that the file has is taken out
+	columns []int                   // those of the file that can be altered
+	numbers bool                    // the file is a CSV without a fragile number, so a spreadsheet may have saved it
+	stored  map[uint64][]fragileRow // by identity; a row that the file has is taken out
 
 	found   [alterations][]restoredCell
 	spared  [alterations]int // cells that the alteration would have changed, and has not
 	escapes int              // cells that are escaped, and whose stored text would be
 
-	padded       []map[string]string // by column: stored texts such as 007, by what a spreadsheet makes of them
-	unpadded     []string            // by column: the first of these that the file has without its zeros
-	keepsPadding bool                // the file has such a text
+	// A shortened key is not restored, because 7 may be a new row beside 007.
+	fragileKeys  map[string]string // parts of stored keys, by spreadsheetNumber
+	shortenedKey string            // the first of these whose number the file has
 }
 
 func (t *Table) searchAlterations() *alterationSearch {
-	s := &alterationSearch{Table: t, stored: map[uint64][][]any{}, padded: make([]map[string]string, len(t.Columns)), unpadded: make([]string, len(t.Columns))}
+	s := &alterationSearch{Table: t, stored: map[uint64][]fragileRow{}, fragileKeys: map[string]string{}}
 	if t.sheet == nil || t.sheet.Sparse() { // only CSV and workbooks pass through spreadsheets
 		return s
 	}
+	s.numbers = t.sheet.Unit == "line" && !slices.ContainsFunc(t.Columns, func(c Column) bool { return c.seen.fragileNumber })
 	for i := range t.Columns {
-		if c := &t.Columns[i]; c.field >= 0 && c.kind() == sqlvalue.Text {
-			s.texts = append(s.texts, i)
-			s.padded[i] = map[string]string{}
+		c := &t.Columns[i]
+		isNumeric := c.Type == "INTEGER" && c.Scale == 0 || c.kind() == sqlvalue.Decimal || c.kind() == sqlvalue.Real
+		if c.field >= 0 && (c.kind() == sqlvalue.Text || s.numbers && isNumeric) {
+			s.columns = append(s.columns, i)
 		}
 	}
 	return s
@@ -70,27 +109,36 @@ func (t *Table) searchAlterations() *alterationSearch {
 
 // addStored looks at the next row of the table.
 func (s *alterationSearch) addStored(row []any) {
-	isAtRisk := false
-	for _, i := range s.texts {
-		text, ok := row[i].(string)
-		if !ok {
-			continue
-		}
-		isAtRisk = isAtRisk || text == "" || strings.Contains(text, "\r") || mayBeEscaped(text)
-		if strings.HasPrefix(text, "0") && zeroPadded().MatchString(text) {
-			s.padded[i][strings.TrimLeft(text[:len(text)-1], "0")+text[len(text)-1:]] = text
+	var cells []restoredCell
+	for _, i := range s.columns {
+		text, isText := row[i].(string)
+		switch {
+		case isText && isFragileText(text):
+			cells = append(cells, restoredCell{column: i, value: text})
+		case !s.numbers || !isFragileNumber(sqlvalue.CellText(row[i])):
+		case s.isInKey(i):
+			s.fragileKeys[spreadsheetNumber(row[i])] = sqlvalue.CellText(row[i])
+		default:
+			cells = append(cells, restoredCell{column: i, value: row[i]})
 		}
 	}
-	if isAtRisk {
+	if cells != nil {
 		id := s.identity(row)
-		s.stored[id] = append(s.stored[id], slices.Clone(row))
+		s.stored[id] = append(s.stored[id], fragileRow{key: hash(s.keyOf(row)), values: unalteredHash(row), cells: cells})
 	}
 }
 
-// mayBeEscaped reports whether a download puts an apostrophe before a text, or whether the text looks as if it had.
-func mayBeEscaped(text string) bool {
-	return jsonview.EscapeFormula(text) != text || jsonview.UnescapeFormula(text) != text
+func (s *alterationSearch) isInKey(column int) bool {
+	return slices.Contains(s.Key, s.Columns[column].Name)
 }
+
+// isFragileText reports whether some alteration changes a text, or whether it looks as if it had been escaped.
+func isFragileText(text string) bool {
+	return needsQuotes(text) || strings.Contains(text, "\r") || jsonview.EscapeFormula(text) != text || jsonview.UnescapeFormula(text) != text
+}
+
+// needsQuotes reports whether a value is a text that a CSV has only in quotes, because it is NULL without them.
+func needsQuotes(value any) bool { return value == "" || value == `\N` }
 
 // identity returns the hash by which a row of the file finds its stored row: that of its key or, without one, of all its values.
 func (s *alterationSearch) identity(row []any) uint64 {
@@ -106,92 +154,105 @@ func (s *alterationSearch) identity(row []any) uint64 {
 	return unalteredHash(known)
 }
 
-// unalteredHash returns a hash of values that no alteration changes.
+// unalteredHash returns a hash of values that the alterations of texts do not change.
 func unalteredHash(values []any) uint64 {
 	return hash(slicesx.Map(values, func(v any) any {
 		text, isText := v.(string)
 		switch {
 		case !isText:
 			return v
-		case text == "":
+		case needsQuotes(text):
 			return nil
 		}
 		return lineEnds.Replace(jsonview.UnescapeFormula(text))
 	}))
 }
 
-// take returns the stored row that a row of the file stands for, or nil. The keys =x and '=x have one identity, so the other
+// take returns the fragile cells of the stored row that a row of the file stands for. The keys =x and '=x have one identity, so the other
 // values choose among several.
-func (s *alterationSearch) take(row []any) []any {
+func (s *alterationSearch) take(row []any) []restoredCell {
 	id := s.identity(row)
 	candidates := s.stored[id]
 	if len(candidates) == 0 {
 		return nil
 	}
-	best := slices.IndexFunc(candidates, func(stored []any) bool { return s.Counted() || unalteredHash(stored) == unalteredHash(row) })
-	if best < 0 {
-		best = slices.IndexFunc(candidates, func(stored []any) bool { return hash(s.keyOf(stored)) == hash(s.keyOf(row)) })
+
+	best := 0
+	if len(candidates) > 1 && !s.Counted() {
+		key, values := hash(s.keyOf(row)), unalteredHash(row)
+		fit := func(r fragileRow) (n int) {
+			if r.values == values {
+				n += 2
+			}
+			if r.key == key {
+				n++
+			}
+			return n
+		}
+		for i := range candidates {
+			if fit(candidates[i]) > fit(candidates[best]) {
+				best = i
+			}
+		}
 	}
-	best = max(best, 0)
-	stored := candidates[best]
-	s.stored[id] = slices.Delete(candidates, best, best+1)
-	return stored
+	candidates[0], candidates[best] = candidates[best], candidates[0]
+	s.stored[id] = candidates[1:]
+	return candidates[0].cells
 }
 
 // addRow looks at the next row of the file.
 func (s *alterationSearch) addRow(at int64, row []any) {
-	stored := s.take(row)
-	for _, i := range s.texts {
-		var was any
-		if stored != nil {
-			was = stored[i]
-		}
-		s.compare(restoredCell{at: at, column: i}, row[i], was)
-
-		text, _ := row[i].(string)
-		s.keepsPadding = s.keepsPadding || strings.HasPrefix(text, "0") && zeroPadded().MatchString(text)
-		if s.unpadded[i] == "" {
-			s.unpadded[i] = s.padded[i][text]
+	fragile := s.take(row)
+	for _, i := range s.columns {
+		was := slicesx.Find(fragile, func(c restoredCell) bool { return c.column == i }).value
+		s.compare(restoredCell{at: at, column: i, value: was}, row[i])
+		if len(s.fragileKeys) > 0 && s.shortenedKey == "" && s.isInKey(i) {
+			s.shortenedKey = s.fragileKeys[spreadsheetNumber(row[i])]
 		}
 	}
 }
 
-// compare looks at a cell of the file. was is its stored value, or nil.
-func (s *alterationSearch) compare(cell restoredCell, is, was any) {
-	find := func(a alteration, text string) {
-		cell.text = text
-		s.found[a] = append(s.found[a], cell)
-	}
-	if is == nil {
-		if was == "" && !s.Counted() { // byValues takes them for equal anyway
-			find(droppedEmptyText, "")
+// compare looks at a value of the file. The value of stored is nil unless the table has a fragile one there.
+func (s *alterationSearch) compare(stored restoredCell, value any) {
+	if value == nil {
+		isEqualAnyway := stored.value == "" && s.Counted() // see byValues.sum
+		if needsQuotes(stored.value) && !isEqualAnyway {
+			s.found[droppedText] = append(s.found[droppedText], stored)
 		}
 		return
 	}
-
-	text, _ := is.(string)
-	old, _ := was.(string)
-	if text == "" && !s.Columns[cell.column].filled {
-		s.spared[droppedEmptyText]++
+	if stored.value != nil && isFragileNumber(sqlvalue.CellText(stored.value)) && spreadsheetNumber(value) == spreadsheetNumber(stored.value) {
+		s.found[shortenedNumber] = append(s.found[shortenedNumber], stored)
 	}
-	if strings.Contains(text, "\r") {
+	if text, isText := value.(string); isText {
+		s.compareText(stored, text)
+	}
+}
+
+func (s *alterationSearch) compareText(stored restoredCell, text string) {
+	if text == "" && !s.Columns[stored.column].filled {
+		s.spared[droppedText]++
+	}
+	if strings.Contains(text, "\r\n") {
 		s.spared[changedLineEnds]++
 	}
 
+	old, _ := stored.value.(string)
 	bare := jsonview.UnescapeFormula(text)
 	wouldBeEscaped := jsonview.EscapeFormula(old) != old
 	switch {
 	case bare != text && jsonview.UnescapeFormula(old) == old: // a stored apostrophe belongs to its text
-		find(escapedFormula, bare)
+		s.found[escapedFormula] = append(s.found[escapedFormula], restoredCell{stored.at, stored.column, bare})
 		if wouldBeEscaped {
 			s.escapes++
+			text = bare
 		}
 	case wouldBeEscaped && text == old:
 		s.spared[escapedFormula]++
 	}
 
-	if lost := lineEnds.Replace(old); lost != old && (text == lost || bare == lost) {
-		find(changedLineEnds, old)
+	if text != old && strings.Contains(old, "\r") && lineEnds.Replace(text) == lineEnds.Replace(old) {
+		s.found[changedLineEnds] = append(s.found[changedLineEnds], stored)
 	}
 }
 
@@ -206,8 +267,8 @@ func (s *alterationSearch) shows(a alteration) bool {
 // restoreAltered reads the file after the stored rows were added to the search, and sets the cells that later readings restore.
 func (f *File) restoreAltered(ctx context.Context, s *alterationSearch) error {
 	s.restored = nil
-	isSuspect := func(i int) bool { return s.Columns[i].seen.hasApostrophe || len(s.padded[i]) > 0 }
-	if len(s.stored) == 0 && !slices.ContainsFunc(s.texts, isSuspect) {
+	hasEscape := slices.ContainsFunc(s.columns, func(i int) bool { return s.Columns[i].seen.escape })
+	if len(s.stored) == 0 && len(s.fragileKeys) == 0 && !hasEscape {
 		return nil
 	}
 	err := f.rows(ctx, s.Table, func(at int64, row []any) error {
@@ -227,8 +288,8 @@ func (f *File) restoreAltered(ctx context.Context, s *alterationSearch) error {
 			s.restored[cell.at] = append(s.restored[cell.at], cell)
 		}
 	}
-	for _, note := range s.notes() {
-		if !slices.Contains(f.Draft.Notes, note) { // a file can be planned several times
+	for _, text := range s.notes() {
+		if note := (Note{What: s.Name, Text: text}); !slices.Contains(f.Draft.Notes, note) { // a file can be planned several times
 			f.Draft.Notes = append(f.Draft.Notes, note)
 		}
 	}
@@ -238,34 +299,33 @@ func (f *File) restoreAltered(ctx context.Context, s *alterationSearch) error {
 // restore undoes the alterations in a row of the file.
 func (t *Table) restore(at int64, row []any) {
 	for _, cell := range t.restored[at] {
-		row[cell.column] = cell.text
+		row[cell.column] = cell.value
 	}
 }
 
 // notes says what was undone, and what looks altered and was left.
-func (s *alterationSearch) notes() (list []Note) {
-	note := func(a alteration, format string) {
+func (s *alterationSearch) notes() (list []string) {
+	withCells := func(a alteration, text string) string {
 		first := s.found[a][0]
-		cells := fmt.Sprintf("%s, first %s in %s %d", aergosql.Plural(len(s.found[a]), "cell"), s.Columns[first.column].Name, s.line, first.at)
-		list = append(list, Note{What: s.Name, Text: fmt.Sprintf(format, cells)})
+		return fmt.Sprintf("%s (%s, first %s in %s %d)", text, aergosql.Plural(len(s.found[a]), "cell"), s.Columns[first.column].Name, s.line, first.at)
 	}
-	if s.shows(escapedFormula) {
-		note(escapedFormula, "the apostrophe that a CSV download puts before formulas is removed (%s)")
-	} else if len(s.found[escapedFormula]) > 0 {
-		note(escapedFormula, "an apostrophe before a formula is stored, because no stored row shows that a CSV download has added it (%s)")
+	undone := [alterations]string{
+		escapedFormula:  "the apostrophe that a CSV download puts before a formula is removed",
+		droppedText:     "stored empty texts stay, because spreadsheets save them as empty cells",
+		changedLineEnds: "stored texts stay if only their line ends differ, because spreadsheets change these",
+		shortenedNumber: "stored values stay if only their leading zeros or last digits are missing, because spreadsheets drop these from a CSV",
 	}
-	if s.shows(droppedEmptyText) {
-		note(droppedEmptyText, "empty texts stay, because spreadsheets save them as empty cells (%s)")
-	}
-	if s.shows(changedLineEnds) {
-		note(changedLineEnds, "texts stay if only their line ends differ, because spreadsheets change these (%s)")
+	for a := range alterations {
+		if s.shows(a) {
+			list = append(list, withCells(a, undone[a]))
+		}
 	}
 
-	for i, text := range s.unpadded {
-		if text != "" && !s.keepsPadding {
-			what := s.Name + "." + s.Columns[i].Name
-			list = append(list, Note{What: what, Text: fmt.Sprintf("the file has %s without its leading zeros, as when a spreadsheet has opened a CSV; an xlsx export keeps them", short(text))})
-		}
+	if !s.shows(escapedFormula) && len(s.found[escapedFormula]) > 0 {
+		list = append(list, withCells(escapedFormula, "an apostrophe before a formula is stored, because no stored row shows that a CSV download has added it"))
+	}
+	if s.shortenedKey != "" {
+		list = append(list, fmt.Sprintf("the key %s has lost digits in the file, as when a spreadsheet opens a CSV, so it counts as another row; an xlsx export keeps them", short(s.shortenedKey)))
 	}
 	return list
 }

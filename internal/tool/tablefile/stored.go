@@ -24,9 +24,10 @@ func (t *Table) whyNoStoredRow(r record, last bool) (why string, err error) {
 	return why, doubt
 }
 
-// hasStoredPoints reports whether the first number of a column that could have either decimal mark is stored as it is written.
+// hasStoredPoints reports whether the first number of a column that could have either decimal mark is stored as it is written, in
+// a file with commas between its fields.
 func (t *Table) hasStoredPoints(column int) (bool, error) {
-	if t.options.Stored == nil || t.Headless {
+	if t.options.Stored == nil || t.Headless || t.separator != ',' {
 		return false, nil
 	}
 	return t.options.Stored.HasNumber(t.Columns, column, t.surveys[column].numbers.ambiguous.text)
