@@ -150,7 +150,7 @@ func TestAHostInTheBrowser(t *testing.T) {
 	ann.does("she joins", types(joinForm+" [name=name]", "ann"), presses(joinForm), clicks(declineRecovery))
 	fills("create", "shop")
 	ann.savesRecoveryFile()
-	ann.does("she has a ledger", sees(".title", "It belongs to ann"), clicks(`nav a[href$="people"]`))
+	ann.does("she has a ledger", sees(".title", "It belongs to ann"), clicks(".tabs a:last-child"), clicks(`.tab-pages a[href$="people"]`))
 	fills("invite", "ben")
 	m.runs("ben", "join", link())
 	m.runs("ben", "clone", m.host+"/ann/shop")
@@ -163,7 +163,7 @@ func TestAHostInTheBrowser(t *testing.T) {
 	m.runs("ben/shop", "request", "open")
 	ann.does("she refuses", chromedp.Navigate(m.host+"/ann/shop/merge-requests/2"), types("form[data-step=refuse] input", "No"), submits("form[data-step=refuse]"), sees("#state", "refused"),
 		chromedp.Navigate(m.host+"/ann/shop/compare/main...notes"), submits("form[data-merge]"), sees("output", "merge request 2 is refused"),
-		clicks(`nav a[href$="people"]`))
+		clicks(".tabs a:last-child"), clicks(`.tab-pages a[href$="people"]`))
 	fills("remove", "ben")
 	ann.does("ben is removed", sees("output", "still holds"), ann.opensDevices(), submits(form("device")))
 	m.reads("AG0501", "ben/shop", "fetch")

@@ -262,7 +262,7 @@ func TestBrowser(t *testing.T) {
 
 	const create, add = "form[data-change=create-branch]", `form[data-action="shop.add_item"]`
 	clerk.does("the clerk makes a branch", chromedp.Navigate(host+"/shop/branches"), types(create+" [name=name]", "new/items"), submits(create), sees(".branches", "new/items"))
-	clerk.does("there she can propose an item", clicks(`nav a[href*="/contracts"]`), clicks(`main a[href*="/contracts/shop"]`),
+	clerk.does("there she can propose an item", clicks(".tabs a:first-child"), sees("h1", "shop"), clicks(`.tab-pages a[href*="/contracts"]`), clicks(`main a[href*="/contracts/shop"]`),
 		types(add+" [name=sku]", markup), types(add+" [name=price]", "250"), types(add+" [name=stock]", "5"),
 		submits(add, "shop.add_item", "new/items", markup), sees("output", "as a proposal"))
 	owner.does("the owner turns on merge requests", enablesScripts(), chromedp.Navigate(host+"/shop/branches"), submits("form[data-change=enable-merge-requests]"), finds(`nav a[href$="merge-requests"]`))

@@ -91,7 +91,18 @@ func (u browserUser) opens(link string) step {
 	return inOrder(finds(link), until("window.left = true"), u.uses(link), until(`!window.left && document.readyState == "complete"`))
 }
 
-func (u browserUser) opensTab(name string) step { return u.opens(`.tabs a[href*="/` + name + `"]`) }
+// opensTab goes to a page by its name in the path: through its tab, and then through the row of that tab's pages.
+func (u browserUser) opensTab(name string) step {
+	const dataTab, settingsTab = ".tabs a:first-child", ".tabs a:last-child"
+	link := `a[href*="/` + name + `"]`
+	switch name {
+	case "tables", "files", "contracts":
+		return inOrder(u.opens(dataTab), u.opens(".tab-pages "+link))
+	case "people", "trust":
+		return inOrder(u.opens(settingsTab), u.opens(".tab-pages "+link))
+	}
+	return u.opens(".tabs " + link)
+}
 
 func (u browserUser) fills(field, text string) step {
 	if u.keyboard {

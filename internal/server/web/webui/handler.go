@@ -75,6 +75,8 @@ type visit struct {
 	units map[string]aergosql.Units // by contract; see Amount
 	bytes int                       // see chargeBytes
 
+	contractsByTable map[string][]string // see TableLabel
+
 	memory membudget.Hold // for the values of the page, until the request ends
 
 	access *sqlcontract.Access // nil unless the visitor is restricted

@@ -149,13 +149,13 @@ func TestPages(t *testing.T) {
 	s.change(dd.Grant{Role: dd.Writer, Pattern: "*", Account: keys.Account(keyOf("bob"))})
 	s.asks("bob", repo.Merge{Source: "eu/west", MergeOptions: repo.MergeOptions{Consistent: true}, Choices: []request.Choice{{Column: "stock", Take: 1}, {Column: "n", Take: 2}}})
 	pages := map[string]string{
-		"/shop/":                               "shop.item",
+		"/shop/":                               ">item<",
 		"/shop/history":                        "left out",
 		"/shop/history/eu/west":                "shop.sell(sku=tea, day=1, n=8)",
 		"/shop/blocks/" + merge.Block.String(): "✗ left out",
 		"/shop/blocks/main":                    "Merge of",
 		"/shop/transactions/" + sale.Transaction.String(): "✗ left out: CHECK would break: stock &gt;= 0",
-		"/shop/tables":            "shop.sale",
+		"/shop/tables":            ">sale<",
 		"/shop/tables?at=eu/west": `<a href="/shop/tables/shop/item?at=eu%2Fwest">`,
 		"/shop/tables/shop/item?column=stock&sign=at+least&value=5&sort=-stock": "&lt;script&gt;alert(1)&lt;/script&gt;",
 		"/shop/tables/shop/item?column=name&sign=is&value=":                     "찻잔",

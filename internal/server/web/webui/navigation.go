@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/server/host/horde"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/ledger"
 )
@@ -25,33 +24,6 @@ func (v *visit) pickedTime() string {
 		return day
 	}
 	return cmp.Or(day, v.Ledger.Now().Local().Format(time.DateOnly)) + "T" + clock
-}
-
-// Menu lists the pages of the navigation menu.
-func (v *visit) Menu() []string {
-	menu := []string{"tables", "sql", "files", "history", "branches"}
-	if book, _ := v.book(); book != nil { // its page reports an error
-		menu = append(menu, "merge-requests")
-	}
-	menu = append(menu, "requests", "contracts", "activity", "people", "trust")
-	if _, _, err := v.Contract("main", horde.Contract); err == nil {
-		menu = append(menu, "nodes")
-	}
-	return slices.DeleteFunc(menu, func(name string) bool { return !v.mayOpen("GET /" + name) })
-}
-
-// Section returns the entry of the menu to which the page belongs.
-func (v *visit) Section() string {
-	switch kind := v.pageKind(); kind {
-	case "rows", "import":
-		return "tables"
-	case "blocks", "transactions":
-		return "history"
-	case "compare":
-		return "branches"
-	default:
-		return kind
-	}
 }
 
 // pageKind returns the first element of the page's path.

@@ -16,10 +16,6 @@ document.addEventListener('keydown', event => {
   }
 })
 
-// On a phone, the tab of this page may lie beyond the edge.
-const tab = document.querySelector('.tabs [aria-current]')
-if (tab instanceof HTMLElement) tab.parentElement?.scrollTo(tab.offsetLeft - innerWidth / 3, 0)
-
 /**
  * Shows a button that needs scripts. If its work fails, the top of the page says why.
  * @param {Element | null} button
