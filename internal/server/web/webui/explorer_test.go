@@ -82,7 +82,7 @@ func (e explored) follow(page, label string, texts ...string) string {
 
 func TestExploreByLinks(t *testing.T) {
 	e := exploreSongs(t)
-	songs := e.follow(e.sees("/shop/tables", "250 rows"), "music.song", "Page 1 of 3")
+	songs := e.follow(e.sees("/shop/tables", "250 rows"), "song", "Page 1 of 3")
 	e.follow(songs, "Last", "Page 3 of 3", "Song 201<", "Song 250<")
 	artist := e.follow(songs, "Loud", "music.artist", `"count">50<`)
 	filtered := e.follow(artist, "song", ">50 of 250 rows")
