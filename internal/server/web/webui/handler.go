@@ -77,6 +77,9 @@ type visit struct {
 
 	contractsByTable map[string][]string // see TableLabel
 
+	versions map[[2]string]*sqlcontract.Contract     // see contractAt
+	calls    map[objectstore.Hash]sqlcontract.Header // see headerOfCall
+
 	memory membudget.Hold // for the values of the page, until the request ends
 
 	access *sqlcontract.Access // nil unless the visitor is restricted

@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"net/url"
 	"path"
-	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,7 +19,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/host/horde"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -49,10 +47,10 @@ func (v *visit) hasRoomFor(values ...[]any) bool {
 // templates has one for each page. Only a server needs them, and parsing them takes longer than most commands.
 var templates = sync.OnceValue(func() map[string]*template.Template {
 	base := template.Must(template.New("base").Funcs(template.FuncMap{
-		"short": short, "base": path.Base, "size": func(n int64) string { return thousands(n) + " bytes" }, "when": when, "minute": func(t time.Time) string { return t.Local().Format(minute) }, "draw": draw, "changes": changes, "schema": schemaOf, "field": fieldOf, "plural": plural, "title": title, "qr": drawCode,
+		"short": short, "base": path.Base, "size": func(n int64) string { return thousands(n) + " bytes" }, "when": when, "minute": func(t time.Time) string { return t.Local().Format(minute) }, "draw": draw, "schema": schemaOf, "field": fieldOf, "plural": plural, "title": title, "qr": drawCode,
 		"grouped": func(n uint64) string { return thousands(int64(n)) }, "brief": briefCall, "subject": human.Subject, "lines": human.MessageLines, "disk": horde.Size, "coins": sqlcontract.Coins, "style": checkStyle, "script": checkScript,
 		"list": func(v ...any) []any { return v }, "add": func(a, b int) int { return a + b }, "sub": func(a, b int) int { return a - b },
-		"thousands": thousands, "right": rightAligned, "rows": func(r jsonview.Row) []jsonview.Row { return []jsonview.Row{r} }, "has": func(list []string, s string) bool { return slices.Contains(list, s) },
+		"thousands": thousands, "right": rightAligned, "has": func(list []string, s string) bool { return slices.Contains(list, s) },
 	}).ParseFS(files, "pages/base.html", "pages/partials/*.html"))
 	all := map[string]*template.Template{}
 	names, err := fs.Glob(files, "pages/*.html")
@@ -300,67 +298,4 @@ func plural(n int, one, many string) string {
 		return "1 " + one
 	}
 	return strconv.Itoa(n) + " " + many
-}
-
-// tableChanges are changed rows of one table.
-type tableChanges struct {
-	Name                  string
-	Columns               []string
-	Keys                  int    // number of key columns
-	Right                 []bool // columns of numbers
-	Added, Changed, Taken int
-	Rows                  []changedRow
-	values                [][]any // before and after
-}
-
-type changedRow struct {
-	Sign  string // new, changed or removed
-	Key   []any
-	Cells []changedCell
-}
-
-type changedCell struct {
-	Column   string
-	Old, New any
-	Changed  bool
-}
-
-// changes sorts changed rows by their tables.
-func changes(rows []jsonview.Row) (list []*tableChanges) {
-	tables := map[string]*tableChanges{}
-	for _, r := range rows {
-		name := r.Contract + "." + r.Table
-		id := name + strings.Join(r.Columns, ",")
-		t := tables[id]
-		if t == nil {
-			t = &tableChanges{Name: name, Columns: r.Columns, Keys: len(r.Key)}
-			tables[id] = t
-			list = append(list, t)
-		}
-		c := changedRow{Sign: "changed", Key: r.Key}
-		switch {
-		case r.Old == nil:
-			c.Sign, t.Added = "new", t.Added+1
-		case r.New == nil:
-			c.Sign, t.Taken = "removed", t.Taken+1
-		default:
-			t.Changed++
-		}
-		for i, name := range r.Columns {
-			cell := changedCell{Column: name}
-			if i < len(r.Old) {
-				cell.Old = jsonview.Cell(r.Old[i])
-			}
-			if i < len(r.New) {
-				cell.New = jsonview.Cell(r.New[i])
-			}
-			cell.Changed = ledger.RowDiff(r).Differs(i) && !reflect.DeepEqual(cell.Old, cell.New)
-			c.Cells = append(c.Cells, cell)
-		}
-		t.Rows, t.values = append(t.Rows, c), append(t.values, r.Old, r.New)
-	}
-	for _, t := range list {
-		t.Right = rightAligned(t.Columns, t.values)
-	}
-	return list
 }
