@@ -18,6 +18,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fairshare"
 	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/headers"
 	"github.com/aergo-git/aergo-git/internal/server/auth/sso"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
@@ -79,6 +80,8 @@ type visit struct {
 
 	versions map[[2]string]*sqlcontract.Contract     // see contractAt
 	calls    map[objectstore.Hash]sqlcontract.Header // see headerOfCall
+
+	headers map[[2]string]headers.Table // by revision and table; see HeaderAt
 
 	memory membudget.Hold // for the values of the page, until the request ends
 
