@@ -40,7 +40,7 @@ func (b *Book) Review(ctx context.Context, q Request) (v Review, err error) {
 	if err != nil {
 		return v, err
 	}
-	v.Preview, err = b.r.Merge(ctx, nil, subject, repo.MergeOptions{Into: q.Into, DryRun: true, NoFF: true, AsRequested: true, Careful: b.Careful})
+	v.Preview, err = b.preview(ctx, subject, q.Into)
 	if err != nil && (fault.Of(err) == nil || fault.Local(err)) {
 		return v, err
 	}
@@ -95,6 +95,35 @@ func (b *Book) Review(ctx context.Context, q Request) (v Review, err error) {
 		}
 	}
 	return v, err
+}
+
+// preview computes the merge that is under review. If the target has changed a cell since somebody chose its value, a careful review has the
+// conflicts again, so that they can be resolved anew.
+func (b *Book) preview(ctx context.Context, source, into string) (repo.MergeResult, error) {
+	o := repo.MergeOptions{Into: into, DryRun: true, NoFF: true, AsRequested: true, Careful: b.Careful}
+	asked, err := b.r.Merge(ctx, nil, source, o)
+	if !b.Careful || !fault.Is(err, fault.MergeRequestOutdated) {
+		return asked, err
+	}
+
+	o.AsRequested = false
+	usual, failed := b.r.Merge(ctx, nil, source, o)
+	if failed != nil || len(usual.Conflicts) > 0 {
+		return usual, failed
+	}
+	return asked, err
+}
+
+// TakesChoices reports whether choices for the conflicts can be stored before the merge, so that approvers see the rows that follow from them.
+func (v Review) TakesChoices() bool { return len(v.Preview.Conflicts) > 0 && !Restates(v.Preview) }
+
+// TakesApprovals reports whether an approval would count now. With open conflicts it does only if it need not be of the merged rows, and
+// no choices can be stored first.
+func (v Review) TakesApprovals() bool {
+	if len(v.Preview.Conflicts) == 0 {
+		return !v.NeedsRebase()
+	}
+	return v.isRequired && v.Needed == 0 && !v.TakesChoices()
 }
 
 // NeedsRebase reports whether the edits must be restated on the source, because the target takes only blocks that somebody has approved.

@@ -13,6 +13,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -21,7 +23,7 @@ import (
 type Change struct {
 	Planned    bool     // it has not been made yet
 	Into, From string   // the names of the two sides, for conflicts and losses
-	Revisions  []string // where the contracts of its tables are looked up; the first one that has a contract is used
+	Revisions  []string // where the contracts of its tables are looked up; the first one that has a column names it
 
 	// Headers has the headers of columns that no revision has yet, by contract, table and column.
 	Headers map[[3]string]string
@@ -78,23 +80,46 @@ func moreRows(omitted int) string {
 	return plural(omitted, "more row is", "more rows are") + " not shown."
 }
 
+// addDifference adds the schema changes and the first rows that differ between two blocks, unless this replica lacks the rows of the first.
+func (v *visit) addDifference(c *Change, before, after objectstore.Hash) error {
+	if isShallow, err := v.History().Shallow(before); isShallow || err != nil {
+		c.RowsNote = "The rows are not shown, because this replica lacks the earlier ones."
+		return err
+	}
+	schema, err := v.DiffSchema(before.String(), after.String())
+	if err != nil {
+		return err
+	}
+	c.Schema, c.Revisions = jsonview.SchemaChanges(schema), append(c.Revisions, after.String(), before.String())
+
+	err = v.Diff(v, before.String(), after.String(), func(row ledger.RowDiff) error {
+		if len(c.Rows) == rowLines || !v.hasRoomFor(row.Old, row.New) {
+			c.MoreRows, c.ListAll = "There are more rows.", "aergo diff "+before.Short()+" "+after.Short()
+			return fault.ErrEnough
+		}
+		c.Rows = append(c.Rows, jsonview.Row(row))
+		return nil
+	})
+	return fault.Enough(err)
+}
+
+// addRows adds the first ones of total rows.
+func (v *visit) addRows(c *Change, rows []ledger.RowDiff, total int) {
+	for _, row := range rows {
+		if len(c.Rows) == rowLines || !v.hasRoomFor(row.Old, row.New) {
+			break
+		}
+		c.Rows = append(c.Rows, jsonview.Row(row))
+	}
+	c.MoreRows = moreRows(total - len(c.Rows))
+}
+
 // shorten keeps at most n entries of a list, and returns the number of the others.
 func shorten[T any](list *[]T, n int) (removed int) {
 	kept := min(len(*list), n)
 	removed = len(*list) - kept
 	*list = (*list)[:kept]
 	return removed
-}
-
-// contractIn returns the version of a contract that describes a change, or nil if none of its revisions has the contract.
-func (v *visit) contractIn(c Change, name string) (*sqlcontract.Contract, error) {
-	for _, revision := range c.Revisions {
-		contract, err := v.contractAt(revision, name)
-		if contract != nil || err != nil {
-			return contract, err
-		}
-	}
-	return nil, nil
 }
 
 // contractAt returns nil if the revision lacks the contract, or this replica lacks the revision's rows.
@@ -105,7 +130,7 @@ func (v *visit) contractAt(revision, name string) (*sqlcontract.Contract, error)
 	}
 
 	contract, _, err := v.Contract(revision, name)
-	if err != nil && !fault.Is(err, fault.NotDeployed) && !fault.Is(err, fault.Shallow) {
+	if err != nil && !fault.Is(err, fault.NotDeployed) && !fault.Is(err, fault.NoSuchAction) && !fault.Is(err, fault.Shallow) {
 		return nil, err
 	}
 	if v.versions == nil {
@@ -119,6 +144,15 @@ func (v *visit) contractAt(revision, name string) (*sqlcontract.Contract, error)
 func (v *visit) headerIn(c Change, contract, table, column string) (string, error) {
 	if header, isPlanned := c.Headers[[3]string{contract, table, column}]; isPlanned {
 		return header, nil
+	}
+	for _, revision := range c.Revisions {
+		version, err := v.contractAt(revision, contract)
+		if err != nil {
+			return "", err
+		}
+		if version != nil && columnOf(version.Table(table), column) != nil {
+			return v.HeaderAt(revision, contract+"."+table, column)
+		}
 	}
 	return column, nil
 }

@@ -16,10 +16,10 @@ const narrowTable = 5
 
 // changedTable has the changed rows of one table.
 type changedTable struct {
-	Label                   string
-	Columns                 []changedColumn
-	Added, Changed, Removed int
-	Rows                    []changedRow
+	Label   string
+	Columns []changedColumn
+	Counts  map[string]int // by the kind of row
+	Rows    []changedRow
 }
 
 type changedColumn struct {
@@ -70,17 +70,10 @@ func (v *visit) changedTableOf(c Change, rows []jsonview.Row) (changedTable, err
 		return changedTable{}, err
 	}
 
-	t := changedTable{Label: v.TableLabel(name), Columns: columns}
+	t := changedTable{Label: v.TableLabel(name), Columns: columns, Counts: map[string]int{}}
 	for _, row := range rows {
-		var shown changedRow
-		switch {
-		case row.Old == nil:
-			shown.Kind, t.Added = "new", t.Added+1
-		case row.New == nil:
-			shown.Kind, t.Removed = "removed", t.Removed+1
-		default:
-			shown.Kind, t.Changed = "changed", t.Changed+1
-		}
+		shown := changedRow{Kind: kindOf(row)}
+		t.Counts[shown.Kind]++
 		if v.Place != "" {
 			shown.Address = v.Row(name, row.Key)
 		}
@@ -95,6 +88,16 @@ func (v *visit) changedTableOf(c Change, rows []jsonview.Row) (changedTable, err
 		t.Rows = append(t.Rows, shown)
 	}
 	return t, nil
+}
+
+func kindOf(row jsonview.Row) string {
+	switch {
+	case row.Old == nil:
+		return "new"
+	case row.New == nil:
+		return "removed"
+	}
+	return "changed"
 }
 
 // changedColumns returns the columns of some rows in the order in which a page shows them.
@@ -154,6 +157,23 @@ func (v *visit) changedCellOf(row jsonview.Row, column changedColumn) (cell chan
 func (v *visit) valueText(table, column string, value any) (string, error) {
 	amount, err := v.Amount(table, column, value)
 	return v.Cell(column, amount), err
+}
+
+// cellChange is one cell of a changed row, for the history of that row.
+type cellChange struct {
+	Kind, Column string // Kind is that of the row
+	Old, New     any
+	Changed      bool
+}
+
+func cellChanges(row jsonview.Row) []cellChange {
+	cells := make([]cellChange, len(row.Columns))
+	for i, column := range row.Columns {
+		cell := cellChange{Kind: kindOf(row), Column: column, Old: cellAt(row.Old, i), New: cellAt(row.New, i)}
+		cell.Changed = ledger.RowDiff(row).Differs(i) && !reflect.DeepEqual(cell.Old, cell.New)
+		cells[i] = cell
+	}
+	return cells
 }
 
 // A place names a row or a cell for people.

@@ -9,7 +9,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/ledger/history"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -25,7 +24,9 @@ type Compare struct {
 	More     bool           `json:"more"`     // there are more of them
 	Review   Review         `json:"review"`
 
-	NeedsRebase bool `json:"-"` // see mergerequest.Review.NeedsRebase
+	NeedsRebase bool   `json:"-"` // see mergerequest.Review.NeedsRebase
+	Change      Change `json:"-"`
+	Step        step   `json:"-"`
 }
 
 // Review is the effect of a merge on the head of its target. An approval is of these rows.
@@ -52,21 +53,35 @@ func comparePage(v *visit) (page, error) {
 	}
 	c.Merge = jsonview.PreviewOf(p)
 	c.Merge.Overwritten = overwritten(p.Overwritten)
-	if err := v.addAuthors(c.Merge.Conflicts, p); err != nil {
-		return page{}, err
-	}
 	if c.Requests, err = v.waiting(); err != nil {
 		return page{}, err
 	}
 	c.Requests = slices.DeleteFunc(c.Requests, func(w Waiting) bool { return w.Branch != into || w.Source != c.Merge.Source })
-	if err := v.review(&c, p); err != nil {
-		return page{}, err
-	}
-	base, err := v.MergeBase(into, source)
+	reviewed, err := v.review(&c, p)
 	if err != nil {
 		return page{}, err
 	}
-	err = v.Diff(v, base.String(), source, func(d ledger.RowDiff) error {
+	if c.Step, err = v.nextStep(c); err != nil {
+		return page{}, err
+	}
+	if v.format == "" {
+		c.Change, err = v.comparedChange(c, p, reviewed)
+	} else {
+		err = v.completeRecord(&c, p)
+	}
+	return page{name: "compare", Title: "What " + source + " would bring to " + into, Data: c, list: c.Merge.Verdicts}, err
+}
+
+// completeRecord adds what only the JSON of a comparison has.
+func (v *visit) completeRecord(c *Compare, p repo.MergeResult) error {
+	if err := v.addAuthors(c.Merge.Conflicts, p); err != nil {
+		return err
+	}
+	base, err := v.MergeBase(c.Into, c.Source)
+	if err != nil {
+		return err
+	}
+	err = v.Diff(v, base.String(), c.Source, func(d ledger.RowDiff) error {
 		if len(c.Rows) == rowLines {
 			c.More = true
 			return fault.ErrEnough
@@ -74,25 +89,53 @@ func comparePage(v *visit) (page, error) {
 		c.Rows = append(c.Rows, jsonview.Row(d))
 		return v.chargeBytes(d.Old, d.New)
 	})
-	return page{name: "compare", Title: "What " + source + " would bring to " + into, Data: c, list: c.Merge.Verdicts}, fault.Enough(err)
+	return fault.Enough(err)
 }
 
-// review adds the rows that the merge would change, and its approvals. shown is the preview of the kind that the reader has chosen.
-func (v *visit) review(c *Compare, shown repo.MergeResult) error {
+// comparedChange has the conflicts of the preview that the reader has chosen, and the rows of the one that approvals are about.
+func (v *visit) comparedChange(c Compare, shown, reviewed repo.MergeResult) (Change, error) {
+	isAsked := c.Review.Request != "" && len(c.Requests) > 0
+	if c.Review.Problem != "" {
+		reviewed, isAsked = shown, false
+	}
+	change, err := v.plannedMerge(c.Into, c.Source, shown, reviewed)
+	if err != nil {
+		return change, err
+	}
+
+	switch {
+	case isAsked:
+		change.RowsNote = "These are the rows with the choices that were asked for."
+	case v.Asked("kind") != "" && reviewed.Kind != shown.Kind:
+		change.RowsNote = "These are the rows of the usual merge for this branch, until somebody asks for this one."
+	}
+	change.Conflicts.Chooses = c.Step.Kind == askStep || c.Step.Kind == rebaseStep
+	if c.Step.Kind == openStep || c.Step.Kind == followStep {
+		change.Conflicts.Advice += " You resolve this in the merge request."
+	}
+	for i, open := range change.Conflicts.List {
+		change.Conflicts.List[i].Chosen = c.chosen(open.Path)
+	}
+	return change, nil
+}
+
+// review adds the rows that the merge would change, and its approvals. shown is the preview of the kind that the reader has chosen. It returns
+// the preview that approvals are about.
+func (v *visit) review(c *Compare, shown repo.MergeResult) (repo.MergeResult, error) {
 	approved, missing, err := request.Approved(v.repo.Ledger(), c.Into, shown.Source, "")
 	if err != nil {
-		return err
+		return shown, err
 	}
 	m := shown
 	if len(approved)+missing+len(c.Requests) > 0 {
 		m, err = v.repo.Merge(v, nil, shown.Source.String(), repo.MergeOptions{DryRun: true, Into: c.Into, AsRequested: true, Careful: true})
 		if err != nil && (fault.Of(err) == nil || fault.IsLocalFailure(err)) {
-			return err
+			return shown, err
 		}
 	}
 	target, failed := v.repo.Ledger().Branch(c.Into)
 	if failed != nil {
-		return failed
+		return shown, failed
 	}
 	restatesFirst := len(m.Adopted) > 0 || target.RequiresReview
 	c.NeedsRebase = len(approved)+missing > 0 && mergerequest.Restates(shown) && mergerequest.Restates(m) && !restatesFirst
@@ -113,7 +156,7 @@ func (v *visit) review(c *Compare, shown repo.MergeResult) error {
 		}
 	}
 	c.Merge.Approved, c.Merge.Void, c.Merge.Missing = jsonview.Accounts(approved), jsonview.Accounts(m.Void), max(missing, m.Missing)
-	return nil
+	return m, nil
 }
 
 // addAuthors leaves each side of the conflicts of a preview only the call that has set its value.
@@ -145,46 +188,13 @@ func keepLastAuthors(c *jsonview.Conflict) {
 	}
 }
 
-// MayRebase tells whether the visitor has created a branch, and this server may make its next block. It may not if a clone makes them.
-func (v *visit) MayRebase(name string) (bool, error) {
-	l := v.repo.Ledger()
-	rec, err := l.Record(name)
-	if fault.Of(err) != nil || err == nil && rec.Creator != v.Account { // the source may be a block
-		return false, nil
-	}
-	if err != nil {
-		return false, err
-	}
-	state, err := l.DD().Head()
-	if err != nil {
-		return false, err
-	}
-
-	_, err = l.Speaker(state, rec)
-	if fault.Of(err) != nil {
-		return false, nil
-	}
-	return err == nil, err
-}
-
 // setBy returns the call that last set a conflicting cell or row, as of a block.
 func (v *visit) setBy(block objectstore.Hash, c repo.Conflict) ([]jsonview.Call, error) {
-	row := ledger.RowDiff{Contract: c.Contract, Table: c.Table, Key: c.Key, Columns: slices.Concat(c.KeyNames, c.Columns)}
-	last, ok, err := history.LastSet(v, v.Ledger, block.String(), row)
+	last, ok, err := v.lastSet(block, c)
 	if !ok || err != nil {
 		return []jsonview.Call{}, err
 	}
 	return []jsonview.Call{jsonview.CallOf(last.Call)}, nil
-}
-
-// MayBeNull tells whether the cell of a conflict can be without a value on a branch.
-func (v *visit) MayBeNull(branch string, c jsonview.Conflict) bool {
-	is, _, err := v.Contract(branch, c.Contract)
-	if err != nil {
-		return false
-	}
-	column := columnOf(is.Table(c.Table), c.Column)
-	return column != nil && !column.NotNull
 }
 
 // Waits tells whether a request of an account waits here: its merge, or its approval.
@@ -194,8 +204,8 @@ func (c Compare) Waits(kind string, account objectstore.Account) bool {
 	})
 }
 
-// Chosen returns what somebody who asks for this merge has chosen for a conflict. Take is "null" for NULL.
-func (c Compare) Chosen(path string) jsonview.Choice {
+// chosen returns what somebody who asks for this merge has chosen for a conflict. Take is "null" for NULL.
+func (c Compare) chosen(path string) jsonview.Choice {
 	for _, w := range c.Requests {
 		choices, _ := w.Change["choices"].([]jsonview.Choice)
 		if i := slices.IndexFunc(choices, func(x jsonview.Choice) bool { return x.Path == path }); i >= 0 {

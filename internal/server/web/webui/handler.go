@@ -109,6 +109,7 @@ var pages = map[string]func(v *visit) (page, error){
 	"GET /history/{branch...}":           historyPage,
 	"GET /blocks/{block}":                blockPage,
 	"GET /transactions/{transaction}":    transactionPage,
+	"GET /revert/{blocks}":               revertPage,
 	"GET /files":                         filesPage,
 	"GET /import":                        importPage,
 	"GET /tables":                        tablesPage,

@@ -2,16 +2,12 @@ package webui
 
 import (
 	"cmp"
-	"crypto"
 	"maps"
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/objectstore"
 )
 
 // Log is a part of the history, the newest blocks first.
@@ -86,76 +82,4 @@ func briefCall(call string) string {
 		return name + "(" + first + ", …)"
 	}
 	return name + "(…)"
-}
-
-// blockRecord lets BlockPage embed a block without hiding its field Block.
-type blockRecord = jsonview.Block
-
-// BlockPage is the page of a block.
-type BlockPage struct {
-	blockRecord
-	MergedRows
-}
-
-// blockPage shows a block with all its calls.
-func blockPage(v *visit) (page, error) {
-	rev := v.r.PathValue("block")
-	b, err := v.Block(rev)
-	if err != nil {
-		return page{}, err
-	}
-	data := BlockPage{blockRecord: jsonview.BlockOf(b)}
-	p := page{name: "block", Title: "Block " + b.ID.Short(), Data: &data, list: data.Calls}
-	if p.forever = rev == data.Block; p.forever {
-		data.Refs = nil // refs can move, so they must not be cached
-	}
-	if data.Merge != nil {
-		p.list = data.Merge.Verdicts
-		over, err := v.OverwrittenIn(b.ID)
-		if fault.Is(err, fault.Shallow) || fault.Is(err, fault.Restricted) {
-			data.Merge.OverwrittenUnknown, p.forever = err.Error(), false
-		} else if err != nil {
-			return p, err
-		}
-		data.Merge.Overwritten = overwritten(over)
-		if data.MergedRows, err = v.mergedRows(b.Parents[0], b.ID); err != nil {
-			return p, err
-		}
-	}
-	return p, nil
-}
-
-// MergedRows are the first rows that a merge has changed.
-type MergedRows struct {
-	Changes []jsonview.Row `json:"changes,omitempty"`
-	More    bool           `json:"more,omitempty"` // it has changed more of them
-}
-
-// mergedRows compares the blocks before and after a merge, unless this replica lacks the rows of the first.
-func (v *visit) mergedRows(before, after objectstore.Hash) (rows MergedRows, err error) {
-	if shallow, err := v.History().Shallow(before); shallow || err != nil {
-		return rows, err
-	}
-	err = v.Diff(v, before.String(), after.String(), func(row ledger.RowDiff) error {
-		if len(rows.Changes) == rowLines || !v.hasRoomFor(row.Old, row.New) {
-			rows.More = true
-			return fault.ErrEnough
-		}
-		rows.Changes = append(rows.Changes, jsonview.Row(row))
-		return nil
-	})
-	return rows, fault.Enough(err)
-}
-
-func overwritten(rows []ledger.RowDiff) []jsonview.Overwritten {
-	return slicesx.Map(rows, func(row ledger.RowDiff) jsonview.Overwritten { return jsonview.Overwritten{Row: jsonview.Row(row)} })
-}
-
-// transactionPage shows a call with its answer and the rows that it changed.
-func transactionPage(v *visit) (page, error) {
-	t, err := v.Transaction(v.r.PathValue("transaction"))
-	data := jsonview.TransactionOf(t, nil)
-	p := page{name: "transaction", Title: "Transaction " + t.ID.Short(), Data: data, list: data.Changes}
-	p.proof = func(by crypto.Signer) ([]byte, error) { return v.repo.ProveTransaction(v, by, data.Transaction) }
-	return p, err
 }

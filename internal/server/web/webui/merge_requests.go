@@ -3,7 +3,6 @@ package webui
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -22,25 +21,6 @@ func (v *visit) book() (*mergerequest.Book, error) {
 	return book, err
 }
 
-// MergeRequests is a part of the list of merge requests.
-type MergeRequests struct {
-	Requests []mergerequest.Request `json:"requests"`
-	More     bool                   `json:"more"`
-}
-
-// mergeRequestsPage lists the open merge requests, or with state=all all of them.
-func mergeRequestsPage(v *visit) (page, error) {
-	book, err := mergerequest.Open(v.repo)
-	if err != nil {
-		return page{}, err
-	}
-	list, err := book.List(v)
-	list = slices.DeleteFunc(list, func(q mergerequest.Request) bool { return v.Asked("state") != "all" && !q.IsOpen() })
-	list = list[min(len(list), (v.Number()-1)*logLines):]
-	part := MergeRequests{append([]mergerequest.Request{}, list[:min(len(list), logLines)]...), len(list) > logLines}
-	return page{name: "merge-requests", Title: "Merge requests", Data: part}, err
-}
-
 // MergeRequest is the page of a merge request.
 type MergeRequest struct {
 	mergerequest.Report
@@ -48,14 +28,14 @@ type MergeRequest struct {
 	Schema  []jsonview.SchemaChange `json:"schema,omitempty"`  // what its merge has changed, like MergedRows
 	Omitted int                     `json:"omitted,omitempty"` // number of further changed rows, or of further entries of the outcome
 
+	Change   Change          `json:"-"`
 	May      map[string]bool `json:"-"` // the kinds of entries that the visitor can add
+	Decides  string          `json:"-"` // what the form with the choices does: finish, choose or rebase; empty: there is none
 	NoMerge  string          `json:"-"` // why a visitor who decides cannot merge yet
 	Reviewed string          `json:"-"` // the stored request whose choices decide the rows
+	Chooser  string          `json:"-"` // the account that has signed these choices
 	Paths    []string        `json:"-"` // of the changed rows, for comments
 }
-
-// Chosen returns no choice. The preview of a merge request has applied those that somebody has asked for, so their conflicts are gone.
-func (MergeRequest) Chosen(string) jsonview.Choice { return jsonview.Choice{} }
 
 func mergeRequestPage(v *visit) (page, error) {
 	number, err := strconv.ParseInt(v.r.PathValue("number"), 10, 64)
@@ -74,94 +54,122 @@ func mergeRequestPage(v *visit) (page, error) {
 	if err != nil {
 		return page{}, err
 	}
+
 	m := MergeRequest{Report: report, May: map[string]bool{}, Reviewed: jsonview.ID(report.Review.Preview.Request)}
 	for _, kind := range []mergerequest.Kind{mergerequest.Commented, mergerequest.Approved, mergerequest.Refused, mergerequest.Withdrawn} {
 		m.May[string(kind)] = book.May(m.Request, kind, v.Account) == nil
 	}
-	if m.Merge != nil {
-		if err := book.MayMerge(m.Request, m.Review, v.Account); fault.Of(err) != nil {
-			m.NoMerge = fault.Of(err).What
-		} else if err != nil {
-			return page{}, err
-		}
-		if err := v.addAuthors(m.Merge.Conflicts, m.Review.Preview); err != nil {
-			return page{}, err
-		}
-		rows := m.Merge.Changes[:min(len(m.Merge.Changes), rowLines)]
-		m.Merge.Overwritten, m.Merge.Changes, m.Omitted = overwritten(m.Review.Preview.Overwritten), rows, len(m.Merge.Changes)-len(rows)
-		m.Merge.Verdicts = m.Merge.Verdicts[:min(len(m.Merge.Verdicts), rowLines)]
-		for _, row := range rows {
-			m.Paths = append(m.Paths, jsonview.ConflictPath(repo.Conflict{Contract: row.Contract, Table: row.Table, Key: row.Key}))
+	switch {
+	case m.Merge != nil:
+		err = v.addPreview(&m, book)
+	case m.Outcome != nil:
+		err = v.addOutcome(&m)
+	}
+	return page{name: "merge-request", Title: fmt.Sprintf("Merge request %d: %s", m.Number, m.Title), Data: m}, err
+}
+
+// addPreview adds what the merge of an open request would do, and what the visitor can do about it.
+func (v *visit) addPreview(m *MergeRequest, book *mergerequest.Book) (err error) {
+	preview := m.Review.Preview
+	if v.format != "" {
+		m.Omitted, m.Merge.Overwritten = shorten(&m.Merge.Changes, rowLines), overwritten(preview.Overwritten)
+		shorten(&m.Merge.Verdicts, rowLines)
+		for _, row := range m.Merge.Changes {
 			if err := v.chargeBytes(row.Old, row.New); err != nil {
-				return page{}, err
+				return err
 			}
 		}
+		return v.addAuthors(m.Merge.Conflicts, preview)
 	}
-	if m.Outcome != nil {
-		m.Omitted = v.shortenOutcome(m.Outcome)
+
+	if m.Change, err = v.plannedMerge(m.Into, m.From, preview, preview); err != nil {
+		return err
 	}
-	if landing := m.Landing; !landing.Target.IsZero() && landing.Unknown == "" {
-		if m.MergedRows, err = v.mergedRows(landing.Target, landing.Block); err != nil {
-			return page{}, err
+	m.Change.Details.Contracts = m.Contracts
+	m.Change.ListAll = fmt.Sprintf("aergo request show %d --json", m.Number)
+	for _, row := range m.Change.Rows {
+		m.Paths = append(m.Paths, jsonview.ConflictPath(repo.Conflict{Contract: row.Contract, Table: row.Table, Key: row.Key}))
+	}
+	if err := v.addStoredChoices(m); err != nil {
+		return err
+	}
+
+	err = v.addDecision(m, book)
+	m.Change.Conflicts.Chooses = m.Decides != ""
+	return err
+}
+
+// addStoredChoices shows the choices that have settled the conflicts of the preview.
+func (v *visit) addStoredChoices(m *MergeRequest) error {
+	if m.Reviewed == "" {
+		return nil
+	}
+	waiting, err := v.waiting()
+	for _, w := range waiting {
+		if choices, _ := w.Change["choices"].([]jsonview.Choice); w.ID == m.Reviewed && len(choices) > 0 {
+			m.Change.Losses.Chosen, m.Chooser = choices, w.Account
 		}
-		schema, err := v.DiffSchema(landing.Target.String(), landing.Block.String())
-		if err != nil {
-			return page{}, err
+	}
+	return err
+}
+
+// addDecision finds out what the visitor can do with the conflicts and the merge.
+func (v *visit) addDecision(m *MergeRequest, book *mergerequest.Book) error {
+	refusal := book.MayMerge(m.Request, m.Review, v.Account)
+	if refusal == nil {
+		m.Decides = "finish"
+		return nil
+	}
+	if fault.Of(refusal) == nil {
+		return refusal
+	}
+	m.NoMerge = fault.Of(refusal).What
+
+	isAuthor := m.Author == v.Account
+	switch {
+	case m.Review.NeedsRebase() && isAuthor:
+		mayRebase, err := v.mayRebase(m.From)
+		if mayRebase {
+			m.Decides = "rebase"
 		}
-		m.Schema = jsonview.SchemaChanges(schema)
-	}
-	return page{name: "merge-request", Title: fmt.Sprintf("Merge request %d: %s", m.Number, m.Title), Data: m}, nil
-}
-
-// shortenOutcome cuts the lists of an outcome to the size of a page, and returns the number of entries that it has removed.
-func (v *visit) shortenOutcome(o *mergerequest.OutcomeRecord) (omitted int) {
-	rows := 0
-	for _, value := range o.Overwritten {
-		if rows == rowLines || !v.hasRoomFor(value.Row.Old, value.Row.New) {
-			break
+		return err
+	case m.Review.TakesChoices() && (isAuthor || m.May[string(mergerequest.Refused)]):
+		mayAsk, err := v.mayWriteOn(m.Into)
+		if mayAsk {
+			m.Decides = "choose"
 		}
-		rows++
+		return err
 	}
-	omitted += shorten(&o.Overwritten, rows)
-	omitted += shorten(&o.Excluded, rowLines)
-	omitted += shorten(&o.NoEffect, rowLines)
-	omitted += shorten(&o.Restated, rowLines)
-	omitted += shorten(&o.Chosen, rowLines)
-	return omitted
+	return nil
 }
 
-// shorten keeps at most n entries of a list, and returns the number of the others.
-func shorten[T any](list *[]T, n int) (removed int) {
-	kept := min(len(*list), n)
-	removed = len(*list) - kept
-	*list = (*list)[:kept]
-	return removed
+// mayWriteOn reports whether the visitor has the right to write on a branch, if only by a merge.
+func (v *visit) mayWriteOn(branch string) (bool, error) {
+	directory, err := v.DD().Head()
+	if err != nil {
+		return false, err
+	}
+	record, err := v.Record(branch)
+	if err != nil {
+		return false, err
+	}
+	return v.Account != "" && v.Ledger.MayWrite(directory, v.Account, record) == nil, nil
 }
 
-// Opening is what the comparison of two branches offers about merge requests.
-type Opening struct {
-	Number     int64     // of the open request for this source
-	MayApprove bool      // the visitor can add an approval to that request
-	Call       repo.Call // without one: the call with which the visitor opens or updates a request, if they may
-}
+// addOutcome adds what the merge of a request has done.
+func (v *visit) addOutcome(m *MergeRequest) error {
+	o, c := m.Outcome, &m.Change
+	c.Into, c.From = m.Into, m.From
+	c.Losses = Losses{LeftOut: o.Excluded, NoEffect: o.NoEffect, Replaced: o.Overwritten, Chosen: o.Chosen, Unknown: o.Unknown}
+	m.Omitted = v.shortenLosses(&c.Losses) + shorten(&o.Restated, rowLines)
+	o.Excluded, o.NoEffect, o.Overwritten, o.Chosen = c.Losses.LeftOut, c.Losses.NoEffect, c.Losses.Replaced, c.Losses.Chosen
+	c.Details.Calls = o.Restated
 
-// Opening returns nil if the ledger has no merge requests.
-func (v *visit) Opening(c Compare) (o *Opening, err error) {
-	book, err := v.book()
-	if book == nil {
-		return nil, err
+	if m.Landing.Target.IsZero() || m.Landing.Unknown != "" {
+		c.RowsNote = "The history of " + m.From + " has its rows."
+		return nil
 	}
-	o = &Opening{}
-	if o.Number, err = book.Find(v, c.Merge.Source, c.Into); err != nil || book.May(mergerequest.Request{}, mergerequest.Opened, v.Account) != nil {
-		return o, err
-	}
-	if o.Number != 0 {
-		q, err := book.Get(v, o.Number)
-		o.MayApprove = err == nil && book.May(q, mergerequest.Approved, v.Account) == nil
-		return o, err
-	}
-	if o.Call, _, err = book.Ask(v, v.Account, c.Source, c.Into, "", ""); fault.Of(err) != nil && !fault.Local(err) {
-		err = nil // such as for a source that is a block, and no branch
-	}
-	return o, err
+	err := v.addDifference(c, m.Landing.Target, m.Landing.Block)
+	m.MergedRows, m.Schema = mergedRowsOf(*c), c.Schema
+	return err
 }

@@ -1,8 +1,10 @@
 package webui
 
 import (
+	"errors"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -20,10 +22,58 @@ type Waiting struct {
 	Producer string   `json:"producer"` // account that can run the request
 }
 
-// requestsPage lists the waiting requests.
+// Requests is a part of the one list of requests.
+type Requests struct {
+	Requests []mergerequest.Request `json:"requests"`
+	More     bool                   `json:"more"`
+
+	Waiting []Waiting `json:"-"` // what waits, and belongs to no open merge request
+}
+
+// requestsPage is the list of requests. Its data has only those that wait for a signature or for their producer.
 func requestsPage(v *visit) (page, error) {
+	if v.format == "" {
+		return mergeRequestsPage(v)
+	}
 	list, err := v.waiting()
-	return page{name: "requests", Title: "Requests", Data: list, list: list}, err
+	return page{name: "requests", Data: list, list: list}, err
+}
+
+// mergeRequestsPage lists the open merge requests, or with state=all all of them. The web page also has all else that waits.
+func mergeRequestsPage(v *visit) (page, error) {
+	all, err := v.mergeRequests()
+	if err != nil {
+		return page{}, err
+	}
+	list := slices.DeleteFunc(slices.Clone(all), func(q mergerequest.Request) bool { return v.Asked("state") != "all" && !q.IsOpen() })
+	list = list[min(len(list), (v.Number()-1)*logLines):]
+	part := Requests{Requests: append([]mergerequest.Request{}, list...)}
+	part.More = shorten(&part.Requests, logLines) > 0
+
+	if v.format == "" && v.Number() == 1 {
+		if part.Waiting, err = v.waiting(); err != nil {
+			return page{}, err
+		}
+		part.Waiting = slices.DeleteFunc(part.Waiting, func(w Waiting) bool { return slices.ContainsFunc(all, w.belongsTo) })
+	}
+	return page{name: "requests", Title: "Requests", Data: part}, nil
+}
+
+// mergeRequests returns all merge requests. Only for the web page, a ledger that cannot have any is no error.
+func (v *visit) mergeRequests() ([]mergerequest.Request, error) {
+	book, err := mergerequest.Open(v.repo)
+	if errors.Is(err, mergerequest.ErrNoBook) && v.format == "" {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	return book.List(v)
+}
+
+// belongsTo reports whether a waiting merge or approval is a step of an open merge request, whose page shows it.
+func (w Waiting) belongsTo(q mergerequest.Request) bool {
+	return q.IsOpen() && w.Source == q.Source && w.Branch == q.Into && w.Problem == ""
 }
 
 // waiting returns the requests that the visitor may see, the newest first.

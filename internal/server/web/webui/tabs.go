@@ -17,7 +17,7 @@ type tabPage struct{ kind, label string }
 
 var tabs = []tab{
 	{"Data", []tabPage{{"", "Overview"}, {"tables", "Tables"}, {"files", "Files"}, {"contracts", "Contracts"}}, []string{"rows", "import", "search"}},
-	{"History", []tabPage{{"history", "Changes"}, {"activity", "Activity"}}, []string{"blocks", "transactions"}},
+	{"History", []tabPage{{"history", "Changes"}, {"activity", "Activity"}}, []string{"blocks", "transactions", "revert"}},
 	{"Branches", []tabPage{{"branches", "Branches"}}, []string{"compare"}},
 	{"Requests", []tabPage{{"merge-requests", "Requests"}, {"requests", "Requests"}}, nil},
 	{"SQL", []tabPage{{"sql", "SQL"}}, nil},

@@ -26,6 +26,7 @@ func Changes() map[string]signing.Planner {
 		"save-rows":             signing.Typed(saveRows),
 		"merge":                 signing.Typed(askForMerge),
 		"rebase":                signing.Typed(rebaseBranch),
+		"revert":                signing.Typed(revertChange),
 		"approve":               signing.Typed(approveMerge),
 		"open-request":          signing.Typed(openRequest),
 		"comment-request":       signing.Typed(commentOnRequest),

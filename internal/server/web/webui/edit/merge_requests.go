@@ -42,15 +42,33 @@ func openRequest(ctx context.Context, s *gateway.Session, in openInput) (signing
 	}
 	summary.Fields = append(summary.Fields, filledIn(signing.Field{"Title", in.Title}, signing.Field{"Description", in.Description})...)
 	run := func(ctx context.Context, key crypto.Signer) (signing.Result, error) {
-		res, rows, err := send(ctx, s, key, call)
-		if number != 0 {
-			res.Page = fmt.Sprint("merge-requests/", number)
-		} else if len(rows) > 0 {
-			res.Page = fmt.Sprint("merge-requests/", rows[0][0])
-		}
-		return res, err
+		return sendOpening(ctx, s, key, call, number)
 	}
 	return signing.Change{Summary: summary, Run: run}, nil
+}
+
+// openRequestFor opens or updates the request for a branch that the same change has just written.
+func openRequestFor(ctx context.Context, s *gateway.Session, key crypto.Signer, from, into, title string) (signing.Result, error) {
+	book, err := mergerequest.Open(s.Repository) // the session's view does not have the new blocks
+	if err != nil {
+		return signing.Result{}, err
+	}
+	call, number, err := book.Ask(ctx, s.Account, from, into, title, "")
+	if err != nil {
+		return signing.Result{}, err
+	}
+	return sendOpening(ctx, s, key, call, number)
+}
+
+// sendOpening sends a call of Book.Ask, and leads to the page of its request.
+func sendOpening(ctx context.Context, s *gateway.Session, key crypto.Signer, call repo.Call, number int64) (signing.Result, error) {
+	res, rows, err := send(ctx, s, key, call)
+	if number != 0 {
+		res.Page = fmt.Sprint("merge-requests/", number)
+	} else if len(rows) > 0 {
+		res.Page = fmt.Sprint("merge-requests/", rows[0][0])
+	}
+	return res, err
 }
 
 // numbered is the input of a change of an existing merge request.
@@ -137,8 +155,6 @@ func approveRequest(ctx context.Context, s *gateway.Session, in decision) (signi
 	return signing.Change{Summary: in.describe(fmt.Sprint("Approve request ", q.Number), false), Run: run}, nil
 }
 
-var errMergeWaits = fault.New(fault.ApprovalsMissing, "Load the page again, and review its rows.", "the merge is not made yet: it waits for an approval, or for the producer")
-
 // finishRequest merges a request. If the preview has an effect to approve, the person approves that first.
 func finishRequest(ctx context.Context, s *gateway.Session, in decision) (signing.Change, error) {
 	q, err := in.current(ctx, s, mergerequest.Merged)
@@ -161,7 +177,10 @@ func finishRequest(ctx context.Context, s *gateway.Session, in decision) (signin
 	}
 
 	run := func(ctx context.Context, key crypto.Signer) (signing.Result, error) {
-		err := in.mergeNow(ctx, s, key, what)
+		waits, err := in.mergeNow(ctx, s, key, what)
+		if waits {
+			return signing.Result{Text: "Signed.", Warning: "Your merge is signed. It waits for an approval, or for the producer of " + in.Into + "."}, nil
+		}
 		if err != nil && !fault.Is(err, fault.RequestDone) { // an approval may have released the merge already
 			return signing.Result{}, err
 		}
@@ -171,27 +190,24 @@ func finishRequest(ctx context.Context, s *gateway.Session, in decision) (signin
 	return signing.Change{Summary: summary, Run: run}, nil
 }
 
-// mergeNow has the producer make the merge of a request.
-func (d decision) mergeNow(ctx context.Context, s *gateway.Session, key crypto.Signer, what repo.Merge) error {
+// mergeNow has the producer make the merge of a request, unless it waits for an approval or for the producer.
+func (d decision) mergeNow(ctx context.Context, s *gateway.Session, key crypto.Signer, what repo.Merge) (waits bool, err error) {
 	signed, err := d.sign(ctx, s, key, what, d.Message)
 	if err != nil {
-		return err
+		return false, err
 	}
 	if err := d.dropEarlierRequests(s, signed.Merging().Branch); err != nil {
-		return err
+		return false, err
 	}
 	if err := d.approveProposals(ctx, s, key, signed); err != nil {
-		return errors.Join(err, s.Repository.Drop(signed.ID))
+		return false, errors.Join(err, s.Repository.Drop(signed.ID))
 	}
 
-	waiting, err := submitSigned(ctx, s, signed)
+	waits, err = submitSigned(ctx, s, signed)
 	if err != nil {
-		return errors.Join(err, s.Repository.Drop(signed.ID))
+		return false, errors.Join(err, s.Repository.Drop(signed.ID))
 	}
-	if waiting {
-		return errMergeWaits
-	}
-	return nil
+	return waits, nil
 }
 
 // dropEarlierRequests deletes the person's waiting requests for the same merge. Their approval would release these first, without the message.

@@ -64,15 +64,20 @@ type mergeInput struct {
 	ByCell   bool
 	Disclose bool
 	Choices  []choiceInput
+	Number   int64 `json:",string"` // of the merge request on whose page the person has chosen, or 0
 }
 
 func askForMerge(_ context.Context, s *gateway.Session, in mergeInput) (signing.Change, error) {
 	summary := in.describe("Ask for this merge", in.Disclose)
+	if in.Number != 0 {
+		summary.Title = fmt.Sprint("Resolve the conflicts of request ", in.Number)
+		summary.Fields = append(summary.Fields, signing.Field{"Also", "You ask for the merge with these choices."})
+	}
 	choices, err := readChoices(s, in.Into, in.Target, in.Choices, &summary)
 	if err != nil {
 		return signing.Change{}, err
 	}
-	what := in.merge(repo.MergeOptions{Consistent: in.ByCell, Automatic: !in.ByCell, Disclose: in.Disclose}, choices)
+	what := in.merge(repo.MergeOptions{Consistent: in.ByCell, Automatic: !in.ByCell, NoFF: in.Number != 0, Disclose: in.Disclose}, choices)
 
 	run := func(ctx context.Context, key crypto.Signer) (signing.Result, error) {
 		signed, err := in.sign(ctx, s, key, what, "")
@@ -116,7 +121,12 @@ func rebaseBranch(_ context.Context, s *gateway.Session, in mergeInput) (signing
 		if err := preview.RebaseChoosing(ctx, s.Repository, key, in.From, in.Into, choices); err != nil {
 			return signing.Result{}, err
 		}
-		return signing.Result{Text: in.From + " is up to date.", Warning: publish(s, key, in.From)}, nil
+		res := signing.Result{Text: in.From + " is up to date.", Warning: publish(s, key, in.From)}
+		if in.Number == 0 {
+			return res, nil
+		}
+		_, err := openRequestFor(ctx, s, key, in.From, in.Into, "")
+		return res, err
 	}
 	return signing.Change{Summary: summary, Run: run}, nil
 }

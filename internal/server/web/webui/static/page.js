@@ -180,14 +180,27 @@ function conflictFields ({ path, text, options }) {
     radio.setAttribute('form', 'decision')
     return element('label', {}, radio, ' ', label)
   })
-  const fields = element('fieldset', {}, element('legend', {}, 'A further conflict'), element('p', {}, text), ...labels)
+  const fields = element('fieldset', { className: 'conflict' },
+    element('legend', {}, 'A further conflict'), element('p', {}, text), element('p', { className: 'others' }, ...labels))
   fields.dataset.path = path
   return fields
 }
 
+for (const button of document.querySelectorAll('[data-take-all]')) {
+  button.disabled = false
+  button.addEventListener('click', () => {
+    for (const radio of document.querySelectorAll(`[data-row] [type=radio][value=${button.dataset.takeAll}]`)) radio.checked = true
+  })
+}
+
+// A value that somebody types must not be ignored for a side that was chosen before.
+for (const field of document.querySelectorAll('[data-value]')) {
+  field.addEventListener('input', () => { field.closest('label').querySelector('[type=radio]').checked = true })
+}
+
 submits('form[data-merge]', async (form, say) => {
-  const { merge: source, from, into, target, kind } = form.dataset
-  const input = { source, from, into, target, byCell: kind === 'consistent', disclose: form.elements.disclose?.checked }
+  const { merge: source, from, into, target, kind, number } = form.dataset
+  const input = { source, from, into, target, number, byCell: kind === 'consistent', disclose: form.elements.disclose?.checked }
   await showResult(await changeWithChoices(kind === 'rebase' ? 'rebase' : 'merge', input), say)
 })
 submits('form[data-approve]', async (form, say) => {

@@ -1,0 +1,116 @@
+package webui
+
+import (
+	"net/url"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/web/webui/edit"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// RevertPlan is the page that shows what a revert would undo.
+type RevertPlan struct {
+	jsonview.Revert
+
+	Change      Change `json:"-"`
+	Branch      string `json:"-"`
+	Blocks      string `json:"-"`
+	NeedsReview bool   `json:"-"`
+	Message     string `json:"-"` // the proposed one
+	Refusal     string `json:"-"` // why there is no plan
+}
+
+// revertRefusals says in the words of the pages why a change cannot be reverted. Other errors keep their own text.
+var revertRefusals = map[string]string{
+	fault.NotRevertible: "This change has also changed a schema, a role or a rule, which a revert cannot undo. " +
+		"Change that back yourself. To revert its rows, open the calls that have changed them.",
+}
+
+// revertPage plans the revert of a block or a range A..B, or of the one transaction in the parameter tx. It changes nothing.
+func revertPage(v *visit) (page, error) {
+	target, err := v.Branch(v.At())
+	if err != nil {
+		return page{}, err
+	}
+	plan := RevertPlan{Branch: target.Name, Blocks: v.r.PathValue("blocks"), NeedsReview: edit.RevertNeedsReview(target)}
+	p := page{name: "revert", Title: "Revert a change", Data: &plan}
+
+	res, err := v.repo.Revert(v, nil, plan.Blocks, repo.RevertOptions{Into: target.Name, Transaction: v.Asked("tx"), DryRun: true, Brief: true})
+	if refusal := fault.Of(err); refusal != nil && revertRefusals[refusal.ID] != "" && v.format == "" {
+		plan.Of, plan.Refusal = jsonview.ID(res.Of), revertRefusals[refusal.ID]
+		return p, nil
+	}
+	if err != nil {
+		return page{}, err
+	}
+
+	if plan.Change, err = v.plannedRevert(res); err != nil {
+		return page{}, err
+	}
+	if plan.Message, err = v.revertMessage(res); err != nil {
+		return page{}, err
+	}
+	plan.Revert = jsonview.RevertOf(res)
+	plan.Changes = append([]jsonview.Row{}, plan.Change.Rows...)
+	return p, nil
+}
+
+func (v *visit) plannedRevert(res repo.RevertResult) (c Change, err error) {
+	c = Change{Planned: true, Into: "Now", From: "After the revert", Revisions: []string{res.Target.String()}}
+	v.addRows(&c, res.Changes, res.Counts.Rows())
+	for _, name := range res.Altered {
+		c.Schema = append(c.Schema, jsonview.SchemaChange{Contract: name, Change: "changed", What: "the schema becomes the earlier one"})
+	}
+
+	c.Conflicts.Advice = "This change cannot be reverted, because later work on these rows would be lost. Revert that work first, or edit the rows."
+	if omitted := shorten(&res.Conflicts, rowLines); omitted > 0 {
+		c.MoreRows = moreRows(omitted)
+	}
+	c.Conflicts.List, err = v.conflictsOf(c, res.Conflicts, conflictSides{ours: res.Target})
+	return c, err
+}
+
+// revertMessage proposes a message that names the reverted change.
+func (v *visit) revertMessage(res repo.RevertResult) (string, error) {
+	var message string
+	if res.OfTx.IsZero() {
+		b, err := v.History().Read(res.Of)
+		if err != nil {
+			return "", err
+		}
+		if message, err = v.Message(b); err != nil {
+			return "", err
+		}
+	} else {
+		header, err := v.headerOfCall(res.OfTx)
+		if err != nil {
+			return "", err
+		}
+		message = header.Message()
+	}
+
+	if strings.TrimSpace(message) == "" {
+		return "Revert " + res.Of.Short(), nil
+	}
+	return "Revert: " + human.Subject(message), nil
+}
+
+// revertAddress returns the address of the page that reverts blocks on a branch, or one transaction. It is "" if the visitor cannot sign that.
+func (v *visit) revertAddress(branch string, since, last objectstore.Hash, transaction string) (string, error) {
+	if branch == "" || v.Restricted() {
+		return "", nil
+	}
+	mayWrite, err := v.mayWriteOn(branch)
+	if err != nil || !mayWrite {
+		return "", err
+	}
+
+	if transaction != "" {
+		return address(v.Place+"/revert/"+last.String(), url.Values{"tx": {transaction}}, branch), nil
+	}
+	return address(v.Place+"/revert/"+since.String()+".."+last.String(), url.Values{}, branch), nil
+}
