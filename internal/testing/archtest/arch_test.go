@@ -138,7 +138,7 @@ var allowed = map[string]string{
 	"internal/server/control":             "internal/base/fairshare",
 	"internal/server/web/httpapi":         "internal/server/peers/election internal/server/hook/hookchain internal/server/gateway internal/bft/validatorset internal/server/gateway/preview internal/base/fairshare internal/server/output/jsonview repo sync request ledger/proof ledger sqlcontract keys dd objectstore internal/base/sign internal/engine/sqlvalue internal/base/portable",
 	"internal/server/web/gitbridge":       "internal/server/gateway internal/base/fairshare internal/server/output/jsonview repo sync ledger sqlcontract keys dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire internal/engine/sqlvalue",
-	"internal/server/web/webui":           "internal/server/web/webui/rowedit internal/server/web/webui/browse internal/server/web/webui/edit internal/server/web/webui/signing internal/server/web/webui/chart internal/server/host/hosting internal/server/host/mergerequest internal/server/output/human internal/server/gateway internal/server/host/horde internal/bft/validatorset aergofs clients internal/server/auth/sso internal/base/fairshare internal/server/output/jsonview repo sync request ledger/history ledger/proof ledger sqlcontract keys objectstore internal/engine/aergosql internal/engine/sqlvalue dd internal/base/sign",
+	"internal/server/web/webui":           "branch internal/server/web/webui/changelog internal/server/web/webui/rowedit internal/server/web/webui/browse internal/server/web/webui/edit internal/server/web/webui/signing internal/server/web/webui/chart internal/server/host/hosting internal/server/host/mergerequest internal/server/output/human internal/server/gateway internal/server/host/horde internal/bft/validatorset aergofs clients internal/server/auth/sso internal/base/fairshare internal/server/output/jsonview repo sync request ledger/history ledger/proof ledger sqlcontract keys objectstore internal/engine/aergosql internal/engine/sqlvalue dd internal/base/sign internal/engine/headers",
 	"internal/server/web/webui/browse":    "sqlcontract internal/engine/aergosql internal/engine/sqlvalue",
 	"ledger/stamp":                        "branch/header objectstore/object internal/base/wire",
 	"internal/server/web/webui/chart":     "internal/server/output/jsonview internal/engine/sqlvalue",
@@ -172,6 +172,7 @@ var allowed = map[string]string{
 	"workcopy":                            "internal/tool/workingcopy objectstore repo sqlcontract",
 	"tables":                              "internal/tool/export internal/tool/importer internal/tool/tablefile branch ledger objectstore repo sqlcontract",
 	"internal/engine/pgvalue":             "internal/engine/aergosql internal/engine/sqlite internal/engine/sqlvalue",
+	"internal/engine/headers":             "internal/engine/aergosql internal/engine/sqltext",
 	"internal/engine/sqltext":             "internal/engine/aergosql internal/engine/sqlvalue",
 	"internal/server/postgres/advisory":   "internal/engine/pgvalue",
 	"internal/server/postgres/pgcatalog":  "internal/engine/aergosql internal/engine/pgvalue internal/engine/sqlfunc internal/engine/sqlite internal/engine/sqltype internal/engine/sqlvalue internal/server/postgres/pgschema internal/server/postgres/pgsql sqlcontract",
@@ -191,8 +192,10 @@ var allowed = map[string]string{
 	"bench":                               "*",
 
 	"internal/server/web/webui/rowedit": "internal/base/compatmode internal/server/web/webui/browse internal/server/sqlsession repo sqlcontract objectstore internal/engine/aergosql internal/engine/sqlvalue",
-	"internal/server/web/webui/edit":    "merge internal/server/output/jsonview internal/server/web/webui/rowedit internal/server/web/webui/browse sqlcontract internal/server/web/webui/signing internal/server/gateway internal/server/output/human internal/server/host/mergerequest internal/server/gateway/preview aergofs files request repo ledger/change ledger dd branch objectstore internal/engine/sqlvalue internal/base/portable",
+	"internal/server/web/webui/edit":    "merge internal/engine/aergosql internal/server/output/jsonview internal/server/web/webui/rowedit internal/server/web/webui/browse sqlcontract internal/server/web/webui/signing internal/server/gateway internal/server/output/human internal/server/host/mergerequest internal/server/gateway/preview aergofs files request repo ledger/change ledger dd branch objectstore internal/engine/sqlvalue internal/base/portable",
 	"internal/server/web/webui/signing": "internal/server/gateway internal/server/output/jsonview internal/base/fairshare",
+
+	"internal/server/web/webui/changelog": "internal/server/builtin internal/server/output/human internal/server/peers/witness repo ledger/audit ledger/stampbook ledger merge sqlcontract branch objectstore internal/engine/importactions",
 }
 
 // positions has the positions of all parsed files.

@@ -18,11 +18,13 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fairshare"
 	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/headers"
 	"github.com/aergo-git/aergo-git/internal/server/auth/sso"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/web/webui/changelog"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui/edit"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui/signing"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -75,7 +77,9 @@ type visit struct {
 	units map[string]aergosql.Units // by contract; see Amount
 	bytes int                       // see chargeBytes
 
-	contractsByTable map[string][]string // see TableLabel
+	contractsByTable map[string][]string              // see TableLabel
+	causes           map[[2]string]changelog.Sentence // by block and transaction; see Cause
+	headers          map[[2]string]headers.Table      // by revision and table; see HeaderAt
 
 	memory membudget.Hold // for the values of the page, until the request ends
 
@@ -120,6 +124,7 @@ var pages = map[string]func(v *visit) (page, error){
 	"GET /people":                        peoplePage,
 	"GET /people/{who}":                  personPage,
 	"GET /activity":                      activityPage,
+	"GET /settings":                      settingsPage,
 	"GET /nodes":                         nodesPage,
 	"GET /check":                         checkPage,
 	"GET /trust":                         trustPage,
@@ -128,6 +133,8 @@ var pages = map[string]func(v *visit) (page, error){
 	"POST /transactions/{transaction}":   transactionPage,
 	"GET /search":                        searchPage,
 	"GET /{other...}":                    noPage,
+
+	"GET /tables/{contract}/{table}/settings": tableSettingsPage,
 }
 
 // Pages answers browsers.

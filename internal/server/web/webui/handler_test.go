@@ -21,6 +21,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/web/webui/changelog"
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
@@ -338,11 +339,11 @@ func TestHistoryGoesOn(t *testing.T) {
 
 // TestColoursStay draws two parts of a history, in which the branches come in another order.
 func TestColoursStay(t *testing.T) {
-	block := func(id, branch string) jsonview.Entry {
-		return jsonview.Entry{Block: id, Branch: branch, Parents: []string{"older"}}
+	block := func(id byte, branch string) changelog.Line {
+		return changelog.Line{Block: objectstore.Hash{id}, Branch: branch, Parents: []objectstore.Hash{{}}}
 	}
-	one := draw([]jsonview.Entry{block("a", "eu"), block("b", "us"), block("c", "main")})
-	two := draw([]jsonview.Entry{block("d", "main"), block("e", "us")})
+	one := draw([]changelog.Line{block(1, "eu"), block(2, "us"), block(3, "main")})
+	two := draw([]changelog.Line{block(4, "main"), block(5, "us")})
 	if one.Dots[2].X != two.Dots[0].X || one.Dots[2].Color != two.Dots[0].Color || one.Dots[1].Color != two.Dots[1].Color || one.Dots[0].Color == one.Dots[1].Color {
 		t.Errorf("%v\n%v", one.Dots, two.Dots)
 	}

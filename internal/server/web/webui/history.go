@@ -1,7 +1,6 @@
 package webui
 
 import (
-	"cmp"
 	"crypto"
 	"maps"
 	"slices"
@@ -22,55 +21,61 @@ type Log struct {
 }
 
 func historyPage(v *visit) (page, error) {
-	l, err := v.log(v.r.PathValue("branch"), v.r.FormValue("from"), v.lines(logLines))
-	return page{name: "history", Title: "History", Data: l, list: l.Blocks}, cmp.Or(err, v.checkComplete(len(l.Blocks) == csvLines && l.Next != ""))
+	branch, from := v.r.PathValue("branch"), v.Asked("from")
+	if v.format != ".json" && v.format != ".csv" {
+		changes, err := v.changeList(branch, from, logLines)
+		return page{name: "history", Title: "History", Data: changes, list: changes.Lines}, err
+	}
+
+	l, err := v.log(branch, from, v.lines(logLines))
+	if err != nil {
+		return page{}, err
+	}
+	return page{name: "history", Title: "History", Data: l, list: l.Blocks}, v.checkComplete(len(l.Blocks) == csvLines && l.Next != "")
 }
 
-// log reads up to lines blocks of a branch, or else of the chosen revision, or else of all branches. from has the ids of the blocks where it begins.
-func (v *visit) log(branch, from string, lines int) (l Log, err error) {
-	l = Log{Branch: branch, Blocks: []jsonview.Entry{}}
-	open := map[string]bool{} // blocks that follow
+// logHeads returns the ids of the blocks at which a log begins: those in from, or else the head of a branch, or else the chosen
+// revision, or else the heads of all branches that are not deleted.
+func (v *visit) logHeads(branch, from string) (heads []string, err error) {
 	switch {
 	case from != "":
-		for _, id := range strings.Fields(from) {
-			open[id] = true
-		}
+		return strings.Fields(from), nil
 	case branch != "":
 		b, err := v.Branch(branch)
-		if err != nil {
-			return l, err
-		}
-		open[b.Head.String()] = true
+		return []string{b.Head.String()}, err
 	case v.At() != "":
 		id, err := v.Resolve(v.At())
-		if err != nil {
-			return l, err
-		}
-		open[id.String()] = true
-	default:
-		all, err := v.Branches()
-		if err != nil {
-			return l, err
-		}
-		for _, b := range all {
-			open[b.Head.String()] = !b.Deleted
+		return []string{id.String()}, err
+	}
+
+	all, err := v.Branches()
+	for _, b := range all {
+		if !b.Deleted {
+			heads = append(heads, b.Head.String())
 		}
 	}
-	next := func() string {
-		return strings.Join(slices.DeleteFunc(slices.Sorted(maps.Keys(open)), func(id string) bool { return !open[id] }), " ")
+	return heads, err
+}
+
+// log reads up to lines blocks, from the logHeads on.
+func (v *visit) log(branch, from string, lines int) (Log, error) {
+	l := Log{Branch: branch, Blocks: []jsonview.Entry{}}
+	heads, err := v.logHeads(branch, from)
+	if err != nil {
+		return l, err
 	}
-	shown := map[string]bool{}
+
+	open := slicesx.Set(heads) // blocks that follow
+	next := func() string { return strings.Join(slices.Sorted(maps.Keys(open)), " ") }
 	err = v.Log(v, next(), false, lines, func(e ledger.Entry) error {
 		b := jsonview.EntryOf(e)
-		l.Blocks, shown[b.Block] = append(l.Blocks, b), true
+		l.Blocks = append(l.Blocks, b)
+		delete(open, b.Block)
 		for _, p := range b.Parents {
 			open[p] = true
 		}
 		return nil
 	})
-	for id := range shown {
-		delete(open, id)
-	}
 	l.Next = next()
 	return l, err
 }

@@ -89,7 +89,7 @@ func TestRowPageNamesTheAuthor(t *testing.T) {
 	s.call("", "add_item", map[string]any{"sku": "jug", "stock": 1})
 	merged := sure(s.Merge(ctx, keyOf("alice"), "work", repo.MergeOptions{Consistent: true, Disclose: true}))
 
-	s.expect("/shop/rows/shop/item?key=tea", "bob, ", ": For the fair (merged by owner)", "<b>bob</b>", "Merged by owner", "!patch of")
+	s.expect("/shop/rows/shop/item?key=tea", "bob ran shop.sell(sku=tea, day=1, n=2), ", ": For the fair (merged by owner)", "<b>bob</b>", "Merged by owner", "!patch of")
 	s.expect("/shop/rows/shop/item.json?key=tea", `"authors"`, "patch of a consistent merge")
 	s.expect("/shop/rows/shop/item.csv?key=tea", "block,number,time,call,row")
 	s.expect("/shop/blocks/"+merged.Block.String(), "Rows that the merge changed", "<del>10</del> → <ins>8</ins>", "!0 calls fit")

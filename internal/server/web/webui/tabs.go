@@ -21,7 +21,7 @@ var tabs = []tab{
 	{"Branches", []tabPage{{"branches", "Branches"}}, []string{"compare"}},
 	{"Requests", []tabPage{{"merge-requests", "Requests"}, {"requests", "Requests"}}, nil},
 	{"SQL", []tabPage{{"sql", "SQL"}}, nil},
-	{"Settings", []tabPage{{"people", "People"}, {"trust", "Trust"}, {"nodes", "Nodes"}}, nil},
+	{"Settings", []tabPage{{"settings", "Review"}, {"people", "People"}, {"trust", "Trust"}, {"nodes", "Nodes"}}, nil},
 }
 
 func (t tab) has(kind string) bool {

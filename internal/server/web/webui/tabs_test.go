@@ -35,6 +35,7 @@ func TestTabsMarkThePage(t *testing.T) {
 		"/shop/activity":               "History Activity",
 		"/shop/compare/main...eu/west": "Branches",
 		"/shop/requests":               "Requests",
+		"/shop/settings":               "Settings Review",
 		"/shop/trust":                  "Settings Trust",
 	} {
 		_, text := s.get("alice", path)

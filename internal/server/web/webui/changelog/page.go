@@ -1,0 +1,292 @@
+package changelog
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// A Line is one block, or all blocks of one import or merge.
+type Line struct {
+	Block   objectstore.Hash   // the newest one
+	Parents []objectstore.Hash // the blocks of later lines, or blocks after the page
+	Branch  string
+	Refs    []string // branches and tags
+	Time    time.Time
+
+	content
+	branch branch.ID
+}
+
+// Excludes reports whether the line is a merge that has left out a call.
+func (l Line) Excludes() bool {
+	return slices.ContainsFunc(l.changes, func(c Change) bool { return c.excluded > 0 })
+}
+
+// A Page is a part of a history. Each line comes before its parents.
+type Page struct {
+	Lines []Line
+	Next  []objectstore.Hash // the heads of the next page
+}
+
+// A Query selects a Page.
+type Query struct {
+	Heads      []objectstore.Hash // blocks that the visitor may read
+	Lines      int
+	EveryBlock bool // each block gets a line of its own
+}
+
+// Page describes the newest blocks in the history of some heads.
+func (r *Reader) Page(ctx context.Context, q Query) (Page, error) {
+	names, err := r.view.Names()
+	if err != nil {
+		return Page{}, err
+	}
+	p := pager{Reader: r, Query: q, names: names, leaves: maxLeaves, inner: map[objectstore.Hash]bool{}}
+	if p.refs, err = r.refsByBlock(); err != nil {
+		return Page{}, err
+	}
+
+	unread := map[objectstore.Hash]bool{}
+	for _, head := range q.Heads {
+		unread[head] = true
+	}
+	read := 0
+	for b, err := range r.view.History().Walk(false, q.Heads...) {
+		if err != nil {
+			return Page{}, err
+		}
+		if err := ctx.Err(); err != nil {
+			return Page{}, err
+		}
+		fits, err := p.add(b)
+		if err != nil {
+			return Page{}, err
+		}
+		if !fits {
+			break
+		}
+
+		delete(unread, b.ID)
+		for _, parent := range b.Parents {
+			unread[parent] = true
+		}
+		if read++; read == maxBlocks {
+			break
+		}
+	}
+	return Page{p.lines, slices.SortedFunc(maps.Keys(unread), func(a, b objectstore.Hash) int { return slices.Compare(a[:], b[:]) })}, nil
+}
+
+// refsByBlock returns the names of the branches and tags that point at each block.
+func (r *Reader) refsByBlock() (map[objectstore.Hash][]string, error) {
+	branches, err := r.view.Branches()
+	if err != nil {
+		return nil, err
+	}
+	tags, err := r.view.Tags()
+	if err != nil {
+		return nil, err
+	}
+
+	refs := map[objectstore.Hash][]string{}
+	for _, b := range branches {
+		refs[b.Head] = append(refs[b.Head], b.Name)
+	}
+	for _, t := range tags {
+		refs[t.Block] = append(refs[t.Block], "tag: "+t.Name)
+	}
+	return refs, nil
+}
+
+// A pager collects the lines of a page from blocks, the newest first.
+type pager struct {
+	*Reader
+	Query
+	names  ledger.Names
+	refs   map[objectstore.Hash][]string
+	leaves uint64                    // that may still be read
+	inner  map[objectstore.Hash]bool // the blocks of side branches whose merges have a line
+	lines  []Line
+}
+
+// add gives a block a line, adds it to one, or leaves it out. It returns false if the block needs a line and the page is full.
+func (p *pager) add(b branch.Block) (fits bool, err error) {
+	children := p.childrenOf(b.ID)
+	if p.inner[b.ID] && len(children) == 0 {
+		return true, nil
+	}
+
+	countsRows := b.Changes.Count <= p.leaves
+	if countsRows {
+		p.leaves -= b.Changes.Count
+	}
+	content, err := p.contentOf(b, countsRows)
+	if err != nil {
+		return false, err
+	}
+
+	if !p.EveryBlock && content.isBookkeeping() {
+		p.bypass(b, children)
+		return true, nil
+	}
+	mayJoin := !p.EveryBlock && len(children) == 1 && len(p.refs[b.ID]) == 0
+	if mayJoin && children[0].join(b, content) {
+		return true, nil
+	}
+	if len(p.lines) == p.Lines {
+		return false, nil
+	}
+	return true, p.addLine(b, content)
+}
+
+// childrenOf returns the lines that follow a block.
+func (p *pager) childrenOf(block objectstore.Hash) (children []*Line) {
+	for i := range p.lines {
+		if slices.Contains(p.lines[i].Parents, block) {
+			children = append(children, &p.lines[i])
+		}
+	}
+	return children
+}
+
+// bypass gives the children and the names of a block to its only parent.
+func (p *pager) bypass(b branch.Block, children []*Line) {
+	parent := b.Parents[0]
+	for _, child := range children {
+		child.Parents[slices.Index(child.Parents, b.ID)] = parent
+		child.Parents = slices.Compact(child.Parents)
+	}
+	p.refs[parent] = append(p.refs[parent], p.refs[b.ID]...)
+}
+
+func (p *pager) addLine(b branch.Block, c content) error {
+	c.changes = slices.Clone(c.changes)
+	line := Line{Block: b.ID, Parents: slices.Clone(b.Parents), Branch: b.Branch.Short(), Refs: p.refs[b.ID], Time: timeOf(b.Time), content: c, branch: b.Branch}
+	if name, isNamed := p.names.Branches[b.Branch]; isNamed {
+		line.Branch = name
+	}
+	if c.changes[0].kind == merged && !p.EveryBlock {
+		if err := p.skipSideBranch(&line); err != nil {
+			return err
+		}
+	}
+	p.lines = append(p.lines, line)
+	return nil
+}
+
+// skipSideBranch leads the line of a merge to the branch that was asked for, if the merge has restated it on a side branch first.
+// All that arrives from there is in the rows of the line.
+func (p *pager) skipSideBranch(line *Line) error {
+	history := p.view.History()
+	join, err := history.Read(line.changes[0].source)
+	if err != nil {
+		return err
+	}
+	name, isNamed := p.names.Branches[join.Branch]
+	if len(join.Parents) < 2 || isNamed && !repo.IsSideBranch(name, line.Branch) {
+		return nil
+	}
+
+	var side []objectstore.Hash
+	for b := join; b.Branch == join.Branch; {
+		c, err := p.contentOf(b, false)
+		if err != nil {
+			return err
+		}
+		if !c.isOfMerge || b.Time != join.Time || len(side) == maxBlocks {
+			return nil
+		}
+		side = append(side, b.ID)
+		if b, err = history.Read(b.Parents[0]); err != nil {
+			return err
+		}
+	}
+
+	for _, id := range side {
+		p.inner[id] = true
+	}
+	line.changes[0].source = join.Parents[1]
+	line.Parents = []objectstore.Hash{line.Parents[0], join.Parents[1]}
+	return nil
+}
+
+// join adds the block before a line to it, if both belong to one import or one merge.
+func (l *Line) join(b branch.Block, earlier content) bool {
+	if b.ID != l.Parents[0] || b.Branch != l.branch || l.more+earlier.more > 0 {
+		return false
+	}
+	isJoined := l.joinMerge(b, earlier) || l.joinImport(earlier) || l.joinSetup(earlier)
+	if isJoined {
+		l.Parents[0] = b.Parents[0]
+	}
+	return isJoined
+}
+
+// joinMerge adds an earlier step of the line's merge. All blocks of one merge have the same time, or else the same source.
+func (l *Line) joinMerge(b branch.Block, earlier content) bool {
+	last := &l.changes[0]
+	if last.kind != merged || !earlier.isOfMerge {
+		return false
+	}
+	isStep := timeOf(b.Time).Equal(l.Time) && len(b.Parents) == 1
+	if !isStep && earlier.changes[0].source != last.source {
+		return false
+	}
+
+	for _, c := range earlier.changes {
+		*last = last.followedBy(c)
+	}
+	return true
+}
+
+// joinImport adds earlier calls of the line's import. The line may also be the deploy with which the import of a database adds its
+// indexes and rules after the rows.
+func (l *Line) joinImport(earlier content) bool {
+	calls := earlier.changes[len(earlier.changes)-1]
+	before := earlier.changes[:len(earlier.changes)-1]
+	if calls.kind != imported || !prepare(before, calls) {
+		return false
+	}
+
+	first := l.changes[0]
+	switch {
+	case first.continuesImport(calls):
+		l.changes[0] = calls.followedBy(first)
+		l.changes = slices.Concat(before, l.changes)
+	case len(l.changes) == 1 && first.kind == deployed && !first.changesColumns() && first.hasOriginOf(calls) && first.followsSoon(calls):
+		l.changes = slices.Concat(earlier.changes, l.changes)
+	default:
+		return false
+	}
+	return true
+}
+
+// joinSetup adds the deploy with which the line's import or file has begun.
+func (l *Line) joinSetup(earlier content) bool {
+	first := l.changes[0]
+	needsSetup := first.kind == imported || first.kind == savedFile
+	if !needsSetup || !prepare(earlier.changes, first) {
+		return false
+	}
+	l.changes = slices.Concat(earlier.changes, l.changes)
+	return true
+}
+
+// prepare reports whether some changes are nothing but a deploy for the calls after them, and the roles of its contract.
+func prepare(changes []Change, calls Change) bool {
+	for i, c := range changes {
+		isDeploy := i == 0 && c.kind == deployed && c.hasOriginOf(calls)
+		isRole := i > 0 && c.kind == granted && c.contract == calls.contract
+		if c.failed || !isDeploy && !isRole || !calls.followsSoon(c) {
+			return false
+		}
+	}
+	return true
+}
