@@ -1,18 +1,13 @@
 package webui
 
 import (
-	"crypto"
-	"slices"
-	"time"
 
-	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/web/webui/changelog"
 	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // blockRecord lets BlockPage embed a block without hiding its field Block.
@@ -36,7 +31,9 @@ func mergedRowsOf(c Change) MergedRows { return MergedRows{c.Rows, c.MoreRows !=
 
 // A pastChange is a change in the history.
 type pastChange struct {
+	changelog.Sentence
 	Change Change
+	Merged []changeLine // the latest changes that it has brought, if it is a merge
 	Last   jsonview.Entry // its last block
 	Blocks int
 	Revert string // the address of its revert, if the visitor can sign one
@@ -88,75 +85,101 @@ func (v *visit) addOverwritten(m *jsonview.Merge, block objectstore.Hash) error 
 
 // pastChangeOf returns the change to which a block belongs.
 func (v *visit) pastChangeOf(b ledger.BlockInfo) (past pastChange, err error) {
-	past = pastChange{Last: jsonview.EntryOf(b.Entry), Blocks: 1}
-	if len(b.Parents) == 0 {
-		past.Change.RowsNote = "The ledger begins with this block."
-		return past, nil
-	}
-	s, err := v.spanAround(b)
+	span, on, err := v.spanOf(b)
 	if err != nil {
 		return past, err
 	}
-	blocks, err := v.blocksOf(s, b)
-	if err != nil {
+	if past.Sentence, err = v.sentenceOf(span.Line); err != nil {
+		return past, err
+	}
+	past.Last, past.Blocks = jsonview.EntryOf(b.Entry), len(span.Blocks)
+	c := &past.Change
+	if len(b.Parents) == 0 {
+		c.RowsNote = "The ledger begins with this block."
+		return past, nil
+	}
+
+	for _, part := range span.Blocks {
+		info, err := v.blockOr(b, part.ID)
+		if err != nil {
+			return past, err
+		}
+		if err := v.addCallsOf(c, info); err != nil {
+			return past, err
+		}
+		past.Last = jsonview.EntryOf(info.Entry)
+	}
+	v.shortenLosses(&c.Losses)
+	if err := v.addDifference(c, span.Blocks[0].Parents[0], span.Block); err != nil {
 		return past, err
 	}
 
-	c := &past.Change
-	for _, part := range blocks {
-		if err := v.addCallsOf(c, part); err != nil {
+	if len(span.Parents) > 1 && !v.Restricted() {
+		c.From = v.From(span.Parents[1].String())
+		if past.Merged, err = v.mergedLines(span.Parents[0], span.Parents[1]); err != nil {
 			return past, err
 		}
 	}
-	v.shortenLosses(&c.Losses)
-	if err := v.addDifference(c, blocks[0].Parents[0], s.last); err != nil {
-		return past, err
-	}
-
-	past.Last, past.Blocks = jsonview.EntryOf(blocks[len(blocks)-1].Entry), len(blocks)
 	if len(c.Rows) > 0 {
-		past.Revert, err = v.revertAddress(s.branch, s.since, s.last, "")
+		past.Revert, err = v.revertAddress(on, span.Rows)
 	}
 	return past, err
 }
 
-// A span has the blocks of one change.
-type span struct {
-	since, last objectstore.Hash // see repo.Repository.ChangeAround
-	deploy      objectstore.Hash // the block before them with which an import has changed the schema, or zero
-	branch      string           // on which the change can be reverted; empty if there is none
-}
-
-// spanAround finds the blocks that belong together with a block.
-func (v *visit) spanAround(b ledger.BlockInfo) (s span, err error) {
-	if s.branch, err = v.firstBranchWith(b.ID, v.At(), b.Branch); err != nil {
-		return s, err
+// spanOf returns the blocks that belong together with a block, and the branch on which they can be reverted, or "".
+func (v *visit) spanOf(b ledger.BlockInfo) (span changelog.Span, on string, err error) {
+	if on, err = v.firstBranchWith(b.ID, v.At(), b.Branch); err != nil {
+		return span, "", err
+	}
+	own, err := v.firstBranchWith(b.ID, b.Branch, v.At())
+	if err != nil {
+		return span, "", err
 	}
 	head := b.ID
-	if own, err := v.Branch(b.Branch); err == nil {
-		head = own.Head
-	} else if s.branch != "" {
-		if head, err = v.Resolve(s.branch); err != nil {
-			return s, err
+	if own != "" {
+		if head, err = v.Resolve(own); err != nil {
+			return span, "", err
 		}
 	}
 
-	within := b.ID
-	if rows, err := v.importAfter(b.ID, head); err != nil {
-		return s, err
-	} else if !rows.IsZero() {
-		within = rows
+	reader, err := v.changeReader()
+	if err != nil {
+		return span, "", err
 	}
-	if s.since, s.last, err = v.repo.ChangeAround(within, head); err != nil {
-		return s, err
+	span, err = reader.SpanOf(v, b.ID, head)
+	return span, on, err
+}
+
+// sentenceOf says who has done what, as the list of the history does.
+func (v *visit) sentenceOf(line changelog.Line) (changelog.Sentence, error) {
+	if len(line.Parents) < 2 {
+		return v.words(nil).Line(line), nil
+	}
+	requests, err := v.mergedRequests()
+	return v.words(requests).Line(line), err
+}
+
+// mergedLines describes the latest changes that a merge has brought from its source, so that the page names their authors.
+func (v *visit) mergedLines(target, source objectstore.Hash) (lines []changeLine, err error) {
+	reader, err := v.changeReader()
+	if err != nil {
+		return nil, err
+	}
+	found, err := reader.Page(v, changelog.Query{Heads: []objectstore.Hash{source}, Lines: recentLines})
+	if err != nil {
+		return nil, err
 	}
 
-	if rows, err := v.importAfter(s.since, s.last); err != nil {
-		return s, err
-	} else if !rows.IsZero() {
-		s.deploy = s.since
+	for _, line := range found.Lines {
+		isOld, err := v.History().IsAncestor(line.Block, target)
+		if err != nil {
+			return nil, err
+		}
+		if !isOld {
+			lines = append(lines, changeLine{line, v.words(nil).Line(line)})
+		}
 	}
-	return s, nil
+	return lines, nil
 }
 
 // firstBranchWith returns the first of some revisions that is a branch and has a block, or "".
@@ -180,78 +203,7 @@ func (v *visit) firstBranchWith(block objectstore.Hash, revisions ...string) (st
 	return "", nil
 }
 
-// importPause is the most time between the deploy of an import and its first rows.
-const importPause = 5 * time.Second
-
-// importAfter returns the block after a block in the first-parent history of head, if the former has the first rows of an import, and the
-// latter only its deploy. Otherwise it returns zero.
-func (v *visit) importAfter(block, head objectstore.Hash) (none objectstore.Hash, err error) {
-	isOnLine, err := v.History().OnLine(block, head)
-	if err != nil || !isOnLine || block == head || v.Restricted() {
-		return none, err
-	}
-	deploy, isDeploy, err := v.firstCallOf(block)
-	if err != nil || !isDeploy || deploy.Kind != sqlcontract.KindDeploy {
-		return none, err
-	}
-
-	number, err := v.History().Number(block)
-	if err != nil {
-		return none, err
-	}
-	next, err := v.History().AtNumber(head, branch.Number(number+1))
-	if err != nil {
-		return none, err
-	}
-	load, isCall, err := v.firstCallOf(next)
-	if err != nil || !isCall || !merge.MayBeImport(load) {
-		return none, err
-	}
-
-	pause := time.Duration(load.Created-deploy.Created) * time.Millisecond
-	if load.Contract != deploy.Contract || load.Message() != deploy.Message() || pause.Abs() > importPause {
-		return none, nil
-	}
-	return next, nil
-}
-
-// firstCallOf returns the first transaction of a block that is no merge, if this replica has it.
-func (v *visit) firstCallOf(block objectstore.Hash) (header sqlcontract.Header, found bool, err error) {
-	b, err := v.History().Read(block)
-	if err != nil || !b.MergeRecord.IsZero() || b.Transactions.Count == 0 {
-		return header, false, err
-	}
-	if isShallow, err := v.History().Shallow(block); isShallow || err != nil {
-		return header, false, err
-	}
-	bodies, _, err := v.Bodies(b)
-	if err != nil {
-		return header, false, err
-	}
-	return bodies[0].Header, true, nil
-}
-
-// blocksOf reads the blocks of a span, the oldest first. known is one of them.
-func (v *visit) blocksOf(s span, known ledger.BlockInfo) ([]ledger.BlockInfo, error) {
-	var blocks []ledger.BlockInfo
-	for id := s.last; id != s.since; id = blocks[len(blocks)-1].Parents[0] {
-		b, err := v.blockOr(known, id)
-		if err != nil {
-			return nil, err
-		}
-		blocks = append(blocks, b)
-	}
-	if !s.deploy.IsZero() {
-		b, err := v.blockOr(known, s.deploy)
-		if err != nil {
-			return nil, err
-		}
-		blocks = append(blocks, b)
-	}
-	slices.Reverse(blocks)
-	return blocks, nil
-}
-
+// blockOr reads a block, unless it is the known one.
 func (v *visit) blockOr(known ledger.BlockInfo, id objectstore.Hash) (ledger.BlockInfo, error) {
 	if id == known.ID {
 		return known, nil
@@ -288,67 +240,4 @@ func (v *visit) addCallsOf(c *Change, b ledger.BlockInfo) error {
 	}
 	c.Details.Merge = record.Merge
 	return nil
-}
-
-// transactionRecord lets TransactionPage embed a transaction without hiding its field Transaction.
-type transactionRecord = jsonview.Transaction
-
-// TransactionPage is the page of a transaction.
-type TransactionPage struct {
-	transactionRecord
-
-	Change Change `json:"-"`
-	IsEdit bool   `json:"-"` // it is no call of an action that somebody has written, so its text says little
-	IsPart bool   `json:"-"` // of an import or a merge, which the page of its block shows
-	Revert string `json:"-"` // the address of its revert, if the visitor can sign one
-}
-
-// transactionPage shows a call with its answer and the rows that it changed.
-func transactionPage(v *visit) (page, error) {
-	t, err := v.Transaction(v.r.PathValue("transaction"))
-	if err != nil {
-		return page{}, err
-	}
-	data := TransactionPage{transactionRecord: jsonview.TransactionOf(t, nil)}
-	p := page{name: "transaction", Title: "Transaction " + t.ID.Short(), Data: &data, list: data.Changes}
-	p.proof = func(by crypto.Signer) ([]byte, error) { return v.repo.ProveTransaction(v, by, data.Transaction) }
-	if v.format != "" {
-		return p, nil
-	}
-	return p, v.addChangeOf(&data, t)
-}
-
-func (v *visit) addChangeOf(data *TransactionPage, t ledger.TransactionInfo) error {
-	header, err := v.headerOfCall(t.ID)
-	if err != nil {
-		return err
-	}
-	data.IsEdit = merge.MayBeEdit(header) || header.Kind == sqlcontract.KindPatch || header.HasRowChanges()
-
-	b, err := v.Block(t.Block.String())
-	if err != nil {
-		return err
-	}
-	data.Change.Revisions = []string{b.ID.String(), b.Parents[0].String()}
-	if header.Kind == sqlcontract.KindDeploy && t.Receipt.Status == sqlcontract.StatusOK {
-		isOfOther := func(s jsonview.SchemaChange) bool { return s.Contract != t.Contract }
-		data.Change.Schema = slices.DeleteFunc(jsonview.SchemaChanges(b.Schema), isOfOther)
-	}
-	v.addRows(&data.Change, t.Changes, len(t.Changes))
-	data.Change.ListAll = "aergo show " + t.ID.Short() + " --json"
-
-	s, err := v.spanAround(b)
-	if err != nil {
-		return err
-	}
-	hasMoreBlocks := s.last != b.ID || s.since != b.Parents[0] || !s.deploy.IsZero()
-	data.IsPart = hasMoreBlocks || b.Merge != nil
-	switch {
-	case len(t.Changes) == 0 || header.Kind == sqlcontract.KindDeploy:
-	case merge.MayBeImport(header) && b.Merge == nil:
-		data.Revert, err = v.revertAddress(s.branch, s.since, s.last, "")
-	default:
-		data.Revert, err = v.revertAddress(s.branch, s.since, b.ID, data.Transaction)
-	}
-	return err
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/web/webui/changelog"
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
@@ -153,7 +154,7 @@ func TestPages(t *testing.T) {
 		"/shop/history":                        "left out",
 		"/shop/history/eu/west":                "shop.sell(sku=tea, day=1, n=8)",
 		"/shop/blocks/" + merge.Block.String(): "✗ left out",
-		"/shop/blocks/main":                    "Merge of",
+		"/shop/blocks/main":                    "<b>owner</b> merged the branch eu/west",
 		"/shop/transactions/" + sale.Transaction.String(): "✗ left out: CHECK would break: stock &gt;= 0",
 		"/shop/tables":            ">sale<",
 		"/shop/tables?at=eu/west": `<a href="/shop/tables/shop/item?at=eu%2Fwest">`,
@@ -338,11 +339,11 @@ func TestHistoryGoesOn(t *testing.T) {
 
 // TestColoursStay draws two parts of a history, in which the branches come in another order.
 func TestColoursStay(t *testing.T) {
-	block := func(id, branch string) jsonview.Entry {
-		return jsonview.Entry{Block: id, Branch: branch, Parents: []string{"older"}}
+	block := func(id byte, branch string) changelog.Line {
+		return changelog.Line{Block: objectstore.Hash{id}, Branch: branch, Parents: []objectstore.Hash{{}}}
 	}
-	one := draw([]jsonview.Entry{block("a", "eu"), block("b", "us"), block("c", "main")})
-	two := draw([]jsonview.Entry{block("d", "main"), block("e", "us")})
+	one := draw([]changelog.Line{block(1, "eu"), block(2, "us"), block(3, "main")})
+	two := draw([]changelog.Line{block(4, "main"), block(5, "us")})
 	if one.Dots[2].X != two.Dots[0].X || one.Dots[2].Color != two.Dots[0].Color || one.Dots[1].Color != two.Dots[1].Color || one.Dots[0].Color == one.Dots[1].Color {
 		t.Errorf("%v\n%v", one.Dots, two.Dots)
 	}
@@ -476,7 +477,7 @@ func TestNobodySeesMore(t *testing.T) {
 	}
 	asked := map[string]bool{}
 	for _, path := range []string{
-		"/merge-requests", "/merge-requests/1", "/import", "/import?at=BRANCH",
+		"/merge-requests", "/merge-requests/1", "/revert/BLOCK", "/revert/main?at=BRANCH", "/revert/main?tx=CALL", "/import", "/import?at=BRANCH",
 		"/", "/history", "/history/BRANCH", "/history?from=BLOCK", "/history?from=BLOCK+BLOCK", "/blocks/BLOCK", "/blocks/BRANCH", "/transactions/CALL", "/tables?at=BRANCH", "/files", "/files?path=/ROW", "/files?at=BRANCH", "/files?path=/ROW&at=BRANCH",
 		"/tables/shop/item", "/tables/shop/item?at=BLOCK", "/rows/shop/item?key=ROW", "/rows/shop/item?key=ROW&at=BRANCH", "/compare/main...BRANCH", "/compare/BRANCH...main", "/compare/main...BLOCK?kind=consistent", "/requests",
 		"/sql?q=SELECT+count(*)+FROM+shop.item&chart=history&at=BLOCK", "/sql?saved=stock&at=BRANCH",

@@ -17,6 +17,9 @@ const (
 	historyLines = 50
 	rowLines     = 500
 
+	// recentLines is how many changes the front page shows.
+	recentLines = 8
+
 	// peopleLines is how many people a page lists.
 	peopleLines = 100
 

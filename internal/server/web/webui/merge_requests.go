@@ -143,19 +143,6 @@ func (v *visit) addDecision(m *MergeRequest, book *mergerequest.Book) error {
 	return nil
 }
 
-// mayWriteOn reports whether the visitor has the right to write on a branch, if only by a merge.
-func (v *visit) mayWriteOn(branch string) (bool, error) {
-	directory, err := v.DD().Head()
-	if err != nil {
-		return false, err
-	}
-	record, err := v.Record(branch)
-	if err != nil {
-		return false, err
-	}
-	return v.Account != "" && v.Ledger.MayWrite(directory, v.Account, record) == nil, nil
-}
-
 // addOutcome adds what the merge of a request has done.
 func (v *visit) addOutcome(m *MergeRequest) error {
 	o, c := m.Outcome, &m.Change

@@ -4,11 +4,13 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui/edit"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -99,18 +101,28 @@ func (v *visit) revertMessage(res repo.RevertResult) (string, error) {
 	return "Revert: " + human.Subject(message), nil
 }
 
-// revertAddress returns the address of the page that reverts blocks on a branch, or one transaction. It is "" if the visitor cannot sign that.
-func (v *visit) revertAddress(branch string, since, last objectstore.Hash, transaction string) (string, error) {
-	if branch == "" || v.Restricted() {
-		return "", nil
-	}
-	mayWrite, err := v.mayWriteOn(branch)
-	if err != nil || !mayWrite {
+// revertAddress returns the address of the page that reverts adjacent blocks on a branch, or "" if the visitor cannot sign that.
+func (v *visit) revertAddress(on string, blocks []branch.Block) (string, error) {
+	mayRevert, err := v.mayRevertOn(on)
+	if err != nil || !mayRevert || len(blocks) == 0 {
 		return "", err
 	}
+	since, last := blocks[0].Parents[0], blocks[len(blocks)-1].ID
+	return address(v.Place+"/revert/"+since.String()+".."+last.String(), url.Values{}, on), nil
+}
 
-	if transaction != "" {
-		return address(v.Place+"/revert/"+last.String(), url.Values{"tx": {transaction}}, branch), nil
+// transactionRevertAddress is revertAddress for one transaction.
+func (v *visit) transactionRevertAddress(on string, t ledger.TransactionInfo) (string, error) {
+	mayRevert, err := v.mayRevertOn(on)
+	if err != nil || !mayRevert {
+		return "", err
 	}
-	return address(v.Place+"/revert/"+since.String()+".."+last.String(), url.Values{}, branch), nil
+	return address(v.Place+"/revert/"+t.Block.String(), url.Values{"tx": {t.ID.String()}}, on), nil
+}
+
+func (v *visit) mayRevertOn(name string) (bool, error) {
+	if name == "" || name == mergerequest.Branch || v.Restricted() {
+		return false, nil
+	}
+	return v.mayWriteOn(name)
 }

@@ -1,4 +1,4 @@
-// Package edit has the changes that pages make through package signing: branches, calls on them, merges, and text files.
+// Package edit has the changes that pages make through package signing: branches, calls on them, merges, settings, and text files.
 //
 // A branch that a browser creates is an unregistered branch of its account, as after aergo switch -c and aergo push. So a writer needs no
 // admin for it, and can make proposals there. The browser's key signs its blocks and publishes its head.
@@ -22,6 +22,12 @@ func Changes() map[string]signing.Planner {
 		"create-branch":         signing.Typed(createBranch),
 		"delete-branch":         signing.Typed(deleteBranch),
 		"enable-merge-requests": signing.Typed(enableMergeRequests),
+		"require-review":        signing.Typed(requireReview),
+		"change-key":            signing.Typed(changeKey),
+		"rename-column":         signing.Typed(renameColumn),
+		"add-column":            signing.Typed(addColumn),
+		"drop-column":           signing.Typed(dropColumn),
+		"drop-table":            signing.Typed(dropTable),
 		"update-team":           signing.Typed(updateTeam),
 		"save-rows":             signing.Typed(saveRows),
 		"merge":                 signing.Typed(askForMerge),
@@ -53,6 +59,9 @@ func checkWritable(s *gateway.Session, name string) error {
 	}
 	if !b.Registered && b.Creator != s.Account {
 		return fault.New(fault.NotProducer, "Create a branch of your own from it.", "branch %s belongs to %s", name, l.Called(b.Creator))
+	}
+	if b.RequiresReview {
+		return fault.New(fault.ReviewRequired, "Create a branch on the page Branches, make the change there, and ask for its review.", "%s requires review", name)
 	}
 	rec, err := l.Record(name)
 	if err != nil {

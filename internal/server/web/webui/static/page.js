@@ -120,14 +120,33 @@ function filledIn (form) {
  */
 async function showResult ({ warning, branch, page }, say, next) {
   if (warning) say(warning)
-  else if (branch) location.search = new URLSearchParams({ at: branch })
+  else if (branch) location.search = onBranch(branch)
   else if (page) location.assign(`${new URL(address).pathname}/${page}`)
   else if (next) location.assign(next)
   else await again()
 }
 
+/**
+ * Returns the parameters of this page for another branch.
+ * @param {string} branch
+ */
+function onBranch (branch) {
+  const parameters = new URLSearchParams(location.search)
+  parameters.set('at', branch)
+  return parameters.toString()
+}
+
+/**
+ * Returns the values of a form. Fields whose name ends with [] form a list.
+ * @param {HTMLFormElement} form
+ */
+function valuesOf (form) {
+  const data = new FormData(form)
+  return Object.fromEntries(Array.from(data.keys(), name => name.endsWith('[]') ? [name.slice(0, -2), data.getAll(name)] : [name, data.get(name)]))
+}
+
 submits('form[data-change]', async (form, say) => {
-  await showResult(await change(form.dataset.change, Object.fromEntries(new FormData(form))), say, form.dataset.next)
+  await showResult(await change(form.dataset.change, valuesOf(form)), say, form.dataset.next)
 })
 
 submits('form[data-update-team]', async (form, say) => {
