@@ -1,7 +1,6 @@
 package webui
 
 import (
-
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
@@ -33,7 +32,7 @@ func mergedRowsOf(c Change) MergedRows { return MergedRows{c.Rows, c.MoreRows !=
 type pastChange struct {
 	changelog.Sentence
 	Change Change
-	Merged []changeLine // the latest changes that it has brought, if it is a merge
+	Merged []changeLine   // the latest changes that it has brought, if it is a merge
 	Last   jsonview.Entry // its last block
 	Blocks int
 	Revert string // the address of its revert, if the visitor can sign one

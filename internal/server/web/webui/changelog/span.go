@@ -2,6 +2,7 @@ package changelog
 
 import (
 	"context"
+	"math"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -25,7 +26,7 @@ func (s Span) IsImport() bool {
 const firstLookAhead = 4
 
 // SpanOf returns the line to which a block belongs in the history of head. If the first-parent history of head lacks the block, the line
-// ends with it. The visitor must be able to read both blocks.
+// ends with it. The visitor must be able to read both blocks. Unlike on a page, the line is always whole, because a revert must not undo a part.
 func (r *Reader) SpanOf(ctx context.Context, block, head objectstore.Hash) (Span, error) {
 	b, err := r.view.History().Read(block)
 	if err != nil {
@@ -73,7 +74,7 @@ func (r *Reader) lastOfLine(ctx context.Context, b branch.Block, head objectstor
 		}
 
 		mayGoOn := span.Block == id || top.Time == b.Time // only the last block of a merge joins the others
-		if !mayGoOn || id == head || 2*ahead > maxBlocks {
+		if !mayGoOn || id == head {
 			return span.Block, nil
 		}
 	}
@@ -84,7 +85,7 @@ func (r *Reader) spanFrom(ctx context.Context, top objectstore.Hash, wanted bran
 	if p.names, err = r.view.Names(); err != nil {
 		return span, err
 	}
-	p.Reader, p.Lines = r, 2*maxBlocks
+	p.Reader, p.Lines = r, math.MaxInt
 	p.refs, p.inner = map[objectstore.Hash][]string{}, map[objectstore.Hash]bool{}
 
 	for b, err := range r.view.History().Walk(true, top) {
@@ -100,7 +101,7 @@ func (r *Reader) spanFrom(ctx context.Context, top objectstore.Hash, wanted bran
 		}
 
 		beginsLine, isEarlier := len(p.lines) > lines, b.Number < wanted.Number
-		if isEarlier && (beginsLine || len(span.Blocks) >= maxBlocks) {
+		if isEarlier && beginsLine {
 			break
 		}
 		if beginsLine {
