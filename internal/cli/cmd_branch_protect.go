@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
@@ -199,7 +200,7 @@ func unprotectBranch(a *app, c *ucli.Context, r *repo.Repository) error {
 		a.Done("Nothing to do: %s.", unchanged)
 		return a.document(map[string]any{"unchanged": unchanged})
 	}
-	changes, err := reviewChanges(r, b.Name, false)
+	changes, err := mergerequest.ReviewChanges(r.Ledger(), b.Name, false)
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -17,32 +18,8 @@ func protectionChanges(c *ucli.Context, r *repo.Repository, b ledger.Branch, pro
 	if c.IsSet("require-review") {
 		isRequired = c.Bool("require-review")
 	}
-	review, err := reviewChanges(r, b.Name, isRequired)
-	if err != nil {
-		return nil, err
-	}
-
 	hasOtherRule := slices.ContainsFunc([]string{"producer", "producers", "crash", "standby", "require-invariants", "merge", "approvals"}, c.IsSet)
-	if len(review) > 0 && b.Protection != nil && !hasOtherRule {
-		return review, nil
-	}
-	return append(review, protect), nil
-}
-
-// reviewChanges returns the change after which a branch has its dd.ReviewGrant or lacks it, if that needs one.
-func reviewChanges(r *repo.Repository, name string, isRequired bool) ([]dd.Change, error) {
-	state, err := r.Ledger().DD().Head()
-	if err != nil {
-		return nil, err
-	}
-	hasGrant, err := state.HasReviewGrant(name)
-	switch {
-	case err != nil || hasGrant == isRequired:
-		return nil, err
-	case isRequired:
-		return []dd.Change{dd.ReviewGrant(name)}, nil
-	}
-	return []dd.Change{dd.Revoke(dd.ReviewGrant(name))}, nil
+	return mergerequest.RequireReview(r.Ledger(), b, isRequired, protect, hasOtherRule)
 }
 
 // changeProtection is app.change for the changes of a protection. A file has room for only one of them.

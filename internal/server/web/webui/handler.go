@@ -24,6 +24,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/web/webui/changelog"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui/edit"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui/rowedit"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui/signing"
@@ -78,7 +79,12 @@ type visit struct {
 	units map[string]aergosql.Units // by contract; see Amount
 	bytes int                       // see chargeBytes
 
-	headers map[[2]string]headers.Table // by revision and table; see HeaderAt
+	contractsByTable map[string][]string              // see TableLabel
+	causes           map[[2]string]changelog.Sentence // by block and transaction; see Cause
+	headers          map[[2]string]headers.Table      // by revision and table; see HeaderAt
+
+	versions map[[2]string]*sqlcontract.Contract     // see contractAt
+	calls    map[objectstore.Hash]sqlcontract.Header // see headerOfCall
 
 	memory membudget.Hold // for the values of the page, until the request ends
 
@@ -108,6 +114,7 @@ var pages = map[string]func(v *visit) (page, error){
 	"GET /history/{branch...}":           historyPage,
 	"GET /blocks/{block}":                blockPage,
 	"GET /transactions/{transaction}":    transactionPage,
+	"GET /revert/{blocks}":               revertPage,
 	"GET /files":                         filesPage,
 	"GET /import":                        importPage,
 	"GET /tables":                        tablesPage,
@@ -125,6 +132,7 @@ var pages = map[string]func(v *visit) (page, error){
 	"GET /people":                        peoplePage,
 	"GET /people/{who}":                  personPage,
 	"GET /activity":                      activityPage,
+	"GET /settings":                      settingsPage,
 	"GET /nodes":                         nodesPage,
 	"GET /check":                         checkPage,
 	"GET /trust":                         trustPage,
@@ -133,6 +141,8 @@ var pages = map[string]func(v *visit) (page, error){
 	"POST /transactions/{transaction}":   transactionPage,
 	"GET /search":                        searchPage,
 	"GET /{other...}":                    noPage,
+
+	"GET /tables/{contract}/{table}/settings": tableSettingsPage,
 }
 
 // Pages answers browsers.

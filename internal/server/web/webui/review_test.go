@@ -63,7 +63,7 @@ func TestPagesShowSchemaChanges(t *testing.T) {
 	s.openRequest()
 
 	texts := []string{
-		`<td class="no">removed</td><td>shop</td><td>column price.note</td>`,
+		`<td class="no">removed</td><td>column price.note <small>shop</small></td>`,
 		"column price.net, DECIMAL(9,2) becomes DECIMAL(10,3)",
 		"<del>7</del> → <ins>8</ins>", "!<del>4.50</del>", "!7.250",
 	}
@@ -72,7 +72,7 @@ func TestPagesShowSchemaChanges(t *testing.T) {
 	s.expect("/shop/compare/main...work.json", `"what": "column price.note"`)
 	merged := sure(s.Merge(ctx, alice, "work", repo.MergeOptions{}))
 	s.expect("/shop/blocks/"+merged.Block.String(), texts...)
-	s.expect("/shop/merge-requests/1", append(texts, "All its calls arrived")...)
+	s.expect("/shop/merge-requests/1", append(texts, "All its changes arrived")...)
 	s.expect("/shop/rows/shop/price?key=tea", "!<del>7.25</del>")
 }
 
@@ -89,10 +89,10 @@ func TestRowPageNamesTheAuthor(t *testing.T) {
 	s.call("", "add_item", map[string]any{"sku": "jug", "stock": 1})
 	merged := sure(s.Merge(ctx, keyOf("alice"), "work", repo.MergeOptions{Consistent: true, Disclose: true}))
 
-	s.expect("/shop/rows/shop/item?key=tea", "bob, ", ": For the fair (merged by owner)", "<b>bob</b>", "Merged by owner", "!patch of")
+	s.expect("/shop/rows/shop/item?key=tea", "bob ran shop.sell(sku=tea, day=1, n=2), ", ": For the fair (merged by owner)", "<b>bob</b>", "Merged by owner", "!patch of")
 	s.expect("/shop/rows/shop/item.json?key=tea", `"authors"`, "patch of a consistent merge")
 	s.expect("/shop/rows/shop/item.csv?key=tea", "block,number,time,call,row")
-	s.expect("/shop/blocks/"+merged.Block.String(), "Rows that the merge changed", "<del>10</del> → <ins>8</ins>", "!0 calls fit")
+	s.expect("/shop/blocks/"+merged.Block.String(), "<b>bob</b> ran shop.sell", "For the fair", "<del>10</del> → <ins>8</ins>", "!0 calls fit")
 }
 
 func TestMergedRequestShowsWhatDidNotArrive(t *testing.T) {
@@ -105,6 +105,6 @@ func TestMergedRequestShowsWhatDidNotArrive(t *testing.T) {
 	s.openRequest()
 	sure(s.Merge(ctx, alice, "work", repo.MergeOptions{}))
 
-	s.expect("/shop/merge-requests/1", "✗ 1 call did not arrive", "shop.sell(sku=tea, day=1, n=8)", "AG0411", "<del>Black</del> → <ins>Green</ins>", "!All its calls")
+	s.expect("/shop/merge-requests/1", "✗ 1 change did not arrive", "shop.sell(sku=tea, day=1, n=8)", "AG0411", "<del>Black</del> → <ins>Green</ins>", "!All its changes")
 	s.expect("/shop/merge-requests/1.json", `"outcome"`, `"code": "AG0411"`)
 }
