@@ -204,17 +204,15 @@ func mismatch(c *sqlcontract.Contract, what string, args ...any) error {
 	return fault.New(fault.ImportMismatch, nextForMismatch, "the deployed contract %s does not fit the file: %s", c.Name, fmt.Sprintf(what, args...))
 }
 
-// currentName returns the name of the column that a file calls by its name before a rename. inFile has the names of all its columns.
-func currentName(table *sqlcontract.Table, name string, inFile []string) string {
-	if table == nil || columnNamed(table, name) != nil {
-		return name
-	}
-	for _, c := range table.Columns {
-		if c.StoredAs() == name && !slices.Contains(inFile, plainName(c.Name)) {
-			return plainName(c.Name)
+// currentNames returns the names of a file's columns, with the present name for each column that the table has renamed since.
+func currentNames(table *sqlcontract.Table, inFile []string) []string {
+	return slicesx.Map(inFile, func(name string) string {
+		i := slices.IndexFunc(table.Columns, func(c sqlcontract.Column) bool { return c.StoredAs() == name })
+		if i < 0 || columnNamed(table, name) != nil || slices.Contains(inFile, plainName(table.Columns[i].Name)) {
+			return name
 		}
-	}
-	return name
+		return plainName(table.Columns[i].Name)
+	})
 }
 
 // deployedTable is what the deployed contract says about a table of the file.
@@ -228,8 +226,8 @@ type deployedTable struct {
 func (t *Table) fit(d *Draft, c *sqlcontract.Contract, table *sqlcontract.Table, other Other) error {
 	t.Columns = slices.DeleteFunc(t.Columns, func(c Column) bool { return c.field == numberOfRow || c.field == absent })
 	inFile := names(t.Columns)
-	for i := range t.Columns {
-		t.Columns[i].Name = currentName(table, t.Columns[i].Name, inFile)
+	for i, name := range currentNames(table, inFile) {
+		t.Columns[i].Name = name
 	}
 	key, err := t.fitKey(d, c, table)
 	if err != nil {

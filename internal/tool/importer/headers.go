@@ -69,7 +69,7 @@ func (s *sheetSource) columnNames(d *Draft, t *Table, fields []string, kept *sql
 	var stored headers.Table
 	if kept != nil {
 		stored = headers.Of(s.Deployed.Source, kept.Name)
-		names = matchHeader(fields, kept, stored, d.Dialect)
+		names = currentNames(kept, matchHeader(fields, kept, stored, d.Dialect))
 	}
 
 	for i, field := range fields {
