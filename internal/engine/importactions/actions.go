@@ -63,9 +63,9 @@ func (actions Actions) Refresh(source string, t Table) (_ string, edited bool) {
 
 	for _, verb := range []string{"add", "change", "load"} {
 		d, isDrafted := actions.drafted(t, verb)
-		has := d.table.columnNames()
-		omitsColumn := slices.ContainsFunc(listed, func(name string) bool { return !slices.Contains(has, name) })
-		if !isDrafted || omitsColumn {
+		omitsColumn := !d.table.hasColumns(listed) // its owner has removed one
+		isComplete := verb != "load" && d.table.hasColumns(t.columnNames())
+		if !isDrafted || omitsColumn || isComplete {
 			continue
 		}
 		wide := d.table

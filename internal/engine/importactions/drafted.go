@@ -167,6 +167,12 @@ func (t Table) column(name string) (_ Column, exists bool) {
 	return t.Columns[i], true
 }
 
+// hasColumns tells whether the table has columns with all of these names, which are in small letters.
+func (t Table) hasColumns(names []string) bool {
+	has := slicesx.Set(t.columnNames())
+	return !slices.ContainsFunc(names, func(name string) bool { return !has[name] })
+}
+
 // columnNames returns the names of the columns in small letters.
 func (t Table) columnNames() []string {
 	return slicesx.Map(t.Columns, func(c Column) string { return aergosql.Fold(c.Name) })

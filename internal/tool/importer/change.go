@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -134,7 +135,7 @@ func (c *Change) write(r *repo.Repository, o LoadOptions, d *Draft, active *sqlc
 	actions := importactions.In(c.Source)
 	for _, t := range d.Tables {
 		if !t.Exists {
-			c.Source += "\n" + d.laidOut(t.create(true, nil)+t.actions(true))
+			c.Source = sqltext.WithoutMigrationsInto(c.Source, t.Name) + "\n" + d.laidOut(t.create(true, nil)+t.actions(true))
 			c.why = cmp.Or(c.why, fmt.Sprintf("%s has no table %s, and the import cannot add it", d.Contract, t.Name))
 			continue
 		}

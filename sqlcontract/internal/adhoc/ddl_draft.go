@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
@@ -40,6 +41,9 @@ func ApplyDDL(state Catalog, engine uint64, d Draft, sql string) (Draft, error) 
 		return d, err
 	}
 	err = s.apply()
+	if _, isCompilers := errors.AsType[*aergosql.Place](err); isCompilers && s.dialect > 1 && s.old != nil {
+		return applyWithoutMigrations(state, engine, d, sql, err)
+	}
 	if fault.Of(err) == nil || engine < 2 || s.dialect > 1 || s.command == "DROP" {
 		return s.draft, err
 	}
@@ -55,6 +59,27 @@ func ApplyDDL(state Catalog, engine uint64, d Draft, sql string) (Draft, error) 
 	}
 	err = moved.apply()
 	return moved.draft, err
+}
+
+// applyWithoutMigrations repeats a statement that the compiler has refused, without the earlier MIGRATION blocks that fill its tables.
+// It returns that refusal if there are none.
+func applyWithoutMigrations(state Catalog, engine uint64, d Draft, sql string, refusal error) (Draft, error) {
+	s, err := readDDL(state, engine, d, sql)
+	if err != nil {
+		return d, err
+	}
+	names := slicesx.Map(sqltext.Significant(sql), aergosql.NameOf)
+	source := sqltext.WithoutMigrationsInto(s.old.Source, names...)
+	if source == s.old.Source {
+		return d, refusal
+	}
+
+	if s.old, err = s.state.Compile(s.contract, source); err != nil {
+		return d, err
+	}
+	s.draft.edited = nil // so that the whole source is compiled
+	err = s.apply()
+	return s.draft, err
 }
 
 func readDDL(state Catalog, engine uint64, d Draft, sql string) (*ddl, error) {
