@@ -1,22 +1,12 @@
 package sqltext
 
-import (
-	"slices"
+import "slices"
 
-	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
-)
-
-// WithoutMigrationsInto returns the source of a contract without the MIGRATION blocks that insert into tables of these names. The blocks
-// of earlier versions no longer run, but the compiler checks that their INSERTs name the key that a table has now.
-func WithoutMigrationsInto(source string, tables ...string) string {
-	ed := NewEditor("", source)
-	for _, d := range ed.Declarations() {
-		for i := d.From; d.Kind == "migration" && i < d.To; i++ {
-			if ed.Has(i, "INTO") && slices.Contains(tables, aergosql.NameOf(ed.Val(i+1))) {
-				ed.Cut(d.From, d.To)
-				break
-			}
-		}
-	}
-	return ed.Edited()
+// migrationTables are the tables into which common tools insert a row for each migration, in its transaction.
+var migrationTables = []string{
+	"__drizzle_migrations", "django_migrations", "doctrine_migration_versions", "flyway_schema_history", "goose_db_version",
+	"knex_migrations", "kysely_migration", "migrations", "schema_migrations", "sequelizemeta",
 }
+
+// IsMigrationTable tells whether a migration tool lists what it has run in a table with this name, which is in small letters.
+func IsMigrationTable(name string) bool { return slices.Contains(migrationTables, name) }
