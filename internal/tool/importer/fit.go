@@ -271,6 +271,7 @@ func (t *Table) fit(d *Draft, c *sqlcontract.Contract, table *sqlcontract.Table,
 		if !t.mayLack(d, &columns[i], *kept, other) {
 			refusal := mismatch(c, "%s has the columns %s, the file has %s; %s is missing", t.Name, strings.Join(want, ", "), strings.Join(inFile, ", "), name)
 			fault.Of(refusal).Next = t.adviceForLacking(c.Name, name) + " " + nextForMismatch
+			t.Columns = slices.DeleteFunc(columns, func(c Column) bool { return c.Name == "" || c.field == absent }) // a page shows them
 			return refusal
 		}
 	}

@@ -41,7 +41,7 @@ func ApplyDDL(state Catalog, engine uint64, d Draft, sql string) (Draft, error) 
 		return d, err
 	}
 	err = s.apply()
-	if _, isCompilers := errors.AsType[*aergosql.Place](err); isCompilers && s.dialect > 1 && s.old != nil {
+	if _, isCompilers := errors.AsType[*aergosql.Place](err); isCompilers && s.dialect > 1 && s.draft.base != nil {
 		return applyWithoutMigrations(state, engine, d, sql, err)
 	}
 	if fault.Of(err) == nil || engine < 2 || s.dialect > 1 || s.command == "DROP" {
