@@ -15,7 +15,7 @@ func TestMatchHeader(t *testing.T) {
 		{margins, "Margin $|Margin %", "margin_2 margin"},
 		{margins, "Margin $", "margin_2"},
 		{margins, "margin_2|margin", "margin_2 margin"},
-		{margins, "MARGIN ($)|Margin €", "margin_2 margin_3"},
+		{margins, "MARGIN ($)|Margin #", "margin_2 margin_3"},
 		{`margin TEXT, -- "Margin %"`, "Margin $|Margin %", "margin_2 margin"},
 		{`price TEXT, -- "Price ($)"`, "Price", "price"},
 		{`margin TEXT, -- "Margin %"` + "\n" + `margin_2 TEXT, -- "margin"`, "margin|Margin %", "margin_2 margin"},

@@ -5,6 +5,7 @@ import (
 	"encoding/csv"
 	"fmt"
 	"io"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -113,16 +114,14 @@ var (
 	}
 )
 
-func textLiteral(text string) string { return strings.ReplaceAll(literal(text), "\r", "' || char(13) || '") }
+func textLiteral(text string) string {
+	return strings.ReplaceAll(literal(text), "\r", "' || char(13) || '")
+}
 
-// awkwardContract returns a contract whose table t has random headers, types and values. One cell is 'before'.
-func awkwardContract(rnd *rand.Rand) string {
+// awkwardContract returns a contract whose table t has random headers and types, and the INSERT of its rows. One cell is 'before'.
+func awkwardContract(rnd *rand.Rand) (source, insert string) {
 	types := []string{"TEXT", "TEXT", "TEXT"}
-	var all []string
-	for name := range awkwardValues {
-		all = append(all, name)
-	}
-	slices.Sort(all)
+	all := slices.Sorted(maps.Keys(awkwardValues))
 	for range rnd.IntN(5) {
 		types = append(types, all[rnd.IntN(len(all))])
 	}
@@ -132,12 +131,13 @@ func awkwardContract(rnd *rand.Rand) string {
 		fields = append(fields, awkwardHeaders[i])
 	}
 	names := rename("column", fields...)
-	source := "DIALECT 2;\n-- Files for t are read with --decimal-mark comma --header-row 3\nCREATE TABLE t (\n"
+	source = "DIALECT 2;\n-- Files for t are read with --decimal-mark comma --header-row 3\nCREATE TABLE t (\n"
 	for i, name := range names {
 		source += name + " " + types[i] + "," + headers.Comment(fields[i]) + "\n"
 	}
-	source += "size INTEGER GENERATED ALWAYS AS (length(" + names[0] + ")), PRIMARY KEY (" + names[0] + "));\nCREATE ACTION fill() CONSTRUCTOR AS BEGIN\n"
+	source += "size INTEGER GENERATED ALWAYS AS (length(" + names[0] + ")), PRIMARY KEY (" + names[0] + "));\n"
 
+	var rows []string
 	texts := append([]string{"", " ", `\N`, "a\rb"}, awkwardTexts...)
 	for n, key := range rnd.Perm(len(awkwardTexts))[:1+rnd.IntN(8)] {
 		row := []string{textLiteral(awkwardTexts[key])}
@@ -153,9 +153,9 @@ func awkwardContract(rnd *rand.Rand) string {
 				row = append(row, awkwardValues[typ][rnd.IntN(len(awkwardValues[typ]))])
 			}
 		}
-		source += "INSERT INTO t VALUES (" + strings.Join(row, ", ") + ");\n"
+		rows = append(rows, "("+strings.Join(row, ", ")+")")
 	}
-	return source + "END;"
+	return source, "INSERT INTO file.t VALUES " + strings.Join(rows, ", ")
 }
 
 // Each way out comes back without a change, and with one edited cell it changes that cell.
@@ -163,8 +163,11 @@ func TestOutEditIn(t *testing.T) {
 	tier.Slow(t)
 	rnd := rand.New(rand.NewPCG(seed.New(t), 1))
 	for range 12 {
-		source := awkwardContract(rnd)
+		source, insert := awkwardContract(rnd)
 		r, o := deployedBooks(t, source)
+		if _, err := r.Exec(t.Context(), o.Key, "", insert); err != nil {
+			t.Fatal(err)
+		}
 		o.Other = Replace
 		want := query(t, r, "SELECT * FROM file.t")
 		texts := []string{exportOf(t, r, export.CSV, false), exportOf(t, r, export.CSV, true), downloadOf(t, r), resaved(t, downloadOf(t, r))}
@@ -190,7 +193,7 @@ func TestAlterationsAreUndoneOnlyIfTheFileShowsThem(t *testing.T) {
 		{"no stored formula", "1,a\n", "1,'=x\n", "1 '=x", "is stored"},
 		{"dropped zeros", "1,007\n2,1234567890123456789\n", "1,7\n2,1.23456789012346E+018\n", "1 007|2 1234567890123456789", "leading zeros"},
 		{"one corrected code", "1,007\n2,008\n", "1,7\n2,008\n", "1 7|2 008", ""},
-		{"one cleared text", "1,\"\"\n2,\"\"\n3,a\n", "1,\n2,\"\"\n3,a\n", "1 <nil>|2 |3 a", ""},
+		{"one cleared text", "1,\"\"\n2,\"\"\n3,a\n", "1,\n2,\"\"\n3,a\n", "1 <nil>|2|3 a", ""},
 	} {
 		r, o := books(t)
 		o.Other = Update

@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/web/webui/rowedit"
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
+	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
 	"github.com/aergo-git/aergo-git/keys"
 )
 
@@ -41,7 +42,7 @@ func newStore(t *testing.T) (office, rowedit.Editor) {
 	o.check(err)
 	c, err := o.repo.Ledger().ActiveContract("main", "store")
 	o.check(err)
-	return o, rowedit.Editor{Selection: browse.All(c, c.Table("item")), View: o.repo, Branch: "main", Account: keys.Account(alice)}
+	return o, rowedit.Editor{Selection: browse.All(c, c.Table("item")), View: o.repo, Branch: "main", Account: keys.Account(alice), Read: tablefile.ReadTyped}
 }
 
 func itemEdits(branch string, edits ...string) input {
@@ -73,13 +74,30 @@ func TestEditedValuesStayExact(t *testing.T) {
 	o.hasItems("main", "name, stock", "[tea 7][cup 7][pot 7]")
 }
 
+func TestTheGridReadsWhatAnImportReads(t *testing.T) {
+	o, _ := newStore(t)
+	in := itemEdits("main",
+		`{"new": {"name": "1,300.00", "price": "1,300.00", "stock": "1,250,000", "day": "30.01.2026", "weight": "1.234", "fee": "$900.00"}}`,
+		`{"new": {"name": "pot", "price": "1.234,50 €", "stock": "-5", "day": "30 Jan 2026", "weight": "1e+300", "fee": "(0.05)"}}`)
+	if summary := fmt.Sprint(o.describe("alice", "save-rows", in)); !strings.Contains(summary, `price: "1300.00"`) {
+		t.Errorf("the person does not see the value that is signed: %s", summary)
+	}
+	o.does("alice", "save-rows", in, "Saved")
+	o.hasItems("main", "name, price, stock, day, weight, fee", "[tea 4.00 7 <nil> <nil> <nil>][cup 9.00 7 <nil> <nil> <nil>]"+
+		"[1,300.00 1300.00 1250000 2026-01-30 1.234 90000][pot 1234.50 -5 2026-01-30 1e+300 -5]")
+}
+
 func TestRefusalNamesItsCell(t *testing.T) {
 	o, editor := newStore(t)
 	for _, c := range []struct{ edit, column, text string }{
 		{`{"new": {"name": "pot", "price": "-1"}}`, "price", "price > 0"},
-		{`{"new": {"name": "pot", "price": "1.005"}}`, "price", "1.005"},
-		{`{"new": {"name": "pot", "fee": "1.005"}}`, "fee", "2 decimals"},
-		{`{"new": {"name": "pot", "stock": "1,250"}}`, "stock", "whole number"},
+		{`{"new": {"name": "pot", "price": "1.0051"}}`, "price", "1.0051"},
+		{`{"new": {"name": "pot", "fee": "1.0051"}}`, "fee", "2 decimals"},
+		{`{"new": {"name": "pot", "stock": "1,250"}}`, "stock", "may mean 1250 or 1.25"},
+		{`{"new": {"name": "pot", "stock": "2,5"}}`, "stock", "whole number"},
+		{`{"new": {"name": "pot", "price": "1.200"}}`, "price", "may mean 1.2 or 1200"},
+		{`{"new": {"name": "pot", "weight": "1.200"}}`, "weight", "may mean 1.2 or 1200"},
+		{`{"new": {"name": "pot", "day": "03/04/2026"}}`, "day", "3 April 2026 or 4 March 2026"},
 		{`{"new": {"name": "pot", "day": "2026-02-30"}}`, "day", "2026-02-30"},
 		{`{"new": {"name": "pot", "maker": "5"}}`, "maker", "missing"},
 		{`{"new": {"name": "tea", "price": "1"}}`, "name", "taken"},
