@@ -237,7 +237,7 @@ func TestBrowser(t *testing.T) {
 	if log := aergo("log", "-n", "3"); !strings.Contains(log, "shop.sell(sku=tea, n=3) by anna") {
 		t.Error(log)
 	}
-	owner.does("the owner sees who has sold", chromedp.Navigate(host+"/shop/"), sees(".log", "shop.sell(sku=tea, n=3) by anna"))
+	owner.does("the owner sees who has sold", chromedp.Navigate(host+"/shop/"), sees(".log", "anna ran shop.sell(sku=tea, n=3)"))
 	owner.does("the owner looks at the tea", chromedp.Navigate(host+"/shop/rows/shop/item?key=tea"), sees(".life", "anna"), sees(".life", "10 → 9"), sees(".life", "9 → 6"))
 
 	proof := filepath.Join(t.TempDir(), "tea.proof")
@@ -253,7 +253,7 @@ func TestBrowser(t *testing.T) {
 	aergo("verify", "--full")
 	for _, path := range []string{
 		"/", "/history", "/history/eu/west", "/blocks/main", "/blocks/main~1", "/transactions/" + sold(aergo("show", "main~1", "--json")), "/tables", "/tables/shop/item?at=2100-01-01", "/tables/shop/item?at=eu/west&sort=-price",
-		"/tables/nothing/here", "/files", "/files?path=/2026/tea.svg", "/rows/shop/item?key=tea", "/compare/main...eu/west", "/contracts", "/contracts/shop", "/branches", "/requests", "/sql", "/sql?q=SELECT+1+AS+one", "/sql?q=nonsense", "/activity", "/people", "/people/anna", "/people/owner", "/nothing", "/trust", "/check", "/rows/shop/item?key=tea&code=yes",
+		"/tables/nothing/here", "/files", "/files?path=/2026/tea.svg", "/rows/shop/item?key=tea", "/compare/main...eu/west", "/contracts", "/contracts/shop", "/branches", "/requests", "/sql", "/sql?q=SELECT+1+AS+one", "/sql?q=nonsense", "/activity", "/settings", "/tables/shop/item/settings", "/people", "/people/anna", "/people/owner", "/nothing", "/trust", "/check", "/rows/shop/item?key=tea&code=yes",
 	} {
 		owner.reads(host + "/shop" + path)
 	}
@@ -262,7 +262,7 @@ func TestBrowser(t *testing.T) {
 
 	const create, add = "form[data-change=create-branch]", `form[data-action="shop.add_item"]`
 	clerk.does("the clerk makes a branch", chromedp.Navigate(host+"/shop/branches"), types(create+" [name=name]", "new/items"), submits(create), sees(".branches", "new/items"))
-	clerk.does("there she can propose an item", clicks(`nav a[href*="/contracts"]`), clicks(`main a[href*="/contracts/shop"]`),
+	clerk.does("there she can propose an item", clicks(".tabs a:first-child"), sees("h1", "shop"), clicks(`.tab-pages a[href*="/contracts"]`), clicks(`main a[href*="/contracts/shop"]`),
 		types(add+" [name=sku]", markup), types(add+" [name=price]", "250"), types(add+" [name=stock]", "5"),
 		submits(add, "shop.add_item", "new/items", markup), sees("output", "as a proposal"))
 	owner.does("the owner turns on merge requests", enablesScripts(), chromedp.Navigate(host+"/shop/branches"), submits("form[data-change=enable-merge-requests]"), finds(`nav a[href$="merge-requests"]`))

@@ -27,15 +27,23 @@ func importPage(v *visit) (page, error) {
 // Writable reports whether the page shows the head of a branch on which the visitor may write.
 func (v *visit) Writable() (bool, error) {
 	branch := v.ViewedBranch()
-	if branch == "" || v.Account == "" {
+	if branch == "" {
 		return false, nil
 	}
+	return v.mayWriteOn(branch)
+}
+
+// mayWriteOn reports whether the visitor has the right to write on a branch, if only by a merge.
+func (v *visit) mayWriteOn(branch string) (bool, error) {
 	directory, err := v.DD().Head()
 	if err != nil {
 		return false, err
 	}
 	record, err := v.Record(branch)
-	return err == nil && v.Ledger.MayWrite(directory, v.Account, record) == nil, err
+	if err != nil {
+		return false, err
+	}
+	return v.Account != "" && v.Ledger.MayWrite(directory, v.Account, record) == nil, nil
 }
 
 // CanImport reports whether the visitor can import a file on the branch of the page.

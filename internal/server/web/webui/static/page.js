@@ -120,14 +120,33 @@ function filledIn (form) {
  */
 async function showResult ({ warning, branch, page }, say, next) {
   if (warning) say(warning)
-  else if (branch) location.search = new URLSearchParams({ at: branch })
+  else if (branch) location.search = onBranch(branch)
   else if (page) location.assign(`${new URL(address).pathname}/${page}`)
   else if (next) location.assign(next)
   else await again()
 }
 
+/**
+ * Returns the parameters of this page for another branch.
+ * @param {string} branch
+ */
+function onBranch (branch) {
+  const parameters = new URLSearchParams(location.search)
+  parameters.set('at', branch)
+  return parameters.toString()
+}
+
+/**
+ * Returns the values of a form. Fields whose name ends with [] form a list.
+ * @param {HTMLFormElement} form
+ */
+function valuesOf (form) {
+  const data = new FormData(form)
+  return Object.fromEntries(Array.from(data.keys(), name => name.endsWith('[]') ? [name.slice(0, -2), data.getAll(name)] : [name, data.get(name)]))
+}
+
 submits('form[data-change]', async (form, say) => {
-  await showResult(await change(form.dataset.change, Object.fromEntries(new FormData(form))), say, form.dataset.next)
+  await showResult(await change(form.dataset.change, valuesOf(form)), say, form.dataset.next)
 })
 
 submits('form[data-update-team]', async (form, say) => {
@@ -180,14 +199,27 @@ function conflictFields ({ path, text, options }) {
     radio.setAttribute('form', 'decision')
     return element('label', {}, radio, ' ', label)
   })
-  const fields = element('fieldset', {}, element('legend', {}, 'A further conflict'), element('p', {}, text), ...labels)
+  const fields = element('fieldset', { className: 'conflict' },
+    element('legend', {}, 'A further conflict'), element('p', {}, text), element('p', { className: 'others' }, ...labels))
   fields.dataset.path = path
   return fields
 }
 
+for (const button of document.querySelectorAll('[data-take-all]')) {
+  button.disabled = false
+  button.addEventListener('click', () => {
+    for (const radio of document.querySelectorAll(`[data-row] [type=radio][value=${button.dataset.takeAll}]`)) radio.checked = true
+  })
+}
+
+// A value that somebody types must not be ignored for a side that was chosen before.
+for (const field of document.querySelectorAll('[data-value]')) {
+  field.addEventListener('input', () => { field.closest('label').querySelector('[type=radio]').checked = true })
+}
+
 submits('form[data-merge]', async (form, say) => {
-  const { merge: source, from, into, target, kind } = form.dataset
-  const input = { source, from, into, target, byCell: kind === 'consistent', disclose: form.elements.disclose?.checked }
+  const { merge: source, from, into, target, kind, number } = form.dataset
+  const input = { source, from, into, target, number, byCell: kind === 'consistent', disclose: form.elements.disclose?.checked }
   await showResult(await changeWithChoices(kind === 'rebase' ? 'rebase' : 'merge', input), say)
 })
 submits('form[data-approve]', async (form, say) => {

@@ -1,0 +1,121 @@
+package changelog
+
+import (
+	"slices"
+	"time"
+
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// kind is what a person has done.
+type kind int
+
+const (
+	edit        kind = iota // SQL, signed rows, or the action that an import has generated for one row
+	imported                // the calls that load and remove the rows of a file
+	deployed                // a new version of a contract
+	action                  // a call of a hand-written action
+	savedFile               // in the contract of files
+	deletedFile             // in the contract of files
+	granted                 // a role of a contract
+	revoked                 // a role of a contract
+	reverted                // the rows of an earlier change
+	merged                  // a branch
+	picked                  // some transactions of a branch
+	began                   // the first block
+	upkeep                  // a time stamp, or a block that only moves the clock
+	unseen                  // read rules hide all transactions of the block
+	missing                 // this replica has only the header of the block
+)
+
+// A Change is one or more transactions with which a person has done one thing.
+type Change struct {
+	kind     kind
+	person   objectstore.Account // empty if the reader cannot know
+	message  string
+	contract string
+	action   string // the name of a hand-written one
+	failed   bool
+	calls    int
+
+	subject string              // of the first call: its text, its file or its role
+	grantee objectstore.Account // of the first call
+
+	rows   rowCounts
+	schema []sqlcontract.SchemaChange
+	signed span
+
+	source   objectstore.Hash // of a merge
+	excluded int              // calls that a merge has left out
+}
+
+// span describes the first and the last call of a change.
+type span struct {
+	first, last               time.Time // when they were signed
+	firstRemoves, lastRemoves bool
+}
+
+// rowCounts has the numbers of changed rows.
+type rowCounts struct {
+	tables    ledger.ChangeCounts
+	uncounted int // rows whose tables were not read
+}
+
+func (r rowCounts) total() int { return r.tables.Rows() + r.uncounted }
+
+// plus returns the sum of two counts. It changes neither, because a cache may hold them.
+func (r rowCounts) plus(other rowCounts) rowCounts {
+	sum := rowCounts{slices.Clone(r.tables), r.uncounted + other.uncounted}
+	for _, t := range other.tables {
+		i := slices.IndexFunc(sum.tables, func(known ledger.TableCount) bool { return known.Contract == t.Contract && known.Table == t.Table })
+		if i < 0 {
+			sum.tables = append(sum.tables, t)
+			continue
+		}
+		sum.tables[i].Added += t.Added
+		sum.tables[i].Changed += t.Changed
+		sum.tables[i].Removed += t.Removed
+	}
+	return sum
+}
+
+// isAlike reports whether one sentence can describe two changes.
+func (c Change) isAlike(other Change) bool {
+	return c.kind == other.kind && c.action == other.action && c.failed == other.failed && c.hasOriginOf(other)
+}
+
+// hasOriginOf reports whether one person has made two changes in one contract, with one message.
+func (c Change) hasOriginOf(other Change) bool {
+	return c.person == other.person && c.contract == other.contract && c.message == other.message
+}
+
+// followedBy returns a change together with a later one.
+func (c Change) followedBy(later Change) Change {
+	c.calls += later.calls
+	c.excluded += later.excluded
+	c.rows = c.rows.plus(later.rows)
+	c.schema = slices.Concat(c.schema, later.schema)
+	c.signed.last, c.signed.lastRemoves = later.signed.last, later.signed.lastRemoves
+	return c
+}
+
+// continuesImport reports whether the calls of a block belong to the import of the block before it.
+func (c Change) continuesImport(earlier Change) bool {
+	if c.kind != imported || !c.isAlike(earlier) {
+		return false
+	}
+	if c.signed.first.Equal(earlier.signed.last) { // an import gives all its calls one time
+		return true
+	}
+
+	// Release 1.1 gave each call its own time. Like today's, its imports remove rows last.
+	hasSeveralTimes := !c.signed.first.Equal(c.signed.last) || !earlier.signed.first.Equal(earlier.signed.last)
+	beginsAgain := earlier.signed.lastRemoves && !c.signed.firstRemoves
+	return hasSeveralTimes && !beginsAgain && c.followsSoon(earlier)
+}
+
+func (c Change) followsSoon(earlier Change) bool {
+	return c.signed.first.Sub(earlier.signed.last).Abs() <= maxPause
+}
