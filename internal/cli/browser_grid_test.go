@@ -42,7 +42,8 @@ func TestGridInBrowser(t *testing.T) {
 	owner.does("learns of another's change", types("[name=message]", "Spring prices\r"), sees("#cell-0-1", `changed this to "410"`))
 	owner.does("and of a CHECK", submits("#save-rows", `"410" → "450"`), sees("#cell-3-1", "price > 0"), selected("cell-3-1"))
 	owner.passesAxe("the grid with a refusal")
-	owner.does("saves", chromedp.KeyEvent("5\r"), submits("#save-rows"), sees(".good", "Saved"), clicks(".good a"), sees("main", "Spring prices"))
+	owner.does("is asked what a number means", pastes("1.200"), clicks("#save-rows button"), sees("#cell-3-1", "may mean 1.2 or 1200"), selected("cell-3-1"))
+	owner.does("saves", chromedp.KeyEvent("$5.00\r"), submits("#save-rows"), sees(".good", "Saved"), clicks(".good a"), sees("main", "Spring prices"))
 	owner.does("and sells from a row", chromedp.Navigate(host+"/shop/rows/shop/item?key=tea"), clicks("details:has(#sell) summary"),
 		types("#sell [name=n]", "2"), submits("#sell", "tea"), sees("#saved", "total: 900"), sees(".life ins", "8"))
 

@@ -134,7 +134,11 @@ func (q question) variants() []question {
 	switch q.method {
 	case "page":
 		path, query, _ := strings.Cut("/firm"+q.text, "?")
-		return []question{{q.expected, "GET", path + "?" + query}, {"any", "GET", path + ".json?" + query}, {"any", "GET", path + ".csv?" + query}}
+		list := []question{{q.expected, "GET", path + "?" + query}, {"any", "GET", path + ".json?" + query}, {"any", "GET", path + ".csv?" + query}}
+		if strings.HasPrefix(q.text, "/tables/") {
+			list = append(list, question{"any", "GET", path + ".xlsx?" + query})
+		}
+		return list
 	case "history":
 		sql := url.QueryEscape(q.text)
 		return []question{{q.expected, "GET", "/api/v1/firm/query?sql=" + sql}, {q.expected, "GET", "/firm/sql.json?q=" + sql}}

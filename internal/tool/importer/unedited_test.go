@@ -95,7 +95,7 @@ var (
 		"Margin %", "Margin $", "margin", "margin_2", "緯度", "纬度", "Dup", "Dup", `a "b"`, "x\ny", "-- c", "=1+1", "'=1+1", "", "2024", "7", "2026-01-31", "a;b", "a, b", "Total",
 	}
 	awkwardTexts = []string{
-		"NA", "NULL", "Total", "Source: the office", "=1+1", "- closed", "'quoted", "'=1+1", "@a", " lead", "trail ", "a\nb", "a\r\nb", "\tx", "007", "1234567890123456789",
+		"NA", "NULL", "Total", "Source: the office", "=1+1", "- closed", "'quoted", "'=1+1", "@a", " lead", "trail ", "a\nb", "c\r\nd", "\tx", "007", "1234567890123456789",
 		"1.200", "3/4/26", "true", `a"b`, "a;b", "é😀", "_x0041_", "%",
 	}
 	awkwardValues = map[string][]string{

@@ -114,6 +114,9 @@ func (w *workbook) moment(days float64, format numberFormat) (f Field, ok bool) 
 		return f, false
 	}
 	ms := int64(math.Round(days * millisecondsPerDay))
+	if days >= 1e6 { // as in 9999-12-31 23:59:59, whose 15 digits do not reach to a millisecond
+		ms = (ms + 5) / 10 * 10
+	}
 	epoch := time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC)
 	if w.from1904 {
 		epoch = time.Date(1904, 1, 1, 0, 0, 0, 0, time.UTC)

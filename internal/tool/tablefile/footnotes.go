@@ -31,7 +31,11 @@ const (
 
 // examineOrHold examines a line, unless it may be a footnote. last is set if no line with content follows.
 func (t *Table) examineOrHold(r record, last bool) error {
-	if !t.mayBeFootnote(r, last) {
+	mayBeFootnote, err := t.mayBeNewFootnote(r, last)
+	if err != nil {
+		return err
+	}
+	if !mayBeFootnote {
 		if err := t.releaseHeld(); err != nil {
 			return err
 		}

@@ -11,17 +11,34 @@ type Stored interface {
 	HasNumber(header []string, column int, text string) (bool, error)
 }
 
-// whyNoStoredRow is whyNoRow, but a line that stands for a stored row is a row, unless the user has said to skip totals.
+// isStoredRow reports whether a line stands for a stored row, and so is a row whatever it looks like. The flag --totals skip overrides that.
+func (t *Table) isStoredRow(r record) (bool, error) {
+	if t.options.Stored == nil || t.options.Totals == "skip" || t.Headless {
+		return false, nil
+	}
+	return t.options.Stored.HasRow(t.Columns, r.fields)
+}
+
+// whyNoStoredRow is whyNoRow with the exception of stored rows.
 func (t *Table) whyNoStoredRow(r record, last bool) (why string, err error) {
 	why, doubt := t.whyNoRow(r, last)
-	if why == "" && doubt == nil || t.options.Stored == nil || t.options.Totals == "skip" || t.Headless {
-		return why, doubt
+	if why == "" && doubt == nil {
+		return "", nil
 	}
-	isStored, err := t.options.Stored.HasRow(t.Columns, r.fields)
+	isStored, err := t.isStoredRow(r)
 	if err != nil || isStored {
 		return "", err
 	}
 	return why, doubt
+}
+
+// mayBeNewFootnote is mayBeFootnote with the exception of stored rows.
+func (t *Table) mayBeNewFootnote(r record, last bool) (bool, error) {
+	if !t.mayBeFootnote(r, last) {
+		return false, nil
+	}
+	isStored, err := t.isStoredRow(r)
+	return !isStored, err
 }
 
 // hasStoredPoints reports whether the first number of a column that could have either decimal mark is stored as it is written, in

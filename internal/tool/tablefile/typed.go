@@ -1,6 +1,7 @@
 package tablefile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strconv"
@@ -18,12 +19,22 @@ import (
 // from the other texts.
 func ReadTyped(texts []string, kind sqlvalue.Kind) (values []*string, problems []error) {
 	values, problems = make([]*string, len(texts)), make([]error, len(texts))
+	for i := range texts {
+		values[i] = &texts[i]
+	}
 	isNumeric := kind == sqlvalue.Integer || kind == sqlvalue.Decimal || kind == sqlvalue.Real
+	if !isNumeric && !kind.HasDay() {
+		return values, problems
+	}
+
 	shared, sharedErr := notationOf(texts, kind)
+	currency := "" // of the first amount that has one
 	for i, text := range texts {
-		values[i] = &text
-		if text == "" || !isNumeric && !kind.HasDay() {
-			continue
+		if a, ok := splitAmount(strings.TrimSpace(text)); ok && isNumeric && a.currency != "" {
+			if currency = cmp.Or(currency, a.currency); currency != a.currency {
+				problems[i] = fmt.Errorf("%s is in %s, but another new value of this column is in %s", text, a.currency, currency)
+				continue
+			}
 		}
 
 		n, err := notationOf([]string{text}, kind)
@@ -32,9 +43,9 @@ func ReadTyped(texts []string, kind sqlvalue.Kind) (values []*string, problems [
 		}
 		if err != nil {
 			problems[i] = typedProblem(text, err)
-			continue
+		} else if text != "" {
+			values[i] = typedValue(&n, text, kind)
 		}
-		values[i] = typedValue(&n, text, kind)
 	}
 	return values, problems
 }

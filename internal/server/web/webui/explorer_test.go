@@ -92,7 +92,7 @@ func TestExploreByLinks(t *testing.T) {
 	e.follow(early, "Quiet", "160 of 250 rows", "id at most 200", "artist is 2")
 	e.follow(e.sees("/shop/search?q=24+SONG", "Song 124<"), "Show all matches", "13 of 250 rows")
 	e.exec("UPDATE music.song SET plays = 1200 WHERE id = 3")
-	e.sees("/shop/tables/music/song?column=plays&sign=at+least&value=1,200", ">1 of 250 rows", ">1,200<")
+	e.sees("/shop/tables/music/song?column=plays&sign=at+least&value=1,200", ">1 of 250 rows", ">1200<")
 	e.sees("/shop/search?q=%3Ci%3E", "Loud")
 }
 

@@ -435,7 +435,7 @@ func TestProofs(t *testing.T) {
 	}
 	_, row := s.get("", postPrefix+ofRow)
 	_, call := s.get("", ofCall) // now the head is published
-	for file, says := range map[string]string{row: "12,345", call: "This call ran", "": "the proof file is missing", row[:len(row)-1]: "alert", strings.Repeat("a", maxProof+1): "did not arrive"} {
+	for file, says := range map[string]string{row: "12345", call: "This call ran", "": "the proof file is missing", row[:len(row)-1]: "alert", strings.Repeat("a", maxProof+1): "did not arrive"} {
 		if text := check(file); !strings.Contains(text, says) || !strings.Contains(text, "Check a proof") {
 			t.Errorf("it does not say %q: %s", says, text)
 		}

@@ -69,7 +69,7 @@ func TestASavedQueryOpensWithItsChart(t *testing.T) {
 	const saved = "saved=%3Cmarquee%3E"
 	s.sqlShows("", http.StatusOK, saved)
 	s.sqlShows(saved, http.StatusOK, "A chart of twice by sku", "tea · twice: 14<")
-	s.sqlShows(saved+"&q=SELECT+4321*2", http.StatusOK, "8,642")
+	s.sqlShows(saved+"&q=SELECT+4321*2", http.StatusOK, "8642")
 	s.sqlShows(saved+"&at="+before.Block.String(), http.StatusNotFound, "no saved query")
 	s.sqlShows("saved=long", http.StatusBadRequest, "larger than 64 KB")
 	if _, got := s.get("alice", "/shop/sql.csv?"+saved); got != "sku,stock,twice\ntea,7,14\n" {
