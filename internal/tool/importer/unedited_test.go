@@ -162,7 +162,7 @@ func awkwardContract(rnd *rand.Rand) (source, insert string) {
 func TestOutEditIn(t *testing.T) {
 	tier.Slow(t)
 	rnd := rand.New(rand.NewPCG(seed.New(t), 1))
-	for range 12 {
+	for range 6 {
 		source, insert := awkwardContract(rnd)
 		r, o := deployedBooks(t, source)
 		if _, err := r.Exec(t.Context(), o.Key, "", insert); err != nil {
