@@ -98,7 +98,7 @@ func (j *judge) conflictsInGeneratedActions(s *sqlcontract.Session, e *step, rec
 // sourceAgain returns the target's contract with the changes that a deploy has made to imported tables. ok is false if these conflict.
 func (r *restater) sourceAgain(e *step) (source string, ok bool, err error) {
 	v, err := r.versionsOfDeploy(r.s, e)
-	if err != nil || v == nil {
+	if err != nil || v == nil || v.headersDiffer() {
 		return "", false, err
 	}
 	wanted, present := v.after.Contract(), v.ours.Contract()
@@ -143,6 +143,7 @@ func (r *restater) withColumns(v sqlcontract.ContractVersion, before, after *sql
 	if err != nil {
 		return "", false, err
 	}
+	source = withCommentsOfNewColumns(altered, v.Contract(), after)
 	was, wanted := importactions.In(before.Source), importactions.In(after.Source)
 	for _, t := range after.Tables {
 		table := altered.TableStoredAs(t.StoredAs())

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/headers"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/output/xlsx"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -85,6 +86,15 @@ func (s *sheetSource) columnNames(d *Draft, t *Table, fields []string, kept *sql
 		}
 	}
 	return names
+}
+
+// tableOfCutSheet returns the only table whose name an export has cut to that of a sheet, or nil.
+func tableOfCutSheet(c *sqlcontract.Contract, sheet string) *sqlcontract.Table {
+	tables := slices.DeleteFunc(slices.Clone(c.Tables), func(t *sqlcontract.Table) bool { return !strings.HasPrefix(t.Name, sheet) })
+	if len(sheet) != xlsx.MaxSheetName || len(tables) != 1 {
+		return nil
+	}
+	return tables[0]
 }
 
 // A headerMatch gives the fields of a header to the columns of a deployed table.

@@ -93,7 +93,7 @@ func (s *sheetSource) target(single bool, names ...string) *sqlcontract.Table {
 		single, names = false, s.Tables
 	}
 	for _, name := range names {
-		if t := tableNamed(s.Deployed, name); t != nil {
+		if t := cmp.Or(tableNamed(s.Deployed, name), tableOfCutSheet(s.Deployed, name)); t != nil {
 			return t
 		}
 	}

@@ -22,8 +22,12 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
 
-// columnWidth is in characters. A narrower column shows ### for a timestamp.
-const columnWidth = 20
+const (
+	// MaxSheetName is the number of characters to which the name of a sheet is cut.
+	MaxSheetName = excelize.MaxSheetNameLength
+	// columnWidth is in characters. A narrower column shows ### for a timestamp.
+	columnWidth = 20
+)
 
 // A Book is a workbook that is being written.
 type Book struct {
@@ -89,7 +93,7 @@ var notInSheetName = lazyregexp.New(`[\[\]:*?/\\']`)
 func (b *Book) freeName(name string) string {
 	name = notInSheetName().ReplaceAllString(name, "_")
 	for n, suffix := 2, ""; ; n, suffix = n+1, fmt.Sprint("_", n) {
-		sheet := fmt.Sprintf("%.*s%s", excelize.MaxSheetNameLength-len(suffix), name, suffix)
+		sheet := fmt.Sprintf("%.*s%s", MaxSheetName-len(suffix), name, suffix)
 		if !slices.Contains(b.taken, strings.ToLower(sheet)) {
 			return sheet
 		}
