@@ -29,11 +29,15 @@ func cellName(column int, line int64) string {
 	return letters + strconv.FormatInt(line, 10)
 }
 
-// field reads the stored value of a cell, which is not empty.
+// field reads the stored value of a cell.
 func (w *workbook) field(sheet, cell, value string) (Field, error) {
 	kind, err := w.GetCellType(sheet, cell)
 	if err != nil {
 		return Field{}, err
+	}
+	isText := kind == excelize.CellTypeInlineString || kind == excelize.CellTypeSharedString
+	if value == "" && !isText {
+		return Field{}, nil
 	}
 	format, err := w.formatOf(sheet, cell)
 	if err != nil {
@@ -114,6 +118,9 @@ func (w *workbook) moment(days float64, format numberFormat) (f Field, ok bool) 
 		return f, false
 	}
 	ms := int64(math.Round(days * millisecondsPerDay))
+	if days >= 1e6 { // as in 9999-12-31 23:59:59, whose 15 digits do not reach to a millisecond
+		ms = (ms + 5) / 10 * 10
+	}
 	epoch := time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC)
 	if w.from1904 {
 		epoch = time.Date(1904, 1, 1, 0, 0, 0, 0, time.UTC)
