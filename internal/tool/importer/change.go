@@ -121,6 +121,14 @@ func (f *File) widen(ctx context.Context, t *Table, change *Change) error {
 	return err
 }
 
+// keyIfNamed returns the key of the table if it has this name. An earlier table of the name may have left a MIGRATION block.
+func (t *Table) keyIfNamed(name string) []string {
+	if name != t.Name {
+		return nil
+	}
+	return t.Key
+}
+
 // write makes the new source.
 func (c *Change) write(r *repo.Repository, o LoadOptions, d *Draft, active *sqlcontract.Contract) error {
 	_, about, err := r.Ledger().Contract(o.Branch, active.Name)
@@ -135,7 +143,7 @@ func (c *Change) write(r *repo.Repository, o LoadOptions, d *Draft, active *sqlc
 	actions := importactions.In(c.Source)
 	for _, t := range d.Tables {
 		if !t.Exists {
-			c.Source = sqltext.WithoutMigrationsInto(c.Source, t.Name) + "\n" + d.laidOut(t.create(true, nil)+t.actions(true))
+			c.Source = sqltext.WithoutUnfitMigrations(c.Source, t.keyIfNamed) + "\n" + d.laidOut(t.create(true, nil)+t.actions(true))
 			c.why = cmp.Or(c.why, fmt.Sprintf("%s has no table %s, and the import cannot add it", d.Contract, t.Name))
 			continue
 		}

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
@@ -41,9 +40,6 @@ func ApplyDDL(state Catalog, engine uint64, d Draft, sql string) (Draft, error) 
 		return d, err
 	}
 	err = s.apply()
-	if _, isCompilers := errors.AsType[*aergosql.Place](err); isCompilers && s.dialect > 1 && s.draft.base != nil {
-		return applyWithoutMigrations(state, engine, d, sql, err)
-	}
 	if fault.Of(err) == nil || engine < 2 || s.dialect > 1 || s.command == "DROP" {
 		return s.draft, err
 	}
@@ -59,27 +55,6 @@ func ApplyDDL(state Catalog, engine uint64, d Draft, sql string) (Draft, error) 
 	}
 	err = moved.apply()
 	return moved.draft, err
-}
-
-// applyWithoutMigrations repeats a statement that the compiler has refused, without the earlier MIGRATION blocks that fill its tables.
-// It returns that refusal if there are none.
-func applyWithoutMigrations(state Catalog, engine uint64, d Draft, sql string, refusal error) (Draft, error) {
-	s, err := readDDL(state, engine, d, sql)
-	if err != nil {
-		return d, err
-	}
-	names := slicesx.Map(sqltext.Significant(sql), aergosql.NameOf)
-	source := sqltext.WithoutMigrationsInto(s.old.Source, names...)
-	if source == s.old.Source {
-		return d, refusal
-	}
-
-	if s.old, err = s.state.Compile(s.contract, source); err != nil {
-		return d, err
-	}
-	s.draft.edited = nil // so that the whole source is compiled
-	err = s.apply()
-	return s.draft, err
 }
 
 func readDDL(state Catalog, engine uint64, d Draft, sql string) (*ddl, error) {
@@ -168,12 +143,23 @@ func (s *ddl) apply() (err error) {
 		}
 	}
 	if s.dialect > 1 {
-		d.Source = withoutMigrations(s.contract, text, d.Replaces)
+		d.Source = sqltext.WithoutUnfitMigrations(withoutMigrations(s.contract, text, d.Replaces), d.keyOf)
 	}
 	if body := d.migration(); body != "" || d.dropsRows {
 		d.Source = strings.TrimRight(d.Source, " \n") + fmt.Sprintf("\nMIGRATION FROM %d AS BEGIN%sEND;\n", d.Replaces, cmp.Or(body, " "))
 	}
 	return s.noteRows()
+}
+
+// keyOf returns the columns that an INSERT into a table of the draft has to name.
+func (d Draft) keyOf(table string) (names []string) {
+	t := d.edited.Table(table)
+	for i := 0; t != nil && i < len(t.Key); i++ {
+		if c := t.Columns[t.Key[i]]; c.Default == nil && !isComputed(c) {
+			names = append(names, c.Name)
+		}
+	}
+	return names
 }
 
 // noteRows sets Draft.HasRows.

@@ -203,6 +203,31 @@ func imported(t *testing.T, l served, script, contract string) importer.Loaded {
 	return result
 }
 
+func TestAnImportedTableCanBeAltered(t *testing.T) {
+	l := serve(t)
+	replace := func(rows string) {
+		t.Helper()
+		f, err := importer.Read(t.Context(), "t.csv", []byte("region,symbol,price\n"+rows), importer.Options{Contract: "public"})
+		ok(t, err)
+		_, err = f.Load(t.Context(), l.Repository, importer.LoadOptions{Key: l.key, Other: importer.Replace})
+		ok(t, err)
+	}
+	replace("West,A,1.50\nWest,B,2.50\n")
+	run := connect(t, l.url)
+
+	same(t, "without a key", run("ALTER TABLE t DROP COLUMN row_number"), "")
+	replace("West,A,1.50\nWest,C,3.50\n")
+	if got := run("ALTER TABLE t ADD PRIMARY KEY (region)"); !strings.Contains(got, "23505") {
+		t.Errorf("a key with equal values gives %s", got)
+	}
+	same(t, "a key", run("ALTER TABLE t ADD PRIMARY KEY (price)"), "")
+	same(t, "another key", run("ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (symbol)"), "")
+	same(t, "names and types", run("ALTER TABLE t RENAME symbol TO ticker; ALTER TABLE t ALTER price TYPE numeric(9,3); ALTER TABLE t RENAME TO u"), "")
+	replace("East,C,4.50\n")
+	same(t, "the next import", run("SELECT ticker || region || price FROM u"), "CEast4.500")
+	same(t, "no table", run("DROP TABLE u"), "")
+}
+
 func TestTheExportOfATableWithoutAKeyIsImported(t *testing.T) {
 	const table = `CREATE TABLE "Gäste" ("First Name" text, "größe" int);`
 	const rows = `INSERT INTO "Gäste" VALUES ('gone', 0), ('a', 1), ('a', 1), (NULL, NULL); DELETE FROM "Gäste" WHERE "größe" = 0`
