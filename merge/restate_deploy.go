@@ -11,9 +11,10 @@ import (
 )
 
 // An import that adds or widens a column also generates the table's actions again. So two such imports conflict in SQL that nobody wrote.
-// This file makes the same change of columns on the target's version, and generates the actions for the result.
+// So do two ALTER TABLE statements on an imported table. This file makes the same change on the target's version, and generates the actions
+// for the result.
 
-// restateDeploy restates the excluded deploy of an import. Any other deploy stays excluded.
+// restateDeploy restates an excluded deploy that has changed an imported table. Any other deploy stays excluded.
 func (r *restater) restateDeploy(e *step, o Outcome) error {
 	source, ok, err := r.sourceAgain(e)
 	if err != nil {
@@ -46,39 +47,78 @@ func (r *restater) restateDeploy(e *step, o Outcome) error {
 	return r.judgeDeploy(r.s, e, made)
 }
 
-// sourceAgain returns the target's contract with the columns that a deploy has added or widened. ok is false unless the deploy has done only that.
-func (r *restater) sourceAgain(e *step) (source string, ok bool, err error) {
-	ours, err := r.s.Versions(e.contract())
+// deployVersions has the versions of a contract that the merge of a deploy compares.
+type deployVersions struct {
+	ours          sqlcontract.ContractVersion // on the target
+	before, after sqlcontract.ContractVersion // on the source; before is zero for a first deploy
+}
+
+// versionsOfDeploy returns nil if the target lacks the contract.
+func (j *judge) versionsOfDeploy(s *sqlcontract.Session, e *step) (*deployVersions, error) {
+	ours, err := s.Versions(e.contract())
 	if err != nil || len(ours) == 0 {
-		return "", false, err
+		return nil, err
 	}
-	after, state, err := r.guard.versionsIn(e.Block, e.position, e.contract())
+	after, state, err := j.guard.versionsIn(e.Block, e.position, e.contract())
 	if err != nil {
+		return nil, err
+	}
+	v := &deployVersions{ours: ours[0], after: after[0]}
+	if v.after.Number == 1 {
+		return v, nil
+	}
+
+	before, err := j.Engine.VersionsAt(state, e.contract(), map[string]int{e.contract(): int(v.after.Number) - 1})
+	if err != nil {
+		return nil, err
+	}
+	v.before = before[0]
+	return v, nil
+}
+
+// mayRepeat tells whether the deploy has changed an earlier version, and its migrations only copy the rows.
+func (v *deployVersions) mayRepeat() bool {
+	changesValues := func(m statement.Migration) bool { return !m.KeepsValues() }
+	return v.before.Number > 0 && !slices.ContainsFunc(newMigrations(v.before.Contract(), v.after.Contract()), changesValues)
+}
+
+// conflictsInGeneratedActions tells whether a deploy is excluded only because both sides have generated the actions of a table again.
+func (j *judge) conflictsInGeneratedActions(s *sqlcontract.Session, e *step, receipt sqlcontract.Receipt) (bool, error) {
+	if e.class != deployment || receipt.Code != fault.DeployOutdated || !s.MergesSchemas() || j.terms.OnlyReplay {
+		return false, nil
+	}
+	v, err := j.versionsOfDeploy(s, e)
+	if err != nil || v == nil || !v.mayRepeat() {
+		return false, err
+	}
+	_, merges, err := j.Engine.MergeImported(v.before, v.ours, v.after)
+	return merges, err
+}
+
+// sourceAgain returns the target's contract with the changes that a deploy has made to imported tables. ok is false if these conflict.
+func (r *restater) sourceAgain(e *step) (source string, ok bool, err error) {
+	v, err := r.versionsOfDeploy(r.s, e)
+	if err != nil || v == nil || v.headersDiffer() {
 		return "", false, err
 	}
-	wanted, present := after[0].Contract(), ours[0].Contract()
+	wanted, present := v.after.Contract(), v.ours.Contract()
 	if e.unit.imports() && statement.SameSchema(wanted.Source, present.Source) { // both sides have imported a file with these columns
 		return present.Source, true, nil
 	}
-	if after[0].Number == 1 {
-		return "", false, nil
-	}
-
-	before, err := r.Engine.VersionsAt(state, e.contract(), map[string]int{e.contract(): int(after[0].Number) - 1})
-	if err != nil {
-		return "", false, err
-	}
-	replaced := before[0].Contract()
-	if slices.ContainsFunc(newMigrations(replaced, wanted), func(m statement.Migration) bool { return !m.KeepsValues() }) {
+	if !v.mayRepeat() {
 		return "", false, nil
 	}
 
 	// Only an import's deploy is the same if it is made again on the version that it has replaced.
-	again, ok, err := r.withColumns(before[0], replaced, wanted)
-	if !ok || !statement.SameSchema(again, wanted.Source) {
+	replaced := v.before.Contract()
+	again, ok, err := r.withColumns(v.before, replaced, wanted)
+	if err != nil {
 		return "", false, err
 	}
-	return r.withColumns(ours[0], replaced, wanted)
+	if ok && statement.SameSchema(again, wanted.Source) {
+		return r.withColumns(v.ours, replaced, wanted)
+	}
+	return r.Engine.MergeImported(v.before, v.ours, v.after)
 }
 
 // withColumns returns the source of a version with the changes of columns between two other versions, and with actions for them.
@@ -103,10 +143,11 @@ func (r *restater) withColumns(v sqlcontract.ContractVersion, before, after *sql
 	if err != nil {
 		return "", false, err
 	}
+	source = withCommentsOfNewColumns(altered, v.Contract(), after)
 	was, wanted := importactions.In(before.Source), importactions.In(after.Source)
 	for _, t := range after.Tables {
 		table := altered.TableStoredAs(t.StoredAs())
-		generated := importactions.Table{Name: t.Name}
+		generated := importactions.Table{Name: t.Name, Suffix: wanted.Suffix(t.Name)}
 		load, remove := generated.ActionName("load"), generated.ActionName("remove")
 		if was[load].Text == wanted[load].Text && was[remove].Text == wanted[remove].Text && !slices.Contains(tables, t.StoredAs()) {
 			continue
@@ -115,7 +156,7 @@ func (r *restater) withColumns(v sqlcontract.ContractVersion, before, after *sql
 			return "", false, nil
 		}
 
-		generated = actionTable(table)
+		generated.Name, generated.Columns = table.Name, actionColumns(table)
 		present, fresh := importactions.In(source), importactions.In(generated.Actions(true))
 		for _, name := range []string{load, remove} {
 			if wanted[name].Text != "" && present[name].Text == "" && fresh[name].Text != "" {
@@ -167,12 +208,11 @@ func columnChanges(c, before, after *sqlcontract.Contract) (statements, tables [
 	return statements, tables, true
 }
 
-func actionTable(t *sqlcontract.Table) importactions.Table {
-	table := importactions.Table{Name: t.Name}
+func actionColumns(t *sqlcontract.Table) (columns []importactions.Column) {
 	for i, c := range t.Columns {
 		if !c.Generated {
-			table.Columns = append(table.Columns, importactions.Column{Name: c.Name, Type: c.Type, NotNull: c.NotNull, InKey: slices.Contains(t.Key, i)})
+			columns = append(columns, importactions.Column{Name: c.Name, Type: c.Type, NotNull: c.NotNull, InKey: slices.Contains(t.Key, i)})
 		}
 	}
-	return table
+	return columns
 }

@@ -19,6 +19,8 @@ type Column struct {
 	Scale   int    // a stored INTEGER counts units of 10^-Scale
 	NotNull bool
 
+	header string // of a sheet's column, as the contract keeps it
+
 	computed bool // a generated column of a database
 	filled   bool // an empty field of a CSV becomes '', since the deployed contract takes no NULL
 	scaled   int  // the INTEGERs of a database count units of 10^-scaled already, as those of an export do
@@ -27,6 +29,11 @@ type Column struct {
 	unfilled bool // nothing shows its type
 	retyped  bool // the deployed column gets its type
 	seen     columnStats
+
+	// If the file lacks the column:
+	keeps    bool // stored rows keep their values
+	counts   bool // it was the key that counted the rows, so new rows get the next numbers
+	fallback any  // otherwise they get this
 
 	stated   sqlvalue.Type      // by the user
 	notation tablefile.Notation // of a sheet's column
@@ -115,6 +122,9 @@ func (c *Column) converts() bool { return c.guess != nil && c.Scale == 0 && c.Ty
 
 // storesAll tells whether the first reading of the file has shown that store takes all its values.
 func (c *Column) storesAll() bool {
+	if c.field == absent {
+		return true
+	}
 	if c.field == numberOfRow && c.From == "" {
 		return c.Type == "INTEGER" && c.Scale == 0
 	}
@@ -166,6 +176,12 @@ func (c *Column) Described() string {
 	return c.Type
 }
 
+// InFile tells whether the import decides the values of the column. It does not for one that the file lacks, and whose stored values stay.
+func (c *Column) InFile() bool { return !c.keeps }
+
+// IsAdded tells whether the import adds the column to a deployed table.
+func (c *Column) IsAdded() bool { return c.added }
+
 // kind returns the kind of the column's type.
 func (c *Column) kind() sqlvalue.Kind { return c.parsedType().Kind }
 
@@ -189,6 +205,8 @@ type columnStats struct {
 	has   [blob + 1]bool   // by kind
 	first [blob + 1]string // of each kind
 
+	fileSigns
+
 	// Of the numbers:
 	before, after int  // most digits before and after the point
 	uneven        bool // the fractions differ in length
@@ -201,6 +219,7 @@ func (s *columnStats) add(v cell) {
 	if !s.has[v.kind] {
 		s.has[v.kind], s.first[v.kind] = true, v.text
 	}
+	s.fileSigns.add(v.text)
 	if v.kind != whole && v.kind != fraction {
 		return
 	}

@@ -122,8 +122,10 @@ func (s *ddl) apply() (err error) {
 	if err != nil {
 		return locate(s.Source, nil, err)
 	}
+	var altered *ir.Table
 	if s.command == "ALTER" && s.dialect > 1 && s.exists {
-		if text, err = s.alter(); err != nil {
+		altered = s.old.Table(s.object)
+		if text, err = s.alterWithActions(); err != nil {
 			return err
 		}
 	}
@@ -135,13 +137,29 @@ func (s *ddl) apply() (err error) {
 	if d.base == nil || text == d.base.Source && len(d.fills) == 0 {
 		return nil
 	}
+	if altered != nil {
+		if err := s.tryKey(altered); err != nil {
+			return err
+		}
+	}
 	if s.dialect > 1 {
-		d.Source = withoutMigrations(s.contract, text, d.Replaces)
+		d.Source = sqltext.WithoutUnfitMigrations(withoutMigrations(s.contract, text, d.Replaces), d.keyOf)
 	}
 	if body := d.migration(); body != "" || d.dropsRows {
 		d.Source = strings.TrimRight(d.Source, " \n") + fmt.Sprintf("\nMIGRATION FROM %d AS BEGIN%sEND;\n", d.Replaces, cmp.Or(body, " "))
 	}
 	return s.noteRows()
+}
+
+// keyOf returns the columns that an INSERT into a table of the draft has to name.
+func (d Draft) keyOf(table string) (names []string) {
+	t := d.edited.Table(table)
+	for i := 0; t != nil && i < len(t.Key); i++ {
+		if c := t.Columns[t.Key[i]]; c.Default == nil && !isComputed(c) {
+			names = append(names, c.Name)
+		}
+	}
+	return names
 }
 
 // noteRows sets Draft.HasRows.

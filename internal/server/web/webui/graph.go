@@ -7,7 +7,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/web/webui/changelog"
+	"github.com/aergo-git/aergo-git/objectstore"
 )
 
 // Measures of the drawing beside a log, in pixels. A row of the log is as high as one of .log in static/style.css.
@@ -35,7 +36,6 @@ type line struct {
 
 type dot struct {
 	X, Y, Color int
-	Block       string
 	Merge, Left bool // Left: the merge excluded calls
 }
 
@@ -50,8 +50,8 @@ type lane struct {
 func (l lane) x() int { return margin + l.column*laneWidth }
 
 // draw makes the graph of blocks, each of which comes before its parents.
-func draw(blocks []jsonview.Entry) graph {
-	rows, lanes := map[string]int{}, lanesOf(blocks)
+func draw(blocks []changelog.Line) graph {
+	rows, lanes := map[objectstore.Hash]int{}, lanesOf(blocks)
 	for i, b := range blocks {
 		rows[b.Block] = i
 	}
@@ -63,13 +63,12 @@ func draw(blocks []jsonview.Entry) graph {
 	slices.SortFunc(g.Branches, func(a, b lane) int { return cmp.Or(a.column-b.column, a.first-b.first) })
 	for i, b := range blocks {
 		at, y := lanes[b.Branch], rowHeight*i+rowHeight/2
-		left := slices.ContainsFunc(b.Calls, func(c jsonview.Call) bool { return c.Status == "excluded" && !c.Restated })
-		g.Dots = append(g.Dots, dot{at.x(), y, at.Color, b.Block, len(b.Parents) > 1, left})
+		g.Dots = append(g.Dots, dot{at.x(), y, at.Color, len(b.Parents) > 1, b.Excludes()})
 		for n, parent := range b.Parents {
 			row, shown := rows[parent]
 			if !shown { // it is on the next page
 				g.Lines = append(g.Lines, line{fmt.Sprintf("M%d %dV%d", at.x(), y, g.Height), at.Color, n > 0})
-				break
+				continue
 			}
 			to, down := lanes[blocks[row].Branch], rowHeight*row+rowHeight/2
 			l := line{fmt.Sprintf("M%d %dV%d", at.x(), y, down), at.Color, n > 0}
@@ -88,8 +87,8 @@ func draw(blocks []jsonview.Entry) graph {
 }
 
 // lanesOf assigns each branch a column that no other branch uses in the same rows.
-func lanesOf(blocks []jsonview.Entry) map[string]*lane {
-	lanes, at := map[string]*lane{}, map[string]string{}
+func lanesOf(blocks []changelog.Line) map[string]*lane {
+	lanes, at := map[string]*lane{}, map[objectstore.Hash]string{}
 	var order []*lane
 	for i, b := range blocks {
 		at[b.Block] = b.Branch
@@ -110,7 +109,7 @@ func lanesOf(blocks []jsonview.Entry) map[string]*lane {
 			case n > 0:
 				other.first = min(other.first, i)
 			case other != lanes[b.Branch]:
-				lanes[b.Branch].last = max(lanes[b.Branch].last, slices.IndexFunc(blocks, func(e jsonview.Entry) bool { return e.Block == parent }))
+				lanes[b.Branch].last = max(lanes[b.Branch].last, slices.IndexFunc(blocks, func(e changelog.Line) bool { return e.Block == parent }))
 			}
 		}
 	}

@@ -1,17 +1,13 @@
 package webui
 
 import (
-	"cmp"
-	"crypto"
 	"maps"
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/objectstore"
 )
 
 // Log is a part of the history, the newest blocks first.
@@ -22,55 +18,61 @@ type Log struct {
 }
 
 func historyPage(v *visit) (page, error) {
-	l, err := v.log(v.r.PathValue("branch"), v.r.FormValue("from"), v.lines(logLines))
-	return page{name: "history", Title: "History", Data: l, list: l.Blocks}, cmp.Or(err, v.checkComplete(len(l.Blocks) == csvLines && l.Next != ""))
+	branch, from := v.r.PathValue("branch"), v.Asked("from")
+	if v.format != ".json" && v.format != ".csv" {
+		changes, err := v.changeList(branch, from, logLines)
+		return page{name: "history", Title: "History", Data: changes, list: changes.Lines}, err
+	}
+
+	l, err := v.log(branch, from, v.lines(logLines))
+	if err != nil {
+		return page{}, err
+	}
+	return page{name: "history", Title: "History", Data: l, list: l.Blocks}, v.checkComplete(len(l.Blocks) == csvLines && l.Next != "")
 }
 
-// log reads up to lines blocks of a branch, or else of the chosen revision, or else of all branches. from has the ids of the blocks where it begins.
-func (v *visit) log(branch, from string, lines int) (l Log, err error) {
-	l = Log{Branch: branch, Blocks: []jsonview.Entry{}}
-	open := map[string]bool{} // blocks that follow
+// logHeads returns the ids of the blocks at which a log begins: those in from, or else the head of a branch, or else the chosen
+// revision, or else the heads of all branches that are not deleted.
+func (v *visit) logHeads(branch, from string) (heads []string, err error) {
 	switch {
 	case from != "":
-		for _, id := range strings.Fields(from) {
-			open[id] = true
-		}
+		return strings.Fields(from), nil
 	case branch != "":
 		b, err := v.Branch(branch)
-		if err != nil {
-			return l, err
-		}
-		open[b.Head.String()] = true
+		return []string{b.Head.String()}, err
 	case v.At() != "":
 		id, err := v.Resolve(v.At())
-		if err != nil {
-			return l, err
-		}
-		open[id.String()] = true
-	default:
-		all, err := v.Branches()
-		if err != nil {
-			return l, err
-		}
-		for _, b := range all {
-			open[b.Head.String()] = !b.Deleted
+		return []string{id.String()}, err
+	}
+
+	all, err := v.Branches()
+	for _, b := range all {
+		if !b.Deleted {
+			heads = append(heads, b.Head.String())
 		}
 	}
-	next := func() string {
-		return strings.Join(slices.DeleteFunc(slices.Sorted(maps.Keys(open)), func(id string) bool { return !open[id] }), " ")
+	return heads, err
+}
+
+// log reads up to lines blocks, from the logHeads on.
+func (v *visit) log(branch, from string, lines int) (Log, error) {
+	l := Log{Branch: branch, Blocks: []jsonview.Entry{}}
+	heads, err := v.logHeads(branch, from)
+	if err != nil {
+		return l, err
 	}
-	shown := map[string]bool{}
+
+	open := slicesx.Set(heads) // blocks that follow
+	next := func() string { return strings.Join(slices.Sorted(maps.Keys(open)), " ") }
 	err = v.Log(v, next(), false, lines, func(e ledger.Entry) error {
 		b := jsonview.EntryOf(e)
-		l.Blocks, shown[b.Block] = append(l.Blocks, b), true
+		l.Blocks = append(l.Blocks, b)
+		delete(open, b.Block)
 		for _, p := range b.Parents {
 			open[p] = true
 		}
 		return nil
 	})
-	for id := range shown {
-		delete(open, id)
-	}
 	l.Next = next()
 	return l, err
 }
@@ -86,76 +88,4 @@ func briefCall(call string) string {
 		return name + "(" + first + ", …)"
 	}
 	return name + "(…)"
-}
-
-// blockRecord lets BlockPage embed a block without hiding its field Block.
-type blockRecord = jsonview.Block
-
-// BlockPage is the page of a block.
-type BlockPage struct {
-	blockRecord
-	MergedRows
-}
-
-// blockPage shows a block with all its calls.
-func blockPage(v *visit) (page, error) {
-	rev := v.r.PathValue("block")
-	b, err := v.Block(rev)
-	if err != nil {
-		return page{}, err
-	}
-	data := BlockPage{blockRecord: jsonview.BlockOf(b)}
-	p := page{name: "block", Title: "Block " + b.ID.Short(), Data: &data, list: data.Calls}
-	if p.forever = rev == data.Block; p.forever {
-		data.Refs = nil // refs can move, so they must not be cached
-	}
-	if data.Merge != nil {
-		p.list = data.Merge.Verdicts
-		over, err := v.OverwrittenIn(b.ID)
-		if fault.Is(err, fault.Shallow) || fault.Is(err, fault.Restricted) {
-			data.Merge.OverwrittenUnknown, p.forever = err.Error(), false
-		} else if err != nil {
-			return p, err
-		}
-		data.Merge.Overwritten = overwritten(over)
-		if data.MergedRows, err = v.mergedRows(b.Parents[0], b.ID); err != nil {
-			return p, err
-		}
-	}
-	return p, nil
-}
-
-// MergedRows are the first rows that a merge has changed.
-type MergedRows struct {
-	Changes []jsonview.Row `json:"changes,omitempty"`
-	More    bool           `json:"more,omitempty"` // it has changed more of them
-}
-
-// mergedRows compares the blocks before and after a merge, unless this replica lacks the rows of the first.
-func (v *visit) mergedRows(before, after objectstore.Hash) (rows MergedRows, err error) {
-	if shallow, err := v.History().Shallow(before); shallow || err != nil {
-		return rows, err
-	}
-	err = v.Diff(v, before.String(), after.String(), func(row ledger.RowDiff) error {
-		if len(rows.Changes) == rowLines || !v.hasRoomFor(row.Old, row.New) {
-			rows.More = true
-			return fault.ErrEnough
-		}
-		rows.Changes = append(rows.Changes, jsonview.Row(row))
-		return nil
-	})
-	return rows, fault.Enough(err)
-}
-
-func overwritten(rows []ledger.RowDiff) []jsonview.Overwritten {
-	return slicesx.Map(rows, func(row ledger.RowDiff) jsonview.Overwritten { return jsonview.Overwritten{Row: jsonview.Row(row)} })
-}
-
-// transactionPage shows a call with its answer and the rows that it changed.
-func transactionPage(v *visit) (page, error) {
-	t, err := v.Transaction(v.r.PathValue("transaction"))
-	data := jsonview.TransactionOf(t, nil)
-	p := page{name: "transaction", Title: "Transaction " + t.ID.Short(), Data: data, list: data.Changes}
-	p.proof = func(by crypto.Signer) ([]byte, error) { return v.repo.ProveTransaction(v, by, data.Transaction) }
-	return p, err
 }

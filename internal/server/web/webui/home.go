@@ -47,7 +47,7 @@ func home(v *visit) (page, error) {
 	if h.Contracts, err = v.contracts(); err != nil {
 		return page{}, err
 	}
-	l, err := v.log("", strings.Join(heads, " "), 8)
+	l, err := v.log("", strings.Join(heads, " "), recentLines)
 	if err != nil {
 		return page{}, err
 	}

@@ -17,6 +17,9 @@ const (
 	historyLines = 50
 	rowLines     = 500
 
+	// recentLines is how many changes the front page shows.
+	recentLines = 8
+
 	// peopleLines is how many people a page lists.
 	peopleLines = 100
 
@@ -32,6 +35,9 @@ const (
 	// maxPageBytes is how many bytes of values a page may have. Rendering needs several times as much memory, and one query can
 	// produce gigabytes.
 	maxPageBytes = 32 << 20
+
+	// workbookCellBytes is about how much XML a cell of a workbook needs beside its value. It counts towards maxPageBytes.
+	workbookCellBytes = 32
 
 	// maxText is how many bytes of a text file a page shows.
 	maxText = 64 << 10

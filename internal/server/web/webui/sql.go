@@ -29,7 +29,7 @@ func sqlPage(v *visit) (page, error) {
 	}
 	rows, err := v.query(Table{}, q)
 	p.Data, p.list = rows, rows
-	return p, err
+	return p, v.withPageAdvice(err)
 }
 
 // editorTable is a table or view that the SQL page lists and completes. Its names are quoted as a query needs them.

@@ -1,0 +1,259 @@
+package changelog
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+)
+
+// Words has the names with which changes are described. All results are plain text.
+type Words struct {
+	Person func(account string) string
+	Table  func(contractAndTable string) string
+	Number func(int64) string
+	Call   func(text string) string // shortens the text of a call
+	// Source names what a merge into a branch has brought, such as "the branch may".
+	Source func(block objectstore.Hash, into string) string
+}
+
+// A Sentence says who has done what.
+type Sentence struct {
+	Person  string // empty if Text needs none
+	Text    string
+	Failed  bool
+	Message string   // of the person, unless Text has it
+	Details []string // what else the line has done
+}
+
+// Line describes a line. Its import or its file comes first, because the other changes only prepare that.
+func (w Words) Line(l Line) Sentence {
+	lead := max(0, slices.IndexFunc(l.changes, func(c Change) bool { return c.kind == imported || c.kind == savedFile }))
+	main := l.changes[lead]
+	s := w.sentence(main, w.phrase(main, l.Branch))
+
+	if rowsAreDetail := main.kind == merged || main.kind == picked || main.kind == deployed || main.kind == action; rowsAreDetail && main.rows.total() > 0 {
+		s.Details = append(s.Details, w.rows(main.rows))
+	}
+	if main.excluded > 0 {
+		s.Details = append(s.Details, w.count(main.excluded, "call")+" left out")
+	}
+	for i, c := range l.changes {
+		if i != lead {
+			s.Details = append(s.Details, w.detail(c, main, l.Branch))
+		}
+	}
+	if l.more > 0 {
+		s.Details = append(s.Details, "and "+w.count(l.more, "more call"))
+	}
+	return s
+}
+
+// Cell describes a change of one row, which needs no numbers and no table.
+func (w Words) Cell(c Change) Sentence {
+	switch c.kind {
+	case edit:
+		return w.sentence(c, "edited the row")
+	case imported:
+		return w.sentence(c, "imported "+cmp.Or(c.file(), "a file"))
+	case deployed:
+		return w.sentence(c, "changed the table")
+	case merged:
+		return w.sentence(c, "merged a branch")
+	case reverted:
+		return w.sentence(c, "reverted a change")
+	}
+	return w.sentence(c, w.phrase(c, ""))
+}
+
+func (w Words) sentence(c Change, text string) Sentence {
+	s := Sentence{Text: text, Failed: c.failed}
+	if c.person == "" {
+		s.Text = strings.ToUpper(text[:1]) + text[1:]
+	} else {
+		s.Person = w.Person(string(c.person))
+	}
+	if c.file() == "" {
+		s.Message = human.Subject(c.message)
+	}
+	return s
+}
+
+// detail describes a change beside the main one of its line.
+func (w Words) detail(c, main Change, branch string) string {
+	text := w.phrase(c, branch)
+	if c.person != main.person {
+		text = w.Person(string(c.person)) + " " + text
+	}
+	if c.message != main.message && c.message != "" {
+		text += " “" + human.Subject(c.message) + "”"
+	}
+	return text
+}
+
+// fileMessage is the message that the import page proposes.
+var fileMessage = lazyregexp.New(`^Import (.{1,90}\.[A-Za-z]\w{1,6})$`)
+
+// file returns the name of an imported file, if the message has it. Nothing else in a block does.
+func (c Change) file() string {
+	match := fileMessage().FindStringSubmatch(c.message)
+	if c.kind != imported || match == nil {
+		return ""
+	}
+	return human.Clean(match[1])
+}
+
+// phrase returns what follows the name of the person.
+func (w Words) phrase(c Change, branch string) string {
+	if c.failed {
+		return w.attempt(c) + ", which was refused"
+	}
+	switch c.kind {
+	case edit:
+		return w.editPhrase(c)
+	case imported:
+		return w.importPhrase(c)
+	case deployed:
+		return list(w.schemaPhrases(c), ", ")
+	case action:
+		return "ran " + w.calls(c)
+	case savedFile:
+		return "saved " + w.files(c)
+	case deletedFile:
+		return "deleted " + w.files(c)
+	case granted, revoked:
+		return w.rolePhrase(c)
+	case reverted:
+		return "reverted a change: " + w.rows(c.rows)
+	case merged:
+		return "merged " + w.Source(c.source, branch)
+	case picked:
+		return "copied changes from another branch"
+	case began:
+		return "created the ledger"
+	case unseen:
+		return "no change that you can see"
+	case missing:
+		return "a change that this replica does not have"
+	}
+	if c.calls == 0 {
+		return "an empty block"
+	}
+	return "recorded the time"
+}
+
+func (w Words) attempt(c Change) string {
+	switch c.kind {
+	case action:
+		return "tried " + w.calls(c)
+	case deployed:
+		return "tried to change the definition of " + c.contract
+	case reverted:
+		return "tried to revert a change"
+	}
+	return "tried to edit " + c.contract
+}
+
+func (w Words) editPhrase(c Change) string {
+	switch {
+	case c.rows.total() == 0:
+		return "made an edit in " + c.contract + " that changed no row"
+	case c.rows.uncounted > 0:
+		return "changed " + w.count(c.rows.total(), "row") + " in " + c.contract
+	case len(c.rows.tables) > 1:
+		return "edited " + w.rows(c.rows)
+	}
+
+	t := c.rows.tables[0]
+	rows := w.count(c.rows.total(), "row")
+	switch c.rows.total() {
+	case t.Added:
+		return "added " + rows + " to " + w.tableOf(t)
+	case t.Changed:
+		return "changed " + rows + " of " + w.tableOf(t)
+	case t.Removed:
+		return "removed " + rows + " from " + w.tableOf(t)
+	}
+	return "edited " + w.rows(c.rows)
+}
+
+func (w Words) importPhrase(c Change) string {
+	start := "imported " + cmp.Or(c.file(), "a file") + " into "
+	if c.rows.uncounted > 0 || len(c.rows.tables) == 0 {
+		return start + c.contract + ": " + w.count(c.rows.total(), "row")
+	}
+	return start + w.rows(c.rows)
+}
+
+func (w Words) rolePhrase(c Change) string {
+	if c.calls > 1 || c.subject == "" {
+		verb := map[kind]string{granted: "granted ", revoked: "revoked "}[c.kind]
+		return verb + w.count(c.calls, "role") + " in " + cmp.Or(c.contract, "a contract")
+	}
+	role := "the role " + human.Subject(c.subject) + " in " + c.contract
+	if c.kind == granted {
+		return "gave " + w.Person(string(c.grantee)) + " " + role
+	}
+	return "took " + role + " from " + w.Person(string(c.grantee))
+}
+
+func (w Words) calls(c Change) string {
+	if c.calls == 1 {
+		return w.Call(c.subject)
+	}
+	return c.contract + "." + c.action + " " + w.count(c.calls, "time")
+}
+
+func (w Words) files(c Change) string {
+	if c.calls > 1 || c.subject == "" {
+		return w.count(c.calls, "file")
+	}
+	return "the file " + human.Subject(c.subject)
+}
+
+// rows returns counts such as "item: 20 new, 15 changed; sale: 1 new".
+func (w Words) rows(r rowCounts) string {
+	if r.uncounted > 0 || len(r.tables) == 0 {
+		return w.count(r.total(), "row")
+	}
+	var tables []string
+	for _, t := range r.tables {
+		var parts []string
+		for i, n := range []int{t.Added, t.Changed, t.Removed} {
+			if n > 0 {
+				parts = append(parts, w.Number(int64(n))+" "+[]string{"new", "changed", "removed"}[i])
+			}
+		}
+		tables = append(tables, w.tableOf(t)+": "+strings.Join(parts, ", "))
+	}
+	return list(tables, "; ")
+}
+
+func (w Words) tableOf(t ledger.TableCount) string {
+	if t.Contract == ledger.FilesContract {
+		return "the files"
+	}
+	return w.Table(t.Contract + "." + t.Table)
+}
+
+func (w Words) count(n int, one string) string { return w.Number(int64(n)) + " " + noun(n, one) }
+
+func noun(n int, one string) string {
+	if n == 1 {
+		return one
+	}
+	return one + "s"
+}
+
+// list joins the first names, and counts the others.
+func list(names []string, separator string) string {
+	if len(names) <= maxNames {
+		return strings.Join(names, separator)
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNames], separator), len(names)-maxNames)
+}
