@@ -9,11 +9,12 @@
 // docs/how-to/import-your-data.md says what becomes of the values and of the schema. A row of the file goes
 // this way:
 //
-//   - sheetSource, sqliteSource or dumpSource reads it as cells.
+//   - sheetSource, sqliteSource or dumpSource reads it as cells. matchHeader says which deployed column gets which field.
 //   - Table.observeRow collects statistics of the values, and Column.inferType decides the column types
 //     (Column.chooseType in dialect 1).
 //   - Column.store converts the values, and Table.fit adapts that to a deployed contract. File.planChange
 //     finds the columns that this contract must add or widen, and changes its key.
+//   - Table.restore undoes what a download or a spreadsheet program has done to an export.
 //   - File.plan decides whether the table has the row already, by its key (byKey) or by its values (byValues).
 //   - differ keeps it for Table.Diff if it is among the first changes, and Table.fillLacking adds the values that the file lacks.
 //   - sender sends it, while another goroutine executes the calls before it.
