@@ -7,6 +7,7 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
+// TestConflictsInTheBrowser has the conflicts of schema changes. TestTheSecondMonthOfAList has those of cells.
 func TestConflictsInTheBrowser(t *testing.T) {
 	ann := newBrowser(t)
 	m, first := newTeam(t)
@@ -36,23 +37,18 @@ func TestConflictsInTheBrowser(t *testing.T) {
 	}
 	const finish = "form[data-step=finish]"
 
-	diverge("UPDATE d.t SET n = 5, x = 'ben'", "UPDATE d.t SET x = 'ann'")
-	ann.does("a cell has two values", chromedp.Navigate(shop+"/merge-requests/1"), sees("#conflicts h2", "1 conflict"), sees("#conflicts label", "by ben"), sees(finish+" button:enabled", "Merge"))
-	ann.does("she keeps hers", clicks("#conflicts input[value=ours]"), submits(finish), sees("#state", "merged"))
-	mainHas("5,ann", "n, x")
-
 	diverge("ALTER TABLE d.t DROP y", "UPDATE d.t SET y = 'unseen'")
-	ann.does("a drop would lose a value", chromedp.Navigate(shop+"/merge-requests/2"), sees("#conflicts td", "unseen"), sees(finish+" button:enabled", "Merge"))
+	ann.does("a drop would lose a value", chromedp.Navigate(shop+"/merge-requests/1"), sees("#conflicts .side", "unseen"), sees(finish+" button:enabled", "Merge"))
 	ann.does("she accepts that", clicks("#conflicts input[value=theirs]"), submits(finish), sees("#state", "merged"))
 	mainHas("id,n,x\n", "*")
 
 	diverge("UPDATE d.t SET n = n - 1", "ALTER TABLE d.t RENAME n TO m")
-	ann.does("her browser restates an edit", chromedp.Navigate(shop+"/merge-requests/3"), submits(finish), sees("#state", "merged"))
-	mainHas("4", "m")
+	ann.does("her browser restates an edit", chromedp.Navigate(shop+"/merge-requests/2"), submits(finish), sees("#state", "merged"))
+	mainHas("9", "m")
 
 	diverge("UPDATE d.t SET m = m + 3", "ALTER TABLE d.t RENAME m TO k")
 	m.runs("ann/shop", "branch", "protect", "main", "--approvals", "1")
-	ann.does("approvals need an updated branch", chromedp.Navigate(shop+"/merge-requests/4"), sees("p.no", "ben must update work"), clicks("p.no a"), sees("p.no code", "aergo rebase main --careful"))
+	ann.does("approvals need an updated branch", chromedp.Navigate(shop+"/merge-requests/3"), sees("p.no", "must update work"), sees("p.no code", "aergo rebase main --careful"))
 
 	m.runs("ben/shop", "fetch")
 	m.runs("ben/shop", "verify", "--full")

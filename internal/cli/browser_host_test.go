@@ -108,7 +108,7 @@ func TestATeamFinishesItsFirstMergeRequest(t *testing.T) {
 
 	ann.does("ann's browser joins", chromedp.Navigate(device), sees("#invitation", "will sign for ann"), presses(joinForm), clicks(`a[href="/ann/shop/"]`))
 	ann.does("ann reviews", clicks(`nav a[href$="merge-requests"]`), sees("main .list", title), clicks("main .list a"), sees("h1", title), sees("blockquote", comment),
-		sees("li", "cat commented on shop.item[tea]"), sees("td", "✓ fits"), sees("td", "400 → 450"), sees("p.yes", "0 failed"), sees("li", "needs the approval of ann"),
+		sees("li", "cat commented on shop.item[tea]"), sees("td", "400 → 450"), sees("p.yes", "0 failed"), sees("li", "needs the approval of ann"),
 		until(`!document.querySelector("main img") && document.title != "hit"`))
 	ann.reads(shop + "/merge-requests/1")
 	ann.does("ann approves and merges", enablesScripts(), chromedp.Reload(), submits("form[data-step=approve]"), sees("p", "Approved by ann"), submits("form[data-step=finish]"), sees("#state", "merged"))
@@ -127,7 +127,7 @@ func TestATeamFinishesItsFirstMergeRequest(t *testing.T) {
 	m.runs("cat/shop", "switch", "-c", "cheaper")
 	m.runs("cat/shop", "sql", "UPDATE shop.item SET price = 420")
 	m.runs("cat/shop", "request", "open")
-	ann.does("an approval of the comparison counts", chromedp.Navigate(shop+"/compare/main...cheaper"), submits("form[data-approve]"), sees("p.yes", "You have approved"),
+	ann.does("an approval of the comparison counts", chromedp.Navigate(shop+"/compare/main...cheaper?kind=automatic"), submits("form[data-approve]"), sees("p.yes", "You have approved"),
 		chromedp.Navigate(shop+"/merge-requests/2"), sees("li", "ann approved"), sees("p", "Approved by ann"))
 	ann.does("the link is used", chromedp.Navigate(device), sees("#invitation", "not valid"))
 }
@@ -158,11 +158,11 @@ func TestAHostInTheBrowser(t *testing.T) {
 	m.runs("ben/shop", "sql", "CREATE TABLE notes.note (id INTEGER PRIMARY KEY)", "--yes")
 	m.runs("ben/shop", "push", "origin", "notes")
 
-	ann.does("she asks for a review", chromedp.Navigate(m.host+"/ann/shop/compare/main...notes"), types("[name=title]", "Notes"), submits("form[data-step=open]"), sees("pre", "+CREATE TABLE"),
+	ann.does("she asks for a review", chromedp.Navigate(m.host+"/ann/shop/compare/main...notes"), types("[name=title]", "Notes"), submits("form[data-step=open]"), finds("#state"), clicks(".technical summary"), sees("pre", "+CREATE TABLE"),
 		types("textarea", "Later"), submits("form[data-step=comment]"), sees("blockquote", "Later"), submits("form[data-step=withdraw]"), sees("#state", "withdrawn"))
 	m.runs("ben/shop", "request", "open")
 	ann.does("she refuses", chromedp.Navigate(m.host+"/ann/shop/merge-requests/2"), types("form[data-step=refuse] input", "No"), submits("form[data-step=refuse]"), sees("#state", "refused"),
-		chromedp.Navigate(m.host+"/ann/shop/compare/main...notes"), submits("form[data-merge]"), sees("output", "merge request 2 is refused"),
+		chromedp.Navigate(m.host+"/ann/shop/compare/main...notes?kind=automatic"), submits("form[data-merge]"), sees("output", "merge request 2 is refused"),
 		clicks(".tabs a:last-child"), clicks(`.tab-pages a[href$="people"]`))
 	fills("remove", "ben")
 	ann.does("ben is removed", sees("output", "still holds"), ann.opensDevices(), submits(form("device")))

@@ -311,17 +311,16 @@ func TestMergeInBrowser(t *testing.T) {
 	const ask, approve = "form[data-merge]", "form[data-approve]"
 	approved := func(what string) {
 		t.Helper()
-		anna.does("anna sees what waits for "+what, chromedp.Navigate(ledger+"requests"), sees("td", "2 approvals are missing"))
-		anna.does("anna approves "+what, chromedp.Navigate(ledger+"requests"), sees("td", "2 approvals are missing"), clicks("td a"), submits(approve), sees("main", "✓ You have approved it"), sees("main", "1 approval is missing"))
-		ben.does("ben approves "+what, chromedp.Navigate(ledger+"requests"), clicks("td a"), sees("main", "Approved by anna"), submits(approve), sees("main", "✓ Nothing is left to merge"))
+		anna.does("anna approves "+what, chromedp.Navigate(ledger+"requests"), sees("main li", "2 approvals are missing"), clicks("main li a"), submits(approve), sees("main", "✓ You have approved it"), sees("main", "1 approval is missing"))
+		ben.does("ben approves "+what, chromedp.Navigate(ledger+"merge-requests"), clicks("main li a"), sees("main", "Approved by anna"), submits(approve), sees("main", "✓ Nothing is left to merge"))
 		cora.does("cora sees that it has happened", chromedp.Navigate(ledger+"requests"), sees("main", "Nothing waits"))
 	}
 	cora.does("cora sees which sale falls out", chromedp.Navigate(ledger+"compare/main...eu"), sees("td", "CHECK would break: stock >= 0"))
 	cora.does("cora asks for the merge", submits(ask), sees("main", "✓ You have asked for this merge"), sees("main li", "cora"))
 	approved("the sales")
-	cora.does("cora sees a conflict", chromedp.Navigate(ledger+"compare/main...prices"), clicks(`a[href*="kind=consistent"]`), sees("legend", "shop.item[tea].price"), sees(ask+" button:enabled", "Ask")) // only then nothing moves any more
+	cora.does("cora sees a conflict", chromedp.Navigate(ledger+"compare/main...prices"), clicks(`a[href*="kind=consistent"]`), sees("legend", "item › tea › price"), sees(ask+" button:enabled", "Ask")) // only then nothing moves any more
 	cora.does("cora takes the new price, and no note", clicks(`input[name$=price][value=theirs]`), clicks(`input[value=null]`), submits(ask), sees("main", "✓ You have asked for this merge"),
-		finds(`input[name$=note][value=null]:checked`), chromedp.Navigate(ledger+"requests"), sees("td", "gets no value"))
+		finds(`input[name$=note][value=null]:checked`), chromedp.Navigate(ledger+"requests"), sees("main li", "gets no value"))
 	anna.does("anna sees the rows of these choices", chromedp.Navigate(ledger+"compare/main...prices"), sees("main", "the choices that were asked for"), sees("main", "420 → 450"))
 	approved("the price")
 

@@ -114,16 +114,19 @@ func (b *Book) preview(ctx context.Context, source, into string) (repo.MergeResu
 	return asked, err
 }
 
-// TakesChoices reports whether choices for the conflicts can be stored before the merge, so that approvers see the rows that follow from them.
-func (v Review) TakesChoices() bool { return len(v.Preview.Conflicts) > 0 && !Restates(v.Preview) }
+// TakesChoices reports whether an account can store choices for the conflicts before the merge, so that reviewers see the rows that follow
+// from them. They are stored as a request for the merge. That waits only for approvals, or if the account does not decide.
+func (v Review) TakesChoices(decides bool) bool {
+	return len(v.Preview.Conflicts) > 0 && !Restates(v.Preview) && (v.Needed > 0 || !decides)
+}
 
-// TakesApprovals reports whether an approval would count now. With open conflicts it does only if it need not be of the merged rows, and
-// no choices can be stored first.
+// TakesApprovals reports whether an approval would help now. With open conflicts it does only as the review that a branch requires, which
+// is of the source, and not of the merged rows.
 func (v Review) TakesApprovals() bool {
 	if len(v.Preview.Conflicts) == 0 {
 		return !v.NeedsRebase()
 	}
-	return v.isRequired && v.Needed == 0 && !v.TakesChoices()
+	return v.isRequired && v.Needed == 0
 }
 
 // NeedsRebase reports whether the edits must be restated on the source, because the target takes only blocks that somebody has approved.

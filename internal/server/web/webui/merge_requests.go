@@ -125,7 +125,7 @@ func (v *visit) addDecision(m *MergeRequest, book *mergerequest.Book) error {
 	}
 	m.NoMerge = fault.Of(refusal).What
 
-	isAuthor := m.Author == v.Account
+	isAuthor, decides := m.Author == v.Account, m.May[string(mergerequest.Refused)]
 	switch {
 	case m.Review.NeedsRebase() && isAuthor:
 		mayRebase, err := v.mayRebase(m.From)
@@ -133,7 +133,7 @@ func (v *visit) addDecision(m *MergeRequest, book *mergerequest.Book) error {
 			m.Decides = "rebase"
 		}
 		return err
-	case m.Review.TakesChoices() && (isAuthor || m.May[string(mergerequest.Refused)]):
+	case m.Review.TakesChoices(decides) && (isAuthor || decides):
 		mayAsk, err := v.mayWriteOn(m.Into)
 		if mayAsk {
 			m.Decides = "choose"
