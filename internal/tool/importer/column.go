@@ -30,6 +30,11 @@ type Column struct {
 	retyped  bool // the deployed column gets its type
 	seen     columnStats
 
+	// If the file lacks the column:
+	keeps    bool // stored rows keep their values
+	counts   bool // it was the key that counted the rows, so new rows get the next numbers
+	fallback any  // otherwise they get this
+
 	stated   sqlvalue.Type      // by the user
 	notation tablefile.Notation // of a sheet's column
 	wanted   bool               // the notation is for a known type
@@ -117,6 +122,9 @@ func (c *Column) converts() bool { return c.guess != nil && c.Scale == 0 && c.Ty
 
 // storesAll tells whether the first reading of the file has shown that store takes all its values.
 func (c *Column) storesAll() bool {
+	if c.field == absent {
+		return true
+	}
 	if c.field == numberOfRow && c.From == "" {
 		return c.Type == "INTEGER" && c.Scale == 0
 	}
@@ -168,6 +176,12 @@ func (c *Column) Described() string {
 	return c.Type
 }
 
+// InFile tells whether the import decides the values of the column. It does not for one that the file lacks, and whose stored values stay.
+func (c *Column) InFile() bool { return !c.keeps }
+
+// IsAdded tells whether the import adds the column to a deployed table.
+func (c *Column) IsAdded() bool { return c.added }
+
 // kind returns the kind of the column's type.
 func (c *Column) kind() sqlvalue.Kind { return c.parsedType().Kind }
 
@@ -191,7 +205,7 @@ type columnStats struct {
 	has   [blob + 1]bool   // by kind
 	first [blob + 1]string // of each kind
 
-	hasApostrophe bool // some text begins with one
+	fileSigns
 
 	// Of the numbers:
 	before, after int  // most digits before and after the point
@@ -205,7 +219,7 @@ func (s *columnStats) add(v cell) {
 	if !s.has[v.kind] {
 		s.has[v.kind], s.first[v.kind] = true, v.text
 	}
-	s.hasApostrophe = s.hasApostrophe || strings.HasPrefix(v.text, "'")
+	s.fileSigns.add(v.text)
 	if v.kind != whole && v.kind != fraction {
 		return
 	}

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
@@ -30,8 +31,8 @@ type sheetSource struct {
 }
 
 func openSheets(path string, o *Options) (source, error) {
-	if len(o.Tables) > 1 {
-		return nil, fault.New(fault.InvalidArgument, "", "a CSV is one table: give --table once")
+	if err := o.checkForSheets(); err != nil {
+		return nil, err
 	}
 	file, err := os.Open(path)
 	if err != nil {
@@ -139,6 +140,9 @@ func (s *sheetSource) read(ctx context.Context, d *Draft, t *Table, sheet *table
 	}
 	if !stated && len(key) == 0 && kept == nil {
 		t.guessKey()
+	}
+	if t.keyless = stated && len(key) == 0 || t.meansNoKey(key); t.keyless {
+		return nil
 	}
 	return t.takeKey(key)
 }
@@ -251,6 +255,8 @@ func (c *Column) cellOf(f tablefile.Field) cell {
 			}
 		}
 		return v
+	case c.notation.Kind == sqlvalue.JSON: // no JSON begins with an apostrophe
+		return cell{text, jsonview.UnescapeFormula(f.Text)}
 	case c.notation.Kind == sqlvalue.Blob && (strings.HasPrefix(f.Text, "0x") || strings.HasPrefix(f.Text, `\x`)):
 		if data, err := hex.DecodeString(f.Text[2:]); err == nil {
 			return cell{blob, string(data)}
