@@ -148,16 +148,23 @@ func (u browserUser) savesRecoveryFile() string {
 	u.Helper()
 	u.arrives("the download comes first", finds("#recovery [value=saved]:disabled"))
 	u.does("the file is downloaded", u.uses("#recovery a"))
+	file := u.awaitsDownload("aergo-recovery-*.pem")
+	u.does("the file is saved", u.uses("#recovery [value=saved]"))
+	if err := os.Chmod(file, 0o600); err != nil { // as the command demands of a key
+		u.Fatal(err)
+	}
+	return file
+}
+
+// awaitsDownload returns the path of the one downloaded file whose name matches a pattern.
+func (u browserUser) awaitsDownload(pattern string) string {
+	u.Helper()
 	for end := time.Now().Add(30 * time.Second); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
-		if found, _ := filepath.Glob(filepath.Join(u.downloads, "aergo-recovery-*.pem")); len(found) == 1 {
-			u.does("the file is saved", u.uses("#recovery [value=saved]"))
-			if err := os.Chmod(found[0], 0o600); err != nil { // as the command demands of a key
-				u.Fatal(err)
-			}
+		if found, _ := filepath.Glob(filepath.Join(u.downloads, pattern)); len(found) == 1 {
 			return found[0]
 		}
 	}
-	u.Fatal("no recovery file has arrived")
+	u.Fatalf("no file %s has arrived", pattern)
 	return ""
 }
 
