@@ -28,6 +28,7 @@ func TestStoryOnAHostByKeyboard(t *testing.T) {
 	ann.does("the next ledger needs no new file", ann.fills(create+" [name=name]", "depot"), ann.signs(create), sees("h1", "depot"),
 		ann.opens(`.logo a[href="/"]`), ann.opens(`a[href="/ann/shop/"]`))
 	changesTogether(m, ann, ben, m.host+"/ann/shop", recovery)
+	ann.changesSettings()
 	m.runs("auditor", "clone", m.host+"/ann/depot", "--key", recovery)
 }
 

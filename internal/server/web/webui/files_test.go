@@ -114,7 +114,7 @@ func TestCompareTellsWhatIsLost(t *testing.T) {
 	if _, err := s.Merge(context.Background(), keyOf("alice"), "eu", repo.MergeOptions{Automatic: true}); err != nil {
 		t.Fatal(err)
 	}
-	if _, text := s.get("alice", "/shop/history"); !strings.Contains(text, "merge of eu") {
+	if _, text := s.get("alice", "/shop/history"); !strings.Contains(text, "merged the branch eu") {
 		t.Error("the history does not name the merged branch:", text)
 	}
 }

@@ -477,7 +477,7 @@ func TestNobodySeesMore(t *testing.T) {
 	}
 	asked := map[string]bool{}
 	for _, path := range []string{
-		"/merge-requests", "/merge-requests/1", "/import", "/import?at=BRANCH",
+		"/merge-requests", "/merge-requests/1", "/import", "/settings", "/tables/shop/item/settings?at=BRANCH", "/history?blocks=all", "/import?at=BRANCH",
 		"/", "/history", "/history/BRANCH", "/history?from=BLOCK", "/history?from=BLOCK+BLOCK", "/blocks/BLOCK", "/blocks/BRANCH", "/transactions/CALL", "/tables?at=BRANCH", "/files", "/files?path=/ROW", "/files?at=BRANCH", "/files?path=/ROW&at=BRANCH",
 		"/tables/shop/item", "/tables/shop/item?at=BLOCK", "/rows/shop/item?key=ROW", "/rows/shop/item?key=ROW&at=BRANCH", "/compare/main...BRANCH", "/compare/BRANCH...main", "/compare/main...BLOCK?kind=consistent", "/requests",
 		"/sql?q=SELECT+count(*)+FROM+shop.item&chart=history&at=BLOCK", "/sql?saved=stock&at=BRANCH",

@@ -90,7 +90,11 @@ func (w Words) schemaPhrases(c Change) (phrases []string) {
 		case s.Table != "" && s.What == "table "+s.Table && s.Sign == "+":
 			created = append(created, table)
 		case s.Table != "":
-			phrases = append(phrases, tablePhrase(s, table))
+			if phrase := tablePhrase(s, table); phrase != "" {
+				phrases = append(phrases, phrase)
+			} else if !c.describesTable(s.Table) {
+				phrases = append(phrases, "altered the table "+table)
+			}
 		case !isWhole(s) && s.What != "rows" && s.What != "source text":
 			changesRules = true
 		}
@@ -115,7 +119,14 @@ func isWhole(s sqlcontract.SchemaChange) bool {
 	return s.What == "contract" || s.What == "plain database"
 }
 
-// tablePhrase describes a change of a table that exists already.
+// describesTable reports whether a change of a table has a phrase of its own. Its constraints and indexes may only have followed that one.
+func (c Change) describesTable(name string) bool {
+	return slices.ContainsFunc(c.schema, func(s sqlcontract.SchemaChange) bool {
+		return s.Table == name && (s.What == "table "+name && s.Sign == "+" || tablePhrase(s, name) != "")
+	})
+}
+
+// tablePhrase describes a change of a table that exists already. It returns "" for a change of a constraint, an index or a trigger.
 func tablePhrase(s sqlcontract.SchemaChange, table string) string {
 	what, detail, _ := strings.Cut(s.What, ", ")
 	newName, isRenamed := strings.CutPrefix(detail, "renamed to ")
@@ -141,5 +152,5 @@ func tablePhrase(s sqlcontract.SchemaChange, table string) string {
 	case strings.HasPrefix(what, "read rule "):
 		return "changed who may read " + table
 	}
-	return "altered the table " + table
+	return ""
 }

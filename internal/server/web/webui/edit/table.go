@@ -151,9 +151,9 @@ func addColumn(ctx context.Context, s *gateway.Session, in newColumnInput) (sign
 
 // columnName returns the name that a person has typed.
 func columnName(typed string) (string, error) {
-	name := strings.TrimSpace(typed)
-	if name == "" {
-		return "", fault.New(fault.InvalidArgument, "Enter a name.", "a column needs a name")
+	name, isPlain := aergosql.PlainName(strings.TrimSpace(typed))
+	if !isPlain {
+		return "", fault.New(fault.InvalidArgument, "Use the letters a to z, digits and _, and begin with a letter, as in unit_price.", "%q cannot be the name of a column", typed)
 	}
 	return name, nil
 }
