@@ -26,6 +26,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui/changelog"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui/edit"
+	"github.com/aergo-git/aergo-git/internal/server/web/webui/rowedit"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui/signing"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -51,6 +52,8 @@ type Options struct {
 	Test mergerequest.Tester
 	// Import serves the import page; nil: there is none.
 	Import Importer
+	// ReadTyped reads the numbers and dates that people type into the grid.
+	ReadTyped rowedit.Reader
 	// Copies compares this replica with those to which the server has a connection. who names an account.
 	Copies func(l *ledger.Ledger, who func(objectstore.Account) string) ([]jsonview.Copy, error)
 }
@@ -68,18 +71,20 @@ type visit struct {
 	began          time.Time           // see timingQuantum
 	Place          string              // address of the ledger, without a slash at its end
 	Path           string              // of the page, below Place and without format
-	format         string              // .json, .csv, .proof or empty
+	format         string              // .json, .csv, .xlsx, .proof or empty
 	Account        objectstore.Account // of the visitor; empty: anonymous
 	Address        string              // for aergo clone
 	ByLink         bool                // the session is that of a link of aergo serve --open
 	Options
-	names map[string]bool           // see isName
 	units map[string]aergosql.Units // by contract; see Amount
 	bytes int                       // see chargeBytes
 
 	contractsByTable map[string][]string              // see TableLabel
 	causes           map[[2]string]changelog.Sentence // by block and transaction; see Cause
 	headers          map[[2]string]headers.Table      // by revision and table; see HeaderAt
+
+	versions map[[2]string]*sqlcontract.Contract     // see contractAt
+	calls    map[objectstore.Hash]sqlcontract.Header // see headerOfCall
 
 	memory membudget.Hold // for the values of the page, until the request ends
 
@@ -98,6 +103,8 @@ type page struct {
 	proof   func(by crypto.Signer) ([]byte, error) // what .proof gives
 	to      string                                 // redirect target
 	policy  string                                 // a Content-Security-Policy that replaces the default
+
+	workbook []byte // what .xlsx gives
 }
 
 // pages are by their path in a ledger.
@@ -107,6 +114,7 @@ var pages = map[string]func(v *visit) (page, error){
 	"GET /history/{branch...}":           historyPage,
 	"GET /blocks/{block}":                blockPage,
 	"GET /transactions/{transaction}":    transactionPage,
+	"GET /revert/{blocks}":               revertPage,
 	"GET /files":                         filesPage,
 	"GET /import":                        importPage,
 	"GET /tables":                        tablesPage,
@@ -173,7 +181,7 @@ func New(o Options) *Pages {
 	mux.HandleFunc("GET /-/open/{token}/{place...}", p.open)
 	mux.HandleFunc("POST /-/session", p.beginSession)
 	mux.HandleFunc("POST /-/logout/{place...}", p.endSession)
-	changes := edit.Changes()
+	changes := edit.Changes(p.ReadTyped)
 	if p.Import != nil {
 		changes["import"] = p.Import(mux, p.Gateway)
 	}
@@ -274,7 +282,7 @@ func (p *Pages) visit(ctx context.Context, s *gateway.Session, place, rest strin
 	}
 	v.reader = string(v.Account) + rules.String()
 	v.Path, err = url.PathUnescape(rest)
-	if v.format = path.Ext(v.Path); v.format != ".json" && v.format != ".csv" && v.format != ".proof" {
+	if v.format = path.Ext(v.Path); v.format != ".json" && v.format != ".csv" && v.format != ".proof" && !asksForWorkbook(v.Path) {
 		v.format = ""
 	}
 	if v.Path = strings.TrimSuffix(v.Path, v.format); v.Path == "" || v.Path == "/index" {

@@ -154,7 +154,7 @@ func TestPages(t *testing.T) {
 		"/shop/history":                        "left out",
 		"/shop/history/eu/west":                "shop.sell(sku=tea, day=1, n=8)",
 		"/shop/blocks/" + merge.Block.String(): "✗ left out",
-		"/shop/blocks/main":                    "Merge of",
+		"/shop/blocks/main":                    "<b>owner</b> merged the branch eu/west",
 		"/shop/transactions/" + sale.Transaction.String(): "✗ left out: CHECK would break: stock &gt;= 0",
 		"/shop/tables":            ">sale<",
 		"/shop/tables?at=eu/west": `<a href="/shop/tables/shop/item?at=eu%2Fwest">`,
@@ -477,7 +477,8 @@ func TestNobodySeesMore(t *testing.T) {
 	}
 	asked := map[string]bool{}
 	for _, path := range []string{
-		"/merge-requests", "/merge-requests/1", "/import", "/settings", "/tables/shop/item/settings?at=BRANCH", "/history?blocks=all", "/import?at=BRANCH",
+		"/settings", "/tables/shop/item/settings?at=BRANCH", "/history?blocks=all",
+		"/merge-requests", "/merge-requests/1", "/revert/BLOCK", "/revert/main?at=BRANCH", "/revert/main?tx=CALL", "/import", "/import?at=BRANCH",
 		"/", "/history", "/history/BRANCH", "/history?from=BLOCK", "/history?from=BLOCK+BLOCK", "/blocks/BLOCK", "/blocks/BRANCH", "/transactions/CALL", "/tables?at=BRANCH", "/files", "/files?path=/ROW", "/files?at=BRANCH", "/files?path=/ROW&at=BRANCH",
 		"/tables/shop/item", "/tables/shop/item?at=BLOCK", "/rows/shop/item?key=ROW", "/rows/shop/item?key=ROW&at=BRANCH", "/compare/main...BRANCH", "/compare/BRANCH...main", "/compare/main...BLOCK?kind=consistent", "/requests",
 		"/sql?q=SELECT+count(*)+FROM+shop.item&chart=history&at=BLOCK", "/sql?saved=stock&at=BRANCH",

@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"net/url"
 	"path"
-	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,7 +19,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/host/horde"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -49,10 +47,10 @@ func (v *visit) hasRoomFor(values ...[]any) bool {
 // templates has one for each page. Only a server needs them, and parsing them takes longer than most commands.
 var templates = sync.OnceValue(func() map[string]*template.Template {
 	base := template.Must(template.New("base").Funcs(template.FuncMap{
-		"short": short, "base": path.Base, "size": func(n int64) string { return thousands(n) + " bytes" }, "when": when, "minute": func(t time.Time) string { return t.Local().Format(minute) }, "changes": changes, "schema": schemaOf, "field": fieldOf, "plural": plural, "title": title, "qr": drawCode,
+		"short": short, "base": path.Base, "size": func(n int64) string { return thousands(n) + " bytes" }, "when": when, "minute": func(t time.Time) string { return t.Local().Format(minute) }, "cellChanges": cellChanges, "proposalGroups": proposalGroups, "schema": schemaOf, "field": fieldOf, "plural": plural, "title": title, "qr": drawCode,
 		"grouped": func(n uint64) string { return thousands(int64(n)) }, "brief": briefCall, "subject": human.Subject, "lines": human.MessageLines, "disk": horde.Size, "coins": sqlcontract.Coins, "style": checkStyle, "script": checkScript,
 		"list": func(v ...any) []any { return v }, "add": func(a, b int) int { return a + b }, "sub": func(a, b int) int { return a - b },
-		"thousands": thousands, "right": rightAligned, "rows": func(r jsonview.Row) []jsonview.Row { return []jsonview.Row{r} }, "has": func(list []string, s string) bool { return slices.Contains(list, s) },
+		"thousands": thousands, "right": rightAligned, "has": func(list []string, s string) bool { return slices.Contains(list, s) },
 	}).ParseFS(files, "pages/base.html", "pages/partials/*.html"))
 	all := map[string]*template.Template{}
 	names, err := fs.Glob(files, "pages/*.html")
@@ -138,7 +136,7 @@ func (v *visit) With(pairs ...any) string {
 // As returns the address of the page's data in a format.
 func (v *visit) As(format string) string {
 	u := url.URL{Path: v.Place + v.Path + format, RawQuery: v.r.URL.RawQuery}
-	if q := v.r.URL.Query(); format == ".csv" && q.Has("page") { // a download has all pages
+	if q := v.r.URL.Query(); (format == ".csv" || format == ".xlsx") && q.Has("page") { // a download has all pages
 		q.Del("page")
 		u.RawQuery = q.Encode()
 	}
@@ -167,7 +165,8 @@ func (v *visit) Signer(account, person string) string {
 	return v.Who(person) + " for " + v.Who(account)
 }
 
-// Cell returns a value of a column for people: an account as its name, a time as a time, a large number with commas.
+// Cell returns a value of a column for people: an account as its name, and a time as a time. A number has no commas between
+// its thousands, because it may be a year or a postcode, and because 1,250 is a fraction in many countries.
 func (v *visit) Cell(column string, value any) string {
 	if t, ok := jsonview.TimeIn(column, value); ok {
 		return t.Local().Format(minute)
@@ -178,10 +177,6 @@ func (v *visit) Cell(column string, value any) string {
 	case string:
 		if strings.HasPrefix(x, "ag1") {
 			return v.Who(x)
-		}
-	case int64:
-		if (x >= 1000 || x <= -1000) && !v.isName(column) {
-			return thousands(x)
 		}
 	}
 	return sqlvalue.CellText(value)
@@ -196,27 +191,6 @@ func (v *visit) Show(column string, value any) any {
 	}
 	u := url.URL{Path: "/-/files" + v.Place + "/", RawQuery: url.Values{"file": {text}}.Encode()}
 	return template.HTML(fmt.Sprintf(`<a href="%s">%s %s bytes</a>`, template.HTMLEscapeString(u.String()), f.Type, thousands(f.Size))) //nolint:gosec // all parts are escaped or plain
-}
-
-// isName tells whether the numbers in a column are identifiers, such as order numbers or years, and not quantities.
-func (v *visit) isName(column string) bool {
-	if v.names == nil {
-		v.names = map[string]bool{}
-		all, _ := v.contracts() // without contracts, there are no such columns
-		for _, c := range all {
-			for _, t := range c.ABI.Tables {
-				for _, name := range t.Key {
-					v.names[name] = true
-				}
-				for _, r := range t.References {
-					for _, name := range r.Columns {
-						v.names[name] = true
-					}
-				}
-			}
-		}
-	}
-	return v.names[column] || strings.HasSuffix(column, "year") || strings.HasSuffix(column, "date") || strings.HasSuffix(column, "_id")
 }
 
 func thousands(n int64) string {
@@ -300,67 +274,4 @@ func plural(n int, one, many string) string {
 		return "1 " + one
 	}
 	return strconv.Itoa(n) + " " + many
-}
-
-// tableChanges are changed rows of one table.
-type tableChanges struct {
-	Name                  string
-	Columns               []string
-	Keys                  int    // number of key columns
-	Right                 []bool // columns of numbers
-	Added, Changed, Taken int
-	Rows                  []changedRow
-	values                [][]any // before and after
-}
-
-type changedRow struct {
-	Sign  string // new, changed or removed
-	Key   []any
-	Cells []changedCell
-}
-
-type changedCell struct {
-	Column   string
-	Old, New any
-	Changed  bool
-}
-
-// changes sorts changed rows by their tables.
-func changes(rows []jsonview.Row) (list []*tableChanges) {
-	tables := map[string]*tableChanges{}
-	for _, r := range rows {
-		name := r.Contract + "." + r.Table
-		id := name + strings.Join(r.Columns, ",")
-		t := tables[id]
-		if t == nil {
-			t = &tableChanges{Name: name, Columns: r.Columns, Keys: len(r.Key)}
-			tables[id] = t
-			list = append(list, t)
-		}
-		c := changedRow{Sign: "changed", Key: r.Key}
-		switch {
-		case r.Old == nil:
-			c.Sign, t.Added = "new", t.Added+1
-		case r.New == nil:
-			c.Sign, t.Taken = "removed", t.Taken+1
-		default:
-			t.Changed++
-		}
-		for i, name := range r.Columns {
-			cell := changedCell{Column: name}
-			if i < len(r.Old) {
-				cell.Old = jsonview.Cell(r.Old[i])
-			}
-			if i < len(r.New) {
-				cell.New = jsonview.Cell(r.New[i])
-			}
-			cell.Changed = ledger.RowDiff(r).Differs(i) && !reflect.DeepEqual(cell.Old, cell.New)
-			c.Cells = append(c.Cells, cell)
-		}
-		t.Rows, t.values = append(t.Rows, c), append(t.values, r.Old, r.New)
-	}
-	for _, t := range list {
-		t.Right = rightAligned(t.Columns, t.values)
-	}
-	return list
 }

@@ -12,12 +12,13 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
+	"github.com/aergo-git/aergo-git/internal/server/web/webui/rowedit"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui/signing"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// Changes returns all changes, by the names that pages use.
-func Changes() map[string]signing.Planner {
+// Changes returns all changes, by the names that pages use. read is for the cells of the grid.
+func Changes(read rowedit.Reader) map[string]signing.Planner {
 	return map[string]signing.Planner{
 		"create-branch":         signing.Typed(createBranch),
 		"delete-branch":         signing.Typed(deleteBranch),
@@ -29,9 +30,10 @@ func Changes() map[string]signing.Planner {
 		"drop-column":           signing.Typed(dropColumn),
 		"drop-table":            signing.Typed(dropTable),
 		"update-team":           signing.Typed(updateTeam),
-		"save-rows":             signing.Typed(saveRows),
+		"save-rows":             rowSaver(read),
 		"merge":                 signing.Typed(askForMerge),
 		"rebase":                signing.Typed(rebaseBranch),
+		"revert":                signing.Typed(revertChange),
 		"approve":               signing.Typed(approveMerge),
 		"open-request":          signing.Typed(openRequest),
 		"comment-request":       signing.Typed(commentOnRequest),
