@@ -66,10 +66,10 @@ func TestTheSecondMonthOfAList(t *testing.T) {
 		sees(".side:last-child", "13.10"), sees(".side:last-child .who", "ben"), sees(".changes", "Graz → Linz"))
 	ann.reviews("3-request", conflict)
 	ann.passesAxe("the request")
-	ann.does("she takes the new price, and merges", clicks("#conflicts input[value=theirs]"), submits(finish), sees("#state", "merged"), sees(".changes", "12.75 → 13.10"))
+	ann.does("she takes the new price, and merges", clicks("#conflicts input[value=theirs]"), submits(finish, "ACM › Price $"), sees("#state", "merged"), sees(".changes", "12.75 → 13.10"))
 	ann.reviews("4-merged-request", changedRow)
 
-	ann.does("her correction cannot be reverted any more", ann.opensTab("history"), ann.followsLine("ann changed 1 row"), ann.opens("#revert"),
+	ann.does("the first import cannot be reverted any more", ann.opensTab("history"), ann.followsLine("ann imported"), ann.opens("#revert"),
 		sees("legend", "ACM"), sees(".side .who", "ben"), until(`!document.querySelector("`+revert+`")`))
 	ann.reviews("5-refused-revert", conflict)
 	ann.does("the import is one change", ann.opensTab("history"), ann.followsLine("ben imported"), sees("tr.new", "Turin"), sees("tr.removed", "Crane"))

@@ -193,7 +193,7 @@ var allowed = map[string]string{
 	"bench":                               "*",
 
 	"internal/server/web/webui/rowedit": "internal/base/compatmode internal/server/web/webui/browse internal/server/sqlsession repo sqlcontract objectstore internal/engine/aergosql internal/engine/sqlvalue",
-	"internal/server/web/webui/edit":    "merge internal/engine/aergosql internal/server/output/jsonview internal/server/web/webui/rowedit internal/server/web/webui/browse sqlcontract internal/server/web/webui/signing internal/server/gateway internal/server/output/human internal/server/host/mergerequest internal/server/gateway/preview aergofs files request repo ledger/change ledger dd branch objectstore internal/engine/sqlvalue internal/base/portable",
+	"internal/server/web/webui/edit":    "merge internal/engine/aergosql internal/server/output/jsonview internal/server/web/webui/rowedit internal/server/web/webui/browse sqlcontract internal/server/web/webui/signing internal/server/gateway internal/server/output/human internal/server/host/mergerequest internal/server/gateway/preview aergofs files request repo ledger/change ledger dd branch objectstore internal/engine/sqlvalue internal/base/portable internal/engine/headers",
 	"internal/server/web/webui/signing": "internal/server/gateway internal/server/output/jsonview internal/base/fairshare",
 
 	"internal/server/web/webui/changelog": "internal/server/builtin internal/server/output/human internal/server/peers/witness repo ledger/audit ledger/stampbook ledger merge sqlcontract branch objectstore internal/engine/importactions",

@@ -53,9 +53,11 @@ func blockPage(v *visit) (page, error) {
 	if data.Merge != nil {
 		p.list = data.Merge.Verdicts
 	}
-	if v.format == "" {
-		data.Past, err = v.pastChangeOf(b)
-		return p, err
+	if !v.wantsData() {
+		if data.Past, err = v.pastChangeOf(b); err != nil {
+			return page{}, err
+		}
+		return p, nil
 	}
 	if data.Merge == nil {
 		return p, nil

@@ -82,10 +82,18 @@ func moreRows(omitted int) string {
 
 // addDifference adds the schema changes and the first rows that differ between two blocks, unless this replica lacks the rows of the first.
 func (v *visit) addDifference(c *Change, before, after objectstore.Hash) error {
-	if isShallow, err := v.History().Shallow(before); isShallow || err != nil {
-		c.RowsNote = "The rows are not shown, because this replica lacks the earlier ones."
-		return err
+	isShallow, err := v.History().Shallow(before)
+	if err == nil && !isShallow {
+		err = v.readDifference(c, before, after)
 	}
+	if isShallow || fault.Is(err, fault.Shallow) {
+		c.RowsNote = "Not all rows can be shown, because this replica lacks the earlier ones."
+		return nil
+	}
+	return err
+}
+
+func (v *visit) readDifference(c *Change, before, after objectstore.Hash) error {
 	schema, err := v.DiffSchema(before.String(), after.String())
 	if err != nil {
 		return err

@@ -61,15 +61,18 @@ func comparePage(v *visit) (page, error) {
 	if err != nil {
 		return page{}, err
 	}
+
+	shown := page{name: "compare", Title: "What " + source + " would bring to " + into, Data: &c, list: c.Merge.Verdicts}
+	if v.wantsData() {
+		return shown, v.completeRecord(&c, p)
+	}
 	if c.Step, err = v.nextStep(c); err != nil {
 		return page{}, err
 	}
-	if v.format == "" {
-		c.Change, err = v.comparedChange(c, p, reviewed)
-	} else {
-		err = v.completeRecord(&c, p)
+	if c.Change, err = v.comparedChange(c, p, reviewed); err != nil {
+		return page{}, err
 	}
-	return page{name: "compare", Title: "What " + source + " would bring to " + into, Data: c, list: c.Merge.Verdicts}, err
+	return shown, nil
 }
 
 // completeRecord adds what only the JSON of a comparison has.
@@ -111,7 +114,7 @@ func (v *visit) comparedChange(c Compare, shown, reviewed repo.MergeResult) (Cha
 	}
 	change.Conflicts.Chooses = c.Step.Kind == askStep || c.Step.Kind == rebaseStep
 	if c.Step.Kind == openStep || c.Step.Kind == followStep {
-		change.Conflicts.Advice += " You resolve this in the merge request."
+		change.Conflicts.Advice += " That is done in the request."
 	}
 	for i, open := range change.Conflicts.List {
 		change.Conflicts.List[i].Chosen = c.chosen(open.Path)

@@ -40,13 +40,15 @@ func (v *visit) nextStep(c Compare) (next step, err error) {
 	if next.Kind != "" && !isAskedFor && v.Asked("kind") == "" {
 		return next, nil
 	}
-	if next.Kind = askStep; !c.NeedsRebase {
-		return next, nil
-	}
 
 	mayRebase, err := v.mayRebase(c.Source)
-	if next.Kind = waitStep; mayRebase {
+	switch {
+	case !c.NeedsRebase:
+		next.Kind = askStep
+	case mayRebase:
 		next.Kind = rebaseStep
+	default:
+		next.Kind = waitStep
 	}
 	return next, err
 }

@@ -19,7 +19,7 @@ type Log struct {
 
 func historyPage(v *visit) (page, error) {
 	branch, from := v.r.PathValue("branch"), v.Asked("from")
-	if v.format != ".json" && v.format != ".csv" {
+	if !v.wantsData() {
 		changes, err := v.changeList(branch, from, logLines)
 		return page{name: "history", Title: "History", Data: changes, list: changes.Lines}, err
 	}

@@ -65,13 +65,16 @@ func mergeRequestPage(v *visit) (page, error) {
 	case m.Outcome != nil:
 		err = v.addOutcome(&m)
 	}
-	return page{name: "merge-request", Title: fmt.Sprintf("Merge request %d: %s", m.Number, m.Title), Data: m}, err
+	if err != nil {
+		return page{}, err
+	}
+	return page{name: "merge-request", Title: fmt.Sprintf("Merge request %d: %s", m.Number, m.Title), Data: m}, nil
 }
 
 // addPreview adds what the merge of an open request would do, and what the visitor can do about it.
 func (v *visit) addPreview(m *MergeRequest, book *mergerequest.Book) (err error) {
 	preview := m.Review.Preview
-	if v.format != "" {
+	if v.wantsData() {
 		m.Omitted, m.Merge.Overwritten = shorten(&m.Merge.Changes, rowLines), overwritten(preview.Overwritten)
 		shorten(&m.Merge.Verdicts, rowLines)
 		for _, row := range m.Merge.Changes {

@@ -27,6 +27,9 @@ type templateData struct {
 	Problem *jsonview.Error
 }
 
+// wantsData reports whether the visitor has asked for the data of a page, which needs nothing that only its template shows.
+func (v *visit) wantsData() bool { return v.format == ".json" || v.format == ".csv" }
+
 // write answers with a page in the format that the visitor wants.
 func (v *visit) write(w http.ResponseWriter, p page, err error) {
 	if err == nil && p.to != "" {

@@ -32,7 +32,7 @@ type Requests struct {
 
 // requestsPage is the list of requests. Its data has only those that wait for a signature or for their producer.
 func requestsPage(v *visit) (page, error) {
-	if v.format == "" {
+	if !v.wantsData() {
 		return mergeRequestsPage(v)
 	}
 	list, err := v.waiting()
@@ -50,7 +50,7 @@ func mergeRequestsPage(v *visit) (page, error) {
 	part := Requests{Requests: append([]mergerequest.Request{}, list...)}
 	part.More = shorten(&part.Requests, logLines) > 0
 
-	if v.format == "" && v.Number() == 1 {
+	if !v.wantsData() && v.Number() == 1 {
 		if part.Waiting, err = v.waiting(); err != nil {
 			return page{}, err
 		}
@@ -62,7 +62,7 @@ func mergeRequestsPage(v *visit) (page, error) {
 // mergeRequests returns all merge requests. Only for the web page, a ledger that cannot have any is no error.
 func (v *visit) mergeRequests() ([]mergerequest.Request, error) {
 	book, err := mergerequest.Open(v.repo)
-	if errors.Is(err, mergerequest.ErrNoBook) && v.format == "" {
+	if errors.Is(err, mergerequest.ErrNoBook) && !v.wantsData() {
 		return nil, nil
 	}
 	if err != nil {

@@ -24,12 +24,14 @@ type RevertPlan struct {
 	NeedsReview bool   `json:"-"`
 	Message     string `json:"-"` // the proposed one
 	Refusal     string `json:"-"` // why there is no plan
+	Cause       string `json:"-"` // the same in the words of the command
 }
 
 // revertRefusals says in the words of the pages why a change cannot be reverted. Other errors keep their own text.
 var revertRefusals = map[string]string{
-	fault.NotRevertible: "This change has also changed a schema, a role or a rule, which a revert cannot undo. " +
-		"Change that back yourself. To revert its rows, open the calls that have changed them.",
+	fault.NotRevertible: "A revert changes only rows, but this has also changed a schema, a role or a rule. " +
+		"If it is a merge, its page lists the changes that it has brought, and you can revert their rows one by one.",
+	fault.NothingToPick: "This change is not in effect here, or not all of it. A merge or a revert may have undone it.",
 }
 
 // revertPage plans the revert of a block or a range A..B, or of the one transaction in the parameter tx. It changes nothing.
@@ -42,8 +44,8 @@ func revertPage(v *visit) (page, error) {
 	p := page{name: "revert", Title: "Revert a change", Data: &plan}
 
 	res, err := v.repo.Revert(v, nil, plan.Blocks, repo.RevertOptions{Into: target.Name, Transaction: v.Asked("tx"), DryRun: true, Brief: true})
-	if refusal := fault.Of(err); refusal != nil && revertRefusals[refusal.ID] != "" && v.format == "" {
-		plan.Of, plan.Refusal = jsonview.ID(res.Of), revertRefusals[refusal.ID]
+	if refusal := fault.Of(err); refusal != nil && revertRefusals[refusal.ID] != "" && !v.wantsData() {
+		plan.Of, plan.Refusal, plan.Cause = jsonview.ID(res.Of), revertRefusals[refusal.ID], refusal.What
 		return p, nil
 	}
 	if err != nil {
@@ -58,6 +60,7 @@ func revertPage(v *visit) (page, error) {
 	}
 	plan.Revert = jsonview.RevertOf(res)
 	plan.Changes = append([]jsonview.Row{}, plan.Change.Rows...)
+	p.list = plan.Changes
 	return p, nil
 }
 

@@ -35,7 +35,10 @@ func transactionPage(v *visit) (page, error) {
 	if v.format != "" {
 		return p, nil
 	}
-	return p, v.addChangeOf(&data, t)
+	if err := v.addChangeOf(&data, t); err != nil {
+		return page{}, err
+	}
+	return p, nil
 }
 
 func (v *visit) addChangeOf(data *TransactionPage, t ledger.TransactionInfo) error {

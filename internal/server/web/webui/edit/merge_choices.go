@@ -3,14 +3,17 @@ package edit
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/headers"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/gateway/preview"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui/signing"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -34,6 +37,7 @@ func readChoices(s *gateway.Session, into string, seen objectstore.Hash, inputs 
 		return nil, errOutdated
 	}
 
+	places := newPlaceNamer(s.View.Ledger(), into)
 	choices := []request.Choice{} // not nil, so that a conflict leaves no open merge on the server
 	for _, in := range inputs {
 		choice, err := request.ParseChoice(s.View.Ledger(), into, in.Path, in.Take, in.Value)
@@ -41,12 +45,12 @@ func readChoices(s *gateway.Session, into string, seen objectstore.Hash, inputs 
 			return nil, err
 		}
 		choices = append(choices, choice)
-		summary.Fields = append(summary.Fields, in.describe(choice))
+		summary.Fields = append(summary.Fields, in.describe(choice, places))
 	}
 	return choices, nil
 }
 
-func (in choiceInput) describe(choice request.Choice) signing.Field {
+func (in choiceInput) describe(choice request.Choice, places placeNamer) signing.Field {
 	if choice.Transaction != "" {
 		name := fmt.Sprintf("Transaction %.7s", choice.Transaction)
 		if choice.Take == merge.Ours {
@@ -58,7 +62,47 @@ func (in choiceInput) describe(choice request.Choice) signing.Field {
 	if in.Take == "set" && in.Value != nil {
 		text = *in.Value
 	}
-	return signing.Field{in.Path, text}
+	return signing.Field{places.name(choice), text}
+}
+
+// A placeNamer names cells and rows as the pages do, by the headers that a branch has.
+type placeNamer struct {
+	ledger  *ledger.Ledger
+	branch  string
+	headers map[[2]string]headers.Table // by contract and table
+}
+
+func newPlaceNamer(l *ledger.Ledger, branch string) placeNamer {
+	return placeNamer{l, branch, map[[2]string]headers.Table{}}
+}
+
+// name returns the path of a choice if it is not about one row, or if the branch does not give its contract. That is as exact.
+func (n placeNamer) name(c request.Choice) string {
+	if c.Key == nil {
+		return c.String()
+	}
+	table := [2]string{c.Contract, c.Table}
+	if n.headers[table] == nil {
+		contract, _, err := n.ledger.Contract(n.branch, c.Contract)
+		if err != nil {
+			return c.String()
+		}
+		n.headers[table] = headers.Of(contract.Source, c.Table)
+	}
+
+	parts := []string{tableName(c.Contract, c.Table), strings.Join(c.Key, ", ")}
+	if c.Column != "" {
+		parts = append(parts, n.headers[table].Shown(c.Column))
+	}
+	return strings.Join(parts, " › ")
+}
+
+// tableName names a table in a summary, without repeating a contract of the same name.
+func tableName(contract, table string) string {
+	if contract == table {
+		return table
+	}
+	return contract + "." + table
 }
 
 // adoptRequest gives a merge the kind and the choices of the stored request whose rows a page has shown, and adds these choices to the summary.
@@ -80,6 +124,7 @@ func adoptRequest(s *gateway.Session, id objectstore.Hash, what *repo.Merge, sum
 	}
 
 	what.Consistent, what.Automatic, what.Strict = asked.ByCell, !asked.ByCell, asked.Strict
+	places := newPlaceNamer(s.View.Ledger(), what.Into)
 	for _, c := range st.Chosen {
 		choice := request.Choice{Contract: c.Contract, Table: c.Table, Key: slicesx.Map(c.Key, sqlvalue.CellText), Column: c.Column, Take: c.Take, Value: c.Value}
 		what.Choices = append(what.Choices, choice)
@@ -88,7 +133,7 @@ func adoptRequest(s *gateway.Session, id objectstore.Hash, what *repo.Merge, sum
 		if c.Value != nil {
 			in.Value = new(sqlvalue.CellText(c.Value))
 		}
-		summary.Fields = append(summary.Fields, in.describe(choice))
+		summary.Fields = append(summary.Fields, in.describe(choice, places))
 	}
 	return nil
 }

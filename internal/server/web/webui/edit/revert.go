@@ -45,7 +45,11 @@ func revertChange(ctx context.Context, s *gateway.Session, in revertInput) (sign
 	}
 
 	summary := signing.Summary{Title: "Revert a change"}
-	summary.Fields = filledIn(signing.Field{"Branch", target.Name}, signing.Field{"Rows", human.CountSummary(planned.Counts)}, signing.Field{"Message", in.Message})
+	summary.Fields = filledIn(signing.Field{"Branch", target.Name}, signing.Field{"Message", in.Message})
+	for _, t := range planned.Counts {
+		rows := fmt.Sprintf("%d new, %d changed, %d removed", t.Added, t.Changed, t.Removed)
+		summary.Fields = append(summary.Fields, signing.Field{"Rows of " + tableName(t.Contract, t.Table), rows})
+	}
 	if !RevertNeedsReview(target) {
 		run := func(ctx context.Context, key crypto.Signer) (signing.Result, error) {
 			return in.revertOn(ctx, s, key, target.Name)

@@ -1,0 +1,120 @@
+package webui
+
+import (
+	"crypto"
+	"fmt"
+	"html"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/tables"
+)
+
+// onBranch lets alice import on a branch.
+type onBranch struct {
+	shop   *shop
+	branch string
+}
+
+func (b onBranch) Repository() *repo.Repository { return b.shop.Repository }
+func (b onBranch) Key() crypto.Signer           { return keyOf("alice") }
+func (b onBranch) BranchName() string           { return b.branch }
+
+func (s *shop) replacesList(branch, csv string) {
+	s.Helper()
+	options := tables.ImportOptions{Database: "list", Mode: tables.Replace, InParts: true, Message: "On " + branch}
+	sure(tables.ImportFrom(s.Context(), onBranch{s, branch}, "list.csv", strings.NewReader(csv), options))
+}
+
+var revertLink = regexp.MustCompile(`id="revert"[^>]* href="([^"]*)"`)
+
+// revertOf returns the address to which the button Revert of a page leads.
+func (s *shop) revertOf(path string) string {
+	s.Helper()
+	_, page := s.get("alice", path)
+	found := revertLink.FindStringSubmatch(page)
+	if found == nil {
+		s.Fatalf("%s has no button Revert:\n%s", path, page)
+	}
+	return html.UnescapeString(found[1])
+}
+
+func TestAnImportIsOneChange(t *testing.T) {
+	tier.Slow(t)
+	s := openForReview(t)
+	s.replacesList("main", "id,Town Name\n1,Lyon\n2,Graz\n")
+	before := sure(s.Ledger().Branch("main")).Number
+	s.replacesList("main", "id,Town Name,Zip Code\n1,Nantes,44000\n3,Oslo,150\n")
+	blocks := int(sure(s.Ledger().Branch("main")).Number - before)
+	if blocks < 3 {
+		t.Fatalf("the import has only %d blocks", blocks)
+	}
+	s.call("", "add_item", map[string]any{"sku": "jug", "stock": 1})
+
+	for back := 1; back <= blocks; back++ {
+		page := fmt.Sprint("/shop/blocks/main~", back)
+		s.expect(page, "column list.zip_code", ">Zip Code<", "<del>Lyon</del> → <ins>Nantes</ins>", `<tr class="removed">`, `<tr class="new">`, "!jug")
+		s.expect(s.revertOf(page), "<del>Nantes</del> → <ins>Lyon</ins>", "Graz", "Oslo", `data-change="revert"`)
+	}
+	_, page := s.get("alice", "/shop/blocks/main~1")
+	if shown, _, _ := strings.Cut(page, `<details class="card technical">`); strings.Contains(shown, "load_list") {
+		t.Errorf("a generated action is not folded away:\n%s", shown)
+	}
+
+	removal := sure(s.Ledger().Block("main~1")).Calls[0].Transaction
+	s.expect("/shop/transactions/"+removal.String(), "a larger change")
+	s.expect(s.revertOf("/shop/transactions/"+removal.String()), "<del>Nantes</del> → <ins>Lyon</ins>")
+}
+
+func TestRestatedMergeIsOneChange(t *testing.T) {
+	tier.Slow(t)
+	s, ctx, alice := openForReview(t), t.Context(), keyOf("alice")
+	s.replacesList("main", "id,town,n\n1,Lyon,1\n2,Graz,2\n")
+	sure(s.CreateBranch("work", "main", alice, false))
+	sure(s.Exec(ctx, alice, "work", "UPDATE list.list SET n = n + 40 WHERE id = 2"))
+	sure(s.Alter(ctx, alice, "", "ALTER TABLE list.list RENAME n TO m"))
+	merged := sure(s.Merge(ctx, alice, "work", repo.MergeOptions{Careful: true}))
+	if merged.Blocks < 2 {
+		t.Fatalf("the merge has only %d blocks", merged.Blocks)
+	}
+
+	for back := range merged.Blocks {
+		page := fmt.Sprint("/shop/blocks/main~", back)
+		s.expect(page, "merged the branch work", "<del>2</del> → <ins>42</ins>", "!did not arrive")
+		s.expect(s.revertOf(page), "<del>42</del> → <ins>2</ins>")
+	}
+}
+
+func TestRowsOfAMergeWithASchemaChangeAreRevertedByTheirChange(t *testing.T) {
+	tier.Slow(t)
+	s, alice := openForReview(t), keyOf("alice")
+	s.replacesList("main", "id,town\n1,Lyon\n")
+	sure(s.CreateBranch("work", "main", alice, false))
+	s.replacesList("work", "id,town,zip\n1,Nantes,44000\n")
+	sure(s.Merge(t.Context(), alice, "work", repo.MergeOptions{NoFF: true}))
+
+	imported := "/shop/blocks/" + sure(s.Ledger().Resolve("work")).String()
+	s.expect("/shop/blocks/main", `<li><a href="`+imported)
+	s.expect(s.revertOf("/shop/blocks/main"), "has also changed a schema", `!data-change="revert"`)
+	s.expect(s.revertOf(imported), `on <span class="ref">main`, "<del>Nantes</del> → <ins>Lyon</ins>")
+}
+
+func TestAConflictNamesTheAuthorOfItsCell(t *testing.T) {
+	tier.Slow(t)
+	s, ctx, alice := openForReview(t), t.Context(), keyOf("alice")
+	s.replacesList("main", "id,Town Name,n\n1,Lyon,1\n2,Graz,2\n")
+	sure(s.CreateBranch("work", "main", alice, false))
+	s.replacesList("work", "id,Town Name,n\n1,Nantes,1\n2,Linz,2\n")
+	sure(s.WithMessage("Moved").Exec(ctx, alice, "", "UPDATE list.list SET town_name = 'Nice' WHERE id = 1"))
+	sure(s.WithMessage("Counted").Exec(ctx, alice, "", "UPDATE list.list SET n = 7 WHERE id = 1"))
+	s.expect("/shop/merge-requests", "Nothing waits")
+	s.expect("/shop/compare/main...work", "Ask for this merge", "!Open a merge request", `data-path="list.list[1].town_name"`)
+
+	s.openRequest()
+	s.expect("/shop/compare/main...work", "Go to request 1", "!Ask for this merge", "!data-path")
+	s.expect("/shop/merge-requests/1", "list › <b>1</b> › Town Name", "<q>Moved</q>", "<q>On work</q>", "!Counted", "<del>Graz</del> → <ins>Linz</ins>")
+	s.expect("/shop/requests", `href="/shop/merge-requests/1"`)
+}
