@@ -49,7 +49,7 @@ func TestStoryOnASingleServer(t *testing.T) {
 	ann.passesAxe("the list of devices")
 
 	ann.recovers(m.host+"/shop/", recovery)
-	ann.does("she turns on merge requests", ann.opensTab("branches"), ann.signs("form[data-change=enable-merge-requests]"), finds(`.tabs a[href$="merge-requests"]`))
+	ann.does("she turns on merge requests", ann.opensTab("branches"), ann.signs("form[data-change=enable-merge-requests]"), until(`!document.querySelector("form[data-change=enable-merge-requests]")`))
 	changesTogether(m, ann, ben, m.host+"/shop", recovery)
 
 	id := regexp.MustCompile(`(\w+)\.pem$`).FindStringSubmatch(recovery)[1]

@@ -265,7 +265,7 @@ func TestBrowser(t *testing.T) {
 	clerk.does("there she can propose an item", clicks(".tabs a:first-child"), sees("h1", "shop"), clicks(`.tab-pages a[href*="/contracts"]`), clicks(`main a[href*="/contracts/shop"]`),
 		types(add+" [name=sku]", markup), types(add+" [name=price]", "250"), types(add+" [name=stock]", "5"),
 		submits(add, "shop.add_item", "new/items", markup), sees("output", "as a proposal"))
-	owner.does("the owner turns on merge requests", enablesScripts(), chromedp.Navigate(host+"/shop/branches"), submits("form[data-change=enable-merge-requests]"), finds(`nav a[href$="merge-requests"]`))
+	owner.does("the owner turns on merge requests", enablesScripts(), chromedp.Navigate(host+"/shop/branches"), submits("form[data-change=enable-merge-requests]"), until(`!document.querySelector("form[data-change=enable-merge-requests]")`))
 	link := owner.user(host, false).invites("ben")
 	stranger.does("the server's own key lets ben in", enablesScripts(), chromedp.Navigate(link), presses(joinForm), clicks(declineRecovery), sees("#account", "ben"))
 }

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
@@ -131,9 +130,11 @@ func TestAMergeIsOneLine(t *testing.T) {
 	tier.Slow(t)
 	for _, isProtected := range []bool{false, true} {
 		s, alice := openWithImport(t), keyOf("alice")
+		s.exec("", "ALTER TABLE firms.firms ADD COLUMN note TEXT")
 		sure(s.CreateBranch("work", "main", alice, false))
-		s.exec("work", "INSERT INTO firms.firms VALUES ('X', 'Oslo')")
-		s.exec("", "ALTER TABLE firms.firms ADD COLUMN note TEXT") // so the merge must restate the INSERT
+		load := map[string]any{"rows": `[["A","Pisa",null]]`, "update": 1}
+		sure(s.Call(t.Context(), alice, repo.Call{Branch: "work", Contract: "firms", Action: "load_firms", Args: load, GasLimit: sqlcontract.MaxGas}))
+		s.exec("", "UPDATE firms.firms SET note = 'x' WHERE symbol = 'A'") // so the merge must restate the import
 		if isProtected {
 			s.change(sure(change.Protection(s.Ledger(), "main", ledger.Protection{})))
 		}
@@ -141,10 +142,13 @@ func TestAMergeIsOneLine(t *testing.T) {
 		sure(s.Merge(t.Context(), alice, "work", repo.MergeOptions{Careful: true, Automatic: true}))
 
 		got, _ := s.historyAt("/shop/history")
-		if len(got) != 6 || !strings.HasPrefix(got[0], "owner merged request 1, ") || !strings.HasSuffix(got[0], " · firms: 1 new") {
+		if len(got) != 7 || !strings.HasPrefix(got[0], "owner merged request 1, ") || !strings.HasSuffix(got[0], " · firms: 1 changed") {
 			t.Errorf("protected: %v\n%s", isProtected, strings.Join(got, "\n"))
 		}
-		s.expect("/shop/history?blocks=all", "merge_request.open(", "copied changes")
+		s.expect("/shop/history?blocks=all", "merge_request.open(")
+		if every, _ := s.historyAt("/shop/history?blocks=all"); len(every) < 13 {
+			t.Errorf("the merge has only one block: %q", every)
+		}
 	}
 }
 
@@ -160,7 +164,6 @@ func TestDataBesideTheRequestsIsNotHidden(t *testing.T) {
 func TestOlderChangesFollow(t *testing.T) {
 	tier.Slow(t)
 	s := open(t)
-	s.change(dd.SetVisibility{Public: true})
 	s.call("", "add_item", map[string]any{"sku": "tea", "stock": 1000})
 	sure(s.CreateBranch("eu", "main", keyOf("alice"), false))
 	for day := range logLines + 10 {

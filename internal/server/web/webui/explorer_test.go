@@ -84,7 +84,7 @@ func TestExploreByLinks(t *testing.T) {
 	e := exploreSongs(t)
 	songs := e.follow(e.sees("/shop/tables", "250 rows"), "song", "Page 1 of 3")
 	e.follow(songs, "Last", "Page 3 of 3", "Song 201<", "Song 250<")
-	artist := e.follow(songs, "Loud", "music.artist", `"count">50<`)
+	artist := e.follow(songs, "Loud", ">artist</a>", `"count">50<`)
 	filtered := e.follow(artist, "song", ">50 of 250 rows")
 	e.follow(filtered, "Remove the filter", ">250 rows")
 
@@ -156,7 +156,7 @@ CREATE TABLE child (id INTEGER PRIMARY KEY, "Of" %[1]s REFERENCES "Parent", weig
 			parent := e.follow(e.sees("/shop/rows/music/child?key=1"), "Mother")
 			e.follow(parent, "child", "2 of 3 rows")
 			e.sees("/shop/search?q=moth", "Mother")
-			e.sees("/shop/search?q=0.1", "music.child")
+			e.sees("/shop/search?q=0.1", ">child <")
 		})
 	}
 }

@@ -36,7 +36,7 @@ type sheetColumn struct {
 
 // gridPage shows the rows of a table page in an editable grid. A visitor who cannot edit them gets the table, and the reason.
 func gridPage(v *visit, t *tableView) (page, error) {
-	p := page{name: "table", Title: t.Selection.Name(), Data: t, list: t.Table}
+	p := page{name: "table", Title: v.TableLabel(t.Selection.Name()), Data: t, list: t.Table}
 	err := edit.CheckRows(v.repo, v.Account, v.ViewedBranch(), t.Selection.Contract.Name)
 	if err == nil {
 		p.name = "grid"

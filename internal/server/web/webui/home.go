@@ -59,7 +59,7 @@ func home(v *visit) (page, error) {
 type openRequests struct {
 	Merges  []mergerequest.Request
 	Problem string // why the merge requests cannot be listed
-	Waiting int    // number of signed requests that have not run
+	Waiting int    // number of other requests, which are signed and have not run
 }
 
 // OpenRequests returns the open requests that the visitor may see.
@@ -75,7 +75,7 @@ func (v *visit) OpenRequests() (open openRequests, err error) {
 	}
 	open.Merges = slices.DeleteFunc(open.Merges, func(q mergerequest.Request) bool { return !q.IsOpen() })
 	waiting, err := v.waiting()
-	open.Waiting = len(waiting)
+	open.Waiting = len(slices.DeleteFunc(waiting, func(w Waiting) bool { return slices.ContainsFunc(open.Merges, w.belongsTo) }))
 	return open, err
 }
 

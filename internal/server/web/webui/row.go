@@ -76,7 +76,7 @@ func rowPage(v *visit) (page, error) {
 	if err = e.readChanges(&l, key); err == nil && v.Asked("code") != "" {
 		l.Code, err = v.code(prove)
 	}
-	return page{name: "row", Title: fmt.Sprint(l.Table, " ", l.Key), Data: l, list: l.Changes, proof: prove}, err
+	return page{name: "row", Title: fmt.Sprint(v.TableLabel(l.Table), " ", l.Key), Data: l, list: l.Changes, proof: prove}, err
 }
 
 // readChanges fills in the newest changes of a row or cell.

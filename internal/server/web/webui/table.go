@@ -52,7 +52,7 @@ func tablePage(v *visit) (page, error) {
 	if err == nil && v.Asked("edit") != "" {
 		return gridPage(v, view)
 	}
-	return page{name: "table", Title: s.Name(), Data: view, list: view.Table}, err
+	return page{name: "table", Title: v.TableLabel(s.Name()), Data: view, list: view.Table}, err
 }
 
 // parseSelection narrows s as URL parameters ask. The n-th column, sign and value make the n-th filter.

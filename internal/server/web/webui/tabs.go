@@ -19,7 +19,7 @@ var tabs = []tab{
 	{"Data", []tabPage{{"", "Overview"}, {"tables", "Tables"}, {"files", "Files"}, {"contracts", "Contracts"}}, []string{"rows", "import", "search"}},
 	{"History", []tabPage{{"history", "Changes"}, {"activity", "Activity"}}, []string{"blocks", "transactions", "revert"}},
 	{"Branches", []tabPage{{"branches", "Branches"}}, []string{"compare"}},
-	{"Requests", []tabPage{{"merge-requests", "Requests"}, {"requests", "Requests"}}, nil},
+	{"Requests", []tabPage{{"merge-requests", "Requests"}}, []string{"requests"}},
 	{"SQL", []tabPage{{"sql", "SQL"}}, nil},
 	{"Settings", []tabPage{{"settings", "Review"}, {"people", "People"}, {"trust", "Trust"}, {"nodes", "Nodes"}}, nil},
 }
@@ -65,20 +65,13 @@ func (v *visit) TabPages() (links []navigationLink) {
 
 // offers reports whether the ledger has a page, and the visitor may open it.
 func (v *visit) offers(p tabPage) bool {
-	if p.kind == "" {
-		return true
-	}
-	if !v.mayOpen("GET /" + p.kind) {
-		return false
-	}
-
 	switch p.kind {
-	case "merge-requests", "requests": // the second one is for a ledger without merge requests
-		book, _ := v.book() // the front page reports this error
-		return (book != nil) == (p.kind == "merge-requests")
+	case "":
+		return true
 	case "nodes":
-		_, _, err := v.Contract("main", horde.Contract)
-		return err == nil
+		if _, _, err := v.Contract("main", horde.Contract); err != nil {
+			return false
+		}
 	}
-	return true
+	return v.mayOpen("GET /" + p.kind)
 }

@@ -37,7 +37,13 @@ func (w Words) Line(l Line) Sentence {
 	main := l.changes[lead]
 	s := w.sentence(main, w.phrase(main, l.Branch))
 
-	if rowsAreDetail := main.kind == merged || main.kind == picked || main.kind == deployed || main.kind == action; rowsAreDetail && main.rows.total() > 0 {
+	isProposedByRequest := main.kind == merged && strings.Replace(s.Message, ":", ",", 1) == "Merge "+w.Source(main.source, l.Branch)
+	if isProposedByRequest { // it only repeats the sentence
+		s.Message = ""
+	}
+
+	rowsAreDetail := slices.Contains([]kind{merged, picked, deployed, action}, main.kind)
+	if rowsAreDetail && main.rows.total() > 0 {
 		s.Details = append(s.Details, w.rows(main.rows))
 	}
 	if main.excluded > 0 {
