@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // plannedMerge returns the view of a merge. It has the conflicts and verdicts of one preview, and the rows and losses of another one, in which
@@ -19,9 +20,16 @@ func (v *visit) plannedMerge(into, from string, open, settled repo.MergeResult) 
 		return c, err
 	}
 	c.Details.Merge = shortRecordOf(open)
+	c.Losses = lossesOf(jsonview.MergeOf(settled))
+	c.Losses.Replaced = overwritten(settled.Overwritten)
+	v.shortenLosses(&c.Losses)
 
-	// A plan that stops for conflicts has no rows, and its verdicts are not final.
-	if isStopped := len(settled.Conflicts) > 0 && len(settled.Changes) == 0 && mergerequest.Restates(settled); isStopped {
+	// A plan that stops for conflicts has no rows, and has not decided yet about the edits that it will restate.
+	isStopped := len(settled.Conflicts) > 0 && len(settled.Changes) == 0 && mergerequest.Restates(settled)
+	if isStopped {
+		isUndecided := func(call jsonview.Call) bool { return call.Code == sqlcontract.CodeMeaningChanged }
+		c.Losses.LeftOut = slices.DeleteFunc(c.Losses.LeftOut, isUndecided)
+
 		base, err := v.MergeBase(open.Target.String(), open.Source.String())
 		if err != nil {
 			return c, err
@@ -30,15 +38,18 @@ func (v *visit) plannedMerge(into, from string, open, settled repo.MergeResult) 
 		return c, v.addDifference(&c, base, open.Source)
 	}
 
-	c.Losses = lossesOf(jsonview.MergeOf(settled))
-	c.Losses.Replaced = overwritten(settled.Overwritten)
-	v.shortenLosses(&c.Losses)
 	c.Schema = jsonview.SchemaChanges(settled.Schema)
 	v.addRows(&c, settled.Changes, len(settled.Changes))
 	if !settled.Part.IsZero() {
 		c.MoreRows = "The merge takes several blocks, and changes more rows than these."
 	}
 	return c, nil
+}
+
+// LosesWork reports whether a planned merge replaces a value or leaves out a change, or has a conflict that only this can settle.
+func (c Change) LosesWork() bool {
+	isAboutTransaction := func(open conflict) bool { return open.By != nil }
+	return len(c.Losses.Replaced)+len(c.Losses.LeftOut) > 0 || slices.ContainsFunc(c.Conflicts.List, isAboutTransaction)
 }
 
 // shortRecordOf returns the record of a merge with as many verdicts as a page shows.

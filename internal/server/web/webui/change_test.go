@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/tables"
 )
@@ -69,23 +71,44 @@ func TestAnImportIsOneChange(t *testing.T) {
 	s.expect(s.revertOf("/shop/transactions/"+removal.String()), "<del>Nantes</del> → <ins>Lyon</ins>")
 }
 
-func TestRestatedMergeIsOneChange(t *testing.T) {
+// openWithRename returns a shop whose branch work has edited a column that main has renamed, so that a merge must restate the edit.
+func openWithRename(t *testing.T) *shop {
 	tier.Slow(t)
 	s, ctx, alice := openForReview(t), t.Context(), keyOf("alice")
 	s.replacesList("main", "id,town,n\n1,Lyon,1\n2,Graz,2\n")
 	sure(s.CreateBranch("work", "main", alice, false))
 	sure(s.Exec(ctx, alice, "work", "UPDATE list.list SET n = n + 40 WHERE id = 2"))
 	sure(s.Alter(ctx, alice, "", "ALTER TABLE list.list RENAME n TO m"))
-	merged := sure(s.Merge(ctx, alice, "work", repo.MergeOptions{Careful: true}))
-	if merged.Blocks < 2 {
-		t.Fatalf("the merge has only %d blocks", merged.Blocks)
-	}
+	return s
+}
 
-	for back := range merged.Blocks {
-		page := fmt.Sprint("/shop/blocks/main~", back)
-		s.expect(page, "merged the branch work", "<del>2</del> → <ins>42</ins>", "!did not arrive")
-		s.expect(s.revertOf(page), "<del>42</del> → <ins>2</ins>")
+func TestRestatedMergeIsOneChange(t *testing.T) {
+	for _, isProtected := range []bool{false, true} {
+		s := openWithRename(t)
+		if isProtected { // it takes the edit from a side branch
+			s.change(sure(change.Protection(s.Ledger(), "main", ledger.Protection{})))
+		}
+		merged := sure(s.Merge(t.Context(), keyOf("alice"), "work", repo.MergeOptions{Careful: true}))
+		if !isProtected && merged.Blocks < 2 {
+			t.Fatalf("the merge has only %d blocks", merged.Blocks)
+		}
+
+		for back := range merged.Blocks {
+			page := fmt.Sprint("/shop/blocks/main~", back)
+			s.expect(page, "merged the branch work", "<del>2</del> → <ins>42</ins>", "!did not arrive")
+			s.expect(s.revertOf(page), "<del>42</del> → <ins>2</ins>")
+		}
 	}
+}
+
+func TestOpenConflictsHideNoLoss(t *testing.T) {
+	s, ctx, alice := openWithRename(t), t.Context(), keyOf("alice")
+	sure(s.Exec(ctx, alice, "work", "UPDATE list.list SET town = 'Linz' WHERE id = 1"))
+	sure(s.Exec(ctx, alice, "", "UPDATE list.list SET town = 'Nice' WHERE id = 1"))
+	s.call("work", "sell", map[string]any{"sku": "tea", "day": 1, "n": 8})
+	s.call("", "sell", map[string]any{"sku": "tea", "day": 2, "n": 8})
+
+	s.expect("/shop/compare/main...work", ">1 conflict<", "<b>Nice</b>", "✗ 1 change would be left out", "<del>2</del> → <ins>42</ins>")
 }
 
 func TestRowsOfAMergeWithASchemaChangeAreRevertedByTheirChange(t *testing.T) {
