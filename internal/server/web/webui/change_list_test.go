@@ -100,6 +100,10 @@ func TestAnImportIsOneLine(t *testing.T) {
 	}
 	s.expect("/shop/rows/firms/firms?key=C", "owner imported april.csv, ", "!load_firms")
 	s.expect("/shop/history.json", "firms.load_firms(")
+
+	s.imports("Of release 1.1", time.Now(), `[["F","Bonn"]]`)
+	s.imports("Of release 1.1", time.Now().Add(time.Millisecond), "E")
+	s.historyBegins("/shop/history", "owner imported a file into firms: 1 new, 1 removed · Of release 1.1")
 }
 
 func TestEditsAndSchemaChangesInWords(t *testing.T) {
@@ -134,7 +138,8 @@ func TestAMergeIsOneLine(t *testing.T) {
 		sure(s.CreateBranch("work", "main", alice, false))
 		load := map[string]any{"rows": `[["A","Pisa",null]]`, "update": 1}
 		sure(s.Call(t.Context(), alice, repo.Call{Branch: "work", Contract: "firms", Action: "load_firms", Args: load, GasLimit: sqlcontract.MaxGas}))
-		s.exec("", "UPDATE firms.firms SET note = 'x' WHERE symbol = 'A'") // so the merge must restate the import
+		s.exec("", "UPDATE firms.firms SET note = 'x' WHERE symbol = 'A'")   // so the merge cannot replay the import
+		s.call("work", "add_item", map[string]any{"sku": "tea", "stock": 1}) // and cannot compare cells, so it restates
 		if isProtected {
 			s.change(sure(change.Protection(s.Ledger(), "main", ledger.Protection{})))
 		}
@@ -142,7 +147,7 @@ func TestAMergeIsOneLine(t *testing.T) {
 		sure(s.Merge(t.Context(), alice, "work", repo.MergeOptions{Careful: true, Automatic: true}))
 
 		got, _ := s.historyAt("/shop/history")
-		if len(got) != 7 || !strings.HasPrefix(got[0], "owner merged request 1, ") || !strings.HasSuffix(got[0], " · firms: 1 changed") {
+		if len(got) != 8 || !strings.HasPrefix(got[0], "owner merged request 1, ") || !strings.HasSuffix(got[0], " · item: 1 new") {
 			t.Errorf("protected: %v\n%s", isProtected, strings.Join(got, "\n"))
 		}
 		s.expect("/shop/history?blocks=all", "merge_request.open(")

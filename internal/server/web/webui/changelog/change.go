@@ -113,7 +113,8 @@ func (c Change) continuesImport(earlier Change) bool {
 	// Release 1.1 gave each call its own time. Like today's, its imports remove rows last.
 	hasSeveralTimes := !c.signed.first.Equal(c.signed.last) || !earlier.signed.first.Equal(earlier.signed.last)
 	beginsAgain := earlier.signed.lastRemoves && !c.signed.firstRemoves
-	return hasSeveralTimes && !beginsAgain && c.followsSoon(earlier)
+	beginsToRemove := !earlier.signed.lastRemoves && c.signed.firstRemoves
+	return (hasSeveralTimes || beginsToRemove) && !beginsAgain && c.followsSoon(earlier)
 }
 
 func (c Change) followsSoon(earlier Change) bool {
