@@ -124,9 +124,7 @@ func TestTheAuthorResolvesAnImportBeforeItsApproval(t *testing.T) {
 
 	o.does("alice", "merge", joined(o.sides(), input{"number": "1"}, oneOfEach), "have asked")
 	o.has("main", allRows, "1A12 2b22 3c30")
-	shown := o.shown(nil)
-	o.does("carol", "approve-request", shown, "Done")
-	o.does("alice", "finish-request", shown, "Done")
+	o.does("carol", "approve-request", o.shown(nil), "Done") // it releases the merge
 	o.has("main", allRows, withOneOfEach)
 }
 
