@@ -134,24 +134,24 @@ func TestAMergeIsOneLine(t *testing.T) {
 	tier.Slow(t)
 	for _, isProtected := range []bool{false, true} {
 		s, alice := openWithImport(t), keyOf("alice")
-		s.exec("", "ALTER TABLE firms.firms ADD COLUMN note TEXT")
 		sure(s.CreateBranch("work", "main", alice, false))
-		load := map[string]any{"rows": `[["A","Pisa",null]]`, "update": 1}
+		load := map[string]any{"rows": `[["A","Oslo"],["B","Pisa"]]`, "update": 1}
 		sure(s.Call(t.Context(), alice, repo.Call{Branch: "work", Contract: "firms", Action: "load_firms", Args: load, GasLimit: sqlcontract.MaxGas}))
-		s.exec("", "UPDATE firms.firms SET note = 'x' WHERE symbol = 'A'")   // so the merge cannot replay the import
-		s.call("work", "add_item", map[string]any{"sku": "tea", "stock": 1}) // and cannot compare cells, so it restates
+		s.exec("", "UPDATE firms.firms SET city = 'Riga' WHERE symbol = 'A'") // so the merge cannot replay the import
+		s.call("work", "add_item", map[string]any{"sku": "tea", "stock": 1})
+		s.call("", "add_item", map[string]any{"sku": "tea", "stock": 2}) // and cannot compare cells, so it restates
 		if isProtected {
 			s.change(sure(change.Protection(s.Ledger(), "main", ledger.Protection{})))
 		}
 		s.openRequest()
-		sure(s.Merge(t.Context(), alice, "work", repo.MergeOptions{Careful: true, Automatic: true}))
+		sure(s.Merge(t.Context(), alice, "work", repo.MergeOptions{}))
 
 		got, _ := s.historyAt("/shop/history")
-		if len(got) != 8 || !strings.HasPrefix(got[0], "owner merged request 1, ") || !strings.HasSuffix(got[0], " · item: 1 new") {
+		if len(got) != 8 || !strings.HasPrefix(got[0], "owner merged request 1, ") || !strings.HasSuffix(got[0], " · firms: 1 changed · 1 call left out") {
 			t.Errorf("protected: %v\n%s", isProtected, strings.Join(got, "\n"))
 		}
 		s.expect("/shop/history?blocks=all", "merge_request.open(")
-		if every, _ := s.historyAt("/shop/history?blocks=all"); len(every) < 13 {
+		if every, _ := s.historyAt("/shop/history?blocks=all"); len(every) < 14 {
 			t.Errorf("the merge has only one block: %q", every)
 		}
 	}

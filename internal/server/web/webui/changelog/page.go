@@ -195,6 +195,7 @@ func (p *pager) skipSideBranch(line *Line) error {
 	}
 
 	var side []objectstore.Hash
+	excluded := 0 // the line's own block does not list these calls again
 	for b := join; b.Branch == join.Branch; {
 		c, err := p.contentOf(b, false)
 		if err != nil {
@@ -204,6 +205,7 @@ func (p *pager) skipSideBranch(line *Line) error {
 			return nil
 		}
 		side = append(side, b.ID)
+		excluded += c.changes[0].excluded
 		if b, err = history.Read(b.Parents[0]); err != nil {
 			return err
 		}
@@ -213,6 +215,7 @@ func (p *pager) skipSideBranch(line *Line) error {
 		p.inner[id] = true
 	}
 	line.changes[0].source = join.Parents[1]
+	line.changes[0].excluded += excluded
 	line.Parents = []objectstore.Hash{line.Parents[0], join.Parents[1]}
 	return nil
 }
