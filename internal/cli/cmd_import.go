@@ -38,6 +38,7 @@ func importCommand(a *app) *cmdline.Command {
 			&ucli.BoolFlag{Name: "in-parts", Usage: "let the rows arrive in parts, even with --replace or for another producer"},
 			&ucli.BoolFlag{Name: "dry-run", Usage: "show what would be stored, and write nothing"},
 			&ucli.BoolFlag{Name: "draft", Usage: "print the contract, and deploy nothing"},
+			&ucli.BoolFlag{Name: "original-headers", Usage: "let --draft keep every header, as an import does, also one such as Unit Price for unit_price"},
 			&ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "with --draft: write the contract to `FILE.sql`"},
 			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "import on branch `B`, not the current one"},
 		}, flags.Table()...),
@@ -198,7 +199,7 @@ func runDraft(a *app, c *ucli.Context, path string, o importer.Options) error {
 
 // importDraft prints the contract, or writes it.
 func importDraft(a *app, file *importer.File, j importview.Report, output string) error {
-	j.Status, j.Source = "drafted", file.Draft.Source()
+	j.Status, j.Source = "drafted", draftedSource(a, file)
 	files, err := writeDraft(a, file, output)
 	if err != nil {
 		return err
@@ -221,6 +222,14 @@ func importDraft(a *app, file *importer.File, j importview.Report, output string
 	return nil
 }
 
+// draftedSource returns the contract that the user gets to edit.
+func draftedSource(a *app, file *importer.File) string {
+	if a.cmd.Bool("draft") && !a.cmd.Bool("original-headers") {
+		return file.Draft.WithoutObviousHeaders().Source()
+	}
+	return file.Draft.Source()
+}
+
 // writeDraft writes the contract; it fails if the file exists.
 func writeDraft(a *app, file *importer.File, output string) ([]string, error) {
 	if output == "" {
@@ -236,7 +245,7 @@ func writeDraft(a *app, file *importer.File, output string) ([]string, error) {
 	if _, err := a.disk.Lstat(path); err == nil {
 		return nil, fault.New(fault.OutputExists, "Choose another file name, or move the existing file away.", "%s exists already", output)
 	}
-	if err := a.disk.WriteNew(path, []byte(file.Draft.Source())); err != nil {
+	if err := a.disk.WriteNew(path, []byte(draftedSource(a, file))); err != nil {
 		return nil, fault.New(fault.FileAccess, "", "%s cannot be written: %w", output, err)
 	}
 	return []string{output}, nil

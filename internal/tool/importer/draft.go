@@ -135,7 +135,7 @@ func names(columns []Column) []string {
 func (d *Draft) Source() string { return d.laidOut(d.write(true, true)) }
 
 // Schema gives the source of the contract without its actions, for people to read.
-func (d *Draft) Schema() string { return d.laidOut(d.write(true, false)) }
+func (d *Draft) Schema() string { return d.laidOut(d.WithoutObviousHeaders().write(true, false)) }
 
 // loading gives the source for loading rows: without triggers and without foreign keys in a circle. It
 // equals Source if the draft has neither.

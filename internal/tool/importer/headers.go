@@ -39,6 +39,20 @@ func (c *Column) headerComment() string {
 	return headers.Comment(short(c.From))
 }
 
+// WithoutObviousHeaders returns a copy of the draft that lacks the headers which differ from their names only in letter case, blanks and hyphens.
+func (d *Draft) WithoutObviousHeaders() *Draft {
+	plain := *d
+	plain.Tables = slicesx.Map(d.Tables, func(t *Table) *Table {
+		table := *t
+		table.Columns = slices.Clone(t.Columns)
+		for i := range table.Columns {
+			table.Columns[i].header = ""
+		}
+		return &table
+	})
+	return &plain
+}
+
 // withComments writes the headers and units of the columns that were added.
 func (t *Table) withComments(source string) string {
 	comments := map[string]string{}
