@@ -417,11 +417,15 @@ func (t *Transaction) inWorkspace(r *Repository, fn func(*sqlcontract.Workspace)
 		if w.Has(t.state, t.log) {
 			return fn(w)
 		}
-		rec, err1 := r.ledger.Record(t.Branch)
-		at, err2 := r.ledger.History().ReadStored(t.Block)
-		if err := cmp.Or(err1, err2); err != nil {
+		rec, err := r.ledger.Record(t.Branch)
+		if err != nil {
 			return err
 		}
+		at, err := r.ledger.History().ReadStored(t.Block)
+		if err != nil {
+			return err
+		}
+
 		from := r.pipeline.Origin(rec.ID, r.slow)
 		block := sqlcontract.Block{Parent: t.state, Branch: rec.ID, Number: uint64(at.Number) + 1, Time: max(at.Time, t.created.UnixMilli()), Engine: t.engine}
 		if err := w.MoveTo(block, t.log, from); err != nil {

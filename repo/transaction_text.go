@@ -1,7 +1,6 @@
 package repo
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -179,5 +178,8 @@ func (t *Transaction) try(r *Repository, call Call, now time.Time) (none objects
 		return none, err
 	}
 	receipt, answer, err := d.Session().Try(q, false)
-	return answer.Hash, cmp.Or(err, receiptError(receipt))
+	if err != nil {
+		return none, err
+	}
+	return answer.Hash, receiptError(receipt)
 }

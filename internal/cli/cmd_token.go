@@ -112,7 +112,10 @@ type tokenJSON struct {
 }
 
 func tokenOf(t token.Token) tokenJSON {
-	return tokenJSON{Name: t.Name, Account: t.Account(), Calls: append([]string{}, t.Calls...), NoRead: t.NoRead, Shared: t.Shared != nil, Expires: t.Expires, Schema: t.Schema, Semantics: t.Semantics, Locking: t.Locking}
+	return tokenJSON{
+		Name: t.Name, Account: t.Account(), Calls: append([]string{}, t.Calls...), NoRead: t.NoRead, Shared: t.Shared != nil,
+		Expires: t.Expires, Schema: t.Schema, Semantics: t.Semantics, Locking: t.Locking,
+	}
 }
 
 func listTokens(a *app, c *ucli.Context, r *repo.Repository, store token.Store) error {

@@ -1,7 +1,6 @@
 package tenant
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -114,10 +113,13 @@ func accountOf(key []byte) objectstore.Account {
 }
 
 // readers tells whether the holder of a key may read a ledger, and whether everybody may. It always does both lookups.
-func (x *index) readers(place string, key []byte) (he, all bool, err error) {
-	he, err1 := objectstore.Exists(x.read(readerKey(place, accountOf(key))))
-	all, err2 := objectstore.Exists(x.read(readerKey(place, "")))
-	return he && key != nil, all, cmp.Or(err2, err1)
+func (x *index) readers(place string, key []byte) (holder, all bool, err error) {
+	holder, err = objectstore.Exists(x.read(readerKey(place, accountOf(key))))
+	if err != nil {
+		return false, false, err
+	}
+	all, err = objectstore.Exists(x.read(readerKey(place, "")))
+	return holder && key != nil, all, err
 }
 
 // takesStrangers tells whether a ledger has a contract that anybody may call.

@@ -238,20 +238,20 @@ func admits(list accessList, place string, key []byte) (member, anybody bool, er
 
 func (l *lease) openHere(key []byte) (*repo.Repository, error) {
 	h := l.h
-	he, all, err := admits(h.index, l.place, key)
-	if _, _, valid := split(l.place); err == nil && !he && !all && valid && h.store != nil {
-		he, all, err = admits(h.store, l.place, key)
+	holder, all, err := admits(h.index, l.place, key)
+	if _, _, valid := split(l.place); err == nil && !holder && !all && valid && h.store != nil {
+		holder, all, err = admits(h.store, l.place, key)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if !he && !all {
+	if !holder && !all {
 		return nil, answers.Denied()
 	}
 	if err := gateway.CheckBan(h.dir(l.place), accountOf(key)); err != nil { // before the request counts against the quota
 		return nil, err
 	}
-	if he {
+	if holder {
 		l.client = accountOf(key)
 	}
 	if err := l.begin(); err != nil {
@@ -265,7 +265,7 @@ func (l *lease) openHere(key []byte) (*repo.Repository, error) {
 		h.unref(l.opened)
 	}
 	if l.opened = is; h.store != nil { // only now does the index know what other hosts have written
-		if he, all, err = admits(h.index, l.place, key); err != nil || !he && !all {
+		if holder, all, err = admits(h.index, l.place, key); err != nil || !holder && !all {
 			return nil, cmp.Or(err, answers.Denied())
 		}
 	}

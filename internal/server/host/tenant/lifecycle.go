@@ -92,7 +92,7 @@ func (h *Host) Stay(place string, key []byte) (gateway.Ledger, error) {
 		now := threadTime()
 		h.chargeCPU(place, l.client, now-l.began)
 		l.began = now
-		if he, _, err := h.index.readers(place, key); err != nil || !he {
+		if holder, _, err := h.index.readers(place, key); err != nil || !holder {
 			return cmp.Or(err, answers.Denied())
 		}
 		if err := gateway.CheckBan(h.dir(place), l.client); err != nil {

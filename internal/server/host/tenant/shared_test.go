@@ -406,9 +406,9 @@ func TestHoldWithAStore(t *testing.T) {
 	f.must(err)
 	defer end()
 	f.must(pushes(t, r, f.at(0), grant("bob")))
-	for he, late := false, time.Now().Add(time.Minute); !he; time.Sleep(10 * time.Millisecond) {
+	for holder, late := false, time.Now().Add(time.Minute); !holder; time.Sleep(10 * time.Millisecond) {
 		h.scan(time.Time{})
-		he, _, err = h.index.readers("acme/books", keyOf("bob").Public().(ed25519.PublicKey))
+		holder, _, err = h.index.readers("acme/books", keyOf("bob").Public().(ed25519.PublicKey))
 		if f.must(err); time.Now().After(late) {
 			t.Fatal("the work does not see the other host's write")
 		}

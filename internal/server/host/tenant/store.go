@@ -238,7 +238,7 @@ func readerName(who objectstore.Account) string {
 
 // readers is index.readers for a ledger that this host may not have seen yet, or not lately. It costs the same two requests for a
 // hidden ledger as for an empty place. A yes only allows to open the ledger: the directory decides.
-func (s *store) readers(place string, key []byte) (he, all bool, err error) {
+func (s *store) readers(place string, key []byte) (holder, all bool, err error) {
 	has := func(who objectstore.Account) bool {
 		_, e := s.get(readerPrefix + place + "/" + readerName(who))
 		if e != nil && !errors.Is(e, objectstore.ErrNotFound) {

@@ -48,7 +48,10 @@ func (c *Catalog) current() (*model, error) {
 		return nil, err
 	}
 	path, chosen := c.host.Path(), c.host.ChosenPath()
-	if m := c.model; m == nil || m.style != c.host.Style() || m.rules != access.Fingerprint() || !slices.Equal(m.schemas, schemas) || !slices.Equal(m.setting, path) || !slices.Equal(m.chosen, chosen) {
+	m := c.model
+	isForSession := m != nil && m.style == c.host.Style() && m.rules == access.Fingerprint() && slices.Equal(m.setting, path)
+	isCurrent := isForSession && slices.Equal(m.schemas, schemas) && slices.Equal(m.chosen, chosen)
+	if !isCurrent {
 		c.model = newModel(c.host, schemas, access, path, chosen)
 	}
 	return c.model, nil
