@@ -29,6 +29,9 @@ type Change struct {
 	changesKey bool
 }
 
+// IsRequired reports whether the rows cannot be loaded without the new version.
+func (c *Change) IsRequired() bool { return c.why != "" }
+
 // failed adds what needs the new version to the error that prevents it.
 func (c *Change) failed(cause error) error { return fmt.Errorf("%s: %w", c.why, cause) }
 

@@ -109,6 +109,12 @@ func (t *Table) Diff(contract string) (rows []ledger.RowDiff, more int64) {
 	return rows, int64(len(p.Removed)) + p.Count(Updated) + p.Count(Inserted) - int64(len(rows))
 }
 
+// Count returns the numbers of all rows that the import adds, changes and deletes.
+func (t *Table) Count(contract string) ledger.TableCount {
+	p := t.Plan
+	return ledger.TableCount{Contract: contract, Table: t.Name, Added: int(p.Count(Inserted)), Changed: int(p.Count(Updated)), Removed: len(p.Removed)}
+}
+
 // SchemaChanges returns what the import changes in the deployed contract.
 func (f *File) SchemaChanges() ([]sqlcontract.SchemaChange, error) {
 	if f.Change == nil {

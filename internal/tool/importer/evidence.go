@@ -128,3 +128,13 @@ func (e *storedEvidence) HasNumber(header []string, column int, text string) (bo
 	row, err := e.query("SELECT "+aergosql.Name(c.Name)+e.from()+" WHERE "+aergosql.Name(c.Name)+" = ? LIMIT 1", value)
 	return row != nil && e.exported(c, row[0]) == text, err
 }
+
+// HasPercentages implements tablefile.Stored.
+func (e *storedEvidence) HasPercentages(header []string, column int) (bool, error) {
+	c := e.columnsOf(header)[column]
+	if c == nil || sqlvalue.Of(c.Type).Kind != sqlvalue.Text {
+		return false, nil
+	}
+	row, err := e.query("SELECT 1" + e.from() + " WHERE substr(" + aergosql.Name(c.Name) + ", -1) = '%' LIMIT 1")
+	return row != nil, err
+}

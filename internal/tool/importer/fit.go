@@ -112,6 +112,9 @@ func (f *File) Prepare(ctx context.Context, r *repo.Repository, o LoadOptions) (
 	if err := f.noteSimilarTable(r, o); err != nil {
 		return "", err
 	}
+	if err := f.checkReviewed(o.Reviewed); err != nil {
+		return "", err
+	}
 	f.prepared = preparation{head, o.Other}
 	return sourceOf(c), nil
 }

@@ -34,6 +34,8 @@ type LoadOptions struct {
 	AllOrNothing bool
 	// Resumable is InParts only where this replica makes the blocks. It matters for Replace, which other calls otherwise wait for.
 	Resumable bool
+	// Reviewed is the File.PlanDigest of the plan that a person has seen. Unless it is empty, another plan is refused.
+	Reviewed string
 }
 
 // Other says how the rows of the file meet those that the table has.
@@ -46,6 +48,9 @@ const (
 	Append               // as Refuse; in a table without a key of its own, add all rows even if it has equal ones
 	Replace              // as Update, and then delete the rows that the file lacks
 )
+
+// overwrites reports whether stored rows get the values of the file.
+func (o Other) overwrites() bool { return o == Update || o == Replace }
 
 // Loaded is the result of a load.
 type Loaded struct {
@@ -68,7 +73,7 @@ type Loaded struct {
 // that the table does not have yet. With Replace or AllOrNothing, for an update of some columns, and for another producer, all of that is one unit. Otherwise, rows that
 // were loaded before an error stay, and another Load continues from there.
 func (f *File) Load(ctx context.Context, r *repo.Repository, o LoadOptions) (Loaded, error) {
-	s := &sender{LoadOptions: o, file: f, repo: r}
+	s := &sender{LoadOptions: o, file: f, repo: r, ownBlocks: map[objectstore.Hash]bool{}}
 	if o.InParts {
 		err := s.load(ctx, r)
 		return s.loaded, err
@@ -77,6 +82,7 @@ func (f *File) Load(ctx context.Context, r *repo.Repository, o LoadOptions) (Loa
 	// An update of some columns sends the stored values of the others, which nobody may change meanwhile.
 	isWhole := o.Other == Replace || o.AllOrNothing || slices.ContainsFunc(f.Draft.Tables, (*Table).sendsStoredValues)
 	unit := repo.UnitOptions{Branch: o.Branch, Resumable: o.Resumable || !isWhole}
+	s.locksBranch = !unit.Resumable
 	_, err := r.AsUnit(ctx, o.Key, unit, func(r *repo.Repository) error { return s.load(ctx, r) })
 	if err != nil {
 		if s.refusal != nil && !errors.Is(err, s.refusal) { // it names the lines
@@ -103,10 +109,14 @@ func (s *sender) load(ctx context.Context, r *repo.Repository) error {
 		return err
 	}
 	s.view = r
+	if o.Other.overwrites() && !s.locksBranch {
+		s.watch = &watch{ledger: s.repo.Ledger(), draft: f.Draft, checked: f.prepared.head, own: s.ownBlocks}
+	}
 
 	deploy := func(source string, options ...repo.DeployOptions) error {
-		_, err := r.Deploy(ctx, o.Key, o.Branch, f.Draft.Contract, source, options...)
+		res, err := r.Deploy(ctx, o.Key, o.Branch, f.Draft.Contract, source, options...)
 		if err == nil {
+			s.ownBlocks[res.Block] = true
 			s.loaded.Deployed++
 		}
 		return err
@@ -129,7 +139,7 @@ func (s *sender) load(ctx context.Context, r *repo.Repository) error {
 		inForce = loading
 	}
 	if c := f.Change; c != nil {
-		if err := deploy(c.Source, repo.DeployOptions{Replaces: &c.replaces}); err != nil && c.why != "" {
+		if err := deploy(c.Source, repo.DeployOptions{Replaces: &c.replaces}); err != nil && c.IsRequired() {
 			return c.failed(err)
 		} else if err != nil {
 			s.loaded.Forgotten = err
@@ -162,6 +172,10 @@ type sender struct {
 	created time.Time               // of all calls
 	priced  bool                    // see chargesForLimit
 	stop    context.CancelCauseFunc // ends the import after a refused call
+
+	locksBranch bool
+	watch       *watch                    // nil if the import can overwrite nothing that others write meanwhile
+	ownBlocks   map[objectstore.Hash]bool // while there is a Writer, only its goroutine uses them
 
 	mu      sync.Mutex // guards what follows, because the Writer reports from its own goroutine
 	calls   []call     // all calls, by their number
@@ -196,6 +210,9 @@ func (s *sender) write(ctx context.Context, tables iter.Seq2[int, *Table], send 
 		return err
 	}
 	s.writer.OmitFailed, s.writer.Created = true, s.created
+	if s.watch != nil {
+		s.writer.CheckParent = func(parent objectstore.Hash) error { return s.watch.check(context.WithoutCancel(ctx), parent) }
+	}
 	for _, t := range tables {
 		if err = send(ctx, t); err != nil {
 			break
@@ -337,6 +354,7 @@ func (s *sender) report(n int, res repo.Result, err error) {
 		}
 		s.applied = append(s.applied, appliedCall{c, res.Block, res.Transaction})
 		s.sent += c.rows
+		s.ownBlocks[res.Block] = true
 	})
 }
 

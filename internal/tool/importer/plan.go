@@ -26,6 +26,9 @@ type Plan struct {
 
 	fates  []Fate // by row of the file
 	differ *differ
+	// With Update or Replace, see PlanDigest and watch:
+	replaced uint64   // the sum of the hashes of the stored rows that are updated or deleted
+	written  []uint64 // the hashes of the keys of all rows that are added, updated or deleted, sorted
 	// If the file lacks columns, see fillLacking:
 	kept      map[int][]any // by row of the file: the values of the stored row that it updates
 	lastCount int64
@@ -92,6 +95,9 @@ func (f *File) plan(ctx context.Context, r *repo.Repository, o LoadOptions, t *T
 	if refusal != nil {
 		return refusal
 	}
+
+	t.Plan.written = append(t.Plan.written, slicesx.Map(t.Plan.Removed, hash)...)
+	slices.Sort(t.Plan.written)
 	return f.readChanged(ctx, r, o.Branch, t)
 }
 
@@ -133,6 +139,9 @@ func (f *File) matchRows(ctx context.Context, r *repo.Repository, o LoadOptions,
 			t.fillLacking(row, n)
 		}
 		p.differ.addFileRow(row, n, fate)
+		if t.Exists && o.Other.overwrites() && fate != Repeated {
+			p.written = append(p.written, hash(t.keyOf(row)))
+		}
 		for i, v := range row {
 			if v == nil && t.Columns[i].NotNull && err == nil {
 				err = t.checkEmpty(&t.Columns[i], at, fate)
@@ -266,7 +275,8 @@ func (m *byKey) match(at int64, row []any) (Fate, error) {
 		return Repeated, nil
 	case m.other == Skip:
 		return Skipped, nil
-	case m.other == Update, m.other == Replace:
+	case m.other.overwrites():
+		m.Plan.replaced += stored
 		return Updated, nil
 	case m.Columns[0].field == numberOfRow:
 		return 0, fault.New(fault.UniqueViolation, "To add the rows of another database, add --append. For a later version of the same one, add --update or --skip.",
@@ -278,7 +288,8 @@ func (m *byKey) match(at int64, row []any) (Fate, error) {
 
 func (m *byKey) finish() error {
 	m.Plan.Removed = slices.DeleteFunc(m.keys, func(key []any) bool {
-		_, left := m.stored[hash(key)]
+		stored, left := m.stored[hash(key)]
+		m.Plan.replaced += stored
 		return !left
 	})
 	return nil

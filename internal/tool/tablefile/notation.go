@@ -128,7 +128,11 @@ func (t *Table) Notation(column int, want Want) (n Notation, err error) {
 		if shown := cmp.Or(s.numbers.only[1], s.numbers.changed[0]); stated && s.values == s.numbers.count && s.numbers.sure && shown.found() {
 			n.note("is TEXT, so %s is not stored as a number", shown.text)
 		}
-		n.units = t.mixedUnits(column) != ""
+		keepsPercent, err := t.joinsStoredPercentages(column)
+		if err != nil {
+			return n, err
+		}
+		n.units = keepsPercent || t.mixedUnits(column) != ""
 		if !n.units {
 			t.noteUnit(&n, column)
 		}

@@ -9,6 +9,8 @@ type Stored interface {
 	HasRow(header []string, fields []Field) (bool, error)
 	// HasNumber reports whether a column has a value that an export writes as this text.
 	HasNumber(header []string, column int, text string) (bool, error)
+	// HasPercentages reports whether a column has a text that ends in a percent sign.
+	HasPercentages(header []string, column int) (bool, error)
 }
 
 // isStoredRow reports whether a line stands for a stored row, and so is a row whatever it looks like. The flag --totals skip overrides that.
@@ -48,6 +50,14 @@ func (t *Table) hasStoredPoints(column int) (bool, error) {
 		return false, nil
 	}
 	return t.options.Stored.HasNumber(t.Columns, column, t.surveys[column].numbers.ambiguous.text)
+}
+
+// joinsStoredPercentages reports whether the cells of a column show percentages, and its stored texts do so too, as those from a CSV do.
+func (t *Table) joinsStoredPercentages(column int) (bool, error) {
+	if t.options.Stored == nil || t.Headless || t.surveys[column].units.unit != percent {
+		return false, nil
+	}
+	return t.options.Stored.HasPercentages(t.Columns, column)
 }
 
 // namesKnownColumns reports whether the caller expects every field of a line, even if they are numbers or dates.

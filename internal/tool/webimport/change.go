@@ -61,7 +61,7 @@ func summarize(file *importer.File, in choices) signing.Summary {
 	s := signing.Summary{Title: "Import " + file.Draft.From, Fields: []signing.Field{{"Branch", in.Branch}, {"Message", in.Message}}}
 	deleted := 0
 	for _, t := range file.Draft.Tables {
-		name := file.Draft.Contract + "." + t.Name
+		name := edit.TableName(file.Draft.Contract, t.Name)
 		if t.Exists {
 			s.Fields = append(s.Fields, signing.Field{"Table", name})
 		} else {

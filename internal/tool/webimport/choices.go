@@ -23,6 +23,7 @@ type choices struct {
 	Types    map[string]map[string]string // by importer.Table.From, and then by column
 	Keys     map[string][]string          // by importer.Table.From
 	Message  string
+	Reviewed string // preview.Digest of the plan that the page shows
 	// LikelyKeys gives each new table without an entry in Keys its likely key, about which the page asks.
 	LikelyKeys bool
 }
@@ -32,7 +33,7 @@ var modes = map[string]importer.Other{
 }
 
 func (c choices) loadOptions() importer.LoadOptions {
-	return importer.LoadOptions{Branch: c.Branch, Other: modes[c.Mode]}
+	return importer.LoadOptions{Branch: c.Branch, Other: modes[c.Mode], Reviewed: c.Reviewed}
 }
 
 func (c choices) options(ctx context.Context, s *gateway.Session, fileName string) (importer.Options, error) {
@@ -139,20 +140,40 @@ func checkRights(s *gateway.Session, branch string, file *importer.File) error {
 	if err != nil {
 		return err
 	}
+
+	var calls []sqlcontract.Request
+	deploys := file.Change != nil && file.Change.IsRequired()
 	for _, t := range file.Draft.Tables {
-		q := sqlcontract.Request{Kind: sqlcontract.KindDeploy, Account: s.Account, Contract: file.Draft.Contract}
 		if t.Exists {
-			q.Kind, q.Action = sqlcontract.KindCall, t.LoadAction()
+			calls = append(calls, sqlcontract.Request{Kind: sqlcontract.KindCall, Action: t.LoadAction()})
+		} else {
+			deploys = true
 		}
+	}
+	if deploys {
+		calls = append(calls, sqlcontract.Request{Kind: sqlcontract.KindDeploy})
+	}
+
+	for _, q := range calls {
+		q.Account, q.Contract = s.Account, file.Draft.Contract
 		if q.Account, err = l.SigningAccount(state, q); err != nil {
 			return err
 		}
-		if owner, err := l.ProposedTo(state, q); err != nil {
+		owner, err := l.ProposedTo(state, q)
+		if err != nil {
 			return err
-		} else if owner != "" {
-			return fault.New(fault.PermissionDenied, "Import on a branch of your own and ask for a merge, or enter another name under “Contract”.",
-				"the contract %s belongs to %s", q.Contract, l.Called(owner))
+		}
+		if owner != "" {
+			return notOwnerError(q, l.Called(owner))
 		}
 	}
 	return nil
+}
+
+func notOwnerError(q sqlcontract.Request, owner string) error {
+	const next = "Import on a branch of your own and ask for a merge, or enter another name under “Contract”."
+	if q.Kind == sqlcontract.KindDeploy {
+		return fault.New(fault.PermissionDenied, next, "the file needs a change of the tables or columns, but the contract %s belongs to %s", q.Contract, owner)
+	}
+	return fault.New(fault.PermissionDenied, next, "the contract %s belongs to %s", q.Contract, owner)
 }

@@ -25,12 +25,14 @@ type preview struct {
 	Tables   []table         `json:"tables,omitempty"`
 	Notes    []string        `json:"notes,omitempty"`
 	Change   string          `json:"change,omitempty"` // the HTML of what changes in existing tables
+	Digest   string          `json:"digest,omitempty"` // for choices.Reviewed
 	Question *question       `json:"question,omitempty"`
 	Problem  *jsonview.Error `json:"problem,omitempty"`
 }
 
 type table struct {
 	Name    string   `json:"name"`
+	Label   string   `json:"label"` // what the page calls it
 	From    string   `json:"from"`
 	Exists  bool     `json:"exists"`
 	Effect  string   `json:"effect"`
@@ -85,11 +87,12 @@ func (s *server) preview(ctx context.Context, session *gateway.Session, in choic
 	p.Problem = jsonview.Problem(errorForPage(err))
 	if file != nil {
 		p.Contract, p.Notes = file.Draft.Contract, notes(file.Draft)
-		p.Tables = slicesx.Map(file.Draft.Tables, func(t *importer.Table) table { return tableOf(t, err == nil) })
+		p.Tables = slicesx.Map(file.Draft.Tables, func(t *importer.Table) table { return tableOf(p.Contract, t, err == nil) })
 	}
 	if err != nil {
 		return p, nil
 	}
+	p.Digest = file.PlanDigest()
 	p.Change, err = changeHTML(ctx, session, in.Branch, file)
 	return p, err
 }
@@ -107,11 +110,10 @@ func changeHTML(ctx context.Context, session *gateway.Session, branch string, fi
 
 	change := webui.Change{Schema: jsonview.SchemaChanges(schema), Headers: map[[3]string]string{}}
 	var omitted int64
-	var effects []string
 	for _, t := range d.Tables {
 		rows, more := t.Diff(d.Contract)
 		change.Rows, omitted = append(change.Rows, jsonview.Rows(rows)...), omitted+more
-		effects = append(effects, t.Name+": "+effect(t)+".")
+		change.Totals = append(change.Totals, t.Count(d.Contract))
 		for _, c := range t.Columns {
 			if c.IsAdded() {
 				change.Headers[[3]string{d.Contract, t.Name, c.Name}] = cmp.Or(c.From, c.Name)
@@ -119,14 +121,14 @@ func changeHTML(ctx context.Context, session *gateway.Session, branch string, fi
 		}
 	}
 	if omitted > 0 {
-		change.RowsNote = "These are the first changes of each kind. " + strings.Join(effects, " ")
+		change.RowsNote = "These are the first changes of each kind."
 	}
 	return webui.ChangeHTML(ctx, session, branch, change)
 }
 
 // tableOf describes a table. Only a complete plan has its samples, sums and effect.
-func tableOf(t *importer.Table, planned bool) table {
-	shown := table{Name: t.Name, From: t.From, Exists: t.Exists}
+func tableOf(contract string, t *importer.Table, planned bool) table {
+	shown := table{Name: t.Name, Label: edit.TableName(contract, t.Name), From: t.From, Exists: t.Exists}
 	if planned {
 		shown.Effect = effect(t)
 	}

@@ -3,6 +3,7 @@ package webimport
 import (
 	"archive/zip"
 	"bytes"
+	"crypto"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -10,6 +11,7 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"strings"
+	"sync"
 	"testing"
 	"testing/iotest"
 
@@ -233,4 +235,108 @@ func TestRefusals(t *testing.T) {
 	o.previews(in, "no longer has")
 	o.who = "rita"
 	o.expect(o.upload("a.csv", "id\n1\n"), "may not")
+}
+
+// reviews returns the choices with which the page signs what it has previewed.
+func (o *office) reviews(in choices) choices {
+	o.Helper()
+	var p preview
+	o.check(json.Unmarshal([]byte(o.post("preview", bytes.NewReader(o.encode(in)), -1)), &p))
+	in.Reviewed = p.Digest
+	return in
+}
+
+func (o *office) executes(sql string) {
+	o.Helper()
+	_, err := o.repo.Exec(o.Context(), ledgertest.Key("alice"), "main", sql)
+	o.check(err)
+}
+
+// openWithList returns an office with a list, and the choices for its next file.
+func openWithList(t *testing.T, mode, next string) (*office, choices) {
+	tier.Slow(t)
+	o := newOffice(t)
+	o.imports(o.drops("list.csv", "id,town,n\n1,Lyon,1\n2,Graz,2\n3,Oslo,3\n"), "[New table list]")
+	in := o.drops("list.csv", next)
+	in.Mode = mode
+	return o, in
+}
+
+func TestAnImportReplacesOnlyTheValuesThatItHasShown(t *testing.T) {
+	o, in := openWithList(t, "replace", "id,n\n1,10\n2,2\n4,40\n")
+	for _, write := range []string{"UPDATE list.list SET n = 7 WHERE id = 1", "UPDATE list.list SET n = 7 WHERE id = 2", "UPDATE list.list SET n = 7 WHERE id = 3",
+		"INSERT INTO list.list VALUES (4, 'Rome', 4)", "INSERT INTO list.list VALUES (5, 'Bern', 5)"} {
+		reviewed := o.reviews(in)
+		o.executes(write)
+		session, _, err := o.gateway.Open(o.client(), "office")
+		o.check(err)
+		_, err = o.plan(o.Context(), session, o.encode(reviewed))
+		session.Close()
+		o.expect(fmt.Sprint(write, ": ", err), "have changed since its plan was shown")
+	}
+
+	reviewed := o.reviews(in)
+	o.executes("UPDATE list.list SET town = 'Nice' WHERE id = 1")
+	o.imports(reviewed, "3 updated, 2 deleted")
+	o.has("main", "SELECT * FROM list.list", "[1 Nice 10][2 Graz 2][4 Rome 40]")
+}
+
+// interrupting is a key that lets somebody else write before its first signature.
+type interrupting struct {
+	crypto.Signer
+	write func()
+}
+
+func (k interrupting) Sign(random io.Reader, message []byte, o crypto.SignerOpts) ([]byte, error) {
+	k.write()
+	return k.Signer.Sign(random, message, o)
+}
+
+func TestAWriteDuringAnImportIsNotOverwritten(t *testing.T) {
+	for id, want := range map[int][2]string{
+		1: {"changed the row 1 of list during the import", "[1 Nice 1][2 Graz 2][3 Oslo 3]"},
+		2: {"1 updated", "[1 Lyon 10][2 Nice 2][3 Oslo 3]"},
+	} {
+		o, in := openWithList(t, "update", "id,n\n1,10\n")
+		session, _, err := o.gateway.Open(o.client(), "office")
+		o.check(err)
+		change, err := o.plan(o.Context(), session, o.encode(o.reviews(in)))
+		o.check(err)
+
+		write := sync.OnceFunc(func() { o.executes(fmt.Sprint("UPDATE list.list SET town = 'Nice' WHERE id = ", id)) })
+		result, err := change.Run(o.Context(), interrupting{ledgertest.Key("alice"), write})
+		session.Close()
+		o.expect(fmt.Sprint(result, err), want[0])
+		o.has("main", "SELECT * FROM list.list", want[1])
+	}
+}
+
+func TestThePlanNamesAndCountsTheTable(t *testing.T) {
+	next := "id,town,n\n"
+	for id := range 70 {
+		next += fmt.Sprintf("%d,Rome,0\n", id+10)
+	}
+	o, in := openWithList(t, "", next)
+	o.previews(in, `"label":"list"`, "70 new")
+
+	o.previews(o.drops("may.csv", next), "fits list,", "choose list under")
+}
+
+func TestPercentagesOfAWorkbookJoinThoseOfACSV(t *testing.T) {
+	o := newOffice(t)
+	o.imports(o.drops("rate.csv", "id,rate\n1,19%\n2,7%\n"), "2 rows imported.")
+	book := excelize.NewFile()
+	for i, row := range [][]any{{"id", "rate"}, {1, 0.19}, {2, 0.075}} {
+		o.check(book.SetSheetRow("Sheet1", fmt.Sprint("A", i+1), &row))
+	}
+	percentage, err := book.NewStyle(&excelize.Style{NumFmt: 10})
+	o.check(err)
+	o.check(book.SetCellStyle("Sheet1", "B2", "B3", percentage))
+	data, err := book.WriteToBuffer()
+	o.check(err)
+
+	in := o.drops("rate.xlsx", data.String())
+	in.Table, in.Mode = "rate", "update"
+	o.imports(in, "1 updated, 1 stored already")
+	o.has("main", "SELECT rate FROM rate.rate", "[19%][7.5%]")
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/server/web/webui/edit"
 	"github.com/aergo-git/aergo-git/internal/tool/importer"
 )
 
@@ -35,15 +36,23 @@ var controls = []string{
 var (
 	typeAdvice  = lazyregexp.New(`add --type (\w+)=TEXT`)
 	tableAdvice = lazyregexp.New(`add --as (\w+) --table (\w+)`)
+	namedTable  = lazyregexp.New(`\b(fits|choose) (\w+)\.(\w+)`)
 	sheetAdvice = lazyregexp.New(`add --as ([a-z]\w*)$`)
 	dropAdvice  = lazyregexp.New(`To remove the column: aergo sql '[^']*'\.`)
 )
 
 func adviceForPage(text string) string {
 	text = tableAdvice().ReplaceAllString(text, "choose $1.$2 under “Import into”")
+	text = namedTable().ReplaceAllStringFunc(text, shortenTable)
 	text = sheetAdvice().ReplaceAllString(text, "enter $1 under “Contract”")
 	text = dropAdvice().ReplaceAllString(text, "To remove the column, open the settings of the table.")
 	return typeAdvice().ReplaceAllString(strings.NewReplacer(controls...).Replace(text), "choose the type “Text” for $1")
+}
+
+// shortenTable takes a match of namedTable, and names its table as the page does.
+func shortenTable(match string) string {
+	parts := namedTable().FindStringSubmatch(match)
+	return parts[1] + " " + edit.TableName(parts[2], parts[3])
 }
 
 // errorForPage rewrites the advice of a refusal, and keeps the words around it, which name the line. Other errors stay as they are.

@@ -21,7 +21,8 @@ import (
 // Range is what a revert undoes: the blocks after Since up to Last, or one transaction of Last.
 type Range struct {
 	Since, Last branch.Block
-	Position    int // of the transaction; -1 for all
+	Position    int  // of the transaction; -1 for all
+	KeepsSchema bool // the deploys of contracts stay in effect, and only the other transactions are undone
 }
 
 // reverter makes the plan of a revert.
@@ -128,6 +129,10 @@ func (r *reverter) changedTables() (tables []*table, err error) {
 			f.needsCommit = true
 			return nil
 		}
+		stays, err := r.keepsRow(contract, key)
+		if err != nil || stays {
+			return err
+		}
 		if sqlcontract.IsSystem(contract) {
 			return fault.New(fault.NotRevertible, r.systemAdvice(contract, key)+" To revert other transactions: aergo revert "+r.Last.ID.Short()+" --tx ID.",
 				"block %s changed the system contract %s, and a revert cannot change it", r.Last.ID.Short(), contract)
@@ -143,6 +148,22 @@ func (r *reverter) changedTables() (tables []*table, err error) {
 		return err
 	})
 	return tables, err
+}
+
+// keepsRow reports whether a row records a version of a contract that is to stay. The rows of a plain database cannot be parted from its schema.
+func (r *reverter) keepsRow(contract string, key []any) (bool, error) {
+	if !r.KeepsSchema || contract != contractsTable {
+		return false, nil
+	}
+	name, _ := key[0].(string)
+	c, err := r.l.Engine().ContractAt(r.Last.State, name)
+	if fault.Is(err, fault.NotDeployed) {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	return c.Plain() == nil, nil
 }
 
 // table returns a table by its storage name.

@@ -32,10 +32,39 @@ func (on Target) TakenBack(of Range) (ids []objectstore.Hash, err error) {
 	if ids, err = of.ids(on.Ledger.History()); err != nil {
 		return nil, err
 	}
+	if of.KeepsSchema {
+		if ids, err = on.withoutKeptDeploys(of, ids); err != nil {
+			return nil, err
+		}
+	}
 	if err := on.checkHasEffect(of.Last, ids); err != nil {
 		return nil, err
 	}
 	return on.addIndirectReverts(ids)
+}
+
+// withoutKeptDeploys removes the deploys of contracts from the ids of a range, so that no later merge takes them for reverted.
+func (on Target) withoutKeptDeploys(of Range, ids []objectstore.Hash) ([]objectstore.Hash, error) {
+	undone := []objectstore.Hash{ids[0]} // it names the range
+	for _, id := range ids[1:] {
+		t, err := on.Ledger.Find(id)
+		if err != nil {
+			return nil, err
+		}
+		if t.Header.Kind != sqlcontract.KindDeploy {
+			undone = append(undone, id)
+			continue
+		}
+
+		c, err := on.Ledger.Engine().ContractAt(of.Last.State, t.Header.Contract)
+		if err != nil {
+			return nil, err
+		}
+		if c.Plain() != nil {
+			undone = append(undone, id)
+		}
+	}
+	return undone, nil
 }
 
 // ids lists the blocks and transactions of a range, as a revert names them.

@@ -33,9 +33,10 @@ type Change struct {
 
 	Schema   []jsonview.SchemaChange
 	Rows     []jsonview.Row
-	RowsNote string // says what the rows are, if they are not simply those of the change
-	MoreRows string // says which rows are not listed, if any
-	ListAll  string // the command that lists all rows, if there is one
+	Totals   ledger.ChangeCounts // of all rows, if Rows may lack some and their numbers are known
+	RowsNote string              // says what the rows are, if they are not simply those of the change
+	MoreRows string              // says which rows are not listed, if any
+	ListAll  string              // the command that lists all rows, if there is one
 
 	Details Details
 }

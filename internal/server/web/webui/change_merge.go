@@ -39,6 +39,9 @@ func (v *visit) plannedMerge(into, from string, open, settled repo.MergeResult) 
 	}
 
 	c.Schema = jsonview.SchemaChanges(settled.Schema)
+	for _, row := range settled.Changes {
+		c.Totals.Add(row)
+	}
 	v.addRows(&c, settled.Changes, len(settled.Changes))
 	if !settled.Part.IsZero() {
 		c.MoreRows = "The merge takes several blocks, and changes more rows than these."

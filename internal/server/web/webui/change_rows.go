@@ -20,6 +20,9 @@ type changedTable struct {
 	Columns []changedColumn
 	Counts  map[string]int // by the kind of row
 	Rows    []changedRow
+
+	CountsShownOnly bool // the change may have more rows than Counts says
+	HasOtherKey     bool // the change also lists rows of this table by another key
 }
 
 type changedColumn struct {
@@ -41,25 +44,66 @@ type changedCell struct {
 }
 
 // TablesOf sorts the rows of a change by their tables.
-func (v *visit) TablesOf(c Change) ([]changedTable, error) {
-	var order []string
-	groups := map[string][]jsonview.Row{}
-	for _, row := range c.Rows {
-		layout := row.Contract + "." + row.Table + " " + strings.Join(row.Columns, ",")
-		if groups[layout] == nil {
-			order = append(order, layout)
-		}
-		groups[layout] = append(groups[layout], row)
-	}
-
-	tables := make([]changedTable, len(order))
-	for i, layout := range order {
-		var err error
-		if tables[i], err = v.changedTableOf(c, groups[layout]); err != nil {
+func (v *visit) TablesOf(c Change) (tables []changedTable, err error) {
+	groups := groupsOf(c.Rows)
+	for _, rows := range groups {
+		t, err := v.changedTableOf(c, rows)
+		if err != nil {
 			return nil, err
 		}
+
+		first := rows[0]
+		otherLayouts := slices.DeleteFunc(slices.Clone(groups), func(other []jsonview.Row) bool {
+			return !inOneTable(first, other[0]) || hasLayoutOf(first, other[0])
+		})
+		t.HasOtherKey = slices.ContainsFunc(otherLayouts, func(other []jsonview.Row) bool { return !hasKeyOf(first, other[0]) })
+
+		total := slices.IndexFunc(c.Totals, func(n ledger.TableCount) bool { return n.Contract == first.Contract && n.Table == first.Table })
+		if total >= 0 && len(otherLayouts) == 0 {
+			n := c.Totals[total]
+			t.Counts = map[string]int{"new": n.Added, "changed": n.Changed, "removed": n.Removed}
+		} else {
+			t.CountsShownOnly = c.MoreRows != ""
+		}
+		tables = append(tables, t)
 	}
 	return tables, nil
+}
+
+// groupsOf groups rows by their table and columns. A removed row lacks the columns that its change has added, and joins the rows that have them.
+func groupsOf(rows []jsonview.Row) (groups [][]jsonview.Row) {
+	for _, row := range rows {
+		if row.New == nil {
+			row = withAddedColumns(row, rows)
+		}
+		i := slices.IndexFunc(groups, func(group []jsonview.Row) bool { return hasLayoutOf(row, group[0]) })
+		if i < 0 {
+			i, groups = len(groups), append(groups, nil)
+		}
+		groups[i] = append(groups[i], row)
+	}
+	return groups
+}
+
+// withAddedColumns gives a removed row the further columns of the rows that stay in its table. Their cells are empty.
+func withAddedColumns(removed jsonview.Row, rows []jsonview.Row) jsonview.Row {
+	for _, row := range rows {
+		hasMoreColumns := len(row.Columns) > len(removed.Columns) && slices.Equal(row.Columns[:len(removed.Columns)], removed.Columns)
+		if hasMoreColumns && inOneTable(row, removed) && hasKeyOf(row, removed) {
+			removed.Columns = row.Columns
+		}
+	}
+	return removed
+}
+
+func inOneTable(a, b jsonview.Row) bool { return a.Contract == b.Contract && a.Table == b.Table }
+
+func hasKeyOf(a, b jsonview.Row) bool {
+	return slices.Equal(a.Columns[:len(a.Key)], b.Columns[:len(b.Key)])
+}
+
+func hasLayoutOf(a, b jsonview.Row) bool {
+	return inOneTable(a, b) && hasKeyOf(a, b) && slices.Equal(a.Columns, b.Columns)
 }
 
 // changedTableOf lays out rows that have the same table and columns.
@@ -209,15 +253,25 @@ func keyTexts(key []any) []string {
 
 // replacedValue is a value of the target that a merge replaces or removes.
 type replacedValue struct {
-	Place     place
-	Old, New  string
-	IsRemoved bool // with its row
+	Place      place
+	Old, New   string
+	IsRemoved  bool // with its row
+	IsRestored bool // Place is a row that the target had removed
 }
 
 // ReplacedBy lists the values that a change replaces.
 func (v *visit) ReplacedBy(c Change) (list []replacedValue, err error) {
 	for _, replaced := range c.Losses.Replaced {
 		row := replaced.Row
+		if row.Old == nil {
+			at, err := v.placeOf(c, row.Contract, row.Table, keyTexts(row.Key), "")
+			if err != nil {
+				return nil, err
+			}
+			list = append(list, replacedValue{Place: at, IsRestored: true})
+			continue
+		}
+
 		for i := len(row.Key); i < len(row.Columns); i++ {
 			cell, err := v.changedCellOf(row, changedColumn{index: i})
 			if err != nil {

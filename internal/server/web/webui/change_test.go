@@ -111,18 +111,26 @@ func TestOpenConflictsHideNoLoss(t *testing.T) {
 	s.expect("/shop/compare/main...work", ">1 conflict<", "<b>Nice</b>", "✗ 1 change would be left out", "<del>2</del> → <ins>42</ins>")
 }
 
-func TestRowsOfAMergeWithASchemaChangeAreRevertedByTheirChange(t *testing.T) {
+func TestAMergeWithANewColumnIsShownAndRevertedAsAWhole(t *testing.T) {
 	tier.Slow(t)
 	s, alice := openForReview(t), keyOf("alice")
-	s.replacesList("main", "id,town\n1,Lyon\n")
+	s.replacesList("main", "id,town\n1,Lyon\n2,Graz\n")
 	sure(s.CreateBranch("work", "main", alice, false))
 	s.replacesList("work", "id,town,zip\n1,Nantes,44000\n")
 	sure(s.Merge(t.Context(), alice, "work", repo.MergeOptions{NoFF: true}))
 
 	imported := "/shop/blocks/" + sure(s.Ledger().Resolve("work")).String()
-	s.expect("/shop/blocks/main", `<li><a href="`+imported)
-	s.expect(s.revertOf("/shop/blocks/main"), "has also changed a schema", `!data-change="revert"`)
+	s.expect("/shop/blocks/main", `<li><a href="`+imported, `1 changed</span> <span class="no">1 removed`)
+	s.expect(s.revertOf("/shop/blocks/main"), "<del>Nantes</del> → <ins>Lyon</ins>", "Graz", `data-change="revert"`)
 	s.expect(s.revertOf(imported), `on <span class="ref">main`, "<del>Nantes</del> → <ins>Lyon</ins>")
+}
+
+func TestAChangeOfTheKeyIsNoLossOfRows(t *testing.T) {
+	tier.Slow(t)
+	s := openForReview(t)
+	s.replacesList("main", "id,town\n1,Lyon\n")
+	sure(s.Alter(t.Context(), keyOf("alice"), "", "ALTER TABLE list.list DROP PRIMARY KEY, ADD PRIMARY KEY (town)"))
+	s.expect("/shop/blocks/main", "The key has changed.")
 }
 
 func TestAConflictNamesTheAuthorOfItsCell(t *testing.T) {

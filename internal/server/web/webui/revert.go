@@ -29,9 +29,10 @@ type RevertPlan struct {
 
 // revertRefusals says in the words of the pages why a change cannot be reverted. Other errors keep their own text.
 var revertRefusals = map[string]string{
-	fault.NotRevertible: "A revert changes only rows, but this has also changed a schema, a role or a rule. " +
+	fault.NotRevertible: "A revert changes only rows, but this has also changed a role or a rule. " +
 		"If it is a merge, its page lists the changes that it has brought, and you can revert their rows one by one.",
-	fault.NothingToPick: "This change is not in effect here, or not all of it. A merge or a revert may have undone it.",
+	fault.RevertSchemaChanged: "The key or the columns of a table have changed, so its earlier rows no longer fit. Edit the rows, or import an earlier file.",
+	fault.NothingToPick:       "This change is not in effect here, or not all of it. A merge or a revert may have undone it.",
 }
 
 // revertPage plans the revert of a block or a range A..B, or of the one transaction in the parameter tx. It changes nothing.
@@ -43,7 +44,7 @@ func revertPage(v *visit) (page, error) {
 	plan := RevertPlan{Branch: target.Name, Blocks: v.r.PathValue("blocks"), NeedsReview: edit.RevertNeedsReview(target)}
 	p := page{name: "revert", Title: "Revert a change", Data: &plan}
 
-	res, err := v.repo.Revert(v, nil, plan.Blocks, repo.RevertOptions{Into: target.Name, Transaction: v.Asked("tx"), DryRun: true, Brief: true})
+	res, err := edit.PlanRevert(v, v.repo, target.Name, plan.Blocks, v.Asked("tx"))
 	if refusal := fault.Of(err); refusal != nil && revertRefusals[refusal.ID] != "" && !v.wantsData() {
 		plan.Of, plan.Refusal, plan.Cause = jsonview.ID(res.Of), revertRefusals[refusal.ID], refusal.What
 		return p, nil
@@ -66,6 +67,7 @@ func revertPage(v *visit) (page, error) {
 
 func (v *visit) plannedRevert(res repo.RevertResult) (c Change, err error) {
 	c = Change{Planned: true, Into: "Now", From: "After the revert", Revisions: []string{res.Target.String()}}
+	c.Totals = res.Counts
 	v.addRows(&c, res.Changes, res.Counts.Rows())
 	for _, name := range res.Altered {
 		c.Schema = append(c.Schema, jsonview.SchemaChange{Contract: name, Change: "changed", What: "the schema becomes the earlier one"})

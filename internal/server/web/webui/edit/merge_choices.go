@@ -90,15 +90,15 @@ func (n placeNamer) name(c request.Choice) string {
 		n.headers[table] = headers.Of(contract.Source, c.Table)
 	}
 
-	parts := []string{tableName(c.Contract, c.Table), strings.Join(c.Key, ", ")}
+	parts := []string{TableName(c.Contract, c.Table), strings.Join(c.Key, ", ")}
 	if c.Column != "" {
 		parts = append(parts, n.headers[table].Shown(c.Column))
 	}
 	return strings.Join(parts, " › ")
 }
 
-// tableName names a table in a summary, without repeating a contract of the same name.
-func tableName(contract, table string) string {
+// TableName names a table in a summary, without repeating a contract of the same name.
+func TableName(contract, table string) string {
 	if contract == table {
 		return table
 	}

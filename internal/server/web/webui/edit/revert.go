@@ -30,13 +30,25 @@ func RevertNeedsReview(b ledger.Branch) bool {
 	return b.RequiresReview || b.Protection != nil && b.Protection.Approvals > 0
 }
 
+// revertOptions returns the options with which the pages revert. They undo the rows of a change, and leave its tables and columns.
+func revertOptions(branch, transaction string) repo.RevertOptions {
+	return repo.RevertOptions{Into: branch, Transaction: transaction, Brief: true, KeepSchema: true}
+}
+
+// PlanRevert returns what the revert of some blocks, or of one of their transactions, would change on a branch.
+func PlanRevert(ctx context.Context, view *repo.Repository, branch, blocks, transaction string) (repo.RevertResult, error) {
+	o := revertOptions(branch, transaction)
+	o.DryRun = true
+	return view.Revert(ctx, nil, blocks, o)
+}
+
 // revertChange undoes a change in the history of a branch. [repo.Repository.Revert] decides what that means, and when it is refused.
 func revertChange(ctx context.Context, s *gateway.Session, in revertInput) (signing.Change, error) {
 	target, err := s.View.Ledger().Branch(in.Branch)
 	if err != nil {
 		return signing.Change{}, err
 	}
-	planned, err := s.View.Revert(ctx, nil, in.Blocks, repo.RevertOptions{Into: target.Name, Transaction: in.Transaction, DryRun: true, Brief: true})
+	planned, err := PlanRevert(ctx, s.View, target.Name, in.Blocks, in.Transaction)
 	if err != nil {
 		return signing.Change{}, err
 	}
@@ -48,7 +60,7 @@ func revertChange(ctx context.Context, s *gateway.Session, in revertInput) (sign
 	summary.Fields = filledIn(signing.Field{"Branch", target.Name}, signing.Field{"Message", in.Message})
 	for _, t := range planned.Counts {
 		rows := fmt.Sprintf("%d new, %d changed, %d removed", t.Added, t.Changed, t.Removed)
-		summary.Fields = append(summary.Fields, signing.Field{"Rows of " + tableName(t.Contract, t.Table), rows})
+		summary.Fields = append(summary.Fields, signing.Field{"Rows of " + TableName(t.Contract, t.Table), rows})
 	}
 	if !RevertNeedsReview(target) {
 		run := func(ctx context.Context, key crypto.Signer) (signing.Result, error) {
@@ -73,7 +85,7 @@ func revertChange(ctx context.Context, s *gateway.Session, in revertInput) (sign
 func (in revertInput) revertOn(ctx context.Context, s *gateway.Session, key crypto.Signer, name string) (signing.Result, error) {
 	var reverted repo.RevertResult
 	warning, err := Target{s, name}.Write(key, func(r *repo.Repository) (err error) {
-		reverted, err = r.WithMessage(in.Message).Revert(ctx, key, in.Blocks, repo.RevertOptions{Into: name, Transaction: in.Transaction, Brief: true})
+		reverted, err = r.WithMessage(in.Message).Revert(ctx, key, in.Blocks, revertOptions(name, in.Transaction))
 		return err
 	})
 	switch {

@@ -70,7 +70,7 @@ func saveRows(ctx context.Context, s *gateway.Session, in rowsInput, read rowedi
 	if err != nil {
 		return signing.Change{}, err
 	}
-	summary := signing.Summary{Title: "Save changes to " + editor.Name(), Fields: []signing.Field{{"Branch", in.Branch}, {"Message", in.Message}}}
+	summary := signing.Summary{Title: "Save changes to " + TableName(contract.Name, table.Name), Fields: []signing.Field{{"Branch", in.Branch}, {"Message", in.Message}}}
 	for _, edit := range plan.Edits {
 		summary.Fields = append(summary.Fields, describeEdit(table, edit))
 	}

@@ -214,7 +214,7 @@ func (a alteration) sqlName() string {
 func (a alteration) alter(action string) string { return "ALTER TABLE " + a.sqlName() + " " + action }
 
 func (a alteration) summary(title string, fields ...signing.Field) signing.Summary {
-	return signing.Summary{Title: title, Fields: append([]signing.Field{{"Branch", a.branch}, {"Table", a.Name()}}, fields...)}
+	return signing.Summary{Title: title, Fields: append([]signing.Field{{"Branch", a.branch}, {"Table", TableName(a.Contract.Name, a.Table.Name)}}, fields...)}
 }
 
 // count returns the number of the table's rows in which an expression has a value.

@@ -4,10 +4,10 @@ import { element } from './sign.js'
 /**
  * @typedef {{ name: string, from: string, type: string, key: boolean, counter: boolean, samples?: string[], sum: string }} Column
  * @typedef {{ name: string, examples: string[] }} Candidate
- * @typedef {{ name: string, from: string, exists: boolean, effect: string, columns: Column[], candidates?: Candidate[] }} Table
+ * @typedef {{ name: string, label: string, from: string, exists: boolean, effect: string, columns: Column[], candidates?: Candidate[] }} Table
  * @typedef {{ flag: string, text: string, answers: { value: string, meaning: string }[] }} Question
  * @typedef {{ what: string, next?: string }} Problem
- * @typedef {{ contract?: string, tables?: Table[], notes?: string[], change?: string, question?: Question, problem?: Problem }} Preview
+ * @typedef {{ contract?: string, tables?: Table[], notes?: string[], change?: string, digest?: string, question?: Question, problem?: Problem }} Preview
  * @typedef {{ types: Record<string, Record<string, string>>, keys: Record<string, string[]> }} ColumnChoices By the `from` of a table.
  */
 
@@ -23,11 +23,10 @@ export function noColumnChoices () {
 
 /**
  * Draws a table with a line for each column. Its controls write to choices.
- * @param {string} contract
  * @param {Table} table
  * @param {ColumnChoices} choices
  */
-export function tableCard (contract, table, choices) {
+export function tableCard (table, choices) {
   const headings = ['Column', 'Type', 'Key', 'First values'].map(text => element('th', {}, text))
   const lines = table.columns.map(column => element('tr', {},
     element('th', { scope: 'row' }, column.name, column.from.toLowerCase() === column.name ? '' : element('small', {}, column.from)),
@@ -37,7 +36,7 @@ export function tableCard (contract, table, choices) {
     element('td', { className: 'number' }, column.sum)))
   return element('section', { className: 'card' },
     element('div', { className: 'card-head' },
-      element('h2', {}, `${contract}.${table.name} `, table.exists ? '' : element('span', { className: 'chip yes' }, 'new')),
+      element('h2', {}, `${table.label} `, table.exists ? '' : element('span', { className: 'chip yes' }, 'new')),
       element('span', { className: 'sub' }, table.effect)),
     table.candidates ? keyQuestion(table, table.candidates, choices) : '',
     element('div', { className: 'wide' }, element('table', {},

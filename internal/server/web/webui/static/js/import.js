@@ -111,14 +111,21 @@ function show (response) {
   field('into').value ||= '' // no option has matched
   if (tables) showTables(preview) // otherwise the last ones stay, so that a choice can be taken back
   else if (problem && !part('#preview').hasChildNodes()) format.open = true
+  showNameFields(!field('into').value || Boolean(problem)) // the advice for a problem may refer to them
   if (question) drawAttention(questionBox(question, answer))
   if (problem) drawAttention(problemBox(problem))
+}
+
+/** @param {boolean} shown whether the page has the fields that name the contract and the table, which "Import into" otherwise sets */
+function showNameFields (shown) {
+  if (document.activeElement?.closest('.naming')) return
+  for (const each of document.querySelectorAll('.naming')) each.toggleAttribute('hidden', !shown)
 }
 
 /** @param {Preview} preview */
 function showTables ({ contract = '', tables = [], notes }) {
   const focused = document.activeElement?.id
-  part('#preview').replaceChildren(notes ? notesBox(notes) : '', ...tables.map(table => tableCard(contract, table, columns)))
+  part('#preview').replaceChildren(notes ? notesBox(notes) : '', ...tables.map(table => tableCard(table, columns)))
   if (focused) document.getElementById(focused)?.focus()
 
   const only = tables.length === 1 ? tables[0] : undefined
@@ -146,7 +153,7 @@ function chooseDestination () {
     [field('contract').value, field('table').value] = field('into').value.split('.')
     return
   }
-  const taken = Array.from(field('into').children, option => option.textContent)
+  const taken = Array.from(field('into').children, option => option.getAttribute('value'))
   const stem = file.name.replace(/\.[^.]*$/, '').toLowerCase().replace(/[\s.-]+/g, '_')
   let name = stem
   for (let n = 2; taken.includes(`${preview.contract}.${name}`); n++) name = `${stem}_${n}`
@@ -159,9 +166,9 @@ function showResult ({ text, warning }) {
   const links = tables.map(table => {
     const url = new URL(form.dataset.tables ?? '', location.href)
     url.pathname += `/${contract}/${encodeURIComponent(table.name)}`
-    return element('a', { className: 'button', href: url.href }, `Open ${contract}.${table.name}`)
+    return element('a', { className: 'button', href: url.href }, `Open ${table.label}`)
   })
-  field('into').append(...tables.filter(table => !table.exists).map(table => new Option(`${contract}.${table.name}`)))
+  field('into').append(...tables.filter(table => !table.exists).map(table => new Option(table.label, `${contract}.${table.name}`)))
   field('into').closest('label')?.removeAttribute('hidden')
   reset()
   const done = part('#done')
@@ -196,9 +203,11 @@ form.addEventListener('submit', async event => {
     await loaded // leaving a field for the button has asked for a new preview
     if (button.disabled) return
     showProgress('Working. Keep this page open …')
-    showResult(await withUpload(() => change('import', choices())))
+    showResult(await withUpload(() => change('import', { ...choices(), reviewed: preview.digest })))
   } catch (error) {
-    if (!(error instanceof Cancelled)) showError(error)
+    if (error instanceof Cancelled) return
+    await refresh() // the stored rows may be others now
+    showError(error)
   } finally {
     clearInterval(polling)
     removeEventListener('beforeunload', warnBeforeLeaving)
