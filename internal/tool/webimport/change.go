@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -14,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/web/webui/signing"
 	"github.com/aergo-git/aergo-git/internal/tool/importer"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // plan describes an import for the dialog in which it is signed.
@@ -72,12 +74,23 @@ func summarize(file *importer.File, in choices) signing.Summary {
 		deleted += len(t.Plan.Removed)
 	}
 	if file.Change != nil {
-		s.Fields = append(s.Fields, signing.Field{"Contract", strings.TrimSpace(file.Change.Plan.String())})
+		s.Fields = append(s.Fields, signing.Field{"Contract", describePlan(file.Change.Plan)})
 	}
 	if deleted > 0 {
 		s.Warning = "This deletes " + rows(int64(deleted)) + " that the file does not have."
 	}
 	return s
+}
+
+// describePlan returns the plan of a deploy without the actions that only follow their tables. An import changes no others.
+func describePlan(plan sqlcontract.Plan) string {
+	follows := func(e sqlcontract.PlanEntry) bool {
+		return e.Class == sqlcontract.PlanSafe && strings.HasPrefix(e.What, "action ")
+	}
+	if others := slices.DeleteFunc(slices.Clone(plan.Entries), follows); len(others) > 0 {
+		plan.Entries = others
+	}
+	return strings.TrimSpace(plan.String())
 }
 
 // stopped explains an import that has failed, with what it has stored until then.

@@ -3,6 +3,7 @@ package webimport
 import (
 	"context"
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -141,20 +142,20 @@ func checkRights(s *gateway.Session, branch string, file *importer.File) error {
 		return err
 	}
 
-	var calls []sqlcontract.Request
+	var requests []sqlcontract.Request
 	deploys := file.Change != nil && file.Change.IsRequired()
 	for _, t := range file.Draft.Tables {
 		if t.Exists {
-			calls = append(calls, sqlcontract.Request{Kind: sqlcontract.KindCall, Action: t.LoadAction()})
+			requests = append(requests, sqlcontract.Request{Kind: sqlcontract.KindCall, Action: t.LoadAction()})
 		} else {
 			deploys = true
 		}
 	}
 	if deploys {
-		calls = append(calls, sqlcontract.Request{Kind: sqlcontract.KindDeploy})
+		requests = slices.Insert(requests, 0, sqlcontract.Request{Kind: sqlcontract.KindDeploy})
 	}
 
-	for _, q := range calls {
+	for _, q := range requests {
 		q.Account, q.Contract = s.Account, file.Draft.Contract
 		if q.Account, err = l.SigningAccount(state, q); err != nil {
 			return err

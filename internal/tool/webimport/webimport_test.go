@@ -170,7 +170,7 @@ func TestLaterFiles(t *testing.T) {
 	}
 	o.imports(into("item", "sku,price\ntea,4.50\njam,3.00\n"), "2 rows imported.")
 	o.imports(into("customer", "id,name\n1,Ann\n"), "[New table shop.customer]", "1 row imported.")
-	o.imports(into("customer", "id,name,city\n2,Ben,Rome\n"), "[Table shop.customer]", "1 row imported.")
+	o.imports(into("customer", "id,name,city\n2,Ben,Rome\n"), "[Table shop.customer]", "+ column customer.city\n  safe", "1 row imported.")
 	o.has("main", "SELECT name FROM shop.customer", "[Ann][Ben]")
 
 	in := into("customer", "id,name,city\nc3,\"Cy\nJr\",Oslo\n")
@@ -186,6 +186,7 @@ func TestLaterFiles(t *testing.T) {
 	o.imports(in, "This deletes 1 row", "1 updated, 1 deleted.")
 
 	o.who = "bob"
+	o.previews(into("item", "sku,price,unit\noil,9.00,l\n"), "needs a change of the tables or columns", "branch of your own")
 	in = into("item", "sku,price\noil,9.00\n")
 	o.previews(in, "belongs to", "branch of your own")
 	_, err := o.repo.CreateBranch("draft", "main", ledgertest.Key("bob"), false)

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/tables"
 )
 
@@ -131,6 +132,20 @@ func TestAChangeOfTheKeyIsNoLossOfRows(t *testing.T) {
 	s.replacesList("main", "id,town\n1,Lyon\n")
 	sure(s.Alter(t.Context(), keyOf("alice"), "", "ALTER TABLE list.list DROP PRIMARY KEY, ADD PRIMARY KEY (town)"))
 	s.expect("/shop/blocks/main", "The key has changed.")
+}
+
+func TestARowThatAMergeRestoresIsOneLoss(t *testing.T) {
+	tier.Slow(t)
+	s, ctx, alice := openForReview(t), t.Context(), keyOf("alice")
+	s.replacesList("main", "id,town,n\n1,Lyon,1\n2,Graz,2\n")
+	sure(s.CreateBranch("work", "main", alice, false))
+	s.replacesList("work", "id,town,n\n1,Nantes,1\n2,Graz,2\n")
+	sure(s.Exec(ctx, alice, "", "DELETE FROM list.list WHERE id = 1"))
+
+	restore := sure(request.ParseChoice(s.Ledger(), "main", "list.list[1]", "theirs", nil))
+	sure(s.Merge(ctx, alice, "work", repo.MergeOptions{Consistent: true}))
+	sure(s.Settle(ctx, alice, "main", restore))
+	s.expect("/shop/blocks/main", "1 value of main", "the removed row comes back")
 }
 
 func TestAConflictNamesTheAuthorOfItsCell(t *testing.T) {

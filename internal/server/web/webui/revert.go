@@ -31,8 +31,9 @@ type RevertPlan struct {
 var revertRefusals = map[string]string{
 	fault.NotRevertible: "A revert changes only rows, but this has also changed a role or a rule. " +
 		"If it is a merge, its page lists the changes that it has brought, and you can revert their rows one by one.",
-	fault.RevertSchemaChanged: "The key or the columns of a table have changed, so its earlier rows no longer fit. Edit the rows, or import an earlier file.",
-	fault.NothingToPick:       "This change is not in effect here, or not all of it. A merge or a revert may have undone it.",
+	fault.RevertSchemaChanged: "The key or the columns of a table have changed, so its earlier rows no longer fit. " +
+		"If this is a merge, try the changes that its page lists. Otherwise edit the rows, or import an earlier file.",
+	fault.NothingToPick: "This change is not in effect here, or not all of it. A merge or a revert may have undone it.",
 }
 
 // revertPage plans the revert of a block or a range A..B, or of the one transaction in the parameter tx. It changes nothing.
