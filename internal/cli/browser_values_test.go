@@ -29,7 +29,8 @@ BEGIN INSERT INTO bill VALUES (:total, :paid, :due, :weight, :at); RETURN :total
 		reaches(form+" [name=paid]", "e.value = 'false'"), reaches(form+" [name=due]", "e.value = '2026-03-01'"), types(form+" [name=weight]", "0.1"),
 		types(form+" [name=at]", "2026-03-01 12:00+09"), submits(form), sees(form+" output", "✓ Done. total: "+total+"0"))
 	clerk.does("the table shows it", chromedp.Navigate(host+"/shop/tables/books/bill"), sees("thead", "isPaid"), sees("td.number", total+"0"),
-		sees("tbody", "false"), sees("tbody", "2026-03-01 03:00:00+00"), clicks("td a"), sees(".life", "paid=false, due=2026-03-01, weight=0.1"))
+		sees("tbody", "false"), sees("tbody", "2026-03-01 03:00:00+00"), clicks("td a"),
+		sees(".life", "anna ran books.add("), sees(".life", "isPaid false due 2026-03-01 weight 0.1"))
 	const exportKey = `indexedDB.open('aergo').onsuccess = open => {
 		open.target.result.transaction('keys').objectStore('keys').get('default').onsuccess = get =>
 			crypto.subtle.exportKey('pkcs8', get.target.result.privateKey).catch(refusal => { e.textContent = refusal.name })

@@ -80,6 +80,8 @@ var sabotages = []sabotage{
 			{"the process runs out", allPlagues, `few files .* no clear answer\s+✗ .*too many open files`}}},
 	{"a call fails for good when SQLite gets no memory", "internal/engine/sqlite/error.go", "return !lostMemory.Load()", "SAME || BROKEN", []notice{
 		{"the process runs out", "repo.TestTroubleOfSQLiteIsNoVerdict", "became a verdict: .*out of memory"}}},
+	{"a compilation ignores a lack of memory", "internal/engine/sqlite/memory_loss.go", "if failedAllocations.Load() != w.before {", "if BROKEN {} else SAME", []notice{
+		{"the process runs out", "internal/engine/definitions.TestALackOfMemoryHidesNoTable", "without allocation"}}},
 
 	{"a working tree is not checked", "sqlcontract/internal/treefile/record.go", "return crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli))", "if BROKEN { return 0 }; SAME", []notice{
 		{"a bit flips in a ledger", "internal/cli.TestTortureBitRot", `a flipped bit .*/work/.*: status 0`}}},
