@@ -128,5 +128,5 @@ func TestSessionsAndCachesFollowARevokedRole(t *testing.T) {
 	look("1", last, "!>hidden<")
 	f.do("revoke", "boss", "--contract", "firm", "--from", "boss")
 	look("0", "!"+last, ">hidden<")
-	f.says(f.byHTTP(f.boss, "GET", "/firm/history"), "no change that you can see")
+	f.says(f.byHTTP(f.boss, "GET", "/firm/history"), "No change that you can see")
 }

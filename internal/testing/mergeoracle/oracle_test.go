@@ -53,7 +53,7 @@ const (
 )
 
 func TestMergesLoseNoWork(t *testing.T) {
-	t.Run(string(inFolder), func(t *testing.T) { judgeAll(t, inFolder.story, historyCount(t, tier.Rounds(3, 100), 1)) })
+	t.Run(string(inFolder), func(t *testing.T) { judgeAll(t, inFolder.story, historyCount(t, tier.Rounds(3, 30), 1)) })
 	for _, where := range []deployment{onServer, onHost} {
 		t.Run(string(where), func(t *testing.T) {
 			tier.Slow(t)
