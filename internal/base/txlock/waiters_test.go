@@ -27,7 +27,6 @@ func TestRowWaitersAreCountedAndAnnounced(t *testing.T) {
 	})
 }
 
-// PostgreSQL cannot judge this, because its waiters may overtake each other once the row has changed.
 func TestRowWaitersKeepTheirOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var table Table

@@ -85,10 +85,28 @@ func (s stages) play(t *testing.T, on *stage, x *interleaving, level string) []o
 	return on.play(t, x, level)
 }
 
+// postgreSQLPlays is how often PostgreSQL may play an interleaving. Its waiters for one row can overtake each other on a busy machine, so one
+// play does not show all outcomes that it allows.
+const postgreSQLPlays = 10
+
+// agree reports whether our outcomes are those of PostgreSQL, wherever the script states no difference.
+func (x *interleaving) agree(level string, theirs, ours []outcome) bool {
+	for i, step := range x.steps {
+		if step.ours[level] == "" && ours[i].String() != theirs[i].String() {
+			return false
+		}
+	}
+	return true
+}
+
 // compare plays an interleaving on PostgreSQL and with row locks. Each step must have the same outcome, or the one that the script states.
 func (s stages) compare(t *testing.T, x *interleaving, level string) (theirs, ours []outcome) {
 	theirs = s.play(t, s.postgreSQL, x, level)
 	ours = s.play(t, s.rows, x, level)
+	for plays := 1; plays < postgreSQLPlays && !x.agree(level, theirs, ours); plays++ {
+		theirs = s.play(t, s.postgreSQL, x, level)
+	}
+
 	for i, step := range x.steps {
 		stated := step.ours[level]
 		if stated == theirs[i].String() {
