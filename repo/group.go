@@ -36,6 +36,8 @@ type commitOf struct {
 	expected    []sqlcontract.RowChange // in the order of their keys
 	trialGate   *rowGate                // for the trial of a call that will wait here; it may be nil
 
+	executions []*sqlcontract.Execution // of its writing statements, see sqlcontract.Session.RunReusing
+
 	members       func(emit func(Call) error) error  // of a group
 	size          int                                // of its row changes, roughly
 	unchanged     func(state objectstore.Hash) error // may refuse the state before it; nil for most single calls

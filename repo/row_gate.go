@@ -71,11 +71,11 @@ func (g *rowGate) run(d *draft, t sqlcontract.VerifiedTransaction) (sqlcontract.
 		return sqlcontract.Receipt{}, err
 	}
 	if check == nil {
-		return d.Session().Run(t)
+		return d.Session().RunReusing(t, g.commits.executions, nil)
 	}
 
 	var refusal error
-	receipt, err := d.Session().RunIf(t, func(written []sqlcontract.RowChange) string {
+	receipt, err := d.Session().RunReusing(t, g.commits.executions, func(written []sqlcontract.RowChange) string {
 		if refusal = check(written); refusal != nil {
 			return sqlcontract.Decline
 		}

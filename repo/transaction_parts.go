@@ -43,7 +43,8 @@ type part struct {
 // textNode is a list of statements that copies of a transaction share.
 type textNode struct {
 	sqlcontract.Typed
-	before *textNode
+	execution *sqlcontract.Execution // may be nil
+	before    *textNode
 }
 
 // Limits of the text of one call.
@@ -63,7 +64,7 @@ func (p *part) addText(s statement, engine uint64) {
 	if p.noText = p.noText || s.once || p.text != nil && p.text.Contract != s.Contract || engine > 1 && (full || p.draws != nil && p.draws.Overflows); p.noText {
 		p.text = nil
 	} else {
-		p.text = &textNode{s.Typed, p.text}
+		p.text = &textNode{Typed: s.Typed, before: p.text}
 	}
 }
 
@@ -164,6 +165,7 @@ func (t *Transaction) add(ctx context.Context, r *Repository, s statement) (e sq
 		return e, err
 	}
 	step := sqlcontract.Input{Request: q, Once: s.once, After: p.answer, Draws: p.draws, Reserve: t.on.reserve, ListsRows: t.locksRows()}
+	step.KeepsExecution, step.OneRow = !p.noText, s.OneRow
 	if e, err = t.run(ctx, r, step); err != nil {
 		return e, err
 	}
@@ -173,6 +175,9 @@ func (t *Transaction) add(ctx context.Context, r *Repository, s statement) (e sq
 	p.usesBlock = p.usesBlock || s.usesBlock()
 	p.mustTry = p.mustTry || p.unanswered || !e.Settled || p.gas > maxUntriedGas
 	p.addText(s, t.engine)
+	if p.text != nil {
+		p.text.execution = e.Execution
+	}
 	return e, nil
 }
 
@@ -219,7 +224,11 @@ func (t *Transaction) run(ctx context.Context, r *Repository, step sqlcontract.I
 	if err != nil {
 		return e, err
 	}
-	if err := t.charge(ctx, e.Size+t.open.textBytes(step.Action, step.Args)); err != nil {
+	kept := e.Size + t.open.textBytes(step.Action, step.Args)
+	if e.Execution != nil { // it has a copy of the changes
+		kept += e.Size
+	}
+	if err := t.charge(ctx, kept); err != nil {
 		return e, err
 	}
 	for _, name := range e.Used { // a CALL may reach other contracts

@@ -104,7 +104,7 @@ func (t *Transaction) checkEarlier(r *Repository) error {
 	for _, e := range t.earlier {
 		var queries part
 		for q := e.last; q != nil && q != checked; q = q.before {
-			queries.text = &textNode{q.Typed, queries.text}
+			queries.text = &textNode{Typed: q.Typed, before: queries.text}
 		}
 		if checked = e.last; !e.complete {
 			return e.changed

@@ -116,12 +116,19 @@ func onlyTextFails(err error) bool {
 // textCall returns the statements of a part as a call.
 func (t *Transaction) textCall(p part) Call {
 	var list []sqlcontract.Typed
+	var executions []*sqlcontract.Execution
 	for s := p.text; s != nil; s = s.before {
 		list = append(list, s.Typed)
+		if s.Writes {
+			executions = append(executions, s.execution)
+		}
 	}
 	slices.Reverse(list)
+	slices.Reverse(executions)
+
 	all := sqlcontract.JoinTyped(list)
 	call := Call{Contract: all.Contract, Action: all.Text, Args: all.Args}
+	call.executions = executions
 	if p.draws != nil {
 		call.reservation = p.draws.Reservation()
 	}

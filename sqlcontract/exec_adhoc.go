@@ -102,14 +102,14 @@ func (r *run) collectResult(q *Query) error {
 		hashes = append(hashes, ofRow)
 		return err
 	}
-	hashed, before := r.seen != nil || r.s.tried != nil, r.changes()
+	hashed := r.seen != nil || r.s.tried != nil
 	captured := len(r.s.capture.rows)
 	r.allowSpill(q)
-	err := r.query(q, func(st *statement) error {
-		row, err := r.readRow(st)
-		if err != nil {
-			return err
-		}
+	execute := r.reuseOrExecute
+	if r.s.open != nil {
+		execute = r.recordExecution
+	}
+	counts, err := execute(q, func(row []any) error {
 		rows = append(rows, row)
 		if !hashed {
 			return r.grow(row)
@@ -122,10 +122,7 @@ func (r *run) collectResult(q *Query) error {
 	if err != nil {
 		return err
 	}
-	changed := r.changes() - before // with triggers and cascades; engine 1 hashes this number
-	if r.matched = (rowCount{known: true}); !q.ReadOnly {
-		r.matched.rows = r.db.conn.Changes()
-	}
+	r.matched = rowCount{rows: counts.matched, known: true}
 	st, err := r.db.prepare(q)
 	if err != nil {
 		return err
@@ -141,18 +138,45 @@ func (r *run) collectResult(q *Query) error {
 	case !hashed:
 		return nil
 	case columns == nil:
-		if err := hash(int64(changed)); err != nil {
+		if err := hash(int64(counts.changed)); err != nil {
 			return err
 		}
 	}
 	r.answers = query.HashOfAnswer(r.answers, hashes)
 	if r.s.open != nil {
-		r.s.open.written = changed
+		r.s.open.written = counts.changed
 	}
 	if r.s.tried != nil {
 		*r.s.tried = Answer{Columns: columns, Rows: rows, Changed: r.matched.rows, Hash: r.answers, Types: query.TypeNames(ir.TypingOf(q).Results, len(columns))}
 	}
 	return nil
+}
+
+// statementCounts has the numbers of rows that an ad-hoc statement has written.
+type statementCounts struct {
+	matched int // see Receipt.RowsAffected
+	changed int // with triggers and cascades; an answer has this number
+}
+
+// executeAdhoc runs an ad-hoc statement, and gives take the rows that it returns.
+func (r *run) executeAdhoc(q *Query, take func(row []any) error) (statementCounts, error) {
+	before := r.changes()
+	err := r.query(q, func(st *statement) error {
+		row, err := r.readRow(st)
+		if err != nil {
+			return err
+		}
+		return take(row)
+	})
+	if err != nil {
+		return statementCounts{}, err
+	}
+
+	counts := statementCounts{changed: r.changes() - before}
+	if !q.ReadOnly {
+		counts.matched = r.db.conn.Changes()
+	}
+	return counts, nil
 }
 
 // rowCount is the number of rows that an ad-hoc statement has matched.

@@ -174,6 +174,8 @@ type Input struct {
 	Reserve func(KeyNeed) (KeySpan, error)
 	// ListsRows asks for Effect.Rows.
 	ListsRows bool
+	// KeepsExecution asks for Effect.Execution. OneRow is Typed.OneRow, with which a block can reuse it after other rows have changed.
+	KeepsExecution, OneRow bool
 }
 
 // Effect is the result of a Input.
@@ -195,6 +197,8 @@ type Effect struct {
 
 	Rows         []RowChange // that it has written, also with their old values; see Input.ListsRows
 	RowsUnlisted bool        // they were too many for Rows
+
+	Execution *Execution // nil unless a block may reuse it
 }
 
 // flushRows is the number of changed rows from which the state map, which is more compact, takes them.
@@ -240,8 +244,13 @@ func (w *Workspace) Run(ctx context.Context, step Input) (e Effect, err error) {
 		e.Row, e.Code = string(rows[0].Key), db.contract.Code
 	}
 
+	execution, before := s.open.execution, w.log
 	if err := w.keep(&e, db, done.rows); err != nil {
 		return e, errors.Join(err, w.rollback())
+	}
+	if execution != nil && s.open.tier == 0 {
+		execution.state, execution.before, execution.after = w.block.Parent, before, e.Log
+		e.Execution = execution
 	}
 	return e, nil
 }
@@ -285,7 +294,8 @@ type openStep struct {
 	drawn *Draws // by its last attempt
 	tier  int    // of its last attempt
 
-	written int // see Effect.Written
+	written   int        // see Effect.Written
+	execution *Execution // of its last attempt at tier 0; may be nil
 
 	runs       rowset.Runs // the changes that its last attempt has spilled
 	spillError error

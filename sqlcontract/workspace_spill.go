@@ -48,10 +48,14 @@ func (r *run) allowSpill(q *Query) {
 	}
 	step.runs.Discard() // of an attempt at a lower tier
 
-	isWholeStep := step.Kind == KindCall && len(r.outer) == 0 && len(r.running.Body) == 1 && r.running.Body[0].Query == q
-	if isWholeStep {
+	if r.isWholeStep(q) {
 		r.s.capture.spill = spill{runs: &step.runs, statement: q}
 	}
+}
+
+// isWholeStep reports whether an ad-hoc statement is all that the step of a workspace does.
+func (r *run) isWholeStep(q *Query) bool {
+	return r.s.open.Kind == KindCall && len(r.outer) == 0 && len(r.running.Body) == 1 && r.running.Body[0].Query == q
 }
 
 // watchLargeStep is called before the capture records a change. It reports the progress of a workspace's step, and spills its changes. The run
