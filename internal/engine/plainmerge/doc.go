@@ -14,6 +14,7 @@
 //	keyless.go         does that for the rows without a key
 //	renumbered.go      does that for the rows that an earlier merge has renumbered
 //	shared.go          does that for the new rows that both sides have got from one commit
+//	kept.go            does that for the rows that both sides have kept against a deletion in the base
 //	unmatched.go       asks about the new rows that the other side has probably had too
 //	numbers.go         decides which rows stay, and under which numbers
 //	backfill.go        tells the values that a migration has computed from edits

@@ -35,7 +35,8 @@ func (v pastValue) isSharedWith(other pastValue) bool {
 
 // joinSharedRows makes one entry of each new row that both sides have had.
 func (m *merger) joinSharedRows(t *table) error {
-	mayShare := m.SharesCommits || m.HasCopies && t.hasNoKey() && t.changed[ours] && t.changed[theirs]
+	rowsCanMove := t.hasNoKey() || t.numberSlot() == 0
+	mayShare := m.SharesCommits || m.HasCopies && rowsCanMove && t.changed[ours] && t.changed[theirs]
 	if !mayShare || !t.mayHaveNewRows() {
 		return nil
 	}
@@ -54,8 +55,14 @@ func (m *merger) joinSharedRows(t *table) error {
 		return err
 	}
 
+	pairs := t.lastCommonValues(lives)
+	kept, err := t.keptByBoth(lives, present)
+	if err != nil {
+		return err
+	}
+
 	absorbed := map[*entry]bool{}
-	for _, pair := range t.lastCommonValues(lives) {
+	for _, pair := range slices.Concat(pairs, kept) {
 		here, there := present[ours][pair[ours].of.end], present[theirs][pair[theirs].of.end]
 		if t.hasNoKey() && here != there {
 			here, there = t.detached(here, ours), t.detached(there, theirs)

@@ -54,40 +54,23 @@ func filter[T any](list []T, keeps func(T) bool) []T {
 // unmatchedAmong returns the lives without a partner that the other side has probably had: it has the commit that has inserted the row, or that
 // commit is the copy of one that has only edited it.
 func (t *table) unmatchedAmong(side int, lives []*life) (unmatched []*life, err error) {
-	edited := map[*Commit]map[string]bool{}
+	edits := t.editsOf(side)
 	for _, l := range lives {
 		if l.isMatched || l.before != nil {
 			continue
 		}
 		first := l.values[0]
-		if edited[first.by] == nil {
-			if edited[first.by], err = t.rowsEditedBy(side, first.by.Original); err != nil {
-				return nil, err
-			}
+		before, err := edits.rowBefore(first)
+		if err != nil {
+			return nil, err
 		}
 
-		isBroughtBack := edited[first.by][t.ownValues(first.row)]
+		isBroughtBack := before != nil
 		if isBroughtBack && t.hasNoKey() || !isBroughtBack && first.by.IsShared {
 			unmatched = append(unmatched, l)
 		}
 	}
 	return unmatched, nil
-}
-
-// rowsEditedBy returns the ownValues of the rows that a commit has written, and not inserted. The commit may be nil.
-func (t *table) rowsEditedBy(side int, c *Commit) (map[string]bool, error) {
-	edited := map[string]bool{}
-	if c == nil {
-		return edited, nil
-	}
-	old, new, err := t.rowsChangedBy(side, c)
-	if err != nil {
-		return nil, err
-	}
-	for end := range t.predecessors(old, new, c.IsCopy) {
-		edited[t.ownValues(new[end])] = true
-	}
-	return edited, nil
 }
 
 // twinOf returns the entry whose row on a side is most similar to a value of a life, or nil. It leaves out those that are taken.

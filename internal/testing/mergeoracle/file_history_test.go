@@ -83,6 +83,7 @@ func TestRareHistoriesOfFiles(t *testing.T) {
 		"crosswise merges of a file with a full-text index":                   240988260226261,
 		"a picked deletion of an edited row that a pick has restated":         273673255653647,
 		"a text key on both sides, under the rowid of another row":            273673255653797,
+		"a numbered row that both sides have kept against one deletion":       111045971032520,
 	})
 }
 
