@@ -18,7 +18,7 @@ import (
 )
 
 const counter = `
-DIALECT 1;
+DIALECT 2;
 CREATE TABLE counter (name TEXT PRIMARY KEY, n INTEGER NOT NULL CHECK (n >= 0));
 CREATE ACTION add(:name TEXT, :n INTEGER DEFAULT 1) PUBLIC AS
 BEGIN
