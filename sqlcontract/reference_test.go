@@ -62,13 +62,19 @@ func TestReference(t *testing.T) {
 		t.Errorf("the page lists the functions\n%v\nthe code allows\n%v", listed, want)
 	}
 
-	limits, err := os.ReadFile("../docs/reference/limits.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, n := range []int{aergosql.MaxSource >> 10, maxCalls, aergosql.MaxParens, sqlfunc.MaxValue >> 10} {
-		if !strings.Contains(string(limits), fmt.Sprint(n)) {
-			t.Errorf("the limit %d is not in limits.md", n)
+	for _, limit := range []struct{ page, row string }{
+		{"limits.md", fmt.Sprintf("| Source text | %d MiB |", aergosql.SourceLimit(2)>>20)},
+		{"limits.md", fmt.Sprintf("| Nested calls of actions | %d |", maxCalls)},
+		{"limits.md", fmt.Sprintf("| A text or a blob | %d MiB |", MaxValue>>20)},
+		{"engine-1.md", fmt.Sprintf("| Source text | %d KiB |", aergosql.SourceLimit(1)>>10)},
+		{"engine-1.md", fmt.Sprintf("| A text, a blob or a whole row | %d KiB |", sqlfunc.MaxValue>>10)},
+	} {
+		page, err := os.ReadFile("../docs/reference/" + limit.page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !strings.Contains(string(page), limit.row) {
+			t.Errorf("%s lacks the row %s", limit.page, limit.row)
 		}
 	}
 }

@@ -115,15 +115,31 @@ func many(n int, text string) string {
 
 // TestLimitsAreDocumented finds each limit of the compiler in the reference.
 func TestLimitsAreDocumented(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/reference/limits.md")
-	if err != nil {
-		t.Fatal(err)
+	byDialect := map[string]limit{
+		"Tables": maxTables, "Columns of a table": maxColumns, "Indexes views and triggers together": maxObjects, "Actions": maxActions,
+		"Invariants": maxInvariants, "Merge rules": maxRules, "Parameters in a statement": maxArguments,
 	}
-	_, limits, _ := strings.Cut(string(page), "## Contracts")
-	limits, _, _ = strings.Cut(limits, "\n## ")
-	for _, n := range []int{maxTables[0], maxColumns[0], maxObjects[0], maxActions[0], maxStatements, maxInvariants[0], maxRules[0], maxParams, maxRoles, maxUses, maxNesting} {
-		if !strings.Contains(limits, fmt.Sprint(n)) {
-			t.Errorf("the limit %d is not on the page", n)
+	pages := map[string]map[string]int{
+		"engine-1.md": {},
+		"limits.md": {
+			"Statements in an action or a MIGRATION": maxStatements, "Parameters of an action": maxParams, "Roles in one `ROLE (…)`": maxRoles,
+			"`USE` statements": maxUses, "Nested IF and FOR including ELSEIF": maxNesting, "Nested parentheses": aergosql.MaxParens,
+		},
+	}
+	for subject, l := range byDialect {
+		pages["engine-1.md"][subject], pages["limits.md"][subject] = l.in(1), l.in(2)
+	}
+
+	for name, limits := range pages {
+		page, err := os.ReadFile("../../../docs/reference/" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		withoutCommas := strings.ReplaceAll(string(page), ",", "")
+		for subject, n := range limits {
+			if row := fmt.Sprintf("| %s | %d |", subject, n); !strings.Contains(withoutCommas, row) {
+				t.Errorf("%s lacks the row %s", name, row)
+			}
 		}
 	}
 }
