@@ -64,6 +64,7 @@ type FetchOptions struct {
 	batchSize      int                                        // number of bytes that are saved together; 0 means receiveBatch
 	admitBranch    func(h sync.Head) error                    // decides whether a branch is fetched; nil means all branches
 	pusher         objectstore.Account                        // the pushing account; its own new branches may be empty
+	pushedTo       []string                                   // the accounts for which the receiver of a push signs blocks
 	mayNameFile    func(branch.Block, objectstore.Hash) error // decides whether a block may name a file; nil means yes
 	probeDirectory bool                                       // find out whether the source has the newest directory block, see Fetched.commonDirectory
 	cloning        bool                                       // the fetch is that of a clone, which has no working tree yet

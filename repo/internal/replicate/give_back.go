@@ -116,28 +116,43 @@ func (r *Replica) lackingHeads(state dd.State, had tracking.Heads, has Fetched, 
 }
 
 // takesBackDraft reports whether this replica accepts the published head of an unregistered branch from any member. A restored folder
-// does until it makes blocks again, so that a merge request comes back with its source.
-func (s Server) takesBackDraft(h sync.Head) (bool, error) {
+// does until it makes blocks again, so that a merge request comes back with its source. And a server takes back what it has published
+// itself, unless it has deleted that branch.
+func (s Server) takesBackDraft(state dd.State, creator objectstore.Account, h sync.Head) (bool, error) {
 	if len(h.Statement) == 0 {
 		return false, nil
 	}
-	return marks.Restored(s.ledger.Store(), s.ledger.ID())
+	isRestored, err := marks.Restored(s.ledger.Store(), s.ledger.ID())
+	if err != nil || isRestored {
+		return isRestored, err
+	}
+
+	producers, err := s.producers(state)
+	if err != nil || !slices.Contains(producers, string(creator)) {
+		return false, err
+	}
+	head, err := branch.Head(s.ledger.Store(), objectstore.Sum(objectstore.KindBranch, h.Descriptor))
+	return !head.IsZero(), err
 }
 
-// isOvertakenStatement reports whether the valid statement of a pushed head is one that the host has lost, and whose number it has used
-// again. The blocks continue the host's own, so it takes them without the statement, and publishes their head anew.
+// isOvertakenStatement reports whether the valid statement of a pushed head is one that its server has lost, and whose number it has used
+// again. The blocks continue the server's own, so it takes them without the statement, and publishes their head anew.
 func (in *receiver) isOvertakenStatement(rec branch.Record, h sync.Head) (bool, error) {
 	if in.pusher == "" || len(h.Statement) == 0 {
 		return false, nil
-	}
-	isHosts, err := in.isHostBranch(rec.ID)
-	if err != nil || !isHosts {
-		return false, err
 	}
 	st, err := dd.DecodeStatement(h.Statement)
 	if err != nil || st.Branch != rec.ID || st.Block != h.Block {
 		return false, err
 	}
+	isHosts, err := in.isHostBranch(rec.ID)
+	if err != nil {
+		return false, err
+	}
+	if !isHosts && !slices.Contains(in.pushedTo, string(st.Producer)) {
+		return false, nil
+	}
+
 	directory := in.ledger.DD()
 	latest, _, err := directory.LatestStatement(rec.ID)
 	if errors.Is(err, objectstore.ErrNotFound) {
@@ -151,7 +166,7 @@ func (in *receiver) isOvertakenStatement(rec branch.Record, h sync.Head) (bool, 
 	if err != nil {
 		return false, err
 	}
-	return true, dd.VerifyStatement(state, st, h.Seal, dd.Question{})
+	return true, dd.VerifyStatement(state, st, h.Seal, dd.Question{Name: string(rec.Name), Creator: rec.Creator, Salt: rec.Salt})
 }
 
 // TakeBackDirectory stores the blocks of a chain that continue the directory, see repo.Node.TakeBackDirectory.

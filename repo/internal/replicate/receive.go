@@ -33,6 +33,7 @@ type receiver struct {
 	local       *ledger.Ledger      // reads store
 	contract    string              // states contain only the rows of this contract; empty: all rows
 	pusher      objectstore.Account // see FetchOptions.pusher
+	pushedTo    []string            // see FetchOptions.pushedTo
 	mayNameFile func(branch.Block, objectstore.Hash) error
 	partial     bool // blocks may come without their lists
 	headersOnly bool // blocks may also come without a state: the user wants only headers

@@ -56,15 +56,8 @@ func (s Server) Readable(key []byte) (sync.Readable, error) {
 	if err != nil {
 		return what, err
 	}
-	for _, key := range []crypto.Signer{s.key, s.sealer} {
-		if key == nil {
-			continue
-		}
-		by, _, err := state.Signer(nil, key)
-		if err != nil && fault.Of(err) == nil {
-			return sync.Readable{}, err
-		}
-		what.Producers = append(what.Producers, string(by))
+	if what.Producers, err = s.producers(state); err != nil {
+		return sync.Readable{}, err
 	}
 	if what.Heads, err = s.sharedHeads(state, account); err != nil {
 		return what, err
@@ -74,6 +67,21 @@ func (s Server) Readable(key []byte) (sync.Readable, error) {
 		return sync.Readable{}, err
 	}
 	return what, cmp.Or(s.addRequests(state, account, &what), s.addRejections(state, account, &what))
+}
+
+// producers returns the accounts for which the server signs blocks.
+func (s Server) producers(state dd.State) (accounts []string, err error) {
+	for _, key := range []crypto.Signer{s.key, s.sealer} {
+		if key == nil {
+			continue
+		}
+		by, _, err := state.Signer(nil, key)
+		if err != nil && fault.Of(err) == nil {
+			return nil, err
+		}
+		accounts = append(accounts, string(by))
+	}
+	return accounts, nil
 }
 
 // offer returns what every reader gets, without heads.
@@ -342,12 +350,21 @@ func (s Server) Take(key []byte) (sync.Take, error) {
 	if err := s.ledger.For(account).CheckUnrestricted("push blocks"); err != nil {
 		return nil, err
 	}
+	state, err := s.ledger.DD().Head()
+	if err != nil {
+		return nil, err
+	}
+	producers, err := s.producers(state)
+	if err != nil {
+		return nil, err
+	}
+
 	execute := maxPushExecuted
 	if s.key == nil {
 		execute = 0
 	}
 	return func(ctx context.Context, from *sync.Reader) ([]sync.Verdict, error) {
-		o := FetchOptions{Execute: execute, admitBranch: func(h sync.Head) error { return s.mayPush(account, h) }, pusher: account}
+		o := FetchOptions{Execute: execute, admitBranch: func(h sync.Head) error { return s.mayPush(account, h) }, pusher: account, pushedTo: producers}
 		o.mayNameFile = func(b branch.Block, file objectstore.Hash) error { return s.mayNameFile(account, b, file) }
 		did, err := s.Fetch(ctx, Stream(from), o)
 		moved := slices.ContainsFunc(did.Branches, func(b FetchedBranch) bool { return b.Head != b.Before })
@@ -402,7 +419,7 @@ func (s Server) mayPush(account objectstore.Account, h sync.Head) error {
 		}
 	}
 	if !registered && !own {
-		if own, err = s.takesBackDraft(h); err != nil {
+		if own, err = s.takesBackDraft(state, d.Creator, h); err != nil {
 			return err
 		}
 	}
