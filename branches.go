@@ -7,10 +7,13 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
 )
 
 // Branch returns the DB of another branch. If there is none of that name, it creates one that begins with the rows of this DB. That
 // takes the same short time at any size. If writes of this DB wait in a clone, creating a branch calls [DB.Sync] first.
+//
+// In a clone, a branch of the remote exists once a Sync has fetched it. Until then, its name gives you another branch.
 func (db *DB) Branch(ctx context.Context, name string) (*DB, error) {
 	if err := db.admit(ctx); err != nil {
 		return nil, err
@@ -77,6 +80,26 @@ func (db *DB) DeleteBranch(ctx context.Context, name string, force bool) error {
 		return err
 	}
 	return db.closePools(func(p poolName) bool { return p.branch == name })
+}
+
+// isOwnBranch reports whether the key has created a branch for itself, so that it makes the blocks of that branch in any replica.
+func (db *DB) isOwnBranch(name string) (bool, error) {
+	if db.Key() == nil {
+		return false, nil
+	}
+	account, err := db.repo.Ledger().AccountFor(db.Key())
+	if err != nil {
+		return false, err
+	}
+	b, err := db.repo.Ledger().Branch(name)
+	if err != nil {
+		return false, err
+	}
+	return isDraftOf(b, account), nil
+}
+
+func isDraftOf(b ledger.Branch, account objectstore.Account) bool {
+	return !b.Registered && b.Creator == account
 }
 
 // revision returns a revision that does not depend on the folder's current branch.

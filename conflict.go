@@ -36,9 +36,14 @@ type Conflict struct {
 
 	// Reason is empty if the sides merely have different values. Otherwise it names the constraint that their rows break together, or
 	// says why a transaction cannot arrive as its author meant it. Taking the side that lacks such a transaction leaves all of it out.
+	// In a sync it begins with "at the remote", and its word "here" means the remote.
 	Reason string
-	// Writes has the statements of that transaction, so that you can write them again in another way.
+	// Writes has the statements of that transaction with all their values, so that you can write them again in another way. Each entry
+	// begins with the name of the contract or the plain database.
 	Writes []string
+	// Changes has the rows of the Writes that were signed as rows and not as statements, as all those of a plain database are.
+	// Writes lists them as text.
+	Changes []Change
 }
 
 // A Choice resolves a [Conflict]. The zero Choice leaves it undecided, which stops the merge or the sync.
@@ -66,9 +71,9 @@ func (c Conflict) String() string {
 	case c.Reason != "":
 		return c.Reason
 	case c.Column != "":
-		return fmt.Sprintf("%s %v: %s is %v here and %v there", c.Table, c.Key, c.Column, c.Ours[c.Column], c.Theirs[c.Column])
+		return fmt.Sprintf("%s %s: our %s is %s, and theirs is %s", c.Table, rowText(c.Key), c.Column, literal(c.Ours[c.Column]), literal(c.Theirs[c.Column]))
 	}
-	return fmt.Sprintf("%s %v: the row is %v here and %v there", c.Table, c.Key, c.Ours, c.Theirs)
+	return fmt.Sprintf("%s %s: our row is %s, and theirs is %s", c.Table, rowText(c.Key), rowText(c.Ours), rowText(c.Theirs))
 }
 
 // A resolution settles the open conflicts of one branch with a resolver.
@@ -117,13 +122,15 @@ func (s *resolution) choose(open repo.MergeResult) (choices []request.Choice, er
 		revisions = append(revisions, open.Source.String())
 	}
 	types := newColumnTypes(s.db.repo.Ledger(), revisions...)
+	writes := &writeReader{ledger: s.db.repo.Ledger(), branch: s.branch}
 
 	round := map[string]bool{}
 	for _, found := range open.Conflicts {
-		conflict, err := s.conflictOf(found, types)
+		conflict, err := s.conflictOf(found, types, writes)
 		if err != nil {
 			return nil, err
 		}
+		texts := slices.Clone(conflict.Writes) // the resolver may change them
 		choice, isDecided, err := s.ask(found, conflict)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", conflict, err)
@@ -139,7 +146,7 @@ func (s *resolution) choose(open repo.MergeResult) (choices []request.Choice, er
 			s.asked[found.Kind+name], round[name] = true, true
 		}
 		if len(found.Unit) > 0 && choice.Take == merge.Ours {
-			s.leaveOut(found.Unit)
+			s.leaveOut(found.Unit, texts)
 		}
 	}
 	if len(s.undecided) > 0 {
@@ -148,11 +155,11 @@ func (s *resolution) choose(open repo.MergeResult) (choices []request.Choice, er
 	return choices, nil
 }
 
-func (s *resolution) leaveOut(unit []ledger.CallSummary) {
+func (s *resolution) leaveOut(unit []ledger.CallSummary, texts []string) {
 	for _, member := range unit {
 		s.isLeftOut[member.Transaction] = true
-		s.leftOut = append(s.leftOut, member.Text)
 	}
+	s.leftOut = append(s.leftOut, texts...)
 }
 
 // ask returns the choice of the resolver. isDecided is false if it has made none that can settle the conflict.
@@ -194,11 +201,20 @@ func otherSide(side merge.Side) merge.Side {
 }
 
 // conflictOf converts a conflict. One about a transaction shows the first of its rows.
-func (s *resolution) conflictOf(found repo.Conflict, types columnTypes) (Conflict, error) {
+func (s *resolution) conflictOf(found repo.Conflict, types columnTypes, writes *writeReader) (Conflict, error) {
 	conflict := Conflict{Column: found.Column, Reason: found.Text}
-	for _, member := range found.Unit {
-		conflict.Writes = append(conflict.Writes, member.Text)
+	if s.isMirrored && found.Text != "" {
+		conflict.Reason = "at the remote, " + found.Text
 	}
+	for _, member := range found.Unit {
+		text, changes, err := writes.read(member)
+		if err != nil {
+			return Conflict{}, err
+		}
+		conflict.Writes = append(conflict.Writes, text)
+		conflict.Changes = append(conflict.Changes, changes...)
+	}
+
 	if len(found.Rows) > 0 {
 		found = found.Rows[0]
 	}

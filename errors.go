@@ -1,10 +1,12 @@
 package aergo
 
 import (
+	"errors"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sync"
 )
 
 // Each of these errors is a class of failures. Test for them with [errors.Is], also in the errors of database/sql.
@@ -34,6 +36,10 @@ func Hint(err error) string {
 	if f == nil {
 		return ""
 	}
+	if _, isOfRemote := errors.AsType[*sync.Refused](err); isOfRemote && f.ID == fault.RestoredFolder {
+		return "The remote was restored from a backup, and takes no writes until its operator lets it continue. Call DB.Sync again later."
+	}
+
 	namesCommand, namesFlag := strings.Contains(f.Next, "aergo "), strings.Contains(f.Next, " --")
 	isForPrograms := f.Next != "" && !namesCommand && !namesFlag && f.ID != fault.MigrationNeeded
 	isOfImport := f.ID == fault.ImportRefused || f.ID == fault.ImportMismatch
@@ -69,5 +75,7 @@ var adviceForPrograms = map[string]string{
 	fault.MeaningChanged:       "The contract has changed since this write. If it waits in a clone, remove it with DB.Discard, and write it again.",
 	fault.Unreachable:          "Try again later. Writes that wait in a clone stay there until a DB.Sync succeeds.",
 	fault.Unauthenticated:      "Check Options.Remote. The server must pass the host name of that address to DB.Handler.",
+	fault.BranchNameTaken:      "Continue under another name: call DB.Branch on the DB of this branch, call DB.Sync on the new one, and delete this one.",
+	fault.RestoredFolder:       "In a clone, call DB.Sync. On a server, let the clones sync first, which gives back the newer blocks. Then call RestoreHead of DB.Repository for each branch.",
 	fault.BlockWithheld:        "Call DB.Sync again.",
 }

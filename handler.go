@@ -8,6 +8,8 @@ import (
 	"strings"
 	gosync "sync"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -16,10 +18,12 @@ import (
 //
 //	mux.Handle("/ledger/", db.Handler("office.example"))
 //
+// Clones also get the branches that you create with [DB.Branch], and can write on them.
+//
 // hosts are the host names in that address. A client signs the name when it logs in, so that no other server can reuse its login.
 // Without names, the handler accepts localhost. Between machines, clients require HTTPS.
 func (db *DB) Handler(hosts ...string) http.Handler {
-	node := db.repo.Node(db.Key())
+	node := servedNode{Node: db.repo.Node(db.Key()), db: db}
 	o := sync.Options{
 		Find:   func(string, []byte) (sync.Repository, bool) { return node, true },
 		Secret: sessionSecret(),
@@ -37,6 +41,56 @@ func (db *DB) Handler(hosts ...string) http.Handler {
 		}
 		server.ServeHTTP(w, r)
 	})
+}
+
+// A servedNode is a ledger as its clones see it. A Node alone keeps a branch from other accounts until its creator has pushed it, and a
+// server has nowhere to push to.
+type servedNode struct {
+	repo.Node
+	db *DB
+}
+
+// Readable implements sync.Repository.
+func (n servedNode) Readable(key []byte) (sync.Readable, error) {
+	offer, err := n.Node.Readable(key) // first, so that a stranger causes no signature
+	if err != nil || n.db.Key() == nil {
+		return offer, err
+	}
+	hasPublished, err := n.publishOwnBranches(offer.Heads)
+	if err != nil || !hasPublished {
+		return offer, err
+	}
+	return n.Node.Readable(key)
+}
+
+// publishOwnBranches signs the heads of the key's own branches that are not among the offered ones.
+func (n servedNode) publishOwnBranches(offered []sync.Head) (hasPublished bool, err error) {
+	l := n.db.repo.Ledger()
+	account, err := l.AccountFor(n.db.Key())
+	if err != nil {
+		return false, err
+	}
+	branches, err := l.Branches()
+	if err != nil {
+		return false, err
+	}
+
+	for _, b := range branches {
+		isOffered := slices.ContainsFunc(offered, func(h sync.Head) bool { return h.Name == b.Name && h.Block == b.Head })
+		if isOffered || b.Scratch || !isDraftOf(b, account) {
+			continue
+		}
+		err := n.PublishHead(b.Name)
+		if fault.Of(err) != nil { // as in a restored folder, which must still serve the other branches
+			n.db.options.Log.Warn("clones do not get the newest blocks of a branch", "branch", b.Name, "error", err)
+			continue
+		}
+		if err != nil {
+			return false, err
+		}
+		hasPublished = true
+	}
+	return hasPublished, nil
 }
 
 // sessionPath is where package sync takes logins.

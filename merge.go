@@ -3,10 +3,10 @@ package aergo
 import (
 	"context"
 	"errors"
-	"fmt"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -19,17 +19,9 @@ type Merged struct {
 	// Refused has the calls of actions that fail on this branch, such as a sale of goods that are sold here, too. All other work is merged.
 	// A later Merge does not try them again.
 	Refused []Refusal
-	// LeftOut has the Writes of the conflicts that the resolver has decided against their transactions.
+	// LeftOut has the Writes of the conflicts that the resolver has decided against their transactions. A choice between two values or
+	// two rows adds nothing: the resolver has seen both, and the other changes of those transactions arrive.
 	LeftOut []string
-}
-
-// A Refusal is a write that has not taken effect in a merge or a sync.
-type Refusal struct {
-	ID    string // of its transaction
-	Write string // such as "shop.sell(sku=tea, n=8)"
-	Err   error  // the reason, for errors.Is
-	// Waiting says that the write is still in this clone. Every Sync tries it again, until you remove it with DB.Discard.
-	Waiting bool
 }
 
 // Merge brings the work of the revision source into the DB's branch. It runs the source's transactions again, so all constraints
@@ -38,6 +30,9 @@ type Refusal struct {
 //
 // If a conflict stays undecided, Merge fails with [ErrConflict] and changes nothing. If the call of an action fails on this branch,
 // the rest is merged, and the error is that call's, usually [ErrRefused]. In both cases the result has the details.
+//
+// If the source has work of a key that may no longer write here, as after [DB.Revoke], Merge fails with [ErrDenied] and changes nothing.
+// To bring that work under your own signature, call Merge of [DB.Repository] with the option Adopt.
 //
 // In a clone, Merge first delivers the waiting writes of the two branches. A merge into a branch of the remote needs the network, and
 // the right to make that branch's blocks.
@@ -63,11 +58,56 @@ func (db *DB) Merge(ctx context.Context, source string, resolve func(Conflict) C
 	defer func() { err = errors.Join(err, db.abortOpenMerge()) }()
 
 	o := repo.MergeOptions{Into: db.branch, Careful: true, Keep: true, Brief: true}
+	if err := db.checkSigners(ctx, source, o); err != nil {
+		return Merged{}, err
+	}
 	res, err := db.sending().Merge(ctx, db.Key(), source, o)
+	if fault.Is(err, fault.NotProducer) && db.remote != nil {
+		return Merged{}, fault.New(fault.NotProducer, "Call DB.Sync on the branch that you want to merge, which sends it. Then call DB.Merge at the remote.", "%w", err)
+	}
 	if err != nil && !hasStopped(res, err) {
 		return Merged{}, err
 	}
 	return db.newResolution(db.branch, resolve).complete(ctx, res)
+}
+
+// checkSigners fails if a merge would exclude work because of its signer. Once the branch has excluded it, no later merge can adopt it.
+func (db *DB) checkSigners(ctx context.Context, source string, o repo.MergeOptions) error {
+	hasOthers, err := db.hasWorkOfOthers(source)
+	if err != nil || !hasOthers {
+		return err
+	}
+	o.DryRun, o.Adopt = true, true
+	preview, err := db.repo.Merge(ctx, nil, source, o)
+	if err != nil || len(preview.Adopted) == 0 {
+		return err
+	}
+	return fault.New(fault.PermissionDenied,
+		"Review that work with DB.Diff. To bring it under your own signature, call Merge of DB.Repository with the options Adopt and Careful.",
+		"nothing was merged, because the source has %s", preview.Adopted[0].Text(db.repo.Ledger().Called))
+}
+
+// hasWorkOfOthers reports whether a merge would bring a transaction of another account than the key's.
+func (db *DB) hasWorkOfOthers(source string) (bool, error) {
+	l := db.repo.Ledger()
+	account, err := l.AccountFor(db.Key())
+	if err != nil {
+		return false, err
+	}
+	theirs, err := l.Resolve(source)
+	if err != nil {
+		return false, err
+	}
+	ours, err := l.Resolve(db.branch)
+	if err != nil {
+		return false, err
+	}
+
+	candidates, err := merge.Candidates(l.History(), theirs, ours)
+	if err != nil {
+		return false, err
+	}
+	return slices.ContainsFunc(candidates, func(c merge.Candidate) bool { return c.Account() != account }), nil
 }
 
 // complete settles the conflicts of a merge, and returns its result.
@@ -106,17 +146,4 @@ func (db *DB) abortOpenMerge() error {
 		return err
 	}
 	return db.repo.AbortMerge(db.branch)
-}
-
-func refusalOf(call ledger.CallSummary, why error) Refusal {
-	return Refusal{ID: call.Transaction.String(), Write: call.Text, Err: why}
-}
-
-// refusalsError returns an error that matches the reason of each refusal, or nil.
-func refusalsError(refusals []Refusal) error {
-	var reasons []error
-	for _, r := range refusals {
-		reasons = append(reasons, fmt.Errorf("%s has not taken effect: %w", r.Write, r.Err))
-	}
-	return errors.Join(reasons...)
 }

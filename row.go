@@ -1,8 +1,11 @@
 package aergo
 
 import (
+	"fmt"
+	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
@@ -13,6 +16,31 @@ import (
 // A Row has values by the names of their columns. A value is nil, an int64, a float64, a bool, a string or a []byte. A DECIMAL is a
 // decimal.Decimal, and a DATE or TIMESTAMP is a time.Time in UTC. A plain database has the values that SQLite stores.
 type Row map[string]any
+
+// rowText writes a row for people, as in "(sku='tea', stock=10)".
+func rowText(row Row) string {
+	if row == nil {
+		return "missing"
+	}
+	var cells []string
+	for _, column := range slices.Sorted(maps.Keys(row)) {
+		cells = append(cells, column+"="+literal(row[column]))
+	}
+	return "(" + strings.Join(cells, ", ") + ")"
+}
+
+// literal writes a value of a Row as in SQL.
+func literal(value any) string {
+	switch v := value.(type) {
+	case string:
+		return "'" + strings.ReplaceAll(v, "'", "''") + "'"
+	case []byte:
+		return fmt.Sprintf("x'%x'", v)
+	case time.Time:
+		return literal(strings.TrimSuffix(v.Format(time.DateTime+".999999"), " 00:00:00"))
+	}
+	return sqlvalue.CellText(value)
+}
 
 // columnTypes converts cells to Go values, by the types that their tables have at some revisions.
 type columnTypes struct {

@@ -17,8 +17,12 @@ import (
 // Synced is the result of [DB.Sync]. It is also valid beside an error.
 type Synced struct {
 	Received  int // blocks that have come from the remote, including those with your own writes
-	Delivered int // transactions of this clone that have taken effect; resolving a conflict joins several into one
-	Waiting   int // writes that are still only in this clone
+	Delivered int // transactions of this clone that have taken effect at the remote; resolving a conflict joins several into one
+	Waiting   int // writes that still wait for the remote to run them
+
+	// Unsent has the branches with blocks that the remote lacks: one that you have created and not synced, or one that the remote has
+	// lost, or deleted without a merge. If it is empty and Waiting is 0, the remote has all work of this clone.
+	Unsent []string
 
 	// Refused has the writes that have failed at the remote, such as a sale of goods that are sold there, too. One that is not
 	// Waiting is reported only once, and reads no longer include it.
@@ -26,12 +30,16 @@ type Synced struct {
 	// Conflicts has the conflicts that Options.Resolve has left undecided. All writes of their branch are still waiting.
 	// Reads omit the ones that do not fit the new rows.
 	Conflicts []Conflict
-	// LeftOut has the Writes of the conflicts that Options.Resolve has decided against their transactions.
+	// LeftOut has the Writes of the conflicts that Options.Resolve has decided against their transactions, as in [Merged].
 	LeftOut []string
 }
 
 // Sync fetches the new blocks of all branches from the remote, and delivers the writes that wait in this clone, in their order. If you
 // have created the DB's branch, Sync sends that, too. It checks the writes as [DB.Merge] does, and Options.Resolve decides their conflicts.
+// A write that another goroutine makes meanwhile may wait for the next Sync, which is no error.
+//
+// If the remote lacks blocks that it had before, because it was restored from a backup, Sync first gives them back. While the two
+// replicas differ on a branch for which writes wait, Sync fails and delivers nothing.
 //
 // It fails with [ErrNetwork] if the remote cannot be reached, with [ErrConflict] if a conflict stays undecided, and with the reason of
 // each write that is refused. You can always call it again: no write is lost, and none runs twice.
@@ -84,6 +92,9 @@ type syncRun struct {
 	result    Synced
 	refusedAt map[string]int // positions in result.Refused, by id
 	problems  []error        // which do not keep the rest from happening
+
+	isDue   map[objectstore.Hash]bool // the writes that waited at the start, and those that were sent
+	overdue int                       // how many of them still wait
 }
 
 // sync is Sync for a caller that has the turn.
@@ -91,22 +102,41 @@ func (db *DB) sync(ctx context.Context) (Synced, error) {
 	if db.remote == nil {
 		return Synced{}, db.noRemote
 	}
-	run := &syncRun{DB: db, refusedAt: map[string]int{}}
+	run := &syncRun{DB: db, refusedAt: map[string]int{}, isDue: map[objectstore.Hash]bool{}}
+	if err := run.noteDue(); err != nil {
+		return Synced{}, err
+	}
 	stop := run.exchange(ctx)
-	unread := run.countWaiting()
+	unread := errors.Join(run.countWaiting(), run.listUnsent())
 
 	err := errors.Join(stop, errors.Join(run.problems...), refusalsError(run.result.Refused), unread)
-	if err == nil && run.result.Waiting > 0 {
+	if err == nil && run.overdue > 0 {
 		err = fault.New(fault.OutcomeUnknown, "Call DB.Sync again later.",
-			"%d writes still wait for a signature, or for the replica that makes the blocks of their branch", run.result.Waiting)
+			"%d writes still wait for a signature, or for the replica that makes the blocks of their branch", run.overdue)
 	}
 	return run.result, err
 }
 
+// noteDue notes the writes that wait before the sync begins.
+func (run *syncRun) noteDue() error {
+	return request.Each(run.repo.Ledger(), func(id objectstore.Hash, _ []byte) error {
+		run.isDue[id] = true
+		return nil
+	})
+}
+
 func (run *syncRun) exchange(ctx context.Context) error {
-	if err := run.pull(ctx); err != nil || run.Key() == nil {
+	fetched, err := run.pull(ctx)
+	if err != nil {
 		return err
 	}
+	if err := run.alignBranches(ctx, fetched.Branches); err != nil {
+		return err
+	}
+	if run.Key() == nil {
+		return fetched.Err()
+	}
+
 	if _, err := run.repo.UpdateTeam(ctx, run.Key(), repo.TeamOptions{}); err != nil {
 		run.problems = append(run.problems, fmt.Errorf("updating the roles of the editors: %w", err))
 	}
@@ -114,18 +144,23 @@ func (run *syncRun) exchange(ctx context.Context) error {
 }
 
 // pull fetches, and continues as aergo pull does for a branch without an upstream.
-func (run *syncRun) pull(ctx context.Context) error {
+func (run *syncRun) pull(ctx context.Context) (repo.Fetched, error) {
 	if err := run.resumeReconciling(ctx); err != nil {
-		return err
+		return repo.Fetched{}, err
 	}
 	fetched, err := run.repo.Fetch(ctx, run.remote, run.fetchOptions())
 	run.result.Received += fetched.Blocks
 	if err != nil || run.Key() == nil {
-		return cmp.Or(err, fetched.Err())
+		return fetched, err
 	}
+	err = run.continueFetch(ctx, &fetched)
+	return fetched, err
+}
 
+// continueFetch joins the DB's branch with its other head, and runs what colleagues have written on the key's branches.
+func (run *syncRun) continueFetch(ctx context.Context, fetched *repo.Fetched) error {
 	key := func() (crypto.Signer, error) { return run.Key(), nil }
-	p := pull.Pull{Repository: run.repo, Key: key, From: run.remote, Options: run.fetchOptions(), Fetched: &fetched}
+	p := pull.Pull{Repository: run.repo, Key: key, From: run.remote, Options: run.fetchOptions(), Fetched: fetched}
 	joined, err := p.Reconcile(ctx, run.branch, true)
 	if err != nil && (joined == nil || !hasStopped(*joined, err)) {
 		return err
@@ -180,14 +215,23 @@ func (run *syncRun) completeReconciling(ctx context.Context, open repo.MergeResu
 
 // push delivers the waiting work, and again after each round of choices.
 func (run *syncRun) push(ctx context.Context) error {
-	branches, err := run.ownBranch()
+	isOwn, err := run.isOwnBranch(run.branch)
 	if err != nil {
 		return err
 	}
-	o := repo.PushOptions{FetchOptions: run.fetchOptions(), Branches: branches, Careful: true}
+	o := repo.PushOptions{FetchOptions: run.fetchOptions(), Careful: true}
+	if isOwn {
+		o.Branches = []string{run.branch}
+	}
+
 	for {
+		before, err := run.remoteHeads()
+		if err != nil {
+			return err
+		}
 		pushed, plans, err := run.repo.PushWork(ctx, run.Key(), run.remote, o)
 		run.addAnswers(pushed)
+		err = errors.Join(err, run.countSent(pushed.Sent, before))
 		if err != nil {
 			return err
 		}
@@ -198,20 +242,6 @@ func (run *syncRun) push(ctx context.Context) error {
 			return errors.Join(held, branchErrors)
 		}
 	}
-}
-
-// ownBranch returns the DB's branch, if the key has created it.
-func (run *syncRun) ownBranch() ([]string, error) {
-	l := run.repo.Ledger()
-	account, err := l.AccountFor(run.Key())
-	if err != nil {
-		return nil, err
-	}
-	b, err := l.Branch(run.branch)
-	if err != nil || b.Registered || b.Creator != account {
-		return nil, err
-	}
-	return []string{b.Name}, nil
 }
 
 // settlePlans resolves the conflicts that keep work here. held has the reasons of the work that stays.
@@ -236,10 +266,13 @@ func (run *syncRun) settlePlans(ctx context.Context, plans []repo.PlannedWork) (
 func (run *syncRun) addAnswers(pushed repo.Pushed) {
 	run.result.Received += pushed.Blocks
 	for _, a := range pushed.Answers {
-		why := cmp.Or(a.Err, a.ReceiptError())
-		if why != nil {
+		run.isDue[a.Summary.Transaction] = true
+		switch why := cmp.Or(a.Err, a.ReceiptError()); {
+		case fault.Is(why, fault.BlockWithheld):
+			run.problems = append(run.problems, fmt.Errorf("the remote has run %s, so do not write it again: %w", a.Summary.Text, why))
+		case why != nil:
 			run.addRefusal(refusalOf(a.Summary, why))
-		} else if !a.Waiting {
+		case !a.Waiting:
 			run.result.Delivered++
 		}
 	}
@@ -280,9 +313,12 @@ func (run *syncRun) countWaiting() error {
 			continue
 		}
 		run.result.Waiting++
+		if run.isDue[st.ID] || !st.Ready {
+			run.overdue++
+		}
 		if _, isRefused := run.refusedAt[st.ID.String()]; isRefused || st.Problem != nil {
 			position := run.addRefusal(Refusal{ID: st.ID.String(), Write: st.Text(l.Called), Err: st.Problem})
-			run.result.Refused[position].Waiting = true
+			run.result.Refused[position].markWaiting()
 		}
 	}
 	return nil

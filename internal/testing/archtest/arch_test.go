@@ -29,7 +29,7 @@ var openToAll = []string{
 // Those of openToAll need no entry. A package that is not listed fails the test:
 // a new package gets its rule here first.
 var allowed = map[string]string{
-	".":                                   "internal/base/lockmode branch dd keys ledger ledger/proof merge objectstore repo request sqlcontract sqldriver sync internal/base/goarg internal/base/portable internal/base/sign internal/base/tracking internal/engine/importactions internal/engine/sqlvalue internal/server/host/mergerequest internal/tool/pull internal/tool/roles",
+	".":                                   "internal/base/lockmode branch dd keys ledger ledger/proof merge objectstore repo request sqlcontract sqldriver sync internal/base/goarg internal/base/portable internal/base/sign internal/base/tracking internal/engine/aergosql internal/engine/importactions internal/engine/rowset internal/engine/sqlvalue internal/server/host/mergerequest internal/tool/pull internal/tool/roles",
 	"internal/tool/pull":                  "internal/base/tracking ledger objectstore repo request",
 	"internal/tool/roles":                 "dd ledger objectstore repo",
 	"decimal":                             "",

@@ -1,0 +1,157 @@
+package aergo_test
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	aergo "github.com/aergo-git/aergo-git"
+	"github.com/aergo-git/aergo-git/keys"
+)
+
+// A backedUpOffice is an office in a folder. It keeps its address when it starts again from a backup.
+type backedUpOffice struct {
+	*office
+	dir, backup string
+	handler     atomic.Value
+}
+
+func newBackedUpOffice(t *testing.T) *backedUpOffice {
+	o := &backedUpOffice{office: &office{t: t}, dir: t.TempDir()}
+	o.serve(aergo.Options{Key: must(keys.New(nil))})
+	check(o.Migrate(ctx, files("shop.sql", shopSource)))
+	exec(o.DB, "INSERT INTO shop.item VALUES ('tea', 4.00, 10, NULL)")
+
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { o.handler.Load().(http.Handler).ServeHTTP(w, r) }))
+	t.Cleanup(server.Close)
+	o.address = server.URL + "/ledger"
+	return o
+}
+
+func (o *backedUpOffice) serve(options aergo.Options) {
+	o.DB = open(o.t, o.dir, options)
+	o.handler.Store(o.Handler())
+}
+
+func (o *backedUpOffice) backUp() {
+	check(o.Close())
+	o.backup = filepath.Join(o.t.TempDir(), "backup")
+	check(os.CopyFS(o.backup, os.DirFS(o.dir)))
+	o.serve(aergo.Options{Key: o.Key()})
+}
+
+func (o *backedUpOffice) restore() {
+	check(o.Close())
+	o.dir = o.backup
+	o.serve(aergo.Options{Key: o.Key()})
+}
+
+// confirm lets the restored office make blocks again.
+func (o *backedUpOffice) confirm() {
+	for _, name := range must(o.Branches(ctx)) {
+		_, _, err := o.Repository().RestoreHead(name)
+		check(err)
+	}
+}
+
+func wantHint(t *testing.T, err error, want string) {
+	t.Helper()
+	if hint := aergo.Hint(err); !strings.Contains(hint, want) {
+		t.Errorf("the error %q has the hint %q, want one with %q", err, hint, want)
+	}
+}
+
+func TestAVanGivesARestoredOfficeItsBlocksBack(t *testing.T) {
+	o := newBackedUpOffice(t)
+	van := o.van(nil)
+	o.backUp()
+	exec(van, "CALL shop.sell('tea', 1)")
+	must(van.Sync(ctx))
+
+	o.restore()
+	wantCounts(t, must(van.Sync(ctx)), "0 delivered, 0 refused, 0 waiting, 0 conflicts")
+	wantTea(t, o.DB, "stock", "9")
+	wantHint(t, errorOf(o.SQL().Exec("CALL shop.sell('tea', 1)")), "RestoreHead")
+
+	exec(van, "CALL shop.sell('tea', 2)")
+	synced, err := van.Sync(ctx)
+	wantHint(t, err, "The remote was restored")
+	wantCounts(t, synced, "0 delivered, 0 refused, 1 waiting, 0 conflicts")
+
+	o.confirm()
+	must(van.Sync(ctx))
+	wantTea(t, o.DB, "stock", "7")
+	o.wantSame(van)
+}
+
+// The backup has heads that nobody has fetched, so the restored office publishes them under numbers that it has used already.
+func TestLostBlocksGoBackBeforeNewWrites(t *testing.T) {
+	o := newBackedUpOffice(t)
+	sell := func() {
+		exec(o.DB, "CALL shop.sell('tea', 1)")
+		exec(must(o.Branch(ctx, "season")), "CALL shop.sell('tea', 2)")
+	}
+	van := o.van(nil)
+	sell()
+	o.backUp()
+	sell()
+	must(van.Sync(ctx))
+
+	o.restore()
+	o.confirm()
+	exec(van, "CALL shop.sell('tea', 3)")
+	wantCounts(t, must(van.Sync(ctx)), "1 delivered, 0 refused, 0 waiting, 0 conflicts")
+	sell()
+	must(van.Sync(ctx))
+	wantTea(t, van, "stock", "4")
+	wantTea(t, must(van.Branch(ctx, "season")), "stock", "3")
+	o.wantSame(van)
+}
+
+func TestNothingIsDeliveredToAnotherHistory(t *testing.T) {
+	o := newBackedUpOffice(t)
+	van := o.van(nil)
+	o.backUp()
+	exec(van, "CALL shop.sell('tea', 1)")
+	must(van.Sync(ctx))
+
+	o.restore()
+	o.confirm()
+	exec(o.DB, "CALL shop.sell('tea', 2)")
+	exec(van, "CALL shop.sell('tea', 4)")
+	synced, err := van.Sync(ctx)
+	if !errors.Is(err, aergo.ErrConflict) || errors.Is(err, aergo.ErrNetwork) {
+		t.Errorf("got the error %v", err)
+	}
+	wantCounts(t, synced, "0 delivered, 0 refused, 1 waiting, 0 conflicts")
+	if fmt.Sprint(synced.Unsent) != "[main]" {
+		t.Errorf("unsent: %q", synced.Unsent)
+	}
+	wantTea(t, o.DB, "stock", "8")
+}
+
+func TestAVanSavesABranchThatTheOfficeHasLost(t *testing.T) {
+	o := newBackedUpOffice(t)
+	van := o.van(nil)
+	o.backUp()
+	exec(must(o.Branch(ctx, "season")), "CALL shop.sell('tea', 1)")
+	must(van.Sync(ctx))
+
+	o.restore()
+	o.confirm()
+	if unsent := must(van.Sync(ctx)).Unsent; fmt.Sprint(unsent) != "[season]" {
+		t.Errorf("unsent: %q", unsent)
+	}
+	saved := must(must(van.Branch(ctx, "season")).Branch(ctx, "saved"))
+	if unsent := must(saved.Sync(ctx)).Unsent; len(unsent) > 0 {
+		t.Errorf("unsent: %q", unsent)
+	}
+	must(o.Merge(ctx, "saved", nil))
+	wantTea(t, o.DB, "stock", "9")
+}
