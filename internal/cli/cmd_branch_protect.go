@@ -333,6 +333,9 @@ func restoreBranch(a *app, r *repo.Repository, name string) (map[string]any, err
 			return nil, err
 		}
 		a.Done("Branch %s continues after block #%d %s, and the directory after block #%d %s.", name, b.Number, to.Short(), directory.Block().Number, directory.Block().ID.Short())
+		if !b.Registered && !a.signsFor(b.Creator) {
+			a.Say("  Only %s makes its blocks.", a.Who(b.Creator))
+		}
 		return did, nil
 	}
 	a.Done("The head of %s is restored to block %s; it was moved to %s.", name, to.Short(), from.Short())

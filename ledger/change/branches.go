@@ -281,7 +281,8 @@ func Resolution(r *ledger.Ledger, name, block string) (dd.Change, error) {
 		}
 		return dd.BeginEpoch{Branch: b.ID, Producer: b.Producer, Block: kept.Block, Number: kept.Number}, nil
 	}
-	return nil, fault.New(fault.NoSuchBranch, "aergo dd show lists the branches with two published heads.", "branch %s does not have two published heads to choose from", b.Name)
+	next := "aergo dd show lists the branches with two published heads. If each of two replicas has one of them: aergo explain AG0733"
+	return nil, fault.New(fault.NoSuchBranch, next, "branch %s does not have two published heads to choose from", b.Name)
 }
 
 // The directory has the name of a registered branch, for everybody. The name of another branch is

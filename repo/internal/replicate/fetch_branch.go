@@ -214,7 +214,10 @@ func (r *Replica) tryMoveHead(in *receiver, h sync.Head, is *FetchedBranch) erro
 		return e
 	}
 	is.Refused = e
-	return back()
+	if err := back(); err != nil {
+		return err
+	}
+	return in.adviseOnTwoHistories(is, h)
 }
 
 // saveBranch saves the received blocks and the head of a branch.

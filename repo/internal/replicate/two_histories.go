@@ -1,0 +1,55 @@
+package replicate
+
+import (
+	"fmt"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+// A server that was restored from an older backup may publish other blocks than it had published before. Neither replica can undo a
+// published block, so only a new epoch lets the clones follow. A host has a way of its own, see noteHostBranch.
+
+// adviseOnTwoHistories gives the refusal of a fetched head the way out, if the producer has published both this head and a block that
+// its first-parent history lacks.
+func (in *receiver) adviseOnTwoHistories(is *FetchedBranch, h sync.Head) error {
+	contradicts := fault.Is(is.Refused, fault.Diverged) || fault.Is(is.Refused, fault.HeadMovedExternally)
+	if !contradicts || in.pusher != "" || len(h.Statement) == 0 {
+		return nil
+	}
+	state, err := in.ledger.DD().Head()
+	if err != nil {
+		return err
+	}
+	known, isRegistered, err := state.Branch(is.id)
+	if err != nil || !isRegistered || known.Together() {
+		return err
+	}
+	pins, err := in.ledger.Pins(state, is.id)
+	if err != nil {
+		return err
+	}
+
+	for _, pin := range pins {
+		isKept, err := ledger.OnLine(in.ledger.History(), pin.Block, h.Block)
+		if err != nil {
+			return err
+		}
+		if !isKept {
+			advice := twoHistoriesAdvice(branch.Name(known.Name), in.ledger.Called(known.Producer))
+			is.Refused = fault.New(fault.Of(is.Refused).ID, advice, "%w", is.Refused)
+			return nil
+		}
+	}
+	return nil
+}
+
+// twoHistoriesAdvice begins with a push, because that also returns the lost merges and the lost blocks of the directory.
+func twoHistoriesAdvice(name branch.Name, producer string) string {
+	return fmt.Sprintf(`Both histories are published, as after a write to a server that was restored from an older backup. To keep the work of both:
+1. In the clone with the blocks that the server has lost: aergo branch rescued %[1]s, then: aergo push origin rescued
+2. An admin, on the server: aergo merge rescued --into %[1]s --careful, then: aergo branch producer %[1]s %[2]s
+3. In each clone: aergo pull, then: aergo push`, name, producer)
+}
