@@ -32,6 +32,9 @@ func backupOf(report backup.Report) backupJSON {
 	for _, l := range report.Ledgers {
 		result := &ledgerResult{Place: l.Place, Deleted: l.Deleted, Ledger: jsonview.ID(l.ID), Store: l.Store, Aside: l.Aside}
 		result.fail(l.Err)
+		if l.Unpublished != nil {
+			result.Unpublished = human.WithoutPasswords(l.Unpublished.Error())
+		}
 		j.Ledgers = append(j.Ledgers, result)
 	}
 	return j
@@ -67,6 +70,7 @@ func backUpHost(a *app, c *ucli.Context, f tenant.Folder) error {
 	for _, file := range j.Omitted {
 		a.Note("Not in the backup: %s", human.Clean(file))
 	}
+	a.noteUnpublished(j.Ledgers)
 	incomplete := failedLedgers(j.Ledgers, "could not be backed up in full, and the backup has all the rest")
 	if given == "-" {
 		if recipients == nil {
@@ -88,6 +92,17 @@ func backUpHost(a *app, c *ucli.Context, f tenant.Folder) error {
 	}
 	a.Next("aergo bundle verify %s", human.ShellWord(given))
 	return nil
+}
+
+// noteUnpublished names the ledgers whose newest heads the host could not sign for its backup.
+func (a *app) noteUnpublished(ledgers []*ledgerResult) {
+	for _, l := range ledgers {
+		if l.Unpublished == "" {
+			continue
+		}
+		a.Note("The host could not sign the newest heads of %s: %s", l.name(), human.CleanLines(l.Unpublished))
+		a.Note("  The backup has their blocks. After a restore, clones get them only once you have run: aergo branch restore --all")
+	}
 }
 
 const secretsWarning = "The backup is not encrypted, and has all data, the host's keys and the secrets of tokens and hooks. To encrypt it: --recipient KEY"

@@ -100,6 +100,7 @@ type ledgerResult struct {
 	Aside   string          `json:"aside,omitempty"` // where a restore has left it
 	Error   *jsonview.Error `json:"error,omitempty"`
 
+	Unpublished  string                 `json:"unpublished,omitempty"` // why a backup lacks the signatures of the newest heads
 	Verification *jsonview.Verification `json:"verification,omitempty"`
 
 	path    string // for tenant.Folder.Use

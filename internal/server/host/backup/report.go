@@ -24,6 +24,9 @@ type Ledger struct {
 	Store   string           // the bucket to which it was attached, or ""
 	Err     error            // why it is missing or incomplete, or nil
 	Aside   string           // the folder in which Restore has left it, because it is not valid; or ""
+
+	// Unpublished says why the host has not signed the newest heads, or is nil. The backup has their blocks. Only Write sets it.
+	Unpublished error
 }
 
 func (s ledgerStart) ledger() Ledger {

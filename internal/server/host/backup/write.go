@@ -140,7 +140,7 @@ func (w *writer) writeContent(place string, l *Ledger) (end ledgerEnd, err error
 		if store != nil {
 			end.Store = store.Address
 		}
-		_ = w.publishHeads(r) // a ledger that cannot write needs its backup most, and the host reports that problem
+		l.Unpublished = w.publishHeads(r) // a ledger that cannot write needs its backup most, so the backup goes on
 		end.DamagedParts, err = r.Node(nil).WriteSnapshot(w.ctx, w.records)
 		return err
 	})
