@@ -7,7 +7,11 @@ import (
 
 // previewMerge is merge --preview: it shows what the merge would do, and writes nothing.
 func previewMerge(a *app, r *repo.Repository, source string, o repo.MergeOptions) error {
-	o.DryRun, o.Brief = true, !a.JSON
+	hostIsCareful, err := a.hostMergesCarefully(o.Into)
+	if err != nil {
+		return err
+	}
+	o.DryRun, o.Brief, o.Careful = true, !a.JSON, o.Careful || hostIsCareful
 	p, err := r.Merge(a.ctx, nil, source, o)
 	if err != nil {
 		return a.branchError(r, source, err)

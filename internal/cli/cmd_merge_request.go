@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"reflect"
 	"strings"
 
@@ -15,7 +16,10 @@ func requestMerge(a *app, r *repo.Repository, source string, o repo.MergeOptions
 			return errOwnTarget
 		}
 		m, into, err := e.Accept(number, o)
-		return a.mergedOnRequest(e, m, into, err)
+		if err != nil {
+			return err
+		}
+		return cmp.Or(a.merged(m, m.Source.Short(), into), e.finish(number))
 	}
 	if asksHost(a) && a.decides(o.Into) {
 		return a.requestOwnMerge(r, source, o)

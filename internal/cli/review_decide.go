@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"fmt"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -27,10 +28,16 @@ func (e reviewer) reviewed(number int64, kind mergerequest.Kind, careful bool) (
 	if err == nil && seen.Source != "" && seen.Source != q.Source {
 		err = fault.New(fault.MergeRequestOutdated, fmt.Sprintf("Nothing was signed. Review it again: aergo request show %d", number), "merge request %d was updated since you fetched it", number)
 	}
-	if err == nil {
-		q.book.Careful = careful
-		v, err = q.book.Review(e.Ctx, q.Request)
+	if err != nil {
+		return q, v, err
 	}
+
+	hostIsCareful, err := e.app.hostMergesCarefully(q.Into)
+	if err != nil {
+		return q, v, err
+	}
+	q.book.Careful = careful || hostIsCareful
+	v, err = q.book.Review(e.Ctx, q.Request)
 	return q, v, cmp.Or(err, v.Problem)
 }
 
@@ -87,14 +94,33 @@ func (e reviewer) Accept(number int64, o repo.MergeOptions) (m repo.MergeResult,
 	if err != nil {
 		return m, "", err
 	}
-	o.Into, o.NoFF = q.Into, true
+	o.Into, o.NoFF, o.Careful = q.Into, true, q.book.Careful
 	e.Repo = e.Repo.WithMessage(cmp.Or(e.app.message, v.Message))
 	m, err = e.Merge(repo.Merge{Source: v.Preview.Source.String(), MergeOptions: o})
 	if fault.Is(err, fault.ApprovalsMissing) && v.Needed > 0 && mergerequest.Restates(v.Preview) {
 		next := fmt.Sprintf("You have signed the changes again, so earlier approvals do not cover them. Ask a colleague for: aergo request approve %d", number)
 		err = fault.New(fault.ApprovalsMissing, next, "%w", err)
+	} else if fault.Is(err, fault.ApprovalsMissing) { // the producer does not know which merge request this is
+		next := strings.Replace(fault.Of(err).Next, "request approve NUMBER", fmt.Sprintf("request approve %d", number), 1)
+		err = fault.New(fault.ApprovalsMissing, next, "%w", err)
 	}
 	return m, q.Into, err
+}
+
+// finish closes a request that the user has merged. If a restored host has got its last step back before its merge, no step is due.
+func (e reviewer) finish(number int64) error {
+	book, err := mergerequest.Open(e.Repo)
+	if err != nil {
+		return err
+	}
+	q, err := book.Get(e.Ctx, number)
+	if err != nil {
+		return err
+	}
+	if q.IsFinished() {
+		e.Done("Merge request %d is %s.", number, mergerequest.Merged)
+	}
+	return e.CatchUp()
 }
 
 // Merge lets the producer make a merge that the user decides, and returns the result.

@@ -25,6 +25,7 @@ func (e reviewer) outcome(r mergerequest.Report) {
 	if len(o.Excluded) > 0 {
 		e.Say("%s %s did not arrive:", e.Paint("31", "✗"), human.Plural(len(o.Excluded), "transaction"))
 		e.calls(o.Excluded, mergeview.Refusal, all)
+		e.sayRetry(r)
 	}
 	if len(o.NoEffect) > 0 {
 		e.Say("%s %s changed nothing on %s:", e.Paint("31", "✗"), human.Plural(len(o.NoEffect), "transaction"), human.Clean(r.Into))
@@ -51,6 +52,13 @@ func (e reviewer) outcome(r mergerequest.Report) {
 	}
 	if !o.Target.IsZero() {
 		e.Next("to see what it changed: aergo diff %s %s", o.Target.Short(), o.Block.Short())
+	}
+}
+
+// sayRetry says how to bring in the transactions that the merge of a request has excluded.
+func (e reviewer) sayRetry(r mergerequest.Report) {
+	if before := r.Landing.Target; !before.IsZero() {
+		e.Say("  To try again on a new branch: aergo switch -c NAME %s, then: aergo cherry-pick %s..%s --careful", human.ShellWord(r.Into), before.Short(), r.Source[:7])
 	}
 }
 

@@ -40,11 +40,16 @@ func (e reviewer) branches(q mergerequest.Request) string {
 
 // Show prints a merge request with its discussion and with what its merge would do or has done.
 func (e reviewer) Show(number int64) error {
-	book, err := e.book(true)
+	q, err := e.get(number, true)
 	if err != nil {
 		return err
 	}
-	r, err := book.Report(e.Ctx, number, contracttest.Summary)
+	if q.IsOpen() {
+		if q.book.Careful, err = e.app.hostMergesCarefully(q.Into); err != nil {
+			return err
+		}
+	}
+	r, err := q.book.Report(e.Ctx, number, contracttest.Summary)
 	if err != nil {
 		return err
 	}

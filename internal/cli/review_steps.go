@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
 )
 
 // reviewCommands returns the commands of aergo request that only merge requests have.
@@ -88,10 +89,17 @@ func (e reviewer) Open(from, into, title, description string) error {
 	if err != nil {
 		return err
 	}
+
+	done := "is open"
 	if number != 0 {
-		return e.step(number, call, "is updated", from)
+		done = "is updated"
 	}
-	return e.step(0, call, "is open", from)
+	err = e.step(number, call, done, from)
+	if fault.Is(err, fault.NotProducer) && !produces(e.Repo, me, from) {
+		return fault.New(fault.NotProducer, "To take over its work on a branch of your own: aergo switch -c NAME "+human.ShellWord(from)+", then: aergo request open",
+			"somebody else makes the blocks of %s, so you cannot open a merge request for it", from)
+	}
+	return err
 }
 
 func (e reviewer) comment(c *ucli.Context) error {

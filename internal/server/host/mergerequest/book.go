@@ -369,8 +369,15 @@ func (b *Book) allowed(q Request, e Entry, directory func() (dd.State, error)) e
 	return request.MayDecide(state, q.target, e.Author)
 }
 
+// IsFinished reports whether the request is merged, and has the entry that says so.
+func (q Request) IsFinished() bool { return q.closed && q.State == string(Merged) }
+
 func (q Request) closedError() error {
-	return fault.New(fault.MergeRequestClosed, "To open another one: aergo request open BRANCH --title TEXT", "merge request %d is %s", q.Number, q.State)
+	next := "To open another one: aergo request open BRANCH --title TEXT"
+	if q.State == string(Merged) {
+		next += fmt.Sprintf("\nTo see what its merge has left out, and how to bring that in: aergo request show %d", q.Number)
+	}
+	return fault.New(fault.MergeRequestClosed, next, "merge request %d is %s", q.Number, q.State)
 }
 
 // isMerged reports whether the target has the source. known is false if this replica lacks the target.
