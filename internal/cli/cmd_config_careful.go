@@ -79,7 +79,11 @@ func carefulOnHost(a *app, wanted *bool) (isCareful bool, err error) {
 	}
 
 	err = a.withHost(at, func(s hostSession) (err error) {
-		isCareful, err = hosting.OpCareful.Do(a.ctx, s.Client, hosting.Switch{Place: s.Path(), To: wanted})
+		if wanted != nil {
+			isCareful = *wanted
+			return s.SetCareful(a.ctx, s.Path(), isCareful)
+		}
+		isCareful, err = hosting.OpCareful.Do(a.ctx, s.Client, hosting.Switch{Place: s.Path()})
 		return err
 	})
 	if err != nil || wanted == nil || forward.IsServed(a.repoDir()) {

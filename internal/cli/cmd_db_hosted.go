@@ -25,14 +25,14 @@ func dbLedgerCommands(a *app) []*cmdline.Command {
 		},
 		{
 			Name: "archive", Usage: "make a ledger read-only on its host", ArgsUsage: "OWNER/NAME", Action: manageHostedLedger(a, func(a *app, _ *ucli.Context, s hostSession) (string, error) {
-				_, err := hosting.OpArchive.Do(a.ctx, s.Client, s.Path())
+				err := s.SetArchived(a.ctx, s.Path(), true)
 				return "is archived: it can be read, but not changed", err
 			}),
 			RunsLocally: cmdline.Always,
 		},
 		{
 			Name: "unarchive", Usage: "let an archived ledger change again", ArgsUsage: "OWNER/NAME", Action: manageHostedLedger(a, func(a *app, _ *ucli.Context, s hostSession) (string, error) {
-				_, err := hosting.OpUnarchive.Do(a.ctx, s.Client, s.Path())
+				err := s.SetArchived(a.ctx, s.Path(), false)
 				return "can be changed again", err
 			}),
 			RunsLocally: cmdline.Always,

@@ -29,7 +29,8 @@ If you are an admin, it then signs the lost removals, members and devices again.
 blocks that the host has lost, and sends their transactions again, whoever signed them. These run
 after the host's newer ones, and can overwrite their values.
 
-The command fails if something could not be repeated, and names it. Run it in each of your clones.`,
+The command fails if something could not be repeated, and names it. That includes your changes of
+host.merge.careful, of archiving and of tokens. Run it in each of your clones.`,
 	}
 }
 
@@ -42,9 +43,10 @@ type rejoinedJSON struct {
 // A rejoining is one run of aergo rejoin.
 type rejoining struct {
 	*app
-	host        hostSession
-	cloneIsLost bool // the host contradicts the clone of the current folder
-	result      rejoinedJSON
+	host         hostSession
+	cloneIsLost  bool // the host contradicts the clone of the current folder
+	lacksLedgers bool // the host does not show all that the user has seen there
+	result       rejoinedJSON
 }
 
 func runRejoin(a *app, c *ucli.Context) error {
@@ -171,9 +173,25 @@ func (j *rejoining) findLosses() ([]*hosting.Loss, error) {
 	}
 	losses, absent, err := j.host.Losses(j.ctx, clones)
 	if len(absent) > 0 {
+		j.lacksLedgers = true
 		j.Note("The host does not show you %s. To bring back a ledger, its owner runs in a clone: aergo publish origin", human.Clean(strings.Join(absent, ", ")))
+		j.Note("  %s", olderMemberAdvice)
 	}
 	return losses, err
+}
+
+// reportSettings names each setting of the user that the host no longer has. It does so once, because the other value may be intended.
+func (j *rejoining) reportSettings(s hostSession) error {
+	undone, err := s.UndoneSettings(j.ctx)
+	if err != nil {
+		return err
+	}
+	j.host.Skipped = append(j.host.Skipped, s.Skipped...)
+	for _, setting := range undone {
+		j.result.Lost = append(j.result.Lost, setting.UndoneText())
+		s.ForgetSetting(setting)
+	}
+	return nil
 }
 
 func (j *rejoining) sayLoss(loss *hosting.Loss) {
@@ -208,6 +226,10 @@ func (j *rejoining) repeat(loss *hosting.Loss) error {
 
 // finish prints the result. isComplete is false if the host has denied access to the clone's ledger.
 func (j *rejoining) finish(isComplete bool) error {
+	at := hostPlace{Host: j.host.Host}
+	if err := j.withHost(at, j.reportSettings); err != nil {
+		return err
+	}
 	if err := j.document(j.result); err != nil {
 		return err
 	}
@@ -219,10 +241,14 @@ func (j *rejoining) finish(isComplete bool) error {
 		return err
 	}
 
-	if len(j.result.Directories) == 0 && !j.cloneIsLost {
-		j.Done("The host has everything that you have seen.")
-	} else {
+	switch {
+	case len(j.result.Directories) > 0 || j.cloneIsLost:
 		j.Done("You follow the host again.")
+	case j.lacksLedgers:
+		j.Done("The host has everything else that you have seen.")
+	default:
+		j.Done("The host has everything that you have seen.")
 	}
+	j.Say("  Renames and deletions of ledgers, invitations and hooks were not compared. A restored host has those of its backup.")
 	return nil
 }

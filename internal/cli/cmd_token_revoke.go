@@ -56,5 +56,9 @@ func stoppedText(t token.Token, hasRoles bool) string {
 	if t.Schema != "" && !hasRoles {
 		return "revoked"
 	}
-	return fmt.Sprintf("half revoked or half made. To finish: aergo token revoke %s · aergo token new %[1]s", human.Clean(t.Name))
+	keep := "aergo token new %[1]s"
+	if hasRoles { // token new would replace its calls
+		keep = "aergo token edit %[1]s --new-secret"
+	}
+	return fmt.Sprintf("half revoked or half made. To keep it: "+keep+" · or to end it for good: aergo token revoke %[1]s", human.Clean(t.Name))
 }

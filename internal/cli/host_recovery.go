@@ -120,13 +120,17 @@ func (a *app) giveBackMembership() (isTaken bool) {
 	return isTaken && err == nil
 }
 
+// olderMemberAdvice is for somebody whose membership a host cannot take back from them.
+const olderMemberAdvice = "If the host was restored from a backup that lacks you, ask those who joined before you to run aergo pull, and then try again."
+
 // withBackupAdvice adds to the denial of a host what to do if it was restored from a backup that lacks the ledger or the user.
 func (a *app) withBackupAdvice(denial error) error {
 	f := fault.Of(denial)
 	if f == nil {
 		return denial
 	}
-	advice := "If the host was restored from a backup that lacks you, ask an admin to invite you again. If it lacks the ledger, ask its owner to publish it again. Then: aergo pull"
+	advice := "If you were removed, an admin can let you return: aergo invite NAME --same-person\n" + olderMemberAdvice + "\n" +
+		"If that does not help, ask an admin to invite you again. If the host lacks the ledger, ask its owner to publish it again. Then: aergo pull"
 	if a.signsFor(a.repo.Ledger().Owner()) {
 		advice = "If the host was restored from a backup that lacks this ledger: aergo publish origin"
 	}

@@ -9,11 +9,13 @@ import (
 	"errors"
 	"maps"
 	"reflect"
+	"strings"
 	"time"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/sync"
@@ -100,6 +102,9 @@ func (a *app) warnOfFewAdmins(state dd.State, place string) error {
 func (a *app) locateOnHost(given string) (hostPlace, error) {
 	if at, is, err := a.knownHosts().Parse(given); is || err != nil {
 		return at, err
+	}
+	if first, _, _ := strings.Cut(given, "/"); strings.Contains(first, ":") { // it has a port, so it is no owner
+		return hostPlace{}, fault.New(fault.NotHosted, "Write the host as in the link with which you have joined it, or begin with http:// or https://.", "you have not joined a host %s", first)
 	}
 	origin, err := a.hostedOrigin()
 	if err != nil {

@@ -86,6 +86,9 @@ func (a *app) stranger(key crypto.Signer, role dd.Role, err error) error {
 		return fault.New(fault.PermissionDenied, "To read a private ledger you need a key: aergo key new default. Then run this command again.\n"+
 			"If you have joined this host on another computer, make a link for this one there instead: aergo device add", "%w", err)
 	}
+	if a.isDeniedByHost(err) { // people join a host by invitation, see withBackupAdvice
+		return err
+	}
 	return fault.New(fault.PermissionDenied, "If the ledger exists, send this command to its owner, who can grant you access:\naergo grant "+string(role)+" --to "+string(keys.Account(key))+"\n"+
 		"To list you under a name, the owner also runs: aergo identity add NAME "+human.ShellWord(strings.TrimSpace(keys.PublicLine(key, ""))), "%w", err)
 }

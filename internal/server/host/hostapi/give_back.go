@@ -23,12 +23,8 @@ func (c caller) giveBack(data []byte) (isTaken bool, err error) {
 	if err != nil {
 		return false, fault.New(fault.InvalidRequest, "", "the directory is not valid: %v", err)
 	}
-	account, isPresent, err := hosting.SignsFor(state, c.key)
-	if err != nil {
-		return false, err
-	}
-	isMember, err := state.IsMember(account)
-	if err != nil || !isMember || !isPresent || state.Block().Producer != keys.Account(c.host.Key) {
+	isMember, err := hosting.IsMemberKey(state, c.key)
+	if err != nil || !isMember || state.Block().Producer != keys.Account(c.host.Key) {
 		return false, err
 	}
 

@@ -118,6 +118,9 @@ func void[In any](fn func(caller, In) error) func(caller, In) (hosting.None, err
 	return func(c caller, in In) (hosting.None, error) { return hosting.None{}, fn(c, in) }
 }
 
+const restoredAdvice = "The host was restored from a backup, and waits for what it has lost. Everybody runs aergo pull in each clone, and then aergo rejoin.\n" +
+	"Only after that, its operator runs in the host's folder: aergo branch restore --all"
+
 func (c caller) run(operation string, request []byte) ([]byte, error) {
 	fn := c.operations[operation]
 	if fn == nil {
@@ -126,6 +129,9 @@ func (c caller) run(operation string, request []byte) ([]byte, error) {
 	out, err := fn(c, request)
 	if c.host != nil && fault.DiskFull(err) && c.host.Writable() != nil { // the log names the full disk already
 		return nil, tenant.DiskFullError()
+	}
+	if c.host != nil && fault.Is(err, fault.RestoredFolder) { // the usual advice is for the user's own folder
+		return nil, fault.New(fault.RestoredFolder, restoredAdvice, "%w", err)
 	}
 	if err != nil {
 		return nil, err

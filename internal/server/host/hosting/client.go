@@ -62,7 +62,8 @@ type Known struct {
 	Name   string         `json:"name,omitempty"`   // of the person there
 	Seen   map[string]Pin `json:"seen,omitempty"`   // by place
 
-	Retired []string `json:"retired,omitempty"` // see retire
+	Retired  []string  `json:"retired,omitempty"`  // see retire
+	Settings []Setting `json:"settings,omitempty"` // those that the person has made
 }
 
 // Pin identifies a ledger. For an organisation it also has the newest directory block that was seen, so that the host cannot undo a removal.

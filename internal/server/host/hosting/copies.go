@@ -8,10 +8,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -117,10 +120,61 @@ func (c *Client) readAsMember(ctx context.Context, place string, id objectstore.
 // it, and has taken them.
 func (c *Client) GiveBackMembership(ctx context.Context, place string, file []byte) (bool, error) {
 	isTaken, err := c.giveBack(ctx, file)
+	if err == nil && !isTaken {
+		isTaken, err = c.giveBackUntilJoining(ctx, file)
+	}
 	if isTaken {
 		c.recovered("The host had lost your membership of %s, and has it back.", displayName(place))
 	}
 	return isTaken, err
+}
+
+// giveBackUntilJoining is giveBack for the blocks up to the one that has made the client a member. A host takes a later tag or protection
+// only together with the branches, and it takes those only from a member.
+func (c *Client) giveBackUntilJoining(ctx context.Context, data []byte) (bool, error) {
+	file, err := dd.DecodeDirectoryFile(data)
+	if err != nil {
+		return false, err
+	}
+	var states []dd.State
+	if _, err := dd.DirectoryOf(file.Genesis, file.Directory, func(s dd.State) { states = append(states, s) }); err != nil {
+		return false, err
+	}
+	key, err := keys.PublicKey(c.Key)
+	if err != nil {
+		return false, err
+	}
+
+	length := len(states)
+	for i, state := range slices.Backward(states) {
+		isMember, err := IsMemberKey(state, key)
+		if err != nil {
+			return false, err
+		}
+		if !isMember {
+			break
+		}
+		length = i + 1
+	}
+	if length == len(states) {
+		return false, nil
+	}
+
+	file.Directory, file.Other = file.Directory[:length], nil
+	beginning, err := wire.Marshal(file)
+	if err != nil {
+		return false, err
+	}
+	return c.giveBack(ctx, beginning)
+}
+
+// IsMemberKey reports whether a public key signs for a member.
+func IsMemberKey(state dd.State, key []byte) (bool, error) {
+	account, isPresent, err := SignsFor(state, key)
+	if err != nil || !isPresent {
+		return false, err
+	}
+	return state.IsMember(account)
 }
 
 // giveBack reports whether the host has taken blocks of a directory. A refusal is no error, because the loss can still be repeated.

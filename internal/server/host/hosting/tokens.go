@@ -57,9 +57,11 @@ func (h *hostedTokens) Save(list []token.Token, changed string) error {
 		return err
 	}
 
-	if old := slicesx.Find(h.loaded, isChanged).Hash; !bytes.Equal(old, slicesx.Find(list, isChanged).Hash) {
+	saved := slicesx.Find(list, isChanged)
+	if old := slicesx.Find(h.loaded, isChanged).Hash; !bytes.Equal(old, saved.Hash) {
 		h.c.Known.retire(old)
 	}
+	h.c.Known.noteSetting(Setting{Place: h.place, Kind: tokenSetting, Token: changed, Value: limitsOf(saved)})
 	return nil
 }
 
