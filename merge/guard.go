@@ -22,6 +22,7 @@ import (
 //     it, and the call would still use the old key.
 //   - The call refers to a row by its number. Here that row was deleted, and the number was generated again for a new row.
 //   - The call inserts other rows here, so that its generated keys would belong to other rows.
+//   - The call belongs to a waiting import, and others have changed its rows meanwhile, see outdated_import.go.
 //
 // On engine 2, a replayed transaction of the first kind is excluded with a verdict, see changed.go. In all other cases the guard
 // gives no verdict, and a call that fails gets its usual receipt. A Guard serves one session, in one goroutine.
@@ -30,6 +31,8 @@ type Guard struct {
 	// Skip stops the calls that would be excluded for their changed meaning, so that they get no verdict. Allow lets all calls
 	// run. A deploy is never skipped, and Allow only lets it fill a new column with generated values, see runDeploy.
 	Skip, Allow bool
+	// ChecksImports lets Run stop the call of an import whose rows others have changed since it was made.
+	ChecksImports bool
 	// NoInserts, unless it is nil, collects blocks that insert no numbered row. The guards of a merge in parts share it, or each
 	// would read the blocks of all earlier parts again.
 	NoInserts map[objectstore.Hash]bool
@@ -49,6 +52,8 @@ type Guard struct {
 
 	waiting *waitingWork // nil until Prepare needs it
 	backlog *Backlog     // see Follow; it may be nil
+
+	importChecks
 
 	// isReused, which a plan sets, tells whether the target has given the key of a deleted row to another one, although it did not generate it.
 	isReused     func(h sqlcontract.Header, block objectstore.Hash, key []byte) (bool, error)
@@ -81,6 +86,7 @@ type Stop struct {
 	Transaction sqlcontract.VerifiedTransaction
 	Code        string // sqlcontract.CodeMeaningChanged or sqlcontract.CodeKeyChanged
 	Cause       string
+	Overwrites  bool // it belongs to an import, and would lose the work of others or its own
 
 	byPlan bool // only Guard.isReused has found the cause
 }
@@ -91,7 +97,7 @@ func NewGuard(past *Past, sources Sources) *Guard {
 		past: past, sources: sources, rows: sourceRows{Past: past, blocks: &changeLists{}},
 		positions: map[objectstore.Hash]int{}, inserted: map[string]insertion{}, effects: map[objectstore.Hash]map[string]tableEffect{},
 		origins: map[objectstore.Hash]*origin{}, versions: map[versionsKey][]sqlcontract.ContractVersion{}, insertions: map[string]rowHistory{},
-		missing: map[string]bool{}, histories: map[string]targetHistory{},
+		missing: map[string]bool{}, histories: map[string]targetHistory{}, importChecks: newImportChecks(),
 	}
 }
 
@@ -103,10 +109,31 @@ func (g *Guard) Run(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction) (
 		g.Stopped = append(g.Stopped, Stop{Transaction: t, Code: sqlcontract.CodeMeaningChanged, Cause: err.Error()})
 		return sqlcontract.Receipt{}, sqlcontract.ErrDeclined
 	}
-	receipt, err := g.run(s, &checkedCall{VerifiedTransaction: t, basis: b, from: viewpoint{number: branch.Number(b.Seen)}}, nil)
+	receipt, err := g.runWaiting(s, &checkedCall{VerifiedTransaction: t, basis: b, from: viewpoint{number: branch.Number(b.Seen)}})
 	if fault.Is(err, branch.ShallowCode) { // the call has waited since before an archive was made; the block goes on without it
 		g.Stopped = append(g.Stopped, Stop{Transaction: t, Code: sqlcontract.CodeKeyChanged, Cause: "its rows may have been replaced since, and " + err.Error()})
 		return sqlcontract.Receipt{}, sqlcontract.ErrDeclined
+	}
+	return receipt, err
+}
+
+// runWaiting is run, with the check for the call of an import.
+func (g *Guard) runWaiting(s *sqlcontract.Session, c *checkedCall) (sqlcontract.Receipt, error) {
+	call, err := g.waitingImportOf(s, c.VerifiedTransaction, c.basis.Seen)
+	if err != nil {
+		return sqlcontract.Receipt{}, err
+	}
+	if call == nil {
+		return g.run(s, c, nil)
+	}
+
+	stops := len(g.Stopped)
+	receipt, err := g.run(s, c, call.accept)
+	if call.failure != nil {
+		return receipt, call.failure
+	}
+	if errors.Is(err, sqlcontract.ErrDeclined) && len(g.Stopped) == stops {
+		g.Stopped = append(g.Stopped, Stop{Transaction: c.VerifiedTransaction, Code: sqlcontract.CodeMeaningChanged, Cause: call.cause, Overwrites: true})
 	}
 	return receipt, err
 }

@@ -46,7 +46,7 @@ type judge struct {
 	lines        map[objectstore.Hash]*ownWork // cache of historyOf
 	restatesFile bool                          // only restating gives the right version of a file
 
-	generated map[generatedAction]string
+	generated importedTables
 	texts     map[string]*statement.Text
 	pairs     map[[2]*sqlcontract.Table]*tablePair
 }
@@ -62,7 +62,7 @@ func newJudge(past *Past, guard *Guard, terms Terms) judge {
 		lines:        map[objectstore.Hash]*ownWork{},
 		steps:        map[objectstore.Hash]*step{},
 		troubledRows: map[string]bool{},
-		generated:    map[generatedAction]string{},
+		generated:    importedTables{},
 		texts:        map[string]*statement.Text{},
 		pairs:        map[[2]*sqlcontract.Table]*tablePair{},
 		carriers:     map[carrierName]*carrier{},

@@ -124,9 +124,10 @@ func MayBeEdit(h sqlcontract.Header) bool {
 // the usual gas limit. On a branch with a price, an import does the same.
 func mayBeImport(h sqlcontract.Header) bool {
 	verb, _, _ := strings.Cut(h.Action, "_")
-	hasImportGas := h.GasLimit == sqlcontract.MaxGas || h.Price > 0
-	return verb == "load" || (verb == "remove" || verb == "add") && hasImportGas
+	return verb == "load" || (verb == "remove" || verb == "add") && hasImportGas(h)
 }
+
+func hasImportGas(h sqlcontract.Header) bool { return h.GasLimit == sqlcontract.MaxGas || h.Price > 0 }
 
 // stepsOf returns the steps of the source, with their classes and units. positions may be nil.
 func (j *judge) stepsOf(picks []Pick, positions []int) ([]*step, error) {
@@ -185,7 +186,7 @@ func (j *judge) classify(e *step) error {
 		e.original, err = j.restatedImport(h)
 		return err
 	default:
-		if e.table = j.importedTable(c, h.Action); e.table != "" {
+		if e.table = j.generated.of(c, h.Action); e.table != "" {
 			e.class = imported
 		}
 	}
@@ -228,13 +229,16 @@ func (j *judge) restatedImport(h sqlcontract.Header) (*step, error) {
 	return call, nil
 }
 
-// importedTable returns the table that an action writes if an import has generated it, or "".
-func (j *judge) importedTable(c *sqlcontract.Contract, action string) string {
+// importedTables is a cache of the tables that generated actions write.
+type importedTables map[generatedAction]string
+
+// of returns the table that an action writes if an import has generated it, or "".
+func (tables importedTables) of(c *sqlcontract.Contract, action string) string {
 	name := generatedAction{c.Code, action}
-	table, known := j.generated[name]
+	table, known := tables[name]
 	if !known {
 		table, _ = importactions.In(c.Source).Generated(action)
-		j.generated[name] = table
+		tables[name] = table
 	}
 	return table
 }
@@ -305,8 +309,8 @@ func ContinuesImport(source string, last, next Call) bool {
 	stepOf := func(c Call) *step {
 		e := &step{header: c.Header, args: c.Args}
 		_, isGenerated := actions.Generated(c.Header.Action)
-		hasImportGas := c.Header.GasLimit == sqlcontract.MaxGas // an import also calls actions that the owner has rewritten
-		if MayBeImport(c.Header) && (isGenerated || hasImportGas) {
+		hasMostGas := c.Header.GasLimit == sqlcontract.MaxGas // an import also calls actions that the owner has rewritten
+		if MayBeImport(c.Header) && (isGenerated || hasMostGas) {
 			e.class = imported
 		}
 		return e

@@ -24,7 +24,9 @@ type draft struct {
 	effect    *merge.Effect         // of a merge; nil until it is computed
 	// ignoresNeeds is set where a clone tries its waiting work. There the plan of the push decides what becomes of a dependent edit.
 	ignoresNeeds bool
-	gate         *rowGate // for the next transaction; may be nil
+	// findsOutdated is set where such a trial must still refuse an import whose rows have changed, as its producer will.
+	findsOutdated bool
+	gate          *rowGate // for the next transaction; may be nil
 }
 
 // draftOf returns the signer's draft of a block that the pipeline has begun.

@@ -62,23 +62,9 @@ func (p Plain) NeedsPlan(ctx context.Context, account objectstore.Account) (bool
 	return plan.restates || plan.Err != nil, err
 }
 
-// PlanWork does for its branch what PushWork does before it sends anything: it restates the waiting work of a key, or opens its conflicts.
+// PlanWork is [Repository.PrepareWork] for its branch.
 func (p Plain) PlanWork(ctx context.Context, key crypto.Signer, o PushOptions) (PlannedWork, error) {
-	r := p.r.live()
-	if err := r.admitWrite(ctx); err != nil {
-		return PlannedWork{}, err
-	}
-	release, err := r.outbox.takeTurn(ctx)
-	if err != nil {
-		return PlannedWork{}, err
-	}
-	defer release()
-
-	by, err := r.signer(key, p.revision)
-	if err != nil {
-		return PlannedWork{}, err
-	}
-	return r.prepareWork(ctx, by, o)
+	return p.r.PrepareWork(ctx, key, p.revision, o)
 }
 
 // WritesSince is [merge.Past.WritesSince] for its head.

@@ -193,7 +193,7 @@ func (r *Repository) needsSigningAgain(ctx context.Context, rec branch.Record, p
 		return false, err
 	}
 	defer d.Abort()
-	d.ignoresNeeds = true
+	d.ignoresNeeds, d.findsOutdated = true, true
 
 	for _, step := range replay.Steps {
 		if err := ctx.Err(); err != nil {

@@ -105,6 +105,25 @@ func (r *Repository) PlanWork(ctx context.Context, key crypto.Signer, careful bo
 	return plans, nil
 }
 
+// PrepareWork does for one branch what PushWork does before it sends anything: it restates the waiting work of a key, or opens its conflicts.
+func (r *Repository) PrepareWork(ctx context.Context, key crypto.Signer, name string, o PushOptions) (PlannedWork, error) {
+	r = r.live()
+	if err := r.admitWrite(ctx); err != nil {
+		return PlannedWork{}, err
+	}
+	release, err := r.outbox.takeTurn(ctx)
+	if err != nil {
+		return PlannedWork{}, err
+	}
+	defer release()
+
+	by, err := r.signer(key, name)
+	if err != nil {
+		return PlannedWork{}, err
+	}
+	return r.prepareWork(ctx, by, o)
+}
+
 // A plannedPush says which of the stored requests are to be sent.
 type plannedPush struct {
 	plans   []PlannedWork

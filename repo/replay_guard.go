@@ -95,6 +95,9 @@ func (d *draft) branchAdvice(source objectstore.Hash, then string) string {
 		"Make the skipped calls again on %[1]s, and %[4]s.\n%[5]s", name, d.Parent().ID.Short(), source.Short(), then, allowAdvice)
 }
 
+const outdatedImportAdvice = "Only its author can merge it with the new rows. They run aergo push, or without a server aergo fetch and aergo request -o FILE.\n" +
+	"If it does not wait in their clone, they fetch and import again."
+
 // runSigned runs a transaction in an ordinary block, if checkWriteRules admits it. It refuses a call whose recorded basis does not hold
 // any more, and an edit whose needs are not met. isNotAdmitted tells its refusals from other errors.
 func (d *draft) runSigned(t sqlcontract.VerifiedTransaction) (sqlcontract.Receipt, error) {
@@ -113,11 +116,16 @@ func (d *draft) runSigned(t sqlcontract.VerifiedTransaction) (sqlcontract.Receip
 		return d.gate.run(d, t)
 	}
 	g := d.Guard()
+	g.ChecksImports = !d.ignoresNeeds || d.findsOutdated
 	receipt, err := g.Run(d.Session(), t)
 	if !errors.Is(err, sqlcontract.ErrDeclined) {
 		return receipt, err
 	}
-	c := d.stopSummary(g.Stopped[len(g.Stopped)-1])
+	stop := g.Stopped[len(g.Stopped)-1]
+	c := d.stopSummary(stop)
+	if stop.Overwrites {
+		return receipt, fault.New(c.Code, outdatedImportAdvice, "%s would lose work: %s", c.Text, c.Reason)
+	}
 	next := fmt.Sprintf("Its sender should fetch, drop it with aergo request drop %s, and make the call again.\n"+
 		"If it is still right, the sender can run aergo request -o FILE, and the producer aergo submit FILE --allow-changed.", t.ID().Short())
 	return receipt, fault.New(c.Code, next, "%s would have another meaning than when it was made: %s", c.Text, c.Reason)

@@ -21,6 +21,7 @@ import (
 // Otherwise the answer has the result of the last member. The errors stop Run, as those of a transaction do.
 func (r *Repository) runUnit(ctx context.Context, producer crypto.Signer, st request.Status) (Answer, error) {
 	a := Answer{Summary: ledger.CallSummary{Transaction: st.ID, Account: st.Account, Text: st.Text(r.ledger.Called), Message: st.Message}}
+	a.IsUnit = true
 	rec, err := r.ledger.Record(st.Branch)
 	if err != nil {
 		return a, err

@@ -30,7 +30,8 @@ block signer) runs it with aergo submit.
 
 A request is a command that is signed first and run later: a call, deploy, merge, approval, or
 change of identities and rights. Without COMMAND, aergo request lists pending requests, and -o FILE
-exports the fully signed ones.
+exports the fully signed ones. It first merges your waiting imports and commits with the rows that
+you have fetched since, as a push does.
 
 To request a consistent (three-way) merge that has conflicts, run aergo request merge SRC
 --consistent, then aergo resolve, then aergo request merge --continue.`,
@@ -77,6 +78,11 @@ func requestList(a *app, c *ucli.Context) error {
 	r, err := a.open()
 	if err != nil {
 		return err
+	}
+	if c.IsSet("output") {
+		if err := a.planExport(r); err != nil {
+			return err
+		}
 	}
 	list, err := request.Kept(r.Ledger())
 	if err != nil {
@@ -141,7 +147,7 @@ func printRequests(a *app, list []request.Status) error {
 		a.Say("  requested by %s, %s; expires %s", a.Who(p.Account), a.Date(p.Created), a.Date(p.Expires))
 		a.Say("  %s", a.signatures(p))
 		if p.Problem != nil {
-			a.Say("  %s %s", a.Paint("31", "✗"), human.Clean(p.Problem.Error()))
+			a.Say("  %s %s", a.Paint("31", "✗"), indented(p.Problem.Error()))
 		}
 		if p.Request.Refused != nil && p.Request.HasTransactions() && a.isStuck(p) {
 			a.Say("  To sign it anew: aergo request redo %s", p.ID.Short())

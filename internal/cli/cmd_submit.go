@@ -70,6 +70,7 @@ func runSubmit(a *app, c *ucli.Context, r *repo.Repository) (err error) {
 		return err
 	}
 	answers, err := flags.View(c, r).Run(a.ctx, key, list...)
+	explainOutdated(answers)
 	if err == nil {
 		err = r.ReturnRefusals(key, list, answers)
 	}
@@ -89,6 +90,18 @@ func runSubmit(a *app, c *ucli.Context, r *repo.Repository) (err error) {
 		return fmt.Errorf("%d of %s %s not run: %w", len(list)-len(answers), human.Plural(len(list), "request"), human.Were(len(list)-len(answers)), err)
 	}
 	return refused
+}
+
+// explainOutdated words the refusals of requests whose rows have changed for their producer, who has no open transaction. Their author may
+// have had none either, because the commit of a working copy is refused in the same way.
+func explainOutdated(answers []repo.Answer) {
+	const next = "Its author runs aergo push, or without a server aergo fetch and aergo request -o FILE. That merges a commit with the new rows.\n" +
+		"They must run a SQL transaction again."
+	for i, answer := range answers {
+		if fault.Is(answer.Err, fault.SerializationFailure) {
+			answers[i].Err = fault.New(fault.SerializationFailure, next, "nothing was written, because its rows have changed since it was signed")
+		}
+	}
 }
 
 // confirmMerges shows each merge on a terminal, and returns the requests without the merges that the user declines.

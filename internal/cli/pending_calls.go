@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/tool/workingcopy"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -177,12 +178,33 @@ func undoWaiting(a *app, r *repo.Repository, branch string, n int) (done bool, e
 	}
 
 	for _, w := range waiting[len(waiting)-n:] {
-		if err := a.dropRequest(r, w.Summary.Transaction); err != nil {
+		if err := a.undoRequest(r, w.Summary); err != nil {
 			return false, err
 		}
-		a.Done("Call %s is deleted from this replica: %s", w.Summary.Transaction.Short(), human.Clean(w.Summary.Text))
 	}
 	return true, nil
+}
+
+// undoRequest deletes the request that ends with a waiting transaction, and says what it was.
+func (a *app) undoRequest(r *repo.Repository, last ledger.CallSummary) error {
+	q, err := request.Stored(r.Ledger(), last.Transaction)
+	if err != nil {
+		return err
+	}
+	noun, text := "Call", last.Text
+	if q.Kind == request.Unit {
+		st, err := request.Look(r.Ledger(), q)
+		if err != nil {
+			return err
+		}
+		noun, text = "Request", st.Text(a.Who)
+	}
+
+	if err := a.dropRequest(r, last.Transaction); err != nil {
+		return err
+	}
+	a.Done("%s %s is deleted from this replica: %s", noun, last.Transaction.Short(), human.Clean(text))
+	return nil
 }
 
 // waits reports whether an error means that another machine produces the branch, so that the

@@ -75,7 +75,7 @@ func (a *app) answer(s repo.Answer, dry bool) jsonview.Answer {
 	}
 	ok, where := s.Receipt.Status == sqlcontract.StatusOK, human.ChangeSummary(s.Changes)
 	if s.IsUnit {
-		where = ""
+		where, j.Changes = "", jsonview.Rows(nil)
 	} else if s.Approval != nil {
 		ok, where = true, "stored for the merge"
 	} else if s.Merge != nil {
@@ -122,11 +122,20 @@ func (a *app) answer(s repo.Answer, dry bool) jsonview.Answer {
 		}
 		return j
 	}
-	a.Say("  %s %s  %s: %s [%s]", a.Paint("31", "✗"), what, j.Verdict, human.Clean(j.Reason), j.Code)
+	reason := human.Clean(j.Reason)
+	if s.Err != nil { // unlike the text of a contract, an error can have several lines
+		reason = indented(j.Reason)
+	}
+	a.Say("  %s %s  %s: %s [%s]", a.Paint("31", "✗"), what, j.Verdict, reason, j.Code)
 	if j.Next != "" {
-		a.Say("      %s", strings.ReplaceAll(human.CleanLines(j.Next), "\n", "\n      "))
+		a.Say("      %s", indented(j.Next))
 	}
 	return j
+}
+
+// indented cleans a text, and indents its later lines so that they stay below their request.
+func indented(text string) string {
+	return strings.ReplaceAll(human.CleanLines(text), "\n", "\n      ")
 }
 
 // argumentsNow says how an action has changed since a call was signed, and how to call it now. It returns "" if the arguments
