@@ -194,10 +194,14 @@ func (r *Ledger) MergedInto(id branch.ID, block objectstore.Hash) (has bool, exc
 		return false, nil, err
 	}
 	verdicts, err := r.excluded(block, head, map[objectstore.Hash]bool{})
-	if err != nil {
+	if err != nil || len(verdicts) == 0 {
 		return true, nil, err
 	}
 	here, there, listed := r.PastOf(head), r.PastOf(block), map[objectstore.Hash]bool{}
+	deletesTwice, err := there.DeletesTwice(head)
+	if err != nil {
+		return true, nil, err
+	}
 	for _, v := range slices.Backward(verdicts) {
 		own, err1 := here.Counts(v.Transaction)
 		kept, err2 := there.Counts(v.Transaction)
@@ -212,13 +216,22 @@ func (r *Ledger) MergedInto(id branch.ID, block objectstore.Hash) (has bool, exc
 		} else if restated {
 			continue
 		}
-		if f, err := r.Find(v.Transaction); err != nil {
+		f, err := r.Find(v.Transaction)
+		if err != nil {
 			return true, nil, err
-		} else if !f.Header.OfMerge() && f.Args != nil { // these have no work that could be brought again
+		}
+		hasWorkToBring := !f.Header.OfMerge() && f.Args != nil && !deletesTwice(v.Transaction, f.Header)
+		if hasWorkToBring {
 			excluded, listed[v.Transaction] = append(excluded, v.Transaction), true
 		}
 	}
 	return true, excluded, nil
+}
+
+// RetryCommand returns the command that tries the calls of a branch again which MergedInto lists. It names a range, because the parts of an
+// import or of a SQL transaction can only be picked together.
+func RetryCommand(rec branch.Record) string {
+	return "aergo cherry-pick " + rec.From.Short() + ".." + string(rec.Name)
 }
 
 // Upstream returns the branch that a branch has started from: main if that has its beginning, and otherwise the branch on which that

@@ -186,4 +186,6 @@ type Verdict struct {
 	NoEffect  bool             // included, but it changes no row here, although it did on the source; set like Different
 	From      objectstore.Hash // the source block of the transaction
 	Changes   []RowDiff
+
+	DeletesTwice bool // see merge.Outcome.DeletesTwice; not set for a recorded merge
 }

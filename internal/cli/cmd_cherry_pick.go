@@ -83,7 +83,7 @@ func runCherryPick(a *app, c *ucli.Context) error {
 		dry.DryRun = true
 		tried, err := r.CherryPick(a.ctx, key, rev, dry)
 		if err != nil {
-			return a.branchError(r, rev, err)
+			return a.withRetryAdvice(a.branchError(r, rev, err), lastOfRange(rev), into)
 		}
 		if err := a.confirmLosses(tried, into); err != nil {
 			return err
@@ -91,7 +91,7 @@ func runCherryPick(a *app, c *ucli.Context) error {
 	}
 	m, err := flags.View(c, r).CherryPick(a.ctx, key, rev, o)
 	if err != nil {
-		return a.showStop(m, a.branchError(r, rev, err))
+		return a.showStop(m, a.withRetryAdvice(a.branchError(r, rev, err), lastOfRange(rev), into))
 	}
 	return pickedLines(a, m, into, o.DryRun)
 }
@@ -141,6 +141,9 @@ func pickedLines(a *app, m repo.MergeResult, into string, dry bool) error {
 		a.Say("All transactions were excluded, so no block was made.")
 	default:
 		a.merges().DoneVerdicts("Block "+m.Block.Short(), into, m)
+	}
+	if excludesForSigner(m) && !a.cmd.Bool("adopt") {
+		a.Say("If you trust the work whose signer may not write here, you can sign it yourself: add --adopt.")
 	}
 	_, err := a.joined(m, into)
 	return err

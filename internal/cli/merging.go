@@ -110,7 +110,9 @@ func (a *app) merged(m repo.MergeResult, source, into string) (err error) {
 	}
 	switch {
 	case m.Kind == "up to date":
-		a.Say("%s already has all blocks of %s.", into, source)
+		if err := a.sayUpToDate(source, into); err != nil {
+			return err
+		}
 	case m.Kind == "fast-forward":
 		a.Done("%s moved to block %s of %s (fast-forward).", into, m.Block.Short(), source)
 	case m.Restarted:
@@ -124,6 +126,7 @@ func (a *app) merged(m repo.MergeResult, source, into string) (err error) {
 			what = fmt.Sprintf("%d merge blocks, the last one %s,", m.Blocks, m.Block.Short())
 		}
 		a.merges().DoneVerdicts(what, into, m)
+		a.adviseAdoption(m, into)
 	}
 	_, err = a.joined(m, into)
 	return err

@@ -49,7 +49,8 @@ func contained(r *ledger.Ledger, rec branch.Record) error {
 		}
 	}
 	if len(excluded) > 0 {
-		return fault.New(fault.StateConflict, fmt.Sprintf("To try the first one again: aergo cherry-pick --tx %s. To delete the branch anyway: aergo branch -D %s", excluded[0].Short(), rec.Name),
+		next := fmt.Sprintf("To try them again: %s. If their signer may no longer write, add --adopt.\nTo delete the branch anyway: aergo branch -D %s", ledger.RetryCommand(rec), rec.Name)
+		return fault.New(fault.StateConflict, next,
 			"the merge of %s has excluded %d of its calls, so deleting the branch would lose that work", rec.Name, len(excluded))
 	}
 	return fault.New(fault.StateConflict, fmt.Sprintf("Merge the branch first. To delete it anyway: aergo branch -D %s", rec.Name),

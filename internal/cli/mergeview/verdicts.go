@@ -96,7 +96,16 @@ func (p View) DoneVerdicts(block, into string, m repo.MergeResult) {
 		tail = " Excluded transactions changed nothing here."
 	}
 	p.Done("%s on %s: %d included, %d excluded.%s", block, into, m.Included, m.Excluded, tail)
+	p.deletedTwice(m.Verdicts, into)
 	p.Losses(m, true)
+}
+
+// deletedTwice says how many of the excluded transactions were not needed.
+func (p View) deletedTwice(verdicts []ledger.Verdict, into string) {
+	rows := slicesx.Sum(verdicts, func(v ledger.Verdict) int { return ledger.Rank(v.DeletesTwice) })
+	if rows > 0 {
+		p.Say("%d of them would have deleted a row that %s lacks already, so that is no loss.", rows, into)
+	}
 }
 
 // ShortVerdicts prints the first verdicts of a merge, and counts the rest.

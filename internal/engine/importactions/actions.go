@@ -13,6 +13,9 @@ import (
 // UsualCall is the size of the rows, in bytes of JSON, at which an import begins another call of load_T.
 const UsualCall = 8<<10 - 200
 
+// NoSuchRow is the text with which change_T and remove_T fail if their row is missing.
+const NoSuchRow = "there is no such row"
+
 // Action is a CREATE ACTION up to its first END.
 type Action struct {
 	Text     string
@@ -98,7 +101,7 @@ var forms = map[string]func() *regexp.Regexp{
 	"load": lazyregexp.New(head + `insert into ` + table + ` ` + names + ` select ` + cell + `(?: , ` + cell + `)* from json_each \( :rows \) where true ` +
 		`on conflict ` + names + ` do (?:nothing|update set ` + replaced + `(?: , ` + replaced + `)* where :update)$`),
 	"add": lazyregexp.New(head + `insert into ` + table + ` ` + names + ` values \( :\S+(?: , :\S+)* \)$`),
-	"remove": lazyregexp.New(head + `require exists \( select 1 from ` + table + ` where ` + sameKey + ` \) else 'there is no such row' ; ` +
+	"remove": lazyregexp.New(head + `require exists \( select 1 from ` + table + ` where ` + sameKey + ` \) else '` + NoSuchRow + `' ; ` +
 		`delete from [^;(]+ where ` + sameKey + `$`),
 }
 

@@ -29,7 +29,7 @@ END;
 	changeAction = `
 CREATE ACTION change_{plain}({change parameters}) OWNER AS
 BEGIN
-  REQUIRE EXISTS (SELECT 1 FROM {table} WHERE {same key}) ELSE 'there is no such row';
+  REQUIRE EXISTS (SELECT 1 FROM {table} WHERE {same key}) ELSE '` + NoSuchRow + `';
   UPDATE {table} SET {given values}
   WHERE {same key};
 END;
@@ -37,7 +37,7 @@ END;
 	removeAction = `
 CREATE ACTION remove_{plain}({key parameters}) OWNER AS
 BEGIN
-  REQUIRE EXISTS (SELECT 1 FROM {table} WHERE {same key}) ELSE 'there is no such row';
+  REQUIRE EXISTS (SELECT 1 FROM {table} WHERE {same key}) ELSE '` + NoSuchRow + `';
   DELETE FROM {table} WHERE {same key};
 END;
 `

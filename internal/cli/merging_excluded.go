@@ -1,0 +1,90 @@
+package cli
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// A branch records each verdict once, so a second merge brings nothing that the first one has excluded. This file names the cherry-pick that does.
+
+// excludesForSigner tells whether a merge or a cherry-pick has excluded work that it could have adopted.
+func excludesForSigner(m repo.MergeResult) bool {
+	codes := []string{fault.PermissionDenied, fault.KeyRotated, fault.KeyRevoked}
+	return slices.ContainsFunc(m.Verdicts, func(v ledger.Verdict) bool { return !v.Included && slices.Contains(codes, v.Code) })
+}
+
+// adviseAdoption says how to bring the work that a finished merge has excluded because of its signer.
+func (a *app) adviseAdoption(m repo.MergeResult, into string) {
+	if excludesForSigner(m) {
+		a.Say("If you trust the work whose signer may not write here, you can sign it yourself: aergo cherry-pick %s..%s --adopt%s",
+			m.Target.Short(), m.Source.Short(), a.intoFlag(into))
+	}
+}
+
+// retryAdvice says how to try the calls of a branch again that a merge into another one has excluded. It returns "" if there are none, or if
+// source is no branch.
+func (a *app) retryAdvice(source, into string) (string, error) {
+	l := a.realLedger()
+	rec, err := l.Record(source)
+	if fault.Of(err) != nil && !fault.IsLocalFailure(err) {
+		return "", nil
+	}
+	if err != nil {
+		return "", err
+	}
+	head, err := l.Resolve(into)
+	if err != nil {
+		return "", err
+	}
+	_, excluded, err := l.MergedInto(rec.ID, head)
+	if err != nil || len(excluded) == 0 {
+		return "", err
+	}
+
+	command := ledger.RetryCommand(rec) + a.intoFlag(into)
+	if a.cmd.Bool("adopt") {
+		command += " --adopt"
+	}
+	return fmt.Sprintf("An earlier merge has excluded %s of %s. To try again: %s", human.Plural(len(excluded), "call"), source, command), nil
+}
+
+// sayUpToDate says that a merge has nothing to bring. A user who wants to adopt work also learns what has become of it.
+func (a *app) sayUpToDate(source, into string) error {
+	a.Say("%s already has all blocks of %s.", into, source)
+	if !a.cmd.Bool("adopt") {
+		return nil
+	}
+	advice, err := a.retryAdvice(source, into)
+	if advice != "" {
+		a.Say("%s", advice)
+	}
+	return err
+}
+
+// withRetryAdvice gives retryAdvice to the error of a cherry-pick that has found nothing to pick.
+func (a *app) withRetryAdvice(refusal error, source, into string) error {
+	if !fault.Is(refusal, fault.NothingToPick) || source == "" {
+		return refusal
+	}
+	advice, err := a.retryAdvice(source, into)
+	if err != nil {
+		return fmt.Errorf("%w; looking for excluded calls: %v", refusal, err)
+	}
+	if advice == "" {
+		return refusal
+	}
+	return fault.New(fault.NothingToPick, advice, "%w", refusal)
+}
+
+// intoFlag returns what a suggested command needs to write to a branch.
+func (a *app) intoFlag(into string) string {
+	if into == a.realLedger().Current() {
+		return ""
+	}
+	return " --into " + human.ShellWord(into)
+}
