@@ -34,12 +34,16 @@ func undoCommand(a *app) *cmdline.Command {
 			}
 			sayUndone(a, res)
 			a.Done("The head of %s is now block %s; before it was %s. To bring the blocks back: aergo branch NAME %s", res.Branch, res.To.Short(), res.From.Short(), res.From.Short())
+			if !res.BeforeImport.IsZero() {
+				a.Note("Warning: the first part of an import stays on %s. To remove it too: aergo undo %s%s", res.Branch, res.BeforeImport.Short(), a.intoFlag(res.Branch))
+			}
 			return a.document(jsonview.UndoOf(res))
 		},
 		Completes: cmdline.Revisions, Copies: cmdline.MustFollow,
 		Description: `Removes the last block, the last N blocks, or all blocks after REV, and prints a command that
 restores them. You must have produced the blocks and signed everything in them. The blocks must
-never have been shared, and be in no other branch, tag, merge or cherry-pick.
+never have been shared, and be in no other branch, tag, merge or cherry-pick. If the N blocks
+end inside an import, its other rows are undone too.
 
 aergo undo also reverses a fast-forward or a pull's merge block, if you have not published the
 result. For any other block, use aergo revert.`,
