@@ -92,6 +92,9 @@ func (a *app) branchError(r *repo.Repository, name string, err error) error {
 
 // withSuggestion adds to a fault the name that the user probably meant.
 func withSuggestion(err error, typed string, names []string) error {
+	if slices.Contains(names, typed) { // something else is missing
+		return err
+	}
 	if f, hint := fault.Of(err), suggest.DidYouMean(typed, names); hint != "" {
 		return fault.New(f.ID, suggest.JoinHints(hint, f.Next), "%w", err)
 	}

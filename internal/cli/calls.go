@@ -112,11 +112,24 @@ func (a *app) askProducer(err error, command string) error {
 	return fault.New(fault.NotProducer, "Ask its producer: aergo request "+command+" -o FILE, and send FILE to the producer, who runs: aergo submit FILE. Or work on a branch of your own: aergo switch -c NAME", "%w", err)
 }
 
+// ownBranchAdvice is askProducer for a change that can neither wait here nor be requested, such as a commit in the clone of a folder.
+func (a *app) ownBranchAdvice(err error) error {
+	if err = a.serverDown(err); !fault.Is(err, fault.NotProducer) || a.queues() {
+		return err
+	}
+	const next = "Work on a branch of your own: aergo switch -c NAME. The producer gets it from this folder with aergo fetch FOLDER, and merges it.\n" +
+		"Or let the producer run aergo serve. Your changes then wait for a push after: aergo remote add origin ADDRESS"
+	return fault.New(fault.NotProducer, next, "%w", err)
+}
+
 // callFailed adds to the error of a refused call the name of the action and the block that records
 // the attempt.
 func (a *app) callFailed(name string, res repo.Result, err error) error {
 	f := fault.Of(err)
 	if fault.Is(err, fault.NotProducer) {
+		if !a.invocation.Command().Requestable && !strings.Contains(name, ".") {
+			return a.ownBranchAdvice(err)
+		}
 		command := "call " + name + " …"
 		if !strings.Contains(name, ".") { // for a typed statement, name is only the contract
 			command = `sql "…"`

@@ -60,13 +60,18 @@ func remoteSet(a *app, c *ucli.Context, _ *repo.Repository) error {
 		return err
 	}
 	now := tracking.Remote{Name: name, Address: address}
+	before := address
 	if i := slices.IndexFunc(list, func(r tracking.Remote) bool { return r.Name == name }); i >= 0 {
+		before = list[i].Address
 		now.Followed, list = list[i].Followed, slices.Delete(list, i, i+1) // the same copy at another place
 	}
 	if err := pull.SetRemotes(a.repo, append(list, now)); err != nil {
 		return err
 	}
 	a.Done("%s is %s", name, human.Clean(address))
+	if before != address {
+		a.Say("  It replaces %s", human.Clean(human.WithoutPasswords(before)))
+	}
 	return a.document(now)
 }
 

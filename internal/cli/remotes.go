@@ -28,7 +28,9 @@ func (a *app) target(given string, key crypto.Signer) (repo.Target, string, erro
 	to, ok := from.(repo.Target)
 	if !ok {
 		from.Close()
-		return nil, "", fault.New(fault.NoRemote, "To send your calls in a file: "+byFile+". Or let the producer run aergo serve, and then: aergo remote add origin ADDRESS", "push needs the address of a server, and %s is a folder or a file", human.Clean(given))
+		next := "To send your calls in a file: " + byFile + ". Or let the producer run aergo serve, and then: aergo remote add origin ADDRESS\n" +
+			"The producer can also get your branches from this folder: aergo fetch FOLDER"
+		return nil, "", fault.New(fault.NoRemote, next, "push needs the address of a server, and %s is a folder or a file", human.Clean(given))
 	}
 	return to, address, nil
 }

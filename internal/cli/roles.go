@@ -89,6 +89,10 @@ func (a *app) changeContractRole(c *ucli.Context, verb, who string, declared []s
 			hint = "Its roles: " + strings.Join(declared, ", ")
 		}
 		a.Note("Contract %s does not use the role %s. %s", contract, role, hint)
+		a.Note("  So this grant allows nothing until a version of %s uses the role.", contract)
+		if role == string(dd.Editor) && a.editAdvice(contract, account) != "" {
+			a.Note("  To let %s edit the team's tables: aergo grant editor --to %s", a.Who(account), human.ShellWord(name))
+		}
 	}
 	call := roles.ContractCall(verb, branch, contract, role, account)
 	if a.request != nil {
