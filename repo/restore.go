@@ -43,7 +43,8 @@ type RestoreResult struct {
 //
 // It needs the rights of [Repository.Revert], or for a plain database those of a writer, and removes no row of an APPEND ONLY table. It fails
 // with AG0724 if the old rows do not fit a table. If a table was migrated or has lost a column, Only must have its name.
-// It also fails with AG0724 if the file of a plain database would get a broken foreign key, view, trigger or index.
+// It also fails with AG0724 if the file of a plain database would get a broken foreign key, view, trigger or index, or if a restored row would
+// refer to a number that a newer row has taken.
 //
 // A single producer commits all or nothing. Validators, and the producer of a clone, decide about each transaction by itself. There are several
 // for many rows, for a dropped table, and for several databases. After a failure, the same call restores the rest.

@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -27,6 +28,7 @@ type Scope struct {
 type restorer struct {
 	*Plan
 	Scope
+	onto      objectstore.Hash // the head
 	to        branch.Block
 	then      *prolly.Map // the state of to
 	directory dd.State
@@ -40,7 +42,7 @@ func Restore(ctx context.Context, l *ledger.Ledger, head, to branch.Block, scope
 	if err := cmp.Or(err1, err2); err != nil {
 		return nil, err
 	}
-	r := restorer{newPlan(l, head, listed), scope, to, prolly.Load(l.Nodes(), to.State), directory, map[string]bool{}}
+	r := restorer{newPlan(l, head, listed), scope, head.ID, to, prolly.Load(l.Nodes(), to.State), directory, map[string]bool{}}
 	for _, name := range slices.Sorted(maps.Keys(contracts)) {
 		if sqlcontract.IsSystem(name) || !r.reaches(name) {
 			continue
@@ -147,6 +149,9 @@ func (r *restorer) addContract(ctx context.Context, name string) error {
 		}
 	}
 	if err := r.addIndexes(ctx, v, r.tables[before:]); err != nil {
+		return err
+	}
+	if err := r.checkReusedKeys(ctx, v, chosen, r.tables[before:]); err != nil {
 		return err
 	}
 	return r.checkFile(ctx, v, chosen, r.tables[before:])
