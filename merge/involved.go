@@ -43,6 +43,9 @@ func (p *Plan) Involved(v sqlcontract.Violation) [][]byte {
 	return append([][]byte{v.Key}, others...)
 }
 
+// cascadeAction is the ForeignKey.OnDelete of ON DELETE CASCADE.
+const cascadeAction = "CASCADE"
+
 // Cascades returns the choices that bring back the rows which ON DELETE CASCADE has deleted together with a row that one of the given
 // choices keeps.
 func (p *Plan) Cascades(choices []Choice) (more []Choice) {
@@ -73,8 +76,12 @@ func (p *Plan) Cascades(choices []Choice) (more []Choice) {
 
 // children returns the keys of the rows in the table of t that a deletion of parent deletes on a side.
 func (p *Plan) children(t, parent *Row, side Side) (keys [][]byte) {
-	for _, k := range sqlcontract.ForeignKeys(t.Table) {
-		if k.OnDelete == "CASCADE" && t.Contract == parent.Contract && strings.EqualFold(k.Parent, parent.Table.Name) {
+	for i, k := range sqlcontract.ForeignKeys(t.Table) {
+		cascades := k.OnDelete == cascadeAction
+		if m := p.plain[t.Contract]; m != nil { // the engine runs no action of a plain database, so only its schema has them
+			cascades = m.merged.Table(t.Table.Name).Parents[i].Cascades
+		}
+		if cascades && t.Contract == parent.Contract && strings.EqualFold(k.Parent, parent.Table.Name) {
 			keys = append(keys, p.having(t.Contract, t.Table.Name, k.From, parent.valuesOf(parent.of(side), k.To), side)...)
 		}
 	}
@@ -114,18 +121,27 @@ func (r *Row) of(side Side) []any {
 
 // valuesOf returns a text for some columns of one version of the row, or "" if that does not exist or lacks a column.
 func (r *Row) valuesOf(cells []any, columns []string) string {
+	values := r.cellsOf(cells, columns)
+	if values == nil {
+		return ""
+	}
+	return keyText(values)
+}
+
+// cellsOf returns some columns of one version of the row, or nil if that does not exist or lacks a column.
+func (r *Row) cellsOf(cells []any, columns []string) []any {
 	_, _, key, err := sqlcontract.RowKey(r.Key)
 	if err != nil || cells == nil {
-		return ""
+		return nil
 	}
 	names, all := slices.Concat(r.Table.KeyNames(), r.Table.Names(r.Table.Values)), slices.Concat(key, cells)
 	var values []any
 	for _, column := range columns {
 		i := slices.IndexFunc(names, func(name string) bool { return strings.EqualFold(name, column) })
 		if i < 0 {
-			return ""
+			return nil
 		}
 		values = append(values, all[i])
 	}
-	return keyText(values)
+	return values
 }

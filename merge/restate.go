@@ -145,6 +145,10 @@ type restater struct {
 	rejoined      map[string]bool // the state keys under which the source has given up its own row for that of the target
 	adoptions     map[objectstore.Hash]*adoption
 
+	returned      family                    // the rows that the target has deleted, and that choices have brought back
+	casualties    []Row                     // the rows that it has deleted together with them, and that are not back
+	readDeletions map[objectstore.Hash]bool // the transactions that have deleted them
+
 	departs bool // choices make the result differ from the source
 }
 
@@ -157,7 +161,7 @@ func newRestater(j *judge, s *sqlcontract.Session, in Restating) (*restater, err
 	r := &restater{
 		judge: j, resolver: newResolver(in.Choices), s: s, in: in,
 		accepts: map[*unit]bool{}, brought: map[string]bool{}, undeleted: map[string]bool{}, rejoined: map[string]bool{},
-		declinedCells: map[string][]declinedCell{}, adoptions: map[objectstore.Hash]*adoption{},
+		declinedCells: map[string][]declinedCell{}, adoptions: map[objectstore.Hash]*adoption{}, readDeletions: map[objectstore.Hash]bool{},
 	}
 	if err := r.chooseFiles(); err != nil {
 		return nil, err

@@ -24,6 +24,9 @@ func (r *restater) restateRows(e *step, x *effect, text string) error {
 	if err != nil {
 		return err
 	}
+	if changes, err = r.spareChildren(e, x, changes); err != nil {
+		return err
+	}
 	if x.here != nil && !settled.open && sameChanges(changes, onlyData(x.here)) { // the choices want what the replay gives
 		return r.runAsChosen(e, x)
 	}
@@ -49,6 +52,9 @@ func (r *restater) restateRows(e *step, x *effect, text string) error {
 		}
 	}
 	r.addRestated(e, text, requests, made)
+	if err := r.returnChildren(e, x); err != nil {
+		return err
+	}
 	x.here = made
 	return r.arrive(r.s, e, x)
 }

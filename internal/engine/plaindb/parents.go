@@ -15,6 +15,7 @@ import (
 type Parent struct {
 	Table    *Table
 	From, To []int // places in the columns of the two tables
+	Cascades bool  // it has ON DELETE CASCADE
 }
 
 // readParents reads the foreign keys of a table, without those whose table or columns are missing.
@@ -22,7 +23,7 @@ func (s *Schema) readParents(conn *sqlite.Conn, t *Table) error {
 	err := conn.Each("PRAGMA foreign_key_list("+quote(t.Name)+")", func(row *sqlite.Stmt) error {
 		n := int(row.ColumnInt64(1))
 		if n == 0 {
-			t.Parents = append(t.Parents, Parent{Table: cmp.Or(s.Table(row.ColumnText(2)), &Table{})})
+			t.Parents = append(t.Parents, Parent{Table: cmp.Or(s.Table(row.ColumnText(2)), &Table{}), Cascades: row.ColumnText(6) == "CASCADE"})
 		}
 		p := &t.Parents[len(t.Parents)-1]
 		to := p.Table.column(row.ColumnText(4))
