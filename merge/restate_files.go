@@ -310,7 +310,7 @@ func (r *restater) signVersion(f *file, e *step, to plaindb.Version) (failure sq
 	if err != nil {
 		return failure, err
 	}
-	last := len(r.script.Steps) - 1
+	last, outcome := len(r.script.Steps)-1, r.outcomeFor(f)
 	for _, step := range steps {
 		q, err := r.commitRequest(e, step)
 		if err != nil {
@@ -322,7 +322,7 @@ func (r *restater) signVersion(f *file, e *step, to plaindb.Version) (failure sq
 		}
 
 		r.script.Steps[last].Requests = append(r.script.Steps[last].Requests, q)
-		r.script.Outcomes[last].Changes = slices.Concat(r.script.Outcomes[last].Changes, made)
+		outcome.Changes = slices.Concat(outcome.Changes, made)
 		for _, c := range made {
 			if len(c.New) > 0 {
 				f.written[string(c.Key)] = append(f.written[string(c.Key)], c.New)
@@ -337,6 +337,18 @@ func (r *restater) signVersion(f *file, e *step, to plaindb.Version) (failure sq
 		f.advanceTo(next)
 	}
 	return failure, nil
+}
+
+// outcomeFor returns the outcome that gets the next changes of a file. If possible, that is a restated one. The changes of a replayed
+// transaction are compared with those on the source, so it would seem to overwrite the file's rows.
+func (r *restater) outcomeFor(f *file) *Outcome {
+	outcomes := r.script.Outcomes
+	for i, o := range slices.Backward(outcomes) {
+		if o.Restated && !o.Adopted || slices.ContainsFunc(o.Changes, f.hasRow) {
+			return &outcomes[i]
+		}
+	}
+	return &outcomes[len(outcomes)-1]
 }
 
 func (r *restater) commitRequest(e *step, step plaindb.Step) (sqlcontract.Request, error) {

@@ -203,7 +203,11 @@ func (a *app) settled(r *repo.Repository, m repo.MergeResult, into string) error
 		a.Done("%s has all these changes already. The merge is closed without a block.", into)
 		return nil
 	}
-	if err := a.merges().Overwritten(m, "This merge overwrites", into, "aergo diff "+m.Target.Short()+" "+m.Block.Short()); err != nil {
+	older := into
+	if m.Restarted {
+		older = "the upstream"
+	}
+	if err := a.merges().Overwritten(m, "This merge overwrites", older, "aergo diff "+m.Target.Short()+" "+m.Block.Short()); err != nil {
 		return err
 	}
 	a.merges().SideEffects(m)
