@@ -216,7 +216,8 @@ func (s *Set) Checkout(name, path, revision string, force bool) (tracked bool, e
 		c.Branch = to.branch
 		err = create(s.ctx, path, to.Schema, func(conn *sqlite.Conn) error { return c.fill(conn, plaindb.Missing(name, to.Rows), to, force) })
 	} else if err = c.readChanges(c.checkClean); fault.Of(err) != nil && !fault.Is(err, fault.FileInUse) {
-		err = fault.New(fault.UncommittedChanges, "Name another file, or delete this one first.", "%s exists with other content, and is not the working copy of %s", c.Path, name)
+		next := fmt.Sprintf("Name another file, or delete this one first.\nIf it has newer rows than the ledger, keep it and make %s equal to it: aergo track %s --as %[1]s --force", name, c.word())
+		err = fault.New(fault.UncommittedChanges, next, "%s exists with other content, and is not the working copy of %s", c.Path, name)
 	} else if err == nil && tracked {
 		err = c.assignRanges(to)
 	}
