@@ -122,6 +122,11 @@ func (m *merger) mergeRow(t *table, e *entry) (row, error) {
 	}
 	merged := slices.Clone(o)
 	for i := len(t.Key); i < t.width(); i++ {
+		if rows := [3]row{b, o, th}; m.missesKeptRows(t, rows, i) {
+			m.Combines = true
+			merged[i] = m.chooseCell(e, t.cellConflict(key, i, rows))
+			continue
+		}
 		if sameCell(b[i], th[i]) {
 			continue
 		}
@@ -151,6 +156,17 @@ func (m *merger) mergeInserts(t *table, e *entry, o, th row) (row, error) {
 	for _, i := range t.in[theirs].slots {
 		if t.slots[i].isNew {
 			o[i] = th[i]
+		}
+	}
+
+	key, err := t.stateKey(o)
+	if err != nil {
+		return nil, err
+	}
+	for i := len(t.Key); i < t.width(); i++ {
+		if !t.slots[i].isNew && m.missesOwnRows(t, o, i) {
+			m.FollowsRows = true
+			o[i] = m.chooseCell(e, t.cellConflict(key, i, [3]row{ours: o, theirs: th}))
 		}
 	}
 	return o, nil
@@ -186,8 +202,7 @@ func (m *merger) chooseCell(e *entry, c Conflict) any {
 
 // combine returns the value of a cell that both sides have changed, if that needs no choice.
 func (m *merger) combine(t *table, slot int, b, o, th any) (value any, ok bool) {
-	name := t.slots[slot].Name
-	if isCounter, isExact := m.counts(t, name); isCounter {
+	if isCounter, isExact := m.counts(t, slot); isCounter {
 		was, isNumber := b.(int64)
 		here, isHere := o.(int64)
 		there, isThere := th.(int64)
@@ -200,7 +215,7 @@ func (m *merger) combine(t *table, slot int, b, o, th any) (value any, ok bool) 
 		return o, m.isOneChange(t, slot, o)
 	}
 
-	value, ok = geoPackageSummary(t.Name, name, o, th)
+	value, ok = geoPackageSummary(t.Name, t.slots[slot].Name, o, th)
 	m.Combines = m.Combines || ok
 	return value, ok
 }

@@ -32,6 +32,8 @@ type table struct {
 	in    [3]form
 
 	references  []reference
+	foreignKeys []foreignKey
+	counters    [][]trigger      // for each stored slot, the triggers that add to it
 	referred    bool             // a cell of another table may have the number of a row
 	isResolving bool             // entryOf is following its key, so that a cycle of keys ends
 	index       *plaindb.Virtual // the full-text index whose texts it has, or nil
@@ -40,6 +42,7 @@ type table struct {
 	stored     map[string][3]row // the rows to merge, by the end of their state keys
 	entries    []*entry
 	numbers    [3]map[int64]*entry // by the number that a row has in each version
+	twins      [3]map[int64]bool   // the numbers under which each side has another row than the base, with equal values
 	overlaps   overlap
 	backfilled map[int]bool // by slot, for the new columns of deleted rows
 	highest    int64        // the last number that was given out; 0 until one is needed
@@ -210,8 +213,9 @@ func (t *table) decode(f form, end, value []byte) (row, error) {
 	return r, nil
 }
 
-func (t *table) get(version int, end string) (row, error) {
-	f := t.in[version]
+func (t *table) get(version int, end string) (row, error) { return t.getIn(t.in[version], end) }
+
+func (t *table) getIn(f form, end string) (row, error) {
 	if f.Table == nil {
 		return nil, nil
 	}

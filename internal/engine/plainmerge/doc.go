@@ -13,14 +13,19 @@
 //	identity.go        tells which rows of the three versions are one row
 //	keyless.go         does that for the rows without a key
 //	renumbered.go      does that for the rows that an earlier merge has renumbered
+//	twins.go           finds those whose old number has an equal row
 //	shared.go          does that for the new rows that both sides have got from one commit
 //	kept.go            does that for the rows that both sides have kept against a deletion in the base
 //	unmatched.go       asks about the new rows that the other side has probably had too
 //	numbers.go         decides which rows stay, and under which numbers
+//	equal_inserts.go   decides whether equal new rows of the two sides are one row
+//	cascades.go        keeps the rows that were deleted with one that stays
 //	backfill.go        tells the values that a migration has computed from edits
 //	references.go      finds and translates the cells that have the number of another row
+//	foreign_keys.go    matches children with their parents
 //	cells.go           merges the cells of a row, and writes it
 //	triggers.go        reads what triggers maintain
+//	counters.go        finds the counters that do not fit the merged rows
 //	owners.go          lets the entries of an index follow their rows
 //	indexes.go         brings full-text and R-tree indexes up to date
 package plainmerge

@@ -18,6 +18,7 @@ type entry struct {
 	isUnmatched   bool  // one side lacks it, although it has the commit that has inserted it
 	isChosen      bool  // a conflict was about it
 	mayBeDeleted  bool  // the conflict about its deletion is open
+	followsParent bool  // it stays because the row does with which a side has deleted it
 	number        int64 // in the result, if its table has numbers
 }
 
@@ -25,6 +26,9 @@ type entry struct {
 func (e *entry) isInsertedBy(side int) bool {
 	return e.rows[base] == nil && e.rows[opposite(side)] == nil
 }
+
+// isDeletedBy tells whether a side lacks a row of the base.
+func (e *entry) isDeletedBy(side int) bool { return e.rows[base] != nil && e.rows[side] == nil }
 
 // numbering returns the version whose numbers one of its rows has.
 func (e *entry) numbering(version int) int {
@@ -153,6 +157,9 @@ func numberOf(r row) int64 {
 
 // identifyNumbered groups the rows of a table whose key is its rowid.
 func (m *merger) identifyNumbered(t *table) error {
+	if err := m.findTwins(t); err != nil {
+		return err
+	}
 	stored := t.storedInOrder()
 	inBase := map[int64]*entry{}
 	for _, all := range stored {
@@ -189,7 +196,8 @@ func (m *merger) pairRows(t *table, side int, stored [][3]row) (*pairing, error)
 	var updates [][3]row
 	for _, all := range stored {
 		old, new := all[base], all[side]
-		if old != nil && new != nil && sameCells(t.content(old), t.content(new)) {
+		isEqual := old != nil && new != nil && sameCells(t.content(old), t.content(new))
+		if isEqual && !t.twins[side][numberOf(old)] {
 			p.pair(old, new)
 			continue
 		}

@@ -206,7 +206,8 @@ type merger struct {
 	tables   []*table // parents first
 	byName   map[string]*table
 	triggers []trigger
-	edits    map[string][]byte // of ours, by state key
+	counted  map[countedRows]func(row) bool // cache of countedRows.parents
+	edits    map[string][]byte              // of ours, by state key
 }
 
 // Merge applies the changes from the base to theirs to ours.
@@ -216,7 +217,7 @@ func Merge(in Input) (Result, error) {
 		return Result{}, err
 	}
 
-	m := &merger{Input: in, byName: map[string]*table{}, edits: map[string][]byte{}}
+	m := &merger{Input: in, byName: map[string]*table{}, counted: map[countedRows]func(row) bool{}, edits: map[string][]byte{}}
 	m.versions = [3]plaindb.Version{in.Base, in.Ours.Version, in.Theirs.Version}
 	m.histories = [3]History{nil, in.Ours.History, in.Theirs.History}
 

@@ -81,6 +81,9 @@ func TestMerge(t *testing.T) {
 			ours: joins("cat"), theirs: joins("dan"), take: TakeBoth, query: families, want: "cat|of cat|tea dan|of dan|tea",
 		},
 		"equal rows with one key are one row": {ours: joins("cat"), theirs: joins("cat"), query: families, want: "cat|of cat|tea"},
+		"equal rows with different children are a conflict": {
+			ours: joins("cat"), theirs: joins("cat") + "INSERT INTO likes VALUES (3, 'jam')", conflicts: 1,
+		},
 		"equal rows without a key are two rows": {
 			ours: "INSERT INTO log VALUES ('d', 1)", theirs: "INSERT INTO log VALUES ('d', 1)", query: "SELECT sum(n) FROM log", want: "2",
 		},

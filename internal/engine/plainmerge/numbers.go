@@ -22,13 +22,15 @@ func (m *merger) decideFates(t *table) error {
 		}
 	}
 	if t.numberSlot() == 0 {
-		m.joinEqualInserts(t)
+		if err := m.joinEqualInserts(t); err != nil {
+			return err
+		}
 	}
 
 	// Without a key, a conflict is known by the number of its row, so the numbers come first.
-	steps := []func(*table) error{m.decideDeletions, m.resolveCollisions}
+	steps := []func(*table) error{m.decideDeletions, m.keepChildren, m.resolveCollisions}
 	if t.hasNoKey() {
-		slices.Reverse(steps)
+		steps = []func(*table) error{m.keepChildren, m.resolveCollisions, m.decideDeletions}
 	}
 	for _, step := range steps {
 		if err := step(t); err != nil {
@@ -40,7 +42,7 @@ func (m *merger) decideFates(t *table) error {
 
 func (m *merger) decideDeletions(t *table) error {
 	for _, e := range t.entries {
-		if t.followsOwner(e) {
+		if e.followsParent || t.followsOwner(e) {
 			continue
 		}
 		if err := m.decideDeletion(t, e); err != nil {
@@ -97,41 +99,6 @@ func (t *table) preferredNumber(e *entry, slot int) int64 {
 		return here
 	}
 	return was
-}
-
-// joinEqualInserts makes one entry of two equal rows that the sides have inserted with one key, or that a UNIQUE index would not allow twice.
-// Equal rows without a key are two rows, like two sales.
-func (m *merger) joinEqualInserts(t *table) {
-	if t.hasNoKey() && !t.HasUniqueValue() {
-		return
-	}
-	identity := func(e *entry, side int) string {
-		cells := t.content(t.translated(side, e.rows[side]))
-		if !t.HasUniqueValue() {
-			cells = append(cells, e.number)
-		}
-		return fingerprint(cells)
-	}
-
-	inserted := map[string]*entry{}
-	for _, e := range t.entries {
-		if e.isInsertedBy(ours) {
-			inserted[identity(e, ours)] = e
-		}
-	}
-	t.entries = slices.DeleteFunc(t.entries, func(e *entry) bool {
-		if !e.isInsertedBy(theirs) {
-			return false
-		}
-		same := inserted[identity(e, theirs)]
-		if same == nil || same.rows[theirs] != nil {
-			return false
-		}
-		same.rows[theirs], t.numbers[theirs][e.number], t.overlaps.rows = e.rows[theirs], same, true
-		m.FollowsRows = m.FollowsRows || same.number != e.number
-		m.Combines = m.Combines || t.in[base].Table == nil
-		return true
-	})
 }
 
 // decideDeletion asks about a row that one side has deleted and the other one has edited. If the first has given its key to another row,

@@ -143,6 +143,8 @@ func (m *merger) matchTables() error {
 	}
 	for _, t := range all {
 		m.findReferences(t)
+		m.findForeignKeys(t)
+		m.findCounters(t)
 	}
 	m.tables = parentsFirst(all)
 
@@ -210,6 +212,11 @@ func parentsFirst(all []*table) (ordered []*table) {
 		visited[t] = true
 		for _, r := range t.references {
 			visit(r.parent)
+		}
+		for _, key := range t.foreignKeys { // in a cycle, the order of the references is the one that matters
+			if t.hasCascade() && !key.parent.dependsOn(t, map[*table]bool{}) {
+				visit(key.parent)
+			}
 		}
 		ordered = append(ordered, t)
 	}

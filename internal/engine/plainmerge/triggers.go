@@ -41,13 +41,19 @@ func (x trigger) statements() (list [][]string) {
 
 func (x trigger) mentions(name string) bool { return slices.Contains(x.body, aergosql.Fold(name)) }
 
-// counts tells whether triggers add to a column, and whether the changes of both sides can then be added up.
-func (m *merger) counts(t *table, name string) (isCounter, isExact bool) {
+// findCounters sets the counters of a table.
+func (m *merger) findCounters(t *table) {
+	writers := filter(m.triggers, func(x trigger) bool { return x.mentions(t.Name) })
+	for _, s := range t.slots[:t.width()] {
+		adds := func(statement []string) bool { return addsTo(statement, aergosql.Fold(t.Name), aergosql.Fold(s.Name)) }
+		t.counters = append(t.counters, filter(writers, func(x trigger) bool { return slices.ContainsFunc(x.statements(), adds) }))
+	}
+}
+
+// counts tells whether triggers add to a slot, and whether the changes of both sides can then be added up.
+func (m *merger) counts(t *table, slot int) (isCounter, isExact bool) {
 	isExact = !m.SharesCommits
-	for _, x := range m.triggers {
-		if !slices.ContainsFunc(x.statements(), func(s []string) bool { return addsTo(s, aergosql.Fold(t.Name), aergosql.Fold(name)) }) {
-			continue
-		}
+	for _, x := range t.counters[slot] {
 		isCounter = true
 		if counted := m.tableNamed(x.table); counted != nil {
 			isTwice := counted.overlaps.rows || counted.overlaps.cells && slices.Contains(x.head, "update")

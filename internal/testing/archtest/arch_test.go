@@ -169,7 +169,7 @@ var allowed = map[string]string{
 	"internal/engine/plaindb":             "internal/engine/sqlitepage internal/base/prolly internal/base/wire internal/engine/aergosql internal/engine/rowset internal/engine/sqlite internal/engine/affinity",
 	"internal/engine/rowset":              "internal/base/wire",
 	"internal/server/sqlsession/plainsql": "internal/base/txlock internal/engine/aergosql internal/engine/plaindb internal/engine/sqlite objectstore repo sqlcontract",
-	"internal/tool/workingcopy":           "internal/base/filestamp internal/base/prolly internal/base/txlock internal/engine/plaindb internal/engine/plainmerge internal/engine/rowset internal/engine/sqlite internal/server/output/human branch ledger merge objectstore repo request sqlcontract",
+	"internal/tool/workingcopy":           "internal/base/filestamp internal/base/prolly internal/base/txlock internal/base/wire internal/engine/plaindb internal/engine/plainmerge internal/engine/rowset internal/engine/sqlite internal/server/output/human branch ledger merge objectstore repo request sqlcontract",
 	"workcopy":                            "internal/tool/workingcopy objectstore repo sqlcontract",
 	"tables":                              "internal/tool/export internal/tool/importer internal/tool/tablefile branch ledger objectstore repo sqlcontract",
 	"internal/engine/pgvalue":             "internal/engine/aergosql internal/engine/sqlite internal/engine/sqlvalue",

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/plainmerge"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
@@ -208,8 +210,42 @@ func (h branchHistory) HasInserted(key []byte) (bool, error) {
 	if err != nil || slices.Contains(lineage, writes[i].Transaction) {
 		return false, err
 	}
-	value, _, err := h.base.Rows.Get(key) // a merge joins equal rows, and a revert brings one back
-	return !bytes.Equal(value, writes[i].Value), err
+	value, _, err := h.base.Rows.Get(key)
+	if err != nil {
+		return false, err
+	}
+	if !bytes.Equal(value, writes[i].Value) {
+		return true, nil
+	}
+	if !own.Inserts { // a revert has brought the row back
+		return false, nil
+	}
+	return h.hasRenumbered(key, value, lineage) // otherwise a merge has joined the equal rows
+}
+
+// hasRenumbered tells whether one of some transactions has inserted the value of a row into its table, under a key that the base lacks.
+func (h branchHistory) hasRenumbered(key, value []byte, transactions []objectstore.Hash) (found bool, err error) {
+	name, table, _, err := sqlcontract.RowKey(key)
+	if err != nil {
+		return false, err
+	}
+	prefix, err := wire.AppendKey(nil, name, table)
+	if err != nil {
+		return false, err
+	}
+
+	isCopy := func(w merge.Write) bool {
+		return w.Inserts && bytes.Equal(w.Value, value) && slices.Contains(transactions, w.Transaction)
+	}
+	err = prolly.Diff(h.base.Rows, h.head.Rows, prefix, wire.KeyPrefixEnd(prefix), func(other, old, _ []byte) error {
+		if old != nil || found {
+			return nil
+		}
+		writes, err := h.writes(other)
+		found = slices.ContainsFunc(writes, isCopy)
+		return err
+	})
+	return found, err
 }
 
 // Restated returns all new values, because the blocks do not say which of them a push or a commit has merged.

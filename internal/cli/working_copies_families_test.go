@@ -1,0 +1,149 @@
+package cli_test
+
+import (
+	"strings"
+	"testing"
+)
+
+const (
+	reviews = `CREATE TABLE review (id INTEGER PRIMARY KEY, day, items DEFAULT 0);
+CREATE TABLE item (id INTEGER PRIMARY KEY AUTOINCREMENT, review INT REFERENCES review, name);`
+	countsItems = "CREATE TRIGGER counts AFTER INSERT ON item BEGIN UPDATE review SET items = items + 1 WHERE id = new.review; END;"
+	newReview   = "INSERT INTO review (day) VALUES ('monday');"
+	reviewed    = "SELECT review, items, name FROM item JOIN review ON review.id = review ORDER BY name"
+)
+
+func newItem(name string) string {
+	return "INSERT INTO item (review, name) VALUES (1, '" + name + "');"
+}
+
+// Both branches add a review of the same day. Only the items show that these may be two reviews.
+func TestEqualRowsWithOtherChildren(t *testing.T) {
+	stopped := func(t *testing.T) site {
+		s := tracked(t, reviews+countsItems)
+		s.diverge(newReview+newItem("a"), newReview+newItem("b"))
+		s.refuses("CONFLICT (key)", "merge", "other")
+		return s
+	}
+	t.Run("two rows", func(t *testing.T) {
+		s := stopped(t)
+		s.aergo("resolve", "--both")
+		s.has(reviewed, "1|1|a, 2|1|b")
+		s.mergesBack(reviewed, "1|1|a, 2|1|b")
+	})
+	t.Run("later changes follow the renumbered row", func(t *testing.T) {
+		s := tracked(t, reviews)
+		s.diverge(newReview+newItem("a"), newReview+newItem("b"))
+		s.refuses("CONFLICT (key)", "merge", "other")
+		s.aergo("resolve", "--both")
+		for _, sql := range []string{newItem("c"), "UPDATE review SET items = 7"} {
+			s.aergo("switch", "other")
+			s.commit(sql)
+			s.aergo("switch", "main")
+			s.aergo("merge", "other")
+		}
+		s.has(reviewed, "1|0|a, 2|7|b, 2|7|c")
+		s.mergesBack(reviewed, "1|0|a, 2|7|b, 2|7|c")
+	})
+	t.Run("one row", func(t *testing.T) {
+		s := stopped(t)
+		s.refuses("items", "resolve", "--ours")
+		s.aergo("resolve", "--set", "app.review[1].items=2")
+		s.has(reviewed, "1|2|a, 1|2|b")
+		s.mergesBack(reviewed, "1|2|a, 1|2|b")
+	})
+}
+
+func (s site) mergesBack(query, want string) {
+	s.Helper()
+	s.aergo("switch", "other")
+	s.aergo("merge", "main")
+	s.has(query, want)
+	s.aergo("verify", "--full")
+}
+
+func TestOneSeedOnBothBranches(t *testing.T) {
+	t.Run("children of their own come later", func(t *testing.T) {
+		s := tracked(t, reviews)
+		s.diverge(newReview+"\n\n"+newItem("a"), newReview+"\n\n"+newItem("b"))
+		s.aergo("merge", "other")
+		s.has(reviewed, "1|0|a, 1|0|b")
+	})
+	t.Run("with its children and their count", func(t *testing.T) {
+		const seed = newReview + "INSERT INTO item VALUES (1, 1, 'a')"
+		s := tracked(t, reviews+countsItems)
+		s.diverge(seed, seed)
+		s.aergo("merge", "other")
+		s.has(reviewed, "1|1|a")
+	})
+	t.Run("each has counted its own children", func(t *testing.T) {
+		s := tracked(t, reviews+countsItems)
+		s.diverge(newReview+"\n\n"+newItem("a"), newReview+"\n\n"+newItem("b"))
+		s.refuses("app.review[1].items", "merge", "other")
+	})
+}
+
+// The tables of a cascade: a parent with a name as its key comes after its child, and a link has a second parent.
+const companies = `CREATE TABLE mark (note TEXT REFERENCES note ON DELETE CASCADE, color);
+CREATE TABLE company (id INTEGER PRIMARY KEY, rating);
+CREATE TABLE note (name TEXT PRIMARY KEY, company INT REFERENCES company ON DELETE CASCADE);
+CREATE TABLE link (a INT REFERENCES company ON DELETE CASCADE, b INT REFERENCES company ON DELETE CASCADE, PRIMARY KEY (a, b));
+INSERT INTO company VALUES (1, 0), (2, 0), (3, 0); INSERT INTO note VALUES ('kept', 2), ('old', 2), ('other', 3);
+INSERT INTO mark VALUES ('kept', 'red'), ('other', 'blue'); INSERT INTO link VALUES (1, 2), (2, 3);`
+
+func TestAKeptRowKeepsItsChildren(t *testing.T) {
+	const (
+		deletes = "DELETE FROM note WHERE name = 'old'\n\nPRAGMA foreign_keys = ON; DELETE FROM company WHERE id > 1"
+		rates   = "UPDATE company SET rating = 5 WHERE id = 2"
+		family  = "SELECT name FROM note; SELECT color FROM mark; SELECT * FROM link"
+	)
+	for name, c := range map[string]struct{ ours, theirs, command, choice, want string }{
+		"we have deleted it":   {deletes, rates, "merge other", "--theirs", "kept, red, 1|2"},
+		"they have deleted it": {rates, deletes, "merge other", "--ours", "kept, red, 1|2"},
+		"in a cherry-pick":     {deletes, rates, "cherry-pick other", "--theirs", "kept, red, 1|2"},
+		"the deletion wins":    {deletes, rates, "merge other", "--ours", ""},
+		"by cell": {
+			"PRAGMA foreign_keys = ON; DELETE FROM company WHERE id = 2", rates, "merge other --consistent", "--theirs", "kept, old, other, red, blue, 1|2, 2|3",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := tracked(t, companies)
+			s.diverge(c.ours, c.theirs)
+			s.refuses("CONFLICT (row)", strings.Fields(c.command)...)
+			s.aergo("resolve", c.choice)
+			s.has(family, c.want)
+			s.aergo("verify", "--full")
+		})
+	}
+}
+
+func TestACounterOfKeptChildren(t *testing.T) {
+	s := tracked(t, companies+`CREATE TABLE total (id INTEGER PRIMARY KEY, notes); INSERT INTO total VALUES (1, 3);
+CREATE TRIGGER counts AFTER DELETE ON note BEGIN UPDATE total SET notes = notes - 1; END;`)
+	s.diverge("PRAGMA foreign_keys = ON; DELETE FROM company WHERE id = 2", "UPDATE company SET rating = 5 WHERE id = 2")
+	s.refuses("CONFLICT (row)", "merge", "other")
+	s.refuses("notes", "resolve", "--theirs")
+	s.aergo("resolve", "--theirs")
+	s.has("SELECT count(*) FROM note; SELECT notes FROM total", "3, 3")
+}
+
+// The source ends with a statement for a contract, which is not the one that has added up the counter.
+func TestAnAddedCounterIsNotOverwritten(t *testing.T) {
+	s := tracked(t, reviews+countsItems+newReview)
+	s.aergo("sql", "--yes", "CREATE TABLE d.t (id INTEGER PRIMARY KEY)")
+	s.diverge(newItem("a"), newItem("b"))
+	s.aergo("sql", "--branch", "other", "INSERT INTO d.t VALUES (1)")
+	if out := s.aergo("merge", "other"); strings.Contains(out, "overwrites") {
+		t.Error(out)
+	}
+	s.has(reviewed, "1|2|a, 1|2|b")
+}
+
+func TestCheckoutNamesTheWayToKeepAFile(t *testing.T) {
+	s := tracked(t, reviews)
+	s.aergo("track", "--stop", "app")
+	s.sql(newReview)
+	s.refuses("--as app --force", "checkout", "app", s.file)
+	s.aergo("track", s.file, "--as", "app", "--force")
+	s.checkedOut("main").has("SELECT day FROM review", "monday")
+}
