@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
+	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -81,7 +82,7 @@ func (p Plain) WritesSince(block objectstore.Hash) (func(key []byte) ([]merge.Wr
 func successorsKey(id objectstore.Hash) []byte { return append([]byte("successors/"), id[:]...) }
 
 // Successors returns the transactions that the plan of a push has signed in the place of a commit. The list ends with the id of the request
-// that has them, and is empty if the plan has left out all work. isReplaced is false if no plan has touched the commit.
+// that has them, and is empty if the plan has left out all work on its database. isReplaced is false if no plan has touched the commit.
 func (p Plain) Successors(id objectstore.Hash) (list []objectstore.Hash, isReplaced bool, err error) {
 	if err := p.r.checkOpen(); err != nil {
 		return nil, false, err
@@ -97,6 +98,40 @@ func (p Plain) Successors(id objectstore.Hash) (list []objectstore.Hash, isRepla
 		return nil, false, err
 	}
 	return list, true, nil
+}
+
+// noteSuccessorsByContract is noteSuccessors for several requests. A commit shares the fate of the last one that changes its database.
+func noteSuccessorsByContract(b objectstore.Batch, replaced []sqlcontract.Transaction, requests []request.Request) error {
+	commits := map[string][]sqlcontract.Transaction{} // by contract
+	for _, t := range replaced {
+		h, err := sqlcontract.DecodeHeader(t.Data)
+		if err != nil {
+			return err
+		}
+		if mayBeCommit(h) {
+			commits[h.Contract] = append(commits[h.Contract], t)
+		}
+	}
+
+	var members []sqlcontract.Transaction
+	ends := map[string]int{} // in members, by contract
+	for _, q := range requests {
+		headers, err := headersOf(q)
+		if err != nil {
+			return err
+		}
+		members = append(members, q.Transactions()...)
+		for _, h := range headers {
+			ends[h.Contract] = len(members)
+		}
+	}
+
+	for contract, list := range commits {
+		if err := noteSuccessors(b, list, members[:ends[contract]]); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // noteSuccessors stores the Successors of the transactions that a unit replaces, as far as they may be commits.

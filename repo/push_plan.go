@@ -33,19 +33,20 @@ type draftedWork struct {
 // judgedWork is stored for a branch after its waiting work was planned again.
 type judgedWork struct {
 	Head     objectstore.Hash   `cbor:"1,keyasint"`
-	Restated objectstore.Hash   `cbor:"2,keyasint"` // the step that has replaced the work, or zero
-	Excluded []objectstore.Hash `cbor:"3,keyasint"` // the steps of the work that would fail, and still wait
+	Planned  []objectstore.Hash `cbor:"2,keyasint"` // the requests that have replaced the work
+	Excluded []objectstore.Hash `cbor:"3,keyasint"` // the transactions of the work that would fail, and still wait
 }
 
-// madeOnHead returns the waiting steps that count as made on Head. Once the restated step has gone, the excluded ones are planned anew.
+// madeOnHead returns the waiting steps that count as made on Head. Once the planned requests have gone, the excluded ones are planned anew.
 func (j judgedWork) madeOnHead(steps []request.Step) []objectstore.Hash {
-	if !slices.ContainsFunc(steps, func(s request.Step) bool { return s.ID == j.Restated }) {
+	isPlanned := slicesx.Set(j.Planned)
+	if !slices.ContainsFunc(steps, func(s request.Step) bool { return isPlanned[s.ID] }) {
 		return nil
 	}
-	return append([]objectstore.Hash{j.Restated}, j.Excluded...)
+	return slices.Concat(j.Planned, j.Excluded)
 }
 
-func judgedWorkRef(id branch.ID) string { return "judged-work/" + id.String() }
+func judgedWorkRef(id branch.ID) string { return "planned-work/" + id.String() }
 
 // planPush plans the push of the signer's waiting work on its branch. Unless o.DryRun is set, it replaces the edits that must be restated.
 // The result has the findings about all of the work, or the first conflicts. Their Source is the base of their stage.
@@ -73,7 +74,7 @@ func (r *Repository) planPush(ctx context.Context, by signer, o MergeOptions) (t
 		if work.base != open.Source { // the choices were made for another stage
 			stage.resolved = resolutions{}
 		}
-		res, script, err := r.planStage(ctx, by, work, stage)
+		res, script, err := r.planWholeUnits(ctx, by, work, stage)
 		if err != nil || len(res.Conflicts) > 0 {
 			res.Source, res.Target = work.base, total.Target
 			return res, err
@@ -86,6 +87,23 @@ func (r *Repository) planPush(ctx context.Context, by signer, o MergeOptions) (t
 				return total, err
 			}
 		}
+	}
+}
+
+// planWholeUnits is planStage, but its script never replaces a part of a unit. If a member fails, the whole unit stays as it is.
+func (r *Repository) planWholeUnits(ctx context.Context, by signer, work draftedWork, o MergeOptions) (MergeResult, merge.Script, error) {
+	for {
+		res, script, err := r.planStage(ctx, by, work, o)
+		replacesWork := res.restates && len(res.Conflicts) == 0
+		if err != nil || !replacesWork {
+			return res, script, err
+		}
+
+		rest := work.withoutSplitUnits(script)
+		if len(rest.steps) == len(work.steps) {
+			return res, script, nil
+		}
+		work = rest
 	}
 }
 

@@ -20,76 +20,139 @@ import (
 
 // This file replaces waiting work by what its plan has decided. The producer runs the result in an ordinary block, which merges no deploy and
 // knows no choice. So a transaction that only a merge would include is signed again for the state that it will find.
+//
+// Each request is replaced by one of its own. If they were joined, one that fails later would hold back the others, and newer work would
+// overtake them all.
 
-// replaceWork stores the transactions of a script as one unit, in place of the steps for which it was made. The steps that the script excludes
+// replaceWork stores the transactions of a script in place of the requests for which it was made. The requests that the script excludes
 // without a choice stay as they are. It returns the number of steps that wait now instead of the work.
 func (r *Repository) replaceWork(ctx context.Context, by signer, work draftedWork, script merge.Script) (int, error) {
-	members, settled, err := r.signScript(ctx, by, script, work.onto)
+	before, err := r.unsentSteps(by)
 	if err != nil {
 		return 0, err
 	}
-	judged := judgedWork{Head: work.onto}
-	var unit []request.Request
-	if len(members) > 0 {
-		q, err := request.OfUnit(members)
-		if err != nil {
-			return 0, err
-		}
-		unit, judged.Restated = append(unit, q), q.ID()
+	lists, err := r.signScript(ctx, by, work, script)
+	if err != nil {
+		return 0, err
+	}
+	successors, err := request.InOrder(lists)
+	if err != nil {
+		return 0, err
 	}
 
-	var replaced []sqlcontract.Transaction
-	for _, step := range work.steps {
-		stays := false
-		for _, t := range step.Transactions {
-			if settled[t.ID()] {
-				replaced = append(replaced, t)
-			} else {
-				stays = true
-			}
-		}
-		if stays && !settled[step.ID] {
-			judged.Excluded = append(judged.Excluded, step.ID)
-		}
-	}
-
-	note, err := wire.Marshal(judged)
+	replaced, excluded := work.dividedBy(script)
+	note, err := wire.Marshal(judgedWork{Head: work.onto, Planned: slicesx.Map(successors, request.Request.ID), Excluded: excluded})
 	if err != nil {
 		return 0, err
 	}
 	err = r.pipeline.Update(func(b objectstore.Batch) error {
-		if err := noteSuccessors(b, replaced, members); err != nil {
+		if err := noteSuccessorsByContract(b, replaced, successors); err != nil {
 			return err
 		}
-		return request.Replace(r.ledger, b, slicesx.Map(replaced, sqlcontract.Transaction.ID), unit)
+		if err := request.Replace(r.ledger, b, slicesx.Map(replaced, sqlcontract.Transaction.ID), successors); err != nil {
+			return err
+		}
+		return objectstore.ReplaceRef(b, r.ledger.Store(), judgedWorkRef(by.record.ID), note)
 	})
 	if err != nil {
 		return 0, err
 	}
-	return len(unit) + len(judged.Excluded), r.replaceRef(judgedWorkRef(by.record.ID), note)
+
+	after, err := r.unsentSteps(by)
+	if err != nil {
+		return 0, err
+	}
+	laterSteps := len(before) - len(work.steps)
+	return len(after) - laterSteps, nil
 }
 
-// signScript returns the transactions that do on a block what a script does, and the ids of those that it includes, restates or leaves out by choice.
-func (r *Repository) signScript(ctx context.Context, by signer, script merge.Script, onto objectstore.Hash) (list []sqlcontract.Transaction, settled map[objectstore.Hash]bool, err error) {
-	d, err := r.beginTrial(by.record, onto)
+// decidedBy returns the ids of the transactions that a script includes, restates or leaves out by choice.
+func decidedBy(script merge.Script) map[objectstore.Hash]bool {
+	isDecided := map[objectstore.Hash]bool{}
+	for _, step := range script.Steps {
+		isDecided[step.Transaction.ID()] = step.Included || step.IsSettled()
+	}
+	return isDecided
+}
+
+// dividedBy returns the transactions of the work that a script replaces, and the ids of the others.
+func (w draftedWork) dividedBy(script merge.Script) (replaced []sqlcontract.Transaction, excluded []objectstore.Hash) {
+	isDecided := decidedBy(script)
+	for _, step := range w.steps {
+		for _, t := range step.Transactions {
+			if id := t.ID(); isDecided[id] {
+				replaced = append(replaced, t)
+			} else {
+				excluded = append(excluded, id)
+			}
+		}
+	}
+	return replaced, excluded
+}
+
+// withoutSplitUnits returns the work without the units of which a script replaces only some members.
+func (w draftedWork) withoutSplitUnits(script merge.Script) draftedWork {
+	isDecided := decidedBy(script)
+	isReplaced := func(t sqlcontract.Transaction) bool { return isDecided[t.ID()] }
+	stays := func(t sqlcontract.Transaction) bool { return !isReplaced(t) }
+
+	w.steps = slices.DeleteFunc(slices.Clone(w.steps), func(s request.Step) bool {
+		return s.IsUnit && slices.ContainsFunc(s.Transactions, isReplaced) && slices.ContainsFunc(s.Transactions, stays)
+	})
+	return w
+}
+
+// signScript returns the transactions that do on work.onto what a script does, in one list for each request of the work that has any.
+func (r *Repository) signScript(ctx context.Context, by signer, work draftedWork, script merge.Script) (lists [][]sqlcontract.Transaction, err error) {
+	d, err := r.beginTrial(by.record, work.onto)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	defer d.Abort()
 	by.state = d.state
-	unit := &group{draft: &draft{signer: by, Builder: d.Builder}, isTrial: true, queues: true}
+	trial := &group{draft: &draft{signer: by, Builder: d.Builder}, isTrial: true, queues: true}
 
-	settled = map[objectstore.Hash]bool{}
-	for i, step := range script.Steps {
-		if err := ctx.Err(); err != nil {
-			return nil, nil, err
-		}
-		settled[step.Transaction.ID()] = step.Included || step.IsSettled()
-		if err := unit.addScriptStep(step, script.Outcomes[i]); err != nil {
-			return nil, nil, err
+	continuesUnit := map[objectstore.Hash]bool{} // by the members that are not the last of their unit
+	for _, step := range work.steps {
+		for _, t := range step.Transactions {
+			continuesUnit[t.ID()] = step.IsUnit && t.ID() != step.ID
 		}
 	}
-	return unit.signed, settled, nil
+
+	for i, step := range withRequestsAtOriginals(script.Steps) {
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+		if err := trial.addScriptStep(step, script.Outcomes[i]); err != nil {
+			return nil, err
+		}
+		if len(trial.signed) > 0 && !continuesUnit[step.Transaction.ID()] {
+			lists = append(lists, trial.signed)
+			trial.signed = nil // so the next transactions name these as their needs
+		}
+	}
+	return lists, nil
+}
+
+// withRequestsAtOriginals moves the requests for other contracts to the steps that they restate. A script adds the merged version of a plain
+// database to its last step, whatever that is, and the two must not share their fate.
+func withRequestsAtOriginals(steps []merge.ScriptStep) []merge.ScriptStep {
+	moved := slices.Clone(steps)
+	positions := map[objectstore.Hash]int{}
+	for i, step := range steps {
+		positions[step.Transaction.ID()] = i
+		moved[i].Requests = nil
+		for _, q := range step.Requests {
+			at := i
+			if q.Restates != nil && q.Contract != step.Transaction.Header().Contract {
+				if original, isKnown := positions[q.Restates.Transaction]; isKnown {
+					at = original
+				}
+			}
+			moved[at].Requests = append(moved[at].Requests, q)
+		}
+	}
+	return moved
 }
 
 // addScriptStep runs the transactions of a step in a trial, and keeps them.

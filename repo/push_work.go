@@ -368,7 +368,8 @@ func (r *Repository) failingEdits(ctx context.Context, by signer, steps []reques
 		hasVerdict[v.Transaction] = true
 	}
 
-	mayFail := p.Excluded > 0 || len(judged.madeOnHead(steps)) > 1
+	wasExcluded := len(judged.Excluded) > 0 && len(judged.madeOnHead(steps)) > 0
+	mayFail := p.Excluded > 0 || wasExcluded
 	isEdit, isUnplanned := map[objectstore.Hash]bool{}, map[objectstore.Hash]bool{}
 	for i, step := range steps {
 		for _, t := range step.Transactions {

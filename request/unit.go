@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
@@ -36,6 +37,39 @@ func OfUnit(members []sqlcontract.Transaction) (Request, error) {
 		return Request{}, err
 	}
 	return New(Unit, data), nil
+}
+
+// InOrder returns a request for each list of transactions. Waiting requests run in the order of their age, so a list that would overtake the
+// one before it is joined with that one.
+func InOrder(lists [][]sqlcontract.Transaction) ([]Request, error) {
+	var joined [][]sqlcontract.Transaction
+	var places []sqlcontract.Header // of the oldest member of each joined list
+	for _, members := range lists {
+		summary, err := summarize(members)
+		if err != nil {
+			return nil, err
+		}
+
+		place := summary.oldest
+		for last := len(places) - 1; last >= 0; last-- {
+			if compareAge(places[last].Created, place.Created, places[last].Salt, place.Salt) < 0 {
+				break
+			}
+			members = slices.Concat(joined[last], members)
+			joined, places = joined[:last], places[:last]
+		}
+		joined, places = append(joined, members), append(places, place)
+	}
+
+	requests := make([]Request, len(joined))
+	for i, members := range joined {
+		q, err := OfUnit(members)
+		if err != nil {
+			return nil, err
+		}
+		requests[i] = q
+	}
+	return requests, nil
 }
 
 // CheckUnitSize fails with AG0762 if transactions of this many bytes do not fit one unit.
