@@ -10,7 +10,8 @@ import (
 
 // An effect is what an edit does on the target, beside what it should do there.
 type effect struct {
-	here []sqlcontract.RowChange // the changes of its replay
+	here    []sqlcontract.RowChange // the changes of its replay
+	failure sqlcontract.Receipt     // of its replay, if that has failed
 
 	// rows and unchanged together are the merged change. In a Row, Base and Theirs are the versions before and after the edit on the source,
 	// Ours is the present one, and Merged keeps the present value of each cell in conflict.

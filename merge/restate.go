@@ -548,6 +548,9 @@ func (r *restater) restateFromSource(e *step, failed *Outcome) error {
 	if err != nil {
 		return err
 	}
+	if failed != nil {
+		x.failure = failed.Receipt
+	}
 	if x.unfit != "" {
 		r.add(e, Finding{Kind: Omitted, Text: "cannot arrive: " + x.unfit})
 		return r.miss(r.s, e, r.exclude(e))

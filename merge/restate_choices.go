@@ -40,6 +40,12 @@ func (r *resolver) concerns(changes []sqlcontract.RowChange) bool {
 	})
 }
 
+// isOpen tells whether an earlier step has left the same cell or row in conflict.
+func (r *resolver) isOpen(row Row, conflict Conflict) bool {
+	column := columnOf(row, conflict)
+	return slices.ContainsFunc(r.open[string(row.Key)], func(c *collision) bool { return c.column == column })
+}
+
 func (r *resolver) choiceFor(key []byte, column string) (Choice, bool) {
 	i := slices.IndexFunc(r.choices[string(key)], func(c Choice) bool { return c.Column == column })
 	if i < 0 {

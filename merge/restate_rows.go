@@ -19,6 +19,15 @@ import (
 
 // restateRows puts the merged change of a step in its place. text is for its receipt, unless choices have changed the rows.
 func (r *restater) restateRows(e *step, x *effect, text string) error {
+	f, isLost, err := r.findLostDifference(e, x)
+	if err != nil {
+		return err
+	}
+	if isLost {
+		r.add(e, f)
+		return r.miss(r.s, e, r.exclude(e))
+	}
+
 	settled := r.resolve(e, x.rows)
 	changes, err := mergedChanges(x)
 	if err != nil {

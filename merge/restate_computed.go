@@ -1,0 +1,80 @@
+package merge
+
+import (
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A statement such as stock = stock - 7 means a difference. If the target refuses it, or its condition no longer holds, neither side's value
+// is right: the source's value undoes the target's sale, and the target's value brings the rest of the transaction without its price. So the
+// conflict is about the whole unit. Only somebody who has accepted the unit gets to choose a value.
+
+// findLostDifference returns a finding if a step computes a number from its old value, and that cell collides. ok is false otherwise.
+func (r *restater) findLostDifference(e *step, x *effect) (f Finding, ok bool, err error) {
+	if e.class != adHoc || r.accepts[e.unit] {
+		return f, false, nil
+	}
+	var rows []Row
+	for _, row := range x.rows {
+		loses, err := r.collidesInComputedNumber(e, row)
+		if err != nil {
+			return f, false, err
+		}
+		if loses {
+			rows = append(rows, row)
+		}
+	}
+
+	if len(rows) == 0 {
+		return f, false, nil
+	}
+
+	if x.failure.Code == "" {
+		return Finding{Kind: Omitted, Text: "would not make the change that it computes", Rows: rows}, true, nil
+	}
+	cause, err := r.causeOf(e, x.failure)
+	return Finding{Kind: Omitted, Text: "would be excluded", Receipt: cause, Rows: rows}, true, err
+}
+
+// causeOf returns the failure of the statements of a step, such as a broken CHECK. The receipt of a SQL transaction only says that its
+// statements have other results.
+func (r *restater) causeOf(e *step, receipt sqlcontract.Receipt) (sqlcontract.Receipt, error) {
+	if !isStale(receipt.Code) {
+		return receipt, nil
+	}
+	q, ok, err := r.statementsAgain(e, receipt)
+	if !ok {
+		return receipt, err
+	}
+
+	q.Preconditions = nil
+	_, failure, err := r.tryUnsigned(q)
+	if failure.Code == "" || isRefusal(failure.Code) { // the signer may lack a right that the author has
+		return receipt, err
+	}
+	return failure, err
+}
+
+// collidesInComputedNumber tells whether a row has a conflict in a number that a step computes from its old value.
+func (r *restater) collidesInComputedNumber(e *step, row Row) (bool, error) {
+	if len(row.Conflicts) == 0 || row.Base == nil {
+		return false, nil
+	}
+	pair, err := r.pairOf(r.s, e, row.Key)
+	if pair == nil || pair.here != row.Table {
+		return false, err
+	}
+
+	text := r.textOf(e)
+	return slices.ContainsFunc(row.Conflicts, func(c Conflict) bool {
+		if c.Kind != KindCell || r.isOpen(row, c) { // the step may fit once somebody has chosen about an earlier one
+			return false
+		}
+		name := pair.nameOnSource(c.Column)
+		_, isExact := sqlvalue.Exact(row.Base[c.Column])
+		_, isReal := row.Base[c.Column].(float64)
+		return (isExact || isReal) && text.Computes(name) && text.Reads(name)
+	}), nil
+}
