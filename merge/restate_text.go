@@ -96,7 +96,8 @@ func (r *restater) signAgain(e *step, receipt sqlcontract.Receipt) (done bool, e
 		return false, err
 	}
 	here, failure, err := r.tryUnsigned(q)
-	onlyCounts := isStale(failure.Code) && !r.textOf(e).Queries && onlyAnswers(q.Preconditions)
+	text := r.textOf(e)
+	onlyCounts := isStale(failure.Code) && !text.Queries && !text.Calls && onlyAnswers(q.Preconditions)
 	if onlyCounts {
 		q.Preconditions = nil
 		here, failure, err = r.tryUnsigned(q)
@@ -116,7 +117,10 @@ func (r *restater) signAgain(e *step, receipt sqlcontract.Receipt) (done bool, e
 	if x.unfit != "" || x.stranger != nil || x.otherKeys || onlyCounts && x.skipsRows {
 		return false, nil
 	}
-	if len(x.troubled) > 0 || r.concerns(there) {
+	if text.Calls && !callsKeepEffect(e, x) {
+		return false, nil
+	}
+	if len(x.troubled) > 0 || r.concerns(there) && !text.Calls {
 		x.here = nil // the step itself cannot run
 		return true, r.restateRows(e, x, restatedText)
 	}
@@ -128,6 +132,17 @@ func (r *restater) signAgain(e *step, receipt sqlcontract.Receipt) (done bool, e
 	r.noteInserted(made)
 	r.addRestated(e, restatedText, []sqlcontract.Request{q}, made)
 	return true, r.arrive(r.s, e, x)
+}
+
+// callsKeepEffect tells whether statements with a CALL change the same rows in the same way as on the source. The engine names only the first
+// change of meaning, so it has not vouched for the actions. Other contracts must stay untouched, because mayRestate has not checked their values.
+func callsKeepEffect(e *step, x *effect) bool {
+	isElsewhere := func(c sqlcontract.RowChange) bool {
+		contract, _, _, err := sqlcontract.RowKey(c.Key)
+		return err != nil || contract != e.contract()
+	}
+	isAlike := !x.unlike && !x.skipsRows && len(x.troubled) == 0
+	return isAlike && !slices.ContainsFunc(onlyData(x.here), isElsewhere)
 }
 
 func onlyAnswers(list []sqlcontract.Precondition) bool {
@@ -150,22 +165,21 @@ func (r *restater) tryUnsigned(q sqlcontract.Request) (changes []sqlcontract.Row
 func (r *restater) statementsAgain(e *step, receipt sqlcontract.Receipt) (q sqlcontract.Request, ok bool, err error) {
 	text, sql := r.textOf(e), e.header.Action
 	switch {
-	case text.Calls:
-		return q, false, nil
 	case receipt.Code == sqlcontract.CodeMeaningChanged:
 		names, moved, err := r.newNames(e)
 		if !moved {
 			return q, false, err
 		}
 		sql = text.Renamed(names)
-	case receipt.Code != fault.OutOfGas && !isStale(receipt.Code):
+	case text.Calls, receipt.Code != fault.OutOfGas && !isStale(receipt.Code):
 		return q, false, nil
 	}
 
 	if q, err = r.request(e, sqlcontract.KindCall, sql, e.args); err != nil {
 		return q, false, err
 	}
-	if text.Mentions("@caller") && q.Account != e.header.Account {
+	mayReadCaller := text.Calls || text.Mentions("@caller")
+	if mayReadCaller && q.Account != e.header.Account {
 		return q, false, nil
 	}
 	q.Preconditions = e.header.Preconditions

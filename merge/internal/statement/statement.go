@@ -93,14 +93,15 @@ func (t *Text) Computes(column string) bool { return t.computed[aergosql.Fold(co
 // ComputesAny tells whether Computes is true of any column.
 func (t *Text) ComputesAny() bool { return len(t.computed) > 0 }
 
-// Renamed returns the SQL with other names. It leaves the names of functions alone.
+// Renamed returns the SQL with other names. It leaves the names of functions, actions and their arguments alone.
 func (t *Text) Renamed(names map[string]string) string {
 	var renamed strings.Builder
 	done := 0
 	for i, w := range t.words {
 		name, ok := names[w.text]
 		isFunction := t.words.is(i+1, "(") && !t.words.is(i-1, "into")
-		if !ok || isFunction {
+		isArgument := strings.HasPrefix(strings.TrimSpace(t.sql[w.end:]), "=>")
+		if !ok || isFunction || isArgument {
 			continue
 		}
 		renamed.WriteString(t.sql[done:w.start])
