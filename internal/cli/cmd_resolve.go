@@ -37,7 +37,8 @@ value that contains a comma, ], = or a quote: '["a,b",1]'. aergo conflicts --jso
 
 Without PATH, --ours and --theirs resolve all conflicts. Without --ours, --theirs or --set, the
 command asks about each conflict. When no conflict remains, the merge block is created and records
-your choices. "Ours" is the branch that the command changes, also in a rebase.
+your choices. "Ours" is the branch that the command changes, also in a rebase. A push merges
+your waiting changes into the branch, so there --theirs keeps them, and --ours gives them up.
 
 If SQLite has given one number to two rows of a tracked file, --both keeps the two. The source's row
 gets a new number, and so do the rows that refer to it.

@@ -187,8 +187,9 @@ func (a *app) merges() mergeview.View {
 // settled prints the state of a merge after new choices.
 func (a *app) settled(r *repo.Repository, m repo.MergeResult, into string) error {
 	if m.Waits {
-		a.Done("All conflicts are resolved. Your changes wait in this replica as you have chosen them.")
-		a.nextPush()
+		if err := a.sayWhatWaits(r, into); err != nil {
+			return err
+		}
 		return a.document(jsonview.MergeOf(m))
 	}
 	done := m.Kind == "up to date" || m.Kind == "picked" && m.Included == 0 && len(m.Conflicts) == 0

@@ -27,10 +27,11 @@ func (a *app) sayPlans(plans []repo.PlannedWork, dry bool) error {
 	for _, p := range plans {
 		if held = append(held, p.Err); p.Err != nil {
 			a.merges().ConflictLines(p.Conflicts)
+			a.merges().SidesOfPush(p.Conflicts)
 			continue
 		}
 		if slices.ContainsFunc(p.Verdicts, func(v ledger.Verdict) bool { return v.Restated }) {
-			a.Say("  %s has changed since you made your edits. They are merged with its rows, and sent as one unit.", human.Clean(p.Branch))
+			a.Say("  %s has changed since you made your edits. They are merged with its rows.", human.Clean(p.Branch))
 		}
 
 		does := "This push overwrites"
@@ -43,6 +44,26 @@ func (a *app) sayPlans(plans []repo.PlannedWork, dry bool) error {
 		a.merges().Losses(p.MergeResult, false)
 	}
 	return errors.Join(held...)
+}
+
+// sayWhatWaits ends the resolution of a push's conflicts. The choices may have given up all waiting changes of the branch.
+func (a *app) sayWhatWaits(r *repo.Repository, branch string) error {
+	record, err := r.Ledger().Record(branch)
+	if err != nil {
+		return err
+	}
+	waiting, err := request.WaitingSteps(r.Ledger(), record.ID)
+	if err != nil {
+		return err
+	}
+
+	if len(waiting) == 0 {
+		a.Done("All conflicts are resolved. Your changes are given up, so nothing is left to push.")
+		return nil
+	}
+	a.Done("All conflicts are resolved. The changes that you have kept wait in this replica.")
+	a.nextPush()
+	return nil
 }
 
 // withoutJustStranded removes the requests whose answers say already that they need a review, or a change which has not taken effect.

@@ -29,7 +29,17 @@ func ContinueCommand(m repo.MergeResult) string {
 	return Command(m) + " --continue"
 }
 
+// SidesOfPush says whose values the sides of a push's conflicts are, because most people would call their own changes ours.
+func (p View) SidesOfPush(conflicts []repo.Conflict) {
+	if len(conflicts) > 0 {
+		p.Say("  Your waiting changes are merged into the branch. So --theirs keeps your values, and --ours gives them up.")
+	}
+}
+
 func (p View) ConflictNext(m repo.MergeResult) {
+	if m.OfPush {
+		p.SidesOfPush(m.Conflicts)
+	}
 	list := slices.DeleteFunc(slices.Clone(m.Conflicts), isAboutUnit)
 	if len(list) == 0 {
 		p.unitsNext(m)
