@@ -6,9 +6,11 @@ import (
 	"crypto"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/tool/pull"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -17,7 +19,7 @@ import (
 // Synced is the result of [DB.Sync]. It is also valid beside an error.
 type Synced struct {
 	Received  int // blocks that have come from the remote, including those with your own writes
-	Delivered int // transactions of this clone that have taken effect at the remote; resolving a conflict joins several into one
+	Delivered int // transactions of this clone that have taken effect at the remote; resolving a conflict may join the commits of a plain database
 	Waiting   int // writes that still wait for the remote to run them
 
 	// Unsent has the branches with blocks that the remote lacks: one that you have created and not synced, or one that the remote has
@@ -319,7 +321,30 @@ func (run *syncRun) countWaiting() error {
 		if _, isRefused := run.refusedAt[st.ID.String()]; isRefused || st.Problem != nil {
 			position := run.addRefusal(Refusal{ID: st.ID.String(), Write: st.Text(l.Called), Err: st.Problem})
 			run.result.Refused[position].markWaiting()
+			if run.result.Refused[position].Write, err = describeWrite(l, st); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
+}
+
+// describeWrite returns the text of a stored write. That of a unit has all its members, so that a program sees what Discard would remove.
+func describeWrite(l *ledger.Ledger, st request.Status) (string, error) {
+	if st.Request.Kind != request.Unit {
+		return st.Text(l.Called), nil
+	}
+	var texts []string
+	for _, member := range st.Request.Members() {
+		q, err := request.Of(member)
+		if err != nil {
+			return "", err
+		}
+		status, err := request.Look(l, q)
+		if err != nil {
+			return "", err
+		}
+		texts = append(texts, status.Text(l.Called))
+	}
+	return strings.Join(texts, "; "), nil
 }

@@ -1,0 +1,178 @@
+package aergo_test
+
+import (
+	"database/sql"
+	"errors"
+	"strings"
+	"testing"
+
+	aergo "github.com/aergo-git/aergo-git"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// transact runs statements as one SQL transaction.
+func transact(db *aergo.DB, statements ...string) {
+	check(db.Update(ctx, func(tx *sql.Tx) error {
+		for _, statement := range statements {
+			must(tx.Exec(statement))
+		}
+		return nil
+	}))
+}
+
+const priceOfRice = "SELECT price FROM shop.item WHERE sku = 'rice'"
+
+// interruptedVan returns a van that has resolved a conflict about the price of rice, and has then lost its connection. Its two writes still
+// wait, and meanwhile the office has sold the tea that one of them needs.
+func interruptedVan(o *office, writes ...string) *aergo.DB {
+	isFirst := true
+	van := o.van(func(c aergo.Conflict) aergo.Choice {
+		o.isDown.Store(isFirst)
+		isFirst = false
+		return c.Set("3.00")
+	})
+	for _, write := range writes {
+		exec(van, write)
+	}
+	exec(o.DB, "UPDATE shop.item SET price = 5 WHERE sku = 'rice'")
+
+	synced, err := van.Sync(ctx)
+	wantError(o.t, err, aergo.ErrNetwork)
+	wantCounts(o.t, synced, "0 delivered, 0 refused, 2 waiting, 0 conflicts")
+	o.isDown.Store(false)
+	exec(o.DB, "CALL shop.sell('tea', 5)")
+	return van
+}
+
+func TestACallThatFailsAfterAnInterruptedSyncIsReported(t *testing.T) {
+	const sale, edit = "CALL shop.sell('tea', 8)", "UPDATE shop.item SET price = 4 WHERE sku = 'rice'"
+	for _, writes := range [][]string{{sale, edit}, {edit, sale}} {
+		o := newOffice(t)
+		van := interruptedVan(o, writes...)
+		exec(o.DB, "UPDATE shop.item SET price = 6 WHERE sku = 'rice'")
+
+		synced, err := van.Sync(ctx)
+		wantError(t, err, aergo.ErrRefused)
+		wantCounts(t, synced, "1 delivered, 1 refused, 0 waiting, 0 conflicts")
+		if write := synced.Refused[0].Write; !strings.HasPrefix(write, "shop.sell(") {
+			t.Errorf("the refusal is about %s", write)
+		}
+		wantValue(t, o.SQL(), "3.00", priceOfRice)
+		o.wantSame(van)
+	}
+}
+
+func TestEditsKeepTheirOrderAfterAnInterruptedSync(t *testing.T) {
+	o := newOffice(t)
+	van := interruptedVan(o, "CALL shop.sell('tea', 8)", "UPDATE shop.item SET price = 4 WHERE sku = 'rice'")
+	exec(van, "UPDATE shop.item SET price = 7 WHERE sku = 'rice'")
+
+	synced, err := van.Sync(ctx)
+	wantError(t, err, aergo.ErrRefused)
+	wantCounts(t, synced, "2 delivered, 1 refused, 0 waiting, 0 conflicts")
+	wantValue(t, o.SQL(), "7.00", priceOfRice)
+	o.wantSame(van)
+}
+
+func TestAChoiceDoesNotSplitAUnitOfCalls(t *testing.T) {
+	for _, skus := range [][]string{{"tea", "rice"}, {"rice", "tea"}} {
+		o := newOffice(t)
+		van := o.van(aergo.Conflict.TakeOurs)
+		must(van.Repository().Ahead().AsUnit(ctx, van.Key(), repo.UnitOptions{}, func(r *repo.Repository) error {
+			w := must(r.NewWriter(van.Key(), "", len(skus), func(int, repo.Result, error) {}))
+			for i, sku := range skus {
+				check(w.Add(ctx, i, repo.Call{Contract: "shop", Action: "sell", Args: map[string]any{"sku": sku, "n": 8}}))
+			}
+			return w.Close(ctx)
+		}))
+		exec(van, "UPDATE shop.item SET price = 4 WHERE sku = 'rice'")
+		exec(o.DB, "UPDATE shop.item SET price = 5 WHERE sku = 'rice'")
+		exec(o.DB, "CALL shop.sell('tea', 5)")
+
+		synced, err := van.Sync(ctx)
+		if !errors.Is(err, aergo.ErrRefused) {
+			t.Fatal(err)
+		}
+		wantCounts(t, synced, "1 delivered, 1 refused, 1 waiting, 0 conflicts")
+		wantValue(t, o.SQL(), "4.00", priceOfRice)
+		wantValue(t, o.SQL(), "15", "SELECT sum(stock) FROM shop.item")
+	}
+}
+
+func TestNoSideLetsATransactionSellTheSameGoodsAgain(t *testing.T) {
+	const receipt = "INSERT INTO shop.item VALUES ('receipt', 0, 0, NULL)"
+	for sale, reason := range map[string]string{
+		"UPDATE shop.item SET stock = stock - 7 WHERE sku = 'tea'":                "CHECK would break",
+		"UPDATE shop.item SET stock = stock - 7 WHERE sku = 'tea' AND stock >= 7": "would",
+	} {
+		o := newOffice(t)
+		resolve := aergo.Conflict.TakeOurs
+		van := o.van(func(c aergo.Conflict) aergo.Choice { return resolve(c) })
+		transact(van, sale, receipt)
+		transact(must(o.Branch(ctx, "trial")), sale, receipt)
+		exec(o.DB, "CALL shop.sell('tea', 5)")
+
+		synced, err := van.Sync(ctx)
+		wantError(t, err, aergo.ErrConflict)
+		wantCounts(t, synced, "0 delivered, 0 refused, 1 waiting, 1 conflicts")
+		if c := synced.Conflicts[0]; !strings.Contains(c.Reason, reason) || len(c.Writes) != 1 || c.Column != "" {
+			t.Errorf("the conflict is %#v", c)
+		}
+		resolve = aergo.Conflict.TakeTheirs
+		if leftOut := must(van.Sync(ctx)).LeftOut; len(leftOut) != 1 {
+			t.Errorf("the sync has left out %q", leftOut)
+		}
+
+		wantError(t, errorOf(o.Merge(ctx, "trial", aergo.Conflict.TakeTheirs)), aergo.ErrConflict)
+		if leftOut := must(o.Merge(ctx, "trial", aergo.Conflict.TakeOurs)).LeftOut; len(leftOut) != 1 {
+			t.Errorf("the merge has left out %q", leftOut)
+		}
+		wantTea(t, o.DB, "stock", "5")
+		wantValue(t, o.SQL(), "2", "SELECT count(*) FROM shop.item")
+	}
+}
+
+func TestATransactionWithACallFollowsARenamedColumn(t *testing.T) {
+	renamed := strings.Replace(shopSource, "best_before DATE", "expires DATE STORED AS best_before", 1)
+	sellTwice := func(o *office) *aergo.DB {
+		van := o.van(aergo.Conflict.TakeOurs)
+		for _, sku := range []string{"oil", "salt"} {
+			transact(van, "INSERT INTO shop.item (sku, price, stock, best_before) VALUES ('"+sku+"', 1, 1, '2028-01-01')", "CALL shop.sell('tea', 1)")
+		}
+		exec(o.DB, "CALL shop.sell('tea', 5)")
+		return van
+	}
+
+	o := newOffice(t)
+	van := sellTwice(o)
+	check(o.Migrate(ctx, files("shop.sql", renamed)))
+	wantCounts(t, must(van.Sync(ctx)), "2 delivered, 0 refused, 0 waiting, 0 conflicts")
+	wantTea(t, o.DB, "stock", "3")
+	wantValue(t, o.SQL(), "2", "SELECT count(*) FROM shop.item WHERE expires = '2028-01-01'")
+	o.wantSame(van)
+
+	// The new name must not hide that the action now does something else.
+	o = newOffice(t)
+	van = sellTwice(o)
+	check(o.Migrate(ctx, files("shop.sql", strings.Replace(renamed, "stock - :n", "stock - 2 * :n", 1))))
+	wantError(t, errorOf(van.Sync(ctx)), aergo.ErrConflict)
+	wantTea(t, o.DB, "stock", "5")
+}
+
+func TestARefusalNamesAllPartsOfItsTransaction(t *testing.T) {
+	o := newOffice(t)
+	check(o.Migrate(ctx, files("log.sql", "DIALECT 2;\nCREATE TABLE line (text TEXT PRIMARY KEY);\nROLE (clerk) MAY WRITE;\n")))
+	key := o.hire(aergo.Writer, "shop.clerk", "log.clerk")
+	van := open(t, "", o.options(key))
+	transact(van, "UPDATE shop.item SET price = 1", "INSERT INTO log.line VALUES ('sale')")
+	check(o.Revoke(ctx, keys.PublicLine(key, ""), aergo.Writer))
+	check(o.Grant(ctx, keys.PublicLine(key, ""), aergo.Reader))
+
+	synced, err := van.Sync(ctx)
+	wantError(t, err, aergo.ErrDenied)
+	wantCounts(t, synced, "0 delivered, 1 refused, 1 waiting, 0 conflicts")
+	if write := synced.Refused[0].Write; !strings.Contains(write, "shop: row changes") || !strings.Contains(write, "log: row changes") {
+		t.Errorf("the refusal is about %s", write)
+	}
+}
