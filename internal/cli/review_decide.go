@@ -2,13 +2,17 @@ package cli
 
 import (
 	"cmp"
+	"crypto"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -96,7 +100,7 @@ func (e reviewer) Accept(number int64, o repo.MergeOptions) (m repo.MergeResult,
 	}
 	o.Into, o.NoFF, o.Careful = q.Into, true, q.book.Careful
 	e.Repo = e.Repo.WithMessage(cmp.Or(e.app.message, v.Message))
-	m, err = e.Merge(repo.Merge{Source: v.Preview.Source.String(), MergeOptions: o})
+	m, err = e.mergeSource(q.From, repo.Merge{Source: v.Preview.Source.String(), MergeOptions: o})
 	if fault.Is(err, fault.ApprovalsMissing) && v.Needed > 0 && mergerequest.Restates(v.Preview) {
 		next := fmt.Sprintf("You have signed the changes again, so earlier approvals do not cover them. Ask a colleague for: aergo request approve %d", number)
 		err = fault.New(fault.ApprovalsMissing, next, "%w", err)
@@ -105,6 +109,32 @@ func (e reviewer) Accept(number int64, o repo.MergeOptions) (m repo.MergeResult,
 		err = fault.New(fault.ApprovalsMissing, next, "%w", err)
 	}
 	return m, q.Into, err
+}
+
+// mergeSource merges the source of a request. A fetch skips a branch that the user has deleted here, so the merge would try to push it, which
+// only its creator may do. That branch is then fetched again.
+func (e reviewer) mergeSource(name string, what repo.Merge) (repo.MergeResult, error) {
+	m, denial := e.Merge(what)
+	if !fault.Is(denial, fault.PermissionDenied) {
+		return m, denial
+	}
+	branches, err := e.Ledger.Branches()
+	if err != nil {
+		return m, err
+	}
+	if slices.ContainsFunc(branches, func(b ledger.Branch) bool { return b.Name == name }) {
+		return m, denial
+	}
+
+	err = e.app.withOrigin(func(_ crypto.Signer, from repo.Target, o repo.FetchOptions) error {
+		o.Branches = []string{name}
+		_, err := e.Repo.Fetch(e.Ctx, from, o)
+		return err
+	})
+	if err != nil {
+		return m, errors.Join(denial, err)
+	}
+	return e.Merge(what)
 }
 
 // finish closes a request that the user has merged. If a restored host has got its last step back before its merge, no step is due.
