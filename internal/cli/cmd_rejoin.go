@@ -27,7 +27,8 @@ that and asks. Ask the operator first: a host that was not restored must not go 
 
 If you are an admin, it then signs the lost removals, members and devices again. The clone drops the
 blocks that the host has lost, and sends their transactions again, whoever signed them. These run
-after the host's newer ones, and can overwrite their values.
+after the host's newer ones, and can overwrite their values. If they conflict with those, or if one
+is refused, the rest stays on a new branch for you to merge.
 
 The command fails if something could not be repeated, and names it. That includes your changes of
 host.merge.careful, of archiving and of tokens. Run it in each of your clones.`,
@@ -44,8 +45,9 @@ type rejoinedJSON struct {
 type rejoining struct {
 	*app
 	host         hostSession
-	cloneIsLost  bool // the host contradicts the clone of the current folder
-	lacksLedgers bool // the host does not show all that the user has seen there
+	cloneIsLost  bool     // the host contradicts the clone of the current folder
+	hasNamedGaps bool     // a note has named something that the user has seen, and that the host lacks
+	waysOut      []string // the advice for changes that are not restored
 	result       rejoinedJSON
 }
 
@@ -69,6 +71,12 @@ func runRejoin(a *app, c *ucli.Context) error {
 	if denial != nil && !a.isDeniedByHost(denial) {
 		return denial
 	}
+	var earlier []lossNote
+	if isClone {
+		if earlier, err = lossNotes(a.repo.Ledger()); err != nil {
+			return err
+		}
+	}
 	err = a.withHost(at, func(s hostSession) error {
 		j.host = s
 		return j.run()
@@ -80,6 +88,9 @@ func runRejoin(a *app, c *ucli.Context) error {
 		return errors.Join(denial, j.finish(denial == nil))
 	}
 
+	if err := j.reportEarlierLosses(earlier); err != nil {
+		return err
+	}
 	if err := j.restoreSources(); err != nil {
 		return err
 	}
@@ -173,7 +184,7 @@ func (j *rejoining) findLosses() ([]*hosting.Loss, error) {
 	}
 	losses, absent, err := j.host.Losses(j.ctx, clones)
 	if len(absent) > 0 {
-		j.lacksLedgers = true
+		j.hasNamedGaps = true
 		j.Note("The host does not show you %s. To bring back a ledger, its owner runs in a clone: aergo publish origin", human.Clean(strings.Join(absent, ", ")))
 		j.Note("  %s", olderMemberAdvice)
 	}
@@ -234,7 +245,11 @@ func (j *rejoining) finish(isComplete bool) error {
 		return err
 	}
 	if len(j.result.Lost) > 0 {
-		return fault.New(fault.StateConflict, "Make these changes again if they are still needed.",
+		next := "Make these changes again if they are still needed."
+		if len(j.waysOut) > 0 {
+			next = strings.Join(j.waysOut, "\n") + "\nMake any other change again if it is still needed."
+		}
+		return fault.New(fault.StateConflict, next,
 			"you follow the host again, but not everything is restored:\n  %s", strings.Join(j.result.Lost, "\n  "))
 	}
 	if err := j.host.SkippedError(); err != nil || !isComplete {
@@ -244,7 +259,7 @@ func (j *rejoining) finish(isComplete bool) error {
 	switch {
 	case len(j.result.Directories) > 0 || j.cloneIsLost:
 		j.Done("You follow the host again.")
-	case j.lacksLedgers:
+	case j.hasNamedGaps:
 		j.Done("The host has everything else that you have seen.")
 	default:
 		j.Done("The host has everything that you have seen.")

@@ -28,7 +28,7 @@ func (j *rejoining) followInClone() error {
 		return err
 	}
 	if err := again.resend(did); err != nil {
-		return fmt.Errorf("the clone follows the host, but its lost transactions still wait for aergo push: %w", err)
+		return fmt.Errorf("the clone follows the host, but has not sent all lost changes (aergo rejoin says where they are): %w", err)
 	}
 
 	for _, b := range did.Branches {
@@ -36,6 +36,11 @@ func (j *rejoining) followInClone() error {
 			continue
 		}
 		if err := j.accountFor(b, again.reasons); err != nil {
+			return err
+		}
+	}
+	for _, h := range again.histories {
+		if err := j.concludeLoss(h); err != nil {
 			return err
 		}
 	}
@@ -179,7 +184,8 @@ func (j *rejoining) compareBlock(b ledger.Branch, block branch.Block, reasons ma
 		if err != nil || isMerged {
 			return 1, nil, err
 		}
-		return 0, []string{"the merge of block " + block.Parents[1].Short() + ". The clone of its author may still bring it back"}, nil
+		text, err := j.describeLostMerge(b, block)
+		return 0, []string{text}, err
 	}
 	bodies, receipts, err := l.Bodies(block)
 	if fault.Is(err, branch.ShallowCode) {
@@ -193,7 +199,7 @@ func (j *rejoining) compareBlock(b ledger.Branch, block branch.Block, reasons ma
 		if receipts[i].Status != sqlcontract.StatusOK {
 			continue
 		}
-		hasSucceeded, err := hasSucceededOn(l, t.Id, b)
+		hasSucceeded, err := hasSucceededOn(l, t.Id, b, ledger.Before)
 		if err != nil {
 			return 0, nil, err
 		}
@@ -210,14 +216,49 @@ func (j *rejoining) compareBlock(b ledger.Branch, block branch.Block, reasons ma
 	return repeated, lost, nil
 }
 
-// hasSucceededOn reports whether a block of a branch has run a transaction without an error.
-func hasSucceededOn(l *ledger.Ledger, id objectstore.Hash, b ledger.Branch) (bool, error) {
+// describeLostMerge names a dropped merge that a branch lacks, by its merge request if that is open again.
+func (j *rejoining) describeLostMerge(b ledger.Branch, block branch.Block) (string, error) {
+	requests, err := j.mergeRequests()
+	if err != nil {
+		return "", err
+	}
+	for _, q := range requests {
+		if q.Into != b.Name || !q.IsOpen() {
+			continue
+		}
+		isOfBlock, err := hasBrought(j.repo.Ledger(), block, q.Source)
+		if err != nil {
+			return "", err
+		}
+		if isOfBlock {
+			return fmt.Sprintf("the merge of request %d, which is open again. To repeat it: aergo request merge %[1]d", q.Number), nil
+		}
+	}
+	return "the merge of block " + block.Parents[1].Short(), nil
+}
+
+// hasBrought reports whether a merge block is the first of its branch that contains the source of a merge request.
+func hasBrought(l *ledger.Ledger, block branch.Block, source string) (bool, error) {
+	id, err := objectstore.ParseHash(source)
+	if err != nil {
+		return false, nil //nolint:nilerr // the author of a request can name anything as its source
+	}
+	wasThere, err := ledger.Before(l.History(), id, block.Parents[0])
+	if err != nil || wasThere {
+		return false, err
+	}
+	return ledger.Before(l.History(), id, block.ID)
+}
+
+// hasSucceededOn reports whether a block of a branch has run a transaction without an error. With ledger.Before as belongs, the blocks of merged
+// branches count too. With ledger.OnLine, they do not.
+func hasSucceededOn(l *ledger.Ledger, id objectstore.Hash, b ledger.Branch, belongs func(h *branch.History, block, head objectstore.Hash) (bool, error)) (bool, error) {
 	blocks, err := l.BlocksOf(id)
 	if err != nil {
 		return false, err
 	}
 	for _, blockID := range blocks {
-		isOnBranch, err := ledger.Before(l.History(), blockID, b.Head)
+		isOnBranch, err := belongs(l.History(), blockID, b.Head)
 		if err != nil {
 			return false, err
 		}

@@ -3,7 +3,9 @@ package cli
 import (
 	"cmp"
 	"crypto"
+	"errors"
 	"slices"
+	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -21,6 +23,8 @@ type resending struct {
 	waited   map[objectstore.Hash]bool  // the requests that the clone had before
 	numbered []mergerequest.Request     // the merge requests of the lost history
 	reasons  map[objectstore.Hash]error // why a request has not taken effect
+
+	histories []*lostHistory // of the branches whose changes this clone can repeat
 }
 
 // beginResending notes what the clone has before it follows the host.
@@ -39,8 +43,14 @@ func (j *rejoining) beginResending() (*resending, error) {
 
 // resend runs the requests for the user's own branches here, and sends those for registered branches to the host.
 func (r *resending) resend(did repo.Fetched) error {
+	if err := r.noteHistories(did); err != nil {
+		return err
+	}
 	list, err := r.droppedRequests(did)
 	if err != nil {
+		return err
+	}
+	if err := r.planHistories(list); err != nil {
 		return err
 	}
 
@@ -53,7 +63,7 @@ func (r *resending) resend(did repo.Fetched) error {
 			return did.Answers, err
 		}
 		for len(list) > 0 {
-			n := stepLength(list)
+			n := r.stepLength(list)
 			if err := r.repeatStep(list[:n], push); err != nil {
 				return err
 			}
@@ -63,7 +73,72 @@ func (r *resending) resend(did repo.Fetched) error {
 	})
 }
 
-// droppedRequests returns the new requests of the clone in the order in which they were signed, and then in that of their blocks.
+// noteHistories reads and notes what the branches have dropped. The calls about merge requests need no plan, see checkNumber.
+func (r *resending) noteHistories(did repo.Fetched) error {
+	l := r.repo.Ledger()
+	for _, fetched := range did.Branches {
+		if fetched.Left == nil || fetched.Name == branch.MergeRequests {
+			continue
+		}
+		b, err := l.Branch(fetched.Name)
+		if err != nil {
+			return err
+		}
+		if !b.Registered && !produces(r.repo, r.account(), b.Name) {
+			continue
+		}
+
+		h, err := readLostHistory(l, b, lossNote{Branch: b.Name, Head: fetched.Left.Head, From: fetched.Left.From})
+		if err != nil {
+			return err
+		}
+		if err := h.store(l); err != nil {
+			return err
+		}
+		r.histories = append(r.histories, h)
+	}
+	return nil
+}
+
+// historyOf returns the lost history in which a request has a place, or nil.
+func (r *resending) historyOf(st request.Status) *lostHistory {
+	for _, h := range r.histories {
+		if _, hasPlace := h.place[st.ID]; hasPlace && h.Branch == st.Branch {
+			return h
+		}
+	}
+	return nil
+}
+
+// planHistories plans the histories that have missing changes. It takes their requests out of the store first, because a push after an
+// interruption would send them without a plan.
+func (r *resending) planHistories(list []request.Status) error {
+	placed := slices.DeleteFunc(slices.Clone(list), func(st request.Status) bool { return r.historyOf(st) == nil })
+	if err := r.dropAll(placed); err != nil {
+		return err
+	}
+
+	l := r.repo.Ledger()
+	for _, h := range r.histories {
+		b, err := l.Branch(h.Branch)
+		if err != nil {
+			return err
+		}
+		missing, err := h.missing(l, b)
+		if err != nil {
+			return err
+		}
+		if len(missing) == 0 {
+			continue
+		}
+		if err := r.planMerge(h); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// droppedRequests returns the new requests of the clone in the order in which they were signed. Those of one history keep the order of its blocks.
 func (r *resending) droppedRequests(did repo.Fetched) ([]request.Status, error) {
 	l := r.repo.Ledger()
 	position := map[objectstore.Hash]int{}
@@ -91,15 +166,42 @@ func (r *resending) droppedRequests(did repo.Fetched) ([]request.Status, error) 
 		return nil, err
 	}
 	kept = slices.DeleteFunc(kept, func(st request.Status) bool { return r.waited[st.ID] })
+	slices.SortStableFunc(kept, func(a, b request.Status) int { return cmp.Compare(position[a.ID], position[b.ID]) })
+
+	due := r.dueTimes(kept)
 	slices.SortStableFunc(kept, func(a, b request.Status) int {
-		return cmp.Or(a.Created.Compare(b.Created), cmp.Compare(position[a.ID], position[b.ID]))
+		return cmp.Or(due[a.ID].Compare(due[b.ID]), cmp.Compare(r.placeOf(a), r.placeOf(b)))
 	})
 	return kept, nil
 }
 
+// placeOf returns the place of a request in its lost history, or 0 if it has none.
+func (r *resending) placeOf(st request.Status) int {
+	if h := r.historyOf(st); h != nil {
+		return h.place[st.ID]
+	}
+	return 0
+}
+
+// dueTimes returns when each request was signed. One that has waited, and so ran after a newer one, gets the time of that.
+func (r *resending) dueTimes(list []request.Status) map[objectstore.Hash]time.Time {
+	byPlace := slices.Clone(list)
+	slices.SortStableFunc(byPlace, func(a, b request.Status) int { return cmp.Compare(r.placeOf(a), r.placeOf(b)) })
+
+	due, newest := map[objectstore.Hash]time.Time{}, map[*lostHistory]time.Time{}
+	for _, st := range byPlace {
+		h := r.historyOf(st)
+		if h == nil || st.Created.After(newest[h]) {
+			newest[h] = st.Created
+		}
+		due[st.ID] = newest[h]
+	}
+	return due
+}
+
 // stepLength returns how many requests at the beginning of a list are sent together: the parts of one SQL transaction, or calls of
 // actions on one branch. All else goes alone, because it may depend on the outcome of the requests before it.
-func stepLength(list []request.Status) int {
+func (r *resending) stepLength(list []request.Status) int {
 	first := list[0]
 	belongs := func(st request.Status) bool {
 		if st.Request.Kind != request.Transaction || st.Branch != first.Branch || st.Branch == branch.MergeRequests {
@@ -114,6 +216,9 @@ func stepLength(list []request.Status) int {
 	for n < len(list) && belongs(list[n]) {
 		n++
 	}
+	if h := r.historyOf(first); h != nil && !isEdit(first) {
+		return h.safeLength(list[:n])
+	}
 	return max(n, 1)
 }
 
@@ -127,6 +232,19 @@ func isEdit(st request.Status) bool {
 
 // repeatStep repeats requests, and notes why one was refused. It fails only if the next step could not be repeated either.
 func (r *resending) repeatStep(step []request.Status, push func(...request.Request) ([]repo.Answer, error)) error {
+	if h := r.historyOf(step[0]); h != nil {
+		why, err := h.whyHeld(r.repo.Ledger(), step[0].ID)
+		if err != nil {
+			return err
+		}
+		if why != nil {
+			for _, st := range step {
+				r.reasons[st.ID] = why
+			}
+			return nil
+		}
+	}
+
 	list, err := r.requestsOf(step)
 	var answers []repo.Answer
 	if err == nil {
@@ -134,7 +252,7 @@ func (r *resending) repeatStep(step []request.Status, push func(...request.Reque
 	}
 	isPassing := fault.Is(err, fault.Unreachable) || fault.Is(err, fault.TooManyRequests) || fault.Is(err, fault.RestoredFolder)
 	if err != nil && (isPassing || r.isOwnFailure(err)) {
-		return err
+		return errors.Join(err, r.dropIfCopied(step))
 	}
 
 	for i, st := range step {
@@ -143,6 +261,14 @@ func (r *resending) repeatStep(step []request.Status, push func(...request.Reque
 			answer := answers[min(i, len(answers)-1)] // a unit has one for all its parts
 			r.reasons[st.ID] = repo.Pushed{Answers: []repo.Answer{answer}}.Err()
 		}
+	}
+	return r.dropAll(step)
+}
+
+// dropIfCopied deletes the requests of an interrupted step if the copy of their history has them, so that only its merge brings them.
+func (r *resending) dropIfCopied(step []request.Status) error {
+	if h := r.historyOf(step[0]); h == nil || h.Copy == "" {
+		return nil
 	}
 	return r.dropAll(step)
 }

@@ -1,0 +1,237 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// The blocks that a host has lost are a branch beside its new history. So aergo rejoin copies their transactions to a real branch, and asks for
+// the plan of its merge. It sends them as they were signed only if that plan would do the same, and only while each one takes effect. All
+// else is left to a merge of the copy, which can restate edits and open conflicts.
+
+var (
+	errNeedsMerge = errors.New("it was not sent, because the lost changes need a merge")
+	errMayDepend  = errors.New("it was not sent, because it may depend on an earlier change that has not run again")
+)
+
+// A lostHistory has the blocks that one branch has dropped.
+type lostHistory struct {
+	lossNote
+	fork      objectstore.Hash                      // the last block that the branch has kept
+	changes   []objectstore.Hash                    // the successful transactions in order, and zero for each block whose transactions are unknown
+	place     map[objectstore.Hash]int              // of each request: the number of changes before it
+	originals map[objectstore.Hash]objectstore.Hash // of the changes that a merge has restated
+	arrived   int                                   // so many of the first changes are known to have run again
+
+	needsMerge bool  // the plan has found conflicts, or edits to restate
+	replaysAll bool  // the plan includes each change as it was signed
+	noCopy     error // why the changes could not be copied to a branch, if that is known
+}
+
+// readLostHistory reads the changes that a branch has dropped. Those of an unregistered branch are only the ones of its own blocks.
+func readLostHistory(l *ledger.Ledger, b ledger.Branch, note lossNote) (*lostHistory, error) {
+	blocks, err := droppedBlocks(l, &repo.DroppedBlocks{Head: note.Head, From: note.From})
+	if err != nil {
+		return nil, err
+	}
+
+	h := &lostHistory{lossNote: note, place: map[objectstore.Hash]int{}, originals: map[objectstore.Hash]objectstore.Hash{}}
+	if len(blocks) > 0 {
+		h.fork = blocks[0].Parents[0]
+	}
+	for _, block := range blocks {
+		if !b.Registered && block.Branch != b.ID {
+			continue
+		}
+		if err := h.addBlock(l, block); err != nil {
+			return nil, err
+		}
+	}
+	return h, nil
+}
+
+func (h *lostHistory) addBlock(l *ledger.Ledger, block branch.Block) error {
+	bodies, receipts, err := l.Bodies(block)
+	if fault.Is(err, branch.ShallowCode) {
+		h.changes = append(h.changes, objectstore.Hash{})
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if err := h.addMergeRequest(l, block); err != nil {
+		return err
+	}
+
+	first := len(h.changes)
+	for i, t := range bodies {
+		switch {
+		case receipts[i].Status != sqlcontract.StatusOK:
+		case t.Header.OfMerge(): // the patch of a merge by cell is its request
+			h.place[t.Id] = first
+		default:
+			h.place[t.Id] = len(h.changes)
+			h.changes = append(h.changes, t.Id)
+		}
+		if original, restates := t.Header.Restates(); restates && len(block.Parents) > 1 {
+			h.originals[t.Id] = original.Transaction
+		}
+	}
+	return nil
+}
+
+// addMergeRequest gives the signed request of a merge or a cherry-pick its place, if the block has one.
+func (h *lostHistory) addMergeRequest(l *ledger.Ledger, block branch.Block) error {
+	if block.MergeRecord.IsZero() {
+		return nil
+	}
+	record, err := branch.ReadMergeRecord(l.Store(), block.MergeRecord)
+	if err != nil {
+		return err
+	}
+	if len(record.Request) == 0 || record.Kind == branch.Consistent {
+		return nil
+	}
+
+	q, err := request.OfMerging(record.Request, record.RequestSeal)
+	if err != nil {
+		return err
+	}
+	h.place[q.ID()] = len(h.changes)
+	return nil
+}
+
+// missing returns the changes that a branch lacks, even in the branches that it has merged. A restated one is back when its original is merged.
+func (h *lostHistory) missing(l *ledger.Ledger, b ledger.Branch) (ids []objectstore.Hash, err error) {
+	for _, id := range h.changes {
+		hasSucceeded, err := hasSucceededOn(l, cmp.Or(h.originals[id], id), b, ledger.Before)
+		if err != nil {
+			return nil, err
+		}
+		if !hasSucceeded {
+			ids = append(ids, id)
+		}
+	}
+	return ids, nil
+}
+
+// whyHeld returns the reason why a request must not be sent now, or nil. An earlier change that a merge has restated does not count as run
+// again, because its rows may have other keys now.
+func (h *lostHistory) whyHeld(l *ledger.Ledger, id objectstore.Hash) (why, err error) {
+	b, err := l.Branch(h.Branch)
+	if err != nil {
+		return nil, err
+	}
+	isMerged, err := hasSucceededOn(l, id, b, ledger.Before)
+	if err != nil {
+		return nil, err
+	}
+	if isMerged || h.needsMerge {
+		return errNeedsMerge, nil
+	}
+
+	for ; h.arrived < h.place[id]; h.arrived++ {
+		hasRun, err := hasSucceededOn(l, h.changes[h.arrived], b, ledger.OnLine)
+		if err != nil {
+			return nil, err
+		}
+		if !hasRun {
+			return errMayDepend, nil
+		}
+	}
+	return nil, nil
+}
+
+// safeLength returns how many of some calls of actions can be sent together. The host would run the later ones even if an earlier one failed.
+func (h *lostHistory) safeLength(calls []request.Status) int {
+	n := 1
+	for h.replaysAll && n < len(calls) && h.place[calls[n].ID] == h.place[calls[n-1].ID]+1 {
+		n++
+	}
+	return n
+}
+
+// planMerge copies a lost history to a branch, and notes what the merge of that would do. There is no plan without a complete copy.
+func (j *rejoining) planMerge(h *lostHistory) error {
+	isComplete, err := j.copyToBranch(h)
+	if err != nil || !isComplete {
+		return err
+	}
+
+	plan, err := j.repo.Merge(j.ctx, nil, h.Copy, repo.MergeOptions{Into: h.Branch, DryRun: true, Automatic: true})
+	if err != nil && j.isOwnFailure(err) {
+		return err
+	}
+	restates := slices.ContainsFunc(plan.Verdicts, func(v ledger.Verdict) bool { return v.Restated && !v.Adopted })
+	h.needsMerge = err != nil || len(plan.Conflicts) > 0 || restates
+	h.replaysAll = !h.needsMerge && plan.Excluded == 0
+	return nil
+}
+
+// copyToBranch runs the lost transactions on a new branch at the fork. The lost blocks themselves cannot be merged, because they may name a
+// directory that the host has lost too. If the ledger refuses the copy, as it does for a reader, the user hears why.
+func (j *rejoining) copyToBranch(h *lostHistory) (isComplete bool, err error) {
+	revision, o, hasPicks := h.picks()
+	if !hasPicks {
+		return false, nil
+	}
+	name := copyName(h.Head, j.account())
+	if _, err := j.repo.CreateBranch(name, h.fork.String(), j.host.Key, false); err != nil {
+		return false, j.noteNoCopy(h, err)
+	}
+
+	o.Into, o.SkipChanged = name, true
+	picked, refusal := j.repo.CherryPick(j.ctx, j.host.Key, revision, o)
+	if refusal == nil && !picked.Block.IsZero() {
+		h.Copy = name
+		return picked.Excluded+len(picked.Skipped)+len(h.originals) == 0, h.store(j.repo.Ledger())
+	}
+
+	if len(picked.Conflicts) > 0 {
+		if err := j.repo.AbortMerge(name); err != nil {
+			return false, err
+		}
+	}
+	if err := j.repo.DeleteBranch(name, true); err != nil {
+		return false, err
+	}
+	return false, j.noteNoCopy(h, refusal)
+}
+
+// picks selects the transactions of the copy. It leaves out those that a merge has restated: their source is unmerged again, and would bring
+// the same change a second time.
+func (h *lostHistory) picks() (revision string, o repo.PickOptions, hasPicks bool) {
+	if len(h.originals) == 0 {
+		return h.fork.String() + ".." + h.Head.String(), o, true
+	}
+	for _, id := range h.changes {
+		if _, isRestated := h.originals[id]; !isRestated && !id.IsZero() {
+			o.Transactions = append(o.Transactions, id.String())
+		}
+	}
+	return h.Head.String(), o, len(o.Transactions) > 0
+}
+
+// copyName ends with a part of the account, because several people may copy the same blocks and push their copies.
+func copyName(head objectstore.Hash, account objectstore.Account) string {
+	const letters = 4
+	return "lost-" + head.Short() + "-" + string(account[max(0, len(account)-letters):])
+}
+
+// noteNoCopy keeps the reason why a lost history has no copy. It returns a failure of this computer.
+func (j *rejoining) noteNoCopy(h *lostHistory, why error) error {
+	if why != nil && j.isOwnFailure(why) {
+		return why
+	}
+	h.noCopy = why
+	return nil
+}
