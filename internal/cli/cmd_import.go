@@ -291,7 +291,11 @@ func sayImported(a *app, j importview.Report) error {
 	if j.Forgotten != nil {
 		a.Note("The flags are not remembered for the next file: %s", human.CleanLines(j.Forgotten.Error()))
 	}
-	if a.Done("%s.", j.Result(a.onBranch(j.Branch))); j.Waits {
+	a.Done("%s.", j.Result(a.onBranch(j.Branch)))
+	if j.Calls == 0 && j.Deployed > 0 {
+		a.Say("  No row has changed, but the import has deployed a new version of %s.", j.Contract)
+	}
+	if j.Waits {
 		a.nextPush()
 	} else if j.Status == "imported" {
 		a.Next("aergo query %s · aergo contract show %s", human.ShellWord("SELECT * FROM "+aergosql.Name(j.Contract)+"."+aergosql.Name(j.Tables[0].Table)+" LIMIT 10"), j.Contract)

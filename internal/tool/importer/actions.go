@@ -74,11 +74,19 @@ func (t *Table) withActions(source string, actions importactions.Actions, c *sql
 	if !edited {
 		return source, nil
 	}
-	listed := actions[load].Inserts(t.Name)
-	if i := slices.IndexFunc(t.Columns, func(c Column) bool {
-		return c.added || listed != nil && !slices.Contains(listed, aergosql.Fold(c.Name))
-	}); i >= 0 {
-		return "", mismatch(c, "its action %s was edited, and does not store the column %s", load, t.Columns[i].Name)
+	if column := t.unloadedColumn(actions); column != "" {
+		return "", mismatch(c, "its action %s was edited, and does not store the column %s", load, column)
 	}
 	return source, nil
+}
+
+// unloadedColumn returns the first column that the table's load action among some actions does not store, or "".
+func (t *Table) unloadedColumn(actions importactions.Actions) string {
+	listed := actions[t.action("load")].Inserts(t.Name)
+	for _, c := range t.Columns {
+		if c.added || listed != nil && !slices.Contains(listed, aergosql.Fold(c.Name)) {
+			return c.Name
+		}
+	}
+	return ""
 }

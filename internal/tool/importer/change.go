@@ -158,6 +158,10 @@ func (c *Change) write(r *repo.Repository, o LoadOptions, d *Draft, active *sqlc
 		if c.Source != before {
 			c.why = cmp.Or(c.why, fmt.Sprintf("no action loads the columns of %s, and the import cannot add one", t.Name))
 		}
+		if column := t.unloadedColumn(actions); column != "" && len(c.statements) == 0 {
+			d.noteOnce(t.Name+"."+column, "is not loaded by the action %s yet, so the import deploys a new version of the contract; "+
+				"if you may not deploy it, ask its owner or an admin to import an export of the table once with --update", t.LoadAction())
+		}
 		if c.Source, err = t.withFormat(c.Source); err != nil {
 			return err
 		}

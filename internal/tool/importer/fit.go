@@ -108,6 +108,7 @@ func (f *File) Prepare(ctx context.Context, r *repo.Repository, o LoadOptions) (
 			return "", err
 		}
 		f.noteIdleMode(o.Other, t)
+		f.noteCascades(c, t)
 	}
 	if err := f.noteSimilarTable(r, o); err != nil {
 		return "", err
