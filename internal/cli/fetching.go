@@ -93,6 +93,9 @@ func (a *app) fetched(c *ucli.Context, then func(repo.Source, repo.FetchOptions,
 		err = a.sayRan(r)
 	}
 	if err == nil {
+		err = a.mergeOutdatedImports()
+	}
+	if err == nil {
 		a.sayStranded(keptIn(r))
 	}
 	if err == nil && o.GiveBack {

@@ -141,7 +141,12 @@ func (a *app) mayLogIn() bool {
 }
 
 // refresh fetches from the origin, if that is a server. It fails if a registered branch cannot move: an unregistered one is not the host's.
-func (a *app) refresh() error { return a.repo.Via(a.origin()).Refresh(a.ctx) }
+func (a *app) refresh() error {
+	if err := a.repo.Via(a.origin()).Refresh(a.ctx); err != nil {
+		return err
+	}
+	return a.mergeOutdatedImports()
+}
 
 // deliver lets the producer run signed requests: this replica, or the origin, which first gets the branches. It fails if one is refused.
 func (a *app) deliver(branches []string, list ...request.Status) ([]repo.Answer, error) {

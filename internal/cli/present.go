@@ -66,7 +66,7 @@ func (a *app) shownPresent(r *repo.Repository, revisions ...string) (*repo.Repos
 		}
 		a.Note("The result includes %s not yet in a block. %s", human.Plural(len(waiting), "call"), cmp.Or(how, "To send them to the producer: "+a.sendBy()))
 		a.toldAhead = true
-		break
+		return present, a.warnOfOutdatedImports(present, rev)
 	}
 	return present, nil
 }

@@ -94,6 +94,9 @@ func (f *File) Prepare(ctx context.Context, r *repo.Repository, o LoadOptions) (
 	if err != nil || f.prepared == (preparation{head, o.Other}) {
 		return sourceOf(f.options.Deployed), err
 	}
+	if err := r.CheckWaitingImports(ctx, o.Branch, f.Draft.Contract); err != nil {
+		return "", err
+	}
 	c, err := deployed(r, o.Branch, f.Draft.Contract)
 	if err != nil {
 		return "", err
