@@ -22,6 +22,9 @@ import (
 // not show the right rows then. An empty branch means the current one, and an empty contract means all. Only a view of Ahead can fail so.
 func (r *Repository) CheckWaitingImports(ctx context.Context, name, contract string) error {
 	r = r.live()
+	if err := r.admit(ctx); err != nil {
+		return err
+	}
 	if !r.includePending {
 		return nil
 	}
@@ -45,7 +48,7 @@ func (r *Repository) CheckWaitingImports(ctx context.Context, name, contract str
 // It changes nothing if the work needs no restating, or if its author has to decide something.
 func (r *Repository) MergeWaitingImports(ctx context.Context, key crypto.Signer, name string) (isMerged bool, err error) {
 	r = r.live()
-	if err := r.admitWrite(ctx); err != nil {
+	if err := r.admitWrite(ctx, &name); err != nil {
 		return false, err
 	}
 	release, err := r.outbox.takeTurn(ctx)

@@ -108,7 +108,7 @@ func (r *Repository) PlanWork(ctx context.Context, key crypto.Signer, careful bo
 // PrepareWork does for one branch what PushWork does before it sends anything: it restates the waiting work of a key, or opens its conflicts.
 func (r *Repository) PrepareWork(ctx context.Context, key crypto.Signer, name string, o PushOptions) (PlannedWork, error) {
 	r = r.live()
-	if err := r.admitWrite(ctx); err != nil {
+	if err := r.admitWrite(ctx, &name); err != nil {
 		return PlannedWork{}, err
 	}
 	release, err := r.outbox.takeTurn(ctx)

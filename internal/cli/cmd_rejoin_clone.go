@@ -240,8 +240,8 @@ func (j *rejoining) describeLostMerge(b ledger.Branch, block branch.Block) (stri
 // hasBrought reports whether a merge block is the first of its branch that contains the source of a merge request.
 func hasBrought(l *ledger.Ledger, block branch.Block, source string) (bool, error) {
 	id, err := objectstore.ParseHash(source)
-	if err != nil {
-		return false, nil //nolint:nilerr // the author of a request can name anything as its source
+	if err != nil { // the author of a request can name anything as its source
+		return false, nil
 	}
 	wasThere, err := ledger.Before(l.History(), id, block.Parents[0])
 	if err != nil || wasThere {
@@ -250,9 +250,12 @@ func hasBrought(l *ledger.Ledger, block branch.Block, source string) (bool, erro
 	return ledger.Before(l.History(), id, block.ID)
 }
 
+// An ancestryTest reports whether a block belongs to the history of a head.
+type ancestryTest func(h *branch.History, block, head objectstore.Hash) (bool, error)
+
 // hasSucceededOn reports whether a block of a branch has run a transaction without an error. With ledger.Before as belongs, the blocks of merged
 // branches count too. With ledger.OnLine, they do not.
-func hasSucceededOn(l *ledger.Ledger, id objectstore.Hash, b ledger.Branch, belongs func(h *branch.History, block, head objectstore.Hash) (bool, error)) (bool, error) {
+func hasSucceededOn(l *ledger.Ledger, id objectstore.Hash, b ledger.Branch, belongs ancestryTest) (bool, error) {
 	blocks, err := l.BlocksOf(id)
 	if err != nil {
 		return false, err
