@@ -3,7 +3,6 @@ package tablefile
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -12,7 +11,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/jsontext"
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/tool/csvfile"
@@ -52,7 +50,7 @@ func wrappedArrays(text *csvfile.Text, name string, o Options) (sheets []*Sheet,
 	if err != nil {
 		return nil, err
 	}
-	objects := &jsonObjects{Decoder: json.NewDecoder(in), from: name}
+	objects := newJSONObjects(in, name, false)
 	members, err := objects.next()
 	if _, end := objects.next(); err != nil || end != io.EOF {
 		return nil, nil // jsonSheet reports an error
@@ -99,7 +97,7 @@ func jsonSheet(start func() (io.Reader, error), from string, array bool) (*Sheet
 	s, columns := &Sheet{Alone: true, From: from, Unit: "record"}, map[string]int{}
 	s.start = func() (nextRecord, error) {
 		in, err := start()
-		objects := &jsonObjects{Decoder: json.NewDecoder(in), from: from, array: array}
+		objects := newJSONObjects(in, from, array)
 		return func() (record, error) {
 			members, err := objects.next()
 			fields := make([]Field, len(s.keys))
@@ -127,83 +125,9 @@ func jsonSheet(start func() (io.Reader, error), from string, array bool) (*Sheet
 	return s, nil
 }
 
-type member struct {
-	key   string
-	value json.RawMessage
-}
-
 // isTable tells whether the value is an array of objects, or an empty one under a name that APIs give their rows.
 func (m member) isTable() bool {
 	return objectArray().Match(m.value) || string(m.value) == "[]" && slices.Contains([]string{"data", "items", "results", "records", "rows"}, m.key)
-}
-
-// jsonObjects reads the objects of an array, or of a stream of values.
-type jsonObjects struct {
-	*json.Decoder
-	from  string
-	array bool
-	count int64
-}
-
-func (d *jsonObjects) fail(err error) error {
-	if fault.Of(err) != nil {
-		return err
-	}
-	return fault.New(fault.ImportRefused, "A table in JSON is an array of objects, or has one object on each line.", "record %d of %s: %v", d.count, d.from, err)
-}
-
-// next returns the members of the next object in their order.
-func (d *jsonObjects) next() ([]member, error) {
-	if d.count++; d.array && d.count == 1 {
-		if _, err := d.Token(); err != nil {
-			return nil, d.fail(err)
-		}
-	}
-	if d.array && !d.More() {
-		if _, err := d.Token(); err != nil {
-			return nil, d.fail(errors.New("the end of the array is missing"))
-		}
-		if _, err := d.Token(); err != io.EOF {
-			return nil, d.fail(errors.New("text follows the end of the array"))
-		}
-		return nil, io.EOF
-	}
-	var object json.RawMessage
-	if err := d.Decode(&object); err == io.EOF && !d.array {
-		return nil, err
-	} else if err != nil {
-		return nil, d.fail(fmt.Errorf("it is not valid JSON: %w", err))
-	}
-	members, err := membersOf(object)
-	if err != nil {
-		return nil, d.fail(err)
-	}
-	return members, nil
-}
-
-func membersOf(object []byte) (members []member, err error) {
-	if err := jsontext.Check(object); err != nil {
-		return nil, err
-	}
-	d, seen := json.NewDecoder(bytes.NewReader(object)), map[string]bool{}
-	if first, err := d.Token(); err != nil || first != json.Delim('{') {
-		return nil, errors.New("it is not an object")
-	}
-	for d.More() {
-		key, err := d.Token()
-		if err != nil {
-			return nil, err
-		}
-		m := member{key: key.(string)}
-		if err := d.Decode(&m.value); err != nil {
-			return nil, err
-		}
-		if seen[m.key] {
-			return nil, fmt.Errorf("it has the key %.100q twice", m.key)
-		}
-		members, seen[m.key] = append(members, m), true
-	}
-	return members, nil
 }
 
 func jsonField(value []byte) (f Field, err error) {
@@ -213,8 +137,8 @@ func jsonField(value []byte) (f Field, err error) {
 	case 't', 'f':
 		return Field{Kind: Untyped, Text: string(value)}, nil
 	case '"':
-		err = json.Unmarshal(value, &f.Text)
-		return Field{Kind: String, Text: f.Text}, err
+		text, err := unquote(value)
+		return Field{Kind: String, Text: text}, err
 	case '{', '[':
 		var compact bytes.Buffer
 		err = json.Compact(&compact, value)

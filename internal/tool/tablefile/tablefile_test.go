@@ -183,6 +183,12 @@ func TestWhatOnlyLooksSpecialStays(t *testing.T) {
 		`[{"a":1,"a":2}]`:                                         "!twice",
 		`[{"a":1}`:                                                "!end of the array",
 		`[{"a":1}] [{"a":2}]`:                                     "!text follows",
+		`[{"a":1},`:                                               "!end of the array",
+		`[{"a":1} {"a":2}]`:                                       "!not valid JSON",
+		`[{"a":1},]`:                                              "!not valid JSON",
+		`{"a":1}{"a":`:                                            "!not valid JSON",
+		`[{"a" : "\u00e4\"", "b":{"c":1,"c":2}}]`:                 `ä"|{"c":1,"c":2}`,
+		`[{"a":"\ud83c"}]`:                                        "!surrogate",
 		`[[1,2]]`:                                                 "!not an object",
 	} {
 		expect(t, file, Options{}, want)
