@@ -34,22 +34,34 @@ func (r *run) generating() (_ *sequence.Draws, err error) {
 	return r.draws, err
 }
 
-// newUUID generates the next UUID of a site in the running contract.
-func (r *run) newUUID(site string) (string, error) {
-	draws, err := r.generating()
-	if err != nil {
-		return "", err
-	}
-	return draws.UUID(r.contract.contract, site)
+// A draw is a value that the running contract has generated.
+type draw struct {
+	keySource
+	value any
 }
 
-// nextKey generates the next key of an identity column of the running contract.
-func (r *run) nextKey(table, column string) (int64, error) {
+// A keySource is an identity column. Without a table, it is a site that generates UUIDs.
+type keySource struct{ table, name string }
+
+// generate returns the next value of a source in the running contract.
+func (r *run) generate(from keySource) (any, error) {
 	draws, err := r.generating()
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
-	key, err := draws.Key(keyHost{r}, r.contract.contract, table, column)
+	value, err := r.drawFrom(draws, from)
+	if err != nil {
+		return nil, err
+	}
+	r.recordDraw(draw{from, value})
+	return value, nil
+}
+
+func (r *run) drawFrom(draws *sequence.Draws, from keySource) (any, error) {
+	if from.table == "" {
+		return draws.UUID(r.contract.contract, from.name)
+	}
+	key, err := draws.Key(keyHost{r}, r.contract.contract, from.table, from.name)
 	return key, keyFailure(err)
 }
 

@@ -129,10 +129,10 @@ func (db *database) defineGenerators() error {
 			return inRun(func(r *run) (any, error) { return ir.Timestamp(time.UnixMilli(r.created)) })
 		},
 		UUID: func(site string) (any, error) {
-			return inRun(func(r *run) (any, error) { return r.newUUID(site) })
+			return inRun(func(r *run) (any, error) { return r.generate(keySource{name: site}) })
 		},
 		NextKey: func(table, column string) (any, error) {
-			return inRun(func(r *run) (any, error) { return r.nextKey(table, column) })
+			return inRun(func(r *run) (any, error) { return r.generate(keySource{table, column}) })
 		},
 	})
 }

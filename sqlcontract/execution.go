@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
@@ -24,7 +25,12 @@ type Execution struct {
 	written  []RowChange // in the order of the capture
 	returned [][]any
 	counts   statementCounts
-	used     usage
+	drawn    []draw
+
+	used    usage
+	tier    int           // that its values need
+	price   uint64        // of a step at that tier
+	elapsed time.Duration // see meter.clock
 }
 
 // executionInput is all that decides the result of a statement, besides the rows of its contract.
@@ -65,24 +71,26 @@ func withPositions(q *Query) string {
 	return sql.String() + q.SQL[copied:]
 }
 
-// isSelfContained reports whether a statement that runs now leaves nothing behind but rows of its contract and the count of the meter. Generated
-// keys, loaded libraries and SQLite's count of violated foreign keys are state that an Execution lacks.
+// isSelfContained reports whether a statement that runs now leaves nothing behind that an Execution lacks. That would be loaded
+// libraries, or SQLite's count of violated foreign keys.
 func (r *run) isSelfContained(q *Query) bool {
-	if q.ReadOnly || ir.ProgramOf(q).Once || r.meter.hashesWork() || r.meter.tier > 0 {
+	if q.ReadOnly || ir.ProgramOf(q).Once || r.meter.hashesWork() {
 		return false
 	}
-	return r.draws == nil && len(r.db.contract.Functions) == 0 && !r.db.conn.DeferredFKs()
+	return len(r.db.contract.Functions) == 0 && !r.db.conn.DeferredFKs()
 }
 
 // recordExecution runs a statement of a workspace. If that is the whole step and a block can reuse its result, the step keeps an Execution.
 func (r *run) recordExecution(q *Query, take func(row []any) error) (statementCounts, error) {
 	step, captured := r.s.open, &r.s.capture
+	step.execution = nil // of an attempt at a lower tier
 	if !step.KeepsExecution || !r.isWholeStep(q) || !r.isSelfContained(q) {
 		return r.executeAdhoc(q, take)
 	}
 
-	x := &Execution{input: r.inputOf(q)}
-	usedBefore := r.meter.usage()
+	x := &Execution{input: r.inputOf(q), tier: r.meter.tier, price: r.meter.priceOfStep(q)}
+	usedBefore, elapsedBefore := r.meter.usage(), r.meter.elapsed
+	r.recording = x
 	counts, err := r.executeAdhoc(q, func(row []any) error {
 		x.returned = append(x.returned, slices.Clone(row)) // the client's rows are converted in place
 		return take(row)
@@ -91,10 +99,18 @@ func (r *run) recordExecution(q *Query, take func(row []any) error) (statementCo
 		return counts, err
 	}
 
-	x.written, x.counts, x.used = slices.Clone(captured.rows), counts, r.meter.usage().minus(usedBefore)
+	x.written, x.counts = slices.Clone(captured.rows), counts
+	x.used, x.elapsed = r.meter.usage().minus(usedBefore), r.meter.elapsed-elapsedBefore
 	x.readsOneRow = step.OneRow && len(x.written) == 1 && r.db.keepsReferences(x.written[0])
 	step.execution = x
 	return counts, nil
+}
+
+// recordDraw adds a generated value to the execution that is being recorded. A statement that has spilled its rows keeps no execution.
+func (r *run) recordDraw(d draw) {
+	if r.recording != nil && r.s.open.runs.Len() == 0 {
+		r.recording.drawn = append(r.recording.drawn, d)
+	}
 }
 
 // keepsReferences reports whether a change is an update that leaves the columns of all foreign keys as they are.

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/txfail"
 )
 
 // A reused statement is not run. Its rows are captured and written to SQLite, and its gas and work are charged. All else is as for any call: rights,
@@ -56,12 +57,13 @@ func (r *run) reuseOrExecute(q *Query, take func(row []any) error) (statementCou
 	}
 
 	r.reused++
-	return x.counts, r.reuse(x, take)
+	return x.counts, r.reuse(x, q, take)
 }
 
 // isValid reports whether a statement would now do what an execution has done, which may be nil. earlier has the changes of the call so far.
+// If so, the call has generated the keys of the execution.
 func (r *run) isValid(x *Execution, q *Query, earlier rowset.Log) (bool, error) {
-	if x == nil || x.before != earlier || !r.isSelfContained(q) || !r.hasRoomFor(x) {
+	if x == nil || x.before != earlier || !r.isSelfContained(q) || !r.hasRoomFor(x, q) {
 		return false, nil
 	}
 	if !x.input.equals(r.inputOf(q)) {
@@ -75,12 +77,15 @@ func (r *run) isValid(x *Execution, q *Query, earlier rowset.Log) (bool, error) 
 	if errors.Is(err, objectstore.ErrNotFound) || errors.Is(err, prolly.ErrErased) {
 		return false, nil
 	}
-	return isSame, err
+	if err != nil || !isSame {
+		return false, err
+	}
+	return r.repeatDraws(x)
 }
 
 // hasRoomFor reports whether an execution certainly stays within the limits of the call. Only running a statement shows where it exceeds one.
-func (r *run) hasRoomFor(x *Execution) bool {
-	if r.meter.used+x.used.gas+x.used.work > r.meter.limit {
+func (r *run) hasRoomFor(x *Execution, q *Query) bool {
+	if m := &r.meter; m.used+x.used.gas+r.workOf(x, q) > m.limit || m.elapsed+x.elapsed > m.maxTime {
 		return false
 	}
 	largestChanges := int(x.used.gas / gasByteWritten)
@@ -91,6 +96,35 @@ func (r *run) hasRoomFor(x *Execution) bool {
 		return len(x.returned) == 0
 	}
 	return r.looped+slicesx.Sum(x.returned, loopBytes) <= maxLoopRows
+}
+
+// workOf returns the work of an execution at the tier of the call, which another statement may have raised.
+func (r *run) workOf(x *Execution, q *Query) uint64 {
+	return x.used.work * max(r.meter.priceOfStep(q), x.price) / x.price
+}
+
+// repeatDraws generates the keys of an execution. If the call would get other ones, it reports false and generates none.
+func (r *run) repeatDraws(x *Execution) (isSame bool, err error) {
+	if len(x.drawn) == 0 {
+		return true, nil
+	}
+	draws, err := r.generating()
+	if err != nil {
+		return false, err
+	}
+
+	trial := draws.Clone()
+	for _, d := range x.drawn {
+		value, err := r.drawFrom(trial, d.keySource)
+		if _, isFailure := errors.AsType[*failure](err); isFailure { // executing the statement shows whether it gets that far
+			return false, nil
+		}
+		if err != nil || value != d.value {
+			return false, err
+		}
+	}
+	*draws = *trial
+	return true, nil
 }
 
 // readsSameRows reports whether the rows on which an execution depends are as it has found them.
@@ -110,7 +144,11 @@ func (r *run) readsSameRows(x *Execution) (bool, error) {
 }
 
 // reuse has the effect of executing a statement for which isValid holds.
-func (r *run) reuse(x *Execution, take func(row []any) error) error {
+func (r *run) reuse(x *Execution, q *Query, take func(row []any) error) error {
+	r.meter.addWork(r.workOf(x, q))
+	if x.tier > r.meter.tier {
+		return txfail.TooLong
+	}
 	if err := r.writeReused(x.written); err != nil {
 		return err
 	}
@@ -121,7 +159,7 @@ func (r *run) reuse(x *Execution, take func(row []any) error) error {
 	}
 	captured.count += x.counts.changed
 	r.meter.add(x.used.gas)
-	r.meter.addWork(x.used.work)
+	r.meter.elapsed += x.elapsed
 
 	for _, row := range x.returned {
 		if err := take(row); err != nil {

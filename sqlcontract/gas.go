@@ -194,15 +194,23 @@ func (m *meter) gas() uint64 {
 // on that.
 func (m *meter) prepare(q *Query) { m.addWork(uint64(ir.ProgramOf(q).Instructions) * gasPrepared) }
 
+// priceOfStep returns what a step of a statement costs at the present tier.
+func (m *meter) priceOfStep(q *Query) uint64 {
+	if m.timed() {
+		return ir.ProgramOf(q).Weight[0]
+	}
+	return ir.ProgramOf(q).Weight[m.tier]
+}
+
 // start prepares the meter for one statement. changed is the number of rows that restore would
 // write again after a stop.
 func (m *meter) start(q *Query, changed int) {
 	m.checkDeadline()
 	m.add(gasStatement)
-	m.price, m.steps, m.grace, m.held, m.kept = ir.ProgramOf(q).Weight[m.tier], 0, 0, 0, 0
+	m.price, m.steps, m.grace, m.held, m.kept = m.priceOfStep(q), 0, 0, 0, 0
 	m.every, m.beforeStatement, m.scans, m.calls = maxSteps[m.tier], m.hashed(), ir.ProgramOf(q).Scans, nil
 	if m.timed() {
-		m.price, m.every, m.began = ir.ProgramOf(q).Weight[0], timedSteps, time.Now()
+		m.every, m.began = timedSteps, time.Now()
 	}
 	for m.every > 1+(m.limit-min(m.used, m.limit))/m.price {
 		m.every /= 2

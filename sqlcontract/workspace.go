@@ -248,7 +248,7 @@ func (w *Workspace) Run(ctx context.Context, step Input) (e Effect, err error) {
 	if err := w.keep(&e, db, done.rows); err != nil {
 		return e, errors.Join(err, w.rollback())
 	}
-	if execution != nil && s.open.tier == 0 {
+	if execution != nil {
 		execution.state, execution.before, execution.after = w.block.Parent, before, e.Log
 		e.Execution = execution
 	}
@@ -295,7 +295,7 @@ type openStep struct {
 	tier  int    // of its last attempt
 
 	written   int        // see Effect.Written
-	execution *Execution // of its last attempt at tier 0; may be nil
+	execution *Execution // of its last attempt; may be nil
 
 	runs       rowset.Runs // the changes that its last attempt has spilled
 	spillError error

@@ -273,6 +273,26 @@ func (all *Draws) Continue(reserve func(Need) (Span, error)) *Draws {
 	return next
 }
 
+// Clone returns draws that go on like these, and share no position with them.
+func (all *Draws) Clone() *Draws {
+	clone := NewDraws(all.reserved, all.account)
+	clone.reserve, clone.Overflows = all.reserve, all.Overflows
+	copies := make(map[*drawing]*drawing, len(all.sequences))
+	for _, d := range all.sequences {
+		c := *d
+		c.spans, c.used = slices.Clone(d.spans), slices.Clone(d.used)
+		copies[d] = &c
+		clone.sequences = append(clone.sequences, &c)
+	}
+	for name, d := range all.byName {
+		clone.byName[name] = copies[d]
+	}
+	for name, at := range all.sites {
+		clone.sites[name] = new(*at)
+	}
+	return clone
+}
+
 // reserveKey reserves the next free key. ok is false if it has to come from the seed.
 func (all *Draws) reserveKey(host Host, d *drawing) (key int64, ok bool, err error) {
 	for need := (Need{Sequence: d.Sequence, Count: 1}); ; {
