@@ -155,6 +155,24 @@ func TestALeftOutTransactionOfAPlainDatabaseHasItsRows(t *testing.T) {
 	}
 }
 
+func TestTheEqualSalesOfTwoDevicesBothStay(t *testing.T) {
+	const sells = "INSERT INTO sale (sku) VALUES ('tea')"
+	o := newOffice(t)
+	must(o.Database("till").Exec("CREATE TABLE sale (id INTEGER PRIMARY KEY, sku)"))
+	options := o.options(o.hire(aergo.Editor))
+	options.Resolve = aergo.Conflict.KeepBoth
+	van := open(t, "", options)
+	must(van.Database("till").Exec(sells))
+	must(o.Database("till").Exec(sells))
+
+	must(van.Sync(ctx))
+	wantValue(t, o.Database("till"), "1,2", "SELECT group_concat(id) FROM sale")
+
+	must(van.Database("till").Exec("UPDATE sale SET sku = 'rice'"))
+	must(o.Database("till").Exec("UPDATE sale SET sku = 'oil'"))
+	wantError(t, errorOf(van.Sync(ctx)), aergo.ErrConflict)
+}
+
 func TestALeftOutStatementIsNotCut(t *testing.T) {
 	statement := "INSERT INTO shop.item VALUES (?, 1, 2, NULL)"
 	sku := strings.Repeat("oolong ", 60)

@@ -34,6 +34,9 @@ type Conflict struct {
 	// there. If Column is set, they have only the key and that column.
 	Base, Ours, Theirs Row
 
+	// CanKeepBoth says that Ours and Theirs are two rows of a plain database to which SQLite has given one number. See [Conflict.KeepBoth].
+	CanKeepBoth bool
+
 	// Reason is empty if the sides merely have different values. Otherwise it names the constraint that their rows break together, or
 	// says why a transaction cannot arrive as its author meant it. Taking the side that lacks such a transaction leaves all of it out.
 	// In a sync it begins with "at the remote", and its word "here" means the remote.
@@ -58,6 +61,10 @@ func (Conflict) TakeOurs() Choice { return Choice{take: merge.Ours} }
 
 // TakeTheirs keeps their side. As aergo.Conflict.TakeTheirs, it is a resolver for all conflicts.
 func (Conflict) TakeTheirs() Choice { return Choice{take: merge.Theirs} }
+
+// KeepBoth keeps two rows that have one number. The row that is merged or delivered gets another number, and the rows that refer to it follow.
+// It decides nothing unless CanKeepBoth is set.
+func (Conflict) KeepBoth() Choice { return Choice{take: merge.Both} }
 
 // Set gives the Column of the conflict a new value, which may be any argument of a SQL statement. Without a Column it decides nothing.
 func (Conflict) Set(value any) Choice {
@@ -171,7 +178,8 @@ func (s *resolution) ask(found repo.Conflict, conflict Conflict) (_ request.Choi
 	if given.err != nil {
 		return request.Choice{}, false, unusableValueError(given.err)
 	}
-	if given.take == 0 || given.take == merge.Value && conflict.Column == "" {
+	isUnfit := given.take == merge.Value && conflict.Column == "" || given.take == merge.Both && !conflict.CanKeepBoth
+	if given.take == 0 || isUnfit {
 		return request.Choice{}, false, nil
 	}
 
@@ -202,7 +210,7 @@ func otherSide(side merge.Side) merge.Side {
 
 // conflictOf converts a conflict. One about a transaction shows the first of its rows.
 func (s *resolution) conflictOf(found repo.Conflict, types columnTypes, writes *writeReader) (Conflict, error) {
-	conflict := Conflict{Column: found.Column, Reason: found.Text}
+	conflict := Conflict{Column: found.Column, CanKeepBoth: found.CanKeepBoth(), Reason: found.Text}
 	if s.isMirrored && found.Text != "" {
 		conflict.Reason = "at the remote, " + found.Text
 	}

@@ -17,7 +17,7 @@ func newItem(name string) string {
 	return "INSERT INTO item (review, name) VALUES (1, '" + name + "');"
 }
 
-// Both branches add a review of the same day. Only the items show that these may be two reviews.
+// Both branches add a review of the same day, each with an item of its own.
 func TestEqualRowsWithOtherChildren(t *testing.T) {
 	stopped := func(t *testing.T) site {
 		s := tracked(t, reviews+countsItems)
@@ -62,24 +62,59 @@ func (s site) mergesBack(query, want string) {
 	s.aergo("verify", "--full")
 }
 
+func TestTwoEqualSalesCanBothStay(t *testing.T) {
+	const sells, sales = "INSERT INTO sale (sku) VALUES ('tea')", "SELECT id, sku FROM sale"
+	s := tracked(t, "CREATE TABLE sale (id INTEGER PRIMARY KEY, sku)")
+	s.diverge(sells, sells)
+	s.refuses("CONFLICT (key)", "merge", "other")
+	s.aergo("resolve", "--both")
+	s.has(sales, "1|tea, 2|tea")
+
+	s.aergo("switch", "other")
+	s.commit("UPDATE sale SET sku = 'green tea'")
+	s.aergo("switch", "main")
+	s.aergo("merge", "other")
+	s.has(sales, "1|tea, 2|green tea")
+	s.mergesBack(sales, "1|tea, 2|green tea")
+}
+
+func TestTwoUpsertsOfANewRowAreAConflict(t *testing.T) {
+	const counts = "INSERT INTO nest VALUES ('N9', 1) ON CONFLICT (code) DO UPDATE SET eggs = eggs + 1"
+	s := tracked(t, "CREATE TABLE nest (code TEXT PRIMARY KEY, eggs)")
+	s.diverge(counts, counts)
+	s.refuses("CONFLICT", "merge", "other")
+	s.aergo("resolve", "--set", "app.nest[N9].eggs=2")
+	s.mergesBack("SELECT * FROM nest", "N9|2")
+}
+
 func TestOneSeedOnBothBranches(t *testing.T) {
+	t.Run("in a migration", func(t *testing.T) {
+		const migration = "ALTER TABLE review ADD note;" + newReview + "INSERT INTO item VALUES (1, 1, 'a')"
+		s := tracked(t, reviews+countsItems)
+		s.diverge(migration, migration)
+		s.aergo("merge", "other")
+		s.has(reviewed, "1|1|a")
+	})
 	t.Run("children of their own come later", func(t *testing.T) {
 		s := tracked(t, reviews)
 		s.diverge(newReview+"\n\n"+newItem("a"), newReview+"\n\n"+newItem("b"))
-		s.aergo("merge", "other")
+		s.refuses("CONFLICT (key)", "merge", "other")
+		s.aergo("resolve", "--ours")
 		s.has(reviewed, "1|0|a, 1|0|b")
 	})
 	t.Run("with its children and their count", func(t *testing.T) {
 		const seed = newReview + "INSERT INTO item VALUES (1, 1, 'a')"
 		s := tracked(t, reviews+countsItems)
 		s.diverge(seed, seed)
-		s.aergo("merge", "other")
+		s.refuses("CONFLICT (key)", "merge", "other")
+		s.aergo("resolve", "--ours")
 		s.has(reviewed, "1|1|a")
 	})
 	t.Run("each has counted its own children", func(t *testing.T) {
 		s := tracked(t, reviews+countsItems)
 		s.diverge(newReview+"\n\n"+newItem("a"), newReview+"\n\n"+newItem("b"))
-		s.refuses("app.review[1].items", "merge", "other")
+		s.refuses("CONFLICT (key)", "merge", "other")
+		s.refuses("items", "resolve", "--ours")
 	})
 }
 

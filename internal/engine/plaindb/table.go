@@ -46,6 +46,9 @@ type Column struct {
 	defaultSQL string // empty if it has no DEFAULT
 }
 
+// IsUnique reports whether a UNIQUE index may depend on the column.
+func (c Column) IsUnique() bool { return c.unique }
+
 // KeyIsCollated reports whether a column of the key has a collation, under which different texts are equal.
 func (t *Table) KeyIsCollated() bool {
 	return slices.ContainsFunc(t.Key, func(i int) bool { return !strings.EqualFold(cmp.Or(t.Columns[i].Collation, "BINARY"), "BINARY") })

@@ -106,7 +106,7 @@ func (c *cascade) wentWith(e, parent *entry, parents *table) (bool, error) {
 		return false, err
 	}
 	was := e.rows[base]
-	return removed[c.table.ownValues(was)] || removed[fingerprint(was[:len(c.table.Key)])], nil
+	return removed[c.table.ownValues(was)] || removed[c.table.keyID(was)], nil
 }
 
 // deletionOf returns the first commit that has deleted the key of a row of the base, or nil.
@@ -154,7 +154,7 @@ func (c *cascade) removedBy(commit *Commit) (map[string]bool, error) {
 	removed := map[string]bool{}
 	for _, r := range old {
 		removed[c.table.ownValues(r)] = true
-		removed[fingerprint(r[:len(c.table.Key)])] = true
+		removed[c.table.keyID(r)] = true
 	}
 	c.removed[commit] = removed
 	return removed, nil

@@ -164,7 +164,14 @@ func (m *merger) mergeInserts(t *table, e *entry, o, th row) (row, error) {
 		return nil, err
 	}
 	for i := len(t.Key); i < t.width(); i++ {
-		if !t.slots[i].isNew && m.missesOwnRows(t, o, i) {
+		if t.slots[i].isNew {
+			continue
+		}
+		mayBeTwo, err := m.mayBeTwoCounts(t, e, i)
+		if err != nil {
+			return nil, err
+		}
+		if mayBeTwo || m.missesOwnRows(t, o, i) {
 			m.FollowsRows = true
 			o[i] = m.chooseCell(e, t.cellConflict(key, i, [3]row{ours: o, theirs: th}))
 		}

@@ -1,37 +1,25 @@
 package plainmerge
 
 import (
+	"cmp"
 	"slices"
-
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 )
 
-// Both sides may have inserted equal rows under one number. Usually they have run the same migration or seed, and mean one row. But two
-// orders of one day are equal too, and only their items tell them apart. So the merge asks if the rows have come with different children.
+// Both sides may have inserted equal rows. If each has done that in a migration, they mean one row. Otherwise they may have loaded the same
+// seed, or made two sales of one article. The rows cannot tell which, so the merge asks.
 
 // joinEqualInserts makes one entry of two equal rows that the sides have inserted with one key, or that a UNIQUE index would not allow twice.
 // Equal rows without a key are two rows, like two sales.
 func (m *merger) joinEqualInserts(t *table) error {
-	pairs := t.equalInserts()
-	if len(pairs) == 0 {
-		return nil
-	}
-	mayBeTwo, err := m.doubtsAbout(t)
-	if err != nil {
-		return err
-	}
-
 	absorbed := map[*entry]bool{}
-	for _, pair := range pairs {
+	for _, pair := range t.equalInserts() {
 		here, there := pair[ours], pair[theirs]
-		if mayBeTwo(here.number) {
-			isOne, err := m.isChosenAsOne(t, here, there)
-			if err != nil {
-				return err
-			}
-			if !isOne {
-				continue
-			}
+		isOne, err := m.isOneRow(t, here, there)
+		if err != nil {
+			return err
+		}
+		if !isOne {
+			continue
 		}
 		here.rows[theirs], absorbed[there] = there.rows[theirs], true
 		t.numbers[theirs][there.number], t.overlaps.rows = here, true
@@ -73,9 +61,17 @@ func (t *table) equalInserts() (pairs [][3]*entry) {
 	return pairs
 }
 
-// isChosenAsOne tells whether somebody has chosen one of two equal rows, which then has the children of both. Otherwise resolveCollisions
-// asks, or keeps both.
-func (m *merger) isChosenAsOne(t *table, here, there *entry) (bool, error) {
+// isOneRow tells whether two equal rows can only be one, or somebody has chosen one of them. It then has the children of both. Otherwise
+// resolveCollisions asks, or keeps both.
+func (m *merger) isOneRow(t *table, here, there *entry) (bool, error) {
+	if t.HasUniqueValue() || t.Derived {
+		return true, nil
+	}
+	isOne, err := m.isOneInsertion(t, here.rows[ours], there.rows[theirs])
+	if isOne || err != nil {
+		return isOne, err
+	}
+
 	conflict, err := t.conflictAbout(here, there)
 	if err != nil {
 		return false, err
@@ -87,91 +83,67 @@ func (m *merger) isChosenAsOne(t *table, here, there *entry) (bool, error) {
 	return take == TakeOurs || take == TakeTheirs, nil
 }
 
-// An arrival is the insertion of a row.
-type arrival struct {
-	children    []string // the tables and values of the rows that were inserted with it and refer to it, in order
-	isMigration bool
+// mayBeTwoCounts tells whether a cell of a row that both sides have inserted has a number to which each may have counted, as an upsert does.
+// Where the row has only its rowid to identify it, somebody has chosen that it is one row.
+func (m *merger) mayBeTwoCounts(t *table, e *entry, slot int) (bool, error) {
+	value := e.rows[ours][slot]
+	isZero := value == any(int64(0)) || value == any(0.0)
+	isChosen := t.numberSlot() == 0 && !t.HasUniqueValue()
+	isOwnData := !t.Derived && !t.slots[slot].IsUnique() && len(t.counters[slot]) == 0
+	if isZero || isChosen || !isOwnData || m.isOneChange(t, slot, value) {
+		return false, nil
+	}
+	isOne, err := m.isOneInsertion(t, e.rows[ours], e.rows[theirs])
+	return !isOne, err
 }
 
-// doubtsAbout returns a function that tells whether the equal rows under a number may be two rows.
-func (m *merger) doubtsAbout(t *table) (func(number int64) bool, error) {
-	children := filter(m.tables, func(child *table) bool {
-		return len(child.foreignKeysTo(t)) > 0 && (child.changed[ours] || child.changed[theirs])
-	})
-	if t.HasUniqueValue() || len(children) == 0 {
-		return func(int64) bool { return false }, nil
+// isOneInsertion tells whether the sides have got two equal rows from migrations, or from one commit.
+func (m *merger) isOneInsertion(t *table, here, there row) (bool, error) {
+	first, err := m.insertionOf(t, ours, here)
+	if err != nil {
+		return false, err
 	}
-
-	var inAll, inCommit [3]map[int64]arrival
-	for _, side := range sides {
-		whole := Commit{Before: m.Base, After: m.versions[side]}
-		commits, err := m.histories[side].Commits()
-		if err != nil {
-			return nil, err
-		}
-		if len(commits) == 0 {
-			commits = []Commit{whole}
-		}
-		if inAll[side], err = t.arrivalsIn(side, []Commit{whole}, children); err != nil {
-			return nil, err
-		}
-		if inCommit[side], err = t.arrivalsIn(side, commits, children); err != nil {
-			return nil, err
-		}
+	second, err := m.insertionOf(t, theirs, there)
+	if err != nil {
+		return false, err
 	}
-
-	return func(number int64) bool {
-		here, there := inCommit[ours][number], inCommit[theirs][number]
-		isOneMigration := here.isMigration && there.isMigration
-		isOneSeed := slices.Equal(here.children, there.children) || slices.Equal(inAll[ours][number].children, inAll[theirs][number].children)
-		return !isOneMigration && !isOneSeed
-	}, nil
+	return first.isMigration() && second.isMigration() || first.mayBe(second), nil
 }
 
-// arrivalsIn returns the last insertion under each number in some commits of a side. children has the tables that refer to the table.
-func (t *table) arrivalsIn(side int, commits []Commit, children []*table) (map[int64]arrival, error) {
-	arrivals := map[int64]arrival{}
+// insertionOf returns the commit of a side that has inserted a row. If the history does not show it, all changes of the side count as one commit.
+func (m *merger) insertionOf(t *table, side int, r row) (*Commit, error) {
+	insertions, err := m.insertionsOf(t, side)
+	if err != nil {
+		return nil, err
+	}
+	return cmp.Or(insertions[t.keyID(r)], &Commit{Before: m.Base, After: m.versions[side]}), nil
+}
+
+// insertionsOf returns the last commit of a side that has inserted a row under each key of a table, by the keyID.
+func (m *merger) insertionsOf(t *table, side int) (map[string]*Commit, error) {
+	if t.insertions[side] != nil {
+		return t.insertions[side], nil
+	}
+	commits, err := m.histories[side].Commits()
+	if err != nil {
+		return nil, err
+	}
+
+	insertions := map[string]*Commit{}
 	for i := range commits {
-		c := &commits[i]
-		inserted, err := t.rowsInsertedBy(side, c)
+		inserted, err := t.rowsInsertedBy(side, &commits[i])
 		if err != nil {
 			return nil, err
 		}
-		if len(inserted) == 0 {
-			continue
-		}
-		byParent, err := t.childrenInsertedBy(side, c, children)
-		if err != nil {
-			return nil, err
-		}
-
 		for _, r := range inserted {
-			own := byParent[linkID(r, []int{0})]
-			slices.Sort(own)
-			arrivals[numberOf(r)] = arrival{children: own, isMigration: c.Before.Source != c.After.Source}
+			insertions[t.keyID(r)] = &commits[i]
 		}
 	}
-	return arrivals, nil
+	t.insertions[side] = insertions
+	return insertions, nil
 }
 
-// childrenInsertedBy describes the rows that a commit has inserted into some tables, by the linkID of the numbers to which they refer.
-func (t *table) childrenInsertedBy(side int, c *Commit, children []*table) (map[string][]string, error) {
-	byParent := map[string][]string{}
-	for _, child := range children {
-		inserted, err := child.rowsInsertedBy(side, c)
-		if err != nil {
-			return nil, err
-		}
-		values := slicesx.Map(inserted, child.ownValues)
-		for _, key := range child.foreignKeysTo(t) {
-			for i, r := range inserted {
-				parent := linkID(r, key.from)
-				byParent[parent] = append(byParent[parent], child.Name+" "+values[i])
-			}
-		}
-	}
-	return byParent, nil
-}
+func (t *table) keyID(r row) string { return fingerprint(r[:len(t.Key)]) }
 
 func (t *table) rowsInsertedBy(side int, c *Commit) (inserted []row, err error) {
 	old, new, err := t.rowsChangedBy(side, c)

@@ -62,6 +62,13 @@ type Commit struct {
 	Original *Commit // of a copy; nil if this replica lacks it
 }
 
+func (c *Commit) isMigration() bool { return c.Before.Source != c.After.Source }
+
+// mayBe tells whether a commit of the other side may be the same one, or a copy of it.
+func (c *Commit) mayBe(other *Commit) bool {
+	return c.IsShared && (other.IsShared || other.IsCopy) || other.IsShared && c.IsCopy
+}
+
 // NoHistory is the History of a side that is one commit away from the base. Other histories embed it for what they cannot tell.
 type NoHistory struct{}
 

@@ -61,10 +61,15 @@ func rowsOf(t *testing.T, v plaindb.Version, query string) string {
 const shop = `CREATE TABLE customer (id INTEGER PRIMARY KEY, name, active); INSERT INTO customer VALUES (1, 'ann', 0), (2, 'ben', 0);
 CREATE TABLE card (id INTEGER PRIMARY KEY REFERENCES customer, code);
 CREATE TABLE likes (customer REFERENCES customer, what, PRIMARY KEY (customer, what));
+CREATE TABLE seen (id INTEGER PRIMARY KEY, name UNIQUE, times);
 CREATE TABLE log (who, n); INSERT INTO log VALUES ('a', 0), ('b', 0), ('c', 0);`
 
 func joins(name string) string {
 	return fmt.Sprintf("INSERT INTO customer VALUES (3, '%s', 0); INSERT INTO card VALUES (3, 'of %[1]s'); INSERT INTO likes VALUES (3, 'tea');", name)
+}
+
+func counts(name string, times int) string {
+	return fmt.Sprintf("INSERT INTO seen (name, times) VALUES ('%s', %d);", name, times)
 }
 
 func TestMerge(t *testing.T) {
@@ -80,7 +85,13 @@ func TestMerge(t *testing.T) {
 		"keys that consist of a number follow it": {
 			ours: joins("cat"), theirs: joins("dan"), take: TakeBoth, query: families, want: "cat|of cat|tea dan|of dan|tea",
 		},
-		"equal rows with one key are one row": {ours: joins("cat"), theirs: joins("cat"), query: families, want: "cat|of cat|tea"},
+		"equal rows with one number are a conflict": {ours: joins("cat"), theirs: joins("cat"), conflicts: 1},
+		"a side makes one row of them":              {ours: joins("cat"), theirs: joins("cat"), take: TakeOurs, query: families, want: "cat|of cat|tea"},
+		"equal rows of migrations are one row": {
+			ours: "CREATE TABLE a (b);" + joins("cat"), theirs: "CREATE TABLE a (b);" + joins("cat"), query: families, want: "cat|of cat|tea",
+		},
+		"equal rows with one name are one row":  {ours: counts("tea", 0), theirs: counts("tea", 0), query: "SELECT count(*) FROM seen", want: "1"},
+		"but their equal counts are a conflict": {ours: counts("tea", 1), theirs: counts("tea", 1), conflicts: 1},
 		"equal rows with different children are a conflict": {
 			ours: joins("cat"), theirs: joins("cat") + "INSERT INTO likes VALUES (3, 'jam')", conflicts: 1,
 		},

@@ -28,11 +28,6 @@ type pastValue struct {
 	of *life
 }
 
-// isSharedWith tells whether two equal values come from one commit, and are not equal by chance.
-func (v pastValue) isSharedWith(other pastValue) bool {
-	return v.by.IsShared && (other.by.IsShared || other.by.IsCopy) || other.by.IsShared && v.by.IsCopy
-}
-
 // joinSharedRows makes one entry of each new row that both sides have had.
 func (m *merger) joinSharedRows(t *table) error {
 	rowsCanMove := t.hasNoKey() || t.numberSlot() == 0
@@ -122,7 +117,7 @@ func (t *table) lastCommonValues(lives [3][]*life) (pairs [][3]pastValue) {
 	for _, l := range lives[ours] {
 		for _, here := range slices.Backward(l.values) {
 			candidates := waiting[t.contentID(ours, here.row)]
-			i := slices.IndexFunc(candidates, func(there pastValue) bool { return !there.of.isMatched && here.isSharedWith(there) })
+			i := slices.IndexFunc(candidates, func(there pastValue) bool { return !there.of.isMatched && here.by.mayBe(there.by) })
 			if i >= 0 {
 				pairs = append(pairs, [3]pastValue{ours: here, theirs: candidates[i]})
 				l.isMatched, candidates[i].of.isMatched = true, true

@@ -84,10 +84,9 @@ func (t *table) rowsUnder(number int64, side int) (old, new row, err error) {
 }
 
 // numbersUsedBy returns the numbers of the rows that a side has changed, or to which its changed rows refer. It returns none for a table in
-// which no merge keeps equal rows, see doubtsAbout.
+// which no merge keeps equal rows, see isOneRow.
 func (m *merger) numbersUsedBy(t *table, side int) []int64 {
-	children := filter(m.tables, func(child *table) bool { return len(child.foreignKeysTo(t)) > 0 })
-	if t.HasUniqueValue() || len(children) == 0 {
+	if t.HasUniqueValue() || t.Derived {
 		return nil
 	}
 
@@ -102,7 +101,7 @@ func (m *merger) numbersUsedBy(t *table, side int) []int64 {
 		}
 	}
 	addFrom(t, 0)
-	for _, child := range children {
+	for _, child := range m.tables {
 		for _, key := range child.foreignKeysTo(t) {
 			addFrom(child, key.from[0])
 		}
