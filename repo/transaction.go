@@ -118,6 +118,13 @@ func (t *Transaction) Alone() *Transaction {
 	return t
 }
 
+// AsRows makes Commit sign the rows that the transaction changes in place of its statements, as far as their tables allow it. A merge then
+// brings only the cells that have changed, whatever else the statements have assigned. It needs engine 2, and returns t.
+func (t *Transaction) AsRows() *Transaction {
+	t.open.noText = true
+	return t
+}
+
 // Began returns the time of Begin, which is the value of now().
 func (t *Transaction) Began() time.Time { return t.created }
 

@@ -15,6 +15,17 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
 
+// These statements write the rows of an import.
+const (
+	addStatement = `INSERT INTO {table} ({columns})
+  VALUES ({values})`
+	removeStatement = `DELETE FROM {table} WHERE {same key}`
+	loadStatement   = `INSERT INTO {table} ({columns})
+  SELECT {cells}
+  FROM json_each(:rows) WHERE true
+  ON CONFLICT ({key columns}) DO {on conflict}`
+)
+
 // These are the actions of a table's owner. Package text/template would keep the linker from dropping unused methods, in every program
 // that embeds a ledger.
 const (
@@ -22,8 +33,7 @@ const (
 -- Add, change or remove one row of {name}. What change_{plain} is not given stays.
 CREATE ACTION add_{plain}({add parameters}) OWNER AS
 BEGIN
-  INSERT INTO {table} ({columns})
-  VALUES ({values});
+  ` + addStatement + `;
 END;
 `
 	changeAction = `
@@ -38,17 +48,14 @@ END;
 CREATE ACTION remove_{plain}({key parameters}) OWNER AS
 BEGIN
   REQUIRE EXISTS (SELECT 1 FROM {table} WHERE {same key}) ELSE '` + NoSuchRow + `';
-  DELETE FROM {table} WHERE {same key};
+  ` + removeStatement + `;
 END;
 `
 	loadAction = `
 -- Add many rows of {name}: a JSON array of rows, each an array{blobs}. Rows that are there stay, or change with update=1.
 CREATE ACTION load_{plain}(:rows TEXT, :update INTEGER DEFAULT 0) OWNER AS
 BEGIN
-  INSERT INTO {table} ({columns})
-  SELECT {cells}
-  FROM json_each(:rows) WHERE true
-  ON CONFLICT ({key columns}) DO {on conflict};
+  ` + loadStatement + `;
 END;
 `
 )
@@ -112,6 +119,12 @@ func (t Table) Actions(oneRow bool) string {
 		text += removeAction
 	}
 	return t.placeholders().Replace(text + loadAction)
+}
+
+// Statement returns what the action add_T, remove_T or load_T writes, as an ad-hoc statement for a contract. It has the parameters of the action.
+func (t Table) Statement(contract, verb string) string {
+	text := map[string]string{"add": addStatement, "remove": removeStatement, "load": loadStatement}[verb]
+	return t.placeholders().Replace(strings.Replace(text, "{table}", aergosql.Name(contract)+".{table}", 1))
 }
 
 // action returns one action of the table.

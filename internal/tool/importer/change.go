@@ -27,10 +27,17 @@ type Change struct {
 	statements []string // ALTER TABLE
 	why        string   // the first thing that fails without it; "" if it only remembers flags
 	changesKey bool
+	addsTable  bool
+	hasFlags   bool // it remembers other flags than the deployed version
 }
 
 // IsRequired reports whether the rows cannot be loaded without the new version.
 func (c *Change) IsRequired() bool { return c.why != "" }
+
+// onlyAddsActions reports whether the deployed tables take the rows as they are.
+func (c *Change) onlyAddsActions() bool {
+	return c.IsRequired() && len(c.statements) == 0 && !c.addsTable
+}
 
 // failed adds what needs the new version to the error that prevents it.
 func (c *Change) failed(cause error) error { return fmt.Errorf("%s: %w", c.why, cause) }
@@ -148,6 +155,7 @@ func (c *Change) write(r *repo.Repository, o LoadOptions, d *Draft, active *sqlc
 		if !t.Exists {
 			c.Source = sqltext.WithoutUnfitMigrations(c.Source, t.keyIfNamed) + "\n" + d.laidOut(t.create(true, nil)+t.actions(true))
 			c.why = cmp.Or(c.why, fmt.Sprintf("%s has no table %s, and the import cannot add it", d.Contract, t.Name))
+			c.addsTable = true
 			continue
 		}
 		t.deployed.actions = actions
@@ -160,11 +168,14 @@ func (c *Change) write(r *repo.Repository, o LoadOptions, d *Draft, active *sqlc
 		}
 		if column := t.unloadedColumn(actions); column != "" && len(c.statements) == 0 {
 			d.noteOnce(t.Name+"."+column, "is not loaded by the action %s yet, so the import deploys a new version of the contract; "+
-				"if you may not deploy it, ask its owner or an admin to import an export of the table once with --update", t.LoadAction())
+				"if you may not deploy it, the import only writes the rows", t.LoadAction())
 		}
+
+		before = c.Source
 		if c.Source, err = t.withFormat(c.Source); err != nil {
 			return err
 		}
+		c.hasFlags = c.hasFlags || c.Source != before
 	}
 	if importactions.IsShared(c.Source) { // for the new actions
 		c.Source = importactions.Share(c.Source)

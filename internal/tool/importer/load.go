@@ -73,7 +73,18 @@ type Loaded struct {
 // that the table does not have yet. With Replace or AllOrNothing, for an update of some columns, and for another producer, all of that is one unit. Otherwise, rows that
 // were loaded before an error stay, and another Load continues from there.
 func (f *File) Load(ctx context.Context, r *repo.Repository, o LoadOptions) (Loaded, error) {
+	loaded, err := f.loadByCalls(ctx, r, o)
+	lacksOnlyActions := f.Change != nil && f.Change.onlyAddsActions() && f.Draft.Dialect > 1
+	if lacksOnlyActions && fault.Is(err, fault.ContractOwnerChanged) {
+		return f.loadAsRows(ctx, r, o, err)
+	}
+	return loaded, err
+}
+
+// loadByCalls is Load with the generated actions.
+func (f *File) loadByCalls(ctx context.Context, r *repo.Repository, o LoadOptions) (Loaded, error) {
 	s := &sender{LoadOptions: o, file: f, repo: r, ownBlocks: map[objectstore.Hash]bool{}}
+	s.deliver = s.addCall
 	if o.InParts {
 		err := s.load(ctx, r)
 		return s.loaded, err
@@ -165,6 +176,9 @@ func (s *sender) load(ctx context.Context, r *repo.Repository) error {
 // sender sends rows as calls.
 type sender struct {
 	LoadOptions
+	// deliver hands on the arguments of a table's action for a verb.
+	deliver func(ctx context.Context, c call, verb string, args map[string]any) error
+
 	file    *File
 	repo    *repo.Repository
 	view    *repo.Repository // through which it writes
@@ -323,6 +337,16 @@ func (s *sender) remove(ctx context.Context, t *Table) error {
 }
 
 func (s *sender) send(ctx context.Context, c call, verb string, args map[string]any) error {
+	if s.Charge != nil {
+		if err := s.Charge(len(toJSON(slices.Collect(maps.Values(args))))); err != nil {
+			return err
+		}
+	}
+	return s.deliver(ctx, c, verb, args)
+}
+
+// addCall gives a call to the Writer.
+func (s *sender) addCall(ctx context.Context, c call, verb string, args map[string]any) error {
 	if err := s.countStored(ctx); err != nil {
 		return err
 	}
@@ -335,11 +359,6 @@ func (s *sender) send(ctx context.Context, c call, verb string, args map[string]
 		gas = sqlcontract.DefaultGas
 	}
 	next := repo.Call{Contract: s.file.Draft.Contract, Action: c.table.action(verb), Args: args, Branch: s.Branch, GasLimit: gas}
-	if s.Charge != nil {
-		if err := s.Charge(len(toJSON(slices.Collect(maps.Values(args))))); err != nil {
-			return err
-		}
-	}
 	return s.writer.Add(ctx, n, next)
 }
 
@@ -366,7 +385,12 @@ func (c call) refusalError(why error) error {
 	case c.rows == 0:
 		return fmt.Errorf("a row of %s that the file lacks cannot be deleted: %w", c.table.Name, why)
 	}
-	return fmt.Errorf("%ss %d to %d of %s were not written; correct the file or the contract and import again: %w", c.table.line, c.first, c.last, short(c.table.From), why)
+
+	refusal := fmt.Errorf("%ss %d to %d of %s were not written; correct the file or the contract and import again: %w", c.table.line, c.first, c.last, short(c.table.From), why)
+	if fault.Is(why, fault.UniqueViolation) && c.table.Plan.changesStoredRows() {
+		return fault.New(fault.UniqueViolation, "If the file moves a unique value to another row, first change or delete the row that has it now, with aergo sql.", "%w", refusal)
+	}
+	return refusal
 }
 
 // count updates the result, and reports the progress.

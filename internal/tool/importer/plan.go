@@ -58,6 +58,10 @@ func (p *Plan) Count(fate Fate) (n int64) {
 	return n
 }
 
+func (p *Plan) changesStoredRows() bool {
+	return len(p.Removed) > 0 || slices.Contains(p.fates, Updated)
+}
+
 // Summed tells whether a column has amounts: numbers that are not named like a key.
 func (t *Table) Summed(column int) bool {
 	c := &t.Columns[column]

@@ -1,0 +1,125 @@
+package importer
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// An editor may write the rows of a table, but may not deploy the actions that an import calls. A table that SQL has created or widened
+// lacks them. The import then runs their statements in one SQL transaction, which is signed as the rows that it changes.
+
+// loadAsRows is Load without a deploy. refusal is the error of the deploy, which it returns if the key may not write rows either.
+func (f *File) loadAsRows(ctx context.Context, r *repo.Repository, o LoadOptions, refusal error) (Loaded, error) {
+	w := &rowWriter{sender: sender{LoadOptions: o, file: f, repo: r}}
+	w.deliver = w.execute
+	if f.Change.hasFlags {
+		w.loaded.Forgotten = refusal
+	}
+
+	err := w.load(ctx)
+	if fault.Is(err, fault.CallerNotAllowed) {
+		return Loaded{}, refusal
+	}
+	if err != nil {
+		return Loaded{}, err
+	}
+	return w.loaded, nil
+}
+
+// A rowWriter is a sender that executes statements in place of calls.
+type rowWriter struct {
+	sender
+	tx *repo.Transaction
+}
+
+func (w *rowWriter) load(ctx context.Context) error {
+	if err := w.begin(ctx); err != nil {
+		return err
+	}
+	defer w.tx.Rollback()
+	if err := w.planUnderLock(ctx); err != nil {
+		return err
+	}
+
+	tables := w.file.Draft.Tables
+	for _, t := range tables {
+		t.deployed.actions = nil // the statements have the usual names for their parameters
+		if err := w.table(ctx, t); err != nil {
+			return err
+		}
+	}
+	for _, t := range slices.Backward(tables) {
+		if err := w.remove(ctx, t); err != nil {
+			return err
+		}
+	}
+	return w.commit(ctx)
+}
+
+func (w *rowWriter) begin(ctx context.Context) (err error) {
+	if w.view, err = w.repo.Present(ctx, w.Branch); err != nil {
+		return err
+	}
+	account, err := w.view.Ledger().AccountFor(w.Key)
+	if err != nil {
+		return err
+	}
+	tx, err := w.view.Begin(w.Branch, account)
+	w.tx = tx.AsRows()
+	return err
+}
+
+// planUnderLock keeps other writers out of the contract, and makes sure that the plan is for its present rows and tables.
+func (w *rowWriter) planUnderLock(ctx context.Context) error {
+	f := w.file
+	if _, err := w.tx.Lock(ctx, w.view, f.Draft.Contract); err != nil {
+		return err
+	}
+	if _, err := f.Prepare(ctx, w.view, w.LoadOptions); err != nil {
+		return err
+	}
+	if f.Change != nil && f.Change.IsRequired() && !f.Change.onlyAddsActions() {
+		return fault.New(fault.ImportMismatch, "Import the file again.", "the tables of %s have changed during the import", f.Draft.Contract)
+	}
+	return nil
+}
+
+// execute runs the statement of a table's action, and counts its rows.
+func (w *rowWriter) execute(ctx context.Context, c call, verb string, args map[string]any) error {
+	sql := c.table.generated().Statement(w.file.Draft.Contract, verb)
+	var named []any
+	for name, value := range args {
+		named = append(named, sqlcontract.Named{Name: name, Value: value})
+	}
+	if _, isGiven := args["update"]; verb == "load" && !isGiven && strings.Contains(sql, ":update") {
+		named = append(named, sqlcontract.Named{Name: "update", Value: 0})
+	}
+
+	rows, err := w.tx.Query(ctx, w.view, sql, named...)
+	if err != nil {
+		return c.refusalError(err)
+	}
+	w.sent += c.rows
+	w.count(func(l *Loaded) {
+		l.Rows, l.Updated = l.Rows+c.rows-c.updated, l.Updated+c.updated
+		if verb == "remove" {
+			l.Deleted++
+		}
+	})
+	return rows.Close()
+}
+
+func (w *rowWriter) commit(ctx context.Context) error {
+	res, err := w.tx.Commit(ctx, w.view, w.Key)
+	if err != nil || res.Transaction.IsZero() {
+		return err
+	}
+	isReal, err := w.repo.Ledger().Store().Has(res.Block)
+	w.loaded.Calls, w.loaded.Blocks, w.loaded.Waits = 1, 1, !isReal
+	return err
+}
