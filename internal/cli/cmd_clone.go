@@ -28,7 +28,8 @@ have joined only one host, OWNER/NAME is enough.
 If SOURCE is the backup of a host, or - for one on standard input, DIR becomes that host.
 
 You need not trust the source: aergo clone verifies every signature, permission and state. The first
-50,000 transactions are also replayed. --verify full replays all, and --verify state none.
+50,000 transactions are also replayed. --verify full replays all, and --verify state none
+unless a host makes the blocks.
 
 With --at, the current branch is a new one that begins at a block, tag or time. The other branches
 keep their newer blocks.

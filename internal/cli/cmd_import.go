@@ -57,8 +57,7 @@ decides. The contract remembers these flags for the table's next file. On a term
 also asks which column is the key of a new table.
 
 An empty field is NULL, or '' in a TEXT column that is NOT NULL. "" is '' for TEXT, and NULL for
-other types. An import never rounds. On a ledger of engine 1, amounts become INTEGERs in their last
-decimal.
+other types. An import never rounds.
 
 With --as, a later file goes to the same contract. Stored rows are not stored again, and new or
 wider columns are offered as a change of the schema. The plan lists the rows that would be deleted,

@@ -55,7 +55,7 @@ it again, and the history names its author. The merge of a merge request does th
 except for work that a revoked key has signed.
 
 If SRC contains this branch's head, the merge must give the rows of SRC. If a replay would give
-other rows, the command merges in another way on engine 2, or stops (AG0752).
+other rows, the command merges in another way, or stops (AG0752).
 
 A call may have succeeded on this branch, but failed when a merge replayed it on the branch SRC.
 Merging SRC back by cell would undo that call here too, so the command asks for confirmation.`,

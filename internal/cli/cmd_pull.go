@@ -22,7 +22,7 @@ func pullCommand(a *app) *cmdline.Command {
 		Action:   a.action(runPull),
 		Everyday: 13, TakesMessage: true, Copies: cmdline.MustFollow, Rights: connects,
 		Description: `Runs aergo fetch. If you created the current branch, aergo pull also merges in BRANCH, by default
-the branch that yours started from. On engine 2, the calls of BRANCH come first and yours are
+the branch that yours started from. The calls of BRANCH come first and yours are
 replayed after them, as a later merge of your branch will order them.
 
 Before that, aergo pull runs the changes that colleagues have sent to your unregistered branches,

@@ -46,7 +46,7 @@ gets a new number, and so do the rows that refer to it.
 --leave-out and --accept decide about a whole SQL transaction or import. Without PATH, the target's
 side also leaves these out, and the source's side accepts a drop or a stale read.
 
-From engine 2 on, --ours and --theirs also resolve a violated FOREIGN KEY, UNIQUE or CHECK, by
+The flags --ours and --theirs also resolve a violated FOREIGN KEY, UNIQUE or CHECK, by
 taking all rows involved from that side. You must own the contract or have its RESOLVE ROLE.
 
 In a column declared with MERGE RULE DELTA, a merge normally adds up both sides' changes. Choosing

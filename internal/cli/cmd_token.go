@@ -52,13 +52,13 @@ client's calls with the token's own key, so the ledger records the token's name.
 A new token gets the reader role on the current branch, or writer with --call; aergo grant and
 aergo revoke change its roles. The token can call only the listed actions, which aergo token edit
 changes. An action with a ROLE also requires that role. The tokens of a published ledger are kept by
-its host. With --no-read a token gets the role caller, which needs engine 2.
+its host. With --no-read a token gets the role caller.
 
 With --schema, an application can use the printed DATABASE_URL and run its own migrations, on the
-current branch and in previews. The token becomes the owner of that contract. It needs engine 2.
+current branch and in previews. The token becomes the owner of that contract.
 
 With --locking rows, transactions on different rows do not wait for each other. They then have
-PostgreSQL's isolation levels, and can deadlock. It takes effect on engine 2.`,
+PostgreSQL's isolation levels, and can deadlock.`,
 			},
 			{
 				Name: "edit", Usage: "change what a token may call, or its secret", ArgsUsage: "NAME", Action: a.withTokens(tokenEdit),

@@ -145,13 +145,18 @@ func (e reviewer) step(number int64, call repo.Call, done string, branches ...st
 	return e.report(number, done)
 }
 
-// report says what has happened to a request.
-func (e reviewer) report(number int64, done string) error {
+// stored returns a request as the ledger has it now.
+func (e reviewer) stored(number int64) (mergerequest.Request, error) {
 	book, err := mergerequest.Open(e.Repo)
 	if err != nil {
-		return err
+		return mergerequest.Request{}, err
 	}
-	q, err := book.Get(e.Ctx, number)
+	return book.Get(e.Ctx, number)
+}
+
+// report says what has happened to a request.
+func (e reviewer) report(number int64, done string) error {
+	q, err := e.stored(number)
 	if err != nil {
 		return err
 	}

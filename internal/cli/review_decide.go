@@ -139,11 +139,7 @@ func (e reviewer) mergeSource(name string, what repo.Merge) (repo.MergeResult, e
 
 // finish closes a request that the user has merged. If a restored host has got its last step back before its merge, no step is due.
 func (e reviewer) finish(number int64) error {
-	book, err := mergerequest.Open(e.Repo)
-	if err != nil {
-		return err
-	}
-	q, err := book.Get(e.Ctx, number)
+	q, err := e.stored(number)
 	if err != nil {
 		return err
 	}

@@ -1,5 +1,5 @@
 // Package compatmode reads the setting AERGO_COMPAT, with which a program asks for the answers of release 1.0 where
-// later releases answer differently. docs/how-to/upgrade.md lists them.
+// later releases answer differently. docs/reference/engine-1.md lists them.
 //
 // The mode may change how input is read, what its user agrees to sign, and how a result is reported. It must never
 // decide a receipt or a verdict, because replicas with different settings have to agree on every block.
