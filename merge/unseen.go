@@ -18,6 +18,7 @@ type rowWrite struct {
 	sqlcontract.RowChange
 	*rowWriter
 	isOtherCopy bool // the source has run the same statement, but that has copied other values there
+	isKnown     bool // the source has its transaction, or the one that it restates
 	isRebuild   bool // it copies the row from a table that was dropped afterwards
 }
 
@@ -47,6 +48,12 @@ func (by *rowWriter) originalID() objectstore.Hash {
 
 // unseenWrites returns the changes of a row on the target that the author of a block has not seen, newest first.
 func (w *ownWork) unseenWrites(block objectstore.Hash, key []byte) ([]rowWrite, error) {
+	writes, err := w.writesBeside(block, key)
+	return slices.DeleteFunc(writes, func(write rowWrite) bool { return write.isKnown }), err
+}
+
+// writesBeside returns the changes of a row in those blocks of the target that another block lacks, newest first.
+func (w *ownWork) writesBeside(block objectstore.Hash, key []byte) ([]rowWrite, error) {
 	var writes []rowWrite
 	err := w.past.History.Changed(w.guard.sources.Scan, w.past.Target, key, false, func(b branch.Block) (bool, error) {
 		if seen, err := w.past.History.IsAncestor(b.ID, block); err != nil || seen {
@@ -61,9 +68,8 @@ func (w *ownWork) unseenWrites(block objectstore.Hash, key []byte) ([]rowWrite, 
 			if err != nil {
 				return false, err
 			}
-			if write.isOtherCopy = hasRun; !isAlike {
-				writes = append(writes, write)
-			}
+			write.isOtherCopy, write.isKnown = hasRun && !isAlike, isAlike
+			writes = append(writes, write)
 		}
 		return true, nil
 	})

@@ -234,6 +234,30 @@ func (j *rejoining) describeLostMerge(b ledger.Branch, block branch.Block) (stri
 			return fmt.Sprintf("the merge of request %d, which is open again. To repeat it: aergo request merge %[1]d", q.Number), nil
 		}
 	}
+	return j.describeMergedBranch(b, block)
+}
+
+// describeMergedBranch names a dropped merge by the branch of this clone that it has brought, or else by its source.
+func (j *rejoining) describeMergedBranch(into ledger.Branch, block branch.Block) (string, error) {
+	l := j.repo.Ledger()
+	branches, err := l.Branches()
+	if err != nil {
+		return "", err
+	}
+	for _, b := range branches {
+		if b.Deleted || b.ID == into.ID || repo.IsSideBranch(b.Name, into.Name) {
+			continue
+		}
+		isOfBlock, err := hasBrought(l, block, b.Head.String())
+		if err != nil {
+			return "", err
+		}
+		if isOfBlock {
+			again := human.ShellWord(b.Name + "-again")
+			return fmt.Sprintf("the merge of branch %s. To ask for it again: aergo switch -c %s %s && aergo request open --into %s",
+				b.Name, again, human.ShellWord(b.Name), human.ShellWord(into.Name)), nil
+		}
+	}
 	return "the merge of block " + block.Parents[1].Short(), nil
 }
 

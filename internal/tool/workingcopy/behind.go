@@ -201,7 +201,7 @@ func (h branchHistory) HasInserted(key []byte) (bool, error) {
 		return false, err
 	}
 	own, _ := h.committed.row(key)
-	i := slices.IndexFunc(writes, func(w merge.Write) bool { return w.Inserts })
+	i := slices.IndexFunc(writes, func(w merge.Write) bool { return w.Inserts && !w.IsKnown })
 	if i < 0 {
 		return own.Inserts, nil
 	}
