@@ -61,24 +61,37 @@ func SignedBeside(r *ledger.Ledger, id branch.ID, head objectstore.Hash, account
 	if err != nil || head.IsZero() {
 		return false, err
 	}
-	only, err := r.History().Only(head, from)
+	return hasBlockBeside(r, from, head, func(b branch.Block) (bool, error) {
+		if blocks && b.Producer == account {
+			return true, nil
+		}
+		signed, err := signedIn(r, b, account)
+		return len(signed) > 0, err
+	})
+}
+
+// hasBlockBeside tells whether a function selects one of the blocks that a source has and a target lacks.
+func hasBlockBeside(r *ledger.Ledger, target, source objectstore.Hash, selects func(branch.Block) (bool, error)) (bool, error) {
+	only, err := r.History().Only(source, target)
 	if err != nil {
 		return false, err
 	}
 	for _, id := range only {
 		b, err := r.History().Read(id)
-		if err != nil || blocks && b.Producer == account {
-			return true, err
-		}
-		txs, _, err := r.Bodies(b)
 		if err != nil {
 			return false, err
 		}
-		if slices.ContainsFunc(txs, func(t ledger.Body) bool { return t.Header.Account == account }) {
-			return true, nil
+		if isSelected, err := selects(b); err != nil || isSelected {
+			return isSelected, err
 		}
 	}
 	return false, nil
+}
+
+// signedIn returns the transactions of an account in a block.
+func signedIn(r *ledger.Ledger, b branch.Block, account objectstore.Account) ([]ledger.Body, error) {
+	txs, _, err := r.Bodies(b)
+	return slices.DeleteFunc(slices.Clone(txs), func(t ledger.Body) bool { return t.Header.Account != account }), err
 }
 
 // keyEver finds a key with which an account signs or has signed.
@@ -130,20 +143,57 @@ func Unmerged(r *ledger.Ledger, account objectstore.Account) (names []string, er
 	if err != nil {
 		return nil, err
 	}
+	head, err := branch.Head(r.Store(), main.ID)
+	if err != nil {
+		return nil, err
+	}
 	branches, err := r.Branches()
 	if err != nil {
 		return nil, err
 	}
 	for _, b := range branches {
-		if b.ID == main.ID {
+		if b.ID == main.ID || b.Head.IsZero() {
 			continue
 		}
-		if signed, err := SignedBeside(r, main.ID, b.Head, account, false); err != nil {
+		isUnmerged, err := hasUnmerged(r, head, b.Head, account)
+		if err != nil {
 			return nil, err
-		} else if signed {
+		}
+		if isUnmerged {
 			names = append(names, b.Name)
 		}
 	}
 	slices.Sort(names)
 	return names, nil
+}
+
+// hasUnmerged tells whether a source has a transaction of an account that no block of a target has. After a pull, the source has blocks that
+// only repeat transactions of the target.
+func hasUnmerged(r *ledger.Ledger, target, source objectstore.Hash, account objectstore.Account) (bool, error) {
+	return hasBlockBeside(r, target, source, func(b branch.Block) (bool, error) {
+		signed, err := signedIn(r, b, account)
+		if err != nil {
+			return false, err
+		}
+		for _, t := range signed {
+			if isMerged, err := hasTransaction(r, target, t.Id); err != nil || !isMerged {
+				return true, err
+			}
+		}
+		return false, nil
+	})
+}
+
+// hasTransaction tells whether a head or one of its ancestors has a transaction, with any verdict.
+func hasTransaction(r *ledger.Ledger, head, transaction objectstore.Hash) (bool, error) {
+	blocks, err := r.BlocksOf(transaction)
+	if err != nil {
+		return false, err
+	}
+	for _, block := range blocks {
+		if has, err := ledger.Before(r.History(), block, head); err != nil || has {
+			return has, err
+		}
+	}
+	return false, nil
 }
