@@ -4,14 +4,17 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"slices"
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -83,31 +86,52 @@ func (a *app) noteNotFetched(cause error) {
 // makesAllBlocks reports whether the user or the server key of this folder produces every registered branch. A validator is current
 // only while its daemon runs.
 func (a *app) makesAllBlocks(r *repo.Repository) (bool, error) {
-	own := []objectstore.Account{a.account()}
-	_, err := os.Stat(metadir.Path(r.Dir(), "machine"))
+	own, others, err := a.registeredBranches(r)
+	isOutdated := func(b dd.Branch) bool { return b.Together() && a.forwarded == nil }
+	return err == nil && len(others) == 0 && !slices.ContainsFunc(own, isOutdated), err
+}
+
+// validatesBranch reports whether the daemon that runs the command is a validator of the branch that a revision names.
+func (a *app) validatesBranch(r *repo.Repository, rev string) (bool, error) {
+	if a.forwarded == nil {
+		return false, nil
+	}
+	if rev == "" || ledger.CountsFromHead(rev) {
+		rev = r.Ledger().Current()
+	}
+	own, _, err := a.registeredBranches(r)
+	return slices.ContainsFunc(own, func(b dd.Branch) bool { return b.Together() && string(b.Name) == rev }), err
+}
+
+// registeredBranches returns the branches whose blocks the user or the server key of this folder makes, and the others.
+func (a *app) registeredBranches(r *repo.Repository) (own, others []dd.Branch, err error) {
+	accounts := []objectstore.Account{a.account()}
+	_, err = os.Stat(metadir.Path(r.Dir(), "machine"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return false, err
+		return nil, nil, err
 	}
 	if err == nil {
 		machine, err := repo.MachineKey(r.Dir())
 		if err != nil {
-			return false, err
+			return nil, nil, err
 		}
-		own = append(own, keys.Account(machine))
+		accounts = append(accounts, keys.Account(machine))
 	}
 
 	state, err := r.Ledger().DD().Head()
 	if err != nil {
-		return false, err
+		return nil, nil, err
 	}
 	registered, err := state.Branches()
 	if err != nil {
-		return false, err
+		return nil, nil, err
 	}
 	for _, b := range registered {
-		if !b.MadeBy(own...) || b.Together() && a.forwarded == nil {
-			return false, nil
+		if b.MadeBy(accounts...) {
+			own = append(own, b)
+		} else {
+			others = append(others, b)
 		}
 	}
-	return true, nil
+	return own, others, nil
 }

@@ -108,6 +108,14 @@ func (a *app) deliverFirst(r *repo.Repository, revisions ...string) error {
 		if !a.hasOwnWaiting(rev) {
 			continue
 		}
+		validates, err := a.validatesBranch(r, rev)
+		if err != nil {
+			return err
+		}
+		if validates { // what waits here is the calls of other commands, which the validators have already
+			continue
+		}
+
 		if countsBack(rev) || !a.hasServer() || !a.mayLogIn() {
 			return a.needsBlockError(rev, nil)
 		}
