@@ -51,6 +51,7 @@ func (m *merger) writeTable(t *table) error {
 		m.fillRequired(t, e, merged, key)
 		m.checkDroppedCells(t, e)
 		m.checkReferences(t, e, merged)
+		m.checkLostNumbers(t, e, merged)
 
 		if m.edits[string(key)] != nil {
 			m.addObstacle("two rows of %s would get one key", t.Name)

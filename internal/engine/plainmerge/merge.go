@@ -214,6 +214,7 @@ type merger struct {
 	byName   map[string]*table
 	triggers []trigger
 	counted  map[countedRows]func(row) bool // cache of countedRows.parents
+	lost     map[int64]lostNumber           // see noteLostNumber
 	edits    map[string][]byte              // of ours, by state key
 }
 
@@ -225,6 +226,7 @@ func Merge(in Input) (Result, error) {
 	}
 
 	m := &merger{Input: in, byName: map[string]*table{}, counted: map[countedRows]func(row) bool{}, edits: map[string][]byte{}}
+	m.lost = map[int64]lostNumber{}
 	m.versions = [3]plaindb.Version{in.Base, in.Ours.Version, in.Theirs.Version}
 	m.histories = [3]History{nil, in.Ours.History, in.Theirs.History}
 

@@ -90,8 +90,11 @@ func TestMerge(t *testing.T) {
 		"equal rows of migrations are one row": {
 			ours: "CREATE TABLE a (b);" + joins("cat"), theirs: "CREATE TABLE a (b);" + joins("cat"), query: families, want: "cat|of cat|tea",
 		},
-		"equal rows with one name are one row":  {ours: counts("tea", 0), theirs: counts("tea", 0), query: "SELECT count(*) FROM seen", want: "1"},
-		"but their equal counts are a conflict": {ours: counts("tea", 1), theirs: counts("tea", 1), conflicts: 1},
+		"equal rows with one name are one row": {ours: counts("tea", 0), theirs: counts("tea", 0), query: "SELECT count(*) FROM seen", want: "1"},
+		"a column without a foreign key has the key that one of them loses": {
+			ours: counts("tea", 0), theirs: "INSERT INTO seen VALUES (9100001, 'tea', 0); INSERT INTO log VALUES ('d', 9100001)", finding: "log.n has the key 9100001",
+		},
+		"their equal counts are a conflict": {ours: counts("tea", 1), theirs: counts("tea", 1), conflicts: 1},
 		"equal rows with different children are a conflict": {
 			ours: joins("cat"), theirs: joins("cat") + "INSERT INTO likes VALUES (3, 'jam')", conflicts: 1,
 		},
