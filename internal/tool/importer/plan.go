@@ -265,7 +265,11 @@ const nextForKey = "Correct the file and import it again; nothing was written."
 func (m *byKey) match(at int64, row []any) (Fate, error) {
 	key := m.keyOf(row)
 	if i := slices.Index(key, nil); i >= 0 {
-		return 0, fault.New(fault.ImportRefused, nextForKey, "%s: %s is empty, but it belongs to the key of %s", m.place(at), m.Key[i], m.Name)
+		next := nextForKey
+		if strings.HasPrefix(m.Key[i], rowNumber) {
+			next = "Put the new rows into a file without the column " + m.Key[i] + ", so that the import numbers them. Nothing was written."
+		}
+		return 0, fault.New(fault.ImportRefused, next, "%s: %s is empty, but it belongs to the key of %s", m.place(at), m.Key[i], m.Name)
 	}
 	sum := hash(key)
 	if earlier := m.seen.add(sum, at, ordinal(key)); earlier != 0 {
