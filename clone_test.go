@@ -173,6 +173,31 @@ func TestTheEqualSalesOfTwoDevicesBothStay(t *testing.T) {
 	wantError(t, errorOf(van.Sync(ctx)), aergo.ErrConflict)
 }
 
+func TestOnlyTheCommitThatBreaksAConstraintIsLeftOut(t *testing.T) {
+	o := newOffice(t)
+	must(o.Database("crm").Exec(`CREATE TABLE customer (id INTEGER PRIMARY KEY, email UNIQUE, name); INSERT INTO customer VALUES (1, 'a', 'Ann'), (2, 'b', 'Ben');
+		CREATE TABLE note (id INTEGER PRIMARY KEY AUTOINCREMENT, customer REFERENCES customer, body)`))
+	options := o.options(o.hire(aergo.Editor))
+	options.Resolve = aergo.Conflict.TakeTheirs
+	van := open(t, "", options)
+	for _, sql := range []string{
+		"INSERT INTO note (customer, body) VALUES (1, 'before')",
+		"INSERT INTO note (customer, body) VALUES (2, 'orphan')",
+		"INSERT INTO customer VALUES (7, 'c', 'Cy')",
+		"INSERT INTO note (customer, body) VALUES (7, 'of Cy')",
+		"INSERT INTO note (customer, body) VALUES (1, 'after')",
+	} {
+		must(van.Database("crm").Exec(sql))
+	}
+	must(o.Database("crm").Exec("DELETE FROM customer WHERE id = 2; INSERT INTO customer VALUES (8, 'c', 'Cleo')"))
+
+	if leftOut := must(van.Sync(ctx)).LeftOut; len(leftOut) != 3 {
+		t.Errorf("left out: %q", leftOut)
+	}
+	wantValue(t, o.Database("crm"), "before,after", "SELECT group_concat(body) FROM note")
+	wantValue(t, van.Database("crm"), "before,after", "SELECT group_concat(body) FROM note")
+}
+
 func TestALeftOutStatementIsNotCut(t *testing.T) {
 	statement := "INSERT INTO shop.item VALUES (?, 1, 2, NULL)"
 	sku := strings.Repeat("oolong ", 60)

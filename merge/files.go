@@ -29,6 +29,7 @@ type file struct {
 	written map[string][][]byte // the values that these steps have given the present rows, by state key
 	asked   map[string]askedRow // by state key, the last conflict to which the choice for that key has applied
 
+	isPicked     bool // its commits are merged one by one, as in a cherry-pick
 	awaitsChoice bool // an earlier commit of a cherry-pick has a conflict
 	isRefused    bool // the target does not take one of the commits
 	cursor       fileCursor

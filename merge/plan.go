@@ -27,6 +27,7 @@ type Terms struct {
 	Update       bool // the restart is that of a pull, which can merge the upstream instead
 	UnitChoices  bool // somebody has made a UnitChoice or has chosen Both, which only restating can follow
 	CanRestate   bool // a merge by cell is tried in the place of a replay, and restating comes next
+	IsWaiting    bool // the source is the waiting work of a clone, so its transactions follow one another
 	FirstRelease bool // the caller expects the verdicts of release 1.0, and no stop before them
 
 	// Orphan returns the signer of a transaction that is to be adopted, or nil. Without it, the merge adopts nothing.

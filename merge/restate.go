@@ -50,14 +50,15 @@ type ScriptStep struct {
 	Requests []sqlcontract.Request
 
 	isAdopted bool
+	isGivenUp bool // it is a deploy that fails, and somebody has accepted that
 }
 
 // IsExcluded tells whether the transaction does not run at all.
 func (s ScriptStep) IsExcluded() bool { return s.exclusion != "" }
 
-// IsSettled tells whether the transaction is restated, or left out by choice.
+// IsSettled tells whether the transaction is restated, or given up by choice.
 func (s ScriptStep) IsSettled() bool {
-	return slices.Contains([]string{restatedText, restatedWithChoicesText, leftOutText}, s.exclusion)
+	return s.isGivenUp || slices.Contains([]string{restatedText, restatedWithChoicesText, leftOutText}, s.exclusion)
 }
 
 // Restate plans the merge in s, a session for a picked block that the caller rolls back afterwards.
@@ -358,7 +359,8 @@ func (r *restater) keep(e *step, o Outcome) error {
 	if o.Receipt.Code == sqlcontract.CodeMeaningChanged { // the script runs without the guard
 		pick.exclusion = o.Receipt.Said.Text
 	}
-	r.addStep(ScriptStep{Pick: pick, Included: !o.excluded()}, o)
+	isGivenUp := o.excluded() && e.class == deployment && r.terms.IsWaiting && r.accepts[e.unit]
+	r.addStep(ScriptStep{Pick: pick, Included: !o.excluded(), isGivenUp: isGivenUp}, o)
 
 	switch {
 	case e.args == nil:

@@ -12,7 +12,8 @@ import (
 )
 
 // This file restates the commits of a plain database: it excludes them, and signs the steps that lead to the version which plainmerge gives.
-// A merge gets one such step for the commits of each author, and a cherry-pick one for each commit.
+// A merge gets one such step for the commits of each author, and a cherry-pick one for each commit. So does a push whose commits cannot
+// all arrive.
 
 // chooseFiles decides which files are restated. The commits of any other one find the rows that their authors had, and run as they are.
 func (r *restater) chooseFiles() error {
@@ -25,7 +26,10 @@ func (r *restater) chooseFiles() error {
 			delete(r.files, f.name)
 			continue
 		}
-		if r.terms.Source.IsZero() {
+		if f.isPicked, err = r.needsSingleCommits(f); err != nil {
+			return err
+		}
+		if f.isPicked {
 			continue
 		}
 
@@ -35,6 +39,28 @@ func (r *restater) chooseFiles() error {
 		}
 	}
 	return nil
+}
+
+// needsSingleCommits tells whether the commits of a file are merged one by one. If waiting commits would break the file together, that shows
+// which of them is the cause, and the others can arrive without it. A choice about a commit comes from such a plan, and must keep its meaning.
+func (r *restater) needsSingleCommits(f *file) (bool, error) {
+	if r.terms.Source.IsZero() {
+		return true, nil
+	}
+	if !r.terms.IsWaiting || len(f.steps) == 1 {
+		return false, nil
+	}
+	isAboutFile := func(c UnitChoice) bool { return slices.Contains(f.steps, r.steps[c.Transaction]) }
+	if slices.ContainsFunc(r.in.Units, isAboutFile) {
+		return true, nil
+	}
+
+	merged, in, err := r.mergeFile(f, r.terms.Source, r.fileChoice)
+	if err != nil || len(merged.Obstacles) > 0 {
+		return true, err
+	}
+	problems, err := problemsOf(f, merged, in)
+	return len(problems) > 0, err
 }
 
 // continuesTarget tells whether the commits of a file lead from the target's version to the merged one, one after the other.
@@ -107,7 +133,7 @@ func (r *restater) bringCommit(f *file, e *step) error {
 	}
 
 	r.addRestated(e, restatedText, nil, nil)
-	if r.terms.Source.IsZero() {
+	if f.isPicked {
 		return r.pickCommit(f, e)
 	}
 	return r.bringCommitsOfAuthor(f, e)
@@ -194,7 +220,7 @@ func (r *restater) finishFiles() error {
 	for _, f := range r.filesInOrder() {
 		last := f.steps[len(f.steps)-1]
 		accepted, isChosen := r.accepts[last.unit]
-		if f.isRefused || isChosen && !accepted || len(r.script.Steps) == 0 {
+		if f.isPicked || f.isRefused || isChosen && !accepted || len(r.script.Steps) == 0 {
 			continue
 		}
 
@@ -221,12 +247,9 @@ func (r *restater) concludeFile(f *file, e *step, merged plainmerge.Result, in p
 	}
 	f.awaitsChoice = len(merged.Conflicts) > 0
 
-	problems := slices.Concat(merged.Problems, merged.Orphans)
-	if len(problems) == 0 && (len(merged.Conflicts) == 0 || f.ours.Source != in.Theirs.Source) {
-		var err error
-		if problems, err = flawsOf(merged, in.Ours.Version, in.Theirs.Version); err != nil {
-			return err
-		}
+	problems, err := problemsOf(f, merged, in)
+	if err != nil {
+		return err
 	}
 	if len(problems) > 0 && !r.accepts[e.unit] {
 		r.add(e, brokenFile(f, problems))
@@ -244,6 +267,16 @@ func (r *restater) concludeFile(f *file, e *step, merged plainmerge.Result, in p
 		r.addUnacceptable(e, Finding{Kind: Invalid, Text: "cannot be merged with the rows of " + r.terms.Target, Receipt: failure})
 	}
 	return err
+}
+
+// problemsOf returns what is wrong with a merged version, as far as its open conflicts allow a judgement.
+func problemsOf(f *file, merged plainmerge.Result, in plainmerge.Input) ([]string, error) {
+	problems := slices.Concat(merged.Problems, merged.Orphans)
+	awaitsChoices := len(merged.Conflicts) > 0 && f.ours.Source == in.Theirs.Source
+	if len(problems) > 0 || awaitsChoices {
+		return problems, nil
+	}
+	return flawsOf(merged, in.Ours.Version, in.Theirs.Version)
 }
 
 // addUnacceptable adds a finding that stays even if somebody accepts the loss, because nothing would arrive.

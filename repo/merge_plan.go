@@ -70,6 +70,7 @@ func (d *draft) terms(ctx context.Context, source objectstore.Hash, o MergeOptio
 		Restart:      d.restarts || o.rebases,
 		Update:       o.Update && d.restarts && !o.resumes,
 		UnitChoices:  o.resolved.needRestating(),
+		IsWaiting:    o.pushes,
 		FirstRelease: firstRelease && isOwn,
 		CanRestate:   o.canRestate,
 		Orphan:       orphan,

@@ -350,7 +350,7 @@ func (r *Repository) planDraftedWork(ctx context.Context, by signer, work drafte
 	ask := view.provisionalSigner(by.record)
 	ask.choosers, ask.onto = []objectstore.Account{by.account}, work.onto
 	first := MergeResult{Merged: ledger.Merged{Kind: branch.Automatic.String(), Source: source.ID, Bases: []objectstore.Hash{work.base}}}
-	o.DryRun = true
+	o.DryRun, o.pushes = true, true
 
 	res, replay, err := view.planReplay(ctx, ask, first, o)
 	if err == nil {

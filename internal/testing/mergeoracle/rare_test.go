@@ -84,6 +84,7 @@ func TestRarePushes(t *testing.T) {
 		"an edit after a rebuild that meets other rows, but as many": 5034,
 		"two imports that deploy the same actions":                   5089,
 		"a deploy for another version with the same number":          5114,
+		"an accepted deploy that cannot run":                         209848253260985,
 	})
 }
 
