@@ -291,7 +291,7 @@ func (run *syncRun) addRefusal(refusal Refusal) int {
 	return position
 }
 
-// countWaiting notes the writes of the key that are still stored, and the reasons of those that cannot run.
+// countWaiting notes the writes of this clone that are still stored, and the reasons of those that cannot run.
 func (run *syncRun) countWaiting() error {
 	if run.Key() == nil {
 		return nil
@@ -307,7 +307,7 @@ func (run *syncRun) countWaiting() error {
 	}
 
 	for _, st := range kept {
-		isOwn, err := l.SignsFor(account, st.Account)
+		isOwn, err := isOfClone(l, st, account)
 		if err != nil {
 			return err
 		}
@@ -327,6 +327,16 @@ func (run *syncRun) countWaiting() error {
 		}
 	}
 	return nil
+}
+
+// isOfClone reports whether a stored request is the account's, or a write that an earlier user of this clone has made.
+func isOfClone(l *ledger.Ledger, st request.Status, account objectstore.Account) (bool, error) {
+	isOwn, err := l.SignsFor(account, st.Account)
+	if err != nil || isOwn || !st.Request.HasTransactions() {
+		return isOwn, err
+	}
+	isCopy, err := request.Received(l, st.ID)
+	return !isCopy, err
 }
 
 // describeWrite returns the text of a stored write. That of a unit has all its members, so that a program sees what Discard would remove.

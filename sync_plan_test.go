@@ -160,6 +160,56 @@ func TestATransactionWithACallFollowsARenamedColumn(t *testing.T) {
 	wantTea(t, o.DB, "stock", "5")
 }
 
+func TestAStatementThatSelectsAnotherRowDoesNotChangeBoth(t *testing.T) {
+	const tables = `DIALECT 2;
+CREATE TABLE ticket (id INTEGER PRIMARY KEY, who TEXT);`
+	for sql, want := range map[string]string{
+		"UPDATE desk.ticket SET who = ? WHERE id = (SELECT min(id) FROM desk.ticket WHERE who IS NULL)": "1 van,2 free",
+		"INSERT INTO desk.ticket VALUES ((SELECT max(id) + 1 FROM desk.ticket), ?)":                     "1 free,2 free,3 van",
+	} {
+		o := newOffice(t)
+		check(o.Migrate(ctx, files("desk.sql", tables)))
+		exec(o.DB, "INSERT INTO desk.ticket (id) VALUES (1), (2)")
+		options := o.options(o.hire(aergo.Editor))
+		options.Resolve = aergo.Conflict.TakeOurs
+		van := open(t, "", options)
+		must(van.SQL().Exec(sql, "van"))
+		must(o.SQL().Exec(sql, "office"))
+
+		must(van.Sync(ctx))
+		wantValue(t, o.SQL(), want, "SELECT group_concat(id || ' ' || coalesce(who, 'free')) FROM desk.ticket")
+	}
+}
+
+func TestANewChildStaysWithTheParentThatItsAuthorHasInserted(t *testing.T) {
+	o := newOffice(t)
+	check(o.Migrate(ctx, files("desk.sql", `DIALECT 2;
+CREATE TABLE ticket (id INTEGER PRIMARY KEY, note TEXT);
+CREATE TABLE part (ticket INTEGER REFERENCES ticket, sku TEXT, PRIMARY KEY (ticket, sku));`)))
+	van := open(t, "", o.options(o.hire(aergo.Editor)))
+	transact(van, "INSERT INTO desk.ticket VALUES (100, 'of the van')", "INSERT INTO desk.part SELECT max(id), 'chain' FROM desk.ticket")
+	exec(van, "INSERT INTO desk.part SELECT max(id), 'tube' FROM desk.ticket")
+	exec(o.DB, "INSERT INTO desk.ticket VALUES (200, 'of the office')")
+
+	must(van.Sync(ctx))
+	wantValue(t, o.SQL(), "100 chain,100 tube", "SELECT group_concat(ticket || ' ' || sku) FROM desk.part")
+}
+
+func TestSyncReportsTheWritesOfAnEarlierUserOfTheClone(t *testing.T) {
+	o, folder := newOffice(t), t.TempDir()
+	check(o.Migrate(ctx, files("desk.sql", "DIALECT 2;\nCREATE TABLE ticket (id INTEGER PRIMARY KEY);")))
+	leaver, successor := o.hire(aergo.Editor), o.hire(aergo.Editor)
+	van := must(aergo.Open(ctx, folder, o.options(leaver)))
+	exec(van, "INSERT INTO desk.ticket VALUES (1)")
+	check(van.Close())
+	check(o.Revoke(ctx, keys.PublicLine(leaver, ""), aergo.Reader))
+
+	synced, err := open(t, folder, o.options(successor)).Sync(ctx)
+	if err == nil || synced.Waiting != 1 || len(synced.Refused) != 1 {
+		t.Errorf("the result is %+v, and the error %v", synced, err)
+	}
+}
+
 func TestARefusalNamesAllPartsOfItsTransaction(t *testing.T) {
 	o := newOffice(t)
 	check(o.Migrate(ctx, files("log.sql", "DIALECT 2;\nCREATE TABLE line (text TEXT PRIMARY KEY);\nROLE (clerk) MAY WRITE;\n")))

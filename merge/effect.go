@@ -27,6 +27,8 @@ type effect struct {
 	computes    bool     // the replay computes from rows of the target, or reaches more of them
 	unlike      bool     // it computes another change than on the source, and not just the same difference
 	skipsRows   bool     // it does not change a row that it changed on the source
+	otherRows   bool     // it changes a row that it did not change on the source
+	otherParent bool     // it gives a new row another parent than the one that its author has inserted
 	otherKeys   bool     // it inserts a row under another key than on the source
 	unfit       string   // why the rows of the source have no place on the target, or ""
 	lostColumns []string // columns that the edit sets and the target lacks

@@ -55,7 +55,10 @@ func (j *judge) compareStatement(s *sqlcontract.Session, e *step, here []sqlcont
 			return nil, err
 		}
 	}
-	return c.effect, nil
+
+	var err error
+	c.otherParent, err = c.givesOtherParent(s)
+	return c.effect, err
 }
 
 // overwriteRow adds a row that the replay would delete, although the author of the statement has not seen all of its values.
@@ -94,7 +97,7 @@ func (c *statementJudge) compareRow(r rowStates) error {
 		c.skipsRows = true
 	}
 	if !r.onSource {
-		c.computes, c.unlike, row.Theirs = true, true, r.d
+		c.computes, c.unlike, c.otherRows, row.Theirs = true, true, true, r.d
 	}
 	if err := c.noteStranger(r); err != nil {
 		return err

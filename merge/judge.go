@@ -205,6 +205,8 @@ func (j *judge) judgeIncluded(s *sqlcontract.Session, e *step, here []sqlcontrac
 		j.addRepeated(e)
 	case x.stranger != nil:
 		j.add(e, Finding{Kind: Misplaced, Text: "would change another row that has the same key", Rows: x.stranger})
+	case x.otherParent:
+		j.add(e, Finding{Kind: Misplaced, Text: "would give a new row another parent than its author did", listed: true})
 	case len(x.troubled) > 0:
 		f := x.finding()
 		f.listed = e.class == adHoc

@@ -500,10 +500,24 @@ func (r *restater) bringChanged(e *step, held []sqlcontract.RowChange) error {
 	if err != nil {
 		return err
 	}
+	if x.stranger == nil && (x.otherParent || r.takesSkippedRow(e, x)) {
+		return r.restateFromSource(e, nil)
+	}
 	if x.stranger != nil || len(x.troubled) == 0 && !r.concerns(there) {
 		return r.runUnguarded(e)
 	}
 	return r.restateRows(e, x, restatedText)
+}
+
+// takesSkippedRow tells whether a choice brings the change of a row in whose place the statement selects another one here, as with
+// min(id) or max(id) + 1. The statement must not change both.
+func (r *restater) takesSkippedRow(e *step, x *effect) bool {
+	if !x.skipsRows || !x.otherRows || !r.textOf(e).HasSource() {
+		return false
+	}
+	return slices.ContainsFunc(x.troubled, func(row Row) bool {
+		return slices.ContainsFunc(r.choices[string(row.Key)], func(c Choice) bool { return c.Take == Theirs })
+	})
 }
 
 // bringExcluded decides about a step that has failed.

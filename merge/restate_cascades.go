@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -281,23 +280,11 @@ func (r *restater) nextChildren() (children []Row, err error) {
 
 // hasParents tells whether the session has the rows to whose primary keys a row refers. The engine checks any other foreign key.
 func (r *restater) hasParents(child Row) (bool, error) {
-	c, _, _, err := r.s.Contract(child.Contract)
+	keys, err := parentKeysOf(r.s, child)
 	if err != nil {
 		return false, err
 	}
-	for _, k := range sqlcontract.ForeignKeys(child.Table) {
-		parent, cells := c.Table(k.Parent), child.cellsOf(child.Merged, k.From)
-		if parent == nil || !slices.EqualFunc(k.To, parent.KeyNames(), strings.EqualFold) || slices.Contains(cells, nil) {
-			continue
-		}
-		prefix, err := tablePrefix(child.Contract, parent)
-		if err != nil {
-			return false, err
-		}
-		key, err := wire.AppendKey(prefix, cells...)
-		if err != nil {
-			return false, err
-		}
+	for _, key := range keys {
 		if value, err := r.s.Row(key); err != nil || len(value) == 0 {
 			return false, ignoreUnreadable(asUnreadable(err))
 		}
