@@ -254,6 +254,7 @@ func (p pendingRun) runStep(ctx context.Context, d *draft, step request.Step) ([
 			return nil, err
 		}
 		a := &answers[i]
+		a.IsUnit = step.IsUnit && t.ID() == step.ID
 		if why := p.refusedUnits[step.ID]; why != nil {
 			a.Err = why
 			continue

@@ -31,7 +31,7 @@ type Answer struct {
 	Ahead     *sqlcontract.Output   // the earlier answer of CallAhead, if the producer's answer differs
 
 	refusal []byte // see sync.Verdict
-	// IsUnit is set by Run and PushWork for a request with several transactions. Its Changes are at most those of the last one.
+	// IsUnit is set for a request with several transactions. Its Changes are at most those of the last one.
 	IsUnit bool
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -39,6 +40,10 @@ func (a *app) confirmLossCount(edits int) error {
 func (a *app) showStop(m repo.MergeResult, err error) error {
 	if fault.Is(err, fault.ReplayDiffers) && !a.JSON {
 		a.merges().ConflictLines(m.Conflicts)
+		canAdopt := cmdline.CanonicalFlag(a.cmd.Command.Flags, "adopt") != "" && !a.cmd.Bool("adopt")
+		if canAdopt && excludesForSigner(m) {
+			a.Say("If you trust the work whose signer may not write here, you can sign it yourself: aergo merge --abort, then add --adopt.")
+		}
 	}
 	return err
 }
