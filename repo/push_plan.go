@@ -1,6 +1,7 @@
 package repo
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/marks"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -283,12 +285,16 @@ func (r *Repository) basesOf(steps []request.Step, id branch.ID, head objectstor
 		return nil, err
 	}
 	isJudged := slicesx.Set(judged.madeOnHead(steps))
+	earlierHeads, err := r.mergedHeadsOfWork(id, head)
+	if err != nil {
+		return nil, err
+	}
 
 	bases, next := make([]objectstore.Hash, len(steps)), head
 	for i, step := range slices.Backward(steps) {
 		base := judged.Head
 		if !isJudged[step.ID] {
-			if base, err = r.seenBy(step, head); err != nil {
+			if base, err = r.seenBy(step, cmp.Or(earlierHeads[step.ID], head)); err != nil {
 				return nil, err
 			}
 		}
@@ -298,6 +304,25 @@ func (r *Repository) basesOf(steps []request.Step, id branch.ID, head objectstor
 		bases[i] = next
 	}
 	return bases, nil
+}
+
+// mergedHeadsOfWork returns the head that the branch has dropped, by the steps that were made below it. That applies only if the present
+// head has merged the dropped one, as after the repair of a restored server.
+func (r *Repository) mergedHeadsOfWork(id branch.ID, head objectstore.Hash) (map[objectstore.Hash]objectstore.Hash, error) {
+	dropped, err := marks.DroppedHeadOf(r.ledger.Store(), id)
+	if err != nil || len(dropped.Waiting) == 0 {
+		return nil, err
+	}
+	isMerged, err := ledger.Before(r.ledger.History(), dropped.Head, head)
+	if err != nil || !isMerged {
+		return nil, err
+	}
+
+	heads := map[objectstore.Hash]objectstore.Hash{}
+	for _, step := range dropped.Waiting {
+		heads[step] = dropped.Head
+	}
+	return heads, nil
 }
 
 func (r *Repository) judgedWorkOf(id branch.ID) (judged judgedWork, err error) {

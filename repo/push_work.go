@@ -55,7 +55,7 @@ func (r *Repository) PushWork(ctx context.Context, key crypto.Signer, to Target,
 	var work plannedPush
 	if err == nil {
 		work, err = r.planOwnWork(ctx, key, blocks.Ready, o)
-		blocks.Ready = work.ready
+		blocks.Ready = blocks.Sendable(work.ready)
 	}
 	did, err := r.finishPush(ctx, to, o.FetchOptions, blocks, err, r.staysIfRefused)
 	stranded, failure := r.refuseStrandedAfter(blocks.Ready, did.Answers)

@@ -8,9 +8,11 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/marks"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 	"github.com/aergo-git/aergo-git/sync"
@@ -302,7 +304,18 @@ func (in *receiver) requeueDropped(id branch.ID, list []branch.Block) (*Left, er
 		}
 	}
 	left.Calls = len(again)
-	return left, in.db.Update(func(batch objectstore.Batch) error { return request.KeepAgain(in.ledger, batch, again) })
+
+	waiting, err := request.WaitingSteps(in.ledger, id)
+	if err != nil {
+		return nil, err
+	}
+	mark := marks.DroppedHead{Head: left.Head, Waiting: slicesx.Map(waiting, func(s request.Step) objectstore.Hash { return s.ID })}
+	return left, in.db.Update(func(batch objectstore.Batch) error {
+		if err := marks.SetDroppedHead(batch, in.db, id, mark); err != nil {
+			return err
+		}
+		return request.KeepAgain(in.ledger, batch, again)
+	})
 }
 
 // requestsIn returns requests for the merge or the successful calls of a dropped block, unless the branch

@@ -52,6 +52,19 @@ type PushResult struct {
 	Ready      []request.Status // the stored requests that the caller should send next, in order
 }
 
+// Sendable leaves out the transactions for a branch of which the other replica lacks blocks, as a restored server may. They would run on
+// older rows than their authors have seen. The errors of the fetch and of the sent branches say why they stay.
+func (p PushResult) Sendable(ready []request.Status) []request.Status {
+	lacksBlocks := map[string]bool{}
+	for _, b := range p.Fetched.Branches {
+		lacksBlocks[b.Name] = hasTwoHistories(b.Refused)
+	}
+	for _, b := range p.Sent {
+		lacksBlocks[b.Name] = lacksBlocks[b.Name] || b.Err != nil && !b.Deleted
+	}
+	return slices.DeleteFunc(slices.Clone(ready), func(st request.Status) bool { return st.Request.HasTransactions() && lacksBlocks[st.Branch] })
+}
+
 // PushBlocks is the first half of a push. It fetches, and then sends the directory, the named branches, the new blocks of the
 // branches that key produces, and the sources of the merges that are ready. After an error it returns the results so far.
 func (r *Replica) PushBlocks(ctx context.Context, key crypto.Signer, to Target, branches []string, o FetchOptions) (did PushResult, err error) {
@@ -84,7 +97,7 @@ func (r *Replica) PushBlocks(ctx context.Context, key crypto.Signer, to Target, 
 	if err != nil {
 		return did, err
 	}
-	did.Directory, did.Ready = did.Fetched.commonDirectory != state.Block().ID, ready
+	did.Directory, did.Ready = did.Fetched.commonDirectory != state.Block().ID, did.Sendable(ready)
 	did.Rejections, err = r.sendRejections(ctx, to, did.Fetched)
 	return did, err
 }

@@ -62,7 +62,7 @@ type blockPlan struct {
 	unsent   []string     // see Pushed.Unsent
 }
 
-// planBlocks chooses the branches of a push: the named ones, those that key produces and on which the other replica is behind, and
+// planBlocks chooses the branches of a push: the named ones, those on which the other replica is behind if key produces them or has work for them, and
 // the sources of the ready merges. A name may begin with + or :, see repo.Repository.Push. has describes the other replica. publisher signs the head statements; with nil nothing is written.
 func (r *Replica) planBlocks(key, publisher crypto.Signer, named []string, ready []request.Status, has Fetched, remote string) (out blockPlan, err error) {
 	state, err := r.ledger.DD().Head()
@@ -124,11 +124,20 @@ func (r *Replica) planBlocks(key, publisher crypto.Signer, named []string, ready
 			}
 			continue
 		}
-		if has, err := r.hasBranch(state, rec, b.remoteHead); err != nil {
+		hasBranch, err := r.hasBranch(state, rec, b.remoteHead)
+		if err != nil {
 			return out, err
-		} else if has && denied == nil {
+		}
+		if !hasBranch {
+			continue
+		}
+		isNeeded, err := isNeededBy(ready, state, rec)
+		if err != nil {
+			return out, err
+		}
+		if denied == nil || isNeeded {
 			records = append(records, rec)
-		} else if has {
+		} else {
 			out.unsent = append(out.unsent, b.Name)
 		}
 	}
@@ -163,6 +172,16 @@ func (r *Replica) planBlocks(key, publisher crypto.Signer, named []string, ready
 		out.branches = slices.Insert(out.branches, 0, SentBranch{Name: b.remoteName, Head: b.remoteHead, Deleted: true, id: b.id})
 	}
 	return out, nil
+}
+
+// isNeededBy reports whether waiting transactions were made on the blocks of a registered branch, so that its producer must have these first.
+// A validator that is behind gets them from the others.
+func isNeededBy(ready []request.Status, state dd.State, rec branch.Record) (bool, error) {
+	known, isRegistered, err := state.Branch(rec.ID)
+	if err != nil || !isRegistered || known.Together() {
+		return false, err
+	}
+	return slices.ContainsFunc(ready, func(st request.Status) bool { return st.Request.HasTransactions() && st.Branch == string(rec.Name) }), nil
 }
 
 // pushed reads a name that a push was given. It returns the local branch to send, if any, and the branch of the other replica to delete.

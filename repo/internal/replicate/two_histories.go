@@ -12,11 +12,15 @@ import (
 // A server that was restored from an older backup may publish other blocks than it had published before. Neither replica can undo a
 // published block, so only a new epoch lets the clones follow. A host has a way of its own, see noteHostBranch.
 
+// hasTwoHistories reports whether a fetched head was refused because it lacks blocks of this replica.
+func hasTwoHistories(refusal error) bool {
+	return fault.Is(refusal, fault.Diverged) || fault.Is(refusal, fault.HeadMovedExternally)
+}
+
 // adviseOnTwoHistories gives the refusal of a fetched head the way out, if the producer has published both this head and a block that
 // its first-parent history lacks.
 func (in *receiver) adviseOnTwoHistories(is *FetchedBranch, h sync.Head) error {
-	contradicts := fault.Is(is.Refused, fault.Diverged) || fault.Is(is.Refused, fault.HeadMovedExternally)
-	if !contradicts || in.pusher != "" || len(h.Statement) == 0 {
+	if !hasTwoHistories(is.Refused) || in.pusher != "" || len(h.Statement) == 0 {
 		return nil
 	}
 	state, err := in.ledger.DD().Head()
