@@ -49,7 +49,10 @@ func (by *rowWriter) originalID() objectstore.Hash {
 // unseenWrites returns the changes of a row on the target that the author of a block has not seen, newest first.
 func (w *ownWork) unseenWrites(block objectstore.Hash, key []byte) ([]rowWrite, error) {
 	writes, err := w.writesBeside(block, key)
-	return slices.DeleteFunc(writes, func(write rowWrite) bool { return write.isKnown }), err
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(writes, func(write rowWrite) bool { return write.isKnown }), nil
 }
 
 // writesBeside returns the changes of a row in those blocks of the target that another block lacks, newest first.

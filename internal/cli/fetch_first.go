@@ -87,8 +87,11 @@ func (a *app) noteNotFetched(cause error) {
 // only while its daemon runs.
 func (a *app) makesAllBlocks(r *repo.Repository) (bool, error) {
 	own, others, err := a.registeredBranches(r)
+	if err != nil {
+		return false, err
+	}
 	isOutdated := func(b dd.Branch) bool { return b.Together() && a.forwarded == nil }
-	return err == nil && len(others) == 0 && !slices.ContainsFunc(own, isOutdated), err
+	return len(others) == 0 && !slices.ContainsFunc(own, isOutdated), nil
 }
 
 // validatesBranch reports whether the daemon that runs the command is a validator of the branch that a revision names.
@@ -100,7 +103,10 @@ func (a *app) validatesBranch(r *repo.Repository, rev string) (bool, error) {
 		rev = r.Ledger().Current()
 	}
 	own, _, err := a.registeredBranches(r)
-	return slices.ContainsFunc(own, func(b dd.Branch) bool { return b.Together() && string(b.Name) == rev }), err
+	if err != nil {
+		return false, err
+	}
+	return slices.ContainsFunc(own, func(b dd.Branch) bool { return b.Together() && string(b.Name) == rev }), nil
 }
 
 // registeredBranches returns the branches whose blocks the user or the server key of this folder makes, and the others.

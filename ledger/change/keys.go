@@ -91,7 +91,10 @@ func hasBlockBeside(r *ledger.Ledger, target, source objectstore.Hash, selects f
 // signedIn returns the transactions of an account in a block.
 func signedIn(r *ledger.Ledger, b branch.Block, account objectstore.Account) ([]ledger.Body, error) {
 	txs, _, err := r.Bodies(b)
-	return slices.DeleteFunc(slices.Clone(txs), func(t ledger.Body) bool { return t.Header.Account != account }), err
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(slices.Clone(txs), func(t ledger.Body) bool { return t.Header.Account != account }), nil
 }
 
 // keyEver finds a key with which an account signs or has signed.

@@ -70,8 +70,11 @@ func (w *rowWriter) begin(ctx context.Context) (err error) {
 		return err
 	}
 	tx, err := w.view.Begin(w.Branch, account)
+	if err != nil {
+		return err
+	}
 	w.tx = tx.AsRows()
-	return err
+	return nil
 }
 
 // planUnderLock keeps other writers out of the contract, and makes sure that the plan is for its present rows and tables.
@@ -120,6 +123,9 @@ func (w *rowWriter) commit(ctx context.Context) error {
 		return err
 	}
 	isReal, err := w.repo.Ledger().Store().Has(res.Block)
+	if err != nil {
+		return err
+	}
 	w.loaded.Calls, w.loaded.Blocks, w.loaded.Waits = 1, 1, !isReal
-	return err
+	return nil
 }

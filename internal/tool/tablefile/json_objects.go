@@ -21,7 +21,9 @@ type member struct {
 // noKind is what a decoder peeks where no token can be read.
 const noKind = 0
 
-// newDecoder returns a decoder that checks only the syntax. membersOf has better messages for the other faults, and a nested value may repeat a key.
+// newDecoder returns a decoder that checks only the syntax. membersOf has better messages for the other faults,
+// and a nested value may repeat a key.
+//
 // The decoder of encoding/json takes several times as long to list the members of an object in their order.
 func newDecoder(in io.Reader) *tokens.Decoder {
 	return tokens.NewDecoder(in, tokens.AllowDuplicateNames(true), tokens.AllowInvalidUTF8(true))

@@ -62,8 +62,12 @@ type blockPlan struct {
 	unsent   []string     // see Pushed.Unsent
 }
 
-// planBlocks chooses the branches of a push: the named ones, those on which the other replica is behind if key produces them or has work for them, and
-// the sources of the ready merges. A name may begin with + or :, see repo.Repository.Push. has describes the other replica. publisher signs the head statements; with nil nothing is written.
+// planBlocks chooses the branches of a push:
+//   - the named ones, whose names may begin with + or :, see repo.Repository.Push
+//   - those on which the other replica is behind, if key produces them or has work for them
+//   - the sources of the ready merges
+//
+// has describes the other replica. publisher signs the head statements. If it is nil, nothing is written.
 func (r *Replica) planBlocks(key, publisher crypto.Signer, named []string, ready []request.Status, has Fetched, remote string) (out blockPlan, err error) {
 	state, err := r.ledger.DD().Head()
 	if err != nil {
