@@ -2,6 +2,7 @@ package aergo
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -94,20 +95,23 @@ type resolution struct {
 	asked     map[string]bool           // the conflicts for which a choice was made, so that one which returns ends the loop
 	isLeftOut map[objectstore.Hash]bool // the transactions that a choice has given up
 	leftOut   []string                  // their texts
-	undecided []Conflict
+	undecided []Conflict                // of the last round
+	hasStored bool                      // the open merge has choices of this resolution
 }
 
 func (db *DB) newResolution(branch string, resolve func(Conflict) Choice) *resolution {
 	return &resolution{db: db, branch: branch, resolve: resolve, asked: map[string]bool{}, isLeftOut: map[objectstore.Hash]bool{}}
 }
 
-// settle resolves the conflicts of a merge, and those that the choices uncover. It fails if one stays undecided.
+// settle resolves the conflicts of a merge, and those that the choices uncover. It fails if one stays undecided. Then it gives up the
+// choices for the others, so that the next resolver is asked about all of them.
 func (s *resolution) settle(ctx context.Context, open repo.MergeResult) (repo.MergeResult, error) {
 	for len(open.Conflicts) > 0 {
 		choices, err := s.choose(open)
 		if err != nil {
-			return open, err
+			return open, errors.Join(err, s.giveUpChoices())
 		}
+		s.hasStored = true
 		next, err := s.db.sending().Settle(ctx, s.db.Key(), s.branch, choices...)
 		if err != nil && !hasStopped(next, err) {
 			return open, err
@@ -117,12 +121,23 @@ func (s *resolution) settle(ctx context.Context, open repo.MergeResult) (repo.Me
 	return open, nil
 }
 
+func (s *resolution) giveUpChoices() error {
+	if !s.hasStored {
+		return nil
+	}
+	_, err := s.db.repo.Unsettle(s.branch, request.Choice{})
+	if fault.Is(err, fault.NoSuchConflict) { // they belonged to an earlier stage of the waiting writes, which has taken them in
+		return nil
+	}
+	return err
+}
+
 // hasStopped reports whether the error of a merge only says that it has conflicts.
 func hasStopped(res repo.MergeResult, err error) bool {
 	return len(res.Conflicts) > 0 && fault.Is(err, fault.ReplayDiffers)
 }
 
-// choose asks the resolver about each conflict.
+// choose asks the resolver about each conflict. It fails only if it gets no new choice, because one choice may end other conflicts too.
 func (s *resolution) choose(open repo.MergeResult) (choices []request.Choice, err error) {
 	revisions := []string{s.branch}
 	if !open.OfPush && !open.Source.IsZero() {
@@ -131,6 +146,7 @@ func (s *resolution) choose(open repo.MergeResult) (choices []request.Choice, er
 	types := newColumnTypes(s.db.repo.Ledger(), revisions...)
 	writes := &writeReader{ledger: s.db.repo.Ledger(), branch: s.branch}
 
+	s.undecided = nil
 	round := map[string]bool{}
 	for _, found := range open.Conflicts {
 		conflict, err := s.conflictOf(found, types, writes)
@@ -156,7 +172,7 @@ func (s *resolution) choose(open repo.MergeResult) (choices []request.Choice, er
 			s.leaveOut(found.Unit, texts)
 		}
 	}
-	if len(s.undecided) > 0 {
+	if len(choices) == 0 {
 		return nil, s.undecidedError()
 	}
 	return choices, nil

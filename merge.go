@@ -121,11 +121,16 @@ func (s *resolution) complete(ctx context.Context, res repo.MergeResult) (Merged
 	if !res.Block.IsZero() {
 		merged.Block = res.Block.String()
 	}
+	writes := &writeReader{ledger: s.db.repo.Ledger(), branch: s.branch}
 	for _, v := range res.Verdicts {
-		isChosen := s.isLeftOut[v.Transaction]
-		if !v.Included && !v.CallSummary.Restated && !isChosen {
-			merged.Refused = append(merged.Refused, refusalOf(v.CallSummary, fault.New(v.Code, "", "%s", v.Reason)))
+		if v.Included || v.CallSummary.Restated || s.isLeftOut[v.Transaction] {
+			continue
 		}
+		refusal, err := writes.refusalOf(v.CallSummary, fault.New(v.Code, "", "%s", v.Reason))
+		if err != nil {
+			return merged, err
+		}
+		merged.Refused = append(merged.Refused, refusal)
 	}
 	return merged, refusalsError(merged.Refused)
 }

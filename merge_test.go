@@ -104,7 +104,7 @@ func TestAnExcludedCallIsAnError(t *testing.T) {
 
 	merged, err := db.Merge(ctx, "trial", nil)
 	wantError(t, err, aergo.ErrRefused)
-	if len(merged.Refused) != 1 || merged.Refused[0].Write != "shop.sell(sku=tea, n=8)" || merged.Block == "" {
+	if len(merged.Refused) != 1 || merged.Refused[0].Write != "shop.sell(n=8, sku='tea')" || merged.Block == "" {
 		t.Fatalf("merged %+v", merged)
 	}
 	wantTea(t, db, "stock", "4")

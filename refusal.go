@@ -11,14 +11,18 @@ import (
 // A Refusal is a write that has not taken effect in a merge or a sync.
 type Refusal struct {
 	ID    string // of its transaction
-	Write string // such as "shop.sell(sku=tea, n=8)"
+	Write string // with all its values, as in Conflict.Writes: "shop.sell(n=8, sku='tea')"
 	Err   error  // the reason, for errors.Is
 	// Waiting says that the write is still in this clone. Every Sync tries it again, until you remove it with DB.Discard.
 	Waiting bool
 }
 
-func refusalOf(call ledger.CallSummary, why error) Refusal {
-	return Refusal{ID: call.Transaction.String(), Write: call.Text, Err: why}
+func (r *writeReader) refusalOf(call ledger.CallSummary, why error) (Refusal, error) {
+	text, _, err := r.read(call)
+	if fault.Is(err, fault.NoSuchObject) { // the request is no transaction, or it was made and refused during this sync
+		text, err = call.Text, nil
+	}
+	return Refusal{ID: call.Transaction.String(), Write: text, Err: why}, err
 }
 
 // markWaiting says that the write stays in the clone, and gives its error the advice for that.

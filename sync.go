@@ -6,7 +6,6 @@ import (
 	"crypto"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/tool/pull"
@@ -231,8 +230,12 @@ func (run *syncRun) push(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		writes := &writeReader{ledger: run.repo.Ledger(), branch: run.branch}
+		if err := writes.loadWaiting(); err != nil { // a refusal may remove them
+			return err
+		}
 		pushed, plans, err := run.repo.PushWork(ctx, run.Key(), run.remote, o)
-		run.addAnswers(pushed)
+		run.addAnswers(pushed, writes)
 		err = errors.Join(err, run.countSent(pushed.Sent, before))
 		if err != nil {
 			return err
@@ -265,7 +268,7 @@ func (run *syncRun) settlePlans(ctx context.Context, plans []repo.PlannedWork) (
 	return hasChosen, held
 }
 
-func (run *syncRun) addAnswers(pushed repo.Pushed) {
+func (run *syncRun) addAnswers(pushed repo.Pushed, writes *writeReader) {
 	run.result.Received += pushed.Blocks
 	for _, a := range pushed.Answers {
 		run.isDue[a.Summary.Transaction] = true
@@ -273,7 +276,11 @@ func (run *syncRun) addAnswers(pushed repo.Pushed) {
 		case fault.Is(why, fault.BlockWithheld):
 			run.problems = append(run.problems, fmt.Errorf("the remote has run %s, so do not write it again: %w", a.Summary.Text, why))
 		case why != nil:
-			run.addRefusal(refusalOf(a.Summary, why))
+			refusal, err := writes.refusalOf(a.Summary, why)
+			if err != nil {
+				run.problems = append(run.problems, fmt.Errorf("reading the refused write %s: %w", a.Summary.Text, err))
+			}
+			run.addRefusal(refusal)
 		case !a.Waiting:
 			run.result.Delivered++
 		}
@@ -306,6 +313,7 @@ func (run *syncRun) countWaiting() error {
 		return err
 	}
 
+	writes := &writeReader{ledger: l, branch: run.branch}
 	for _, st := range kept {
 		isOwn, err := isOfClone(l, st, account)
 		if err != nil {
@@ -321,7 +329,7 @@ func (run *syncRun) countWaiting() error {
 		if _, isRefused := run.refusedAt[st.ID.String()]; isRefused || st.Problem != nil {
 			position := run.addRefusal(Refusal{ID: st.ID.String(), Write: st.Text(l.Called), Err: st.Problem})
 			run.result.Refused[position].markWaiting()
-			if run.result.Refused[position].Write, err = describeWrite(l, st); err != nil {
+			if run.result.Refused[position].Write, err = writes.describeStored(st); err != nil {
 				return err
 			}
 		}
@@ -337,24 +345,4 @@ func isOfClone(l *ledger.Ledger, st request.Status, account objectstore.Account)
 	}
 	isCopy, err := request.Received(l, st.ID)
 	return !isCopy, err
-}
-
-// describeWrite returns the text of a stored write. That of a unit has all its members, so that a program sees what Discard would remove.
-func describeWrite(l *ledger.Ledger, st request.Status) (string, error) {
-	if st.Request.Kind != request.Unit {
-		return st.Text(l.Called), nil
-	}
-	var texts []string
-	for _, member := range st.Request.Members() {
-		q, err := request.Of(member)
-		if err != nil {
-			return "", err
-		}
-		status, err := request.Look(l, q)
-		if err != nil {
-			return "", err
-		}
-		texts = append(texts, status.Text(l.Called))
-	}
-	return strings.Join(texts, "; "), nil
 }

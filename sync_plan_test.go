@@ -226,3 +226,71 @@ func TestARefusalNamesAllPartsOfItsTransaction(t *testing.T) {
 		t.Errorf("the refusal is about %s", write)
 	}
 }
+
+// vanWithSaleOfDeletedBeer returns a van that has changed a beer and sold it, while the office has deleted it.
+func vanWithSaleOfDeletedBeer(o *office, sale string, resolve func(aergo.Conflict) aergo.Choice) *aergo.DB {
+	check(o.Migrate(ctx, files("pub.sql", `DIALECT 2;
+CREATE TABLE beer (id INTEGER PRIMARY KEY, price INTEGER NOT NULL, stock INTEGER NOT NULL);
+CREATE TABLE sale (id INTEGER PRIMARY KEY AUTOINCREMENT, beer_id INTEGER NOT NULL REFERENCES beer);
+CREATE ACTION sell(:id INTEGER) PUBLIC AS
+BEGIN
+  UPDATE beer SET stock = stock - 1 WHERE id = :id;
+  INSERT INTO sale (beer_id) VALUES (:id);
+END;
+ROLE (clerk) MAY WRITE;`)))
+	exec(o.DB, "INSERT INTO pub.beer VALUES (1, 4, 50), (3, 4, 50)")
+	options := o.options(o.hire(aergo.Writer, "pub.clerk"))
+	options.Resolve = resolve
+	van := open(o.t, "", options)
+	exec(o.DB, "DELETE FROM pub.beer WHERE id = 3")
+	exec(van, "UPDATE pub.beer SET price = 9 WHERE id = 3")
+	exec(van, sale)
+	return van
+}
+
+func TestADeletedRowIsKeptTogetherWithItsSale(t *testing.T) {
+	for _, sale := range []string{"CALL pub.sell(3)", "INSERT INTO pub.sale (beer_id) VALUES (3)"} {
+		o := newOffice(t)
+		van := vanWithSaleOfDeletedBeer(o, sale, aergo.Conflict.TakeOurs)
+
+		must(van.Sync(ctx))
+		wantValue(t, o.SQL(), "9", "SELECT price FROM pub.beer JOIN pub.sale ON beer_id = beer.id")
+		o.wantSame(van)
+	}
+}
+
+func TestAFailedSyncKeepsNoChoice(t *testing.T) {
+	o := newOffice(t)
+	resolve := func(c aergo.Conflict) aergo.Choice {
+		if c.Column == "" {
+			return c.TakeOurs()
+		}
+		return aergo.Choice{}
+	}
+	van := vanWithSaleOfDeletedBeer(o, "CALL pub.sell(3)", func(c aergo.Conflict) aergo.Choice { return resolve(c) })
+	exec(o.DB, "UPDATE pub.beer SET price = 5 WHERE id = 1")
+	exec(van, "UPDATE pub.beer SET price = 6 WHERE id = 1")
+
+	_, err := van.Sync(ctx)
+	wantError(t, err, aergo.ErrConflict)
+
+	resolve = aergo.Conflict.TakeTheirs
+	_, err = van.Sync(ctx)
+	wantError(t, err, aergo.ErrRefused) // the sale
+	wantValue(t, o.SQL(), "0", "SELECT count(*) FROM pub.beer WHERE id = 3")
+}
+
+func TestARefusalHasAllArgumentsInFull(t *testing.T) {
+	o := newOffice(t)
+	sku := strings.Repeat("green tea, ", 9)
+	exec(o.DB, "INSERT INTO shop.item VALUES (?, 1, 1, NULL)", sku)
+	van := o.van(nil)
+	exec(van, "CALL shop.sell(?, 1)", sku)
+	exec(o.DB, "CALL shop.sell(?, 1)", sku)
+
+	synced, err := van.Sync(ctx)
+	wantError(t, err, aergo.ErrRefused)
+	if write := synced.Refused[0].Write; write != "shop.sell(n=1, sku='"+sku+"')" {
+		t.Errorf("the refusal is about %s", write)
+	}
+}

@@ -2,6 +2,7 @@ package aergo
 
 import (
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 
@@ -30,19 +31,63 @@ func (r *writeReader) read(call ledger.CallSummary) (text string, changes []Chan
 	if err != nil {
 		return "", nil, err
 	}
+	return r.describeCall(call.Text, header, args)
+}
+
+// describeCall is read for a transaction that has been found. summary is its text in the ledger.
+func (r *writeReader) describeCall(summary string, header sqlcontract.Header, args map[string]any) (text string, changes []Change, err error) {
 	if data, hasRows := args[sqlcontract.RowsArg].([]byte); hasRows {
 		changes, err = r.changesIn(data)
 		if err != nil {
 			return "", nil, err
 		}
-		return call.Text + changesText(changes), changes, nil
+		return summary + changesText(changes), changes, nil
 	}
 
 	isErased := args == nil
-	if isErased || !sqlcontract.IsTyped(header.Action) {
-		return call.Text, nil, nil
+	if isErased || header.Kind != sqlcontract.KindCall {
+		return summary, nil, nil
+	}
+	if !sqlcontract.IsTyped(header.Action) {
+		return header.Contract + "." + header.Action + "(" + argumentsText(args) + ")", nil, nil
 	}
 	return header.Contract + ": " + withValues(strings.TrimSuffix(header.Action, ";"), args), nil, nil
+}
+
+// describeStored returns the text of a stored write. That of a unit has all its members, so that a program sees what Discard would remove.
+func (r *writeReader) describeStored(st request.Status) (string, error) {
+	if !st.Request.HasTransactions() {
+		return st.Text(r.ledger.Called), nil
+	}
+	var texts []string
+	for _, t := range st.Request.Transactions() {
+		header, args, err := t.Read()
+		if err != nil {
+			return "", err
+		}
+		summary, err := r.summaryOf(t)
+		if err != nil {
+			return "", err
+		}
+		text, _, err := r.describeCall(summary, header, args)
+		if err != nil {
+			return "", err
+		}
+		texts = append(texts, text)
+	}
+	return strings.Join(texts, "; "), nil
+}
+
+func (r *writeReader) summaryOf(t sqlcontract.Transaction) (string, error) {
+	q, err := request.Of(t)
+	if err != nil {
+		return "", err
+	}
+	status, err := request.Look(r.ledger, q)
+	if err != nil {
+		return "", err
+	}
+	return status.Text(r.ledger.Called), nil
 }
 
 // find returns a transaction that waits in this clone, or that a block has.
@@ -183,6 +228,15 @@ func changesText(changes []Change) string {
 		}
 	}
 	return text.String()
+}
+
+// argumentsText lists the arguments of an action in the order of their names.
+func argumentsText(args map[string]any) string {
+	var parts []string
+	for _, name := range slices.Sorted(maps.Keys(args)) {
+		parts = append(parts, name+"="+literal(args[name]))
+	}
+	return strings.Join(parts, ", ")
 }
 
 // withValues is sqlcontract.WithValues, but cuts no value.

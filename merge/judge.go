@@ -240,8 +240,13 @@ func (j *judge) judgeExcluded(s *sqlcontract.Session, e *step, receipt sqlcontra
 		return j.noteReusedKeys(s, e)
 	}
 
-	if arrived, err := j.hasArrived(s, e); err != nil || arrived {
+	arrived, err := j.hasArrived(s, e)
+	if err != nil {
 		return err
+	}
+	if arrived {
+		j.addArrived(e, receipt)
+		return nil
 	}
 	refused := isRefusal(receipt.Code)
 	j.needsReplay = j.needsReplay || refused || e.class != imported
@@ -283,6 +288,14 @@ func (j *judge) hasArrived(s *sqlcontract.Session, e *step) (bool, error) {
 		return false, err
 	}
 	return x.unfit == "" && len(x.lostColumns) == 0 && len(x.rows) == 0, nil
+}
+
+// addArrived records a step that fails although the target has all that it would bring. A merge only excludes it, but waiting work
+// would stay in its clone for ever. One that has read other rows is refused, because its author must run it again.
+func (j *judge) addArrived(e *step, receipt sqlcontract.Receipt) {
+	if j.terms.IsWaiting && !isRefusal(receipt.Code) && !isStale(receipt.Code) {
+		j.add(e, Finding{Kind: Twice, Text: "makes a change that " + j.terms.Target + " has already", Receipt: receipt, listed: e.class == adHoc})
+	}
 }
 
 // isRefusal tells whether the target excludes a transaction for another reason than its rows and its schema. No other way of merging may

@@ -536,6 +536,16 @@ func (r *restater) bringExcluded(e *step, o Outcome) error {
 		return r.keep(e, o)
 	}
 
+	if r.terms.IsWaiting && !isStale(o.Receipt.Code) {
+		arrived, err := r.hasArrived(r.s, e)
+		if err != nil {
+			return err
+		}
+		if arrived {
+			return r.bringArrived(e, o)
+		}
+	}
+
 	if e.class == adHoc {
 		if done, err := r.signAgain(e, o.Receipt); done || err != nil {
 			return err
@@ -556,6 +566,16 @@ func (r *restater) bringExcluded(e *step, o Outcome) error {
 		return r.keep(e, o)
 	}
 	return r.restateFromSource(e, &o)
+}
+
+// bringArrived decides about a waiting step that fails although the target has all that it would bring. An import is done then. The author
+// of a statement must choose, because two equal rows may be two sales of one seat.
+func (r *restater) bringArrived(e *step, o Outcome) error {
+	if e.class == adHoc && !r.accepts[e.unit] {
+		return r.keep(e, o)
+	}
+	r.addRestated(e, restatedText, nil, nil)
+	return nil
 }
 
 // restateFromSource restates a step by the changes that it made on the source. failed is its outcome if it has failed here.

@@ -168,6 +168,9 @@ func (g *Guard) reusedKey(c *checkedCall, refers map[string]bool) (string, error
 		if !refers[key] || !slices.ContainsFunc(cells, func(cell any) bool { return isNumber(cell) && hasValue(c.Arguments(), cell) }) {
 			continue
 		}
+		if g.restatedRows[key] { // it is the sender's own row, which a choice has kept
+			continue
+		}
 		u, err := g.unseen(c.from, key)
 		if err != nil {
 			return "", err

@@ -266,6 +266,25 @@ func (m MergeResult) resolve(earlier resolutions, more []request.Choice) (resolu
 	return resolutions{withLater(earlier.cells, cells), append(kept, units...)}, nil
 }
 
+// unsettlePlan deletes all choices of an open plan if about names nothing, and returns their number.
+func (r *Repository) unsettlePlan(rec branch.Record, about request.Choice) (int, error) {
+	isAboutAll := about.Transaction == "" && about.Contract == "" && about.Table == "" && about.Key == nil && about.Column == ""
+	if !isAboutAll {
+		return 0, nil
+	}
+	plan, isPlan, err := r.openPlanOf(rec.ID)
+	if err != nil || !isPlan {
+		return 0, err
+	}
+	open, choices, _, err := r.ledger.Opened(rec.ID)
+	if err != nil {
+		return 0, err
+	}
+	deleted := len(choices) + len(plan.Units) + len(plan.Both)
+	plan.Units = nil
+	return deleted, r.saveMerge(rec.ID, open, nil, &plan)
+}
+
 // unsettleUnit deletes the stored choice for the unit of a transaction, and returns the number of deleted choices.
 func (r *Repository) unsettleUnit(rec branch.Record, about request.Choice) (int, error) {
 	if about.Transaction == "" {

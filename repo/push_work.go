@@ -32,6 +32,8 @@ type PlannedWork struct {
 	Branch string
 	// Err says why none of the transactions are sent, or is nil. With Conflicts, Settle resolves them.
 	Err error
+
+	isCareful bool
 }
 
 // PushWork is Push for people's edits. The waiting work of the key gets the plan of a merge into the newest head of its branch, which may
@@ -244,7 +246,7 @@ func (r *Repository) signersOfWork(key crypto.Signer, list []request.Status) ([]
 
 // planWork is planPush, but the result has the reason if the work cannot be sent. It returns only local errors.
 func (r *Repository) planWork(ctx context.Context, by signer, o MergeOptions) (PlannedWork, error) {
-	p := PlannedWork{Branch: string(by.record.Name)}
+	p := PlannedWork{Branch: string(by.record.Name), isCareful: o.Careful}
 	p.MergeResult, p.Err = r.planPush(ctx, by, o)
 	switch {
 	case fault.Is(p.Err, branch.ShallowCode): // this replica lacks the rows, so only the producer can judge
@@ -388,7 +390,7 @@ func (r *Repository) failingEdits(ctx context.Context, by signer, steps []reques
 	for _, a := range answers {
 		id := a.Summary.Transaction
 		if why := outcomeOfAnswer(a).why; why != nil && isEdit[id] {
-			failing[id] = Answer{Err: staysError(why, id, !isUnplanned[id]), Call: a.Call}
+			failing[id] = Answer{Err: staysError(why, id, !isUnplanned[id] && !p.isCareful), Call: a.Call}
 		}
 	}
 	return failing, err
