@@ -127,10 +127,11 @@ func (r *Ledger) OverwrittenIn(block objectstore.Hash) ([]RowDiff, error) {
 	return r.CompareMerge(block, nil)
 }
 
-// Compared sets Different and NoEffect in the verdicts about outcomes that were compared with their source.
+// Compared sets Different, NoEffect and Doubles in the verdicts about outcomes that were compared with their source.
 func Compared(verdicts []Verdict, outcomes []merge.Outcome) {
 	for i := range min(len(verdicts), len(outcomes)) {
 		verdicts[i].Different, verdicts[i].NoEffect = outcomes[i].HasOtherEffect(), outcomes[i].NoEffect
+		verdicts[i].Doubles = outcomes[i].Doubles
 	}
 }
 

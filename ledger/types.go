@@ -188,4 +188,5 @@ type Verdict struct {
 	Changes   []RowDiff
 
 	DeletesTwice bool // see merge.Outcome.DeletesTwice; not set for a recorded merge
+	Doubles      int  // see merge.Outcome.Doubles; not set for a recorded merge
 }

@@ -34,6 +34,7 @@ type Outcome struct {
 	Adopted     bool                    // it is restated only because of its signer, so Changes are those of a replay
 	Converts    bool                    // it is a step of a migration, and the plan has found that it loses no value of the target
 	Loses       bool                    // the plan has found that it overwrites a value or omits a change, and the merge only lists that
+	Doubles     int                     // the number of its new rows that a finding of the kind Doubled is about
 	Compared
 }
 

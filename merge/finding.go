@@ -21,6 +21,7 @@ const (
 	Dependent   FindingKind = "dependent"   // a transaction runs, although one that it depends on is excluded
 	Dropped     FindingKind = "dropped"     // a deploy drops values that its author never saw, and nothing has copied them
 	Twice       FindingKind = "twice"       // the target has had this change already, and would get it again
+	Doubled     FindingKind = "doubled"     // an import adds rows without a key that equal new rows of the target
 	Misplaced   FindingKind = "misplaced"   // a key means another row on the target
 	Invalid     FindingKind = "invalid"     // the result breaks a rule that both sides keep
 )
@@ -36,6 +37,9 @@ const (
 	Excluded  FindingKind = "excluded"  // Terms.AllOrNothing, and a transaction is excluded
 	Avoidable FindingKind = "avoidable" // Terms.Update, and a call is excluded that a merge of the upstream would keep
 )
+
+// MayAccept tells whether it can be right to bring a unit in spite of a finding of this kind.
+func (k FindingKind) MayAccept() bool { return k == Dropped || k == Stale || k == Doubled }
 
 // A Finding is one reason why a replay is not what the authors meant.
 type Finding struct {

@@ -47,6 +47,7 @@ type judge struct {
 	restatesFile bool                          // only restating gives the right version of a file
 
 	generated importedTables
+	numbered  map[numberedTable]rowCounts // see unseenInserts
 	texts     map[string]*statement.Text
 	pairs     map[[2]*sqlcontract.Table]*tablePair
 }
@@ -63,6 +64,7 @@ func newJudge(past *Past, guard *Guard, terms Terms) judge {
 		steps:        map[objectstore.Hash]*step{},
 		troubledRows: map[string]bool{},
 		generated:    importedTables{},
+		numbered:     map[numberedTable]rowCounts{},
 		texts:        map[string]*statement.Text{},
 		pairs:        map[[2]*sqlcontract.Table]*tablePair{},
 		carriers:     map[carrierName]*carrier{},
@@ -328,6 +330,11 @@ func (j *judge) arrive(s *sqlcontract.Session, e *step, x *effect) error {
 	for _, row := range x.troubled {
 		j.troubledRows[string(row.Key)] = true
 	}
+	if e.class == imported {
+		if err := j.judgeDoubles(s, e, x.here); err != nil {
+			return err
+		}
+	}
 	if err := j.noteRepetition(s, e, x); err != nil {
 		return err
 	}
@@ -388,7 +395,7 @@ func (j *judge) conclude(s *sqlcontract.Session, outcomes []Outcome) (minded, li
 	return minded, listed, nil
 }
 
-// markOutcomes sets Outcome.Converts and Outcome.Loses.
+// markOutcomes sets Outcome.Converts, Outcome.Loses and Outcome.Doubles.
 func (j *judge) markOutcomes(outcomes []Outcome) {
 	hasFinding, loses := map[*unit]bool{}, map[*step]bool{}
 	for _, f := range j.findings {
@@ -401,6 +408,7 @@ func (j *judge) markOutcomes(outcomes []Outcome) {
 		if e == nil {
 			continue
 		}
+		outcomes[i].Doubles = e.doubles
 		outcomes[i].Loses = loses[e] && !o.excluded()
 		outcomes[i].Converts = !hasFinding[e.unit] && (e.isPlain || e.class == adHoc && e.unit.migrates())
 	}

@@ -41,6 +41,7 @@ type step struct {
 	text     *statement.Text // of an adHoc step; see judge.textOf
 	original *step           // the call of an import that it restates, or nil
 	isPlain  bool            // a deployment that has run without a MIGRATION block
+	doubles  int             // see judgeDoubles
 	isKnown  bool            // the target has a verdict on it already
 }
 

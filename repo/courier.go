@@ -61,7 +61,7 @@ func (c *courier) prepare(ctx context.Context, p pace) error {
 	if fault.Is(err, fault.Unreachable) {
 		c.to = toWaiting
 		if r.slow != nil {
-			r.slow("The host is unreachable, so this waits in your clone.")
+			r.slow("The host is unreachable, so this command changes only your clone.")
 		}
 		return nil
 	}

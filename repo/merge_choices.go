@@ -197,7 +197,7 @@ func (c Conflict) unitChoice(want request.Choice) (accept, applies bool) {
 		return false, false
 	}
 	accept = c.side(want.Take) == merge.Theirs
-	return accept, !accept || c.Kind == string(merge.Dropped) || c.Kind == string(merge.Stale)
+	return accept, !accept || merge.FindingKind(c.Kind).MayAccept()
 }
 
 // forceValue returns the choice that sets a cell without a conflict, in a row that the merge touches.

@@ -97,6 +97,13 @@ func runRejoin(a *app, c *ucli.Context) error {
 	if err := a.resendApprovals(); err != nil {
 		return err
 	}
+	reviews, err := a.reviews()
+	if err != nil {
+		return err
+	}
+	if err := reviews.CatchUp(); err != nil { // a branch may have got blocks while the host was down
+		return err
+	}
 	return j.finish(true)
 }
 

@@ -44,7 +44,7 @@ If SQLite has given one number to two rows of a tracked file, --both keeps the t
 gets a new number, and so do the rows that refer to it.
 
 --leave-out and --accept decide about a whole SQL transaction or import. Without PATH, the target's
-side also leaves these out, and the source's side accepts a drop or a stale read.
+side also leaves these out, and the source's side accepts a drop, a stale read or doubled rows.
 
 The flags --ours and --theirs also resolve a violated FOREIGN KEY, UNIQUE or CHECK, by
 taking all rows involved from that side. You must own the contract or have its RESOLVE ROLE.

@@ -134,7 +134,7 @@ func sayRestored(a *app, res repo.RestoreResult, o repo.RestoreOptions) error {
 		a.Say("Dry run: nothing was changed.")
 	case res.Block.IsZero():
 		a.Done("Restored %s in this replica of %s.", rows, o.Into)
-		a.nextPush()
+		a.waitingBranch = o.Into
 	default:
 		a.Done("Restored %s in block %s on %s. The block before the restore is %s.", rows, res.Block.Short(), o.Into, res.Target.Short())
 	}

@@ -88,7 +88,7 @@ func sayReverted(a *app, res repo.RevertResult, rev, into string, dry bool) erro
 	}
 	if res.Block.IsZero() {
 		a.Done("Reverted %s in this replica of %s: %s.", what, into, human.CountSummary(res.Counts))
-		a.nextPush()
+		a.waitingBranch = into
 		return nil
 	}
 	a.Done("Reverted %s in block %s on %s: %s.", what, res.Block.Short(), into, human.CountSummary(res.Counts))

@@ -31,6 +31,9 @@ func behindText(a *app, r *repo.Repository, b ledger.Branch) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if there.Number <= uint64(base.Number) { // it has merged a longer branch
+		return fmt.Sprintf("%s has new blocks: aergo merge %[1]s", up.Name), nil
+	}
 	return fmt.Sprintf("%s is %s ahead: aergo merge %s", up.Name, human.Plural(int(there.Number-uint64(base.Number)), "block"), up.Name), nil
 }
 

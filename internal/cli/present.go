@@ -164,7 +164,9 @@ func (a *app) pushWaiting(r *repo.Repository) error {
 		if err := errors.Join(a.sayPlans(plans, false), repo.Pushed{Answers: did.Answers}.Err()); err != nil {
 			return err
 		}
-		a.Note("This needs a real block, so %s pushed first.", human.Plural(len(did.Answers), "waiting change")+" "+human.Were(len(did.Answers)))
+		if pushed := len(did.Answers); pushed > 0 {
+			a.Note("This needs a real block, so %s %s pushed first.", human.Plural(pushed, "waiting change"), human.Were(pushed))
+		}
 		return nil
 	})
 }

@@ -122,6 +122,9 @@ func (a *app) runWithCopies(command *cmdline.Command, c *ucli.Context) error {
 	}
 	// A command that fails may have moved the branch all the same. Its own error comes first.
 	followed := a.eachTrackedDatabase(a.updateCopy)
+	if a.waitingBranch != "" && a.hasOwnWaiting(a.waitingBranch) { // the update of a working copy may have pushed the change
+		a.nextPush()
+	}
 	return cmp.Or(failure, followed)
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
@@ -42,6 +43,9 @@ func (p View) unitConflict(c repo.Conflict) {
 	case merge.Stale:
 		p.Say("    If its changes are still right: aergo resolve --accept %s", id)
 		p.Say(migrateAgain)
+	case merge.Doubled:
+		p.Say("    If they are other rows all the same: aergo resolve --accept %s", id)
+		p.Say("    Otherwise leave it out, and import its file again with --skip after the merge.")
 	case merge.Invalid:
 		if len(c.Rows) == 0 {
 			p.Say("    To merge it, correct this on one of the branches, and merge again.")
@@ -65,6 +69,9 @@ func valuesText(c repo.Conflict) string {
 
 // Losses tells of the careful merge, if the result has an edit that overwrites a value or does not arrive.
 func (p View) Losses(m repo.MergeResult, isDone bool) {
+	if rows := slicesx.Sum(m.Verdicts, func(v ledger.Verdict) int { return v.Doubles }); rows > 0 && len(m.Conflicts) == 0 {
+		p.Say("Warning: in a table without a key, both sides have added %s with the same values. The merge has both copies.", human.Plural(rows, "row"))
+	}
 	switch {
 	case m.Losses == 0 || len(m.Conflicts) > 0:
 	case isDone:

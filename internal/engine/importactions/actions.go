@@ -16,6 +16,9 @@ const UsualCall = 8<<10 - 200
 // NoSuchRow is the text with which change_T and remove_T fail if their row is missing.
 const NoSuchRow = "there is no such row"
 
+// RowNumber begins the name of the key that an import gives to a table without one.
+const RowNumber = "row_number"
+
 // Action is a CREATE ACTION up to its first END.
 type Action struct {
 	Text     string

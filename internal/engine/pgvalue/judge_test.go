@@ -143,7 +143,7 @@ var (
 )
 
 // compare reports the first difference of a subject. It lets three pass: a zero has no sign here, the C library does not always round correctly,
-// and input with two faults gets the error for its syntax.
+// and input with two faults may get the error for the other one.
 func (j *judge) compare(subject, sql, got, want string) {
 	x, err1 := strconv.ParseFloat(got, 64)
 	y, err2 := strconv.ParseFloat(want, 64)
@@ -151,6 +151,8 @@ func (j *judge) compare(subject, sql, got, want string) {
 	case got == want, got == negativeZero.ReplaceAllString(want, "0$1"):
 		j.same[subject]++
 	case got == refused, got == "ERROR 22P02" && (want == "ERROR 22P05" || want == "ERROR 22003" && twoFaults.MatchString(sql)):
+		j.refusals[subject]++
+	case strings.HasPrefix(subject, "jsonb_object_agg") && got == "ERROR 22023" && want == "ERROR 22P05": // a NULL key, and a NUL in a value
 		j.refusals[subject]++
 	case fromLibrary.MatchString(subject) && err1 == nil && err2 == nil && math.Nextafter(x, y) == y:
 		j.neighbours[subject]++

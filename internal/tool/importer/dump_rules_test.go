@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/internal/testing/pgtest"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -53,7 +54,7 @@ func TestJudgesTheRulesOfADump(t *testing.T) {
 		judged := pg.Ask("INSERT INTO " + c.table + " (" + c.columns + ") VALUES (" + c.values + ")")
 		columns, values := strings.Replace(c.columns, `"First Name"`, "first_name", 1), c.values
 		if c.table == "audit.t" {
-			columns, values = columns+", "+rowNumber, values+", 9"
+			columns, values = columns+", "+importactions.RowNumber, values+", 9"
 		}
 		refusal := write(t, r, o, "INSERT INTO file."+rename("table", c.table)[0]+" ("+columns+") VALUES ("+values+")")
 		breaksRule := strings.Contains(refusal, "CHECK") || strings.Contains(refusal, "key is taken: index")

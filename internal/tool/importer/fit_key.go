@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -25,7 +26,7 @@ type keyChange struct {
 
 // isCounter tells whether an import has added a column to number the rows, or a person after its example.
 func isCounter(c sqlcontract.Column) bool {
-	return strings.HasPrefix(c.Name, rowNumber) || strings.HasPrefix(c.StoredAs(), rowNumber)
+	return strings.HasPrefix(c.Name, importactions.RowNumber) || strings.HasPrefix(c.StoredAs(), importactions.RowNumber)
 }
 
 // countingKey returns the key of a deployed table if it only numbers the rows and the file lacks it, and otherwise "". The SQL port hides
@@ -110,7 +111,7 @@ func numberingActions(table *sqlcontract.Table) string {
 	if i := slices.IndexFunc(table.Columns, isCounter); i >= 0 {
 		return "DROP PRIMARY KEY, ADD PRIMARY KEY (" + aergosql.Name(table.Columns[i].Name) + ")"
 	}
-	return "DROP PRIMARY KEY, ADD COLUMN " + rowNumber + " INTEGER" + identity + " PRIMARY KEY"
+	return "DROP PRIMARY KEY, ADD COLUMN " + importactions.RowNumber + " INTEGER" + identity + " PRIMARY KEY"
 }
 
 // sqlCommand returns the command line for an ALTER TABLE.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 )
 
 const keyWords = "(id|key|code|no|nr|num|number|uuid|guid|sku|isbn|ean|gtin)_?$"
@@ -116,16 +117,15 @@ func (t *Table) keyOf(row []any) []any {
 	return slicesx.Map(t.Key, func(name string) any { return row[t.index(name)] })
 }
 
-// rowNumber is the column that numberRows adds, numberOfRow its field in a CSV.
+// These fields are in no file.
 const (
-	rowNumber   = "row_number"
-	numberOfRow = -1
+	numberOfRow = -1 // the field of the column that numberRows adds
 	absent      = -2 // the field of a column that the file lacks
 )
 
 // numberRows adds a first column as the key. It has the rowids of a database, or counts the rows of a CSV.
 func (t *Table) numberRows(why string) {
-	name := rowNumber
+	name := importactions.RowNumber
 	for t.index(name) >= 0 {
 		name += "_"
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -266,7 +267,7 @@ func (m *byKey) match(at int64, row []any) (Fate, error) {
 	key := m.keyOf(row)
 	if i := slices.Index(key, nil); i >= 0 {
 		next := nextForKey
-		if strings.HasPrefix(m.Key[i], rowNumber) {
+		if strings.HasPrefix(m.Key[i], importactions.RowNumber) {
 			next = "Put the new rows into a file without the column " + m.Key[i] + ", so that the import numbers them. Nothing was written."
 		}
 		return 0, fault.New(fault.ImportRefused, next, "%s: %s is empty, but it belongs to the key of %s", m.place(at), m.Key[i], m.Name)

@@ -17,6 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
@@ -154,7 +155,7 @@ func (s *sheetSource) columns(d *Draft, t *Table, kept *sqlcontract.Table) error
 	}
 	if t.sheet.Headless {
 		d.note(t.Name, "the file has no header, so its first line is a row, and its columns are taken in their order")
-		if list := storedNames(kept); len(list) == len(header) || len(list) == len(header)+1 && strings.HasPrefix(list[0], rowNumber) {
+		if list := storedNames(kept); len(list) == len(header) || len(list) == len(header)+1 && strings.HasPrefix(list[0], importactions.RowNumber) {
 			header = list[len(list)-len(header):]
 		}
 	}

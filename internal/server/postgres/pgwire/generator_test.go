@@ -52,6 +52,16 @@ const unneeded verdict = "an error in an unneeded part"
 
 var skippable = regexp.MustCompile(`NULL|CASE|coalesce|AND|OR |IN `)
 
+// docs/reference/postgresql.md lists this difference: a zero has no sign in a text.
+const unsignedZero verdict = "a zero without its sign"
+
+var negativeZero = regexp.MustCompile(`-0([^.\d]|$)`)
+
+func differsBySignOfZero(detail string) bool {
+	ours, theirs, _ := strings.Cut(detail, "\nPostgreSQL: ")
+	return ours != theirs && ours == negativeZero.ReplaceAllString(theirs, "0$1")
+}
+
 var symbol = regexp.MustCompile(`<\w>`)
 
 func generate(random *rand.Rand, name string, depth int) string {
@@ -78,6 +88,9 @@ func TestGeneratedStatements(t *testing.T) {
 		v, detail := w.compare(sql)
 		if v != sameAnswer && strings.Contains(detail, "SQLSTATE 22") && skippable.MatchString(sql) {
 			v = unneeded
+		}
+		if v == silent && differsBySignOfZero(detail) {
+			v = unsignedZero
 		}
 		if counts[v]++; v == silent || v == otherError {
 			t.Errorf("%s: %s\n%s", v, sql, detail)

@@ -58,6 +58,7 @@ type author struct {
 // unitProblems says what is wrong with a transaction or import that cannot be merged as it is.
 var unitProblems = map[merge.FindingKind]string{
 	merge.Overwritten: "It would replace values that its author has not seen.",
+	merge.Doubled:     "It adds rows with the same values as other new rows.",
 	merge.Stale:       "It has read rows that have changed since.",
 	merge.Dependent:   "It needs another change that is left out.",
 	merge.Dropped:     "It drops values that its author has not seen.",
@@ -92,7 +93,7 @@ func (v *visit) conflictsOf(c Change, list []repo.Conflict, sides conflictSides)
 
 func (v *visit) unitConflict(c Change, open repo.Conflict, sides conflictSides) (shown conflict, err error) {
 	kind := merge.FindingKind(open.Kind)
-	shown = conflict{Problem: unitProblems[kind], Technical: open.Text, MayAccept: kind == merge.Dropped || kind == merge.Stale}
+	shown = conflict{Problem: unitProblems[kind], Technical: open.Text, MayAccept: kind.MayAccept()}
 	if shown.Problem == "" {
 		shown.Problem = "Not all of it can be merged."
 	}

@@ -175,7 +175,7 @@ func (c comparison) withFurtherConflicts(err error) error {
 		options := [][2]string{{"ours", "As on " + c.Into}, {"theirs", "As on " + c.From}}
 		switch kind := merge.FindingKind(conflict.Kind); {
 		case len(conflict.Unit) == 0:
-		case kind == merge.Dropped || kind == merge.Stale:
+		case kind.MayAccept():
 			options = [][2]string{{"ours", "Leave it out"}, {"theirs", "Merge it, and accept the loss"}}
 		default:
 			options = [][2]string{{"ours", "Leave it out"}}

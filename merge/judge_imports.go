@@ -1,0 +1,96 @@
+package merge
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/importactions"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// An import numbers the rows of a table without a key, and each branch has numbers of its own. So if both sides import one file, no key
+// collides, and the merge has each row twice. This file finds such rows by their values.
+
+// A numberedTable is a table without a key, together with the last state of the target that the author of a step has seen.
+type numberedTable struct {
+	contract, table string
+	seen            objectstore.Hash
+}
+
+// rowCounts counts rows by the digest of their values.
+type rowCounts map[[sha256.Size]byte]int
+
+// judgeDoubles finds the new rows of an import that equal rows which the target has got meanwhile. here has the changes of the step.
+func (j *judge) judgeDoubles(s *sqlcontract.Session, e *step, here []sqlcontract.RowChange) error {
+	var unseen rowCounts
+	for _, change := range here {
+		if len(change.Old) > 0 {
+			continue
+		}
+		table, _, cells, err := decodeChange(s, change)
+		if table == nil || !isNumbered(table) {
+			return ignoreUnreadable(err)
+		}
+		if err != nil {
+			return err
+		}
+		if unseen == nil {
+			if unseen, err = j.unseenInserts(e, table); err != nil || len(unseen) == 0 {
+				return err
+			}
+		}
+		if digest := valuesDigest(table, cells); unseen[digest] > 0 {
+			unseen[digest]--
+			e.doubles++
+		}
+	}
+
+	if e.doubles > 0 {
+		text := fmt.Sprintf("would add %s with the same values as rows that %s has got meanwhile", aergosql.Plural(e.doubles, "row"), j.terms.Target)
+		j.add(e, Finding{Kind: Doubled, Text: text, listed: true})
+	}
+	return nil
+}
+
+func isNumbered(t *sqlcontract.Table) bool {
+	return len(t.Key) == 1 && strings.HasPrefix(t.Columns[t.Key[0]].StoredAs(), importactions.RowNumber)
+}
+
+// unseenInserts counts the rows that the target has inserted into a table, and that the author of a step has not seen. The steps share the
+// result, so that each row of the target stands for one row of the source.
+func (j *judge) unseenInserts(e *step, t *sqlcontract.Table) (rowCounts, error) {
+	seen, _, err := j.target.states(e.Block)
+	if seen == nil {
+		return nil, err
+	}
+	name := numberedTable{e.contract(), t.StoredAs(), seen.Root()}
+	if counts, isKnown := j.numbered[name]; isKnown {
+		return counts, nil
+	}
+
+	counts := rowCounts{}
+	j.numbered[name] = counts
+	err = j.target.eachUnseenRow(e.Block, name.contract, name.table, func(row Row) error {
+		if row.Base == nil && row.Ours != nil {
+			counts[valuesDigest(row.Table, row.Ours)]++
+		}
+		return nil
+	})
+	return counts, err
+}
+
+// valuesDigest identifies the values of a row. It omits NULLs, so that a column which only one side has added makes no difference.
+func valuesDigest(t *sqlcontract.Table, cells []any) [sha256.Size]byte {
+	var values []string
+	for i, name := range t.StoredNames(t.Values) {
+		if cells[i] != nil {
+			values = append(values, fmt.Sprintf("%q=%#v", name, cells[i]))
+		}
+	}
+	slices.Sort(values)
+	return sha256.Sum256([]byte(strings.Join(values, ",")))
+}
