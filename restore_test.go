@@ -136,6 +136,25 @@ func TestNothingIsDeliveredToAnotherHistory(t *testing.T) {
 	wantTea(t, o.DB, "stock", "8")
 }
 
+// The office's record of rights is longer than the one that it has lost, so the van drops the lost block and sends its sale again.
+func TestOneSyncFollowsAnOfficeThatHasGrantedTheRoleAgain(t *testing.T) {
+	o := newBackedUpOffice(t)
+	o.backUp()
+	van := o.van(nil)
+	exec(van, "CALL shop.sell('tea', 1)")
+	must(van.Sync(ctx))
+	exec(van, "CALL shop.sell('tea', 2)")
+
+	o.restore()
+	o.confirm()
+	o.hire(aergo.Reader)
+	check(o.Grant(ctx, keys.PublicLine(van.Key(), ""), aergo.Writer))
+	exec(o.DB, "CALL shop.sell('tea', 4)")
+	must(van.Sync(ctx))
+	wantTea(t, o.DB, "stock", "3")
+	o.wantSame(van)
+}
+
 func TestAVanSavesABranchThatTheOfficeHasLost(t *testing.T) {
 	o := newBackedUpOffice(t)
 	van := o.van(nil)

@@ -95,11 +95,15 @@ func (r *Replica) Fetch(ctx context.Context, from Source, o FetchOptions) (did F
 	return did, err
 }
 
-// fetchUntilStored fetches again if another fetch has overtaken this one.
+// fetchUntilStored fetches again if another fetch has overtaken this one, or if it has dropped the blocks that were in its way.
 func (r *Replica) fetchUntilStored(ctx context.Context, from Source, o FetchOptions) (did Fetched, err error) {
 	did, err = r.fetchOnce(ctx, from, o)
 	isPush := o.admitBranch != nil // its stream cannot be read again
-	for attempts := 1; wasOvertaken(err) && !isPush && attempts < maxFetchAttempts; attempts++ {
+	for attempts := 1; !isPush && attempts < maxFetchAttempts; attempts++ {
+		isCleared := err == nil && !o.bundle && did.forgetOutdatedRefusals()
+		if !isCleared && !wasOvertaken(err) {
+			break
+		}
 		var more Fetched
 		more, err = r.fetchOnce(ctx, from, o)
 		Accumulate(&did, more)

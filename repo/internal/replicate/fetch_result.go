@@ -107,6 +107,20 @@ type FetchedBranch struct {
 // SourceHead returns the head that the branch has at the source.
 func (b FetchedBranch) SourceHead() objectstore.Hash { return b.remoteHead }
 
+// forgetOutdatedRefusals removes the branches that were refused as diverged, and whose own blocks the fetch has dropped afterwards.
+// It reports whether there were any.
+func (f *Fetched) forgetOutdatedRefusals() bool {
+	hasDropped := map[branch.ID]bool{}
+	for _, b := range f.Branches {
+		if b.Left != nil && b.Refused == nil {
+			hasDropped[b.id] = true
+		}
+	}
+	before := len(f.Branches)
+	f.Branches = slices.DeleteFunc(f.Branches, func(b FetchedBranch) bool { return hasDropped[b.id] && fault.Is(b.Refused, fault.Diverged) })
+	return len(f.Branches) < before
+}
+
 // Accumulate adds the result of a later fetch to f.
 func Accumulate(f *Fetched, more Fetched) {
 	if before := f.Directory.Before; !more.Directory.Block.IsZero() {
