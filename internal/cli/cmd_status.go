@@ -163,7 +163,7 @@ func statusOf(a *app, c *ucli.Context, r *repo.Repository) error {
 		lines = append(lines, []string{"  merging", "block " + s.Merging.Short() + way + ", with open conflicts; calls are possible meanwhile"})
 	}
 	if s.Together != nil {
-		lines = append(lines, []string{"  final", togetherText(a, s)}, []string{"  members", seatsText(a, s.Together)})
+		lines = append(lines, []string{"  final", togetherText(a, s)}, []string{"  sitting", seatsText(a, s.Together)})
 		lines = append(lines, conductLines(a, s.Together)...)
 	}
 	if s.Branch.Protection != nil {
