@@ -30,10 +30,13 @@ func (t Terms) orphanOf(tx sqlcontract.VerifiedTransaction) (*Orphan, error) {
 	return t.Orphan(tx)
 }
 
-// findAdoption returns a finding if a replay has a transaction to adopt, or a call that the target has got through an adoption. Otherwise it
-// returns nil.
+// findAdoption returns a finding if a replay has a transaction to adopt, a retry, or a call that the target has got through an adoption.
+// Otherwise it returns nil.
 func (p *Planner) findAdoption(outcomes []Outcome) (*Finding, error) {
 	var found *Finding
+	if p.hasRetry {
+		found = &Finding{Kind: Orphaned, Text: "transactions must be signed again, because " + p.terms.Target + " has excluded them before"}
+	}
 	for _, o := range outcomes {
 		orphan, err := p.terms.orphanOf(o.Transaction)
 		if err != nil {
@@ -60,18 +63,18 @@ func (p *Planner) findAdoption(outcomes []Outcome) (*Finding, error) {
 
 // An adoption is a step that the signer brings in its author's place.
 type adoption struct {
-	orphan   *Orphan               // nil for a revert that only follows an adopted step
+	orphan   *Orphan               // nil for a retry, and for a revert that only follows an adopted step
 	requests []sqlcontract.Request // that make its changes
 }
 
 // noteAdoption decides whether a step is adopted. A revert of an adopted step is, because the target lacks the transaction that it names.
-func (r *restater) noteAdoption(e *step) error {
+func (r *restater) noteAdoption(e *step, isRetry bool) error {
 	orphan, err := r.terms.orphanOf(e.Transaction)
 	if err != nil {
 		return err
 	}
 	revertsAdopted := slices.ContainsFunc(e.header.TakenBack(), func(tx objectstore.Hash) bool { return r.adoptions[tx] != nil })
-	if orphan == nil && !revertsAdopted {
+	if orphan == nil && !revertsAdopted && !isRetry {
 		return nil
 	}
 

@@ -88,6 +88,9 @@ func Automatic(ctx context.Context, past *Past, s *sqlcontract.Session,
 			return nil, err
 		}
 		if status != 0 {
+			if err := past.planner.observeStatus(s, Pick{Transaction: t, Block: c.Block}, status); err != nil {
+				return nil, err
+			}
 			if err := past.planner.observeKnown(s, t.ID()); err != nil {
 				return nil, err
 			}

@@ -28,6 +28,7 @@ type Terms struct {
 	UnitChoices  bool // somebody has made a UnitChoice or has chosen Both, which only restating can follow
 	CanRestate   bool // a merge by cell is tried in the place of a replay, and restating comes next
 	IsWaiting    bool // the source is the waiting work of a clone, so its transactions follow one another
+	IsBeside     bool // the cherry-pick is made on a side branch, which is then merged into the branch
 	FirstRelease bool // the caller expects the verdicts of release 1.0, and no stop before them
 
 	// Orphan returns the signer of a transaction that is to be adopted, or nil. Without it, the merge adopts nothing.
@@ -74,6 +75,7 @@ type Planner struct {
 	judge judge
 
 	hasRestored bool // restating has kept the choices of the source
+	hasRetry    bool // see judge.isRetry
 }
 
 // NewPlanner returns a planner that watches the next call of Automatic, Picks or Consistent with past. It reads the source through

@@ -199,10 +199,14 @@ func (r *restater) bring(e *step) error {
 	if e.header.OfMerge() {
 		return r.repeatChoices(e)
 	}
-	if status != 0 && !(isPick && status == sqlcontract.StatusExcluded) {
+	isRetry, err := r.isRetry(r.s, e.Pick, status)
+	if err != nil {
+		return err
+	}
+	if status != 0 && !isRetry && !(isPick && status == sqlcontract.StatusExcluded) {
 		return r.bringKnown(e)
 	}
-	if err := r.noteAdoption(e); err != nil {
+	if err := r.noteAdoption(e, isRetry); err != nil {
 		return err
 	}
 

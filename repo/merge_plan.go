@@ -71,6 +71,7 @@ func (d *draft) terms(ctx context.Context, source objectstore.Hash, o MergeOptio
 		Update:       o.Update && d.restarts && !o.resumes,
 		UnitChoices:  o.resolved.needRestating(),
 		IsWaiting:    o.pushes,
+		IsBeside:     d.landsOn != nil,
 		FirstRelease: firstRelease && isOwn,
 		CanRestate:   o.canRestate,
 		Orphan:       orphan,

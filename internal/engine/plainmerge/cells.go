@@ -13,6 +13,9 @@ import (
 // writeRows merges the cells of the rows that stay, and adds the edits that bring ours to them.
 func (m *merger) writeRows() error {
 	for _, t := range m.tables {
+		if err := m.checkReusedNames(t); err != nil {
+			return err
+		}
 		if err := m.writeTable(t); err != nil {
 			return err
 		}
