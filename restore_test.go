@@ -174,3 +174,27 @@ func TestAVanSavesABranchThatTheOfficeHasLost(t *testing.T) {
 	must(o.Merge(ctx, "saved", nil))
 	wantTea(t, o.DB, "stock", "9")
 }
+
+func TestAVanFromABackupDeliversNoRestatedWriteAgain(t *testing.T) {
+	o, folder, backup := newOffice(t), t.TempDir(), filepath.Join(t.TempDir(), "backup")
+	must(o.Database("site").Exec("CREATE TABLE post (id INTEGER PRIMARY KEY, title)"))
+	options := o.options(o.hire(aergo.Editor, "shop.clerk"))
+	options.Resolve = aergo.Conflict.KeepBoth
+	van := must(aergo.Open(ctx, folder, options))
+	exec(van, "UPDATE shop.item SET stock = stock + 100 WHERE sku = 'tea'")
+	must(van.Database("site").Exec("INSERT INTO post (title) VALUES ('van')"))
+	check(van.Close())
+	check(os.CopyFS(backup, os.DirFS(folder)))
+
+	rename := strings.NewReplacer("(stock >= 0)", "(units >= 0) STORED AS stock", "stock", "units")
+	check(o.Migrate(ctx, files("shop.sql", rename.Replace(shopSource))))
+	must(o.Database("site").Exec("INSERT INTO post (title) VALUES ('office')"))
+	for _, dir := range []string{folder, backup} {
+		synced, err := open(t, dir, options).Sync(ctx)
+		if err != nil || synced.Waiting > 0 {
+			t.Fatalf("the result is %+v, and the error %v", synced, err)
+		}
+		wantTea(t, o.DB, "units", "110")
+		wantValue(t, o.Database("site"), "office,van", "SELECT group_concat(title) FROM post")
+	}
+}

@@ -136,6 +136,9 @@ type plannedPush struct {
 
 // planOwnWork plans the key's work among the requests that are about to be sent.
 func (r *Repository) planOwnWork(ctx context.Context, key crypto.Signer, ready []request.Status, o PushOptions) (push plannedPush, err error) {
+	if ready, err = r.dropReplaced(ready); err != nil {
+		return push, err
+	}
 	ready, unreviewed, err := r.withoutUnreviewed(ready)
 	if err != nil {
 		return push, err

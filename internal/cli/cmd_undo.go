@@ -43,7 +43,8 @@ func undoCommand(a *app) *cmdline.Command {
 		Description: `Removes the last block, the last N blocks, or all blocks after REV, and prints a command that
 restores them. You must have produced the blocks and signed everything in them. The blocks must
 never have been shared, and be in no other branch, tag, merge or cherry-pick. If the N blocks
-end inside an import, its other rows are undone too.
+end inside an import, its other rows are undone too. The same holds for a merge or cherry-pick that
+has made several blocks to restate edits.
 
 aergo undo also reverses a fast-forward or a pull's merge block, if you have not published the
 result. For any other block, use aergo revert.`,

@@ -1,0 +1,63 @@
+package repo
+
+import (
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A transaction that replaces a waiting one keeps its salt. If the replica is then restored from a backup, the original waits again, and
+// the salt shows that its change has arrived.
+
+// dropReplaced removes the stored requests whose replacements have succeeded, and returns the others.
+func (r *Repository) dropReplaced(ready []request.Status) (rest []request.Status, err error) {
+	for _, st := range ready {
+		isReplaced, err := r.hasArrivedReplaced(st.Request)
+		if err != nil {
+			return nil, err
+		}
+		if !isReplaced {
+			rest = append(rest, st)
+			continue
+		}
+		if err := r.Drop(st.ID); err != nil {
+			return nil, err
+		}
+	}
+	return rest, nil
+}
+
+// hasArrivedReplaced tells whether another transaction has succeeded with the random salt of one of a request's transactions.
+func (r *Repository) hasArrivedReplaced(q request.Request) (bool, error) {
+	if !q.HasTransactions() {
+		return false, nil
+	}
+	state, err := r.ledger.HeadState(q.BranchID())
+	if f := fault.Of(err); f != nil && !fault.IsLocalFailure(err) { // the push reports a branch that is gone
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+
+	rows := prolly.Load(r.ledger.Nodes(), state)
+	for _, t := range q.Transactions() {
+		h, err := sqlcontract.DecodeHeader(t.Data)
+		if err != nil {
+			return false, err
+		}
+		id, status, err := sqlcontract.SeenIn(rows.Get, h.Once())
+		if fault.Is(err, branch.ShallowCode) { // only the producer can tell
+			return false, nil
+		}
+		if err != nil {
+			return false, err
+		}
+		if !h.Keyed && status == sqlcontract.StatusOK && id != t.ID() {
+			return true, nil
+		}
+	}
+	return false, nil
+}
