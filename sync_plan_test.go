@@ -294,3 +294,22 @@ func TestARefusalHasAllArgumentsInFull(t *testing.T) {
 		t.Errorf("the refusal is about %s", write)
 	}
 }
+
+func TestARenumberedRowAvoidsTheNumbersOfLaterWrites(t *testing.T) {
+	o := newOffice(t)
+	must(o.Database("birds").Exec("CREATE TABLE nest (id INTEGER PRIMARY KEY, name); CREATE TABLE visit (id INTEGER PRIMARY KEY, nest REFERENCES nest)"))
+	resolve := func(aergo.Conflict) aergo.Choice { return aergo.Choice{} }
+	options := o.options(o.hire(aergo.Editor))
+	options.Resolve = func(c aergo.Conflict) aergo.Choice { return resolve(c) }
+	van := open(t, "", options)
+	must(van.Database("birds").Exec("INSERT INTO nest (name) VALUES ('first')"))
+	must(o.Database("birds").Exec("INSERT INTO nest (name) VALUES ('office')"))
+	wantError(t, errorOf(van.Sync(ctx)), aergo.ErrConflict)
+
+	must(van.Database("birds").Exec("INSERT INTO nest (name) VALUES ('second')"))
+	must(van.Database("birds").Exec("INSERT INTO visit (nest) SELECT id FROM nest WHERE name = 'second'"))
+	resolve = aergo.Conflict.KeepBoth
+	must(van.Sync(ctx))
+	wantValue(t, o.Database("birds"), "office,second,first", "SELECT group_concat(name) FROM nest")
+	wantValue(t, o.Database("birds"), "second", "SELECT name FROM visit JOIN nest ON nest.id = nest")
+}

@@ -33,6 +33,8 @@ type file struct {
 	awaitsChoice bool // an earlier commit of a cherry-pick has a conflict
 	isRefused    bool // the target does not take one of the commits
 	cursor       fileCursor
+
+	laterNumbers map[string]int64 // cache of judge.laterNumbers
 }
 
 // A fileCursor is the last version that was read from the source.
@@ -164,6 +166,9 @@ func (j *judge) pickInput(f *file, e *step) (in plainmerge.Input, err error) {
 	if in.Theirs.Version, err = j.versionIn(f, block, position+1); err != nil {
 		return in, err
 	}
+	if in.LaterNumbers, err = j.laterNumbers(f); err != nil {
+		return in, err
+	}
 	if in.Later, err = j.versionAt(f.steps[len(f.steps)-1].Block, f.name); err != nil {
 		return in, err
 	}
@@ -212,6 +217,9 @@ func (j *judge) mergeInput(f *file, base, source objectstore.Hash) (in plainmerg
 		return in, err
 	}
 	if in.Theirs.Version, err = j.versionAt(source, f.name); err != nil {
+		return in, err
+	}
+	if in.LaterNumbers, err = j.laterNumbers(f); err != nil {
 		return in, err
 	}
 	in.Ours.Version, in.Compile = f.ours, j.Engine.CompilePlain

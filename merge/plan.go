@@ -31,6 +31,9 @@ type Terms struct {
 	IsBeside     bool // the cherry-pick is made on a side branch, which is then merged into the branch
 	FirstRelease bool // the caller expects the verdicts of release 1.0, and no stop before them
 
+	// LaterWork has the waiting transactions that follow the source, and were made on the target or on a later block.
+	LaterWork []sqlcontract.Transaction
+
 	// Orphan returns the signer of a transaction that is to be adopted, or nil. Without it, the merge adopts nothing.
 	Orphan func(sqlcontract.VerifiedTransaction) (*Orphan, error)
 }

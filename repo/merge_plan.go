@@ -74,6 +74,7 @@ func (d *draft) terms(ctx context.Context, source objectstore.Hash, o MergeOptio
 		IsBeside:     d.landsOn != nil,
 		FirstRelease: firstRelease && isOwn,
 		CanRestate:   o.canRestate,
+		LaterWork:    o.laterWork,
 		Orphan:       orphan,
 	}, nil
 }

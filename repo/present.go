@@ -146,10 +146,12 @@ type provisionalBlocks struct {
 
 	backlog *merge.Backlog // gets the transactions of each block; it may be nil
 	omits   bool           // a transaction has not succeeded
+
+	failed map[sqlcontract.Once]bool // the transactions that have not succeeded
 }
 
 func (r *Repository) newProvisionalBlocks() provisionalBlocks {
-	return provisionalBlocks{r: r.over(r.ledger.Provisional())}
+	return provisionalBlocks{r: r.over(r.ledger.Provisional()), failed: map[sqlcontract.Once]bool{}}
 }
 
 // release lets the states of the blocks leave the memory.
@@ -177,7 +179,8 @@ func (p *provisionalBlocks) setHead(id branch.ID, block objectstore.Hash) error 
 	}
 }
 
-// run makes the blocks of steps on a parent, and returns the last one. A step that does not succeed there leaves no trace.
+// run makes the blocks of steps on a parent, and returns the last one. A step that does not succeed there leaves no trace, and neither
+// does one that needs it.
 func (p *provisionalBlocks) run(ctx context.Context, rec branch.Record, parent objectstore.Hash, steps []request.Step) (branch.Block, error) {
 	last, err := p.r.ledger.History().Read(parent)
 	if err != nil {
@@ -229,8 +232,14 @@ func (p *provisionalBlocks) runStep(rec branch.Record, parent branch.Block, step
 	for len(valid) > 0 {
 		next, ran, refused, err := p.runBlock(rec, last, valid)
 		p.omits = p.omits || refused
-		if err != nil || refused && step.IsUnit {
+		if err != nil {
 			return parent, err
+		}
+		if refused && step.IsUnit {
+			for _, member := range verified {
+				p.failed[member.Header().Once()] = true
+			}
+			return parent, nil
 		}
 		last, valid = next, valid[ran:]
 	}
@@ -251,12 +260,10 @@ func (p *provisionalBlocks) runBlock(rec branch.Record, parent branch.Block, lis
 	d.Guard().Follow(p.backlog)
 
 	ran, err = d.RunAll(0, len(list), func(i int) error {
-		receipt, err := d.runSigned(list[i])
-		if isNotAdmitted(err) {
-			refused = true
-			return nil
+		succeeds, err := p.runTransaction(d, list[i])
+		if err == nil && !succeeds {
+			refused, p.failed[list[i].Header().Once()] = true, true
 		}
-		refused = refused || err == nil && receipt.Status != sqlcontract.StatusOK
 		return err
 	})
 	if err != nil || d.Session().Len() == 0 {
@@ -274,6 +281,26 @@ func (p *provisionalBlocks) runBlock(rec branch.Record, parent branch.Block, lis
 	}
 	p.unpin = append(p.unpin, unpin)
 	return last, ran, refused, nil
+}
+
+// runTransaction runs a transaction in a provisional block, unless it needs one that has failed.
+func (p *provisionalBlocks) runTransaction(d *draft, t sqlcontract.VerifiedTransaction) (succeeds bool, err error) {
+	needs, err := t.Header().Needs()
+	if err != nil {
+		return false, err
+	}
+	for _, need := range needs {
+		_, status, _, err := d.Session().Seen(need)
+		if err != nil || p.failed[need] && status != sqlcontract.StatusOK {
+			return false, err
+		}
+	}
+
+	receipt, err := d.runSigned(t)
+	if isNotAdmitted(err) {
+		return false, nil
+	}
+	return err == nil && receipt.Status == sqlcontract.StatusOK, err
 }
 
 // provisionalSigner returns the signer of provisional blocks. Its key is no secret, and has no right anywhere.

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // This file keeps the cost of a write that waits independent of the number of those before it. The write is tried on the last provisional block,
@@ -106,7 +107,7 @@ func (c *presentCache) restart(r *Repository, work []branchWork) error {
 		if err != nil {
 			return err
 		}
-		blocks := provisionalBlocks{r: view, backlog: merge.NewBacklog(uint64(head.Number))}
+		blocks := provisionalBlocks{r: view, backlog: merge.NewBacklog(uint64(head.Number)), failed: map[sqlcontract.Once]bool{}}
 		c.branches = append(c.branches, &provisionalBranch{provisionalBlocks: blocks, id: w.record.ID, version: w.Version, last: head})
 	}
 	c.ledger = view.ledger

@@ -30,6 +30,7 @@ type draftedWork struct {
 	base  objectstore.Hash // that head
 	onto  objectstore.Hash // the head on which the next step was made, or else the present one
 	steps []request.Step
+	later []sqlcontract.Transaction // of the steps that follow
 }
 
 // judgedWork is stored for a branch after its waiting work was planned again.
@@ -233,6 +234,9 @@ func (r *Repository) nextDraftedWork(by signer, head objectstore.Hash, from int)
 	if end < len(steps) {
 		work.onto = bases[end]
 	}
+	for _, step := range steps[end:] {
+		work.later = append(work.later, step.Transactions...)
+	}
 	return work, true, nil
 }
 
@@ -375,7 +379,7 @@ func (r *Repository) planDraftedWork(ctx context.Context, by signer, work drafte
 	ask := view.provisionalSigner(by.record)
 	ask.choosers, ask.onto = []objectstore.Account{by.account}, work.onto
 	first := MergeResult{Merged: ledger.Merged{Kind: branch.Automatic.String(), Source: source.ID, Bases: []objectstore.Hash{work.base}}}
-	o.DryRun, o.pushes = true, true
+	o.DryRun, o.pushes, o.laterWork = true, true, work.later
 
 	res, replay, err := view.planReplay(ctx, ask, first, o)
 	if err == nil {

@@ -1,6 +1,10 @@
 package plainmerge
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+)
 
 // An overlap says in which ways both sides have changed one row of a table. A trigger has then counted one change twice.
 type overlap struct{ rows, cells bool }
@@ -239,6 +243,9 @@ func (m *merger) renumber(t *table, e *entry) error {
 			if err != nil {
 				return err
 			}
+		}
+		if own := t.in[ours]; own.Table != nil {
+			t.highest = max(t.highest, m.LaterNumbers[aergosql.Fold(own.Name)])
 		}
 		m.Renumbered = append(m.Renumbered, t.Name)
 	}
