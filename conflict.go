@@ -57,10 +57,10 @@ type Choice struct {
 	err   error // the value cannot be used
 }
 
-// TakeOurs keeps our side. As aergo.Conflict.TakeOurs, it is a resolver for all conflicts.
+// TakeOurs keeps our side. As aergo.Conflict.TakeOurs, it is a resolver. It cannot bring a transaction that does not fit at all.
 func (Conflict) TakeOurs() Choice { return Choice{take: merge.Ours} }
 
-// TakeTheirs keeps their side. As aergo.Conflict.TakeTheirs, it is a resolver for all conflicts.
+// TakeTheirs keeps their side. As aergo.Conflict.TakeTheirs, it is a resolver. It cannot bring a transaction that does not fit at all.
 func (Conflict) TakeTheirs() Choice { return Choice{take: merge.Theirs} }
 
 // KeepBoth keeps two rows that have one number. The row that is merged or delivered gets another number, and the rows that refer to it follow.

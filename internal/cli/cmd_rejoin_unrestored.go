@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -123,8 +124,25 @@ func (j *rejoining) reportCopy(note lossNote) (isRestored, isCopied bool, err er
 		return false, false, err
 	}
 	j.result.Lost = append(j.result.Lost, fmt.Sprintf("%s lacks %s that branch %s of this clone has", target.Name, human.Plural(n, "change"), copied.Name))
-	j.waysOut = append(j.waysOut, mergeAdvice(copied.Name, target))
+	advice, err := copyAdvice(l, note, copied, target)
+	if err != nil {
+		return false, false, err
+	}
+	j.waysOut = append(j.waysOut, advice)
 	return false, true, nil
+}
+
+// copyAdvice says what to do with the copy of a lost history. No replica accepts a copy of blocks whose rights the host has replaced.
+func copyAdvice(l *ledger.Ledger, note lossNote, copied, target ledger.Branch) (string, error) {
+	err := l.MayMerge(note.Head)
+	if fault.Is(err, fault.DirectoryBlockDropped) {
+		return fmt.Sprintf("%[1]s cannot be merged, because the host has replaced the rights that its changes rely on. To read them: aergo diff %[2]s...%[1]s\n"+
+			"When you have made them again, delete it: aergo branch -D %[1]s", copied.Name, human.ShellWord(target.Name)), nil
+	}
+	if err != nil && !errors.Is(err, objectstore.ErrNotFound) { // aergo gc may have removed the lost blocks
+		return "", err
+	}
+	return mergeAdvice(copied.Name, target), nil
 }
 
 // missingChanges returns the lost changes that a branch lacks. If aergo gc has removed the lost blocks, it reads their copy, which may be zero.
