@@ -32,11 +32,11 @@ func (j *judge) judgeDoubles(s *sqlcontract.Session, e *step, here []sqlcontract
 			continue
 		}
 		table, _, cells, err := decodeChange(s, change)
-		if table == nil || !isNumbered(table) {
+		if err != nil {
 			return ignoreUnreadable(err)
 		}
-		if err != nil {
-			return err
+		if table == nil || !isNumbered(table) { // the call of an import writes one table
+			return nil
 		}
 		if unseen == nil {
 			if unseen, err = j.unseenInserts(e, table); err != nil || len(unseen) == 0 {
@@ -64,7 +64,7 @@ func isNumbered(t *sqlcontract.Table) bool {
 // result, so that each row of the target stands for one row of the source.
 func (j *judge) unseenInserts(e *step, t *sqlcontract.Table) (rowCounts, error) {
 	seen, _, err := j.target.states(e.Block)
-	if seen == nil {
+	if err != nil || seen == nil {
 		return nil, err
 	}
 	name := numberedTable{e.contract(), t.StoredAs(), seen.Root()}

@@ -118,7 +118,10 @@ func (d *draft) addFindings(script merge.Script, res *MergeResult, isOwnWork boo
 
 // unitConflict joins the findings about one unit. Its kind is that of the gravest one.
 func (d *draft) unitConflict(findings []merge.Finding) Conflict {
-	order := []merge.FindingKind{merge.Twice, merge.Split, merge.Dependent, merge.Misplaced, merge.Invalid, merge.Omitted, merge.Overwritten, merge.Dropped, merge.Stale, merge.Doubled}
+	order := []merge.FindingKind{
+		merge.Twice, merge.Split, merge.Dependent, merge.Misplaced, merge.Invalid,
+		merge.Omitted, merge.Overwritten, merge.Dropped, merge.Stale, merge.Doubled,
+	}
 	gravest := slices.MinFunc(findings, func(a, b merge.Finding) int { return slices.Index(order, a.Kind) - slices.Index(order, b.Kind) })
 	c := Conflict{Kind: string(gravest.Kind), Contract: gravest.Transaction.Header().Contract, Code: fault.ReplayDiffers}
 	c.Text = firstLines(d.findingLines(findings))

@@ -291,8 +291,11 @@ func (p *provisionalBlocks) runTransaction(d *draft, t sqlcontract.VerifiedTrans
 	}
 	for _, need := range needs {
 		_, status, _, err := d.Session().Seen(need)
-		if err != nil || p.failed[need] && status != sqlcontract.StatusOK {
+		if err != nil {
 			return false, err
+		}
+		if p.failed[need] && status != sqlcontract.StatusOK {
+			return false, nil
 		}
 	}
 
@@ -300,7 +303,10 @@ func (p *provisionalBlocks) runTransaction(d *draft, t sqlcontract.VerifiedTrans
 	if isNotAdmitted(err) {
 		return false, nil
 	}
-	return err == nil && receipt.Status == sqlcontract.StatusOK, err
+	if err != nil {
+		return false, err
+	}
+	return receipt.Status == sqlcontract.StatusOK, nil
 }
 
 // provisionalSigner returns the signer of provisional blocks. Its key is no secret, and has no right anywhere.
