@@ -38,7 +38,7 @@ func short[T any](path string, use func(string) (T, error)) (none T, err error) 
 	if len(path) <= maxSocketPath {
 		return use(path)
 	}
-	tmp, err := os.MkdirTemp("", "aergo-")
+	tmp, err := os.MkdirTemp(linkFolder(), "aergo-")
 	if err != nil {
 		return none, err
 	}
@@ -47,6 +47,15 @@ func short[T any](path string, use func(string) (T, error)) (none T, err error) 
 		return none, err
 	}
 	return use(filepath.Join(tmp, "r", socketFile))
+}
+
+// linkFolder returns the temporary folder, or /tmp if a link in that folder would be too long as well.
+func linkFolder() string {
+	longest := filepath.Join(os.TempDir(), "aergo-4294967295", "r", socketFile)
+	if len(longest) > maxSocketPath {
+		return "/tmp"
+	}
+	return os.TempDir()
 }
 
 // sameUser refuses a peer that belongs to another user. The mode of the socket is not enough,
