@@ -35,7 +35,7 @@ func (db *DB) Grant(ctx context.Context, publicKey string, role Role) error {
 	return db.changeRole(ctx, publicKey, role, true)
 }
 
-// Revoke takes back a role that [DB.Grant] has given, and the roles that include it. So revoking Reader ends all access, and revoking
+// Revoke removes a role that [DB.Grant] has given, and the roles that include it. So revoking Reader ends all access, and revoking
 // Editor leaves a Writer. Revoking Writer ends all access too, unless you have granted Reader. Clones keep what they have fetched.
 func (db *DB) Revoke(ctx context.Context, publicKey string, role Role) error {
 	return db.changeRole(ctx, publicKey, role, false)
