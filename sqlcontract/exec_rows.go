@@ -93,7 +93,7 @@ func (r *run) captureRows(l *statetable.Layout, signed rowset.Table) error {
 	}
 	mapping := signed.Layout.To(layout)
 	var value []byte
-	for _, c := range signed.Rows {
+	return eachPrefetched(r.s.base, signed.Rows, func(c rowset.Change) error {
 		present, _, err := r.s.get(c.Key)
 		if err != nil {
 			return err
@@ -117,8 +117,8 @@ func (r *run) captureRows(l *statetable.Layout, signed rowset.Table) error {
 		if r.s.capture.full() {
 			return r.tooLarge()
 		}
-	}
-	return nil
+		return nil
+	})
 }
 
 // slotTypes tests the cells of a table's rows.

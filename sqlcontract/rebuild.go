@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/aergo-git/aergo-git/internal/base/ahead"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/rowproof"
@@ -72,6 +73,7 @@ type rebuild struct {
 	receipts          []Receipt
 	txLeaves, answers []objectstore.Leaf // of the finished transactions
 	open              rebuiltTransaction // the next one
+	last              changeset.Leaf     // the last one that was applied
 
 	needsEngine2, deploys bool
 }
@@ -90,28 +92,65 @@ func (b *rebuild) read(changes *objectstore.List) error {
 	if err := b.begin(); err != nil {
 		return err
 	}
-	var before changeset.Leaf
-	for stored, err := range changes.Leaves() {
-		if err != nil {
-			return err
-		}
-		leaf, rows, err := changeset.Decode[RowChange](stored)
-		if err != nil {
-			return err
-		} else if leaf.Transaction >= uint64(len(b.txs)) || leaf.Transaction < before.Transaction {
-			return fmt.Errorf("the change list names transaction %d out of order", leaf.Transaction)
-		} else if err := cmp.Or(leaf.Follows(before), b.finishUpTo(int(leaf.Transaction))); err != nil {
-			return err
-		}
-		before, b.needsEngine2, b.open.changed = leaf, b.needsEngine2 || newRows(rows), b.open.changed.with(rows)
-		b.open.counted += countChanged(rows)
-		for i := range rows {
-			if b.open.ownRows = b.open.ownRows || !rows[i].Derived(); b.open.falseRows == nil {
-				b.open.falseRows = b.apply(&rows[i])
+
+	parent, isLarge := b.base, changes.Len() > fewLeaves
+	decode := func(emit func(decodedLeaf) error) error {
+		for stored, err := range changes.Leaves() {
+			if err != nil {
+				return err
+			}
+			leaf, rows, err := changeset.Decode[RowChange](stored)
+			if err != nil {
+				return err
+			}
+			if isLarge {
+				prefetch(parent, rows)
+			}
+			if err := emit(decodedLeaf{leaf, rows}); err != nil {
+				return err
 			}
 		}
+		return nil
+	}
+	if err := ahead.Pass(isLarge, decode, b.applyLeaf); err != nil {
+		return err
 	}
 	return b.finishUpTo(len(b.txs))
+}
+
+// fewLeaves is the length up to which a change list is decoded by the goroutine that applies it.
+const fewLeaves = 16
+
+// A decodedLeaf is a leaf of a change list with its rows.
+type decodedLeaf struct {
+	changeset.Leaf
+	rows []RowChange
+}
+
+// applyLeaf applies the next leaf of the change list.
+func (b *rebuild) applyLeaf(leaf decodedLeaf) error {
+	if leaf.Transaction >= uint64(len(b.txs)) || leaf.Transaction < b.last.Transaction {
+		return fmt.Errorf("the change list names transaction %d out of order", leaf.Transaction)
+	}
+	if err := leaf.Follows(b.last); err != nil {
+		return err
+	}
+	if err := b.finishUpTo(int(leaf.Transaction)); err != nil {
+		return err
+	}
+
+	rows := leaf.rows
+	b.last = leaf.Leaf
+	b.needsEngine2 = b.needsEngine2 || newRows(rows)
+	b.open.changed = b.open.changed.with(rows)
+	b.open.counted += countChanged(rows)
+	for i := range rows {
+		b.open.ownRows = b.open.ownRows || !rows[i].Derived()
+		if b.open.falseRows == nil {
+			b.open.falseRows = b.apply(&rows[i])
+		}
+	}
+	return nil
 }
 
 // begin opens the next transaction, if there is one.

@@ -89,6 +89,12 @@ func (m *Map) Hash(key []byte) (hash object.Hash, ok bool, err error) {
 	return hashOfValue(n.value(i)), true, nil
 }
 
+// Prefetch loads the nodes that Get needs for a key into the cache.
+func (m *Map) Prefetch(key []byte) error {
+	_, _, err := m.leaf(key)
+	return err
+}
+
 // leaf returns the leaf of a key and the index of its entry, or nil if the map lacks the
 // key.
 func (m *Map) leaf(key []byte) (*node, int, error) {

@@ -2,8 +2,9 @@ package plaindb
 
 import (
 	"errors"
+	"iter"
 
-	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/ahead"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
@@ -40,56 +41,55 @@ func (v Version) value(key []byte) ([]byte, error) {
 
 // storedRows scans a table in its own goroutine. Loading and hashing the state takes as long as reading the same rows from SQLite.
 type storedRows struct {
-	batch   []rowset.Change // with Key and Old
-	batches chan []rowset.Change
-	stop    chan struct{}
-	err     error // set before batches is closed
+	batch     []rowset.Change // with Key and Old
+	nextBatch func() ([]rowset.Change, error, bool)
+	close     func() // ends the goroutine, and waits for it
 }
 
 // batchSize is the number of bytes from which a batch is passed on.
 const batchSize = 256 << 10
 
 func (v Version) readAhead(t *Table) *storedRows {
-	s := &storedRows{batches: make(chan []rowset.Change, 2), stop: make(chan struct{})}
-	go func() {
-		defer close(s.batches)
-		var batch []rowset.Change
-		var copies arena
-		size := 0
-		s.err = v.scan(t, func(key, value []byte) error {
-			row := copies.of(rowset.Change{Key: key, Old: value})
-			if batch, size = append(batch, row), size+row.Size(); size < batchSize {
-				return nil
-			}
-			select {
-			case s.batches <- batch:
-				batch, size = make([]rowset.Change, 0, cap(batch)), 0
-				return nil
-			case <-s.stop:
-				return fault.ErrEnough
-			}
-		})
-		if len(batch) > 0 {
-			s.batches <- batch
-		}
-	}()
+	scan := func(emit func([]rowset.Change) error) error { return v.scanBatches(t, emit) }
+	s := &storedRows{}
+	s.nextBatch, s.close = iter.Pull2(ahead.Of(scan))
 	return s
+}
+
+// scanBatches emits copies of a table's rows. No batch is empty, and the rows before an error come before it.
+func (v Version) scanBatches(t *Table, emit func([]rowset.Change) error) error {
+	var batch []rowset.Change
+	var copies arena
+	size := 0
+	scanErr := v.scan(t, func(key, value []byte) error {
+		row := copies.of(rowset.Change{Key: key, Old: value})
+		batch = append(batch, row)
+		size += row.Size()
+		if size < batchSize {
+			return nil
+		}
+
+		full := batch
+		batch, size = make([]rowset.Change, 0, cap(full)), 0
+		return emit(full)
+	})
+
+	if len(batch) > 0 {
+		if err := emit(batch); err != nil {
+			return err
+		}
+	}
+	return scanErr
 }
 
 // next returns the next row. Its Key is nil after the last one.
 func (s *storedRows) next() (row rowset.Change, err error) {
 	if len(s.batch) == 0 {
-		if s.batch = <-s.batches; s.batch == nil {
-			return row, s.err
+		s.batch, err, _ = s.nextBatch()
+		if s.batch == nil {
+			return row, err
 		}
 	}
 	row, s.batch = s.batch[0], s.batch[1:]
 	return row, nil
-}
-
-// close ends the goroutine, and waits for it.
-func (s *storedRows) close() {
-	close(s.stop)
-	for range s.batches {
-	}
 }

@@ -20,9 +20,9 @@ const module = "github.com/aergo-git/aergo-git/"
 
 // openToAll has the packages that every other one may import.
 var openToAll = []string{
-	"decimal", "internal/base/activity", "internal/base/atomicfile", "internal/base/fault", "internal/base/gcpace", "internal/base/health",
-	"internal/base/jsontext", "internal/base/lazyregexp", "internal/base/membudget", "internal/base/memo", "internal/base/metadir",
-	"internal/base/notify", "internal/base/progress", "internal/base/slicesx", "internal/base/tempdir",
+	"decimal", "internal/base/activity", "internal/base/ahead", "internal/base/atomicfile", "internal/base/fault", "internal/base/gcpace",
+	"internal/base/health", "internal/base/jsontext", "internal/base/lazyregexp", "internal/base/membudget", "internal/base/memo",
+	"internal/base/metadir", "internal/base/notify", "internal/base/progress", "internal/base/slicesx", "internal/base/tempdir",
 }
 
 // allowed lists, for each package, the packages of ours that it may import.
@@ -51,6 +51,7 @@ var allowed = map[string]string{
 	"internal/base/portable":              "",
 	"internal/base/notify":                "",
 	"internal/base/progress":              "",
+	"internal/base/ahead":                 "",
 	"internal/base/retry":                 "",
 	"internal/base/slicesx":               "",
 	"internal/base/jsontext":              "",

@@ -1,9 +1,9 @@
 package statetable
 
 import (
-	"errors"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/ahead"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
@@ -41,10 +41,9 @@ func (l *Layout) Load(conn *sqlite.Conn, state *prolly.Map, inserted func(rows i
 	if err != nil {
 		return err
 	}
-	if rows <= uint64(into.perInsert*insertsPerBatch) {
-		return into.decode(state, into.insert)
-	}
-	return into.decodeAhead(state)
+	isLarge := rows > uint64(into.perInsert*insertsPerBatch)
+	decode := func(emit func(batch []any) error) error { return into.decode(state, emit) }
+	return ahead.Pass(isLarge, decode, into.insert)
 }
 
 // A loader inserts batches of rows. A batch has the stored cells of its rows, one row after another.
@@ -84,37 +83,6 @@ func (l *loader) decode(state *prolly.Map, fn func(batch []any) error) error {
 		return err
 	}
 	return fn(batch)
-}
-
-var errAbandoned = errors.New("nobody takes the rows")
-
-// decodeAhead inserts the table's rows while another goroutine reads and decodes the next ones.
-func (l *loader) decodeAhead(state *prolly.Map) error {
-	batches, abandoned := make(chan []any, 2), make(chan struct{})
-	var readErr error
-	go func() {
-		defer close(batches)
-		readErr = l.decode(state, func(batch []any) error {
-			select {
-			case batches <- batch:
-				return nil
-			case <-abandoned:
-				return errAbandoned
-			}
-		})
-	}()
-	defer func() {
-		close(abandoned)
-		for range batches { // the store may be closed as soon as Load has returned
-		}
-	}()
-
-	for batch := range batches {
-		if err := l.insert(batch); err != nil {
-			return err
-		}
-	}
-	return readErr
 }
 
 func (l *loader) insert(batch []any) error {
