@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -35,9 +34,10 @@ func (p *Plan) Involved(v sqlcontract.Violation) [][]byte {
 				others = slices.Concat(others, p.having(row.Contract, k.Parent, k.To, values, Ours), p.having(row.Contract, k.Parent, k.To, values, Theirs))
 			}
 		}
-	case fault.UniqueViolation: // the text lists the columns as table.column
-		columns := slicesx.Map(strings.Split(v.Text, ", "), func(name string) string { return strings.TrimPrefix(name, row.Table.Name+".") })
-		others = p.having(row.Contract, row.Table.Name, columns, row.valuesOf(row.Merged, columns), Value)
+	case fault.UniqueViolation:
+		if p.Row(v.Other) != nil {
+			others = [][]byte{v.Other}
+		}
 	}
 	others = slices.DeleteFunc(slices.Clone(others), func(key []byte) bool { return bytes.Equal(key, v.Key) })
 	return append([][]byte{v.Key}, others...)

@@ -118,7 +118,7 @@ func (w *Writer) Put(t *Table, key, value []byte) error {
 	pair := w.statements[t]
 	if pair == nil {
 		remove, _, err1 := w.conn.Prepare("DELETE" + t.from() + t.whereKey())
-		insert, _, err2 := w.conn.Prepare("INSERT OR ABORT INTO main." + quote(t.Name) + "(" + t.stored() + ") VALUES (?" + strings.Repeat(",?", len(t.Key)+len(t.Values)-1) + ")")
+		insert, _, err2 := w.conn.Prepare(t.insertSQL())
 		if err := cmp.Or(err1, err2); err != nil {
 			return err
 		}

@@ -131,6 +131,14 @@ func (l *Layout) WhereKey() string {
 
 // InsertRow runs a prepared InsertSQL or InsertInto for an entry of the state map.
 func (l *Layout) InsertRow(st *sqlite.Stmt, key, value []byte) error {
+	if err := l.bindRow(st, key, value); err != nil {
+		return err
+	}
+	return st.Run()
+}
+
+// bindRow binds the stored cells of a row to the parameters of an InsertSQL.
+func (l *Layout) bindRow(st *sqlite.Stmt, key, value []byte) error {
 	row, err := l.Cells(key, value)
 	if err != nil {
 		return err
@@ -140,7 +148,7 @@ func (l *Layout) InsertRow(st *sqlite.Stmt, key, value []byte) error {
 			return err
 		}
 	}
-	return st.Run()
+	return nil
 }
 
 // DeleteRow runs a prepared DeleteSQL for a key of the state map.
