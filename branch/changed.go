@@ -277,6 +277,16 @@ func RevertKey(of, revert objectstore.Hash) []byte { return append(RevertPrefix(
 // RevertPrefix is the beginning of the index keys for all reverts of a transaction or block.
 func RevertPrefix(of objectstore.Hash) []byte { return append([]byte("back/"), of[:]...) }
 
+// RestatementPrefix is the beginning of the index keys for all transactions that restate an original. Their ids follow.
+func RestatementPrefix(original objectstore.Hash) []byte {
+	return append([]byte("again/"), original[:]...)
+}
+
+// PutRestatement adds a transaction that restates another one to the index.
+func PutRestatement(b objectstore.Batch, tx, original objectstore.Hash) error {
+	return b.SetIndex(append(RestatementPrefix(original), tx[:]...), []byte{})
+}
+
 // PutReverts adds the reverted ids of a revert to the index.
 func PutReverts(b objectstore.Batch, revert objectstore.Hash, of []objectstore.Hash) error {
 	for _, id := range of {

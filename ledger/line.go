@@ -201,7 +201,7 @@ func (r *Ledger) MayMerge(source objectstore.Hash) error {
 	if err != nil {
 		return err
 	}
-	return r.checkDirectory(s, b, "Make its calls again on a new branch.")
+	return r.checkDirectory(s, b, "Make its calls again on a new branch. Or sign them again with: aergo cherry-pick .."+source.Short())
 }
 
 // MayContinue refuses to add a block to a branch, or to show a block of it to others, in three

@@ -308,6 +308,10 @@ func PutExecuted(batch objectstore.Batch, block branch.Block, s *sqlcontract.Ses
 	if err := putKeys(batch, block, keys); err != nil {
 		return err
 	}
+	err := s.Restatements(func(tx, original objectstore.Hash) error { return branch.PutRestatement(batch, tx, original) })
+	if err != nil {
+		return err
+	}
 	return s.Reverts(func(revert objectstore.Hash, of []objectstore.Hash) error {
 		return branch.PutReverts(batch, revert, of)
 	})
@@ -328,20 +332,30 @@ func PutChanged(batch objectstore.Batch, b branch.Block, by func() (sqlcontract.
 	return errors.Join(branch.PutChanged(batch, b, keys), putFiles(batch, b, by, rows))
 }
 
-// PutTransactions adds the places of a block's transactions to the index, and what they revert.
+// PutTransactions adds the places of a block's transactions to the index, and what they revert or restate.
 func PutTransactions(batch objectstore.Batch, block objectstore.Hash, leaves []objectstore.Leaf) error {
 	ids := make([]objectstore.Hash, len(leaves))
 	for i, l := range leaves {
 		ids[i] = objectstore.Sum(objectstore.KindTransaction, l.Data)
-		of, err := merge.NamedBy(l)
-		if err == nil {
-			err = branch.PutReverts(batch, ids[i], of)
-		}
-		if err != nil {
+		if err := putNamed(batch, ids[i], l); err != nil {
 			return err
 		}
 	}
 	return branch.PutPlaces(batch, block, ids)
+}
+
+// putNamed adds what a transaction reverts or restates to the index.
+func putNamed(batch objectstore.Batch, id objectstore.Hash, l objectstore.Leaf) error {
+	h, err := sqlcontract.DecodeHeader(l.Data)
+	if err != nil {
+		return err
+	}
+	if original, restates := h.Restates(); restates {
+		if err := branch.PutRestatement(batch, id, original.Transaction); err != nil {
+			return err
+		}
+	}
+	return branch.PutReverts(batch, id, h.TakenBack())
 }
 
 // Index adds the contents of a block's lists to the index. Call it for a received block.

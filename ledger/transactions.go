@@ -93,7 +93,10 @@ func (r *Ledger) Ran(tx objectstore.Hash, id branch.ID) (bool, error) {
 // PastOf returns the history that a merge or a cherry-pick needs when its block follows target.
 func (r *Ledger) PastOf(target objectstore.Hash) *merge.Past {
 	r = r.unfiltered() // a hidden revert counts, too
-	return &merge.Past{Store: r.db, Refs: r.db, History: r.history, Engine: r.engine, Target: target, Places: r.known(r.BlocksOf), Reverts: r.known(r.revertsOf)}
+	return &merge.Past{
+		Store: r.db, Refs: r.db, History: r.history, Engine: r.engine, Target: target,
+		Places: r.known(r.BlocksOf), Reverts: r.known(r.revertsOf), Restating: r.restatementsOf,
+	}
 }
 
 // PastFor is PastOf for a merge or cherry-pick, whose block names a directory block.
@@ -115,11 +118,20 @@ func (r *Ledger) PastFor(directory dd.State, target objectstore.Hash) *merge.Pas
 
 // revertsOf returns the reverts that name a transaction or block, in the order of their ids.
 func (r *Ledger) revertsOf(id objectstore.Hash) ([]objectstore.Hash, error) {
+	return r.indexedIDs(branch.RevertPrefix(id), "reverts")
+}
+
+// restatementsOf returns the transactions that restate an original, in the order of their ids.
+func (r *Ledger) restatementsOf(original objectstore.Hash) ([]objectstore.Hash, error) {
+	return r.indexedIDs(branch.RestatementPrefix(original), "restatements")
+}
+
+// indexedIDs returns the ids that follow a prefix in the keys of an index. name is that of the index.
+func (r *Ledger) indexedIDs(prefix []byte, name string) ([]objectstore.Hash, error) {
 	var list []objectstore.Hash
-	prefix := branch.RevertPrefix(id)
 	err := r.db.ScanIndex(prefix, func(key, _ []byte) error {
 		if len(key) != len(prefix)+objectstore.HashSize {
-			return errors.New("the index of reverts is damaged")
+			return fmt.Errorf("the index of %s is damaged", name)
 		}
 		list = append(list, objectstore.Hash(key[len(prefix):]))
 		return nil

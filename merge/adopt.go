@@ -58,6 +58,9 @@ func (p *Planner) findAdoption(outcomes []Outcome) (*Finding, error) {
 			found = &Finding{Kind: Orphaned, Text: "a call was signed again, and " + p.terms.Target + " has it already with another signature"}
 		}
 	}
+	if found == nil {
+		return p.findUnrecorded(outcomes)
+	}
 	return found, nil
 }
 

@@ -213,6 +213,13 @@ func (r *restater) bring(e *step) error {
 	if accepted, isChosen := r.accepts[e.unit]; isChosen && !accepted {
 		return r.leaveOut(e)
 	}
+	isUnrecorded, err := r.repeatsUnrecorded(e.Pick)
+	if err != nil {
+		return err
+	}
+	if isUnrecorded {
+		return r.bringRepeated(e)
+	}
 	f, err := r.restatedFileOf(e)
 	if err != nil {
 		return err

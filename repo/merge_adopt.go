@@ -20,6 +20,7 @@ import (
 //   - With MergeOptions.Adopt, it adopts all work whose signer the target does not admit.
 //   - A reviewed merge does the same, but refuses the work of a revoked key.
 //   - A rebase and a pull adopt the signer's own work, except that of a revoked key.
+//   - A cherry-pick adopts the work of admitted signers whose blocks rely on dropped rights, see pick_dropped_rights.go.
 //
 // Any other merge excludes such work.
 
@@ -83,7 +84,7 @@ func (r *Repository) isReviewed(ctx context.Context, source objectstore.Hash, in
 func (d *draft) orphanCheck(o MergeOptions, isFirstRelease bool) (func(sqlcontract.VerifiedTransaction) (*merge.Orphan, error), error) {
 	adoptsAll := o.Adopt || o.isReviewed
 	adoptsOwn := (d.restarts || o.rebases) && d.Session().MergesSchemas() && !isFirstRelease
-	if !adoptsAll && !adoptsOwn {
+	if !adoptsAll && !adoptsOwn && len(o.droppedRights) == 0 {
 		return nil, nil
 	}
 	state, err := d.r.ledger.DD().At(d.Directory())
@@ -96,10 +97,23 @@ func (d *draft) orphanCheck(o MergeOptions, isFirstRelease bool) (func(sqlcontra
 		target = *d.landsOn
 	}
 	return func(t sqlcontract.VerifiedTransaction) (*merge.Orphan, error) {
-		if adoptsAll {
-			return orphanOn(state, target, t, d.Time())
+		if o.droppedRights[t.ID()] {
+			unadmitted, err := orphanOn(state, target, t, d.Time())
+			if err != nil {
+				return nil, err
+			}
+			if unadmitted == nil {
+				return &merge.Orphan{Account: t.Header().Account, Reason: droppedRightsReason}, nil
+			}
 		}
-		return d.ownOrphan(state, t, d.Time())
+
+		switch {
+		case adoptsAll:
+			return orphanOn(state, target, t, d.Time())
+		case adoptsOwn:
+			return d.ownOrphan(state, t, d.Time())
+		}
+		return nil, nil
 	}, nil
 }
 

@@ -53,7 +53,7 @@ func (r *Repository) restateMerge(ctx context.Context, by signer, first MergeRes
 		return r.restateAndLand(ctx, by, res, o)
 	}
 
-	last, err := r.runScript(ctx, by, script, &res, at)
+	last, err := r.runScript(ctx, by, script, &res, at, o)
 	if err != nil {
 		return res, err
 	}
@@ -177,7 +177,7 @@ func (d *draft) describeScript(script merge.Script, res *MergeResult, o MergeOpt
 }
 
 // runScript stores the blocks of a script on res.Target without moving the head, and returns the last one.
-func (r *Repository) runScript(ctx context.Context, by signer, script merge.Script, res *MergeResult, at time.Time) (last objectstore.Hash, err error) {
+func (r *Repository) runScript(ctx context.Context, by signer, script merge.Script, res *MergeResult, at time.Time, o MergeOptions) (last objectstore.Hash, err error) {
 	last, steps := res.Target, script.Steps
 	for len(steps) > 0 {
 		// A restated edit must be in effect before the next transaction runs.
@@ -190,7 +190,7 @@ func (r *Repository) runScript(ctx context.Context, by signer, script merge.Scri
 			requests = append(requests, steps[end].Requests...)
 		}
 
-		for picks := steps[:end]; len(picks) > 0; res.Blocks++ {
+		for picks := o.recordable(steps[:end]); len(picks) > 0; res.Blocks++ {
 			var done int
 			if last, done, err = r.storePicks(ctx, by, last, picks, res, at); err != nil {
 				return last, err
@@ -328,7 +328,7 @@ func (r *Repository) restatePicks(ctx context.Context, by signer, first MergeRes
 		return res, err
 	}
 
-	last, err := r.runScript(ctx, by, script, &res, at)
+	last, err := r.runScript(ctx, by, script, &res, at, o)
 	if err != nil {
 		return res, err
 	}

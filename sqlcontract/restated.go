@@ -28,6 +28,22 @@ func (h Header) Restates() (original Original, ok bool) {
 	return original, true
 }
 
+// Restatements calls fn for each transaction recorded so far that restates another one.
+func (s *Session) Restatements(fn func(tx, original objectstore.Hash) error) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, r := range s.done {
+		original, restates := r.tx.header.Restates()
+		if !restates {
+			continue
+		}
+		if err := fn(r.tx.id, original.Transaction); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // withOriginal returns extensions with an original added, unless that is nil.
 func withOriginal(e wire.Extensions, original *Original) (wire.Extensions, error) {
 	if original == nil {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -178,16 +179,38 @@ func droppedBlocks(l *ledger.Ledger, left *repo.DroppedBlocks) ([]branch.Block, 
 
 // compareBlock counts the changes of a dropped block that a branch has again, and describes the others.
 func (j *rejoining) compareBlock(b ledger.Branch, block branch.Block, reasons map[objectstore.Hash]error) (repeated int, lost []string, err error) {
-	l := j.repo.Ledger()
-	if len(block.Parents) > 1 {
-		isMerged, err := l.History().IsAncestor(block.Parents[1], b.Head)
-		if err != nil || isMerged {
-			return 1, nil, err
-		}
-		text, err := j.describeLostMerge(b, block)
-		return 0, []string{text}, err
+	if len(block.Parents) == 1 {
+		return j.compareTransactions(b, block, reasons)
 	}
-	bodies, receipts, err := l.Bodies(block)
+
+	isMerged, err := j.repo.Ledger().History().IsAncestor(block.Parents[1], b.Head)
+	if err != nil || isMerged {
+		return 1, nil, err
+	}
+	repeated, lost, err = j.compareTransactions(b, block, reasons)
+	if err != nil {
+		return 0, nil, err
+	}
+	if repeated > 0 && len(lost) == 0 { // another merge or a cherry-pick has brought the same changes
+		return 1, nil, nil
+	}
+
+	text, err := j.describeLostMerge(b, block)
+	if err != nil {
+		return 0, nil, err
+	}
+	if text == "" {
+		text = "the merge of block " + block.Parents[1].Short()
+		if len(lost) > 0 {
+			text += ", which has brought " + strings.Join(lost, "; ")
+		}
+	}
+	return 0, []string{text}, nil
+}
+
+// compareTransactions is compareBlock for the transactions that a block has run.
+func (j *rejoining) compareTransactions(b ledger.Branch, block branch.Block, reasons map[objectstore.Hash]error) (repeated int, lost []string, err error) {
+	bodies, receipts, err := j.repo.Ledger().Bodies(block)
 	if fault.Is(err, branch.ShallowCode) {
 		return 0, []string{"its transactions, which this shallow clone does not have"}, nil
 	}
@@ -199,11 +222,12 @@ func (j *rejoining) compareBlock(b ledger.Branch, block branch.Block, reasons ma
 		if receipts[i].Status != sqlcontract.StatusOK {
 			continue
 		}
-		hasSucceeded, err := hasSucceededOn(l, t.Id, b, ledger.Before)
+		original, _ := t.Header.Restates()
+		isBack, err := hasChange(j.repo.Ledger(), b, t.Id, original.Transaction)
 		if err != nil {
 			return 0, nil, err
 		}
-		if hasSucceeded {
+		if isBack {
 			repeated++
 			continue
 		}
@@ -216,7 +240,7 @@ func (j *rejoining) compareBlock(b ledger.Branch, block branch.Block, reasons ma
 	return repeated, lost, nil
 }
 
-// describeLostMerge names a dropped merge that a branch lacks, by its merge request if that is open again.
+// describeLostMerge names a dropped merge that a branch lacks by its open merge request, or else as describeMergedBranch does.
 func (j *rejoining) describeLostMerge(b ledger.Branch, block branch.Block) (string, error) {
 	requests, err := j.mergeRequests()
 	if err != nil {
@@ -231,13 +255,26 @@ func (j *rejoining) describeLostMerge(b ledger.Branch, block branch.Block) (stri
 			return "", err
 		}
 		if isOfBlock {
-			return fmt.Sprintf("the merge of request %d, which is open again. To repeat it: aergo request merge %[1]d", q.Number), nil
+			return j.describeMergedRequest(q, block)
 		}
 	}
 	return j.describeMergedBranch(b, block)
 }
 
-// describeMergedBranch names a dropped merge by the branch of this clone that it has brought, or else by its source.
+// describeMergedRequest names a dropped merge by its request. If the source relies on dropped rights, its author has to make it again first.
+func (j *rejoining) describeMergedRequest(q mergerequest.Request, block branch.Block) (string, error) {
+	needsAuthor, err := hasDroppedRights(j.repo.Ledger(), block.Parents[1])
+	if err != nil {
+		return "", err
+	}
+	when := "To repeat it"
+	if needsAuthor {
+		when = "When " + j.Who(q.Author) + " has run aergo rejoin and has updated it"
+	}
+	return fmt.Sprintf("the merge of request %d, which is open again. %s: aergo request merge %[1]d", q.Number, when), nil
+}
+
+// describeMergedBranch names a dropped merge by the branch of this clone that it has brought. Without one, it returns "".
 func (j *rejoining) describeMergedBranch(into ledger.Branch, block branch.Block) (string, error) {
 	l := j.repo.Ledger()
 	branches, err := l.Branches()
@@ -258,7 +295,7 @@ func (j *rejoining) describeMergedBranch(into ledger.Branch, block branch.Block)
 				b.Name, again, human.ShellWord(b.Name), human.ShellWord(into.Name)), nil
 		}
 	}
-	return "the merge of block " + block.Parents[1].Short(), nil
+	return "", nil
 }
 
 // hasBrought reports whether a merge block is the first of its branch that contains the source of a merge request.
@@ -272,38 +309,4 @@ func hasBrought(l *ledger.Ledger, block branch.Block, source string) (bool, erro
 		return false, err
 	}
 	return ledger.Before(l.History(), id, block.ID)
-}
-
-// An ancestryTest reports whether a block belongs to the history of a head.
-type ancestryTest func(h *branch.History, block, head objectstore.Hash) (bool, error)
-
-// hasSucceededOn reports whether a block of a branch has run a transaction without an error. With ledger.Before as belongs, the blocks of merged
-// branches count too. With ledger.OnLine, they do not.
-func hasSucceededOn(l *ledger.Ledger, id objectstore.Hash, b ledger.Branch, belongs ancestryTest) (bool, error) {
-	blocks, err := l.BlocksOf(id)
-	if err != nil {
-		return false, err
-	}
-	for _, blockID := range blocks {
-		isOnBranch, err := belongs(l.History(), blockID, b.Head)
-		if err != nil {
-			return false, err
-		}
-		if !isOnBranch {
-			continue
-		}
-		block, err := l.History().Read(blockID)
-		if err != nil {
-			return false, err
-		}
-		bodies, receipts, err := l.Bodies(block)
-		if err != nil {
-			return false, err
-		}
-		i := slices.IndexFunc(bodies, func(t ledger.Body) bool { return t.Id == id })
-		if i >= 0 && receipts[i].Status == sqlcontract.StatusOK {
-			return true, nil
-		}
-	}
-	return false, nil
 }

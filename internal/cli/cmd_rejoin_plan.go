@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"errors"
 	"slices"
 
@@ -29,7 +28,8 @@ type lostHistory struct {
 	fork      objectstore.Hash                      // the last block that the branch has kept
 	changes   []objectstore.Hash                    // the successful transactions in order, and zero for each block whose transactions are unknown
 	place     map[objectstore.Hash]int              // of each request: the number of changes before it
-	originals map[objectstore.Hash]objectstore.Hash // of the changes that a merge has restated
+	originals map[objectstore.Hash]objectstore.Hash // of the changes that restate another one
+	uncopied  map[objectstore.Hash]bool             // the changes that only their merge may bring again, see picks
 	arrived   int                                   // so many of the first changes are known to have run again
 
 	needsMerge bool  // the plan has found conflicts, or edits to restate
@@ -45,6 +45,7 @@ func readLostHistory(l *ledger.Ledger, b ledger.Branch, note lossNote) (*lostHis
 	}
 
 	h := &lostHistory{lossNote: note, place: map[objectstore.Hash]int{}, originals: map[objectstore.Hash]objectstore.Hash{}}
+	h.uncopied = map[objectstore.Hash]bool{}
 	if len(blocks) > 0 {
 		h.fork = blocks[0].Parents[0]
 	}
@@ -72,6 +73,12 @@ func (h *lostHistory) addBlock(l *ledger.Ledger, block branch.Block) error {
 		return err
 	}
 
+	isMerge := len(block.Parents) > 1
+	isUnverifiable, err := hasDroppedRights(l, block.ID)
+	if err != nil {
+		return err
+	}
+
 	first := len(h.changes)
 	for i, t := range bodies {
 		switch {
@@ -82,11 +89,24 @@ func (h *lostHistory) addBlock(l *ledger.Ledger, block branch.Block) error {
 			h.place[t.Id] = len(h.changes)
 			h.changes = append(h.changes, t.Id)
 		}
-		if original, restates := t.Header.Restates(); restates && len(block.Parents) > 1 {
+		original, restates := t.Header.Restates()
+		if restates {
 			h.originals[t.Id] = original.Transaction
+		}
+		if isMerge && (restates || isUnverifiable) {
+			h.uncopied[t.Id] = true
 		}
 	}
 	return nil
+}
+
+// hasDroppedRights reports whether a block names a directory block that the host has replaced.
+func hasDroppedRights(l *ledger.Ledger, block objectstore.Hash) (bool, error) {
+	err := l.MayMerge(block)
+	if fault.Is(err, fault.DirectoryBlockDropped) {
+		return true, nil
+	}
+	return false, err
 }
 
 // addMergeRequest gives the signed request of a merge or a cherry-pick its place, if the block has one.
@@ -110,14 +130,14 @@ func (h *lostHistory) addMergeRequest(l *ledger.Ledger, block branch.Block) erro
 	return nil
 }
 
-// missing returns the changes that a branch lacks, even in the branches that it has merged. A restated one is back when its original is merged.
-func (h *lostHistory) missing(l *ledger.Ledger, b ledger.Branch) (ids []objectstore.Hash, err error) {
-	for _, id := range h.changes {
-		hasSucceeded, err := hasSucceededOn(l, cmp.Or(h.originals[id], id), b, ledger.Before)
+// lacking returns those of some changes that a branch lacks.
+func (h *lostHistory) lacking(l *ledger.Ledger, b ledger.Branch, changes []objectstore.Hash) (ids []objectstore.Hash, err error) {
+	for _, id := range changes {
+		isBack, err := hasChange(l, b, id, h.originals[id])
 		if err != nil {
 			return nil, err
 		}
-		if !hasSucceeded {
+		if !isBack {
 			ids = append(ids, id)
 		}
 	}
@@ -131,7 +151,7 @@ func (h *lostHistory) whyHeld(l *ledger.Ledger, id objectstore.Hash) (why, err e
 	if err != nil {
 		return nil, err
 	}
-	isMerged, err := hasSucceededOn(l, id, b, ledger.Before)
+	isMerged, err := hasChange(l, b, id, h.originals[id])
 	if err != nil {
 		return nil, err
 	}
@@ -193,7 +213,7 @@ func (j *rejoining) copyToBranch(h *lostHistory) (isComplete bool, err error) {
 	picked, refusal := j.repo.CherryPick(j.ctx, j.host.Key, revision, o)
 	if refusal == nil && !picked.Block.IsZero() {
 		h.Copy = name
-		return picked.Excluded+len(picked.Skipped)+len(h.originals) == 0, h.store(j.repo.Ledger())
+		return picked.Excluded+len(picked.Skipped)+len(h.uncopied) == 0, h.store(j.repo.Ledger())
 	}
 
 	if len(picked.Conflicts) > 0 {
@@ -207,14 +227,14 @@ func (j *rejoining) copyToBranch(h *lostHistory) (isComplete bool, err error) {
 	return false, j.noteNoCopy(h, refusal)
 }
 
-// picks selects the transactions of the copy. It leaves out those that a merge has restated: their source is unmerged again, and would bring
-// the same change a second time.
+// picks selects the transactions of the copy. It leaves out those of a merge that has restated them, or that the copy would have to sign
+// again: their source is unmerged again, and would bring the same change a second time.
 func (h *lostHistory) picks() (revision string, o repo.PickOptions, hasPicks bool) {
-	if len(h.originals) == 0 {
+	if len(h.uncopied) == 0 {
 		return h.fork.String() + ".." + h.Head.String(), o, true
 	}
 	for _, id := range h.changes {
-		if _, isRestated := h.originals[id]; !isRestated && !id.IsZero() {
+		if !h.uncopied[id] && !id.IsZero() {
 			o.Transactions = append(o.Transactions, id.String())
 		}
 	}

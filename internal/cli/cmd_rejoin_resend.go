@@ -124,7 +124,7 @@ func (r *resending) planHistories(list []request.Status) error {
 		if err != nil {
 			return err
 		}
-		missing, err := h.missing(l, b)
+		missing, err := h.lacking(l, b, h.changes)
 		if err != nil {
 			return err
 		}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -105,10 +104,14 @@ func (j *rejoining) reportCopy(note lossNote) (isRestored, isCopied bool, err er
 	}
 	copied, hasCopy := byName[note.Copy]
 
-	missing, err := missingChanges(l, target, note, copied)
+	h, err := readLostOrCopy(l, target, note, copied)
 	if errors.Is(err, objectstore.ErrNotFound) { // neither the lost blocks nor their copy are left
 		return false, false, nil
 	}
+	if err != nil {
+		return false, false, err
+	}
+	missing, err := h.lacking(l, target, h.changes)
 	if err != nil {
 		return false, false, err
 	}
@@ -119,55 +122,26 @@ func (j *rejoining) reportCopy(note lossNote) (isRestored, isCopied bool, err er
 		return false, false, nil
 	}
 
-	n, err := countSucceededOn(l, missing, copied)
-	if err != nil || n == 0 {
-		return false, false, err
-	}
-	j.result.Lost = append(j.result.Lost, fmt.Sprintf("%s lacks %s that branch %s of this clone has", target.Name, human.Plural(n, "change"), copied.Name))
-	advice, err := copyAdvice(l, note, copied, target)
+	uncopied, err := h.lacking(l, copied, missing)
 	if err != nil {
 		return false, false, err
 	}
-	j.waysOut = append(j.waysOut, advice)
+	n := len(missing) - len(uncopied)
+	if n == 0 {
+		return false, false, nil
+	}
+	j.result.Lost = append(j.result.Lost, fmt.Sprintf("%s lacks %s that branch %s of this clone has", target.Name, human.Plural(n, "change"), copied.Name))
+	j.waysOut = append(j.waysOut, mergeAdvice(copied.Name, target))
 	return false, true, nil
 }
 
-// copyAdvice says what to do with the copy of a lost history. No replica accepts a copy of blocks whose rights the host has replaced.
-func copyAdvice(l *ledger.Ledger, note lossNote, copied, target ledger.Branch) (string, error) {
-	err := l.MayMerge(note.Head)
-	if fault.Is(err, fault.DirectoryBlockDropped) {
-		return fmt.Sprintf("%[1]s cannot be merged, because the host has replaced the rights that its changes rely on. To read them: aergo diff %[2]s...%[1]s\n"+
-			"When you have made them again, delete it: aergo branch -D %[1]s", copied.Name, human.ShellWord(target.Name)), nil
-	}
-	if err != nil && !errors.Is(err, objectstore.ErrNotFound) { // aergo gc may have removed the lost blocks
-		return "", err
-	}
-	return mergeAdvice(copied.Name, target), nil
-}
-
-// missingChanges returns the lost changes that a branch lacks. If aergo gc has removed the lost blocks, it reads their copy, which may be zero.
-func missingChanges(l *ledger.Ledger, target ledger.Branch, note lossNote, copied ledger.Branch) ([]objectstore.Hash, error) {
+// readLostOrCopy reads the lost history of a branch. If aergo gc has removed the lost blocks, it reads their copy, which may be zero.
+func readLostOrCopy(l *ledger.Ledger, target ledger.Branch, note lossNote, copied ledger.Branch) (*lostHistory, error) {
 	h, err := readLostHistory(l, target, note)
 	if errors.Is(err, objectstore.ErrNotFound) && !copied.Head.IsZero() {
-		h, err = readLostHistory(l, copied, lossNote{Head: copied.Head, From: note.From})
+		return readLostHistory(l, copied, lossNote{Head: copied.Head, From: note.From})
 	}
-	if err != nil {
-		return nil, err
-	}
-	return h.missing(l, target)
-}
-
-func countSucceededOn(l *ledger.Ledger, ids []objectstore.Hash, b ledger.Branch) (n int, err error) {
-	for _, id := range ids {
-		hasSucceeded, err := hasSucceededOn(l, id, b, ledger.Before)
-		if err != nil {
-			return 0, err
-		}
-		if hasSucceeded {
-			n++
-		}
-	}
-	return n, nil
+	return h, err
 }
 
 // mergeAdvice says how to merge the copy of a lost history, and how to give it up.

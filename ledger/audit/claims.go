@@ -67,7 +67,7 @@ func ClaimsOf(history *branch.History, from, to, ledger objectstore.Hash, rec br
 			if h.Stays {
 				return in, fault.New(fault.FastForwardForbidden, "", "block %s has a call that was made on a scratch branch, and such a call cannot leave its branch (a scratch branch is only for experiments)", id.Short())
 			}
-			if h.ProposedTo() != "" && !native(h, rec.ID) {
+			if h.ProposedTo() != "" && !h.IsSignedFor(rec.ID) {
 				return in, fault.New(fault.FastForwardForbidden, "", "block %s has a proposal, which only a merge can bring to another branch", id.Short())
 			}
 			needs(claim{dd.RightWrite, h.Account})

@@ -37,7 +37,9 @@ func (v *run) picked(b branch.Block, rec branch.MergeRecord, txs []ledger.Body, 
 		if receipt.Status == sqlcontract.StatusOK && t.Header.Stays && string(t.Header.Branch) != string(b.Branch[:]) {
 			return fmt.Errorf("transaction %s was made on a scratch branch, and such a transaction cannot leave its branch", t.Id.Short())
 		}
-		if native(t.Header, b.Branch) {
+		// Such a transaction needs no source. After a rebase its source block is on no branch, and may be missing. If that were checked
+		// when it exists, the result would depend on the blocks that a verifier has.
+		if t.Header.IsSignedFor(b.Branch) {
 			continue
 		}
 		if err := sources.follow(b, verdict, t.Header); err != nil {
@@ -45,14 +47,6 @@ func (v *run) picked(b branch.Block, rec branch.MergeRecord, txs []ledger.Body, 
 		}
 	}
 	return nil
-}
-
-// native tells whether a transaction may run on a branch without coming from another branch. Then
-// its source block is not checked. After a rebase the source block is on no branch, and may be
-// missing. If it were checked when it exists, the result would depend on the blocks that a verifier
-// has.
-func native(h sqlcontract.Header, id branch.ID) bool {
-	return string(h.Branch) == sqlcontract.AnyBranch || string(h.Branch) == string(id[:])
 }
 
 // source is a source block of picked transactions. Its producer had the right to make it.
@@ -83,7 +77,7 @@ func (s *sources) follow(b branch.Block, verdict branch.Verdict, h sqlcontract.H
 		if !from.holds[verdict.Transaction] {
 			return fmt.Errorf("block %s does not have the transaction", at.Short())
 		}
-		if native(h, from.Branch) || from.imported {
+		if h.IsSignedFor(from.Branch) || from.imported {
 			return nil
 		}
 		if from.from == nil {

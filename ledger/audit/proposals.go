@@ -182,7 +182,7 @@ func (s *proposalSearch) block(b branch.Block, other objectstore.Hash) error {
 		return err
 	}
 	for i, t := range txs {
-		if receipts[i].Status == sqlcontract.StatusOK && t.Header.ProposedTo() != "" && native(t.Header, b.Branch) {
+		if receipts[i].Status == sqlcontract.StatusOK && t.Header.ProposedTo() != "" && t.Header.IsSignedFor(b.Branch) {
 			s.add(t)
 		}
 	}

@@ -64,7 +64,7 @@ func (v *run) admitted(b branch.Block, state dd.State, txs []ledger.Body, verifi
 		if b.Time > h.Expiry || h.Expiry-b.Time > sqlcontract.MaxLife.Milliseconds() {
 			return fmt.Errorf("transaction %s is not allowed in this block: it had expired, or was not valid yet", t.Id.Short())
 		}
-		if bound := string(h.Branch); bound != sqlcontract.AnyBranch && bound != string(b.Branch[:]) && b.MergeRecord.IsZero() {
+		if !h.IsSignedFor(b.Branch) && b.MergeRecord.IsZero() {
 			return fmt.Errorf("transaction %s is not allowed in this block: it was signed for another branch", t.Id.Short())
 		}
 		if err := CheckProposal(state, rec, h); err != nil && b.MergeRecord.IsZero() { // accepted checks the others
