@@ -38,6 +38,8 @@ type commitOf struct {
 
 	executions []*sqlcontract.Execution // of its writing statements, see sqlcontract.Session.RunReusing
 
+	isTooLarge bool // see Call.IsTooLarge
+
 	members       func(emit func(Call) error) error  // of a group
 	size          int                                // of its row changes, roughly
 	unchanged     func(state objectstore.Hash) error // may refuse the state before it; nil for most single calls

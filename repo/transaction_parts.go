@@ -165,7 +165,10 @@ func (t *Transaction) add(ctx context.Context, r *Repository, s statement) (e sq
 		return e, err
 	}
 	step := sqlcontract.Input{Request: q, Once: s.once, After: p.answer, Draws: p.draws, Reserve: t.on.reserve, ListsRows: t.locksRows()}
-	step.KeepsExecution, step.OneRow = !p.noText, s.OneRow
+	step.KeepsExecution = !p.noText
+	if !s.restricted { // read rules add conditions, which may read any table
+		step.OneRow, step.Reads = s.OneRow, s.Reads
+	}
 	if e, err = t.run(ctx, r, step); err != nil {
 		return e, err
 	}

@@ -5,6 +5,7 @@ import (
 	"crypto"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -35,7 +36,25 @@ func (r *Repository) Typed(ctx context.Context, branch, sql string, args ...any)
 	if err == nil && r.reader != nil {
 		t.Text, err = r.ledger.GuardStatements(*r.reader, t.Contract, t.Text)
 	}
-	return Call{Contract: t.Contract, Action: t.Text, Args: t.Args, Branch: branch}, err
+	call := Call{Contract: t.Contract, Action: t.Text, Args: t.Args, Branch: branch}
+	if err != nil {
+		return call, err
+	}
+	call.isTooLarge, err = r.needsTransactionAtOnce(state, t)
+	return call, err
+}
+
+// IsTooLarge reports whether the statement of a call from Typed is known to write more rows than the default gas allows, and can run in a
+// Transaction instead.
+func (c Call) IsTooLarge() bool { return c.isTooLarge }
+
+func (r *Repository) needsTransactionAtOnce(state objectstore.Hash, t sqlcontract.Typed) (bool, error) {
+	exceeds, err := r.ledger.Engine().ExceedsDefaultGas(state, t)
+	if err != nil || !exceeds {
+		return false, err
+	}
+	engine, err := r.ledger.CurrentEngine()
+	return engine > 1, err
 }
 
 // Exec runs a typed SQL statement, and returns when its block is synced to disk. For INSERT, UPDATE,
@@ -64,12 +83,16 @@ func (r *Repository) Exec(ctx context.Context, key crypto.Signer, branch, sql st
 	if err == nil {
 		call.Action, err = r.ledger.GuardStatements(who, call.Contract, call.Action)
 	}
-	if err == nil {
+	if err == nil && !call.IsTooLarge() {
 		res, err = r.Call(ctx, key, call)
+		if err == nil {
+			return res, nil
+		}
 	}
-	if !r.NeedsTransaction(sql, err) {
+	if err != nil && !r.NeedsTransaction(sql, err) {
 		return res, err
 	}
+
 	t, err := r.Begin(branch, who)
 	if err != nil {
 		return Result{}, err

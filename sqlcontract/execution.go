@@ -20,7 +20,7 @@ type Execution struct {
 
 	state         objectstore.Hash // the stored state on which it ran
 	before, after rowset.Log       // the changes of its transaction without it and with it
-	readsOneRow   bool             // it depends on no row but the one that it has updated
+	reads         Footprint
 
 	written  []RowChange // in the order of the capture
 	returned [][]any
@@ -101,7 +101,10 @@ func (r *run) recordExecution(q *Query, take func(row []any) error) (statementCo
 
 	x.written, x.counts = slices.Clone(captured.rows), counts
 	x.used, x.elapsed = r.meter.usage().minus(usedBefore), r.meter.elapsed-elapsedBefore
-	x.readsOneRow = step.OneRow && len(x.written) == 1 && r.db.keepsReferences(x.written[0])
+	x.reads = step.Reads
+	if step.OneRow && len(x.written) == 1 && r.db.keepsReferences(x.written[0]) {
+		x.reads = Footprint{IsKnown: true}
+	}
 	step.execution = x
 	return counts, nil
 }

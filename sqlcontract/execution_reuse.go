@@ -129,18 +129,32 @@ func (r *run) repeatDraws(x *Execution) (isSame bool, err error) {
 
 // readsSameRows reports whether the rows on which an execution depends are as it has found them.
 func (r *run) readsSameRows(x *Execution) (bool, error) {
-	s := r.s
-	if x.readsOneRow {
-		row := x.written[0]
-		present, _, err := s.get(row.Key)
-		return err == nil && sameValue(present, row.Old), err
-	}
-	if !s.reusable.isFirstUse {
-		return false, nil
+	contract := r.db.contract.Name
+	if !x.reads.IsKnown {
+		return r.s.isUnchangedSince(x.state, statetable.ContractPrefix(contract))
 	}
 
-	prefix := statetable.ContractPrefix(r.db.contract.Name)
-	return prolly.Same(prolly.Load(s.tree.engine.nodes, x.state), s.base, prefix, wire.KeyPrefixEnd(prefix))
+	for _, table := range x.reads.Tables {
+		isSame, err := r.s.isUnchangedSince(x.state, statetable.TablePrefix(contract, table))
+		if err != nil || !isSame {
+			return false, err
+		}
+	}
+	for _, row := range x.written {
+		present, _, err := r.s.get(row.Key)
+		if err != nil || !sameValue(present, row.Old) {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+// isUnchangedSince reports whether the running transaction began with the rows that a stored state has under a prefix.
+func (s *Session) isUnchangedSince(state objectstore.Hash, prefix []byte) (bool, error) {
+	if !s.reusable.isFirstUse && s.overlay.HasPrefix(prefix) {
+		return false, nil
+	}
+	return prolly.Same(prolly.Load(s.tree.engine.nodes, state), s.base, prefix, wire.KeyPrefixEnd(prefix))
 }
 
 // reuse has the effect of executing a statement for which isValid holds.

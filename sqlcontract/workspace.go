@@ -174,8 +174,9 @@ type Input struct {
 	Reserve func(KeyNeed) (KeySpan, error)
 	// ListsRows asks for Effect.Rows.
 	ListsRows bool
-	// KeepsExecution asks for Effect.Execution. OneRow is Typed.OneRow, with which a block can reuse it after other rows have changed.
+	// KeepsExecution asks for Effect.Execution. With OneRow and Reads of its Typed, a block can reuse it after other rows have changed.
 	KeepsExecution, OneRow bool
+	Reads                  Footprint
 }
 
 // Effect is the result of a Input.

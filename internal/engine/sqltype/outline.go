@@ -16,6 +16,12 @@ type Outline struct {
 	Values map[int]bool
 	// Fixed has the columns that the WHERE requires to equal a literal or a parameter, if the SQL is one UPDATE without a FROM, also in its subqueries.
 	Fixed []string
+	// IsOneWrite is set if the SQL is one INSERT, UPDATE or DELETE that names no source of rows but Tables.
+	IsOneWrite bool
+	// InsertsValues is set for one INSERT that reads no table, and fails at a conflict.
+	InsertsValues bool
+	// WritesAllRows is set for one UPDATE or DELETE without a condition.
+	WritesAllRows bool
 
 	// These need a schema:
 	Stars   []Star
@@ -77,12 +83,8 @@ func OutlineOf(sql string, schema Schema) (Outline, error) {
 	if p.failed {
 		return o, p.failure
 	}
-	if len(list) == 1 && len(o.Tables) == 1 && len(p.outline.read) == 0 {
-		if s := list[0]; s.set != nil && !s.insert && s.body.from == nil {
-			for _, e := range equalities(s.body.where) {
-				o.Fixed = append(o.Fixed, e.args[0].text)
-			}
-		}
+	if len(list) == 1 {
+		o.describeWrite(list[0], p.outline.read)
 	}
 	if schema == nil {
 		return o, nil

@@ -16,9 +16,14 @@ func (p *parser) statement() *statement {
 	switch {
 	case p.accept("CALL"):
 		p.call(s)
-	case p.acceptAny("INSERT", "REPLACE"):
+	case p.accept("REPLACE"):
+		s.resolvesConflicts = true
+		p.insert(s)
+	case p.accept("INSERT"):
+		s.resolvesConflicts = p.sees("OR")
 		p.insert(s)
 	case p.accept("UPDATE"):
+		s.resolvesConflicts = p.sees("OR")
 		s.target = p.target()
 		p.assignments(s)
 		if p.accept("FROM") {
@@ -157,6 +162,7 @@ func (p *parser) insert(s *statement) {
 		s.query = p.query()
 	}
 	for p.accept("ON", "CONFLICT") {
+		s.resolvesConflicts = true
 		if start := p.offset(); p.accept("(") {
 			s.conflicts = append(s.conflicts, p.ordering()...)
 			p.expect(")")

@@ -162,6 +162,8 @@ type statement struct {
 	body       arm     // FROM and WHERE of a write, and the conditions of its upserts
 	conflicts  []*expr // the targets of its upserts
 	returning  []*item
+
+	resolvesConflicts bool // it has REPLACE, OR or ON CONFLICT
 }
 
 // trigger is a CREATE TRIGGER.

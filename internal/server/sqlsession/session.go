@@ -274,9 +274,11 @@ func (s *Session) write(ctx context.Context, t Target, st Statement, args []any)
 		return s.add(ctx, t, st, args)
 	}
 	res, err := s.writeCall(ctx, t, st, args)
-	if !t.Repository.NeedsTransaction(st.Text, err) && !(st.splits(t, args) && sqlcontract.MayRunOnce(err)) {
+	needsTransaction := errors.Is(err, errTooLargeForCall) || t.Repository.NeedsTransaction(st.Text, err)
+	if !needsTransaction && !(st.splits(t, args) && sqlcontract.MayRunOnce(err)) {
 		return res, err
-	} else if err := s.beginImplicit(t); err != nil {
+	}
+	if err := s.beginImplicit(t); err != nil {
 		return res, err
 	}
 	s.tx.Alone()
@@ -295,6 +297,8 @@ func (s *Session) commitAlone(t Target, res Result, err error) (Result, error) {
 	return res, err
 }
 
+var errTooLargeForCall = errors.New("the statement writes too many rows for one call")
+
 // writeCall signs a write as a call of its own.
 func (s *Session) writeCall(ctx context.Context, t Target, st Statement, args []any) (Result, error) {
 	call, err := t.Repository.Typed(ctx, s.Revision(t), st.Text, args...)
@@ -303,6 +307,9 @@ func (s *Session) writeCall(ctx context.Context, t Target, st Statement, args []
 	}
 	if err != nil {
 		return Result{}, err
+	}
+	if call.IsTooLarge() && !t.SignsElsewhere {
+		return Result{}, errTooLargeForCall
 	}
 	types, err := returnedTypes(ctx, t.Repository, s.Revision(t), st, args)
 	if err != nil {

@@ -30,6 +30,8 @@ type Typed struct {
 	Writes   bool             // it can change rows or emit events
 	Acts     bool             // it has a CALL or an EMIT, which row changes cannot stand for
 	OneRow   bool             // it is an UPDATE that depends only on the row with one primary key
+	Reads    Footprint        // of one INSERT, UPDATE or DELETE
+	Sweeps   string           // the table of which it writes every row, as in state keys; may be empty
 	Steps    int              // the statements of the action
 	Dialect  int              // of the contract
 	Types    []string         // of the columns that it returns, as sqlcontract.Rows.Types gives those of dialect 2
@@ -102,6 +104,8 @@ func (w *rewriter) compile() (Typed, error) {
 		}
 	}
 	t.OneRow = updatesOneRow(w.contract, outline)
+	t.Reads = footprintOf(w.contract, outline)
+	t.Sweeps = sweptTable(w.contract, outline)
 	if w.Upper(0) == "CALL" {
 		return t, ir.CheckAccounts(w.name(3), t.Args)
 	}

@@ -2,7 +2,6 @@ package adhoc
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
@@ -19,7 +18,5 @@ func updatesOneRow(c *ir.Contract, o sqltype.Outline) bool {
 	if t == nil || slices.ContainsFunc(t.KeyNames(), func(name string) bool { return !slices.Contains(o.Fixed, aergosql.Fold(name)) }) {
 		return false
 	}
-	return !slices.ContainsFunc(c.Schema, func(x ir.Object) bool {
-		return strings.EqualFold(x.Table, t.Name) && (x.Type == "trigger" || strings.Contains(strings.ToUpper(x.SQL), "UNIQUE"))
-	})
+	return !hasObjectWith(c, t, "UNIQUE")
 }

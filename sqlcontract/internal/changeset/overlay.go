@@ -40,6 +40,11 @@ func (o *Overlay) Lay(c *rowset.Change) {
 	o.index.Extend(len(o.rows), o.keyAt)
 }
 
+// HasPrefix reports whether the key of a row has a prefix.
+func (o *Overlay) HasPrefix(prefix []byte) bool {
+	return slices.ContainsFunc(o.rows, func(c *rowset.Change) bool { return bytes.HasPrefix(c.Key, prefix) })
+}
+
 // Sorted returns the rows whose keys have a prefix, in key order.
 func (o *Overlay) Sorted(prefix []byte) []*rowset.Change {
 	rows := slices.DeleteFunc(slices.Clone(o.rows), func(c *rowset.Change) bool { return !bytes.HasPrefix(c.Key, prefix) })
