@@ -73,20 +73,29 @@ func (m *merger) copiesOfRemoved(t *table, side int, p *pairing) (map[int64][]ro
 }
 
 // pastContents returns the contentID of each value that a history has for a row of a version. A value does not say for which name and layout of
-// the table it was written, so it tries those of the version and of the base.
+// the table it was written, so it tries those of the version and of the base, in each combination.
 func (t *table) pastContents(version int, r row, values func(key []byte) ([][]byte, error)) (ids []string, err error) {
-	forms := []form{t.in[version]}
-	if own, was := t.in[version], t.in[base]; !bytes.Equal(own.Prefix, was.Prefix) || !slices.Equal(own.slots, was.slots) {
-		forms = append(forms, was)
+	own, was := t.in[version], t.in[base]
+	prefixes, layouts := [][]byte{own.Prefix}, []form{own}
+	if !bytes.Equal(own.Prefix, was.Prefix) {
+		prefixes = append(prefixes, was.Prefix)
+	}
+	if len(prefixes) > 1 || !slices.Equal(own.slots, was.slots) {
+		layouts = append(layouts, was)
 	}
 
 	end := wire.AppendKeyInt(nil, numberOf(r))
-	for _, f := range forms {
-		list, err := values(slices.Concat(f.Prefix, end))
+	var written [][]byte
+	for _, prefix := range prefixes {
+		list, err := values(slices.Concat(prefix, end))
 		if err != nil {
 			return nil, err
 		}
-		for _, value := range list {
+		written = append(written, list...)
+	}
+
+	for _, value := range written {
+		for _, f := range layouts {
 			if past, err := t.decode(f, end, value); err == nil { // otherwise it was written for another layout
 				ids = append(ids, t.contentID(version, past))
 			}
