@@ -210,7 +210,8 @@ func (j *rejoining) compareBlock(b ledger.Branch, block branch.Block, reasons ma
 
 // compareTransactions is compareBlock for the transactions that a block has run.
 func (j *rejoining) compareTransactions(b ledger.Branch, block branch.Block, reasons map[objectstore.Hash]error) (repeated int, lost []string, err error) {
-	bodies, receipts, err := j.repo.Ledger().Bodies(block)
+	l := j.repo.Ledger()
+	bodies, receipts, err := l.Bodies(block)
 	if fault.Is(err, branch.ShallowCode) {
 		return 0, []string{"its transactions, which this shallow clone does not have"}, nil
 	}
@@ -222,8 +223,11 @@ func (j *rejoining) compareTransactions(b ledger.Branch, block branch.Block, rea
 		if receipts[i].Status != sqlcontract.StatusOK {
 			continue
 		}
-		original, _ := t.Header.Restates()
-		isBack, err := hasChange(j.repo.Ledger(), b, t.Id, original.Transaction)
+		original, err := originalOf(l, block, t)
+		if err != nil {
+			return 0, nil, err
+		}
+		isBack, err := hasChange(l, b, t.Id, original)
 		if err != nil {
 			return 0, nil, err
 		}

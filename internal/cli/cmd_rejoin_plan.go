@@ -28,7 +28,7 @@ type lostHistory struct {
 	fork      objectstore.Hash                      // the last block that the branch has kept
 	changes   []objectstore.Hash                    // the successful transactions in order, and zero for each block whose transactions are unknown
 	place     map[objectstore.Hash]int              // of each request: the number of changes before it
-	originals map[objectstore.Hash]objectstore.Hash // of the changes that restate another one
+	originals map[objectstore.Hash]objectstore.Hash // by change, see originalOf
 	uncopied  map[objectstore.Hash]bool             // the changes that only their merge may bring again, see picks
 	arrived   int                                   // so many of the first changes are known to have run again
 
@@ -89,10 +89,10 @@ func (h *lostHistory) addBlock(l *ledger.Ledger, block branch.Block) error {
 			h.place[t.Id] = len(h.changes)
 			h.changes = append(h.changes, t.Id)
 		}
-		original, restates := t.Header.Restates()
-		if restates {
-			h.originals[t.Id] = original.Transaction
+		if h.originals[t.Id], err = originalOf(l, block, t); err != nil {
+			return err
 		}
+		_, restates := t.Header.Restates()
 		if isMerge && (restates || isUnverifiable) {
 			h.uncopied[t.Id] = true
 		}

@@ -9,8 +9,22 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// originalOf returns the transaction in whose place one of a lost block has run, or zero. If that had run before the block, the later one
+// has only corrected it, and is a change of its own.
+func originalOf(l *ledger.Ledger, block branch.Block, t ledger.Body) (objectstore.Hash, error) {
+	original, restates := t.Header.Restates()
+	if !restates {
+		return objectstore.Hash{}, nil
+	}
+	corrects, err := hasSucceededOn(l, original.Transaction, ledger.Branch{Head: block.Parents[0]}, ledger.Before)
+	if err != nil || corrects {
+		return objectstore.Hash{}, err
+	}
+	return original.Transaction, nil
+}
+
 // hasChange reports whether a branch has a lost change again, also in the branches that it has merged: its transaction, the original that
-// this restates, or a restatement of either. original may be zero.
+// this restates, or a restatement of either. original is the result of originalOf.
 func hasChange(l *ledger.Ledger, b ledger.Branch, id, original objectstore.Hash) (bool, error) {
 	past := l.PastOf(b.Head)
 	for _, tx := range []objectstore.Hash{id, original} {
