@@ -65,9 +65,6 @@ func IsTyped(action string) bool {
 // Typed is an ad-hoc statement in the form that a call signs.
 type Typed = adhoc.Typed
 
-// A Footprint says on which rows the result of a write may depend.
-type Footprint = adhoc.Footprint
-
 // JoinTyped returns statements of one contract, each prepared as a first one, as one call.
 func JoinTyped(list []Typed) Typed { return adhoc.Join(list) }
 

@@ -20,7 +20,7 @@ type Execution struct {
 
 	state         objectstore.Hash // the stored state on which it ran
 	before, after rowset.Log       // the changes of its transaction without it and with it
-	reads         Footprint
+	reads         []string         // see Typed.Reads
 
 	written  []RowChange // in the order of the capture
 	returned [][]any
@@ -103,7 +103,7 @@ func (r *run) recordExecution(q *Query, take func(row []any) error) (statementCo
 	x.used, x.elapsed = r.meter.usage().minus(usedBefore), r.meter.elapsed-elapsedBefore
 	x.reads = step.Reads
 	if step.OneRow && len(x.written) == 1 && r.db.keepsReferences(x.written[0]) {
-		x.reads = Footprint{IsKnown: true}
+		x.reads = []string{}
 	}
 	step.execution = x
 	return counts, nil

@@ -130,11 +130,11 @@ func (r *run) repeatDraws(x *Execution) (isSame bool, err error) {
 // readsSameRows reports whether the rows on which an execution depends are as it has found them.
 func (r *run) readsSameRows(x *Execution) (bool, error) {
 	contract := r.db.contract.Name
-	if !x.reads.IsKnown {
+	if x.reads == nil {
 		return r.s.isUnchangedSince(x.state, statetable.ContractPrefix(contract))
 	}
 
-	for _, table := range x.reads.Tables {
+	for _, table := range x.reads {
 		isSame, err := r.s.isUnchangedSince(x.state, statetable.TablePrefix(contract, table))
 		if err != nil || !isSame {
 			return false, err

@@ -176,7 +176,7 @@ type Input struct {
 	ListsRows bool
 	// KeepsExecution asks for Effect.Execution. With OneRow and Reads of its Typed, a block can reuse it after other rows have changed.
 	KeepsExecution, OneRow bool
-	Reads                  Footprint
+	Reads                  []string
 }
 
 // Effect is the result of a Input.

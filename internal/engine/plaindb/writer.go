@@ -117,10 +117,13 @@ func (w *Writer) Put(t *Table, key, value []byte) error {
 	}
 	pair := w.statements[t]
 	if pair == nil {
-		remove, _, err1 := w.conn.Prepare("DELETE" + t.from() + t.whereKey())
-		insert, _, err2 := w.conn.Prepare(t.insertSQL())
-		if err := cmp.Or(err1, err2); err != nil {
+		remove, _, err := w.conn.Prepare("DELETE" + t.from() + t.whereKey())
+		if err != nil {
 			return err
+		}
+		insert, _, err := w.conn.Prepare(t.insertSQL())
+		if err != nil {
+			return errors.Join(err, remove.Finalize())
 		}
 		pair = &[2]*sqlite.Stmt{remove, insert}
 		w.statements[t] = pair

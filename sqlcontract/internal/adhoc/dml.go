@@ -30,11 +30,14 @@ type Typed struct {
 	Writes   bool             // it can change rows or emit events
 	Acts     bool             // it has a CALL or an EMIT, which row changes cannot stand for
 	OneRow   bool             // it is an UPDATE that depends only on the row with one primary key
-	Reads    Footprint        // of one INSERT, UPDATE or DELETE
-	Sweeps   string           // the table of which it writes every row, as in state keys; may be empty
 	Steps    int              // the statements of the action
 	Dialect  int              // of the contract
 	Types    []string         // of the columns that it returns, as sqlcontract.Rows.Types gives those of dialect 2
+
+	// Reads has the tables on whose rows the result and the gas of a write may depend, besides the rows that it writes. It is nil, and not
+	// just empty, if they may depend on the whole contract. Sweeps is the table of which it writes every row, or "". The names are those of state keys.
+	Reads  []string
+	Sweeps string
 }
 
 // Rewrite converts one statement to the form that a call signs. It moves the values into parameters, and spells out the columns of
@@ -104,7 +107,7 @@ func (w *rewriter) compile() (Typed, error) {
 		}
 	}
 	t.OneRow = updatesOneRow(w.contract, outline)
-	t.Reads = footprintOf(w.contract, outline)
+	t.Reads = tablesRead(w.contract, outline)
 	t.Sweeps = sweptTable(w.contract, outline)
 	if w.Upper(0) == "CALL" {
 		return t, ir.CheckAccounts(w.name(3), t.Args)

@@ -10,23 +10,16 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
-// A Footprint says on which rows the result and the gas of a write may depend, besides those that it writes. The zero value stands for all
-// rows of its contract.
-type Footprint struct {
-	IsKnown bool
-	Tables  []string // as in state keys
-}
-
-// footprintOf returns the footprint of an INSERT, UPDATE or DELETE. In doubt it returns a larger one.
-func footprintOf(c *ir.Contract, o sqltype.Outline) Footprint {
+// tablesRead returns Typed.Reads. In doubt it returns more tables, or nil.
+func tablesRead(c *ir.Contract, o sqltype.Outline) []string {
 	if !o.IsOneWrite || len(c.Invariants) > 0 {
-		return Footprint{}
+		return nil
 	}
 	read := map[*ir.Table]bool{}
 	for _, name := range o.Tables {
 		t := c.Table(name.Name)
 		if t == nil { // a view
-			return Footprint{}
+			return nil
 		}
 		read[t] = true
 	}
@@ -38,18 +31,18 @@ func footprintOf(c *ir.Contract, o sqltype.Outline) Footprint {
 		related := relatedTables(c, target)
 		for t := range related {
 			if hasObjectWith(c, t) {
-				return Footprint{}
+				return nil
 			}
 		}
 		maps.Copy(read, related)
 	}
 
-	f := Footprint{IsKnown: true}
+	names := []string{}
 	for t := range read {
-		f.Tables = append(f.Tables, t.StoredAs())
+		names = append(names, t.StoredAs())
 	}
-	slices.Sort(f.Tables)
-	return f
+	slices.Sort(names)
+	return names
 }
 
 // hasObjectWith reports whether a table has a trigger, or its SQL or that of an index has one of some upper-case words.
