@@ -149,7 +149,7 @@ func (r *Ledger) Opened(id branch.ID) (open OpenMerge, choices []merge.Choice, o
 }
 
 func NoMerge(name branch.Name) error {
-	return fault.New(fault.NoOpenMerge, "Start one: aergo merge SRC --consistent", "there is no open merge on branch %s", name)
+	return fault.New(fault.NoOpenMerge, "Start one: aergo merge SRC --careful", "there is no open merge on branch %s", name)
 }
 
 // OpenMerge returns the source block of the open merge into a branch. ok is false if no merge is
@@ -230,8 +230,23 @@ func (r *Ledger) MergedInto(id branch.ID, block objectstore.Hash) (has bool, exc
 
 // RetryCommand returns the command that tries the calls of a branch again which MergedInto lists. It names a range, because the parts of an
 // import or of a SQL transaction can only be picked together.
-func RetryCommand(rec branch.Record) string {
-	return "aergo cherry-pick " + rec.From.Short() + ".." + string(rec.Name)
+func (r *Ledger) RetryCommand(rec branch.Record) (string, error) {
+	start, err := r.lastInherited(rec.ID, rec.From)
+	if err != nil {
+		return "", err
+	}
+	return "aergo cherry-pick " + start.ID.Short() + ".." + string(rec.Name) + " --careful", nil
+}
+
+// lastInherited returns the newest block up to the beginning of a branch that was not made on it. That is the beginning itself, unless the
+// branch was restarted with restated edits, whose blocks come before the merge block.
+func (r *Ledger) lastInherited(id branch.ID, begin objectstore.Hash) (last branch.Block, err error) {
+	for last, err = range r.history.Walk(true, begin) {
+		if err != nil || last.Branch != id {
+			break
+		}
+	}
+	return last, err
 }
 
 // Upstream returns the branch that a branch has started from: main if that has its beginning, and otherwise the branch on which that
@@ -240,20 +255,23 @@ func (r *Ledger) Upstream(b Branch) (branch.Record, error) {
 	if err := r.checkSees(b.From); err != nil {
 		return branch.Record{}, err
 	}
+	if b.Name == string(branch.Main) {
+		return r.Record(b.Name)
+	}
+	from, err := r.lastInherited(b.ID, b.From)
+	if err != nil {
+		return branch.Record{}, err
+	}
 	if main, err := r.Record(string(branch.Main)); err == nil {
 		head, err := branch.Head(r.db, main.ID)
 		if err != nil {
 			return main, err
 		}
-		if on, err := r.history.OnLine(b.From, head); on || err != nil {
+		if on, err := r.history.OnLine(from.ID, head); on || err != nil {
 			return main, err
 		}
 	}
-	from, err := r.history.Read(b.From)
-	if err == nil {
-		err = r.checkReads(from.Branch)
-	}
-	if err != nil {
+	if err := r.checkReads(from.Branch); err != nil {
 		return branch.Record{}, err
 	}
 	if rec, ok, err := r.named(from.Branch); ok || err != nil {

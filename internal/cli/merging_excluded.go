@@ -46,7 +46,11 @@ func (a *app) retryAdvice(source, into string) (string, error) {
 		return "", err
 	}
 
-	command := ledger.RetryCommand(rec) + a.intoFlag(into)
+	command, err := l.RetryCommand(rec)
+	if err != nil {
+		return "", err
+	}
+	command += a.intoFlag(into)
 	if a.cmd.Bool("adopt") {
 		command += " --adopt"
 	}

@@ -49,7 +49,11 @@ func contained(r *ledger.Ledger, rec branch.Record) error {
 		}
 	}
 	if len(excluded) > 0 {
-		next := fmt.Sprintf("To try them again: %s. If their signer may no longer write, add --adopt.\nTo delete the branch anyway: aergo branch -D %s", ledger.RetryCommand(rec), rec.Name)
+		retry, err := r.RetryCommand(rec)
+		if err != nil {
+			return err
+		}
+		next := fmt.Sprintf("To try them again: %s. If their signer may no longer write, add --adopt.\nTo delete the branch anyway: aergo branch -D %s", retry, rec.Name)
 		return fault.New(fault.StateConflict, next,
 			"the merge of %s has excluded %d of its calls, so deleting the branch would lose that work", rec.Name, len(excluded))
 	}

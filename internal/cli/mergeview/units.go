@@ -75,9 +75,9 @@ func (p View) Losses(m repo.MergeResult, isDone bool) {
 	switch {
 	case m.Losses == 0 || len(m.Conflicts) > 0:
 	case isDone:
-		p.Say("In a careful merge (--careful), an edit that overwrites a value or does not arrive is a conflict instead.")
+		p.Say("A careful merge (--careful) adapts an edit that would not arrive. It stops with a conflict if it cannot, or if an edit overwrites a value.")
 	default:
-		p.Say("  To treat the edits that overwrite a value or do not arrive as conflicts, add --careful.")
+		p.Say("  To adapt the edits that would not arrive, and to be asked before a value is lost, add --careful.")
 	}
 }
 
