@@ -172,6 +172,8 @@ type Refused struct{ Err error }
 func (r *Refused) Error() string { return r.Err.Error() }
 func (r *Refused) Unwrap() error { return r.Err }
 
+const restoredAdvice = "Try again when its operator has run, in the server's folder: aergo branch restore --all"
+
 // asFault converts a refusal to an error. The texts come from another program, so it removes
 // control characters.
 func (f refusal) asFault() error {
@@ -185,6 +187,9 @@ func (f refusal) asFault() error {
 	}
 	if len(f.Code) != 6 || f.Code[:2] != "AG" || strings.Trim(f.Code[2:], "0123456789") != "" {
 		return lie("it sent an error without a code")
+	}
+	if f.Code == fault.RestoredFolder { // its advice is for the server's own folder
+		return &Refused{fault.New(f.Code, restoredAdvice, "the server was restored from a backup, and takes no writes yet: %s", plain(f.Text))}
 	}
 	next := strings.Split(f.Next, "\n") // each line is a step of its own
 	for i, line := range next {

@@ -82,7 +82,8 @@ func (j *rejoining) restoreSources() error {
 			continue
 		}
 		if !produces(j.repo, j.account(), q.From) {
-			j.Say("  The host lacks the branch of merge request %d until %s runs: aergo rejoin", q.Number, j.Who(q.Author))
+			j.hasNamedGaps = true
+			j.Say("  The host lacks the branch of merge request %d, by %s. To give it back, run in a clone that has it: aergo rejoin", q.Number, j.Who(q.Author))
 			continue
 		}
 		if err := j.pushBranch(q.From); err != nil {

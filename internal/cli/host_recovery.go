@@ -66,11 +66,27 @@ func (a *app) recoverHost(did repo.Fetched) {
 	if err := a.resendApprovals(); err != nil {
 		a.warnOfHost("! Your approvals could not be compared with the host's: %v", err)
 	}
-	if did.GivenBack == nil || did.GivenBack.Err != nil {
+	if did.GivenBack == nil {
+		a.copyOrganisation(did)
+		return
+	}
+	if did.GivenBack.Err != nil {
 		return
 	}
 	if err := a.withOwnHost(a.compareAll); err != nil {
 		a.warnOfHost("! The host may lack more: %v\n  To find out: aergo rejoin", err)
+	}
+}
+
+// copyOrganisation updates the user's copy of the organisation after a fetch that has brought changes of rights. Otherwise only a leaver
+// would know that they have left it, and a restored host would take them back.
+func (a *app) copyOrganisation(did repo.Fetched) {
+	if did.Directory.Block == did.Directory.Before || !a.hosted() {
+		return
+	}
+	err := a.withOwnHost(func(s hostSession) error { return s.CopyOrg(a.ctx, s.Owner) })
+	if err != nil && !fault.Is(err, fault.NotHosted) { // somebody who has joined no host is in no organisation
+		a.warnOfHost("! Your copy of the organisation could not be updated: %v", err)
 	}
 }
 

@@ -234,6 +234,9 @@ func stillNeeded(state dd.State, i stored, n int, key []byte, ops []dd.SignedOpe
 		return false, nil
 	case used || !bytes.Equal(was, step.Was):
 		return false, hosting.ErrInvitation
+	case present && member && name == i.Name && i.Role != "" && account != step.Account:
+		return false, fault.New(fault.AmbiguousKey, "Ask "+i.By+" to invite you again, which gives you the role at once.",
+			"you have joined as %s since this link was made, so it cannot give you the role %s", name, i.Role)
 	case present && (member || name != "") && account != step.Account:
 		return false, fault.New(fault.AmbiguousKey, "The link is still valid. Use it with another key: aergo join LINK --key NAME",
 			"your key signs for %s in %s already, and this link is for %s", cmp.Or(name, string(account)), step.Place, i.Name)

@@ -52,6 +52,15 @@ func (dir Copies) put(d *Directory) error {
 	return nil
 }
 
+// CopyOrg updates the copy of an organisation's directory, if the client has one and may still read the directory.
+func (c *Client) CopyOrg(ctx context.Context, owner string) error {
+	if _, isKnown := c.Known.Seen[OrgOf(owner)]; !isKnown {
+		return nil
+	}
+	_, err := c.memberOf(ctx, owner)
+	return err
+}
+
 // compare reads a directory, and gives the host back what it lacks of the client's copy, and of the file of a clone unless that is nil.
 // The loss is nil if the host has all of both afterwards.
 func (c *Client) compare(ctx context.Context, place string, id objectstore.Hash, cloned []byte) (*Directory, *Loss, error) {
