@@ -96,7 +96,20 @@ func (r *Repository) landedMerge(preview MergeResult, st request.Status) (m Merg
 		}
 		id = block.Parents[0]
 	}
-	return m, fault.New(fault.ApprovalsMissing, "To see what it needs: aergo merge "+preview.Source.Short()+" --into "+st.Branch+" --preview. To cancel it: aergo request reject "+st.ID.Short(),
+	return m, r.waitingMergeError(preview, st)
+}
+
+// waitingMergeError says what a merge that the origin has stored waits for.
+func (r *Repository) waitingMergeError(preview MergeResult, st request.Status) error {
+	source, cancel := preview.Source.Short(), " To cancel it: aergo request reject "+st.ID.Short()
+	for _, p := range preview.Proposals {
+		if p.AcceptedBy == "" {
+			next := r.ledger.Approver(p.Owner) + " can review and approve it: aergo approve " + source + " --into " + st.Branch + "."
+			return fault.New(fault.ApprovalsMissing, next+cancel,
+				"%w: it waits on the server for approvals, because %s is a proposal of %s", errMergeWaits, p.Text, r.ledger.Called(p.Account))
+		}
+	}
+	return fault.New(fault.ApprovalsMissing, "To see what it needs: aergo merge "+source+" --into "+st.Branch+" --preview."+cancel,
 		"%w: it waits on the server for approvals, or for the producer of %s", errMergeWaits, st.Branch)
 }
 

@@ -392,9 +392,14 @@ func (r *Repository) failingEdits(ctx context.Context, by signer, steps []reques
 	answers, err := r.Waiting(ctx, p.Branch)
 	for _, a := range answers {
 		id := a.Summary.Transaction
-		if why := outcomeOfAnswer(a).why; why != nil && isEdit[id] {
-			failing[id] = Answer{Err: staysError(why, id, !isUnplanned[id] && !p.isCareful), Call: a.Call}
+		why := outcomeOfAnswer(a).why
+		if why == nil || !isEdit[id] {
+			continue
 		}
+		if a.Receipt.Code == fault.DeployDoesNotCompile { // only the summary names the column or table that is gone
+			why = fault.New(a.Receipt.Code, "", "%s", a.Summary.Reason)
+		}
+		failing[id] = Answer{Err: staysError(why, id, !isUnplanned[id] && !p.isCareful), Call: a.Call}
 	}
 	return failing, err
 }

@@ -158,6 +158,9 @@ func (f *File) fit(ctx context.Context, r *repo.Repository, o LoadOptions, c *sq
 			if err := t.fit(f.Draft, c, table, o.Other); err != nil {
 				return err
 			}
+		case sheets && len(f.Draft.Tables) > 1 && !f.options.AddTables && len(c.Tables) > 0:
+			return fault.New(fault.ImportMismatch, "To import one sheet, add --sheet NAME. "+nextForMismatch,
+				"the deployed contract %s does not fit the file: it has no table %s", c.Name, t.Name)
 		case !sheets || !f.options.AddTables && len(c.Tables) > 0:
 			return mismatch(c, "it has no table %s", t.Name)
 		default:

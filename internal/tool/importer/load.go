@@ -74,8 +74,7 @@ type Loaded struct {
 // were loaded before an error stay, and another Load continues from there.
 func (f *File) Load(ctx context.Context, r *repo.Repository, o LoadOptions) (Loaded, error) {
 	loaded, err := f.loadByCalls(ctx, r, o)
-	lacksOnlyActions := f.Change != nil && f.Change.onlyAddsActions() && f.Draft.Dialect > 1
-	if lacksOnlyActions && fault.Is(err, fault.ContractOwnerChanged) {
+	if f.lacksOnlyActions() && fault.Is(err, fault.ContractOwnerChanged) {
 		return f.loadAsRows(ctx, r, o, err)
 	}
 	return loaded, err
@@ -150,11 +149,14 @@ func (s *sender) load(ctx context.Context, r *repo.Repository) error {
 		inForce = loading
 	}
 	if c := f.Change; c != nil {
-		if err := deploy(c.Source, repo.DeployOptions{Replaces: &c.replaces}); err != nil && c.IsRequired() {
-			return c.failed(err)
-		} else if err != nil {
-			s.loaded.Forgotten = err
+		err := f.checkNeedlessProposal(present.Ledger(), o)
+		if err == nil {
+			err = deploy(c.Source, repo.DeployOptions{Replaces: &c.replaces})
 		}
+		if err != nil && c.IsRequired() {
+			return c.failed(err)
+		}
+		s.loaded.Forgotten = err
 	}
 	s.created = r.Ledger().Now()
 	if err := s.write(ctx, slices.All(f.Draft.Tables), s.table); err != nil {

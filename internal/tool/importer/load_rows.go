@@ -6,12 +6,66 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // An editor may write the rows of a table, but may not deploy the actions that an import calls. A table that SQL has created or widened
 // lacks them. The import then runs their statements in one SQL transaction, which is signed as the rows that it changes.
+
+func (f *File) lacksOnlyActions() bool {
+	return f.Change != nil && f.Change.onlyAddsActions() && f.Draft.Dialect > 1
+}
+
+// checkNeedlessProposal refuses f.Change as main would, if the rows can do without it and it would be an editor's proposal. The merge of their
+// branch would otherwise wait for the owner's approval.
+func (f *File) checkNeedlessProposal(l *ledger.Ledger, o LoadOptions) error {
+	if f.Change.IsRequired() && !f.lacksOnlyActions() {
+		return nil
+	}
+	isEditor, err := proposesOnlyDeploys(l, o, f.Draft.Contract)
+	if err != nil || !isEditor {
+		return err
+	}
+	return fault.New(fault.ContractOwnerChanged, "", "only the owner of %s may deploy it", f.Draft.Contract)
+}
+
+// proposesOnlyDeploys reports whether the key may write the rows of a contract on the branch, while its deploys would be proposals.
+func proposesOnlyDeploys(l *ledger.Ledger, o LoadOptions, contract string) (bool, error) {
+	account, err := l.AccountFor(o.Key)
+	if err != nil {
+		return false, err
+	}
+	record, err := l.Record(o.Branch)
+	if err != nil {
+		return false, err
+	}
+	directory, err := l.DD().Head()
+	if err != nil {
+		return false, err
+	}
+	mayPropose, err := audit.MayPropose(directory, record, account)
+	if err != nil || !mayPropose {
+		return false, err
+	}
+
+	state, err := l.StateOf(o.Branch)
+	if err != nil {
+		return false, err
+	}
+	owner, err := l.ProposedTo(state, sqlcontract.Request{Kind: sqlcontract.KindDeploy, Contract: contract, Account: account})
+	if err != nil || owner == "" {
+		return false, err
+	}
+	signsForOwner, err := l.SignsFor(account, owner)
+	if err != nil || signsForOwner {
+		return false, err
+	}
+	approverOfRows, err := l.ProposedTo(state, sqlcontract.Request{Kind: sqlcontract.KindCall, Contract: contract, Action: ";", Account: account})
+	return approverOfRows == "", err
+}
 
 // loadAsRows is Load without a deploy. refusal is the error of the deploy, which it returns if the key may not write rows either.
 func (f *File) loadAsRows(ctx context.Context, r *repo.Repository, o LoadOptions, refusal error) (Loaded, error) {
