@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
@@ -148,6 +149,8 @@ type provisionalBlocks struct {
 	omits   bool           // a transaction has not succeeded
 
 	failed map[sqlcontract.Once]bool // the transactions that have not succeeded
+	// isForReads lets a transaction run although it needs failed row changes that only update cells. No row can be mistaken for another then.
+	isForReads bool
 }
 
 func (r *Repository) newProvisionalBlocks() provisionalBlocks {
@@ -261,10 +264,12 @@ func (p *provisionalBlocks) runBlock(rec branch.Record, parent branch.Block, lis
 
 	ran, err = d.RunAll(0, len(list), func(i int) error {
 		succeeds, err := p.runTransaction(d, list[i])
-		if err == nil && !succeeds {
-			refused, p.failed[list[i].Header().Once()] = true, true
+		if err != nil || succeeds {
+			return err
 		}
-		return err
+		refused = true
+		p.failed[list[i].Header().Once()] = !p.isForReads || !onlyUpdatesRows(list[i])
+		return nil
 	})
 	if err != nil || d.Session().Len() == 0 {
 		return parent, ran, refused, err
@@ -281,6 +286,20 @@ func (p *provisionalBlocks) runBlock(rec branch.Record, parent branch.Block, lis
 	}
 	p.unpin = append(p.unpin, unpin)
 	return last, ran, refused, nil
+}
+
+// onlyUpdatesRows reports whether a transaction consists of row changes that insert and delete nothing.
+func onlyUpdatesRows(t sqlcontract.VerifiedTransaction) bool {
+	data, hasRows := t.Arguments()[sqlcontract.RowsArg].([]byte)
+	if !hasRows || t.Header().Kind != sqlcontract.KindCall {
+		return false
+	}
+	tables, err := rowset.Decode(data)
+	if err != nil { // the transaction has failed for that reason
+		return false
+	}
+	addsOrRemoves := func(c rowset.Change) bool { return len(c.Old) == 0 || len(c.New) == 0 }
+	return !slices.ContainsFunc(tables, func(t rowset.Table) bool { return slices.ContainsFunc(t.Rows, addsOrRemoves) })
 }
 
 // runTransaction runs a transaction in a provisional block, unless it needs one that has failed.

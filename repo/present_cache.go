@@ -107,7 +107,7 @@ func (c *presentCache) restart(r *Repository, work []branchWork) error {
 		if err != nil {
 			return err
 		}
-		blocks := provisionalBlocks{r: view, backlog: merge.NewBacklog(uint64(head.Number)), failed: map[sqlcontract.Once]bool{}}
+		blocks := provisionalBlocks{r: view, backlog: merge.NewBacklog(uint64(head.Number)), failed: map[sqlcontract.Once]bool{}, isForReads: true}
 		c.branches = append(c.branches, &provisionalBranch{provisionalBlocks: blocks, id: w.record.ID, version: w.Version, last: head})
 	}
 	c.ledger = view.ledger
