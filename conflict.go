@@ -92,15 +92,21 @@ type resolution struct {
 	// isMirrored says that the ledger calls Ours what the program calls Theirs.
 	isMirrored bool
 
-	asked     map[string]bool           // the conflicts for which a choice was made, so that one which returns ends the loop
+	asked     map[question]bool         // the conflicts for which a choice was made, so that one which returns ends the loop
 	isLeftOut map[objectstore.Hash]bool // the transactions that a choice has given up
 	leftOut   []string                  // their texts
 	undecided []Conflict                // of the last round
 	hasStored bool                      // the open merge has choices of this resolution
 }
 
+// A question is a conflict between two heads, with the choice for it.
+type question struct {
+	source, target objectstore.Hash
+	kind, choice   string
+}
+
 func (db *DB) newResolution(branch string, resolve func(Conflict) Choice) *resolution {
-	return &resolution{db: db, branch: branch, resolve: resolve, asked: map[string]bool{}, isLeftOut: map[objectstore.Hash]bool{}}
+	return &resolution{db: db, branch: branch, resolve: resolve, asked: map[question]bool{}, isLeftOut: map[objectstore.Hash]bool{}}
 }
 
 // settle resolves the conflicts of a merge, and those that the choices uncover. It fails if one stays undecided. Then it gives up the
@@ -118,6 +124,7 @@ func (s *resolution) settle(ctx context.Context, open repo.MergeResult) (repo.Me
 		}
 		open = next
 	}
+	s.undecided = nil // other choices have ended them
 	return open, nil
 }
 
@@ -160,13 +167,14 @@ func (s *resolution) choose(open repo.MergeResult) (choices []request.Choice, er
 		}
 
 		name := choice.String()
-		if !isDecided || s.asked[found.Kind+name] {
+		asked := question{open.Source, open.Target, found.Kind, name}
+		if !isDecided || s.asked[asked] {
 			s.undecided = append(s.undecided, conflict)
 			continue
 		}
 		if !round[name] { // one row may break several constraints
 			choices = append(choices, choice)
-			s.asked[found.Kind+name], round[name] = true, true
+			s.asked[asked], round[name] = true, true
 		}
 		if len(found.Unit) > 0 && choice.Take == merge.Ours {
 			s.leaveOut(found.Unit, texts)

@@ -29,7 +29,7 @@ type Synced struct {
 	// Waiting is reported only once, and reads no longer include it.
 	Refused []Refusal
 	// Conflicts has the conflicts that Options.Resolve has left undecided. All writes of their branch are still waiting.
-	// Reads omit the ones that do not fit the new rows.
+	// Reads omit the ones that do not fit the new rows, and those that depend on them.
 	Conflicts []Conflict
 	// LeftOut has the Writes of the conflicts that Options.Resolve has decided against their transactions, as in [Merged].
 	LeftOut []string
@@ -225,6 +225,7 @@ func (run *syncRun) push(ctx context.Context) error {
 		o.Branches = []string{run.branch}
 	}
 
+	asked := map[question]bool{} // in all rounds, so that a conflict which returns ends the loop
 	for {
 		before, err := run.remoteHeads()
 		if err != nil {
@@ -241,7 +242,7 @@ func (run *syncRun) push(ctx context.Context) error {
 			return err
 		}
 
-		hasChosen, held := run.settlePlans(ctx, plans)
+		hasChosen, held := run.settlePlans(ctx, plans, asked)
 		if !hasChosen || held != nil {
 			branchErrors := repo.Pushed{Sent: pushed.Sent, Fetched: pushed.Fetched}.Err()
 			return errors.Join(held, branchErrors)
@@ -250,13 +251,14 @@ func (run *syncRun) push(ctx context.Context) error {
 }
 
 // settlePlans resolves the conflicts that keep work here. held has the reasons of the work that stays.
-func (run *syncRun) settlePlans(ctx context.Context, plans []repo.PlannedWork) (hasChosen bool, held error) {
+func (run *syncRun) settlePlans(ctx context.Context, plans []repo.PlannedWork, asked map[question]bool) (hasChosen bool, held error) {
 	for _, plan := range plans {
 		if len(plan.Conflicts) == 0 {
 			held = errors.Join(held, plan.Err)
 			continue
 		}
 		s := run.newResolution(plan.Branch, run.options.Resolve)
+		s.asked = asked
 		s.isMirrored = true // a push merges the waiting work into the branch of the remote
 		_, err := s.settle(ctx, plan.MergeResult)
 		run.result.Conflicts = append(run.result.Conflicts, s.undecided...)

@@ -23,7 +23,7 @@ import (
 // replace the waiting ones. Its conflicts stay open like those of a merge.
 //
 // If the author has fetched between two steps, the work is planned in stages: the older steps onto the head that the next step has seen, and
-// then all of them onward from there.
+// then all of them onward from there. push_stages.go joins the stages where it can.
 
 // A draftedWork is one stage of a plan: the waiting work of a branch up to the last step that was made on one head.
 type draftedWork struct {
@@ -69,7 +69,7 @@ func (r *Repository) planPush(ctx context.Context, by signer, o MergeOptions) (t
 	}
 
 	for done := 0; ; {
-		work, found, err := r.nextDraftedWork(by, total.Target, done)
+		work, found, err := r.nextStage(ctx, by, total.Target, done)
 		if err != nil || !found {
 			return total, err
 		}
@@ -77,7 +77,7 @@ func (r *Repository) planPush(ctx context.Context, by signer, o MergeOptions) (t
 		if work.base != open.Source { // the choices were made for another stage
 			stage.resolved = resolutions{}
 		}
-		res, script, err := r.planWholeUnits(ctx, by, work, stage)
+		res, script, err := r.planAccepted(ctx, by, work, stage)
 		if err != nil || len(res.Conflicts) > 0 {
 			res.Source, res.Target = work.base, total.Target
 			return res, err
@@ -91,6 +91,40 @@ func (r *Repository) planPush(ctx context.Context, by signer, o MergeOptions) (t
 			}
 		}
 	}
+}
+
+// planAccepted is planWholeUnits, but a step that fails although somebody has accepted it is a conflict again. A merge would exclude it
+// for good, while a waiting step stays and would be asked about in each push.
+func (r *Repository) planAccepted(ctx context.Context, by signer, work draftedWork, o MergeOptions) (MergeResult, merge.Script, error) {
+	res, script, err := r.planWholeUnits(ctx, by, work, o)
+	if err != nil || len(res.Conflicts) > 0 {
+		return res, script, err
+	}
+	isFailing := work.failingIn(script)
+	isFutile := func(c merge.UnitChoice) bool { return c.Accept && isFailing[c.Transaction] }
+	first := slices.IndexFunc(o.resolved.units, isFutile)
+	if first < 0 {
+		return res, script, nil
+	}
+
+	refused := o.resolved.units[first].Transaction
+	o.resolved.units = slices.DeleteFunc(slices.Clone(o.resolved.units), isFutile)
+	res, script, err = r.planWholeUnits(ctx, by, work, o)
+	res.unacceptable = refused
+	return res, script, err
+}
+
+// failingIn returns the transactions of the steps that a script excludes without a choice, in whole or in part.
+func (w draftedWork) failingIn(script merge.Script) map[objectstore.Hash]bool {
+	isDecided := decidedBy(script)
+	isFailing := map[objectstore.Hash]bool{}
+	for _, step := range w.steps {
+		fails := slices.ContainsFunc(step.Transactions, func(t sqlcontract.Transaction) bool { return !isDecided[t.ID()] })
+		for _, t := range step.Transactions {
+			isFailing[t.ID()] = fails
+		}
+	}
+	return isFailing
 }
 
 // planWholeUnits is planStage, but its script never replaces a part of a unit. If a member fails, the whole unit stays as it is.

@@ -350,6 +350,10 @@ func (r *Repository) settlePush(ctx context.Context, by signer, choices []reques
 	if !res.Waits && res.Source != p.open.Source {
 		return res, r.openPushConflicts(by, res, MergeOptions{Careful: p.Careful})
 	}
+	if id := res.unacceptable; !res.Waits && !id.IsZero() {
+		return res, fault.New(fault.ReplayDiffers, "Leave it out, and make the change again if it is still needed: aergo resolve --leave-out "+id.Short(),
+			"transaction %s cannot be accepted, because it fails on the present rows of %s", id.Short(), by.record.Name)
+	}
 	return res, nil
 }
 
