@@ -46,6 +46,7 @@ type Options struct {
 	crowded bool         // too little free disk space to rewrite tables
 	copying *atomic.Bool // see DB.Compact
 	share   int          // see DB.Share
+	size    uint64       // of all files before the store is opened
 }
 
 const (
@@ -68,8 +69,10 @@ const (
 	// baseLevelBytes bounds the level into which flushed tables are compacted. Keys are hashes, so each such compaction rewrites all of
 	// that level, and the command that causes it waits for it.
 	baseLevelBytes = 4 << 20
-	// blobDepth is how many blob files may hold the values of one table before a compaction copies them, and compresses them again.
-	blobDepth = 64
+	// leastBlobDepth is how many blob files may hold the values of one table before a compaction copies them, and compresses them again.
+	// That only serves to join small files, so a store may have one more for each bytesPerBlobDepth of its size.
+	leastBlobDepth    = 64
+	bytesPerBlobDepth = 2 << 20
 
 	// formatVersion is pinned, so that a newer Pebble writes files that this one can
 	// read. FormatValueSeparation is the first version with blob files.
@@ -166,10 +169,12 @@ func pebbleOptions(o Options, fs vfs.FS, health *health) *pebble.Options {
 		p.Levels[i].BlockSize = blockBytes
 		p.TargetFileSizes[i] = targetFileBytes
 	}
+	var flushed atomic.Uint64
+	p.AddEventListener(pebble.EventListener{FlushEnd: func(i pebble.FlushInfo) { flushed.Add(i.InputBytes) }})
 	p.Experimental.ValueSeparationPolicy = func() pebble.ValueSeparationPolicy {
-		depth := blobDepth
+		depth := blobDepth(o.size + flushed.Load())
 		if o.cold != nil && o.cold.some.Load() {
-			depth = 100 // a compaction that copies values reads them from the bucket, and the next base sends them again
+			depth = max(depth, 100) // a compaction that copies values reads them from the bucket, and the next base sends them again
 		}
 		if o.copying.Load() {
 			depth = 0 // a compaction copies all values to new files
@@ -183,6 +188,11 @@ func pebbleOptions(o Options, fs vfs.FS, health *health) *pebble.Options {
 		}
 	}
 	return p
+}
+
+// blobDepth returns the most blob files for the values of one table, in a store of some bytes.
+func blobDepth(size uint64) int {
+	return int(min(leastBlobDepth+size/bytesPerBlobDepth, openFiles))
 }
 
 // health collects the errors that Pebble reports about itself. Pebble would log them, and

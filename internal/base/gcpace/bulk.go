@@ -13,7 +13,7 @@ const (
 	bulkTime = time.Minute
 	// During bulk work the runtime may use bulkMemory, or the live heap and a sixteenth of it and bulkRoom if that is more.
 	bulkMemory = 240 << 20
-	bulkRoom   = 40 << 20
+	bulkRoom   = 24 << 20
 	// lookEvery is how often the limit follows the live heap.
 	lookEvery = 20 * time.Millisecond
 )
