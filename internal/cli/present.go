@@ -66,9 +66,42 @@ func (a *app) shownPresent(r *repo.Repository, revisions ...string) (*repo.Repos
 		}
 		a.Note("The result includes %s not yet in a block. %s", human.Plural(len(waiting), "call"), cmp.Or(how, "To send them to the producer: "+a.sendBy()))
 		a.toldAhead = true
+		if err := a.warnOfOmittedCalls(present.Ledger(), rev, len(waiting)); err != nil {
+			return nil, err
+		}
 		return present, a.warnOfOutdatedImports(present, rev)
 	}
 	return present, nil
+}
+
+// warnOfOmittedCalls warns if the provisional blocks of a revision's branch lack some of the calls that wait for it.
+func (a *app) warnOfOmittedCalls(present *ledger.Ledger, rev string, waiting int) error {
+	if ledger.CountsFromHead(rev) {
+		rev = ""
+	}
+	head, err := present.Resolve(rev)
+	if err != nil {
+		return err
+	}
+	omitted := waiting
+	for block, err := range present.History().Walk(true, head) {
+		if err != nil {
+			return err
+		}
+		isReal, err := present.Real().Store().Has(block.ID)
+		if err != nil {
+			return err
+		}
+		if isReal {
+			break
+		}
+		omitted -= int(block.Transactions.Count)
+	}
+
+	if omitted > 0 {
+		a.Note("Warning: the result lacks the changes of %d of them, which would fail now. To see why: aergo push --dry-run", omitted)
+	}
+	return nil
 }
 
 // ahead is shownPresent for a query, which meets an error of the waiting work again.
