@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/repo"
@@ -19,10 +20,11 @@ func (f *File) lacksOnlyActions() bool {
 	return f.Change != nil && f.Change.onlyAddsActions() && f.Draft.Dialect > 1
 }
 
-// checkNeedlessProposal refuses f.Change as main would, if the rows can do without it and it would be an editor's proposal. The merge of their
-// branch would otherwise wait for the owner's approval.
+// checkNeedlessProposal refuses f.Change as main would, if the rows can do without it and it would be an editor's proposal for a table of the
+// team. The merge of their branch would otherwise wait for the owner's approval.
 func (f *File) checkNeedlessProposal(l *ledger.Ledger, o LoadOptions) error {
-	if f.Change.IsRequired() && !f.lacksOnlyActions() {
+	isNeedless := !f.Change.IsRequired() || f.lacksOnlyActions()
+	if !isNeedless || !importactions.IsShared(sourceOf(f.options.Deployed)) {
 		return nil
 	}
 	isEditor, err := proposesOnlyDeploys(l, o, f.Draft.Contract)
