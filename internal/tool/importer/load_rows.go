@@ -8,7 +8,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -27,32 +26,19 @@ func (f *File) checkNeedlessProposal(l *ledger.Ledger, o LoadOptions) error {
 	if !isNeedless || !importactions.IsShared(sourceOf(f.options.Deployed)) {
 		return nil
 	}
-	isEditor, err := proposesOnlyDeploys(l, o, f.Draft.Contract)
+	isEditor, err := mayOnlyWriteRows(l, o, f.Draft.Contract)
 	if err != nil || !isEditor {
 		return err
 	}
 	return fault.New(fault.ContractOwnerChanged, "", "only the owner of %s may deploy it", f.Draft.Contract)
 }
 
-// proposesOnlyDeploys reports whether the key may write the rows of a contract on the branch, while its deploys would be proposals.
-func proposesOnlyDeploys(l *ledger.Ledger, o LoadOptions, contract string) (bool, error) {
+// mayOnlyWriteRows reports whether the key may write the rows of a contract on the branch, but needs the owner for a deploy.
+func mayOnlyWriteRows(l *ledger.Ledger, o LoadOptions, contract string) (bool, error) {
 	account, err := l.AccountFor(o.Key)
 	if err != nil {
 		return false, err
 	}
-	record, err := l.Record(o.Branch)
-	if err != nil {
-		return false, err
-	}
-	directory, err := l.DD().Head()
-	if err != nil {
-		return false, err
-	}
-	mayPropose, err := audit.MayPropose(directory, record, account)
-	if err != nil || !mayPropose {
-		return false, err
-	}
-
 	state, err := l.StateOf(o.Branch)
 	if err != nil {
 		return false, err
