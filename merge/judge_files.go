@@ -38,7 +38,8 @@ func (j *judge) judgeFile(s *sqlcontract.Session, f *file, outcomes []Outcome) e
 
 	if slices.ContainsFunc(outcomes, Outcome.Conflicting) {
 		restates, err := needsRestating(merged, origins)
-		j.restatesFile = j.restatesFile || restates
+		skipsCalls := j.terms.Careful && j.needsReplay // a merge by cell would not run the source's other steps on the target's rows
+		j.restatesFile = j.restatesFile || restates || skipsCalls
 		return err
 	}
 
