@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -253,54 +252,4 @@ func violationKind(code string) string {
 		return "invariant"
 	}
 	return fmt.Sprintf("limit (%s)", code)
-}
-
-// addAuthors adds to each conflict the calls that wrote the row on each side. On the target, these are the calls that the block seen lacks.
-func (d *draft) addAuthors(conflicts []Conflict, seen, source objectstore.Hash) error {
-	ours, err := d.r.ledger.History().Only(d.Parent().ID, seen)
-	if err != nil {
-		return err
-	}
-	theirs, err := d.r.ledger.History().Only(source, d.Parent().ID)
-	if err != nil {
-		return err
-	}
-
-	err = d.r.eachWriter(conflicts, ours, func(c *Conflict, _ branch.Place, by ledger.CallSummary) { c.OursBy = append(c.OursBy, by) })
-	if err != nil {
-		return err
-	}
-	return d.r.eachWriter(conflicts, theirs, func(c *Conflict, _ branch.Place, by ledger.CallSummary) { c.TheirsBy = append(c.TheirsBy, by) })
-}
-
-// eachWriter calls fn for each transaction of the blocks that wrote the row of a conflict.
-func (r *Repository) eachWriter(conflicts []Conflict, blocks []objectstore.Hash, fn func(*Conflict, branch.Place, ledger.CallSummary)) error {
-	byKey := map[string][]*Conflict{}
-	for i, c := range conflicts {
-		byKey[string(c.key)] = append(byKey[string(c.key)], &conflicts[i])
-	}
-	for _, id := range blocks {
-		b, err := r.ledger.History().Read(id)
-		if err != nil {
-			return err
-		}
-		changes, err := r.ledger.Changes(b)
-		if err != nil {
-			return err
-		}
-		var e ledger.Entry
-		for _, position := range slices.Sorted(maps.Keys(changes)) {
-			for _, row := range changes[position] {
-				for _, c := range byKey[string(row.Key)] {
-					if e.Calls == nil {
-						if e, err = r.ledger.Entry(b, ledger.Names{}, -1); err != nil {
-							return err
-						}
-					}
-					fn(c, branch.Place{Block: id, Position: position}, e.Calls[position])
-				}
-			}
-		}
-	}
-	return nil
 }

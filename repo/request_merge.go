@@ -285,6 +285,9 @@ func (m Merge) openForRequest(r *Repository, by signer, res MergeResult, o Merge
 	if res.planned {
 		next = "To see the rows and the ways out: aergo conflicts. When they are resolved: aergo request merge --continue"
 	}
+	if by.record.Name != r.ledger.CurrentName() {
+		next = "Go to the branch that has the conflicts: aergo switch " + string(by.record.Name) + "\n" + next
+	}
 	if m.Choices != nil {
 		next = "Choose a value for each conflict. Where values break a rule of the contract together, choose other ones."
 	} else if m.Source != "" {

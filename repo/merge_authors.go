@@ -1,0 +1,110 @@
+package repo
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// addAuthors adds to each conflict the calls that wrote the row on each side. On the target, these are the calls that the block seen lacks.
+func (d *draft) addAuthors(conflicts []Conflict, seen, source objectstore.Hash) error {
+	ours, err := d.r.ledger.History().Only(d.Parent().ID, seen)
+	if err != nil {
+		return err
+	}
+	theirs, err := d.r.ledger.History().Only(source, d.Parent().ID)
+	if err != nil {
+		return err
+	}
+
+	oursBy, theirsBy := authorLists{}, authorLists{}
+	err = d.r.eachWriter(conflicts, ours, func(c *Conflict, w rowWriter) { c.OursBy = oursBy.add(c, w, c.Ours) })
+	if err != nil {
+		return err
+	}
+	return d.r.eachWriter(conflicts, theirs, func(c *Conflict, w rowWriter) { c.TheirsBy = theirsBy.add(c, w, c.Theirs) })
+}
+
+// A rowWriter is a transaction with its change of one row.
+type rowWriter struct {
+	ledger.CallSummary
+	at     branch.Place
+	change sqlcontract.RowChange
+}
+
+// sets reports whether the change gives some cell a value. Comparing values needs no table, whose columns may have changed since.
+func (w rowWriter) sets(value any) bool {
+	cells, err := wire.DecodeRow(w.change.New)
+	if err != nil { // the row is deleted or erased
+		return false
+	}
+	before, err := wire.DecodeRow(w.change.Old)
+	if err != nil { // the row is new, or was erased
+		before = nil
+	}
+	for i, cell := range cells {
+		wasThere := i < len(before) && sqlcontract.SameCell(before[i], cell)
+		if !wasThere && sqlcontract.SameCell(cell, value) {
+			return true
+		}
+	}
+	return false
+}
+
+// authorLists collects the writers of one side for each conflict.
+type authorLists map[*Conflict]authorList
+
+type authorList struct {
+	calls         []ledger.CallSummary
+	endsWithValue bool // the last call has set the value in conflict
+}
+
+// add returns the writers of a conflict with the next one. The call that has set the side's value stays last, because views name that one.
+func (lists authorLists) add(c *Conflict, w rowWriter, side []any) []ledger.CallSummary {
+	list := lists[c]
+	setsValue := c.Column != "" && len(side) == 1 && w.sets(side[0])
+	if list.endsWithValue && !setsValue {
+		list.calls = slices.Insert(list.calls, len(list.calls)-1, w.CallSummary)
+	} else {
+		list = authorList{append(list.calls, w.CallSummary), setsValue}
+	}
+	lists[c] = list
+	return list.calls
+}
+
+// eachWriter calls fn for each transaction of the blocks that wrote the row of a conflict.
+func (r *Repository) eachWriter(conflicts []Conflict, blocks []objectstore.Hash, fn func(*Conflict, rowWriter)) error {
+	byKey := map[string][]*Conflict{}
+	for i, c := range conflicts {
+		byKey[string(c.key)] = append(byKey[string(c.key)], &conflicts[i])
+	}
+	for _, id := range blocks {
+		b, err := r.ledger.History().Read(id)
+		if err != nil {
+			return err
+		}
+		changes, err := r.ledger.Changes(b)
+		if err != nil {
+			return err
+		}
+		var e ledger.Entry
+		for _, position := range slices.Sorted(maps.Keys(changes)) {
+			for _, row := range changes[position] {
+				for _, c := range byKey[string(row.Key)] {
+					if e.Calls == nil {
+						if e, err = r.ledger.Entry(b, ledger.Names{}, -1); err != nil {
+							return err
+						}
+					}
+					fn(c, rowWriter{e.Calls[position], branch.Place{Block: id, Position: position}, row})
+				}
+			}
+		}
+	}
+	return nil
+}
