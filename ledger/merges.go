@@ -220,7 +220,11 @@ func (r *Ledger) MergedInto(id branch.ID, block objectstore.Hash) (has bool, exc
 		if err != nil {
 			return true, nil, err
 		}
-		hasWorkToBring := !f.Header.OfMerge() && f.Args != nil && !deletesTwice(v.Transaction, f.Header)
+		isCancelled, err := there.HasCancelled(v.Transaction, f.Header)
+		if err != nil {
+			return true, nil, err
+		}
+		hasWorkToBring := !f.Header.OfMerge() && f.Args != nil && !isCancelled && !deletesTwice(v.Transaction, f.Header)
 		if hasWorkToBring {
 			excluded, listed[v.Transaction] = append(excluded, v.Transaction), true
 		}

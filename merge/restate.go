@@ -76,6 +76,9 @@ func (p *Planner) Restate(ctx context.Context, s *sqlcontract.Session, in Restat
 	if err != nil {
 		return Script{}, err
 	}
+	if err := r.findCancelled(steps); err != nil {
+		return Script{}, err
+	}
 	for _, e := range steps {
 		if err := ctx.Err(); err != nil {
 			return Script{}, err
@@ -145,6 +148,7 @@ type restater struct {
 	declinedCells map[string][]declinedCell
 	rejoined      map[string]bool // the state keys under which the source has given up its own row for that of the target
 	adoptions     map[objectstore.Hash]*adoption
+	cancelled     map[*step]bool // see findCancelled
 
 	returned      family                    // the rows that the target has deleted, and that choices have brought back
 	casualties    []Row                     // the rows that it has deleted together with them, and that are not back
@@ -163,6 +167,7 @@ func newRestater(j *judge, s *sqlcontract.Session, in Restating) (*restater, err
 		judge: j, resolver: newResolver(in.Choices), s: s, in: in,
 		accepts: map[*unit]bool{}, brought: map[string]bool{}, undeleted: map[string]bool{}, rejoined: map[string]bool{},
 		declinedCells: map[string][]declinedCell{}, adoptions: map[objectstore.Hash]*adoption{}, readDeletions: map[objectstore.Hash]bool{},
+		cancelled: map[*step]bool{},
 	}
 	if err := r.chooseFiles(); err != nil {
 		return nil, err
@@ -205,6 +210,10 @@ func (r *restater) bring(e *step) error {
 	}
 	if status != 0 && !isRetry && !(isPick && status == sqlcontract.StatusExcluded) {
 		return r.bringKnown(e)
+	}
+	if r.cancelled[e] {
+		r.addRestated(e, restatedText, nil, nil)
+		return nil
 	}
 	if err := r.noteAdoption(e, isRetry); err != nil {
 		return err
@@ -533,6 +542,9 @@ func (r *restater) takesSkippedRow(e *step, x *effect) bool {
 
 // bringExcluded decides about a step that has failed.
 func (r *restater) bringExcluded(e *step, o Outcome) error {
+	if e.header.IsRevert() {
+		r.noteLostRevert(e)
+	}
 	if e.class == action || e.class == tracked || isRefusal(o.Receipt.Code) {
 		return r.keep(e, o)
 	}
