@@ -111,7 +111,7 @@ func (p *Past) HasCancelled(tx objectstore.Hash, h sqlcontract.Header) (bool, er
 	return slices.ContainsFunc(restated, func(r restatement) bool { return slices.Contains(places, r.block) }), nil
 }
 
-// noteLostRevert adds a finding about each edit that has arrived in this script, although its revert is excluded.
+// noteLostRevert adds a finding about the first edit that has arrived in this script, although its revert is excluded.
 func (r *restater) noteLostRevert(revert *step) {
 	edits, _ := r.revertedSteps(revert)
 	for _, e := range edits {
