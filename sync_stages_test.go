@@ -112,3 +112,64 @@ func TestAConflictAboutACellHidesNoOtherWriteOfAPlainDatabase(t *testing.T) {
 	wantValue(t, o.Database("garage"), "20,30", "SELECT group_concat(litres) FROM fuel")
 	wantValue(t, o.Database("garage"), "van", "SELECT note FROM car")
 }
+
+const (
+	allVisits = "SELECT group_concat(note) FROM (SELECT note FROM visit ORDER BY note)"
+	allTodos  = "SELECT group_concat(t) FROM (SELECT visit.note || ': ' || todo.note AS t FROM todo JOIN visit ON visit.id = visit ORDER BY 1)"
+)
+
+// vanWithHiddenVisit returns a clone that has gone on writing, although an undecided conflict hides a visit and its to-do.
+func vanWithHiddenVisit(t *testing.T, o *office, resolve *func(aergo.Conflict) aergo.Choice) *aergo.DB {
+	must(o.Database("crm").Exec(`CREATE TABLE visit (id INTEGER PRIMARY KEY, note); INSERT INTO visit (note) VALUES ('old');
+		CREATE TABLE todo (id INTEGER PRIMARY KEY, visit INTEGER REFERENCES visit (id), note)`))
+	options := o.options(o.hire(aergo.Editor))
+	options.Resolve = func(c aergo.Conflict) aergo.Choice { return (*resolve)(c) }
+	van := open(t, "", options)
+	crm := van.Database("crm")
+	must(o.Database("crm").Exec("INSERT INTO visit (note) VALUES ('office')"))
+	must(crm.Exec("INSERT INTO visit (note) VALUES ('van')"))
+	must(crm.Exec("INSERT INTO todo (visit, note) VALUES (2, 'call back')"))
+	wantError(t, errorOf(van.Sync(ctx)), aergo.ErrConflict)
+
+	must(crm.Exec("INSERT INTO visit (note) VALUES ('later')"))
+	must(crm.Exec("UPDATE visit SET note = 'older' WHERE id = 1"))
+	wantError(t, errorOf(van.Sync(ctx)), aergo.ErrConflict)
+	must(crm.Exec("INSERT INTO todo (visit, note) SELECT id, 'write' FROM visit WHERE note = 'later'"))
+	wantValue(t, crm, "later,office,older", allVisits)
+	wantValue(t, crm, "later: write", allTodos)
+	return van
+}
+
+func TestAnUndecidedConflictAboutANumberHidesNoLaterWrite(t *testing.T) {
+	o, resolve := newOffice(t), decideNothing
+	van := vanWithHiddenVisit(t, o, &resolve)
+
+	resolve = aergo.Conflict.KeepBoth
+	must(van.Sync(ctx))
+	wantValue(t, o.Database("crm"), "later,office,older,van", allVisits)
+	wantValue(t, o.Database("crm"), "later: write,van: call back", allTodos)
+	o.wantSame(van)
+}
+
+func TestHiddenAndLaterWritesArriveAfterTheCauseOfTheirConflictIsGone(t *testing.T) {
+	o, resolve := newOffice(t), decideNothing
+	van := vanWithHiddenVisit(t, o, &resolve)
+	must(o.Database("crm").Exec("DELETE FROM visit WHERE note = 'office'"))
+
+	resolve = aergo.Conflict.KeepBoth
+	must(van.Sync(ctx))
+	wantValue(t, o.Database("crm"), "later,older,van", allVisits)
+	wantValue(t, o.Database("crm"), "later: write,van: call back", allTodos)
+	o.wantSame(van)
+}
+
+func TestLaterWritesArriveIfTheHiddenOnesLose(t *testing.T) {
+	o, resolve := newOffice(t), decideNothing
+	van := vanWithHiddenVisit(t, o, &resolve)
+
+	resolve = aergo.Conflict.TakeTheirs
+	must(van.Sync(ctx))
+	wantValue(t, o.Database("crm"), "later,office,older", allVisits)
+	wantValue(t, o.Database("crm"), "later: write", allTodos)
+	o.wantSame(van)
+}

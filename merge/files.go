@@ -34,7 +34,7 @@ type file struct {
 	isRefused    bool // the target does not take one of the commits
 	cursor       fileCursor
 
-	laterNumbers map[string]int64 // cache of judge.laterNumbers
+	laterNumbers map[string]plainmerge.UsedNumbers // cache of judge.laterNumbers
 }
 
 // A fileCursor is the last version that was read from the source.

@@ -38,7 +38,8 @@ type commitOf struct {
 
 	executions []*sqlcontract.Execution // of its writing statements, see sqlcontract.Session.RunReusing
 
-	isTooLarge bool // see Call.IsTooLarge
+	isTooLarge  bool // see Call.IsTooLarge
+	isOnPresent bool // its row changes were made on the rows of Present, see viewSettings.triesOnPresent
 
 	members       func(emit func(Call) error) error  // of a group
 	size          int                                // of its row changes, roughly

@@ -197,6 +197,7 @@ func (p Plain) Call(c *plaindb.Comparison, owner *txlock.Owner, signed func(id o
 		call.unchanged = func(state objectstore.Hash) error { return p.Check(c.Old, state) }
 	}
 	call.owner, call.signed = owner, signed
+	call.isOnPresent = owner != nil // a working copy has no lock, and its file has all of its earlier commits
 	return call, true, err
 }
 

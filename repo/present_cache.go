@@ -51,7 +51,7 @@ func (c *presentCache) ledgerWith(ctx context.Context, r *Repository, work []bra
 	return c.ledger, err
 }
 
-// beginAfter starts a preview on the provisional blocks of some work. It returns nil if they leave out a transaction.
+// beginAfter starts a preview on the provisional blocks of some work. It returns nil if they leave out a transaction, unless r tries on them.
 func (c *presentCache) beginAfter(ctx context.Context, r *Repository, work branchWork) (*draft, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -59,7 +59,7 @@ func (c *presentCache) beginAfter(ctx context.Context, r *Repository, work branc
 		return nil, err
 	}
 	blocks := c.branches[0]
-	if blocks.omits {
+	if blocks.omits && !r.triesOnPresent {
 		return nil, nil
 	}
 

@@ -18,8 +18,8 @@ type Input struct {
 
 	// Later is the version to which further merges will lead theirs, or zero. No renumbered row gets one of its numbers.
 	Later plaindb.Version
-	// LaterNumbers has the highest numbers that work on top of ours has used already, by the folded names of ours' tables.
-	LaterNumbers map[string]int64
+	// LaterNumbers has the numbers that work on top of ours has used already, by the folded names of ours' tables.
+	LaterNumbers map[string]UsedNumbers
 
 	// IsPick tells that ours need not descend from the base.
 	IsPick bool

@@ -9,6 +9,16 @@ import (
 // An overlap says in which ways both sides have changed one row of a table. A trigger has then counted one change twice.
 type overlap struct{ rows, cells bool }
 
+// UsedNumbers has the numbers of the rows that some work has written in a table. A number is true if that work has found it free.
+type UsedNumbers map[int64]bool
+
+func (m *merger) laterNumbersOf(t *table) UsedNumbers {
+	if own := t.in[ours]; own.Table != nil {
+		return m.LaterNumbers[aergosql.Fold(own.Name)]
+	}
+	return nil
+}
+
 // decideFates decides which rows of a table stay, and gives them their numbers.
 func (m *merger) decideFates(t *table) error {
 	for _, e := range t.entries {
@@ -157,7 +167,7 @@ func (t *table) conflictAbout(here, there *entry) (c Conflict, err error) {
 	return c, err
 }
 
-// resolveCollisions settles the rows of theirs that want the number of one of ours.
+// resolveCollisions settles the rows of theirs that want the number of one of ours, or a number that later work has found free.
 func (m *merger) resolveCollisions(t *table) error {
 	if t.numberSlot() < 0 {
 		return nil
@@ -172,17 +182,21 @@ func (m *merger) resolveCollisions(t *table) error {
 	isHidden := t.slots[t.numberSlot()].Hidden
 	isFree := isHidden && !t.referred
 	hasRenumbered := false
+	later := m.laterNumbersOf(t)
 	for _, e := range t.entries {
 		owner := owners[e.number]
 		collides := owner != nil && owner != e
 		keepsOrder := isFree && hasRenumbered && e.isInsertedBy(theirs) // later lines of a log stay later
-		if !e.stays || !collides && !keepsOrder {
+		givesWay := !collides && later[e.number] && e.isInsertedBy(theirs)
+		if !e.stays || !collides && !keepsOrder && !givesWay {
 			continue
 		}
 
 		comesBack := isHidden && e.rows[base] != nil && e.rows[ours] == nil // the question about its deletion is the only one
 		moved := e
 		switch {
+		case givesWay:
+			m.FollowsRows = true
 		case isFree, comesBack:
 		case isHidden && owner.mayBeDeleted: // that choice comes first, because it may leave only one row
 			m.FollowsRows = true
@@ -244,8 +258,8 @@ func (m *merger) renumber(t *table, e *entry) error {
 				return err
 			}
 		}
-		if own := t.in[ours]; own.Table != nil {
-			t.highest = max(t.highest, m.LaterNumbers[aergosql.Fold(own.Name)])
+		for n := range m.laterNumbersOf(t) {
+			t.highest = max(t.highest, n)
 		}
 		m.Renumbered = append(m.Renumbered, t.Name)
 	}
