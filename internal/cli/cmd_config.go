@@ -21,7 +21,8 @@ func configCommand(a *app) *cmdline.Command {
 			"setting; '' removes it. They are in .aergo/config.toml. A flag of a command takes precedence.\n\n" +
 			"Two settings are stored with the blocks instead, and are true or false. With merge.careful, every merge,\n" +
 			"pull, rebase and cherry-pick in this replica runs as with --careful, also a merge that others ask for.\n" +
-			"host.merge.careful is the same setting on the host of this ledger, where an admin can change it.",
+			"host.merge.careful is the same setting on the host of this ledger, where an admin can change it.\n" +
+			"Each clone follows it when it pulls, pushes or rebases.",
 		Action:      a.action(runConfig),
 		RunsLocally: func(c *ucli.Context) bool { return c.Args().First() != carefulSetting },
 	}

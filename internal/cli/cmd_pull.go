@@ -93,21 +93,29 @@ func mergePulled(a *app, c *ucli.Context, did repo.Fetched, joined *repo.MergeRe
 	if err != nil {
 		return err
 	}
-	o := repo.MergeOptions{Into: here.Name, NoFF: a.message != "", FFOnly: c.Bool("ff-only"), Update: true, Careful: c.Bool("careful")}
 	switch name := c.Args().Get(1); {
 	case name != "" && !slices.ContainsFunc(did.Branches, func(b repo.FetchedBranch) bool { return b.Name == name }):
 		return fault.New(fault.NoSuchBranch, "To list the branches: aergo branch", "the source has no branch %q that you can read", name)
 	case name != "" && name != here.Name:
-		o.Update = name == string(up.Name)
-		return a.mergeFrom(flags.View(c, a.repo), name, o)
+		return pullBranch(a, c, name, name == string(up.Name))
 	case name == "" && up.ID != here.ID && here.Creator == a.account():
-		return a.mergeFrom(flags.View(c, a.repo), string(up.Name), o)
+		return pullBranch(a, c, string(up.Name), true)
 	}
 	noMerge(a)
 	if did.Blocks+did.Shallow == 0 {
 		a.sayNoBlocks(did)
 	}
 	return a.document(jsonview.FetchedOf(l.ID(), did))
+}
+
+// pullBranch merges a fetched branch into the current one.
+func pullBranch(a *app, c *ucli.Context, source string, isUpstream bool) error {
+	isCareful, err := a.isCarefulWith(source)
+	if err != nil {
+		return err
+	}
+	o := repo.MergeOptions{Into: a.repo.Ledger().Current(), NoFF: a.message != "", FFOnly: c.Bool("ff-only"), Update: isUpstream, Careful: isCareful}
+	return a.mergeFrom(flags.View(c, a.repo), source, o)
 }
 
 // noMerge tells a user who has given a message that nothing will carry it.

@@ -80,7 +80,11 @@ func runPush(a *app, c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	defer to.Close()
-	o := repo.PushOptions{FetchOptions: repo.FetchOptions{Remote: tracking.SourceOf(address)}, Branches: names, Careful: c.Bool("careful"), Confirm: a.confirmPush}
+	isCareful, err := a.pushesCarefully(r)
+	if err != nil {
+		return err
+	}
+	o := repo.PushOptions{FetchOptions: repo.FetchOptions{Remote: tracking.SourceOf(address)}, Branches: names, Careful: isCareful, Confirm: a.confirmPush}
 	o.GiveBack = a.isOrigin(given)
 	defer a.noteLocation(to, address)
 	did, plans, err := r.PushWork(a.ctx, key, to, o)

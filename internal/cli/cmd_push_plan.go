@@ -50,7 +50,11 @@ func pushDry(a *app, r *repo.Repository, key crypto.Signer, source string, names
 	if plan.Files > 0 {
 		a.Say("  %s would be sent.", human.Plural(plan.Files, "file"))
 	}
-	plans, err := r.PlanWork(a.ctx, key, a.cmd.Bool("careful"))
+	isCareful, err := a.pushesCarefully(r)
+	if err != nil {
+		return err
+	}
+	plans, err := r.PlanWork(a.ctx, key, isCareful)
 	if err != nil {
 		return err
 	}

@@ -47,7 +47,11 @@ func runRebase(a *app, c *ucli.Context) error {
 			return err
 		}
 	}
-	o := repo.RebaseOptions{Into: c.String("into"), DryRun: true, Careful: c.Bool("careful")}
+	isCareful, err := a.isCarefulWith(upstream)
+	if err != nil {
+		return err
+	}
+	o := repo.RebaseOptions{Into: c.String("into"), DryRun: true, Careful: isCareful}
 	res, err := r.RebaseWith(a.ctx, key, upstream, o)
 	if err != nil {
 		return a.branchError(r, upstream, err)

@@ -46,7 +46,7 @@ func (a *app) askOriginHost(ask func(c *hosting.Client, place string) error) err
 }
 
 // hostMergesCarefully reports whether a host makes the merges into a branch, and makes only careful ones. A preview must then be careful
-// too, or it would show other rows than the merge changes.
+// too, or it would show other rows than the merge changes. So must a pull, a push and a rebase, or they would get round the setting.
 func (a *app) hostMergesCarefully(into string) (isCareful bool, err error) {
 	if !a.hosted() || !a.mayLogIn() {
 		return false, nil
@@ -69,7 +69,7 @@ func (a *app) hostMergesCarefully(into string) (isCareful bool, err error) {
 		return false, nil
 	}
 	if fault.Of(err) != nil {
-		a.Note("The host has not said whether it makes only careful merges, so its merge may differ from this preview: %s", human.CleanLines(err.Error()))
+		a.Note("The host has not said whether it makes only careful merges, so this command does not follow that setting: %s", human.CleanLines(err.Error()))
 		return false, nil
 	}
 	return isCareful, err

@@ -3,11 +3,28 @@ package cli
 import (
 	"fmt"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/repo"
 )
+
+// isCarefulWith tells whether work must be combined carefully with that of a branch, because the user or the host wants it.
+func (a *app) isCarefulWith(name string) (bool, error) {
+	if a.cmd.Bool("careful") {
+		return true, nil
+	}
+	return a.hostMergesCarefully(name)
+}
+
+// pushesCarefully is isCarefulWith for the work that waits in a replica.
+func (a *app) pushesCarefully(r *repo.Repository) (bool, error) {
+	if len(keptIn(r)) == 0 { // so the host need not be asked
+		return a.cmd.Bool("careful"), nil
+	}
+	return a.isCarefulWith(string(branch.Main))
+}
 
 // asksAboutLosses tells whether a person is there to confirm that edits are overwritten or omitted. A script gets the result without a question.
 func (a *app) asksAboutLosses() bool {

@@ -190,7 +190,11 @@ func (a *app) pushWaiting(r *repo.Repository) error {
 		return err
 	}
 	return a.withOrigin(func(_ crypto.Signer, to repo.Target, o repo.FetchOptions) error {
-		did, plans, err := r.PushWork(a.ctx, key, to, repo.PushOptions{FetchOptions: o, Careful: a.cmd.Bool("careful"), Confirm: a.confirmPush})
+		isCareful, err := a.pushesCarefully(r)
+		if err != nil {
+			return err
+		}
+		did, plans, err := r.PushWork(a.ctx, key, to, repo.PushOptions{FetchOptions: o, Careful: isCareful, Confirm: a.confirmPush})
 		if err != nil {
 			return err
 		}

@@ -187,7 +187,11 @@ func (a *app) planWaitingCommits(r *repo.Repository, file *workingcopy.Copy) err
 	if err != nil {
 		return err
 	}
-	plan, err := db.PlanWork(a.ctx, key, repo.PushOptions{Careful: a.cmd.Bool("careful"), Confirm: a.confirmPush})
+	isCareful, err := a.pushesCarefully(r)
+	if err != nil {
+		return err
+	}
+	plan, err := db.PlanWork(a.ctx, key, repo.PushOptions{Careful: isCareful, Confirm: a.confirmPush})
 	if err != nil {
 		return err
 	}
