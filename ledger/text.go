@@ -144,7 +144,7 @@ func (b Body) text(at contracts) string {
 func Summary(at contracts, b Body, receipt sqlcontract.Receipt) CallSummary {
 	s := CallSummary{Transaction: b.Id, Text: b.Text(at), Account: b.Header.Account, Status: receipt.Status, Code: receipt.Code,
 		Gas: receipt.Gas, Changed: receipt.Changed, Message: b.Header.Message(), Proposed: b.Header.ProposedTo() != ""}
-	s.Restated = merge.Restated(receipt)
+	s.Restated, s.InPart = merge.Restated(receipt), merge.RestatedInPart(receipt)
 	if receipt.Status != sqlcontract.StatusOK {
 		s.Reason = sqlcontract.Explain(receipt)
 		if at != nil {

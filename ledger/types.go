@@ -86,6 +86,7 @@ type CallSummary struct {
 	Proposed    bool                // see sqlcontract.Header.ProposedTo
 	SignedBy    objectstore.Account // the admin who has signed for Account, if the team holds that and a block has the transaction
 	Restated    bool                // it is excluded, but another transaction has brought its change; see sqlcontract.Original
+	InPart      bool                // it is restated, but some or all of its values were given up by choice
 }
 
 // BlockInfo is a block with all its transactions.
@@ -187,6 +188,7 @@ type Verdict struct {
 	From      objectstore.Hash // the source block of the transaction
 	Changes   []RowDiff
 
+	IsNeedless   bool // see merge.Outcome.IsNeedless; not set for a recorded merge
 	DeletesTwice bool // see merge.Outcome.DeletesTwice; not set for a recorded merge
 	Doubles      int  // see merge.Outcome.Doubles; not set for a recorded merge
 }

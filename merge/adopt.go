@@ -32,8 +32,11 @@ func (t Terms) orphanOf(tx sqlcontract.VerifiedTransaction) (*Orphan, error) {
 
 // findAdoption returns a finding if a replay has a transaction to adopt, a retry, or a call that the target has got through an adoption.
 // Otherwise it returns nil.
-func (p *Planner) findAdoption(outcomes []Outcome) (*Finding, error) {
-	var found *Finding
+func (p *Planner) findAdoption(s *sqlcontract.Session, outcomes []Outcome) (*Finding, error) {
+	found, err := p.findAdoptedContract(s, outcomes)
+	if err != nil {
+		return nil, err
+	}
 	if p.hasRetry {
 		found = &Finding{Kind: Orphaned, Text: "transactions must be signed again, because " + p.terms.Target + " has excluded them before"}
 	}
@@ -75,6 +78,13 @@ func (r *restater) noteAdoption(e *step, isRetry bool) error {
 	orphan, err := r.terms.orphanOf(e.Transaction)
 	if err != nil {
 		return err
+	}
+	followsContract, err := r.followsAdoptedContract(r.s, e.header)
+	if err != nil {
+		return err
+	}
+	if orphan == nil && followsContract {
+		orphan = &Orphan{Account: e.header.Account, Reason: e.contract() + " has a new owner"}
 	}
 	revertsAdopted := slices.ContainsFunc(e.header.TakenBack(), func(tx objectstore.Hash) bool { return r.adoptions[tx] != nil })
 	if orphan == nil && !revertsAdopted && !isRetry {
@@ -269,7 +279,11 @@ func (r *restater) adoptDeploy(e *step) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
-	return r.adoptBy(e, q)
+	o, err := r.adoptBy(e, q)
+	if o.Adopted {
+		r.adoptedContracts[ownedContractOf(e.header)] = true
+	}
+	return o, err
 }
 
 // adoptBy brings a step by one transaction of the signer.

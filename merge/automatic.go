@@ -31,6 +31,8 @@ type Outcome struct {
 	Receipt     sqlcontract.Receipt
 	Changes     []sqlcontract.RowChange // empty if excluded
 	Restated    bool                    // Changes are those of the transactions that Planner.Restate has put in its place
+	InPart      bool                    // it is restated, but some or all of its values were given up by choice
+	IsNeedless  bool                    // it counts as restated, because the target has its change already, or because a revert cancels it
 	Adopted     bool                    // it is restated only because of its signer, so Changes are those of a replay
 	Converts    bool                    // it is a step of a migration, and the plan has found that it loses no value of the target
 	Loses       bool                    // the plan has found that it overwrites a value or omits a change, and the merge only lists that

@@ -21,7 +21,7 @@ const (
 	Dependent   FindingKind = "dependent"   // a transaction runs, although one that it depends on is excluded
 	Dropped     FindingKind = "dropped"     // a deploy drops values that its author never saw, and nothing has copied them
 	Twice       FindingKind = "twice"       // the target has had this change already, and would get it again
-	Doubled     FindingKind = "doubled"     // an import adds rows without a key that equal new rows of the target
+	Doubled     FindingKind = "doubled"     // an import adds rows without a key that equal new rows of the target, or replace the same rows
 	Misplaced   FindingKind = "misplaced"   // a key means another row on the target
 	Invalid     FindingKind = "invalid"     // the result breaks a rule that both sides keep
 )
@@ -81,12 +81,20 @@ type UnitChoice struct {
 const (
 	restatedText            = "restated"
 	restatedWithChoicesText = "restated with choices"
+	restatedWithDropsText   = "restated without dropped columns"
 	leftOutText             = "left out by choice"
 )
 
 // Restated tells whether a receipt is that of an excluded edit whose change has arrived in another transaction.
 func Restated(r sqlcontract.Receipt) bool {
-	return r.Code == sqlcontract.CodeMeaningChanged && (r.Said.Text == restatedText || r.Said.Text == restatedWithChoicesText)
+	return r.Code == sqlcontract.CodeMeaningChanged && (r.Said.Text == restatedText || isInPart(r.Said.Text))
+}
+
+// RestatedInPart tells whether a receipt is that of a restated edit, some or all of whose values were given up by choice.
+func RestatedInPart(r sqlcontract.Receipt) bool { return Restated(r) && isInPart(r.Said.Text) }
+
+func isInPart(text string) bool {
+	return text == restatedWithChoicesText || text == restatedWithDropsText
 }
 
 func isLeftOut(r sqlcontract.Receipt) bool {

@@ -46,6 +46,8 @@ type judge struct {
 	lines        map[objectstore.Hash]*ownWork // cache of historyOf
 	restatesFile bool                          // only restating gives the right version of a file
 
+	adoptedContracts map[ownedContract]bool // see followsAdoptedContract
+
 	generated importedTables
 	numbered  map[numberedTable]rowCounts // see unseenInserts
 	texts     map[string]*statement.Text
@@ -69,6 +71,8 @@ func newJudge(past *Past, guard *Guard, terms Terms) judge {
 		pairs:        map[[2]*sqlcontract.Table]*tablePair{},
 		carriers:     map[carrierName]*carrier{},
 		copied:       map[storedColumn]map[string]Row{},
+
+		adoptedContracts: map[ownedContract]bool{},
 	}
 }
 
@@ -248,6 +252,7 @@ func (j *judge) judgeExcluded(s *sqlcontract.Session, e *step, receipt sqlcontra
 	}
 	if arrived {
 		j.addArrived(e, receipt)
+		j.judgeNeedlessRemoval(e)
 		return nil
 	}
 	refused := isRefusal(receipt.Code)
@@ -333,6 +338,9 @@ func (j *judge) arrive(s *sqlcontract.Session, e *step, x *effect) error {
 	if e.class == imported {
 		if err := j.judgeDoubles(s, e, x.here); err != nil {
 			return err
+		}
+		if !x.changesRows() {
+			j.judgeNeedlessRemoval(e)
 		}
 	}
 	if err := j.noteRepetition(s, e, x); err != nil {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
@@ -13,7 +14,8 @@ import (
 )
 
 // An import numbers the rows of a table without a key, and each branch has numbers of its own. So if both sides import one file, no key
-// collides, and the merge has each row twice. This file finds such rows by their values.
+// collides, and the merge has each row twice. This file finds such rows by their values. An import also replaces an edited line of such a
+// table by a new row, so if both sides edit one line, the merge has both versions.
 
 // A numberedTable is a table without a key, together with the last state of the target that the author of a step has seen.
 type numberedTable struct {
@@ -46,6 +48,8 @@ func (j *judge) judgeDoubles(s *sqlcontract.Session, e *step, here []sqlcontract
 		if digest := valuesDigest(table, cells); unseen[digest] > 0 {
 			unseen[digest]--
 			e.doubles++
+		} else {
+			e.unit.addsBeside(e.table, unseen)
 		}
 	}
 
@@ -54,6 +58,37 @@ func (j *judge) judgeDoubles(s *sqlcontract.Session, e *step, here []sqlcontract
 		j.add(e, Finding{Kind: Doubled, Text: text, listed: true})
 	}
 	return nil
+}
+
+// addsBeside notes that an import adds a row to a table without a key, in which the target has other new rows.
+func (u *unit) addsBeside(table string, unseen rowCounts) {
+	if u.hasOtherRows[table] != nil {
+		return
+	}
+	if u.hasOtherRows == nil {
+		u.hasOtherRows = map[string]func() bool{}
+	}
+	u.hasOtherRows[table] = sync.OnceValue(unseen.hasAny)
+}
+
+func (counts rowCounts) hasAny() bool {
+	for _, n := range counts {
+		if n > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// judgeNeedlessRemoval judges a step that changes nothing. If an import removes a row that the target has removed too, and both sides have
+// added other rows, these may be two versions of that row.
+func (j *judge) judgeNeedlessRemoval(e *step) {
+	hasOtherRows := e.unit.hasOtherRows[e.table]
+	if e.class != imported || !e.removes() || hasOtherRows == nil || !hasOtherRows() {
+		return
+	}
+	e.doubles++
+	j.add(e, Finding{Kind: Doubled, Text: "replaces a row that " + j.terms.Target + " has replaced too, so both versions would stay", listed: true})
 }
 
 func isNumbered(t *sqlcontract.Table) bool {

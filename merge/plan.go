@@ -105,7 +105,7 @@ func (p *Planner) Decide(s *sqlcontract.Session, part objectstore.Hash, outcomes
 		return Decision{}, err
 	}
 
-	adoption, err := p.findAdoption(outcomes)
+	adoption, err := p.findAdoption(s, outcomes)
 	if err != nil {
 		return Decision{}, err
 	}
@@ -125,8 +125,8 @@ func (p *Planner) Decide(s *sqlcontract.Session, part objectstore.Hash, outcomes
 	case p.terms.UnitChoices:
 		d.Ways = []Way{Restate}
 	case len(d.Findings) == 0:
-		d.Ways = []Way{Replay}
-	case p.terms.OnlyReplay || p.judge.guard.Skip || !s.MergesSchemas(): // the way is fixed, or engine 1 has no other
+		d.Ways, err = p.waysWithoutFindings(s, listed)
+	case p.canOnlyReplay(s):
 	case p.judge.restatesFile:
 		d.Ways = []Way{Restate}
 	case departure != nil:
@@ -137,10 +137,27 @@ func (p *Planner) Decide(s *sqlcontract.Session, part objectstore.Hash, outcomes
 	return d, err
 }
 
+// canOnlyReplay tells whether the way is fixed, or the ledger has engine 1, which has no other.
+func (p *Planner) canOnlyReplay(s *sqlcontract.Session) bool {
+	return p.terms.OnlyReplay || p.judge.guard.Skip || !s.MergesSchemas()
+}
+
+// waysWithoutFindings returns the way for a replay that has at most listed losses. A mistake that its author has reverted may cause none.
+func (p *Planner) waysWithoutFindings(s *sqlcontract.Session, listed []Finding) ([]Way, error) {
+	if p.canOnlyReplay(s) || p.terms.FirstRelease {
+		return []Way{Replay}, nil
+	}
+	loses, err := p.judge.losesByCancelledEdit(listed)
+	if loses {
+		return []Way{Restate}, err
+	}
+	return []Way{Replay}, err
+}
+
 // decideAdoption returns the decision for a finding of findAdoption.
 func (p *Planner) decideAdoption(s *sqlcontract.Session, f Finding) Decision {
 	d := Decision{Findings: []Finding{f}}
-	if !p.terms.OnlyReplay && !p.judge.guard.Skip && s.MergesSchemas() {
+	if !p.canOnlyReplay(s) {
 		d.Ways = []Way{Restate}
 	}
 	return d

@@ -58,7 +58,7 @@ func (s ScriptStep) IsExcluded() bool { return s.exclusion != "" }
 
 // IsSettled tells whether the transaction is restated, or given up by choice.
 func (s ScriptStep) IsSettled() bool {
-	return s.isGivenUp || slices.Contains([]string{restatedText, restatedWithChoicesText, leftOutText}, s.exclusion)
+	return s.isGivenUp || s.exclusion == restatedText || s.exclusion == leftOutText || isInPart(s.exclusion)
 }
 
 // Restate plans the merge in s, a session for a picked block that the caller rolls back afterwards.
@@ -212,7 +212,7 @@ func (r *restater) bring(e *step) error {
 		return r.bringKnown(e)
 	}
 	if r.cancelled[e] {
-		r.addRestated(e, restatedText, nil, nil)
+		r.addNeedless(e)
 		return nil
 	}
 	if err := r.noteAdoption(e, isRetry); err != nil {
@@ -262,7 +262,7 @@ func (r *restater) bring(e *step) error {
 
 // bringRepeated decides about a step whose change the target has already, in another transaction. Only the choices in it are new.
 func (r *restater) bringRepeated(e *step) error {
-	r.addRestated(e, restatedText, nil, nil)
+	r.addNeedless(e)
 	if err := r.rejoinRows(e); err != nil {
 		return err
 	}
@@ -408,7 +408,15 @@ func (r *restater) addStep(step ScriptStep, o Outcome) {
 func (r *restater) addRestated(e *step, text string, requests []sqlcontract.Request, changes []sqlcontract.RowChange) {
 	pick := e.Pick
 	pick.exclusion = text
-	r.addStep(ScriptStep{Pick: pick, Requests: requests}, restatedOutcome(e, changes))
+	o := restatedOutcome(e, changes)
+	o.InPart = isInPart(text)
+	r.addStep(ScriptStep{Pick: pick, Requests: requests}, o)
+}
+
+// addNeedless adds a step to the script whose change the target has already, or that a revert cancels.
+func (r *restater) addNeedless(e *step) {
+	r.addRestated(e, restatedText, nil, nil)
+	r.script.Outcomes[len(r.script.Outcomes)-1].IsNeedless = true
 }
 
 // restatedOutcome returns the outcome of a step whose changes other transactions have made.
@@ -597,7 +605,7 @@ func (r *restater) bringArrived(e *step, o Outcome) error {
 	if e.class == adHoc && !r.accepts[e.unit] {
 		return r.keep(e, o)
 	}
-	r.addRestated(e, restatedText, nil, nil)
+	r.addNeedless(e)
 	return nil
 }
 

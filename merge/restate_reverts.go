@@ -2,6 +2,7 @@ package merge
 
 import (
 	"bytes"
+	"maps"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -11,43 +12,74 @@ import (
 // A revert applies only to the rows as its edits have left them. If these edits are restated, it no longer fits, and the mistake would arrive
 // without it. So edits and their revert cancel out, and where they do not, the edits are a conflict.
 
-// findCancelled notes the edits that a later step reverts completely, together with that step.
-func (r *restater) findCancelled(steps []*step) error {
+// cancellingGroups returns each revert among some steps together with its edits, if that has undone them completely.
+func (j *judge) cancellingGroups(steps []*step) (groups [][]*step, err error) {
 	isReverted := map[objectstore.Hash]bool{}
 	for _, e := range slices.Backward(steps) {
 		if !e.header.IsRevert() {
 			continue
 		}
-		named := e.header.TakenBack()
 		isInForce := !isReverted[e.id] && !isReverted[e.Block]
-		for _, id := range named {
+		for _, id := range e.header.TakenBack() {
 			isReverted[id] = true
 		}
-		edits, isComplete := r.revertedSteps(e)
+		edits, isComplete := j.revertedSteps(e)
 		if !isInForce || !isComplete {
 			continue
 		}
 
 		group := append(edits, e)
-		cancels, err := r.cancelsOut(group)
+		cancels, err := j.cancelsOut(group)
+		if err != nil {
+			return nil, err
+		}
+		if cancels {
+			groups = append(groups, group)
+		}
+	}
+	return groups, nil
+}
+
+// findCancelled notes the steps of the cancellingGroups of which the target has none.
+func (r *restater) findCancelled(steps []*step) error {
+	groups, err := r.cancellingGroups(steps)
+	if err != nil {
+		return err
+	}
+	for _, group := range groups {
+		areNew, err := r.areNewToTarget(group)
 		if err != nil {
 			return err
 		}
-		for _, member := range group {
-			r.cancelled[member] = r.cancelled[member] || cancels
+		for _, e := range group {
+			r.cancelled[e] = r.cancelled[e] || areNew
 		}
 	}
 	return nil
 }
 
+// losesByCancelledEdit tells whether one of the losses of a replay comes from an edit that the source has reverted again.
+func (j *judge) losesByCancelledEdit(losses []Finding) (bool, error) {
+	if len(losses) == 0 {
+		return false, nil
+	}
+	loses := map[*step]bool{}
+	for _, f := range losses {
+		loses[j.steps[f.Transaction.ID()]] = true
+	}
+	steps := slices.SortedFunc(maps.Values(j.steps), func(a, b *step) int { return a.index - b.index })
+	groups, err := j.cancellingGroups(steps)
+	return slices.ContainsFunc(slices.Concat(groups...), func(e *step) bool { return loses[e] && !e.isKnown }), err
+}
+
 // revertedSteps returns the edits among the steps that a revert names, in their order. isComplete is false if it names anything else.
-func (r *restater) revertedSteps(revert *step) (edits []*step, isComplete bool) {
+func (j *judge) revertedSteps(revert *step) (edits []*step, isComplete bool) {
 	named := revert.header.TakenBack()
 	if len(named) > 1 { // the first id is that of a block
 		named = named[1:]
 	}
 	for _, id := range named {
-		if e := r.steps[id]; e != nil && e.editsRows() {
+		if e := j.steps[id]; e != nil && e.editsRows() {
 			edits = append(edits, e)
 		}
 	}
@@ -55,15 +87,15 @@ func (r *restater) revertedSteps(revert *step) (edits []*step, isComplete bool) 
 	return edits, len(edits) > 0 && len(edits) == len(named)
 }
 
-// cancelsOut reports whether the target has none of some steps, and together they have left each row of the source as it was. No other
-// step may have changed one of these rows between them.
-func (r *restater) cancelsOut(group []*step) (bool, error) {
+// cancelsOut reports whether some steps together have left each row of the source as it was. No other step may have changed one of these
+// rows between them.
+func (j *judge) cancelsOut(group []*step) (bool, error) {
 	net := map[string]sqlcontract.RowChange{}
 	for _, e := range group {
-		if isNew, err := r.isNewToTarget(e); err != nil || !isNew {
-			return false, err
+		if e.args == nil {
+			return false, nil
 		}
-		changes, err := r.changesOnSource(e)
+		changes, err := j.changesOnSource(e)
 		if err != nil {
 			return false, err
 		}
@@ -85,13 +117,18 @@ func (r *restater) cancelsOut(group []*step) (bool, error) {
 	return true, nil
 }
 
-func (r *restater) isNewToTarget(e *step) (bool, error) {
-	status, err := r.Status(r.s, e.Transaction)
-	if err != nil || status != 0 || e.args == nil {
-		return false, err
+func (r *restater) areNewToTarget(steps []*step) (bool, error) {
+	for _, e := range steps {
+		status, err := r.Status(r.s, e.Transaction)
+		if err != nil || status != 0 {
+			return false, err
+		}
+		repeats, err := r.hasChangeOf(e.Pick)
+		if err != nil || repeats {
+			return false, err
+		}
 	}
-	repeats, err := r.hasChangeOf(e.Pick)
-	return !repeats, err
+	return true, nil
 }
 
 // HasCancelled reports whether a transaction is a revert that the target has left out together with the edits that it names.

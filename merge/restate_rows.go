@@ -53,6 +53,8 @@ func (r *restater) restateRows(e *step, x *effect, text string) error {
 		return r.miss(r.s, e, r.exclude(e))
 	case settled.chosen:
 		text = restatedWithChoicesText
+	case len(x.lostColumns) > 0 && text == restatedText:
+		text = restatedWithDropsText
 	}
 
 	for _, row := range x.rows {

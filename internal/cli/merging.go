@@ -126,7 +126,7 @@ func (a *app) merged(m repo.MergeResult, source, into string) (err error) {
 			what = fmt.Sprintf("%d merge blocks, the last one %s,", m.Blocks, m.Block.Short())
 		}
 		a.merges().DoneVerdicts(what, into, m)
-		a.adviseAdoption(m, into)
+		a.adviseRetry(m, into)
 	}
 	_, err = a.joined(m, into)
 	return err

@@ -18,11 +18,14 @@ func excludesForSigner(m repo.MergeResult) bool {
 	return slices.ContainsFunc(m.Verdicts, func(v ledger.Verdict) bool { return !v.Included && slices.Contains(codes, v.Code) })
 }
 
-// adviseAdoption says how to bring the work that a finished merge has excluded because of its signer.
-func (a *app) adviseAdoption(m repo.MergeResult, into string) {
-	if excludesForSigner(m) {
-		a.Say("If you trust the work whose signer may not write here, you can sign it yourself: aergo cherry-pick %s..%s --adopt%s",
-			m.Target.Short(), m.Source.Short(), a.intoFlag(into))
+// adviseRetry says how to bring the edits that a finished merge has excluded, and the work that it has excluded because of its signer.
+func (a *app) adviseRetry(m repo.MergeResult, into string) {
+	pick := fmt.Sprintf("aergo cherry-pick %s..%s", m.Target.Short(), m.Source.Short())
+	switch {
+	case excludesForSigner(m):
+		a.Say("If you trust the work whose signer may not write here, you can sign it yourself: %s --adopt%s", pick, a.intoFlag(into))
+	case m.Losses > 0 && m.Excluded > 0:
+		a.Say("To adapt the excluded edits now: %s --careful%s", pick, a.intoFlag(into))
 	}
 }
 
@@ -57,10 +60,10 @@ func (a *app) retryAdvice(source, into string) (string, error) {
 	return fmt.Sprintf("An earlier merge has excluded %s of %s. To try again: %s", human.Plural(len(excluded), "call"), source, command), nil
 }
 
-// sayUpToDate says that a merge has nothing to bring. A user who wants to adopt work also learns what has become of it.
+// sayUpToDate says that a merge has nothing to bring. A user who wants to adopt or adapt work also learns what has become of it.
 func (a *app) sayUpToDate(source, into string) error {
 	a.Say("%s already has all blocks of %s.", into, source)
-	if !a.cmd.Bool("adopt") {
+	if !a.cmd.Bool("adopt") && !a.cmd.Bool("careful") {
 		return nil
 	}
 	advice, err := a.retryAdvice(source, into)

@@ -31,10 +31,7 @@ func (e reviewer) outcome(r mergerequest.Report) {
 		e.Say("%s %s changed nothing on %s:", e.Paint("31", "✗"), human.Plural(len(o.NoEffect), "transaction"), human.Clean(r.Into))
 		e.calls(o.NoEffect, func(ledger.CallSummary) string { return "included, without an effect" }, all)
 	}
-	if len(o.Restated) > 0 {
-		e.Say("The merge signed the changes of %s again:", human.Plural(len(o.Restated), "transaction"))
-		e.calls(o.Restated, mergeview.Refusal, all)
-	}
+	e.restated(o.Restated, all)
 	if len(o.Chosen) > 0 {
 		e.Say("The merge settled %s by a choice, where ours is %s:", human.Plural(len(o.Chosen), "conflict"), human.Clean(r.Into))
 		for _, c := range o.Chosen[:min(len(o.Chosen), maxListedRows)] {
@@ -52,6 +49,27 @@ func (e reviewer) outcome(r mergerequest.Report) {
 	}
 	if !o.Target.IsZero() {
 		e.Next("to see what it changed: aergo diff %s %s", o.Target.Short(), o.Block.Short())
+	}
+}
+
+// restated prints the transactions whose changes the merging account has signed, first those that have lost values.
+func (e reviewer) restated(list []ledger.CallSummary, all string) {
+	var whole, inPart []ledger.CallSummary
+	for _, c := range list {
+		if c.InPart {
+			inPart = append(inPart, c)
+		} else {
+			whole = append(whole, c)
+		}
+	}
+
+	if len(inPart) > 0 {
+		e.Say("%s The merge gave up some or all values of %s:", e.Paint("31", "✗"), human.Plural(len(inPart), "transaction"))
+		e.calls(inPart, mergeview.Refusal, all)
+	}
+	if len(whole) > 0 {
+		e.Say("The merge signed the changes of %s again:", human.Plural(len(whole), "transaction"))
+		e.calls(whole, mergeview.Refusal, all)
 	}
 }
 

@@ -70,12 +70,15 @@ func valuesText(c repo.Conflict) string {
 // Losses tells of the careful merge, if the result has an edit that overwrites a value or does not arrive.
 func (p View) Losses(m repo.MergeResult, isDone bool) {
 	if rows := slicesx.Sum(m.Verdicts, func(v ledger.Verdict) int { return v.Doubles }); rows > 0 && len(m.Conflicts) == 0 {
-		p.Say("Warning: in a table without a key, both sides have added %s with the same values. The merge has both copies.", human.Plural(rows, "row"))
+		p.Say("Warning: in a table without a key, both sides have added or replaced the same %s. The merge has both versions.", human.Plural(rows, "row"))
 	}
 	switch {
 	case m.Losses == 0 || len(m.Conflicts) > 0:
 	case isDone:
-		p.Say("A careful merge (--careful) adapts an edit that would not arrive. It stops with a conflict if it cannot, or if an edit overwrites a value.")
+		p.Say("Next time, add --careful. A merge then adapts an edit that would not arrive, and asks before a value is lost.")
+		if slices.ContainsFunc(m.Verdicts, func(v ledger.Verdict) bool { return v.NoEffect }) {
+			p.Say("No later merge brings an edit that has changed nothing here. If you need its change, make it again.")
+		}
 	default:
 		p.Say("  To adapt the edits that would not arrive, and to be asked before a value is lost, add --careful.")
 	}

@@ -161,6 +161,10 @@ func verdictText(v ledger.Verdict) string {
 	switch {
 	case v.Adopted && !v.Different:
 		return "included, signed again"
+	case v.IsNeedless:
+		return "not needed: its change is here already, or was reverted"
+	case v.InPart && v.Included:
+		return "restated, with only the values that were chosen"
 	case v.Restated && v.Included:
 		return "included, restated for the rows of this branch"
 	case !v.Included:

@@ -86,9 +86,10 @@ type Limits struct {
 
 // mergeDecisions explains the texts of AG0750 that record a decision of a merge, and no fault of the transaction.
 var mergeDecisions = map[string]string{
-	"restated":              "its change has arrived in another transaction",
-	"restated with choices": "its change has arrived in another transaction, with some other values",
-	"left out by choice":    "it was left out by choice",
+	"restated":                         "its change has arrived in another transaction",
+	"restated with choices":            "it had conflicts, so only the values that were chosen have arrived",
+	"restated without dropped columns": "its values for dropped columns were given up, and only its other changes have arrived",
+	"left out by choice":               "it was left out by choice",
 }
 
 // Explain says why a transaction was refused. Receipts have only codes and the contract's own text;

@@ -55,7 +55,8 @@ func (o Outcome) record() *OutcomeRecord {
 
 // Complete reports whether every transaction of the request is known to have arrived, and no choice may have discarded one of its values.
 func (o Outcome) Complete() bool {
-	return len(o.Excluded)+len(o.NoEffect)+len(o.Chosen) == 0 && o.Unknown == ""
+	hasPart := slices.ContainsFunc(o.Restated, func(c ledger.CallSummary) bool { return c.InPart })
+	return len(o.Excluded)+len(o.NoEffect)+len(o.Chosen) == 0 && !hasPart && o.Unknown == ""
 }
 
 // outcome reads the blocks by which a request was merged.
