@@ -78,6 +78,25 @@ func TestTwoEqualSalesCanBothStay(t *testing.T) {
 	s.mergesBack(sales, "1|tea, 2|green tea")
 }
 
+func TestEqualRowsAreOneOnlyIfAUniqueIndexForbidsTwo(t *testing.T) {
+	const table = "CREATE TABLE sample (id INTEGER PRIMARY KEY AUTOINCREMENT, rock, tag); CREATE UNIQUE INDEX once ON sample "
+	for _, c := range []struct{ index, tag, want string }{
+		{"(tag)", "'a'", "1"},
+		{"(tag)", "NULL", "2"},
+		{"(rock, tag)", "NULL", "2"},
+		{"(tag, id)", "'a'", "2"},
+		{"(tag) WHERE rock = 'Basalt'", "'a'", "2"},
+	} {
+		t.Run(c.index+c.tag, func(t *testing.T) {
+			s := tracked(t, table+c.index)
+			inserts := "INSERT INTO sample (rock, tag) VALUES ('Dacite', " + c.tag + ")"
+			s.diverge(inserts, inserts)
+			s.aergo("merge", "other")
+			s.mergesBack("SELECT count(*) FROM sample", c.want)
+		})
+	}
+}
+
 func TestTwoUpsertsOfANewRowAreAConflict(t *testing.T) {
 	const counts = "INSERT INTO nest VALUES ('N9', 1) ON CONFLICT (code) DO UPDATE SET eggs = eggs + 1"
 	s := tracked(t, "CREATE TABLE nest (code TEXT PRIMARY KEY, eggs)")

@@ -29,6 +29,7 @@ type Table struct {
 
 	sql           string
 	indexes       []string // their SQL
+	uniqueSets    [][]int  // the columns of each UNIQUE index that has all rows, and no expression
 	primary       []int
 	autoincrement bool
 	formulas      []formula
@@ -48,6 +49,16 @@ type Column struct {
 
 // IsUnique reports whether a UNIQUE index may depend on the column.
 func (c Column) IsUnique() bool { return c.unique }
+
+// ForbidsTwin reports whether a UNIQUE index is certain to refuse a second row with some value cells under another key. A NULL never collides,
+// and an index with an expression or a condition may not.
+func (t *Table) ForbidsTwin(values []any) bool {
+	mayDiffer := func(column int) bool {
+		i := slices.Index(t.Values, column)
+		return i < 0 || values[i] == nil
+	}
+	return slices.ContainsFunc(t.uniqueSets, func(columns []int) bool { return !slices.ContainsFunc(columns, mayDiffer) })
+}
 
 // KeyIsCollated reports whether a column of the key has a collation, under which different texts are equal.
 func (t *Table) KeyIsCollated() bool {
@@ -126,14 +137,21 @@ func (t *Table) readUnique(conn *sqlite.Conn) (indexed bool, err error) {
 		if indexed = indexed || index.ColumnText(3) == "pk"; index.ColumnInt64(2) == 0 {
 			return nil
 		}
-		return conn.Each("PRAGMA index_info("+quote(index.ColumnText(1))+")", func(row *sqlite.Stmt) error {
+		var columns []int
+		isPlain := true
+		err := conn.Each("PRAGMA index_info("+quote(index.ColumnText(1))+")", func(row *sqlite.Stmt) error {
 			if i := row.ColumnInt64(1); i < 0 || t.Columns[i].Generated || index.ColumnInt64(4) != 0 { // an expression, or a partial index
-				all = true
+				all, isPlain = true, false
 			} else {
 				t.Columns[i].unique = true
+				columns = append(columns, int(i))
 			}
 			return nil
 		})
+		if isPlain {
+			t.uniqueSets = append(t.uniqueSets, columns)
+		}
+		return err
 	})
 	for i := range t.Columns {
 		t.Columns[i].unique = t.Columns[i].unique || all

@@ -35,12 +35,12 @@ func (m *merger) joinEqualInserts(t *table) error {
 
 // equalInserts returns the pairs of entries that may be one row, each by its side.
 func (t *table) equalInserts() (pairs [][3]*entry) {
-	if t.hasNoKey() && !t.HasUniqueValue() {
-		return nil
+	mayPair := func(e *entry, side int) bool {
+		return e.isInsertedBy(side) && (!t.hasNoKey() || t.forbidsTwinOf(e, side))
 	}
 	identity := func(e *entry, side int) string {
 		cells := t.content(t.translated(side, e.rows[side]))
-		if !t.HasUniqueValue() {
+		if !t.forbidsTwinOf(e, side) {
 			cells = append(cells, e.number)
 		}
 		return fingerprint(cells)
@@ -48,12 +48,12 @@ func (t *table) equalInserts() (pairs [][3]*entry) {
 
 	inserted := map[string]*entry{}
 	for _, e := range t.entries {
-		if e.isInsertedBy(ours) {
+		if mayPair(e, ours) {
 			inserted[identity(e, ours)] = e
 		}
 	}
 	for _, e := range t.entries {
-		if !e.isInsertedBy(theirs) {
+		if !mayPair(e, theirs) {
 			continue
 		}
 		if id := identity(e, theirs); inserted[id] != nil {
@@ -64,10 +64,24 @@ func (t *table) equalInserts() (pairs [][3]*entry) {
 	return pairs
 }
 
+// forbidsTwinOf tells whether a UNIQUE index over columns that both sides have allows no second row like that of a side.
+func (t *table) forbidsTwinOf(e *entry, side int) bool {
+	if !t.HasUniqueValue() {
+		return false
+	}
+	cells := slices.Clone(t.translated(side, e.rows[side])[:t.width()])
+	for i := range cells {
+		if t.slots[i].isNew {
+			cells[i] = nil
+		}
+	}
+	return t.ForbidsTwin(cells[len(t.Key):])
+}
+
 // isOneRow tells whether two equal rows can only be one, or somebody has chosen one of them. It then has the children of both. Otherwise
 // resolveCollisions asks, or keeps both.
 func (m *merger) isOneRow(t *table, here, there *entry) (bool, error) {
-	if t.HasUniqueValue() || t.Derived {
+	if t.forbidsTwinOf(here, ours) || t.Derived {
 		return true, nil
 	}
 	isOne, err := m.isOneInsertion(t, here.rows[ours], there.rows[theirs])
@@ -91,7 +105,7 @@ func (m *merger) isOneRow(t *table, here, there *entry) (bool, error) {
 func (m *merger) mayBeTwoCounts(t *table, e *entry, slot int) (bool, error) {
 	value := e.rows[ours][slot]
 	isZero := value == any(int64(0)) || value == any(0.0)
-	isChosen := t.numberSlot() == 0 && !t.HasUniqueValue()
+	isChosen := t.numberSlot() == 0 && !t.forbidsTwinOf(e, ours)
 	isOwnData := !t.Derived && !t.slots[slot].IsUnique() && len(t.counters[slot]) == 0
 	if isZero || isChosen || !isOwnData || m.isOneChange(t, slot, value) {
 		return false, nil

@@ -86,7 +86,7 @@ func (t *table) rowsUnder(number int64, side int) (old, new row, err error) {
 // numbersUsedBy returns the numbers of the rows that a side has changed, or to which its changed rows refer. It returns none for a table in
 // which no merge keeps equal rows, see isOneRow.
 func (m *merger) numbersUsedBy(t *table, side int) []int64 {
-	if t.HasUniqueValue() || t.Derived {
+	if t.Derived {
 		return nil
 	}
 
