@@ -86,13 +86,43 @@ func (j *rejoining) restoreSources() error {
 			j.Say("  The host lacks the branch of merge request %d, by %s. To give it back, run in a clone that has it: aergo rejoin", q.Number, j.Who(q.Author))
 			continue
 		}
-		if err := j.pushBranch(q.From); err != nil {
+		if err := j.restoreSource(q); err != nil {
 			j.result.Lost = append(j.result.Lost, fmt.Sprintf("the branch of merge request %d: %v", q.Number, err))
 			continue
 		}
 		j.Say("  The host has the branch of merge request %d again.", q.Number)
 	}
 	return nil
+}
+
+// restoreSource pushes the branch of a merge request, unless that would add work to the request which its author has not offered.
+func (j *rejoining) restoreSource(q mergerequest.Request) error {
+	source, err := objectstore.ParseHash(q.Source)
+	if err != nil {
+		return err
+	}
+	hasMore, err := hasContinued(j.repo.Ledger(), q.From, source)
+	if err != nil {
+		return err
+	}
+	if hasMore {
+		return fmt.Errorf("%s has newer blocks here, which the request never had. To add them to it: aergo push origin %[1]s. "+
+			"To offer only the old ones: aergo request reject %d, aergo switch -c NAME %s, aergo request open", q.From, q.Number, source.Short())
+	}
+	return j.pushBranch(q.From)
+}
+
+// hasContinued reports whether a branch has made blocks after one. A pull that has only moved its head makes none.
+func hasContinued(l *ledger.Ledger, name string, after objectstore.Hash) (bool, error) {
+	rec, err := l.Record(name)
+	if err != nil {
+		return false, err
+	}
+	head, err := l.History().ReadHead(l.Store(), rec.ID)
+	if err != nil || head.ID == after || head.Branch != rec.ID {
+		return false, err
+	}
+	return ledger.Before(l.History(), after, head.ID)
 }
 
 // mergeRequests returns those of the clone, or none if the user cannot read them.
