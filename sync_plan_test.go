@@ -313,3 +313,15 @@ func TestARenumberedRowAvoidsTheNumbersOfLaterWrites(t *testing.T) {
 	wantValue(t, o.Database("birds"), "office,second,first", "SELECT group_concat(name) FROM nest")
 	wantValue(t, o.Database("birds"), "second", "SELECT name FROM visit JOIN nest ON nest.id = nest")
 }
+
+func TestASubtractionStillAddsUpAfterAnInterruptedSync(t *testing.T) {
+	o := newOffice(t)
+	van := interruptedVan(o,
+		"UPDATE shop.item SET price = 4 WHERE sku = 'rice'; UPDATE shop.item SET stock = stock - 1 WHERE sku = 'tea'",
+		unrelatedWrite)
+
+	wantCounts(t, must(van.Sync(ctx)), "2 delivered, 0 refused, 0 waiting, 0 conflicts")
+	wantValue(t, o.SQL(), "3.00", priceOfRice)
+	wantTea(t, o.DB, "stock", "4")
+	o.wantSame(van)
+}

@@ -27,9 +27,11 @@ func (j *judge) mergeRows(s *sqlcontract.Session, e *step, here []sqlcontract.Ro
 			if row, err = j.mergeRow(e, r); err != nil {
 				return err
 			}
-			if row, err = j.withoutSettled(row); err != nil {
-				return err
-			}
+		} else if r.c != nil && r.d == nil { // a cascade has reached a child that the author has not seen
+			row = inConflict(row, KindRow)
+		}
+		if row, err = j.withoutSettled(row); err != nil {
+			return err
 		}
 
 		if len(row.Conflicts) > 0 || !sameRow(row.Merged, r.c) {

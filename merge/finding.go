@@ -49,6 +49,7 @@ type Finding struct {
 	Transaction sqlcontract.VerifiedTransaction // the one that the finding is about, if AboutEdit
 	Receipt     sqlcontract.Receipt             // of Transaction, if that is excluded
 	Unit        []Pick                          // all transactions of its unit
+	OfImport    bool                            // that unit is an import
 	// Rows has some of the rows concerned, with their conflicts.
 	Rows []Row
 	// Collision tells that a Choice for the only conflict in Rows settles the finding. Any other finding needs a UnitChoice.

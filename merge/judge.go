@@ -450,7 +450,7 @@ func (j *judge) sortFindings() (minded, listed []Finding) {
 		if picks[u] == nil {
 			picks[u] = u.picks()
 		}
-		f.Unit = picks[u]
+		f.Unit, f.OfImport = picks[u], u.imports()
 
 		if f.listed && !j.terms.Careful {
 			listed = append(listed, f)

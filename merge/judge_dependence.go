@@ -43,7 +43,7 @@ func newMissedWork() missedWork {
 
 // miss notes that the change of a step does not arrive.
 func (j *judge) miss(s *sqlcontract.Session, e *step, receipt sqlcontract.Receipt) error {
-	if e.class != action && e.unit.missed == nil {
+	if e.class != action && e.unit.missed == nil && !e.runsIfAccepted {
 		e.unit.missed, e.unit.missedBy = e, receipt
 	}
 	if e.class == deployment || e.class == tracked {

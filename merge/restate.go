@@ -521,7 +521,8 @@ func (r *restater) bringChanged(e *step, held []sqlcontract.RowChange) error {
 	if err != nil {
 		return err
 	}
-	if r.redirects(e, there) || r.concerns(there) && (e.class != adHoc || sameChanges(there, held)) {
+	mayReachOtherRows := e.class == adHoc || e.removes() // the removal of an import can cascade
+	if r.redirects(e, there) || r.concerns(there) && (!mayReachOtherRows || sameChanges(there, held)) {
 		return r.restateFromSource(e, nil)
 	}
 	x, err := r.compare(r.s, e, held)

@@ -11,8 +11,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// If a choice keeps a row that one side has deleted, the rows that ON DELETE CASCADE has deleted with it stay too. Plan.Cascades does that for
-// a merge by cell, and this file for a restated edit. In the rows of this file, Merged has the cells that stay or would stay.
+// If a choice keeps a row that one side has deleted, its parents stay too, and so do the rows that ON DELETE CASCADE has deleted with it.
+// Plan.Cascades does that for a merge by cell, and this file for a restated edit.
+// In the rows of this file, Merged has the cells that stay or would stay.
 
 // A family is a set of rows, in which children can look up their parents.
 type family struct {
@@ -48,8 +49,51 @@ func (f *family) takesAlong(child Row) bool {
 	})
 }
 
-// spareChildren removes those deletions from the merged change of a step that only follow from the deletion of a row that stays.
-func (r *restater) spareChildren(e *step, x *effect, changes []sqlcontract.RowChange) ([]sqlcontract.RowChange, error) {
+// parentsAmong returns the rows to which some children refer, and the others.
+func parentsAmong(rows, children []Row) (parents, others []Row) {
+	type link struct{ contract, table, columns string }
+	columns, referred := map[link][]string{}, map[link]map[string]bool{}
+	for _, child := range children {
+		for _, k := range sqlcontract.ForeignKeys(child.Table) {
+			if slices.Contains(child.cellsOf(child.Merged, k.From), nil) {
+				continue
+			}
+			l := link{child.Contract, aergosql.Fold(k.Parent), strings.Join(k.To, ",")}
+			if referred[l] == nil {
+				columns[l], referred[l] = k.To, map[string]bool{}
+			}
+			referred[l][child.valuesOf(child.Merged, k.From)] = true
+		}
+	}
+
+	return split(rows, func(row Row) bool {
+		for l, values := range referred {
+			isInTable := l.contract == row.Contract && l.table == aergosql.Fold(row.Table.Name)
+			if isInTable && values[row.valuesOf(row.Merged, columns[l])] {
+				return true
+			}
+		}
+		return false
+	})
+}
+
+// keepAncestors adds the deleted rows that a family needs to it, unless somebody has chosen their deletion. It returns these, and the others.
+func (r *restater) keepAncestors(kept *family, deleted []Row) (ancestors, others []Row) {
+	chosen, candidates := split(deleted, func(row Row) bool {
+		choice, isChosen := r.choiceFor(row.Key, "")
+		return isChosen && choice.Take == Theirs
+	})
+	for parents := kept.rows; len(parents) > 0; {
+		parents, candidates = parentsAmong(candidates, parents)
+		ancestors = append(ancestors, parents...)
+	}
+	kept.add(ancestors...)
+	return ancestors, append(candidates, chosen...)
+}
+
+// spareRelatives removes the deletions of the parents of a row that stays from the merged change of a step, and those that only follow from
+// the deletion of such a row.
+func (r *restater) spareRelatives(e *step, x *effect, changes []sqlcontract.RowChange) ([]sqlcontract.RowChange, error) {
 	var kept family
 	for _, row := range x.rows {
 		if row.Ours != nil && row.Theirs == nil && row.Merged != nil {
@@ -64,6 +108,12 @@ func (r *restater) spareChildren(e *step, x *effect, changes []sqlcontract.RowCh
 		return nil, err
 	}
 
+	ancestors, deleted := r.keepAncestors(&kept, deleted)
+	spared := map[string]*sqlcontract.Table{}
+	for _, parent := range ancestors {
+		spared[string(parent.Key)] = parent.Table
+	}
+
 	// The rows whose deletion has another cause go in any case, and take their children along.
 	var all, gone family
 	all.add(kept.rows...)
@@ -74,7 +124,6 @@ func (r *restater) spareChildren(e *step, x *effect, changes []sqlcontract.RowCh
 		causes, candidates = split(candidates, gone.takesAlong)
 	}
 
-	spared := map[string]*sqlcontract.Table{}
 	for {
 		var children []Row
 		if children, candidates = split(candidates, kept.takesAlong); len(children) == 0 {

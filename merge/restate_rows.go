@@ -33,14 +33,14 @@ func (r *restater) restateRows(e *step, x *effect, text string) error {
 	if err != nil {
 		return err
 	}
-	if changes, err = r.spareChildren(e, x, changes); err != nil {
+	if changes, err = r.spareRelatives(e, x, changes); err != nil {
 		return err
 	}
 	if x.here != nil && !settled.open && sameChanges(changes, onlyData(x.here)) { // the choices want what the replay gives
 		return r.runAsChosen(e, x)
 	}
 
-	requests, made, failure, err := r.runChanges(e, changes)
+	requests, made, failure, err := r.runMerged(e, x.rows, changes)
 	switch {
 	case err != nil:
 		return err
@@ -50,7 +50,9 @@ func (r *restater) restateRows(e *step, x *effect, text string) error {
 		if !settled.open { // otherwise the cause may be a value that stays only until somebody has chosen
 			r.add(e, Finding{Kind: Omitted, Text: "cannot be merged with the rows of " + r.terms.Target, Receipt: failure, Rows: x.troubled})
 		}
-		return r.miss(r.s, e, r.exclude(e))
+		r.exclude(e)
+		e.runsIfAccepted = x.here != nil
+		return r.miss(r.s, e, failure)
 	case settled.chosen:
 		text = restatedWithChoicesText
 	case len(x.lostColumns) > 0 && text == restatedText:
@@ -124,7 +126,7 @@ func (r *restater) runChanges(e *step, changes []sqlcontract.RowChange) (request
 	}
 
 	// A table with a trigger or a FILE column takes only statements.
-	if requests, err = r.statementRequests(e, changes); err != nil {
+	if requests, err = r.statementRequests(e, changes, nil); err != nil {
 		return nil, nil, failure, err
 	}
 	made, failure, err = r.runAll(requests)
@@ -219,8 +221,8 @@ func (r *restater) rowRequests(e *step, changes []sqlcontract.RowChange) ([]sqlc
 // valuesInRequest is the number of values from which statementRequests begins another transaction.
 const valuesInRequest = 500
 
-// statementRequests returns changes as statements by key. It leaves out the tables that only triggers have written.
-func (r *restater) statementRequests(e *step, changes []sqlcontract.RowChange) ([]sqlcontract.Request, error) {
+// statementRequests returns changes as statements by key. It leaves out the tables that only triggers have written. added may be nil.
+func (r *restater) statementRequests(e *step, changes []sqlcontract.RowChange, added additions) ([]sqlcontract.Request, error) {
 	isIndirect, err := r.writtenByTriggers(r.s, e)
 	if err != nil {
 		return nil, err
@@ -241,7 +243,7 @@ func (r *restater) statementRequests(e *step, changes []sqlcontract.RowChange) (
 		if len(batches) == 0 || len(batches[len(batches)-1].args) >= valuesInRequest {
 			batches = append(batches, &statementBatch{args: map[string]any{}})
 		}
-		batches[len(batches)-1].add(table, key, old, new)
+		batches[len(batches)-1].add(table, key, old, new, added[string(change.Key)])
 	}
 
 	requests := make([]sqlcontract.Request, len(batches))
@@ -272,8 +274,8 @@ type statementBatch struct {
 	args       map[string]any
 }
 
-// add adds the statement that changes one row.
-func (b *statementBatch) add(t *sqlcontract.Table, key, old, new []any) {
+// add adds the statement that changes one row. It adds differences to their cells, instead of assigning the new values.
+func (b *statementBatch) add(t *sqlcontract.Table, key, old, new []any, differences map[int]any) {
 	table, names := aergosql.Name(t.Name), t.Names(t.Values)
 	var sql string
 	switch {
@@ -288,8 +290,11 @@ func (b *statementBatch) add(t *sqlcontract.Table, key, old, new []any) {
 	default:
 		var assignments []string
 		for i, name := range names {
-			if !equalCell(old[i], new[i]) {
-				assignments = append(assignments, aergosql.Name(name)+" = "+b.parameter(new[i]))
+			column := aergosql.Name(name)
+			if d, isAdded := differences[i]; isAdded {
+				assignments = append(assignments, column+" = "+column+" + "+b.parameter(d))
+			} else if !equalCell(old[i], new[i]) {
+				assignments = append(assignments, column+" = "+b.parameter(new[i]))
 			}
 		}
 		sql = "UPDATE " + table + " SET " + strings.Join(assignments, ", ") + b.whereKey(t, key)

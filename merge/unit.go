@@ -43,6 +43,8 @@ type step struct {
 	isPlain  bool            // a deployment that has run without a MIGRATION block
 	doubles  int             // see judgeDoubles
 	isKnown  bool            // the target has a verdict on it already
+
+	runsIfAccepted bool // it cannot be restated, but its replay succeeds
 }
 
 func (e *step) contract() string { return e.header.Contract }

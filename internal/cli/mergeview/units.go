@@ -37,6 +37,10 @@ func (p View) unitConflict(c repo.Conflict) {
 		p.Say("    To leave it out: aergo resolve --leave-out %s", id)
 	}
 	switch merge.FindingKind(c.Kind) {
+	case merge.Split:
+		if c.OfImport {
+			p.Say("    To merge the parts that succeed: aergo resolve --accept %s", id)
+		}
 	case merge.Dropped:
 		p.Say("    To merge it and lose these values: aergo resolve --accept %s", id)
 		p.Say(migrateAgain)

@@ -62,6 +62,11 @@ func (t *Text) Reads(name string) bool { return t.DerivesFrom(name) || t.added[a
 // DerivesFrom is Reads, but false for a column to which the statements only add, because the difference does not depend on its value.
 func (t *Text) DerivesFrom(name string) bool { return t.readsAll || t.values[aergosql.Fold(name)] }
 
+// OnlyAddsTo tells whether every SET of a column adds or subtracts a value, and no other value depends on it.
+func (t *Text) OnlyAddsTo(column string) bool {
+	return t.added[aergosql.Fold(column)] && !t.DerivesFrom(column) && !t.Assigns(column)
+}
+
 // HasSource tells whether a statement may take values from other rows than the one that it writes.
 func (t *Text) HasSource() bool { return t.names["select"] || t.names["from"] }
 
