@@ -93,6 +93,7 @@ func runPush(a *app, c *ucli.Context, r *repo.Repository) error {
 	}
 	if len(did.Sent)+len(did.Answers) == 0 {
 		err = a.unlisted(r, key, given, err)
+		err = withHandOverAdvice(r, err)
 	}
 	if fault.Is(err, fault.Unreachable) && len(keptIn(r)) > 0 {
 		err = fault.New(fault.Unreachable, "Your requests remain in this replica: push again later. To send them without a network: aergo request -o FILE", "%w", err)

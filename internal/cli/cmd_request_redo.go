@@ -2,14 +2,11 @@ package cli
 
 import (
 	"crypto"
-	"fmt"
-	"slices"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
-	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -69,40 +66,4 @@ func (a *app) redoGroup(r *repo.Repository, key crypto.Signer, call repo.Call, o
 		a.nextFor(res.Transaction)
 	}
 	return nil
-}
-
-// unreviewedWork returns the user's requests that a branch has refused, because it requires review.
-func (a *app) unreviewedWork(r *repo.Repository, on string) []request.Status {
-	return slices.DeleteFunc(keptIn(r), func(st request.Status) bool {
-		return st.Branch != on || !fault.Is(st.Problem, fault.ReviewRequired) || st.Account != a.account()
-	})
-}
-
-// moveUnreviewedWork makes the unreviewedWork of one branch again on another.
-func (a *app) moveUnreviewedWork(r *repo.Repository, from, to string) error {
-	for _, st := range a.unreviewedWork(r, from) {
-		if err := a.redoOn(r, st, to); err != nil {
-			return fmt.Errorf("you are on the new branch %s, but request %s and the later ones still wait for aergo request redo: %w", to, st.ID.Short(), err)
-		}
-		a.Note("Moved from %s, which requires review: %s", from, human.Clean(st.Text(a.Who)))
-	}
-	return nil
-}
-
-// redoOn makes the change of a request on a branch, and deletes the request. It prints nothing.
-func (a *app) redoOn(r *repo.Repository, st request.Status, on string) error {
-	call, err := repo.CallToRedo(st.Request)
-	if err != nil {
-		return err
-	}
-	key, err := a.key()
-	if err != nil {
-		return err
-	}
-
-	call.Branch = on
-	if _, err := a.sending(r).Call(a.ctx, key, call); err != nil {
-		return err
-	}
-	return a.dropRequest(r, st.ID)
 }

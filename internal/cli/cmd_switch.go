@@ -63,14 +63,17 @@ func switchBranch(a *app, c *ucli.Context, args []string, create bool) error {
 	if err := guardWorkingCopies(a, start); err != nil {
 		return err
 	}
+	var stuck stuckWork
 	if create {
 		plan, err := a.planBranch(c, args)
 		if err != nil {
 			return err
 		}
 		err = a.deliverFirst(r, plan.start)
-		leftOnlyUnreviewed := takesWork && len(a.unreviewedWork(r, before)) > 0 && !a.hasOwnWaiting(plan.start)
-		if err != nil && !leftOnlyUnreviewed {
+		if takesWork {
+			stuck, err = a.findStuckWork(r, before, err)
+		}
+		if err != nil {
 			return err
 		}
 		if _, err := a.createBranch(r, plan); err != nil {
@@ -86,10 +89,8 @@ func switchBranch(a *app, c *ucli.Context, args []string, create bool) error {
 			return fault.MarkOS(err)
 		}
 	}
-	if takesWork {
-		if err := a.moveUnreviewedWork(r, before, name); err != nil {
-			return err
-		}
+	if err := a.moveStuckWork(r, stuck, name); err != nil {
+		return err
 	}
 	b, err := r.Ledger().Branch("")
 	if err != nil {

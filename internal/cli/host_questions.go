@@ -47,7 +47,17 @@ func (a *app) askOriginHost(ask func(c *hosting.Client, place string) error) err
 
 // hostMergesCarefully reports whether a host makes the merges into a branch, and makes only careful ones. A preview must then be careful
 // too, or it would show other rows than the merge changes. So must a pull, a push and a rebase, or they would get round the setting.
-func (a *app) hostMergesCarefully(into string) (isCareful bool, err error) {
+func (a *app) hostMergesCarefully(into string) (bool, error) {
+	isCareful, err := a.askIfHostIsCareful(into)
+	if fault.Of(err) != nil && !fault.IsLocalFailure(err) {
+		a.Note("The host has not said whether it makes only careful merges, so this command does not follow that setting: %s", human.CleanLines(err.Error()))
+		return false, nil
+	}
+	return isCareful, err
+}
+
+// askIfHostIsCareful is hostMergesCarefully, but fails without an answer.
+func (a *app) askIfHostIsCareful(into string) (isCareful bool, err error) {
 	if !a.hosted() || !a.mayLogIn() {
 		return false, nil
 	}
@@ -66,10 +76,6 @@ func (a *app) hostMergesCarefully(into string) (isCareful bool, err error) {
 	})
 	lacksSetting := fault.Is(err, fault.InvalidArgument) || fault.Is(err, fault.NotHosted) // the server is older, or is no host
 	if lacksSetting || errors.Is(err, errCannotAskHost) {
-		return false, nil
-	}
-	if fault.Of(err) != nil {
-		a.Note("The host has not said whether it makes only careful merges, so this command does not follow that setting: %s", human.CleanLines(err.Error()))
 		return false, nil
 	}
 	return isCareful, err

@@ -20,10 +20,14 @@ func (a *app) isCarefulWith(name string) (bool, error) {
 
 // pushesCarefully is isCarefulWith for the work that waits in a replica.
 func (a *app) pushesCarefully(r *repo.Repository) (bool, error) {
-	if len(keptIn(r)) == 0 { // so the host need not be asked
-		return a.cmd.Bool("careful"), nil
+	if isCareful := a.cmd.Bool("careful"); isCareful || len(keptIn(r)) == 0 { // so the host need not be asked
+		return isCareful, nil
 	}
-	return a.isCarefulWith(string(branch.Main))
+	isCareful, err := a.askIfHostIsCareful(string(branch.Main))
+	if fault.Of(err) != nil && !fault.IsLocalFailure(err) { // the push meets the same refusal, and has better advice
+		return false, nil
+	}
+	return isCareful, err
 }
 
 // asksAboutLosses tells whether a person is there to confirm that edits are overwritten or omitted. A script gets the result without a question.

@@ -152,7 +152,11 @@ func (a *app) deliverFirst(r *repo.Repository, revisions ...string) error {
 		if countsBack(rev) || !a.hasServer() || !a.mayLogIn() {
 			return a.needsBlockError(rev, nil)
 		}
-		if err := a.pushWaiting(r); err != nil {
+		err = a.pushWaiting(r)
+		if fault.Is(err, fault.PermissionDenied) {
+			return deniedDelivery{a.needsBlockError(rev, err)}
+		}
+		if err != nil {
 			return a.needsBlockError(rev, err)
 		}
 		if a.hasOwnWaiting(rev) {
@@ -161,6 +165,11 @@ func (a *app) deliverFirst(r *repo.Repository, revisions ...string) error {
 	}
 	return nil
 }
+
+// A deniedDelivery is the error of deliverFirst if the origin does not let the user in, as after a removal.
+type deniedDelivery struct{ error }
+
+func (d deniedDelivery) Unwrap() error { return d.error }
 
 // deliverOrWarn is deliverFirst for a command that only names a head. If the work gets no block, it warns, and the command takes the last real one.
 func (a *app) deliverOrWarn(r *repo.Repository, revisions ...string) error {
