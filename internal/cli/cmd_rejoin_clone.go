@@ -107,7 +107,7 @@ func (j *rejoining) restoreSource(q mergerequest.Request) error {
 	}
 	if hasMore {
 		return fmt.Errorf("%s has newer blocks here, which the request never had. To add them to it: aergo push origin %[1]s. "+
-			"To offer only the old ones: aergo request reject %d, aergo switch -c NAME %s, aergo request open", q.From, q.Number, source.Short())
+			"To offer only the old ones: aergo switch -c NAME %[2]s, then: aergo request open", q.From, source.Short())
 	}
 	return j.pushBranch(q.From)
 }

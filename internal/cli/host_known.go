@@ -129,6 +129,23 @@ func (h knownHosts) put(known hosting.Known) error {
 	return nil
 }
 
+// notJoined returns the error for the address of a host that the list lacks.
+func (h knownHosts) notJoined(address string) error {
+	list, err := h.read()
+	if err != nil {
+		return err
+	}
+	next := "Write the host as in the link with which you have joined it, or begin with http:// or https://."
+	if len(list) > 0 {
+		next += " You have joined: " + addressesOf(list)
+	}
+	return fault.New(fault.NotHosted, next, "you have not joined a host %s", address)
+}
+
+func addressesOf(list []hosting.Known) string {
+	return strings.Join(slicesx.Map(list, func(k hosting.Known) string { return k.URL }), ", ")
+}
+
 // only returns the user's organisation on their only host.
 func (h knownHosts) only() (hostPlace, error) {
 	list, err := h.read()
@@ -139,7 +156,7 @@ func (h knownHosts) only() (hostPlace, error) {
 		return hostPlace{}, fault.New(fault.NotHosted, "Use the link of an invitation, or the one that a new host prints: aergo join LINK", "you have not joined a host")
 	case len(list) > 1:
 		return hostPlace{}, fault.New(fault.InvalidArgument, "Name one, as in --on "+list[0].URL+"/"+cmp.Or(list[0].Home, "OWNER"),
-			"you have joined several hosts: %s", strings.Join(slicesx.Map(list, func(k hosting.Known) string { return k.URL }), ", "))
+			"you have joined several hosts: %s", addressesOf(list))
 	}
 	return hostPlaceAt(list[0].URL + "/" + list[0].Home + "#." + list[0].Server)
 }

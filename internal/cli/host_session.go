@@ -15,7 +15,6 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/sync"
@@ -104,7 +103,7 @@ func (a *app) locateOnHost(given string) (hostPlace, error) {
 		return at, err
 	}
 	if first, _, _ := strings.Cut(given, "/"); strings.Contains(first, ":") { // it has a port, so it is no owner
-		return hostPlace{}, fault.New(fault.NotHosted, "Write the host as in the link with which you have joined it, or begin with http:// or https://.", "you have not joined a host %s", first)
+		return hostPlace{}, a.knownHosts().notJoined(first)
 	}
 	origin, err := a.hostedOrigin()
 	if err != nil {
