@@ -110,6 +110,7 @@ type office struct {
 	address string
 
 	isDown, losesVerdicts atomic.Bool
+	failsAfterNext        atomic.Bool // the network goes down after one more request
 }
 
 func newOffice(t *testing.T) *office {
@@ -127,6 +128,9 @@ func newOffice(t *testing.T) *office {
 func (o *office) RoundTrip(r *http.Request) (*http.Response, error) {
 	if o.isDown.Load() {
 		return nil, errors.New("the cable is out")
+	}
+	if o.failsAfterNext.CompareAndSwap(true, false) {
+		o.isDown.Store(true)
 	}
 	response, err := http.DefaultTransport.RoundTrip(r)
 	if err != nil || !o.losesVerdicts.Load() || !strings.HasSuffix(r.URL.Path, "/push") {

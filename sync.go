@@ -108,6 +108,9 @@ func (db *DB) sync(ctx context.Context) (Synced, error) {
 		return Synced{}, err
 	}
 	stop := run.exchange(ctx)
+	if errors.Is(stop, ErrNetwork) && run.result.Received > 0 && run.Key() != nil {
+		run.problems = append(run.problems, run.settleOffline(ctx))
+	}
 	unread := errors.Join(run.countWaiting(), run.listUnsent())
 
 	err := errors.Join(stop, errors.Join(run.problems...), refusalsError(run.result.Refused), unread)
@@ -246,6 +249,21 @@ func (run *syncRun) push(ctx context.Context) error {
 		if !hasChosen || held != nil {
 			branchErrors := repo.Pushed{Sent: pushed.Sent, Fetched: pushed.Fetched}.Err()
 			return errors.Join(held, branchErrors)
+		}
+	}
+}
+
+// settleOffline fits the waiting work to the blocks that have arrived before the connection broke. Otherwise reads would omit a write that
+// collides with them, and the program would not know.
+func (run *syncRun) settleOffline(ctx context.Context) error {
+	asked := map[question]bool{}
+	for {
+		plan, err := run.repo.PrepareWork(ctx, run.Key(), run.branch, repo.PushOptions{Careful: true})
+		if err != nil || len(plan.Conflicts) == 0 { // the next push reports any other obstacle
+			return err
+		}
+		if _, held := run.settlePlans(ctx, []repo.PlannedWork{plan}, asked); held != nil {
+			return held
 		}
 	}
 }

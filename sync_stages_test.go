@@ -173,3 +173,22 @@ func TestLaterWritesArriveIfTheHiddenOnesLose(t *testing.T) {
 	wantValue(t, o.Database("crm"), "later: write", allTodos)
 	o.wantSame(van)
 }
+
+func TestASyncThatBreaksAfterItsFetchHidesNoWrite(t *testing.T) {
+	o := newOffice(t)
+	must(o.Database("crm").Exec("CREATE TABLE customer (id INTEGER PRIMARY KEY, name)"))
+	options := o.options(o.hire(aergo.Editor))
+	options.Resolve = aergo.Conflict.KeepBoth
+	van := open(t, "", options)
+	must(van.Database("crm").Exec("INSERT INTO customer (name) VALUES ('Ann')"))
+	must(o.Database("crm").Exec("INSERT INTO customer (name) VALUES ('Otto')"))
+
+	o.failsAfterNext.Store(true)
+	wantError(t, errorOf(van.Sync(ctx)), aergo.ErrNetwork)
+	wantValue(t, van.Database("crm"), "Otto,Ann", "SELECT group_concat(name) FROM customer")
+
+	o.isDown.Store(false)
+	must(van.Database("crm").Exec("UPDATE customer SET name = 'Anna' WHERE name = 'Ann'"))
+	must(van.Sync(ctx))
+	wantValue(t, o.Database("crm"), "Otto,Anna", "SELECT group_concat(name) FROM customer")
+}
