@@ -95,7 +95,8 @@ func (j *rejoining) restoreSources() error {
 	return nil
 }
 
-// restoreSource pushes the branch of a merge request, unless that would add work to the request which its author has not offered.
+// restoreSource pushes the branch of a merge request. It refuses if a lost block had merged the request, and the branch has gone on since:
+// whoever repeats that merge would bring work that its author has not offered.
 func (j *rejoining) restoreSource(q mergerequest.Request) error {
 	source, err := objectstore.ParseHash(q.Source)
 	if err != nil {
@@ -105,11 +106,49 @@ func (j *rejoining) restoreSource(q mergerequest.Request) error {
 	if err != nil {
 		return err
 	}
-	if hasMore {
+	if !hasMore {
+		return j.pushBranch(q.From)
+	}
+	wasMerged, err := wasMergedInto(j.repo.Ledger(), source, q.Into)
+	if err != nil {
+		return err
+	}
+	if wasMerged {
 		return fmt.Errorf("%s has newer blocks here, which the request never had. To add them to it: aergo push origin %[1]s. "+
 			"To offer only the old ones: aergo switch -c NAME %[2]s, then: aergo request open", q.From, source.Short())
 	}
 	return j.pushBranch(q.From)
+}
+
+// wasMergedInto reports whether a block of a branch, even one that it has dropped, has a verdict on the last transaction of a block.
+func wasMergedInto(l *ledger.Ledger, source objectstore.Hash, into string) (bool, error) {
+	target, err := l.Record(into)
+	if err != nil {
+		return false, err
+	}
+	block, err := l.History().Read(source)
+	if err != nil {
+		return false, err
+	}
+	transactions, _, err := l.Bodies(block)
+	if err != nil || len(transactions) == 0 {
+		return false, err
+	}
+	places, err := l.PastOf(source).Places(transactions[len(transactions)-1].Id)
+	if err != nil {
+		return false, err
+	}
+
+	for _, id := range places {
+		place, err := l.History().Read(id)
+		if err != nil {
+			return false, err
+		}
+		if place.Branch == target.ID {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 // hasContinued reports whether a branch has made blocks after one. A pull that has only moved its head makes none.

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
@@ -54,6 +55,9 @@ func (a *app) sayGivenBack(did repo.Fetched) {
 		} else {
 			a.warnOfHost("! Branch %s was not taken: %v", b.Name, b.Err)
 		}
+	}
+	if slices.ContainsFunc(given.Branches, func(b repo.SentBranch) bool { return b.Err != nil }) {
+		a.warnOfHost("  To give back a branch that was not taken, its author runs: aergo rejoin")
 	}
 }
 

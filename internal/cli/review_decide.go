@@ -115,6 +115,10 @@ func (e reviewer) Accept(number int64, o repo.MergeOptions) (m repo.MergeResult,
 // only its creator may do. That branch is then fetched again.
 func (e reviewer) mergeSource(name string, what repo.Merge) (repo.MergeResult, error) {
 	m, denial := e.Merge(what)
+	if fault.Is(denial, fault.NotProducer) && e.app.hosted() { // the merge has tried to push the source
+		next := "The host lacks blocks of " + name + ", as after a restore from a backup. When its author has run aergo rejoin, run aergo request merge again."
+		return m, fault.New(fault.NotProducer, next, "%w", denial)
+	}
 	if !fault.Is(denial, fault.PermissionDenied) {
 		return m, denial
 	}

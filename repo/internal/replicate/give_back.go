@@ -81,11 +81,26 @@ func (r *Replica) sendLacking(ctx context.Context, to Target, had tracking.Heads
 	if out.heads, err = r.lackingHeads(state, had, has, did.hostLacks); err != nil {
 		return given, err
 	}
+	out.heads = ownBranchesFirst(out.heads, did.hostLacks)
 	if out.branches, err = r.describeHeads(out.heads, out.known.Blocks); err != nil {
 		return given, err
 	}
 	given.Branches, _, err = r.sendPlan(ctx, to, out)
 	return given, err
+}
+
+// ownBranchesFirst moves the heads of a host's own branches to the front. A block is sent once, with the first head that has it, and a host
+// skips the blocks of a draft that it refuses.
+func ownBranchesFirst(heads []sync.Head, own []branch.ID) []sync.Head {
+	var first, others []sync.Head
+	for _, h := range heads {
+		if slices.Contains(own, objectstore.Sum(objectstore.KindBranch, h.Descriptor)) {
+			first = append(first, h)
+		} else {
+			others = append(others, h)
+		}
+	}
+	return append(first, others...)
 }
 
 // lackingHeads returns the published heads that a host had and has no longer. behind are its own branches with an older head.

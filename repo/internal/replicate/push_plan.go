@@ -139,9 +139,13 @@ func (r *Replica) planBlocks(key, publisher crypto.Signer, named []string, ready
 		if err != nil {
 			return out, err
 		}
+		_, isRegistered, err := state.Branch(rec.ID) // of any other branch, a server takes only the blocks of its creator
+		if err != nil {
+			return out, err
+		}
 		if denied == nil || isNeeded {
 			records = append(records, rec)
-		} else {
+		} else if isRegistered {
 			out.unsent = append(out.unsent, b.Name)
 		}
 	}
