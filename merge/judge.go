@@ -79,9 +79,12 @@ func newJudge(past *Past, guard *Guard, terms Terms) judge {
 // judgesEdits tells whether the planner, which may be nil, has to watch the single transactions.
 func (p *Planner) judgesEdits() bool { return p != nil && !p.terms.AllowChanged }
 
+// needsJudge tells whether the loss of a transaction would be that of a person's work on rows.
+func needsJudge(h sqlcontract.Header) bool { return MayBeEdit(h) || h.IsRevert() }
+
 // expectPicks tells the planner, which may be nil, the transactions of a cherry-pick.
 func (p *Planner) expectPicks(picks []Pick) error {
-	if !p.judgesEdits() || !slices.ContainsFunc(picks, Pick.MayBeEdit) {
+	if !p.judgesEdits() || !slices.ContainsFunc(picks, func(p Pick) bool { return needsJudge(p.Transaction.Header()) }) {
 		return nil
 	}
 	_, err := p.judge.prepare(picks, nil)
@@ -90,7 +93,7 @@ func (p *Planner) expectPicks(picks []Pick) error {
 
 // expectCandidates tells the planner, which may be nil, the transactions of a merge.
 func (p *Planner) expectCandidates(candidates []Candidate, verified []sqlcontract.VerifiedTransaction) error {
-	if !p.judgesEdits() || !slices.ContainsFunc(candidates, func(c Candidate) bool { return c.edits }) {
+	if !p.judgesEdits() || !slices.ContainsFunc(verified, func(t sqlcontract.VerifiedTransaction) bool { return needsJudge(t.Header()) }) {
 		return nil
 	}
 	picks, positions := make([]Pick, len(candidates)), make([]int, len(candidates))
@@ -231,7 +234,7 @@ func (j *judge) addRepeated(e *step) {
 func (j *judge) judgeExcluded(s *sqlcontract.Session, e *step, receipt sqlcontract.Receipt) error {
 	conflicting := excludedOutcome(e.Pick, receipt).Conflicting()
 	if e.class == action {
-		return j.miss(s, e, receipt)
+		return j.judgeExcludedCall(s, e, receipt)
 	}
 	repeats, err := j.hasChangeOf(e.Pick)
 	switch {

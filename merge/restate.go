@@ -373,15 +373,19 @@ func onlyChanged(written []sqlcontract.RowChange) []sqlcontract.RowChange {
 	return slices.DeleteFunc(slices.Clone(written), func(c sqlcontract.RowChange) bool { return slices.Equal(c.Old, c.New) })
 }
 
-// keep adds a step to the script with the verdict that it has got by itself.
-func (r *restater) keep(e *step, o Outcome) error {
+// addAsItRan adds a step to the script with the verdict that it has got by itself.
+func (r *restater) addAsItRan(e *step, o Outcome) {
 	pick := e.Pick
 	if o.Receipt.Code == sqlcontract.CodeMeaningChanged { // the script runs without the guard
 		pick.exclusion = o.Receipt.Said.Text
 	}
 	isGivenUp := o.excluded() && e.class == deployment && r.terms.IsWaiting && r.accepts[e.unit]
 	r.addStep(ScriptStep{Pick: pick, Included: !o.excluded(), isGivenUp: isGivenUp}, o)
+}
 
+// keep is addAsItRan, and judges the step.
+func (r *restater) keep(e *step, o Outcome) error {
+	r.addAsItRan(e, o)
 	switch {
 	case e.args == nil:
 		return nil
@@ -552,7 +556,7 @@ func (r *restater) takesSkippedRow(e *step, x *effect) bool {
 // bringExcluded decides about a step that has failed.
 func (r *restater) bringExcluded(e *step, o Outcome) error {
 	if e.header.IsRevert() {
-		r.noteLostRevert(e)
+		return r.bringExcludedRevert(e, o)
 	}
 	if e.class == action || e.class == tracked || isRefusal(o.Receipt.Code) {
 		return r.keep(e, o)

@@ -148,14 +148,15 @@ func (p *Past) HasCancelled(tx objectstore.Hash, h sqlcontract.Header) (bool, er
 	return slices.ContainsFunc(restated, func(r restatement) bool { return slices.Contains(places, r.block) }), nil
 }
 
-// noteLostRevert adds a finding about the first edit that has arrived in this script, although its revert is excluded.
-func (r *restater) noteLostRevert(revert *step) {
+// noteLostRevert adds a finding about the first edit that has arrived in this script, although its revert is excluded. It tells whether there is one.
+func (r *restater) noteLostRevert(revert *step) bool {
 	edits, _ := r.revertedSteps(revert)
 	for _, e := range edits {
 		hasArrived := slices.ContainsFunc(r.script.Outcomes, func(o Outcome) bool { return o.Transaction.ID() == e.id && len(o.Changes) > 0 })
 		if hasArrived {
 			r.add(e, Finding{Kind: Dependent, Text: "was reverted, but would arrive without its revert, which does not fit the rows of " + r.terms.Target})
-			return
+			return true
 		}
 	}
+	return false
 }

@@ -7,6 +7,8 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 )
 
@@ -115,8 +117,20 @@ func (r *Repository) waitingMergeError(preview MergeResult, st request.Status) e
 
 // withPreview adds to a merge what its block does not record, if it was made on the head of its preview.
 func withPreview(m, preview MergeResult) MergeResult {
-	if m.Target == preview.Target {
-		m.Overwritten, m.Rows, m.Changes, m.Counts, m.Losses = preview.Overwritten, preview.Rows, preview.Changes, preview.Counts, preview.Losses
+	if m.Target != preview.Target {
+		return m
+	}
+	m.Overwritten, m.Rows, m.Changes, m.Counts, m.Losses = preview.Overwritten, preview.Rows, preview.Changes, preview.Counts, preview.Losses
+
+	previewed := map[objectstore.Hash]ledger.Verdict{}
+	for _, v := range preview.Verdicts {
+		previewed[v.Transaction] = v
+	}
+	for i := range m.Verdicts {
+		v := &m.Verdicts[i]
+		if p, ok := previewed[v.Transaction]; ok && p.Included == v.Included {
+			v.Different, v.NoEffect, v.DeletesTwice, v.Doubles = p.Different, p.NoEffect, p.DeletesTwice, p.Doubles
+		}
 	}
 	return m
 }

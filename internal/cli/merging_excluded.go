@@ -19,14 +19,39 @@ func excludesForSigner(m repo.MergeResult) bool {
 }
 
 // adviseRetry says how to bring the edits that a finished merge has excluded, and the work that it has excluded because of its signer.
-func (a *app) adviseRetry(m repo.MergeResult, into string) {
-	pick := fmt.Sprintf("aergo cherry-pick %s..%s", m.Target.Short(), m.Source.Short())
+func (a *app) adviseRetry(m repo.MergeResult, into string) error {
+	if m.Excluded == 0 {
+		return nil
+	}
+	pick, where := fmt.Sprintf("aergo cherry-pick %s..%s", m.Target.Short(), m.Source.Short()), a.intoFlag(into)
+	needsReview, err := a.requiresReview(into)
+	if err != nil {
+		return err
+	}
+	if needsReview {
+		pick, where = "aergo switch -c NAME "+human.ShellWord(into)+", then: "+pick, ""
+	}
+
 	switch {
 	case excludesForSigner(m):
-		a.Say("If you trust the work whose signer may not write here, you can sign it yourself: %s --adopt%s", pick, a.intoFlag(into))
-	case m.Losses > 0 && m.Excluded > 0:
-		a.Say("To adapt the excluded edits now: %s --careful%s", pick, a.intoFlag(into))
+		a.Say("If you trust the work whose signer may not write here, you can sign it yourself: %s --adopt%s", pick, where)
+	case m.Losses > 0:
+		a.Say("To adapt the excluded edits now: %s --careful%s", pick, where)
 	}
+	return nil
+}
+
+// requiresReview tells whether a branch changes only by the merge of another one.
+func (a *app) requiresReview(name string) (bool, error) {
+	rec, err := a.realLedger().Record(name)
+	if err != nil {
+		return false, err
+	}
+	state, err := a.realLedger().DD().Head()
+	if err != nil {
+		return false, err
+	}
+	return state.RequiresReview(rec.ID)
 }
 
 // retryAdvice says how to try the calls of a branch again that a merge into another one has excluded. It returns "" if there are none, or if

@@ -85,6 +85,7 @@ func TestRarePushes(t *testing.T) {
 		"two imports that deploy the same actions":                   5089,
 		"a deploy for another version with the same number":          5114,
 		"an accepted deploy that cannot run":                         209848253260985,
+		"a requested merge whose edit changes nothing":               150700155428213,
 	})
 }
 

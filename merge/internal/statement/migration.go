@@ -70,15 +70,19 @@ func (s words) copiesRows() bool {
 	}
 	columns, values, _, ok := s[1:].insertSelect()
 	for i := 0; ok && i < len(columns); i++ {
-		value := values[i]
-		isCast := value.is(0, "cast") && value.is(3, "as") && value[2:].closesAtEnd()
-		if isCast {
-			value = value[2:3]
-		}
-		column, plain := value.column()
+		column, plain := values[i].withoutCasts().column()
 		ok = plain && column == columns[i]
 	}
 	return ok
+}
+
+// withoutCasts returns the operand of an expression that only casts it, once or several times.
+func (s words) withoutCasts() words {
+	for s.is(0, "cast") && len(s) > 3 && s[2:].closesAtEnd() {
+		inner := s[2 : len(s)-1]
+		s = inner[:inner.find("as")]
+	}
+	return s
 }
 
 // closesAtEnd tells whether only the last word is outside the parentheses in which the words begin.

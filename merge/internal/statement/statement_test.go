@@ -76,12 +76,14 @@ func TestMigrationsThatKeepValues(t *testing.T) {
 		MIGRATION FROM 2 AS BEGIN REQUIRE 1 ELSE 'x'; INSERT INTO t (id, p) SELECT id, CAST(p AS DECIMAL(9,3)) FROM old.t; END;
 		MIGRATION FROM 3 AS BEGIN INSERT INTO t (id, p) SELECT id, CAST(p AS INTEGER) * (2) FROM old.t; END;
 		MIGRATION FROM 4 AS BEGIN INSERT INTO t (id, p) SELECT id, CASE p WHEN 1 THEN 2 END FROM old.t; END;
-		MIGRATION FROM 5 AS BEGIN INSERT INTO t (id, p) SELECT id, p FROM old.t WHERE p > 0; END;`)
+		MIGRATION FROM 5 AS BEGIN INSERT INTO t (id, p) SELECT id, p FROM old.t WHERE p > 0; END;
+		MIGRATION FROM 6 AS BEGIN INSERT INTO t (id, p) SELECT id, CAST(CAST(p AS DECIMAL(9, 2)) AS INTEGER) FROM old.t; END;
+		MIGRATION FROM 7 AS BEGIN INSERT INTO t (id, p) SELECT id, CAST(CAST(p AS DECIMAL) * 100 AS INTEGER) FROM old.t; END;`)
 	var keeps []bool
 	for _, m := range list {
 		keeps = append(keeps, m.KeepsValues())
 	}
-	if !slices.Equal(keeps, []bool{true, true, false, false, false}) {
+	if !slices.Equal(keeps, []bool{true, true, false, false, false, true, false}) {
 		t.Errorf("got %v", keeps)
 	}
 }
