@@ -97,6 +97,29 @@ func TestEqualRowsAreOneOnlyIfAUniqueIndexForbidsTwo(t *testing.T) {
 	}
 }
 
+func TestTheChildWithoutAKeyOfARenumberedRow(t *testing.T) {
+	const notes = "SELECT name, body FROM note JOIN emperor ON id = emperor ORDER BY name"
+	for _, c := range []struct{ name, first, edit, want string }{
+		{"edited", "about Justin", "UPDATE note SET body = 'Leo I'", "Justin|about Justin, Leo|Leo I"},
+		{"deleted", "about Justin", "DELETE FROM note", "Justin|about Justin"},
+		{"with equal texts", "about Leo", "UPDATE note SET body = 'Leo I'", "Justin|about Leo, Leo|Leo I"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s := tracked(t, "CREATE TABLE emperor (id INTEGER PRIMARY KEY, name); CREATE TABLE note (emperor INTEGER REFERENCES emperor, body)")
+			s.diverge("INSERT INTO emperor VALUES (1, 'Justin'); INSERT INTO note VALUES (1, '"+c.first+"')",
+				"INSERT INTO emperor VALUES (1, 'Leo'); INSERT INTO note VALUES (1, 'about Leo')")
+			s.refuses("CONFLICT (key)", "merge", "other")
+			s.aergo("resolve", "--both")
+
+			s.aergo("switch", "other")
+			s.commit(c.edit)
+			s.aergo("switch", "main")
+			s.aergo("merge", "other")
+			s.mergesBack(notes, c.want)
+		})
+	}
+}
+
 func TestTwoUpsertsOfANewRowAreAConflict(t *testing.T) {
 	const counts = "INSERT INTO nest VALUES ('N9', 1) ON CONFLICT (code) DO UPDATE SET eggs = eggs + 1"
 	s := tracked(t, "CREATE TABLE nest (code TEXT PRIMARY KEY, eggs)")

@@ -197,6 +197,9 @@ func (m *merger) pairRows(t *table, side int, stored [][3]row) (*pairing, error)
 	for _, all := range stored {
 		old, new := all[base], all[side]
 		isEqual := old != nil && new != nil && sameCells(t.content(old), t.content(new))
+		if isEqual && t.hasNoKey() && len(t.references) > 0 { // one number may mean two parents
+			isEqual = t.contentID(base, old) == t.contentID(side, new)
+		}
 		if isEqual && !t.twins[side][numberOf(old)] {
 			p.pair(old, new)
 			continue

@@ -60,15 +60,20 @@ func (t *table) earlierRowOf(l *life, rows map[string]row) row {
 func (t *table) pairByContent(p *pairing, updates [][3]row, side int, hasMoved bool) bool {
 	waiting := map[string][]row{}
 	for _, old := range p.removed {
-		if id := fingerprint(t.content(old)); !p.to[numberOf(old)] {
+		if id := t.contentID(base, old); !p.to[numberOf(old)] {
 			waiting[id] = append(waiting[id], old)
 		}
 	}
 	for _, new := range p.added {
-		if id := fingerprint(t.content(new)); len(waiting[id]) > 0 && !p.hasPartner(nil, new) {
-			p.pair(waiting[id][0], new)
-			waiting[id], hasMoved = waiting[id][1:], true
+		id := t.contentID(side, new)
+		if len(waiting[id]) == 0 || p.hasPartner(nil, new) {
+			continue
 		}
+		old := waiting[id][0]
+		waiting[id] = waiting[id][1:]
+		p.pair(old, new)
+		onlyFollowsParent := numberOf(old) == numberOf(new) && !sameCells(t.content(old), t.content(new))
+		hasMoved = hasMoved || !onlyFollowsParent
 	}
 
 	removed := slices.DeleteFunc(slices.Clone(p.removed), func(old row) bool { return p.to[numberOf(old)] })
