@@ -198,3 +198,28 @@ func TestAVanFromABackupDeliversNoRestatedWriteAgain(t *testing.T) {
 		wantValue(t, o.Database("site"), "office,van", "SELECT group_concat(title) FROM post")
 	}
 }
+
+func TestAVanFromABackupDeliversNoJoinedCommitAgain(t *testing.T) {
+	for _, inBackup := range []int{1, 2} {
+		o := newOffice(t)
+		must(o.Database("tour").Exec("CREATE TABLE visit (id INTEGER PRIMARY KEY, place)"))
+		options := o.options(o.hire(aergo.Editor))
+		options.Resolve = aergo.Conflict.KeepBoth
+		folder, backup := filepath.Join(t.TempDir(), "van"), filepath.Join(t.TempDir(), "van")
+		for i, write := range []string{"INSERT INTO visit (place) VALUES ('Peru')", "INSERT INTO visit VALUES (10, 'Cuba')"} {
+			van := open(t, folder, options)
+			must(van.Database("tour").Exec(write))
+			check(van.Close())
+			if i+1 == inBackup {
+				check(os.CopyFS(backup, os.DirFS(folder)))
+			}
+		}
+		must(o.Database("tour").Exec("INSERT INTO visit (place) VALUES ('Italy')"))
+		must(open(t, folder, options).Sync(ctx))
+
+		restored := open(t, backup, options)
+		wantCounts(t, must(restored.Sync(ctx)), "0 delivered, 0 refused, 0 waiting, 0 conflicts")
+		wantValue(t, o.Database("tour"), "Italy,Cuba,Peru", "SELECT group_concat(place) FROM visit")
+		o.wantSame(restored)
+	}
+}

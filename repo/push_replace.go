@@ -119,8 +119,12 @@ func (r *Repository) signScript(ctx context.Context, by signer, work draftedWork
 		}
 	}
 
+	joined := joinedCommits{}
 	for i, step := range withRequestsAtOriginals(script.Steps) {
 		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+		if err := joined.beforeStep(trial, step); err != nil {
 			return nil, err
 		}
 		if err := trial.addScriptStep(step, script.Outcomes[i]); err != nil {

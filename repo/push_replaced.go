@@ -1,15 +1,52 @@
 package repo
 
 import (
+	"time"
+
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // A transaction that replaces a waiting one keeps its salt. If the replica is then restored from a backup, the original waits again, and
 // the salt shows that its change has arrived.
+
+// joinedCommits has, by contract, the commits of plain databases whose changes a later step of a script brings.
+type joinedCommits map[string][]sqlcontract.Header
+
+// beforeStep notes a step if it is such a commit. Before the step that brings them, it adds an empty transaction with the salt of each to the
+// same request.
+func (joined joinedCommits) beforeStep(g *group, step merge.ScriptStep) error {
+	h := step.Transaction.Header()
+	if !step.IsSettled() || !mayBeCommit(h) || h.Keyed {
+		return nil
+	}
+	if len(step.Requests) == 0 {
+		joined[h.Contract] = append(joined[h.Contract], h)
+		return nil
+	}
+	commits := joined[h.Contract]
+	delete(joined, h.Contract)
+	if len(commits) == 0 {
+		return nil
+	}
+	contract, _, _, err := g.Session().Contract(h.Contract)
+	if err != nil || contract.Plain() == nil {
+		return err
+	}
+
+	for _, commit := range commits {
+		q := rowsCall(h.Contract, []byte{}).request()
+		q.Salt, q.Created, q.Expiry = commit.Salt, time.UnixMilli(h.Created), time.UnixMilli(h.Expiry)
+		if err := g.addSigned(q); err != nil {
+			return err
+		}
+	}
+	return nil
+}
 
 // dropReplaced removes the stored requests whose replacements have succeeded, and returns the others.
 func (r *Repository) dropReplaced(ready []request.Status) (rest []request.Status, err error) {
