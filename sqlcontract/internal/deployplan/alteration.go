@@ -224,8 +224,14 @@ func (p *Plan) alterColumn(t *ir.Table, old, new *ir.Column, key bool) {
 	case old.Type != new.Type:
 		p.add(PlanSafe, "~", what+", "+old.Type+" becomes "+new.Type, "")
 	}
-	if !ir.SameCell(old.Default, new.Default) {
+	was, is := ir.FillingOf(old), ir.FillingOf(new)
+	if !ir.SameCell(old.Default, new.Default) || was.Computed != is.Computed {
 		p.add(PlanSafe, "~", what+", with another DEFAULT for new rows", "")
+	}
+	if was.Identity == nil && is.Identity != nil {
+		p.add(PlanSafe, "~", what+", whose values are generated now", "")
+	} else if was.Identity != nil && is.Identity == nil {
+		p.add(PlanSafe, "~", what+", whose values are no longer generated", "")
 	}
 	if new.NotNull && !old.NotNull {
 		p.add(PlanChecked, "~", what, "now NOT NULL")
