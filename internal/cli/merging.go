@@ -126,9 +126,9 @@ func (a *app) merged(m repo.MergeResult, source, into string) (err error) {
 			what = fmt.Sprintf("%d merge blocks, the last one %s,", m.Blocks, m.Block.Short())
 		}
 		a.merges().DoneVerdicts(what, into, m)
-		if err := a.adviseRetry(m, into); err != nil {
-			return err
-		}
+	}
+	if err := a.adviseRetry(m, into); err != nil {
+		return err
 	}
 	_, err = a.joined(m, into)
 	return err

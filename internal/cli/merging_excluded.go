@@ -20,7 +20,7 @@ func excludesForSigner(m repo.MergeResult) bool {
 
 // adviseRetry says how to bring the edits that a finished merge has excluded, and the work that it has excluded because of its signer.
 func (a *app) adviseRetry(m repo.MergeResult, into string) error {
-	if m.Excluded == 0 {
+	if m.Excluded == 0 || m.Kind == "fast-forward" { // that only shows the verdicts of other merges
 		return nil
 	}
 	pick, where := fmt.Sprintf("aergo cherry-pick %s..%s", m.Target.Short(), m.Source.Short()), a.intoFlag(into)
@@ -35,6 +35,8 @@ func (a *app) adviseRetry(m repo.MergeResult, into string) error {
 	switch {
 	case excludesForSigner(m):
 		a.Say("If you trust the work whose signer may not write here, you can sign it yourself: %s --adopt%s", pick, where)
+	case m.Losses > 0 && len(m.Adopted) > 0:
+		a.Say("To adapt the excluded edits now: %s --careful --adopt%s", pick, where)
 	case m.Losses > 0:
 		a.Say("To adapt the excluded edits now: %s --careful%s", pick, where)
 	}
