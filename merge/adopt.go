@@ -79,7 +79,7 @@ func (r *restater) noteAdoption(e *step, isRetry bool) error {
 	if err != nil {
 		return err
 	}
-	followsContract, err := r.followsAdoptedContract(r.s, e.header)
+	followsContract, err := r.followsAdoptedContract(r.s, e.Transaction)
 	if err != nil {
 		return err
 	}
@@ -280,10 +280,13 @@ func (r *restater) adoptDeploy(e *step) (Outcome, error) {
 		return Outcome{}, err
 	}
 	o, err := r.adoptBy(e, q)
+	if err != nil {
+		return o, err
+	}
 	if o.Adopted {
 		r.adoptedContracts[ownedContractOf(e.header)] = true
 	}
-	return o, err
+	return o, nil
 }
 
 // adoptBy brings a step by one transaction of the signer.

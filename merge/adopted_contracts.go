@@ -20,10 +20,12 @@ type ownedContract struct {
 
 func ownedContractOf(h sqlcontract.Header) ownedContract { return ownedContract{h.Contract, h.Owner()} }
 
-// followsAdoptedContract tells whether a transaction is for a contract that has another owner in s only because it was adopted.
-func (j *judge) followsAdoptedContract(s *sqlcontract.Session, h sqlcontract.Header) (bool, error) {
+// followsAdoptedContract tells whether a transaction is for a contract that has another owner in s only because it was adopted. The
+// target must admit its signer, because Terms.Orphan decides about all others.
+func (j *judge) followsAdoptedContract(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction) (bool, error) {
+	h := t.Header()
 	meant := ownedContractOf(h)
-	if meant.owner == "" || h.OfMerge() || h.Stays || !s.MergesSchemas() {
+	if meant.owner == "" || h.OfMerge() || h.Stays || !s.MergesSchemas() || j.terms.Admits == nil {
 		return false, nil
 	}
 	_, owner, _, err := s.Contract(meant.name)
@@ -39,7 +41,10 @@ func (j *judge) followsAdoptedContract(s *sqlcontract.Session, h sqlcontract.Hea
 			return false, err
 		}
 	}
-	return j.adoptedContracts[meant], nil
+	if !j.adoptedContracts[meant] {
+		return false, nil
+	}
+	return j.terms.Admits(t)
 }
 
 // hasAdoptedDeploy tells whether a block of the target has adopted a deploy of a contract.
@@ -74,13 +79,13 @@ func (p *Planner) findAdoptedContract(s *sqlcontract.Session, outcomes []Outcome
 		if o.Receipt.Code != fault.ContractOwnerChanged {
 			continue
 		}
-		h := o.Transaction.Header()
-		follows, err := p.judge.followsAdoptedContract(s, h)
+		follows, err := p.judge.followsAdoptedContract(s, o.Transaction)
 		if err != nil {
 			return nil, err
 		}
 		if follows {
-			return &Finding{Kind: Orphaned, Text: "transactions must be signed again, because " + h.Contract + " has a new owner on " + p.terms.Target}, nil
+			cause := o.Transaction.Header().Contract + " has a new owner on " + p.terms.Target
+			return &Finding{Kind: Orphaned, Text: "transactions must be signed again, because " + cause}, nil
 		}
 	}
 	return nil, nil

@@ -36,6 +36,8 @@ type Terms struct {
 
 	// Orphan returns the signer of a transaction that is to be adopted, or nil. Without it, the merge adopts nothing.
 	Orphan func(sqlcontract.VerifiedTransaction) (*Orphan, error)
+	// Admits tells whether the target admits the signer of a transaction. Without it, no work follows an adopted contract.
+	Admits func(sqlcontract.VerifiedTransaction) (bool, error)
 }
 
 // isPick tells whether somebody has selected the transactions, so that earlier ones may be missing.
@@ -148,10 +150,13 @@ func (p *Planner) waysWithoutFindings(s *sqlcontract.Session, listed []Finding) 
 		return []Way{Replay}, nil
 	}
 	loses, err := p.judge.losesByCancelledEdit(listed)
-	if loses {
-		return []Way{Restate}, err
+	if err != nil {
+		return nil, err
 	}
-	return []Way{Replay}, err
+	if loses {
+		return []Way{Restate}, nil
+	}
+	return []Way{Replay}, nil
 }
 
 // decideAdoption returns the decision for a finding of findAdoption.

@@ -68,16 +68,19 @@ func summandOf(old, new any) (difference any, ok bool) {
 	return d, true
 }
 
-// runMerged is runChanges for the changes of some merged rows. It keeps the additions of the step, if one transaction can make exactly these changes.
-func (r *restater) runMerged(e *step, rows []Row, changes []sqlcontract.RowChange) ([]sqlcontract.Request, []sqlcontract.RowChange, sqlcontract.Receipt, error) {
-	requests, err := r.addingRequests(e, rows, changes)
+// runMerged is runChanges for the changes of some merged rows. It keeps the additions of the step, if one transaction can make
+// exactly these changes.
+func (r *restater) runMerged(
+	e *step, rows []Row, changes []sqlcontract.RowChange,
+) (requests []sqlcontract.Request, made []sqlcontract.RowChange, failure sqlcontract.Receipt, err error) {
+	requests, err = r.addingRequests(e, rows, changes)
 	if err != nil {
-		return nil, nil, sqlcontract.Receipt{}, err
+		return nil, nil, failure, err
 	}
 	if requests == nil {
 		return r.runChanges(e, changes)
 	}
-	made, failure, err := r.runAll(requests)
+	made, failure, err = r.runAll(requests)
 	return requests, made, failure, err
 }
 

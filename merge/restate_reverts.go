@@ -69,7 +69,10 @@ func (j *judge) losesByCancelledEdit(losses []Finding) (bool, error) {
 	}
 	steps := slices.SortedFunc(maps.Values(j.steps), func(a, b *step) int { return a.index - b.index })
 	groups, err := j.cancellingGroups(steps)
-	return slices.ContainsFunc(slices.Concat(groups...), func(e *step) bool { return loses[e] && !e.isKnown }), err
+	if err != nil {
+		return false, err
+	}
+	return slices.ContainsFunc(slices.Concat(groups...), func(e *step) bool { return loses[e] && !e.isKnown }), nil
 }
 
 // revertedSteps returns the edits among the steps that a revert names, in their order. isComplete is false if it names anything else.

@@ -92,10 +92,7 @@ func (d *draft) orphanCheck(o MergeOptions, isFirstRelease bool) (func(sqlcontra
 		return nil, err
 	}
 
-	target := d.record
-	if d.landsOn != nil {
-		target = *d.landsOn
-	}
+	target := d.finalTarget()
 	return func(t sqlcontract.VerifiedTransaction) (*merge.Orphan, error) {
 		if o.droppedRights[t.ID()] {
 			unadmitted, err := orphanOn(state, target, t, d.Time())
@@ -115,6 +112,24 @@ func (d *draft) orphanCheck(o MergeOptions, isFirstRelease bool) (func(sqlcontra
 		}
 		return nil, nil
 	}, nil
+}
+
+// finalTarget returns the branch on which the work of the draft will land.
+func (d *draft) finalTarget() branch.Record {
+	if d.landsOn != nil {
+		return *d.landsOn
+	}
+	return d.record
+}
+
+// admitsSigner is merge.Terms.Admits for the draft.
+func (d *draft) admitsSigner(t sqlcontract.VerifiedTransaction) (bool, error) {
+	state, err := d.r.ledger.DD().At(d.Directory())
+	if err != nil {
+		return false, err
+	}
+	orphan, err := orphanOn(state, d.finalTarget(), t, d.Time())
+	return orphan == nil, err
 }
 
 // ownOrphan is orphanOn for the signer's branch, but only for what the signer or their team has made with earlier keys that are not revoked.

@@ -76,6 +76,7 @@ func (d *draft) terms(ctx context.Context, source objectstore.Hash, o MergeOptio
 		CanRestate:   o.canRestate,
 		LaterWork:    o.laterWork,
 		Orphan:       orphan,
+		Admits:       d.admitsSigner,
 	}, nil
 }
 

@@ -84,7 +84,8 @@ func runPush(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	o := repo.PushOptions{FetchOptions: repo.FetchOptions{Remote: tracking.SourceOf(address)}, Branches: names, Careful: isCareful, Confirm: a.confirmPush}
+	o := repo.PushOptions{Branches: names, Careful: isCareful, Confirm: a.confirmPush}
+	o.Remote = tracking.SourceOf(address)
 	o.GiveBack = a.isOrigin(given)
 	defer a.noteLocation(to, address)
 	did, plans, err := r.PushWork(a.ctx, key, to, o)
