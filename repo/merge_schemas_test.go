@@ -202,11 +202,27 @@ func TestReusedTableAndRevert(t *testing.T) {
 	t.Parallel()
 	const create = "CREATE TABLE loan (id INTEGER PRIMARY KEY)"
 	s := bookstores(t, bookstore+create+";")
-	s.does("try", "INSERT INTO loan VALUES (1)", "DELETE FROM book")
+	s.does("try", "DELETE FROM book")
+	s.merge("try", "main", repo.MergeOptions{NoFF: true})
 	s.revert("try", repo.RevertOptions{Into: "try"})
+	s.does("try", "INSERT INTO loan VALUES (1)")
 	s.does("main", "DROP TABLE loan", create)
 	s.does("main", s.sourceOn("main")+"MIGRATION FROM 3 AS BEGIN UPDATE book SET price = price * 100; END;")
-	s.excludes(s.merge("try", "main", repo.MergeOptions{}), "before table app.loan was dropped and created again", "before MIGRATION FROM 3")
+	s.excludes(s.merge("try", "main", repo.MergeOptions{}), "before MIGRATION FROM 3", "before table app.loan was dropped and created again")
+	s.verify()
+}
+
+// TestARevertedDeletionSparesMigratedRows: a migration bars the revert, so the deletion must not arrive either.
+func TestARevertedDeletionSparesMigratedRows(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	s := bookstores(t, bookstore)
+	s.does("try", "DELETE FROM book")
+	s.revert("try", repo.RevertOptions{Into: "try"})
+	s.does("main", s.sourceOn("main")+"MIGRATION FROM 1 AS BEGIN UPDATE book SET price = price * 100; END;")
+	migrated := s.query("main", "SELECT * FROM book")
+	s.merge("try", "main", repo.MergeOptions{})
+	s.gives(s.query("main", "SELECT * FROM book"), migrated)
 	s.verify()
 }
 
