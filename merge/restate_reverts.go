@@ -151,7 +151,8 @@ func (p *Past) HasCancelled(tx objectstore.Hash, h sqlcontract.Header) (bool, er
 	return slices.ContainsFunc(restated, func(r restatement) bool { return slices.Contains(places, r.block) }), nil
 }
 
-// noteLostRevert adds a finding about the first edit that has arrived in this script, although its revert is excluded. It tells whether there is one.
+// noteLostRevert adds a finding about the first edit that has arrived in this script, although its revert is excluded.
+// It tells whether there is one.
 func (r *restater) noteLostRevert(revert *step) bool {
 	edits, _ := r.revertedSteps(revert)
 	for _, e := range edits {
