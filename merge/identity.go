@@ -163,6 +163,9 @@ func (j *judge) meansOtherRow(e *step, key []byte) (bool, error) {
 	if replaced, err := j.target.hasReplaced(e.Block, key); err != nil || replaced {
 		return replaced, err
 	}
+	if isOther, err := j.choiceStaysBehind(e, key); err != nil || isOther {
+		return isOther, err
+	}
 	insert, err := j.target.lastWrite(e.Block, key, rowWrite.inserts)
 	if insert == nil {
 		return false, err
@@ -171,6 +174,42 @@ func (j *judge) meansOtherRow(e *step, key []byte) (bool, error) {
 		return isOther, err
 	}
 	return j.target.hasRejected(*insert, key)
+}
+
+// choiceStaysBehind tells whether a choice on the source has put the row of a step in the place of the target's, and the target
+// neither has that row nor gets it now.
+func (j *judge) choiceStaysBehind(e *step, key []byte) (bool, error) {
+	choice, err := j.target.arrival(e.Block, key)
+	if choice == nil || choice.inserts() {
+		return false, err
+	}
+	if j.steps[choice.id] != nil || j.steps[choice.originalID()] != nil {
+		return false, nil
+	}
+	own, err := j.target.arrival(j.Target, key)
+	if own == nil {
+		return false, err
+	}
+	return own.originalID() != choice.originalID(), nil
+}
+
+// arrival returns the write that has brought the row which a block has under a key, or nil. That is an insertion, or the choice of
+// an inserted row in the place of another one.
+func (w *ownWork) arrival(block objectstore.Hash, key []byte) (*rowWrite, error) {
+	var failure error
+	bringsRow := func(write rowWrite) bool {
+		if write.inserts() || len(write.New) == 0 {
+			return write.inserts()
+		}
+		original, err := w.originalWrite(write.header, key)
+		failure = errors.Join(failure, err)
+		return original != nil && original.inserts()
+	}
+	write, err := w.lastWrite(block, key, bringsRow)
+	if err := errors.Join(failure, err); err != nil {
+		return nil, err
+	}
+	return write, nil
 }
 
 // staysBehind tells whether the target lacks the insertion of a step's row and does not get it now, so that its row has another origin.

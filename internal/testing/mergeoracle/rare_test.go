@@ -87,6 +87,9 @@ func TestRarePushes(t *testing.T) {
 		"an accepted deploy that cannot run":                         209848253260985,
 		"a requested merge whose edit changes nothing":               150700155428213,
 	})
+	playAll(t, onHost.story, map[string]uint64{
+		"a picked edit of a row that a pull has put in the place of the target's": 274807814598448,
+	})
 }
 
 func playAll(t *testing.T, draw func(seed uint64) story, seeds map[string]uint64) {
