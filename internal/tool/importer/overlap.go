@@ -2,11 +2,9 @@ package importer
 
 import (
 	"cmp"
-	"encoding/binary"
 	"slices"
 	"time"
 
-	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
@@ -25,7 +23,6 @@ type byValues struct {
 	other  Other
 	known  int                      // the number of columns that the stored rows have
 	stored map[uint64][]numberedRow // by the hash of their values; a row that the file has is taken out
-	end    int64                    // of the numbers that this branch gives
 
 	day         func(row []any) string // "" if the row has no date
 	first, last string                 // days of the file
@@ -38,19 +35,10 @@ type numberedRow struct {
 	day    string
 }
 
-// numbersOfBranch is how many rows a branch can number. Each branch has its own range, or a merge would drop the rows of one of them.
-const numbersOfBranch = 1_000_000_000
-
 func matchByValues(r *repo.Repository, o LoadOptions, t *Table) (*byValues, error) {
 	m := &byValues{Table: t, other: o.Other, stored: map[uint64][]numberedRow{}, day: t.dayReader()}
 	m.known = len(slices.DeleteFunc(slices.Clone(t.Columns), func(c Column) bool { return c.added }))
-	record, err := r.Ledger().Record(o.Branch)
-	if t.Plan.next, t.Plan.numbers = 1, map[int]int64{}; record.Name != branch.Main && t.Exists {
-		const ranges = 1<<53/numbersOfBranch - 1 // JavaScript counts exactly up to 2^53
-		t.Plan.next += numbersOfBranch * int64(1+binary.BigEndian.Uint64(record.ID[:])%ranges)
-	}
-	m.end = t.Plan.next + numbersOfBranch
-	return m, err
+	return m, t.beginNumbers(r, o.Branch)
 }
 
 // dayReader returns a function that gives the day in the first column with dates. In dialect 1 these are texts as the file writes them.
@@ -83,9 +71,7 @@ func (m *byValues) sum(row []any) uint64 {
 
 func (m *byValues) addStored(row []any) {
 	number, _ := row[0].(int64)
-	if number < m.end {
-		m.Plan.next = max(m.Plan.next, number+1)
-	}
+	m.Plan.useNumber(number)
 	if sum := m.sum(row); m.other != Append {
 		m.stored[sum] = append(m.stored[sum], numberedRow{number, m.day(row)})
 	}

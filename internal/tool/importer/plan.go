@@ -13,7 +13,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
-	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -35,7 +34,8 @@ type Plan struct {
 	lastCount int64
 	// If the key counts the rows:
 	next    int64         // the number of the first new row
-	numbers map[int]int64 // by row of the file: the number of the stored row that it updates, or of the deleted one that it restores
+	end     int64         // of the numbers that this branch gives
+	numbers map[int]int64 // by row of the file: its number, if that is neither in the file nor the next one
 }
 
 // Fate is what becomes of a row of the file.
@@ -111,8 +111,12 @@ func (f *File) matchRows(ctx context.Context, r *repo.Repository, o LoadOptions,
 	p := &Plan{Sums: make([]decimal.Decimal, len(t.Columns)), fates: make([]Fate, 0, t.Rows), differ: newDiffer(t)}
 	t.Plan, t.appends = p, o.Other == Append
 	m = &byKey{Table: t, other: o.Other, stored: map[uint64]uint64{}}
-	if t.Counted() {
+	numbersAddedLines := o.Other == Replace && t.Exists && t.hasNumbersInFile()
+	switch {
+	case t.Counted():
 		m, err = matchByValues(r, o, t)
+	case numbersAddedLines:
+		err = t.beginNumbers(r, o.Branch)
 	}
 	altered := t.searchAlterations()
 	if err == nil && t.Exists {
@@ -123,6 +127,11 @@ func (f *File) matchRows(ctx context.Context, r *repo.Repository, o LoadOptions,
 	}
 	if err != nil {
 		return nil, err
+	}
+	if numbersAddedLines {
+		if err := f.numberAddedLines(ctx, t); err != nil {
+			return nil, err
+		}
 	}
 	if err := f.findLastCount(ctx, r, o.Branch, t); err != nil {
 		return nil, err
@@ -255,6 +264,9 @@ type byKey struct {
 }
 
 func (m *byKey) addStored(row []any) {
+	if number, isNumber := row[0].(int64); isNumber && m.Plan.numbers != nil {
+		m.Plan.useNumber(number)
+	}
 	key := m.keyOf(row)
 	if m.stored[hash(key)] = hash(row); m.other == Replace {
 		m.keys = append(m.keys, key)
@@ -264,11 +276,15 @@ func (m *byKey) addStored(row []any) {
 const nextForKey = "Correct the file and import it again; nothing was written."
 
 func (m *byKey) match(at int64, row []any) (Fate, error) {
+	if number, isAdded := m.Plan.numbers[len(m.Plan.fates)]; isAdded {
+		row[0] = number
+	}
 	key := m.keyOf(row)
 	if i := slices.Index(key, nil); i >= 0 {
 		next := nextForKey
-		if strings.HasPrefix(m.Key[i], importactions.RowNumber) {
-			next = "Put the new rows into a file without the column " + m.Key[i] + ", so that the import numbers them. Nothing was written."
+		if m.hasNumbersInFile() {
+			next = "If the file has all rows of the table, add --replace, which numbers the new ones. " +
+				"Otherwise put them into a file without the column " + m.Key[i] + ". Nothing was written."
 		}
 		return 0, fault.New(fault.ImportRefused, next, "%s: %s is empty, but it belongs to the key of %s", m.place(at), m.Key[i], m.Name)
 	}
