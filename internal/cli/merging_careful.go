@@ -24,8 +24,9 @@ func (a *app) pushesCarefully(r *repo.Repository) (bool, error) {
 		return isCareful, nil
 	}
 	isCareful, err := a.askIfHostIsCareful(string(branch.Main))
-	if fault.Of(err) != nil && !fault.IsLocalFailure(err) { // the push meets the same refusal, and has better advice
-		return false, nil
+	if fault.Of(err) != nil && !fault.IsLocalFailure(err) {
+		// The push probably meets the same failure, and has better advice. If it gets through, it must not get round the setting.
+		return !fault.Is(err, fault.PermissionDenied), nil
 	}
 	return isCareful, err
 }
