@@ -45,7 +45,7 @@ func (m MergeResult) matchChoices(more []request.Choice) (list []merge.Choice, l
 			list = append(list, chosen...)
 		}
 		if !found && want.Take == merge.Both {
-			return nil, nil, fault.New(fault.NoSuchConflict, "To list the open conflicts: aergo conflicts", "no conflict is about two rows of a tracked file that SQLite has given one number")
+			return nil, nil, fault.New(fault.NoSuchConflict, nextForTwoRows, "no conflict is about two rows of a tracked file that SQLite has given one number")
 		}
 		if !found {
 			forced, err := m.forceValue(want)
@@ -58,6 +58,9 @@ func (m MergeResult) matchChoices(more []request.Choice) (list []merge.Choice, l
 	slices.Reverse(list) // of two choices for a row the more specific one, which came first, stays
 	return withLater(nil, list), lost, nil
 }
+
+const nextForTwoRows = "To list the open conflicts: aergo conflicts. To keep two rows of a contract that have one key, take --ours, " +
+	"and after the merge insert or import the other row again."
 
 // conflictIndex finds the conflicts that a choice may match, so that a choice for each of many conflicts takes linear time.
 type conflictIndex struct {

@@ -82,6 +82,7 @@ func (p View) AllConflictLines(list []repo.Conflict) { p.conflictLines(list, len
 func (p View) conflictLines(list []repo.Conflict, most int) {
 	var lines [][]string
 	var units []repo.Conflict
+	values := map[int]string{} // below a line
 	for _, c := range list[:min(len(list), most)] {
 		if isAboutUnit(c) {
 			units = append(units, c)
@@ -92,13 +93,13 @@ func (p View) conflictLines(list []repo.Conflict, most int) {
 			what := p.sideText(c, c.InOurs, c.Ours) + " | " + p.sideText(c, c.InTheirs, c.Theirs)
 			lines = append(lines, append(where, what, p.conflictWord(c), p.byText(c)))
 			if c.Column == "" && len(c.Columns) > 0 && (c.InOurs || c.InTheirs) {
-				lines = append(lines, []string{"", "", "", valuesText(c)})
+				values[len(lines)-1] = valuesText(c)
 			}
 			continue
 		}
 		lines = append(lines, append(where, strings.TrimSpace(RowCells(c.Columns, c.Merged)), p.conflictWord(c), p.byText(c)))
 	}
-	p.Columns(lines)
+	p.ColumnsWithNotes(lines, values)
 	for _, c := range units {
 		p.unitConflict(c)
 	}

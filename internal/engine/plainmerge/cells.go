@@ -2,6 +2,7 @@ package plainmerge
 
 import (
 	"bytes"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -314,8 +315,26 @@ func (m *merger) checkDroppedCells(t *table, e *entry) {
 				seen = e.rows[base][i]
 			}
 			if cell := e.rows[side][i]; cell != nil && !sameCell(cell, seen) {
-				m.addProblem("one side has dropped the column %s.%s, and the other one has written to it", t.Name, s.Name)
+				m.addProblem("one side has dropped the column %s.%s, and the other one has written to it%s", t.Name, s.Name, t.adviceForRename(s, opposite(side)))
 			}
 		}
 	}
+}
+
+// adviceForRename says what to do if a side has not dropped a column but renamed it, which values that are all equal cannot show.
+// It is empty unless the side has a new column of the same type in that place.
+func (t *table) adviceForRename(dropped slot, side int) string {
+	was, is := t.in[base].Table, t.in[side].Table
+	if was == nil || is == nil {
+		return ""
+	}
+	at := slices.IndexFunc(was.Columns, func(c column) bool { return sameName(c.Name, dropped.Name) })
+	if at < 0 || at >= len(is.Columns) {
+		return ""
+	}
+	successor := is.Columns[at]
+	if successor.Declared != dropped.Declared || !lacksColumn(was, successor.Name) {
+		return ""
+	}
+	return fmt.Sprintf(" (if it was renamed to %s, rename it back on that side until the writes have arrived)", successor.Name)
 }

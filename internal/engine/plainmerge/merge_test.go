@@ -117,6 +117,9 @@ func TestMerge(t *testing.T) {
 		"a new flag is no other name for a dropped one": {
 			ours: "ALTER TABLE customer DROP active; ALTER TABLE customer ADD admin DEFAULT 0", theirs: "UPDATE customer SET active = 1", finding: "dropped the column customer.active",
 		},
+		"the rename of a constant last column cannot be told from that": {
+			ours: "ALTER TABLE customer RENAME active TO live", theirs: "UPDATE customer SET active = 1", finding: "if it was renamed to live, rename it back",
+		},
 		"two new names for one column": {
 			ours: "ALTER TABLE customer RENAME name TO a", theirs: "ALTER TABLE customer RENAME name TO b", finding: "renamed name to a",
 		},

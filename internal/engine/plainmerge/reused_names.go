@@ -26,7 +26,8 @@ func (m *merger) checkReusedNames(t *table) error {
 		for _, r := range reused[side] {
 			if other := opposite(side); t.changed[other] && !slices.Contains(reused[other], r) {
 				m.FollowsRows = true
-				m.addObstacle("one side has renamed %s.%s to %s, and has given the old name to another column; first do the same on the other side", t.Name, r.Column, r.To)
+				m.addObstacle("one side has renamed %s.%s to %s, and has given the old name to another column; "+
+					"first do the same on the other branch, or give up the writes that wait in a clone and make them again", t.Name, r.Column, r.To)
 			}
 		}
 	}
