@@ -46,7 +46,7 @@ func (j *judge) addHistories(in *plainmerge.Input, f *file, base, source objects
 			}
 			return j.withVersions(f, commits)
 		})
-		if !hasMerged { // only a merge or a cherry-pick brings a commit to the other side
+		if !hasMerged && !j.terms.IsWaiting { // only a merge, a cherry-pick or a push brings a commit to the other side
 			continue
 		}
 
@@ -61,6 +61,29 @@ func (j *judge) addHistories(in *plainmerge.Input, f *file, base, source objects
 	}
 	in.Ours.History, in.Theirs.History = histories[0], histories[1]
 	return nil
+}
+
+// afterArrivedCommits returns the block of waiting work up to which the target has all commits of a file, or the merge base if it has none.
+// The later commits were made on that version.
+func (j *judge) afterArrivedCommits(f *file, base, source objectstore.Hash) (objectstore.Hash, error) {
+	line, err := j.lineSince(base, source)
+	if err != nil {
+		return base, err
+	}
+	last := base
+	for _, b := range line {
+		commits, err := j.commitsOn(f, []branch.Block{b}, base, j.Target)
+		if err != nil {
+			return base, err
+		}
+		if slices.ContainsFunc(commits, func(c lineCommit) bool { return !c.isShared }) {
+			break
+		}
+		if len(commits) > 0 {
+			last = b.ID
+		}
+	}
+	return last, nil
 }
 
 // commitsOfTarget returns the commits of a file that the target has and a picked block lacks, followed by those of the cherry-pick so far.

@@ -236,6 +236,11 @@ func (j *judge) mergeFile(f *file, source objectstore.Hash, choose func(plainmer
 		return first, in, lacking(err)
 	}
 	for i, base := range bases {
+		if j.terms.IsWaiting {
+			if base, err = j.afterArrivedCommits(f, base, source); err != nil {
+				return first, in, err
+			}
+		}
 		if in, err = j.mergeInput(f, base, source); err != nil {
 			return first, in, err
 		}

@@ -221,6 +221,11 @@ func (r *Repository) keepParcels(parcels []*parcel, list []request.Request) erro
 		if err := r.cursors.Save(b); err != nil {
 			return err
 		}
+		if list[0].HasTransactions() {
+			if err := r.notePredecessor(b, list[0].BranchID()); err != nil {
+				return err
+			}
+		}
 		if len(list) > 1 {
 			return request.KeepTogether(r.ledger, b, list)
 		}

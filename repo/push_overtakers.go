@@ -7,102 +7,125 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// When a refused edit stays in a clone, the other waiting transactions overtake it. Its author has seen the older ones, so a later plan needs
-// them in its source. The clone notes their ids, and reads them from the blocks.
+// A waiting edit was made on the older waiting transactions. These can reach a block without it: it is refused and stays in the clone, or they
+// were sent before it was made, and the answer was lost or they went in a file. Its plan then needs them in its source all the same. The clone
+// notes their salts, which stay when they are signed again, and reads them from the blocks.
 
-func overtakersRef(id branch.ID) string { return "overtakers/" + id.String() }
+func waitedRefs(id branch.ID) string { return "waited/" + id.String() + "/" }
 
-func (r *Repository) overtakersOf(id branch.ID) (ids []objectstore.Hash, err error) {
-	data, err := r.ledger.Store().Ref(overtakersRef(id))
-	if errors.Is(err, objectstore.ErrNotFound) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	return ids, wire.Unmarshal(data, &ids)
-}
-
-// noteOvertakers notes the signer's waiting transactions before a push that may leave some of them here.
-func (r *Repository) noteOvertakers(by signer) error {
-	steps, err := r.unsentSteps(by)
-	if err != nil {
-		return err
-	}
-	ids, err := r.overtakersOf(by.record.ID)
-	if err != nil {
-		return err
-	}
-
-	isNoted := slicesx.Set(ids)
-	continuesNote := slices.ContainsFunc(steps, func(s request.Step) bool { return isNoted[s.ID] })
-	if !continuesNote {
-		ids = nil
-	}
+// noteWaited notes that the transactions of some steps have waited here.
+func (r *Repository) noteWaited(b objectstore.Batch, id branch.ID, steps []request.Step) error {
 	for _, step := range steps {
 		for _, t := range step.Transactions {
-			if !isNoted[t.ID()] {
-				ids = append(ids, t.ID())
+			h, err := sqlcontract.DecodeHeader(t.Data)
+			if err != nil {
+				return err
+			}
+			if err := objectstore.ReplaceRef(b, r.ledger.Store(), waitedRefs(id)+h.Salt.String(), []byte(h.Account)); err != nil {
+				return err
 			}
 		}
 	}
-
-	note, err := wire.Marshal(ids)
-	if err != nil {
-		return err
-	}
-	return r.replaceRef(overtakersRef(by.record.ID), note)
+	return nil
 }
 
-// renameOvertakers notes the new ids of waiting transactions that were signed again, in place of their old ones.
-func (r *Repository) renameOvertakers(id branch.ID, newIDs map[objectstore.Hash]objectstore.Hash) error {
-	ids, err := r.overtakersOf(id)
-	if err != nil {
-		return err
+// hasWaited reports whether noteWaited has noted a transaction.
+func (r *Repository) hasWaited(id branch.ID, h sqlcontract.Header) (bool, error) {
+	account, err := r.ledger.Store().Ref(waitedRefs(id) + h.Salt.String())
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return false, nil
 	}
-	for i, old := range ids {
-		ids[i] = cmp.Or(newIDs[old], old)
-	}
-	note, err := wire.Marshal(ids)
-	if err != nil {
-		return err
-	}
-	return r.replaceRef(overtakersRef(id), note)
+	return objectstore.Account(account) == h.Account, err
 }
 
-// withOvertakers returns the steps of some work, and between them the older transactions that have overtaken them.
+// notePredecessor notes the last waiting step of a branch, before another one is stored. Each older one was noted in its turn. If
+// nothing waits, it deletes the notes.
+func (r *Repository) notePredecessor(b objectstore.Batch, id branch.ID) error {
+	queued, err := r.queued(id)
+	if err != nil {
+		return err
+	}
+	if n := len(queued.Steps); n > 0 {
+		return r.noteWaited(b, id, queued.Steps[n-1:])
+	}
+	return r.ledger.Store().Refs(waitedRefs(id), func(name string, account []byte) error {
+		return b.SetRef(name, slices.Clone(account), nil)
+	})
+}
+
+// noteOvertakers notes the signer's waiting transactions before a push that may leave some of them here. Its plan may have made new ones.
+func (r *Repository) noteOvertakers(by signer) error {
+	steps, err := r.unsentSteps(by)
+	if err != nil || len(steps) < 2 {
+		return err
+	}
+	return r.pipeline.Update(func(b objectstore.Batch) error { return r.noteWaited(b, by.record.ID, steps) })
+}
+
+// A datedStep is a step with the time at which its author has made it.
+type datedStep struct {
+	request.Step
+	created int64
+}
+
+// withOvertakers returns the steps of some work, and between them the older transactions that have reached a block without them.
 func (r *Repository) withOvertakers(id branch.ID, work draftedWork) ([]request.Step, error) {
-	ids, err := r.overtakersOf(id)
-	if err != nil {
+	var waiting []datedStep
+	for _, step := range work.steps {
+		h, err := sqlcontract.DecodeHeader(step.Transactions[0].Data)
+		if err != nil {
+			return nil, err
+		}
+		waiting = append(waiting, datedStep{step, h.Created})
+	}
+	if len(waiting) == 0 {
+		return nil, nil
+	}
+	all, err := r.overtakersOf(id, work, waiting[len(waiting)-1].created)
+	if err != nil || len(all) == 0 {
+		return work.steps, err
+	}
+
+	all = append(all, waiting...)
+	slices.SortStableFunc(all, func(a, b datedStep) int { return cmp.Compare(a.created, b.created) })
+	return slicesx.Map(all, func(s datedStep) request.Step { return s.Step }), nil
+}
+
+// overtakersOf returns the transactions up to a time that have waited here, and that the blocks after the base of some work have.
+func (r *Repository) overtakersOf(id branch.ID, work draftedWork, until int64) (steps []datedStep, err error) {
+	hasNotes := false
+	err = r.ledger.Store().Refs(waitedRefs(id), func(string, []byte) error {
+		hasNotes = true
+		return nil
+	})
+	if err != nil || !hasNotes {
 		return nil, err
 	}
-	positions := map[objectstore.Hash]int{}
-	for i, id := range ids {
-		positions[id] = i - len(ids) // a step that is not noted has the position 0, after all others
-	}
-	wasOvertaken := slices.ContainsFunc(work.steps, func(s request.Step) bool { return positions[s.ID] < 0 })
-	if !wasOvertaken {
-		return work.steps, nil
-	}
-
 	landed, err := merge.Candidates(r.ledger.History(), work.onto, work.base)
 	if err != nil {
 		return nil, err
 	}
-	steps := slices.Clone(work.steps)
-	newest := positions[steps[len(steps)-1].ID]
+
 	for _, c := range landed {
-		if t := c.Transaction; positions[t.ID()] < newest {
-			steps = append(steps, request.Step{ID: t.ID(), Transactions: []sqlcontract.Transaction{t}})
+		t := c.Transaction
+		h, err := sqlcontract.DecodeHeader(t.Data)
+		if err != nil {
+			return nil, err
+		}
+		hasWaited, err := r.hasWaited(id, h)
+		if err != nil {
+			return nil, err
+		}
+		if hasWaited && h.Created <= until {
+			alone := request.Step{ID: t.ID(), Transactions: []sqlcontract.Transaction{t}, IsUnit: true} // it shares no block with waiting work
+			steps = append(steps, datedStep{alone, h.Created})
 		}
 	}
-	slices.SortStableFunc(steps, func(a, b request.Step) int { return cmp.Compare(positions[a.ID], positions[b.ID]) })
 	return steps, nil
 }

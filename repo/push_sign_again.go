@@ -113,5 +113,5 @@ func (s signingAgain) store(ready []request.Status, replacements map[int]request
 		}
 		ready[i] = st
 	}
-	return r.renameOvertakers(s.by.record.ID, s.newIDs)
+	return nil
 }
