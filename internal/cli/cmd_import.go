@@ -364,6 +364,8 @@ func (u *importUser) Load(load importer.Loader) (importer.Loaded, error) {
 		a.Note("%s of %d are loaded. With --append, the same command would store them again.", human.Plural(int(loaded.Rows), "row"), u.rows)
 	} else if loaded.Rows > 0 && errors.Is(err, context.Canceled) {
 		a.Note("%s of %d are loaded. Run the same command again to load the rest.", human.Plural(int(loaded.Rows), "row"), u.rows)
+	} else if stored := loaded.Rows + loaded.Updated; stored > 0 && err != nil {
+		a.Note("%s of %d are stored, and the next import skips them. To store nothing after an error, add --all-or-nothing.", human.Plural(int(stored), "row"), u.rows)
 	}
 	return loaded, err
 }

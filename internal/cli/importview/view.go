@@ -192,5 +192,6 @@ func (r Report) Result(onBranch string) string {
 	}
 	return fmt.Sprintf("%s imported into %s, %s in %s%s", human.Plural(int(r.Rows), "row"), r.Contract, human.Plural(r.Calls, "call"), place, onBranch) +
 		counted(r.Repeated, "existed already") + counted(r.Updated, "had other values and were updated") + counted(r.Skipped, "had other values and were kept") +
-		counted(r.Deleted, "deleted") + counted(r.Ignored, "NOT stored, because the contract's load action ignored them")
+		counted(r.Deleted-r.Cascaded, "deleted") + counted(r.Cascaded, "deleted in tables that refer to them") +
+		counted(r.Ignored, "NOT stored, because the contract's load action ignored them")
 }

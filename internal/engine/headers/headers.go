@@ -38,6 +38,9 @@ func (t Table) Shown(column string) string {
 // its first name. Otherwise it returns "".
 func (t Table) Stored(column string) string { return t[aergosql.Fold(column)].text }
 
+// IsRenamed reports whether ALTER TABLE has given a column another name.
+func (t Table) IsRenamed(column string) bool { return t[aergosql.Fold(column)].renamed }
+
 // Comment returns the comment that keeps a header, with a blank before it.
 func Comment(header string) string { return " -- " + strconv.Quote(header) }
 

@@ -99,6 +99,9 @@ func (s *sender) countCall(c call, changes []sqlcontract.RowChange) error {
 		switch own := bytes.HasPrefix(change.Key, prefix); {
 		case change.New == nil && c.rows == 0 && !change.Derived(): // also by ON DELETE CASCADE
 			s.loaded.Deleted++
+			if !own {
+				s.loaded.Cascaded++
+			}
 		case !own || change.New == nil:
 		case change.Old == nil:
 			inserted++

@@ -55,7 +55,7 @@ func (s *sheetSource) evidence(kept *sqlcontract.Table) tablefile.Stored {
 func (e *storedEvidence) columnsOf(header []string) []*sqlcontract.Column {
 	if e.columns == nil {
 		stored := headers.Of(e.contract.Source, e.table.Name)
-		names := matchHeader(slicesx.Map(header, strings.TrimSpace), e.table, stored, e.contract.Dialect)
+		names, _ := matchHeader(slicesx.Map(header, strings.TrimSpace), e.table, stored, e.contract.Dialect) // columnNames refuses an unclear one
 		e.columns = slicesx.Map(names, func(name string) *sqlcontract.Column { return columnNamed(e.table, name) })
 	}
 	return e.columns

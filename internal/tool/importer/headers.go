@@ -5,6 +5,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/headers"
@@ -78,13 +79,18 @@ func (s *sheetSource) expects(kept *sqlcontract.Table) func(field string) bool {
 }
 
 // columnNames returns the names for the fields of a header. kept is the deployed table, or nil.
-func (s *sheetSource) columnNames(d *Draft, t *Table, fields []string, kept *sqlcontract.Table) []string {
+func (s *sheetSource) columnNames(d *Draft, t *Table, fields []string, kept *sqlcontract.Table) ([]string, error) {
 	fields = slicesx.Map(fields, strings.TrimSpace)
 	names := rename("column", fields...)
 	var stored headers.Table
 	if kept != nil {
 		stored = headers.Of(s.Deployed.Source, kept.Name)
-		names = currentNames(kept, matchHeader(fields, kept, stored, d.Dialect))
+		matched, unclear := matchHeader(fields, kept, stored, d.Dialect)
+		if unclear >= 0 {
+			return nil, fault.New(fault.ImportMismatch, "Write the exact names of the table's columns into the header. To see them: aergo contract show "+d.Contract,
+				"%q is the former header of one column of %s, and the name of another one", short(fields[unclear]), t.Name)
+		}
+		names = currentNames(kept, matched)
 	}
 
 	for i, field := range fields {
@@ -99,7 +105,7 @@ func (s *sheetSource) columnNames(d *Draft, t *Table, fields []string, kept *sql
 			d.note(what, "gets the file's column %q, although its header is %q", short(field), short(was))
 		}
 	}
-	return names
+	return names, nil
 }
 
 // tableOfCutSheet returns the only table whose name an export has cut to that of a sheet, or nil.
@@ -121,24 +127,83 @@ type headerMatch struct {
 	columns []string // by field; "" if it has no column yet
 }
 
-// matchHeader returns the column of each field, or a name for a new one. A field is a header, as in next month's file, or a name, as in
-// an export. "margin" can be the header of one column and the name of another, so the reading wins that explains more fields.
-func matchHeader(fields []string, table *sqlcontract.Table, stored headers.Table, dialect int) []string {
-	m := &headerMatch{fields, table, stored, dialect, make([]string, len(fields))}
-	m.byHeader(m.stored.Shown)
-	m.byName()
+// matchHeader returns the column of each field, or a name for a new one. After renames, a field can be the former header of one column and
+// the name of another, so the reading wins that explains more fields. unclear is a field for which two readings are equally good, or -1.
+func matchHeader(fields []string, table *sqlcontract.Table, stored headers.Table, dialect int) (names []string, unclear int) {
+	begin := func() *headerMatch { return &headerMatch{fields, table, stored, dialect, make([]string, len(fields))} }
+	present, former := begin(), begin()
+	present.byPresentNames()
+	former.byFormerHeaders()
+	present, former = present.completed(), former.completed()
 
-	other := &headerMatch{fields, table, stored, dialect, make([]string, len(fields))}
+	best := begin().completed()
+	for _, m := range []*headerMatch{present, former} {
+		if m.deployed() > best.deployed() {
+			best = m
+		}
+	}
+	names = slicesx.Map(best.columns, best.draftName)
+	if present.deployed() != best.deployed() || former.deployed() != best.deployed() {
+		return names, -1
+	}
+	for i, field := range fields {
+		isName := field == present.columns[i] // as in an export
+		areDeployed := columnNamed(table, present.columns[i]) != nil && columnNamed(table, former.columns[i]) != nil
+		if areDeployed && present.columns[i] != former.columns[i] && !isName {
+			return names, i
+		}
+	}
+	return names, -1
+}
+
+// byPresentNames matches the fields that are spellings of the names that renamed columns have now.
+func (m *headerMatch) byPresentNames() {
+	m.pair(looseHeader, func(column string) string {
+		if !m.stored.IsRenamed(column) {
+			return ""
+		}
+		return looseHeader(column)
+	})
+}
+
+// byFormerHeaders matches the fields that were the headers of renamed columns.
+func (m *headerMatch) byFormerHeaders() {
+	m.pair(looseHeader, func(column string) string {
+		if !m.stored.IsRenamed(column) {
+			return ""
+		}
+		return looseHeader(m.stored.Stored(column))
+	})
+}
+
+// completed returns a match of all fields. A field is a header, as in next month's file, or a name, as in an export. "margin" can be the
+// header of one column and the name of another, so the reading wins that explains more fields.
+func (m *headerMatch) completed() *headerMatch {
+	other := *m
+	other.columns = slices.Clone(m.columns)
 	other.byName()
 	other.byHeader(m.stored.Shown)
+
+	m.byHeader(m.stored.Shown)
+	m.byName()
 	if other.matched() > m.matched() {
-		m = other
+		m = &other
 	}
 
 	m.byHeader(m.stored.Stored) // of renamed columns
 	m.pair(looseHeader, func(column string) string { return looseHeader(m.stored.Stored(column)) })
 	m.byDerivedName()
-	return slicesx.Map(m.columns, m.draftName)
+	return m
+}
+
+// deployed returns the number of fields that have a column of the deployed table.
+func (m *headerMatch) deployed() (n int) {
+	for _, column := range m.columns {
+		if columnNamed(m.table, column) != nil {
+			n++
+		}
+	}
+	return n
 }
 
 func (m *headerMatch) matched() int {

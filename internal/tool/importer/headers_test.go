@@ -11,7 +11,13 @@ import (
 
 func TestMatchHeader(t *testing.T) {
 	const margins = `margin TEXT, -- "Margin %"` + "\n" + `margin_2 TEXT, -- "Margin $"`
+	const shifted = `unit TEXT STORED AS agency, -- "Agency"` + "\n" + `sub_unit TEXT STORED AS unit_, -- "Unit"`
 	for _, c := range []struct{ columns, fields, want string }{
+		{shifted, "Unit|Sub unit", "unit sub_unit"},
+		{shifted, "Agency|Unit", "unit sub_unit"},
+		{shifted, "agency|unit", "unit sub_unit"},
+		{shifted, "unit", "unit"},
+		{shifted, "Unit", "unclear"},
 		{margins, "Margin $|Margin %", "margin_2 margin"},
 		{margins, "Margin $", "margin_2"},
 		{margins, "margin_2|margin", "margin_2 margin"},
@@ -30,7 +36,10 @@ func TestMatchHeader(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		names := matchHeader(strings.Split(c.fields, "|"), contract.Table("t"), headers.Of(contract.Source, "t"), 2)
+		names, unclear := matchHeader(strings.Split(c.fields, "|"), contract.Table("t"), headers.Of(contract.Source, "t"), 2)
+		if unclear >= 0 {
+			names = []string{"unclear"}
+		}
 		if got := strings.Join(names, " "); got != c.want {
 			t.Errorf("%s gives %s, want %s, for\n%s", c.fields, got, c.want, c.columns)
 		}

@@ -60,6 +60,7 @@ type Loaded struct {
 	Skipped  int64 `json:"skipped"`
 	Ignored  int64 `json:"ignored,omitempty"` // sent, but the action of the contract did not store them
 	Deleted  int64 `json:"deleted,omitempty"`
+	Cascaded int64 `json:"cascaded,omitempty"` // the part of Deleted that was in other tables
 	Calls    int   `json:"calls"`
 	Blocks   int   `json:"blocks"`
 	Deployed int   `json:"-"` // number of deployed versions of the contract
@@ -390,7 +391,8 @@ func (c call) refusalError(why error) error {
 
 	refusal := fmt.Errorf("%ss %d to %d of %s were not written; correct the file or the contract and import again: %w", c.table.line, c.first, c.last, short(c.table.From), why)
 	if fault.Is(why, fault.UniqueViolation) && c.table.Plan.changesStoredRows() {
-		return fault.New(fault.UniqueViolation, "If the file moves a unique value to another row, first change or delete the row that has it now, with aergo sql.", "%w", refusal)
+		const next = "If the file moves a unique value to another row, first change that value in the row that has it now, with aergo sql."
+		return fault.New(fault.UniqueViolation, next, "%w", refusal)
 	}
 	return refusal
 }

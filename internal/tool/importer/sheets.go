@@ -159,7 +159,11 @@ func (s *sheetSource) columns(d *Draft, t *Table, kept *sqlcontract.Table) error
 			header = list[len(list)-len(header):]
 		}
 	}
-	for i, name := range s.columnNames(d, t, header, kept) {
+	names, err := s.columnNames(d, t, header, kept)
+	if err != nil {
+		return err
+	}
+	for i, name := range names {
 		if bad := badText(header[i]); bad != "" {
 			return fault.New(fault.ImportRefused, "", "the name of column %d of %s %s", i+1, t.From, bad)
 		}

@@ -73,7 +73,8 @@ func effect(t *importer.Table) string {
 
 // outcome says what an import has done.
 func outcome(l importer.Loaded) string {
-	return rows(l.Rows) + " imported" + also(l.Updated, "updated") + also(l.Deleted, "deleted") + also(l.Repeated, "stored already") +
+	return rows(l.Rows) + " imported" + also(l.Updated, "updated") + also(l.Deleted-l.Cascaded, "deleted") +
+		also(l.Cascaded, "deleted in tables that refer to them") + also(l.Repeated, "stored already") +
 		also(l.Skipped, "with other values skipped") + also(l.Ignored, "not stored because the contract ignored them")
 }
 
