@@ -72,7 +72,23 @@ func (e reviewer) Approve(number int64) error {
 	if err != nil {
 		return err
 	}
-	return e.step(number, q.Approval(v.Preview), "has your approval")
+	if err := e.step(number, q.Approval(v.Preview), "has your approval"); err != nil {
+		return err
+	}
+	if v.Needed == 0 {
+		return nil
+	}
+	return e.reportReleasedMerge(number)
+}
+
+// reportReleasedMerge tells the user if the merge of a request has only waited for their approval.
+func (e reviewer) reportReleasedMerge(number int64) error {
+	q, err := e.get(number, true)
+	if err != nil || q.State != string(mergerequest.Merged) {
+		return err
+	}
+	e.Say("Its merge was waiting for this approval, so %s has its changes now.", q.Into)
+	return e.CatchUp()
 }
 
 // Find returns the number of the open request for the merge of a revision into a branch, or 0.

@@ -61,7 +61,7 @@ func (e reviewer) Show(number int64) error {
 	e.SayMessage("", r.Description)
 	e.Say("")
 	for _, entry := range r.Entries {
-		e.entry(entry)
+		e.entry(r, entry)
 	}
 	if r.IsOpen() {
 		e.Say("")
@@ -74,14 +74,15 @@ func (e reviewer) Show(number int64) error {
 	return nil
 }
 
-func (e reviewer) entry(entry mergerequest.Entry) {
+func (e reviewer) entry(r mergerequest.Report, entry mergerequest.Entry) {
 	about := ""
 	if entry.Row != "" {
 		about = " on " + human.Clean(entry.Row)
 	} else if entry.Source != "" {
 		about = " at block " + entry.Source[:7]
 	}
-	if e.Say("%s  %s %s%s", e.Date(entry.Time), e.Who(entry.Author), entry.Kind, about); entry.Kind != mergerequest.Opened && entry.Kind != mergerequest.Updated {
+	e.Say("%s  %s %s%s", e.Date(entry.Time), e.Who(r.Actor(entry)), entry.Kind, about)
+	if entry.Kind != mergerequest.Opened && entry.Kind != mergerequest.Updated {
 		e.SayMessage("", entry.Text)
 	}
 }
@@ -89,6 +90,7 @@ func (e reviewer) entry(entry mergerequest.Entry) {
 func (e reviewer) review(r mergerequest.Report) error {
 	if r.Problem != nil {
 		e.Say("%s It cannot be merged now: %s", e.Paint("31", "✗"), human.CleanLines(r.Problem.What))
+		e.SayMessage("", r.Problem.Next)
 		return nil
 	}
 	for _, c := range r.Contracts {
@@ -97,6 +99,7 @@ func (e reviewer) review(r mergerequest.Report) error {
 	if len(r.Review.Lapsed) > 0 {
 		e.Say("The approval of %s no longer counts: their key or role has changed, or the server has lost it.", e.Approvers(r.Review.Lapsed))
 	}
+	e.Approval = fmt.Sprintf("aergo request approve %d", r.Number)
 	if err := e.Preview(r.Review.Preview, r.Source[:7], repo.MergeOptions{Into: r.Into}); err != nil {
 		return err
 	}

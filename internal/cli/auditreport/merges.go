@@ -10,8 +10,8 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -22,7 +22,7 @@ func mergeName(kind branch.MergeKind) string {
 
 // addMerge adds the merge b, which has reached the branch with the block at.
 func (c *collector) addMerge(at branch.Block, b *block) error {
-	decider, err1 := c.decider(b)
+	decider, err1 := mergerequest.Decider(c.l, b.Header, b.record)
 	approvers, err2 := c.approvers(b.record)
 	target, err3 := c.branchName(b.Branch)
 	if err := errors.Join(err1, err2, err3); err != nil {
@@ -58,22 +58,6 @@ func (c *collector) addMerge(at branch.Block, b *block) error {
 	}
 	c.merges.add(timeOf(at.Time), int64(at.Number), c.who(decider), what+" into "+target, approvers, included, int64(excluded), b.record.Message(), b.ID)
 	return nil
-}
-
-// decider returns who has made a merge, or has asked a server for it.
-func (c *collector) decider(b *block) (objectstore.Account, error) {
-	if len(b.record.Request) == 0 {
-		return b.Producer, nil
-	}
-	part, err := c.l.PartOf(b.Ledger)
-	if err != nil {
-		return "", err
-	}
-	directory, err := part.Directory.At(b.Directory)
-	if err != nil {
-		return "", err
-	}
-	return audit.AskedBy(directory, b.Header, b.record)
 }
 
 // approvers names those who have approved a merge or its proposals.

@@ -23,6 +23,8 @@ type View struct {
 	*render.Printer
 	Ctx    context.Context
 	Ledger *ledger.Ledger
+
+	Approval string // the command that approves the merge, if that is not aergo approve
 }
 
 // omitted says how many lines were left out, if any, and how to list all.

@@ -60,6 +60,8 @@ type Entry struct {
 	Row      string              `json:"row,omitempty"`    // of a comment, as in shop.item[tea]
 	Source   string              `json:"source,omitempty"` // id of a block
 	Effect   string              `json:"effect,omitempty"` // of an approval, see repo.MergeResult
+
+	height uint64 // the number of its block
 }
 
 // Request is a merge request.
@@ -200,40 +202,6 @@ func (b *Book) Find(ctx context.Context, source, into string) (int64, error) {
 	return slicesx.Find(list, func(q Request) bool { return q.IsOpen() && q.Source == source && q.Into == into }).Number, err
 }
 
-// EnforceRefusals makes an open repository refuse the merge of a block whose newest request was refused, unless another one is open. That
-// includes the earlier blocks of the request, because their approvals are still valid signatures. It also refuses the merge of a branch
-// for which changes of colleagues wait. And a merge that closes a request adopts its work, instead of excluding it because of its signer.
-func EnforceRefusals(r *repo.Repository) {
-	r.Node(nil).OnReview(func(ctx context.Context, source objectstore.Hash, into string) (bool, error) {
-		return closesRequest(ctx, r, source, into)
-	})
-	r.Node(nil).OnMerge(func(ctx context.Context, source objectstore.Hash, into string) error {
-		if err := checkNothingWaits(r.Ledger(), source, into); err != nil {
-			return err
-		}
-		b, err := Open(r)
-		if errors.Is(err, ErrNoBook) {
-			return nil
-		} else if err != nil {
-			return err
-		}
-		list, err := b.List(ctx)
-		if err != nil {
-			return err
-		}
-		list = slices.DeleteFunc(list, func(q Request) bool {
-			return q.Into != into || q.State == string(Withdrawn) || !slices.ContainsFunc(q.Entries, func(e Entry) bool { return e.Source == source.String() })
-		})
-		if len(list) > 0 && list[0].State == string(Refused) && !slices.ContainsFunc(list, Request.IsOpen) {
-			return list[0].closedError()
-		}
-		if i := slices.IndexFunc(list, func(q Request) bool { return q.IsOpen() && q.Source == source.String() }); i >= 0 {
-			return b.checkHasArrived(list[i])
-		}
-		return nil
-	})
-}
-
 // ValidEvents returns the events of a branch without those of entries that do not count.
 func ValidEvents(ctx context.Context, r *repo.Repository, on string, events []ledger.EmittedEvent) (valid []ledger.EmittedEvent, err error) {
 	if on != Branch {
@@ -311,6 +279,7 @@ func (b *Book) apply(q *Request, e Entry, height uint64) error {
 	if fault.Of(err) != nil && !fault.Local(err) {
 		return nil
 	}
+	e.height = height
 	q.Entries = append(q.Entries, e)
 	switch e.Kind {
 	case Updated:

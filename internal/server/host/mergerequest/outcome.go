@@ -17,8 +17,9 @@ import (
 
 // Outcome is what the merge of a request did with its changes. Everything that it does not list arrived as it was.
 type Outcome struct {
-	Block  objectstore.Hash // the first block of the target that has the whole source
-	Target objectstore.Hash // the head before the merge; zero for a fast-forward
+	Block  objectstore.Hash    // the first block of the target that has the whole source
+	Target objectstore.Hash    // the head before the merge; zero for a fast-forward
+	Merger objectstore.Account // see Decider; empty for a fast-forward
 
 	Excluded    []ledger.CallSummary // did not arrive, and nothing has brought them since
 	NoEffect    []ledger.CallSummary // were included, but changed no row on the target
@@ -32,6 +33,7 @@ type Outcome struct {
 type OutcomeRecord struct {
 	Block       string                 `json:"block"`
 	Target      string                 `json:"target,omitempty"`
+	Merger      objectstore.Account    `json:"merger,omitempty"`
 	Excluded    []jsonview.Call        `json:"excluded"`
 	NoEffect    []jsonview.Call        `json:"no_effect"`
 	Restated    []jsonview.Call        `json:"restated"`
@@ -44,6 +46,7 @@ func (o Outcome) record() *OutcomeRecord {
 	return &OutcomeRecord{
 		Block:       jsonview.ID(o.Block),
 		Target:      jsonview.ID(o.Target),
+		Merger:      o.Merger,
 		Excluded:    slicesx.Map(o.Excluded, jsonview.CallOf),
 		NoEffect:    slicesx.Map(o.NoEffect, jsonview.CallOf),
 		Restated:    slicesx.Map(o.Restated, jsonview.CallOf),
@@ -190,6 +193,11 @@ func (l *landing) readMerge(ctx context.Context, b branch.Block) error {
 	record, err := branch.ReadMergeRecord(l.ledger.Store(), b.MergeRecord)
 	if err != nil {
 		return err
+	}
+	if b.ID == l.Block {
+		if l.Merger, err = Decider(l.ledger, b.Header, record); err != nil {
+			return err
+		}
 	}
 	if record.Kind == branch.Picked {
 		return l.readPick(b, record)

@@ -45,6 +45,16 @@ func (b *Book) Review(ctx context.Context, q Request) (v Review, err error) {
 		return v, err
 	}
 	v.Problem = err
+	if v.Problem == nil && q.IsOpen() {
+		all, err := b.requestsInto(ctx, q.Into)
+		if err != nil {
+			return v, err
+		}
+		v.Problem = b.checkNotBuiltOnRefused(all, hashOf(q.Source))
+		if v.Problem != nil && !fault.Is(v.Problem, fault.MergeRequestClosed) {
+			return v, v.Problem
+		}
+	}
 	if v.Problem == nil {
 		v.Waiting = b.checkComplete(q)
 	}

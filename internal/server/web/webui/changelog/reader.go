@@ -7,8 +7,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/memo"
+	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -121,7 +121,7 @@ func (r *Reader) mergeIn(calls *blockCalls, positions []int) (Change, error) {
 	}
 
 	change.message = record.Message()
-	if change.person, err = r.deciderOf(b, record); err != nil {
+	if change.person, err = mergerequest.Decider(r.whole, b.Header, record); err != nil {
 		return Change{}, err
 	}
 	adoptions, err := merge.AdoptionsIn(r.whole.Store(), b)
@@ -136,22 +136,6 @@ func (r *Reader) mergeIn(calls *blockCalls, positions []int) (Change, error) {
 		change.rows = change.rows.plus(calls.rowsOf(position))
 	}
 	return change, nil
-}
-
-// deciderOf returns who has made a merge, or has asked a server for it.
-func (r *Reader) deciderOf(b branch.Block, record branch.MergeRecord) (objectstore.Account, error) {
-	if len(record.Request) == 0 {
-		return b.Producer, nil
-	}
-	part, err := r.whole.PartOf(b.Ledger)
-	if err != nil {
-		return "", err
-	}
-	directory, err := part.Directory.At(b.Directory)
-	if err != nil {
-		return "", err
-	}
-	return audit.AskedBy(directory, b.Header, record)
 }
 
 // Transaction describes one transaction of a block, without its rows.
