@@ -69,6 +69,7 @@ func (p *Planner) findAdoption(s *sqlcontract.Session, outcomes []Outcome) (*Fin
 
 // An adoption is a step that the signer brings in its author's place.
 type adoption struct {
+	step     *step
 	orphan   *Orphan               // nil for a retry, and for a revert that only follows an adopted step
 	requests []sqlcontract.Request // that make its changes
 }
@@ -91,11 +92,22 @@ func (r *restater) noteAdoption(e *step, isRetry bool) error {
 		return nil
 	}
 
-	r.adoptions[e.id] = &adoption{orphan: orphan}
+	r.adoptions[e.id] = &adoption{step: e, orphan: orphan}
 	if orphan != nil {
 		r.script.Adopted = append(r.script.Adopted, *orphan)
 	}
 	return r.s.AdmitSigner(e.Transaction)
+}
+
+// uncountAdoption takes a step out of Script.Adopted, because nothing of it is signed again.
+func (r *restater) uncountAdoption(e *step) {
+	a := r.adoptions[e.id]
+	if a == nil || a.step != e || a.orphan == nil {
+		return
+	}
+	if i := slices.Index(r.script.Adopted, *a.orphan); i >= 0 {
+		r.script.Adopted = slices.Delete(r.script.Adopted, i, i+1)
+	}
 }
 
 // inPlaceOf returns the step of a script for an adopted transaction.

@@ -421,6 +421,7 @@ func (r *restater) addRestated(e *step, text string, requests []sqlcontract.Requ
 func (r *restater) addNeedless(e *step) {
 	r.addRestated(e, restatedText, nil, nil)
 	r.script.Outcomes[len(r.script.Outcomes)-1].IsNeedless = true
+	r.uncountAdoption(e)
 }
 
 // restatedOutcome returns the outcome of a step whose changes other transactions have made.

@@ -134,7 +134,7 @@ func pickedLines(a *app, m repo.MergeResult, into string, dry bool) error {
 	switch {
 	case dry:
 		a.merges().Losses(m, false)
-		a.Say("Dry run, this would happen: %d included, %d excluded%s.", m.Included, m.Excluded, left(m))
+		a.Say("Dry run, this would happen: %s%s.", mergeview.Tally(m), left(m))
 	case m.Block.IsZero() && len(m.Skipped) > 0:
 		a.Say("All transactions were skipped or excluded, so no block was made.")
 	case m.Block.IsZero():

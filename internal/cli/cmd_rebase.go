@@ -97,7 +97,7 @@ func runRebase(a *app, c *ucli.Context) error {
 	}
 	what := fmt.Sprintf("%s now starts from block %s of %s", res.Branch, res.Target.Short(), upstream)
 	if len(res.Verdicts) > 0 {
-		what += fmt.Sprintf(": %d included, %d excluded", res.Included, res.Excluded)
+		what += ": " + mergeview.Tally(res.MergeResult)
 	}
 	if c.Bool("dry-run") {
 		a.merges().Losses(res.MergeResult, false)

@@ -116,7 +116,7 @@ func (a *app) merged(m repo.MergeResult, source, into string) (err error) {
 	case m.Kind == "fast-forward":
 		a.Done("%s moved to block %s of %s (fast-forward).", into, m.Block.Short(), source)
 	case m.Restarted:
-		a.Done("Merge block %s on %s, whose own calls now follow those of %s: %d included, %d excluded.", m.Block.Short(), into, source, m.Included, m.Excluded)
+		a.Done("Merge block %s on %s, whose own calls now follow those of %s: %s.", m.Block.Short(), into, source, mergeview.Tally(m))
 		a.merges().Losses(m, true)
 	default:
 		what := "Merge block " + m.Block.Short()

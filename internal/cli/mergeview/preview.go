@@ -20,7 +20,7 @@ func WouldBe(m repo.MergeResult) string {
 		if len(m.Conflicts) > 0 {
 			return "it stops with " + human.Plural(len(m.Conflicts), "conflict")
 		}
-		return fmt.Sprintf("%d included, %d excluded", m.Included, m.Excluded)
+		return Tally(m)
 	}
 	conflicts := "no conflict"
 	if len(m.Conflicts) > 0 {

@@ -1,6 +1,7 @@
 package mergeview
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -30,7 +31,7 @@ func (p View) Notes(m repo.MergeResult, source string, dry bool) {
 		p.Say("The approval of %s is void, because the merge would now change other rows than were reviewed.", p.Approvers(m.Void))
 	}
 	if m.Missing > 0 {
-		p.Say("Needs %s more: aergo approve %s", human.Plural(m.Missing, "approval"), source)
+		p.Say("Needs %s more: %s", human.Plural(m.Missing, "approval"), cmp.Or(p.Approval, "aergo approve "+source))
 	} else if len(m.Approved) > 0 {
 		p.Say("Approved by %s.", p.Approvers(m.Approved))
 	}
@@ -95,7 +96,7 @@ func (p View) DoneVerdicts(block, into string, m repo.MergeResult) {
 	if m.Excluded > 0 {
 		tail = " Excluded transactions changed nothing here."
 	}
-	p.Done("%s on %s: %d included, %d excluded.%s", block, into, m.Included, m.Excluded, tail)
+	p.Done("%s on %s: %s.%s", block, into, Tally(m), tail)
 	p.deletedTwice(m.Verdicts, into)
 	p.Losses(m, true)
 }
@@ -150,6 +151,21 @@ func (p View) renumbered(list []ledger.Verdict) {
 	if i >= 0 && slices.ContainsFunc(list[i+1:], func(v ledger.Verdict) bool { return v.Included }) {
 		p.Say("Check the calls after %s: it adds other rows here than on its source branch. If these rows get different keys here, later calls may refer to the wrong rows.", human.Clean(list[i].Text))
 	}
+}
+
+// Tally counts the verdicts of a merge.
+func Tally(m repo.MergeResult) string {
+	needless := 0
+	for _, v := range m.Verdicts {
+		if v.IsNeedless && v.Included {
+			needless++
+		}
+	}
+	text := fmt.Sprintf("%d included, %d excluded", m.Included-needless, m.Excluded)
+	if needless > 0 {
+		text += fmt.Sprintf(", %d not needed", needless)
+	}
+	return text
 }
 
 // Verdicts prints for each transaction of a merge whether it was included.
