@@ -92,6 +92,9 @@ func dbCreate(a *app, c *ucli.Context) error {
 	}
 	a.Done("Ledger %s was created on the host, with a replica in the folder %[1]s.", name)
 	a.Say("  aergo clone %s\n  API   %s\n  psql  %s", j.Clone, j.API, psql)
+	if known.Home == "" {
+		a.Say("  Your key makes its blocks, because you have not joined %s under that address. To hand that job to the host: aergo publish", place.Host.URL)
+	}
 	a.Next("cd %s && aergo deploy FILE.sql && aergo push", human.ShellWord(name))
 	return a.document(j)
 }
