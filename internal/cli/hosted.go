@@ -16,7 +16,7 @@ import (
 
 // folderKey is key for a command that has not opened the repository of its folder.
 func (a *app) folderKey() (crypto.Signer, error) {
-	if dir, err := repo.Find(a.repoDir()); err == nil && a.repo == nil {
+	if dir, err := a.findLedger(); err == nil && a.repo == nil {
 		return a.keyring.Open(a.chosenKeyIn(dir))
 	}
 	return a.key()
@@ -24,7 +24,7 @@ func (a *app) folderKey() (crypto.Signer, error) {
 
 // originAddress returns the address of the origin without opening the repository. It is "" if there is none.
 func (a *app) originAddress() (address string, inLedger bool, err error) {
-	dir, err := repo.Find(a.repoDir())
+	dir, err := a.findLedger()
 	if err != nil {
 		return "", false, nil //nolint:nilerr // the folder is in no ledger
 	}

@@ -49,6 +49,14 @@ func (a *app) repoDir() string {
 	return a.path(cmp.Or(a.cmd.String("repo"), "."))
 }
 
+// findLedger returns the folder of the ledger without opening it. A daemon has another working folder than its client, so it does not search.
+func (a *app) findLedger() (string, error) {
+	if a.forwarded != nil && a.forwarded.Repository != nil {
+		return a.forwarded.Repository.Dir(), nil
+	}
+	return repo.Find(a.repoDir())
+}
+
 // inRepo makes an action that first opens the repository.
 func (a *app) inRepo(action func(*app, *ucli.Context, *repo.Repository) error) ucli.ActionFunc {
 	return func(c *ucli.Context) error {

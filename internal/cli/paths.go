@@ -6,7 +6,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
-	"github.com/aergo-git/aergo-git/repo"
 )
 
 // path resolves a path of the command line, which is relative to -C.
@@ -19,7 +18,7 @@ func (a *app) output(name string) (string, error) {
 	if !a.cmd.Bool("read-only") {
 		return path, nil
 	}
-	dir, err := repo.Find(a.repoDir())
+	dir, err := a.findLedger()
 	if err != nil {
 		return path, nil // there is nothing to protect
 	}

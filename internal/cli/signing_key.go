@@ -16,7 +16,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/keyring"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/repo"
 )
 
 // Local returns the keys of this process. In a daemon these are not the user's keys, which are in a.keyring.
@@ -36,7 +35,7 @@ func (a *app) chosenKey() string {
 // ledgerKeyName is chosenKey, also before the command has opened its repository. A clone has none yet.
 func (a *app) ledgerKeyName() string {
 	if a.repo == nil && a.cmd.Command.Name != "clone" {
-		if dir, err := repo.Find(a.repoDir()); err == nil {
+		if dir, err := a.findLedger(); err == nil {
 			return a.chosenKeyIn(dir)
 		}
 	}

@@ -110,6 +110,9 @@ func (p *Pipeline) resetTreesLocked() (files int, err error) {
 
 // newTreeDir makes the folder of a new working tree.
 func (p *Pipeline) newTreeDir() (string, error) {
+	if err := os.Mkdir(p.treeDir, 0o700); err != nil && !os.IsExist(err) { // somebody may have deleted the cache of a running daemon
+		return "", fmt.Errorf("making the folder of the working trees: %w", err)
+	}
 	for i := 0; ; i++ {
 		dir := filepath.Join(p.treeDir, fmt.Sprint(i))
 		err := os.Mkdir(dir, 0o700)
