@@ -105,39 +105,31 @@ func endServing(list string) {
 
 // notServed are the scripts that a daemon changes, and why.
 var notServed = map[string]string{
-	"stamp_witness":    "it starts its own daemons",
-	"serve":            "it starts its own daemons",
-	"link":             "a link reaches a served ledger by its address, not by its folder",
-	"templates_in_use": "it links two ledgers, like the script link",
-	"in_use":           "with a daemon nobody waits for another command",
-	"moved_folder":     "the daemon has the tables open, and need not make them anew",
-	"report":           "a daemon writes, so --read-only is refused",
-	"members":          "it starts its own daemons",
-	"members_frozen":   "the same",
-	"push":             "it starts its own daemon",
-	"open_ledger":      "the same",
-	"shallow":          "the same",
-	"files_columns":    "the same",
-	"working_copy":     "the same",
-	"follow":           "the same",
-	"functions":        "the same",
-	"cluster":          "the same",
-	"health":           "the same",
-	"query_space":      "the same",
-	"host":             "the same",
-	"host-sql":         "the same",
-	"on-host":          "the same",
-	"nodes":            "the same",
-	"mirrors":          "the same",
-	"backup_drafts":    "the same",
-	"first_release":    "the same",
-	"private_branch":   "aergo init --origin reads the origin's store itself",
-	"mallory_verbs":    "the test itself opens the repository",
+	"link":                "a link reaches a served ledger by its address, not by its folder",
+	"templates_in_use":    "it links two ledgers, like the script link",
+	"in_use":              "with a daemon nobody waits for another command",
+	"moved_folder":        "the daemon has the tables open, and need not make them anew",
+	"restored_folder":     "it renames and replaces the folder, which the daemon has open",
+	"store":               "aergo store attach needs exclusive access",
+	"encrypted_store":     "the same",
+	"encrypted_by_others": "the same",
+	"private_pull":        "the pull of a private branch needs exclusive access",
+	"changed_meaning":     "the same",
+	"rejected_history":    "a daemon needs half a second to notice that a problem has ended",
+	"report":              "a daemon writes, so --read-only is refused",
+	"private_branch":      "aergo init --origin reads the origin's store itself",
+	"mallory_verbs":       "the test itself opens the repository",
 }
+
+// startsDaemon matches a line of a script that starts a daemon of its own.
+var startsDaemon = regexp.MustCompile(`(?m)^[^#\n]*(aergo( -C \S+)? (serve|follow|node)\b|serve\.sh)`)
 
 // quickServed are the scripts that together use all that a daemon asks a command for: keys, files of
 // each kind, standard input, the editor of the shell. make served plays all others, too.
-var quickServed = []string{"archive", "calls", "clone", "batch", "csv", "sql", "export", "files", "import_sqlite", "completion", "identity_keys", "joined", "proof_judged", "named_files"}
+var quickServed = []string{
+	"archive", "calls", "clone", "batch", "csv", "sql", "export", "files", "import_sqlite", "completion", "identity_keys",
+	"joined", "proof_judged", "named_files", "merge_excluded_import",
+}
 
 // TestScriptsServed plays the same stories while aergo serve has each repository.
 func TestScriptsServed(t *testing.T) {
@@ -155,6 +147,13 @@ func TestScriptsServed(t *testing.T) {
 		}
 		if os.Getenv("AERGO_SOAK") == "" && !slices.Contains(quickServed, name) {
 			e.T().Skip("make served plays it")
+		}
+		script, err := os.ReadFile(filepath.Join(p.Dir, name+".txtar"))
+		if err != nil {
+			return err
+		}
+		if startsDaemon.Match(script) {
+			e.T().Skip("no daemon here: it starts its own")
 		}
 		list := filepath.Join(t.TempDir(), name)
 		e.Setenv(servedBy, list)
