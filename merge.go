@@ -52,7 +52,7 @@ func (db *DB) Merge(ctx context.Context, source string, resolve func(Conflict) C
 		return Merged{}, err
 	}
 	if isOpen {
-		return Merged{}, fault.New(fault.OpenConflicts, "Finish the DB.Sync that has begun it, or give it up with AbortMerge of DB.Repository.",
+		return Merged{}, fault.New(fault.OpenConflicts, "Finish it with DB.Sync if a sync has begun it, or else with Settle of DB.Repository. AbortMerge gives it up.",
 			"an earlier merge into %s still has open conflicts", db.branch)
 	}
 	defer func() { err = errors.Join(err, db.abortOpenMerge()) }()

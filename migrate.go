@@ -20,7 +20,8 @@ import (
 // convert values needs a MIGRATION in the file.
 //
 // Call it at every start: if nothing differs, it writes nothing. All contracts change, or none. It fails with [ErrConflict] if a file
-// is an older version of its contract, so that an outdated program cannot undo a migration.
+// is an older version of its contract, so that an outdated program cannot undo a migration. It fails with [ErrInvalid] if a file adds a
+// MIGRATION from another version than the deployed one. An import and the first [Editor] make versions too, and the error names the number.
 func (db *DB) Migrate(ctx context.Context, sources fs.FS) error {
 	end, err := db.beginWrite(ctx)
 	if err != nil {
@@ -140,19 +141,46 @@ func (f *contractFile) prepare(r *repo.Repository, branch string) (differs bool,
 	}
 
 	f.replaces = int64(info.Version)
-	origin, err := r.Outdated(branch, f.name, f.source)
-	if err != nil {
-		return false, err
+	return f.compareWithVersions(r, branch, deployed.Source)
+}
+
+// compareWithVersions is prepare for a file that differs from the deployed source. What the ledger has added for imports and editors is no change.
+func (f *contractFile) compareWithVersions(r *repo.Repository, branch, deployed string) (differs bool, err error) {
+	written := f.replaces // the last version that a person has changed
+	var older int64       // an earlier version that the file has
+	for n := f.replaces - 1; n > 0 && older == 0; n-- {
+		earlier, _, err := r.Ledger().Contract(branch, fmt.Sprintf("%s@%d", f.name, n))
+		if err != nil {
+			return false, err
+		}
+		isFile := earlier.Source == f.source || importactions.Share(earlier.Source) == f.source
+		if written == n+1 && importactions.DifferOnlyInGenerated(earlier.Source, deployed) {
+			written = n
+		}
+		if isFile {
+			older = n
+		}
 	}
-	if origin.From != 0 {
+	if older >= written {
+		return false, nil
+	}
+
+	if older == 0 {
+		origin, err := r.Outdated(branch, f.name, f.source)
+		if err != nil {
+			return false, err
+		}
+		older = int64(origin.From)
+	}
+	if older != 0 && older < written {
 		return false, fault.New(fault.DeployOutdated, "Update the program, or add the newer changes to its file. To go back on purpose, call Deploy of DB.Repository.",
-			"the file was made from version %d of %s, but the ledger has version %d, whose changes it would undo", origin.From, f.name, origin.Version)
+			"the file was made from version %d of %s, but the ledger has version %d, whose changes it would undo", older, f.name, f.replaces)
 	}
 	return true, nil
 }
 
-// checkPlan refuses a version that would lose rows. Unlike a refused deploy, it names the column, and leaves no block. A file that uses
-// one of the changed contracts has no plan before that is deployed.
+// checkPlan refuses a version that would lose rows, or skip its new migration. Unlike a refused deploy, it names the column, and leaves
+// no block. A file that uses one of the changed contracts has no plan before that is deployed.
 func (f *contractFile) checkPlan(ctx context.Context, r *repo.Repository, branch string, changed []contractFile) error {
 	for _, use := range f.uses {
 		if slices.ContainsFunc(changed, func(other contractFile) bool { return other.name == use.Contract }) {
@@ -162,6 +190,10 @@ func (f *contractFile) checkPlan(ctx context.Context, r *repo.Repository, branch
 	plan, err := r.Plan(ctx, branch, f.name, f.source)
 	if err != nil {
 		return err
+	}
+	if plan.Skipped != "" {
+		next := fmt.Sprintf("Write MIGRATION FROM %d, beside the other one if some ledger still has that version.", plan.From)
+		return fault.New(fault.InvalidValue, next, "%s", plan.Skipped)
 	}
 	return plan.Forbidden()
 }

@@ -119,5 +119,8 @@ func planLines(p sqlcontract.Plan) []string {
 	for _, sentence := range p.Disclosures {
 		lines = append(lines, "! "+sentence)
 	}
+	if p.Skipped != "" {
+		lines = append(lines, "! "+p.Skipped)
+	}
 	return lines
 }

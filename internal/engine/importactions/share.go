@@ -38,6 +38,26 @@ func Share(source string) string {
 	return strings.TrimRight(source, " \n") + "\n\n" + sharedComment + "\n" + editorRule + "\n"
 }
 
+// DifferOnlyInGenerated reports whether two sources are the same, apart from comments, from the actions of imports, and from what Share adds.
+func DifferOnlyInGenerated(a, b string) bool {
+	return slices.Equal(writtenWords(a), writtenWords(b))
+}
+
+// writtenWords returns the tokens of a source that a person has written.
+func writtenWords(source string) (words []string) {
+	actions := In(source)
+	for name, a := range actions {
+		if actions.IsOfImport(name) {
+			source = strings.Replace(source, a.Text+";", "", 1)
+		}
+	}
+	source = strings.Replace(source, sharedComment+"\n"+editorRule, "", 1)
+	for _, t := range aergosql.Split(source) {
+		words = append(words, source[t.Start:t.End])
+	}
+	return words
+}
+
 // IsOfImport reports whether an action is one that an import generates for the owner, also after Share.
 func (actions Actions) IsOfImport(name string) bool {
 	if table, isChange := strings.CutPrefix(name, "change_"); isChange {

@@ -70,6 +70,8 @@ type Plan struct {
 	Owner     string        // a sentence about the rights of the owner besides calling actions
 	// Disclosures has a sentence for each way in which an action passes on columns that read rules hide. Only a plan on a state has them.
 	Disclosures []string
+	// Skipped has a sentence if the new version adds a MIGRATION, and none runs. Only a plan on a state has it.
+	Skipped string
 
 	replaced   map[string]bool // tables of the previous version whose rows are not copied
 	alteration *Alteration
@@ -191,6 +193,11 @@ func (p Plan) String() string {
 	b.WriteString(":\n")
 	if len(p.Entries) == 0 {
 		b.WriteString("  nothing changes\n")
+	}
+	if p.Skipped != "" {
+		b.WriteString("  ! " + p.Skipped + "\n")
+	}
+	if len(p.Entries) == 0 {
 		return b.String()
 	}
 	for i := 0; i < len(p.Entries); i++ {

@@ -43,6 +43,7 @@ func Preview(state Catalog, next *ir.Contract) (Plan, error) {
 	if err != nil || old == nil {
 		return p, err
 	}
+	p.Skipped = skippedMigration(old, next, p)
 	for i := range p.Entries {
 		e := &p.Entries[i]
 		if e.needsEmpty != "" {
@@ -73,4 +74,17 @@ func Preview(state Catalog, next *ir.Contract) (Plan, error) {
 		}
 	}
 	return p, p.callers(state, next)
+}
+
+// skippedMigration returns Plan.Skipped. Statements and imports make versions too, so the author of a file may have miscounted them.
+func skippedMigration(old, next *ir.Contract, p Plan) string {
+	if p.Migration != nil {
+		return ""
+	}
+	for _, m := range next.Migrations {
+		if old.Migration(m.From) == nil {
+			return fmt.Sprintf("MIGRATION FROM %d is new, but does not run, because this deploy replaces version %d", m.From, p.From)
+		}
+	}
+	return ""
 }
