@@ -2,10 +2,12 @@ package cli
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -29,7 +31,7 @@ type lostHistory struct {
 	changes   []objectstore.Hash                    // the successful transactions in order, and zero for each block whose transactions are unknown
 	place     map[objectstore.Hash]int              // of each request: the number of changes before it
 	originals map[objectstore.Hash]objectstore.Hash // by change, see originalOf
-	uncopied  map[objectstore.Hash]bool             // the changes that only their merge may bring again, see picks
+	uncopied  map[objectstore.Hash]bool             // the changes that only their merge or an adoption may bring again, see picks
 	arrived   int                                   // so many of the first changes are known to have run again
 
 	needsMerge bool  // the plan has found conflicts, or edits to restate
@@ -211,6 +213,15 @@ func (j *rejoining) copyToBranch(h *lostHistory) (isComplete bool, err error) {
 
 	o.Into, o.SkipChanged = name, true
 	picked, refusal := j.repo.CherryPick(j.ctx, j.host.Key, revision, o)
+	if refusal == nil && picked.Excluded > 0 {
+		j.adviseAdoption(h)
+		if h.leaveOutDependents(picked.Verdicts) {
+			if err := j.repo.DeleteBranch(name, true); err != nil {
+				return false, err
+			}
+			return j.copyToBranch(h)
+		}
+	}
 	if refusal == nil && !picked.Block.IsZero() {
 		h.Copy = name
 		return picked.Excluded+len(picked.Skipped)+len(h.uncopied) == 0, h.store(j.repo.Ledger())
@@ -225,6 +236,26 @@ func (j *rejoining) copyToBranch(h *lostHistory) (isComplete bool, err error) {
 		return false, err
 	}
 	return false, j.noteNoCopy(h, refusal)
+}
+
+// leaveOutDependents takes the changes out of the copy that have another effect without the excluded ones, and reports whether there are any.
+// They would count as restored, and could not be brought again.
+func (h *lostHistory) leaveOutDependents(verdicts []ledger.Verdict) (found bool) {
+	for _, v := range verdicts {
+		if v.Included && v.Different && !h.uncopied[v.Transaction] {
+			h.uncopied[v.Transaction], found = true, true
+		}
+	}
+	return found
+}
+
+// adviseAdoption says how to bring the changes that the copy has excluded.
+func (j *rejoining) adviseAdoption(h *lostHistory) {
+	advice := fmt.Sprintf("To sign again the work of removed people, and what builds on it: aergo switch -c NAME %s, then: "+
+		"aergo cherry-pick %s..%s --adopt --careful", human.ShellWord(h.Branch), h.fork.Short(), h.Head.Short())
+	if !slices.Contains(j.waysOut, advice) {
+		j.waysOut = append(j.waysOut, advice)
+	}
 }
 
 // picks selects the transactions of the copy. It leaves out those of a merge that has restated them, or that the copy would have to sign
