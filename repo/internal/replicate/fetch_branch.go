@@ -175,7 +175,8 @@ func (r *Replica) receiveBranch(in *receiver, h sync.Head, from *sync.Reader, o 
 			}
 			continue
 		}
-		if b.Part == sync.Whole && !in.repeated[b.Is.ID] { // a bundle also has the blocks that this replica knows
+		isKnownInBundle := in.bundle && in.repeated[b.Is.ID]
+		if b.Part == sync.Whole && !isKnownInBundle {
 			is.Blocks++
 		}
 		if o.Progress != nil {
