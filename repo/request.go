@@ -218,7 +218,7 @@ func (a ApprovePreview) ask(ctx context.Context, r *Repository, s dd.State, as o
 	if _, registered, err := s.Branch(rec.ID); err != nil {
 		return request.Request{}, err
 	} else if !registered {
-		const next = "To approve a merge into another branch, add --into BRANCH. Only a branch that an admin has registered and protected can require approvals."
+		const next = "For a merge into another branch: aergo approve SRC --into BRANCH. Only a branch that an admin has registered and protected can require approvals."
 		return request.Request{}, fault.New(fault.InvalidApproval, next, "branch %s is not registered, so its merges need no approvals", rec.Name)
 	}
 	approval := dd.Approval{Version: 1, Ledger: r.ledger.ID(), Branch: rec.ID, Source: block, Account: as, Created: r.ledger.Now().UnixMilli()}

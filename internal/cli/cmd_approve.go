@@ -6,6 +6,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -57,6 +59,7 @@ func runApprove(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
+	a.showApproved(r, st.Approval().Approval.Source.String(), what.Into) // first, because the approval may release a merge that waits
 	if a.hosted() {
 		if _, err := a.deliver(nil, list...); err != nil {
 			return err
@@ -72,11 +75,32 @@ func runApprove(a *app, c *ucli.Context, r *repo.Repository) error {
 		}
 	}
 	p := *answers[len(answers)-1].Approval
-	a.showApproved(r, p.Source.String(), what.Into)
 	a.Done("Block %s approved for %s by %s.", p.Source.Short(), p.Branch, a.Who(p.Account))
 	if !a.hosted() {
 		a.Say("  Only this replica has the approval. For a merge on another machine, use aergo request approve, then aergo push.")
 	}
-	a.Next("aergo merge %s --into %s", source, p.Branch)
+	isMerged, err := a.hasMergedOnHost(r, p.Source, p.Branch)
+	if err != nil {
+		return err
+	}
+	if isMerged {
+		a.Say(releasedMerge, p.Branch)
+	} else {
+		a.Next("aergo merge %s --into %s", source, p.Branch)
+	}
 	return a.document(jsonview.ApprovalOf(p))
+}
+
+const releasedMerge = "Its merge was waiting for this approval, so %s has its changes now."
+
+// hasMergedOnHost reports whether a branch of a host has a block, as of the last fetch.
+func (a *app) hasMergedOnHost(r *repo.Repository, block objectstore.Hash, into string) (bool, error) {
+	if !a.hosted() {
+		return false, nil
+	}
+	target, err := r.Ledger().Branch(into)
+	if err != nil {
+		return false, err
+	}
+	return ledger.Before(r.Ledger().History(), block, target.Head)
 }

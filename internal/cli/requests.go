@@ -26,7 +26,7 @@ func (a *app) showApproved(r *repo.Repository, source, into string) {
 		return
 	}
 	a.merges().Changes(m, "aergo merge "+m.Source.Short()+" --preview --json")
-	a.merges().ConflictLines(m.Conflicts)
+	a.merges().UndecidedRows(m)
 }
 
 // keptIn returns the requests that wait in this copy, for a hint.

@@ -49,6 +49,7 @@ func (e reviewer) reviewed(number int64, kind mergerequest.Kind, careful bool) (
 func (e reviewer) confirm(q currentRequest, v mergerequest.Review, verb string) error {
 	e.Adopted(v.Preview, true)
 	e.Changes(v.Preview, fmt.Sprintf("aergo request show %d --json", q.Number))
+	e.UndecidedRows(v.Preview)
 	return e.app.confirmOnTerminal(fmt.Sprintf("%s merge request %d (%s)?", verb, q.Number, mergeview.WouldBe(v.Preview)))
 }
 
@@ -87,7 +88,7 @@ func (e reviewer) reportReleasedMerge(number int64) error {
 	if err != nil || q.State != string(mergerequest.Merged) {
 		return err
 	}
-	e.Say("Its merge was waiting for this approval, so %s has its changes now.", q.Into)
+	e.Say(releasedMerge, q.Into)
 	return e.CatchUp()
 }
 

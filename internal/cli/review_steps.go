@@ -188,9 +188,14 @@ func (e reviewer) CatchUp() error {
 	}
 	steps, err := book.Due(e.Ctx, me)
 	for _, s := range steps {
-		if answer, err := e.send(s.Call); err != nil {
+		answer, err := e.send(s.Call)
+		if s.Kind == mergerequest.Merged && fault.Is(err, fault.RestoredFolder) { // it counts as merged anyway, and a later push marks it
+			continue
+		}
+		if err != nil {
 			return fmt.Errorf("merge request %d is not marked as %s: %w", s.Number, s.Kind, err)
-		} else if !answer.Waiting {
+		}
+		if !answer.Waiting {
 			e.Done("Merge request %d is %s.", s.Number, s.Kind)
 		}
 	}

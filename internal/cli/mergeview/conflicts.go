@@ -76,6 +76,14 @@ func (p View) ConflictNext(m repo.MergeResult) {
 // who did what on each side.
 func (p View) ConflictLines(list []repo.Conflict) { p.conflictLines(list, maxConflicts) }
 
+// UndecidedRows prints the conflicts of a merge for somebody who approves it.
+func (p View) UndecidedRows(m repo.MergeResult) {
+	p.ConflictLines(m.Conflicts)
+	if len(m.Conflicts) > 0 {
+		p.Say("Whoever merges can take either side in these conflicts, and your approval covers that.")
+	}
+}
+
 // AllConflictLines is ConflictLines without a limit.
 func (p View) AllConflictLines(list []repo.Conflict) { p.conflictLines(list, len(list)) }
 

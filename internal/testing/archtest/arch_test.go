@@ -152,7 +152,7 @@ var allowed = map[string]string{
 	"internal/server/web/webdav":          "aergofs files branch internal/base/wire internal/server/gateway internal/base/fairshare internal/server/output/jsonview repo sync request ledger sqlcontract keys objectstore internal/base/portable",
 	"internal/server/host/tenant":         "internal/base/notify internal/base/agefile internal/server/host/hosting internal/server/host/mergerequest internal/server/gateway repo sync keys dd branch objectstore objectstore/bucket internal/base/fairshare internal/base/sign internal/base/wire",
 	"internal/server/host/backup":         "internal/server/host/tenant internal/server/hook repo keys objectstore",
-	"internal/server/host/mergerequest":   "internal/server/builtin aergofs internal/server/output/human internal/server/output/jsonview repo request ledger/change ledger dd branch objectstore merge internal/base/wire",
+	"internal/server/host/mergerequest":   "internal/server/builtin aergofs internal/server/output/human internal/server/output/jsonview repo request ledger/audit ledger/change ledger dd branch objectstore merge internal/base/wire",
 	"internal/server/host/hosting":        "sqlcontract request branch internal/server/host/mergerequest internal/server/auth/token internal/server/output/human internal/server/output/jsonview repo sync ledger/change ledger keys dd objectstore internal/base/sign internal/base/wire",
 	"internal/server/host/hostapi":        "internal/server/host/mergerequest internal/server/host/tenant internal/server/host/hosting internal/server/gateway internal/server/auth/token internal/server/output/jsonview internal/base/fairshare repo request ledger sqlcontract sqlcontract/txformat sync keys dd objectstore internal/base/sign",
 	"internal/server/host/horde":          "internal/server/host/tenant internal/server/hook internal/server/auth/token internal/base/sign repo sync ledger/change ledger sqlcontract keys dd branch objectstore",
@@ -197,7 +197,7 @@ var allowed = map[string]string{
 	"internal/server/web/webui/edit":    "merge internal/engine/aergosql internal/server/output/jsonview internal/server/web/webui/rowedit internal/server/web/webui/browse sqlcontract internal/server/web/webui/signing internal/server/gateway internal/server/output/human internal/server/host/mergerequest internal/server/gateway/preview aergofs files request repo ledger/change ledger dd branch objectstore internal/engine/sqlvalue internal/base/portable internal/engine/headers",
 	"internal/server/web/webui/signing": "internal/server/gateway internal/server/output/jsonview internal/base/fairshare",
 
-	"internal/server/web/webui/changelog": "internal/server/builtin internal/server/output/human internal/server/peers/witness repo ledger/audit ledger/stampbook ledger merge sqlcontract branch objectstore internal/engine/importactions",
+	"internal/server/web/webui/changelog": "internal/server/builtin internal/server/host/mergerequest internal/server/output/human internal/server/peers/witness repo ledger/audit ledger/stampbook ledger merge sqlcontract branch objectstore internal/engine/importactions",
 }
 
 // positions has the positions of all parsed files.
