@@ -54,29 +54,48 @@ func memoryFile(content []byte) *os.File {
 }
 
 // pagemap opens the table of this process's pages. It returns nil unless the table passes a test: emulators and sandboxes
-// have none, or one of other addresses.
+// have none, or one of other addresses or in another byte order. The flags in such a table are arbitrary, so a few pages could pass by chance.
 var pagemap = sync.OnceValue(func() *os.File {
 	table, err := os.Open("/proc/self/pagemap")
 	if err != nil {
 		return nil
 	}
-	size := os.Getpagesize()
-	s := &snapshot{bytes: bytes.Repeat([]byte{1}, 3*size)}
-	var m memory
-	if s.file = memoryFile(s.bytes); s.file != nil && Page%size == 0 && m.reserve(5*size) == nil {
-		defer m.free()
-		if m.remap(s) == nil {
-			m.grow(5 * size)
-			m.bytes[size], m.bytes[4*size] = m.bytes[0]+1, 1
-			var found []int
-			if m.written(table, func(at int) { found = append(found, at/size) }) == nil && slices.Equal(found, []int{1, 4}) {
-				return table
-			}
-		}
+	if showsWrittenPages(table) {
+		return table
 	}
-	_ = table.Close()
+	_ = table.Close() // it was only read
 	return nil
 })
+
+// showsWrittenPages writes every other page of a mapped file and of the memory behind it, and reports whether the table has exactly these.
+func showsWrittenPages(table *os.File) bool {
+	const mapped, all = 96, 128
+	size := os.Getpagesize()
+	s := &snapshot{bytes: bytes.Repeat([]byte{1}, mapped*size)}
+	s.file = memoryFile(s.bytes)
+	if s.file == nil || Page%size != 0 {
+		return false
+	}
+	defer s.file.Close()
+
+	var m memory
+	if m.reserve(all*size) != nil {
+		return false
+	}
+	defer m.free()
+	if m.remap(s) != nil {
+		return false
+	}
+	m.grow(all * size)
+
+	var written, found []int
+	for page := 1; page < all; page += 2 {
+		m.bytes[page*size] = m.bytes[min(page-1, mapped-2)*size] + 1 // a page of the file that is only read must not count
+		written = append(written, page)
+	}
+	err := m.written(table, func(at int) { found = append(found, at/size) })
+	return err == nil && slices.Equal(found, written)
+}
 
 // reserve takes address space. The kernel gives memory when a page is first used.
 func (m *memory) reserve(size int) (err error) {
