@@ -299,7 +299,8 @@ func (f *Filter) diffRow(tables bothSides, key, old, new []byte) ([]RowDiff, err
 	if err != nil {
 		return nil, err
 	}
-	if relaid(before, after) && unchanged(diffs) && !erased(old) && !erased(new) {
+	bytesMayDiffer := relaid(before, after) || after != nil && len(after.DroppedSlots()) > 0 // a row keeps a dropped cell until it is written
+	if bytesMayDiffer && unchanged(diffs) && !erased(old) && !erased(new) {
 		return nil, nil
 	}
 	return diffs, nil

@@ -26,7 +26,11 @@ func (r *Ledger) Overwritten(bases []objectstore.Hash, l Layouts, outcomes []mer
 		if o.Converts {
 			continue
 		}
+		moved := movedRows(o)
 		for key, columns := range o.Unlike {
+			if moved[key] {
+				continue
+			}
 			if _, ok := known[o.Block]; !ok {
 				var err error
 				if known[o.Block], err = r.basesKnownTo(o.Block, bases); err != nil {
@@ -61,6 +65,26 @@ func (r *Ledger) Overwritten(bases []objectstore.Hash, l Layouts, outcomes []mer
 		}
 	}
 	return r.overwritten(rows, l.Across(len(outcomes)))
+}
+
+// movedRows returns the state keys of the rows that a transaction deletes, and inserts under another key with the same values.
+func movedRows(o merge.Outcome) map[string]bool {
+	if len(o.Unlike) == 0 || o.Loses {
+		return nil
+	}
+	inserted := map[string]bool{}
+	for _, c := range o.Changes {
+		if len(c.Old) == 0 {
+			inserted[string(c.New)] = true
+		}
+	}
+	moved := map[string]bool{}
+	for _, c := range o.Changes {
+		if len(c.New) == 0 && inserted[string(c.Old)] {
+			moved[string(c.Key)] = true
+		}
+	}
+	return moved
 }
 
 // Across returns the function that gives a table before the first and after the last of n transactions.
