@@ -154,9 +154,30 @@ func (d *draft) violations(rows []merge.Row, receipt sqlcontract.Receipt) (list 
 		if err != nil {
 			return nil, err
 		}
+		if c.Key == nil && v.Key != nil { // the patch leaves that row alone, like the child of a row that it deletes
+			if c.KeyNames, c.Key, err = d.primaryKeyOf(v.Key); err != nil {
+				return nil, err
+			}
+		}
 		list = append(list, c)
 	}
 	return list, nil
+}
+
+// primaryKeyOf returns the columns and the values of the primary key in a state key.
+func (d *draft) primaryKeyOf(key []byte) (names []string, values []any, err error) {
+	contract, table, values, err := sqlcontract.RowKey(key)
+	if err != nil {
+		return nil, nil, err
+	}
+	c, err := d.r.ledger.Engine().ContractAt(d.Parent().State, contract)
+	if err != nil {
+		return nil, nil, err
+	}
+	if t := c.TableStoredAs(table); t != nil {
+		return t.KeyNames(), values, nil
+	}
+	return nil, nil, nil
 }
 
 // produce makes the blocks here. As for a group, the head moves once, after the last one.

@@ -5,9 +5,11 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -18,6 +20,7 @@ type earlierRows struct {
 	oldPrefix, prefix []byte
 
 	cells     []int    // for each present value cell, the earlier one or -1
+	widened   []int    // the present value cells that are DECIMAL, and were INTEGER
 	lost      []string // the earlier columns without a place
 	sameBytes bool     // equal keys and values are equal rows
 
@@ -118,6 +121,13 @@ func (e *earlierRows) convert(old, now []byte) ([]byte, error) {
 	for i, cell := range e.cells {
 		if cell >= 0 {
 			row[i] = cells[cell]
+		}
+	}
+	for _, i := range e.widened {
+		column := e.is.Columns[e.is.Values[i]]
+		if row[i], err = sqlvalue.Assign(row[i], sqlvalue.Integer, sqlvalue.Of(column.Type)); err != nil {
+			return nil, fault.New(fault.RevertSchemaChanged, "Give the column more digits, and run the restore again.",
+				"an earlier value of %s.%s does not fit its present type: %w", e.is.Name, column.Name, err)
 		}
 	}
 	if e.rowidShift != 0 {
