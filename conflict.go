@@ -78,6 +78,9 @@ func (c Conflict) String() string {
 	switch {
 	case c.Reason != "":
 		return c.Reason
+	case c.Column != "" && literal(c.Ours[c.Column]) == literal(c.Theirs[c.Column]):
+		return fmt.Sprintf("%s %s: both sides have changed %s from %s to %s, which may be two changes, such as two sales",
+			c.Table, rowText(c.Key), c.Column, literal(c.Base[c.Column]), literal(c.Ours[c.Column]))
 	case c.Column != "":
 		return fmt.Sprintf("%s %s: our %s is %s, and theirs is %s", c.Table, rowText(c.Key), c.Column, literal(c.Ours[c.Column]), literal(c.Theirs[c.Column]))
 	}

@@ -41,7 +41,8 @@ func Hint(err error) string {
 	}
 
 	namesCommand, namesFlag := strings.Contains(f.Next, "aergo "), strings.Contains(f.Next, " --")
-	isForPrograms := f.Next != "" && !namesCommand && !namesFlag && f.ID != fault.MigrationNeeded
+	namesRoleOfCommand := f.Next == fault.Of(sync.Denied()).Next // a program with waiting writes needs more than a reader's role
+	isForPrograms := f.Next != "" && !namesCommand && !namesFlag && !namesRoleOfCommand && f.ID != fault.MigrationNeeded
 	isOfImport := f.ID == fault.ImportRefused || f.ID == fault.ImportMismatch
 
 	switch advice := adviceForPrograms[f.ID]; {

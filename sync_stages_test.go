@@ -192,3 +192,18 @@ func TestASyncThatBreaksAfterItsFetchHidesNoWrite(t *testing.T) {
 	must(van.Sync(ctx))
 	wantValue(t, o.Database("crm"), "Otto,Anna", "SELECT group_concat(name) FROM customer")
 }
+
+func TestTwoEqualChangesOfACellNameTheirBase(t *testing.T) {
+	o := newOffice(t)
+	must(o.Database("garage").Exec("CREATE TABLE tank (id INTEGER PRIMARY KEY, litres INTEGER); INSERT INTO tank VALUES (1, 10)"))
+	van := o.editor(decideNothing)
+	must(o.Database("garage").Exec("UPDATE tank SET litres = litres - 1"))
+	must(van.Database("garage").Exec("UPDATE tank SET litres = litres - 1"))
+
+	synced, err := van.Sync(ctx)
+	wantError(t, err, aergo.ErrConflict)
+	const want = "[garage.tank (id=1): both sides have changed litres from 10 to 9, which may be two changes, such as two sales]"
+	if got := fmt.Sprint(synced.Conflicts); got != want {
+		t.Errorf("the conflicts are %s", got)
+	}
+}
