@@ -10,11 +10,13 @@ import (
 )
 
 // A step depends on an earlier one if it changes a row that the other inserted, stores the key of such a row, computes from what the other
-// wrote, or destroys what the other was to copy. If that earlier step is missing on the target, the later one must not run.
+// wrote, or destroys what the other was to copy or to move out of its reach. If that earlier step is missing on the target, the later one
+// must not run.
 
 // missedWork is what the steps that are missing on the target did on the source.
 type missedWork struct {
 	rows     map[string]bool      // the state keys of all rows that they changed
+	changed  map[string]*step     // those of them that they updated
 	inserted map[string]*step     // by state key
 	keys     map[any][]missedKey  // the primary keys of the inserted rows that have one column, by their value
 	written  map[columnName]*step // the columns in which they changed cells
@@ -38,7 +40,10 @@ type reader struct {
 }
 
 func newMissedWork() missedWork {
-	return missedWork{rows: map[string]bool{}, inserted: map[string]*step{}, keys: map[any][]missedKey{}, written: map[columnName]*step{}, readers: map[string]reader{}}
+	return missedWork{
+		rows: map[string]bool{}, changed: map[string]*step{}, inserted: map[string]*step{}, keys: map[any][]missedKey{},
+		written: map[columnName]*step{}, readers: map[string]reader{},
+	}
 }
 
 // miss notes that the change of a step does not arrive.
@@ -121,6 +126,9 @@ const (
 func (m *missedWork) add(e *step, c sourceChange) {
 	table := aergosql.Fold(c.table.Name)
 	m.rows[string(c.key)] = true
+	if c.old != nil && c.new != nil {
+		m.changed[string(c.key)] = e
+	}
 	for i := range c.table.Values {
 		if c.sets(i) {
 			m.written[c.columnName(i)] = e
@@ -192,7 +200,9 @@ func (j *judge) judgeDependence(s *sqlcontract.Session, e *step, x *effect) erro
 	if e.class == adHoc && e.unit.migrates() {
 		migration = j.textOf(e)
 	}
+	deletedThere := map[string]bool{}
 	err := j.eachChangeOnSource(s, e, func(c sourceChange) error {
+		deletedThere[string(c.key)] = c.new == nil
 		if c.old != nil && changedHere[string(c.key)] {
 			note(j.missed.inserted[string(c.key)], "changes the row "+c.contract+"."+c.table.Name+"["+keyText(c.primary)+"], which is another row here")
 		}
@@ -209,6 +219,11 @@ func (j *judge) judgeDependence(s *sqlcontract.Session, e *step, x *effect) erro
 		return err
 	}
 
+	for _, c := range x.here { // as by a cascade from the parent that the missing step was to replace
+		if len(c.New) == 0 && !deletedThere[string(c.Key)] {
+			note(j.missed.changed[string(c.Key)], "deletes a row that it has left alone on its branch")
+		}
+	}
 	if e.class == adHoc && x.unlike {
 		note(j.missed.writerOf(e.contract(), j.textOf(e)), "computes from values that are missing here")
 	}
