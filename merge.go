@@ -26,7 +26,7 @@ type Merged struct {
 
 // Merge brings the work of the revision source into the DB's branch. It runs the source's transactions again, so all constraints
 // hold afterwards. It never overwrites a value that the source has not seen, and never splits a transaction. Instead it calls resolve,
-// which may be nil, and must not write to the ledger.
+// which may be nil, and must not write to the ledger. A statement that computes, such as SET n = n * 2, also applies to this branch's new rows.
 //
 // If a conflict stays undecided, Merge fails with [ErrConflict] and changes nothing. If the call of an action fails on this branch,
 // the rest is merged, and the error is that call's, usually [ErrRefused]. In both cases the result has the details.

@@ -62,16 +62,26 @@ type authorLists map[*Conflict]authorList
 type authorList struct {
 	calls         []ledger.CallSummary
 	endsWithValue bool // the last call has set the value in conflict
+
+	has map[objectstore.Hash]bool // a merged transaction is in two blocks
 }
 
 // add returns the writers of a conflict with the next one. The call that has set the side's value stays last, because views name that one.
 func (lists authorLists) add(c *Conflict, w rowWriter, side []any) []ledger.CallSummary {
 	list := lists[c]
+	if list.has[w.Transaction] {
+		return list.calls
+	}
+	if list.has == nil {
+		list.has = map[objectstore.Hash]bool{}
+	}
+	list.has[w.Transaction] = true
+
 	setsValue := c.Column != "" && len(side) == 1 && w.sets(side[0])
 	if list.endsWithValue && !setsValue {
 		list.calls = slices.Insert(list.calls, len(list.calls)-1, w.CallSummary)
 	} else {
-		list = authorList{append(list.calls, w.CallSummary), setsValue}
+		list.calls, list.endsWithValue = append(list.calls, w.CallSummary), setsValue
 	}
 	lists[c] = list
 	return list.calls

@@ -37,6 +37,8 @@ func (p View) unitConflict(c repo.Conflict) {
 		p.Say("    To leave it out: aergo resolve --leave-out %s", id)
 	}
 	switch merge.FindingKind(c.Kind) {
+	case merge.Omitted:
+		p.Say("    If you leave it out and still need its change, make that again afterwards.")
 	case merge.Split:
 		if c.OfImport {
 			p.Say("    To merge the parts that succeed: aergo resolve --accept %s", id)
