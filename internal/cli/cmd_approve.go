@@ -59,7 +59,12 @@ func runApprove(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	a.showApproved(r, st.Approval().Approval.Source.String(), what.Into) // first, because the approval may release a merge that waits
+	block := st.Approval().Approval.Source
+	a.showApproved(r, block.String(), what.Into) // first, because the approval may release a merge that waits
+	wasMerged, err := a.hasMergedOnHost(r, block, st.Branch)
+	if err != nil {
+		return err
+	}
 	if a.hosted() {
 		if _, err := a.deliver(nil, list...); err != nil {
 			return err
@@ -83,7 +88,7 @@ func runApprove(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	if isMerged {
+	if isMerged && !wasMerged {
 		a.Say(releasedMerge, p.Branch)
 	} else {
 		a.Next("aergo merge %s --into %s", source, p.Branch)
