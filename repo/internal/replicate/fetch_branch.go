@@ -175,8 +175,7 @@ func (r *Replica) receiveBranch(in *receiver, h sync.Head, from *sync.Reader, o 
 			}
 			continue
 		}
-		isKnownInBundle := in.bundle && in.repeated[b.Is.ID]
-		if b.Part == sync.Whole && !isKnownInBundle {
+		if b.Part == sync.Whole {
 			is.Blocks++
 		}
 		if o.Progress != nil {
