@@ -104,7 +104,7 @@ func TestReverts(t *testing.T) {
 		{"a parent that has a child since", func(_ *story, call func(string, args) repo.Result) {
 			call("kind", args{"name": "drink"})
 			call("add", args{"sku": "gin", "price": int64(9), "kind": "drink"})
-		}, "main~1", "foreign key item[]", ""},
+		}, "main~1", "foreign key item[gin]", ""},
 		{"a child whose parent is gone", func(s *story, call func(string, args) repo.Result) {
 			call("kind", args{"name": "drink"})
 			call("add", args{"sku": "gin", "price": int64(9), "kind": "drink"})
