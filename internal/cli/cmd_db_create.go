@@ -8,11 +8,13 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
+	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/internal/tool/pull"
@@ -92,8 +94,12 @@ func dbCreate(a *app, c *ucli.Context) error {
 	}
 	a.Done("Ledger %s was created on the host, with a replica in the folder %[1]s.", name)
 	a.Say("  aergo clone %s\n  API   %s\n  psql  %s", j.Clone, j.API, psql)
-	if known.Home == "" {
-		a.Say("  Your key makes its blocks, because you have not joined %s under that address. To hand that job to the host: aergo publish", place.Host.URL)
+	joined, err := a.knownHosts().read()
+	if err != nil {
+		return err
+	}
+	if known.Home == "" && slices.ContainsFunc(joined, func(h hosting.Known) bool { return h.Home != "" }) { // it may be another address of that host
+		a.Note("Your key makes its blocks, because you have not joined %s under that address. To hand that job to the host: aergo publish", place.Host.URL)
 	}
 	a.Next("cd %s && aergo deploy FILE.sql && aergo push", human.ShellWord(name))
 	return a.document(j)
