@@ -2,7 +2,6 @@ package auditreport
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -22,12 +21,19 @@ func mergeName(kind branch.MergeKind) string {
 
 // addMerge adds the merge b, which has reached the branch with the block at.
 func (c *collector) addMerge(at branch.Block, b *block) error {
-	decider, err1 := mergerequest.Decider(c.l, b.Header, b.record)
-	approvers, err2 := c.approvers(b.record)
-	target, err3 := c.branchName(b.Branch)
-	if err := errors.Join(err1, err2, err3); err != nil {
+	decider, err := mergerequest.Decider(c.l, b.Header, b.record)
+	if err != nil {
 		return err
 	}
+	approvers, err := c.approvers(b.record)
+	if err != nil {
+		return err
+	}
+	target, err := c.branchName(b.Branch)
+	if err != nil {
+		return err
+	}
+
 	excluded := 0
 	for i, v := range b.record.Verdicts {
 		if v.Code != branch.Excluded {

@@ -65,7 +65,8 @@ func (q Request) hasAskedFor(block objectstore.Hash) bool {
 	return slices.ContainsFunc(q.Entries, func(e Entry) bool { return e.Source == block.String() })
 }
 
-// checkNotBuiltOnRefused fails if a block continues one that was refused, and that nobody has asked for since. all has the requests into one branch.
+// checkNotBuiltOnRefused fails if a block continues one that was refused, and that nobody has asked for since.
+// all has the requests into one branch.
 func (b *Book) checkNotBuiltOnRefused(all []Request, source objectstore.Hash) error {
 	for _, refused := range all {
 		if refused.State != string(Refused) {
