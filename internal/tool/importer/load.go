@@ -76,9 +76,12 @@ type Loaded struct {
 func (f *File) Load(ctx context.Context, r *repo.Repository, o LoadOptions) (Loaded, error) {
 	loaded, err := f.loadByCalls(ctx, r, o)
 	if f.lacksOnlyActions() && fault.Is(err, fault.ContractOwnerChanged) {
-		return f.loadAsRows(ctx, r, o, err)
+		loaded, err = f.loadAsRows(ctx, r, o, err)
 	}
-	return loaded, err
+	if err != nil {
+		return loaded, f.withRefusedRow(ctx, r, o, loaded, err)
+	}
+	return loaded, nil
 }
 
 // loadByCalls is Load with the generated actions.
@@ -181,6 +184,8 @@ type sender struct {
 	LoadOptions
 	// deliver hands on the arguments of a table's action for a verb.
 	deliver func(ctx context.Context, c call, verb string, args map[string]any) error
+	// isAlone, unless it is nil, tells whether a row needs a call of its own.
+	isAlone func(t *Table, place int64) bool
 
 	file    *File
 	repo    *repo.Repository
@@ -302,7 +307,8 @@ func (s *sender) table(ctx context.Context, t *Table) error {
 			}
 			return s.send(ctx, call{t, at, at, 1, 0}, "add", args)
 		}
-		if len(lines)+len(line) > usualCall {
+		isApart := s.isAlone != nil && (s.isAlone(t, at) || s.isAlone(t, c.last))
+		if isApart || len(lines)+len(line) > usualCall {
 			if err := flush(); err != nil {
 				return err
 			}
@@ -389,12 +395,8 @@ func (c call) refusalError(why error) error {
 		return fmt.Errorf("a row of %s that the file lacks cannot be deleted: %w", c.table.Name, why)
 	}
 
-	refusal := fmt.Errorf("%ss %d to %d of %s were not written; correct the file or the contract and import again: %w", c.table.line, c.first, c.last, short(c.table.From), why)
-	if fault.Is(why, fault.UniqueViolation) && c.table.Plan.changesStoredRows() {
-		const next = "If the file moves a unique value to another row, first change that value in the row that has it now, with aergo sql."
-		return fault.New(fault.UniqueViolation, next, "%w", refusal)
-	}
-	return refusal
+	refused := &refusedCall{call: c, why: why}
+	return refused.withAdvice()
 }
 
 // count updates the result, and reports the progress.
