@@ -127,8 +127,8 @@ func (m *merger) mergeRow(t *table, e *entry) (row, error) {
 	}
 	merged := slices.Clone(o)
 	for i := len(t.Key); i < t.width(); i++ {
-		if rows := [3]row{b, o, th}; m.missesKeptRows(t, rows, i) {
-			m.Combines = true
+		if rows := [3]row{b, o, th}; m.isMiscounted(t, rows, i) {
+			m.FollowsRows = true
 			merged[i] = m.chooseCell(e, t.cellConflict(key, i, rows))
 			continue
 		}
@@ -214,7 +214,8 @@ func (m *merger) chooseCell(e *entry, c Conflict) any {
 
 // combine returns the value of a cell that both sides have changed, if that needs no choice.
 func (m *merger) combine(t *table, slot int, b, o, th any) (value any, ok bool) {
-	if isCounter, isExact := m.counts(t, slot); isCounter {
+	if isCounter := len(t.counters[slot]) > 0; isCounter {
+		isExact := !m.SharesCommits
 		was, isNumber := b.(int64)
 		here, isHere := o.(int64)
 		there, isThere := th.(int64)

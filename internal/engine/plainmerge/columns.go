@@ -44,9 +44,8 @@ type table struct {
 	numbers    [3]map[int64]*entry   // by the number that a row has in each version
 	twins      [3]map[int64]bool     // the numbers under which each side has another row than the base, with equal values
 	insertions [3]map[string]*Commit // cache of insertionsOf
-	overlaps   overlap
-	backfilled map[int]bool // by slot, for the new columns of deleted rows
-	highest    int64        // the last number that was given out; 0 until one is needed
+	backfilled map[int]bool          // by slot, for the new columns of deleted rows
+	highest    int64                 // the last number that was given out; 0 until one is needed
 }
 
 // A form is a table in one version.

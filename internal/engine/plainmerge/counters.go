@@ -1,15 +1,71 @@
 package plainmerge
 
-import "slices"
+import (
+	"slices"
 
-// A counter can be wrong although its cell has no conflict: the result may have other rows than the side that has counted them. No trigger
-// runs in a merge, so this file finds such cells, and the merge asks for their values.
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+)
 
-// countedRows selects some rows of a table whose triggers add to a counter of another one.
+// No trigger runs in a merge, so a counter gets the sum of what the two sides have added. That is wrong if a side has counted a change that
+// does not arrive, or if both have counted the same one. This file finds such cells, and the merge asks for their values.
+
+// A changeFate is what a merge does with a side's change of a row.
+type changeFate int
+
+const (
+	noChange     changeFate = iota
+	ownChange               // only this side has made it, and it arrives
+	lostChange              // a conflict has decided against it, or may do so
+	sharedChange            // the other side has changed the same row
+)
+
+// changeBy returns the fate of a side's change of a row, and the event that has fired the triggers there.
+func (t *table) changeBy(e *entry, side int) (fate changeFate, event string) {
+	other := opposite(side)
+	var isShared, isLost bool
+	switch {
+	case e.isDeletedBy(side):
+		event, isShared, isLost = "delete", e.isDeletedBy(other), e.stays
+	case e.rows[side] == nil:
+		return noChange, ""
+	case e.rows[base] == nil:
+		event, isShared, isLost = "insert", e.rows[other] != nil, !e.stays
+	case t.isEditedBy(e, side):
+		event, isShared, isLost = "update", t.isEditedBy(e, other), !e.stays
+	default:
+		return noChange, ""
+	}
+
+	switch {
+	case isLost, isShared && t.collides(e):
+		return lostChange, event
+	case isShared:
+		return sharedChange, event
+	}
+	return ownChange, event
+}
+
+// collides tells whether the two sides have written different values to a cell of a row.
+func (t *table) collides(e *entry) bool {
+	b, o, th := t.placed(e, base), t.placed(e, ours), t.placed(e, theirs)
+	if o == nil || th == nil {
+		return false
+	}
+	for i := range t.width() {
+		isWrittenTwice := b == nil || !sameCell(b[i], o[i]) && !sameCell(b[i], th[i])
+		if isWrittenTwice && !sameCell(o[i], th[i]) {
+			return true
+		}
+	}
+	return false
+}
+
+// countedRows selects some changes of a table whose triggers add to a counter of another one.
 type countedRows struct {
-	of, into *table
-	side     int
-	areKept  bool // the rows that stay although the side has deleted them; otherwise the changes that only the side has made
+	into       *table
+	slot, side int
+	fate       changeFate
 }
 
 // missesOwnRows tells whether a row that both sides have inserted has an equal counter by chance, because each has counted its own rows.
@@ -17,36 +73,44 @@ func (m *merger) missesOwnRows(t *table, r row, slot int) bool {
 	if r[slot] == nil || r[slot] == any(int64(0)) {
 		return false
 	}
-	return m.hasCounted(countedRows{into: t, side: ours}, r, slot) && m.hasCounted(countedRows{into: t, side: theirs}, r, slot)
+	hasOwnRows := func(side int) bool {
+		return m.hasCounted(countedRows{t, slot, side, ownChange}, r) || m.hasCounted(countedRows{t, slot, side, lostChange}, r)
+	}
+	return hasOwnRows(ours) && hasOwnRows(theirs)
 }
 
-// missesKeptRows tells whether a side has changed a counter, and has deleted a counted row that stays.
-func (m *merger) missesKeptRows(t *table, rows [3]row, slot int) bool {
-	if len(t.counters[slot]) == 0 || sameCell(rows[ours][slot], rows[theirs][slot]) {
+// isMiscounted tells whether the sum of both sides' changes may be the wrong value for a counter.
+func (m *merger) isMiscounted(t *table, rows [3]row, slot int) bool {
+	if m.mayKeepBoth { // that choice comes first, because it loses no change
 		return false
 	}
-	return slices.ContainsFunc(sides, func(side int) bool {
-		isChanged := !sameCell(rows[base][slot], rows[side][slot])
-		return isChanged && m.hasCounted(countedRows{into: t, side: side, areKept: true}, rows[side], slot)
-	})
-}
-
-// hasCounted tells whether a counter of a row may have counted one of the selected rows. It tries each table whose triggers add to it.
-func (m *merger) hasCounted(selected countedRows, r row, slot int) bool {
-	return slices.ContainsFunc(selected.into.counters[slot], func(x trigger) bool {
-		if selected.of = m.tableNamed(x.table); selected.of == nil {
+	hasCounted := func(side int, fate changeFate) bool {
+		if !m.hasCounted(countedRows{t, slot, side, fate}, rows[side]) {
 			return false
 		}
-		if m.counted[selected] == nil {
-			m.counted[selected] = selected.parents()
-		}
-		return m.counted[selected](r)
-	})
+		isChanged := !sameCell(rows[base][slot], rows[side][slot])
+		return isChanged || m.hasCounted(countedRows{t, slot, side, ownChange}, rows[side]) // two changes can cancel out
+	}
+	isTwice := hasCounted(ours, sharedChange) && hasCounted(theirs, sharedChange)
+	return isTwice || hasCounted(ours, lostChange) || hasCounted(theirs, lostChange)
 }
 
-// parents returns a function that tells whether one of the selected rows refers to a row. Without a foreign key, each may count in any row.
-func (c countedRows) parents() func(row) bool {
-	rows, keys := c.rows(), c.of.foreignKeysTo(c.into)
+// hasCounted tells whether the counter of a row may have counted one of the selected changes.
+func (m *merger) hasCounted(selected countedRows, r row) bool {
+	triggers := selected.into.counters[selected.slot]
+	if len(triggers) > 0 && m.counted[selected] == nil {
+		m.counted[selected] = slicesx.Map(triggers, func(x trigger) func(row) bool { return selected.parents(m.tableNamed(x.table), x) })
+	}
+	return slices.ContainsFunc(m.counted[selected], func(isParent func(row) bool) bool { return isParent(r) })
+}
+
+// parents returns a function that tells whether a trigger of a table has fired for one of the selected changes, in a child of a row. Without
+// a foreign key, each change may count in any row.
+func (c countedRows) parents(of *table, x trigger) func(row) bool {
+	if of == nil {
+		return func(row) bool { return false }
+	}
+	rows, keys := c.rows(of, x), x.keysUsed(of, c.into)
 	if len(keys) == 0 {
 		return func(row) bool { return len(rows) > 0 }
 	}
@@ -63,17 +127,70 @@ func (c countedRows) parents() func(row) bool {
 	}
 }
 
-// rows returns the selected rows, with the numbers of the result. A deleted one is nil.
-func (c countedRows) rows() (rows []row) {
-	t := c.of
-	for _, e := range t.entries {
-		own, other := t.placed(e, c.side), t.placed(e, opposite(c.side))
-		switch {
-		case c.areKept && e.stays && e.isDeletedBy(c.side):
-			rows = append(rows, other)
-		case !c.areKept && !t.sameCells(own, other) && !t.sameCells(own, t.placed(e, base)):
-			rows = append(rows, own)
+// keysUsed returns the foreign keys by which a trigger may find its counter.
+func (x trigger) keysUsed(of, into *table) []foreignKey {
+	return filter(of.foreignKeysTo(into), func(key foreignKey) bool {
+		return slices.ContainsFunc(key.from, func(slot int) bool { return x.mentions(of.slots[slot].Name) })
+	})
+}
+
+// rows returns the rows before and after the selected changes that fire a trigger, with the numbers of the result. A missing one is nil.
+func (c countedRows) rows(of *table, x trigger) (rows []row) {
+	for _, e := range of.entries {
+		if fate, event := of.changeBy(e, c.side); fate == c.fate && slices.Contains(x.head, event) {
+			rows = append(rows, of.placed(e, base), of.placed(e, c.side))
 		}
 	}
 	return rows
+}
+
+// includeCounters adds the parents of the changed rows that are counted in a table to the rows that are merged. Their counters can be
+// unchanged on both sides, and wrong for the result.
+func (m *merger) includeCounters(t *table) error {
+	for _, x := range slices.Concat(t.counters...) {
+		of := m.tableNamed(x.table)
+		if of == nil || !of.changed[ours] || !of.changed[theirs] {
+			continue
+		}
+		for _, key := range x.keysUsed(of, t) {
+			if err := t.includeParents(of, key); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// includeParents includes the rows of the base to whose primary key the changed rows of a table refer.
+func (t *table) includeParents(of *table, key foreignKey) error {
+	if isPrimary := len(t.Key) == 1 && slices.Equal(key.to, []int{0}); !isPrimary {
+		return nil
+	}
+	for _, all := range of.storedInOrder() {
+		for _, child := range all {
+			if child == nil {
+				continue
+			}
+			if err := t.includeIfInBase(child[key.from[0]]); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (t *table) includeIfInBase(key any) error {
+	switch key.(type) {
+	case nil, float64: // no stored key has such a value
+		return nil
+	}
+	end, err := wire.AppendKey(nil, key)
+	if err != nil {
+		return err
+	}
+	r, err := t.get(base, string(end))
+	if err != nil || r == nil {
+		return err
+	}
+	return t.include(string(end))
 }

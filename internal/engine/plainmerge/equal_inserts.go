@@ -22,7 +22,7 @@ func (m *merger) joinEqualInserts(t *table) error {
 			continue
 		}
 		here.rows[theirs], absorbed[there] = there.rows[theirs], true
-		t.numbers[theirs][there.number], t.overlaps.rows = here, true
+		t.numbers[theirs][there.number] = here
 		m.FollowsRows = m.FollowsRows || here.number != there.number
 		m.Combines = m.Combines || t.in[base].Table == nil
 		if here.number != there.number {

@@ -215,9 +215,11 @@ type merger struct {
 	tables   []*table // parents first
 	byName   map[string]*table
 	triggers []trigger
-	counted  map[countedRows]func(row) bool // cache of countedRows.parents
-	lost     map[int64]lostNumber           // see noteLostNumber
-	edits    map[string][]byte              // of ours, by state key
+	counted  map[countedRows][]func(row) bool // cache of countedRows.parents
+
+	mayKeepBoth bool                 // a conflict between two rows with one number is open
+	lost        map[int64]lostNumber // see noteLostNumber
+	edits       map[string][]byte    // of ours, by state key
 }
 
 // Merge applies the changes from the base to theirs to ours.
@@ -227,7 +229,7 @@ func Merge(in Input) (Result, error) {
 		return Result{}, err
 	}
 
-	m := &merger{Input: in, byName: map[string]*table{}, counted: map[countedRows]func(row) bool{}, edits: map[string][]byte{}}
+	m := &merger{Input: in, byName: map[string]*table{}, counted: map[countedRows][]func(row) bool{}, edits: map[string][]byte{}}
 	m.lost = map[int64]lostNumber{}
 	m.versions = [3]plaindb.Version{in.Base, in.Ours.Version, in.Theirs.Version}
 	m.histories = [3]History{nil, in.Ours.History, in.Theirs.History}
@@ -261,6 +263,9 @@ func (m *merger) decideRows() error {
 		}
 	}
 	for _, t := range m.tables {
+		if err := m.includeCounters(t); err != nil {
+			return err
+		}
 		if err := m.identifyRows(t); err != nil {
 			return err
 		}
@@ -268,6 +273,7 @@ func (m *merger) decideRows() error {
 			return err
 		}
 	}
+	m.mayKeepBoth = slices.ContainsFunc(m.Conflicts, func(c Conflict) bool { return c.CanKeepBoth })
 	return nil
 }
 

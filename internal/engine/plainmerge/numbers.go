@@ -6,9 +6,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
-// An overlap says in which ways both sides have changed one row of a table. A trigger has then counted one change twice.
-type overlap struct{ rows, cells bool }
-
 // UsedNumbers has the numbers of the rows that some work has written in a table. A number is true if that work has found it free.
 type UsedNumbers map[int64]bool
 
@@ -25,7 +22,6 @@ func (m *merger) decideFates(t *table) error {
 		if err := m.noteBackfills(t, e); err != nil {
 			return err
 		}
-		t.noteOverlap(e)
 		e.stays = !t.isDeleted(e)
 		if i := t.numberSlot(); i >= 0 {
 			e.number = t.preferredNumber(e, i)
@@ -64,15 +60,6 @@ func (m *merger) decideDeletions(t *table) error {
 		}
 	}
 	return nil
-}
-
-func (t *table) noteOverlap(e *entry) {
-	switch b, o, th := e.rows[base], e.rows[ours], e.rows[theirs]; {
-	case b == nil && o != nil && th != nil, b != nil && o == nil && th == nil:
-		t.overlaps.rows = true
-	case b != nil && t.isEditedBy(e, ours) && t.isEditedBy(e, theirs):
-		t.overlaps.cells = true
-	}
 }
 
 // isEditedBy tells whether a side has a row of the base with other values.

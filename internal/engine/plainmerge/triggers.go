@@ -50,28 +50,6 @@ func (m *merger) findCounters(t *table) {
 	}
 }
 
-// counts tells whether triggers add to a slot, and whether the changes of both sides can then be added up.
-func (m *merger) counts(t *table, slot int) (isCounter, isExact bool) {
-	isExact = !m.SharesCommits
-	for _, x := range t.counters[slot] {
-		isCounter = true
-		if counted := m.tableNamed(x.table); counted != nil {
-			isTwice := counted.overlaps.rows || counted.overlaps.cells && slices.Contains(x.head, "update")
-			isExact = isExact && !isTwice && !counted.hasChoices()
-		}
-	}
-	return isCounter, isExact
-}
-
-// hasChoices tells whether a conflict has decided about a whole row, whose change a trigger has counted on the losing side.
-func (t *table) hasChoices() bool {
-	return slices.ContainsFunc(t.entries, func(e *entry) bool {
-		isGivenUp := !e.stays && (e.rows[base] == nil || e.isChosen)
-		isBack := e.stays && e.rows[base] != nil && (e.rows[ours] == nil || e.rows[theirs] == nil)
-		return isGivenUp || isBack
-	})
-}
-
 // addsTo tells whether a statement is UPDATE table SET column = column + …, or the same with a minus.
 func addsTo(statement []string, table, column string) bool {
 	if len(statement) < 2 || statement[0] != "update" || statement[1] != table {
