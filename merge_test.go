@@ -140,3 +140,20 @@ func TestBranchesAndDiff(t *testing.T) {
 		t.Error(names)
 	}
 }
+
+func TestAKeptRowDoesNotBringARefusedSale(t *testing.T) {
+	source := strings.Replace(shopSource, "UPDATE item", "REQUIRE EXISTS (SELECT 1 FROM item WHERE sku = :sku) ELSE 'it is gone'; UPDATE item", 1)
+	for edit, want := range map[string]string{"price = price * 2": "9", "stock = stock + 20": "49"} {
+		db := newShop(t)
+		check(db.Migrate(ctx, files("shop.sql", source)))
+		trial := must(db.Branch(ctx, "trial"))
+		for _, sold := range []int{2, 1} { // only the second sale finds the row
+			exec(trial, "CALL shop.sell('tea', ?)", sold)
+			exec(trial, "UPDATE shop.item SET "+edit+" WHERE sku = 'tea'")
+		}
+		exec(db, "DELETE FROM shop.item WHERE sku = 'tea'")
+
+		wantError(t, errorOf(db.Merge(ctx, "trial", aergo.Conflict.TakeTheirs)), aergo.ErrRefused)
+		wantTea(t, db, "stock", want)
+	}
+}

@@ -30,6 +30,7 @@
 //	judge*.go     finds what a replay would split, drop, undo or repeat
 //	effect*.go    compares the rows of one edit on both sides
 //	*file*.go     does the same for the commits of tracked SQLite files, with package plainmerge
+//	converted.go  gives the rows of an edit the values that the target's migrations would have given them
 //	identity.go   tells whether a key means one row on both sides
 //	restate*.go   turns edits with findings into new transactions, or into conflicts
 //

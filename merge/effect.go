@@ -30,6 +30,7 @@ type effect struct {
 	otherRows   bool     // it changes a row that it did not change on the source
 	otherParent bool     // it gives a new row another parent than the one that its author has inserted
 	otherKeys   bool     // it inserts a row under another key than on the source
+	skipsUnfit  bool     // it does not change a row whose cells on the source cannot be converted
 	unfit       string   // why the rows of the source have no place on the target, or ""
 	lostColumns []string // columns that the edit sets and the target lacks
 }
@@ -164,11 +165,18 @@ func (j *judge) statesOf(s *sqlcontract.Session, e *step, x *effect, key []byte,
 
 	if onSource != nil {
 		if err := r.readSource(x, *onSource); err != nil {
+			isUpdate := len(onSource.Old) > 0 && len(onSource.New) > 0
+			x.skipsUnfit = x.skipsUnfit || isUpdate && replayed[string(key)] == nil
 			return r, err
 		}
 	}
-	err = r.readTarget(s, replayed)
-	return r, err
+	if err := r.readTarget(s, replayed); err != nil {
+		return r, err
+	}
+	if r.replayed {
+		r.ignoreConversion()
+	}
+	return r, nil
 }
 
 // readSource sets a, b and the key.
@@ -187,10 +195,10 @@ func (r *rowStates) readSource(x *effect, change sqlcontract.RowChange) error {
 		}
 	}
 
-	if r.a, err = r.pair.placed(old, false); err != nil {
+	if r.a, err = r.pair.placed(change.Key, old, false); err != nil {
 		return err
 	}
-	if r.b, err = r.pair.placed(new, old == nil); err != nil {
+	if r.b, err = r.pair.placed(change.Key, new, old == nil); err != nil {
 		return err
 	}
 	r.key, err = r.pair.keyHere(change.Key)

@@ -19,7 +19,7 @@ func (j *judge) mergeRows(s *sqlcontract.Session, e *step, here []sqlcontract.Ro
 
 	x := &effect{here: here}
 	err = j.eachRow(s, e, x, false, func(r rowStates) error {
-		if isIndirect(r.pair.here) {
+		if isIndirect(r.pair.here) || j.skipCorrected(e, r) {
 			return nil
 		}
 		row := r.row()
@@ -97,6 +97,7 @@ func (j *judge) mergeRow(e *step, r rowStates) (Row, error) {
 	case j.kept[string(r.key)]:
 		return inConflict(row, KindRow), nil
 	case r.b == nil && r.c == nil: // both sides have deleted it
+		j.noteAgreement(e)
 		return row, nil
 	case r.a == nil && r.c == nil && e.class == signedRows:
 		return j.mergeReturn(e, r)
@@ -128,6 +129,7 @@ func (j *judge) mergeRow(e *step, r rowStates) (Row, error) {
 		case equalCell(r.a[i], r.c[i]):
 			row.Merged[i] = r.b[i]
 		case equalCell(r.b[i], r.c[i]) && !j.mayHaveComputed(e, r.pair, i):
+			j.noteAgreement(e)
 		default:
 			row.Conflicts = append(row.Conflicts, Conflict{Kind: KindCell, Column: i})
 		}
@@ -200,9 +202,17 @@ func (j *judge) hasUnseenEdit(e *step, r rowStates, exceptSweeps bool) (bool, er
 // mayHaveComputed tells whether a step may have computed a cell from its old value. Then equal values are two changes, like two sales.
 func (j *judge) mayHaveComputed(e *step, pair *tablePair, i int) bool {
 	if e.class != adHoc {
-		return e.class == signedRows
+		return e.asWritten().class == signedRows
+	}
+	if pair.isConverted(i) && pair.source[i] < 0 {
+		return j.textOf(e).ComputesAny()
 	}
 	return j.textOf(e).Computes(pair.nameOnSource(i))
+}
+
+// noteAgreement notes that the target has a change of a step already. A merge by cell would ask about that if the step restates an import.
+func (j *judge) noteAgreement(e *step) {
+	j.needsReplay = j.needsReplay || e.original != nil
 }
 
 // mergeInserts merges a row that both sides have inserted. It is one row if it agrees in all columns that both sides have.
@@ -213,11 +223,11 @@ func (j *judge) mergeInserts(e *step, r rowStates) (Row, error) {
 	}
 
 	row := r.row()
-	agrees := e.class != signedRows
+	agrees := e.asWritten().class != signedRows
 	for i, from := range r.pair.source {
 		isNewColumn := atHead != nil && cellOf(atHead, r.pair.column(i)) < 0
 		switch {
-		case from < 0:
+		case from < 0 && !r.pair.isConverted(i):
 		case isNewColumn && equalCell(r.c[i], r.pair.column(i).StoredDefault()):
 			row.Merged[i] = r.b[i]
 		case !equalCell(r.b[i], r.c[i]):
@@ -225,6 +235,7 @@ func (j *judge) mergeInserts(e *step, r rowStates) (Row, error) {
 		}
 	}
 	if agrees {
+		j.noteAgreement(e)
 		return row, nil
 	}
 	return inConflict(r.row(), KindKey), nil

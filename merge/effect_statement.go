@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
-	"github.com/aergo-git/aergo-git/merge/internal/statement"
+	"github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/merge/internal/statement"
+	"github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -34,6 +34,8 @@ type judge struct {
 	kept map[string]bool
 	// troubledRows has the state keys of the rows that the replay has left otherwise than a merged change would.
 	troubledRows map[string]bool
+	// corrected has the changes that earlier steps have brought. Only Planner.Restate sets it.
+	corrected corrections
 
 	missed    missedWork
 	carriers  map[carrierName]*carrier
@@ -220,6 +222,8 @@ func (j *judge) judgeIncluded(s *sqlcontract.Session, e *step, here []sqlcontrac
 		f := x.finding()
 		f.listed = e.class == adHoc
 		j.add(e, f)
+	case x.skipsUnfit && e.class == adHoc && !j.textOf(e).Sweeps():
+		j.add(e, Finding{Kind: Omitted, Text: "would not change one of its rows", listed: true})
 	}
 	return j.arrive(s, e, x)
 }

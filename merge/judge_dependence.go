@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
-	"github.com/aergo-git/aergo-git/merge/internal/statement"
+	"github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -15,12 +15,13 @@ import (
 
 // missedWork is what the steps that are missing on the target did on the source.
 type missedWork struct {
-	rows     map[string]bool      // the state keys of all rows that they changed
-	changed  map[string]*step     // those of them that they updated
-	inserted map[string]*step     // by state key
-	keys     map[any][]missedKey  // the primary keys of the inserted rows that have one column, by their value
-	written  map[columnName]*step // the columns in which they changed cells
-	readers  map[string]reader    // the steps that copied values, by their text or their table
+	rows     map[string]bool           // the state keys of all rows that they changed
+	changed  map[string]*step          // those of them that they updated
+	updates  map[string][]declinedCell // the cells of these rows, in the order of the steps
+	inserted map[string]*step          // by state key
+	keys     map[any][]missedKey       // the primary keys of the inserted rows that have one column, by their value
+	written  map[columnName]*step      // the columns in which they changed cells
+	readers  map[string]reader         // the steps that copied values, by their text or their table
 }
 
 // columnName has names of the source, in small letters.
@@ -42,7 +43,7 @@ type reader struct {
 func newMissedWork() missedWork {
 	return missedWork{
 		rows: map[string]bool{}, changed: map[string]*step{}, inserted: map[string]*step{}, keys: map[any][]missedKey{},
-		written: map[columnName]*step{}, readers: map[string]reader{},
+		written: map[columnName]*step{}, readers: map[string]reader{}, updates: map[string][]declinedCell{},
 	}
 }
 
@@ -59,6 +60,7 @@ func (j *judge) miss(s *sqlcontract.Session, e *step, receipt sqlcontract.Receip
 	}
 	return j.eachChangeOnSource(s, e, func(c sourceChange) error {
 		j.missed.add(e, c)
+		j.missed.updates[string(c.key)] = append(j.missed.updates[string(c.key)], c.updatedCells()...)
 		return nil
 	})
 }
@@ -75,6 +77,16 @@ type sourceChange struct {
 // sets tells whether the change gives the i-th value column another value.
 func (c sourceChange) sets(i int) bool {
 	return c.old == nil || c.new == nil || !equalCell(c.old[i], c.new[i])
+}
+
+// updatedCells returns the cells that the change sets in a row which stays.
+func (c sourceChange) updatedCells() (cells []declinedCell) {
+	for i, at := range c.table.Values {
+		if c.old != nil && c.new != nil && c.sets(i) {
+			cells = append(cells, declinedCell{c.table.Columns[at], c.old[i], c.new[i]})
+		}
+	}
+	return cells
 }
 
 func (c sourceChange) columnName(i int) columnName {

@@ -167,13 +167,18 @@ func (v *version) row(value []byte) ([]any, error) {
 	if err != nil || v.cells == nil {
 		return cells, err
 	}
+	return v.inTarget(cells), nil
+}
+
+// inTarget returns the cells of a row of this version in the places that they have in target.
+func (v *version) inTarget(cells []any) []any {
 	row := append([]any{}, v.defaults...)
 	for i, cell := range v.cells {
 		if cell >= 0 {
 			row[i] = cells[cell]
 		}
 	}
-	return row, nil
+	return row
 }
 
 // lost names a column in which two rows of this version differ, if target cannot hold the value of the second row.
@@ -213,53 +218,4 @@ func matches(a, b *sqlcontract.Table) bool {
 		}
 	}
 	return true
-}
-
-// Convert returns changes of rows that were made in one state as changes for the tables of another, for [Revert]. It fails with
-// AG0724 if a changed value has no place there.
-func Convert(e *sqlcontract.Engine, changes []sqlcontract.RowChange, from, to objectstore.Hash) ([]sqlcontract.RowChange, error) {
-	changes = slices.Clone(changes)
-	versions := map[[2]string]*version{}
-	for i, c := range changes {
-		contract, table, _, err := sqlcontract.RowKey(c.Key)
-		if err != nil {
-			return nil, err
-		}
-		v, known := versions[[2]string{contract, table}]
-		if !known {
-			was, err1 := tableIn(e, from, contract, table)
-			is, err2 := tableIn(e, to, contract, table)
-			if err := errors.Join(err1, err2); err != nil {
-				return nil, err
-			}
-			if was != nil && is != nil && was != is {
-				if v = newVersion(was, is); !matches(was, is) {
-					return nil, fault.New(fault.RevertSchemaChanged, "Correct the rows with a new call.", "table %s.%s has other columns now, so the changes of its rows cannot be reverted", contract, is.Name)
-				}
-			}
-			versions[[2]string{contract, table}] = v
-		}
-		if v == nil {
-			continue
-		}
-		var rows [2][]any
-		for side, value := range []*[]byte{&changes[i].Old, &changes[i].New} {
-			if len(*value) == 0 {
-				continue
-			}
-			var err1 error
-			rows[side], err1 = v.DecodeRow(*value)
-			cells, err2 := v.row(*value)
-			if err := errors.Join(err1, err2); err != nil {
-				return nil, fmt.Errorf("contract %s: %w", contract, err)
-			}
-			if *value, err = v.target.AppendRow(nil, cells); err != nil {
-				return nil, err
-			}
-		}
-		if column := v.lost(rows[1], rows[0]); column != "" && rows[1] != nil {
-			return nil, fault.New(fault.RevertSchemaChanged, "Correct the rows with a new call.", "table %s.%s no longer has a place for the old value of column %s", contract, v.target.Name, column)
-		}
-	}
-	return changes, nil
 }

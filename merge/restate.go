@@ -148,7 +148,8 @@ type restater struct {
 	declinedCells map[string][]declinedCell
 	rejoined      map[string]bool // the state keys under which the source has given up its own row for that of the target
 	adoptions     map[objectstore.Hash]*adoption
-	cancelled     map[*step]bool // see findCancelled
+	cancelled     map[*step]bool     // see findCancelled
+	writers       map[string][]*step // the steps that change a row, by state key; nil until laterWriters needs them
 
 	returned      family                    // the rows that the target has deleted, and that choices have brought back
 	casualties    []Row                     // the rows that it has deleted together with them, and that are not back
@@ -178,6 +179,7 @@ func newRestater(j *judge, s *sqlcontract.Session, in Restating) (*restater, err
 		}
 	}
 	j.kept, j.guard.restatedRows = map[string]bool{}, map[string]bool{}
+	j.corrected = corrections{}
 	return r, nil
 }
 
@@ -246,6 +248,10 @@ func (r *restater) bring(e *step) error {
 		}
 	}
 
+	if r.corrected[e] != nil {
+		return r.bringCorrection(e)
+	}
+
 	outcome, held, err := r.try(e)
 	switch {
 	case errors.Is(err, errStopped):
@@ -307,11 +313,7 @@ func (r *restater) noteDeclined(e *step) error {
 		if c.new == nil {
 			r.undeleted[key] = true
 		}
-		for i, at := range c.table.Values {
-			if c.old != nil && c.new != nil && c.sets(i) {
-				r.declinedCells[key] = append(r.declinedCells[key], declinedCell{c.table.Columns[at], c.old[i], c.new[i]})
-			}
-		}
+		r.declinedCells[key] = append(r.declinedCells[key], c.updatedCells()...)
 		return nil
 	})
 }

@@ -66,6 +66,10 @@ func (r *restater) resolve(e *step, rows []Row) settlement {
 	for i := range rows {
 		row := &rows[i]
 		for _, conflict := range row.Conflicts {
+			isWholeRow := conflict.Column == WholeRow
+			if isWholeRow {
+				r.withoutMissed(e, row)
+			}
 			choice, ok := r.choiceFor(row.Key, columnOf(*row, conflict))
 			if ok {
 				applyChoice(row, conflict, choice)
@@ -73,7 +77,6 @@ func (r *restater) resolve(e *step, rows []Row) settlement {
 				r.addCollision(e, *row, conflict)
 			}
 			result.chosen, result.open = result.chosen || ok, result.open || !ok
-			isWholeRow := conflict.Column == WholeRow
 			if conflict.Kind == KindKey || isWholeRow && (choice.Take != Theirs || row.Ours == nil) {
 				r.kept[string(row.Key)] = true
 			}

@@ -40,25 +40,37 @@ func (r *restater) restateRows(e *step, x *effect, text string) error {
 		return r.runAsChosen(e, x)
 	}
 
-	requests, made, failure, err := r.runMerged(e, x.rows, changes)
 	switch {
-	case err != nil:
-		return err
-	case failure.Code != "" && r.accepts[e.unit] && x.here != nil:
-		return r.runUnguarded(e)
-	case failure.Code != "":
-		if !settled.open { // otherwise the cause may be a value that stays only until somebody has chosen
-			r.add(e, Finding{Kind: Omitted, Text: "cannot be merged with the rows of " + r.terms.Target, Receipt: failure, Rows: x.troubled})
-		}
-		r.exclude(e)
-		e.runsIfAccepted = x.here != nil
-		return r.miss(r.s, e, failure)
 	case settled.chosen:
 		text = restatedWithChoicesText
 	case len(x.lostColumns) > 0 && text == restatedText:
 		text = restatedWithDropsText
 	}
+	requests, made, failure, err := r.runMerged(e, x.rows, changes)
+	switch {
+	case err != nil:
+		return err
+	case failure.Code == "":
+		return r.addRestatedRows(e, x, text, requests, made)
+	case r.accepts[e.unit] && x.here != nil:
+		return r.runUnguarded(e)
+	}
 
+	if breaksConstraint(failure) && len(requests) == 1 { // of several requests, the first ones have taken effect
+		if done, err := r.restateCorrected(e, x, text); done || err != nil {
+			return err
+		}
+	}
+	if !settled.open { // otherwise the cause may be a value that stays only until somebody has chosen
+		r.add(e, Finding{Kind: Omitted, Text: "cannot be merged with the rows of " + r.terms.Target, Receipt: failure, Rows: x.troubled})
+	}
+	r.exclude(e)
+	e.runsIfAccepted = x.here != nil
+	return r.miss(r.s, e, failure)
+}
+
+// addRestatedRows adds a step to the script whose merged change the requests have made.
+func (r *restater) addRestatedRows(e *step, x *effect, text string, requests []sqlcontract.Request, made []sqlcontract.RowChange) error {
 	for _, row := range x.rows {
 		if row.Ours == nil && row.Merged != nil {
 			r.guard.restatedRows[string(row.Key)] = true

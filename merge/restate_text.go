@@ -14,7 +14,7 @@ import (
 // Statements that the target excludes may still be right: a column has another name there, or a backfill meets more rows than its gas and its
 // recorded row counts allow. Signing them again keeps their meaning, so that they also compute from the target's rows.
 
-// mayRestate tells whether the values of an excluded step still mean the same on the target, and whether its author may write there.
+// mayRestate tells whether the values of an excluded step still mean the same on the target or can be converted, and whether its author may write there.
 func (r *restater) mayRestate(e *step, receipt sqlcontract.Receipt) (bool, error) {
 	if receipt.Code != sqlcontract.CodeMeaningChanged { // the engine has checked both
 		return receipt.Code != fault.NotDeployed, nil
@@ -31,18 +31,26 @@ func (r *restater) mayRestate(e *step, receipt sqlcontract.Receipt) (bool, error
 	if err != nil {
 		return false, err
 	}
-	if !keepsValues(theirs, ours, direct, receipt.Said.Text) || !sameUnits(theirs, ours) {
+	if needsOtherSchema(receipt.Said.Text) || !sameUnits(theirs, ours) {
 		return false, nil
+	}
+	if !keepsValues(theirs, ours, direct, receipt.Said.Text) {
+		e.isConverted, err = r.canConvert(e, theirs, ours)
+		if err != nil || !e.isConverted {
+			return false, err
+		}
 	}
 	return r.authorMayWrite(e)
 }
 
-// keepsValues tells whether the target's versions of a contract have left the values of some tables as they are. cause is the text of the
-// verdict AG0750, which is part of the engine.
+// needsOtherSchema tells whether a step relies on a version that the target lacks, or on a table that the target has replaced. cause is the
+// text of the verdict AG0750, which is part of the engine.
+func needsOtherSchema(cause string) bool {
+	return strings.Contains(cause, "it was made after") || strings.Contains(cause, "does not have") || strings.Contains(cause, "created again")
+}
+
+// keepsValues tells whether the target's versions of a contract have left the values of some tables as they are.
 func keepsValues(theirs, ours *sqlcontract.Contract, tables []string, cause string) bool {
-	if strings.Contains(cause, "it was made after") || strings.Contains(cause, "does not have") || strings.Contains(cause, "created again") {
-		return false
-	}
 	isExplained := !strings.Contains(cause, "MIGRATION FROM")
 	for _, m := range newMigrations(theirs, ours) {
 		if !m.KeepsValues() && (len(m.Targets) > 0 || slices.ContainsFunc(tables, m.Mentions)) {
@@ -165,6 +173,8 @@ func (r *restater) tryUnsigned(q sqlcontract.Request) (changes []sqlcontract.Row
 func (r *restater) statementsAgain(e *step, receipt sqlcontract.Receipt) (q sqlcontract.Request, ok bool, err error) {
 	text, sql := r.textOf(e), e.header.Action
 	switch {
+	case e.isConverted:
+		return q, false, nil
 	case receipt.Code == sqlcontract.CodeMeaningChanged:
 		names, moved, err := r.newNames(e)
 		if !moved {

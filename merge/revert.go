@@ -40,7 +40,7 @@ func Revert(changes []sqlcontract.RowChange, get func(key []byte) ([]byte, bool,
 		}
 		t := in.TableStoredAs(table)
 		if t == nil {
-			return nil, fault.New(fault.RevertSchemaChanged, "Correct the rows with a new call.", "contract %s no longer has table %s, so the changes of its rows cannot be reverted", name, table)
+			return nil, fault.New(fault.RevertSchemaChanged, correctByCall, "contract %s no longer has table %s, so the changes of its rows cannot be reverted", name, table)
 		}
 		now, _, err := get(c.Key)
 		if err != nil {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/rowmigration"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -19,6 +20,8 @@ type tablePair struct {
 
 	source []int // for each of here.Values, the index into there.Values, or -1
 	lost   []int // the indexes into there.Values that have no place here
+
+	migration *rowmigration.Migration // that has converted the values here; nil if there is none
 }
 
 // pairOf returns the pair for a state key of the source, or nil if the row is no data.
@@ -59,8 +62,14 @@ func (j *judge) pairOfTable(s *sqlcontract.Session, e *step, name, table string)
 	}
 
 	pair, err := j.newPair(name, ours, there, here)
+	if err != nil {
+		return nil, err
+	}
+	if err := j.addMigration(pair, e); err != nil {
+		return nil, err
+	}
 	j.pairs[[2]*sqlcontract.Table{there, here}] = pair
-	return pair, err
+	return pair, nil
 }
 
 // newPair matches the columns of two versions of a table, of which one may be nil. ours is the contract on the target.
@@ -179,14 +188,21 @@ func asUnreadable(err error) error {
 }
 
 // placed returns the cells of a row of the source in the columns of the target. A column that only the target has gets its default.
-func (p *tablePair) placed(cells []any, isNew bool) ([]any, error) {
+func (p *tablePair) placed(key []byte, cells []any, isNew bool) ([]any, error) {
 	if cells == nil {
 		return nil, nil
 	}
+	converted, err := p.converted(key, cells)
+	if err != nil {
+		return nil, err
+	}
+
 	row := make([]any, len(p.source))
 	for i, from := range p.source {
 		column := p.column(i)
 		switch {
+		case p.isConverted(i):
+			row[i] = converted[column.StoredAs()]
 		case from < 0 && isNew:
 			row[i] = column.Default
 		case from < 0:

@@ -10,7 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
-	"github.com/aergo-git/aergo-git/merge/internal/statement"
+	"github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -45,6 +45,7 @@ type step struct {
 	isKnown  bool            // the target has a verdict on it already
 
 	runsIfAccepted bool // it cannot be restated, but its replay succeeds
+	isConverted    bool // a migration of the target converts its rows, so its SQL must not run there
 }
 
 func (e *step) contract() string { return e.header.Contract }
@@ -229,7 +230,10 @@ func (j *judge) restatedImport(h sqlcontract.Header) (*step, error) {
 	if call.header, call.args, err = entry.Transaction.Read(); err != nil {
 		return nil, err
 	}
-	if call.header.HasRowChanges() || !mayBeImport(call.header) {
+	if call.header.HasRowChanges() {
+		return j.restatedImport(call.header)
+	}
+	if !mayBeImport(call.header) {
 		return nil, nil
 	}
 	return call, nil

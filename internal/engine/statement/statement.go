@@ -92,6 +92,9 @@ func (t *Text) RecordsMigration() bool {
 // Assigns tells whether a SET gives a column a value that does not depend on its old value.
 func (t *Text) Assigns(column string) bool { return t.assigned[aergosql.Fold(column)] }
 
+// AssignsAny tells whether Assigns is true of any column.
+func (t *Text) AssignsAny() bool { return len(t.assigned) > 0 }
+
 // Computes tells whether a SET computes a column from its old value, or from the time of the block.
 func (t *Text) Computes(column string) bool { return t.computed[aergosql.Fold(column)] }
 

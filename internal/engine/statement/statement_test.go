@@ -98,6 +98,7 @@ func FuzzParse(f *testing.F) {
 		}
 		for _, m := range Migrations(sql) {
 			m.KeepsValues()
+			m.RowSteps("t", []string{"a", "b"})
 		}
 	})
 }
