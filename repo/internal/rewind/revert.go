@@ -2,7 +2,6 @@ package rewind
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/engine/rowmigration"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -174,16 +174,19 @@ func (r *reverter) table(contract, name string) (*table, error) {
 	}
 
 	engine := r.l.Engine()
-	migratedSince := engine.Migrated
-	if r.onto.Engine >= 2 { // the block may be on a merged branch, whose versions have other numbers
-		migratedSince = engine.MigratedApart
-	}
-	migrated, err1 := migratedSince(prolly.Load(r.l.Nodes(), r.Since.State).Get, r.head.Get, contract, name)
-	was, err2 := engine.ContractAt(r.Last.State, contract)
-	is, err3 := engine.ContractAt(r.onto.State, contract)
-	if err := cmp.Or(err1, err2, err3); err != nil {
+	migrated, err := r.hasOtherValues(contract, name)
+	if err != nil {
 		return nil, err
-	} else if migrated || is.TableStoredAs(name) == nil {
+	}
+	was, err := engine.ContractAt(r.Last.State, contract)
+	if err != nil {
+		return nil, err
+	}
+	is, err := engine.ContractAt(r.onto.State, contract)
+	if err != nil {
+		return nil, err
+	}
+	if migrated || is.TableStoredAs(name) == nil {
 		return nil, fault.New(fault.RevertSchemaChanged, "Correct the rows with a new call. To revert other transactions of the block: aergo revert "+r.Last.ID.Short()+" --tx ID",
 			"a later version of %s changed or dropped table %s, so the old rows cannot be restored", contract, name)
 	}
@@ -203,6 +206,26 @@ func (r *reverter) table(contract, name string) (*table, error) {
 			return fn(c, now)
 		})
 	})
+}
+
+// hasOtherValues tells whether the range has migrated a table, or a later migration has done more than change its types.
+func (r *reverter) hasOtherValues(contract, table string) (bool, error) {
+	engine := r.l.Engine()
+	since := prolly.Load(r.l.Nodes(), r.Since.State)
+	if r.onto.Engine < 2 {
+		return engine.Migrated(since.Get, r.head.Get, contract, table)
+	}
+	isMigrated, err := engine.MigratedApart(since.Get, r.head.Get, contract, table) // a merged branch has other numbers for its versions
+	if err != nil || !isMigrated {
+		return false, err
+	}
+
+	isInRange, err := engine.MigratedApart(since.Get, prolly.Load(r.l.Nodes(), r.Last.State).Get, contract, table)
+	if err != nil || isInRange {
+		return true, err
+	}
+	later, err := rowmigration.Between(engine, r.Last.State, r.onto.State, contract, table)
+	return later == nil || !later.KeepsValues(), err
 }
 
 // withStaleIndexes replaces the tables of each full-text index that has a conflict by the deletion of its root.
