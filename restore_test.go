@@ -223,3 +223,28 @@ func TestAVanFromABackupDeliversNoJoinedCommitAgain(t *testing.T) {
 		o.wantSame(restored)
 	}
 }
+
+func TestAVanFromABackupDoesNotWriteToTheOldNumberOfItsRow(t *testing.T) {
+	o, folder, backup := newOffice(t), t.TempDir(), filepath.Join(t.TempDir(), "backup")
+	must(o.Database("tour").Exec("CREATE TABLE visit (id INTEGER PRIMARY KEY, place, days)"))
+	options := o.options(o.hire(aergo.Editor))
+	options.Resolve = aergo.Conflict.KeepBoth
+	van := open(t, folder, options)
+	must(van.Database("tour").Exec("INSERT INTO visit (place) VALUES ('Peru')"))
+	check(van.Close())
+	check(os.CopyFS(backup, os.DirFS(folder)))
+	must(o.Database("tour").Exec("INSERT INTO visit (place) VALUES ('Italy')"))
+	must(open(t, folder, options).Sync(ctx))
+
+	const edit = "UPDATE visit SET days = 5 WHERE place = 'Peru'"
+	restored := open(t, backup, options)
+	must(restored.Database("tour").Exec(edit))
+	synced, err := restored.Sync(ctx)
+	if err == nil || len(synced.Refused) != 1 {
+		t.Fatalf("the result is %+v, and the error %v; want one refusal", synced, err)
+	}
+	check(restored.Discard(ctx, synced.Refused[0].ID))
+	must(restored.Database("tour").Exec(edit))
+	must(restored.Sync(ctx))
+	wantValue(t, o.Database("tour"), "Peru", "SELECT group_concat(place) FROM visit WHERE days = 5")
+}

@@ -38,9 +38,10 @@ type needed struct {
 
 // A needLookup finds out the fates of needs, while its caller goes through the requests of a push in order.
 type needLookup struct {
-	l       *ledger.Ledger
-	known   map[branchNeed]needed
-	hasKept bool // known has all stored requests
+	l        *ledger.Ledger
+	known    map[branchNeed]needed
+	replaced map[branchNeed]needed // these are lost although their salts have succeeded
+	hasKept  bool                  // known has all stored requests
 }
 
 type branchNeed struct {
@@ -49,7 +50,7 @@ type branchNeed struct {
 }
 
 func (r *Repository) newNeedLookup() *needLookup {
-	return &needLookup{l: r.ledger, known: map[branchNeed]needed{}}
+	return &needLookup{l: r.ledger, known: map[branchNeed]needed{}, replaced: map[branchNeed]needed{}}
 }
 
 // note records the fate of the transactions of a stored request.
@@ -97,6 +98,9 @@ func (n *needLookup) noteKept() error {
 
 // find returns what has become of a need.
 func (n *needLookup) find(need branchNeed) (needed, error) {
+	if lost, isReplaced := n.replaced[need]; isReplaced {
+		return lost, nil
+	}
 	state, err := n.l.HeadState(need.branch)
 	if err != nil {
 		return needed{}, err
@@ -166,8 +170,7 @@ func headersOf(q request.Request) (headers []sqlcontract.Header, err error) {
 
 // withoutStranded refuses the stranded edits that no server has among the requests of a push. It returns the other requests, and the answers to
 // these edits.
-func (r *Repository) withoutStranded(ready []request.Status) (rest []request.Status, answers []Answer, err error) {
-	lookup := r.newNeedLookup()
+func (r *Repository) withoutStranded(lookup *needLookup, ready []request.Status) (rest []request.Status, answers []Answer, err error) {
 	for _, st := range ready {
 		isUnsent := st.Ready && st.Request.HasTransactions()
 		if isUnsent {

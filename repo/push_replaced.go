@@ -7,6 +7,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -48,22 +49,64 @@ func (joined joinedCommits) beforeStep(g *group, step merge.ScriptStep) error {
 	return nil
 }
 
-// dropReplaced removes the stored requests whose replacements have succeeded, and returns the others.
-func (r *Repository) dropReplaced(ready []request.Status) (rest []request.Status, err error) {
+// withoutReplaced removes the stored requests whose replacements have succeeded. The replacement of a commit
+// may have given its rows other numbers, so the commits that were made on the original are stranded.
+func (r *Repository) withoutReplaced(ready []request.Status) (rest []request.Status, stranded []Answer, err error) {
+	lookup := r.newNeedLookup()
+	var replaced []objectstore.Hash
 	for _, st := range ready {
 		isReplaced, err := r.hasArrivedReplaced(st.Request)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		if !isReplaced {
 			rest = append(rest, st)
 			continue
 		}
-		if err := r.Drop(st.ID); err != nil {
-			return nil, err
+		replaced = append(replaced, st.ID)
+		if err := lookup.noteReplacedCommits(st.Request); err != nil {
+			return nil, nil, err
 		}
 	}
-	return rest, nil
+	if len(replaced) == 0 {
+		return rest, nil, nil
+	}
+
+	if rest, stranded, err = r.withoutStranded(lookup, rest); err != nil {
+		return nil, nil, err
+	}
+	for _, id := range replaced { // last, so that a crash does not hide them from the next push
+		if err := r.Drop(id); err != nil {
+			return nil, nil, err
+		}
+	}
+	return rest, stranded, nil
+}
+
+// noteReplacedCommits notes the commits of plain databases in a request whose replacement has succeeded.
+func (n *needLookup) noteReplacedCommits(q request.Request) error {
+	headers, err := headersOf(q)
+	if err != nil {
+		return err
+	}
+	state, err := n.l.HeadState(q.BranchID())
+	if err != nil {
+		return err
+	}
+	for _, h := range headers {
+		if !mayBeCommit(h) {
+			continue
+		}
+		contract, err := n.l.Engine().ContractAt(state, h.Contract)
+		if err != nil && !fault.Is(err, fault.NotDeployed) {
+			return err
+		}
+		if err == nil && contract.Plain() != nil {
+			text := "request " + q.ID().Short() + ", which an earlier copy of this clone has merged with other changes"
+			n.replaced[branchNeed{q.BranchID(), h.Once()}] = needed{needLost, text}
+		}
+	}
+	return nil
 }
 
 // hasArrivedReplaced tells whether another transaction has succeeded with the random salt of one of a request's transactions.

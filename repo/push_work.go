@@ -136,21 +136,22 @@ type plannedPush struct {
 
 // planOwnWork plans the key's work among the requests that are about to be sent.
 func (r *Repository) planOwnWork(ctx context.Context, key crypto.Signer, ready []request.Status, o PushOptions) (push plannedPush, err error) {
-	if ready, err = r.dropReplaced(ready); err != nil {
+	ready, outdated, err := r.withoutReplaced(ready)
+	if err != nil {
 		return push, err
 	}
 	ready, unreviewed, err := r.withoutUnreviewed(ready)
 	if err != nil {
 		return push, err
 	}
-	if ready, push.failing, err = r.withoutStranded(ready); err != nil {
+	if ready, push.failing, err = r.withoutStranded(r.newNeedLookup(), ready); err != nil {
 		return push, err
 	}
 	expired, err := r.expiredWork(key)
 	if err != nil {
 		return push, err
 	}
-	push.failing = slices.Concat(expired, unreviewed, push.failing)
+	push.failing = slices.Concat(expired, outdated, unreviewed, push.failing)
 	signers, err := r.signersOfWork(key, ready)
 	if err != nil {
 		return push, err
