@@ -325,3 +325,18 @@ func TestASubtractionStillAddsUpAfterAnInterruptedSync(t *testing.T) {
 	wantTea(t, o.DB, "stock", "4")
 	o.wantSame(van)
 }
+
+func TestAValueComputedFromALockedRowLosesNoUpdateOfTheOffice(t *testing.T) {
+	o := newOffice(t)
+	options := o.options(o.hire(aergo.Writer, "shop.clerk"))
+	options.Locking = "rows"
+	van := open(t, t.TempDir(), options)
+	tx := must(van.SQL().Begin())
+	var stock int
+	check(tx.QueryRow("SELECT stock FROM shop.item WHERE sku = 'tea' FOR UPDATE").Scan(&stock))
+	must(tx.Exec("UPDATE shop.item SET stock = ? WHERE sku = 'tea'", stock-1))
+	check(tx.Commit())
+
+	exec(o.DB, "CALL shop.sell('tea', 1)")
+	wantError(t, errorOf(van.Sync(ctx)), aergo.ErrConflict)
+}

@@ -32,6 +32,7 @@ type commitOf struct {
 	signed  func(id objectstore.Hash) error
 
 	isFirstTry  bool                    // only a block of this replica may run it, see Transaction.CommitBy
+	lockedReads bool                    // its transaction has locked rows with a SELECT
 	expectsRows bool                    // it must make exactly the expected changes, see rowGate
 	expected    []sqlcontract.RowChange // in the order of their keys
 	trialGate   *rowGate                // for the trial of a call that will wait here; it may be nil

@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
+	sqlstatement "github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -67,7 +68,7 @@ func (t *Transaction) textWithRowLocks(r *Repository, p part, how attempt) (call
 	case how == untried:
 		p.mustTry = p.unanswered
 		call, err = t.exactReplay(r, p)
-		call.isFirstTry = true
+		call.isFirstTry, call.lockedReads = true, t.selected != nil
 		return call, true, err
 	case p.noRows || p.usesBlock:
 		call, err = t.replayed(r, p)
@@ -83,6 +84,10 @@ func (t *Transaction) textWithRowLocks(r *Repository, p part, how attempt) (call
 	// validator, has changed a row from which this client has computed a value.
 	return call, false, nil
 }
+
+// reliesOnLocks reports whether the client may have computed a value of the call from rows that it had locked. The locks of a clone hold
+// back no other replica.
+func (c Call) reliesOnLocks() bool { return c.lockedReads && sqlstatement.Parse(c.Action).AssignsAny() }
 
 // isCheaperAsRows reports whether the statements have done much more work than writing their rows takes. They then run only once.
 func (p part) isCheaperAsRows() bool {
