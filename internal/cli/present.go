@@ -210,7 +210,11 @@ func (a *app) pushWaiting(r *repo.Repository) error {
 		if err := errors.Join(a.sayPlans(plans, false), repo.Pushed{Answers: did.Answers}.Err()); err != nil {
 			return err
 		}
-		if pushed := len(did.Answers); pushed > 0 {
+		switch pushed := len(did.Answers); {
+		case pushed == 0:
+		case a.waitingBranch != "":
+			a.Note("This change has also been pushed, because a working copy gets it only from a real block.")
+		default:
 			a.Note("This needs a real block, so %s %s pushed first.", human.Plural(pushed, "waiting change"), human.Were(pushed))
 		}
 		return nil
