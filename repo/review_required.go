@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -65,7 +66,7 @@ func (d *draft) checkReviewed(state dd.State, kind branch.MergeKind, source obje
 		return 0, err
 	}
 	if d.authors == nil {
-		if d.authors, err = authorsOf(d.r.ledger, source, d.Parent().ID); err != nil {
+		if d.authors, err = d.authorsOf(kind, source); err != nil {
 			return 0, err
 		}
 	}
@@ -161,27 +162,59 @@ func onlyRestates(l *ledger.Ledger, b branch.Block, source objectstore.Hash) (bo
 	return true, nil
 }
 
-// authorsOf returns the accounts that have made the changes which a source has and a target lacks.
+// authorsOf returns the accounts that have made the changes which a merge of a source would bring.
 //
-// That a transaction restates another one is only a claim of its signer. So the signer is an author too, unless the source has the original.
-func authorsOf(l *ledger.Ledger, source, target objectstore.Hash) ([]objectstore.Account, error) {
-	signed, err := signedOnlyIn(l, source, target)
+// The blocks of the source may repeat changes that the target has, as when they build on blocks that a restored host has lost. A replay skips
+// these. A merge by cell takes the rows of the source, so there only the target's own former blocks need no second review.
+func (d *draft) authorsOf(kind branch.MergeKind, source objectstore.Hash) ([]objectstore.Account, error) {
+	signed, err := d.signedOnlyIn(source)
 	if err != nil {
 		return nil, err
 	}
 
-	authors := map[objectstore.Account]bool{}
-	for _, t := range signed {
-		if _, hasOriginal := signed[t.original.Transaction]; hasOriginal {
+	offered := slices.Collect(maps.Keys(signed))
+	replays := kind == branch.Automatic
+	if replays {
+		candidates, err := merge.Candidates(d.r.ledger.History(), source, d.Parent().ID)
+		if err != nil {
+			return nil, err
+		}
+		offered = slicesx.Map(candidates, func(c merge.Candidate) objectstore.Hash { return c.Transaction.ID() })
+	}
+
+	target := d.r.ledger.PastOf(d.Parent().ID)
+	var authors []objectstore.Account
+	isListed := func(account objectstore.Account) bool { return slices.Contains(authors, account) }
+	for _, id := range offered {
+		further := slices.DeleteFunc(accountsBehind(signed, id), isListed)
+		if len(further) == 0 {
 			continue
 		}
-		for _, account := range []objectstore.Account{t.account, t.admin, t.original.Account} {
-			if account != "" {
-				authors[account] = true
+		if replays || !signed[id].isOnOtherBranch {
+			hasArrived, err := target.Counts(id)
+			if err != nil {
+				return nil, err
+			}
+			if hasArrived {
+				continue
 			}
 		}
+		authors = append(authors, further...)
 	}
-	return slices.Sorted(maps.Keys(authors)), nil
+	slices.Sort(authors)
+	return slices.Compact(authors), nil
+}
+
+// accountsBehind returns the authors of one transaction of a source.
+//
+// That a transaction restates another one is only a claim of its signer. So the signer is an author too, unless the source has the original.
+func accountsBehind(signed map[objectstore.Hash]authorship, id objectstore.Hash) []objectstore.Account {
+	t := signed[id]
+	if _, hasOriginal := signed[t.original.Transaction]; hasOriginal {
+		return accountsBehind(signed, t.original.Transaction)
+	}
+	accounts := []objectstore.Account{t.account, t.admin, t.original.Account}
+	return slices.DeleteFunc(accounts, func(account objectstore.Account) bool { return account == "" })
 }
 
 // authorship says who stands behind a transaction.
@@ -189,11 +222,14 @@ type authorship struct {
 	account  objectstore.Account  // it is an author in any case, because every account can give itself the keys of a team
 	admin    objectstore.Account  // who has signed it for the team, or ""
 	original sqlcontract.Original // zero if it restates no transaction
+
+	isOnOtherBranch bool // it is in a block that the target has not made
 }
 
-// signedOnlyIn returns the authorship of each transaction that a source has and a target lacks, by its id.
-func signedOnlyIn(l *ledger.Ledger, source, target objectstore.Hash) (map[objectstore.Hash]authorship, error) {
-	blocks, err := l.History().Only(source, target)
+// signedOnlyIn returns the authorship of each transaction in the blocks that a source has and the draft lacks, by its id.
+func (d *draft) signedOnlyIn(source objectstore.Hash) (map[objectstore.Hash]authorship, error) {
+	l := d.r.ledger
+	blocks, err := l.History().Only(source, d.Parent().ID)
 	if err != nil {
 		return nil, err
 	}
@@ -215,7 +251,8 @@ func signedOnlyIn(l *ledger.Ledger, source, target objectstore.Hash) (map[object
 				return nil, err
 			}
 			original, _ := t.Header.Restates()
-			signed[t.Id] = authorship{account: t.Header.Account, admin: admin, original: original}
+			isOnOtherBranch := signed[t.Id].isOnOtherBranch || b.Branch != d.record.ID
+			signed[t.Id] = authorship{account: t.Header.Account, admin: admin, original: original, isOnOtherBranch: isOnOtherBranch}
 		}
 	}
 	return signed, nil
