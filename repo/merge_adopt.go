@@ -72,7 +72,11 @@ func (r *Repository) isReviewed(ctx context.Context, source objectstore.Hash, in
 	if err != nil || !isRegistered {
 		return false, err
 	}
+	return r.closesRequest(ctx, source, into)
+}
 
+// closesRequest tells whether the merge of a source into a branch would close a merge request.
+func (r *Repository) closesRequest(ctx context.Context, source objectstore.Hash, into branch.Record) (bool, error) {
 	closesRequest := r.onReview.Load()
 	if closesRequest == nil || *closesRequest == nil {
 		return false, nil

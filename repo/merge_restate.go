@@ -49,6 +49,9 @@ func (r *Repository) restateMerge(ctx context.Context, by signer, first MergeRes
 	if len(res.Conflicts) > 0 {
 		return res, nil
 	}
+	if err := r.checkBringsWork(res, by.record.Name, o); err != nil {
+		return res, err
+	}
 	if protected {
 		return r.restateAndLand(ctx, by, res, o)
 	}

@@ -88,6 +88,9 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 	if len(res.Conflicts) > 0 {
 		return request.Request{}, m.openForRequest(r, by, res, o)
 	}
+	if err := r.checkAsksForWork(ctx, res, by.record, o); err != nil {
+		return request.Request{}, err
+	}
 	if mayUseSideBranch := m.shown != nil && !terms.FastForward; mayUseSideBranch {
 		if res.isAllowed, err = r.needsAllowance(ctx, by, res, o); err != nil {
 			return request.Request{}, err
