@@ -11,6 +11,7 @@ import (
 
 // CallToRedo returns the call that makes the change of a request again: a call, SQL, an import or a deploy. [Repository.Call] signs it anew, and
 // all transactions of a unit take effect or none. The caller must make sure that the request itself cannot run any more.
+// The call generates the same keys as the request, because later requests may refer to its rows.
 func CallToRedo(q request.Request) (Call, error) {
 	if !q.HasTransactions() {
 		return Call{}, fault.New(fault.InvalidChoice, "Run the command again that has made it.", "request %s changes no rows and no contract", q.ID().Short())
@@ -30,7 +31,6 @@ func CallToRedo(q request.Request) (Call, error) {
 
 	last := calls[len(calls)-1]
 	if q.Kind == request.Transaction && last.kind == sqlcontract.KindCall {
-		last.reservation = sqlcontract.Reservation{} // no later transaction relies on its keys, so it gets new ones
 		return last, nil
 	}
 
@@ -59,6 +59,7 @@ func memberToRedo(t sqlcontract.Transaction, of objectstore.Hash) (call Call, er
 
 	call = Call{Contract: h.Contract, Action: h.Action, Args: args, GasLimit: h.GasLimit, Preconditions: h.Preconditions, Message: h.Message()}
 	call.kind = h.Kind
+	call.redoes = &h
 	if h.Kind == sqlcontract.KindDeploy {
 		call.checkActive = func(active *sqlcontract.Replaced) error { return checkSameSource(h, active, of) }
 	}
@@ -66,6 +67,19 @@ func memberToRedo(t sqlcontract.Transaction, of objectstore.Hash) (call Call, er
 		call.reservation, err = h.Reservation()
 	}
 	return call, err
+}
+
+// keepKeys lets a call that redoes a transaction generate the same keys, also those that came from the salt of that, such as UUIDs.
+func (r *Repository) keepKeys(c *Call) error {
+	if c.redoes == nil {
+		return nil
+	}
+	directory, err := r.ledger.DD().Head()
+	if err != nil {
+		return err
+	}
+	c.reservation, err = request.SameKeys(directory, *c.redoes)
+	return err
 }
 
 // checkSameSource fails unless the active version of a contract has the source that a deploy of a request was made to replace.
