@@ -36,13 +36,34 @@ func (e reviewer) reviewed(number int64, kind mergerequest.Kind, careful bool) (
 		return q, v, err
 	}
 
-	hostIsCareful, err := e.app.hostMergesCarefully(q.Into)
+	q.book.Careful, err = e.reviewsCarefully(q.Into, careful)
 	if err != nil {
 		return q, v, err
 	}
-	q.book.Careful = careful || hostIsCareful
 	v, err = q.book.Review(e.Ctx, q.Request)
 	return q, v, cmp.Or(err, v.Problem)
+}
+
+// reviewsCarefully reports whether a review must show the careful merge, which its approval then names. If only the setting of this replica
+// demands that, it tells the user, because their colleagues may see other rows.
+func (e reviewer) reviewsCarefully(into string, isAsked bool) (bool, error) {
+	hostIsCareful, err := e.app.hostMergesCarefully(into)
+	if err != nil {
+		return false, err
+	}
+	if isAsked || hostIsCareful {
+		return true, nil
+	}
+
+	isCareful, err := e.Repo.MergesCarefully()
+	if err != nil {
+		return false, err
+	}
+	if isCareful && e.app.hosted() {
+		e.Note("This is the careful merge, because this clone has the setting %s. Colleagues without it may see another result. "+
+			"To set it for everybody, an admin runs: aergo config %s true", carefulSetting, hostCarefulSetting)
+	}
+	return isCareful, nil
 }
 
 // confirm shows what a request changes, and asks whether to go on.

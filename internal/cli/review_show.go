@@ -45,7 +45,7 @@ func (e reviewer) Show(number int64) error {
 		return err
 	}
 	if q.IsOpen() {
-		if q.book.Careful, err = e.app.hostMergesCarefully(q.Into); err != nil {
+		if q.book.Careful, err = e.reviewsCarefully(q.Into, false); err != nil {
 			return err
 		}
 	}
