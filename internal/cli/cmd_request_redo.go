@@ -7,22 +7,35 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 )
 
 func requestRedoCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "redo", Usage: "make a change of yours that cannot run again, on the current branch", ArgsUsage: "ID", Action: a.inRepo(requestRedo),
+		Name: "redo", Usage: "make a change of yours that cannot run again, on the current branch", ArgsUsage: "ID | BRANCH", Action: a.inRepo(requestRedo),
 		Copies: cmdline.Follow,
 		Description: `Signs the call, SQL transaction, import or deploy of a refused or expired request anew, and deletes
 the request. All of it takes effect, or nothing. Use it if a colleague's branch was merged or deleted
-before your change ran.`,
+before your change ran.
+
+With BRANCH, it moves all your changes that wait for that branch to the current one, which must be
+your own. This needs no server, so you can hand over your work in a bundle after you have left.`,
 	}
 }
 
 func requestRedo(a *app, c *ucli.Context, r *repo.Repository) error {
-	st, err := a.keptRequest(r, c.Args().First())
+	word := c.Args().First()
+	from, err := r.Ledger().Record(word)
+	if err == nil {
+		return a.redoWaiting(r, string(from.Name))
+	}
+	if !fault.Is(err, fault.NoSuchBranch) {
+		return err
+	}
+
+	st, err := a.keptRequest(r, word)
 	if err != nil {
 		return err
 	}
@@ -33,7 +46,7 @@ func requestRedo(a *app, c *ucli.Context, r *repo.Repository) error {
 	case !a.signsFor(st.Account):
 		return fault.New(fault.InvalidChoice, "Ask its author.", "request %s is not yours", id)
 	case st.Problem == nil:
-		return fault.New(fault.InvalidChoice, "Withdraw it first: aergo request reject "+id, "request %s can still run, so the change would be made twice", id)
+		return canStillRunError(st)
 	}
 
 	call, err := repo.CallToRedo(st.Request)
@@ -53,6 +66,65 @@ func requestRedo(a *app, c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	return a.dropRequest(r, st.ID)
+}
+
+// redoWaiting moves the user's changes that wait for a branch to the current one.
+func (a *app) redoWaiting(r *repo.Repository, from string) error {
+	to, err := r.Ledger().Branch("")
+	if err != nil {
+		return err
+	}
+	isOwn := !to.Registered && !to.Scratch && to.Creator == a.account()
+	if !isOwn || to.Name == from {
+		return fault.New(fault.InvalidChoice, "Create one first: aergo switch -c NAME "+human.ShellWord(from)+"~0",
+			"the changes that wait for %s can move only to another branch of your own", from)
+	}
+	waiting, err := a.movableWork(r, from)
+	if err != nil {
+		return err
+	}
+	if len(waiting) == 0 {
+		return fault.New(fault.NoSuchRequest, "To list the requests: aergo request", "no change of yours waits for %s", from)
+	}
+
+	if err := a.moveStuckWork(r, stuckWork{waiting, from}, to.Name); err != nil {
+		return err
+	}
+	a.Note("If a push was interrupted, or you have passed on a file of requests, %s may have some of these changes already. Tell whoever merges them.", from)
+	a.Done("Moved %s from %s to %s.", human.Plural(len(waiting), "change"), from, to.Name)
+	a.Next("to hand them over without a server: aergo bundle create FILE")
+	return a.document(map[string]any{"branch": to.Name, "moved": len(waiting)})
+}
+
+// movableWork returns the user's changes that wait for a branch, oldest first. It fails if a server is known to keep one that can still run.
+func (a *app) movableWork(r *repo.Repository, on string) ([]request.Status, error) {
+	kept, err := request.Kept(r.Ledger())
+	if err != nil {
+		return nil, err
+	}
+
+	var list []request.Status
+	for _, st := range kept {
+		isOwnChange := st.Branch == on && st.Request.HasTransactions() && a.signsFor(st.Account)
+		isDecided := st.Ran() || fault.Is(st.Problem, fault.Rejected)
+		if !isOwnChange || isDecided {
+			continue
+		}
+		isSent, err := request.Sent(r.Ledger(), st.ID)
+		if err != nil {
+			return nil, err
+		}
+		if isSent && st.Problem == nil {
+			return nil, canStillRunError(st)
+		}
+		list = append(list, st)
+	}
+	return list, nil
+}
+
+func canStillRunError(st request.Status) error {
+	id := st.ID.Short()
+	return fault.New(fault.InvalidChoice, "Withdraw it first: aergo request reject "+id, "request %s can still run, so the change would be made twice", id)
 }
 
 // redoGroup runs the call that replaces a unit or a deploy, and prints the result.

@@ -13,7 +13,7 @@ import (
 )
 
 // Some waiting changes can never reach their branch: it requires review, or their author has been removed. aergo switch -c takes them along
-// to the new branch, which somebody else can merge.
+// to the new branch, which somebody else can merge. Without the origin's refusal, only their author can decide that, with aergo request redo BRANCH.
 
 // stuckWork has such changes, oldest first.
 type stuckWork struct {
@@ -23,16 +23,25 @@ type stuckWork struct {
 
 // findStuckWork returns the user's stuck work on a branch. undelivered is the result of deliverFirst, and is returned unless that work explains it.
 func (a *app) findStuckWork(r *repo.Repository, on string, undelivered error) (stuckWork, error) {
-	own := slices.DeleteFunc(keptIn(r), func(st request.Status) bool { return st.Branch != on || st.Account != a.account() })
+	own := slices.DeleteFunc(keptIn(r), func(st request.Status) bool { return st.Branch != on || !a.signsFor(st.Account) })
 	if _, isDenied := errors.AsType[deniedDelivery](undelivered); isDenied {
 		return findDeniedWork(r, own, on, undelivered)
 	}
 
 	unreviewed := slices.DeleteFunc(own, func(st request.Status) bool { return !fault.Is(st.Problem, fault.ReviewRequired) })
 	if undelivered != nil && (len(unreviewed) == 0 || a.hasOwnWaiting(on)) {
-		return stuckWork{}, undelivered
+		return stuckWork{}, withMoveAdvice(undelivered, on)
 	}
 	return stuckWork{unreviewed, on + ", which requires review"}, nil
+}
+
+// withMoveAdvice adds to the error of deliverFirst how to move the waiting changes of a branch without a server.
+func withMoveAdvice(undelivered error, on string) error {
+	if !fault.Is(undelivered, fault.StateConflict) {
+		return undelivered
+	}
+	move := fmt.Sprintf("To move them to the new branch instead: aergo switch -c NAME %[1]s~0, then: aergo request redo %[1]s", human.ShellWord(on))
+	return fault.New(fault.StateConflict, fault.Of(undelivered).Next+"\n"+move, "%w", undelivered)
 }
 
 // findDeniedWork is findStuckWork for the requests of a user whom the origin does not let in. It fails if a server may still run one of them.
