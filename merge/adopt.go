@@ -182,7 +182,11 @@ func (r *restater) changesWithoutAuthor(e *step) (meant []sqlcontract.RowChange,
 		return nil, nil, err
 	}
 	meant, failure, err := r.tryUnsigned(q)
-	if err != nil || failure.Code == "" {
+	if err != nil {
+		return nil, nil, err
+	}
+	if failure.Code == "" {
+		meant, err = r.withAuthorsUUIDs(e, meant)
 		return meant, nil, err
 	}
 	o := excludedOutcome(e.Pick, failure)
