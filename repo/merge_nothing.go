@@ -14,14 +14,14 @@ import (
 // A merge request counts as merged once its target has its source, and a verdict is final. So no merge may close a request while it leaves
 // out all of its work, unless a person has chosen that.
 
-// bringsNothing tells whether a replay leaves out work, and brings none.
+// bringsNothing tells whether a replay leaves out edits, and brings no work. For the call of an action, an exclusion is the right result.
 func (m MergeResult) bringsNothing() bool {
 	arrives := func(v ledger.Verdict) bool {
 		changesRows := v.Included && !v.NoEffect
 		return changesRows || v.IsNeedless || v.DeletesTwice
 	}
 	isWholeReplay := m.Kind == branch.Automatic.String() && m.Part.IsZero() && len(m.Conflicts) == 0
-	leavesOut := len(m.Verdicts) > 0 && m.Excluded+m.Losses > 0
+	leavesOut := len(m.Verdicts) > 0 && m.Losses > 0
 	return isWholeReplay && leavesOut && !slices.ContainsFunc(m.Verdicts, arrives)
 }
 

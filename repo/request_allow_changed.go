@@ -28,13 +28,6 @@ func (r *Repository) needsAllowance(ctx context.Context, by signer, allowed Merg
 		return true, nil
 	}
 
-	if allowed.bringsNothing() { // see checkBringsWork
-		closesRequest, err := r.closesRequest(ctx, allowed.Source, by.record)
-		if err != nil || closesRequest {
-			return closesRequest, err
-		}
-	}
-
 	by.r = r.guarded()
 	usual, err := by.r.mergeBlock(ctx, by, allowed.Source, "", o)
 	if fault.Of(err) != nil && !fault.IsLocalFailure(err) {
@@ -42,6 +35,13 @@ func (r *Repository) needsAllowance(ctx context.Context, by signer, allowed Merg
 	}
 	if err != nil {
 		return false, err
+	}
+
+	if usual.bringsNothing() { // see checkBringsWork
+		closesRequest, err := r.closesRequest(ctx, usual.Source, by.record)
+		if err != nil || closesRequest {
+			return closesRequest, err
+		}
 	}
 
 	isSameWay := usual.Kind == allowed.Kind && !usual.restates && len(usual.Conflicts) == 0
