@@ -63,6 +63,9 @@ func (r *Repository) refuse(q request.Request) error {
 			return cmp.Or(err, refused[0])
 		}
 	}
+	if err := r.dropSideBranchOfStored(q.ID()); err != nil { // otherwise the next merge would take up its restated edits
+		return err
+	}
 	return r.pipeline.Update(func(b objectstore.Batch) error { return request.Refuse(r.ledger, b, q.ID(), why) })
 }
 

@@ -102,7 +102,7 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 		}
 		res.reasons = []string{"the producer would not run the calls as you have allowed"}
 	}
-	if err := m.closeUntouchedPlan(r, by); err != nil {
+	if err := m.closeUntouchedPlan(r, by, res.Source); err != nil {
 		return request.Request{}, err
 	}
 
@@ -153,20 +153,32 @@ func (m Merge) checkRestates(ctx context.Context, r *Repository, by signer, res 
 	return fault.New(fault.ReplayDiffers, next, "a replay would lose edits, and one prepared request cannot restate them, because that takes several signatures:\n  %s", firstLines(res.reasons))
 }
 
-// closeUntouchedPlan closes the conflicts that an earlier request has opened, if nobody has begun to resolve them.
-func (m Merge) closeUntouchedPlan(r *Repository, by signer) error {
+// closeUntouchedPlan closes the conflicts that an earlier request has opened, if nobody has begun to resolve them. It fails if a new request
+// for the same source would ignore choices.
+func (m Merge) closeUntouchedPlan(r *Repository, by signer, source objectstore.Hash) error {
 	if m.Source == "" || m.Choices != nil {
 		return nil
 	}
-	_, choices, _, err := r.ledger.Opened(by.record.ID)
+	_, isPlan, err := r.openPlanOf(by.record.ID)
+	if err != nil || !isPlan {
+		return err
+	}
+	open, choices, _, err := r.ledger.Opened(by.record.ID)
 	if err != nil {
 		return err
 	}
+
 	untouched, err := r.isUntouchedPlan(by.record.ID, choices)
-	if err != nil || !untouched {
+	switch {
+	case err != nil:
 		return err
+	case untouched:
+		return r.closePlan(by.record.ID)
+	case open.Source == source:
+		return fault.New(fault.OpenConflicts, "To merge with your choices: aergo request merge --continue. To discard them: aergo merge --abort",
+			"you have resolved conflicts of the merge of %s into %s, and a new merge would ignore that", source.Short(), by.record.Name)
 	}
-	return r.closePlan(by.record.ID)
+	return nil
 }
 
 // discloses tells whether a merge shows anything to accounts that cannot read it now. It fails if the options do not allow that.

@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // reviewed returns a request with its review. It fails if its author has pushed since this replica last fetched it: the user has seen other rows.
@@ -125,11 +126,21 @@ func (e reviewer) Find(source, into string) (int64, error) {
 
 // Accept merges a merge request, and returns the merge and its target. The options give the kind of merge.
 func (e reviewer) Accept(number int64, o repo.MergeOptions) (m repo.MergeResult, into string, err error) {
-	q, v, err1 := e.reviewed(number, mergerequest.Merged, o.Careful)
-	me, err2 := e.me()
-	if err = cmp.Or(err1, err2); err == nil {
-		err = q.book.MayMerge(q.Request, v, me)
+	q, v, err := e.reviewed(number, mergerequest.Merged, o.Careful)
+	if err != nil {
+		return m, "", err
 	}
+	me, err := e.me()
+	if err != nil {
+		return m, "", err
+	}
+	if isRestated := v.Preview.Source.String() != q.Source; isRestated && o.Careful {
+		if err := e.checkRestatedCarefully(number, v.Preview); err != nil {
+			return m, "", err
+		}
+	}
+
+	err = q.book.MayMerge(q.Request, v, me)
 	if err == nil && len(v.Preview.Conflicts) == 0 { // conflicts have their own questions
 		err = e.confirm(q, v, "Accept")
 	}
@@ -147,6 +158,27 @@ func (e reviewer) Accept(number int64, o repo.MergeOptions) (m repo.MergeResult,
 		err = fault.New(fault.ApprovalsMissing, next, "%w", err)
 	}
 	return m, q.Into, err
+}
+
+// checkRestatedCarefully fails unless the user's own careful merge has made the restated edits that wait for approvals. The edits no longer
+// show what they overwrite.
+func (e reviewer) checkRestatedCarefully(number int64, restated repo.MergeResult) error {
+	kept, err := request.Kept(e.Ledger)
+	if err != nil {
+		return err
+	}
+	next := "Whoever has made that merge can cancel it with aergo request reject ID. Then run: aergo fetch --prune\n" +
+		"To complete it instead, leave out --careful."
+	for _, st := range kept {
+		if st.Request.Kind != request.Merge || st.Merging().Source != restated.Source {
+			continue
+		}
+		if st.Merging().Terms.Careful {
+			return nil
+		}
+		next = "Cancel that merge first: aergo request reject " + st.ID.Short()
+	}
+	return fault.New(fault.InvalidChoice, next, "an earlier merge has signed the changes of merge request %d again, so --careful cannot check them", number)
 }
 
 // mergeSource merges the source of a request. A fetch skips a branch that the user has deleted here, so the merge would try to push it, which
