@@ -82,11 +82,15 @@ func lostNames(old, new plaindb.Version, renames links) (lost []columnName) {
 	return lost
 }
 
-func migrationsIn(h History) (list []migration, err error) {
+func migrationsIn(h History) ([]migration, error) {
 	commits, err := h.Commits()
 	if err != nil {
 		return nil, err
 	}
+	return migrationsOf(commits)
+}
+
+func migrationsOf(commits []Commit) (list []migration, err error) {
 	for _, c := range commits {
 		if c.Before.Source == c.After.Source {
 			continue
@@ -123,4 +127,50 @@ func (n columnName) after(migrations []migration) (_ columnName, isKept bool) {
 		}
 	}
 	return n, true
+}
+
+// Renames has the renames that some commits have made. The zero value has none.
+type Renames struct{ migrations []migration }
+
+// RenamesIn infers the renames of successive commits, also of columns whose old names other columns get in the same commit.
+func RenamesIn(commits []Commit) (Renames, error) {
+	migrations, err := migrationsOf(commits)
+	if err != nil {
+		return Renames{}, err
+	}
+	for i, step := range migrations {
+		for _, was := range step.Before.Tables {
+			is := step.After.Table(step.renames.tableAfter(was.Name))
+			if is == nil || was.Derived {
+				continue
+			}
+			reused, err := reusedNames(tablePair{step.Before, step.After, was, is})
+			if err != nil {
+				return Renames{}, err
+			}
+			for _, r := range reused {
+				r.Table = was.Name
+				migrations[i].renames = migrations[i].renames.with(r)
+			}
+		}
+	}
+	return Renames{migrations}, nil
+}
+
+// Table returns the new name of a table, or "" if it was dropped or has kept its name.
+func (r Renames) Table(name string) string {
+	now, isKept := columnName{table: name}.after(r.migrations)
+	if !isKept || now.table == name {
+		return ""
+	}
+	return now.table
+}
+
+// Column is Table for a column. table is the name before the commits.
+func (r Renames) Column(table, name string) string {
+	now, isKept := columnName{table, name}.after(r.migrations)
+	if !isKept || now.column == name {
+		return ""
+	}
+	return now.column
 }

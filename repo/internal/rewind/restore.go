@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/engine/plainmerge"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -84,11 +85,18 @@ func (r *restorer) note(format string, args ...any) {
 // versions are those of one contract.
 type versions struct {
 	was, is *sqlcontract.Contract
-	all     bool // the scope has all its tables
+	all     bool               // the scope has all its tables
+	renames plainmerge.Renames // of a plain database
 }
 
 // successor returns the present version of a table, or nil if it was dropped. A new table with its name takes its place.
 func (v versions) successor(t *sqlcontract.Table) *sqlcontract.Table {
+	if name := v.renames.Table(t.Name); name != "" {
+		return v.is.Table(name)
+	}
+	if v.hasGivenName(t) {
+		return nil
+	}
 	if same := v.is.TableStoredAs(t.StoredAs()); same != nil {
 		return same
 	} else if namesake := v.is.Table(t.Name); namesake != nil && v.was.TableStoredAs(namesake.StoredAs()) == nil {
@@ -132,6 +140,11 @@ func (r *restorer) addContract(ctx context.Context, name string) error {
 	v := versions{was: was, all: len(r.Names) == 0 || r.names(name)}
 	if v.is, err = r.l.Engine().ContractAt(r.head.Root(), name); err != nil {
 		return err
+	}
+	if was.Plain() != nil && v.is.Code != was.Code {
+		if v.renames, err = r.renamesOf(name); err != nil {
+			return err
+		}
 	}
 	chosen := slices.DeleteFunc(slices.Clone(was.Tables), func(t *sqlcontract.Table) bool { return isManaged(t) || !r.namesTable(v, t) && !v.all })
 	if v.all && v.is.Code != was.Code {

@@ -26,10 +26,14 @@ func (r *restorer) checkReusedKeys(ctx context.Context, v versions, chosen []*sq
 	for _, was := range v.was.Tables {
 		isChosen, now := slices.Contains(chosen, was), v.successor(was)
 		goesBack := isChosen && !r.Deleted
-		if goesBack || now == nil || now.StoredAs() != was.StoredAs() || isManaged(now) {
+		isSameTable := now != nil && (now.StoredAs() == was.StoredAs() || v.renames.Table(was.Name) != "")
+		if goesBack || !isSameTable || isManaged(now) {
 			continue
 		}
-		keys := reusedKeys{restorer: r, contract: v.is, table: now}
+		keys, err := r.newReusedKeys(v.is, was, now)
+		if err != nil {
+			return err
+		}
 		for _, child := range changed {
 			if err := keys.checkChildren(ctx, child); err != nil {
 				return err
@@ -52,7 +56,17 @@ type reusedKeys struct {
 	contract *sqlcontract.Contract
 	table    *sqlcontract.Table
 
-	reused map[string]bool // state keys; nil until the history is read
+	oldPrefix, prefix []byte          // of its state keys; they differ if a plain database has renamed it
+	reused            map[string]bool // state keys; nil until the history is read
+}
+
+func (r *restorer) newReusedKeys(c *sqlcontract.Contract, was, is *sqlcontract.Table) (k *reusedKeys, err error) {
+	k = &reusedKeys{restorer: r, contract: c, table: is}
+	if k.oldPrefix, err = wire.AppendKey(nil, c.Name, was.StoredAs()); err != nil {
+		return nil, err
+	}
+	k.prefix, err = k.stateKey()
+	return k, err
 }
 
 func (k *reusedKeys) String() string { return k.contract.Name + "." + k.table.Name }
@@ -153,7 +167,7 @@ func (k *reusedKeys) isReused(ctx context.Context, cells []any) (bool, error) {
 
 // differs tells whether a key had a row at the block of the restore, and has one with other values now.
 func (k *reusedKeys) differs(key []byte) (bool, error) {
-	was, existed, err := k.then.Hash(key)
+	was, existed, err := k.then.Hash(rekey(key, k.prefix, k.oldPrefix))
 	if err != nil || !existed {
 		return false, err
 	}
@@ -166,9 +180,11 @@ func (k *reusedKeys) read(ctx context.Context) error {
 	if k.reused != nil {
 		return nil
 	}
-	changes, err := k.deletionsAndInsertions(ctx)
-	if err != nil {
-		return err
+	changes := map[string][]sqlcontract.RowChange{}
+	for _, prefix := range slices.CompactFunc([][]byte{k.prefix, k.oldPrefix}, bytes.Equal) {
+		if err := k.addDeletionsAndInsertions(ctx, changes, prefix); err != nil {
+			return err
+		}
 	}
 
 	k.reused = map[string]bool{}
@@ -180,7 +196,7 @@ func (k *reusedKeys) read(ctx context.Context) error {
 		if !differs {
 			continue
 		}
-		earlier, _, err := k.then.Get([]byte(key))
+		earlier, _, err := k.then.Get(rekey([]byte(key), k.prefix, k.oldPrefix))
 		if err != nil && !errors.Is(err, wire.ErrErased) {
 			return err
 		}
@@ -195,15 +211,9 @@ func (k *reusedKeys) read(ctx context.Context) error {
 	return nil
 }
 
-// deletionsAndInsertions returns those of the table since the block of the restore, by state key, oldest first.
-func (k *reusedKeys) deletionsAndInsertions(ctx context.Context) (map[string][]sqlcontract.RowChange, error) {
-	prefix, err := k.stateKey()
-	if err != nil {
-		return nil, err
-	}
-
-	all := map[string][]sqlcontract.RowChange{}
-	err = k.l.History().Changed(k.l.Store().ScanIndex, k.onto, prefix, true, func(b branch.Block) (bool, error) {
+// addDeletionsAndInsertions puts those under a prefix since the block of the restore before the later ones, by their present state key.
+func (k *reusedKeys) addDeletionsAndInsertions(ctx context.Context, all map[string][]sqlcontract.RowChange, prefix []byte) error {
+	return k.l.History().Changed(k.l.Store().ScanIndex, k.onto, prefix, true, func(b branch.Block) (bool, error) {
 		if err := ctx.Err(); err != nil || b.Number <= k.to.Number {
 			return false, err
 		}
@@ -217,9 +227,9 @@ func (k *reusedKeys) deletionsAndInsertions(ctx context.Context) (map[string][]s
 			return nil
 		})
 		for _, c := range slices.Backward(inBlock) {
-			all[string(c.Key)] = slices.Insert(all[string(c.Key)], 0, c)
+			key := string(rekey(c.Key, prefix, k.prefix))
+			all[key] = slices.Insert(all[key], 0, c)
 		}
 		return true, err
 	})
-	return all, err
 }

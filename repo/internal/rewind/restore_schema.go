@@ -62,7 +62,7 @@ func declarationsOf(c *sqlcontract.Contract, wanted func(table string) bool) str
 
 // matchColumns finds the earlier cell for each present one. It fails if the earlier rows do not fit the table.
 func (e *earlierRows) matchColumns(v versions) error {
-	was, is := e.was, e.is
+	was, is := v.withPresentNames(e.was), e.is
 	refuse := func(what string) error {
 		return fault.New(fault.RevertSchemaChanged, "Change the table back, and run the restore again. "+e.othersAdvice(),
 			"the rows of %s.%s cannot be restored: since block %s, %s", v.is.Name, is.Name, e.to.ID.Short(), what)
@@ -90,6 +90,8 @@ func (e *earlierRows) matchColumns(v versions) error {
 		switch {
 		case i < 0:
 			e.lost = append(e.lost, c.Name)
+		case e.cells[i] >= 0:
+			return refuse("column " + c.Name + " was dropped, and another one has got its name")
 		case hasGainedDecimals(at, is.Values[i]):
 			e.cells[i], e.widened = cell, append(e.widened, i)
 		case !alike(at, is.Values[i]):

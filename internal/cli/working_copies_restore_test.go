@@ -1,0 +1,30 @@
+package cli_test
+
+import "testing"
+
+func TestARestoreFollowsTheRenamesOfAFile(t *testing.T) {
+	tagged := func(t *testing.T, commits ...string) site {
+		s := tracked(t, `CREATE TABLE client (id INTEGER PRIMARY KEY, phone); INSERT INTO client VALUES (1, 'desk 1'), (2, 'desk 2');
+			CREATE TABLE deal (id INTEGER PRIMARY KEY, client REFERENCES client); INSERT INTO deal VALUES (1, 2)`)
+		s.aergo("tag", "good")
+		for _, sql := range commits {
+			s.commit(sql)
+		}
+		return s
+	}
+	t.Run("a column whose name is used again", func(t *testing.T) {
+		s := tagged(t, "ALTER TABLE client RENAME phone TO desk; ALTER TABLE client ADD phone", "UPDATE client SET phone = 'mobile', desk = ''")
+		s.aergo("restore", "good", "--yes")
+		s.has("SELECT desk, phone FROM client", "desk 1|mobile, desk 2|mobile")
+	})
+	t.Run("a table", func(t *testing.T) {
+		s := tagged(t, "ALTER TABLE client RENAME TO buyer", "DELETE FROM buyer WHERE id = 1")
+		s.aergo("restore", "good", "--deleted", "--yes")
+		s.has("SELECT phone FROM buyer", "desk 1, desk 2")
+		s.has("SELECT name FROM sqlite_schema WHERE name = 'client'", "")
+	})
+	t.Run("a table in which a number is used again", func(t *testing.T) {
+		s := tagged(t, "ALTER TABLE client RENAME TO buyer", "DELETE FROM deal; DELETE FROM buyer WHERE id = 2", "INSERT INTO buyer (phone) VALUES ('new')")
+		s.refuses("would get another parent", "restore", "good", "--deleted", "--yes")
+	})
+}
