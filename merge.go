@@ -123,7 +123,8 @@ func (s *resolution) complete(ctx context.Context, res repo.MergeResult) (Merged
 	}
 	writes := &writeReader{ledger: s.db.repo.Ledger(), branch: s.branch}
 	for _, v := range res.Verdicts {
-		if v.Included || v.CallSummary.Restated || s.isLeftOut[v.Transaction] {
+		repeatsOthers := v.Code == merge.StaleCode // the patch of an earlier merge; a revert that is lost is a conflict
+		if v.Included || v.CallSummary.Restated || repeatsOthers || s.isLeftOut[v.Transaction] {
 			continue
 		}
 		refusal, err := writes.refusalOf(v.CallSummary, fault.New(v.Code, "", "%s", v.Reason))

@@ -157,3 +157,27 @@ func TestAKeptRowDoesNotBringARefusedSale(t *testing.T) {
 		wantTea(t, db, "stock", want)
 	}
 }
+
+func TestAChoiceAboutOneCellDoesNotAcceptAStaleRead(t *testing.T) {
+	db := newShop(t)
+	for i, side := range []*aergo.DB{must(db.Branch(ctx, "trial")), db} {
+		check(side.Update(ctx, func(tx *sql.Tx) error {
+			var offers int
+			check(tx.QueryRow("SELECT count(*) FROM shop.item WHERE price = 0.5").Scan(&offers))
+			must(tx.Exec("INSERT INTO shop.item VALUES (?, 0.5, 1, NULL)", "offer of "+side.BranchName()))
+			return errorOf(tx.Exec("UPDATE shop.item SET price = ? WHERE sku = 'tea'", 7+i))
+		}))
+	}
+	must(db.Merge(ctx, "trial", aergo.Conflict.TakeOurs))
+	wantValue(t, db.SQL(), "1", "SELECT count(*) FROM shop.item WHERE price = 0.5")
+}
+
+func TestThePatchOfAnEarlierMergeIsNoRefusal(t *testing.T) {
+	db := diverged(t, "UPDATE shop.item SET price = 5 WHERE sku = 'tea'", "UPDATE shop.item SET price = 6, stock = stock - 2 WHERE sku = 'tea'")
+	must(db.Merge(ctx, "trial", aergo.Conflict.TakeOurs))
+	trial := must(db.Branch(ctx, "trial"))
+	exec(trial, "UPDATE shop.item SET stock = stock - 1 WHERE sku = 'tea'")
+	must(trial.Merge(ctx, "main", nil))
+	must(db.Merge(ctx, "trial", nil))
+	wantTea(t, db, "price || ' ' || stock", "5.00 7")
+}

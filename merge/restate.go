@@ -635,16 +635,25 @@ func (r *restater) restateFromSource(e *step, failed *Outcome) error {
 	}
 
 	// Whoever resolves a collision, or merges the target into the source, sees that the rows have changed. Otherwise a stale read needs a choice of its own.
-	collides := slices.ContainsFunc(x.rows, func(row Row) bool { return len(row.Conflicts) > 0 })
 	wasSettled, err := r.changesSettledRow(e)
 	if err != nil {
 		return err
 	}
-	isSeen := collides || wasSettled || !r.terms.Contained.IsZero()
+	isSeen := r.collisionsShowRead(e, x) || wasSettled || !r.terms.Contained.IsZero()
 	if failed != nil && e.class == adHoc && !isSeen && r.mayBeStale(e, failed.Receipt) {
 		r.add(e, Finding{Kind: Stale, Text: "has read rows that are different on " + r.terms.Target, Receipt: failed.Receipt})
 	}
 	return r.restateRows(e, x, restatedText)
+}
+
+// collisionsShowRead tells whether the choices about a step's collisions also decide about all that it may have concluded from its reads.
+func (r *restater) collisionsShowRead(e *step, x *effect) bool {
+	collides := func(row Row) bool { return len(row.Conflicts) > 0 }
+	arrivesUnasked := func(row Row) bool { return !collides(row) }
+	if e.class == adHoc && r.textOf(e).Queries && slices.ContainsFunc(x.rows, arrivesUnasked) {
+		return false
+	}
+	return slices.ContainsFunc(x.rows, collides)
 }
 
 // mayBeStale tells whether an excluded transaction has read other rows than the target has, or could not check that.
