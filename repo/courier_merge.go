@@ -111,7 +111,9 @@ func (r *Repository) waitingMergeError(preview MergeResult, st request.Status) e
 				"%w: it waits on the server for approvals, because %s is a proposal of %s", errMergeWaits, p.Text, r.ledger.Called(p.Account))
 		}
 	}
-	return fault.New(fault.ApprovalsMissing, "To see what it needs: aergo merge "+source+" --into "+st.Branch+" --preview."+cancel,
+	next := "To see what it needs: aergo merge " + source + " --into " + st.Branch + " --preview." + cancel +
+		"\nIf it has a merge request, a colleague approves it with: aergo request approve NUMBER"
+	return fault.New(fault.ApprovalsMissing, next,
 		"%w: it waits on the server for approvals, or for the producer of %s", errMergeWaits, st.Branch)
 }
 

@@ -27,7 +27,9 @@ func (p View) Notes(m repo.MergeResult, source string, dry bool) {
 	for _, table := range m.NewRowids {
 		p.Say("Both branches have used the same rowids in %s. The rows of the source are renumbered, with all that refers to them.", human.Clean(table))
 	}
-	if len(m.Void) > 0 {
+	if len(m.Void) > 0 && len(m.Adopted) > 0 {
+		p.Say("The approval of %s is void, because it does not cover the changes as the merge would sign them again.", p.Approvers(m.Void))
+	} else if len(m.Void) > 0 {
 		p.Say("The approval of %s is void, because the merge would now change other rows than were reviewed.", p.Approvers(m.Void))
 	}
 	if m.Missing > 0 {

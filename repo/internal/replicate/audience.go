@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/marks"
+	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -88,12 +89,8 @@ func (r *Replica) sharedHead(state dd.State, rec branch.Record) (sync.Head, erro
 		return sync.Head{}, err
 	}
 	if len(h.Statement) == 0 {
-		received, err := marks.MayBeStale(r.ledger.Store(), rec.ID) // the source of a requested merge has no statement
-		if err != nil || !received {
-			return sync.Head{}, err
-		}
-		restored, err := marks.Restored(r.ledger.Store(), rec.ID) // a copied folder has not received its own branches
-		if err != nil || restored {
+		isSource, err := r.isSourceOfRequest(rec, h.Block)
+		if err != nil || !isSource {
 			return sync.Head{}, err
 		}
 		return h, nil
@@ -112,4 +109,32 @@ func (r *Replica) sharedHead(state dd.State, rec branch.Record) (sync.Head, erro
 		h.Block, h.Begin = shared.Block, shared.Begin
 	}
 	return h, nil
+}
+
+// isSourceOfRequest tells whether a head without a statement is here because its creator has asked for its merge.
+func (r *Replica) isSourceOfRequest(rec branch.Record, head objectstore.Hash) (bool, error) {
+	received, err := marks.MayBeStale(r.ledger.Store(), rec.ID)
+	if err != nil {
+		return false, err
+	}
+	restored, err := marks.Restored(r.ledger.Store(), rec.ID)
+	if err != nil {
+		return false, err
+	}
+	if received && !restored {
+		return true, nil
+	}
+
+	// A restored folder no longer knows which branches it has received, but it has the requests.
+	isAsked := false
+	err = request.Each(r.ledger, func(_ objectstore.Hash, data []byte) error {
+		q, err := request.Parse(data)
+		if err != nil || q.Kind != request.Merge || q.Refused != nil {
+			return err
+		}
+		st, err := request.Look(r.ledger, q)
+		isAsked = isAsked || st.Ready && st.Account == rec.Creator && st.Merging().Source == head
+		return err
+	})
+	return isAsked, err
 }
