@@ -29,6 +29,11 @@ quick: ## the fast tests of all packages; starts no other program, and leaves ve
 test: ## all tests
 	go test -timeout 30m ./...
 
+# make torture, make served and make organisations run most of the skipped tests, and make test runs all of them.
+.PHONY: stories
+stories: ## the slow tests that make ci runs: scripts, guides, browsers, merges, replication and the comparison with the releases
+	go test -timeout 30m -skip '$(TORTURE)|Berka|Large|ScriptsServed|AnOrganisationsLife' ./internal/cli ./repo ./internal/testing/... .
+
 # Only code that runs at once can race, so the race detector gets the tests of such code. SQLite is 40 times slower under
 # it, so of repo it gets a few short ones. TestModules is left out, because the detector needs more memory than its sandbox allows.
 # Compiling repo takes longer than these tests, and is faster without inlining.

@@ -116,6 +116,7 @@ func (s *story) load(branch string, calls []repo.Call) {
 // signed call, the sums that sqlite3 computes from the file, a branch that is
 // merged, and everything executed again.
 func TestBerka(t *testing.T) {
+	tier.Slow(t)
 	path := berka(t)
 	opens, posts := postings(t, path)
 	s := begin(t, repo.Options{})

@@ -8,6 +8,7 @@ import (
 
 // TestRareHistories plays combinations that a few hundred random histories seldom have. A change of the generator needs new seeds.
 func TestRareHistories(t *testing.T) {
+	tier.Slow(t)
 	seeds := map[string]uint64{
 		"a chosen value, and then a rebuild of its table":                    24862,
 		"a rebuild in a source that contains the target":                     23033,

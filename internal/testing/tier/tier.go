@@ -1,6 +1,6 @@
 // Package tier assigns tests to the quick run or the full run. CONTRIBUTING.md describes both.
 //
-// The quick run, go test -short, takes under two minutes on two cores and starts no program but the test binaries. A test belongs to
+// The quick run, go test -short, takes a few minutes on two cores and starts no program but the test binaries. A test belongs to
 // it unless it calls [Slow] or [Needs]. The full run, without -short, has all tests.
 package tier
 
