@@ -146,7 +146,7 @@ func (r *Repository) importsOnOlderHeads(work branchWork, contract string) (map[
 		}
 		base := judged.Head
 		if !isPlanned[step.ID] {
-			if base, err = r.seenBy(step, work.Head); err != nil {
+			if base, err = step.Seen(r.ledger, work.Head); err != nil {
 				return nil, err
 			}
 		}

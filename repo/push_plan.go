@@ -332,7 +332,7 @@ func (r *Repository) basesOf(steps []request.Step, id branch.ID, head objectstor
 	for i, step := range slices.Backward(steps) {
 		base := judged.Head
 		if !isJudged[step.ID] {
-			if base, err = r.seenBy(step, cmp.Or(earlierHeads[step.ID], head)); err != nil {
+			if base, err = step.Seen(r.ledger, cmp.Or(earlierHeads[step.ID], head)); err != nil {
 				return nil, err
 			}
 		}
@@ -372,28 +372,6 @@ func (r *Repository) judgedWorkOf(id branch.ID) (judged judgedWork, err error) {
 		return judged, err
 	}
 	return judged, wire.Unmarshal(data, &judged)
-}
-
-// seenBy returns the last block below head that the author of a step had, or zero if the step does not say.
-func (r *Repository) seenBy(step request.Step, head objectstore.Hash) (objectstore.Hash, error) {
-	top, err := r.ledger.History().Number(head)
-	if err != nil {
-		return objectstore.Hash{}, err
-	}
-	for _, t := range step.Transactions {
-		verified, err := r.ledger.Verifier().Verify(t)
-		if err != nil {
-			continue // the producer refuses it
-		}
-		basis, has, err := verified.Basis()
-		if err != nil {
-			return objectstore.Hash{}, err
-		}
-		if has && basis.Seen > 0 && basis.Seen <= top {
-			return r.ledger.History().AtNumber(head, branch.Number(basis.Seen))
-		}
-	}
-	return objectstore.Hash{}, nil
 }
 
 // planDraftedWork plans the merge of work into work.onto. If the result restates, the work must be replaced by the script.

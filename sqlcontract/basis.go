@@ -73,8 +73,11 @@ func (b *Basis) extensions() (wire.Extensions, error) {
 func (h Header) HasBasis() bool { return h.Extensions[basisExtension] != nil }
 
 // Basis gives the basis that the signer has recorded. ok is false if there is none.
-func (t VerifiedTransaction) Basis() (b Basis, ok bool, err error) {
-	data, ok := t.header.Extensions[basisExtension]
+func (t VerifiedTransaction) Basis() (b Basis, ok bool, err error) { return t.header.Basis() }
+
+// Basis is [VerifiedTransaction.Basis] for a transaction whose signature does not matter, such as one's own.
+func (h Header) Basis() (b Basis, ok bool, err error) {
+	data, ok := h.Extensions[basisExtension]
 	if !ok {
 		return b, false, nil
 	}

@@ -87,7 +87,11 @@ func (a *app) redoWaiting(r *repo.Repository, from string) error {
 		return fault.New(fault.NoSuchRequest, "To list the requests: aergo request", "no change of yours waits for %s", from)
 	}
 
-	if err := a.moveStuckWork(r, stuckWork{waiting, from}, to.Name); err != nil {
+	work := stuckWork{waiting, from, from}
+	if err := work.checkStart(r.Ledger(), to); err != nil {
+		return err
+	}
+	if err := a.moveStuckWork(r, work, to.Name); err != nil {
 		return err
 	}
 	a.Note("If a push was interrupted, or you have passed on a file of requests, %s may have some of these changes already. Tell whoever merges them.", from)

@@ -18,6 +18,7 @@ import (
 // stuckWork has such changes, oldest first.
 type stuckWork struct {
 	requests []request.Status
+	branch   string // for which they wait
 	from     string // their branch, and why they cannot go there
 }
 
@@ -32,7 +33,7 @@ func (a *app) findStuckWork(r *repo.Repository, on string, undelivered error) (s
 	if undelivered != nil && (len(unreviewed) == 0 || a.hasOwnWaiting(on)) {
 		return stuckWork{}, withMoveAdvice(undelivered, on)
 	}
-	return stuckWork{unreviewed, on + ", which requires review"}, nil
+	return stuckWork{unreviewed, on, on + ", which requires review"}, nil
 }
 
 // withMoveAdvice adds to the error of deliverFirst how to move the waiting changes of a branch without a server.
@@ -59,12 +60,15 @@ func findDeniedWork(r *repo.Repository, own []request.Status, on string, undeliv
 			return stuckWork{}, undelivered
 		}
 	}
-	return stuckWork{waiting, on + ", because the origin refuses you"}, nil
+	return stuckWork{waiting, on, on + ", because the origin refuses you"}, nil
 }
 
 // moveStuckWork makes some work again on another branch.
 func (a *app) moveStuckWork(r *repo.Repository, work stuckWork, to string) error {
 	for _, st := range work.requests {
+		if err := work.checkHasBase(r.Ledger(), st, to); err != nil {
+			return err
+		}
 		if err := a.redoOn(r, st, to); err != nil {
 			return fmt.Errorf("you are on the new branch %s, but request %s and the later ones still wait for aergo request redo: %w", to, st.ID.Short(), err)
 		}
