@@ -102,8 +102,15 @@ func (c *statementJudge) compareRow(r rowStates) error {
 	if err := c.noteStranger(r); err != nil {
 		return err
 	}
+	isReplaced, err := c.skipsReplacedRow(r)
+	if err != nil {
+		return err
+	}
 
 	switch {
+	case isReplaced:
+		c.reusesKey = true
+		return c.omit(inConflict(row, KindKey), r.d)
 	case r.c != nil && r.d == nil:
 		return c.compareDeletion(r, row)
 	case r.c != nil && r.onSource && r.b == nil: // the row stays, although the source has deleted it
@@ -125,6 +132,14 @@ func (c *statementJudge) compareRow(r rowStates) error {
 		c.missing = append(c.missing, row)
 	}
 	return nil
+}
+
+// skipsReplacedRow tells whether the statement no longer finds a row that it has updated, because another row has got its number.
+func (c *statementJudge) skipsReplacedRow(r rowStates) (bool, error) {
+	if r.replayed || r.b == nil || !r.differsInUntouchedCell() || c.text.Sweeps() {
+		return false, nil
+	}
+	return c.isReusedNumber(c.step, r)
 }
 
 // noteStranger notes a row that the statement reaches only because it has the number of a deleted row, or of one that has never arrived.

@@ -23,6 +23,7 @@ type judge struct {
 	// What decides whether a merge by cell can take the place of the replay:
 	needsReplay bool // it would skip a check, a refusal, or a computation on the target's rows
 	reusesKey   bool // it would take two rows with one key for the same row
+	recomputes  bool // a statement computes from values of the target
 	backfills   bool // a migration reaches rows of the target
 	hasSigned   bool // equal values of signed row changes may have been computed
 	hasTracked  bool
@@ -337,6 +338,7 @@ func (j *judge) arrive(s *sqlcontract.Session, e *step, x *effect) error {
 		text := j.textOf(e)
 		j.addCarrier(carrierName{e.contract(), text}, x.differing)
 		j.needsReplay = j.needsReplay || text.Calls || x.computes || j.computesInTroubledRow(text, x)
+		j.recomputes = j.recomputes || x.computes && text.ComputesAny()
 		j.backfills = j.backfills || u.migrates() && len(x.differing) > 0
 	}
 	for _, row := range x.troubled {
@@ -349,6 +351,7 @@ func (j *judge) arrive(s *sqlcontract.Session, e *step, x *effect) error {
 		if !x.changesRows() {
 			j.judgeNeedlessRemoval(e)
 		}
+		j.judgeContestedRemoval(e, x)
 	}
 	if err := j.noteRepetition(s, e, x); err != nil {
 		return err

@@ -39,7 +39,8 @@ func (j *judge) judgeFile(s *sqlcontract.Session, f *file, outcomes []Outcome) e
 	if slices.ContainsFunc(outcomes, Outcome.Conflicting) {
 		restates, err := needsRestating(merged, origins)
 		skipsCalls := j.terms.Careful && j.needsReplay // a merge by cell would not run the source's other steps on the target's rows
-		j.restatesFile = j.restatesFile || restates || skipsCalls
+		spoilsEdits := j.reusesKey || j.recomputes
+		j.restatesFile = j.restatesFile || restates || skipsCalls || spoilsEdits
 		return err
 	}
 

@@ -41,6 +41,7 @@ func (j *judge) judgeDoubles(s *sqlcontract.Session, e *step, here []sqlcontract
 			return nil
 		}
 		if unseen == nil {
+			e.unit.numberedTables = append(e.unit.numberedTables, e.table)
 			if unseen, err = j.unseenInserts(e, table); err != nil || len(unseen) == 0 {
 				return err
 			}
@@ -89,6 +90,15 @@ func (j *judge) judgeNeedlessRemoval(e *step) {
 	}
 	e.doubles++
 	j.add(e, Finding{Kind: Doubled, Text: "replaces a row that " + j.terms.Target + " has replaced too, so both versions would stay", listed: true})
+}
+
+// judgeContestedRemoval judges the removal of a row that stays because the target has changed it. A new row of the import may be its
+// other version.
+func (j *judge) judgeContestedRemoval(e *step, x *effect) {
+	stays := func(row Row) bool { return len(row.Conflicts) > 0 && row.Merged != nil }
+	if e.removes() && slices.Contains(e.unit.numberedTables, e.table) && slices.ContainsFunc(x.rows, stays) {
+		j.add(e, Finding{Kind: Doubled, Text: "may replace a row that " + j.terms.Target + " has changed, so keeping that row would keep both versions"})
+	}
 }
 
 func isNumbered(t *sqlcontract.Table) bool {

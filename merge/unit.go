@@ -102,6 +102,8 @@ type unit struct {
 	replacesRows *step // the first step that has done more than fill empty cells
 	repeated     []Row // rows that had the result of a step already, and were changed again
 	repeatedBy   *step
+	// numberedTables has the tables without a key to which an import has added rows.
+	numberedTables []string
 	// hasOtherRows has the tables without a key to which an import has added rows that the target lacks. Its functions tell whether the target
 	// has new rows there that the import lacks. They compute that once, after the loads.
 	hasOtherRows map[string]func() bool
