@@ -2,14 +2,18 @@ package cli
 
 import (
 	"crypto"
+	"fmt"
+	"slices"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 func requestRedoCommand(a *app) *cmdline.Command {
@@ -49,6 +53,9 @@ func requestRedo(a *app, c *ucli.Context, r *repo.Repository) error {
 		return canStillRunError(st)
 	}
 
+	if err := checkNeedsNoStored(r.Ledger(), st); err != nil {
+		return err
+	}
 	call, err := repo.CallToRedo(st.Request)
 	if err != nil {
 		return err
@@ -62,10 +69,48 @@ func requestRedo(a *app, c *ucli.Context, r *repo.Repository) error {
 	} else {
 		_, err = a.submitCall(r, key, call)
 	}
+	if fault.Is(err, fault.SerializationFailure) && st.Branch != "" {
+		return fault.New(fault.SerializationFailure, moveAllAdvice(st.Branch), "request %s does not fit the rows of this branch", id)
+	}
 	if err != nil {
 		return err
 	}
 	return a.dropRequest(r, st.ID)
+}
+
+func moveAllAdvice(from string) string {
+	return fmt.Sprintf("To move all changes to a branch that you can merge: aergo switch -c NAME %[1]s~0, then: aergo request redo %[1]s", human.ShellWord(from))
+}
+
+// checkNeedsNoStored fails if a request has row changes that were made on another stored request. Without that one, a number in them could
+// mean another row.
+func checkNeedsNoStored(l *ledger.Ledger, st request.Status) error {
+	h, err := sqlcontract.DecodeHeader(st.Request.Transactions()[0].Data)
+	if err != nil || !h.HasRowChanges() {
+		return err
+	}
+	needs, err := h.Needs()
+	if err != nil {
+		return err
+	}
+	kept, err := request.Kept(l)
+	if err != nil {
+		return err
+	}
+
+	for _, other := range kept {
+		for _, t := range other.Request.Transactions() {
+			earlier, err := sqlcontract.DecodeHeader(t.Data)
+			if err != nil {
+				return err
+			}
+			if slices.Contains(needs, earlier.Once()) && !other.Ran() {
+				return fault.New(fault.InvalidChoice, "Begin with that one: aergo request redo "+other.ID.Short(),
+					"request %s was made on the rows of request %s, which has not run", st.ID.Short(), other.ID.Short())
+			}
+		}
+	}
+	return nil
 }
 
 // redoWaiting moves the user's changes that wait for a branch to the current one.

@@ -41,8 +41,7 @@ func withMoveAdvice(undelivered error, on string) error {
 	if !fault.Is(undelivered, fault.StateConflict) {
 		return undelivered
 	}
-	move := fmt.Sprintf("To move them to the new branch instead: aergo switch -c NAME %[1]s~0, then: aergo request redo %[1]s", human.ShellWord(on))
-	return fault.New(fault.StateConflict, fault.Of(undelivered).Next+"\n"+move, "%w", undelivered)
+	return fault.New(fault.StateConflict, fault.Of(undelivered).Next+"\n"+moveAllAdvice(on), "%w", undelivered)
 }
 
 // findDeniedWork is findStuckWork for the requests of a user whom the origin does not let in. It fails if a server may still run one of them.
