@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/replicate"
 	"github.com/aergo-git/aergo-git/request"
 )
 
@@ -20,11 +21,10 @@ import (
 //
 // The side branch makes its blocks readable for the producer while the request waits. Each replica deletes it when the target has them.
 
-// sideMark stands in the name of a side branch between the name of its target and a random number.
-const sideMark = ".restated-"
-
 // IsSideBranch tells whether a name is that of a branch on which a merge into a target restates its source.
-func IsSideBranch(name, target string) bool { return strings.HasPrefix(name, target+sideMark) }
+func IsSideBranch(name, target string) bool {
+	return strings.HasPrefix(name, target+replicate.SideMark)
+}
 
 // needsSideBranch tells whether another producer can bring a planned merge only from a side branch.
 func (m MergeResult) needsSideBranch() bool { return m.restates || m.isAllowed }
@@ -172,7 +172,7 @@ func (r *Repository) createSideBranch(key crypto.Signer, creator signer, planned
 	if _, err := io.ReadFull(r.random, number[:]); err != nil {
 		return signer{}, fmt.Errorf("reading randomness for a branch: %w", err)
 	}
-	name := fmt.Sprintf("%s%s%x", creator.record.Name, sideMark, number)
+	name := fmt.Sprintf("%s%s%x", creator.record.Name, replicate.SideMark, number)
 
 	_, err := r.createBranch(name, planned.Target.String(), creator, false)
 	if fault.Of(err) != nil && !fault.IsLocalFailure(err) {
@@ -207,7 +207,7 @@ func (r *Repository) sideBranches() ([]sideBranch, error) {
 
 	var list []sideBranch
 	for _, rec := range records {
-		target, _, isSide := strings.Cut(string(rec.Name), sideMark)
+		target, _, isSide := strings.Cut(string(rec.Name), replicate.SideMark)
 		if !isSide {
 			continue
 		}

@@ -64,6 +64,15 @@ func (j *rejoining) fetchRefused(first repo.Fetched) error {
 
 // restoreSources pushes the branches of the user's open merge requests that the host lacks, and says who must push the others.
 func (j *rejoining) restoreSources() error {
+	waiting, err := waitingMerges(j.repo.Ledger())
+	if err != nil {
+		return err
+	}
+	for _, st := range waiting {
+		j.hasNamedGaps = true
+		j.Say("  The host may have lost a merge that waited there: %s. To send it again: aergo push", human.Clean(st.Text(j.Who)))
+	}
+
 	open, err := j.mergeRequests()
 	if err != nil {
 		return err

@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -134,8 +135,8 @@ func (e reviewer) Accept(number int64, o repo.MergeOptions) (m repo.MergeResult,
 	if err != nil {
 		return m, "", err
 	}
-	if isRestated := v.Preview.Source.String() != q.Source; isRestated && o.Careful {
-		if err := e.checkRestatedCarefully(number, v.Preview); err != nil {
+	if isRestated := v.Preview.Source.String() != q.Source; isRestated {
+		if err := e.resumeRestated(number, v, o.Careful); err != nil {
 			return m, "", err
 		}
 	}
@@ -160,25 +161,35 @@ func (e reviewer) Accept(number int64, o repo.MergeOptions) (m repo.MergeResult,
 	return m, q.Into, err
 }
 
-// checkRestatedCarefully fails unless the user's own careful merge has made the restated edits that wait for approvals. The edits no longer
-// show what they overwrite.
-func (e reviewer) checkRestatedCarefully(number int64, restated repo.MergeResult) error {
-	kept, err := request.Kept(e.Ledger)
+// resumeRestated takes up an earlier merge whose restated edits wait for approvals. These no longer show what they overwrite, so it fails
+// if only the present merge is careful. It sends the user's own merge again, which a restored host may have lost.
+func (e reviewer) resumeRestated(number int64, v mergerequest.Review, careful bool) error {
+	waiting, err := waitingMerges(e.Ledger)
 	if err != nil {
 		return err
 	}
-	next := "Whoever has made that merge can cancel it with aergo request reject ID. Then run: aergo fetch --prune\n" +
-		"To complete it instead, leave out --careful."
-	for _, st := range kept {
-		if st.Request.Kind != request.Merge || st.Merging().Source != restated.Source {
-			continue
+	own := slicesx.Find(waiting, func(st request.Status) bool { return st.Merging().Source == v.Preview.Source })
+	if careful && !own.Merging().Terms.Careful {
+		next := "Whoever has made that merge can cancel it with aergo request reject ID. To complete it instead, leave out --careful."
+		if own.Ready {
+			next = "Cancel that merge first: aergo request reject " + own.ID.Short()
 		}
-		if st.Merging().Terms.Careful {
-			return nil
-		}
-		next = "Cancel that merge first: aergo request reject " + st.ID.Short()
+		return fault.New(fault.InvalidChoice, next, "an earlier merge has signed the changes of merge request %d again, so --careful cannot check them", number)
 	}
-	return fault.New(fault.InvalidChoice, next, "an earlier merge has signed the changes of merge request %d again, so --careful cannot check them", number)
+
+	if own.Ready && e.app.hosted() && len(v.Approved) < v.Needed {
+		_, err = e.app.deliver(nil, own)
+	}
+	return err
+}
+
+// waitingMerges returns the stored requests for merges that can still run.
+func waitingMerges(l *ledger.Ledger) ([]request.Status, error) {
+	kept, err := request.Kept(l)
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(kept, func(st request.Status) bool { return st.Request.Kind != request.Merge || !st.Ready }), nil
 }
 
 // mergeSource merges the source of a request. A fetch skips a branch that the user has deleted here, so the merge would try to push it, which

@@ -111,7 +111,7 @@ func (r *Replica) sharedHead(state dd.State, rec branch.Record) (sync.Head, erro
 	return h, nil
 }
 
-// isSourceOfRequest tells whether a head without a statement is here because its creator has asked for its merge.
+// isSourceOfRequest tells whether a head without a statement is here because somebody has asked for its merge.
 func (r *Replica) isSourceOfRequest(rec branch.Record, head objectstore.Hash) (bool, error) {
 	received, err := marks.MayBeStale(r.ledger.Store(), rec.ID)
 	if err != nil {
@@ -126,15 +126,5 @@ func (r *Replica) isSourceOfRequest(rec branch.Record, head objectstore.Hash) (b
 	}
 
 	// A restored folder no longer knows which branches it has received, but it has the requests.
-	isAsked := false
-	err = request.Each(r.ledger, func(_ objectstore.Hash, data []byte) error {
-		q, err := request.Parse(data)
-		if err != nil || q.Kind != request.Merge || q.Refused != nil {
-			return err
-		}
-		st, err := request.Look(r.ledger, q)
-		isAsked = isAsked || st.Ready && st.Account == rec.Creator && st.Merging().Source == head
-		return err
-	})
-	return isAsked, err
+	return request.WantsSource(r.ledger, head)
 }

@@ -65,10 +65,16 @@ func (r *Replica) followNames(did *Fetched, o FetchOptions) error {
 		offered[b.id] = b.remoteName
 	}
 	for id, name := range known {
-		if _, still := offered[id]; o.Prune && !still && o.wants(sync.Head{Name: name}) {
-			if err := r.prune(did, id, o.Remote); err != nil {
-				return err
-			}
+		_, isOffered := offered[id]
+		switch {
+		case isOffered || !o.wants(sync.Head{Name: name}):
+		case isSideName(name):
+			err = r.dropSideBranch(id, o.Remote)
+		case o.Prune:
+			err = r.prune(did, id, o.Remote)
+		}
+		if err != nil {
+			return err
 		}
 	}
 	for i := range did.Branches {
@@ -158,7 +164,7 @@ func (r *Replica) prune(did *Fetched, id branch.ID, remote string) error {
 // deletedHere tells whether an unregistered branch was deleted in this replica, and has got no block since. A fetch brings it back only if
 // it is asked for by name.
 func (in *receiver) deletedHere(id branch.ID, h sync.Head, o FetchOptions) (bool, error) {
-	if o.admitBranch != nil || slices.Contains(o.Branches, h.Name) {
+	if o.admitBranch != nil || slices.Contains(o.Branches, h.Name) || isSideName(h.Name) {
 		return false, nil
 	}
 	if head, err := branch.Head(in.db, id); err != nil || !head.IsZero() {

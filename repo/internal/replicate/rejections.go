@@ -70,7 +70,15 @@ func (r *Replica) sendRejections(ctx context.Context, to Target, has Fetched) (n
 		if err := cmp.Or(err1, err2, err3); err != nil {
 			return 0, err
 		}
-		if !slices.Contains(has.rejectedThere, id) && (st.Ready || st.LacksSource()) { // others cannot run anyway
+		isSent, err := request.Sent(r.ledger, id)
+		if err != nil {
+			return 0, err
+		}
+
+		// The server may still have the source of a merge whose branch is deleted here.
+		waitsThere := isSent && q.Kind == request.Merge && !st.Ran() && r.ledger.Now().Before(st.Expires)
+		mayRun := st.Ready || st.LacksSource() || waitsThere
+		if mayRun && !slices.Contains(has.rejectedThere, id) {
 			list = append(list, data)
 		}
 	}

@@ -3,6 +3,7 @@ package mergerequest
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
@@ -39,7 +40,7 @@ func closesRequest(ctx context.Context, r *repo.Repository, source objectstore.H
 
 // Subject returns the block that approvers of a request sign, and since when that is so. It is the request's source, until a merge has restated
 // the source on a side branch and waits for approvals. Verifiers accept only approvals of the block that is merged.
-func (b *Book) Subject(q Request) (block string, since time.Time, err error) {
+func (b *Book) Subject(ctx context.Context, q Request) (block string, since time.Time, err error) {
 	state, err := b.l.DD().Head()
 	if err != nil {
 		return "", since, err
@@ -59,11 +60,32 @@ func (b *Book) Subject(q Request) (block string, since time.Time, err error) {
 		if err != nil {
 			return "", since, err
 		}
-		if isOfRequest && side.Time.After(since) {
+		if !isOfRequest || !side.Time.After(since) {
+			continue
+		}
+		isVoid, err := b.wasClosedAfter(ctx, q, side.Time)
+		if err != nil {
+			return "", since, err
+		}
+		if !isVoid {
 			block, since = side.Head.String(), side.Time
 		}
 	}
 	return block, since, nil
+}
+
+// wasClosedAfter tells whether an earlier request for the same merge was refused or withdrawn after a time. What a merge has restated for
+// that one does not count for the new one.
+func (b *Book) wasClosedAfter(ctx context.Context, q Request, at time.Time) (bool, error) {
+	list, err := b.List(ctx)
+	if err != nil {
+		return false, err
+	}
+	closes := func(e Entry) bool { return (e.Kind == Refused || e.Kind == Withdrawn) && !e.Time.Before(at) }
+	return slices.ContainsFunc(list, func(other Request) bool {
+		isSameMerge := other.Source == q.Source && other.target == q.target
+		return isSameMerge && other.Number < q.Number && slices.ContainsFunc(other.Entries, closes)
+	}), nil
 }
 
 // restates tells whether somebody who may merge a request has restated its source on a branch.

@@ -36,7 +36,7 @@ func (b *Book) Review(ctx context.Context, q Request) (v Review, err error) {
 		v.Problem = fault.New(fault.NoSuchBranch, "", "its target was deleted, or you cannot read it")
 		return v, nil
 	}
-	subject, since, err := b.Subject(q)
+	subject, since, err := b.Subject(ctx, q)
 	if err != nil {
 		return v, err
 	}

@@ -133,7 +133,7 @@ func (d decision) current(ctx context.Context, s *gateway.Session, kind mergereq
 	if err != nil {
 		return q, err
 	}
-	subject, _, err := book.Subject(q)
+	subject, _, err := book.Subject(ctx, q)
 	if err == nil && (subject != d.Source.String() || q.Into != d.Into) {
 		err = errOutdated
 	}
