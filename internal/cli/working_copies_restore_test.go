@@ -28,3 +28,10 @@ func TestARestoreFollowsTheRenamesOfAFile(t *testing.T) {
 		s.refuses("would get another parent", "restore", "good", "--deleted", "--yes")
 	})
 }
+
+func TestARestoredRowKeepsItsRowidUnlessThatIsTaken(t *testing.T) {
+	s := tracked(t, "CREATE TABLE site (code TEXT PRIMARY KEY); INSERT INTO site VALUES ('a'), ('b'), ('c'), ('d')")
+	s.commit("DELETE FROM site WHERE code <> 'b'; INSERT INTO site VALUES ('new')")
+	s.aergo("restore", "HEAD~1", "--deleted", "--yes")
+	s.has("SELECT rowid, code FROM site ORDER BY rowid", "1|a, 2|b, 3|new, 4|d, 5|c")
+}

@@ -24,8 +24,8 @@ type earlierRows struct {
 	lost      []string // the earlier columns without a place
 	sameBytes bool     // equal keys and values are equal rows
 
-	rowidShift int64 // see keepRowidsApart
-	erased     int   // the rows that each has left out
+	newRowids map[int64]int64 // by the earlier ones; see keepRowidsApart
+	erased    int             // the rows that each has left out
 }
 
 func (r *restorer) newEarlierRows(v versions, was *sqlcontract.Table) (*earlierRows, error) {
@@ -40,16 +40,49 @@ func (r *restorer) newEarlierRows(v versions, was *sqlcontract.Table) (*earlierR
 	return e, err
 }
 
-// keepRowidsApart gives the rows that come back rowids above the present ones, because SQLite may have used theirs again. It is for a
-// table whose rowid is not its key, so nothing refers to it.
+// keepRowidsApart gives new rowids to the rows that come back if SQLite has used theirs again. It is for a table whose rowid is not its key.
+// The others keep theirs, because a trigger may have copied them.
 func (e *earlierRows) keepRowidsApart() error {
-	return e.head.Scan(e.prefix, wire.KeyPrefixEnd(e.prefix), func(_, value []byte) error {
-		cells, err := e.is.DecodeRow(value)
-		if err == nil {
-			e.rowidShift = max(e.rowidShift, rowidOf(cells))
+	var highest int64
+	comesBack := map[int64]bool{}
+	err := e.pairs(func(_, old, now []byte) error {
+		if _, isErased := wire.ErasedHash(old); now != nil || isErased {
+			return nil
 		}
-		return err
+		cells, err := e.was.DecodeRow(old)
+		if err != nil {
+			return err
+		}
+		comesBack[rowidOf(cells)], highest = true, max(highest, rowidOf(cells))
+		return nil
 	})
+	if err != nil || len(comesBack) == 0 {
+		return err
+	}
+
+	var taken []int64
+	err = e.head.Scan(e.prefix, wire.KeyPrefixEnd(e.prefix), func(_, value []byte) error {
+		cells, err := e.is.DecodeRow(value)
+		if err != nil {
+			return err
+		}
+		highest = max(highest, rowidOf(cells))
+		if comesBack[rowidOf(cells)] {
+			taken = append(taken, rowidOf(cells))
+		}
+		return nil
+	})
+	if err != nil || len(taken) == 0 {
+		return err
+	}
+
+	slices.Sort(taken)
+	e.newRowids = map[int64]int64{}
+	for i, rowid := range taken {
+		e.newRowids[rowid] = highest + 1 + int64(i)
+	}
+	e.note("Rows of %s come back with new rowids, because other rows have theirs: %d. Cells that hold such a rowid are not updated.", e.is.Name, len(taken))
+	return nil
 }
 
 func rowidOf(cells []any) int64 {
@@ -107,7 +140,7 @@ func rekey(key, from, to []byte) []byte { return slices.Concat(to, key[len(from)
 
 // convert returns an earlier value in the present layout. A column that was added since keeps its present cell.
 func (e *earlierRows) convert(old, now []byte) ([]byte, error) {
-	if e.was == e.is && e.rowidShift == 0 {
+	if e.was == e.is && e.newRowids == nil {
 		return old, nil
 	}
 	row := slicesx.Map(e.is.Values, func(at int) any { return e.is.Columns[at].StoredDefault() })
@@ -130,8 +163,8 @@ func (e *earlierRows) convert(old, now []byte) ([]byte, error) {
 				"an earlier value of %s.%s does not fit its present type: %w", e.is.Name, column.Name, err)
 		}
 	}
-	if e.rowidShift != 0 {
-		row[0] = rowidOf(row) + e.rowidShift
+	if e.newRowids != nil {
+		row[0] = cmp.Or(e.newRowids[rowidOf(row)], rowidOf(row))
 	}
 	return e.is.AppendRow(nil, row)
 }
