@@ -207,3 +207,34 @@ func TestTwoEqualChangesOfACellNameTheirBase(t *testing.T) {
 		t.Errorf("the conflicts are %s", got)
 	}
 }
+
+func TestANewWriteDoesNotDependOnJoinedCommitsThatNoLongerFit(t *testing.T) {
+	o := newOffice(t)
+	must(o.Database("tour").Exec("CREATE TABLE visit (id INTEGER PRIMARY KEY, place)"))
+	resolve := decideNothing
+	options := o.options(o.hire(aergo.Editor))
+	options.Resolve = func(c aergo.Conflict) aergo.Choice { return resolve(c) }
+	van := open(t, t.TempDir(), options)
+	visit := func(db *aergo.DB, place string) {
+		must(db.Database("tour").Exec("INSERT INTO visit (place) VALUES (?)", place))
+	}
+	visit(van, "Peru")
+	visit(van, "Cuba")
+	visit(o.DB, "Italy")
+
+	resolve = func(c aergo.Conflict) aergo.Choice {
+		o.isDown.Store(true)
+		return c.KeepBoth()
+	}
+	wantError(t, errorOf(van.Sync(ctx)), aergo.ErrNetwork)
+	o.isDown.Store(false)
+	resolve = decideNothing
+	visit(o.DB, "Spain")
+	wantError(t, errorOf(van.Sync(ctx)), aergo.ErrConflict)
+
+	visit(van, "Chile")
+	wantValue(t, van.Database("tour"), "1", "SELECT count(*) FROM visit WHERE place = 'Chile'")
+	resolve = aergo.Conflict.KeepBoth
+	must(van.Sync(ctx))
+	wantValue(t, o.Database("tour"), "Chile,Cuba,Italy,Peru,Spain", "SELECT group_concat(place ORDER BY place) FROM visit")
+}

@@ -233,7 +233,7 @@ func (p *provisionalBlocks) runStep(rec branch.Record, parent branch.Block, step
 
 	last := parent
 	for len(valid) > 0 {
-		next, ran, refused, err := p.runBlock(rec, last, valid)
+		next, ran, refused, err := p.runBlock(rec, last, valid, step.IsUnit)
 		p.omits = p.omits || refused
 		if err != nil {
 			return parent, err
@@ -249,8 +249,11 @@ func (p *provisionalBlocks) runStep(rec branch.Record, parent branch.Block, step
 	return last, nil
 }
 
-// runBlock runs as many transactions as fit one block. refused tells that one of them has not succeeded.
-func (p *provisionalBlocks) runBlock(rec branch.Record, parent branch.Block, list []sqlcontract.VerifiedTransaction) (last branch.Block, ran int, refused bool, err error) {
+// runBlock runs as many transactions as fit one block. refused tells that one of them has not succeeded. A unit then gets no block,
+// so that new transactions do not come to need its other members.
+func (p *provisionalBlocks) runBlock(
+	rec branch.Record, parent branch.Block, list []sqlcontract.VerifiedTransaction, isUnit bool,
+) (last branch.Block, ran int, refused bool, err error) {
 	at := time.UnixMilli(list[len(list)-1].Header().Created) // so the block has the same id each time
 	d, err := p.r.beginOnto(p.r.provisionalSigner(rec), at, commit.Ordinary, parent.ID)
 	if err != nil {
@@ -271,7 +274,7 @@ func (p *provisionalBlocks) runBlock(rec branch.Record, parent branch.Block, lis
 		p.failed[list[i].Header().Once()] = !p.isForReads || !onlyUpdatesRows(list[i])
 		return nil
 	})
-	if err != nil || d.Session().Len() == 0 {
+	if err != nil || d.Session().Len() == 0 || refused && isUnit {
 		return parent, ran, refused, err
 	}
 
