@@ -290,7 +290,8 @@ func (s *resolution) undecidedError() error {
 	}
 	next := "Pass a resolver to DB.Merge, or set Options.Resolve for DB.Sync."
 	if s.resolve != nil {
-		next = "The resolver has made no choice, or one that cannot arrive. Take the other side, or first change the rows that are in the way."
+		next = "The resolver has made no choice, or one that cannot arrive. Take the other side, or first remove the cause on the target: " +
+			"change the rows that are in the way, or grant the role that is missing."
 	}
 	return fault.New(fault.OpenConflicts, next, "conflicts are not resolved: %s", strings.Join(lines, "; "))
 }

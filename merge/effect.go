@@ -122,7 +122,7 @@ func (j *judge) eachRow(s *sqlcontract.Session, e *step, x *effect, skipSame boo
 	visit := func(key []byte, onSource *sqlcontract.RowChange) error {
 		r, err := j.statesOf(s, e, x, key, onSource, replayed)
 		if errors.Is(err, errUnreadable) {
-			x.unfit = "a value of " + r.pair.name() + " is erased, or does not fit the type that its column has here"
+			x.unfit = "a value of " + r.pair.name() + " is erased, or does not fit the type that its column has here; a wider type may let it arrive"
 			return nil
 		}
 		if err != nil || r.pair == nil {

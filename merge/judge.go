@@ -441,7 +441,11 @@ func (j *judge) judgeUnit(u *unit) {
 	case u.classes[deployment] && u.replacesRows != nil && !u.changesCode && u.missed == nil:
 		j.add(u.replacesRows, Finding{Kind: Twice, Text: "belongs to a migration whose schema " + j.terms.Target + " has already"})
 	case u.missed != nil && u.changed != nil:
-		j.add(u.missed, Finding{Kind: Split, Text: "would be excluded, but the rest of its " + u.noun() + " would arrive", Receipt: u.missedBy})
+		split := Finding{Kind: Split, Text: "would be excluded, but the rest of its " + u.noun() + " would arrive"}
+		if !isLeftOut(u.missedBy) { // otherwise the plan has excluded it, and another finding says why
+			split.Receipt = u.missedBy
+		}
+		j.add(u.missed, split)
 	}
 }
 

@@ -31,7 +31,7 @@ var succeeded = sqlcontract.Receipt{Status: sqlcontract.StatusOK}
 func (d *draft) findingLines(findings []merge.Finding) []string {
 	explained := map[objectstore.Hash]bool{}
 	for _, f := range findings {
-		if f.Kind == merge.Split {
+		if f.Kind == merge.Split && f.Receipt.Code != "" {
 			explained[f.Transaction.ID()] = true
 		}
 	}

@@ -96,7 +96,7 @@ func inviteAgain(a *app, s hostSession, d *hosting.Directory, who hosting.Invite
 		return err
 	}
 
-	a.Say("The link gives back the account of %s, with its rows and history. Its earlier devices cannot use it.", who.Name)
+	a.Say("The link gives back the account of %s, with its rows and history. Only the device that opens the link will sign for it.", who.Name)
 	for _, access := range held {
 		access.Devices, access.Invited = nil, nil
 		sayAccessIn(a, access)

@@ -170,7 +170,7 @@ func (e reviewer) resumeRestated(number int64, v mergerequest.Review, careful bo
 	}
 	own := slicesx.Find(waiting, func(st request.Status) bool { return st.Merging().Source == v.Preview.Source })
 	if careful && !own.Merging().Terms.Careful {
-		next := "Whoever has made that merge can cancel it with aergo request reject ID. To complete it instead, leave out --careful."
+		next := "Whoever has made that merge can cancel it: aergo request reject ID. To complete it instead: aergo request merge NUMBER"
 		if own.Ready {
 			next = "Cancel that merge first: aergo request reject " + own.ID.Short()
 		}
@@ -231,7 +231,7 @@ func (e reviewer) finish(number int64) error {
 	if q.IsFinished() {
 		e.Done("Merge request %d is %s.", number, mergerequest.Merged)
 	}
-	return e.CatchUp()
+	return e.catchUp(func(n int64) bool { return n == number })
 }
 
 // Merge lets the producer make a merge that the user decides, and returns the result.

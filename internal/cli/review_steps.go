@@ -178,6 +178,11 @@ func (e reviewer) suggestValidators() error {
 
 // CatchUp signs the steps that follow from a push or a merge, see mergerequest.Book.Due.
 func (e reviewer) CatchUp() error {
+	return e.catchUp(func(int64) bool { return true })
+}
+
+// catchUp is CatchUp for a command that knows which requests it has merged. It marks those of earlier merges without a message.
+func (e reviewer) catchUp(hasMerged func(number int64) bool) error {
 	book, err1 := mergerequest.Open(e.Repo)
 	if errors.Is(err1, mergerequest.ErrNoBook) || errors.Is(err1, mergerequest.ErrUnknownContract) { // a push needs no requests
 		return nil
@@ -195,7 +200,8 @@ func (e reviewer) CatchUp() error {
 		if err != nil {
 			return fmt.Errorf("merge request %d is not marked as %s: %w", s.Number, s.Kind, err)
 		}
-		if !answer.Waiting {
+		isNews := s.Kind != mergerequest.Merged || hasMerged(s.Number)
+		if !answer.Waiting && isNews {
 			e.Done("Merge request %d is %s.", s.Number, s.Kind)
 		}
 	}
