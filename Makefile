@@ -201,7 +201,7 @@ FUZZTIME ?= 10s
 fuzz: ## every decoder, FUZZTIME each
 	@grep -ro --include='*_test.go' '^func Fuzz[A-Za-z0-9]*' . | sort | while IFS=: read -r file func; do \
 	  p=$$(dirname $$file); f=$${func#func }; echo "$$p $$f"; \
-	  go test -vet=off -run '^$$' -fuzz "^$$f$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 1x $$p </dev/null || exit 1; \
+	  go -C $$p test -vet=off -run '^$$' -fuzz "^$$f$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 1x </dev/null || exit 1; \
 	done
 
 SOAK ?= 2m
