@@ -41,6 +41,7 @@ func TestEditsArriveAsIfTheyHadRunBeforeTheMigration(t *testing.T) {
 		{"INTEGER", "400", "7", "", "INTEGER USING v / 2 + id"},
 		{"REAL", "1.5", "0.1", "", "REAL USING v * 1.1"},
 		{"TEXT", "'$4.50'", "'$0.07'", "", "DECIMAL(8,2) USING substr(v, 2)"},
+		{"TEXT", "'1.5 kg'", "'0.1 kg'", "", "REAL USING replace(v, ' kg', '')"},
 		{"TEXT", "'yes'", "'no'", "", "BOOLEAN USING v = 'yes'"},
 		{"INTEGER", "1", "31", "", "DATE USING day + v"},
 		{"DECIMAL(8,2)", "4.00", "3.10", "cents INTEGER", "INSERT INTO t SELECT id, is_open, day, CAST(v * 100 AS INTEGER) FROM old.t"},
@@ -78,6 +79,7 @@ func TestAnEditThatCannotFollowAMigrationIsAConflict(t *testing.T) {
 	for name, c := range map[string]struct{ using, edit string }{
 		"it would be rounded":   {"price * 10", setPrice},
 		"it fails":              {"round(100 / (price - 3.15))", setPrice},
+		"a text is no number":   {"CAST(replace(CAST(price AS TEXT), '3.15', 'n/a') AS REAL)", setPrice},
 		"it reads other rows":   {"price * (SELECT 100)", setPrice},
 		"it converts by itself": {"price * 100", "UPDATE shop.item SET price = price * 100"},
 	} {

@@ -1,7 +1,9 @@
 package merge
 
 import (
+	"bytes"
 	"errors"
+	"maps"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/engine/rowmigration"
@@ -43,20 +45,62 @@ func (p *tablePair) isConverted(i int) bool {
 	return p.migration != nil && p.migration.Computes(p.column(i))
 }
 
-// converted returns a row of the source after the target's migration, or nil if there is no migration.
-func (p *tablePair) converted(key []byte, cells []any) (rowmigration.Row, error) {
-	if p.migration == nil {
-		return nil, nil
+// convertedRows has the rows that one step has changed in one table, after the target's migration.
+type convertedRows struct {
+	step *step
+	rows map[storedRow]rowmigration.Row // nil if the migration refuses one of them
+}
+
+type storedRow struct{ key, value string }
+
+// convertRows sets the converted rows of a pair to those of a step. Converting them together is much faster.
+func (j *judge) convertRows(p *tablePair, e *step) error {
+	if p.migration == nil || p.converted.step == e {
+		return nil
 	}
-	_, primary, err := tableOfRow(key)
+	changes, err := j.changesOnSource(e)
+	if err != nil {
+		return err
+	}
+	rows, err := p.rowsIn(changes)
+	if err == nil {
+		err = p.migration.Apply(slices.Collect(maps.Values(rows)))
+	}
+	if errors.Is(err, rowmigration.ErrRefused) || errors.Is(err, errUnreadable) {
+		rows, err = nil, nil
+	}
+	p.converted = convertedRows{e, rows}
+	return err
+}
+
+// rowsIn returns the old and the new rows of the pair's table among some changes.
+func (p *tablePair) rowsIn(changes []sqlcontract.RowChange) (map[storedRow]rowmigration.Row, error) {
+	prefix, err := tablePrefix(p.contract, p.there)
 	if err != nil {
 		return nil, err
 	}
-	row, err := p.migration.Apply(p.there, primary, cells)
-	if errors.Is(err, rowmigration.ErrRefused) {
-		return nil, errUnreadable
+	rows := map[storedRow]rowmigration.Row{}
+	for _, change := range changes {
+		if !bytes.HasPrefix(change.Key, prefix) {
+			continue
+		}
+		c, err := decodeSourceChange(p, change)
+		if err != nil {
+			return nil, err
+		}
+		if c.old != nil {
+			rows[storedRow{string(c.key), string(change.Old)}] = rowmigration.RowOf(p.there, c.primary, c.old)
+		}
+		if c.new != nil {
+			rows[storedRow{string(c.key), string(change.New)}] = rowmigration.RowOf(p.there, c.primary, c.new)
+		}
 	}
-	return row, err
+	return rows, nil
+}
+
+// of returns a converted row, or nil.
+func (c convertedRows) of(key, value []byte) rowmigration.Row {
+	return c.rows[storedRow{string(key), string(value)}]
 }
 
 // ignoreConversion removes from the change of a row what only the migration would have done. A step that can be replayed runs after it.

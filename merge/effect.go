@@ -164,6 +164,9 @@ func (j *judge) statesOf(s *sqlcontract.Session, e *step, x *effect, key []byte,
 	}
 
 	if onSource != nil {
+		if err := j.convertRows(pair, e); err != nil {
+			return r, err
+		}
 		if err := r.readSource(x, *onSource); err != nil {
 			isUpdate := len(onSource.Old) > 0 && len(onSource.New) > 0
 			x.skipsUnfit = x.skipsUnfit || isUpdate && replayed[string(key)] == nil
@@ -195,10 +198,10 @@ func (r *rowStates) readSource(x *effect, change sqlcontract.RowChange) error {
 		}
 	}
 
-	if r.a, err = r.pair.placed(change.Key, old, false); err != nil {
+	if r.a, err = r.pair.placed(old, r.pair.converted.of(change.Key, change.Old), false); err != nil {
 		return err
 	}
-	if r.b, err = r.pair.placed(change.Key, new, old == nil); err != nil {
+	if r.b, err = r.pair.placed(new, r.pair.converted.of(change.Key, change.New), old == nil); err != nil {
 		return err
 	}
 	r.key, err = r.pair.keyHere(change.Key)

@@ -22,6 +22,7 @@ type tablePair struct {
 	lost   []int // the indexes into there.Values that have no place here
 
 	migration *rowmigration.Migration // that has converted the values here; nil if there is none
+	converted convertedRows
 }
 
 // pairOf returns the pair for a state key of the source, or nil if the row is no data.
@@ -188,13 +189,12 @@ func asUnreadable(err error) error {
 }
 
 // placed returns the cells of a row of the source in the columns of the target. A column that only the target has gets its default.
-func (p *tablePair) placed(key []byte, cells []any, isNew bool) ([]any, error) {
+func (p *tablePair) placed(cells []any, converted rowmigration.Row, isNew bool) ([]any, error) {
 	if cells == nil {
 		return nil, nil
 	}
-	converted, err := p.converted(key, cells)
-	if err != nil {
-		return nil, err
+	if p.migration != nil && converted == nil {
+		return nil, errUnreadable
 	}
 
 	row := make([]any, len(p.source))

@@ -121,7 +121,8 @@ func (m Migration) assignment(column string, value words) Assignment {
 	return a
 }
 
-// inQuery returns an expression for a query, in which a number with a fraction would be a float and no DECIMAL.
+// inQuery returns an expression for a query, in which a number with a fraction would be a float and no DECIMAL, and CAST would turn any
+// text into a REAL.
 func (m Migration) inQuery(s words) string {
 	var sql strings.Builder
 	for i, w := range s {
@@ -129,8 +130,15 @@ func (m Migration) inQuery(s words) string {
 			sql.WriteByte(' ')
 		}
 		text := m.SQL[w.start:w.end]
-		if isFraction(text) {
+		switch {
+		case isFraction(text):
 			text = " CAST('" + text + "' AS DECIMAL) "
+		case s.is(i-1, "cast") && s.is(i, "("):
+			text = "(("
+		case s.is(i, "as") && slices.Contains([]string{"real", "float", "float4", "float8", "double"}, s.at(i+1)):
+			text = ")::REAL AS"
+		case s.is(i, "as"):
+			text = ") AS"
 		}
 		sql.WriteString(text)
 	}
