@@ -35,3 +35,10 @@ func TestARestoredRowKeepsItsRowidUnlessThatIsTaken(t *testing.T) {
 	s.aergo("restore", "HEAD~1", "--deleted", "--yes")
 	s.has("SELECT rowid, code FROM site ORDER BY rowid", "1|a, 2|b, 3|new, 4|d, 5|c")
 }
+
+func TestARestoreFindsTheDeletedRowsAfterAVacuum(t *testing.T) {
+	s := tracked(t, "CREATE TABLE note (body); INSERT INTO note VALUES ('x'), ('y'), ('y'), ('z'), ('last')")
+	s.commit("DELETE FROM note WHERE rowid IN (1, 2, 5); VACUUM")
+	s.aergo("restore", "HEAD~1", "--deleted", "--yes")
+	s.has("SELECT body FROM note ORDER BY body", "last, x, y, y, z")
+}

@@ -23,6 +23,7 @@ type earlierRows struct {
 	widened   []int    // the present value cells that are DECIMAL, and were INTEGER
 	lost      []string // the earlier columns without a place
 	sameBytes bool     // equal keys and values are equal rows
+	hasNoKey  bool     // it is in a plain database, and only its rowids tell its rows apart
 
 	newRowids map[int64]int64 // by the earlier ones; see keepRowidsApart
 	erased    int             // the rows that each has left out
@@ -34,6 +35,10 @@ func (r *restorer) newEarlierRows(v versions, was *sqlcontract.Table) (*earlierR
 	e.oldPrefix, err1 = wire.AppendKey(nil, v.is.Name, was.StoredAs())
 	e.prefix, err2 = wire.AppendKey(nil, v.is.Name, e.is.StoredAs())
 	err := cmp.Or(err1, err2, e.matchColumns(v))
+	if plain := v.is.Plain(); plain != nil && !e.is.Internal {
+		t := plain.Table(e.is.Name)
+		e.hasNoKey = t.Columns[t.Key[0]].Hidden
+	}
 	if plain := v.is.Plain(); err == nil && r.Deleted && plain != nil && plain.Table(e.is.Name).HasRowidValue() {
 		err = e.keepRowidsApart()
 	}
@@ -93,12 +98,15 @@ func rowidOf(cells []any) int64 {
 // each gives the changes from the earlier rows to the present ones.
 func (e *earlierRows) each(fn func(sqlcontract.RowChange, []byte) error) error {
 	e.erased = 0
+	if e.Deleted && e.hasNoKey {
+		return e.eachMissingByValues(fn)
+	}
 	return e.pairs(func(key, old, now []byte) error {
 		if e.Deleted && now != nil {
 			return nil
 		}
 		if old != nil {
-			erased, err := e.directory.Erased(sqlcontract.ValueID(rekey(key, e.prefix, e.oldPrefix), old))
+			erased, err := e.isErased(key, old)
 			if erased || err != nil {
 				e.erased++
 				return err
@@ -108,6 +116,11 @@ func (e *earlierRows) each(fn func(sqlcontract.RowChange, []byte) error) error {
 		}
 		return fn(sqlcontract.RowChange{Key: key, Old: old, New: now}, now)
 	})
+}
+
+// isErased tells whether the earlier value of the row under a present key was erased.
+func (e *earlierRows) isErased(key, old []byte) (bool, error) {
+	return e.directory.Erased(sqlcontract.ValueID(rekey(key, e.prefix, e.oldPrefix), old))
 }
 
 // pairs gives the present key, and the earlier and the present value, of each row that may differ.
