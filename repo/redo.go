@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -31,6 +32,7 @@ func CallToRedo(q request.Request) (Call, error) {
 
 	last := calls[len(calls)-1]
 	if q.Kind == request.Transaction && last.kind == sqlcontract.KindCall {
+		last.replaces = q.Transactions()
 		return last, nil
 	}
 
@@ -43,7 +45,7 @@ func CallToRedo(q request.Request) (Call, error) {
 		return nil
 	}
 	unit := commitOf{members: emitAll, unchanged: func(objectstore.Hash) error { return nil }}
-	return Call{Contract: last.Contract, Action: sqlcontract.RowChanges, commitOf: unit}, nil
+	return Call{Contract: last.Contract, Action: sqlcontract.RowChanges, commitOf: unit, replaces: q.Transactions()}, nil
 }
 
 // memberToRedo returns the call that does what a transaction of a request has asked for.
@@ -80,6 +82,22 @@ func (r *Repository) keepKeys(c *Call) error {
 	}
 	c.reservation, err = request.SameKeys(directory, *c.redoes)
 	return err
+}
+
+// noteRedone tells the working copies which transaction has taken the place of their commits. Otherwise these would count as uncommitted.
+func (r *Repository) noteRedone(replaced []sqlcontract.Transaction, by objectstore.Hash) error {
+	note, err := wire.Marshal([]objectstore.Hash{by})
+	if err != nil {
+		return err
+	}
+	return r.pipeline.Update(func(b objectstore.Batch) error {
+		for _, t := range replaced {
+			if err := b.SetIndex(successorsKey(t.ID()), note); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }
 
 // checkSameSource fails unless the active version of a contract has the source that a deploy of a request was made to replace.

@@ -33,7 +33,8 @@ func (c *Copy) Guard(revision string) error {
 		return err
 	}
 	if len(c.waiting) > 0 {
-		return c.waitingError()
+		next := "aergo push\nTo commit these changes on another branch instead, first make them uncommitted: " + c.TakeBackCommand()
+		return fault.New(fault.UncommittedChanges, next, "%w", c.waitingError())
 	}
 	isCurrent, err := c.base.Equal(to.Version)
 	if err != nil || isCurrent || to.block == c.Block {
