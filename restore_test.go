@@ -248,3 +248,27 @@ func TestAVanFromABackupDoesNotWriteToTheOldNumberOfItsRow(t *testing.T) {
 	must(restored.Sync(ctx))
 	wantValue(t, o.Database("tour"), "Peru", "SELECT group_concat(place) FROM visit WHERE days = 5")
 }
+
+func TestAVanFromABackupWritesItsOwnBranchInOrder(t *testing.T) {
+	o, folder, backup := newOffice(t), t.TempDir(), filepath.Join(t.TempDir(), "backup")
+	options := o.options(o.hire(aergo.Writer, "shop.clerk"))
+	van := open(t, folder, options)
+	exec(must(van.Branch(ctx, "tour")), "UPDATE shop.item SET stock = 1")
+	check(van.Close())
+	check(os.CopyFS(backup, os.DirFS(folder)))
+
+	restored := open(t, backup, options)
+	must(restored.Sync(ctx))
+	tour := must(restored.Branch(ctx, "tour"))
+	for _, stock := range []string{"2", "3"} {
+		exec(tour, "UPDATE shop.item SET stock = "+stock)
+		must(tour.Sync(ctx))
+		wantTea(t, tour, "stock", stock)
+	}
+	must(o.Merge(ctx, "tour", nil))
+	wantTea(t, o.DB, "stock", "3")
+
+	// Nobody would run a write of the office on the merged branch.
+	_, err := must(o.Branch(ctx, "tour")).SQL().Exec("UPDATE shop.item SET stock = 4")
+	wantError(t, err, aergo.ErrConflict)
+}

@@ -6,6 +6,7 @@ import (
 	"crypto"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/tool/pull"
@@ -143,6 +144,47 @@ func (run *syncRun) exchange(ctx context.Context) error {
 
 	if _, err := run.repo.UpdateTeam(ctx, run.Key(), repo.TeamOptions{}); err != nil {
 		run.problems = append(run.problems, fmt.Errorf("updating the roles of the editors: %w", err))
+	}
+	if err := run.push(ctx); err != nil {
+		return err
+	}
+	return run.runOwnWrites(ctx)
+}
+
+// runOwnWrites runs and sends the writes that still wait for the key's own branch. A restored clone stores them until a push has shown that the
+// remote has no newer blocks of it.
+func (run *syncRun) runOwnWrites(ctx context.Context) error {
+	isOwn, err := run.isOwnBranch(run.branch)
+	if err != nil || !isOwn {
+		return err
+	}
+	account, err := run.repo.Ledger().AccountFor(run.Key())
+	if err != nil {
+		return err
+	}
+	waiting, err := request.For(run.repo.Ledger(), account)
+	if err != nil {
+		return err
+	}
+	var own []request.Request
+	for _, st := range waiting {
+		if st.Branch == run.branch && st.Account == account && st.Request.HasTransactions() {
+			own = append(own, st.Request)
+		}
+	}
+	if len(own) == 0 {
+		return nil
+	}
+
+	writes := &writeReader{ledger: run.repo.Ledger(), branch: run.branch}
+	if err := writes.loadWaiting(); err != nil {
+		return err
+	}
+	answers, err := run.repo.Run(ctx, run.Key(), own...)
+	failed := slices.DeleteFunc(answers, func(a repo.Answer) bool { return a.Err == nil && a.ReceiptError() == nil })
+	run.addAnswers(repo.Pushed{Answers: failed}, writes) // the push counts the others
+	if err != nil {
+		return err
 	}
 	return run.push(ctx)
 }

@@ -55,11 +55,34 @@ func deliver[T any](ctx context.Context, c delivery[T]) (result T, err error) {
 		return c.produce()
 	}
 
+	if to == toWaiting && c.by.r.origin.Use == nil {
+		if err := c.by.checkNotStranded(); err != nil {
+			return result, err
+		}
+	}
+
 	carrier := courier{r: c.by.r, key: c.by.key, to: to}
 	if err := carrier.prepare(ctx, c.pace); err != nil {
 		return result, err
 	}
 	return c.request(carrier)
+}
+
+// checkNotStranded fails if the signer's branch is a colleague's, and takes no more changes. Without an origin, nobody else would say so.
+func (s signer) checkNotStranded() error {
+	state, err := s.r.ledger.DD().Head()
+	if err != nil {
+		return err
+	}
+	_, isRegistered, err := state.Branch(s.record.ID)
+	if err != nil || isRegistered || s.record.Creator == s.account {
+		return err
+	}
+	why, err := request.Stranded(s.r.ledger, state, s.record)
+	if err != nil || why == nil {
+		return err
+	}
+	return fault.New(why.Code, "Create a branch of your own, and make the change there.", "%s", why.Text)
 }
 
 // destination decides where the signer's changes go.
