@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -97,7 +98,7 @@ func (e reviewer) Approve(number int64) error {
 		return err
 	}
 	if err := e.step(number, q.Approval(v.Preview), "has your approval"); err != nil {
-		return err
+		return fmt.Errorf("your approval is stored and valid, but the merge request does not list it yet: %w", err)
 	}
 	if v.Needed == 0 {
 		return nil
@@ -136,8 +137,13 @@ func (e reviewer) Accept(number int64, o repo.MergeOptions) (m repo.MergeResult,
 		return m, "", err
 	}
 	if isRestated := v.Preview.Source.String() != q.Source; isRestated {
-		if err := e.resumeRestated(number, v, o.Careful); err != nil {
+		block, err := e.resumeRestated(number, v, o.Careful)
+		if err != nil {
 			return m, "", err
+		}
+		if !block.IsZero() {
+			v.Preview.Block, v.Preview.Missing = block, 0
+			return v.Preview, q.Into, nil
 		}
 	}
 
@@ -163,10 +169,11 @@ func (e reviewer) Accept(number int64, o repo.MergeOptions) (m repo.MergeResult,
 
 // resumeRestated takes up an earlier merge whose restated edits wait for approvals. These no longer show what they overwrite, so it fails
 // if only the present merge is careful. It sends the user's own merge again, which a restored host may have lost.
-func (e reviewer) resumeRestated(number int64, v mergerequest.Review, careful bool) error {
+// If the host has enough approvals and makes that merge, it returns the block.
+func (e reviewer) resumeRestated(number int64, v mergerequest.Review, careful bool) (block objectstore.Hash, err error) {
 	waiting, err := waitingMerges(e.Ledger)
 	if err != nil {
-		return err
+		return block, err
 	}
 	own := slicesx.Find(waiting, func(st request.Status) bool { return st.Merging().Source == v.Preview.Source })
 	if careful && !own.Merging().Terms.Careful {
@@ -174,13 +181,17 @@ func (e reviewer) resumeRestated(number int64, v mergerequest.Review, careful bo
 		if own.Ready {
 			next = "Cancel that merge first: aergo request reject " + own.ID.Short()
 		}
-		return fault.New(fault.InvalidChoice, next, "an earlier merge has signed the changes of merge request %d again, so --careful cannot check them", number)
+		return block, fault.New(fault.InvalidChoice, next, "an earlier merge has signed the changes of merge request %d again, so --careful cannot check them", number)
 	}
 
-	if own.Ready && e.app.hosted() && len(v.Approved) < v.Needed {
-		_, err = e.app.deliver(nil, own)
+	if !own.Ready || !e.app.hosted() || len(v.Approved) >= v.Needed {
+		return block, nil
 	}
-	return err
+	answers, err := e.app.deliver(nil, own)
+	if err != nil {
+		return block, err
+	}
+	return answers[0].Block, nil
 }
 
 // waitingMerges returns the stored requests for merges that can still run.

@@ -81,6 +81,7 @@ func (p View) UndecidedRows(m repo.MergeResult) {
 	p.ConflictLines(m.Conflicts)
 	if len(m.Conflicts) > 0 {
 		p.Say("Whoever merges can take either side in these conflicts, and your approval covers that.")
+		p.Say("If the merge must sign the edits again, a branch that needs approvals needs them once more.")
 	}
 }
 
