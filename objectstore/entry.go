@@ -100,25 +100,20 @@ func unpack(payload []byte, to *batch) error {
 	return to.add(data)
 }
 
+var errBatchCutOff = errors.New("its changes are cut off")
+
 // add adds the changes of another batch.
 func (b *batch) add(data []byte) error {
-	for r := batchrepr.Read(data); ; {
-		kind, key, value, more, err := r.Next()
-		if err != nil || !more {
+	if len(data) < batchrepr.HeaderLen {
+		return errBatchCutOff
+	}
+	for data = data[batchrepr.HeaderLen:]; len(data) > 0; {
+		key, value, rest, err := cutChange(data)
+		if err != nil {
 			return err
 		}
 		if len(key) == 0 || !strings.ContainsRune(string([]byte{spaceObject, spaceRef, spaceIndex, spaceSettled, spacePiece}), rune(key[0])) {
 			return errors.New("it has a key that no ledger has")
-		}
-		switch kind {
-		case pebble.InternalKeyKindSet:
-			if value == nil {
-				value = []byte{}
-			}
-		case pebble.InternalKeyKindDelete:
-			value = nil
-		default:
-			return errors.New("it has a change of an unknown kind")
 		}
 		if key[0] == spaceRef {
 			b.refs[string(key[1:])] = move{new: bytes.Clone(value)}
@@ -126,5 +121,32 @@ func (b *batch) add(data []byte) error {
 		if err := b.set(key, value); err != nil {
 			return err
 		}
+		data = rest
 	}
+	return nil
+}
+
+// cutChange reads the first of some changes. The value of a deletion is nil. Pebble's own reader is not safe for foreign
+// bytes, because it reads past the end of a batch that is cut off.
+func cutChange(data []byte) (key, value, rest []byte, err error) {
+	kind := pebble.InternalKeyKind(data[0])
+	if kind != pebble.InternalKeyKindSet && kind != pebble.InternalKeyKindDelete {
+		return nil, nil, nil, errors.New("it has a change of an unknown kind")
+	}
+	key, rest, err = cutSized(data[1:])
+	if err != nil || kind == pebble.InternalKeyKindDelete {
+		return key, nil, rest, err
+	}
+	value, rest, err = cutSized(rest)
+	return key, value, rest, err
+}
+
+// cutSized reads some bytes that follow their length.
+func cutSized(data []byte) (part, rest []byte, err error) {
+	size, n := binary.Uvarint(data)
+	if n <= 0 || size > uint64(len(data)-n) {
+		return nil, nil, errBatchCutOff
+	}
+	data = data[n:]
+	return data[:size], data[size:], nil
 }

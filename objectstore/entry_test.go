@@ -1,12 +1,40 @@
 package objectstore
 
 import (
+	"errors"
 	"testing"
 
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/batchrepr"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 )
+
+func TestAChangeThatIsCutOffIsRefused(t *testing.T) {
+	db, err := Open("d", Options{FS: vfs.NewMem()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	var written pebble.Batch
+	if err := written.Set([]byte{spaceIndex, 'a'}, make([]byte, 200), nil); err != nil {
+		t.Fatal(err)
+	}
+
+	b := db.NewBatch().(*batch)
+	defer b.Close()
+	data := written.Repr()
+	for size := range len(data) + 1 {
+		want := errBatchCutOff
+		if size == batchrepr.HeaderLen || size == len(data) {
+			want = nil
+		}
+		if err := b.add(data[:size]); !errors.Is(err, want) {
+			t.Errorf("%d of %d bytes: got %v, want %v", size, len(data), err, want)
+		}
+	}
+}
 
 // FuzzBucketObjects gives foreign bytes to all that reads an object of a bucket, or a stub.
 func FuzzBucketObjects(f *testing.F) {
