@@ -14,7 +14,8 @@ import (
 // Statements that the target excludes may still be right: a column has another name there, or a backfill meets more rows than its gas and its
 // recorded row counts allow. Signing them again keeps their meaning, so that they also compute from the target's rows.
 
-// mayRestate tells whether the values of an excluded step still mean the same on the target or can be converted, and whether its author may write there.
+// mayRestate tells whether the values of an excluded step still mean the same on the target or can be converted, and
+// whether its author may write there.
 func (r *restater) mayRestate(e *step, receipt sqlcontract.Receipt) (bool, error) {
 	if receipt.Code != sqlcontract.CodeMeaningChanged { // the engine has checked both
 		return receipt.Code != fault.NotDeployed, nil

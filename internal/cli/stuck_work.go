@@ -12,8 +12,9 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-// Some waiting changes can never reach their branch: it requires review, or their author has been removed. aergo switch -c takes them along
-// to the new branch, which somebody else can merge. Without the origin's refusal, only their author can decide that, with aergo request redo BRANCH.
+// Some waiting changes can never reach their branch: it requires review, or their author has been removed. aergo switch
+// -c takes them along to the new branch, which somebody else can merge. Without the origin's refusal, only their author
+// can decide that, with aergo request redo BRANCH.
 
 // stuckWork has such changes, oldest first.
 type stuckWork struct {

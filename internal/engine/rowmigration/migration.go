@@ -64,7 +64,8 @@ func (m *Migration) Computes(column sqlcontract.Column) bool { return m.computed
 // Reads tells whether the migration computes values from a column.
 func (m *Migration) Reads(column sqlcontract.Column) bool { return m.inputs[column.StoredAs()] }
 
-// versionsApart returns the versions of a contract in each of two states, from the last one that they share. The lists are empty if they share none.
+// versionsApart returns the versions of a contract in each of two states, from the last one that they share. The lists
+// are empty if they share none.
 func versionsApart(e *sqlcontract.Engine, a, b objectstore.Hash, contract string) (inA, inB []sqlcontract.ContractVersion, err error) {
 	if inA, err = withEarlierVersion(e, a, contract, nil); err != nil {
 		return nil, nil, err
