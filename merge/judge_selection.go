@@ -185,7 +185,11 @@ func (j *judge) concludeByCell(s *sqlcontract.Session, plan Plan) ([]Finding, er
 	if err != nil {
 		return nil, err
 	}
-	minded = slices.Concat(minded, emptied, files)
+	reused, err := j.reusedByCell(plan.mixed)
+	if err != nil {
+		return nil, err
+	}
+	minded = slices.Concat(minded, emptied, files, reused)
 
 	changes, err := plan.Changes()
 	if err != nil {
