@@ -46,7 +46,7 @@ func (j *judge) addHistories(in *plainmerge.Input, f *file, base, source objects
 			}
 			return j.withVersions(f, commits)
 		})
-		if !hasMerged && !j.terms.IsWaiting { // only a merge, a cherry-pick or a push brings a commit to the other side
+		if !hasMerged && !j.mayHavePushed() { // only a merge, a cherry-pick or a push brings a commit to the other side
 			continue
 		}
 
@@ -63,6 +63,9 @@ func (j *judge) addHistories(in *plainmerge.Input, f *file, base, source objects
 	return nil
 }
 
+// mayHavePushed tells whether the source may be the waiting work of a clone. If that has moved to a branch, it restates the old transactions.
+func (j *judge) mayHavePushed() bool { return j.terms.IsWaiting || j.hasRestated }
+
 // afterArrivedCommits returns the block of waiting work up to which the target has all commits of a file, or the merge base if it has none.
 // The later commits were made on that version.
 func (j *judge) afterArrivedCommits(f *file, base, source objectstore.Hash) (objectstore.Hash, error) {
@@ -77,6 +80,10 @@ func (j *judge) afterArrivedCommits(f *file, base, source objectstore.Hash) (obj
 			return base, err
 		}
 		if slices.ContainsFunc(commits, func(c lineCommit) bool { return !c.isShared }) {
+			break
+		}
+		hasMoved := b.MergeRecord.IsZero() && !slices.ContainsFunc(commits, func(c lineCommit) bool { return !c.isCopy })
+		if !j.terms.IsWaiting && !hasMoved {
 			break
 		}
 		if len(commits) > 0 {

@@ -236,7 +236,7 @@ func (j *judge) mergeFile(f *file, source objectstore.Hash, choose func(plainmer
 		return first, in, lacking(err)
 	}
 	for i, base := range bases {
-		if j.terms.IsWaiting {
+		if j.mayHavePushed() {
 			if base, err = j.afterArrivedCommits(f, base, source); err != nil {
 				return first, in, err
 			}

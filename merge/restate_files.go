@@ -144,7 +144,7 @@ func (r *restater) refusalOfCommit(e *step) (string, error) {
 	if e.header.Stays {
 		return "it was made on a scratch branch", nil
 	}
-	if _, restates := e.header.Restates(); restates || r.adoptions[e.id] != nil {
+	if author, _ := e.origin(); author != e.header.Account || r.adoptions[e.id] != nil {
 		return "", nil
 	}
 	_, owner, _, err := r.s.Contract(e.contract())

@@ -168,7 +168,7 @@ func TestRaceThroughARelay(t *testing.T) {
 	r.expect(r.pushWork(relay), "failed "+fault.NeededChangeMissing+" ok", "rice=2 salt=7 tea=10")
 
 	stranded := r.kept()[0]
-	call, err := repo.CallToRedo(stranded.Request)
+	call, err := repo.CallToRedo(stranded)
 	if err != nil || stranded.Problem == nil {
 		t.Fatalf("%v, and the request has the problem %v", err, stranded.Problem)
 	}

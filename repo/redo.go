@@ -13,7 +13,11 @@ import (
 // CallToRedo returns the call that makes the change of a request again: a call, SQL, an import or a deploy. [Repository.Call] signs it anew, and
 // all transactions of a unit take effect or none. The caller must make sure that the request itself cannot run any more.
 // The call generates the same keys as the request, because later requests may refer to its rows.
-func CallToRedo(q request.Request) (Call, error) {
+//
+// If the request has not failed, a producer may have run it and the response may have been lost. So the new transactions then name
+// the old ones, and a merge skips them where those have run.
+func CallToRedo(old request.Status) (Call, error) {
+	q := old.Request
 	if !q.HasTransactions() {
 		return Call{}, fault.New(fault.InvalidChoice, "Run the command again that has made it.", "request %s changes no rows and no contract", q.ID().Short())
 	}
@@ -23,6 +27,9 @@ func CallToRedo(q request.Request) (Call, error) {
 		call, err := memberToRedo(t, q.ID())
 		if err != nil {
 			return Call{}, err
+		}
+		if old.Problem == nil {
+			call.restates = &sqlcontract.Original{Transaction: t.ID(), Account: call.redoes.Account, Created: call.redoes.Created}
 		}
 		calls = append(calls, call)
 	}

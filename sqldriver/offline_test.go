@@ -264,7 +264,7 @@ func TestExpiredWorkIsReported(t *testing.T) {
 
 	kept, err := request.Kept(v.clone.Ledger())
 	v.ok(err)
-	again, err := repo.CallToRedo(kept[0].Request)
+	again, err := repo.CallToRedo(kept[0])
 	v.ok(err)
 	v.ok(v.clone.Drop(kept[0].ID))
 	_, err = v.clone.Offline().Call(t.Context(), v.key, again)

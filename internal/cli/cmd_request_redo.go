@@ -56,7 +56,7 @@ func requestRedo(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err := checkNeedsNoStored(r.Ledger(), st); err != nil {
 		return err
 	}
-	call, err := repo.CallToRedo(st.Request)
+	call, err := repo.CallToRedo(st)
 	if err != nil {
 		return err
 	}
@@ -139,7 +139,6 @@ func (a *app) redoWaiting(r *repo.Repository, from string) error {
 	if err := a.moveStuckWork(r, work, to.Name); err != nil {
 		return err
 	}
-	a.Note("If a push was interrupted, or you have passed on a file of requests, %s may have some of these changes already. Tell whoever merges them.", from)
 	a.Done("Moved %s from %s to %s.", human.Plural(len(waiting), "change"), from, to.Name)
 	a.Next("to hand them over without a server: aergo bundle create FILE")
 	return a.document(map[string]any{"branch": to.Name, "moved": len(waiting)})

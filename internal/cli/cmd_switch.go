@@ -60,6 +60,9 @@ func switchBranch(a *app, c *ucli.Context, args []string, create bool) error {
 		start = strings.Join(args[1:], "")
 	}
 	takesWork := create && start == "" && !c.Bool("scratch")
+	if create && start == before+"~0" { // the files stay as they are, and aergo request redo can move their waiting commits
+		start = ""
+	}
 	if err := guardWorkingCopies(a, start); err != nil {
 		return err
 	}

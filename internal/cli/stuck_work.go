@@ -90,7 +90,7 @@ func withHandOverAdvice(r *repo.Repository, err error) error {
 
 // redoOn makes the change of a request on a branch, and deletes the request. It prints nothing.
 func (a *app) redoOn(r *repo.Repository, st request.Status, on string) error {
-	call, err := repo.CallToRedo(st.Request)
+	call, err := repo.CallToRedo(st)
 	if err != nil {
 		return err
 	}
