@@ -106,6 +106,21 @@ func TestTheEditOfADeletedRowIsAConflictAlsoIfTheRowCannotBeConverted(t *testing
 	wantError(t, errorOf(db.Merge(ctx, "trial", nil)), aergo.ErrConflict)
 }
 
+func TestADeletedRowDoesNotComeBackWithItsOldUnit(t *testing.T) {
+	const bySubquery = "ALTER TABLE shop.item ALTER COLUMN price TYPE INTEGER USING price * (SELECT 100)"
+	for _, rows := range []string{"'tea'", "'tea', 'rice'"} {
+		db := diverged(t, bySubquery, "UPDATE shop.item SET stock = 7 WHERE sku IN ("+rows+")")
+		exec(db, "DELETE FROM shop.item WHERE sku = 'tea'")
+		exec(db, "UPDATE shop.item SET stock = 1 WHERE sku = 'rice'")
+
+		_, err := db.Merge(ctx, "trial", aergo.Conflict.TakeTheirs)
+		if err == nil || !strings.Contains(err.Error(), "has migrated the others") {
+			t.Errorf("the merge gives %v, want a conflict about the deleted row", err)
+		}
+		wantValue(t, db.SQL(), "0", "SELECT count(*) FROM shop.item WHERE sku = 'tea'")
+	}
+}
+
 func TestWaitingWritesFollowTwoMigrations(t *testing.T) {
 	o := newOffice(t)
 	var prices []any

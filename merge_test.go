@@ -181,3 +181,27 @@ func TestThePatchOfAnEarlierMergeIsNoRefusal(t *testing.T) {
 	must(db.Merge(ctx, "trial", nil))
 	wantTea(t, db, "price || ' ' || stock", "5.00 7")
 }
+
+func TestLaterStatementsReadTheChosenValue(t *testing.T) {
+	for _, later := range []string{
+		"UPDATE shop.item SET price = stock * 2",
+		"INSERT INTO shop.item SELECT 'salt', 1, stock, NULL FROM shop.item WHERE sku = 'tea'",
+		"UPDATE shop.item SET stock = (SELECT sum(stock) FROM shop.item) WHERE sku = 'rice'",
+		"UPDATE shop.item SET price = 9 WHERE stock < 25",
+	} {
+		db := diverged(t, "UPDATE shop.item SET stock = 20 WHERE sku = 'tea'", "UPDATE shop.item SET stock = 30 WHERE sku = 'tea'")
+		exec(must(db.Branch(ctx, "trial")), later)
+		judge := must(db.Branch(ctx, "judge"))
+		exec(judge, later)
+
+		must(db.Merge(ctx, "trial", func(c aergo.Conflict) aergo.Choice {
+			if c.Column == "price" { // the statement now selects a row that its author has not changed
+				return c.TakeTheirs()
+			}
+			return c.TakeOurs()
+		}))
+		if got, want := tableOf(db, "shop.item"), tableOf(judge, "shop.item"); got != want {
+			t.Errorf("%s: the merge gives %s, want %s", later, got, want)
+		}
+	}
+}

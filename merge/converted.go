@@ -31,8 +31,15 @@ func (j *judge) addMigration(p *tablePair, e *step) error {
 		return err
 	}
 	m, err := rowmigration.Between(j.Engine, source, target.State, p.contract, p.there.StoredAs())
-	if err != nil || m == nil || m.KeepsValues() {
+	if err != nil {
 		return err
+	}
+	if m == nil {
+		p.isRewritten, err = rowmigration.Rewrites(j.Engine, source, target.State, p.contract, p.there.StoredAs())
+		return err
+	}
+	if m.KeepsValues() {
+		return nil
 	}
 
 	p.migration = m

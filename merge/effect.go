@@ -101,7 +101,7 @@ func sameChange(a, b sqlcontract.RowChange) bool { return bytes.Equal(a.Key, b.K
 
 // redirects tells whether a step means one of the kept rows. A statement for all rows means the target's row as well.
 func (j *judge) redirects(e *step, changes []sqlcontract.RowChange) bool {
-	if len(j.kept) == 0 || e.class == adHoc && j.textOf(e).Sweeps() {
+	if len(j.kept) == 0 || j.sweeps(e) {
 		return false
 	}
 	return slices.ContainsFunc(changes, func(c sqlcontract.RowChange) bool { return j.kept[string(c.Key)] })
@@ -157,8 +157,12 @@ func (j *judge) statesOf(s *sqlcontract.Session, e *step, x *effect, key []byte,
 	}
 	r := rowStates{pair: pair, key: key, keyThere: key, onSource: onSource != nil}
 	if pair.here == nil {
-		if onSource != nil && len(onSource.New) > 0 {
-			x.unfit = j.terms.Target + " has no table " + pair.name() + " with its key"
+		switch {
+		case onSource == nil:
+		case pair.hasOtherKey:
+			x.unfit = pair.name() + " has another primary key on " + j.terms.Target
+		case len(onSource.New) > 0:
+			x.unfit = j.terms.Target + " has no table " + pair.name()
 		}
 		return rowStates{}, nil
 	}
@@ -179,7 +183,25 @@ func (j *judge) statesOf(s *sqlcontract.Session, e *step, x *effect, key []byte,
 	if r.replayed {
 		r.ignoreConversion()
 	}
+	if why := j.whyNotFollowed(e, r); why != "" {
+		x.skipsUnfit, x.unfit = true, why
+		return rowStates{}, nil
+	}
 	return r, nil
+}
+
+// whyNotFollowed says why the change of a row that the target lacks is neither done nor a conflict of that row. Otherwise it returns "".
+func (j *judge) whyNotFollowed(e *step, r rowStates) string {
+	isMissing := r.a != nil && r.c == nil && !r.replayed
+	switch {
+	case !isMissing, j.sweeps(e):
+		return ""
+	case r.pair.hasOtherKey:
+		return j.terms.Target + " has deleted that row of " + r.pair.name() + ", or has changed a cell of its new primary key"
+	case r.pair.isRewritten && r.b != nil: // a choice would bring the row back with its old values
+		return j.terms.Target + " has deleted that row of " + r.pair.name() + ", and has migrated the others"
+	}
+	return ""
 }
 
 // readSource sets a, b and the key.

@@ -106,7 +106,7 @@ func (j *judge) mergeRow(e *step, r rowStates) (Row, error) {
 		return row, nil
 	case r.a == nil:
 		return j.mergeInserts(e, r)
-	case r.c == nil && e.class == adHoc && j.textOf(e).Sweeps():
+	case r.c == nil && j.sweeps(e):
 		return row, nil
 	case r.c == nil:
 		return inConflict(row, KindRow), nil

@@ -32,9 +32,8 @@ type judge struct {
 
 	// kept has the state keys of the rows for which one choice decides about all later steps, after a conflict of the whole row. Only
 	// Planner.Restate sets it.
-	kept map[string]bool
-	// troubledRows has the state keys of the rows that the replay has left otherwise than a merged change would.
-	troubledRows map[string]bool
+	kept      map[string]bool
+	contested contestedValues
 	// corrected has the changes that earlier steps have brought. Only Planner.Restate sets it.
 	corrected corrections
 
@@ -59,21 +58,21 @@ type judge struct {
 
 func newJudge(past *Past, guard *Guard, terms Terms) judge {
 	return judge{
-		Past:         past,
-		guard:        guard,
-		terms:        terms,
-		missed:       newMissedWork(),
-		target:       newOwnWork(past, guard, terms.Source, terms.isPick()),
-		files:        map[string]*file{},
-		lines:        map[objectstore.Hash]*ownWork{},
-		steps:        map[objectstore.Hash]*step{},
-		troubledRows: map[string]bool{},
-		generated:    importedTables{},
-		numbered:     map[numberedTable]rowCounts{},
-		texts:        map[string]*statement.Text{},
-		pairs:        map[[2]*sqlcontract.Table]*tablePair{},
-		carriers:     map[carrierName]*carrier{},
-		copied:       map[storedColumn]map[string]Row{},
+		Past:      past,
+		guard:     guard,
+		terms:     terms,
+		missed:    newMissedWork(),
+		target:    newOwnWork(past, guard, terms.Source, terms.isPick()),
+		files:     map[string]*file{},
+		lines:     map[objectstore.Hash]*ownWork{},
+		steps:     map[objectstore.Hash]*step{},
+		contested: newContestedValues(),
+		generated: importedTables{},
+		numbered:  map[numberedTable]rowCounts{},
+		texts:     map[string]*statement.Text{},
+		pairs:     map[[2]*sqlcontract.Table]*tablePair{},
+		carriers:  map[carrierName]*carrier{},
+		copied:    map[storedColumn]map[string]Row{},
 
 		adoptedContracts: map[ownedContract]bool{},
 	}
@@ -223,10 +222,15 @@ func (j *judge) judgeIncluded(s *sqlcontract.Session, e *step, here []sqlcontrac
 		f := x.finding()
 		f.listed = e.class == adHoc
 		j.add(e, f)
-	case x.skipsUnfit && e.class == adHoc && !j.textOf(e).Sweeps():
-		j.add(e, Finding{Kind: Omitted, Text: "would not change one of its rows", listed: true})
+	case x.skipsUnfit && e.class == adHoc && !j.sweeps(e):
+		j.addSkipped(e, x)
 	}
 	return j.arrive(s, e, x)
+}
+
+// addSkipped records that a step arrives without one of its rows, which has no form on the target.
+func (j *judge) addSkipped(e *step, x *effect) {
+	j.add(e, Finding{Kind: Omitted, Text: "would not change one of its rows: " + x.unfit, listed: e.class == adHoc})
 }
 
 // addRepeated records that the target has the change of a step already, in another transaction. Restating skips such a step.
@@ -337,12 +341,16 @@ func (j *judge) arrive(s *sqlcontract.Session, e *step, x *effect) error {
 	if e.class == adHoc {
 		text := j.textOf(e)
 		j.addCarrier(carrierName{e.contract(), text}, x.differing)
-		j.needsReplay = j.needsReplay || text.Calls || x.computes || j.computesInTroubledRow(text, x)
-		j.recomputes = j.recomputes || x.computes && text.ComputesAny()
+		readsContested, err := j.contested.areReadBy(s, text, x.here)
+		if err != nil {
+			return err
+		}
+		j.needsReplay = j.needsReplay || text.Calls || x.computes || readsContested
+		j.recomputes = j.recomputes || x.computes && text.ComputesAny() || readsContested
 		j.backfills = j.backfills || u.migrates() && len(x.differing) > 0
 	}
 	for _, row := range x.troubled {
-		j.troubledRows[string(row.Key)] = true
+		j.contested.add(row)
 	}
 	if e.class == imported {
 		if err := j.judgeDoubles(s, e, x.here); err != nil {
@@ -357,13 +365,6 @@ func (j *judge) arrive(s *sqlcontract.Session, e *step, x *effect) error {
 		return err
 	}
 	return j.judgeDependence(s, e, x)
-}
-
-// computesInTroubledRow tells whether statements compute in a row that an earlier step has overwritten. They then only seem to do the same
-// as on the source.
-func (j *judge) computesInTroubledRow(text *statement.Text, x *effect) bool {
-	isTroubled := func(c sqlcontract.RowChange) bool { return j.troubledRows[string(c.Key)] }
-	return text.ComputesAny() && slices.ContainsFunc(x.here, isTroubled)
 }
 
 // noteTriggersAndRules rules out a merge by cell if the contract of an edit has triggers, which would not fire, or merge rules, which a replay
@@ -493,6 +494,9 @@ func (j *judge) textOf(e *step) *statement.Text {
 	}
 	return e.text
 }
+
+// sweeps tells whether a step has statements for all rows of their tables.
+func (j *judge) sweeps(e *step) bool { return e.class == adHoc && j.textOf(e).Sweeps() }
 
 // locate finds the position of a step in its block.
 func (j *judge) locate(e *step) error {

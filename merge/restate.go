@@ -542,6 +542,9 @@ func (r *restater) bringChanged(e *step, held []sqlcontract.RowChange) error {
 	if x.stranger != nil || len(x.troubled) == 0 && !r.concerns(there) {
 		return r.runUnguarded(e)
 	}
+	if x.skipsUnfit && !r.sweeps(e) || x.unfit != "" && e.class != adHoc {
+		r.addSkipped(e, x)
+	}
 	return r.restateRows(e, x, restatedText)
 }
 

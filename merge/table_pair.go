@@ -18,11 +18,15 @@ type tablePair struct {
 	contract    string
 	there, here *sqlcontract.Table // here is nil if the target has no place for the rows
 
+	// hasOtherKey tells that the head of the target has the table with another primary key. If here is not nil, this merge has changed that key.
+	hasOtherKey bool
+
 	source []int // for each of here.Values, the index into there.Values, or -1
 	lost   []int // the indexes into there.Values that have no place here
 
-	migration *rowmigration.Migration // that has converted the values here; nil if there is none
-	converted convertedRows
+	migration   *rowmigration.Migration // that has converted the values here; nil if there is none
+	converted   convertedRows
+	isRewritten bool // a migration that single rows cannot follow may have changed the values here
 }
 
 // pairOf returns the pair for a state key of the source, or nil if the row is no data.
@@ -99,7 +103,7 @@ func (j *judge) newPair(contract string, ours *sqlcontract.Contract, there, here
 		isPlaced := table != nil && table == p.here
 		if i < len(there.Key) {
 			if !isPlaced || !sameKeyColumn(there, table, i, column) {
-				return &tablePair{contract: contract, there: there}, nil
+				return &tablePair{contract: contract, there: there, hasOtherKey: p.here != nil || namesake != nil}, nil
 			}
 		} else if place := slices.Index(valuesOf(table), column); isPlaced && place >= 0 {
 			p.source[place] = i - len(there.Key)
@@ -107,7 +111,20 @@ func (j *judge) newPair(contract string, ours *sqlcontract.Contract, there, here
 			p.lost = append(p.lost, i-len(there.Key))
 		}
 	}
-	return p, nil
+	return p, j.noteChangedKey(p)
+}
+
+// noteChangedKey sets hasOtherKey if an earlier step has changed the primary key of the pair's table.
+func (j *judge) noteChangedKey(p *tablePair) error {
+	if p.here == nil {
+		return nil
+	}
+	atHead, err := j.target.tableAtHead(p.contract, p.here.StoredAs())
+	if err != nil || atHead == nil {
+		return err
+	}
+	p.hasOtherKey = !slices.Equal(atHead.StoredNames(atHead.Key), p.here.StoredNames(p.here.Key))
+	return nil
 }
 
 // namesakeOf returns the table that has taken the place of a table of the source on the target, or nil. It has the same name, but another

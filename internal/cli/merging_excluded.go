@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
@@ -16,6 +17,11 @@ import (
 func excludesForSigner(m repo.MergeResult) bool {
 	codes := []string{fault.PermissionDenied, fault.KeyRotated, fault.KeyRevoked}
 	return slices.ContainsFunc(m.Verdicts, func(v ledger.Verdict) bool { return !v.Included && slices.Contains(codes, v.Code) })
+}
+
+// hasOtherKey tells whether a transaction is excluded because its table has got another primary key. The text is part of the engine.
+func hasOtherKey(v ledger.Verdict) bool {
+	return !v.Included && strings.HasSuffix(v.Reason, "has another primary key here")
 }
 
 // adviseRetry says how to bring the edits that a finished merge has excluded, and the work that it has excluded because of its signer.
@@ -35,6 +41,8 @@ func (a *app) adviseRetry(m repo.MergeResult, into string) error {
 	switch {
 	case excludesForSigner(m):
 		a.Say("If you trust the work whose signer may not write here, you can sign it yourself: %s --adopt%s", pick, where)
+	case slices.ContainsFunc(m.Verdicts, hasOtherKey):
+		a.Say("An edit cannot follow a change of its table's primary key. If you still need it, make it again.")
 	case m.Losses > 0 && len(m.Adopted) > 0:
 		a.Say("To adapt the excluded edits now: %s --careful --adopt%s", pick, where)
 	case m.Losses > 0:

@@ -106,6 +106,43 @@ func withEarlierVersion(e *sqlcontract.Engine, state objectstore.Hash, contract 
 	return slices.Insert(list, 0, used[0]), nil
 }
 
+// Rewrites tells whether the second state has a MIGRATION that may change the values of a table, and that the first one lacks.
+func Rewrites(e *sqlcontract.Engine, from, to objectstore.Hash, contract, table string) (bool, error) {
+	earlier, later, err := versionsApart(e, from, to, contract)
+	if err != nil {
+		return false, err
+	}
+	known := rewritesOf(earlier, table)
+	isNew := func(sql string) bool { return !slices.Contains(known, sql) }
+	return slices.ContainsFunc(rewritesOf(later, table), isNew), nil
+}
+
+// rewritesOf returns the SQL of the migrations in successive versions that may change the values of a table.
+func rewritesOf(versions []sqlcontract.ContractVersion, table string) []string {
+	var list []string
+	for i := 1; i < len(versions); i++ {
+		block, isMigrated := migrationOf(versions[i-1], versions[i], table)
+		if isMigrated && !block.KeepsValues() {
+			list = append(list, block.SQL)
+		}
+	}
+	return list
+}
+
+// migrationOf returns the MIGRATION from one version to the next, if both have a table and the MIGRATION mentions it.
+func migrationOf(from, to sqlcontract.ContractVersion, table string) (block statement.Migration, ok bool) {
+	old, new := from.Contract().TableStoredAs(table), to.Contract().TableStoredAs(table)
+	if old == nil || new == nil {
+		return block, false
+	}
+	for _, m := range statement.Migrations(to.Contract().Source) {
+		if int64(m.From) == from.Number {
+			return m, m.Mentions(old.Name) || m.Mentions(new.Name)
+		}
+	}
+	return block, false
+}
+
 // stagesOf returns the migrations of a table in successive versions. ok is false if rows cannot follow them one by one.
 func stagesOf(versions []sqlcontract.ContractVersion, table string) (stages []stage, ok bool) {
 	for i := 1; i < len(versions); i++ {
@@ -114,13 +151,12 @@ func stagesOf(versions []sqlcontract.ContractVersion, table string) (stages []st
 		if s.old == nil || s.new == nil || old.Dialect < 2 {
 			return nil, false
 		}
-		blocks := statement.Migrations(new.Source)
-		at := slices.IndexFunc(blocks, func(m statement.Migration) bool { return int64(m.From) == versions[i-1].Number })
-		if at < 0 || !blocks[at].Mentions(s.old.Name) && !blocks[at].Mentions(s.new.Name) {
+		block, isMigrated := migrationOf(versions[i-1], versions[i], table)
+		if !isMigrated {
 			continue
 		}
 
-		s.steps, ok = blocks[at].RowSteps(s.new.Name, columnNames(s.new))
+		s.steps, ok = block.RowSteps(s.new.Name, columnNames(s.new))
 		if !ok || s.old.Name != s.new.Name || !s.keepsKey() {
 			return nil, false
 		}

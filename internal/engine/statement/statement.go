@@ -24,6 +24,7 @@ type Text struct {
 	words    words
 	names    map[string]bool
 	values   map[string]bool
+	filters  map[string]bool // the names after a WHERE
 	added    map[string]bool // the columns of assignments such as n = n + 1, which does not put n into values
 	assigned map[string]bool
 	computed map[string]bool
@@ -42,13 +43,16 @@ func Parse(sql string) *Text {
 	t := &Text{
 		sql: sql, words: wordsOf(sql),
 		names: map[string]bool{}, values: map[string]bool{}, added: map[string]bool{},
-		assigned: map[string]bool{}, computed: map[string]bool{},
+		assigned: map[string]bool{}, computed: map[string]bool{}, filters: map[string]bool{},
 	}
 	for _, w := range t.words {
 		t.names[w.text] = true
 	}
 	for _, statement := range t.words.split(";") {
 		t.read(statement)
+		for _, w := range statement[statement.find("where"):] {
+			t.filters[w.text] = true
+		}
 	}
 	return t
 }
@@ -61,6 +65,9 @@ func (t *Text) Reads(name string) bool { return t.DerivesFrom(name) || t.added[a
 
 // DerivesFrom is Reads, but false for a column to which the statements only add, because the difference does not depend on its value.
 func (t *Text) DerivesFrom(name string) bool { return t.readsAll || t.values[aergosql.Fold(name)] }
+
+// SelectsBy tells whether a name appears in the WHERE clause of a statement.
+func (t *Text) SelectsBy(name string) bool { return t.filters[aergosql.Fold(name)] }
 
 // OnlyAddsTo tells whether every SET of a column adds or subtracts a value, and no other value depends on it.
 func (t *Text) OnlyAddsTo(column string) bool {
