@@ -104,13 +104,33 @@ func inviteAgain(a *app, s hostSession, d *hosting.Directory, who hosting.Invite
 	return printInvitation(a, s, d, who, once)
 }
 
+// warnInviter warns if a ledger has too few admins, or else its organisation. The removal of a founder needs those of both.
+func warnInviter(a *app, s hostSession, d *hosting.Directory) error {
+	warning, err := hosting.FewAdminsWarning(d.State, d.Place)
+	if err != nil {
+		return err
+	}
+	if warning != "" || hosting.IsOrg(d.Place) {
+		return a.warnOfFewAdmins(d.State, d.Place)
+	}
+
+	org, err := s.Org(a.ctx, s.Owner)
+	if fault.Is(err, fault.PermissionDenied) { // the user is no member, or the owner is no organisation
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return a.warnOfFewAdmins(org.State, org.Place)
+}
+
 func printInvitation(a *app, s hostSession, d *hosting.Directory, who hosting.Invited, once ed25519.PrivateKey) error {
 	j := invitationJSON{Name: who.Name, Role: who.Role, Link: s.link(s.Owner, once), Expires: who.Expires}
 	a.Done("Send this to %s, who becomes %s. It is valid once, until %s.", who.Name, hosting.Position(who.Role, d.Place), a.Date(who.Expires))
 	a.Say("  aergo join %s", j.Link)
 	a.Say("  The link also opens in a browser. Whoever has it can join as %s, so send it privately.", who.Name)
 	if who.Role != dd.Admin {
-		if err := a.warnOfFewAdmins(d.State, d.Place); err != nil {
+		if err := warnInviter(a, s, d); err != nil {
 			return err
 		}
 	}

@@ -160,9 +160,9 @@ func (e reviewer) Accept(number int64, o repo.MergeOptions) (m repo.MergeResult,
 	if fault.Is(err, fault.ApprovalsMissing) && v.Needed > 0 && mergerequest.Restates(v.Preview) {
 		next := fmt.Sprintf("You have signed the changes again, so earlier approvals do not cover them. Ask a colleague for: aergo request approve %d", number)
 		err = fault.New(fault.ApprovalsMissing, next, "%w", err)
-	} else if fault.Is(err, fault.ApprovalsMissing) { // the producer does not know which merge request this is
-		next := strings.Replace(fault.Of(err).Next, "request approve NUMBER", fmt.Sprintf("request approve %d", number), 1)
-		err = fault.New(fault.ApprovalsMissing, next, "%w", err)
+	} else if f := fault.Of(err); f != nil && strings.Contains(f.Next, " NUMBER") { // the producer does not know which merge request this is
+		next := strings.ReplaceAll(f.Next, " NUMBER", fmt.Sprintf(" %d", number))
+		err = fault.New(f.ID, next, "%w", err)
 	}
 	return m, q.Into, err
 }
@@ -177,7 +177,7 @@ func (e reviewer) resumeRestated(number int64, v mergerequest.Review, careful bo
 	}
 	own := slicesx.Find(waiting, func(st request.Status) bool { return st.Merging().Source == v.Preview.Source })
 	if careful && !own.Merging().Terms.Careful {
-		next := "Whoever has made that merge can cancel it: aergo request reject ID. To complete it instead: aergo request merge NUMBER"
+		next := fmt.Sprintf("Whoever has made that merge can cancel it: aergo request reject ID. To complete it: aergo request merge %d", number)
 		if own.Ready {
 			next = "Cancel that merge first: aergo request reject " + own.ID.Short()
 		}

@@ -41,8 +41,15 @@ func FewAdminsWarning(state dd.State, place string) (string, error) {
 	}
 
 	founder, _, err := state.NameOf(state.Owner())
+	if err != nil {
+		return "", err
+	}
+	command := inviteAdminCommand(place)
+	if owner, _, _ := strings.Cut(place, "/"); !IsOrg(place) {
+		command += ", then with --on " + owner
+	}
 	return fmt.Sprintf("Warning: %s has too few admins to go on if %s is gone, which takes two others. To add one: %s",
-		displayName(place), founder, inviteAdminCommand(place)), err
+		displayName(place), founder, command), nil
 }
 
 // displayName returns the place of a ledger, or the name of an organisation.
