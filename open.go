@@ -74,7 +74,7 @@ func Open(ctx context.Context, dir string, o Options) (*DB, error) {
 	if err := db.checkOpened(); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
-	s.repo = s.repo.Offline().Via(repo.Origin{MayShareKey: s.remote != nil})
+	s.repo = s.repo.Offline().Via(repo.Origin{MayShareKey: s.remote != nil, IsAbsent: s.remote == nil})
 	return db, nil
 }
 

@@ -55,7 +55,7 @@ func deliver[T any](ctx context.Context, c delivery[T]) (result T, err error) {
 		return c.produce()
 	}
 
-	if to == toWaiting && c.by.r.origin.Use == nil {
+	if to == toWaiting && c.by.r.origin.IsAbsent {
 		if err := c.by.checkNotStranded(); err != nil {
 			return result, err
 		}
