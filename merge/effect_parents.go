@@ -70,30 +70,52 @@ func (c *statementJudge) isBrought(s *sqlcontract.Session, key []byte) (bool, er
 func linksOf(s *sqlcontract.Session, changes []sqlcontract.RowChange) (map[link]bool, error) {
 	links := map[link]bool{}
 	for _, change := range changes {
-		if len(change.Old) > 0 || !isData(change.Key) {
+		if len(change.Old) > 0 {
 			continue
 		}
-		table, _, cells, err := decodeChange(s, change)
-		if ignoreUnreadable(err) != nil {
-			return nil, err
-		}
-		if cells == nil {
-			continue
-		}
-		contract, _, _, err := sqlcontract.RowKey(change.Key)
-		if err != nil {
-			return nil, err
-		}
-
-		parents, err := parentKeysOf(s, Row{Key: change.Key, Contract: contract, Table: table, Merged: cells})
+		table, parents, err := newParentsOf(s, change)
 		if err != nil {
 			return nil, err
 		}
 		for _, parent := range parents {
-			links[link{table, string(parent)}] = true
+			links[link{table, parent}] = true
 		}
 	}
 	return links, nil
+}
+
+// newParentsOf returns the table of a changed row, and the state keys of the rows to which it refers now, and has not referred before.
+func newParentsOf(s *sqlcontract.Session, change sqlcontract.RowChange) (table *sqlcontract.Table, keys []string, err error) {
+	if len(change.New) == 0 || !isData(change.Key) {
+		return nil, nil, nil
+	}
+	table, old, new, err := decodeChange(s, change)
+	if table == nil || err != nil {
+		return nil, nil, ignoreUnreadable(err)
+	}
+	contract, _, _, err := sqlcontract.RowKey(change.Key)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	row := Row{Key: change.Key, Contract: contract, Table: table, Merged: old}
+	var before [][]byte
+	if old != nil {
+		if before, err = parentKeysOf(s, row); err != nil {
+			return nil, nil, err
+		}
+	}
+	row.Merged = new
+	after, err := parentKeysOf(s, row)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, key := range after {
+		if !slices.ContainsFunc(before, func(known []byte) bool { return slices.Equal(known, key) }) {
+			keys = append(keys, string(key))
+		}
+	}
+	return table, keys, nil
 }
 
 // parentKeysOf returns the state keys of the rows to whose primary keys the cells in Merged refer.

@@ -146,7 +146,8 @@ type restater struct {
 	undeleted map[string]bool
 	// declinedCells has the values of the edits that the target has left out before, by state key. No choice on the source brings them.
 	declinedCells map[string][]declinedCell
-	rejoined      map[string]bool // the state keys under which the source has given up its own row for that of the target
+	rejoined      map[string]bool      // the state keys under which the source has given up its own row for that of the target
+	chosenRows    map[string]chosenRow // by state key
 	adoptions     map[objectstore.Hash]*adoption
 	cancelled     map[*step]bool     // see findCancelled
 	writers       map[string][]*step // the steps that change a row, by state key; nil until laterWriters needs them
@@ -168,7 +169,7 @@ func newRestater(j *judge, s *sqlcontract.Session, in Restating) (*restater, err
 		judge: j, resolver: newResolver(in.Choices), s: s, in: in,
 		accepts: map[*unit]bool{}, brought: map[string]bool{}, undeleted: map[string]bool{}, rejoined: map[string]bool{},
 		declinedCells: map[string][]declinedCell{}, adoptions: map[objectstore.Hash]*adoption{}, readDeletions: map[objectstore.Hash]bool{},
-		cancelled: map[*step]bool{},
+		cancelled: map[*step]bool{}, chosenRows: map[string]chosenRow{},
 	}
 	if err := r.chooseFiles(); err != nil {
 		return nil, err
@@ -185,6 +186,9 @@ func newRestater(j *judge, s *sqlcontract.Session, in Restating) (*restater, err
 
 // conclude returns the conflicts that no choice settles, and the losses that the merge only lists.
 func (r *restater) conclude() (conflicts, listed []Finding, err error) {
+	if err := r.judgeChildren(); err != nil {
+		return nil, nil, err
+	}
 	minded, listed, err := r.judge.conclude(r.s, r.script.Outcomes)
 	if err != nil {
 		return nil, nil, err

@@ -73,6 +73,7 @@ func (r *restater) resolve(e *step, rows []Row) settlement {
 			choice, ok := r.choiceFor(row.Key, columnOf(*row, conflict))
 			if ok {
 				applyChoice(row, conflict, choice)
+				r.noteChosenRow(e, *row, conflict, choice)
 			} else {
 				r.addCollision(e, *row, conflict)
 			}

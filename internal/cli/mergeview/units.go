@@ -37,7 +37,7 @@ func (p View) unitConflict(c repo.Conflict) {
 		p.Say("    To leave it out: aergo resolve --leave-out %s", id)
 	}
 	switch merge.FindingKind(c.Kind) {
-	case merge.Omitted:
+	case merge.Omitted, merge.Misplaced:
 		p.Say("    If you leave it out and still need its change, make that again afterwards.")
 	case merge.Split:
 		if c.OfImport {
