@@ -81,6 +81,21 @@ func omitted(list []*sqlcontract.Contract) (names []string) {
 	return names
 }
 
+// simplified names the tables whose definitions have more than plainTable writes.
+func simplified(list []*sqlcontract.Contract) (names []string) {
+	for _, c := range list {
+		for _, o := range c.Schema {
+			isLost := func(t aergosql.Token) bool {
+				return slices.Contains([]string{"unique", "check", "default", "on", "as"}, aergosql.Fold(o.SQL[t.Start:t.End]))
+			}
+			if needsPlainTable(c, o) && slices.ContainsFunc(aergosql.Split(o.SQL), isLost) {
+				names = append(names, c.Name+"."+o.Name)
+			}
+		}
+	}
+	return names
+}
+
 // plainTable returns a CREATE TABLE with the columns, keys and references of a table. A generated column is an ordinary one there.
 func plainTable(t *sqlcontract.Table, references []sqlcontract.ABIReference, units aergosql.Units, nullable bool) string {
 	var parts []string
