@@ -55,8 +55,10 @@ func (b *Book) Subject(ctx context.Context, q Request) (block string, since time
 	}
 
 	block = q.Source
+	sources := []objectstore.Hash{hashOf(q.Source)} // a new conflict makes a merge restate the earlier side branch
+	slices.SortStableFunc(branches, func(x, y ledger.Branch) int { return x.Time.Compare(y.Time) })
 	for _, side := range branches {
-		isOfRequest, err := b.restates(state, side, q)
+		isOfRequest, err := b.restates(state, side, q, sources)
 		if err != nil {
 			return "", since, err
 		}
@@ -69,6 +71,7 @@ func (b *Book) Subject(ctx context.Context, q Request) (block string, since time
 		}
 		if !isVoid {
 			block, since = side.Head.String(), side.Time
+			sources = append(sources, side.Head)
 		}
 	}
 	return block, since, nil
@@ -88,13 +91,13 @@ func (b *Book) wasClosedAfter(ctx context.Context, q Request, at time.Time) (boo
 	}), nil
 }
 
-// restates tells whether somebody who may merge a request has restated its source on a branch.
-func (b *Book) restates(state dd.State, side ledger.Branch, q Request) (bool, error) {
+// restates tells whether somebody who may merge a request has restated one of its sources on a branch.
+func (b *Book) restates(state dd.State, side ledger.Branch, q Request, sources []objectstore.Hash) (bool, error) {
 	if !repo.IsSideBranch(side.Name, q.Into) {
 		return false, nil
 	}
 	head, err := b.l.History().Read(side.Head)
-	if err != nil || len(head.Parents) != 2 || head.Parents[1] != hashOf(q.Source) {
+	if err != nil || len(head.Parents) != 2 || !slices.Contains(sources, head.Parents[1]) {
 		return false, err
 	}
 	err = dd.Decide(state, dd.Question{Account: side.Creator, Right: dd.RightMerge, Branch: q.target})
