@@ -17,6 +17,7 @@ type Merged struct {
 	// Conflicts has the conflicts that the resolver has left undecided. Then nothing is merged.
 	Conflicts []Conflict
 	// Refused has the calls of actions that fail on this branch, such as a sale of goods that are sold here, too. All other work is merged.
+	// It also has an INSERT of rows that this branch has with the same values, because these may be two sales of one seat.
 	// A later Merge does not try them again.
 	Refused []Refusal
 	// LeftOut has the Writes of the conflicts that the resolver has decided against their transactions. A choice between two values or

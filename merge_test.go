@@ -205,3 +205,17 @@ func TestLaterStatementsReadTheChosenValue(t *testing.T) {
 		}
 	}
 }
+
+func TestARowThatBothSidesHaveInsertedKeepsItsLaterChange(t *testing.T) {
+	const insert = "INSERT INTO shop.item VALUES ('salt', 1, 21, NULL)"
+	db := diverged(t, insert, insert)
+	trial := must(db.Branch(ctx, "trial"))
+	exec(trial, "UPDATE shop.item SET stock = stock + 5 WHERE sku = 'salt'")
+
+	wantError(t, errorOf(db.Merge(ctx, "trial", nil)), aergo.ErrRefused)
+	wantError(t, errorOf(trial.Merge(ctx, "main", aergo.Conflict.TakeTheirs)), aergo.ErrRefused)
+	must(db.Merge(ctx, "trial", nil))
+	for _, side := range []*aergo.DB{db, trial} {
+		wantValue(t, side.SQL(), "26", "SELECT stock FROM shop.item WHERE sku = 'salt'")
+	}
+}

@@ -272,3 +272,24 @@ func TestAVanFromABackupWritesItsOwnBranchInOrder(t *testing.T) {
 	_, err := must(o.Branch(ctx, "tour")).SQL().Exec("UPDATE shop.item SET stock = 4")
 	wantError(t, err, aergo.ErrConflict)
 }
+
+func TestAVanFromABackupRepeatsNeitherAMistakeNorItsCorrection(t *testing.T) {
+	for _, writes := range [][]string{
+		{"INSERT INTO geo.land VALUES ('Peru', 'PW')", "UPDATE geo.land SET name = 'Palau' WHERE name = 'Peru'"},
+		{"INSERT INTO geo.land VALUES ('Palau', 'PE')", "UPDATE geo.land SET code = 'PW' WHERE code = 'PE'"},
+	} {
+		o, folder, backup := newOffice(t), t.TempDir(), filepath.Join(t.TempDir(), "backup")
+		exec(o.DB, "CREATE TABLE geo.land (name TEXT PRIMARY KEY, code TEXT UNIQUE)")
+		options := o.options(o.hire(aergo.Editor))
+		van := open(t, folder, options)
+		exec(o.DB, "INSERT INTO geo.land VALUES ('Peru', 'PE')")
+		exec(van, writes[0])
+		exec(van, writes[1])
+		check(van.Close())
+		check(os.CopyFS(backup, os.DirFS(folder)))
+
+		must(open(t, folder, options).Sync(ctx))
+		must(open(t, backup, options).Sync(ctx))
+		wantValue(t, o.SQL(), "Palau PW,Peru PE", "SELECT group_concat(name || ' ' || code ORDER BY name) FROM geo.land")
+	}
+}

@@ -238,5 +238,31 @@ func (j *judge) mergeInserts(e *step, r rowStates) (Row, error) {
 		j.noteAgreement(e)
 		return row, nil
 	}
+
+	isJoined, err := j.hasJoinedInserts(r)
+	if err != nil || isJoined {
+		return r.row(), err
+	}
 	return inConflict(r.row(), KindKey), nil
+}
+
+// hasJoinedInserts tells whether the target has inserted the same row as a step, and the source has merged that insertion since. They are
+// one row then, whatever has happened to it afterwards.
+func (j *judge) hasJoinedInserts(r rowStates) (bool, error) {
+	if j.terms.isPick() || j.terms.IsWaiting {
+		return false, nil
+	}
+	insert, err := j.target.lastWrite(j.Target, r.key, rowWrite.inserts)
+	if insert == nil {
+		return false, err
+	}
+	cells, err := decodeCells(r.pair.here, insert.New)
+	if err != nil || !sameRow(cells, r.b) {
+		return false, ignoreUnreadable(err)
+	}
+	if isSeen, err := j.History.IsAncestor(insert.block, j.target.source); err != nil || !isSeen {
+		return false, lacking(err)
+	}
+	hasRun, err := j.seenFrom(j.target.source).Counts(insert.id) // then the source has made room for it
+	return !hasRun, lacking(err)
 }

@@ -50,7 +50,27 @@ func (r *restater) restateCorrected(e *step, x *effect, text string) (done bool,
 			r.corrected.add(later, []byte(key), cells...)
 		}
 	}
+	if requests, err = r.withTrace(e, requests); err != nil {
+		return false, err
+	}
 	return true, r.addRestatedRows(e, &corrected, text, requests, made)
+}
+
+// withTrace gives a waiting step an empty transaction if it and a later step together leave nothing of it. A clone that is
+// restored from a backup then sees that the step is done, and does not run it without the other one.
+func (r *restater) withTrace(e *step, requests []sqlcontract.Request) ([]sqlcontract.Request, error) {
+	if len(requests) > 0 || !r.terms.IsWaiting {
+		return requests, nil
+	}
+	q, err := r.request(e, sqlcontract.KindCall, sqlcontract.RowChanges, map[string]any{sqlcontract.RowsArg: []byte{}})
+	if err != nil {
+		return nil, err
+	}
+	_, failure, err := r.tryUnsigned(q)
+	if err != nil || failure.Code != "" { // its author may only call the actions of an import
+		return nil, err
+	}
+	return []sqlcontract.Request{q}, nil
 }
 
 // A laterChange is the change of a row by a later step.

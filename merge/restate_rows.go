@@ -47,6 +47,9 @@ func (r *restater) restateRows(e *step, x *effect, text string) error {
 		text = restatedWithDropsText
 	}
 	requests, made, failure, err := r.runMerged(e, x.rows, changes)
+	if err == nil && (r.corrected[e] != nil || settled.open) { // a later step may end an open conflict
+		requests, err = r.withTrace(e, requests)
+	}
 	switch {
 	case err != nil:
 		return err
