@@ -29,10 +29,10 @@ quick: ## the fast tests of all packages; starts no other program, and leaves ve
 test: ## all tests
 	go test -timeout 30m ./...
 
-# make torture, make served and make organisations run most of the skipped tests, and make test runs all of them.
 .PHONY: stories
-stories: ## the slow tests that make ci runs: scripts, guides, browsers, merges, replication and the comparison with the releases
-	go test -timeout 30m -skip '$(TORTURE)|Berka|Large|ScriptsServed|AnOrganisationsLife' ./internal/cli ./repo ./internal/testing/... .
+stories: ## the slow tests that make ci runs: scripts, guides, one story in a browser, the library, and the comparison with the releases
+	go test -timeout 30m -run '^Test(Scripts|Docs|AdviceInSource|ReleasedStories|ATeamFinishesItsFirstMergeRequest)$$' ./internal/cli
+	go test ./internal/testing/archtest $(FROZEN) .
 
 # Only code that runs at once can race, so the race detector gets the tests of such code. SQLite is 40 times slower under
 # it, so of repo it gets a few short ones. TestModules is left out, because the detector needs more memory than its sandbox allows.
@@ -40,12 +40,11 @@ stories: ## the slow tests that make ci runs: scripts, guides, browsers, merges,
 RACE = CGO_ENABLED=1 go test -vet=off -race -gcflags='./repo/...=-l -dwarf=false'
 race-short: ## the part of make race that make ci runs
 	$(RACE) -run 'TestSockets|TestFindEachOther' ./internal/server/peers/gossip
-	$(RACE) -short ./internal/server/hook
 	$(RACE) -short -run 'TestDB/OneWriterWins|TestMachinesComeAndGo|TestFollowersReadOn' ./objectstore
 	$(RACE) -short -run 'Batch|ReadersWhileEditing' ./internal/base/sign ./internal/base/prolly
-	$(RACE) -run LongCall ./repo/internal/commit/paralleltest
 
 race: race-short ## the tests of what runs at once, with the race detector
+	$(RACE) -run LongCall ./repo/internal/commit/paralleltest
 	$(RACE) -skip TestModules ./internal/server/peers/gossip ./internal/server/hook
 	$(RACE) -short ./objectstore
 	$(RACE) -short -run 'TheSameStock|TestSubmit|TestObserve|ManyAtOnce|CallersShare|WatchWaits' ./repo
