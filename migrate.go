@@ -192,7 +192,8 @@ func (f *contractFile) checkPlan(ctx context.Context, r *repo.Repository, branch
 		return err
 	}
 	if plan.Skipped != "" {
-		next := fmt.Sprintf("Write MIGRATION FROM %d, beside the other one if some ledger still has that version.", plan.From)
+		next := fmt.Sprintf("Write MIGRATION FROM %d, beside the other one if some ledger still has that version. "+
+			"If a merge has run this migration already, remove it instead.", plan.From)
 		return fault.New(fault.InvalidValue, next, "%s", plan.Skipped)
 	}
 	return plan.Forbidden()

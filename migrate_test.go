@@ -50,3 +50,22 @@ func TestMigrateAfterTheLedgerHasMadeVersions(t *testing.T) {
 		})
 	}
 }
+
+func TestMigrateAfterAMergeHasRunTheMigration(t *testing.T) {
+	const (
+		prices  = "DIALECT 2;\nCREATE TABLE price (month TEXT PRIMARY KEY, usd INTEGER);\n"
+		notes   = "CREATE TABLE note (body TEXT PRIMARY KEY);\n"
+		toCents = "MIGRATION FROM 1 AS BEGIN UPDATE price SET usd = usd * 100; END;\n"
+	)
+	db := open(t, "", aergo.Options{})
+	check(db.Migrate(ctx, files("gold.sql", prices)))
+	exec(db, "INSERT INTO gold.price VALUES ('April', 47)")
+	check(must(db.Branch(ctx, "cents")).Migrate(ctx, files("gold.sql", prices+toCents)))
+	check(db.Migrate(ctx, files("gold.sql", prices+notes)))
+	must(db.Merge(ctx, "cents", nil))
+
+	for range 2 {
+		check(db.Migrate(ctx, files("gold.sql", prices+notes+toCents)))
+		wantValue(t, db.SQL(), "4700", "SELECT usd FROM gold.price")
+	}
+}

@@ -3,8 +3,12 @@ package deployplan
 import (
 	"fmt"
 	"math"
+	"slices"
+	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
@@ -82,9 +86,17 @@ func skippedMigration(old, next *ir.Contract, p Plan) string {
 		return ""
 	}
 	for _, m := range next.Migrations {
-		if old.Migration(m.From) == nil {
+		if old.Migration(m.From) == nil && !isRenumbered(old, next, m.From) {
 			return fmt.Sprintf("MIGRATION FROM %d is new, but does not run, because this deploy replaces version %d", m.From, p.From)
 		}
 	}
 	return ""
+}
+
+// isRenumbered tells whether the old version has a MIGRATION of the next one under a higher number. A merge has then run it after other deploys.
+func isRenumbered(old, next *ir.Contract, from int) bool {
+	written := slicesx.Find(statement.Migrations(next.Source), func(m statement.Migration) bool { return m.From == from })
+	return slices.ContainsFunc(statement.Migrations(old.Source), func(m statement.Migration) bool {
+		return m.From > from && slices.Equal(strings.Fields(m.SQL), strings.Fields(written.SQL))
+	})
 }
