@@ -51,11 +51,13 @@ type storedPick struct {
 type resolutions struct {
 	cells []merge.Choice
 	units []merge.UnitChoice
+
+	areForReviewers bool // see Merge.restateForReviewers
 }
 
 // needRestating tells whether a choice rules out a replay and a merge by cell.
 func (c resolutions) needRestating() bool {
-	return len(c.units) > 0 || slices.ContainsFunc(c.cells, keepsBoth)
+	return c.areForReviewers || len(c.units) > 0 || slices.ContainsFunc(c.cells, keepsBoth)
 }
 
 func keepsBoth(c merge.Choice) bool { return c.Take == merge.Both }
@@ -178,7 +180,7 @@ func (p resumedPlan) options(by signer, dryRun bool) MergeOptions {
 	return MergeOptions{
 		Into: string(by.record.Name), DryRun: dryRun, NoFF: true, Automatic: true, Keep: true,
 		Careful: p.Careful, Disclose: p.Disclose, AllOrNothing: p.AllOrNothing, Adopt: p.Adopt, Update: p.Operation == opUpdate,
-		resumes: true, resolved: resolutions{p.cells, p.Units},
+		resumes: true, resolved: resolutions{cells: p.cells, units: p.Units},
 	}
 }
 
@@ -214,7 +216,7 @@ func (r *Repository) continuePlan(ctx context.Context, by signer, p resumedPlan,
 		if err != nil {
 			return shown, err
 		}
-		chosen, err := shown.resolve(resolutions{p.cells, p.Units}, more)
+		chosen, err := shown.resolve(resolutions{cells: p.cells, units: p.Units}, more)
 		if err != nil {
 			return shown, err
 		}
@@ -263,7 +265,7 @@ func (m MergeResult) resolve(earlier resolutions, more []request.Choice) (resolu
 	kept := slices.DeleteFunc(slices.Clone(earlier.units), func(c merge.UnitChoice) bool {
 		return slices.ContainsFunc(units, func(u merge.UnitChoice) bool { return u.Transaction == c.Transaction })
 	})
-	return resolutions{withLater(earlier.cells, cells), append(kept, units...)}, nil
+	return resolutions{cells: withLater(earlier.cells, cells), units: append(kept, units...)}, nil
 }
 
 // unsettlePlan deletes all choices of an open plan if about names nothing, and returns their number.

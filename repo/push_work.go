@@ -270,7 +270,7 @@ func (r *Repository) prepareWork(ctx context.Context, by signer, o PushOptions) 
 	if err != nil {
 		return PlannedWork{}, err
 	}
-	options := MergeOptions{DryRun: true, Careful: o.Careful || open.Careful, resolved: resolutions{open.cells, open.Units}}
+	options := MergeOptions{DryRun: true, Careful: o.Careful || open.Careful, resolved: resolutions{cells: open.cells, units: open.Units}}
 	p, err := r.planWork(ctx, by, options)
 	if err != nil {
 		return p, err

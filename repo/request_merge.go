@@ -68,6 +68,9 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 		m.FFOnly = false
 	}
 	res, o, err := m.preview(ctx, r, by)
+	if err == nil {
+		res, o, err = m.restateForReviewers(ctx, r, by, res, o)
+	}
 	if err == nil && res.Kind == upToDate {
 		err = fault.New(fault.RequestDone, "aergo log "+string(by.record.Name), "branch %s already has block %s with all its ancestors, so there is nothing to merge", by.record.Name, res.Source.Short())
 	}

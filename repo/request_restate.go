@@ -11,6 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/replicate"
 	"github.com/aergo-git/aergo-git/request"
@@ -47,6 +48,27 @@ func (r *Repository) checkRestatable(by signer, res MergeResult) (protected bool
 	}
 	return true, fault.New(fault.ReplayDiffers, "The author can "+rebaseAdvice(by.record.Name)+" Then have it approved, and merge it.",
 		"nothing was merged: %s takes only approved blocks, and a replay of these would lose edits:\n  %s", by.record.Name, firstLines(res.reasons))
+}
+
+// restateForReviewers turns a planned merge by cell into a restating one, if it has a value of neither side that colleagues must approve.
+// Their clones can fetch a side branch, but not the choices of a request.
+func (m Merge) restateForReviewers(ctx context.Context, r *Repository, by signer, res MergeResult, o MergeOptions) (MergeResult, MergeOptions, error) {
+	setsValue := slices.ContainsFunc(o.resolved.cells, func(c merge.Choice) bool { return c.Take == merge.Value })
+	if !setsValue || res.restates || len(res.Conflicts) > 0 || m.shown == nil {
+		return res, o, nil
+	}
+	target, err := r.ledger.Branch(string(by.record.Name))
+	if err != nil || !target.RequiresReview || target.Protection == nil || target.Protection.Approvals == 0 {
+		return res, o, err
+	}
+
+	restating := o
+	restating.resolved.areForReviewers = true
+	restated, err := r.merge(ctx, by, res.Source.String(), restating)
+	if err != nil || len(restated.Conflicts) > 0 {
+		return res, o, err
+	}
+	return restated, restating, nil
 }
 
 // checkMayRestate fails if a plan has conflicts only because its account may not write the tables. Leaving these edits out would lose them for
