@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // Branch returns the DB of another branch. If there is none of that name, it creates one that begins with the rows of this DB. That
@@ -62,6 +63,7 @@ func (db *DB) Branches(ctx context.Context) ([]string, error) {
 }
 
 // DeleteBranch deletes a branch in this replica. It fails with [ErrConflict] if the branch has work that is not merged, unless force is set.
+// That includes writes that wait for the branch.
 func (db *DB) DeleteBranch(ctx context.Context, name string, force bool) error {
 	end, err := db.beginWrite(ctx)
 	if err != nil {
@@ -72,6 +74,11 @@ func (db *DB) DeleteBranch(ctx context.Context, name string, force bool) error {
 	if name == "" {
 		return fault.New(fault.InvalidRefName, "", "a branch needs a name")
 	}
+	if !force {
+		if err := db.checkNothingWaits(name); err != nil {
+			return err
+		}
+	}
 	err = db.repo.DeleteBranch(name, force)
 	if fault.Is(err, fault.StateConflict) {
 		return fault.New(fault.StateConflict, "Set force to give up the work that is not merged, or that a merge has refused.", "%w", err)
@@ -80,6 +87,19 @@ func (db *DB) DeleteBranch(ctx context.Context, name string, force bool) error {
 		return err
 	}
 	return db.closePools(func(p poolName) bool { return p.branch == name })
+}
+
+// checkNothingWaits fails if writes wait for a branch, because they could not be sent without it.
+func (db *DB) checkNothingWaits(name string) error {
+	record, err := db.repo.Ledger().Record(name)
+	if err != nil {
+		return err
+	}
+	waiting, err := request.Waiting(db.repo.Ledger(), record.ID)
+	if err != nil || len(waiting) == 0 {
+		return err
+	}
+	return fault.New(fault.StateConflict, "Send them with DB.Sync first.", "writes still wait for branch %s", name)
 }
 
 // isOwnBranch reports whether the key has created a branch for itself, so that it makes the blocks of that branch in any replica.

@@ -30,7 +30,8 @@ type Synced struct {
 	// Waiting is reported only once, and reads no longer include it.
 	Refused []Refusal
 	// Conflicts has the conflicts that Options.Resolve has left undecided. All writes of their branch are still waiting.
-	// Reads omit the ones that do not fit the new rows, and those that depend on them.
+	// Reads omit the ones that do not fit the new rows, and those that depend on them. They show the others by their keys, so until the
+	// conflict is decided, a waiting row can appear with a parent that has taken the number of its own.
 	Conflicts []Conflict
 	// LeftOut has the Writes of the conflicts that Options.Resolve has decided against their transactions, as in [Merged].
 	LeftOut []string

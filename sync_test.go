@@ -234,3 +234,15 @@ func TestHandlersAdmitOnlyKeysWithARole(t *testing.T) {
 	defer misnamed.Close()
 	wantError(t, clone(aergo.Options{Key: reader.Key}, misnamed.URL+"/shop"), aergo.ErrNetwork)
 }
+
+func TestABranchWithWaitingWritesIsNotDeleted(t *testing.T) {
+	o := newOffice(t)
+	van := o.van(nil)
+	exec(must(o.Branch(ctx, "shared")), "UPDATE shop.item SET stock = 1")
+	must(van.Sync(ctx))
+	exec(must(van.Branch(ctx, "shared")), "UPDATE shop.item SET stock = 2")
+
+	err := van.DeleteBranch(ctx, "shared", false)
+	wantError(t, err, aergo.ErrConflict)
+	wantHint(t, err, "DB.Sync")
+}
