@@ -63,7 +63,7 @@ func runCommit(a *app, c *ucli.Context) error {
 }
 
 func commitAll(a *app, take workcopy.CommitOptions) (signed bool, err error) {
-	if _, err := a.openCurrent(); err != nil {
+	if _, err := a.openForRows(); err != nil {
 		return false, err
 	}
 	err = a.eachTrackedDatabase(func(r *repo.Repository, name, _ string) error {

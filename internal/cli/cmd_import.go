@@ -176,7 +176,7 @@ func (a *app) readTables(o *importer.Options, open importer.Opener) (file *impor
 
 // runDraft drafts a new contract for a file. That needs no ledger, but one that exists decides the dialect.
 func runDraft(a *app, c *ucli.Context, path string, o importer.Options) error {
-	r, err := a.openCurrent()
+	r, err := a.openForRows()
 	if err == nil {
 		r, err = a.present(r, c.String("branch"))
 	}
@@ -252,7 +252,7 @@ func writeDraft(a *app, file *importer.File, output string) ([]string, error) {
 
 // importLoad shows what the import will do, and runs it after a confirmation.
 func importLoad(a *app, c *ucli.Context, path string, choices importer.Choices) error {
-	r, err := a.openCurrent()
+	r, err := a.openForRows()
 	if err != nil {
 		return err
 	}

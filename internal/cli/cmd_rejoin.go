@@ -21,7 +21,7 @@ func rejoinCommand(a *app) *cmdline.Command {
 		Name: "rejoin", Usage: "follow a host that was restored from a backup", Category: "trust",
 		Flags: []ucli.Flag{onFlag("HOST")}, Action: a.action(runRejoin),
 		RunsLocally: cmdline.Always, Copies: cmdline.Follow,
-		Description: `Compares the host with this clone, and with the organisations and ledgers that you have seen there.
+		Description: `Compares the host with this clone, and with the people and rights that you have seen there.
 The host gets back what it can still take. If it has continued without something, aergo rejoin lists
 that and asks. Ask the operator first: a host that was not restored must not go back.
 
@@ -267,9 +267,9 @@ func (j *rejoining) finish(isComplete bool) error {
 	case len(j.result.Directories) > 0 || j.cloneIsLost:
 		j.Done("You follow the host again.")
 	case j.hasNamedGaps:
-		j.Done("The host has everything else that you have seen.")
+		j.Done("The host has everything else that could be compared here. Run aergo rejoin in your other clones too.")
 	default:
-		j.Done("The host has everything that you have seen.")
+		j.Done("The host has everything that could be compared here. Run aergo rejoin in your other clones too.")
 	}
 	j.Say("  Renames and deletions of ledgers, invitations and hooks were not compared. A restored host has those of its backup.")
 	return nil

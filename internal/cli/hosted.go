@@ -183,6 +183,15 @@ func (a *app) refreshIfHosted() error {
 	return a.refresh()
 }
 
+// openForRows is openCurrent for a command that writes rows. Somebody whom the host refuses can still write their own branch.
+func (a *app) openForRows() (*repo.Repository, error) {
+	r, err := a.openCurrent()
+	if r != nil && fault.Is(err, fault.PermissionDenied) { // any other change meets this error again when it is sent
+		return r, nil
+	}
+	return r, err
+}
+
 // openCurrent opens the repository, with the newest blocks if its host is reachable.
 func (a *app) openCurrent() (*repo.Repository, error) {
 	r, err := a.open()
