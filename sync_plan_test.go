@@ -340,3 +340,21 @@ func TestAValueComputedFromALockedRowLosesNoUpdateOfTheOffice(t *testing.T) {
 	exec(o.DB, "CALL shop.sell('tea', 1)")
 	wantError(t, errorOf(van.Sync(ctx)), aergo.ErrConflict)
 }
+
+func TestWaitingWritesFollowARowThatAMergeBackHasRenumbered(t *testing.T) {
+	o := newOffice(t)
+	crm := o.Database("crm")
+	must(crm.Exec("CREATE TABLE brewery (id INTEGER PRIMARY KEY, name, city); CREATE TABLE visit (id INTEGER PRIMARY KEY, brewery REFERENCES brewery)"))
+	options := o.options(o.hire(aergo.Editor))
+	trial := must(o.Branch(ctx, "trial"))
+	must(crm.Exec("INSERT INTO brewery (name) VALUES ('Old')"))
+	van := open(t, t.TempDir(), options)
+	must(van.Database("crm").Exec("INSERT INTO visit (brewery) VALUES (1)"))
+	must(van.Database("crm").Exec("UPDATE brewery SET city = 'Ulm'"))
+
+	must(trial.Database("crm").Exec("INSERT INTO brewery (name) VALUES ('New')"))
+	must(trial.Merge(ctx, "main", aergo.Conflict.KeepBoth))
+	must(o.Merge(ctx, "trial", nil))
+	must(van.Sync(ctx))
+	wantValue(t, crm, "Old Ulm", "SELECT name || ' ' || city FROM visit JOIN brewery ON brewery.id = visit.brewery")
+}

@@ -12,8 +12,12 @@ import (
 // pairRenumbered finds the rows of the base to which an earlier merge has given another number on a side. A row that takes the number of a
 // later one displaces that too, so it updates isKept.
 func (m *merger) pairRenumbered(t *table, side int, p *pairing, isKept map[int64]bool) error {
+	isDisplaced, err := m.displacedRows(t, side, p, isKept)
+	if err != nil {
+		return err
+	}
 	isGone := func(old row) bool { // while cells refer to a number, a merge gives it to another row in what looks like an edit
-		return !isKept[numberOf(old)] || t.areUnrelated(old, t.storedUnder(numberOf(old))[side])
+		return !isKept[numberOf(old)] || isDisplaced[numberOf(old)] || t.areUnrelated(old, t.storedUnder(numberOf(old))[side])
 	}
 	if !slices.ContainsFunc(p.removed, isGone) {
 		return nil
@@ -39,6 +43,29 @@ func (m *merger) pairRenumbered(t *table, side int, p *pairing, isKept map[int64
 		}
 	}
 	return nil
+}
+
+// displacedRows returns the numbers under which a side seems to have edited its row, although a merge has put another one there. Two rows can
+// look alike, as when most of their cells are NULL.
+func (m *merger) displacedRows(t *table, side int, p *pairing, isKept map[int64]bool) (map[int64]bool, error) {
+	hasNewRow := slices.ContainsFunc(p.added, func(new row) bool { return !isKept[numberOf(new)] })
+	if !m.HasCopies || !hasNewRow || t.hasNoKey() {
+		return nil, nil
+	}
+	isDisplaced := map[int64]bool{}
+	for _, old := range p.removed {
+		number := numberOf(old)
+		if !isKept[number] {
+			continue
+		}
+		key := wire.AppendKeyInt(slices.Clip(t.in[base].Prefix), number)
+		hasReceived, err := m.histories[side].HasReceived(key)
+		if err != nil {
+			return nil, err
+		}
+		isDisplaced[number] = hasReceived
+	}
+	return isDisplaced, nil
 }
 
 // copiesOfRemoved returns, by the numbers of the removed rows, the added ones to which a merge has given one of their values.
