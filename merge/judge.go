@@ -400,6 +400,9 @@ func (j *judge) noteRepetition(s *sqlcontract.Session, e *step, x *effect) error
 func (j *judge) conclude(s *sqlcontract.Session, outcomes []Outcome) (minded, listed []Finding, err error) {
 	for _, u := range j.units {
 		j.judgeUnit(u)
+		if err := j.judgeReverted(u); err != nil {
+			return nil, nil, err
+		}
 	}
 	if err := j.judgeLabels(s, outcomes); err != nil {
 		return nil, nil, err

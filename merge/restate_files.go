@@ -33,10 +33,30 @@ func (r *restater) chooseFiles() error {
 			continue
 		}
 
-		whole := &unit{steps: f.steps} // a later commit may need any earlier one
-		for _, e := range f.steps {
-			e.unit = whole
+		if err := r.joinCommits(f); err != nil {
+			return err
 		}
+	}
+	return nil
+}
+
+// joinCommits makes one unit of the commits of a file, because a later commit may need any earlier one. A commit that the target has
+// reverted does not arrive in any case, and keeps a conflict of its own.
+func (r *restater) joinCommits(f *file) error {
+	whole := &unit{}
+	for _, e := range f.steps {
+		revert, err := r.revertOnTarget(e)
+		if err != nil {
+			return err
+		}
+		if revert.IsZero() {
+			e.unit = whole
+			whole.steps = append(whole.steps, e)
+		}
+	}
+	f.steps = whole.steps
+	if len(f.steps) == 0 {
+		delete(r.files, f.name)
 	}
 	return nil
 }
