@@ -179,7 +179,8 @@ func (r *Repository) restateBeside(ctx context.Context, key crypto.Signer, plann
 		err = changedMeanwhile(creator)
 	}
 	if fault.Is(err, fault.ProposalNotAccepted) {
-		next := "The owner of the contract can make this merge. Or the author can " + rebaseAdvice(creator.record.Name)
+		next := "The owner of the contract can make this merge. Or the author can " + rebaseAdvice(creator.record.Name) +
+			" The owner must then approve it."
 		err = fault.New(fault.ProposalNotAccepted, next, "nothing was merged: a replay would lose edits, and you cannot restate them: %s", fault.Of(err).What)
 	}
 	if err != nil {

@@ -32,7 +32,7 @@ func exportCommand(a *app) *cmdline.Command {
 		Rights: func(c *ucli.Context) forward.Rights {
 			return forward.Rights{Files: map[string]forward.Access{c.Args().First(): forward.Create}}
 		},
-		Description: `The ending of FILE chooses the format: .xlsx has a sheet for each table, .sqlite also has constraints,
+		Description: `The ending of FILE chooses the format: .xlsx has a sheet for each table, .sqlite also has keys,
 indexes, views and triggers, and .sql is a script for PostgreSQL. A .csv or .jsonl file has one table.
 A new folder DIR receives one CSV file per table.
 

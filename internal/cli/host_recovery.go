@@ -152,7 +152,7 @@ func (a *app) withBackupAdvice(denial error) error {
 	advice := "If you were removed, an admin can let you return: aergo invite NAME --same-person\n" + olderMemberAdvice + "\n" +
 		"If that does not help, ask an admin to invite you again. If the host lacks the ledger, ask its owner to publish it again. Then: aergo pull"
 	if a.signsFor(a.repo.Ledger().Owner()) {
-		advice = "If the host was restored from a backup that lacks this ledger: aergo publish origin"
+		advice = "The admins may have removed you. If the host was restored from a backup that lacks this ledger: aergo publish origin"
 	}
 	return fault.New(f.ID, f.Next+"\n"+advice, "%w", denial)
 }
