@@ -219,3 +219,23 @@ func TestARowThatBothSidesHaveInsertedKeepsItsLaterChange(t *testing.T) {
 		wantValue(t, side.SQL(), "26", "SELECT stock FROM shop.item WHERE sku = 'salt'")
 	}
 }
+
+func TestAReloadOfAnUnchangedRowKeepsTheEditOfTheTarget(t *testing.T) {
+	const rows = " INTO shop.item VALUES ('tea', 4.00, 10, '2027-01-01'), ('rice', 2.50, 10, NULL)"
+	for _, reload := range []string{"DELETE FROM shop.item; INSERT" + rows, "INSERT OR REPLACE" + rows} {
+		db := diverged(t, "UPDATE shop.item SET stock = 9 WHERE sku = 'tea'", reload)
+		must(db.Merge(ctx, "trial", nil))
+		wantValue(t, db.SQL(), "2.50 10,4.00 9", "SELECT group_concat(price || ' ' || stock ORDER BY sku) FROM shop.item")
+	}
+}
+
+func TestAChosenDeletionOfAnotherRowTakesEffect(t *testing.T) {
+	db := newShop(t)
+	exec(db, "UPDATE shop.item SET stock = 0 WHERE sku = 'tea'")
+	exec(must(db.Branch(ctx, "trial")), "DELETE FROM shop.item WHERE stock = 0")
+	exec(db, "DELETE FROM shop.item WHERE sku = 'tea'")
+	exec(db, "INSERT INTO shop.item VALUES ('salt', 1, 0, NULL)")
+
+	must(db.Merge(ctx, "trial", aergo.Conflict.TakeTheirs))
+	wantValue(t, db.SQL(), "rice", "SELECT group_concat(sku) FROM shop.item")
+}

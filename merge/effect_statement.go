@@ -246,7 +246,9 @@ func (c *statementJudge) judgeCell(r rowStates, i int) (cellVerdict, error) {
 	computes, assigns := c.text.Computes(name), c.text.Assigns(name)
 	present, result := r.c[i], r.d[i]
 	if !r.onSource {
-		return c.judgeReachedCell(r, i, assigns && !computes)
+		reloads := c.text.Reloads(r.pair.there.Name) && !c.text.DerivesFrom(r.pair.there.Name)
+		isBlind := !computes && (reloads || assigns && present != nil)
+		return c.judgeReachedCell(r, i, isBlind)
 	}
 
 	var before, after any = absent{}, r.b[i]
@@ -296,7 +298,7 @@ func (c *statementJudge) clearsCopied(r rowStates, i int) bool {
 
 // judgeReachedCell judges a cell of a row that the statement did not change on the source.
 func (c *statementJudge) judgeReachedCell(r rowStates, i int, isBlind bool) (cellVerdict, error) {
-	if !isBlind || r.c[i] == nil || equalCell(r.c[i], r.d[i]) || c.isCarried(r.row(), i) {
+	if !isBlind || equalCell(r.c[i], r.d[i]) || c.isCarried(r.row(), i) {
 		return cellRight, nil
 	}
 	atHead, err := c.target.tableAtHead(r.pair.contract, r.pair.here.StoredAs())

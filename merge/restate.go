@@ -1,6 +1,7 @@
 package merge
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -540,7 +541,7 @@ func (r *restater) bringChanged(e *step, held []sqlcontract.RowChange) error {
 	if err != nil {
 		return err
 	}
-	if x.stranger == nil && (x.otherParent || r.takesSkippedRow(e, x)) {
+	if x.stranger == nil && (x.otherParent || r.takesSkippedRow(e, x, there)) {
 		return r.restateFromSource(e, nil)
 	}
 	if x.stranger != nil || len(x.troubled) == 0 && !r.concerns(there) {
@@ -554,12 +555,14 @@ func (r *restater) bringChanged(e *step, held []sqlcontract.RowChange) error {
 
 // takesSkippedRow tells whether a choice brings the change of a row in whose place the statement selects another one here, as with
 // min(id) or max(id) + 1. The statement must not change both.
-func (r *restater) takesSkippedRow(e *step, x *effect) bool {
+func (r *restater) takesSkippedRow(e *step, x *effect, there []sqlcontract.RowChange) bool {
 	if !x.skipsRows || !x.otherRows || !r.textOf(e).HasSource() {
 		return false
 	}
 	return slices.ContainsFunc(x.troubled, func(row Row) bool {
-		return slices.ContainsFunc(r.choices[string(row.Key)], func(c Choice) bool { return c.Take == Theirs })
+		isTaken := slices.ContainsFunc(r.choices[string(row.Key)], func(c Choice) bool { return c.Take == Theirs })
+		_, isOnSource := slices.BinarySearchFunc(there, row.Key, func(c sqlcontract.RowChange, key []byte) int { return bytes.Compare(c.Key, key) })
+		return isTaken && isOnSource
 	})
 }
 

@@ -28,8 +28,10 @@ type Text struct {
 	added    map[string]bool // the columns of assignments such as n = n + 1, which does not put n into values
 	assigned map[string]bool
 	computed map[string]bool
-	readsAll bool // a written value comes from a SELECT *
-	singles  bool // a statement names rows: by its VALUES, or by a condition with = or IN
+	deleted  []string // the tables after DELETE FROM
+	reloaded []string // see Reloads
+	readsAll bool     // a written value comes from a SELECT *
+	singles  bool     // a statement names rows: by its VALUES, or by a condition with = or IN
 }
 
 // A Copy fills a column with the unchanged values of another column, in all rows.
@@ -99,6 +101,9 @@ func (t *Text) RecordsMigration() bool {
 // Assigns tells whether a SET gives a column a value that does not depend on its old value.
 func (t *Text) Assigns(column string) bool { return t.assigned[aergosql.Fold(column)] }
 
+// Reloads tells whether new rows may take the place of old ones in a table: by a REPLACE, or by an INSERT after a DELETE.
+func (t *Text) Reloads(table string) bool { return slices.Contains(t.reloaded, aergosql.Fold(table)) }
+
 // AssignsAny tells whether Assigns is true of any column.
 func (t *Text) AssignsAny() bool { return len(t.assigned) > 0 }
 
@@ -150,11 +155,16 @@ func (t *Text) read(s words) {
 
 	switch s[0].text {
 	case "insert", "replace":
-		t.readInsert(s[s.find("into"):])
+		into := s[s.find("into"):]
+		t.readInsert(into)
+		if table := into.at(1); s.is(0, "replace") || s.is(2, "replace") || slices.Contains(t.deleted, table) {
+			t.reloaded = append(t.reloaded, table)
+		}
 	case "update":
 		t.readUpdate(s)
 	case "delete":
 		t.Targets = append(t.Targets, s.at(2))
+		t.deleted = append(t.deleted, s.at(2))
 	case "call", "emit":
 		t.Calls = true
 		t.readValues(s)
