@@ -146,12 +146,46 @@ func (p *Past) excludesWorkOfTarget(head objectstore.Hash, selects func(sqlcontr
 	return found, err
 }
 
+// hasLostRestatement tells whether an edit was restated on another branch, and the merge of that branch has excluded the result.
+func (p *Past) hasLostRestatement(original objectstore.Hash) (isLost bool, err error) {
+	if p.Restating == nil {
+		return false, nil
+	}
+	all, err := p.Restating(original)
+	if err != nil {
+		return false, err
+	}
+	for _, tx := range all {
+		if hasRun, err := p.hasRun(tx); err != nil || hasRun {
+			return false, lacking(err)
+		}
+		block, _, err := p.firstExecution(tx)
+		if err != nil {
+			return false, err
+		}
+		if block.IsZero() || isLost {
+			continue
+		}
+		if isLost, err = p.History.IsAncestor(block, p.Target); err != nil {
+			return false, lacking(err)
+		}
+	}
+	return isLost, nil
+}
+
 // hasChangeOf tells whether the target has the change of an edit already, through its restatement or through the edit that it restates.
 func (p *Past) hasChangeOf(edit Pick) (bool, error) {
 	list, err := p.restatements(edit.Transaction.ID(), edit.Block)
+	if err != nil {
+		return false, err
+	}
+	if len(list) > 0 {
+		isLost, err := p.hasLostRestatement(edit.Transaction.ID())
+		return !isLost, err
+	}
 	original, restates := edit.Transaction.Header().Restates()
-	if err != nil || len(list) > 0 || !restates {
-		return len(list) > 0, err
+	if !restates {
+		return false, nil
 	}
 	if corrects, err := p.countsAt(original.Transaction, edit.Block); err != nil || corrects { // see restoreChoices
 		return false, err

@@ -298,6 +298,7 @@ func (l *landing) add(b branch.Block) error {
 			l.Restated = append(l.Restated, v.CallSummary)
 		case !arrived:
 			l.Excluded = append(l.Excluded, v.CallSummary)
+			l.Restated = slices.DeleteFunc(l.Restated, func(c ledger.CallSummary) bool { return c.Transaction == original.Transaction })
 		}
 	}
 	return nil
