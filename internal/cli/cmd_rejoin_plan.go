@@ -182,20 +182,24 @@ func (h *lostHistory) safeLength(calls []request.Status) int {
 	return n
 }
 
-// planMerge copies a lost history to a branch, and notes what the merge of that would do. There is no plan without a complete copy.
+// planMerge copies a lost history to a branch, and notes what the merge of that would do. There is no plan without a copy.
 func (j *rejoining) planMerge(h *lostHistory) error {
 	isComplete, err := j.copyToBranch(h)
-	if err != nil || !isComplete {
+	if err != nil || h.Copy == "" {
+		return err
+	}
+	isCareful, err := j.hostMergesCarefully(h.Branch)
+	if err != nil {
 		return err
 	}
 
-	plan, err := j.repo.Merge(j.ctx, nil, h.Copy, repo.MergeOptions{Into: h.Branch, DryRun: true, Automatic: true})
+	plan, err := j.repo.Merge(j.ctx, nil, h.Copy, repo.MergeOptions{Into: h.Branch, DryRun: true, Automatic: true, Careful: isCareful})
 	if err != nil && j.isOwnFailure(err) {
 		return err
 	}
 	restates := slices.ContainsFunc(plan.Verdicts, func(v ledger.Verdict) bool { return v.Restated && !v.Adopted })
 	h.needsMerge = err != nil || len(plan.Conflicts) > 0 || restates
-	h.replaysAll = !h.needsMerge && plan.Excluded == 0
+	h.replaysAll = isComplete && !h.needsMerge && plan.Excluded == 0
 	return nil
 }
 
@@ -213,29 +217,54 @@ func (j *rejoining) copyToBranch(h *lostHistory) (isComplete bool, err error) {
 
 	o.Into, o.SkipChanged = name, true
 	picked, refusal := j.repo.CherryPick(j.ctx, j.host.Key, revision, o)
+	if len(picked.Conflicts) > 0 {
+		if err := j.repo.AbortMerge(name); err != nil {
+			return false, err
+		}
+	}
+	isSmaller := false
 	if refusal == nil && picked.Excluded > 0 {
 		j.adviseAdoption(h)
-		if h.leaveOutDependents(picked.Verdicts) {
-			if err := j.repo.DeleteBranch(name, true); err != nil {
-				return false, err
-			}
-			return j.copyToBranch(h)
+		isSmaller = h.leaveOutDependents(picked.Verdicts)
+	} else if fault.Is(refusal, fault.ReplayDiffers) {
+		if isSmaller, err = j.leaveOutRemovedPeople(h, revision, o); err != nil {
+			return false, err
 		}
+	}
+	if isSmaller {
+		if err := j.repo.DeleteBranch(name, true); err != nil {
+			return false, err
+		}
+		return j.copyToBranch(h)
 	}
 	if refusal == nil && !picked.Block.IsZero() {
 		h.Copy = name
 		return picked.Excluded+len(picked.Skipped)+len(h.uncopied) == 0, h.store(j.repo.Ledger())
 	}
 
-	if len(picked.Conflicts) > 0 {
-		if err := j.repo.AbortMerge(name); err != nil {
-			return false, err
-		}
-	}
 	if err := j.repo.DeleteBranch(name, true); err != nil {
 		return false, err
 	}
 	return false, j.noteNoCopy(h, refusal)
+}
+
+// leaveOutRemovedPeople takes their changes out of the copy, with those that depend on them, and reports whether there are any. A careful
+// cherry-pick stops at such a change instead of excluding it.
+func (j *rejoining) leaveOutRemovedPeople(h *lostHistory, revision string, o repo.PickOptions) (found bool, err error) {
+	o.DryRun, o.SkipChanged = true, false
+	preview, err := j.repo.AllowChanged().CherryPick(j.ctx, j.host.Key, revision, o)
+	if err != nil || !excludesForSigner(preview) {
+		return false, j.noteNoCopy(h, err)
+	}
+
+	j.adviseAdoption(h)
+	h.leaveOutDependents(preview.Verdicts)
+	for _, v := range preview.Verdicts {
+		if !v.Included {
+			h.uncopied[v.Transaction] = true
+		}
+	}
+	return true, nil
 }
 
 // leaveOutDependents takes the changes out of the copy that have another effect without the excluded ones, and reports whether there are any.
