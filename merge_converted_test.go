@@ -141,3 +141,12 @@ func TestWaitingWritesFollowTwoMigrations(t *testing.T) {
 	wantValue(t, o.SQL(), "201,56,311", "SELECT group_concat(price ORDER BY sku) FROM shop.item")
 	o.wantSame(van)
 }
+
+func TestAColumnWithTheNameOfATableDoesNotPreventAConversion(t *testing.T) {
+	db := newShop(t)
+	exec(db, "CREATE TABLE shop.stock (place TEXT PRIMARY KEY)")
+	exec(must(db.Branch(ctx, "trial")), "UPDATE shop.item SET price = 3.10 WHERE sku = 'tea'; INSERT INTO shop.stock VALUES ('cellar')")
+	exec(db, toCents)
+	must(db.Merge(ctx, "trial", nil))
+	wantTea(t, db, "price", "310")
+}

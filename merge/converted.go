@@ -146,7 +146,7 @@ func (r *restater) canConvert(e *step, theirs, ours *sqlcontract.Contract) (bool
 		case pair == nil:
 		case pair.migration != nil:
 			converts = true
-		case pair.here == nil, migrations.Mentions(pair.there.Name), migrations.Mentions(pair.here.Name):
+		case pair.here == nil, migrations.MentionsTable(pair.there.Name), migrations.MentionsTable(pair.here.Name):
 			return false, nil
 		}
 	}

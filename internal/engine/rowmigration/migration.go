@@ -137,7 +137,7 @@ func migrationOf(from, to sqlcontract.ContractVersion, table string) (block stat
 	}
 	for _, m := range statement.Migrations(to.Contract().Source) {
 		if int64(m.From) == from.Number {
-			return m, m.Mentions(old.Name) || m.Mentions(new.Name)
+			return m, m.MentionsTable(old.Name) || m.MentionsTable(new.Name)
 		}
 	}
 	return block, false

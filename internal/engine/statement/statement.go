@@ -62,6 +62,20 @@ func Parse(sql string) *Text {
 // Mentions tells whether a name appears anywhere.
 func (t *Text) Mentions(name string) bool { return t.names[aergosql.Fold(name)] }
 
+// MentionsTable is Mentions, but false for a name that can only be that of a column.
+func (t *Text) MentionsTable(name string) bool {
+	name = aergosql.Fold(name)
+	isAfterFrom := false
+	for i, w := range t.words {
+		isAfterFrom = t.words.is(i, "from") || isAfterFrom && !t.words.is(i, ";")
+		isTarget := t.words.is(i-1, "into") || t.words.is(i-1, "update") || t.words.is(i-3, "update") && t.words.is(i-2, "or")
+		if w.text == name && (isAfterFrom || isTarget || t.words.is(i-1, "in") || t.words.is(i-1, ".")) {
+			return true
+		}
+	}
+	return false
+}
+
 // Reads tells whether a name appears in a value that is written, and not only in a condition or as the place of a value.
 func (t *Text) Reads(name string) bool { return t.DerivesFrom(name) || t.added[aergosql.Fold(name)] }
 
