@@ -239,3 +239,35 @@ func TestAChosenDeletionOfAnotherRowTakesEffect(t *testing.T) {
 	must(db.Merge(ctx, "trial", aergo.Conflict.TakeTheirs))
 	wantValue(t, db.SQL(), "rice", "SELECT group_concat(sku) FROM shop.item")
 }
+
+func TestTheEditOfARefusedRowIsNotOfferedForAnotherOne(t *testing.T) {
+	db := open(t, "", aergo.Options{})
+	exec(db, "CREATE TABLE taxi.trip (id INTEGER PRIMARY KEY, receipt TEXT UNIQUE, fare INTEGER)")
+	trial := must(db.Branch(ctx, "trial"))
+	exec(db, "INSERT INTO taxi.trip VALUES (1, 'r7', 10)")
+	exec(trial, "INSERT INTO taxi.trip VALUES (3, 'r7', 30)")
+	exec(trial, "UPDATE taxi.trip SET fare = 40 WHERE receipt = 'r7'")
+
+	must(db.Merge(ctx, "trial", func(c aergo.Conflict) aergo.Choice {
+		if c.Column == "fare" {
+			return c.TakeTheirs()
+		}
+		return c.TakeOurs()
+	}))
+	wantValue(t, db.SQL(), "10", "SELECT group_concat(fare) FROM taxi.trip")
+}
+
+func TestTwoRowsWithOneChosenKeyCannotBothBeKept(t *testing.T) {
+	for _, key := range []string{"TEXT PRIMARY KEY", "INTEGER PRIMARY KEY REFERENCES parent"} {
+		db := open(t, "", aergo.Options{})
+		must(db.Database("app").Exec("CREATE TABLE parent (id INTEGER PRIMARY KEY); INSERT INTO parent VALUES (1); CREATE TABLE t (k " + key + ", v)"))
+		must(must(db.Branch(ctx, "trial")).Database("app").Exec("INSERT INTO t VALUES (1, 'theirs')"))
+		must(db.Database("app").Exec("INSERT INTO t VALUES (1, 'ours')"))
+
+		merged, err := db.Merge(ctx, "trial", nil)
+		wantError(t, err, aergo.ErrConflict)
+		if merged.Conflicts[0].CanKeepBoth {
+			t.Errorf("with %s, the conflict offers to keep both rows", key)
+		}
+	}
+}

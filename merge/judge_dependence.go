@@ -169,6 +169,16 @@ func (m *missedWork) add(e *step, c sourceChange) {
 	m.keys[c.primary[0]] = append(m.keys[c.primary[0]], key)
 }
 
+// inserterOf returns a missing step that has inserted one of the rows of some changes, or nil.
+func (m *missedWork) inserterOf(changes []sqlcontract.RowChange) *step {
+	for _, c := range changes {
+		if by := m.inserted[string(c.Key)]; by != nil && len(c.Old) > 0 {
+			return by
+		}
+	}
+	return nil
+}
+
 // readerOf returns a missing step that was to copy what a drop removes, or nil.
 func (m *missedWork) readerOf(d drop) *step {
 	var first *step

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -250,16 +251,17 @@ func (p *Plan) plainChanges(s *sqlcontract.Session) (rows []sqlcontract.RowChang
 	return rows, err
 }
 
-// HasOneNumber reports whether a row is in a plain database, and has the same rowid on both sides.
+// HasOneNumber reports whether the two sides of a row in a plain database may have only a number from SQLite in common.
 func (r Row) HasOneNumber() bool {
-	if !r.isPlain {
-		return false
-	}
-	isRowid := func(at int) bool { return r.Table.Columns[at].Type == string(affinity.Rowid) }
-	if len(r.Table.Key) == 1 && isRowid(r.Table.Key[0]) {
+	if r.canKeepBoth {
 		return true
 	}
-	return len(r.Table.Values) > 0 && isRowid(r.Table.Values[0]) && r.Ours != nil && r.Theirs != nil && r.Ours[0] == r.Theirs[0]
+	if !r.isPlain || len(r.Table.Key) != 1 {
+		return false
+	}
+	key := r.Table.Columns[r.Table.Key[0]]
+	refersByKey := func(k sqlcontract.ForeignKey) bool { return len(k.From) == 1 && strings.EqualFold(k.From[0], key.Name) }
+	return key.Type == string(affinity.Rowid) && !slices.ContainsFunc(sqlcontract.ForeignKeys(r.Table), refersByKey)
 }
 
 // Conflicting reports whether the transaction has row changes that do not fit the target. A merge by cell can show their conflicts.

@@ -541,6 +541,11 @@ func (r *restater) bringChanged(e *step, held []sqlcontract.RowChange) error {
 	if err != nil {
 		return err
 	}
+	hitsOtherRows := x.otherRows && x.overwrites && !r.sweeps(e)
+	if needed := r.missed.inserterOf(there); needed != nil && hitsOtherRows && !r.accepts[e.unit] {
+		r.addDependent(e, needed, "would change other rows in the place of its own")
+		return r.miss(r.s, e, r.exclude(e))
+	}
 	if x.stranger == nil && (x.otherParent || r.takesSkippedRow(e, x, there)) {
 		return r.restateFromSource(e, nil)
 	}

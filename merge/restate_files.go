@@ -171,7 +171,8 @@ func (r *restater) refusalOfCommit(e *step) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if e.header.Kind == sqlcontract.KindDeploy && owner != e.header.Account {
+	isProposal := e.header.ProposedTo() == owner // the restated deploy needs the owner's signature or approval
+	if e.header.Kind == sqlcontract.KindDeploy && owner != e.header.Account && !isProposal {
 		return "only the owner of " + e.contract() + " may change its schema", nil
 	}
 	if mayWrite, err := r.authorMayWrite(e); err != nil || mayWrite {
@@ -323,6 +324,7 @@ func (r *restater) addFileConflicts(f *file, e *step, merged plainmerge.Result) 
 // fileConflict returns a conflict of plainmerge in the terms of this package. contract is the merged database.
 func fileConflict(contract *sqlcontract.Contract, c plainmerge.Conflict) (Row, Conflict) {
 	row := Row{Key: c.Key, Contract: contract.Name, Table: contract.TableStoredAs(c.Table), Base: c.Base, Ours: c.Ours, Theirs: c.Theirs, isPlain: true}
+	row.canKeepBoth = c.CanKeepBoth
 	switch {
 	case c.TwoRows:
 		return row, Conflict{Kind: KindKey, Column: WholeRow}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -91,6 +92,9 @@ func (r *restater) authorMayWrite(e *step) (bool, error) {
 		return false, err
 	}
 	probe.Account, probe.ProposedTo, probe.Owners = e.header.Account, e.header.ProposedTo(), e.header.Owners
+	if e.header.Kind == sqlcontract.KindDeploy { // it names only the owners of other contracts
+		probe.Owners = []objectstore.Account{owner}
+	}
 	receipt, err := r.runUnsigned(probe, func([]sqlcontract.RowChange) string { return sqlcontract.Decline })
 	if errors.Is(err, sqlcontract.ErrDeclined) {
 		return true, nil

@@ -78,10 +78,11 @@ type Row struct {
 	Conflicts                  []Conflict
 	Renumbered                 bool // Theirs has a new rowid, which is not its key, because ours has taken the old one
 
-	stored   []byte       // Ours in the state map, if encoding Ours gives other bytes
-	isPlain  bool         // it is in a plain database
-	collided bool         // it had a conflict of KindKey
-	settled  map[int]Side // the choices for its conflicts, by column
+	stored      []byte       // Ours in the state map, if encoding Ours gives other bytes
+	isPlain     bool         // it is in a plain database
+	canKeepBoth bool         // see plainmerge.Conflict
+	collided    bool         // it had a conflict of KindKey
+	settled     map[int]Side // the choices for its conflicts, by column
 }
 
 // each computes the merge and calls fn for each touched row, in key order. It skips system
