@@ -13,7 +13,6 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/repo/internal/marks"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -318,12 +317,15 @@ func (r *Repository) isOnlyHere(on branch.ID, id objectstore.Hash) (bool, error)
 
 // basesOf returns for each step the block on which it was made. A step that does not record that counts as made with the next one.
 func (r *Repository) basesOf(steps []request.Step, id branch.ID, head objectstore.Hash) ([]objectstore.Hash, error) {
+	if len(steps) == 0 {
+		return nil, nil
+	}
 	judged, err := r.judgedWorkOf(id)
 	if err != nil {
 		return nil, err
 	}
 	isJudged := slicesx.Set(judged.madeOnHead(steps))
-	earlierHeads, err := r.mergedHeadsOfWork(id, head)
+	earlierHeads, err := r.earlierHeadsOfWork(id, head)
 	if err != nil {
 		return nil, err
 	}
@@ -336,31 +338,10 @@ func (r *Repository) basesOf(steps []request.Step, id branch.ID, head objectstor
 				return nil, err
 			}
 		}
-		if !base.IsZero() {
-			next = base
-		}
+		next = cmp.Or(base, earlierHeads[step.ID], next)
 		bases[i] = next
 	}
 	return bases, nil
-}
-
-// mergedHeadsOfWork returns the head that the branch has dropped, by the steps that were made below it. That applies only if the present
-// head has merged the dropped one, as after the repair of a restored server.
-func (r *Repository) mergedHeadsOfWork(id branch.ID, head objectstore.Hash) (map[objectstore.Hash]objectstore.Hash, error) {
-	dropped, err := marks.DroppedHeadOf(r.ledger.Store(), id)
-	if err != nil || len(dropped.Waiting) == 0 {
-		return nil, err
-	}
-	isMerged, err := ledger.Before(r.ledger.History(), dropped.Head, head)
-	if err != nil || !isMerged {
-		return nil, err
-	}
-
-	heads := map[objectstore.Hash]objectstore.Hash{}
-	for _, step := range dropped.Waiting {
-		heads[step] = dropped.Head
-	}
-	return heads, nil
 }
 
 func (r *Repository) judgedWorkOf(id branch.ID) (judged judgedWork, err error) {
