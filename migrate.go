@@ -20,8 +20,10 @@ import (
 // convert values needs a MIGRATION in the file.
 //
 // Call it at every start: if nothing differs, it writes nothing. All contracts change, or none. It fails with [ErrConflict] if a file
-// is an older version of its contract, so that an outdated program cannot undo a migration. It fails with [ErrInvalid] if a file adds a
-// MIGRATION from another version than the deployed one. An import and the first [Editor] make versions too, and the error names the number.
+// is an older version of its contract, so that an outdated program cannot undo a migration. It fails with [ErrInvalid] if a file adds
+// migrations, and none is from the deployed version. An import and the first [Editor] make versions too, and the error names the number.
+//
+// Only the MIGRATION from the deployed version runs, so it must make the whole conversion. The others never run in this ledger.
 func (db *DB) Migrate(ctx context.Context, sources fs.FS) error {
 	end, err := db.beginWrite(ctx)
 	if err != nil {
@@ -80,6 +82,7 @@ type contractFile struct {
 
 	uses     []sqlcontract.Use // set by prepare
 	replaces int64             // set by prepare: the deployed version, or 0
+	stale    []int64           // set by prepare, see findStale
 }
 
 // readContracts reads the .sql files in all folders of a file system.
@@ -141,7 +144,15 @@ func (f *contractFile) prepare(r *repo.Repository, branch string) (differs bool,
 	}
 
 	f.replaces = int64(info.Version)
-	return f.compareWithVersions(r, branch, deployed.Source)
+	if err := f.findStale(l, branch); err != nil {
+		return false, err
+	}
+	f.source = f.withoutStale(f.source)
+	active := f.withoutStale(deployed.Source)
+	if active == f.source {
+		return false, nil
+	}
+	return f.compareWithVersions(r, branch, active)
 }
 
 // compareWithVersions is prepare for a file that differs from the deployed source. What the ledger has added for imports and editors is no change.
@@ -153,8 +164,9 @@ func (f *contractFile) compareWithVersions(r *repo.Repository, branch, deployed 
 		if err != nil {
 			return false, err
 		}
-		isFile := earlier.Source == f.source || importactions.Share(earlier.Source) == f.source
-		if written == n+1 && importactions.DifferOnlyInGenerated(earlier.Source, deployed) {
+		source := f.withoutStale(earlier.Source)
+		isFile := source == f.source || importactions.Share(source) == f.source
+		if written == n+1 && importactions.DifferOnlyInGenerated(source, deployed) {
 			written = n
 		}
 		if isFile {

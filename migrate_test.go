@@ -69,3 +69,40 @@ func TestMigrateAfterAMergeHasRunTheMigration(t *testing.T) {
 		wantValue(t, db.SQL(), "4700", "SELECT usd FROM gold.price")
 	}
 }
+
+func TestAMigrationForOtherLedgersNeverRuns(t *testing.T) {
+	const first = "DIALECT 2;\nCREATE TABLE t (id INTEGER PRIMARY KEY, feet INTEGER);\n"
+	second := first
+	for _, from := range []string{"1", "2", "3"} {
+		second += "MIGRATION FROM " + from + " AS BEGIN UPDATE t SET feet = feet * 100; END;\n"
+	}
+	third := second + "CREATE INDEX by_feet ON t (feet);\n"
+	fourth := third + "CREATE TABLE note (body TEXT PRIMARY KEY);\n"
+
+	for name, between := range map[string]func(*aergo.DB){
+		"nothing":   func(*aergo.DB) {},
+		"an editor": func(db *aergo.DB) { check(db.Grant(ctx, keys.PublicLine(must(keys.New(nil)), ""), aergo.Editor)) },
+		"an import": func(db *aergo.DB) { importList(db, tables.Refuse, "id,feet\n2,0\n") },
+	} {
+		for installed, want := range map[string]string{first: "400", second: "4"} {
+			t.Run(name+" "+want, func(t *testing.T) {
+				db := open(t, "", aergo.Options{})
+				check(db.Migrate(ctx, files("list.sql", installed)))
+				exec(db, "INSERT INTO list.t VALUES (1, 4)")
+				check(db.Migrate(ctx, files("list.sql", second)))
+				between(db)
+
+				for _, release := range []string{second, third, fourth} {
+					check(db.Migrate(ctx, files("list.sql", release)))
+					head := headOf(db)
+					check(db.Migrate(ctx, files("list.sql", release)))
+					if headOf(db) != head {
+						t.Error("a second start has made a block")
+					}
+					wantValue(t, db.SQL(), want, "SELECT feet FROM list.t WHERE id = 1")
+				}
+				wantError(t, db.Migrate(ctx, files("list.sql", third)), aergo.ErrConflict)
+			})
+		}
+	}
+}

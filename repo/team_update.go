@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
@@ -257,7 +258,8 @@ func (u *teamUpdater) planSharing(l *ledger.Ledger, t ledger.TeamTable, signs bo
 	var calls []Call
 	if t.Source != "" {
 		replaces := int64(active.Version)
-		deploy := Call{Contract: t.Name, Args: map[string]any{"source": t.Source}, GasLimit: sqlcontract.MaxGas}
+		source := sqltext.WithoutMigrationsFrom(t.Source, replaces)
+		deploy := Call{Contract: t.Name, Args: map[string]any{"source": source}, GasLimit: sqlcontract.MaxGas}
 		deploy.kind, deploy.deployOptions = sqlcontract.KindDeploy, []DeployOptions{{Replaces: &replaces}}
 		calls = append(calls, deploy)
 	}

@@ -2,6 +2,7 @@ package sqltext
 
 import (
 	"slices"
+	"strconv"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
@@ -12,6 +13,19 @@ func WithoutUnfitMigrations(source string, keyOf func(table string) []string) st
 	ed := NewPartialEditor("", source, func(s Section) bool { return s.Kind == "" })
 	for _, d := range ed.Declarations() {
 		if d.Kind == "migration" && ed.insertsWithoutKey(d, keyOf) {
+			ed.Cut(d.From, d.To)
+		}
+	}
+	return ed.Edited()
+}
+
+// WithoutMigrationsFrom returns the source of a contract without the MIGRATION blocks for some versions. A source that is
+// made from the active version must lose the block for that version, because it was written for another change.
+func WithoutMigrationsFrom(source string, versions ...int64) string {
+	ed := NewPartialEditor("", source, func(s Section) bool { return s.Kind == "" })
+	for _, d := range ed.Declarations() {
+		isNamed := func(version int64) bool { return ed.Val(d.From+2) == strconv.FormatInt(version, 10) }
+		if d.Kind == "migration" && slices.ContainsFunc(versions, isNamed) {
 			ed.Cut(d.From, d.To)
 		}
 	}

@@ -18,6 +18,9 @@ func Migrations(source string) []Migration {
 	return list
 }
 
+// HasStatementsOf tells whether two migrations differ only in their versions, their layout and their comments.
+func (m Migration) HasStatementsOf(other Migration) bool { return SameSchema(m.SQL, other.SQL) }
+
 // SameSchema tells whether two sources differ only in their layout, their comments and their MIGRATION blocks.
 func SameSchema(a, b string) bool {
 	first, _ := cutMigrations(a)

@@ -78,6 +78,9 @@ func (f *File) planChange(ctx context.Context, r *repo.Repository, o LoadOptions
 	if err == nil && change.Source == c.Source {
 		return nil
 	}
+	if len(change.statements) == 0 { // otherwise the block for this version belongs to them
+		change.Source = sqltext.WithoutMigrationsFrom(change.Source, change.replaces)
+	}
 	if err == nil {
 		change.Plan, err = r.Plan(ctx, o.Branch, c.Name, change.Source)
 	}

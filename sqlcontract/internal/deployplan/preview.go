@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
@@ -93,10 +92,11 @@ func skippedMigration(old, next *ir.Contract, p Plan) string {
 	return ""
 }
 
-// isRenumbered tells whether the old version has a MIGRATION of the next one under a higher number. A merge has then run it after other deploys.
+// isRenumbered tells whether the old version has a MIGRATION of the next one under a higher number.
+// A merge has then run it after other deploys.
 func isRenumbered(old, next *ir.Contract, from int) bool {
 	written := slicesx.Find(statement.Migrations(next.Source), func(m statement.Migration) bool { return m.From == from })
 	return slices.ContainsFunc(statement.Migrations(old.Source), func(m statement.Migration) bool {
-		return m.From > from && slices.Equal(strings.Fields(m.SQL), strings.Fields(written.SQL))
+		return m.From > from && m.HasStatementsOf(written)
 	})
 }
