@@ -65,8 +65,8 @@ var adviceForPrograms = map[string]string{
 	fault.NoSuchEntry:    "Check the name. DB.Migrate installs contracts, and DB.Sync fetches those of the remote.",
 	fault.NotDeployed:    "DB.Migrate installs a contract, and DB.Sync fetches those of the remote.",
 	fault.NoSuchAction:   "Check the name of the action. DB.Migrate installs a new version of its contract.",
-	fault.CallerNotAllowed: "The owner can give your key a role with DB.Grant. Then call DB.Sync. An older branch gets the role when you merge main into it. " +
-		"In a transaction, a CALL needs the right to write SQL too.",
+	fault.CallerNotAllowed: "The owner can give your key a role with DB.Grant. Then call DB.Sync. " +
+		"An older branch gets the role when you merge main into it. In a transaction, a CALL needs the right to write SQL too.",
 	fault.PermissionDenied:     "The owner can give your key a role with DB.Grant. Send them keys.PublicLine(key, name).",
 	fault.NotProducer:          "Another key makes the blocks of this branch. Write on a DB.Branch of your own, or open the DB with Options.Remote.",
 	fault.DeltaDiscarded:       "The column is a sum, so a side would lose the other one's part. Resolve it with Conflict.Set.",

@@ -63,7 +63,8 @@ func (j *judge) addHistories(in *plainmerge.Input, f *file, base, source objects
 	return nil
 }
 
-// mayHavePushed tells whether the source may be the waiting work of a clone. If that has moved to a branch, it restates the old transactions.
+// mayHavePushed tells whether the source may be the waiting work of a clone. If that has moved to a branch,
+// it restates the old transactions.
 func (j *judge) mayHavePushed() bool { return j.terms.IsWaiting || j.hasRestated }
 
 // afterArrivedCommits returns the block of waiting work up to which the target has all commits of a file, or the merge base if it has none.

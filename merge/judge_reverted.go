@@ -13,7 +13,8 @@ func (j *judge) judgeReverted(u *unit) error {
 			return err
 		}
 		if !block.IsZero() {
-			text := "does not run again, because " + j.terms.Target + " has run it and reverted it. To bring it back, revert " + block.Short() + " there"
+			text := "does not run again, because " + j.terms.Target + " has run it and reverted it. " +
+				"To bring it back, revert " + block.Short() + " there"
 			j.add(e, Finding{Kind: Omitted, Text: text, listed: j.terms.FirstRelease})
 			return nil
 		}

@@ -1,7 +1,6 @@
 package merge
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -564,10 +563,10 @@ func (r *restater) takesSkippedRow(e *step, x *effect, there []sqlcontract.RowCh
 	if !x.skipsRows || !x.otherRows || !r.textOf(e).HasSource() {
 		return false
 	}
+	isOnSource := keysOf(there)
 	return slices.ContainsFunc(x.troubled, func(row Row) bool {
 		isTaken := slices.ContainsFunc(r.choices[string(row.Key)], func(c Choice) bool { return c.Take == Theirs })
-		_, isOnSource := slices.BinarySearchFunc(there, row.Key, func(c sqlcontract.RowChange, key []byte) int { return bytes.Compare(c.Key, key) })
-		return isTaken && isOnSource
+		return isTaken && isOnSource[string(row.Key)]
 	})
 }
 

@@ -18,7 +18,8 @@ type tablePair struct {
 	contract    string
 	there, here *sqlcontract.Table // here is nil if the target has no place for the rows
 
-	// hasOtherKey tells that the head of the target has the table with another primary key. If here is not nil, this merge has changed that key.
+	// hasOtherKey tells that the head of the target has the table with another primary key. If here is not nil,
+	// this merge has changed that key.
 	hasOtherKey bool
 
 	source []int // for each of here.Values, the index into there.Values, or -1

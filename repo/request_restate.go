@@ -52,7 +52,9 @@ func (r *Repository) checkRestatable(by signer, res MergeResult) (protected bool
 
 // restateForReviewers turns a planned merge by cell into a restating one, if it has a value of neither side that colleagues must approve.
 // Their clones can fetch a side branch, but not the choices of a request.
-func (m Merge) restateForReviewers(ctx context.Context, r *Repository, by signer, res MergeResult, o MergeOptions) (MergeResult, MergeOptions, error) {
+func (m Merge) restateForReviewers(
+	ctx context.Context, r *Repository, by signer, res MergeResult, o MergeOptions,
+) (MergeResult, MergeOptions, error) {
 	setsValue := slices.ContainsFunc(o.resolved.cells, func(c merge.Choice) bool { return c.Take == merge.Value })
 	if !setsValue || res.restates || len(res.Conflicts) > 0 || m.shown == nil {
 		return res, o, nil

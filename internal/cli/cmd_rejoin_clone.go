@@ -92,7 +92,8 @@ func (j *rejoining) restoreSources() error {
 		}
 		if !produces(j.repo, j.account(), q.From) {
 			j.hasNamedGaps = true
-			j.Say("  The host lacks the branch of merge request %d, by %s. To give it back, its author runs: aergo rejoin", q.Number, j.Who(q.Author))
+			j.Say("  The host lacks the branch of merge request %d, by %s. To give it back, its author runs: aergo rejoin",
+				q.Number, j.Who(q.Author))
 			continue
 		}
 		if err := j.restoreSource(q); err != nil {

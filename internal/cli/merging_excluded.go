@@ -26,7 +26,11 @@ func hasOtherKey(v ledger.Verdict) bool {
 
 // adviseRetry says how to bring the edits that a finished merge has excluded, and the work that it has excluded because of its signer.
 func (a *app) adviseRetry(m repo.MergeResult, into string) error {
-	if m.Excluded == 0 || m.Kind == "fast-forward" { // that only shows the verdicts of other merges
+	isNeeded := func(v ledger.Verdict) bool { return !v.Included && !v.DeletesTwice }
+	if m.Excluded == 0 || !slices.ContainsFunc(m.Verdicts, isNeeded) {
+		return nil
+	}
+	if m.Kind == "fast-forward" { // that only shows the verdicts of other merges
 		return nil
 	}
 	pick, where := fmt.Sprintf("aergo cherry-pick %s..%s", m.Target.Short(), m.Source.Short()), a.intoFlag(into)

@@ -177,7 +177,8 @@ func (e reviewer) resumeRestated(number int64, v mergerequest.Review, careful bo
 	}
 	own := slicesx.Find(waiting, func(st request.Status) bool { return st.Merging().Source == v.Preview.Source })
 	if careful && !own.Merging().Terms.Careful {
-		next := fmt.Sprintf("Whoever has made that merge can cancel it: aergo request reject ID. To complete it: aergo request merge %d", number)
+		next := fmt.Sprintf("Whoever has made that merge can cancel it: aergo request reject ID. "+
+			"To complete it instead: aergo request merge %d", number)
 		if own.Ready {
 			next = "Cancel that merge first: aergo request reject " + own.ID.Short()
 		}

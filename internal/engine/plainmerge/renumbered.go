@@ -45,8 +45,8 @@ func (m *merger) pairRenumbered(t *table, side int, p *pairing, isKept map[int64
 	return nil
 }
 
-// displacedRows returns the numbers under which a side seems to have edited its row, although a merge has put another one there. Two rows can
-// look alike, as when most of their cells are NULL.
+// displacedRows returns the numbers under which a side seems to have edited its row, although a merge has put
+// another one there. Two rows can look alike, as when most of their cells are NULL.
 func (m *merger) displacedRows(t *table, side int, p *pairing, isKept map[int64]bool) (map[int64]bool, error) {
 	hasNewRow := slices.ContainsFunc(p.added, func(new row) bool { return !isKept[numberOf(new)] })
 	if !m.HasCopies || !hasNewRow || t.hasNoKey() {

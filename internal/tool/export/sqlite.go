@@ -27,7 +27,8 @@ func (e *exporter) sqlite(path string) error {
 		e.note("Tables with erased rows have no indexes, and no constraints but their primary and foreign keys.")
 	}
 	if list := simplified(e.Contracts); len(list) > 0 {
-		e.note("Exported with their keys, but without any UNIQUE, CHECK, DEFAULT or ON DELETE, which an export as .sql has: %s.", strings.Join(list, ", "))
+		e.note("Exported with their keys, but without any UNIQUE, CHECK, DEFAULT or ON DELETE, which an export as .sql has: %s.",
+			strings.Join(list, ", "))
 	}
 	if list := omitted(e.Contracts); len(list) > 0 {
 		e.note("Not exported, because SQLite lacks the types with which they compute: %s.", strings.Join(list, ", "))

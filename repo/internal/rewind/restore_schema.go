@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -63,8 +64,14 @@ func declarationsOf(c *sqlcontract.Contract, wanted func(table string) bool) str
 // matchColumns finds the earlier cell for each present one. It fails if the earlier rows do not fit the table.
 func (e *earlierRows) matchColumns(v versions) error {
 	was, is := v.withPresentNames(e.was), e.is
+	advice := "Change the table back, and run the restore again. "
+	if e.hasLostNumbers() { // new numbers would name other rows
+		advice = fmt.Sprintf("Export the old rows: aergo export old.csv --table %[1]s.%[2]s --at %[3]s\n"+
+			"Delete the column %[4]s from that file. Then add its missing rows: aergo import old.csv --as %[1]s --table %[2]s --skip\n",
+			v.is.Name, e.was.Name, e.to.ID.Short(), importactions.RowNumber)
+	}
 	refuse := func(what string) error {
-		return fault.New(fault.RevertSchemaChanged, "Change the table back, and run the restore again. "+e.othersAdvice(),
+		return fault.New(fault.RevertSchemaChanged, advice+e.othersAdvice(),
 			"the rows of %s.%s cannot be restored: since block %s, %s", v.is.Name, is.Name, e.to.ID.Short(), what)
 	}
 	oldUnits, units := aergosql.UnitsOf(v.was.Source), aergosql.UnitsOf(v.is.Source)
@@ -104,6 +111,12 @@ func (e *earlierRows) matchColumns(v versions) error {
 		return refuse("column " + e.lost[0] + " was dropped, or renamed to " + names[added])
 	}
 	return nil
+}
+
+// hasLostNumbers tells whether an import had numbered the earlier rows, and the table no longer has that column.
+func (e *earlierRows) hasLostNumbers() bool {
+	isNumber := func(c sqlcontract.Column) bool { return c.StoredAs() == importactions.RowNumber }
+	return isNumber(e.was.Columns[e.was.Key[0]]) && !slices.ContainsFunc(e.is.Columns, isNumber)
 }
 
 // kindOf returns the type of a column without its length.
