@@ -14,7 +14,8 @@ import (
 )
 
 // Handler serves the whole ledger to clones, which may be Go programs or the aergo command. It admits only the keys to which [DB.Grant]
-// has given a role, and runs the writes that they deliver. Mount it below any path, which is then their Options.Remote:
+// has given a role, and runs the writes that they deliver. Mount it below a path other than "/", which is then
+// their Options.Remote:
 //
 //	mux.Handle("/ledger/", db.Handler("office.example"))
 //

@@ -150,3 +150,11 @@ func TestAColumnWithTheNameOfATableDoesNotPreventAConversion(t *testing.T) {
 	must(db.Merge(ctx, "trial", nil))
 	wantTea(t, db, "price", "310")
 }
+
+func TestAConvertedEditKeepsItsCondition(t *testing.T) {
+	db := diverged(t, toCents, "UPDATE shop.item SET price = 3.10 WHERE sku = 'tea' AND stock > 0")
+	exec(db, "UPDATE shop.item SET stock = 0 WHERE sku = 'tea'")
+	wantError(t, errorOf(db.Merge(ctx, "trial", nil)), aergo.ErrConflict)
+	must(db.Merge(ctx, "trial", aergo.Conflict.TakeOurs))
+	wantTea(t, db, "price", "400")
+}

@@ -271,3 +271,17 @@ func TestTwoRowsWithOneChosenKeyCannotBothBeKept(t *testing.T) {
 		}
 	}
 }
+
+func TestACollisionInOneCellDoesNotHideAStaleRead(t *testing.T) {
+	db := newShop(t)
+	check(must(db.Branch(ctx, "trial")).Update(ctx, func(tx *sql.Tx) error {
+		var rice int
+		check(tx.QueryRow("SELECT stock FROM shop.item WHERE sku = 'rice'").Scan(&rice))
+		return errorOf(tx.Exec("UPDATE shop.item SET stock = ?, price = 5 WHERE sku = 'tea'", 2*rice))
+	}))
+	exec(db, "UPDATE shop.item SET stock = 99 WHERE sku = 'rice'")
+	exec(db, "UPDATE shop.item SET price = 6 WHERE sku = 'tea'")
+
+	must(db.Merge(ctx, "trial", aergo.Conflict.TakeOurs))
+	wantTea(t, db, "stock", "10")
+}

@@ -23,16 +23,17 @@ type effect struct {
 	repeated  []Row // rows in which the replay finds its own result, and changes it again
 	stranger  []Row // the first row that the replay takes for a deleted one with the same key
 
-	overwrites  bool     // a troubled row would lose a value of the target
-	computes    bool     // the replay computes from rows of the target, or reaches more of them
-	unlike      bool     // it computes another change than on the source, and not just the same difference
-	skipsRows   bool     // it does not change a row that it changed on the source
-	otherRows   bool     // it changes a row that it did not change on the source
-	otherParent bool     // it gives a new row another parent than the one that its author has inserted
-	otherKeys   bool     // it inserts a row under another key than on the source
-	skipsUnfit  bool     // it does not change a row whose cells on the source cannot be converted
-	unfit       string   // why the rows of the source have no place on the target, or ""
-	lostColumns []string // columns that the edit sets and the target lacks
+	overwrites   bool     // a troubled row would lose a value of the target
+	computes     bool     // the replay computes from rows of the target, or reaches more of them
+	unlike       bool     // it computes another change than on the source, and not just the same difference
+	skipsRows    bool     // it does not change a row that it changed on the source
+	otherRows    bool     // it changes a row that it did not change on the source
+	otherParent  bool     // it gives a new row another parent than the one that its author has inserted
+	otherKeys    bool     // it inserts a row under another key than on the source
+	skipsUnfit   bool     // it does not change a row whose cells on the source cannot be converted
+	readsChanged bool     // it selects a row by a cell that the target has changed, or computes from that cell
+	unfit        string   // why the rows of the source have no place on the target, or ""
+	lostColumns  []string // columns that the edit sets and the target lacks
 }
 
 func (x *effect) changesRows() bool {

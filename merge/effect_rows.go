@@ -22,6 +22,7 @@ func (j *judge) mergeRows(s *sqlcontract.Session, e *step, here []sqlcontract.Ro
 		if isIndirect(r.pair.here) || j.skipCorrected(e, r) {
 			return nil
 		}
+		x.readsChanged = x.readsChanged || j.readsChangedCell(e, r)
 		row := r.row()
 		if r.onSource {
 			if row, err = j.mergeRow(e, r); err != nil {
@@ -44,6 +45,22 @@ func (j *judge) mergeRows(s *sqlcontract.Session, e *step, here []sqlcontract.Ro
 		return nil
 	})
 	return x, err
+}
+
+// readsChangedCell tells whether the statements of a step use a cell of their row that only the target has changed.
+func (j *judge) readsChangedCell(e *step, r rowStates) bool {
+	if e.class != adHoc || r.a == nil || r.b == nil || r.c == nil {
+		return false
+	}
+	text := j.textOf(e)
+	for i := range r.a {
+		name := r.pair.nameOnSource(i)
+		isChanged := equalCell(r.a[i], r.b[i]) && !equalCell(r.a[i], r.c[i])
+		if isChanged && name != "" && (text.SelectsBy(name) || text.DerivesFrom(name)) {
+			return true
+		}
+	}
+	return false
 }
 
 // writtenByTriggers returns a function that tells whether only triggers can have changed a table in a step. These changes are not merged,

@@ -551,7 +551,9 @@ func (r *restater) bringChanged(e *step, held []sqlcontract.RowChange) error {
 	if x.stranger != nil || len(x.troubled) == 0 && !r.concerns(there) {
 		return r.runUnguarded(e)
 	}
-	if x.skipsUnfit && !r.sweeps(e) || x.unfit != "" && e.class != adHoc {
+	skipsRow := x.skipsUnfit && !r.sweeps(e)
+	dropsRow := x.unfit != "" && e.class != adHoc // its merged change lacks the row
+	if skipsRow || dropsRow {
 		r.addSkipped(e, x)
 	}
 	return r.restateRows(e, x, restatedText)
@@ -654,7 +656,8 @@ func (r *restater) restateFromSource(e *step, failed *Outcome) error {
 		return err
 	}
 	isSeen := r.collisionsShowRead(e, x) || wasSettled || !r.terms.Contained.IsZero()
-	if failed != nil && e.class == adHoc && !isSeen && r.mayBeStale(e, failed.Receipt) {
+	hasUncheckedRead := e.isConverted && x.readsChanged // its SQL has not run here
+	if failed != nil && e.class == adHoc && !isSeen && (hasUncheckedRead || r.mayBeStale(e, failed.Receipt)) {
 		r.add(e, Finding{Kind: Stale, Text: "has read rows that are different on " + r.terms.Target, Receipt: failed.Receipt})
 	}
 	return r.restateRows(e, x, restatedText)
@@ -663,8 +666,9 @@ func (r *restater) restateFromSource(e *step, failed *Outcome) error {
 // collisionsShowRead tells whether the choices about a step's collisions also decide about all that it may have concluded from its reads.
 func (r *restater) collisionsShowRead(e *step, x *effect) bool {
 	collides := func(row Row) bool { return len(row.Conflicts) > 0 }
-	arrivesUnasked := func(row Row) bool { return !collides(row) }
-	if e.class == adHoc && r.textOf(e).Queries && slices.ContainsFunc(x.rows, arrivesUnasked) {
+	arrivesUnasked := func(row Row) bool { return !collides(row) || !sameRow(row.Merged, row.Ours) }
+	reads := e.class == adHoc && (r.textOf(e).Queries || x.readsChanged)
+	if reads && slices.ContainsFunc(x.rows, arrivesUnasked) {
 		return false
 	}
 	return slices.ContainsFunc(x.rows, collides)

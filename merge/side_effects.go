@@ -145,6 +145,7 @@ func (p *Plan) cellsOf(written []sqlcontract.RowChange, state *prolly.Map) (cell
 // sideEffectOf sorts the cells of a call of one side into those with a conflict and the others.
 func sideEffectOf(side Side, cells []CellChange, violating map[string]bool) SideEffect {
 	e, whole := SideEffect{Side: side}, true
+	isTaken, losesValue := false, false
 	for _, c := range cells {
 		covers := func(column int) bool { return column == c.Column || column == WholeRow || c.Column == WholeRow }
 		var taken []Side
@@ -161,7 +162,11 @@ func sideEffectOf(side Side, cells []CellChange, violating map[string]bool) Side
 		case violating[string(c.Row.Key)], slices.ContainsFunc(c.Row.Conflicts, func(x Conflict) bool { return covers(x.Column) }):
 			e.Open = true
 		case len(taken) > 0:
-			e.Lost = e.Lost || slices.ContainsFunc(taken, func(take Side) bool { return take != side })
+			isLost := slices.ContainsFunc(taken, func(take Side) bool { return take != side })
+			isEqual := equalRow(c.Row.Ours, c.Row.Theirs) && !slices.Contains(taken, Value)
+			e.Lost = e.Lost || isLost
+			losesValue = losesValue || isLost && !isEqual
+			isTaken = isTaken || slices.Contains(taken, side)
 			whole = whole && !slices.Contains(taken, side) && !slices.Contains(taken, Value)
 		case c.delta && c.Row.Merged != nil:
 			e.Cells = append(e.Cells, c)
@@ -170,6 +175,9 @@ func sideEffectOf(side Side, cells []CellChange, violating map[string]bool) Side
 		default:
 			e.Cells, whole = append(e.Cells, c), false
 		}
+	}
+	if isTaken && !losesValue { // the other choices were between equal rows
+		e.Lost = false
 	}
 	e.Whole = whole && e.Lost && !e.Open
 	return e
