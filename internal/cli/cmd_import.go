@@ -377,6 +377,10 @@ func importPlan(a *app, c *ucli.Context, r *repo.Repository, file *importer.File
 	if j.Files, err = writeDraft(a, file, c.String("output")); err != nil {
 		return j, err
 	}
+	skipsChange, err := file.SkipsChange(r.Ledger(), a.account(), branch)
+	if err != nil {
+		return j, err
+	}
 	text := "Contract " + j.Contract + " is deployed already and matches the file."
 	if active == "" {
 		plan, err := r.Plan(a.ctx, branch, j.Contract, file.Draft.Source())
@@ -391,7 +395,7 @@ func importPlan(a *app, c *ucli.Context, r *repo.Repository, file *importer.File
 		if text, j.Plan = plan.String(), planLines(plan); len(j.Files) == 0 {
 			a.Say("%s\n-- Each table gets the actions add_, change_, remove_ and load_. The whole contract: aergo import %s --draft\n", human.CleanLines(file.Draft.Schema()), j.File)
 		}
-	} else if file.Change != nil {
+	} else if file.Change != nil && !skipsChange {
 		text, j.Plan = file.Change.Plan.String(), planLines(file.Change.Plan)
 	}
 	importview.PrintNotes(&a.Printer, file.Draft)

@@ -16,6 +16,7 @@ import (
 func resolveCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "resolve", Usage: "resolve the conflicts of a merge, pull, rebase or cherry-pick", ArgsUsage: "[PATH…]", Category: "history",
+		UpdatesTeam: true,
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "ours", Usage: "take the values of this branch"},
 			&ucli.BoolFlag{Name: "theirs", Usage: "take the values of the source branch"},

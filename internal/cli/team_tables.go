@@ -29,7 +29,8 @@ type invitee struct {
 // updateTeamAfter runs repo.Repository.UpdateTeam after a command that has succeeded. A failure is only a warning, because the command
 // has done what was asked, and the next one tries again.
 func (a *app) updateTeamAfter(command *cmdline.Command) {
-	changesNothing := isPreview(a.cmd) || a.cmd.Bool("read-only") || a.request != nil
+	mergesOnHost := command.Name == "merge" && asksHost(a) // its source may bring a role that has been revoked since
+	changesNothing := isPreview(a.cmd) || a.cmd.Bool("read-only") || a.request != nil && !mergesOnHost
 	if !command.UpdatesTeam || changesNothing || a.teamUpdated {
 		return
 	}

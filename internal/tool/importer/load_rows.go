@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -22,24 +23,29 @@ func (f *File) lacksOnlyActions() bool {
 // checkNeedlessProposal refuses f.Change as main would, if the rows can do without it and it would be an editor's proposal for a table of the
 // team. The merge of their branch would otherwise wait for the owner's approval.
 func (f *File) checkNeedlessProposal(l *ledger.Ledger, o LoadOptions) error {
-	isNeedless := !f.Change.IsRequired() || f.lacksOnlyActions()
-	if !isNeedless || !importactions.IsShared(sourceOf(f.options.Deployed)) {
-		return nil
+	account, err := l.AccountFor(o.Key)
+	if err != nil {
+		return err
 	}
-	isEditor, err := mayOnlyWriteRows(l, o, f.Draft.Contract)
-	if err != nil || !isEditor {
+	isSkipped, err := f.SkipsChange(l, account, o.Branch)
+	if err != nil || !isSkipped {
 		return err
 	}
 	return fault.New(fault.ContractOwnerChanged, "", "only the owner of %s may deploy it", f.Draft.Contract)
 }
 
-// mayOnlyWriteRows reports whether the key may write the rows of a contract on the branch, but needs the owner for a deploy.
-func mayOnlyWriteRows(l *ledger.Ledger, o LoadOptions, contract string) (bool, error) {
-	account, err := l.AccountFor(o.Key)
-	if err != nil {
-		return false, err
+// SkipsChange reports whether an account's import writes its rows without f.Change, because that account is an editor of the team.
+func (f *File) SkipsChange(l *ledger.Ledger, account objectstore.Account, branch string) (bool, error) {
+	isNeedless := f.Change != nil && !f.Change.IsRequired() || f.lacksOnlyActions()
+	if !isNeedless || !importactions.IsShared(sourceOf(f.options.Deployed)) {
+		return false, nil
 	}
-	state, err := l.StateOf(o.Branch)
+	return mayOnlyWriteRows(l, account, branch, f.Draft.Contract)
+}
+
+// mayOnlyWriteRows reports whether an account may write the rows of a contract on a branch, but needs the owner for a deploy.
+func mayOnlyWriteRows(l *ledger.Ledger, account objectstore.Account, branch, contract string) (bool, error) {
+	state, err := l.StateOf(branch)
 	if err != nil {
 		return false, err
 	}
