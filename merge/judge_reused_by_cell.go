@@ -31,7 +31,7 @@ func (p *Plan) noteMixed(r Row) {
 
 // reusedByCell finds a row that would get a value which was meant for a deleted row with the same number.
 func (j *judge) reusedByCell(rows []mixedRow) ([]Finding, error) {
-	source := newOwnWork(j.seenFrom(j.terms.Source), j.guard, j.Target, false)
+	target, source := j.historyOf(j.Target, j.terms.Source), j.historyOf(j.terms.Source, j.Target)
 	for _, row := range rows {
 		table, cells, err := tableOfRow(row.key)
 		if err != nil {
@@ -41,7 +41,7 @@ func (j *judge) reusedByCell(rows []mixedRow) ([]Finding, error) {
 			continue
 		}
 
-		isReused, err := row.isReused(j.target, source)
+		isReused, err := row.isReused(target, source)
 		if err != nil {
 			return nil, err
 		}
@@ -55,14 +55,22 @@ func (j *judge) reusedByCell(rows []mixedRow) ([]Finding, error) {
 }
 
 // isReused tells whether one side has replaced the row, and the new row would take a cell from the other side.
-func (row mixedRow) isReused(target, source *ownWork) (bool, error) {
+func (row mixedRow) isReused(target, source lineHistory) (bool, error) {
 	if row.takesTheirs {
-		if isReused, err := target.isReused(source.past.Target, row.key); err != nil || isReused {
+		if isReused, err := target.hasReused(row.key); err != nil || isReused {
 			return isReused, err
 		}
 	}
 	if !row.takesOurs {
 		return false, nil
 	}
-	return source.isReused(target.past.Target, row.key)
+	return source.hasReused(row.key)
+}
+
+// hasReused is ownWork.isReused for the base of a history. It is fast for many rows of one table.
+func (h lineHistory) hasReused(key []byte) (bool, error) {
+	if isPossible, err := h.mayHaveInserted(key); err != nil || !isPossible {
+		return false, err
+	}
+	return h.line.isReused(h.base, key)
 }
