@@ -30,7 +30,7 @@ type patchRows struct {
 // walk merges the rows, with the present choices.
 func (p *Plan) walk(mayCompact bool) (err error) {
 	p.Rows, p.Touched, p.Open, p.compact, p.touches = nil, 0, 0, nil, map[string]touch{}
-	p.mixed = nil
+	p.mixed = mixedRows{}
 	for _, plain := range p.plain {
 		clear(plain.rowids)
 	}

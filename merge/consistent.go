@@ -176,7 +176,7 @@ type Plan struct {
 	wanted  map[string]bool                                              // keys of more rows that a compact plan keeps in Rows
 	compact *patchRows                                                   // nil if Rows has all rows
 	touches map[string]touch                                             // by contract
-	mixed   []mixedRow
+	mixed   mixedRows
 	choices []Choice
 	plain   map[string]*plainMerge
 	table   func(key []byte) (*layout, error)

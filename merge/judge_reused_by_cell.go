@@ -1,14 +1,20 @@
 package merge
 
-import "slices"
+import (
+	"bytes"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
 
 // A merge by cell takes two rows with one key for the same row. This file finds a row in which it would mix two rows, because one side
 // has deleted the first and has given its number to the second.
 
-// A mixedRow is a row that both sides have changed.
-type mixedRow struct {
-	key                    []byte
-	takesOurs, takesTheirs bool // it has a cell that only this side has changed
+// mixedRows has the state keys of the rows that both sides have changed, in order.
+type mixedRows struct {
+	takeOurs, takeTheirs [][]byte // they have a cell that only this side has changed
 }
 
 // noteMixed remembers a row if both sides have changed it. Package plainmerge follows the rows of a plain database.
@@ -20,28 +26,52 @@ func (p *Plan) noteMixed(r Row) {
 		return
 	}
 
-	row := mixedRow{key: r.Key}
+	takesOurs, takesTheirs := false, false
 	for i, base := range r.Base {
 		inOurs, inTheirs := !equalCell(base, r.Ours[i]), !equalCell(base, r.Theirs[i])
-		row.takesOurs = row.takesOurs || inOurs && !inTheirs
-		row.takesTheirs = row.takesTheirs || inTheirs && !inOurs
+		takesOurs = takesOurs || inOurs && !inTheirs
+		takesTheirs = takesTheirs || inTheirs && !inOurs
 	}
-	p.mixed = append(p.mixed, row)
+	if takesOurs {
+		p.mixed.takeOurs = append(p.mixed.takeOurs, r.Key)
+	}
+	if takesTheirs {
+		p.mixed.takeTheirs = append(p.mixed.takeTheirs, r.Key)
+	}
 }
 
 // reusedByCell finds a row that would get a value which was meant for a deleted row with the same number.
-func (j *judge) reusedByCell(rows []mixedRow) ([]Finding, error) {
-	target, source := j.historyOf(j.Target, j.terms.Source), j.historyOf(j.terms.Source, j.Target)
-	for _, row := range rows {
-		table, cells, err := tableOfRow(row.key)
+func (j *judge) reusedByCell(rows mixedRows) ([]Finding, error) {
+	found, err := j.reusedOn(j.Target, j.terms.Source, rows.takeTheirs)
+	if err != nil || len(found) > 0 {
+		return found, err
+	}
+	return j.reusedOn(j.terms.Source, j.Target, rows.takeOurs)
+}
+
+// reusedOn finds one of some numbers that a side has given to a new row, without the knowledge of the other side.
+func (j *judge) reusedOn(side, other objectstore.Hash, keys [][]byte) ([]Finding, error) {
+	if len(keys) == 0 {
+		return nil, nil
+	}
+	line, err := j.lineSince(other, side)
+	if err != nil {
+		return nil, err
+	}
+	inserted, err := j.insertedAmong(line, keys)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, key := range inserted {
+		table, cells, err := tableOfRow(key)
 		if err != nil {
 			return nil, err
 		}
 		if !slices.ContainsFunc(cells, isNumber) {
 			continue
 		}
-
-		isReused, err := row.isReused(target, source)
+		isReused, err := j.historyOf(side, other).line.isReused(other, key)
 		if err != nil {
 			return nil, err
 		}
@@ -54,23 +84,27 @@ func (j *judge) reusedByCell(rows []mixedRow) ([]Finding, error) {
 	return nil, nil
 }
 
-// isReused tells whether one side has replaced the row, and the new row would take a cell from the other side.
-func (row mixedRow) isReused(target, source lineHistory) (bool, error) {
-	if row.takesTheirs {
-		if isReused, err := target.hasReused(row.key); err != nil || isReused {
-			return isReused, err
+// insertedAmong returns those of some sorted keys under which blocks insert a row. It keeps no change list in memory.
+func (j *judge) insertedAmong(blocks []branch.Block, keys [][]byte) (inserted [][]byte, err error) {
+	for _, b := range blocks {
+		leaves, err := j.History.Leaves(b, objectstore.KindChangeList)
+		if err != nil {
+			return nil, lacking(err)
+		}
+		for _, leaf := range leaves {
+			group, err := sqlcontract.DecodeChanges(leaf)
+			if err != nil {
+				return nil, err
+			}
+			for _, c := range group.Rows {
+				if len(c.Old) > 0 {
+					continue
+				}
+				if i, isMixed := slices.BinarySearchFunc(keys, c.Key, bytes.Compare); isMixed {
+					inserted = append(inserted, keys[i])
+				}
+			}
 		}
 	}
-	if !row.takesOurs {
-		return false, nil
-	}
-	return source.hasReused(row.key)
-}
-
-// hasReused is ownWork.isReused for the base of a history. It is fast for many rows of one table.
-func (h lineHistory) hasReused(key []byte) (bool, error) {
-	if isPossible, err := h.mayHaveInserted(key); err != nil || !isPossible {
-		return false, err
-	}
-	return h.line.isReused(h.base, key)
+	return inserted, nil
 }
