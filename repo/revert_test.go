@@ -192,7 +192,8 @@ func TestRevertOfOneTransactionOfMany(t *testing.T) {
 		t.Errorf("%+v", res)
 	}
 	res := s.revert("", repo.RevertOptions{Transaction: txs[1].ID().String()})
-	if got := revertConflicts(res); !strings.HasPrefix(got, "cell item[tea] price by stall.price(sku=tea, price=6) by revert") {
+	got := revertConflicts(res) // the writer of the cell is last
+	if !strings.HasPrefix(got, "cell item[tea] price by revert") || !strings.HasSuffix(got, "by stall.price(sku=tea, price=6)") {
 		t.Errorf("of the second: %s", got)
 	}
 	if res := s.revert("main~1", repo.RevertOptions{Transaction: txs[2].ID().String()[:12]}); res.Block.IsZero() {
