@@ -133,6 +133,7 @@ func TestFirefox(t *testing.T) {
 	f.types(form+" input[name=sku]", "tea")
 	f.types(form+" input[name=n]", "3")
 	f.clicks(form + " button:enabled")
+	f.clicks("dialog.sign [value=sign]")
 	f.element(form+" output", "✓ Done")
 	if log := aergo("log", "-n", "1"); !strings.Contains(log, "shop.sell(sku=tea, n=3) by anna") {
 		t.Error(log)
