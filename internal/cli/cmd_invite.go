@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/keys"
 )
 
@@ -118,8 +119,9 @@ func warnInviter(a *app, s hostSession, d *hosting.Directory) error {
 	if fault.Is(err, fault.PermissionDenied) { // the user is no member, or the owner is no organisation
 		return nil
 	}
-	if err != nil {
-		return err
+	if err != nil { // the invitation exists, and its link must reach the user
+		a.Note("Warning: the admins of %s could not be counted: %s", human.Clean(s.Owner), human.Clean(err.Error()))
+		return nil
 	}
 	return a.warnOfFewAdmins(org.State, org.Place)
 }

@@ -139,6 +139,7 @@ func (a *app) redoWaiting(r *repo.Repository, from string) error {
 	if err := a.moveStuckWork(r, work, to.Name); err != nil {
 		return err
 	}
+	a.Note("If you have passed on a file of these requests, nobody may submit it now, or they could run twice.")
 	a.Done("Moved %s from %s to %s.", human.Plural(len(waiting), "change"), from, to.Name)
 	a.Next("to hand them over without a server: aergo bundle create FILE")
 	return a.document(map[string]any{"branch": to.Name, "moved": len(waiting)})
