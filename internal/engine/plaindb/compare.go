@@ -57,6 +57,12 @@ func (c *Comparison) readSchema(compile Compiler) error {
 	if err != nil {
 		return err
 	}
+	if stored != nil && c.survey != nil && c.survey.OmitsNewStatistics {
+		d.Objects = slices.DeleteFunc(d.Objects, func(o sqlite.SchemaRow) bool { return isStatistics(o.Name) && stored.Table(o.Name) == nil })
+	}
+	if stored != nil && d.isReordered(stored.definition) {
+		d.Objects = stored.Objects
+	}
 
 	for again := true; again; {
 		if c.New, err = compile(c.Old.Name, d.text()); err != nil {

@@ -144,6 +144,21 @@ func definitionOf(conn *sqlite.Conn, stored *Schema) (definition, error) {
 	return d, nil
 }
 
+// isReordered reports whether the objects are those of another definition, in whatever order a VACUUM has left them. Only the order
+// of triggers has a meaning.
+func (d definition) isReordered(other definition) bool {
+	return maps.Equal(d.texts(), other.texts()) && slices.Equal(d.triggerNames(), other.triggerNames())
+}
+
+func (d definition) triggerNames() (names []string) {
+	for _, o := range d.Objects {
+		if o.Type == "trigger" {
+			names = append(names, o.Name)
+		}
+	}
+	return names
+}
+
 // identity distinguishes the objects of a schema. A trigger may have the name of a table.
 func identity(o sqlite.SchemaRow) string { return o.Type + " " + aergosql.Fold(o.Name) }
 

@@ -16,10 +16,8 @@ import (
 
 // HasWork reports whether the database differs from the old version in more than its statistics and counters.
 func (c *Comparison) HasWork() (bool, error) {
-	for _, change := range c.New.ChangesSince(c.Old.Schema) {
-		if table, isTable := strings.CutPrefix(change.Name, "table "); !isTable || !isStatistics(table) {
-			return true, nil
-		}
+	if c.ChangesOwnSchema() {
+		return true, nil
 	}
 
 	rebuilt, err := c.Old.staleTables()
@@ -36,6 +34,14 @@ func (c *Comparison) HasWork() (bool, error) {
 		return true, nil
 	}
 	return false, err
+}
+
+// ChangesOwnSchema reports whether the schemas differ in more than their tables of statistics.
+func (c *Comparison) ChangesOwnSchema() bool {
+	return slices.ContainsFunc(c.New.ChangesSince(c.Old.Schema), func(change SchemaChange) bool {
+		table, isTable := strings.CutPrefix(change.Name, "table ")
+		return !isTable || !isStatistics(table)
+	})
 }
 
 // EachShown is Each, but lists nothing if only counters have changed.

@@ -17,6 +17,8 @@ type File struct {
 	Conn  *sqlite.Conn // it must stay in one transaction, and have written nothing
 	Known *Fingerprints
 
+	// OmitsNewStatistics leaves out the tables of statistics that the old version lacks.
+	OmitsNewStatistics bool
 	// Stamp is empty, or a text that changes whenever the bytes of the main file do.
 	Stamp string
 	// Load returns the rows of a state that Known names.

@@ -114,8 +114,9 @@ func (c *Copy) wasOvertaken(before target) (bool, error) {
 }
 
 func (c *Copy) commitOnto(head target, current bool, submit Submit, take Take) error {
-	hasLostRanges := false
+	hasLostRanges, changesSchema := false, false
 	err := c.readChanges(func(changes *plaindb.Comparison) error {
+		changesSchema = changes.ChangesOwnSchema()
 		if err := c.checkCommit(changes); err != nil {
 			return err
 		}
@@ -131,12 +132,24 @@ func (c *Copy) commitOnto(head target, current bool, submit Submit, take Take) e
 		}
 		return c.sign(head, changes, nil, submit)
 	})
+	if fault.Is(err, fault.ContractOwnerChanged) && !changesSchema && !c.LocalStatistics {
+		return c.commitWithoutStatistics(submit, take)
+	}
 	if err != nil || !hasLostRanges || c.Branch != head.branch {
 		return err
 	}
 
 	head.Version = c.base
 	return c.assignRanges(head)
+}
+
+// commitWithoutStatistics repeats a commit that was refused because ANALYZE had added a table.
+func (c *Copy) commitWithoutStatistics(submit Submit, take Take) error {
+	c.LocalStatistics = true
+	if err := c.set.save(); err != nil {
+		return err
+	}
+	return c.Commit(submit, take)
 }
 
 // sign submits changes. own has the changes of the file if they differ from those, and is nil otherwise.

@@ -13,14 +13,16 @@ import (
 type visit struct {
 	*Copy
 	before filestamp.Stamp
+
+	omitsNewStatistics bool
 }
 
-func (c *Copy) beginVisit() visit { return visit{c, filestamp.Of(c.File())} }
+func (c *Copy) beginVisit() visit { return visit{Copy: c, before: filestamp.Of(c.File())} }
 
 // describe returns the file for a comparison. It has a stamp if it was neither written nor replaced from before the visit until the
 // transaction began, and if a later write cannot get the same time.
 func (v visit) describe(conn *sqlite.Conn) (file plaindb.File, stamp filestamp.Stamp) {
-	file = plaindb.File{Conn: conn, Known: v.fingerprints(), Load: v.loadState}
+	file = plaindb.File{Conn: conn, Known: v.fingerprints(), Load: v.loadState, OmitsNewStatistics: v.omitsNewStatistics}
 	stamp = filestamp.Of(v.File())
 	if stamp.IsSettled && stamp.Text == v.before.Text {
 		file.Stamp = stamp.Text
@@ -49,6 +51,7 @@ func (c *Copy) wasOverwritten(stamp filestamp.Stamp) bool {
 // readChanges calls fn with the comparison of one consistent state of the file with the base. The application can write meanwhile.
 func (c *Copy) readChanges(fn func(*plaindb.Comparison) error) error {
 	v := c.beginVisit()
+	v.omitsNewStatistics = c.LocalStatistics
 	return read(c.set.ctx, c.File(), func(conn *sqlite.Conn) error {
 		mode, err := conn.Value("PRAGMA journal_mode")
 		if err != nil {

@@ -64,6 +64,9 @@ type record struct {
 	Cookie     int32    `json:"cookie,omitempty"`
 
 	SQLite sqlite.Release `json:"sqlite,omitempty"` // of the application, see noteRelease
+
+	// LocalStatistics tells that new tables of statistics stay in the file, because its user may not change the schema.
+	LocalStatistics bool `json:"local_statistics,omitempty"`
 }
 
 // signed is a commit.
