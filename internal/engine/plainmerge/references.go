@@ -25,13 +25,12 @@ func (m *merger) findReferences(t *table) {
 		}
 	}
 	for _, key := range t.Parents {
-		if len(key.To) == 1 && key.Table.KeyIsRowid() && key.To[0] == key.Table.Key[0] {
-			add(t.slotNamed(t.Columns[key.From[0]].Name), m.tableNamed(key.Table.Name))
-		}
+		name := t.Columns[key.From[0]].Name
+		add(t.slotNamed(name), m.numberedParent(t, name))
 	}
 
 	for i, s := range t.slots[:t.width()] {
-		add(i, m.numberSourceOf(t.Name, s.Name, slices.IndexFunc(t.Columns, func(c column) bool { return c.Name == s.Name })))
+		add(i, m.referenceSourceOf(t.Name, s.Name, slices.IndexFunc(t.Columns, func(c column) bool { return c.Name == s.Name })))
 	}
 	for _, v := range m.Virtual {
 		if v.Module == "fts5" && t.Name == v.Name+"_content" {
@@ -40,6 +39,17 @@ func (m *merger) findReferences(t *table) {
 		}
 	}
 	t.referred = t.referred || m.triggersUseRowidOf(t)
+}
+
+// numberedParent returns the table to whose rowid a column refers by a foreign key, or nil.
+func (m *merger) numberedParent(t *table, column string) *table {
+	for _, key := range t.Parents {
+		isToRowid := len(key.To) == 1 && key.Table.KeyIsRowid() && key.To[0] == key.Table.Key[0]
+		if isToRowid && sameName(t.Columns[key.From[0]].Name, column) {
+			return m.tableNamed(key.Table.Name)
+		}
+	}
+	return nil
 }
 
 func (m *merger) tableNamed(name string) *table { return m.byName[aergosql.Fold(name)] }

@@ -1,6 +1,7 @@
 package plainmerge
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
@@ -66,36 +67,55 @@ func addsTo(statement []string, table, column string) bool {
 
 // numberSourceOf returns the table whose triggers insert the number of their row into a column, or nil. place is that of the column in an
 // INSERT without names. A column that also gets other values has no such table.
-func (m *merger) numberSourceOf(target, name string, place int) (source *table) {
+func (m *merger) numberSourceOf(target, name string, place int) *table {
+	return m.sourceOf(target, name, place, (*table).ifNumberedBy)
+}
+
+// referenceSourceOf is numberSourceOf, but the triggers may also insert a foreign key of their row. It then returns the parent table.
+func (m *merger) referenceSourceOf(target, name string, place int) *table {
+	return m.sourceOf(target, name, place, func(t *table, column string) *table {
+		return cmp.Or(t.ifNumberedBy(column), m.numberedParent(t, column))
+	})
+}
+
+// sourceOf returns the table that numbered gives for all the cells of their rows that triggers insert into a column, or nil.
+func (m *merger) sourceOf(target, name string, place int, numbered func(t *table, column string) *table) (source *table) {
 	for _, x := range m.triggers {
 		for _, statement := range x.statements() {
 			value, inserts := insertedValue(statement, aergosql.Fold(target), aergosql.Fold(name), place)
-			if !inserts {
+			if !inserts || slices.Equal(value, []string{"null"}) {
 				continue
 			}
 			t := m.tableNamed(x.table)
-			if t == nil || !t.isOwnNumber(value) || source != nil && source != t {
+			isCellOfRow := len(value) == 3 && (value[0] == "new" || value[0] == "old") && value[1] == "."
+			if t == nil || !isCellOfRow {
 				return nil
 			}
-			source = t
+			found := numbered(t, value[2])
+			if found == nil || source != nil && source != found {
+				return nil
+			}
+			source = found
 		}
 	}
 	return source
 }
 
-// isOwnNumber tells whether an expression in a trigger of the table is the rowid of its row.
-func (t *table) isOwnNumber(value []string) bool {
-	if len(value) != 3 || value[0] != "new" && value[0] != "old" || value[1] != "." {
-		return false
+// ifNumberedBy returns the table if a column has its rowid, and otherwise nil.
+func (t *table) ifNumberedBy(column string) *table {
+	if isRowidName(column) || t.KeyIsRowid() && sameName(column, t.slots[0].Name) {
+		return t
 	}
-	return isRowidName(value[2]) || t.KeyIsRowid() && sameName(value[2], t.slots[0].Name)
+	return nil
 }
 
 func isRowidName(word string) bool { return word == "rowid" || word == "_rowid_" || word == "oid" }
 
-// insertedValue returns the expression that INSERT INTO table [(columns)] VALUES (…) has for a column. inserts is false for any other statement.
+// insertedValue returns the expression that INSERT INTO table [(columns)] has for a column, after VALUES or SELECT. inserts is false for any
+// other statement.
 func insertedValue(statement []string, table, column string, place int) (value []string, inserts bool) {
-	into, values := slices.Index(statement, "into"), slices.Index(statement, "values")
+	into := slices.Index(statement, "into")
+	values := slices.IndexFunc(statement, func(word string) bool { return word == "values" || word == "select" })
 	if into < 0 || values < into+2 || statement[into+1] != table {
 		return nil, false
 	}
@@ -103,10 +123,24 @@ func insertedValue(statement []string, table, column string, place int) (value [
 		place = slices.IndexFunc(names, func(name []string) bool { return len(name) == 1 && name[0] == column })
 	}
 	list := listAt(statement[values+1:])
+	if statement[values] == "select" {
+		list = selectedBy(statement[values+1:])
+	}
 	if place < 0 || place >= len(list) {
 		return nil, false
 	}
 	return list[place], true
+}
+
+// selectedBy returns the expressions of a SELECT without FROM, given the words after that keyword.
+func selectedBy(words []string) [][]string {
+	if end := slices.Index(words, "where"); end >= 0 {
+		words = words[:end]
+	}
+	if slices.Contains(words, "from") {
+		return nil
+	}
+	return listAt(slices.Concat([]string{"("}, words, []string{")"}))
 }
 
 // listAt returns the items of the list in parentheses with which some words begin.
