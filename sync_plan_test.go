@@ -314,6 +314,30 @@ func TestARenumberedRowAvoidsTheNumbersOfLaterWrites(t *testing.T) {
 	wantValue(t, o.Database("birds"), "second", "SELECT name FROM visit JOIN nest ON nest.id = nest")
 }
 
+func TestARenumberedRowAvoidsTheHiddenRowidsOfLaterWrites(t *testing.T) {
+	o := newOffice(t)
+	atlas := o.Database("atlas")
+	must(atlas.Exec("CREATE TABLE country (id INTEGER PRIMARY KEY, name); CREATE TABLE city (name TEXT PRIMARY KEY, country REFERENCES country)"))
+	resolve := func(aergo.Conflict) aergo.Choice { return aergo.Choice{} }
+	options := o.options(o.hire(aergo.Editor))
+	options.Resolve = func(c aergo.Conflict) aergo.Choice { return resolve(c) }
+	van := open(t, "", options)
+	add := func(db *aergo.DB, country, city string) {
+		must(db.Database("atlas").Exec("INSERT INTO country (name) VALUES (?)", country))
+		must(db.Database("atlas").Exec("INSERT INTO city SELECT ?, id FROM country WHERE name = ?", city, country))
+	}
+	add(o.DB, "Chile", "Santiago")
+	add(van, "Japan", "Tokyo")
+	wantError(t, errorOf(van.Sync(ctx)), aergo.ErrConflict)
+
+	add(van, "Peru", "Lima")
+	add(o.DB, "India", "Delhi")
+	resolve = aergo.Conflict.KeepBoth
+	must(van.Sync(ctx))
+	wantValue(t, atlas, "Santiago,Delhi,Tokyo,Lima",
+		"SELECT group_concat(city.name ORDER BY country.name) FROM city JOIN country ON id = city.country")
+}
+
 func TestASubtractionStillAddsUpAfterAnInterruptedSync(t *testing.T) {
 	o := newOffice(t)
 	van := interruptedVan(o,
