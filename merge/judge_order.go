@@ -85,12 +85,16 @@ func (j *judge) redone(e *step, r rowStates, atHead []any) []any {
 }
 
 // HasOvertaken tells whether the target has an edit among the candidates that changes a row of an earlier one, which is among the picks.
-// Only a merge keeps the order of the two.
+// Only a merge keeps the order of the two. It is also true if the target has reverted such an edit, which only a merge reports.
 func (p *Past) HasOvertaken(candidates []Candidate, picks []Pick) (bool, error) {
 	isRestatedDeploy, err := p.restatedDeploys(candidates)
 	if err != nil || len(picks) == len(candidates) && len(isRestatedDeploy) == 0 {
 		return false, err
 	}
+	if isReverted, err := p.hasRevertedEdit(candidates); err != nil || isReverted {
+		return isReverted, err
+	}
+
 	isPicked := make(map[objectstore.Hash]bool, len(picks))
 	for _, pick := range picks {
 		isPicked[pick.Transaction.ID()] = !isRestatedDeploy[pick.Transaction.ID()]

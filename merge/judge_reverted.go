@@ -1,6 +1,9 @@
 package merge
 
-import "github.com/aergo-git/aergo-git/objectstore"
+import (
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
 
 // After a cherry-pick, both sides have an edit. If the target reverts it, a merge does not bring it back, because it runs only once.
 // The source still shows its change, so this file makes that a conflict.
@@ -28,26 +31,52 @@ func (j *judge) revertOnTarget(e *step) (block objectstore.Hash, err error) {
 	if j.terms.IsWaiting || !e.editsRows() && e.class != tracked {
 		return block, nil
 	}
-	forms := []objectstore.Hash{e.id}
-	if original, restates := e.header.Restates(); restates {
+	return j.revertOnlyHere(e.id, e.header, j.target.source)
+}
+
+// revertOnlyHere is revertOnTarget for any transaction of a source.
+func (p *Past) revertOnlyHere(id objectstore.Hash, h sqlcontract.Header, source objectstore.Hash) (block objectstore.Hash, err error) {
+	forms := []objectstore.Hash{id}
+	if original, restates := h.Restates(); restates {
 		forms = append(forms, original.Transaction)
 	}
-	restatements, err := j.restatingTransactions(forms[len(forms)-1])
+	restatements, err := p.restatingTransactions(forms[len(forms)-1])
 	if err != nil {
 		return block, err
 	}
 	forms = append(forms, restatements...)
 
-	revert, err := j.revertOfAny(forms, j.Target)
+	revert, err := p.revertOfAny(forms, p.Target)
 	if err != nil || revert.IsZero() {
 		return block, err
 	}
-	onSource, err := j.revertOfAny(forms, j.target.source)
+	onSource, err := p.revertOfAny(forms, source)
 	if err != nil || !onSource.IsZero() {
 		return block, err
 	}
-	block, _, err = j.Execution(revert)
+	block, _, err = p.Execution(revert)
 	return block, err
+}
+
+// hasRevertedEdit tells whether only the target has reverted an edit among the candidates of a source.
+func (p *Past) hasRevertedEdit(candidates []Candidate) (bool, error) {
+	for _, c := range candidates {
+		if !c.edits {
+			continue
+		}
+		h, err := sqlcontract.DecodeHeader(c.Transaction.Data)
+		if err != nil {
+			return false, err
+		}
+		revert, err := p.revertOnlyHere(c.Transaction.ID(), h, candidates[len(candidates)-1].Block)
+		if err != nil {
+			return false, err
+		}
+		if !revert.IsZero() {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 // revertOfAny returns a revert of one of some transactions that is in effect at a block, or zero.
