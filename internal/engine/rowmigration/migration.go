@@ -117,6 +117,19 @@ func Rewrites(e *sqlcontract.Engine, from, to objectstore.Hash, contract, table 
 	return slices.ContainsFunc(rewritesOf(later, table), isNew), nil
 }
 
+// HasLacked tells whether a table was without a column in a version between two states. Both have their stored names.
+func HasLacked(e *sqlcontract.Engine, from, to objectstore.Hash, contract, table, column string) (bool, error) {
+	_, later, err := versionsApart(e, from, to, contract)
+	if err != nil {
+		return false, err
+	}
+	isColumn := func(c sqlcontract.Column) bool { return c.StoredAs() == column }
+	return slices.ContainsFunc(later, func(v sqlcontract.ContractVersion) bool {
+		t := v.Contract().TableStoredAs(table)
+		return t != nil && !slices.ContainsFunc(t.Columns, isColumn)
+	}), nil
+}
+
 // rewritesOf returns the SQL of the migrations in successive versions that may change the values of a table.
 func rewritesOf(versions []sqlcontract.ContractVersion, table string) []string {
 	var list []string

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
+	"github.com/aergo-git/aergo-git/internal/engine/rowmigration"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -65,7 +66,11 @@ func declarationsOf(c *sqlcontract.Contract, wanted func(table string) bool) str
 func (e *earlierRows) matchColumns(v versions) error {
 	was, is := v.withPresentNames(e.was), e.is
 	advice := "Change the table back, and run the restore again. "
-	if e.hasLostNumbers() { // new numbers would name other rows
+	hasLostNumbers, err := e.hasLostNumbers(v)
+	if err != nil {
+		return err
+	}
+	if hasLostNumbers { // new numbers would name other rows
 		advice = fmt.Sprintf("Export the old rows: aergo export old.csv --table %[1]s.%[2]s --at %[3]s\n"+
 			"Delete the column %[4]s from that file. Then add its missing rows: aergo import old.csv --as %[1]s --table %[2]s --skip\n",
 			v.is.Name, e.was.Name, e.to.ID.Short(), importactions.RowNumber)
@@ -85,6 +90,9 @@ func (e *earlierRows) matchColumns(v versions) error {
 	}
 	if !slices.Equal(was.StoredNames(was.Key), is.StoredNames(is.Key)) && !slices.Equal(was.KeyNames(), is.KeyNames()) || !slices.EqualFunc(was.Key, is.Key, alike) {
 		return refuse("its primary key has changed")
+	}
+	if hasLostNumbers && e.Deleted { // a restore of all rows replaces the numbers too
+		return refuse("its rows were numbered anew")
 	}
 	stored, names := is.StoredNames(is.Values), is.Names(is.Values)
 	e.cells, e.sameBytes = slices.Repeat([]int{-1}, len(is.Values)), was.StoredAs() == is.StoredAs() && sqlcontract.SameLayout(was, is)
@@ -113,10 +121,12 @@ func (e *earlierRows) matchColumns(v versions) error {
 	return nil
 }
 
-// hasLostNumbers tells whether an import had numbered the earlier rows, and the table no longer has that column.
-func (e *earlierRows) hasLostNumbers() bool {
-	isNumber := func(c sqlcontract.Column) bool { return c.StoredAs() == importactions.RowNumber }
-	return isNumber(e.was.Columns[e.was.Key[0]]) && !slices.ContainsFunc(e.is.Columns, isNumber)
+// hasLostNumbers tells whether an import had numbered the earlier rows, and a later version has dropped that column.
+func (e *earlierRows) hasLostNumbers(v versions) (bool, error) {
+	if v.is.Plain() != nil || e.was.Columns[e.was.Key[0]].StoredAs() != importactions.RowNumber {
+		return false, nil
+	}
+	return rowmigration.HasLacked(e.l.Engine(), e.to.State, e.head.Root(), v.is.Name, e.is.StoredAs(), importactions.RowNumber)
 }
 
 // kindOf returns the type of a column without its length.
