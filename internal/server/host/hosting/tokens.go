@@ -134,14 +134,35 @@ func (h *hostedTokens) check(d *Directory, account objectstore.Account, t token.
 	if hasRole && t.Name == "" {
 		h.c.recovered("The host does not have the token %s of %s. If it was made after the backup, make one with another name: aergo token new NAME", d.called(account), h.place)
 	}
-	if hasRole || len(t.Hash) == 0 {
+	if hasRole {
 		return nil
 	}
 
+	for _, holder := range t.Holders {
+		isMember, err := d.HasRole(objectstore.Account(holder))
+		if err != nil {
+			return err
+		}
+		if !isMember {
+			return h.deleteKnownTo(d.called(objectstore.Account(holder)), t)
+		}
+	}
+	if len(t.Hash) == 0 {
+		return nil
+	}
 	if err := h.stop(&t); err != nil {
 		return err
 	}
 	h.c.recovered("The token %s of %s has lost its roles, so its secret is revoked too.", t.Name, h.place)
+	return nil
+}
+
+// deleteKnownTo deletes a token whose key a removed person may have, as the removal had done.
+func (h *hostedTokens) deleteKnownTo(leaver string, t token.Token) error {
+	if _, err := OpPutToken.Do(h.ctx, h.c, TokenChange{Named: Named{h.place, t.Name}}); err != nil {
+		return err
+	}
+	h.c.recovered("The token %s of %s is revoked again, because %s may have its key.", t.Name, h.place, leaver)
 	return nil
 }
 
