@@ -64,7 +64,11 @@ func (a *app) showStop(m repo.MergeResult, err error) error {
 		a.merges().ConflictLines(m.Conflicts)
 		canAdopt := cmdline.CanonicalFlag(a.cmd.Command.Flags, "adopt") != "" && !a.cmd.Bool("adopt")
 		if canAdopt && excludesForSigner(m) {
-			a.Say("If you trust the work whose signer may not write here, you can sign it yourself: aergo merge --abort, then add --adopt.")
+			way := "add --adopt"
+			if len(m.Conflicts) > 0 {
+				way = "aergo merge --abort, then " + way
+			}
+			a.Say("If you trust the work whose signer may not write here, you can sign it yourself: %s.", way)
 		}
 	}
 	return err
