@@ -130,6 +130,10 @@ func (r *Repository) importsOnOlderHeads(work branchWork, contract string) (map[
 		return nil, err
 	}
 	isPlanned := slicesx.Set(judged.Planned)
+	earlierHeads, err := r.earlierHeadsOfWork(work.record.ID, work.Head)
+	if err != nil {
+		return nil, err
+	}
 
 	found := map[objectstore.Hash]bool{}
 	for _, step := range work.Steps {
@@ -146,7 +150,7 @@ func (r *Repository) importsOnOlderHeads(work branchWork, contract string) (map[
 		}
 		base := judged.Head
 		if !isPlanned[step.ID] {
-			if base, err = step.Seen(r.ledger, work.Head); err != nil {
+			if base, err = r.recordedBase(step, work.Head, earlierHeads); err != nil {
 				return nil, err
 			}
 		}

@@ -1,13 +1,17 @@
 package repo
 
 import (
+	"context"
 	"errors"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/marks"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // Waiting work names the block on which it was made by its number. If the branch has dropped that block, as after the
@@ -20,7 +24,7 @@ func (r *Repository) earlierHeadsOfWork(id branch.ID, head objectstore.Hash) (ma
 		return nil, err
 	}
 	earlier, err := r.lastKeptBlock(dropped.Head, head)
-	if errors.Is(err, objectstore.ErrNotFound) { // garbage collection has removed the dropped blocks
+	if errors.Is(err, objectstore.ErrNotFound) { // none of the steps waits any more, so garbage collection has removed the blocks
 		return nil, nil
 	}
 	if err != nil {
@@ -64,4 +68,84 @@ func (r *Repository) lastKeptBlock(dropped, head objectstore.Hash) (objectstore.
 		}
 	}
 	return dropped, nil
+}
+
+// checkNeedsNoLostChange fails if a waiting edit would miss one of its rows, because the branch has lost the change that it was made after.
+// No plan finds that, since the edit misses the row on the last kept block too.
+func (r *Repository) checkNeedsNoLostChange(ctx context.Context, by signer, head objectstore.Hash) error {
+	dropped, err := marks.DroppedHeadOf(r.ledger.Store(), by.record.ID)
+	if err != nil || len(dropped.Waiting) == 0 {
+		return err
+	}
+	own, err := r.unsentSteps(by)
+	if err != nil {
+		return err
+	}
+	wasWaiting := slicesx.Set(dropped.Waiting)
+	own = slices.DeleteFunc(own, func(s request.Step) bool { return !wasWaiting[s.ID] })
+	if len(own) == 0 {
+		return nil
+	}
+	kept, err := r.lastKeptBlock(dropped.Head, head)
+	if err != nil || kept == dropped.Head {
+		return err
+	}
+
+	missed, err := r.rowsEditedOn(ctx, by.record, dropped.Head, own)
+	if err != nil {
+		return err
+	}
+	all, err := request.WaitingSteps(r.ledger, by.record.ID) // with the lost changes that are sent again
+	if err != nil {
+		return err
+	}
+	for _, base := range []objectstore.Hash{kept, head} {
+		reached, err := r.rowsEditedOn(ctx, by.record, base, all)
+		if err != nil {
+			return err
+		}
+		isReached := slicesx.Set(reached)
+		missed = slices.DeleteFunc(missed, func(row editedRow) bool { return isReached[row] })
+	}
+	if len(missed) == 0 {
+		return nil
+	}
+
+	id := missed[0].step.Short()
+	return fault.New(fault.NeededChangeMissing,
+		"Have the lost changes merged as aergo rejoin says, and push again. To give the edit up: aergo request drop "+id,
+		"your changes of %s stay in this clone, because request %s depends on changes that the branch has lost", by.record.Name, id)
+}
+
+// An editedRow is an existing row that a step updates or deletes.
+type editedRow struct {
+	step objectstore.Hash
+	key  string
+}
+
+// rowsEditedOn runs steps on a base, and returns the rows of the edits among them.
+func (r *Repository) rowsEditedOn(ctx context.Context, rec branch.Record, base objectstore.Hash, steps []request.Step) ([]editedRow, error) {
+	blocks := r.newProvisionalBlocks()
+	defer blocks.release()
+
+	var rows []editedRow
+	for _, step := range steps {
+		last, err := blocks.run(ctx, rec, base, []request.Step{step})
+		if err != nil {
+			return nil, err
+		}
+		changes, err := blocks.changesSince(base, last)
+		if err != nil {
+			return nil, err
+		}
+		base = last.ID
+
+		isEdit := step.IsUnit || mayBeEdit(step.Transactions[0].Data)
+		for _, c := range changes {
+			if isEdit && len(c.Old) > 0 {
+				rows = append(rows, editedRow{step.ID, string(c.Key)})
+			}
+		}
+	}
+	return rows, nil
 }

@@ -1,7 +1,6 @@
 package repo
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -62,6 +61,9 @@ func (r *Repository) planPush(ctx context.Context, by signer, o MergeOptions) (t
 	}
 	by.account = by.choosers[0]
 
+	if err := r.checkNeedsNoLostChange(ctx, by, total.Target); err != nil {
+		return total, err
+	}
 	open, _, _, err := r.ledger.Opened(by.record.ID)
 	if err != nil {
 		return total, err
@@ -313,35 +315,6 @@ func (r *Repository) isOnlyHere(on branch.ID, id objectstore.Hash) (bool, error)
 	}
 	isRelayed, err := request.Relayed(r.ledger, id)
 	return !isRelayed, err
-}
-
-// basesOf returns for each step the block on which it was made. A step that does not record that counts as made with the next one.
-func (r *Repository) basesOf(steps []request.Step, id branch.ID, head objectstore.Hash) ([]objectstore.Hash, error) {
-	if len(steps) == 0 {
-		return nil, nil
-	}
-	judged, err := r.judgedWorkOf(id)
-	if err != nil {
-		return nil, err
-	}
-	isJudged := slicesx.Set(judged.madeOnHead(steps))
-	earlierHeads, err := r.earlierHeadsOfWork(id, head)
-	if err != nil {
-		return nil, err
-	}
-
-	bases, next := make([]objectstore.Hash, len(steps)), head
-	for i, step := range slices.Backward(steps) {
-		base := judged.Head
-		if !isJudged[step.ID] {
-			if base, err = step.Seen(r.ledger, cmp.Or(earlierHeads[step.ID], head)); err != nil {
-				return nil, err
-			}
-		}
-		next = cmp.Or(base, earlierHeads[step.ID], next)
-		bases[i] = next
-	}
-	return bases, nil
 }
 
 func (r *Repository) judgedWorkOf(id branch.ID) (judged judgedWork, err error) {

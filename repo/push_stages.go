@@ -97,20 +97,26 @@ func (r *Repository) changesAfter(
 		return nil, false, err
 	}
 
-	l := blocks.r.ledger
-	for last.ID != before.ID {
+	changes, err = blocks.changesSince(before.ID, last)
+	return changes, err == nil, err
+}
+
+// changesSince returns what the blocks after a base do to the rows of users. The last block comes first.
+func (p *provisionalBlocks) changesSince(base objectstore.Hash, last branch.Block) (changes []sqlcontract.RowChange, err error) {
+	l := p.r.ledger
+	for last.ID != base {
 		err := l.EachChange(last, func(_ int, rows []sqlcontract.RowChange) error {
 			changes = append(changes, slices.DeleteFunc(slices.Clone(rows), isOfSystem)...)
 			return nil
 		})
 		if err != nil {
-			return nil, false, err
+			return nil, err
 		}
 		if last, err = l.History().Read(last.Parents[0]); err != nil {
-			return nil, false, err
+			return nil, err
 		}
 	}
-	return changes, true, nil
+	return changes, nil
 }
 
 func isOfSystem(c sqlcontract.RowChange) bool {

@@ -133,7 +133,7 @@ func (a *app) redoWaiting(r *repo.Repository, from string) error {
 	}
 
 	work := stuckWork{waiting, from, from}
-	if err := work.checkStart(r.Ledger(), to); err != nil {
+	if err := work.checkStart(r, to); err != nil {
 		return err
 	}
 	if err := a.moveStuckWork(r, work, to.Name); err != nil {

@@ -66,7 +66,7 @@ func findDeniedWork(r *repo.Repository, own []request.Status, on string, undeliv
 // moveStuckWork makes some work again on another branch.
 func (a *app) moveStuckWork(r *repo.Repository, work stuckWork, to string) error {
 	for _, st := range work.requests {
-		if err := work.checkHasBase(r.Ledger(), st, to); err != nil {
+		if err := work.checkHasBase(r, st, to); err != nil {
 			return err
 		}
 		if err := a.redoOn(r, st, to); err != nil {

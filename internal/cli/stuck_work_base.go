@@ -7,38 +7,30 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 )
 
 // A change that moves to another branch must run there on the block on which it was made. On a newer block, it would overwrite values that its
 // author never saw, and no merge could notice that.
 
-// baseOf returns the block on which one of the changes was made, or zero if it does not record that.
-func (w stuckWork) baseOf(l *ledger.Ledger, st request.Status) (objectstore.Hash, error) {
-	from, err := l.Branch(w.branch)
-	if err != nil {
-		return objectstore.Hash{}, err
-	}
-	return request.Step{Transactions: st.Request.Transactions()}.Seen(l, from.Head)
-}
-
 // outdatedBase returns the base of the oldest change, or zero if a head has no newer block of its branch.
-func (w stuckWork) outdatedBase(l *ledger.Ledger, head objectstore.Hash) (objectstore.Hash, error) {
+func (w stuckWork) outdatedBase(r *repo.Repository, head objectstore.Hash) (objectstore.Hash, error) {
 	var none objectstore.Hash
-	base, err := w.baseOf(l, w.requests[0])
+	base, err := r.BaseOf(w.requests[0].Request)
 	if err != nil || base.IsZero() {
 		return none, err
 	}
-	from, err := l.Branch(w.branch)
+	from, err := r.Ledger().Branch(w.branch)
 	if err != nil {
 		return none, err
 	}
-	shared, err := l.History().MergeBases(from.Head, head)
+	shared, err := r.Ledger().History().MergeBases(from.Head, head)
 	if err != nil {
 		return none, err
 	}
 	for _, block := range shared {
-		isSeen, err := l.History().IsAncestor(block, base)
+		isSeen, err := r.Ledger().History().IsAncestor(block, base)
 		if err != nil || !isSeen {
 			return base, err
 		}
@@ -47,15 +39,15 @@ func (w stuckWork) outdatedBase(l *ledger.Ledger, head objectstore.Hash) (object
 }
 
 // start returns the revision at which a new branch for the work begins. That is the usual one, unless the work is older.
-func (w stuckWork) start(l *ledger.Ledger, usual string) (string, error) {
+func (w stuckWork) start(r *repo.Repository, usual string) (string, error) {
 	if len(w.requests) == 0 {
 		return usual, nil
 	}
-	from, err := l.Branch(w.branch)
+	from, err := r.Ledger().Branch(w.branch)
 	if err != nil {
 		return "", err
 	}
-	base, err := w.outdatedBase(l, from.Head)
+	base, err := w.outdatedBase(r, from.Head)
 	if err != nil || base.IsZero() {
 		return usual, err
 	}
@@ -63,8 +55,8 @@ func (w stuckWork) start(l *ledger.Ledger, usual string) (string, error) {
 }
 
 // checkStart fails if a branch has blocks that the author of the work had not seen.
-func (w stuckWork) checkStart(l *ledger.Ledger, to ledger.Branch) error {
-	base, err := w.outdatedBase(l, to.Head)
+func (w stuckWork) checkStart(r *repo.Repository, to ledger.Branch) error {
+	base, err := w.outdatedBase(r, to.Head)
 	if err != nil || base.IsZero() {
 		return err
 	}
@@ -73,16 +65,16 @@ func (w stuckWork) checkStart(l *ledger.Ledger, to ledger.Branch) error {
 }
 
 // checkHasBase fails if a branch lacks the block on which one of the changes was made.
-func (w stuckWork) checkHasBase(l *ledger.Ledger, st request.Status, name string) error {
-	base, err := w.baseOf(l, st)
+func (w stuckWork) checkHasBase(r *repo.Repository, st request.Status, name string) error {
+	base, err := r.BaseOf(st.Request)
 	if err != nil || base.IsZero() {
 		return err
 	}
-	to, err := l.Branch(name)
+	to, err := r.Ledger().Branch(name)
 	if err != nil {
 		return err
 	}
-	hasBase, err := l.History().IsAncestor(base, to.Head)
+	hasBase, err := r.Ledger().History().IsAncestor(base, to.Head)
 	if err != nil || hasBase {
 		return err
 	}

@@ -6,8 +6,11 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/marks"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // Root is a block that must stay with all its ancestors, and the reason. This store may lack the
@@ -21,7 +24,7 @@ type Root struct {
 }
 
 // Roots returns the blocks that must stay with all their ancestors: heads of other branches than
-// except, tags, open merges, and published heads of all branches.
+// except, tags, open merges, the bases of waiting work, and published heads of all branches.
 func Roots(l *ledger.Ledger, except branch.ID) ([]Root, error) {
 	var list []Root
 	records, err := branch.Branches(l.Store())
@@ -41,6 +44,11 @@ func Roots(l *ledger.Ledger, except branch.ID) ([]Root, error) {
 		} else if ok {
 			list = append(list, Root{Block: open.Source, Reason: "the open merge into " + string(rec.Name) + " needs the block", OpenIn: rec.ID})
 		}
+		base, err := droppedBaseOfWork(l, rec.ID)
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, Root{Block: base, Reason: "changes that wait for " + string(rec.Name) + " were made on the block"})
 	}
 	tags, err := l.Tags()
 	if err != nil {
@@ -99,4 +107,21 @@ func Roots(l *ledger.Ledger, except branch.ID) ([]Root, error) {
 		}
 	}
 	return slices.DeleteFunc(list, func(x Root) bool { return x.Block.IsZero() }), nil
+}
+
+// droppedBaseOfWork returns the head that a branch has dropped, as long as work that was made on it waits. Otherwise it returns zero.
+func droppedBaseOfWork(l *ledger.Ledger, id branch.ID) (base objectstore.Hash, err error) {
+	dropped, err := marks.DroppedHeadOf(l.Store(), id)
+	if err != nil || len(dropped.Waiting) == 0 {
+		return base, err
+	}
+	steps, err := request.WaitingSteps(l, id)
+	if err != nil {
+		return base, err
+	}
+	wasWaiting := slicesx.Set(dropped.Waiting)
+	if slices.ContainsFunc(steps, func(s request.Step) bool { return wasWaiting[s.ID] }) {
+		base = dropped.Head
+	}
+	return base, nil
 }
