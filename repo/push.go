@@ -93,6 +93,31 @@ func (r *Repository) PushRequests(ctx context.Context, key crypto.Signer, to Tar
 	return r.finishPush(ctx, to, o, blocks, err, nil)
 }
 
+// resendSources pushes the refused sources of some sent merges again, and updates their results. A server takes a colleague's branch
+// only when it has the request that needs it.
+func (r *Repository) resendSources(
+	ctx context.Context, key crypto.Signer, to Target, o FetchOptions, sent []request.Status, branches []SentBranch,
+) error {
+	isRefusedSource := func(b SentBranch) bool {
+		mergesIt := func(st request.Status) bool { return st.Request.Kind == request.Merge && st.Merging().Source == b.Head }
+		return fault.Is(b.Err, fault.NotProducer) && slices.ContainsFunc(sent, mergesIt)
+	}
+	if !slices.ContainsFunc(branches, isRefusedSource) {
+		return nil
+	}
+
+	again, err := r.replica().PushBlocks(ctx, key, to, nil, o)
+	if err != nil {
+		return err
+	}
+	for _, result := range again.Sent {
+		if i := slices.IndexFunc(branches, func(b SentBranch) bool { return b.Name == result.Name && b.Err != nil }); i >= 0 {
+			branches[i] = result
+		}
+	}
+	return nil
+}
+
 // finishPush sends the requests of a push, unless its first half has failed with err. stays tells which of them stay stored if the producer
 // does not admit them. It may be nil.
 func (r *Repository) finishPush(ctx context.Context, to Target, o FetchOptions, blocks replicate.PushResult, err error, stays func(request.Request) bool) (Pushed, error) {

@@ -60,6 +60,9 @@ func (r *Repository) PushWork(ctx context.Context, key crypto.Signer, to Target,
 		blocks.Ready = blocks.Sendable(work.ready)
 	}
 	did, err := r.finishPush(ctx, to, o.FetchOptions, blocks, err, r.staysIfRefused)
+	if err == nil {
+		err = r.resendSources(ctx, key, to, o.FetchOptions, blocks.Ready, did.Sent)
+	}
 	stranded, failure := r.refuseStrandedAfter(blocks.Ready, did.Answers)
 	err = errors.Join(err, failure)
 	r.describeWork(did.Answers, blocks.Ready, stranded)
