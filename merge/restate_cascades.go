@@ -208,7 +208,7 @@ func (r *restater) withoutTriggerWrites(e *step, changes []sqlcontract.RowChange
 // returnChildren brings back the rows that the target has deleted together with those that a step has just brought back.
 func (r *restater) returnChildren(e *step, x *effect) error {
 	for _, row := range x.rows {
-		if isBack := row.Base != nil && row.Ours == nil && row.Merged != nil; !isBack {
+		if !row.comesBack() {
 			continue
 		}
 		r.returned.add(row)

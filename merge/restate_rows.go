@@ -29,6 +29,9 @@ func (r *restater) restateRows(e *step, x *effect, text string) error {
 	}
 
 	settled := r.resolve(e, x.rows)
+	if err := r.returnParents(e, x); err != nil {
+		return err
+	}
 	changes, err := mergedChanges(x)
 	if err != nil {
 		return err

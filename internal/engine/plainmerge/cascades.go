@@ -47,12 +47,7 @@ func (c *cascade) keepAll() error {
 		return nil
 	}
 	for _, key := range c.table.foreignKeys {
-		byID := map[string]*entry{}
-		for _, parent := range key.parent.entries {
-			byID[linkID(parent.rows[keeper], key.to)] = parent
-		}
-		delete(byID, "")
-		c.parents = append(c.parents, byID)
+		c.parents = append(c.parents, key.parentsOn(keeper))
 	}
 
 	// In a table that refers to itself, a kept row may be the parent of an earlier one.

@@ -21,6 +21,7 @@
 //	numbers.go         decides which rows stay, and under which numbers
 //	equal_inserts.go   decides whether equal new rows of the two sides are one row
 //	cascades.go        keeps the rows that were deleted with one that stays
+//	parents.go         keeps the deleted parents of a row that a choice keeps
 //	backfill.go        tells the values that a migration has computed from edits
 //	references.go      finds and translates the cells that have the number of another row
 //	foreign_keys.go    matches children with their parents

@@ -45,6 +45,16 @@ func linkID(r row, slots []int) string {
 	return fingerprint(slicesx.Map(slots, func(i int) any { return sqlvalue.CellText(r[i]) }))
 }
 
+// parentsOn returns the merged rows of the key's parent, by their linkID on a side.
+func (key foreignKey) parentsOn(side int) map[string]*entry {
+	byID := map[string]*entry{}
+	for _, parent := range key.parent.entries {
+		byID[linkID(parent.rows[side], key.to)] = parent
+	}
+	delete(byID, "")
+	return byID
+}
+
 // dependsOn tells whether references and foreign keys lead from a table to another one. It skips the visited tables, and adds to them.
 func (t *table) dependsOn(other *table, visited map[*table]bool) bool {
 	if t == other {

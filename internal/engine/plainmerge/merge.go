@@ -217,6 +217,7 @@ type merger struct {
 	triggers []trigger
 	counted  map[countedRows][]func(row) bool // cache of countedRows.parents
 
+	keptParents map[baseRow]bool     // see keepParents
 	mayKeepBoth bool                 // a conflict between two rows with one number is open
 	lost        map[int64]lostNumber // see noteLostNumber
 	edits       map[string][]byte    // of ours, by state key
@@ -229,8 +230,13 @@ func Merge(in Input) (Result, error) {
 		return Result{}, err
 	}
 
+	return mergeKeeping(in, map[baseRow]bool{})
+}
+
+// mergeKeeping is Merge, but some deleted rows stay because kept rows refer to them. It adds to these, and begins again if there are more.
+func mergeKeeping(in Input, keptParents map[baseRow]bool) (Result, error) {
 	m := &merger{Input: in, byName: map[string]*table{}, counted: map[countedRows][]func(row) bool{}, edits: map[string][]byte{}}
-	m.lost = map[int64]lostNumber{}
+	m.lost, m.keptParents = map[int64]lostNumber{}, keptParents
 	m.versions = [3]plaindb.Version{in.Base, in.Ours.Version, in.Theirs.Version}
 	m.histories = [3]History{nil, in.Ours.History, in.Theirs.History}
 
@@ -251,6 +257,9 @@ func Merge(in Input) (Result, error) {
 		if len(m.Obstacles) > 0 {
 			return Result{Version: in.Ours.Version, Obstacles: m.Obstacles, FollowsRows: m.FollowsRows}, nil
 		}
+	}
+	if m.keepParents() {
+		return mergeKeeping(in, keptParents)
 	}
 	return m.Result, nil
 }

@@ -22,7 +22,7 @@ func (m *merger) decideFates(t *table) error {
 		if err := m.noteBackfills(t, e); err != nil {
 			return err
 		}
-		e.stays = !t.isDeleted(e)
+		e.stays = !t.isDeleted(e) || m.isKeptParent(t, e)
 		if i := t.numberSlot(); i >= 0 {
 			e.number = t.preferredNumber(e, i)
 		}
@@ -52,7 +52,7 @@ func (m *merger) decideFates(t *table) error {
 
 func (m *merger) decideDeletions(t *table) error {
 	for _, e := range t.entries {
-		if e.followsParent || t.followsOwner(e) {
+		if e.followsParent || m.isKeptParent(t, e) || t.followsOwner(e) {
 			continue
 		}
 		if err := m.decideDeletion(t, e); err != nil {
