@@ -142,7 +142,7 @@ func pickedLines(a *app, m repo.MergeResult, into string, dry bool) error {
 	default:
 		a.merges().DoneVerdicts("Block "+m.Block.Short(), into, m)
 	}
-	if excludesForSigner(m) && !a.cmd.Bool("adopt") {
+	if mergeview.ExcludesForSigner(m) && !a.cmd.Bool("adopt") {
 		a.Say("If you trust the work whose signer may not write here, you can sign it yourself: add --adopt.")
 	}
 	_, err := a.joined(m, into)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -253,7 +254,7 @@ func (j *rejoining) copyToBranch(h *lostHistory) (isComplete bool, err error) {
 func (j *rejoining) leaveOutRemovedPeople(h *lostHistory, revision string, o repo.PickOptions) (found bool, err error) {
 	o.DryRun, o.SkipChanged = true, false
 	preview, err := j.repo.AllowChanged().CherryPick(j.ctx, j.host.Key, revision, o)
-	if err != nil || !excludesForSigner(preview) {
+	if err != nil || !mergeview.ExcludesForSigner(preview) {
 		return false, j.noteNoCopy(h, err)
 	}
 

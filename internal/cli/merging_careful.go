@@ -6,6 +6,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -63,7 +64,7 @@ func (a *app) showStop(m repo.MergeResult, err error) error {
 	if fault.Is(err, fault.ReplayDiffers) && !a.JSON {
 		a.merges().ConflictLines(m.Conflicts)
 		canAdopt := cmdline.CanonicalFlag(a.cmd.Command.Flags, "adopt") != "" && !a.cmd.Bool("adopt")
-		if canAdopt && excludesForSigner(m) {
+		if canAdopt && mergeview.ExcludesForSigner(m) {
 			way := "add --adopt"
 			if len(m.Conflicts) > 0 {
 				way = "aergo merge --abort, then " + way

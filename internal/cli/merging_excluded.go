@@ -6,18 +6,13 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
 // A branch records each verdict once, so a second merge brings nothing that the first one has excluded. This file names the cherry-pick that does.
-
-// excludesForSigner tells whether a merge or a cherry-pick has excluded work that it could have adopted.
-func excludesForSigner(m repo.MergeResult) bool {
-	codes := []string{fault.PermissionDenied, fault.KeyRotated, fault.KeyRevoked}
-	return slices.ContainsFunc(m.Verdicts, func(v ledger.Verdict) bool { return !v.Included && slices.Contains(codes, v.Code) })
-}
 
 // hasOtherKey tells whether a transaction is excluded because its table has got another primary key. The text is part of the engine.
 func hasOtherKey(v ledger.Verdict) bool {
@@ -43,7 +38,7 @@ func (a *app) adviseRetry(m repo.MergeResult, into string) error {
 	}
 
 	switch {
-	case excludesForSigner(m):
+	case mergeview.ExcludesForSigner(m):
 		a.Say("If you trust the work whose signer may not write here, you can sign it yourself: %s --adopt%s", pick, where)
 	case slices.ContainsFunc(m.Verdicts, hasOtherKey):
 		a.Say("An edit cannot follow a change of its table's primary key. If you still need it, make it again.")

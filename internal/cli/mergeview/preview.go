@@ -96,6 +96,9 @@ func (p View) Preview(m repo.MergeResult, source string, o repo.MergeOptions) er
 	if !o.Strict && len(m.Overwritten) > 0 && m.Kind != "consistent" {
 		p.Say("  To exclude calls that have another effect here, add --strict.")
 	}
+	if ExcludesForSigner(m) && !o.Adopt {
+		p.Say("  If you trust the work whose signer may not write here, you can sign it yourself: add --adopt.")
+	}
 	p.Losses(m, false)
 	p.Say("Dry run, this would happen: %s.", WouldBe(m))
 	if !m.Part.IsZero() {

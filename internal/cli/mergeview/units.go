@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -72,6 +73,12 @@ func valuesText(c repo.Conflict) string {
 		sides = append(sides, "theirs:"+RowCells(c.Columns, c.Theirs))
 	}
 	return strings.Join(sides, " | ")
+}
+
+// ExcludesForSigner tells whether a merge or a cherry-pick has excluded work that it could have adopted.
+func ExcludesForSigner(m repo.MergeResult) bool {
+	codes := []string{fault.PermissionDenied, fault.KeyRotated, fault.KeyRevoked}
+	return slices.ContainsFunc(m.Verdicts, func(v ledger.Verdict) bool { return !v.Included && slices.Contains(codes, v.Code) })
 }
 
 // Losses tells of the careful merge, if the result has an edit that overwrites a value or does not arrive.
