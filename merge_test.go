@@ -188,6 +188,7 @@ func TestLaterStatementsReadTheChosenValue(t *testing.T) {
 		"INSERT INTO shop.item SELECT 'salt', 1, stock, NULL FROM shop.item WHERE sku = 'tea'",
 		"UPDATE shop.item SET stock = (SELECT sum(stock) FROM shop.item) WHERE sku = 'rice'",
 		"UPDATE shop.item SET price = 9 WHERE stock < 25",
+		"UPDATE shop.item SET sku = 'chai' WHERE sku = 'tea'",
 	} {
 		db := diverged(t, "UPDATE shop.item SET stock = 20 WHERE sku = 'tea'", "UPDATE shop.item SET stock = 30 WHERE sku = 'tea'")
 		exec(must(db.Branch(ctx, "trial")), later)
@@ -284,4 +285,63 @@ func TestACollisionInOneCellDoesNotHideAStaleRead(t *testing.T) {
 
 	must(db.Merge(ctx, "trial", aergo.Conflict.TakeOurs))
 	wantTea(t, db, "stock", "10")
+}
+
+func TestAComputedKeyInsertsOnceAcrossARename(t *testing.T) {
+	db := newShop(t)
+	exec(db, "CREATE TABLE log.line (id INTEGER PRIMARY KEY, note TEXT); INSERT INTO log.line VALUES (1, 'first')")
+	exec(must(db.Branch(ctx, "trial")), "INSERT INTO log.line (id, note) SELECT max(id) + 1, 'theirs' FROM log.line")
+	exec(db, "INSERT INTO log.line (id, note) SELECT max(id) + 1, 'ours' FROM log.line")
+	exec(db, "ALTER TABLE log.line RENAME COLUMN note TO memo")
+
+	must(db.Merge(ctx, "trial", aergo.Conflict.TakeTheirs))
+	wantValue(t, db.SQL(), "1", "SELECT count(*) FROM log.line WHERE memo = 'theirs'")
+}
+
+func TestARenameDoesNotHideAReusedNumber(t *testing.T) {
+	db := newShop(t)
+	exec(db, "CREATE TABLE log.line (id INTEGER PRIMARY KEY, note TEXT, n INTEGER); INSERT INTO log.line VALUES (1, 'old', 5)")
+	exec(must(db.Branch(ctx, "trial")), "UPDATE log.line SET note = 'sold', n = n - 1 WHERE id = 1")
+	exec(db, "DELETE FROM log.line")
+	exec(db, "INSERT INTO log.line VALUES (1, 'new', 9)")
+	exec(db, "ALTER TABLE log.line RENAME COLUMN note TO memo")
+
+	must(db.Merge(ctx, "trial", aergo.Conflict.TakeOurs))
+	wantValue(t, db.SQL(), "new 9", "SELECT memo || ' ' || n FROM log.line")
+}
+
+func TestAChangedKeyDoesNotHideAnOverwrite(t *testing.T) {
+	for _, later := range []string{"UPDATE shop.item SET price = 6 WHERE sku = 'chai'", "DELETE FROM shop.item WHERE sku = 'chai'"} {
+		db := diverged(t, "UPDATE shop.item SET price = 5 WHERE sku = 'tea'", "UPDATE shop.item SET sku = 'chai' WHERE sku = 'tea'")
+		exec(must(db.Branch(ctx, "trial")), later)
+
+		must(db.Merge(ctx, "trial", aergo.Conflict.TakeOurs))
+		wantValue(t, db.SQL(), "5.00", "SELECT price FROM shop.item WHERE sku = 'chai'")
+	}
+}
+
+func TestAnAssignmentThatNamesItsColumnStillCollides(t *testing.T) {
+	for _, theirs := range []string{
+		"UPDATE shop.item SET stock = coalesce(30, stock) WHERE sku = 'tea'",
+		"UPDATE shop.item SET stock = CASE sku WHEN 'tea' THEN 30 ELSE stock END",
+		"UPDATE shop.item SET stock = (SELECT stock + 30 FROM shop.item WHERE sku = 'rice') WHERE sku = 'tea'",
+		"INSERT INTO shop.item VALUES ('tea', 4, 30, NULL) ON CONFLICT (sku) DO UPDATE SET stock = coalesce(excluded.stock, stock)",
+	} {
+		db := diverged(t, "UPDATE shop.item SET stock = 20 WHERE sku = 'tea'", theirs)
+		must(db.Merge(ctx, "trial", aergo.Conflict.TakeOurs))
+		wantTea(t, db, "stock", "20")
+	}
+}
+
+func TestACascadeIntoARowWithAChangedKeyIsAConflict(t *testing.T) {
+	db := newShop(t)
+	exec(db, `CREATE TABLE birds.nest (id INTEGER PRIMARY KEY);
+CREATE TABLE birds.egg (name TEXT PRIMARY KEY, nest INTEGER REFERENCES nest ON DELETE CASCADE);
+INSERT INTO birds.nest VALUES (1), (2); INSERT INTO birds.egg VALUES ('a', 1)`)
+	trial := must(db.Branch(ctx, "trial"))
+	exec(trial, "UPDATE birds.egg SET name = 'b' WHERE name = 'a'")
+	exec(trial, "DELETE FROM birds.nest WHERE id = 2")
+	exec(db, "UPDATE birds.egg SET nest = 2 WHERE name = 'a'")
+
+	wantError(t, errorOf(db.Merge(ctx, "trial", nil)), aergo.ErrConflict)
 }

@@ -338,6 +338,57 @@ func TestARenumberedRowAvoidsTheHiddenRowidsOfLaterWrites(t *testing.T) {
 		"SELECT group_concat(city.name ORDER BY country.name) FROM city JOIN country ON id = city.country")
 }
 
+func TestAConflictFollowsItsValueToAnotherKey(t *testing.T) {
+	for _, moves := range [][]string{
+		{"UPDATE shop.item SET sku = 'chai' WHERE sku = 'tea'"},
+		{"INSERT INTO shop.item (sku, price, stock) SELECT 'chai', price, stock FROM shop.item WHERE sku = 'tea'",
+			"DELETE FROM shop.item WHERE sku = 'tea'"},
+	} {
+		for price, resolve := range map[string]func(aergo.Conflict) aergo.Choice{"6.00": aergo.Conflict.TakeOurs, "5.00": aergo.Conflict.TakeTheirs} {
+			o := newOffice(t)
+			van := o.van(resolve)
+			exec(o.DB, "UPDATE shop.item SET price = 5 WHERE sku = 'tea'")
+			exec(van, "UPDATE shop.item SET price = 6 WHERE sku = 'tea'")
+			for _, statement := range moves {
+				exec(van, statement)
+			}
+			must(van.Sync(ctx))
+			wantValue(t, o.SQL(), price, "SELECT price FROM shop.item WHERE sku = 'chai'")
+		}
+	}
+}
+
+func TestAKeptRowKeepsItsParent(t *testing.T) {
+	o := newOffice(t)
+	exec(o.DB, `CREATE TABLE birds.nest (id INTEGER PRIMARY KEY, tree TEXT);
+CREATE TABLE birds.egg (id INTEGER PRIMARY KEY, nest INTEGER REFERENCES nest ON DELETE CASCADE, grams INTEGER);
+INSERT INTO birds.nest VALUES (1, 'oak'); INSERT INTO birds.egg VALUES (1, 1, 10), (2, 1, 20)`)
+	options := o.options(o.hire(aergo.Editor))
+	options.Resolve = aergo.Conflict.TakeOurs
+	van := open(t, "", options)
+	exec(o.DB, "DELETE FROM birds.nest")
+	exec(van, "UPDATE birds.egg SET grams = 11 WHERE id = 1")
+
+	must(van.Sync(ctx))
+	wantValue(t, o.SQL(), "oak 31", "SELECT max(tree) || ' ' || sum(grams) FROM birds.egg JOIN birds.nest ON nest.id = egg.nest")
+}
+
+func TestAKeptRowOfAPlainDatabaseKeepsItsParent(t *testing.T) {
+	o := newOffice(t)
+	birds := o.Database("birds")
+	must(birds.Exec(`CREATE TABLE nest (id INTEGER PRIMARY KEY, tree);
+CREATE TABLE egg (id INTEGER PRIMARY KEY, nest REFERENCES nest ON DELETE CASCADE, grams);
+INSERT INTO nest VALUES (1, 'oak'); INSERT INTO egg VALUES (1, 1, 10), (2, 1, 20)`))
+	options := o.options(o.hire(aergo.Editor))
+	options.Resolve = aergo.Conflict.TakeOurs
+	van := open(t, "", options)
+	must(birds.Exec("PRAGMA foreign_keys = ON; DELETE FROM nest"))
+	must(van.Database("birds").Exec("UPDATE egg SET grams = 11 WHERE id = 1"))
+
+	must(van.Sync(ctx))
+	wantValue(t, birds, "oak 31", "SELECT tree || ' ' || sum(grams) FROM egg JOIN nest ON nest.id = egg.nest")
+}
+
 func TestASubtractionStillAddsUpAfterAnInterruptedSync(t *testing.T) {
 	o := newOffice(t)
 	van := interruptedVan(o,

@@ -207,6 +207,9 @@ func (j *judge) noteReplacedRow(row Row) error {
 
 // hasUnseenEdit is ownWork.isEdited for a row that may also be a copy of the target's work, as in a table that the source has rebuilt.
 func (j *judge) hasUnseenEdit(e *step, r rowStates, exceptSweeps bool) (bool, error) {
+	if j.rekeyed[string(r.key)] {
+		return true, nil
+	}
 	if _, isCopy := j.copiesIn(r.pair.contract, r.pair.here)[string(r.key)]; isCopy {
 		atHead, err := j.target.tableAtHead(r.pair.contract, r.pair.here.StoredAs())
 		if atHead == nil { // the source has made the table, and has filled it with other values here
@@ -214,6 +217,19 @@ func (j *judge) hasUnseenEdit(e *step, r rowStates, exceptSweeps bool) (bool, er
 		}
 	}
 	return j.target.isEdited(e.Block, exceptSweeps, r.keyThere, r.key)
+}
+
+// noteRekeyed notes the new rows of a statement that has also deleted a row with values of the target, as the change of a key does.
+func (j *judge) noteRekeyed(differing []Row) {
+	isLeft := func(row Row) bool { return row.Ours != nil && row.Merged == nil }
+	if !slices.ContainsFunc(differing, isLeft) {
+		return
+	}
+	for _, row := range differing {
+		if row.Ours == nil {
+			j.rekeyed[string(row.Key)] = true
+		}
+	}
 }
 
 // mayHaveComputed tells whether a step may have computed a cell from its old value. Then equal values are two changes, like two sales.

@@ -67,7 +67,7 @@ func (c *statementJudge) overwriteRow(row Row) error {
 	if err != nil {
 		return err
 	}
-	if isShared { // both sides keep it, so there is nothing to ask
+	if isShared && !c.rekeyed[string(row.Key)] { // both sides keep it, so there is nothing to ask
 		c.needsReplay = true
 		return c.overwrite(row, nil)
 	}
@@ -156,7 +156,7 @@ func (c *statementJudge) noteStranger(r rowStates) error {
 	switch {
 	case !r.onSource:
 		isOther, err = c.target.wasReused(c.step, r.key)
-	case r.differsInUntouchedCell(): // the guard finds most reused keys, but not in a rebuilt table or for statements that are signed again
+	case r.differsInUntouchedCell(), c.step.isSignedAgain && r.a != nil: // the guard finds most reused keys, but not in a rebuilt table
 		isOther, err = c.isReusedNumber(c.step, r)
 	default:
 		isOther, err = c.meansOtherRow(c.step, r.key)
@@ -271,7 +271,8 @@ func (c *statementJudge) judgeCell(r rowStates, i int) (cellVerdict, error) {
 		return cellOmitted, nil
 	}
 
-	isBlind := equal(after, result) && (assigns || !computes) || assigns && !computes
+	mayAssign := assigns || !computes || c.text.MayAssign(name) && !c.step.unit.migrates()
+	isBlind := equal(after, result) && mayAssign || assigns && !computes
 	if changedHere && isBlind && !equal(before, present) && !c.clearsCopied(r, i) {
 		if !changedThere && equal(after, result) {
 			return cellReset, nil

@@ -41,6 +41,7 @@ type judge struct {
 	carriers  map[carrierName]*carrier
 	copied    map[storedColumn]map[string]Row // see copiesIn
 	newCopies [][]Row                         // the rows of carriers that copied lacks
+	rekeyed   map[string]bool                 // the new state keys of the rows that statements have moved with values of the target
 	lastRead  lineBlock                       // cache of entryAt
 	target    *ownWork
 
@@ -67,6 +68,7 @@ func newJudge(past *Past, guard *Guard, terms Terms) judge {
 		lines:     map[objectstore.Hash]*ownWork{},
 		steps:     map[objectstore.Hash]*step{},
 		contested: newContestedValues(),
+		rekeyed:   map[string]bool{},
 		generated: importedTables{},
 		numbered:  map[numberedTable]rowCounts{},
 		texts:     map[string]*statement.Text{},
@@ -341,6 +343,7 @@ func (j *judge) arrive(s *sqlcontract.Session, e *step, x *effect) error {
 	if e.class == adHoc {
 		text := j.textOf(e)
 		j.addCarrier(carrierName{e.contract(), text}, x.differing)
+		j.noteRekeyed(x.differing)
 		readsContested, err := j.contested.areReadBy(s, text, x.here)
 		if err != nil {
 			return err

@@ -34,7 +34,9 @@ func (v contestedValues) add(row Row) {
 // areReadBy tells whether statements that have made some changes may depend on one of the values.
 func (v contestedValues) areReadBy(s *sqlcontract.Session, text *statement.Text, changes []sqlcontract.RowChange) (bool, error) {
 	isContested := func(c sqlcontract.RowChange) bool { return v.rows[string(c.Key)] }
-	if text.ComputesAny() && slices.ContainsFunc(changes, isContested) {
+	inserts := func(c sqlcontract.RowChange) bool { return len(c.Old) == 0 && isData(c.Key) }
+	changesKey := text.Mentions("update") && slices.ContainsFunc(changes, inserts) // the row takes its values along
+	if (text.ComputesAny() || changesKey) && slices.ContainsFunc(changes, isContested) {
 		return true, nil
 	}
 

@@ -540,6 +540,7 @@ func (r *restater) bringChanged(e *step, held []sqlcontract.RowChange) error {
 	if err != nil {
 		return err
 	}
+	r.noteReads(x)
 	hitsOtherRows := x.otherRows && x.overwrites && !r.sweeps(e)
 	if needed := r.missed.inserterOf(there); needed != nil && hitsOtherRows && !r.accepts[e.unit] {
 		r.addDependent(e, needed, "would change other rows in the place of its own")

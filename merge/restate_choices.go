@@ -11,6 +11,7 @@ import (
 type resolver struct {
 	choices    map[string][]Choice // by state key
 	collisions []*collision
+	read       int                     // the number of collisions that noteReads has seen
 	open       map[string][]*collision // by state key
 }
 
@@ -20,6 +21,7 @@ type collision struct {
 	column string
 	step   *step
 	void   bool // a later step has set the target's value, or the old one
+	isRead bool // a later step may have copied the value before that, so the choice still matters
 }
 
 func newResolver(choices []Choice) resolver {
@@ -122,6 +124,17 @@ func (r *restater) rejoinRows(e *step) error {
 	return nil
 }
 
+// noteReads marks the open conflicts of cells if a step copies other values than on the source, as the change of a key does.
+func (r *resolver) noteReads(x *effect) {
+	if !x.unlike {
+		return
+	}
+	for _, c := range r.collisions[r.read:] {
+		c.isRead = !c.void && c.column != ""
+	}
+	r.read = len(r.collisions)
+}
+
 // closeCollisions ends the open conflicts of a row, after a later step has made them meaningless.
 func (r *resolver) closeCollisions(key []byte) {
 	for _, c := range r.open[string(key)] {
@@ -186,7 +199,7 @@ func (r *resolver) openCollisions() []Finding {
 	var findings []Finding
 	units := map[*unit][]Pick{}
 	for _, c := range r.collisions {
-		if c.void {
+		if c.void && !c.isRead {
 			continue
 		}
 		if units[c.step.unit] == nil {

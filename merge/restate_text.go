@@ -123,6 +123,7 @@ func (r *restater) signAgain(e *step, receipt sqlcontract.Receipt) (done bool, e
 	if err != nil || r.redirects(e, there) {
 		return false, err
 	}
+	e.isSignedAgain = true
 	x, err := r.compareStatement(r.s, e, here)
 	if err != nil {
 		return false, err
@@ -130,9 +131,13 @@ func (r *restater) signAgain(e *step, receipt sqlcontract.Receipt) (done bool, e
 	if x.unfit != "" || x.stranger != nil || x.otherKeys || onlyCounts && x.skipsRows {
 		return false, nil
 	}
+	if x.otherParent || r.takesSkippedRow(e, x, there) {
+		return false, nil
+	}
 	if text.Calls && !callsKeepEffect(e, x) {
 		return false, nil
 	}
+	r.noteReads(x)
 	if len(x.troubled) > 0 || r.concerns(there) && !text.Calls {
 		x.here = nil // the step itself cannot run
 		return true, r.restateRows(e, x, restatedText)

@@ -45,6 +45,7 @@ type step struct {
 	isKnown  bool            // the target has a verdict on it already
 
 	runsIfAccepted bool // it cannot be restated, but its replay succeeds
+	isSignedAgain  bool // its statements run as those of the signer, which the guard does not check
 	isConverted    bool // a migration of the target converts its rows, so its SQL must not run there
 }
 

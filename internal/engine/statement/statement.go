@@ -28,10 +28,11 @@ type Text struct {
 	added    map[string]bool // the columns of assignments such as n = n + 1, which does not put n into values
 	assigned map[string]bool
 	computed map[string]bool
-	deleted  []string // the tables after DELETE FROM
-	reloaded []string // see Reloads
-	readsAll bool     // a written value comes from a SELECT *
-	singles  bool     // a statement names rows: by its VALUES, or by a condition with = or IN
+	chosen   map[string]bool // see MayAssign
+	deleted  []string        // the tables after DELETE FROM
+	reloaded []string        // see Reloads
+	readsAll bool            // a written value comes from a SELECT *
+	singles  bool            // a statement names rows: by its VALUES, or by a condition with = or IN
 }
 
 // A Copy fills a column with the unchanged values of another column, in all rows.
@@ -45,7 +46,7 @@ func Parse(sql string) *Text {
 	t := &Text{
 		sql: sql, words: wordsOf(sql),
 		names: map[string]bool{}, values: map[string]bool{}, added: map[string]bool{},
-		assigned: map[string]bool{}, computed: map[string]bool{}, filters: map[string]bool{},
+		assigned: map[string]bool{}, computed: map[string]bool{}, chosen: map[string]bool{}, filters: map[string]bool{},
 	}
 	for _, w := range t.words {
 		t.names[w.text] = true
@@ -114,6 +115,10 @@ func (t *Text) RecordsMigration() bool {
 
 // Assigns tells whether a SET gives a column a value that does not depend on its old value.
 func (t *Text) Assigns(column string) bool { return t.assigned[aergosql.Fold(column)] }
+
+// MayAssign tells whether a SET names the column in its value, but may still ignore the old one. Examples are coalesce(:new, note), and
+// a column of the same name in another table.
+func (t *Text) MayAssign(column string) bool { return t.chosen[aergosql.Fold(column)] }
 
 // Reloads tells whether new rows may take the place of old ones in a table: by a REPLACE, or by an INSERT after a DELETE.
 func (t *Text) Reloads(table string) bool { return slices.Contains(t.reloaded, aergosql.Fold(table)) }
@@ -234,6 +239,7 @@ func (t *Text) readAssignments(s words) []words {
 		return nil
 	}
 	s = s[set+1:]
+	hasOtherTable := s.find("from") < len(s)
 	assignments := s[:s.find("from", "where")].split(",")
 	for _, a := range assignments {
 		equals := a.find("=")
@@ -248,6 +254,7 @@ func (t *Text) readAssignments(s words) []words {
 		for _, column := range a[:equals] {
 			if value.readsOld(column.text) {
 				t.computed[column.text] = true
+				t.chosen[column.text] = t.chosen[column.text] || hasOtherTable || value.chooses()
 			} else {
 				t.assigned[column.text] = true
 			}

@@ -85,6 +85,13 @@ func (s words) readsOld(column string) bool {
 	return false
 }
 
+// chooses tells whether an expression has a subquery, or takes one of several values.
+func (s words) chooses() bool {
+	return slices.ContainsFunc(s, func(w word) bool {
+		return !w.quoted && slices.Contains([]string{"select", "case", "coalesce", "ifnull", "iif"}, w.text)
+	})
+}
+
 // insertSelect reads INTO t (columns) SELECT values FROM u. ok is false for any other form, also one with a condition.
 func (s words) insertSelect() (columns []string, values []words, from string, ok bool) {
 	query, source := s.find("select"), s.find("from")
