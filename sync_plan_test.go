@@ -373,6 +373,33 @@ INSERT INTO birds.nest VALUES (1, 'oak'); INSERT INTO birds.egg VALUES (1, 1, 10
 	wantValue(t, o.SQL(), "oak 31", "SELECT max(tree) || ' ' || sum(grams) FROM birds.egg JOIN birds.nest ON nest.id = egg.nest")
 }
 
+func TestARefusedWriteDoesNotUndoALaterOne(t *testing.T) {
+	setPrice := func(db *aergo.DB, price int, reads bool) {
+		tx := must(db.SQL().Begin())
+		if reads {
+			check(tx.QueryRow("SELECT price FROM shop.item WHERE sku = 'tea'").Scan(new(string)))
+		}
+		must(tx.Exec("UPDATE shop.item SET price = ? WHERE sku = 'tea'", price))
+		check(tx.Commit())
+	}
+	for _, laterOneReads := range []bool{true, false} {
+		o := newOffice(t)
+		van := o.van(aergo.Conflict.TakeOurs)
+		setPrice(o.DB, 9, false)
+		setPrice(van, 9, true)
+		setPrice(van, 4, laterOneReads)
+		wantError(t, errorOf(van.Sync(ctx)), aergo.ErrRefused)
+
+		synced, err := van.Sync(ctx)
+		if laterOneReads { // it has seen the refused value, and waits too
+			wantCounts(t, synced, "0 delivered, 2 refused, 2 waiting, 0 conflicts")
+			continue
+		}
+		check(err)
+		wantTea(t, o.DB, "price", "4.00")
+	}
+}
+
 func TestAKeptRowOfAPlainDatabaseKeepsItsParent(t *testing.T) {
 	o := newOffice(t)
 	birds := o.Database("birds")

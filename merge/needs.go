@@ -254,10 +254,10 @@ func (g *Guard) addNeedsOfCall(needed stepSet, s *sqlcontract.Session, e *step, 
 	return nil
 }
 
-// addWritersOfRow adds the steps that have written the cells of a changed row from which statements compute.
+// addWritersOfRow adds the steps that have written the cells of a changed row from which statements or their client may compute.
 func (w *waitingWork) addWritersOfRow(needed stepSet, c sourceChange, text *statement.Text) {
 	for i := range c.table.Values {
-		if column := c.columnName(i); text.DerivesFrom(column.column) {
+		if column := c.columnName(i); text.Queries || text.DerivesFrom(column.column) {
 			needed.add(w.cellWriters[editedCell{string(c.key), column}]...)
 		}
 	}

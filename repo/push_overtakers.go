@@ -15,7 +15,8 @@ import (
 
 // A waiting edit was made on the older waiting transactions. These can reach a block without it: it is refused and stays in the clone, or they
 // were sent before it was made, and the answer was lost or they went in a file. Its plan then needs them in its source all the same. The clone
-// notes their salts, which stay when they are signed again, and reads them from the blocks.
+// notes their salts, which stay when they are signed again, and reads them from the blocks. Newer transactions count too, so that the edit does not
+// undo them.
 
 func waitedRefs(id branch.ID) string { return "waited/" + id.String() + "/" }
 
@@ -74,7 +75,7 @@ type datedStep struct {
 	created int64
 }
 
-// withOvertakers returns the steps of some work, and between them the older transactions that have reached a block without them.
+// withOvertakers returns the steps of some work, and in their order the transactions that have reached a block without them.
 func (r *Repository) withOvertakers(id branch.ID, work draftedWork) ([]request.Step, error) {
 	var waiting []datedStep
 	for _, step := range work.steps {
@@ -87,7 +88,7 @@ func (r *Repository) withOvertakers(id branch.ID, work draftedWork) ([]request.S
 	if len(waiting) == 0 {
 		return nil, nil
 	}
-	all, err := r.overtakersOf(id, work, waiting[len(waiting)-1].created)
+	all, err := r.overtakersOf(id, work)
 	if err != nil || len(all) == 0 {
 		return work.steps, err
 	}
@@ -97,8 +98,8 @@ func (r *Repository) withOvertakers(id branch.ID, work draftedWork) ([]request.S
 	return slicesx.Map(all, func(s datedStep) request.Step { return s.Step }), nil
 }
 
-// overtakersOf returns the transactions up to a time that have waited here, and that the blocks after the base of some work have.
-func (r *Repository) overtakersOf(id branch.ID, work draftedWork, until int64) (steps []datedStep, err error) {
+// overtakersOf returns the transactions that have waited here, and that the blocks after the base of some work have.
+func (r *Repository) overtakersOf(id branch.ID, work draftedWork) (steps []datedStep, err error) {
 	hasNotes := false
 	err = r.ledger.Store().Refs(waitedRefs(id), func(string, []byte) error {
 		hasNotes = true
@@ -122,7 +123,7 @@ func (r *Repository) overtakersOf(id branch.ID, work draftedWork, until int64) (
 		if err != nil {
 			return nil, err
 		}
-		if hasWaited && h.Created <= until {
+		if hasWaited {
 			alone := request.Step{ID: t.ID(), Transactions: []sqlcontract.Transaction{t}, IsUnit: true} // it shares no block with waiting work
 			steps = append(steps, datedStep{alone, h.Created})
 		}
