@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/rowmigration"
 	"github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -238,7 +239,7 @@ func (w *ownWork) addMovedCells(cells []any, row Row, earlier *sqlcontract.Table
 			return err
 		}
 		if place := slices.Index(valuesOf(table), column); place >= 0 {
-			cells[place], _ = convertCell(old[i], from.Type, table.Columns[column].Type)
+			cells[place], _ = rowmigration.ConvertCell(old[i], from.Type, table.Columns[column].Type)
 		}
 	}
 	return nil
@@ -312,7 +313,7 @@ func cellsIn(later, earlier *sqlcontract.Table, value []byte) ([]any, error) {
 			from = slices.Index(earlier.Names(earlier.Values), column.Name)
 		}
 		if from >= 0 {
-			row[i], _ = convertCell(cells[from], earlier.Columns[earlier.Values[from]].Type, column.Type)
+			row[i], _ = rowmigration.ConvertCell(cells[from], earlier.Columns[earlier.Values[from]].Type, column.Type)
 		}
 	}
 	return row, nil

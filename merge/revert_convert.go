@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/rowmigration"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -112,7 +113,7 @@ func (t *earlierTable) decode(value []byte) ([]any, error) {
 		return nil, fmt.Errorf("contract %s: %w", t.contract, err)
 	}
 	for i, at := range t.was.Values {
-		cell, fits := convertCell(cells[i], t.was.Columns[at].Type, t.widened.Columns[at].Type)
+		cell, fits := rowmigration.ConvertCell(cells[i], t.was.Columns[at].Type, t.widened.Columns[at].Type)
 		if !fits {
 			return nil, t.noPlaceFor(t.was.Columns[at].Name)
 		}

@@ -8,7 +8,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/rowmigration"
-	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -226,7 +225,7 @@ func (p *tablePair) placed(cells []any, converted rowmigration.Row, isNew bool) 
 		case from < 0:
 			row[i] = column.StoredDefault()
 		default:
-			cell, ok := convertCell(cells[from], p.there.Columns[p.there.Values[from]].Type, column.Type)
+			cell, ok := rowmigration.ConvertCell(cells[from], p.there.Columns[p.there.Values[from]].Type, column.Type)
 			if !ok {
 				return nil, errUnreadable
 			}
@@ -234,20 +233,6 @@ func (p *tablePair) placed(cells []any, converted rowmigration.Row, isNew bool) 
 		}
 	}
 	return row, nil
-}
-
-// convertCell gives a cell another type. ok is false if that would change its value.
-func convertCell(cell any, from, to string) (converted any, ok bool) {
-	if cell == nil || from == to {
-		return cell, true
-	}
-	was, is := sqlvalue.Of(from), sqlvalue.Of(to)
-	converted, err := sqlvalue.Cast(cell, was.Kind, is)
-	if err != nil {
-		return nil, false
-	}
-	back, err := sqlvalue.Cast(converted, is.Kind, was)
-	return converted, err == nil && equalCell(back, cell)
 }
 
 // lostChanges returns the names of the columns that a change of the source sets and the target lacks.

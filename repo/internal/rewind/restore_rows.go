@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/rowmigration"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -20,7 +21,7 @@ type earlierRows struct {
 	oldPrefix, prefix []byte
 
 	cells     []int    // for each present value cell, the earlier one or -1
-	widened   []int    // the present value cells that are DECIMAL, and were INTEGER
+	widened   []int    // the present value cells that are DECIMAL, and were INTEGER or another DECIMAL
 	lost      []string // the earlier columns without a place
 	sameBytes bool     // equal keys and values are equal rows
 	hasNoKey  bool     // it is in a plain database, and only its rowids tell its rows apart
@@ -171,10 +172,12 @@ func (e *earlierRows) convert(old, now []byte) ([]byte, error) {
 	}
 	for _, i := range e.widened {
 		column := e.is.Columns[e.is.Values[i]]
-		if row[i], err = sqlvalue.Assign(row[i], sqlvalue.Integer, sqlvalue.Of(column.Type)); err != nil {
+		cell, fits := rowmigration.ConvertCell(row[i], e.was.Columns[e.was.Values[e.cells[i]]].Type, column.Type)
+		if !fits {
 			return nil, fault.New(fault.RevertSchemaChanged, "Give the column more digits, and run the restore again.",
-				"an earlier value of %s.%s does not fit its present type: %w", e.is.Name, column.Name, err)
+				"the earlier value %s of %s.%s does not fit its present type %s", sqlvalue.CellText(row[i]), e.is.Name, column.Name, column.Type)
 		}
+		row[i] = cell
 	}
 	if e.newRowids != nil {
 		row[0] = cmp.Or(e.newRowids[rowidOf(row)], rowidOf(row))

@@ -84,9 +84,10 @@ func (e *earlierRows) matchColumns(v versions) error {
 		a, b := was.Columns[old], is.Columns[new]
 		return kindOf(a) == kindOf(b) && oldUnits.Scale(was.Name, a.Name) == units.Scale(is.Name, b.Name)
 	}
-	hasGainedDecimals := func(old, new int) bool { // an import does that by itself
+	hasOtherDecimals := func(old, new int) bool { // an import does that by itself
 		a, b := was.Columns[old], is.Columns[new]
-		return v.is.Plain() == nil && kindOf(a) == "INTEGER" && kindOf(b) == "DECIMAL" && oldUnits.Scale(was.Name, a.Name) == units.Scale(is.Name, b.Name)
+		wasNumber := kindOf(a) == "INTEGER" || kindOf(a) == "DECIMAL" && a.Type != b.Type
+		return v.is.Plain() == nil && wasNumber && kindOf(b) == "DECIMAL" && oldUnits.Scale(was.Name, a.Name) == units.Scale(is.Name, b.Name)
 	}
 	if !slices.Equal(was.StoredNames(was.Key), is.StoredNames(is.Key)) && !slices.Equal(was.KeyNames(), is.KeyNames()) || !slices.EqualFunc(was.Key, is.Key, alike) {
 		return refuse("its primary key has changed")
@@ -107,7 +108,7 @@ func (e *earlierRows) matchColumns(v versions) error {
 			e.lost = append(e.lost, c.Name)
 		case e.cells[i] >= 0:
 			return refuse("column " + c.Name + " was dropped, and another one has got its name")
-		case hasGainedDecimals(at, is.Values[i]):
+		case hasOtherDecimals(at, is.Values[i]):
 			e.cells[i], e.widened = cell, append(e.widened, i)
 		case !alike(at, is.Values[i]):
 			return refuse("column " + c.Name + " has got another type or unit")

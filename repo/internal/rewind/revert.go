@@ -134,7 +134,7 @@ func (r *reverter) changedTables() (tables []*table, err error) {
 			return err
 		}
 		if sqlcontract.IsSystem(contract) {
-			return fault.New(fault.NotRevertible, r.systemAdvice(contract, key)+" To revert other transactions: aergo revert "+r.Last.ID.Short()+" --tx ID.",
+			return fault.New(fault.NotRevertible, r.systemAdvice(contract, key)+" To revert other transactions: "+r.singleCommand()+".",
 				"block %s changed the system contract %s, and a revert cannot change it", r.Last.ID.Short(), contract)
 		} else if prefix, err = wire.AppendKey(nil, contract, name); err != nil {
 			return err
@@ -166,6 +166,14 @@ func (r *reverter) keepsRow(contract string, key []any) (bool, error) {
 	return c.Plain() == nil, nil
 }
 
+// singleCommand returns the command that reverts one of the transactions. It names their block only if there is just one.
+func (r *reverter) singleCommand() string {
+	if r.Last.Number != r.Since.Number+1 {
+		return "aergo revert --tx ID"
+	}
+	return "aergo revert " + r.Last.ID.Short() + " --tx ID"
+}
+
 // table returns a table by its storage name.
 func (r *reverter) table(contract, name string) (*table, error) {
 	prefix, err := wire.AppendKey(nil, contract, name)
@@ -187,7 +195,7 @@ func (r *reverter) table(contract, name string) (*table, error) {
 		return nil, err
 	}
 	if migrated || is.TableStoredAs(name) == nil {
-		return nil, fault.New(fault.RevertSchemaChanged, "Correct the rows with a new call. To revert other transactions of the block: aergo revert "+r.Last.ID.Short()+" --tx ID",
+		return nil, fault.New(fault.RevertSchemaChanged, "Correct the rows with a new call. To revert other transactions of the block: "+r.singleCommand(),
 			"a later version of %s changed or dropped table %s, so the old rows cannot be restored", contract, name)
 	}
 	return r.newTable(is, is.TableStoredAs(name), func(fn func(sqlcontract.RowChange, []byte) error) error {
