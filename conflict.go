@@ -67,7 +67,7 @@ func (Conflict) TakeTheirs() Choice { return Choice{take: merge.Theirs} }
 // It decides nothing unless CanKeepBoth is set.
 func (Conflict) KeepBoth() Choice { return Choice{take: merge.Both} }
 
-// Set gives the Column of the conflict a new value, which may be any argument of a SQL statement. Without a Column it decides nothing.
+// Set gives the Column of the conflict a new value, which must fit its type, as the argument of a CALL must. Without a Column it decides nothing.
 func (Conflict) Set(value any) Choice {
 	copied, err := goarg.Copy(value)
 	return Choice{take: merge.Value, value: copied, err: err}

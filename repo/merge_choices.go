@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/mergechoice"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
@@ -97,7 +98,9 @@ func (c Conflict) Choose(take merge.Side, value any) (_ request.Choice, ok bool,
 	if len(c.Unit) == 0 {
 		choice := choiceAt(c)
 		choice.Take = take
-		if value != nil {
+		if _, isText := value.(mergechoice.Text); isText {
+			choice.Value, err = c.cell(value)
+		} else if value != nil {
 			choice.Value, err = sqlcontract.Param{Name: c.Column, Type: c.typ}.Value(value)
 		}
 		return choice, c.Resolvable() && c.Matches(choice), err
@@ -227,6 +230,9 @@ func (m MergeResult) forceValue(want request.Choice) (merge.Choice, error) {
 			}
 		}
 	}
+	if text, isText := want.Value.(mergechoice.Text); isText {
+		return merge.Choice{}, text.Err
+	}
 	if slices.ContainsFunc(m.Conflicts, func(c Conflict) bool { return !c.Resolvable() && c.Matches(want) }) {
 		return merge.Choice{}, fault.New(fault.NoSuchConflict, "Correct the rows with a call on this branch. Then: aergo merge --continue",
 			"no choice can settle %s: that needs engine 2, and a conflict that names a row", want)
@@ -255,6 +261,9 @@ func withLater(choices, later []merge.Choice) (list []merge.Choice) {
 
 // cell converts a chosen value for a column whose type has one stored form for each value, such as 12.5 to 12.50.
 func (c Conflict) cell(v any) (any, error) {
+	if text, isText := v.(mergechoice.Text); isText {
+		return text.Cell(sqlcontract.Param{Name: c.Column, Type: c.typ})
+	}
 	if v == nil || sqlvalue.Of(c.typ).Kind <= sqlvalue.Blob {
 		return v, nil
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/engine/mergechoice"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
@@ -106,14 +107,14 @@ func runResolve(a *app, c *ucli.Context, r *repo.Repository) error {
 		if !ok {
 			return fault.New(fault.InvalidChoice, "aergo resolve --set 'shop.item[tea].price=475'", "--set %s has no value", text)
 		}
-		choice, err := request.SetPath(r.Ledger(), into, path, &value)
+		choice, err := mergechoice.Set(r.Ledger(), into, path, &value)
 		if err != nil {
 			return err
 		}
 		choices = append(choices, choice)
 	}
 	for _, path := range c.StringSlice("set-null") {
-		choice, err := request.SetPath(r.Ledger(), into, path, nil)
+		choice, err := mergechoice.Set(r.Ledger(), into, path, nil)
 		if err != nil {
 			return err
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/notify"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/mergechoice"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -63,7 +64,10 @@ func (p View) Walk(terminal io.Reader, into string, list []repo.Conflict) ([]req
 				rest = strings.TrimSpace(rest)
 				value = &rest
 			}
-			set, err := request.SetPath(p.Ledger, into, path, value)
+			set, err := mergechoice.Set(p.Ledger, into, path, value)
+			if text, isUnread := set.Value.(mergechoice.Text); isUnread {
+				set, _, err = open[i].Choose(merge.Value, text)
+			}
 			if err != nil {
 				p.Note("%v", err)
 				continue

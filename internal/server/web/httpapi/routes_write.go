@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/internal/engine/mergechoice"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/peers/election"
@@ -93,7 +94,7 @@ func writeRoutes(api huma.API) {
 		what.MergeOptions = repo.MergeOptions{Into: w.Into, Automatic: w.Kind == "automatic", Consistent: w.Kind == "consistent", Disclose: w.Disclose, NoFF: w.Message != ""}
 		what.Careful = w.Careful
 		for _, x := range w.Choices {
-			choice, err := request.ParseChoice(c.view.Ledger(), w.Into, x.Path, x.Take, x.Value)
+			choice, err := mergechoice.Parse(c.view.Ledger(), w.Into, x.Path, x.Take, x.Value)
 			if err != nil {
 				return out, err
 			}

@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/headers"
+	"github.com/aergo-git/aergo-git/internal/engine/mergechoice"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/gateway/preview"
@@ -40,7 +41,7 @@ func readChoices(s *gateway.Session, into string, seen objectstore.Hash, inputs 
 	places := newPlaceNamer(s.View.Ledger(), into)
 	choices := []request.Choice{} // not nil, so that a conflict leaves no open merge on the server
 	for _, in := range inputs {
-		choice, err := request.ParseChoice(s.View.Ledger(), into, in.Path, in.Take, in.Value)
+		choice, err := mergechoice.Parse(s.View.Ledger(), into, in.Path, in.Take, in.Value)
 		if err != nil {
 			return nil, err
 		}
