@@ -91,6 +91,41 @@ func (b *Book) wasClosedAfter(ctx context.Context, q Request, at time.Time) (boo
 	}), nil
 }
 
+// checkNotWithdrawn fails if a merge has restated a request in a block, and its author has withdrawn the request since.
+func (b *Book) checkNotWithdrawn(ctx context.Context, source objectstore.Hash, into string) error {
+	branches, err := b.l.Branches()
+	if err != nil {
+		return err
+	}
+	sides := slices.DeleteFunc(branches, func(x ledger.Branch) bool { return !repo.IsSideBranch(x.Name, into) })
+	sideAt := func(head objectstore.Hash) int {
+		return slices.IndexFunc(sides, func(x ledger.Branch) bool { return x.Head == head })
+	}
+	last := sideAt(source)
+	if last < 0 {
+		return nil
+	}
+	for sideAt(source) >= 0 { // a new conflict makes a merge restate the earlier side branch
+		block, err := b.l.History().Read(source)
+		if err != nil || len(block.Parents) != 2 {
+			return err
+		}
+		source = block.Parents[1]
+	}
+
+	list, err := b.List(ctx)
+	if err != nil {
+		return err
+	}
+	withdraws := func(e Entry) bool { return e.Kind == Withdrawn && !e.Time.Before(sides[last].Time) }
+	for _, q := range list {
+		if q.Into == into && q.hasAskedFor(source) && slices.ContainsFunc(q.Entries, withdraws) {
+			return q.closedError()
+		}
+	}
+	return nil
+}
+
 // restates tells whether somebody who may merge a request has restated one of its sources on a branch.
 func (b *Book) restates(state dd.State, side ledger.Branch, q Request, sources []objectstore.Hash) (bool, error) {
 	if !repo.IsSideBranch(side.Name, q.Into) {
