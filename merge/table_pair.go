@@ -245,8 +245,17 @@ func (p *tablePair) lostChanges(old, new []any) []string {
 			before = old[i]
 		}
 		if new != nil && new[i] != nil && !equalCell(before, new[i]) {
-			names = append(names, p.name()+"."+column.Name)
+			names = append(names, p.lostName(column))
 		}
 	}
 	return names
+}
+
+// lostName names a column that the target lacks. The target may have dropped it, and given its name to a new one.
+func (p *tablePair) lostName(column sqlcontract.Column) string {
+	name := p.name() + "." + column.Name
+	if slices.ContainsFunc(p.here.Columns, func(c sqlcontract.Column) bool { return strings.EqualFold(c.Name, column.Name) }) {
+		return "the earlier " + name
+	}
+	return name
 }
