@@ -46,6 +46,8 @@ func Hint(err error) string {
 	isOfImport := f.ID == fault.ImportRefused || f.ID == fault.ImportMismatch
 
 	switch advice := adviceForPrograms[f.ID]; {
+	case f.ID == fault.PermissionDenied && strings.Contains(f.Next, "aergo resolve"):
+		return "Take a side with Conflict.TakeOurs or TakeTheirs, and write the value after the merge."
 	case advice != "" && !isForPrograms:
 		return advice
 	case namesFlag && (isOfImport || !namesCommand):

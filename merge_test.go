@@ -10,6 +10,8 @@ import (
 
 	aergo "github.com/aergo-git/aergo-git"
 	"github.com/aergo-git/aergo-git/decimal"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/repo"
 )
 
 // diverged returns a shop and its branch trial, after a statement on each.
@@ -344,4 +346,33 @@ INSERT INTO birds.nest VALUES (1), (2); INSERT INTO birds.egg VALUES ('a', 1)`)
 	exec(db, "UPDATE birds.egg SET nest = 2 WHERE name = 'a'")
 
 	wantError(t, errorOf(db.Merge(ctx, "trial", nil)), aergo.ErrConflict)
+}
+
+func TestAnAdoptedSaleIsNoRefusalWhenItComesBack(t *testing.T) {
+	o := newOffice(t)
+	exec(o.DB, "UPDATE shop.item SET stock = 10 WHERE sku = 'tea'")
+	exec(must(o.Branch(ctx, "trial")), "UPDATE shop.item SET price = 3 WHERE sku = 'rice'")
+	key := o.hire(aergo.Writer, "shop.clerk")
+	van := open(t, "", o.options(key))
+	exec(van, "CALL shop.sell('tea', 6)")
+	must(van.Sync(ctx))
+	check(o.Revoke(ctx, keys.PublicLine(key, ""), aergo.Writer))
+	must(o.Repository().Merge(ctx, o.Key(), "main", repo.MergeOptions{Into: "trial", Adopt: true, Careful: true}))
+	exec(o.DB, "CALL shop.sell('tea', 1)")
+
+	must(o.Merge(ctx, "trial", nil))
+	wantTea(t, o.DB, "stock", "3")
+}
+
+func TestAnEditorSetsTheValueOfOneSideInAPlainDatabase(t *testing.T) {
+	o := newOffice(t)
+	must(o.Database("atlas").Exec("CREATE TABLE isle (name TEXT PRIMARY KEY, area INTEGER); INSERT INTO isle VALUES ('Cuba', 43)"))
+	van := open(t, "", o.options(o.hire(aergo.Editor)))
+	survey := must(van.Branch(ctx, "survey"))
+	must(survey.Database("atlas").Exec("UPDATE isle SET area = 44"))
+	must(o.Database("atlas").Exec("UPDATE isle SET area = 45"))
+	must(van.Sync(ctx))
+
+	must(survey.Merge(ctx, "main", func(c aergo.Conflict) aergo.Choice { return c.Set(45) }))
+	wantValue(t, survey.Database("atlas"), "45", "SELECT area FROM isle")
 }

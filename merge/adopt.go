@@ -50,7 +50,7 @@ func (p *Planner) findAdoption(s *sqlcontract.Session, outcomes []Outcome) (*Fin
 		}
 
 		h := o.Transaction.Header()
-		if _, restates := h.Restates(); !restates || MayBeEdit(h) || o.excluded() || found != nil {
+		if _, restates := h.Restates(); !restates || MayBeEdit(h) || o.excluded() && p.canOnlyReplay(s) || found != nil {
 			continue
 		}
 		repeats, err := p.past.hasChangeOf(Pick{Transaction: o.Transaction, Block: o.Block})

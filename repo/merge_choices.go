@@ -103,6 +103,9 @@ func (c Conflict) Choose(take merge.Side, value any) (_ request.Choice, ok bool,
 		} else if value != nil {
 			choice.Value, err = sqlcontract.Param{Name: c.Column, Type: c.typ}.Value(value)
 		}
+		if side := c.sideWith(choice.Value); take == merge.Value && side != 0 { // that needs no right to set values
+			choice.Take, choice.Value = side, nil
+		}
 		return choice, c.Resolvable() && c.Matches(choice), err
 	}
 
@@ -112,6 +115,18 @@ func (c Conflict) Choose(take merge.Side, value any) (_ request.Choice, ok bool,
 		choice.Take = merge.Theirs
 	}
 	return choice, applies, nil
+}
+
+// sideWith returns the side that has a value in the cell of a conflict, or zero.
+func (c Conflict) sideWith(value any) merge.Side {
+	switch {
+	case c.Kind != string(merge.KindCell) || c.Sum() || len(c.Ours) != 1 || len(c.Theirs) != 1:
+	case sqlcontract.SameCell(value, c.Ours[0]):
+		return merge.Ours
+	case sqlcontract.SameCell(value, c.Theirs[0]):
+		return merge.Theirs
+	}
+	return 0
 }
 
 // choices returns what a choice means for a conflict that it matches.
