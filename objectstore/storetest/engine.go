@@ -91,6 +91,8 @@ osd_pool_default_pgp_num = 1
 osd_pool_default_pg_autoscale_mode = off
 rgw_rados_pool_pg_num_min = 1
 osd_crush_chooseleaf_type = 0
+osd_class_update_on_start = false
+osd_crush_update_on_start = false
 osd_objectstore = memstore
 mon_data_avail_crit = 0
 run_dir = %[3]s
@@ -118,6 +120,8 @@ rgw_frontends = beast endpoint=%[4]s tcp_nodelay=1
 	run("ceph-mon", "--mkfs", "-i", "a", "--monmap", monitors)
 	start(t, "ceph-mon", "-f", "-i", "a")
 	run("ceph", "osd", "create")
+	// An OSD that places itself may do so before it knows the id of the cluster, and then exits.
+	run("ceph", "osd", "crush", "add", "osd.0", "1", "root=default")
 	run("ceph-osd", "--mkfs", "-i", "0")
 	start(t, "ceph-osd", "-f", "-i", "0")
 	run("radosgw-admin", "user", "create", "--uid", id, "--display-name", id, "--access-key", id, "--secret", secret)
