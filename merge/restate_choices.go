@@ -10,6 +10,7 @@ import (
 // cell. They are one conflict, which shows the source's last value.
 type resolver struct {
 	choices    map[string][]Choice // by state key
+	forced     []Choice            // those that set a cell without a collision
 	collisions []*collision
 	read       int                     // the number of collisions that noteReads has seen
 	open       map[string][]*collision // by state key
@@ -28,6 +29,9 @@ func newResolver(choices []Choice) resolver {
 	r := resolver{choices: map[string][]Choice{}, open: map[string][]*collision{}}
 	for _, c := range choices {
 		r.choices[string(c.Key)] = append(r.choices[string(c.Key)], c)
+		if c.Take == ForceValue {
+			r.forced = append(r.forced, c)
+		}
 	}
 	return r
 }

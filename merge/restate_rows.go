@@ -28,6 +28,9 @@ func (r *restater) restateRows(e *step, x *effect, text string) error {
 		return r.miss(r.s, e, r.exclude(e))
 	}
 
+	if err := r.addRepairs(e, x); err != nil {
+		return err
+	}
 	settled := r.resolve(e, x.rows)
 	if err := r.returnParents(e, x); err != nil {
 		return err
