@@ -239,8 +239,12 @@ func otherSide(side merge.Side) merge.Side {
 // conflictOf converts a conflict. One about a transaction shows the first of its rows.
 func (s *resolution) conflictOf(found repo.Conflict, types columnTypes, writes *writeReader) (Conflict, error) {
 	conflict := Conflict{Column: found.Column, CanKeepBoth: found.CanKeepBoth(), Reason: found.Text}
-	if s.isMirrored && found.Text != "" {
-		conflict.Reason = "at the remote, " + found.Text
+	if len(found.Unit) == 0 && !found.Open() {
+		conflict.Reason = fmt.Sprintf("the rows of both sides together break a constraint in %s: %s %s",
+			found.Contract, strings.ToUpper(found.Kind), found.Text)
+	}
+	if s.isMirrored && conflict.Reason != "" {
+		conflict.Reason = "at the remote, " + conflict.Reason
 	}
 	for _, member := range found.Unit {
 		text, changes, err := writes.read(member)

@@ -122,6 +122,10 @@ func (j *judge) eachRow(s *sqlcontract.Session, e *step, x *effect, skipSame boo
 
 	visit := func(key []byte, onSource *sqlcontract.RowChange) error {
 		r, err := j.statesOf(s, e, x, key, onSource, replayed)
+		if cell, isUnfit := errors.AsType[unfitCell](err); isUnfit {
+			x.unfit = "in " + r.pair.name() + ", " + cell.Error() + "; it can arrive if you give the column a type that holds it"
+			return nil
+		}
 		if errors.Is(err, errUnreadable) {
 			x.unfit = "a value of " + r.pair.name() + " is erased, or does not fit the type that its column has here; a wider type may let it arrive"
 			return nil

@@ -2,12 +2,14 @@ package merge
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/rowmigration"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -185,6 +187,18 @@ func tablePrefix(contract string, t *sqlcontract.Table) ([]byte, error) {
 // errUnreadable tells that a row cannot be compared, because it is erased or does not fit the other layout.
 var errUnreadable = errors.New("the row cannot be read")
 
+// unfitCell is the errUnreadable of a value that the type of its column on the target cannot hold.
+type unfitCell struct {
+	column, declared string
+	value            any
+}
+
+func (c unfitCell) Error() string {
+	return fmt.Sprintf("the value %.40q of column %s does not fit the type %s", sqlvalue.CellText(c.value), c.column, c.declared)
+}
+
+func (unfitCell) Unwrap() error { return errUnreadable }
+
 // decodeCells returns the value cells of a row, or nil if the row does not exist.
 func decodeCells(t *sqlcontract.Table, value []byte) ([]any, error) {
 	if len(value) == 0 {
@@ -227,7 +241,7 @@ func (p *tablePair) placed(cells []any, converted rowmigration.Row, isNew bool) 
 		default:
 			cell, ok := rowmigration.ConvertCell(cells[from], p.there.Columns[p.there.Values[from]].Type, column.Type)
 			if !ok {
-				return nil, errUnreadable
+				return nil, unfitCell{column.Name, column.Type, cells[from]}
 			}
 			row[i] = cell
 		}

@@ -3,7 +3,6 @@ package cli
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
@@ -13,11 +12,6 @@ import (
 )
 
 // A branch records each verdict once, so a second merge brings nothing that the first one has excluded. This file names the cherry-pick that does.
-
-// hasOtherKey tells whether a transaction is excluded because its table has got another primary key. The text is part of the engine.
-func hasOtherKey(v ledger.Verdict) bool {
-	return !v.Included && strings.HasSuffix(v.Reason, "has another primary key here")
-}
 
 // adviseRetry says how to bring the edits that a finished merge has excluded, and the work that it has excluded because of its signer.
 func (a *app) adviseRetry(m repo.MergeResult, into string) error {
@@ -40,8 +34,7 @@ func (a *app) adviseRetry(m repo.MergeResult, into string) error {
 	switch {
 	case mergeview.ExcludesForSigner(m):
 		a.Say("If you trust the work whose signer may not write here, you can sign it yourself: %s --adopt%s", pick, where)
-	case slices.ContainsFunc(m.Verdicts, hasOtherKey):
-		a.Say("An edit cannot follow a change of its table's primary key. If you still need it, make it again.")
+	case slices.ContainsFunc(m.Verdicts, mergeview.HasOtherKey): // no cherry-pick can adapt that
 	case m.Losses > 0 && len(m.Adopted) > 0:
 		a.Say("To adapt the excluded edits now: %s --careful --adopt%s", pick, where)
 	case m.Losses > 0:

@@ -213,6 +213,9 @@ func (a *app) pushWaiting(r *repo.Repository) error {
 		switch pushed := len(did.Answers); {
 		case pushed == 0:
 		case a.waitingBranch != "":
+			if err := a.Out.Flush(); err != nil { // the note follows the result
+				return err
+			}
 			a.Note("This change has also been pushed, because a working copy gets it only from a real block.")
 		default:
 			a.Note("This needs a real block, so %s %s pushed first.", human.Plural(pushed, "waiting change"), human.Were(pushed))

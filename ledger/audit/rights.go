@@ -14,6 +14,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// orRestate is the way for an account that only signs for the owner, such as an admin of a team.
+const orRestate = "\nIf you have asked for --consistent and may write the table, abort the merge, and merge with --careful instead."
+
 // MayChoose checks the choices for the conflicts of a merge. For ours and theirs, the account must
 // have the right to make blocks of the target, which the caller has checked. To set another value,
 // or a row without a conflict, it must be the owner of the contract or have a role that the MERGE RULE names.
@@ -31,11 +34,11 @@ func MayChoose(engine *sqlcontract.Engine, state *prolly.Map, account objectstor
 			return err
 		}
 		if !ok && c.Column == "" {
-			return fault.New(fault.PermissionDenied, "Correct the rows with a call on this branch, and run aergo merge --continue. Or ask the contract's owner to merge.",
+			return fault.New(fault.PermissionDenied, "Correct the rows with a call on this branch, and run aergo merge --continue. Or ask the contract's owner to merge."+orRestate,
 				"%s may not choose rows of %s.%s that break a constraint", account, contract, table)
 		}
 		if !ok {
-			return fault.New(fault.PermissionDenied, "Choose one side with aergo resolve --ours or --theirs. Or ask the contract's owner, or an account with a role that RESOLVE ROLE names, to set the value.",
+			return fault.New(fault.PermissionDenied, "Choose one side with aergo resolve --ours or --theirs. Or ask the contract's owner, or an account with a role that RESOLVE ROLE names, to set the value."+orRestate,
 				"%s may not set %s.%s.%s to a new value", account, contract, table, c.Column)
 		}
 	}

@@ -81,6 +81,11 @@ func ExcludesForSigner(m repo.MergeResult) bool {
 	return slices.ContainsFunc(m.Verdicts, func(v ledger.Verdict) bool { return !v.Included && slices.Contains(codes, v.Code) })
 }
 
+// HasOtherKey tells whether a transaction is excluded because its table has got another primary key. The text is part of the engine.
+func HasOtherKey(v ledger.Verdict) bool {
+	return !v.Included && strings.HasSuffix(v.Reason, "has another primary key here")
+}
+
 // Losses tells of the careful merge, if the result has an edit that overwrites a value or does not arrive.
 func (p View) Losses(m repo.MergeResult, isDone bool) {
 	if rows := slicesx.Sum(m.Verdicts, func(v ledger.Verdict) int { return v.Doubles }); rows > 0 && len(m.Conflicts) == 0 {
@@ -88,6 +93,8 @@ func (p View) Losses(m repo.MergeResult, isDone bool) {
 	}
 	switch {
 	case m.Losses == 0 || len(m.Conflicts) > 0:
+	case slices.ContainsFunc(m.Verdicts, HasOtherKey):
+		p.Say("An edit cannot follow a change of its table's primary key. If you still need it, make it again.")
 	case isDone:
 		p.Say("Next time, add --careful. A merge then adapts an edit that would not arrive, and asks before a value is lost.")
 		if slices.ContainsFunc(m.Verdicts, func(v ledger.Verdict) bool { return v.NoEffect }) {
