@@ -11,8 +11,10 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -40,14 +42,47 @@ func (r *restorer) checkReusedKeys(ctx context.Context, v versions, chosen []*sq
 			}
 		}
 
-		// Only SQLite gives a number to another row unasked, so the history of other tables is not worth reading for a note.
-		if plain := v.is.Plain(); isChosen && plain != nil && !now.Internal && plain.Table(now.Name).KeyIsRowid() {
+		if isChosen && reusesNumbers(v.is, now) { // the history of other tables is not worth reading for a note
 			if err := keys.noteMissing(ctx); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
+}
+
+// reusesNumbers tells whether SQLite or an import gives the number of a table's deleted row to another one unasked.
+func reusesNumbers(c *sqlcontract.Contract, t *sqlcontract.Table) bool {
+	if plain := c.Plain(); plain != nil {
+		return !t.Internal && plain.Table(t.Name).KeyIsRowid()
+	}
+	return t.Columns[t.Key[0]].StoredAs() == importactions.RowNumber
+}
+
+// checkSameRows fails if a revert would update a row that only has the number of the one that was changed.
+func (r *reverter) checkSameRows(ctx context.Context, t *table) error {
+	if !reusesNumbers(t.contract, t.Table) {
+		return nil
+	}
+	since := restorer{Plan: r.Plan, onto: r.onto.ID, to: r.Last, then: prolly.Load(r.l.Nodes(), r.Last.State)}
+	keys, err := since.newReusedKeys(t.contract, t.Table, t.Table)
+	if err != nil {
+		return err
+	}
+	return t.each(ctx, func(changed row) error {
+		if len(changed.Conflicts) > 0 {
+			return nil
+		}
+		_, _, key, err := sqlcontract.RowKey(changed.Key)
+		if err != nil {
+			return err
+		}
+		if isReused, err := keys.isReused(ctx, key); err != nil || !isReused {
+			return err
+		}
+		return fault.New(fault.RevertSchemaChanged, "Correct the other rows with SQL.",
+			"nothing was reverted, because the row %s of %s was deleted since, and a newer row has its number", keyText(key), keys)
+	})
 }
 
 // reusedKeys has the keys of one table that mean another row than at the block of the restore.

@@ -51,6 +51,11 @@ func Revert(ctx context.Context, l *ledger.Ledger, guard *merge.Guard, head bran
 	if err != nil {
 		return nil, err
 	}
+	for _, t := range tables {
+		if err := r.checkSameRows(ctx, t); err != nil {
+			return nil, err
+		}
+	}
 	if err := r.addAll(ctx, tables); err != nil {
 		return nil, err
 	}
