@@ -26,12 +26,18 @@ func endMerge(a *app, c *ucli.Context) error {
 		if err := r.AbortMerge(into); err != nil {
 			return err
 		}
+		if err := forgetMergingRequest(r.Ledger(), into); err != nil {
+			return err
+		}
 		a.Done("The merge is aborted. The branch is unchanged.")
 		return a.document(map[string]any{"aborted": true})
 	}
 	target := repo.MergeOptions{Into: cmp.Or(into, r.Ledger().Current())}
 	byHost := asksHost(a) && a.decides(target.Into)
 	if done, err := saySettledMerge(a, r, target.Into); done || err != nil {
+		return err
+	}
+	if err := a.checkMergingRequest(r.Ledger(), into); err != nil {
 		return err
 	}
 	if a.request != nil && !byHost { // the request closes the open merge, as a merge block does

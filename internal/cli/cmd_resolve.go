@@ -69,6 +69,9 @@ func runResolve(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
+	if err := a.checkMergingRequest(r.Ledger(), into); err != nil {
+		return err
+	}
 	var choices []request.Choice
 	side := merge.Side(0)
 	switch {

@@ -157,6 +157,9 @@ func (e reviewer) Accept(number int64, o repo.MergeOptions) (m repo.MergeResult,
 	o.Into, o.NoFF, o.Careful = q.Into, true, q.book.Careful
 	e.Repo = e.Repo.WithMessage(cmp.Or(e.app.message, v.Message))
 	m, err = e.mergeSource(q.From, repo.Merge{Source: v.Preview.Source.String(), MergeOptions: o})
+	if failure := noteMergingRequest(e.Ledger, q.Request, v.Preview.Source); failure != nil {
+		return m, q.Into, errors.Join(err, failure)
+	}
 	if fault.Is(err, fault.ApprovalsMissing) && v.Needed > 0 && mergerequest.Restates(v.Preview) {
 		next := fmt.Sprintf("You have signed the changes again, so earlier approvals do not cover them. Ask a colleague for: aergo request approve %d", number)
 		err = fault.New(fault.ApprovalsMissing, next, "%w", err)
