@@ -376,3 +376,13 @@ func TestAnEditorSetsTheValueOfOneSideInAPlainDatabase(t *testing.T) {
 	must(survey.Merge(ctx, "main", func(c aergo.Conflict) aergo.Choice { return c.Set(45) }))
 	wantValue(t, survey.Database("atlas"), "45", "SELECT area FROM isle")
 }
+
+func TestAnUpdateOfOneRowDoesNotLandInTwo(t *testing.T) {
+	db := newShop(t)
+	exec(db, `CREATE TABLE lab.chick (id INTEGER PRIMARY KEY, tag TEXT, grams INTEGER); INSERT INTO lab.chick VALUES (1, 'a', 42), (2, 'b', 40)`)
+	exec(must(db.Branch(ctx, "trial")), "UPDATE lab.chick SET grams = 51 WHERE tag = 'a'")
+	exec(db, "UPDATE lab.chick SET tag = iif(id = 1, 'c', 'a')")
+
+	must(db.Merge(ctx, "trial", aergo.Conflict.TakeTheirs))
+	wantValue(t, db.SQL(), "91", "SELECT sum(grams) FROM lab.chick")
+}

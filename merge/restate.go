@@ -561,9 +561,10 @@ func (r *restater) bringChanged(e *step, held []sqlcontract.RowChange) error {
 }
 
 // takesSkippedRow tells whether a choice brings the change of a row in whose place the statement selects another one here, as with
-// min(id) or max(id) + 1. The statement must not change both.
+// min(id), max(id) + 1, or a name that has gone to another row. The statement must not change both.
 func (r *restater) takesSkippedRow(e *step, x *effect, there []sqlcontract.RowChange) bool {
-	if !x.skipsRows || !x.otherRows || !r.textOf(e).HasSource() {
+	namesOneRow := x.overwrites && len(onlyData(there)) == 1 && len(onlyData(x.here)) == 1
+	if !x.skipsRows || !x.otherRows || !namesOneRow && !r.textOf(e).HasSource() {
 		return false
 	}
 	isOnSource := keysOf(there)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // A restatement usually follows a picked block that excludes its original, and that verdict keeps the change from arriving twice. No block can
@@ -42,6 +43,9 @@ func (p *Past) repeatsUnrecorded(pick Pick) (bool, error) {
 	original := id
 	if claim, restates := pick.Transaction.Header().Restates(); restates {
 		original = claim.Transaction
+		if isReplaced, err := p.hasReplacementOf(claim, pick); err != nil || isReplaced {
+			return isReplaced, err
+		}
 	}
 
 	others, err := p.restatingTransactions(original)
@@ -63,6 +67,53 @@ func (p *Past) repeatsUnrecorded(pick Pick) (bool, error) {
 		}
 	}
 	return false, nil
+}
+
+// authorship is what a waiting transaction has in common with those that the plan of a push puts in its place.
+type authorship struct {
+	account  objectstore.Account
+	created  int64
+	contract string
+}
+
+// hasReplacementOf tells whether a pick makes a waiting transaction again, whose replacement another copy of that clone has pushed.
+func (p *Past) hasReplacementOf(original sqlcontract.Original, pick Pick) (bool, error) {
+	h := pick.Transaction.Header()
+	if original.Account != h.Account || p.Restating == nil {
+		return false, nil
+	}
+	if places, err := p.Places(original.Transaction); err != nil || len(places) > 0 {
+		return false, err
+	}
+	if p.authored == nil { // the first pick has seen the least of the target
+		if err := p.readAuthored(pick.Block); err != nil {
+			return false, lacking(err)
+		}
+	}
+	return p.authored[authorship{original.Account, original.Created, h.Contract}], nil
+}
+
+// readAuthored notes the transactions of the target that a block lacks, without those that name their original.
+func (p *Past) readAuthored(block objectstore.Hash) error {
+	own, err := Candidates(p.History, p.Target, block)
+	if err != nil {
+		return err
+	}
+	p.authored = map[authorship]bool{}
+	for _, c := range own {
+		h, err := sqlcontract.DecodeHeader(c.Transaction.Data)
+		if err != nil {
+			return err
+		}
+		namedBy, err := p.Restating(c.Transaction.ID()) // then it is another original of the same millisecond
+		if err != nil {
+			return err
+		}
+		if _, restates := h.Restates(); !restates && len(namedBy) == 0 {
+			p.authored[authorship{h.Account, h.Created, h.Contract}] = true
+		}
+	}
+	return nil
 }
 
 // findUnrecorded returns a finding if a replay has repeated a change for which repeatsUnrecorded holds. Otherwise it returns nil.
