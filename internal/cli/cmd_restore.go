@@ -53,7 +53,7 @@ func runRestore(a *app, c *ucli.Context) error {
 	if fault.Is(err, fault.NoSuchObject) && strings.Contains(rev, ".") { // a table, or a file as in Git
 		return fault.New(fault.NoSuchObject, "Name the time or block first: aergo restore REV CONTRACT.TABLE", "%w", err)
 	} else if err != nil {
-		return err
+		return a.withFlagsOfRestore(err, o.Into, dry)
 	}
 	previewRestore(a, res, o.Into)
 	if o.DryRun && !dry && changesText(res) && len(res.Conflicts) == 0 {
@@ -66,6 +66,19 @@ func runRestore(a *app, c *ucli.Context) error {
 		}
 	}
 	return sayRestored(a, res, o)
+}
+
+// withFlagsOfRestore completes advice that ends with another restore, so that this keeps the branch and stays a dry run.
+func (a *app) withFlagsOfRestore(err error, into string, isDryRun bool) error {
+	f := fault.Of(err)
+	if f == nil || f.ID != fault.RevertSchemaChanged || !strings.Contains(f.Next, ": aergo restore ") {
+		return err
+	}
+	next := f.Next + a.intoFlag(into)
+	if isDryRun {
+		next += " --dry-run"
+	}
+	return fault.New(f.ID, next, "%s", f.What)
 }
 
 // restoredNames adds the contract to each table in o.Only that lacks it. A contract of that name comes first. The restore reports

@@ -15,7 +15,7 @@ import (
 )
 
 // orRestate is the way for an account that only signs for the owner, such as an admin of a team.
-const orRestate = "\nIf you have asked for --consistent and may write the table, abort the merge, and merge with --careful instead."
+const orRestate = "\nIf you have asked for a consistent merge and may write the table, abort it, and run: aergo merge SRC --careful"
 
 // MayChoose checks the choices for the conflicts of a merge. For ours and theirs, the account must
 // have the right to make blocks of the target, which the caller has checked. To set another value,

@@ -155,7 +155,11 @@ func (r *restorer) checkMeaning(v versions, e *earlierRows, changes bool) error 
 		}
 	}
 	if len(doubts) > 0 && changes && !r.namesTable(v, e.was) {
-		return fault.New(fault.RevertSchemaChanged, fmt.Sprintf("To restore it all the same, name the table, beside any contracts: aergo restore %s %s", r.to.ID.Short(), name),
+		next := fmt.Sprintf("To restore it all the same, name the table, beside any contracts: aergo restore %s %s", r.to.ID.Short(), name)
+		if r.Deleted {
+			next += " --deleted"
+		}
+		return fault.New(fault.RevertSchemaChanged, next,
 			"in table %s, %s", name, strings.Join(doubts, "; "))
 	}
 	for _, doubt := range doubts {
