@@ -256,7 +256,7 @@ func (j *judge) mergeInserts(e *step, r rowStates) (Row, error) {
 	}
 
 	row := r.row()
-	agrees := e.asWritten().class != signedRows
+	agrees := e.asWritten().class != signedRows && !j.addsOnConflict(e)
 	for i, from := range r.pair.source {
 		isNewColumn := atHead != nil && cellOf(atHead, r.pair.column(i)) < 0
 		switch {

@@ -107,6 +107,11 @@ func (r *restater) spareRelatives(e *step, x *effect, changes []sqlcontract.RowC
 	if err != nil {
 		return nil, err
 	}
+	moved, err := r.movedBy(changes)
+	if err != nil {
+		return nil, err
+	}
+	deleted = slices.DeleteFunc(deleted, func(row Row) bool { return moved.has(row, row.Merged) })
 
 	ancestors, deleted := r.keepAncestors(&kept, deleted)
 	spared := map[string]*sqlcontract.Table{}
@@ -253,6 +258,10 @@ func (r *restater) noteDeletedWith(parent Row) error {
 	if err != nil {
 		return err
 	}
+	moved, err := r.movedBy(changes)
+	if err != nil {
+		return err
+	}
 
 	for _, c := range onlyData(changes) {
 		if len(c.New) > 0 {
@@ -262,7 +271,7 @@ func (r *restater) noteDeletedWith(parent Row) error {
 		if ignoreUnreadable(err) != nil {
 			return err
 		}
-		if err == nil && row.Theirs != nil {
+		if err == nil && row.Theirs != nil && !moved.has(row, row.Merged) {
 			r.casualties = append(r.casualties, row)
 		}
 	}

@@ -59,8 +59,11 @@ func (r *restater) causeOf(e *step, receipt sqlcontract.Receipt) (sqlcontract.Re
 
 // collidesInComputedNumber tells whether a row has a conflict in a number that a step computes from its old value.
 func (r *restater) collidesInComputedNumber(e *step, row Row) (bool, error) {
-	if len(row.Conflicts) == 0 || row.Base == nil {
+	if len(row.Conflicts) == 0 {
 		return false, nil
+	}
+	if row.Base == nil {
+		return row.Conflicts[0].Kind == KindKey && r.addsOnConflict(e), nil
 	}
 	pair, err := r.pairOf(r.s, e, row.Key)
 	if pair == nil || pair.here != row.Table {
@@ -77,4 +80,9 @@ func (r *restater) collidesInComputedNumber(e *step, row Row) (bool, error) {
 		_, isReal := row.Base[c.Column].(float64)
 		return (isExact || isReal) && text.Computes(name) && text.Reads(name)
 	}), nil
+}
+
+// addsOnConflict tells whether a step may be an upsert that computes from the row which it finds.
+func (j *judge) addsOnConflict(e *step) bool {
+	return e.class == adHoc && j.textOf(e).Mentions("conflict") && j.textOf(e).ComputesAny()
 }

@@ -41,7 +41,7 @@ type cascade struct {
 func (c *cascade) keepAll() error {
 	keeper := opposite(c.deleter)
 	deleted := filter(c.table.entries, func(e *entry) bool {
-		return !e.stays && !e.isChosen && e.isDeletedBy(c.deleter) && e.rows[keeper] != nil
+		return !e.stays && !e.isChosen && !e.isMoved && e.isDeletedBy(c.deleter) && e.rows[keeper] != nil
 	})
 	if len(deleted) == 0 {
 		return nil

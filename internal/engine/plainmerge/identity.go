@@ -19,6 +19,8 @@ type entry struct {
 	isChosen      bool  // a conflict was about it
 	mayBeDeleted  bool  // the conflict about its deletion is open
 	followsParent bool  // it stays because the row does with which a side has deleted it
+	isMoved       bool  // a side has it under another key, see findChangedKeys
+	hasNewKey     bool  // its base is that of such an entry
 	number        int64 // in the result, if its table has numbers
 }
 
@@ -76,6 +78,7 @@ func (m *merger) identifyRows(t *table) error {
 	if err := m.joinSharedRows(t); err != nil {
 		return err
 	}
+	m.findChangedKeys(t)
 
 	if i := t.numberSlot(); i >= 0 {
 		for _, v := range versions {

@@ -1,0 +1,84 @@
+package aergo_test
+
+import (
+	"database/sql"
+	"strings"
+	"testing"
+
+	aergo "github.com/aergo-git/aergo-git"
+)
+
+const freight = `CREATE TABLE port.code (code TEXT PRIMARY KEY, name TEXT);
+CREATE TABLE port.line (ship INTEGER, code TEXT REFERENCES code ON DELETE CASCADE, kg INTEGER, PRIMARY KEY (ship, code));
+INSERT INTO port.code VALUES ('A', 'cattle'), ('B', 'sheep');
+INSERT INTO port.line VALUES (1, 'A', 10), (2, 'A', 20);`
+
+// mergedFreight runs a transaction on each side, joins them by a merge or a sync, and returns the lines. The resolver takes the source or the target.
+func mergedFreight(t *testing.T, isPlain, bySync bool, onTarget, onSource string, takesSource bool) (lines string) {
+	handle, text := (*aergo.DB).SQL, strings.Clone
+	if isPlain {
+		handle = func(db *aergo.DB) *sql.DB { return db.Database("port") }
+		text = strings.NewReplacer("port.", "").Replace
+	}
+	resolve := aergo.Conflict.TakeTheirs
+	if takesSource == bySync {
+		resolve = aergo.Conflict.TakeOurs
+	}
+
+	o := newOffice(t)
+	must(handle(o.DB).Exec(text(freight)))
+	source := must(o.Branch(ctx, "trial"))
+	if bySync {
+		options := o.options(o.hire(aergo.Editor))
+		options.Resolve = resolve
+		source = open(t, "", options)
+	}
+	must(handle(o.DB).Exec(text("BEGIN; " + onTarget + "; COMMIT")))
+	must(handle(source).Exec(text("BEGIN; " + onSource + "; COMMIT")))
+	if bySync {
+		must(source.Sync(ctx))
+	} else {
+		must(o.Merge(ctx, "trial", resolve))
+	}
+	check(handle(o.DB).QueryRow(text("SELECT group_concat(ship || code ORDER BY ship, code) FROM port.line")).Scan(&lines))
+	return lines
+}
+
+func TestARowWithAChangedKeyStaysOneRow(t *testing.T) {
+	const (
+		rename  = "UPDATE port.code SET name = 'cows' WHERE code = 'A'"
+		moveAll = "UPDATE port.line SET code = 'B' WHERE code = 'A'; DELETE FROM port.code WHERE code = 'A'"
+		unload  = "DELETE FROM port.line WHERE ship = 1"
+		toThree = "UPDATE port.line SET ship = 3 WHERE ship = 1"
+		toFour  = "UPDATE port.line SET ship = 4 WHERE ship = 1"
+	)
+	for _, c := range []struct {
+		isPlain             bool
+		winner, loser, want string
+	}{
+		{false, rename, moveAll, "1B,2B"},
+		{true, rename, moveAll, "1B,2B"},
+		{true, unload, moveAll, "2B"},
+		{true, moveAll, unload, "1B,2B"},
+		{true, toThree, toFour, "2A,3A"},
+	} {
+		for _, bySync := range []bool{false, true} {
+			asTarget := mergedFreight(t, c.isPlain, bySync, c.winner, c.loser, false)
+			asSource := mergedFreight(t, c.isPlain, bySync, c.loser, c.winner, true)
+			if asTarget != c.want || asSource != c.want {
+				t.Errorf("%+v, sync %v: %s if the target wins, %s if the source wins", c, bySync, asTarget, asSource)
+			}
+		}
+	}
+}
+
+func TestAnAddingUpsertIsNotTakenForItsTwinAcrossAMigration(t *testing.T) {
+	const upsert = "INSERT INTO sea.level VALUES (3, 30) ON CONFLICT (year) DO UPDATE SET mm = mm + excluded.mm"
+	db := newShop(t)
+	exec(db, "CREATE TABLE sea.level (year INTEGER PRIMARY KEY, mm INTEGER); INSERT INTO sea.level VALUES (1, 10)")
+	exec(must(db.Branch(ctx, "trial")), "BEGIN; "+upsert+"; UPDATE sea.level SET mm = 11 WHERE year = 1; COMMIT")
+	exec(db, upsert)
+	exec(db, "ALTER TABLE sea.level ALTER COLUMN mm TYPE INTEGER USING mm * 10")
+
+	wantError(t, errorOf(db.Merge(ctx, "trial", aergo.Conflict.TakeTheirs)), aergo.ErrConflict)
+}
