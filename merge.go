@@ -30,7 +30,7 @@ type Merged struct {
 // which may be nil, and must not write to the ledger. A statement that computes, such as SET n = n * 2, also applies to this branch's new rows.
 //
 // If a conflict stays undecided, Merge fails with [ErrConflict] and changes nothing. If the call of an action fails on this branch,
-// the rest is merged, and the error is that call's, usually [ErrRefused]. In both cases the result has the details.
+// the rest is merged, and the error matches [ErrRefused]. In both cases the result has the details.
 //
 // If the source has work of a key that may no longer write here, as after [DB.Revoke], Merge fails with [ErrDenied] and changes nothing.
 // To bring that work under your own signature, call Merge of [DB.Repository] with the option Adopt.
@@ -134,7 +134,12 @@ func (s *resolution) complete(ctx context.Context, res repo.MergeResult) (Merged
 		}
 		merged.Refused = append(merged.Refused, refusal)
 	}
-	return merged, refusalsError(merged.Refused)
+	isOfOtherClass := func(r Refusal) bool { return !errors.Is(r.Err, ErrRefused) }
+	err = refusalsError(merged.Refused)
+	if slices.ContainsFunc(merged.Refused, isOfOtherClass) { // ErrConflict or ErrDenied would say that nothing is merged
+		err = fault.New(fault.BatchPartlyRefused, "The rest is merged. Merged.Refused has the reason for each write.", "%v", err)
+	}
+	return merged, err
 }
 
 func (db *DB) hasOpenMerge() (bool, error) {

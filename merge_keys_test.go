@@ -82,3 +82,22 @@ func TestAnAddingUpsertIsNotTakenForItsTwinAcrossAMigration(t *testing.T) {
 
 	wantError(t, errorOf(db.Merge(ctx, "trial", aergo.Conflict.TakeTheirs)), aergo.ErrConflict)
 }
+
+func TestDeletingOnesOwnRowKeepsTheEqualOneOfAColleague(t *testing.T) {
+	const insert = "INSERT INTO shop.item VALUES ('salt', 1, 1, NULL)"
+	for _, own := range []string{insert + " ON CONFLICT DO NOTHING", insert + ", ('oil', 2, 2, NULL)"} {
+		o := newOffice(t)
+		van := o.van(aergo.Conflict.TakeTheirs)
+		for _, side := range []*aergo.DB{van, must(o.Branch(ctx, "trial"))} {
+			exec(side, own)
+			exec(side, "DELETE FROM shop.item WHERE sku = 'salt'")
+		}
+		exec(o.DB, insert)
+		merged := must(o.Branch(ctx, "merged"))
+
+		must(merged.Merge(ctx, "trial", aergo.Conflict.TakeOurs))
+		must(van.Sync(ctx))
+		wantValue(t, merged.SQL(), "1", "SELECT count(*) FROM shop.item WHERE sku = 'salt'")
+		wantValue(t, o.SQL(), "1", "SELECT count(*) FROM shop.item WHERE sku = 'salt'")
+	}
+}

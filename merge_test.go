@@ -386,3 +386,12 @@ func TestAnUpdateOfOneRowDoesNotLandInTwo(t *testing.T) {
 	must(db.Merge(ctx, "trial", aergo.Conflict.TakeTheirs))
 	wantValue(t, db.SQL(), "91", "SELECT sum(grams) FROM lab.chick")
 }
+
+func TestAMergeThatHasExcludedAnOutdatedCallIsNoConflict(t *testing.T) {
+	db := diverged(t, "ALTER TABLE shop.item RENAME COLUMN stock TO amount", "CALL shop.sell('tea', 1)")
+	merged, err := db.Merge(ctx, "trial", nil)
+	wantError(t, err, aergo.ErrRefused)
+	if errors.Is(err, aergo.ErrConflict) || len(merged.Refused) != 1 {
+		t.Errorf("merged %+v: %v", merged, err)
+	}
+}

@@ -188,6 +188,7 @@ func (j *judge) statesOf(s *sqlcontract.Session, e *step, x *effect, key []byte,
 	if r.replayed {
 		r.ignoreConversion()
 	}
+	j.noteTwin(e, r)
 	if why := j.whyNotFollowed(e, r); why != "" {
 		x.skipsUnfit, x.unfit = true, why
 		return rowStates{}, nil

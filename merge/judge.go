@@ -41,6 +41,7 @@ type judge struct {
 	carriers  map[carrierName]*carrier
 	copied    map[storedColumn]map[string]Row // see copiesIn
 	newCopies [][]Row                         // the rows of carriers that copied lacks
+	twins     map[string]Row                  // see noteTwin
 	rekeyed   map[string]bool                 // the new state keys of the rows that statements have moved with values of the target
 	lastRead  lineBlock                       // cache of entryAt
 	target    *ownWork
@@ -68,6 +69,7 @@ func newJudge(past *Past, guard *Guard, terms Terms) judge {
 		lines:     map[objectstore.Hash]*ownWork{},
 		steps:     map[objectstore.Hash]*step{},
 		contested: newContestedValues(),
+		twins:     map[string]Row{},
 		rekeyed:   map[string]bool{},
 		generated: importedTables{},
 		numbered:  map[numberedTable]rowCounts{},
@@ -338,6 +340,9 @@ func (j *judge) arrive(s *sqlcontract.Session, e *step, x *effect) error {
 		u.changed = e
 	}
 	if err := j.noteTriggersAndRules(s, e); err != nil {
+		return err
+	}
+	if err := j.judgeTwins(e, x.here); err != nil {
 		return err
 	}
 	if e.class == adHoc {
