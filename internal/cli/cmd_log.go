@@ -38,7 +38,7 @@ func logCommand(a *app) *cmdline.Command {
 		Description: `Blocks are listed newest first. A..B prints the blocks of B that are not in A.
 
 Given a table, or a row's key, aergo log prints each row change: time, author, call, and old and new
-values. For a merged change it names who wrote the values and who merged them, and --author matches
+values. If a merge has signed a change again, it names the author and who merged, and --author matches
 both. TABLE is CONTRACT.TABLE, or only the table's name if no other contract has it. --json prints
 one line per entry.`,
 	}

@@ -92,7 +92,11 @@ func logRows(a *app, c *ucli.Context, r *repo.Repository, args []string, limit i
 		return nil
 	})
 	if err = fault.Enough(err); err == nil && shown == 0 {
-		a.Say("There is no change of %s in this history.", strings.Join(args, " "))
+		what := strings.Join(args, " ")
+		if c.IsSet("author") {
+			what += " by " + human.Clean(c.String("author"))
+		}
+		a.Say("There is no change of %s in this history.", what)
 		if len(args) > 1 {
 			a.Next("to list all rows, also those with a key of an earlier version: aergo log %s", args[0])
 		}

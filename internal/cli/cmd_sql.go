@@ -70,7 +70,7 @@ func runSql(a *app, c *ucli.Context) error {
 		return err
 	}
 	if sql := strings.Join(c.Args().Slice(), " "); sql != "" {
-		return s.RunScript(a.ctx, strings.NewReader(sql))
+		return a.withPullAdvice(s.RunScript(a.ctx, strings.NewReader(sql)))
 	}
 	if !a.inTerminal {
 		return s.RunScript(a.ctx, a.stdin)
@@ -83,6 +83,16 @@ func runSql(a *app, c *ucli.Context) error {
 		return true
 	}
 	return s.RunTerminal(ctx, shell.Terminal{In: a.stdin, Editor: lineEditor(a), Signals: signals, Release: a.close})
+}
+
+// withPullAdvice adds to the error about an unknown table or column that the host may have it already.
+func (a *app) withPullAdvice(err error) error {
+	isUnknown := fault.Is(err, fault.NoSuchEntry) || fault.Is(err, fault.UnknownName)
+	if !isUnknown || a.repo == nil || !a.hosted() {
+		return err
+	}
+	f := fault.Of(err)
+	return fault.New(f.ID, strings.TrimSpace(f.Next+"\nIf a colleague has just added it: aergo pull"), "%w", err)
 }
 
 // LineEditor returns an editor for the user's terminal, or nil if that does not support editing.
