@@ -138,6 +138,31 @@ func (r *Repository) hasArrivedReplaced(q request.Request) (bool, error) {
 		if !h.Keyed && status == sqlcontract.StatusOK && id != t.ID() {
 			return true, nil
 		}
+		if status != 0 {
+			continue
+		}
+		if isHandedOver, err := r.hasArrivedHandedOver(q.BranchID(), t.ID()); err != nil || isHandedOver {
+			return isHandedOver, err
+		}
+	}
+	return false, nil
+}
+
+// hasArrivedHandedOver tells whether a waiting transaction was made again on another branch, and a merge has brought or adopted that copy.
+func (r *Repository) hasArrivedHandedOver(on branch.ID, id objectstore.Hash) (bool, error) {
+	head, err := branch.Head(r.ledger.Store(), on)
+	if err != nil {
+		return false, err
+	}
+	past := r.ledger.PastOf(head)
+	copies, err := past.Restating(id)
+	if err != nil || len(copies) == 0 {
+		return false, err
+	}
+	for _, original := range append(copies, id) {
+		if hasArrived, err := past.HasRestatementOf(original); err != nil || hasArrived {
+			return hasArrived, err
+		}
 	}
 	return false, nil
 }
