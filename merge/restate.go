@@ -619,7 +619,12 @@ func (r *restater) bringExcluded(e *step, o Outcome) error {
 	accepted := r.accepts[e.unit]
 	isMinded := r.terms.Careful || accepted || wasSettled || e.isGenerated() || o.Conflicting() || len(e.unit.steps) > 1
 	needsItsSQL := e.class == adHoc && (r.textOf(e).Calls || e.unit.migrates() && !accepted)
-	if !isMinded || needsItsSQL {
+	there, err := r.changesOnSource(e)
+	if err != nil {
+		return err
+	}
+	hasNothingToRestate := e.class == adHoc && len(onlyChanged(onlyData(there))) == 0 && !r.terms.IsWaiting
+	if !isMinded || needsItsSQL || hasNothingToRestate {
 		return r.keep(e, o)
 	}
 	return r.restateFromSource(e, &o)

@@ -138,7 +138,7 @@ func (r *restater) bringCommit(f *file, e *step) error {
 		return nil
 	}
 	if repeats, err := r.hasChangeOf(e.Pick); err != nil || repeats {
-		r.addRestated(e, restatedText, nil, nil)
+		r.addNeedless(e)
 		return err
 	}
 	refusal, err := r.refusalOfCommit(e)

@@ -55,6 +55,9 @@ func runRestore(a *app, c *ucli.Context) error {
 	} else if err != nil {
 		return a.withFlagsOfRestore(err, o.Into, dry)
 	}
+	if a.hosted() && !produces(r, a.account(), o.Into) {
+		a.Note("This undoes only the changes that this clone has fetched. To include the newest ones of the host, run aergo pull first.")
+	}
 	previewRestore(a, res, o.Into)
 	if o.DryRun && !dry && changesText(res) && len(res.Conflicts) == 0 {
 		if err := a.confirm("Restore them?", confirmedRestore(res, o)); err != nil {

@@ -156,11 +156,11 @@ func statusOf(a *app, c *ucli.Context, r *repo.Repository) error {
 		lines = append(lines, []string{"  to erase", human.Clean(row.Text()) + " is not erased until a call changes or deletes the row on each branch"})
 	}
 	if !s.Merging.IsZero() {
-		way := " by cell"
+		way := " by cell, with open conflicts"
 		if s.MergingEdits {
-			way = ""
+			way = ", not completed yet"
 		}
-		lines = append(lines, []string{"  merging", "block " + s.Merging.Short() + way + ", with open conflicts; calls are possible meanwhile"})
+		lines = append(lines, []string{"  merging", "block " + s.Merging.Short() + way + "; calls are possible meanwhile"})
 	}
 	if s.Together != nil {
 		lines = append(lines, []string{"  final", togetherText(a, s)}, []string{"  sitting", seatsText(a, s.Together)})

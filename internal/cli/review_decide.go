@@ -212,7 +212,8 @@ func waitingMerges(l *ledger.Ledger) ([]request.Status, error) {
 func (e reviewer) mergeSource(name string, what repo.Merge) (repo.MergeResult, error) {
 	m, denial := e.Merge(what)
 	if fault.Is(denial, fault.NotProducer) && e.app.hosted() { // the merge has tried to push the source
-		next := "The host lacks blocks of " + name + ", as after a restore from a backup. When its author has run aergo rejoin, run aergo request merge again."
+		next := "The host lacks blocks of " + name + ", as after a restore from a backup. " +
+			"When its author has run aergo rejoin and aergo push, run aergo request merge again."
 		return m, fault.New(fault.NotProducer, next, "%w", denial)
 	}
 	if !fault.Is(denial, fault.PermissionDenied) {
