@@ -13,7 +13,8 @@ CREATE TABLE port.line (ship INTEGER, code TEXT REFERENCES code ON DELETE CASCAD
 INSERT INTO port.code VALUES ('A', 'cattle'), ('B', 'sheep');
 INSERT INTO port.line VALUES (1, 'A', 10), (2, 'A', 20);`
 
-// mergedFreight runs a transaction on each side, joins them by a merge or a sync, and returns the lines. The resolver takes the source or the target.
+// mergedFreight runs a transaction on each side, joins them by a merge or a sync, and returns the lines.
+// The resolver takes the source or the target.
 func mergedFreight(t *testing.T, isPlain, bySync bool, onTarget, onSource string, takesSource bool) (lines string) {
 	handle, text := (*aergo.DB).SQL, strings.Clone
 	if isPlain {
@@ -49,6 +50,7 @@ func TestARowWithAChangedKeyStaysOneRow(t *testing.T) {
 		rename  = "UPDATE port.code SET name = 'cows' WHERE code = 'A'"
 		moveAll = "UPDATE port.line SET code = 'B' WHERE code = 'A'; DELETE FROM port.code WHERE code = 'A'"
 		unload  = "DELETE FROM port.line WHERE ship = 1"
+		replace = "DELETE FROM port.line; DELETE FROM port.code WHERE code = 'A'; COMMIT; BEGIN; INSERT INTO port.line VALUES (1, 'B', 10)"
 		toThree = "UPDATE port.line SET ship = 3 WHERE ship = 1"
 		toFour  = "UPDATE port.line SET ship = 4 WHERE ship = 1"
 	)
@@ -58,6 +60,8 @@ func TestARowWithAChangedKeyStaysOneRow(t *testing.T) {
 	}{
 		{false, rename, moveAll, "1B,2B"},
 		{true, rename, moveAll, "1B,2B"},
+		{false, rename, replace, "1A,1B,2A"},
+		{true, rename, replace, "1A,1B,2A"},
 		{true, unload, moveAll, "2B"},
 		{true, moveAll, unload, "1B,2B"},
 		{true, toThree, toFour, "2A,3A"},

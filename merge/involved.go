@@ -55,20 +55,15 @@ func (p *Plan) Cascades(choices []Choice) (more []Choice) {
 			tables = append(tables, &p.Rows[i])
 		}
 	}
-	seen, moved := map[string]bool{}, map[Side]movedChildren{}
+	seen := map[string]bool{}
 	for todo := slices.Clone(choices); len(todo) > 0; todo = todo[1:] {
 		parent, side := p.Row(todo[0].Key), todo[0].Take.plain()
 		if parent == nil || todo[0].Column != "" || parent.Base == nil || parent.Ours != nil && parent.Theirs != nil {
 			continue
 		}
-		if moved[side] == nil {
-			moved[side] = p.movedAgainst(side)
-		}
 		for _, t := range tables {
 			for _, key := range p.children(t, parent, side) {
-				child := p.Row(key)
-				isDeleted := child.Merged == nil && !moved[side].has(*child, child.Base)
-				if !seen[string(key)] && isDeleted && len(child.Conflicts) == 0 {
+				if child := p.Row(key); !seen[string(key)] && child.Merged == nil && len(child.Conflicts) == 0 {
 					seen[string(key)] = true
 					c := Choice{Key: key, Take: side.Forced()}
 					more, todo = append(more, c), append(todo, c)

@@ -40,15 +40,22 @@ func withoutParent(row Row, cells []any) (texts []string) {
 	return texts
 }
 
-// movedAgainst returns the rows that only the other side has inserted.
-func (p *Plan) movedAgainst(side Side) movedChildren {
+// mayHaveMovedChildren tells whether a side has deleted a row that the other one has changed, and may have moved children. A merge by cell
+// cannot tell these from new rows with equal values, because it does not see the transactions.
+func (p *Plan) mayHaveMovedChildren(deleter, keeper Side) bool {
+	isDeleted := func(row Row) bool { return row.Base != nil && row.of(deleter) == nil && row.of(keeper) != nil }
+	isDisputed := func(row Row) bool { return isDeleted(row) && !sameRow(row.Base, row.of(keeper)) }
+	if !slices.ContainsFunc(p.Rows, isDisputed) {
+		return false
+	}
+
 	moved := movedChildren{}
 	for _, row := range p.Rows {
-		if row.Base == nil && row.of(side) == nil {
-			moved.add(row, row.Merged)
+		if row.Base == nil && row.of(keeper) == nil {
+			moved.add(row, row.of(deleter))
 		}
 	}
-	return moved
+	return slices.ContainsFunc(p.Rows, func(row Row) bool { return isDeleted(row) && moved.has(row, row.Base) })
 }
 
 // movedBy returns the rows that some changes insert, as far as the tables of the session can read them.

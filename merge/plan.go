@@ -250,5 +250,8 @@ func (p *Planner) DecideByCell(s *sqlcontract.Session, plan Plan) ([]Finding, er
 	if err != nil || len(losses) > 0 {
 		return losses, err
 	}
+	if p.terms.CanRestate && (plan.mayHaveMovedChildren(Ours, Theirs) || plan.mayHaveMovedChildren(Theirs, Ours)) {
+		return []Finding{{Kind: Misplaced, Text: "a merge by cell could double the rows that have moved to another parent"}}, nil
+	}
 	return p.unmetDemands(plan.Outcomes), nil
 }

@@ -41,7 +41,7 @@ type cascade struct {
 func (c *cascade) keepAll() error {
 	keeper := opposite(c.deleter)
 	deleted := filter(c.table.entries, func(e *entry) bool {
-		return !e.stays && !e.isChosen && !e.isMoved && e.isDeletedBy(c.deleter) && e.rows[keeper] != nil
+		return !e.stays && !e.isChosen && e.isDeletedBy(c.deleter) && e.rows[keeper] != nil
 	})
 	if len(deleted) == 0 {
 		return nil
@@ -141,13 +141,20 @@ func (c *cascade) removedBy(commit *Commit) (map[string]bool, error) {
 	if removed, isKnown := c.removed[commit]; isKnown {
 		return removed, nil
 	}
-	old, _, err := c.table.rowsChangedBy(c.deleter, commit)
+	old, new, err := c.table.rowsChangedBy(c.deleter, commit)
 	if err != nil {
 		return nil, err
 	}
 
 	removed := map[string]bool{}
+	written := map[string]bool{}
+	for _, r := range new {
+		written[c.table.valuesID(r)] = true
+	}
 	for _, r := range old {
+		if id := c.table.valuesID(r); id != "" && written[id] && c.table.HasRowidValue() { // it only has another key
+			continue
+		}
 		removed[c.table.ownValues(r)] = true
 		removed[c.table.keyID(r)] = true
 	}

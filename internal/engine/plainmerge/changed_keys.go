@@ -6,41 +6,34 @@ import (
 
 // An UPDATE of a primary key looks like a deletion and an insertion. But the row keeps its values, and also its rowid if that is not its key.
 
-// findChangedKeys marks the rows of the base that a side has under another key. If the other side has deleted such a row, or has given it a
-// third key, the new row counts as an edit of the old one, which is a conflict.
+// findChangedKeys finds the rows of the base that one side has under another key, and that the other side has deleted or has given a
+// third key. The new row then counts as an edit of the old one, which is a conflict.
 func (m *merger) findChangedKeys(t *table) {
 	if t.KeyIsRowid() || t.Derived {
 		return
 	}
-	for _, side := range sides {
-		deleted := map[string][]*entry{}
-		for _, e := range t.entries {
-			if e.isDeletedBy(side) && !e.hasNewKey {
-				id := t.valuesID(e.rows[base])
-				deleted[id] = append(deleted[id], e)
-			}
+	deleted := map[string][]*entry{}
+	for _, e := range t.entries {
+		if e.isDeletedBy(ours) && e.isDeletedBy(theirs) {
+			id := t.valuesID(e.rows[base])
+			deleted[id] = append(deleted[id], e)
 		}
-		delete(deleted, "")
-		if len(deleted) == 0 {
-			continue
-		}
+	}
+	delete(deleted, "")
+	if len(deleted) == 0 {
+		return
+	}
 
+	for _, side := range sides {
 		for _, e := range t.entries {
 			if !e.isInsertedBy(side) || e.rows[side] == nil {
 				continue
 			}
 			if same := deleted[t.valuesID(e.rows[side])]; len(same) == 1 {
-				m.noteChangedKey(same[0], e, side)
+				e.rows[base], e.baseFrom = same[0].rows[base], same[0].baseFrom
+				m.FollowsRows = true
 			}
 		}
-	}
-}
-
-func (m *merger) noteChangedKey(old, new *entry, side int) {
-	old.isMoved = true
-	if old.rows[opposite(side)] == nil {
-		new.rows[base], new.baseFrom, new.hasNewKey = old.rows[base], old.baseFrom, true
-		m.FollowsRows = true
 	}
 }
 

@@ -19,8 +19,6 @@ type entry struct {
 	isChosen      bool  // a conflict was about it
 	mayBeDeleted  bool  // the conflict about its deletion is open
 	followsParent bool  // it stays because the row does with which a side has deleted it
-	isMoved       bool  // a side has it under another key, see findChangedKeys
-	hasNewKey     bool  // its base is that of such an entry
 	number        int64 // in the result, if its table has numbers
 }
 
