@@ -69,8 +69,10 @@ func runResolve(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	if err := a.checkMergingRequest(r.Ledger(), into); err != nil {
-		return err
+	if !open.ByRequest { // otherwise --continue checks it, and a fetch could bring conflicts that the user has not seen
+		if err := a.checkMergingRequest(r.Ledger(), into); err != nil {
+			return err
+		}
 	}
 	var choices []request.Choice
 	side := merge.Side(0)

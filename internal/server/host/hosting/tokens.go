@@ -134,7 +134,7 @@ func (h *hostedTokens) check(d *Directory, account objectstore.Account, t token.
 	if hasRole && t.Name == "" {
 		h.c.recovered("The host does not have the token %s of %s. If it was made after the backup, make one with another name: aergo token new NAME", d.called(account), h.place)
 	}
-	if hasRole {
+	if hasRole || len(t.Hash) == 0 {
 		return nil
 	}
 
@@ -146,9 +146,6 @@ func (h *hostedTokens) check(d *Directory, account objectstore.Account, t token.
 		if !isMember {
 			return h.deleteKnownTo(d.called(objectstore.Account(holder)), t)
 		}
-	}
-	if len(t.Hash) == 0 {
-		return nil
 	}
 	if err := h.stop(&t); err != nil {
 		return err
