@@ -87,7 +87,8 @@ func (r *Ledger) ContractState(b branch.Block) (objectstore.Hash, error) {
 type ContractStates struct {
 	r            *Ledger
 	branch       branch.ID
-	since, until branch.Number // blocks of the branch that have these contracts
+	since, until branch.Number    // blocks of the branch that have these contracts
+	last         objectstore.Hash // the block with the number until
 	state        objectstore.Hash
 }
 
@@ -97,7 +98,10 @@ func (r *Ledger) ContractStates() *ContractStates { return &ContractStates{r: r}
 // Of is ContractState.
 func (c *ContractStates) Of(b branch.Block) (objectstore.Hash, error) {
 	if !c.state.IsZero() && c.branch == b.Branch && c.since <= b.Number && b.Number <= c.until {
-		return c.state, nil
+		// A provisional or a dropped block can have the branch and the number of one of these blocks.
+		if isOnLine, err := c.r.history.OnLine(b.ID, c.last); err != nil || isOnLine {
+			return c.state, err
+		}
 	}
 	r := c.r
 	some, err := r.Unindexed()
@@ -133,6 +137,7 @@ func (c *ContractStates) Of(b branch.Block) (objectstore.Hash, error) {
 	newest, err := r.history.Read(last)
 	if err == nil {
 		c.branch, c.since, c.until, c.state = b.Branch, since, b.Number, newest.State
+		c.last = b.ID
 	}
 	return newest.State, err
 }

@@ -87,6 +87,7 @@ func TestRarePushes(t *testing.T) {
 		"a deploy for another version with the same number":          5114,
 		"an accepted deploy that cannot run":                         209848253260985,
 		"a requested merge whose edit changes nothing":               150700155428213,
+		"a waiting edit whose block has the number of a migration":   175410690132698,
 	})
 	playAll(t, onHost.story, map[string]uint64{
 		"a picked edit of a row that a pull has put in the place of the target's": 274807814598448,
