@@ -51,6 +51,7 @@ func TestARowWithAChangedKeyStaysOneRow(t *testing.T) {
 		moveAll = "UPDATE port.line SET code = 'B' WHERE code = 'A'; DELETE FROM port.code WHERE code = 'A'"
 		unload  = "DELETE FROM port.line WHERE ship = 1"
 		replace = "DELETE FROM port.line; DELETE FROM port.code WHERE code = 'A'; COMMIT; BEGIN; INSERT INTO port.line VALUES (1, 'B', 10)"
+		weigh   = "UPDATE port.line SET kg = 11 WHERE ship = 1"
 		toThree = "UPDATE port.line SET ship = 3 WHERE ship = 1"
 		toFour  = "UPDATE port.line SET ship = 4 WHERE ship = 1"
 	)
@@ -65,6 +66,10 @@ func TestARowWithAChangedKeyStaysOneRow(t *testing.T) {
 		{true, unload, moveAll, "2B"},
 		{true, moveAll, unload, "1B,2B"},
 		{true, toThree, toFour, "2A,3A"},
+		{false, toThree, toFour, "2A,3A"},
+		{false, toThree, unload, "2A,3A"},
+		{false, unload, toThree, "2A"},
+		{false, weigh, toThree, "2A,3A"},
 	} {
 		for _, bySync := range []bool{false, true} {
 			asTarget := mergedFreight(t, c.isPlain, bySync, c.winner, c.loser, false)
@@ -103,5 +108,39 @@ func TestDeletingOnesOwnRowKeepsTheEqualOneOfAColleague(t *testing.T) {
 		must(van.Sync(ctx))
 		wantValue(t, merged.SQL(), "1", "SELECT count(*) FROM shop.item WHERE sku = 'salt'")
 		wantValue(t, o.SQL(), "1", "SELECT count(*) FROM shop.item WHERE sku = 'salt'")
+	}
+}
+
+func TestAnEditAndANewKeyDoNotBringADeletedRowBack(t *testing.T) {
+	db := newShop(t)
+	trial := must(db.Branch(ctx, "trial"))
+	exec(trial, "UPDATE shop.item SET stock = 77 WHERE sku = 'tea'")
+	exec(trial, "UPDATE shop.item SET sku = 'chai' WHERE sku = 'tea'")
+	exec(db, "DELETE FROM shop.item WHERE sku = 'tea'")
+	keeping := must(db.Branch(ctx, "keeping"))
+
+	wantError(t, errorOf(db.Merge(ctx, "trial", nil)), aergo.ErrConflict)
+	must(db.Merge(ctx, "trial", aergo.Conflict.TakeOurs))
+	wantValue(t, db.SQL(), "0", "SELECT count(*) FROM shop.item WHERE stock = 77")
+	must(keeping.Merge(ctx, "trial", aergo.Conflict.TakeTheirs))
+	wantValue(t, keeping.SQL(), "chai", "SELECT group_concat(sku) FROM shop.item WHERE stock = 77")
+}
+
+func TestAnEditReachesItsRowUnderANewKey(t *testing.T) {
+	db := newShop(t)
+	exec(must(db.Branch(ctx, "trial")), "UPDATE shop.item SET stock = 77 WHERE sku = 'tea'")
+	exec(db, "UPDATE shop.item SET sku = 'cha' WHERE sku = 'tea'")
+	exec(db, "UPDATE shop.item SET sku = 'chai' WHERE sku = 'cha'")
+
+	must(db.Merge(ctx, "trial", aergo.Conflict.TakeTheirs))
+	wantValue(t, db.SQL(), "chai", "SELECT group_concat(sku) FROM shop.item WHERE stock = 77")
+}
+
+func TestAKeptParentIsBackInTimeForAnEarlierChild(t *testing.T) {
+	const childFirst = "INSERT INTO port.line VALUES (3, 'A', 30); COMMIT; BEGIN; UPDATE port.code SET name = 'cows' WHERE code = 'A'"
+	for _, bySync := range []bool{false, true} {
+		if lines := mergedFreight(t, false, bySync, "DELETE FROM port.code WHERE code = 'A'", childFirst, true); lines != "1A,2A,3A" {
+			t.Errorf("sync %v: %s", bySync, lines)
+		}
 	}
 }

@@ -58,6 +58,7 @@ type rowStates struct {
 	a, b, c, d []any
 	onSource   bool // the edit has changed the row on the source
 	replayed   bool // the replay changes it
+	isMoved    bool // the target has changed its key
 }
 
 // row returns the row as it is before the edit.
@@ -181,6 +182,9 @@ func (j *judge) statesOf(s *sqlcontract.Session, e *step, x *effect, key []byte,
 			x.skipsUnfit = x.skipsUnfit || isUpdate && replayed[string(key)] == nil
 			return r, err
 		}
+	}
+	if err := j.followMove(s, e, &r, replayed); err != nil {
+		return r, err
 	}
 	if err := r.readTarget(s, replayed); err != nil {
 		return r, err

@@ -18,12 +18,16 @@ func (j *judge) mergeRows(s *sqlcontract.Session, e *step, here []sqlcontract.Ro
 	}
 
 	x := &effect{here: here}
+	removesGone := map[*tablePair]bool{}
 	err = j.eachRow(s, e, x, false, func(r rowStates) error {
 		if isIndirect(r.pair.here) || j.skipCorrected(e, r) {
 			return nil
 		}
 		x.readsChanged = x.readsChanged || j.readsChangedCell(e, r)
 		row := r.row()
+		if r.a != nil && r.b == nil && (r.c == nil || r.isMoved) {
+			removesGone[r.pair] = true
+		}
 		if r.onSource {
 			if row, err = j.mergeRow(e, r); err != nil {
 				return err
@@ -44,7 +48,11 @@ func (j *judge) mergeRows(s *sqlcontract.Session, e *step, here []sqlcontract.Ro
 		}
 		return nil
 	})
-	return x, err
+	if err != nil {
+		return nil, err
+	}
+	j.contestMovedRows(e, x, removesGone)
+	return x, nil
 }
 
 // readsChangedCell tells whether the statements of a step use a cell of their row that only the target has changed.
@@ -111,7 +119,7 @@ func (j *judge) directTables(s *sqlcontract.Session, e *step) ([]string, error) 
 func (j *judge) mergeRow(e *step, r rowStates) (Row, error) {
 	row := r.row()
 	switch {
-	case j.kept[string(r.key)]:
+	case j.kept[string(r.key)], r.isMoved && r.b == nil && r.c != nil:
 		return inConflict(row, KindRow), nil
 	case r.b == nil && r.c == nil: // both sides have deleted it
 		j.noteAgreement(e)

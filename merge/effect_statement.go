@@ -169,7 +169,7 @@ func (c *statementJudge) noteStranger(r rowStates) error {
 
 func (c *statementJudge) compareDeletion(r rowStates, row Row) (err error) {
 	row.Theirs = nil
-	isUnseen := !r.onSource || r.b != nil
+	isUnseen := !r.onSource || r.b != nil || r.isMoved
 	if !isUnseen && !sameRow(r.a, r.c) { // a conversion of all rows is no reason to keep it
 		if isUnseen, err = c.hasUnseenEdit(c.step, r, true); err != nil {
 			return err

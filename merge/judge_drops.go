@@ -43,6 +43,11 @@ func (j *judge) judgeDeploy(s *sqlcontract.Session, e *step, here []sqlcontract.
 
 	e.isPlain = len(newMigrations(before, after)) == 0
 	j.hasMigrated = j.hasMigrated || !e.isPlain
+	if !e.isPlain {
+		if err := j.judgeRetyped(s, e); err != nil {
+			return err
+		}
+	}
 	migration := newMigration(before, after)
 	deleted, err := deletedRows(here)
 	if err != nil {

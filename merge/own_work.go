@@ -22,8 +22,10 @@ type ownWork struct {
 	source objectstore.Hash
 	isPick bool
 
-	statements map[string]bool                            // the texts of its ad-hoc statements; nil until they are read
-	copies     map[storedColumn][]storedColumn            // the columns into which it has copied a column
+	statements map[string]bool                 // the texts of its ad-hoc statements; nil until they are read
+	copies     map[storedColumn][]storedColumn // the columns into which it has copied a column
+	updates    []update
+	moves      map[string]move                            // by the old state key; nil until they are read
 	bases      map[objectstore.Hash][2]*prolly.Map        // the last result of states
 	writes     map[objectstore.Hash]map[string][]rowWrite // cache of writesIn
 	notReused  map[string]objectstore.Hash                // by state key, the last block for which isReused was false
@@ -85,7 +87,7 @@ func (w *ownWork) readStatements() error {
 	if err != nil {
 		return lacking(err)
 	}
-	copying := map[string][]statement.Copy{}
+	texts := map[string]*statement.Text{}
 	for _, c := range own {
 		h, err := sqlcontract.DecodeHeader(c.Transaction.Data)
 		if err != nil {
@@ -95,9 +97,13 @@ func (w *ownWork) readStatements() error {
 			continue
 		}
 		if !w.statements[h.Action] {
-			w.statements[h.Action], copying[h.Action] = true, statement.Parse(h.Action).Copies
+			w.statements[h.Action], texts[h.Action] = true, statement.Parse(h.Action)
 		}
-		if err := w.addCopies(c, copying[h.Action]); err != nil {
+		text := texts[h.Action]
+		if onlyUpdatesMakeRows(text) {
+			w.updates = append(w.updates, update{c, text})
+		}
+		if err := w.addCopies(c, text.Copies); err != nil {
 			return err
 		}
 	}

@@ -168,7 +168,8 @@ func (p *Planner) decideAdoption(s *sqlcontract.Session, f Finding) Decision {
 	return d
 }
 
-// Unfinished is the error of a replay that has ended early, because a statement needs more gas on the target's rows than it was signed with.
+// Unfinished is the error of a replay that has ended early, because a statement or a migration fails on the target's rows in a way that
+// no block can record. For example, it needs more gas than it was signed with, or cannot convert a value.
 type Unfinished struct {
 	Decision
 	cause error
@@ -182,7 +183,7 @@ func (p *Planner) observeError(tx objectstore.Hash, err error) error {
 	if p == nil || p.terms.OnlyReplay || !errors.Is(err, sqlcontract.ErrUndecided) {
 		return err
 	}
-	if e := p.judge.steps[tx]; e == nil || e.class != adHoc {
+	if e := p.judge.steps[tx]; e == nil || e.class != adHoc && e.class != deployment {
 		return err
 	}
 	return &Unfinished{Decision{Ways: []Way{Restate}}, err}

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -391,6 +390,9 @@ func (r *restater) addAsItRan(e *step, o Outcome) {
 
 // keep is addAsItRan, and judges the step.
 func (r *restater) keep(e *step, o Outcome) error {
+	if o.excluded() && r.s.IsUndecided(e.id) {
+		return r.excludeUndecided(e, o)
+	}
 	r.addAsItRan(e, o)
 	switch {
 	case e.args == nil:
@@ -402,6 +404,16 @@ func (r *restater) keep(e *step, o Outcome) error {
 		return r.judgeExcluded(r.s, e, o.Receipt)
 	}
 	return r.judgeIncluded(r.s, e, o.Changes)
+}
+
+// excludeUndecided makes a conflict of a step whose failure no block can record.
+func (r *restater) excludeUndecided(e *step, o Outcome) error {
+	rows, err := r.unfitRows(r.s, e)
+	if err != nil {
+		return err
+	}
+	r.add(e, Finding{Kind: Omitted, Text: "does not finish here", Receipt: o.Receipt, Rows: rows})
+	return r.miss(r.s, e, r.exclude(e))
 }
 
 func (r *restater) addStep(step ScriptStep, o Outcome) {
@@ -608,9 +620,8 @@ func (r *restater) bringExcluded(e *step, o Outcome) error {
 			return err
 		}
 	}
-	if o.Receipt.Code == fault.OutOfGas { // no block can record this verdict
-		r.add(e, Finding{Kind: Omitted, Text: "does not finish here", Receipt: o.Receipt})
-		return r.miss(r.s, e, r.exclude(e))
+	if r.s.IsUndecided(e.id) {
+		return r.excludeUndecided(e, o)
 	}
 	wasSettled, err := r.changesSettledRow(e)
 	if err != nil {

@@ -78,6 +78,11 @@ func (r *restater) runMerged(
 		return nil, nil, failure, err
 	}
 	if requests == nil {
+		if requests, err = r.replacingRequests(e, rows, changes); err != nil {
+			return nil, nil, failure, err
+		}
+	}
+	if requests == nil {
 		return r.runChanges(e, changes)
 	}
 	made, failure, err = r.runAll(requests)
@@ -95,12 +100,23 @@ func (r *restater) addingRequests(e *step, rows []Row, changes []sqlcontract.Row
 		return nil, err
 	}
 	requests, err := r.statementRequests(e, changes, added)
-	if err != nil || len(requests) != 1 {
+	if err != nil {
 		return nil, err
 	}
-	made, failure, err := r.tryUnsigned(requests[0])
-	if err != nil || failure.Code != "" || !sameChanges(onlyData(made), changes) {
+	if ok, err := r.makeExactly(requests, changes); err != nil || !ok {
 		return nil, err
 	}
 	return requests, nil
+}
+
+// makeExactly tells whether the requests are a single one, which would make these changes and no others.
+func (r *restater) makeExactly(requests []sqlcontract.Request, changes []sqlcontract.RowChange) (bool, error) {
+	if len(requests) != 1 {
+		return false, nil
+	}
+	made, failure, err := r.tryUnsigned(requests[0])
+	if err != nil {
+		return false, err
+	}
+	return failure.Code == "" && sameChanges(onlyData(made), changes), nil
 }

@@ -199,13 +199,23 @@ func columnChanges(c, before, after *sqlcontract.Contract) (statements, tables [
 				statements = append(statements, alter+" ADD COLUMN "+aergosql.Name(column.Name)+" "+column.Type)
 			case has != nil && has.Columns[at].Type == column.Type:
 			case has != nil && oldTable != nil && has.Columns[at].Type == oldTable.Columns[oldAt].Type:
-				statements = append(statements, alter+" ALTER COLUMN "+aergosql.Name(has.Columns[at].Name)+" TYPE "+column.Type)
+				statements = append(statements, alter+retyping(has.Columns[at], column.Type, newMigration(before, after)))
 			default:
 				return nil, nil, false
 			}
 		}
 	}
 	return statements, tables, true
+}
+
+// retyping returns the clause that gives a column another type, and that treats empty texts as the original migration does.
+func retyping(column sqlcontract.Column, declared string, original *statement.Text) string {
+	name := aergosql.Name(column.Name)
+	clause := " ALTER COLUMN " + name + " TYPE " + declared
+	if column.Type == "TEXT" && original.Mentions("nullif") {
+		clause += " USING nullif(" + name + ", '')"
+	}
+	return clause
 }
 
 func actionColumns(t *sqlcontract.Table) (columns []importactions.Column) {

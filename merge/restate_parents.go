@@ -11,15 +11,16 @@ import (
 
 func (r Row) comesBack() bool { return r.Base != nil && r.Ours == nil && r.Merged != nil }
 
-// returnParents adds to the merged rows of a step the deleted ancestors of those that come back.
+// returnParents adds to the merged rows of a step the deleted ancestors of those that come back. Any other row gets back a parent
+// that somebody has chosen to keep, because the step that changes this parent may come later.
 func (r *restater) returnParents(e *step, x *effect) error {
-	if !slices.ContainsFunc(x.rows, Row.comesBack) {
+	if len(r.choices) == 0 && !slices.ContainsFunc(x.rows, Row.comesBack) {
 		return nil
 	}
 	isHandled := slicesx.Set(slicesx.Map(x.rows, func(row Row) string { return string(row.Key) }))
 
 	for i := 0; i < len(x.rows); i++ { // the parents join the list
-		if !x.rows[i].comesBack() {
+		if x.rows[i].Merged == nil {
 			continue
 		}
 		keys, err := parentKeysOf(r.s, x.rows[i])
@@ -27,7 +28,8 @@ func (r *restater) returnParents(e *step, x *effect) error {
 			return err
 		}
 		for _, key := range keys {
-			if isHandled[string(key)] {
+			_, isChosen := r.choiceFor(key, "")
+			if isHandled[string(key)] || !isChosen && !x.rows[i].comesBack() {
 				continue
 			}
 			isHandled[string(key)] = true

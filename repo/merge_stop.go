@@ -73,6 +73,7 @@ func (d *draft) addFindings(script merge.Script, res *MergeResult, isOwnWork boo
 	state := prolly.Load(d.r.ledger.Nodes(), d.Parent().State)
 	var rows []Conflict
 	var owners []objectstore.Hash // for each of rows, the unit that it is about; zero for a collision
+	var edits []*merge.Finding    // for each of rows
 	var units []objectstore.Hash
 	byUnit := map[objectstore.Hash][]merge.Finding{}
 	for _, f := range script.Findings {
@@ -89,6 +90,7 @@ func (d *draft) addFindings(script merge.Script, res *MergeResult, isOwnWork boo
 				return err
 			}
 			rows, owners = append(rows, conflicts...), append(owners, slices.Repeat([]objectstore.Hash{unit}, len(conflicts))...)
+			edits = append(edits, slices.Repeat([]*merge.Finding{&f}, len(conflicts))...)
 		}
 	}
 
@@ -101,6 +103,9 @@ func (d *draft) addFindings(script merge.Script, res *MergeResult, isOwnWork boo
 	}
 	details := map[objectstore.Hash][]Conflict{}
 	for i, c := range rows {
+		if edits[i].Collision && len(c.TheirsBy) == 0 { // on the source, the edit has found the row under another key, or not at all
+			c.TheirsBy = []ledger.CallSummary{d.summary(edits[i].Transaction, succeeded)}
+		}
 		if c.Rule = ""; isOwnWork {
 			c = c.withSidesSwapped()
 		}

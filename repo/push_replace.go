@@ -167,11 +167,11 @@ func (g *group) addScriptStep(step merge.ScriptStep, planned merge.Outcome) erro
 		}
 	}
 	original := step.Transaction.Header()
-	for _, q := range step.Requests {
+	for i, q := range step.Requests {
 		q.Restates = nil // no block will have the original
 		// Waiting work runs in the order of its times, and later work may depend on this.
 		q.Created, q.Expiry = time.UnixMilli(original.Created), time.UnixMilli(original.Expiry)
-		if len(step.Requests) == 1 && !step.Included { // see push_replaced.go
+		if i == len(step.Requests)-1 && !step.Included { // see push_replaced.go
 			q.Salt, q.Keyed = original.Salt, original.Keyed
 		}
 		if err := g.addSigned(q); err != nil {

@@ -18,7 +18,14 @@ func (s *Session) LiftLimits() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.tally.gas, s.tally.bytes = math.MaxUint64, math.MaxUint64
-	s.planning = true
+	s.planning, s.undecided = true, map[objectstore.Hash]bool{}
+}
+
+// IsUndecided tells whether a transaction has failed after LiftLimits, where another session would have returned ErrUndecided.
+func (s *Session) IsUndecided(tx objectstore.Hash) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.undecided[tx]
 }
 
 // RunUnsigned is RunIf for a transaction that nobody has signed. It checks the rights within the contract, but not those on the branch,

@@ -84,6 +84,9 @@ func (s *Session) attempt(r *run, tx VerifiedTransaction, accept func([]RowChang
 	if err == nil && s.payer != "" {
 		err = r.charge(fail(fault.FeeSpent, ""))
 	}
+	if undecided != nil && s.planning {
+		s.undecided[tx.id] = true
+	}
 	if undecided != nil && s.tried == nil && !s.rehearsed && !s.omitFailed && !s.planning { // otherwise no block gets the receipt
 		err = s.block.undecidedError("transaction "+tx.id.Short(), undecided, r.meter.gas())
 	}

@@ -14,7 +14,7 @@ import (
 
 func isAboutUnit(c repo.Conflict) bool { return len(c.Unit) > 0 }
 
-const migrateAgain = "    A migration that you leave out can run again after the merge, on all rows."
+const migrateAgain = "    If you leave it out, you can run it again after the merge, on the merged rows."
 
 // unitConflict prints a conflict about a whole SQL transaction or import, with some of its rows and the ways out.
 func (p View) unitConflict(c repo.Conflict) {

@@ -1,11 +1,14 @@
 package rowmigration
 
 import (
+	"strings"
+
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// ConvertCell gives a cell another type. ok is false if that would change its value.
+// ConvertCell gives a cell another type. ok is false if that would change its value. The empty text is NULL in a type that cannot
+// hold it, and the text of a number may get other zeros at the end of its fraction.
 func ConvertCell(cell any, from, to string) (converted any, ok bool) {
 	if cell == nil || from == to {
 		return cell, true
@@ -13,8 +16,20 @@ func ConvertCell(cell any, from, to string) (converted any, ok bool) {
 	was, is := sqlvalue.Of(from), sqlvalue.Of(to)
 	converted, err := sqlvalue.Cast(cell, was.Kind, is)
 	if err != nil {
-		return nil, false
+		return nil, cell == ""
 	}
 	back, err := sqlvalue.Cast(converted, is.Kind, was)
-	return converted, err == nil && sqlcontract.SameCell(back, cell)
+	if err != nil {
+		return converted, false
+	}
+	if was.Kind == sqlvalue.Text && (is.Kind == sqlvalue.Decimal || is.Kind == sqlvalue.Real) {
+		return converted, shortestNumber(back) == shortestNumber(cell)
+	}
+	return converted, sqlcontract.SameCell(back, cell)
+}
+
+// shortestNumber returns the text of a number without the zeros at the end of its fraction.
+func shortestNumber(cell any) string {
+	whole, fraction, _ := strings.Cut(sqlvalue.CellText(cell), ".")
+	return whole + "." + strings.TrimRight(fraction, "0")
 }

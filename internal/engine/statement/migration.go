@@ -3,6 +3,7 @@ package statement
 import (
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // A Migration is a MIGRATION block of a contract.
@@ -79,13 +80,23 @@ func (s words) copiesRows() bool {
 	return ok
 }
 
-// withoutCasts returns the operand of an expression that only casts it, once or several times.
+// withoutCasts returns the operand of an expression that only casts it, once or several times. The cast to a type that has no empty
+// value may turn the empty text into NULL first.
 func (s words) withoutCasts() words {
 	for s.is(0, "cast") && len(s) > 3 && s[2:].closesAtEnd() {
 		inner := s[2 : len(s)-1]
-		s = inner[:inner.find("as")]
+		as := inner.find("as")
+		s = inner[:as]
+		if s.isNullIfEmpty() && !inner.is(as+1, "text") && !inner.is(as+1, "varchar") {
+			return s[2:3]
+		}
 	}
 	return s
+}
+
+// isNullIfEmpty tells whether the words are a call of nullif with a column and the empty text.
+func (s words) isNullIfEmpty() bool {
+	return len(s) == 6 && s.is(0, "nullif") && s[4].end-s[4].start == len("''") && strings.Trim(s[4].text, "'") == ""
 }
 
 // closesAtEnd tells whether only the last word is outside the parentheses in which the words begin.

@@ -235,13 +235,19 @@ func (e *fileExchange) isExpected(m mismatch) bool {
 		return true
 	case len(m.lacking) == 0 && (isKept || e.wasRemovedBlindly(m)):
 		return true
-	case len(m.lacking) == 0 && e.hasCopied && e.target.known.with(e.brought...).outlivesDeletion(m):
+	case len(m.lacking) == 0 && (e.hasCopied || e.baseHasDeleted(m)) && e.target.known.with(e.brought...).outlivesDeletion(m):
 		return true
 	case e.mayUndoChoices() && e.target.known.with(e.brought...).onlyChoicesDemand(m):
 		e.undoesChoice = true
 		return true
 	}
 	return false
+}
+
+// baseHasDeleted reports whether both sides know one deletion of a row. As in Git, another deletion of it is then no change since the merge base.
+func (e *fileExchange) baseHasDeleted(m mismatch) bool {
+	shared := e.brought.without(e.brought.without(e.target.known))
+	return shared.hasRetracted(m.tag(), m.row)
 }
 
 // wasRemovedBlindly reports whether a value is removed only by a cherry-pick that has not found it, and so has done nothing.

@@ -26,6 +26,7 @@ func TestRareHistoriesOfFiles(t *testing.T) {
 	tier.Needs(t, "sqlite3")
 	playAll(t, newFileStory, map[string]uint64{
 		"a choice after a dropped column has come through a merge":            105,
+		"a kept row that two branches have deleted before they met":           126887319996917,
 		"a table that both sides have renamed, and a VACUUM":                  1089,
 		"a rename that has reached both sides through other merges":           1141,
 		"a picked row with the rowid of a deleted one":                        1230,

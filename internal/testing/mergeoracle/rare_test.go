@@ -91,6 +91,7 @@ func TestRarePushes(t *testing.T) {
 	})
 	playAll(t, onHost.story, map[string]uint64{
 		"a picked edit of a row that a pull has put in the place of the target's": 274807814598448,
+		"a waiting edit of a row that a choice in another push has replaced":      113794466819519,
 	})
 }
 

@@ -1,0 +1,187 @@
+package merge
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/engine/statement"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// In the state, the change of a row's key is a deletion and an insertion. Taken separately, they would double the row, or bring it back
+// after the other side has deleted it. This file joins the two, where an UPDATE of the key shows that they belong together.
+
+// A move is the new place of a row whose key the target has changed.
+type move struct {
+	key []byte
+	by  objectstore.Hash
+}
+
+// An update is a transaction of the target for whose text onlyUpdatesMakeRows holds.
+type update struct {
+	Candidate
+	text *statement.Text
+}
+
+// onlyUpdatesMakeRows tells whether statements can make a new row only by changing a key.
+func onlyUpdatesMakeRows(text *statement.Text) bool {
+	return text.Mentions("update") && !text.Mentions("into") && !text.Calls
+}
+
+func setsKey(text *statement.Text, t *sqlcontract.Table) bool {
+	isSet := func(name string) bool { return text.Assigns(name) || text.Computes(name) }
+	return text.Mentions(t.Name) && slices.ContainsFunc(t.KeyNames(), isSet)
+}
+
+// followMove gives a row that the target lacks under its key the place to which the target has moved it.
+func (j *judge) followMove(s *sqlcontract.Session, e *step, r *rowStates, replayed map[string]*sqlcontract.RowChange) error {
+	insertsAgain := e.class == adHoc && replayed[string(r.key)] != nil
+	if r.a == nil || insertsAgain || j.sweeps(e) {
+		return nil
+	}
+	if exists, err := existsBefore(s, r.key, replayed[string(r.key)]); err != nil || exists {
+		return err
+	}
+
+	key, err := j.target.movedTo(r.key)
+	if key == nil {
+		return err
+	}
+	there, err := j.changesOnSource(e)
+	if err != nil {
+		return err
+	}
+	byKey := func(c sqlcontract.RowChange, key []byte) int { return bytes.Compare(c.Key, key) }
+	if _, isOwnKey := slices.BinarySearchFunc(there, key, byKey); isOwnKey { // both sides have made this change
+		return nil
+	}
+	r.key, r.isMoved = key, true
+	j.needsReplay, j.reusesKey = true, true
+	return nil
+}
+
+// existsBefore tells whether a row exists before its change, which is nil if the row does not change.
+func existsBefore(s *sqlcontract.Session, key []byte, change *sqlcontract.RowChange) (bool, error) {
+	if change != nil {
+		return len(change.Old) > 0, nil
+	}
+	return s.HasRow(key)
+}
+
+// movedTo returns the state key that the target has given to a row, or nil.
+func (w *ownWork) movedTo(key []byte) ([]byte, error) {
+	if err := w.readMoves(); err != nil {
+		return nil, err
+	}
+	m, isMoved := w.moves[string(key)]
+	if !isMoved {
+		return nil, nil
+	}
+	beginsOrEnds := func(write rowWrite) bool { return write.inserts() || len(write.New) == 0 }
+	last, err := w.lastWrite(w.past.Target, m.key, beginsOrEnds)
+	if last == nil || last.id != m.by { // the row is deleted by now
+		return nil, err
+	}
+	return m.key, nil
+}
+
+func (w *ownWork) readMoves() error {
+	if w.moves != nil {
+		return nil
+	}
+	if err := w.readStatements(); err != nil {
+		return err
+	}
+
+	w.moves = map[string]move{}
+	firstKeys := map[string]string{} // by the present state key
+	rows := sourceRows{Past: w.past}
+	for _, u := range w.updates {
+		tables, err := w.rekeyedTables(u)
+		if err != nil {
+			return err
+		}
+		for _, prefix := range tables {
+			changes, err := rows.of(u.Block, u.Position)
+			if err != nil {
+				return err
+			}
+			for old, new := range movesAmong(changes, prefix) {
+				first, hasMoved := firstKeys[old]
+				if _, isReused := w.moves[old]; isReused && !hasMoved {
+					continue
+				}
+				first = cmp.Or(first, old)
+				delete(firstKeys, old)
+				firstKeys[string(new)], w.moves[first] = first, move{new, u.Transaction.ID()}
+			}
+		}
+	}
+	return nil
+}
+
+// rekeyedTables returns the state prefixes of the tables in which an update may have changed keys.
+func (w *ownWork) rekeyedTables(u update) (prefixes [][]byte, err error) {
+	versions, _, err := w.guard.versionsIn(u.Block, u.Position, u.contract)
+	if err != nil || len(versions) == 0 {
+		return nil, err
+	}
+	for _, t := range versions[0].Contract().Tables {
+		if !setsKey(u.text, t) {
+			continue
+		}
+		prefix, err := tablePrefix(u.contract, t)
+		if err != nil {
+			return nil, err
+		}
+		prefixes = append(prefixes, prefix)
+	}
+	return prefixes, nil
+}
+
+// movesAmong returns the new state keys of a table's rows by their old ones. Of several rows, it finds those that have kept their values
+// and that no other one equals.
+func movesAmong(changes []sqlcontract.RowChange, prefix []byte) map[string][]byte {
+	changes = slices.DeleteFunc(slices.Clone(changes), func(c sqlcontract.RowChange) bool { return !bytes.HasPrefix(c.Key, prefix) })
+	deleted, inserted := map[string][][]byte{}, map[string][][]byte{} // by their values
+	for _, c := range changes {
+		values := string(c.Old) + string(c.New)
+		if isOneRow := len(changes) == 2; isOneRow {
+			values = ""
+		}
+		switch {
+		case len(c.New) == 0:
+			deleted[values] = append(deleted[values], c.Key)
+		case len(c.Old) == 0:
+			inserted[values] = append(inserted[values], c.Key)
+		}
+	}
+
+	moves := map[string][]byte{}
+	for values, old := range deleted {
+		if len(old) == 1 && len(inserted[values]) == 1 {
+			moves[string(old[0])] = inserted[values][0]
+		}
+	}
+	return moves
+}
+
+// contestMovedRows gives a conflict to each new row of a step that may be a row under another key which the target has deleted or moved.
+// The step removes such rows from the given tables.
+func (j *judge) contestMovedRows(e *step, x *effect, tables map[*tablePair]bool) {
+	if e.class != adHoc || len(tables) == 0 || j.sweeps(e) || !onlyUpdatesMakeRows(j.textOf(e)) {
+		return
+	}
+	isRekeyed := map[*sqlcontract.Table]bool{}
+	for pair := range tables {
+		isRekeyed[pair.here] = setsKey(j.textOf(e), pair.there)
+	}
+	for i, row := range x.rows {
+		if row.Base == nil && row.Ours == nil && isRekeyed[row.Table] {
+			row.Merged = nil
+			x.rows[i] = inConflict(row, KindRow)
+		}
+	}
+}
