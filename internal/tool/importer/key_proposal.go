@@ -169,13 +169,15 @@ func (s *keySurvey) score() (points int) {
 		points = 25
 	}
 	isCode := s.kind() == sqlvalue.Text && !s.hasProse
-	if isCode || !s.isUnordered {
+	isSeries := s.kind() == sqlvalue.Date && s.table.Rows >= seriesRows
+	if isCode || isSeries || !s.isUnordered {
 		points += 20
 	}
 	if s.table.Rows >= sureRows && s.isFirst() {
 		points += 30
 	}
-	if s.table.hasPostings() && s.isUnordered && s.kind() != sqlvalue.UUID { // the number of an account comes again with its next payment
+	mayBeAccount := s.isUnordered && s.kind() != sqlvalue.UUID && !isSeries
+	if s.table.hasPostings() && mayBeAccount { // the number of an account comes again with its next payment
 		points -= 30
 	}
 	return points + s.placeScore()

@@ -44,6 +44,7 @@ const (
 	usualCall    = importactions.UsualCall
 	callsInBlock = 128  // about 1 MB
 	sureRows     = 1000 // a column that is unique in this many rows is not unique by chance
+	seriesRows   = 100  // a table with another date in each of this many rows is a time series
 	surelyEqual  = 20   // this many equal rows in a file and a table are no coincidence
 	headBytes    = 512  // at the beginning of a file, which show its format
 	sampleRows   = 3
