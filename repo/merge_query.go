@@ -64,7 +64,7 @@ func (r *Repository) openConflicts(ctx context.Context, into string) ([]Conflict
 	}
 	open, _, ok, err := r.ledger.Opened(by.record.ID)
 	if err != nil || !ok {
-		return nil, cmp.Or(err, ledger.NoMerge(by.record.Name))
+		return nil, cmp.Or(err, r.noOpenMerge(by.record.Name))
 	}
 	by.choosers = []objectstore.Account{open.Account}
 	plan, isPlan, err := r.resumed(by, false)

@@ -72,7 +72,7 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 		res, o, err = m.restateForReviewers(ctx, r, by, res, o)
 	}
 	if err == nil && res.Kind == upToDate {
-		err = fault.New(fault.RequestDone, "aergo log "+string(by.record.Name), "branch %s already has block %s with all its ancestors, so there is nothing to merge", by.record.Name, res.Source.Short())
+		err = r.nothingToMerge(by.record.Name, res)
 	}
 	if err == nil {
 		err = r.checkMerge(ctx, res.Source, by)
@@ -518,4 +518,19 @@ func (r *Repository) checkMerge(ctx context.Context, source objectstore.Hash, by
 		return (*check)(ctx, source, string(by.record.Name))
 	}
 	return nil
+}
+
+// nothingToMerge returns the error for the request of a merge that would make no block.
+func (r *Repository) nothingToMerge(into branch.Name, res MergeResult) error {
+	hasSource, err := r.ledger.History().IsAncestor(res.Source, res.Target)
+	if err != nil {
+		return err
+	}
+	source := res.Source.Short()
+	if hasSource {
+		return fault.New(fault.RequestDone, "aergo log "+string(into),
+			"branch %s already has block %s with all its ancestors, so there is nothing to merge", into, source)
+	}
+	return fault.New(fault.RequestDone, "Its author can update or withdraw the request. To see its transactions: aergo log "+source,
+		"there is nothing to merge, because the transactions up to block %s have failed, or branch %s has their changes", source, into)
 }

@@ -315,6 +315,9 @@ func (j *rejoining) compareTransactions(b ledger.Branch, block branch.Block, rea
 			repeated++
 			continue
 		}
+		if errors.Is(reasons[t.Id], errOpenAgain) { // the lost merge is named instead
+			continue
+		}
 		text := ledger.Summary(nil, t, receipts[i]).Text + " by " + j.Who(t.Header.Account)
 		if why := reasons[t.Id]; why != nil {
 			text += ": " + why.Error()

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -317,7 +318,8 @@ func (r *resending) deliverStep(branchName string, list []request.Request, push 
 	return nil, nil // the creator of the branch has its calls too
 }
 
-// checkNumber fails if a call names a merge request by a number that another one has on the host.
+// checkNumber fails if a call names a merge request by a number that another one has on the host. It also fails if the call records
+// a merge that the host lacks, because that entry would then pass for the entry of the next merge.
 func (r *resending) checkNumber(st request.Status) error {
 	if st.Branch != branch.MergeRequests || st.Request.Kind != request.Transaction {
 		return nil
@@ -337,6 +339,10 @@ func (r *resending) checkNumber(st request.Status) error {
 
 	if opening(r.numbered, number) != opening(present, number) {
 		return fault.New(fault.NoSuchRequest, "", "the merge request has another number now, or was not opened again")
+	}
+	q := slicesx.Find(present, func(q mergerequest.Request) bool { return q.Number == number })
+	if q.IsOpen() && t.Header().Action == q.Finish().Action {
+		return errOpenAgain
 	}
 	return nil
 }
