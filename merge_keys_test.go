@@ -70,6 +70,8 @@ func TestARowWithAChangedKeyStaysOneRow(t *testing.T) {
 		{false, toThree, unload, "2A,3A"},
 		{false, unload, toThree, "2A"},
 		{false, weigh, toThree, "2A,3A"},
+		{true, weigh, toThree, "2A,3A"},
+		{true, toThree, weigh, "2A,3A"},
 	} {
 		for _, bySync := range []bool{false, true} {
 			asTarget := mergedFreight(t, c.isPlain, bySync, c.winner, c.loser, false)

@@ -49,6 +49,7 @@ func newMissedWork() missedWork {
 
 // miss notes that the change of a step does not arrive.
 func (j *judge) miss(s *sqlcontract.Session, e *step, receipt sqlcontract.Receipt) error {
+	e.failure = receipt
 	if e.class != action && e.unit.missed == nil && !e.runsIfAccepted {
 		e.unit.missed, e.unit.missedBy = e, receipt
 	}
@@ -226,7 +227,7 @@ func (j *judge) judgeDependence(s *sqlcontract.Session, e *step, x *effect) erro
 	err := j.eachChangeOnSource(s, e, func(c sourceChange) error {
 		deletedThere[string(c.key)] = c.new == nil
 		if c.old != nil && changedHere[string(c.key)] {
-			note(j.missed.inserted[string(c.key)], "changes the row "+c.contract+"."+c.table.Name+"["+keyText(c.primary)+"], which is another row here")
+			note(j.missed.inserted[string(c.key)], "changes the row "+c.contract+"."+c.table.Name+"["+keyText(c.primary)+"], whose insertion is missing here")
 		}
 		note(j.missed.insertOfKeyIn(c), "stores the key of a row that is missing here")
 		for _, d := range j.missed.destroyedBy(c, migration) {
@@ -317,7 +318,12 @@ func (m *missedWork) writerOf(contract string, text *statement.Text) *step {
 
 // addDependent records that a step depends on a missing one. Within one unit, judgeUnit says that.
 func (j *judge) addDependent(e, needed *step, how string) {
-	if e.unit != needed.unit {
-		j.add(e, Finding{Kind: Dependent, Text: how + ", but depends on transaction " + needed.id.Short() + ", which would be excluded"})
+	if e.unit == needed.unit {
+		return
 	}
+	text := how + ", but depends on transaction " + needed.id.Short() + ", which would be excluded"
+	if needed.class == action && needed.failure.Said.Text != "" && !isLeftOut(needed.failure) { // no other finding is about a call
+		text += " (" + needed.contract() + "." + needed.header.Action + ": " + sqlcontract.Explain(needed.failure) + ")"
+	}
+	j.add(e, Finding{Kind: Dependent, Text: text})
 }

@@ -6,7 +6,9 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/statement"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -111,27 +113,34 @@ func (r *restater) sourceAgain(e *step) (source string, ok bool, err error) {
 
 	// Only an import's deploy is the same if it is made again on the version that it has replaced.
 	replaced := v.before.Contract()
-	again, ok, err := r.withColumns(v.before, replaced, wanted)
+	block, err := r.History.Read(e.Block)
+	if err != nil {
+		return "", false, err
+	}
+	again, ok, err := r.withColumns(block.Parents[0], v.before, replaced, wanted)
 	if err != nil {
 		return "", false, err
 	}
 	if ok && statement.SameSchema(again, wanted.Source) {
-		return r.withColumns(v.ours, replaced, wanted)
+		return r.withColumns(r.Target, v.ours, replaced, wanted)
 	}
 	return r.Engine.MergeImported(v.before, v.ours, v.after)
 }
 
 // withColumns returns the source of a version with the changes of columns between two other versions, and with actions for them.
-func (r *restater) withColumns(v sqlcontract.ContractVersion, before, after *sqlcontract.Contract) (source string, ok bool, err error) {
+// The rows of a block must fit the new types.
+func (r *restater) withColumns(
+	block objectstore.Hash, v sqlcontract.ContractVersion, before, after *sqlcontract.Contract,
+) (source string, ok bool, err error) {
 	statements, tables, ok := columnChanges(v.Contract(), before, after)
 	if !ok {
 		return "", false, nil
 	}
-	target, err := r.History.Read(r.Target)
+	b, err := r.History.Read(block)
 	if err != nil {
 		return "", false, err
 	}
-	source, err = r.Engine.AlterVersion(target.State, v, statements)
+	source, err = r.Engine.AlterVersion(b.State, v, statements)
 	if fault.Of(err) != nil && !fault.IsLocalFailure(err) {
 		return "", false, nil
 	}
@@ -200,12 +209,35 @@ func columnChanges(c, before, after *sqlcontract.Contract) (statements, tables [
 			case has != nil && has.Columns[at].Type == column.Type:
 			case has != nil && oldTable != nil && has.Columns[at].Type == oldTable.Columns[oldAt].Type:
 				statements = append(statements, alter+retyping(has.Columns[at], column.Type, newMigration(before, after)))
+			case has != nil && oldTable != nil:
+				wide, ok := widestDecimal(oldTable.Columns[oldAt].Type, has.Columns[at].Type, column.Type)
+				if !ok {
+					return nil, nil, false
+				}
+				if wide != has.Columns[at].Type {
+					statements = append(statements, alter+retyping(has.Columns[at], wide, newMigration(before, after)))
+				}
 			default:
 				return nil, nil, false
 			}
 		}
 	}
 	return statements, tables, true
+}
+
+// widestDecimal returns the DECIMAL that holds the values of two others. ok is false unless both sides have widened a type to these.
+func widestDecimal(base, ours, theirs string) (declared string, ok bool) {
+	was := sqlvalue.Of(base)
+	whole, scale := 0, 0
+	for _, t := range []sqlvalue.Type{sqlvalue.Of(ours), sqlvalue.Of(theirs)} {
+		isNarrower := was.Kind == sqlvalue.Decimal && (!was.Limited || t.Scale < was.Scale || t.Size-t.Scale < was.Size-was.Scale)
+		if t.Kind != sqlvalue.Decimal || !t.Limited || isNarrower {
+			return "", false
+		}
+		whole, scale = max(whole, t.Size-t.Scale), max(scale, t.Scale)
+	}
+	wide := sqlvalue.Type{Kind: sqlvalue.Decimal, Limited: true, Size: whole + scale, Scale: scale}
+	return wide.String(), wide.Size <= sqlvalue.MaxPrecision
 }
 
 // retyping returns the clause that gives a column another type, and that treats empty texts as the original migration does.

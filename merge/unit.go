@@ -44,6 +44,8 @@ type step struct {
 	doubles  int             // see judgeDoubles
 	isKnown  bool            // the target has a verdict on it already
 
+	failure sqlcontract.Receipt // why its change does not arrive, see judge.miss
+
 	runsIfAccepted bool // it cannot be restated, but its replay succeeds
 	isSignedAgain  bool // its statements run as those of the signer, which the guard does not check
 	isConverted    bool // a migration of the target converts its rows, so its SQL must not run there

@@ -127,7 +127,9 @@ func (m *merger) mergeRow(t *table, e *entry) (row, error) {
 	}
 	merged := slices.Clone(o)
 	for i := len(t.Key); i < t.width(); i++ {
-		if rows := [3]row{b, o, th}; m.isMiscounted(t, rows, i) {
+		rows := [3]row{b, o, th}
+		isEditOfOldKey := e.keyFrom != base && !sameCell(b[i], rows[opposite(e.keyFrom)][i]) && !sameCell(o[i], th[i]) && !t.backfilled[i]
+		if isEditOfOldKey || m.isMiscounted(t, rows, i) {
 			m.FollowsRows = true
 			merged[i] = m.chooseCell(e, t.cellConflict(key, i, rows))
 			continue
@@ -141,7 +143,7 @@ func (m *merger) mergeRow(t *table, e *entry) (row, error) {
 		}
 		value, isCombined := m.combine(t, i, b[i], o[i], th[i])
 		if !isCombined {
-			value = m.chooseCell(e, t.cellConflict(key, i, [3]row{b, o, th}))
+			value = m.chooseCell(e, t.cellConflict(key, i, rows))
 		}
 		merged[i] = value
 	}

@@ -12,14 +12,8 @@ func (m *merger) findChangedKeys(t *table) {
 	if t.KeyIsRowid() || t.Derived {
 		return
 	}
-	deleted := map[string][]*entry{}
-	for _, e := range t.entries {
-		if e.isDeletedBy(ours) && e.isDeletedBy(theirs) {
-			id := t.valuesID(e.rows[base])
-			deleted[id] = append(deleted[id], e)
-		}
-	}
-	delete(deleted, "")
+	isDeletedByBoth := func(e *entry) bool { return e.isDeletedBy(ours) && e.isDeletedBy(theirs) }
+	deleted := t.byValues(filter(t.entries, isDeletedByBoth), base)
 	if len(deleted) == 0 {
 		return
 	}
@@ -35,6 +29,50 @@ func (m *merger) findChangedKeys(t *table) {
 			}
 		}
 	}
+}
+
+// joinChangedKeys finds the rows of the base that a side has under another key, and that the other side has edited. Each becomes one entry
+// with the new key. The two rows may be equal by chance, so mergeRow asks about each edited cell.
+func (m *merger) joinChangedKeys(t *table, side int) error {
+	if t.KeyIsRowid() || t.Derived {
+		return nil
+	}
+	var edited []*entry
+	deleted := filter(t.entries, func(e *entry) bool { return e.isDeletedBy(side) })
+	for _, e := range deleted {
+		if err := m.noteBackfills(t, e); err != nil {
+			return err
+		}
+		if t.isEditedBy(e, opposite(side)) {
+			edited = append(edited, e)
+		}
+	}
+	if len(edited) == 0 {
+		return nil
+	}
+
+	inserted := filter(t.entries, func(e *entry) bool { return e.isInsertedBy(side) && e.rows[side] != nil })
+	old, new := t.byValues(deleted, base), t.byValues(inserted, side)
+	isJoined := map[*entry]bool{}
+	for _, e := range edited {
+		if id := t.valuesID(e.rows[base]); len(old[id]) == 1 && len(new[id]) == 1 {
+			e.rows[side], e.keyFrom = new[id][0].rows[side], side
+			isJoined[new[id][0]], m.FollowsRows = true, true
+		}
+	}
+	t.entries = slices.DeleteFunc(t.entries, func(e *entry) bool { return isJoined[e] })
+	return nil
+}
+
+// byValues groups entries by the valuesID of their rows in a version. It leaves out those without one.
+func (t *table) byValues(entries []*entry, version int) map[string][]*entry {
+	groups := map[string][]*entry{}
+	for _, e := range entries {
+		if id := t.valuesID(e.rows[version]); id != "" {
+			groups[id] = append(groups[id], e)
+		}
+	}
+	return groups
 }
 
 // valuesID returns the fingerprint of the rowid and the values of a row. It is empty if the values are too usual to identify it.

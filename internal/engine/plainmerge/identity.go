@@ -11,6 +11,7 @@ import (
 type entry struct {
 	rows     [3]row
 	baseFrom int // the version whose numbers the references of its base have; a side if the row comes from a shared commit
+	keyFrom  int // the side that has changed its key, or base; see joinChangedKeys
 
 	merged        row // nil until it is written
 	stays         bool
@@ -75,6 +76,11 @@ func (m *merger) identifyRows(t *table) error {
 	}
 	if err := m.joinSharedRows(t); err != nil {
 		return err
+	}
+	for _, side := range sides {
+		if err := m.joinChangedKeys(t, side); err != nil {
+			return err
+		}
 	}
 	m.findChangedKeys(t)
 

@@ -92,11 +92,14 @@ func (t *table) translated(version int, r row) row {
 	return result
 }
 
-// placed is translated for the row of an entry, which also gets its own number.
+// placed is translated for the row of an entry, which also gets its own number and its new key.
 func (t *table) placed(e *entry, version int) row {
 	r := slices.Clone(t.translated(e.numbering(version), e.rows[version]))
 	if i := t.numberSlot(); i >= 0 && r != nil {
 		r[i] = e.number
+	}
+	if e.keyFrom != base && r != nil {
+		copy(r[:len(t.Key)], t.translated(e.keyFrom, e.rows[e.keyFrom]))
 	}
 	return r
 }
