@@ -190,12 +190,26 @@ func (j *rejoining) findLosses() ([]*hosting.Loss, error) {
 		clones[j.host.Path()] = file
 	}
 	losses, absent, err := j.host.Losses(j.ctx, clones)
-	if len(absent) > 0 {
+	j.noteAbsent(absent)
+	return losses, err
+}
+
+// noteAbsent says how to get back the ledgers that the host does not show under their known names.
+func (j *rejoining) noteAbsent(absent []hosting.AbsentLedger) {
+	var missing []string
+	for _, l := range absent {
 		j.hasNamedGaps = true
-		j.Note("The host does not show you %s. To bring back a ledger, its owner runs in a clone: aergo publish origin", human.Clean(strings.Join(absent, ", ")))
+		if l.ShownAs == "" {
+			missing = append(missing, human.Clean(l.Name))
+			continue
+		}
+		j.Note("The host has %s under the name %s. To repeat the rename, an admin runs: aergo db rename %[2]s %[1]s",
+			human.Clean(l.Name), human.Clean(l.ShownAs))
+	}
+	if len(missing) > 0 {
+		j.Note("The host does not show you %s. To bring back a ledger, its owner runs in a clone: aergo publish origin", strings.Join(missing, ", "))
 		j.Note("  %s", olderMemberAdvice)
 	}
-	return losses, err
 }
 
 // reportSettings names each setting of the user that the host no longer has. It does so once, because the other value may be intended.

@@ -315,7 +315,7 @@ func (j *rejoining) compareTransactions(b ledger.Branch, block branch.Block, rea
 			repeated++
 			continue
 		}
-		if errors.Is(reasons[t.Id], errOpenAgain) { // the lost merge is named instead
+		if b.Name == branch.MergeRequests && mergerequest.IsFinish(t.Header) { // only the merge itself matters
 			continue
 		}
 		text := ledger.Summary(nil, t, receipts[i]).Text + " by " + j.Who(t.Header.Account)

@@ -23,7 +23,6 @@ import (
 var (
 	errNeedsMerge = errors.New("it was not sent, because the lost changes need a merge")
 	errMayDepend  = errors.New("it was not sent, because it may depend on an earlier change that has not run again")
-	errOpenAgain  = fault.New(fault.StateConflict, "", "it was not sent, because the merge request is open again")
 )
 
 // A lostHistory has the blocks that one branch has dropped.

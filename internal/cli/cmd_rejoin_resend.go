@@ -341,8 +341,8 @@ func (r *resending) checkNumber(st request.Status) error {
 		return fault.New(fault.NoSuchRequest, "", "the merge request has another number now, or was not opened again")
 	}
 	q := slicesx.Find(present, func(q mergerequest.Request) bool { return q.Number == number })
-	if q.IsOpen() && t.Header().Action == q.Finish().Action {
-		return errOpenAgain
+	if q.IsOpen() && mergerequest.IsFinish(t.Header()) {
+		return fault.New(fault.StateConflict, "", "the merge request is open again")
 	}
 	return nil
 }

@@ -154,5 +154,6 @@ func (a *app) withBackupAdvice(denial error) error {
 	if a.signsFor(a.repo.Ledger().Owner()) {
 		advice = "The admins may have removed you. If the host was restored from a backup that lacks this ledger: aergo publish origin"
 	}
+	advice += "\nIf aergo db list shows the ledger under an earlier name, an admin repeats the rename instead: aergo db rename"
 	return fault.New(f.ID, f.Next+"\n"+advice, "%w", denial)
 }

@@ -154,6 +154,14 @@ func resumeHost(a *app, c *ucli.Context, f tenant.Folder) error {
 	for _, l := range ledgers {
 		l.fail(f.Use(l.path, repo.Options{}, func(r *repo.Repository) error {
 			l.Ledger = jsonview.ID(r.Ledger().ID())
+			isCopy, err := f.IsSecondCopy(l.Place, r.Ledger().ID())
+			if err != nil {
+				return err
+			}
+			if isCopy { // two replicas with one key would contradict each other
+				a.Note("%s is only stored, because the host makes the blocks of that ledger under another name.", l.Place)
+				return nil
+			}
 			return resumeBranches(r)
 		}))
 		if err := a.ctx.Err(); err != nil {

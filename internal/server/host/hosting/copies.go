@@ -211,7 +211,11 @@ func (c *Client) catchUp(ctx context.Context, d, seen *Directory) (*Directory, e
 		}
 		c.recovered("The host had lost these changes of %s, and has them back:", displayName(d.Place))
 		for _, e := range entries {
-			c.recovered("  %s", e.Text(seen.called))
+			text, err := seen.describe(e)
+			if err != nil {
+				return nil, err
+			}
+			c.recovered("  %s", text)
 		}
 	}
 	return c.read(ctx, d.Place, d.Ledger()) // also if another command was quicker
@@ -254,4 +258,18 @@ func (d *Directory) called(account objectstore.Account) string {
 		return string(account)
 	}
 	return name
+}
+
+// describe words a change of the directory. It explains the grant that belongs to the removal of somebody who owns contracts.
+func (d *Directory) describe(e dd.Entry) (string, error) {
+	text := e.Text(d.called)
+	grant, isGrant := e.Change.(dd.Grant)
+	if !isGrant {
+		return text, nil
+	}
+	isHeld, err := d.IsHeldByTeam(grant.Account)
+	if isHeld {
+		text += " (only the team's admins sign for this account now)"
+	}
+	return text, err
 }

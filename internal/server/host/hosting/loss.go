@@ -101,9 +101,17 @@ func (c *Client) rejoinAdvice() string {
 	return "If its operator has restored the host from a backup, follow it and repeat the lost changes: " + command
 }
 
+// An AbsentLedger is a place that the client knows, and that the host does not show.
+type AbsentLedger struct {
+	Name    string
+	ShownAs string // the place at which the host has the same ledger, as after a lost rename, or ""
+
+	id string
+}
+
 // Losses compares each directory that the client can read on the host with the one that it has seen, and gives back what the host can
-// take. clones has the files of directories in clones, by their places. absent are the places that the client knows and the host does not show.
-func (c *Client) Losses(ctx context.Context, clones map[string][]byte) (losses []*Loss, absent []string, err error) {
+// take. clones has the files of directories in clones, by their places.
+func (c *Client) Losses(ctx context.Context, clones map[string][]byte) (losses []*Loss, absent []AbsentLedger, err error) {
 	list, err := OpList.Do(ctx, c, "")
 	if err != nil {
 		return nil, nil, err
@@ -118,8 +126,12 @@ func (c *Client) Losses(ctx context.Context, clones map[string][]byte) (losses [
 		places[place] = true
 	}
 
+	shown := map[string]string{} // by the id of the ledger
 	for _, place := range slices.Sorted(maps.Keys(places)) {
 		d, loss, err := c.compare(ctx, place, objectstore.Hash{}, clones[place])
+		if err == nil {
+			shown[d.Ledger().String()] = place
+		}
 		if err == nil && loss == nil {
 			err = c.checkTokens(ctx, d)
 		}
@@ -127,13 +139,16 @@ func (c *Client) Losses(ctx context.Context, clones map[string][]byte) (losses [
 		case isPassing(err):
 			return nil, nil, err
 		case fault.Is(err, fault.PermissionDenied):
-			absent = append(absent, displayName(place))
+			absent = append(absent, AbsentLedger{Name: displayName(place), id: c.Known.Seen[place].Ledger})
 		case fault.Is(err, fault.Restricted): // such a member never gets the directory
 		case err != nil:
 			c.Skipped = append(c.Skipped, SkippedLedger{place, err})
 		case loss != nil:
 			losses = append(losses, loss)
 		}
+	}
+	for i, l := range absent {
+		absent[i].ShownAs = shown[l.id]
 	}
 	return losses, absent, nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -27,6 +28,12 @@ func (h *Host) Folder() Folder {
 		f.Store = h.store.address
 	}
 	return f
+}
+
+// IsSecondCopy reports whether the host makes the blocks of a ledger at another place than the given one.
+func (f Folder) IsSecondCopy(place string, id objectstore.Hash) (bool, error) {
+	producedAt, err := f.records().Get(producesPrefix + id.String())
+	return producedAt != nil && string(producedAt) != place, err
 }
 
 func (f Folder) records() Records {

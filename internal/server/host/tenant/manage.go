@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -94,7 +95,8 @@ func (h *Host) takeProduction(name string, id objectstore.Hash, place string) er
 		if state, err := is.r.Ledger().DD().Head(); err != nil {
 			return err
 		} else if state.Ledger() == id && state.Producer() == keys.Account(h.Key) {
-			return fault.New(fault.AlreadyExists, "To give it another name: aergo db rename. This copy is only stored.", "the host makes the blocks of this ledger at %s already", other)
+			next := fmt.Sprintf("This copy is only stored. To give the ledger this name: aergo db delete %s, then: aergo db rename %s %[1]s", place, other)
+			return fault.New(fault.AlreadyExists, next, "the host makes the blocks of this ledger at %s already", other)
 		}
 	} else if !errors.Is(err, answers.Denied()) {
 		return err
