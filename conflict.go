@@ -32,7 +32,8 @@ type Conflict struct {
 	Column string // empty if the conflict is about the whole row or transaction
 
 	// Base is the row before the sides diverged, and Ours and Theirs are what they have made of it. Each is nil if the row does not exist
-	// there. If Column is set, they have only the key and that column.
+	// there. If Column is set, they have only the key and that column. If a statement reaches a row that it did not reach on its own
+	// side, Base is nil, and that side has what the statement would make of the row.
 	Base, Ours, Theirs Row
 
 	// CanKeepBoth says that Ours and Theirs are two rows of a plain database to which SQLite has given one number. See [Conflict.KeepBoth].
@@ -78,6 +79,8 @@ func (Conflict) Set(value any) Choice {
 // String describes the conflict for a log.
 func (c Conflict) String() string {
 	switch {
+	case c.Reason != "" && c.Table != "" && len(c.Writes) == 0:
+		return fmt.Sprintf("%s %s: %s", c.Table, rowText(c.Key), c.Reason)
 	case c.Reason != "":
 		return c.Reason
 	case c.Column != "" && literal(c.Ours[c.Column]) == literal(c.Theirs[c.Column]):
@@ -164,6 +167,9 @@ func (s *resolution) choose(open repo.MergeResult) (choices []request.Choice, er
 		conflict, err := s.conflictOf(found, types, writes)
 		if err != nil {
 			return nil, err
+		}
+		if len(found.Unit) == 0 && !found.Open() {
+			conflict.Reason += remainingChanges(found, open.SideEffects)
 		}
 		texts := slices.Clone(conflict.Writes) // the resolver may change them
 		choice, isDecided, err := s.ask(found, conflict)
@@ -284,6 +290,27 @@ func (s *resolution) conflictOf(found repo.Conflict, types columnTypes, writes *
 	}
 	return conflict, nil
 }
+
+// remainingChanges names what the transactions behind broken constraints have also changed, for the Reason of a conflict.
+func remainingChanges(found repo.Conflict, effects []repo.SideEffect) string {
+	var paths []string
+	for _, e := range effects {
+		for _, cell := range e.Cells {
+			if len(paths) == listedConflicts {
+				return remainingText + strings.Join(paths, ", ") + " and more"
+			}
+			if cell.Path.Contract == found.Contract {
+				paths = append(paths, cell.Path.String())
+			}
+		}
+	}
+	if len(paths) == 0 {
+		return ""
+	}
+	return remainingText + strings.Join(paths, ", ")
+}
+
+const remainingText = "; a choice decides only about these rows, and their transactions have also changed "
 
 // listedConflicts is the number of conflicts that an error names.
 const listedConflicts = 3

@@ -20,8 +20,8 @@ type Merged struct {
 	// It also has an INSERT of rows that this branch has with the same values, because these may be two sales of one seat.
 	// A later Merge does not try them again.
 	Refused []Refusal
-	// LeftOut has the Writes of the conflicts that the resolver has decided against their transactions. A choice between two values or
-	// two rows adds nothing: the resolver has seen both, and the other changes of those transactions arrive.
+	// LeftOut has the Writes of the conflicts that the resolver has decided against their transactions. The choice for a conflict
+	// without Writes adds nothing.
 	LeftOut []string
 }
 
@@ -29,11 +29,14 @@ type Merged struct {
 // hold afterwards. It never overwrites a value that the source has not seen, and never splits a transaction. Instead it calls resolve,
 // which may be nil, and must not write to the ledger. A statement that computes, such as SET n = n * 2, also applies to this branch's new rows.
 //
+// The choice for a conflict without Writes decides only about its cell or row, and about the parents and children that go with that row.
+// The other changes of those transactions arrive. So keep work that must arrive whole, such as a transfer, in an action.
+//
 // If a conflict stays undecided, Merge fails with [ErrConflict] and changes nothing. If the call of an action fails on this branch,
 // the rest is merged, and the error matches [ErrRefused]. In both cases the result has the details.
 //
 // If the source has work of a key that may no longer write here, as after [DB.Revoke], Merge fails with [ErrDenied] and changes nothing.
-// To bring that work under your own signature, call Merge of [DB.Repository] with the option Adopt.
+// To bring that work under your own signature, call Merge of [DB.Repository] with the option Adopt, and resolve its conflicts with Settle.
 //
 // In a clone, Merge first delivers the waiting writes of the two branches. A merge into a branch of the remote needs the network, and
 // the right to make that branch's blocks.

@@ -90,6 +90,12 @@ func (e reviewer) Open(from, into, title, description string) error {
 		return err
 	}
 
+	if from == e.Repo.Ledger().Current() {
+		if err := e.app.noteUncommitted(); err != nil {
+			return err
+		}
+	}
+
 	done := "is open"
 	if number != 0 {
 		done = "is updated"

@@ -40,6 +40,17 @@ func workingCopyStatuses(a *app) (list []workingCopyStatus, err error) {
 	})
 }
 
+// noteUncommitted names the working copies with changes that a merge request of the current branch lacks.
+func (a *app) noteUncommitted() error {
+	list, err := workingCopyStatuses(a)
+	for _, s := range list {
+		if len(s.Rows)+len(s.Schema) > 0 {
+			a.Note("The request lacks the uncommitted changes of %s. To add them: aergo commit, then: aergo push", human.Clean(s.File))
+		}
+	}
+	return err
+}
+
 // maxNamedTables is the number of changes that a line of aergo status names.
 const maxNamedTables = 6
 

@@ -142,6 +142,7 @@ func (r *Replica) receiveBranch(in *receiver, h sync.Head, from *sync.Reader, o 
 		}
 	}
 	is.notAdmitted = bad != nil
+	received := 0
 	for {
 		if next, err = from.Next(); err != nil && err != io.EOF {
 			return is, nil, err
@@ -161,6 +162,10 @@ func (r *Replica) receiveBranch(in *receiver, h sync.Head, from *sync.Reader, o 
 			}
 			continue
 		}
+		isKnown, e := r.ledger.History().Whole(b.Is.ID) // a bundle also has the blocks that its reader has
+		if e != nil {
+			return is, nil, e
+		}
 		if e := in.receiveBlock(b, from); e != nil {
 			var lie *sync.Lie
 			if fault.IsLocalFailure(e) || fault.Local(e) || errors.As(e, &lie) || fault.Is(e, fault.Unreachable) || fault.Is(e, fault.TooManyRequests) {
@@ -176,10 +181,13 @@ func (r *Replica) receiveBranch(in *receiver, h sync.Head, from *sync.Reader, o 
 			continue
 		}
 		if b.Part == sync.Whole {
-			is.Blocks++
+			received++
+			if !isKnown || o.Unshallow || o.cloning {
+				is.Blocks++
+			}
 		}
 		if o.Progress != nil {
-			o.Progress(is.Name, is.Blocks, int(h.Blocks))
+			o.Progress(is.Name, received, int(h.Blocks))
 		}
 	}
 	if is.Refused = bad; is.notAdmitted { // nothing was taken

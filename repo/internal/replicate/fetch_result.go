@@ -88,7 +88,7 @@ type FetchedBranch struct {
 	Before objectstore.Hash // head, zero if the branch is new
 	Head   objectstore.Hash // head now
 	Number uint64           // of Head
-	Blocks int              // number of received blocks
+	Blocks int              // number of received blocks that this replica lacked
 	// Refused says why the head did not move, or is nil. Other branches are not affected.
 	Refused error
 
