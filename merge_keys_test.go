@@ -146,3 +146,43 @@ func TestAKeptParentIsBackInTimeForAnEarlierChild(t *testing.T) {
 		}
 	}
 }
+
+func TestTheCellsOfTheTargetMoveWithAKey(t *testing.T) {
+	const cars = `CREATE TABLE lot.car (model TEXT PRIMARY KEY, price INTEGER, stock INTEGER);
+		CREATE TABLE lot.sale (id INTEGER PRIMARY KEY, model TEXT REFERENCES car ON UPDATE CASCADE);
+		INSERT INTO lot.car VALUES ('Colt', 9, 3)`
+	const (
+		reprice = "UPDATE lot.car SET price = 7, stock = 2 WHERE model = 'Colt'; INSERT INTO lot.sale VALUES (1, 'Colt')"
+		convert = "UPDATE lot.car SET stock = 2 WHERE model = 'Colt'; ALTER TABLE lot.car ALTER COLUMN price TYPE INTEGER USING price * 10"
+	)
+	for _, c := range []struct {
+		onTarget string
+		resolve  func(aergo.Conflict) aergo.Choice
+		want     string
+	}{
+		{reprice, aergo.Conflict.TakeOurs, "GL 7 2"},
+		{reprice, aergo.Conflict.TakeTheirs, "GL 8 2"},
+		{convert, nil, "GL 80 2"},
+	} {
+		db := newShop(t)
+		exec(db, cars)
+		exec(must(db.Branch(ctx, "trial")), "UPDATE lot.car SET model = 'GL', price = 8 WHERE model = 'Colt'")
+		exec(db, c.onTarget)
+
+		must(db.Merge(ctx, "trial", c.resolve))
+		wantValue(t, db.SQL(), c.want, "SELECT group_concat(model || ' ' || price || ' ' || stock) FROM lot.car")
+	}
+}
+
+func TestARestatedChangeOfAKeyDeletesNoChild(t *testing.T) {
+	db := newShop(t)
+	exec(db, `CREATE TABLE lot.car (model TEXT PRIMARY KEY, price INTEGER);
+		CREATE TABLE lot.sale (id INTEGER PRIMARY KEY, model TEXT REFERENCES car ON UPDATE CASCADE ON DELETE CASCADE);
+		CREATE TRIGGER lot.positive BEFORE UPDATE ON car WHEN new.price < 0 BEGIN SELECT RAISE(ABORT, 'negative'); END;
+		INSERT INTO lot.car VALUES ('Colt', 9); INSERT INTO lot.sale VALUES (1, 'Colt')`)
+	exec(must(db.Branch(ctx, "trial")), "UPDATE lot.car SET model = 'GL', price = 8 WHERE model = 'Colt'")
+	exec(db, "UPDATE lot.car SET price = 7 WHERE model = 'Colt'")
+
+	must(db.Merge(ctx, "trial", aergo.Conflict.TakeOurs))
+	wantValue(t, db.SQL(), "GL 7", "SELECT group_concat(model || ' ' || price) FROM lot.car JOIN lot.sale USING (model)")
+}

@@ -59,11 +59,15 @@ type rowStates struct {
 	onSource   bool // the edit has changed the row on the source
 	replayed   bool // the replay changes it
 	isMoved    bool // the target has changed its key
+	isRekeyed  bool // the edit changes its key, and a and c are the row under the old one
 }
 
 // row returns the row as it is before the edit.
 func (r rowStates) row() Row {
-	return Row{Key: r.key, Contract: r.pair.contract, Table: r.pair.here, Base: r.a, Ours: r.c, Theirs: r.b, Merged: slices.Clone(r.c), stored: r.present}
+	return Row{
+		Key: r.key, Contract: r.pair.contract, Table: r.pair.here, Base: r.a, Ours: r.c, Theirs: r.b, Merged: slices.Clone(r.c),
+		stored: r.present, isRekeyed: r.isRekeyed,
+	}
 }
 
 // differsInUntouchedCell tells whether the two sides have other values in a cell that the edit has not changed.
@@ -136,7 +140,17 @@ func (j *judge) eachRow(s *sqlcontract.Session, e *step, x *effect, skipSame boo
 		}
 		return fn(r)
 	}
+	rekeyed, err := j.rekeyedRows(s, e, x, replayed)
+	if err != nil {
+		return err
+	}
 	for i, c := range there {
+		if r, isRekeyed := rekeyed[string(c.Key)]; isRekeyed {
+			if err := fn(r); err != nil {
+				return err
+			}
+			continue
+		}
 		if here := replayed[string(c.Key)]; skipSame && here != nil && c.Same(*here) {
 			x.unchanged = append(x.unchanged, c)
 			delete(replayed, string(c.Key))

@@ -53,13 +53,21 @@ func (j *judge) followMove(s *sqlcontract.Session, e *step, r *rowStates, replay
 	if err != nil {
 		return err
 	}
-	byKey := func(c sqlcontract.RowChange, key []byte) int { return bytes.Compare(c.Key, key) }
-	if _, isOwnKey := slices.BinarySearchFunc(there, key, byKey); isOwnKey { // both sides have made this change
+	if changeOf(there, key) != nil { // both sides have made this change
 		return nil
 	}
 	r.key, r.isMoved = key, true
 	j.needsReplay, j.reusesKey = true, true
 	return nil
+}
+
+// changeOf returns the change of a row among some that are in key order, or nil.
+func changeOf(changes []sqlcontract.RowChange, key []byte) *sqlcontract.RowChange {
+	i, found := slices.BinarySearchFunc(changes, key, func(c sqlcontract.RowChange, key []byte) int { return bytes.Compare(c.Key, key) })
+	if !found {
+		return nil
+	}
+	return &changes[i]
 }
 
 // existsBefore tells whether a row exists before its change, which is nil if the row does not change.
@@ -99,7 +107,11 @@ func (w *ownWork) readMoves() error {
 	firstKeys := map[string]string{} // by the present state key
 	rows := sourceRows{Past: w.past}
 	for _, u := range w.updates {
-		tables, err := w.rekeyedTables(u)
+		versions, _, err := w.guard.versionsIn(u.Block, u.Position, u.contract)
+		if err != nil || len(versions) == 0 {
+			return lacking(err)
+		}
+		tables, err := rekeyedTables(versions[0].Contract(), u.text)
 		if err != nil {
 			return err
 		}
@@ -122,17 +134,13 @@ func (w *ownWork) readMoves() error {
 	return nil
 }
 
-// rekeyedTables returns the state prefixes of the tables in which an update may have changed keys.
-func (w *ownWork) rekeyedTables(u update) (prefixes [][]byte, err error) {
-	versions, _, err := w.guard.versionsIn(u.Block, u.Position, u.contract)
-	if err != nil || len(versions) == 0 {
-		return nil, err
-	}
-	for _, t := range versions[0].Contract().Tables {
-		if !setsKey(u.text, t) {
+// rekeyedTables returns the state prefixes of the tables in which statements may have changed keys.
+func rekeyedTables(c *sqlcontract.Contract, text *statement.Text) (prefixes [][]byte, err error) {
+	for _, t := range c.Tables {
+		if !setsKey(text, t) {
 			continue
 		}
-		prefix, err := tablePrefix(u.contract, t)
+		prefix, err := tablePrefix(c.Name, t)
 		if err != nil {
 			return nil, err
 		}

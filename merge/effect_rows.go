@@ -39,7 +39,7 @@ func (j *judge) mergeRows(s *sqlcontract.Session, e *step, here []sqlcontract.Ro
 			return err
 		}
 
-		if len(row.Conflicts) > 0 || !sameRow(row.Merged, r.c) {
+		if len(row.Conflicts) > 0 || !sameRow(row.Merged, r.c) || r.isRekeyed {
 			x.rows = append(x.rows, row)
 		}
 		if len(row.Conflicts) > 0 || !sameRow(row.Merged, r.d) {

@@ -3,6 +3,7 @@ package merge
 import (
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -247,7 +248,8 @@ func (c *statementJudge) judgeCell(r rowStates, i int) (cellVerdict, error) {
 	present, result := r.c[i], r.d[i]
 	if !r.onSource {
 		reloads := c.text.Reloads(r.pair.there.Name) && !c.text.DerivesFrom(r.pair.there.Name)
-		isBlind := !computes && (reloads || assigns && present != nil)
+		isOwnTable := slices.Contains(c.text.Targets, aergosql.Fold(r.pair.there.Name)) // a cascade reaches the others
+		isBlind := !computes && (reloads || isOwnTable && assigns && present != nil)
 		return c.judgeReachedCell(r, i, isBlind)
 	}
 

@@ -657,6 +657,7 @@ func (r *restater) restateFromSource(e *step, failed *Outcome) error {
 	if err != nil {
 		return err
 	}
+	r.noteReads(x)
 	if failed != nil {
 		x.failure = failed.Receipt
 	}

@@ -81,7 +81,7 @@ func (r *restater) restateRows(e *step, x *effect, text string) error {
 // addRestatedRows adds a step to the script whose merged change the requests have made.
 func (r *restater) addRestatedRows(e *step, x *effect, text string, requests []sqlcontract.Request, made []sqlcontract.RowChange) error {
 	for _, row := range x.rows {
-		if row.Ours == nil && row.Merged != nil {
+		if row.Ours == nil && row.Merged != nil || row.isRekeyed {
 			r.guard.restatedRows[string(row.Key)] = true
 		}
 	}
@@ -112,7 +112,7 @@ func onlyData(changes []sqlcontract.RowChange) []sqlcontract.RowChange {
 func mergedChanges(x *effect) ([]sqlcontract.RowChange, error) {
 	changes := onlyData(x.unchanged)
 	for _, row := range x.rows {
-		if sameRow(row.Merged, row.Ours) {
+		if sameRow(row.Merged, row.Ours) && !row.isRekeyed {
 			continue
 		}
 		change := sqlcontract.RowChange{Key: row.Key, Old: row.stored}
@@ -249,7 +249,16 @@ func (r *restater) statementRequests(e *step, changes []sqlcontract.RowChange, a
 		return nil, err
 	}
 	var batches []*statementBatch
+	isUpdated := map[string]bool{} // by the new state keys of moved rows
 	for _, change := range deletionsFirst(changes) {
+		if isUpdated[string(change.Key)] {
+			continue
+		}
+		endsAt := change.Key
+		if to := changeOf(changes, e.newKeys[string(change.Key)]); to != nil && len(change.New)+len(to.Old) == 0 { // a DELETE would cascade
+			endsAt, change.New, isUpdated[string(to.Key)] = to.Key, to.New, true
+		}
+
 		table, old, new, err := decodeChange(r.s, change)
 		if err != nil {
 			return nil, err
@@ -261,10 +270,14 @@ func (r *restater) statementRequests(e *step, changes []sqlcontract.RowChange, a
 		if err != nil {
 			return nil, err
 		}
+		_, newKey, err := tableOfRow(endsAt)
+		if err != nil {
+			return nil, err
+		}
 		if len(batches) == 0 || len(batches[len(batches)-1].args) >= valuesInRequest {
 			batches = append(batches, &statementBatch{args: map[string]any{}})
 		}
-		batches[len(batches)-1].add(table, key, old, new, added[string(change.Key)])
+		batches[len(batches)-1].add(table, key, newKey, old, new, added[string(change.Key)])
 	}
 
 	requests := make([]sqlcontract.Request, len(batches))
@@ -296,7 +309,7 @@ type statementBatch struct {
 }
 
 // add adds the statement that changes one row. It adds differences to their cells, instead of assigning the new values.
-func (b *statementBatch) add(t *sqlcontract.Table, key, old, new []any, differences map[int]any) {
+func (b *statementBatch) add(t *sqlcontract.Table, key, newKey, old, new []any, differences map[int]any) {
 	table, names := aergosql.Name(t.Name), t.Names(t.Values)
 	var sql string
 	switch {
@@ -310,6 +323,11 @@ func (b *statementBatch) add(t *sqlcontract.Table, key, old, new []any, differen
 		sql = "DELETE FROM " + table + b.whereKey(t, key)
 	default:
 		var assignments []string
+		for i, name := range t.KeyNames() {
+			if !equalCell(key[i], newKey[i]) {
+				assignments = append(assignments, aergosql.Name(name)+" = "+b.parameter(newKey[i]))
+			}
+		}
 		for i, name := range names {
 			column := aergosql.Name(name)
 			if d, isAdded := differences[i]; isAdded {

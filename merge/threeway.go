@@ -80,6 +80,7 @@ type Row struct {
 
 	stored      []byte       // Ours in the state map, if encoding Ours gives other bytes
 	isPlain     bool         // it is in a plain database
+	isRekeyed   bool         // the target lacks Key, and Base and Ours are the row under its old key
 	canKeepBoth bool         // see plainmerge.Conflict
 	collided    bool         // it had a conflict of KindKey
 	settled     map[int]Side // the choices for its conflicts, by column

@@ -45,6 +45,7 @@ type step struct {
 	isKnown  bool            // the target has a verdict on it already
 
 	failure sqlcontract.Receipt // why its change does not arrive, see judge.miss
+	newKeys map[string][]byte   // the state keys that it gives to rows, by their old ones; see judge.rekeyedRows
 
 	runsIfAccepted bool // it cannot be restated, but its replay succeeds
 	isSignedAgain  bool // its statements run as those of the signer, which the guard does not check
