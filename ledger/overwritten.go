@@ -402,7 +402,8 @@ func (d RowDiff) overwrites(known []map[string]any, columns []string) []RowDiff 
 		stays := d.New != nil && equalValues(value, d.New[i])
 		wasSeen := slices.ContainsFunc(known, func(row map[string]any) bool {
 			was, ok := row[name]
-			return ok && equalValues(was, value)
+			isRetyped := was != nil && value != nil && sqlvalue.CellText(was) == sqlvalue.CellText(value)
+			return ok && (equalValues(was, value) || isRetyped)
 		})
 		if !isCompared || stays || wasSeen {
 			continue

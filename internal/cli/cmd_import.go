@@ -395,6 +395,8 @@ func importPlan(a *app, c *ucli.Context, r *repo.Repository, file *importer.File
 		if text, j.Plan = plan.String(), planLines(plan); len(j.Files) == 0 {
 			a.Say("%s\n-- Each table gets the actions add_, change_, remove_ and load_. The whole contract: aergo import %s --draft\n", human.CleanLines(file.Draft.Schema()), j.File)
 		}
+	} else if skipsChange && file.Change != nil && file.Change.IsRequired() {
+		text = "You may not deploy contract " + j.Contract + ", so it stays as it is."
 	} else if file.Change != nil && !skipsChange {
 		text, j.Plan = file.Change.Plan.String(), planLines(file.Change.Plan)
 	}

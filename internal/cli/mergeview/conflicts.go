@@ -34,6 +34,9 @@ func (p View) SidesOfPush(conflicts []repo.Conflict) {
 	if len(conflicts) > 0 {
 		p.Say("  Your waiting changes are merged into the branch. So --theirs keeps your values, and --ours gives them up.")
 	}
+	if slices.ContainsFunc(conflicts, repo.Conflict.CanKeepBoth) {
+		p.Say("  Where two rows have only their number in common, --both keeps both, and renumbers yours.")
+	}
 }
 
 func (p View) ConflictNext(m repo.MergeResult) {
@@ -171,7 +174,7 @@ func (p View) byText(c repo.Conflict) string {
 			return "-"
 		}
 		last := list[len(list)-1]
-		s := fmt.Sprintf("%s by %s", human.Clean(last.Text), p.Who(last.Account))
+		s := fmt.Sprintf("%s by %s", human.Clean(last.Text), p.Signer(last.Account, last.SignedBy))
 		if len(list) > 1 {
 			s += fmt.Sprintf(" and %d more", len(list)-1)
 		}

@@ -82,7 +82,7 @@ func (p View) proposals(list []repo.Proposal) {
 	counts := map[string]int{}
 	for _, x := range list {
 		if x.AcceptedBy == "" {
-			counts[fmt.Sprintf("by %s, to be approved by %s", p.Who(x.Account), p.Who(x.Owner))]++
+			counts[fmt.Sprintf("by %s, to be approved by %s or somebody else who may make that change", p.Who(x.Account), p.Who(x.Owner))]++
 		} else {
 			counts[fmt.Sprintf("by %s, approved by %s", p.Who(x.Account), p.Who(x.AcceptedBy))]++
 		}
