@@ -460,3 +460,22 @@ func TestWaitingWritesFollowARowThatAMergeBackHasRenumbered(t *testing.T) {
 	must(van.Sync(ctx))
 	wantValue(t, crm, "Old Ulm", "SELECT name || ' ' || city FROM visit JOIN brewery ON brewery.id = visit.brewery")
 }
+
+func TestAHiddenRowThatIsEnteredAgainArrivesOnce(t *testing.T) {
+	o := newOffice(t)
+	shelf := o.Database("shelf")
+	must(shelf.Exec("CREATE TABLE book (id INTEGER PRIMARY KEY, title); INSERT INTO book VALUES (1, 'old')"))
+	resolve := func(aergo.Conflict) aergo.Choice { return aergo.Choice{} }
+	van := o.van(func(c aergo.Conflict) aergo.Choice { return resolve(c) })
+	must(van.Database("shelf").Exec("BEGIN; UPDATE book SET title = 'van'; INSERT INTO book VALUES (500, 'Emma'); COMMIT"))
+	must(shelf.Exec("UPDATE book SET title = 'office'"))
+	wantError(t, errorOf(van.Sync(ctx)), aergo.ErrConflict)
+
+	must(van.Database("shelf").Exec("INSERT INTO book VALUES (500, 'Emma')"))
+	resolve = aergo.Conflict.TakeOurs
+	synced, err := van.Sync(ctx)
+	if err == nil || len(synced.Refused) != 1 {
+		t.Errorf("the second entry is not reported: %+v, %v", synced, err)
+	}
+	wantValue(t, shelf, "1van,500Emma", "SELECT group_concat(id || title) FROM book")
+}

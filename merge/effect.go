@@ -206,6 +206,9 @@ func (j *judge) statesOf(s *sqlcontract.Session, e *step, x *effect, key []byte,
 	if r.replayed {
 		r.ignoreConversion()
 	}
+	if j.spared[string(r.key)] && r.a == nil && r.b != nil && sameRow(r.b, r.c) { // the source has it again, and it has never left here
+		r.a = r.b
+	}
 	j.noteTwin(e, r)
 	if why := j.whyNotFollowed(e, r); why != "" {
 		x.skipsUnfit, x.unfit = true, why

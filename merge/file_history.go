@@ -206,8 +206,12 @@ func noteReplaced(replaced map[string][]byte, c sqlcontract.RowChange) {
 	replaced[string(c.New)] = c.Old
 }
 
-func (h lineHistory) ValuesInBase(key []byte) ([][]byte, error) {
-	writes, err := h.writesOfRow(h.base, key)
+func (h lineHistory) Values(key []byte) ([][]byte, error) { return h.valuesAt(h.line.past.Target, key) }
+
+func (h lineHistory) ValuesInBase(key []byte) ([][]byte, error) { return h.valuesAt(h.base, key) }
+
+func (h lineHistory) valuesAt(block objectstore.Hash, key []byte) ([][]byte, error) {
+	writes, err := h.writesOfRow(block, key)
 	return slicesx.Map(writes, func(write rowWrite) []byte { return write.New }), err
 }
 

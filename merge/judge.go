@@ -32,7 +32,9 @@ type judge struct {
 
 	// kept has the state keys of the rows for which one choice decides about all later steps, after a conflict of the whole row. Only
 	// Planner.Restate sets it.
-	kept      map[string]bool
+	kept map[string]bool
+	// spared has the state keys of the rows that the source lacks, and that stay with a kept row. Only Planner.Restate sets it.
+	spared    map[string]bool
 	contested contestedValues
 	// corrected has the changes that earlier steps have brought. Only Planner.Restate sets it.
 	corrected corrections

@@ -51,8 +51,12 @@ func noteNumbers(used map[string]plainmerge.UsedNumbers, schema *plaindb.Schema,
 			if !hasNumber {
 				continue
 			}
-			if _, isKnown := used[name][number]; !isKnown {
-				used[name][number] = len(row.Old) == 0
+			if _, isKnown := used[name][number]; isKnown {
+				continue
+			}
+			used[name][number] = nil
+			if len(row.Old) == 0 {
+				used[name][number] = row.New
 			}
 		}
 	}

@@ -85,6 +85,9 @@ func (p *Planner) Restate(ctx context.Context, s *sqlcontract.Session, in Restat
 		if err := r.bring(e); err != nil {
 			return Script{}, fmt.Errorf("planning for %s: %w", e.id.Short(), err)
 		}
+		if err := r.endSparing(e); err != nil {
+			return Script{}, err
+		}
 	}
 
 	isMerge := !p.terms.Source.IsZero()
@@ -179,7 +182,7 @@ func newRestater(j *judge, s *sqlcontract.Session, in Restating) (*restater, err
 		}
 	}
 	j.kept, j.guard.restatedRows = map[string]bool{}, map[string]bool{}
-	j.corrected = corrections{}
+	j.corrected, j.spared = corrections{}, map[string]bool{}
 	return r, nil
 }
 
@@ -196,7 +199,7 @@ func (r *restater) conclude() (conflicts, listed []Finding, err error) {
 		_, isChosen := r.accepts[r.steps[f.Transaction.ID()].unit]
 		return isChosen
 	})
-	return append(r.openCollisions(), minded...), listed, nil
+	return append(r.openCollisions(r.spared), minded...), listed, nil
 }
 
 // bring decides about one step.

@@ -2,6 +2,7 @@ package merge
 
 import (
 	"bytes"
+	"maps"
 	"slices"
 	"strings"
 
@@ -77,6 +78,32 @@ func parentsAmong(rows, children []Row) (parents, others []Row) {
 	})
 }
 
+// noteSpared notes the rows that stay because of the conflicts of others.
+func (r *restater) noteSpared(rows []Row, keys []string) {
+	for _, key := range keys {
+		r.spared[key] = true
+	}
+	for _, row := range rows {
+		for _, c := range r.open[string(row.Key)] {
+			c.spares = append(c.spares, keys)
+		}
+	}
+}
+
+// endSparing forgets the spared rows that a step has inserted again on the source.
+func (r *restater) endSparing(e *step) error {
+	if len(r.spared) == 0 {
+		return nil
+	}
+	changes, err := r.changesOnSource(e)
+	for _, c := range changes {
+		if len(c.Old) == 0 {
+			delete(r.spared, string(c.Key))
+		}
+	}
+	return err
+}
+
 // keepAncestors adds the deleted rows that a family needs to it, unless somebody has chosen their deletion. It returns these, and the others.
 func (r *restater) keepAncestors(kept *family, deleted []Row) (ancestors, others []Row) {
 	chosen, candidates := split(deleted, func(row Row) bool {
@@ -142,6 +169,7 @@ func (r *restater) spareRelatives(e *step, x *effect, changes []sqlcontract.RowC
 	if len(spared) == 0 {
 		return changes, nil
 	}
+	r.noteSpared(x.rows, slices.Collect(maps.Keys(spared)))
 	changes = slices.DeleteFunc(changes, func(c sqlcontract.RowChange) bool { return spared[string(c.Key)] != nil })
 	return r.withoutTriggerWrites(e, changes, kept.rows)
 }

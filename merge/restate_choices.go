@@ -23,6 +23,15 @@ type collision struct {
 	step   *step
 	void   bool // a later step has set the target's value, or the old one
 	isRead bool // a later step may have copied the value before that, so the choice still matters
+
+	spares [][]string // for each step, the state keys of the rows that it would have deleted without the conflict
+}
+
+// needsChoice tells whether the choice still makes a difference. spared is that of the judge.
+func (c *collision) needsChoice(spared map[string]bool) bool {
+	isSpared := func(key string) bool { return spared[key] }
+	hasSpared := func(keys []string) bool { return slices.ContainsFunc(keys, isSpared) }
+	return !c.void || c.isRead || len(spared) > 0 && slices.ContainsFunc(c.spares, hasSpared)
 }
 
 func newResolver(choices []Choice) resolver {
@@ -199,11 +208,11 @@ func (r *resolver) addCollision(e *step, row Row, conflict Conflict) {
 }
 
 // openCollisions returns the conflicts of cells and rows that need a choice.
-func (r *resolver) openCollisions() []Finding {
+func (r *resolver) openCollisions(spared map[string]bool) []Finding {
 	var findings []Finding
 	units := map[*unit][]Pick{}
 	for _, c := range r.collisions {
-		if c.void && !c.isRead {
+		if !c.needsChoice(spared) {
 			continue
 		}
 		if units[c.step.unit] == nil {

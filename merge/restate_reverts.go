@@ -15,7 +15,7 @@ import (
 // cancellingGroups returns each revert among some steps together with its edits, if that has undone them completely.
 func (j *judge) cancellingGroups(steps []*step) (groups [][]*step, err error) {
 	isReverted := map[objectstore.Hash]bool{}
-	for _, e := range slices.Backward(steps) {
+	for i, e := range slices.Backward(steps) {
 		if !e.header.IsRevert() {
 			continue
 		}
@@ -24,6 +24,11 @@ func (j *judge) cancellingGroups(steps []*step) (groups [][]*step, err error) {
 			isReverted[id] = true
 		}
 		edits, isComplete := j.revertedSteps(e)
+		if isRestore := len(e.header.TakenBack()) == 0; isRestore && e.args != nil {
+			if edits, isComplete, err = j.restoredSteps(e, steps[:i]); err != nil {
+				return nil, err
+			}
+		}
 		if !isInForce || !isComplete {
 			continue
 		}
@@ -88,6 +93,33 @@ func (j *judge) revertedSteps(revert *step) (edits []*step, isComplete bool) {
 	}
 	slices.SortFunc(edits, func(a, b *step) int { return a.index - b.index })
 	return edits, len(edits) > 0 && len(edits) == len(named)
+}
+
+// restoredSteps is revertedSteps for a restore, which names nothing. It returns the last of the earlier steps that have changed its rows.
+func (j *judge) restoredSteps(restore *step, earlier []*step) (edits []*step, isComplete bool, err error) {
+	changes, err := j.changesOnSource(restore)
+	if err != nil {
+		return nil, false, err
+	}
+	open := keysOf(onlyData(changes))
+	for i := len(earlier) - 1; i >= 0 && len(open) > 0; i-- {
+		if changes, err = j.changesOnSource(earlier[i]); err != nil {
+			return nil, false, err
+		}
+		before := len(open)
+		for _, c := range changes {
+			delete(open, string(c.Key))
+		}
+		if len(open) == before {
+			continue
+		}
+		if !earlier[i].editsRows() {
+			return nil, false, nil
+		}
+		edits = append(edits, earlier[i])
+	}
+	slices.Reverse(edits)
+	return edits, len(edits) > 0 && len(open) == 0, nil
 }
 
 // cancelsOut reports whether some steps together have left each row of the source as it was. No other step may have changed one of these

@@ -65,11 +65,13 @@ func (t *table) equalInserts() (pairs [][3]*entry) {
 }
 
 // forbidsTwinOf tells whether a UNIQUE index over columns that both sides have allows no second row like that of a side.
-func (t *table) forbidsTwinOf(e *entry, side int) bool {
+func (t *table) forbidsTwinOf(e *entry, side int) bool { return t.forbidsTwin(side, e.rows[side]) }
+
+func (t *table) forbidsTwin(side int, r row) bool {
 	if !t.HasUniqueValue() {
 		return false
 	}
-	cells := slices.Clone(t.translated(side, e.rows[side])[:t.width()])
+	cells := slices.Clone(t.translated(side, r)[:t.width()])
 	for i := range cells {
 		if t.slots[i].isNew {
 			cells[i] = nil

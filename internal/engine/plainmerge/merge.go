@@ -48,6 +48,8 @@ type History interface {
 	HasEdited(key []byte) (bool, error)
 	// Restated returns those past values of the side's row under a state key that a merge has copied, to this side or from it.
 	Restated(key []byte) ([][]byte, error)
+	// Values returns all values that the side's row under a state key has had.
+	Values(key []byte) ([][]byte, error)
 	// ValuesInBase returns the values that the base's row under a state key has had.
 	ValuesInBase(key []byte) ([][]byte, error)
 	// Commits returns the commits that the base lacks, oldest first.
@@ -78,6 +80,7 @@ func (NoHistory) HasInserted([]byte) (bool, error)      { return false, nil }
 func (NoHistory) HasReceived([]byte) (bool, error)      { return false, nil }
 func (NoHistory) HasEdited([]byte) (bool, error)        { return false, nil }
 func (NoHistory) Restated([]byte) ([][]byte, error)     { return nil, nil }
+func (NoHistory) Values([]byte) ([][]byte, error)       { return nil, nil }
 func (NoHistory) ValuesInBase([]byte) ([][]byte, error) { return nil, nil }
 func (NoHistory) Commits() ([]Commit, error)            { return nil, nil }
 

@@ -3,11 +3,13 @@ package plainmerge
 import (
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
-// UsedNumbers has the numbers of the rows that some work has written in a table. A number is true if that work has found it free.
-type UsedNumbers map[int64]bool
+// UsedNumbers has the numbers of the rows that some work has written in a table. If that work has found a number free, it has the stored
+// value of the inserted row, and otherwise nil.
+type UsedNumbers map[int64][]byte
 
 func (m *merger) laterNumbersOf(t *table) UsedNumbers {
 	if own := t.in[ours]; own.Table != nil {
@@ -174,7 +176,7 @@ func (m *merger) resolveCollisions(t *table) error {
 		owner := owners[e.number]
 		collides := owner != nil && owner != e
 		keepsOrder := isFree && hasRenumbered && e.isInsertedBy(theirs) // later lines of a log stay later
-		givesWay := !collides && later[e.number] && e.isInsertedBy(theirs)
+		givesWay := !collides && later[e.number] != nil && e.isInsertedBy(theirs) && !t.isEnteredAgain(e, later[e.number])
 		if !e.stays || !collides && !keepsOrder && !givesWay {
 			continue
 		}
@@ -202,6 +204,17 @@ func (m *merger) resolveCollisions(t *table) error {
 		hasRenumbered = true
 	}
 	return nil
+}
+
+// isEnteredAgain tells whether later work has inserted the same values under the visible key of a row of theirs. That may be the same row,
+// so this one keeps its key, and the later work collides with it.
+func (t *table) isEnteredAgain(e *entry, value []byte) bool {
+	if t.numberSlot() != 0 || t.hasNoKey() || e.rows[theirs] == nil {
+		return false
+	}
+	again, err := t.decode(t.in[ours], wire.AppendKeyInt(nil, e.number), value)
+	hasSameLayout := err == nil
+	return hasSameLayout && t.contentID(ours, again) == t.contentID(theirs, e.rows[theirs])
 }
 
 // chooseBetween asks about two rows with one number. It returns the one that stays under another number, or nil. A choice for one side gives

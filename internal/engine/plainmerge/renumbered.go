@@ -72,7 +72,11 @@ func (m *merger) displacedRows(t *table, side int, p *pairing, isKept map[int64]
 func (m *merger) copiesOfRemoved(t *table, side int, p *pairing) (map[int64][]row, error) {
 	restated := map[string][]row{}
 	for _, new := range p.added {
-		ids, err := t.pastContents(side, new, m.histories[side].Restated)
+		values := m.histories[side].Restated
+		if t.forbidsTwin(side, new) { // a merge copies nothing if it joins two equal rows, see joinEqualInserts
+			values = m.withAllValues(side)
+		}
+		ids, err := t.pastContents(side, new, values)
 		if err != nil {
 			return nil, err
 		}
@@ -97,6 +101,18 @@ func (m *merger) copiesOfRemoved(t *table, side int, p *pairing) (map[int64][]ro
 		}
 	}
 	return copies, nil
+}
+
+// withAllValues returns a function that adds the History.Values of a side to its restated ones.
+func (m *merger) withAllValues(side int) func(key []byte) ([][]byte, error) {
+	return func(key []byte) ([][]byte, error) {
+		restated, err := m.histories[side].Restated(key)
+		if err != nil {
+			return nil, err
+		}
+		own, err := m.histories[side].Values(key)
+		return slices.Concat(restated, own), err
+	}
 }
 
 // pastContents returns the contentID of each value that a history has for a row of a version. A value does not say for which name and layout of
