@@ -255,7 +255,7 @@ func (m MergeResult) forceValue(want request.Choice) (merge.Choice, error) {
 	if i := slices.IndexFunc(m.Conflicts, func(c Conflict) bool { return len(c.Unit) > 0 }); i >= 0 && want.Table == "" {
 		id := m.Conflicts[i].Unit[0].Transaction.Short()
 		return merge.Choice{}, fault.New(fault.NoSuchConflict, "To leave it out: aergo resolve --leave-out "+id+". For the other ways: aergo conflicts",
-			"taking a side does not settle the conflict about transaction %s, because it cannot arrive as its author meant it", id)
+			"taking this side does not settle the conflict about transaction %s, because it cannot arrive as its author meant it", id)
 	}
 	return merge.Choice{}, fault.New(fault.NoSuchConflict, "To list the open conflicts: aergo conflicts", "no open conflict matches %s", want)
 }

@@ -42,6 +42,10 @@ func runPublish(a *app, c *ucli.Context, r *repo.Repository) error {
 		place = remote.Address
 	}
 
+	wasHosted, err := r.Ledger().Hosted()
+	if err != nil {
+		return err
+	}
 	at, err := a.locateOnHost(place)
 	if err == nil {
 		at, err = a.publishAt(r, at)
@@ -50,6 +54,9 @@ func runPublish(a *app, c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	a.Done("Published as %s. The host makes its blocks, and people still sign every change.", at.Address().URL)
+	if wasHosted {
+		a.Note("Whoever was removed while the host lacked this ledger still has their role in it. Check its people: aergo team")
+	}
 	state, err := r.Ledger().DD().Head()
 	if err != nil {
 		return err

@@ -150,7 +150,7 @@ func printRequests(a *app, list []request.Status) error {
 			a.Say("  %s %s", a.Paint("31", "✗"), indented(p.Problem.Error()))
 		}
 		if p.Request.Refused != nil && p.Request.HasTransactions() && a.isStuck(p) {
-			a.Say("  To sign it anew: aergo request redo %s", p.ID.Short())
+			a.Say("  To sign it anew for the current branch: aergo request redo %s", p.ID.Short())
 		}
 	}
 	return nil

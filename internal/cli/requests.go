@@ -207,7 +207,7 @@ func (a *app) sayStuck(kept []request.Status) error {
 		}
 		a.Note("  ✗ %s  not sent: %s. To delete it: aergo request drop %s", human.Clean(st.Text(a.Who)), human.Clean(st.Problem.Error()), st.ID.Short())
 		if st.Request.HasTransactions() {
-			a.Note("      To sign it anew: aergo request redo %s", st.ID.Short())
+			a.Note("      To sign it anew for the current branch: aergo request redo %s", st.ID.Short())
 		}
 	}
 	if n == 0 {
