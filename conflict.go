@@ -326,5 +326,8 @@ func (s *resolution) undecidedError() error {
 		next = "The resolver has made no choice, or one that cannot arrive. Take the other side, or first remove the cause on the target: " +
 			"change the rows that are in the way, or grant the role that is missing."
 	}
+	if slices.ContainsFunc(conflicts, func(c Conflict) bool { return c.CanKeepBoth }) {
+		next += " Conflict.KeepBoth keeps two rows that have only their number in common."
+	}
 	return fault.New(fault.OpenConflicts, next, "conflicts are not resolved: %s", strings.Join(lines, "; "))
 }

@@ -38,6 +38,9 @@ func (r *Refusal) markWaiting() {
 	case f == nil || adviceForPrograms[f.ID] != "":
 	case f.ID == fault.SerializationFailure: // a program that retries after ErrSerialization would have the write waiting twice
 		r.Err = fault.New(fault.PreconditionFailed, "The transaction has read rows that have changed since. First "+discard+", and then run it again.", "%s", f.What)
+	case f.ID == fault.StateConflict, f.ID == fault.NoSuchBranch:
+		next := "The write stays in this clone. If its branch is gone, write it again on another one, and then " + discard + "."
+		r.Err = fault.New(f.ID, next, "%w", r.Err)
 	default:
 		r.Err = fault.New(f.ID, "The write stays in this clone, and every DB.Sync tries it again. Remove its cause, or "+discard+".", "%w", r.Err)
 	}

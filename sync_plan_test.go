@@ -466,7 +466,9 @@ func TestAHiddenRowThatIsEnteredAgainArrivesOnce(t *testing.T) {
 	shelf := o.Database("shelf")
 	must(shelf.Exec("CREATE TABLE book (id INTEGER PRIMARY KEY, title); INSERT INTO book VALUES (1, 'old')"))
 	resolve := func(aergo.Conflict) aergo.Choice { return aergo.Choice{} }
-	van := o.van(func(c aergo.Conflict) aergo.Choice { return resolve(c) })
+	options := o.options(o.hire(aergo.Editor))
+	options.Resolve = func(c aergo.Conflict) aergo.Choice { return resolve(c) }
+	van := open(t, "", options)
 	must(van.Database("shelf").Exec("BEGIN; UPDATE book SET title = 'van'; INSERT INTO book VALUES (500, 'Emma'); COMMIT"))
 	must(shelf.Exec("UPDATE book SET title = 'office'"))
 	wantError(t, errorOf(van.Sync(ctx)), aergo.ErrConflict)
@@ -478,4 +480,18 @@ func TestAHiddenRowThatIsEnteredAgainArrivesOnce(t *testing.T) {
 		t.Errorf("the second entry is not reported: %+v, %v", synced, err)
 	}
 	wantValue(t, shelf, "1van,500Emma", "SELECT group_concat(id || title) FROM book")
+}
+
+func TestAWriteThatChangedNothingHoldsNoSyncBack(t *testing.T) {
+	o := newOffice(t)
+	exec(o.DB, "CREATE TABLE map.city (name TEXT PRIMARY KEY, pop INTEGER); INSERT INTO map.city VALUES ('Akron', 675)")
+	options := o.options(o.hire(aergo.Editor))
+	options.Resolve = aergo.Conflict.TakeOurs
+	van := open(t, "", options)
+	exec(van, "UPDATE map.city SET pop = 675 WHERE name = 'Akron'")
+	exec(van, "INSERT INTO map.city VALUES ('Albany', 713)")
+	exec(o.DB, "UPDATE map.city SET pop = 680; ALTER TABLE map.city RENAME COLUMN pop TO people")
+
+	must(van.Sync(ctx))
+	wantValue(t, o.SQL(), "680,713", "SELECT group_concat(people ORDER BY name) FROM map.city")
 }

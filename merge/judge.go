@@ -204,6 +204,9 @@ func (j *judge) add(e *step, f Finding) {
 // judgeIncluded judges a step that has run and made these changes.
 func (j *judge) judgeIncluded(s *sqlcontract.Session, e *step, here []sqlcontract.RowChange) error {
 	if e.class == deployment {
+		if err := j.judgeHeaders(s, e); err != nil {
+			return err
+		}
 		return j.judgeDeploy(s, e, here)
 	}
 	if e.class == action || e.class == tracked {
@@ -279,6 +282,9 @@ func (j *judge) judgeExcluded(s *sqlcontract.Session, e *step, receipt sqlcontra
 		return err
 	}
 
+	if err := j.judgeHeaders(s, e); err != nil {
+		return err
+	}
 	isNeedless, err := j.conflictsInGeneratedActions(s, e, receipt)
 	if err != nil {
 		return err
@@ -527,6 +533,12 @@ func (j *judge) changesOnSource(e *step) ([]sqlcontract.RowChange, error) {
 		return nil, err
 	}
 	return j.guard.rows.of(e.Block, e.position)
+}
+
+// hasChangedNothing tells whether a step has left all rows of the source as they were.
+func (j *judge) hasChangedNothing(e *step) (bool, error) {
+	changes, err := j.changesOnSource(e)
+	return len(onlyChanged(onlyData(changes))) == 0, err
 }
 
 // contractOnSource returns a contract as the source had it after a step, or nil.

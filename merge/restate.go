@@ -622,6 +622,9 @@ func (r *restater) bringExcluded(e *step, o Outcome) error {
 		if done, err := r.signAgain(e, o.Receipt); done || err != nil {
 			return err
 		}
+		if done, err := r.signForOtherKey(e, o.Receipt); done || err != nil {
+			return err
+		}
 	}
 	if r.s.IsUndecided(e.id) {
 		return r.excludeUndecided(e, o)
@@ -633,11 +636,11 @@ func (r *restater) bringExcluded(e *step, o Outcome) error {
 	accepted := r.accepts[e.unit]
 	isMinded := r.terms.Careful || accepted || wasSettled || e.isGenerated() || o.Conflicting() || len(e.unit.steps) > 1
 	needsItsSQL := e.class == adHoc && (r.textOf(e).Calls || e.unit.migrates() && !accepted)
-	there, err := r.changesOnSource(e)
+	isIdle, err := r.hasChangedNothing(e)
 	if err != nil {
 		return err
 	}
-	hasNothingToRestate := e.class == adHoc && len(onlyChanged(onlyData(there))) == 0 && !r.terms.IsWaiting
+	hasNothingToRestate := e.class == adHoc && isIdle && !r.terms.IsWaiting
 	if !isMinded || needsItsSQL || hasNothingToRestate {
 		return r.keep(e, o)
 	}
@@ -645,9 +648,13 @@ func (r *restater) bringExcluded(e *step, o Outcome) error {
 }
 
 // bringArrived decides about a waiting step that fails although the target has all that it would bring. An import is done then. The author
-// of a statement must choose, because two equal rows may be two sales of one seat.
+// of a statement must choose, because two equal rows may be two sales of one seat. That does not hold if it has changed nothing.
 func (r *restater) bringArrived(e *step, o Outcome) error {
-	if e.class == adHoc && !r.accepts[e.unit] {
+	isIdle, err := r.hasChangedNothing(e)
+	if err != nil {
+		return err
+	}
+	if e.class == adHoc && !isIdle && !r.accepts[e.unit] {
 		return r.keep(e, o)
 	}
 	r.addNeedless(e)

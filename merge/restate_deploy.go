@@ -100,7 +100,7 @@ func (j *judge) conflictsInGeneratedActions(s *sqlcontract.Session, e *step, rec
 // sourceAgain returns the target's contract with the changes that a deploy has made to imported tables. ok is false if these conflict.
 func (r *restater) sourceAgain(e *step) (source string, ok bool, err error) {
 	v, err := r.versionsOfDeploy(r.s, e)
-	if err != nil || v == nil || v.headersDiffer() {
+	if err != nil || v == nil || v.headerClash(v.ours.Contract()) != "" {
 		return "", false, err
 	}
 	wanted, present := v.after.Contract(), v.ours.Contract()

@@ -1,8 +1,12 @@
 package merge
 
 import (
+	"cmp"
+	"fmt"
 	"strings"
+	"unicode"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/headers"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -36,9 +40,41 @@ func withCommentsOfNewColumns(altered, ours, theirs *sqlcontract.Contract) strin
 	return source
 }
 
-// headersDiffer reports whether both sides have added a column under one name, but for different headers, such as "Margin %" and "Margin $".
-func (v *deployVersions) headersDiffer() bool {
-	ours, theirs := v.ours.Contract(), v.after.Contract()
+// judgeHeaders adds a finding if a deploy has a headerClash with the head of the target.
+func (j *judge) judgeHeaders(s *sqlcontract.Session, e *step) error {
+	if e.class != deployment || !e.unit.imports() || !s.MergesSchemas() {
+		return nil
+	}
+	if err := j.locate(e); err != nil {
+		return err
+	}
+	v, err := j.versionsOfDeploy(s, e)
+	if v == nil {
+		return err
+	}
+	target, err := j.History.Read(j.Target)
+	if err != nil {
+		return err
+	}
+	ours, err := j.Engine.ContractAt(target.State, e.contract())
+	if fault.Is(err, fault.NotDeployed) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+
+	if clash := v.headerClash(ours); clash != "" {
+		const advice = "; leave the import out, and import its file after the merge with another name for that column"
+		j.add(e, Finding{Kind: Misplaced, Text: clash + advice})
+	}
+	return nil
+}
+
+// headerClash describes a column that both sides have added under one name, but for different headers, such as "Margin %" and "Margin $".
+// It returns "" if there is none.
+func (v *deployVersions) headerClash(ours *sqlcontract.Contract) string {
+	theirs := v.after.Contract()
 	for _, t := range theirs.Tables {
 		table := ours.TableStoredAs(t.StoredAs())
 		if table == nil {
@@ -46,18 +82,34 @@ func (v *deployVersions) headersDiffer() bool {
 		}
 		here, there := headers.Of(ours.Source, table.Name), headers.Of(theirs.Source, t.Name)
 		for _, c := range t.Columns {
-			if v.before.Number > 0 {
-				if had, _ := findStored(v.before.Contract(), storedColumn{ours.Name, t.StoredAs(), c.StoredAs()}); had != nil {
-					continue
-				}
+			name := storedColumn{ours.Name, t.StoredAs(), c.StoredAs()}
+			has, at := findStored(ours, name)
+			if has == nil || v.hadColumn(name) {
+				continue
 			}
-			mine, yours := here.Shown(c.Name), there.Shown(c.Name)
-			if mine != c.Name && yours != c.Name && !isSameHeader(mine, yours) {
-				return true
+			mine, yours := here.Stored(has.Columns[at].Name), there.Stored(c.Name)
+			if areOtherHeaders(mine, yours) {
+				return fmt.Sprintf("would put the values of %q into the column for %q", cmp.Or(yours, c.Name), cmp.Or(mine, c.Name))
 			}
 		}
 	}
-	return false
+	return ""
+}
+
+func (v *deployVersions) hadColumn(name storedColumn) bool {
+	if v.before.Number == 0 {
+		return false
+	}
+	table, _ := findStored(v.before.Contract(), name)
+	return table != nil
+}
+
+// areOtherHeaders compares the headers of two columns with one name. A column without a header matches any that names no unit.
+func areOtherHeaders(a, b string) bool {
+	if a == "" || b == "" {
+		return strings.ContainsFunc(a+b, func(r rune) bool { return r == '%' || unicode.IsSymbol(r) })
+	}
+	return !isSameHeader(a, b)
 }
 
 // isSameHeader reports whether two headers differ at most in letter case and blanks.

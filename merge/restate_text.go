@@ -142,7 +142,11 @@ func (r *restater) signAgain(e *step, receipt sqlcontract.Receipt) (done bool, e
 		x.here = nil // the step itself cannot run
 		return true, r.restateRows(e, x, restatedText)
 	}
+	return r.runSignedAgain(e, q, x)
+}
 
+// runSignedAgain puts a request with an effect in the place of a step, unless it fails.
+func (r *restater) runSignedAgain(e *step, q sqlcontract.Request, x *effect) (done bool, err error) {
 	made, failure, err := r.runAll([]sqlcontract.Request{q})
 	if err != nil || failure.Code != "" {
 		return false, err
@@ -194,10 +198,15 @@ func (r *restater) statementsAgain(e *step, receipt sqlcontract.Receipt) (q sqlc
 	case text.Calls, receipt.Code != fault.OutOfGas && !isStale(receipt.Code):
 		return q, false, nil
 	}
+	return r.requestWithSQL(e, sql)
+}
 
+// requestWithSQL returns a request of the signer with the arguments and conditions of a step. ok is false if its account would matter.
+func (r *restater) requestWithSQL(e *step, sql string) (q sqlcontract.Request, ok bool, err error) {
 	if q, err = r.request(e, sqlcontract.KindCall, sql, e.args); err != nil {
 		return q, false, err
 	}
+	text := r.textOf(e)
 	mayReadCaller := text.Calls || text.Mentions("@caller")
 	if mayReadCaller && q.Account != e.header.Account {
 		return q, false, nil

@@ -47,6 +47,11 @@ func (a *app) keyBegin(r *repo.Repository, rev, contract, table string, text []s
 		return nil, err
 	}
 	t := k.Table(table)
+	if name, key, isPath := strings.Cut(table, "["); t == nil && isPath {
+		key, _, _ = strings.Cut(key, "]")
+		next := "Give the key as an argument of its own: " + contract + "." + name + " " + human.ShellWord(key)
+		return nil, fault.New(fault.NoSuchTable, next, "contract %s has no table %s", contract, table)
+	}
 	if t == nil {
 		names := slicesx.Map(k.Tables, func(t *sqlcontract.Table) string { return t.Name })
 		return nil, fault.New(fault.NoSuchTable, suggest.JoinHints(suggest.DidYouMean(table, names), "Its tables: "+strings.Join(names, ", ")), "contract %s has no table %s", contract, table)

@@ -34,7 +34,8 @@ func (a *app) adviseRetry(m repo.MergeResult, into string) error {
 	switch {
 	case mergeview.ExcludesForSigner(m):
 		a.Say("If you trust the work whose signer may not write here, you can sign it yourself: %s --adopt%s", pick, where)
-	case slices.ContainsFunc(m.Verdicts, mergeview.HasOtherKey): // no cherry-pick can adapt that
+	case slices.ContainsFunc(m.Verdicts, mergeview.HasOtherKey) && len(m.Adopted) == 0:
+		a.Say("To try that now: %s --careful%s", pick, where)
 	case m.Losses > 0 && len(m.Adopted) > 0:
 		a.Say("To adapt the excluded edits now: %s --careful --adopt%s", pick, where)
 	case m.Losses > 0:

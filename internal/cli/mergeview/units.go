@@ -81,9 +81,9 @@ func ExcludesForSigner(m repo.MergeResult) bool {
 	return slices.ContainsFunc(m.Verdicts, func(v ledger.Verdict) bool { return !v.Included && slices.Contains(codes, v.Code) })
 }
 
-// HasOtherKey tells whether a transaction is excluded because its table has got another primary key. The text is part of the engine.
+// HasOtherKey tells whether a transaction is excluded because its table has got another primary key.
 func HasOtherKey(v ledger.Verdict) bool {
-	return !v.Included && strings.HasSuffix(v.Reason, "has another primary key here")
+	return !v.Included && merge.HasOtherKey(v.Reason)
 }
 
 // Losses tells of the careful merge, if the result has an edit that overwrites a value or does not arrive.
@@ -94,7 +94,7 @@ func (p View) Losses(m repo.MergeResult, isDone bool) {
 	switch {
 	case m.Losses == 0 || len(m.Conflicts) > 0:
 	case slices.ContainsFunc(m.Verdicts, HasOtherKey):
-		p.Say("An edit cannot follow a change of its table's primary key. If you still need it, make it again.")
+		p.Say("The table has another primary key here. --careful brings a statement that still makes the same changes. Make any other edit again.")
 	case isDone:
 		p.Say("Next time, add --careful. A merge then adapts an edit that would not arrive, and asks before a value is lost.")
 		if slices.ContainsFunc(m.Verdicts, func(v ledger.Verdict) bool { return v.NoEffect }) {
