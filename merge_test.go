@@ -395,3 +395,18 @@ func TestAMergeThatHasExcludedAnOutdatedCallIsNoConflict(t *testing.T) {
 		t.Errorf("merged %+v: %v", merged, err)
 	}
 }
+
+func TestAStatementThatReachesOtherRowsHereArrivesWholeOrAsks(t *testing.T) {
+	for onSource, onTarget := range map[string]string{
+		"BEGIN; INSERT INTO w.bill SELECT id FROM w.job WHERE done = 1; DELETE FROM w.job WHERE done = 1; COMMIT": "",
+		"UPDATE w.job SET fee = fee * 2 WHERE done = 1":                                                           "ALTER TABLE w.job ALTER COLUMN fee TYPE INTEGER USING fee * 100",
+	} {
+		db := newShop(t)
+		exec(db, "CREATE TABLE w.job (id INTEGER PRIMARY KEY, done INTEGER, fee INTEGER); CREATE TABLE w.bill (id INTEGER PRIMARY KEY)")
+		exec(db, "INSERT INTO w.job VALUES (10, 1, 5), (20, 0, 5)")
+		exec(must(db.Branch(ctx, "trial")), onSource)
+		exec(db, "UPDATE w.job SET done = 1 WHERE id = 20;"+onTarget)
+
+		wantError(t, errorOf(db.Merge(ctx, "trial", nil)), aergo.ErrConflict)
+	}
+}

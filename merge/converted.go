@@ -152,3 +152,39 @@ func (r *restater) canConvert(e *step, theirs, ours *sqlcontract.Contract) (bool
 	}
 	return converts, nil
 }
+
+// mayReachUnseenRows tells whether a converted step computes values for the rows that meet a condition, and the target has new rows, or
+// rows with other values in the columns of that condition.
+func (j *judge) mayReachUnseenRows(e *step) (mayReach bool, err error) {
+	if !e.isConverted || e.class != adHoc || !j.textOf(e).ComputesAny() {
+		return false, nil
+	}
+	theirs, err := j.contractOnSource(e, e.contract())
+	if theirs == nil {
+		return false, err
+	}
+
+	text := j.textOf(e)
+	isFree := func(name string) bool { return !text.SelectsBy(name) }
+	for _, name := range text.Targets {
+		t := theirs.Table(name)
+		if t == nil || !slices.ContainsFunc(t.KeyNames(), isFree) {
+			continue
+		}
+		selecting := slices.DeleteFunc(slices.Clone(t.Columns), func(c sqlcontract.Column) bool { return isFree(c.Name) })
+		err := j.target.eachUnseenRow(e.Block, e.contract(), t.StoredAs(), func(row Row) error {
+			mayReach = mayReach || row.Ours != nil && slices.ContainsFunc(selecting, row.isNewIn)
+			return nil
+		})
+		if err != nil {
+			return false, err
+		}
+	}
+	return mayReach, nil
+}
+
+// isNewIn tells whether Ours is a new row, or has another value than Base in a column.
+func (r Row) isNewIn(column sqlcontract.Column) bool {
+	i := cellOf(r.Table, column)
+	return r.Base == nil || i >= 0 && !equalCell(r.Base[i], r.Ours[i])
+}

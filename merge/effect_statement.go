@@ -64,7 +64,7 @@ func (j *judge) compareStatement(s *sqlcontract.Session, e *step, here []sqlcont
 
 // overwriteRow adds a row that the replay would delete, although the author of the statement has not seen all of its values.
 func (c *statementJudge) overwriteRow(row Row) error {
-	isShared, err := c.target.hasArrivedOnSource(row)
+	isShared, err := c.target.hasArrivedOnSource(c.step.Block, row)
 	if err != nil {
 		return err
 	}

@@ -126,14 +126,24 @@ func (w *ownWork) isReused(block objectstore.Hash, key []byte) (bool, error) {
 	return false, nil
 }
 
-// hasArrivedOnSource tells whether a row of the target that an edit did not meet on the source has been merged there since, and is still there.
-func (w *ownWork) hasArrivedOnSource(row Row) (bool, error) {
+// hasArrivedOnSource tells whether a row of the target that the edit of a block did not meet on the source has been merged there since, and
+// is still there. A row that its author knew must have been merged with the changes by which the edit meets it here.
+func (w *ownWork) hasArrivedOnSource(block objectstore.Hash, row Row) (bool, error) {
 	if row.Base != nil || w.isPick {
 		return false, nil
 	}
 	there, err := w.rowOnSource(row)
 	if there == nil {
 		return false, ignoreUnreadable(err)
+	}
+	seen, err := w.seenRow(block, row)
+	if err != nil {
+		return false, err
+	}
+	if seen != nil {
+		if unseen, err := w.unseenWrites(w.source, row.Key); err != nil || len(unseen) > 0 {
+			return false, err
+		}
 	}
 	isOther, err := w.haveOtherOrigins(w.source, w.past.Target, row.Key)
 	return !isOther, err

@@ -685,7 +685,12 @@ func (r *restater) restateFromSource(e *step, failed *Outcome) error {
 		return err
 	}
 	isSeen := r.collisionsShowRead(e, x) || wasSettled || !r.terms.Contained.IsZero()
-	hasUncheckedRead := e.isConverted && x.readsChanged // its SQL has not run here
+	mayReachMore, err := r.mayReachUnseenRows(e)
+	if err != nil {
+		return err
+	}
+	isSeen = isSeen && !mayReachMore
+	hasUncheckedRead := e.isConverted && x.readsChanged || mayReachMore // its SQL has not run here
 	if failed != nil && e.class == adHoc && !isSeen && (hasUncheckedRead || r.mayBeStale(e, failed.Receipt)) {
 		r.add(e, Finding{Kind: Stale, Text: "has read rows that are different on " + r.terms.Target, Receipt: failed.Receipt})
 	}
