@@ -48,6 +48,8 @@ func Hint(err error) string {
 	switch advice := adviceForPrograms[f.ID]; {
 	case f.ID == fault.PermissionDenied && strings.Contains(f.Next, "aergo resolve"):
 		return "Take a side with Conflict.TakeOurs or TakeTheirs, and write the value after the merge."
+	case f.ID == fault.ReplayDiffers && strings.Contains(f.Next, "aergo conflicts"):
+		return "Resolve the Conflicts of the result with Settle of DB.Repository, or give the merge up with AbortMerge."
 	case advice != "" && !isForPrograms:
 		return advice
 	case namesFlag && (isOfImport || !namesCommand):

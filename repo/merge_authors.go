@@ -37,8 +37,9 @@ type rowWriter struct {
 	change sqlcontract.RowChange
 }
 
-// sets reports whether the change gives some cell a value. Comparing values needs no table, whose columns may have changed since.
-func (w rowWriter) sets(value any) bool {
+// sets reports whether the change gives a value to the cell at a place. The columns may have changed since, so if that cell has
+// another value, any other cell counts.
+func (w rowWriter) sets(place int, value any) bool {
 	cells, err := wire.DecodeRow(w.change.New)
 	if err != nil { // the row is deleted or erased
 		return false
@@ -46,6 +47,9 @@ func (w rowWriter) sets(value any) bool {
 	before, err := wire.DecodeRow(w.change.Old)
 	if err != nil { // the row is new, or was erased
 		before = nil
+	}
+	if place < len(cells) && sqlcontract.SameCell(cells[place], value) {
+		return place >= len(before) || !sqlcontract.SameCell(before[place], value)
 	}
 	for i, cell := range cells {
 		wasThere := i < len(before) && sqlcontract.SameCell(before[i], cell)
@@ -77,7 +81,7 @@ func (lists authorLists) add(c *Conflict, w rowWriter, side []any) []ledger.Call
 	}
 	list.has[w.Transaction] = true
 
-	setsValue := c.Column != "" && len(side) == 1 && w.sets(side[0])
+	setsValue := c.Column != "" && len(side) == 1 && w.sets(c.place, side[0])
 	if list.endsWithValue && !setsValue {
 		list.calls = slices.Insert(list.calls, len(list.calls)-1, w.CallSummary)
 	} else {

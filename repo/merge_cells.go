@@ -202,7 +202,7 @@ func conflictsOf(state *prolly.Map, row merge.Row) ([]Conflict, error) {
 			c.BaseUnknown = slices.Contains(row.Unknown, true)
 		} else {
 			c.Column, c.Columns = names[x.Column], names[x.Column:x.Column+1]
-			c.typ = row.Table.Columns[row.Table.Values[x.Column]].Type
+			c.typ, c.place = row.Table.Columns[row.Table.Values[x.Column]].Type, x.Column
 			c.Base, c.Ours, c.Theirs = []any{cell(row.Base, x.Column)}, []any{cell(row.Ours, x.Column)}, []any{cell(row.Theirs, x.Column)}
 			c.BaseUnknown = row.Unknown != nil && row.Unknown[x.Column]
 		}

@@ -103,6 +103,9 @@ func showBlock(a *app, b ledger.BlockInfo) error {
 	a.merges().SchemaLines(b.Schema)
 	if b.Merge != nil {
 		a.Say("merge %s: %s", b.Merge.Kind, verdictCounts(*b.Merge))
+		if len(b.Parents) > 1 && len(b.Merge.Verdicts) == 0 && b.Merge.Patch.IsZero() {
+			a.Say("  This block only joins the histories. Restated edits are in the blocks before it: aergo log %s", b.ID.Short())
+		}
 		if len(b.Merge.Approved) > 0 {
 			a.Say("  approved by %s", a.merges().Approvers(b.Merge.Approved))
 		}

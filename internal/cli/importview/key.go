@@ -42,7 +42,11 @@ func KeyOfAnswer(p *importer.KeyProposal, answer string) []string {
 func NoteLikelyKeys(p *render.Printer, d *importer.Draft) {
 	for _, t := range d.Tables {
 		switch proposal := t.Proposal; {
-		case proposal == nil || proposal.IsGuessed():
+		case proposal == nil:
+		case proposal.Likely == "" && proposal.Guessed == "":
+			p.Note("The rows of %s are numbered, although %s differs in every row. If that identifies a row, add --primary-key %[2]s.",
+				t.Name, proposal.Candidates[0].Name)
+		case proposal.IsGuessed():
 		case proposal.Likely == "":
 			p.Note("The key %s of %s is a guess, and a later row with the same value would count as the same row. To number the rows instead, add --primary-key %s.",
 				proposal.Guessed, t.Name, importer.NoKey)

@@ -101,7 +101,7 @@ func (s *sheetSource) columnNames(d *Draft, t *Table, fields []string, kept *sql
 			}
 			continue
 		}
-		if was := stored.Shown(deployed.Name); was != deployed.Name && signsOf(was) != "" && signsOf(field) != "" && !isSameHeader(field, was, d.Dialect) {
+		if was := stored.Stored(deployed.Name); signsOf(was) != "" && signsOf(field) != "" && !isSameHeader(field, was, d.Dialect) {
 			d.note(what, "gets the file's column %q, although its header is %q", short(field), short(was))
 		}
 	}
