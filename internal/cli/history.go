@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -47,9 +48,9 @@ func (a *app) keyBegin(r *repo.Repository, rev, contract, table string, text []s
 		return nil, err
 	}
 	t := k.Table(table)
-	if name, key, isPath := strings.Cut(table, "["); t == nil && isPath {
-		key, _, _ = strings.Cut(key, "]")
-		next := "Give the key as an argument of its own: " + contract + "." + name + " " + human.ShellWord(key)
+	if path, err := request.ParsePath(contract + "." + table); t == nil && err == nil && path.Key != nil {
+		words := slicesx.Map(path.Key, human.ShellWord)
+		next := "Give each value of the key as an argument: " + contract + "." + path.Table + " " + strings.Join(words, " ")
 		return nil, fault.New(fault.NoSuchTable, next, "contract %s has no table %s", contract, table)
 	}
 	if t == nil {

@@ -37,7 +37,7 @@ func EnforceRefusals(r *repo.Repository) {
 
 // checkMerge fails if the requests into a branch stand against the merge of a block.
 func (b *Book) checkMerge(ctx context.Context, source objectstore.Hash, into string) error {
-	if err := b.checkNotWithdrawn(ctx, source, into); err != nil {
+	if err := b.checkNotSuperseded(ctx, source, into); err != nil {
 		return err
 	}
 	all, err := b.requestsInto(ctx, into)

@@ -3,10 +3,13 @@ package mergerequest
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -91,8 +94,8 @@ func (b *Book) wasClosedAfter(ctx context.Context, q Request, at time.Time) (boo
 	}), nil
 }
 
-// checkNotWithdrawn fails if a merge has restated a request in a block, and its author has withdrawn the request since.
-func (b *Book) checkNotWithdrawn(ctx context.Context, source objectstore.Hash, into string) error {
+// checkNotSuperseded fails if a merge has restated a request in a block, and the request was withdrawn, updated or otherwise merged since.
+func (b *Book) checkNotSuperseded(ctx context.Context, source objectstore.Hash, into string) error {
 	branches, err := b.l.Branches()
 	if err != nil {
 		return err
@@ -117,11 +120,36 @@ func (b *Book) checkNotWithdrawn(ctx context.Context, source objectstore.Hash, i
 	if err != nil {
 		return err
 	}
-	withdraws := func(e Entry) bool { return e.Kind == Withdrawn && !e.Time.Before(sides[last].Time) }
 	for _, q := range list {
-		if q.Into == into && q.hasAskedFor(source) && slices.ContainsFunc(q.Entries, withdraws) {
-			return q.closedError()
+		if q.Into != into || !q.hasAskedFor(source) {
+			continue
 		}
+		if err := b.checkUnchangedSince(q, source, sides[last]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkUnchangedSince is checkNotSuperseded for one request, whose source a merge has restated on a side branch.
+func (b *Book) checkUnchangedSince(q Request, source objectstore.Hash, side ledger.Branch) error {
+	head, err := branch.Head(b.l.Store(), q.target)
+	if err != nil {
+		return err
+	}
+	if hasArrived, err := ledger.Before(b.l.History(), side.Head, head); err != nil || hasArrived {
+		return err
+	}
+
+	hasLater := func(kind Kind) bool {
+		return slices.ContainsFunc(q.Entries, func(e Entry) bool { return e.Kind == kind && !e.Time.Before(side.Time) })
+	}
+	switch {
+	case hasLater(Withdrawn), hasLater(Merged):
+		return q.closedError()
+	case hasLater(Updated) && q.Source != source.String():
+		next := fmt.Sprintf("To see what it asks for now: aergo request show %d", q.Number)
+		return fault.New(fault.MergeRequestOutdated, next, "merge request %d was updated after this merge was made", q.Number)
 	}
 	return nil
 }
