@@ -33,7 +33,7 @@ type Conflict struct {
 
 	// Base is the row before the sides diverged, and Ours and Theirs are what they have made of it. Each is nil if the row does not exist
 	// there. If Column is set, they have only the key and that column. If a statement reaches a row that it did not reach on its own
-	// side, Base is nil, and that side has what the statement would make of the row. The side that receives the work includes the earlier
+	// side, that side has what the statement would make of the row. The side that receives the work includes the earlier
 	// writes of that work which had no conflict.
 	Base, Ours, Theirs Row
 

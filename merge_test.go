@@ -410,3 +410,17 @@ func TestAStatementThatReachesOtherRowsHereArrivesWholeOrAsks(t *testing.T) {
 		wantError(t, errorOf(db.Merge(ctx, "trial", nil)), aergo.ErrConflict)
 	}
 }
+
+func TestNoChoiceIsAskedForAndThenIgnored(t *testing.T) {
+	db := newShop(t)
+	exec(db, "CREATE TABLE w.film (id INTEGER PRIMARY KEY, shelf TEXT, fee INTEGER); INSERT INTO w.film VALUES (1, 'sale', 5), (2, 'new', 6)")
+	exec(must(db.Branch(ctx, "trial")), "UPDATE w.film SET fee = 1 WHERE shelf = 'sale'")
+	exec(db, "UPDATE w.film SET shelf = 'back' WHERE id = 1; UPDATE w.film SET shelf = 'sale' WHERE id = 2")
+
+	var chosen []string
+	must(db.Merge(ctx, "trial", func(c aergo.Conflict) aergo.Choice {
+		chosen = append(chosen, fmt.Sprint(c.Key["id"]))
+		return c.TakeTheirs()
+	}))
+	wantValue(t, db.SQL(), strings.Join(chosen, ","), "SELECT group_concat(id) FROM w.film WHERE fee = 1")
+}

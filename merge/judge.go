@@ -217,6 +217,7 @@ func (j *judge) judgeIncluded(s *sqlcontract.Session, e *step, here []sqlcontrac
 	if err != nil {
 		return err
 	}
+	e.hasOtherEffect = x.computes || len(x.troubled) > 0
 	repeats, err := j.hasChangeOf(e.Pick)
 	switch {
 	case err != nil:

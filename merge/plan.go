@@ -98,6 +98,11 @@ func (p *Planner) Decide(s *sqlcontract.Session, part objectstore.Hash, outcomes
 	if err := p.judge.judgeFiles(s, outcomes); err != nil {
 		return Decision{}, err
 	}
+	if s.MergesSchemas() && !p.terms.FirstRelease && !p.judge.guard.Skip {
+		if err := p.judge.judgeUndone(); err != nil {
+			return Decision{}, err
+		}
+	}
 	losses, listed, err := p.judge.conclude(s, outcomes)
 	if err != nil {
 		return Decision{}, err
@@ -127,7 +132,7 @@ func (p *Planner) Decide(s *sqlcontract.Session, part objectstore.Hash, outcomes
 	case p.terms.UnitChoices:
 		d.Ways = []Way{Restate}
 	case len(d.Findings) == 0:
-		d.Ways, err = p.waysWithoutFindings(s, listed)
+		d.Ways = []Way{Replay}
 	case p.canOnlyReplay(s):
 	case p.judge.restatesFile:
 		d.Ways = []Way{Restate}
@@ -142,21 +147,6 @@ func (p *Planner) Decide(s *sqlcontract.Session, part objectstore.Hash, outcomes
 // canOnlyReplay tells whether the way is fixed, or the ledger has engine 1, which has no other.
 func (p *Planner) canOnlyReplay(s *sqlcontract.Session) bool {
 	return p.terms.OnlyReplay || p.judge.guard.Skip || !s.MergesSchemas()
-}
-
-// waysWithoutFindings returns the way for a replay that has at most listed losses. A mistake that its author has reverted may cause none.
-func (p *Planner) waysWithoutFindings(s *sqlcontract.Session, listed []Finding) ([]Way, error) {
-	if p.canOnlyReplay(s) || p.terms.FirstRelease {
-		return []Way{Replay}, nil
-	}
-	loses, err := p.judge.losesByCancelledEdit(listed)
-	if err != nil {
-		return nil, err
-	}
-	if loses {
-		return []Way{Restate}, nil
-	}
-	return []Way{Replay}, nil
 }
 
 // decideAdoption returns the decision for a finding of findAdoption.

@@ -199,6 +199,9 @@ func (r *restater) conclude() (conflicts, listed []Finding, err error) {
 		_, isChosen := r.accepts[r.steps[f.Transaction.ID()].unit]
 		return isChosen
 	})
+	if err := r.addSeenBases(); err != nil {
+		return nil, nil, err
+	}
 	return append(r.openCollisions(r.spared), minded...), listed, nil
 }
 
@@ -567,26 +570,13 @@ func (r *restater) bringChanged(e *step, held []sqlcontract.RowChange) error {
 	if x.stranger != nil || len(x.troubled) == 0 && !r.concerns(there) {
 		return r.runUnguarded(e)
 	}
+	r.deferOtherRows(e, x, there)
 	skipsRow := x.skipsUnfit && !r.sweeps(e)
 	dropsRow := x.unfit != "" && e.class != adHoc // its merged change lacks the row
 	if skipsRow || dropsRow {
 		r.addSkipped(e, x)
 	}
 	return r.restateRows(e, x, restatedText)
-}
-
-// takesSkippedRow tells whether a choice brings the change of a row in whose place the statement selects another one here, as with
-// min(id), max(id) + 1, or a name that has gone to another row. The statement must not change both.
-func (r *restater) takesSkippedRow(e *step, x *effect, there []sqlcontract.RowChange) bool {
-	namesOneRow := x.overwrites && len(onlyData(there)) == 1 && len(onlyData(x.here)) == 1
-	if !x.skipsRows || !x.otherRows || !namesOneRow && !r.textOf(e).HasSource() {
-		return false
-	}
-	isOnSource := keysOf(there)
-	return slices.ContainsFunc(x.troubled, func(row Row) bool {
-		isTaken := slices.ContainsFunc(r.choices[string(row.Key)], func(c Choice) bool { return c.Take == Theirs })
-		return isTaken && isOnSource[string(row.Key)]
-	})
 }
 
 // bringExcluded decides about a step that has failed.

@@ -14,9 +14,11 @@ import (
 
 // cancellingGroups returns each revert among some steps together with its edits, if that has undone them completely.
 func (j *judge) cancellingGroups(steps []*step) (groups [][]*step, err error) {
-	isReverted := map[objectstore.Hash]bool{}
+	isReverted, isGrouped := map[objectstore.Hash]bool{}, map[*step]bool{}
 	for i, e := range slices.Backward(steps) {
-		if !e.header.IsRevert() {
+		_, restates := e.header.Restates()
+		mayUndo := e.header.IsRevert() || e.class == signedRows && !restates // a clone signs its revert as row changes
+		if !mayUndo || isGrouped[e] {
 			continue
 		}
 		isInForce := !isReverted[e.id] && !isReverted[e.Block]
@@ -24,7 +26,7 @@ func (j *judge) cancellingGroups(steps []*step) (groups [][]*step, err error) {
 			isReverted[id] = true
 		}
 		edits, isComplete := j.revertedSteps(e)
-		if isRestore := len(e.header.TakenBack()) == 0; isRestore && e.args != nil {
+		if len(e.header.TakenBack()) == 0 && e.args != nil {
 			if edits, isComplete, err = j.restoredSteps(e, steps[:i]); err != nil {
 				return nil, err
 			}
@@ -38,8 +40,12 @@ func (j *judge) cancellingGroups(steps []*step) (groups [][]*step, err error) {
 		if err != nil {
 			return nil, err
 		}
-		if cancels {
-			groups = append(groups, group)
+		if !cancels {
+			continue
+		}
+		groups = append(groups, group)
+		for _, edit := range edits {
+			isGrouped[edit] = true
 		}
 	}
 	return groups, nil
@@ -63,21 +69,33 @@ func (r *restater) findCancelled(steps []*step) error {
 	return nil
 }
 
-// losesByCancelledEdit tells whether one of the losses of a replay comes from an edit that the source has reverted again.
-func (j *judge) losesByCancelledEdit(losses []Finding) (bool, error) {
-	if len(losses) == 0 {
-		return false, nil
+// judgeUndone adds a finding for each edit that the source has undone, if its replay does something else than on the source. The revert
+// does not undo that.
+func (j *judge) judgeUndone() error {
+	isHarmful := map[*step]bool{}
+	for _, e := range j.steps {
+		if e.hasOtherEffect {
+			isHarmful[e] = true
+		}
 	}
-	loses := map[*step]bool{}
-	for _, f := range losses {
-		loses[j.steps[f.Transaction.ID()]] = true
+	for _, f := range j.findings {
+		if f.listed && !j.terms.OnlyReplay {
+			isHarmful[j.steps[f.Transaction.ID()]] = true
+		}
 	}
+	if len(isHarmful) == 0 {
+		return nil
+	}
+
 	steps := slices.SortedFunc(maps.Values(j.steps), func(a, b *step) int { return a.index - b.index })
 	groups, err := j.cancellingGroups(steps)
-	if err != nil {
-		return false, err
+	for _, group := range groups {
+		isKnown := slices.ContainsFunc(group, func(e *step) bool { return e.isKnown })
+		if !isKnown && slices.ContainsFunc(group, func(e *step) bool { return isHarmful[e] }) {
+			j.add(group[0], Finding{Kind: Dependent, Text: "was undone on its branch, but its revert would not undo it on " + j.terms.Target})
+		}
 	}
-	return slices.ContainsFunc(slices.Concat(groups...), func(e *step) bool { return loses[e] && !e.isKnown }), nil
+	return err
 }
 
 // revertedSteps returns the edits among the steps that a revert names, in their order. isComplete is false if it names anything else.
@@ -96,6 +114,7 @@ func (j *judge) revertedSteps(revert *step) (edits []*step, isComplete bool) {
 }
 
 // restoredSteps is revertedSteps for a restore, which names nothing. It returns the last of the earlier steps that have changed its rows.
+// Row changes may be ordinary work, so they count only as the revert of the statements and imports right before them.
 func (j *judge) restoredSteps(restore *step, earlier []*step) (edits []*step, isComplete bool, err error) {
 	changes, err := j.changesOnSource(restore)
 	if err != nil {
@@ -109,6 +128,9 @@ func (j *judge) restoredSteps(restore *step, earlier []*step) (edits []*step, is
 		before := len(open)
 		for _, c := range changes {
 			delete(open, string(c.Key))
+		}
+		if !restore.header.IsRevert() && (len(open) == before || earlier[i].class == signedRows) {
+			return nil, false, nil
 		}
 		if len(open) == before {
 			continue

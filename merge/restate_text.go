@@ -139,6 +139,7 @@ func (r *restater) signAgain(e *step, receipt sqlcontract.Receipt) (done bool, e
 	}
 	r.noteReads(x)
 	if len(x.troubled) > 0 || r.concerns(there) && !text.Calls {
+		r.deferOtherRows(e, x, there)
 		x.here = nil // the step itself cannot run
 		return true, r.restateRows(e, x, restatedText)
 	}

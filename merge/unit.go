@@ -47,6 +47,7 @@ type step struct {
 	failure sqlcontract.Receipt // why its change does not arrive, see judge.miss
 	newKeys map[string][]byte   // the state keys that it gives to rows, by their old ones; see judge.rekeyedRows
 
+	hasOtherEffect bool // its replay changes other rows or values than on the source
 	runsIfAccepted bool // it cannot be restated, but its replay succeeds
 	isSignedAgain  bool // its statements run as those of the signer, which the guard does not check
 	isConverted    bool // a migration of the target converts its rows, so its SQL must not run there

@@ -104,5 +104,10 @@ func receiptError(receipt sqlcontract.Receipt) error {
 }
 
 func receiptFault(receipt sqlcontract.Receipt) *fault.Error {
-	return &fault.Error{ID: receipt.Code, What: sqlcontract.Explain(receipt), Err: receipt.Cause()}
+	f := &fault.Error{ID: receipt.Code, What: sqlcontract.Explain(receipt), Err: receipt.Cause()}
+	if receipt.Code == fault.DeployDoesNotCompile && receipt.Text == fault.UnknownName { // it has compiled for its signer
+		f.What = "its SQL uses a name that the contract does not have here: " + receipt.Text
+		f.Next = "Somebody may have renamed or dropped a table or column. Write it again with the present names."
+	}
+	return f
 }

@@ -358,7 +358,7 @@ func (j *rejoining) describeMergedRequest(q mergerequest.Request, block branch.B
 	if needsAuthor {
 		when = "When " + j.Who(q.Author) + " has run aergo rejoin and has updated it"
 	}
-	return fmt.Sprintf("the merge of request %d, which is open again. %s: aergo request merge %[1]d", q.Number, when), nil
+	return fmt.Sprintf("the merge of request %d, which is open again. %s: aergo request merge %[1]d --careful", q.Number, when), nil
 }
 
 // describeMergedBranch names a dropped merge by the branch of this clone that it has brought. Without one, it returns "".

@@ -199,7 +199,7 @@ func (j *rejoining) planMerge(h *lostHistory) error {
 		return err
 	}
 	restates := slices.ContainsFunc(plan.Verdicts, func(v ledger.Verdict) bool { return v.Restated && !v.Adopted })
-	h.needsMerge = err != nil || len(plan.Conflicts) > 0 || restates
+	h.needsMerge = err != nil || len(plan.Conflicts) > 0 || restates || plan.ByCellBecause != ""
 	h.replaysAll = isComplete && !h.needsMerge && plan.Excluded == 0
 	return nil
 }
