@@ -108,8 +108,11 @@ func (w *ownWork) readMoves() error {
 	rows := sourceRows{Past: w.past}
 	for _, u := range w.updates {
 		versions, _, err := w.guard.versionsIn(u.Block, u.Position, u.contract)
-		if err != nil || len(versions) == 0 {
+		if err != nil {
 			return lacking(err)
+		}
+		if len(versions) == 0 {
+			continue
 		}
 		tables, err := rekeyedTables(versions[0].Contract(), u.text)
 		if err != nil {
@@ -121,17 +124,22 @@ func (w *ownWork) readMoves() error {
 				return err
 			}
 			for old, new := range movesAmong(changes, prefix) {
-				first, hasMoved := firstKeys[old]
-				if _, isReused := w.moves[old]; isReused && !hasMoved {
-					continue
-				}
-				first = cmp.Or(first, old)
-				delete(firstKeys, old)
-				firstKeys[string(new)], w.moves[first] = first, move{new, u.Transaction.ID()}
+				w.addMove(firstKeys, old, move{new, u.Transaction.ID()})
 			}
 		}
 	}
 	return nil
+}
+
+// addMove notes the move of a row under the key that it had first. It skips a new row that has only taken the key of a moved one.
+func (w *ownWork) addMove(firstKeys map[string]string, old string, m move) {
+	first, hasMoved := firstKeys[old]
+	if _, isReused := w.moves[old]; isReused && !hasMoved {
+		return
+	}
+	first = cmp.Or(first, old)
+	delete(firstKeys, old)
+	firstKeys[string(m.key)], w.moves[first] = first, m
 }
 
 // rekeyedTables returns the state prefixes of the tables in which statements may have changed keys.

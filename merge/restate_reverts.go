@@ -31,7 +31,8 @@ func (j *judge) cancellingGroups(steps []*step) (groups [][]*step, err error) {
 				return nil, err
 			}
 		}
-		if !isInForce || !isComplete {
+		isTaken := slices.ContainsFunc(edits, func(edit *step) bool { return isGrouped[edit] })
+		if !isInForce || !isComplete || isTaken {
 			continue
 		}
 
@@ -114,13 +115,15 @@ func (j *judge) revertedSteps(revert *step) (edits []*step, isComplete bool) {
 }
 
 // restoredSteps is revertedSteps for a restore, which names nothing. It returns the last of the earlier steps that have changed its rows.
-// Row changes may be ordinary work, so they count only as the revert of the statements and imports right before them.
+// Row changes may be ordinary work, so they count only as the revert of statements and imports. For a single row, such as a lock, they must
+// follow these at once.
 func (j *judge) restoredSteps(restore *step, earlier []*step) (edits []*step, isComplete bool, err error) {
 	changes, err := j.changesOnSource(restore)
 	if err != nil {
 		return nil, false, err
 	}
 	open := keysOf(onlyData(changes))
+	mustFollow := len(open) == 1
 	for i := len(earlier) - 1; i >= 0 && len(open) > 0; i-- {
 		if changes, err = j.changesOnSource(earlier[i]); err != nil {
 			return nil, false, err
@@ -129,7 +132,7 @@ func (j *judge) restoredSteps(restore *step, earlier []*step) (edits []*step, is
 		for _, c := range changes {
 			delete(open, string(c.Key))
 		}
-		if !restore.header.IsRevert() && (len(open) == before || earlier[i].class == signedRows) {
+		if !restore.header.IsRevert() && (mustFollow && len(open) == before || earlier[i].class == signedRows) {
 			return nil, false, nil
 		}
 		if len(open) == before {
