@@ -149,7 +149,7 @@ func (r *Ledger) Opened(id branch.ID) (open OpenMerge, choices []merge.Choice, o
 }
 
 func NoMerge(name branch.Name) error {
-	return fault.New(fault.NoOpenMerge, "Start one: aergo merge SRC", "there is no open merge on branch %s", name)
+	return fault.New(fault.NoOpenMerge, "Start one: aergo merge SRC. To merge by cell: aergo merge SRC --consistent", "there is no open merge on branch %s", name)
 }
 
 // OpenMerge returns the source block of the open merge into a branch. ok is false if no merge is

@@ -165,16 +165,17 @@ func (a *app) sayNoBlocks(did repo.Fetched) {
 func (a *app) sayFetched(did repo.Fetched) {
 	var lines [][]string
 	for _, b := range did.Branches {
+		arrived := b.Blocks - b.Known
 		switch {
 		case b.Refused != nil:
 		case b.New:
-			lines = append(lines, []string{"  " + human.Clean(b.Name), "new", b.Head.Short(), human.Plural(b.Blocks, "block")})
-		case b.Head != b.Before && b.Blocks+did.Shallow == 0 && did.Blocks > 0: // its blocks may have come with another branch
+			lines = append(lines, []string{"  " + human.Clean(b.Name), "new", b.Head.Short(), human.Plural(arrived, "block")})
+		case b.Head != b.Before && arrived+did.Shallow == 0 && did.Blocks > 0: // its blocks may have come with another branch
 			lines = append(lines, []string{"  " + human.Clean(b.Name), b.Before.Short(), b.Head.Short(), "moved"})
-		case b.Head != b.Before && b.Blocks+did.Shallow == 0:
+		case b.Head != b.Before && arrived+did.Shallow == 0:
 			lines = append(lines, []string{"  " + human.Clean(b.Name), b.Before.Short(), b.Head.Short(), "moved to a block that this replica already had"})
 		case b.Head != b.Before:
-			lines = append(lines, []string{"  " + human.Clean(b.Name), b.Before.Short(), b.Head.Short(), human.Plural(b.Blocks, "block")})
+			lines = append(lines, []string{"  " + human.Clean(b.Name), b.Before.Short(), b.Head.Short(), human.Plural(arrived, "block")})
 		}
 	}
 	for _, x := range did.Renamed {

@@ -142,7 +142,6 @@ func (r *Replica) receiveBranch(in *receiver, h sync.Head, from *sync.Reader, o 
 		}
 	}
 	is.notAdmitted = bad != nil
-	received := 0
 	for {
 		if next, err = from.Next(); err != nil && err != io.EOF {
 			return is, nil, err
@@ -181,13 +180,13 @@ func (r *Replica) receiveBranch(in *receiver, h sync.Head, from *sync.Reader, o 
 			continue
 		}
 		if b.Part == sync.Whole {
-			received++
-			if !isKnown || o.Unshallow || o.cloning {
-				is.Blocks++
+			is.Blocks++
+			if isKnown && !o.Unshallow && !o.cloning {
+				is.Known++
 			}
 		}
 		if o.Progress != nil {
-			o.Progress(is.Name, received, int(h.Blocks))
+			o.Progress(is.Name, is.Blocks, int(h.Blocks))
 		}
 	}
 	if is.Refused = bad; is.notAdmitted { // nothing was taken

@@ -88,7 +88,8 @@ type FetchedBranch struct {
 	Before objectstore.Hash // head, zero if the branch is new
 	Head   objectstore.Hash // head now
 	Number uint64           // of Head
-	Blocks int              // number of received blocks that this replica lacked
+	Blocks int              // number of received blocks
+	Known  int              // how many of them this replica had already
 	// Refused says why the head did not move, or is nil. Other branches are not affected.
 	Refused error
 
@@ -134,6 +135,7 @@ func Accumulate(f *Fetched, more Fetched) {
 			continue
 		}
 		b.Before, b.New, b.Blocks = f.Branches[i].Before, f.Branches[i].New, f.Branches[i].Blocks+b.Blocks
+		b.Known += f.Branches[i].Known
 		b.Left = cmp.Or(b.Left, f.Branches[i].Left)
 		f.Branches[i] = b
 	}
