@@ -66,7 +66,8 @@ func (db *DB) Diff(ctx context.Context, from, to string) iter.Seq2[Change, error
 // for new ones, until you leave the loop, ctx ends or the DB is closed. The last two give an error. Writes that wait in a clone
 // appear after [DB.Sync].
 //
-// A renamed column, or a new one with a default, changes no stored row. So it shows only in the rows that change afterwards.
+// In a contract, a renamed column or a new one with a default shows only in the rows that change afterwards. If a change of the schema
+// writes the rows again, as a rename in a plain database does, Old and New have the columns of both versions.
 //
 // To see each change exactly once, store the id of a block together with what you make of it, and pass it after a restart.
 func (db *DB) Changes(ctx context.Context, after string) iter.Seq2[Block, error] {

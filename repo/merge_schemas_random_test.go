@@ -289,7 +289,8 @@ func (m *schemaModel) combine(into string) {
 	// After an exclusion, no merge may be able to give the rows of a source that contains the target. A strict merge can stop
 	// without one: the source's older calls may not fit the target's schema, and no merge by cell takes the replay's place.
 	mustReplay := way == "strict merge" && m.contains(from, into)
-	cannotMatch := (m.partial || mustReplay) && code(err) == fault.ReplayDiffers
+	wouldDrop := way == "strict merge" && strings.Contains(fmt.Sprint(err), "would drop") // other merges open a conflict for that
+	cannotMatch := (m.partial || mustReplay || wouldDrop) && code(err) == fault.ReplayDiffers
 	if cannotMatch || slices.Contains([]string{fault.NotMergeableByCell, fault.NothingToPick, fault.NotPickable, fault.NotRebasable}, code(err)) {
 		if mustBlock(m.story, into).ID != before {
 			m.Fatalf("%s has moved, although the %s failed: %v", into, way, err)

@@ -1,6 +1,7 @@
 package repo
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"slices"
@@ -99,13 +100,24 @@ func (r *Repository) checkNeedsNoLostChange(ctx context.Context, by signer, head
 	if err != nil {
 		return err
 	}
+	isLost, err := r.lostInserts(dropped.Head, head)
+	if err != nil {
+		return err
+	}
 	for _, base := range []objectstore.Hash{kept, head} {
 		reached, err := r.rowsEditedOn(ctx, by.record, base, all)
 		if err != nil {
 			return err
 		}
-		isReached := slicesx.Set(reached)
-		missed = slices.DeleteFunc(missed, func(row editedRow) bool { return isReached[row] })
+		found := map[editedKey][]byte{}
+		for _, row := range reached {
+			found[row.editedKey] = row.old
+		}
+		missed = slices.DeleteFunc(missed, func(row editedRow) bool {
+			old, isReached := found[row.editedKey]
+			isOtherRow := base != kept && isLost[row.key] && !bytes.Equal(old, row.old) // the branch has used its key again
+			return isReached && !isOtherRow
+		})
 	}
 	if len(missed) == 0 {
 		return nil
@@ -117,8 +129,54 @@ func (r *Repository) checkNeedsNoLostChange(ctx context.Context, by signer, head
 		"your changes of %s stay in this clone, because request %s depends on changes that the branch has lost", by.record.Name, id)
 }
 
+// lostInserts returns the state keys of the rows that were inserted up to a dropped head, by transactions whose change the present one lacks.
+func (r *Repository) lostInserts(dropped, head objectstore.Hash) (map[string]bool, error) {
+	lost, err := merge.Candidates(r.ledger.History(), dropped, head)
+	if err != nil {
+		return nil, err
+	}
+	present := r.ledger.PastOf(head)
+	positions := map[objectstore.Hash][]int{} // by block
+	for _, c := range lost {
+		hasRun, err := present.Counts(c.Transaction.ID())
+		if err != nil {
+			return nil, err
+		}
+		isRestated, err := present.HasRestatementOf(c.Transaction.ID())
+		if err != nil {
+			return nil, err
+		}
+		if !hasRun && !isRestated {
+			positions[c.Block] = append(positions[c.Block], c.Position)
+		}
+	}
+
+	isInserted := map[string]bool{}
+	for id, inBlock := range positions {
+		b, err := r.ledger.History().Read(id)
+		if err != nil {
+			return nil, err
+		}
+		changes, err := r.ledger.Changes(b)
+		if err != nil {
+			return nil, err
+		}
+		for _, position := range inBlock {
+			for _, c := range changes[position] {
+				isInserted[string(c.Key)] = isInserted[string(c.Key)] || len(c.Old) == 0
+			}
+		}
+	}
+	return isInserted, nil
+}
+
 // An editedRow is an existing row that a step updates or deletes.
 type editedRow struct {
+	editedKey
+	old []byte
+}
+
+type editedKey struct {
 	step objectstore.Hash
 	key  string
 }
@@ -143,7 +201,7 @@ func (r *Repository) rowsEditedOn(ctx context.Context, rec branch.Record, base o
 		isEdit := step.IsUnit || mayBeEdit(step.Transactions[0].Data)
 		for _, c := range changes {
 			if isEdit && len(c.Old) > 0 {
-				rows = append(rows, editedRow{step.ID, string(c.Key)})
+				rows = append(rows, editedRow{editedKey{step.ID, string(c.Key)}, bytes.Clone(c.Old)})
 			}
 		}
 	}

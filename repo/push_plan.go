@@ -81,6 +81,7 @@ func (r *Repository) planPush(ctx context.Context, by signer, o MergeOptions) (t
 		res, script, err := r.planAccepted(ctx, by, work, stage)
 		if err != nil || len(res.Conflicts) > 0 {
 			res.Source, res.Target = work.base, total.Target
+			work.noteEarlierStage(res)
 			return res, err
 		}
 		total.addStage(res)
@@ -90,6 +91,16 @@ func (r *Repository) planPush(ctx context.Context, by signer, o MergeOptions) (t
 			if done, err = r.replaceWork(ctx, by, work, script); err != nil {
 				return total, err
 			}
+		}
+	}
+}
+
+// noteEarlierStage says in the conflicts about units that no correction of the target can end them, if the stage is onto an earlier block.
+func (w draftedWork) noteEarlierStage(res MergeResult) {
+	for i, c := range res.Conflicts {
+		if len(c.Unit) > 0 && w.onto != res.Target {
+			res.Conflicts[i].Text += "\nThat holds at block " + w.onto.Short() + ", on which this clone has made later changes. " +
+				"So a correction of the branch does not help. If it cannot be accepted, leave it out, and make it again."
 		}
 	}
 }

@@ -315,7 +315,7 @@ func (j *rejoining) compareTransactions(b ledger.Branch, block branch.Block, rea
 			repeated++
 			continue
 		}
-		if b.Name == branch.MergeRequests && mergerequest.IsFinish(t.Header) { // only the merge itself matters
+		if b.Name == branch.MergeRequests && mergerequest.IsFinish(t.Header.Contract, t.Header.Action) { // only its merge matters
 			continue
 		}
 		text := ledger.Summary(nil, t, receipts[i]).Text + " by " + j.Who(t.Header.Account)

@@ -341,7 +341,7 @@ func (r *resending) checkNumber(st request.Status) error {
 		return fault.New(fault.NoSuchRequest, "", "the merge request has another number now, or was not opened again")
 	}
 	q := slicesx.Find(present, func(q mergerequest.Request) bool { return q.Number == number })
-	if q.IsOpen() && mergerequest.IsFinish(t.Header()) {
+	if q.IsOpen() && mergerequest.IsFinish(t.Header().Contract, t.Header().Action) {
 		return fault.New(fault.StateConflict, "", "the merge request is open again")
 	}
 	return nil

@@ -12,7 +12,6 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
-	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 func call(action string, args map[string]any) repo.Call {
@@ -91,8 +90,8 @@ func (q Request) Finish() repo.Call {
 	return call("finish", map[string]any{"number": q.Number, "source": q.Source})
 }
 
-// IsFinish reports whether a transaction is a call that Finish has returned.
-func IsFinish(h sqlcontract.Header) bool { return h.Contract == Contract && h.Action == "finish" }
+// IsFinish reports whether an action is the one that Finish calls.
+func IsFinish(contract, action string) bool { return contract == Contract && action == "finish" }
 
 // Close returns the call that ends a request without a merge. how is Refused or Withdrawn.
 func (q Request) Close(how Kind, reason string) repo.Call {
