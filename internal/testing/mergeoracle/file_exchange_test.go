@@ -227,13 +227,29 @@ func (e *fileExchange) isChosen(s spot) bool {
 	return e.leavesOut || slices.ContainsFunc(e.chosen, func(contains func(spot) bool) bool { return contains(s) })
 }
 
+func (e *fileExchange) isKept(s spot) bool {
+	return slices.ContainsFunc(e.keptRows, func(contains func(spot) bool) bool { return contains(s) })
+}
+
+// staysWithKeptChild reports whether a surplus value belongs to a deleted row, to which a row refers that a choice has kept.
+func (e *fileExchange) staysWithKeptChild(file fileContent, m mismatch) bool {
+	if len(m.lacking) > 0 || !e.target.known.with(e.brought...).hasRetracted(m.tag(), m.row) {
+		return false
+	}
+	for s, parent := range file.values {
+		if s.column == parentName && parent == m.row && (e.isChosen(s.tag()) || e.isKept(s.tag())) {
+			return true
+		}
+	}
+	return false
+}
+
 // isExpected reports whether a result may depart from the intentions in a spot.
 func (e *fileExchange) isExpected(m mismatch) bool {
-	isKept := slices.ContainsFunc(e.keptRows, func(contains func(spot) bool) bool { return contains(m.spot) })
 	switch {
 	case e.isChosen(m.spot):
 		return true
-	case len(m.lacking) == 0 && (isKept || e.wasRemovedBlindly(m)):
+	case len(m.lacking) == 0 && (e.isKept(m.spot) || e.wasRemovedBlindly(m)):
 		return true
 	case len(m.lacking) == 0 && (e.hasCopied || e.baseHasDeleted(m)) && e.target.known.with(e.brought...).outlivesDeletion(m):
 		return true
@@ -311,7 +327,8 @@ func (e *fileExchange) checkResult() error {
 	}
 	e.hasEnded = e.leavesOut && e.operation.command != mergeCommand
 	e.hasCopied = e.hasCopied || e.leavesOut || e.operation.command != mergeCommand
-	err = e.record(e.operation.into, e.target.known.with(e.brought...), file, e.isExpected)
+	isExpected := func(m mismatch) bool { return e.isExpected(m) || e.staysWithKeptChild(file, m) }
+	err = e.record(e.operation.into, e.target.known.with(e.brought...), file, isExpected)
 	if e.undoesChoice {
 		e.counts[undoneChoices]++
 	}
