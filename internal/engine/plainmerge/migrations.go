@@ -1,8 +1,11 @@
 package plainmerge
 
 import (
+	"bytes"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 )
 
@@ -27,11 +30,54 @@ func baseWithSharedMigrations(in Input) (plaindb.Version, error) {
 		if err != nil {
 			return in.Base, err
 		}
-		if len(picked.Obstacles)+len(picked.Problems) == 0 { // the base keeps its own rows where they conflict
-			version = picked.Version
+		if len(picked.Obstacles)+len(picked.Problems) > 0 {
+			continue
+		}
+		before := version
+		version = picked.Version // the base keeps its own rows where they conflict
+		for _, side := range []Side{in.Ours, in.Theirs} {
+			if version, err = withoutMissedRows(before, version, side); err != nil {
+				return in.Base, err
+			}
 		}
 	}
 	return version, nil
+}
+
+// withoutMissedRows undoes a migration of the base in the rows that a side's copy of it has left as they were, because the target of
+// its cherry-pick lacked them. Otherwise that side would seem to have cleared their new cells.
+func withoutMissedRows(before, after plaindb.Version, side Side) (plaindb.Version, error) {
+	commits, err := side.Commits()
+	if err != nil {
+		return after, err
+	}
+	i := slices.IndexFunc(commits, func(c Commit) bool { return c.IsCopy && c.isMigration() && c.After.Source == after.Source })
+	if i < 0 {
+		return after, nil
+	}
+
+	var missed []prolly.Edit
+	for _, t := range after.Tables {
+		if t.Internal || t.Derived {
+			continue
+		}
+		err := prolly.Diff(before.Rows, after.Rows, t.Prefix, wire.KeyPrefixEnd(t.Prefix), func(key, old, new []byte) error {
+			copied, wasThere, err := commits[i].After.Rows.Get(key)
+			if err == nil && !wasThere {
+				copied, _, err = side.Rows.Get(key)
+			}
+			if len(old) > 0 && len(new) > 0 && bytes.Equal(copied, old) {
+				missed = append(missed, prolly.Edit{Key: bytes.Clone(key), Value: bytes.Clone(old)})
+			}
+			return err
+		})
+		if err != nil {
+			return after, err
+		}
+	}
+	slices.SortFunc(missed, func(a, b prolly.Edit) int { return bytes.Compare(a.Key, b.Key) })
+	after.Rows, err = after.Rows.Apply(missed)
+	return after, err
 }
 
 // sharedMigrations returns the commits that have added columns on one side, and whose columns the other side has got with a shared commit or a copy.

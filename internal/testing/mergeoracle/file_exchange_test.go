@@ -247,7 +247,7 @@ func (e *fileExchange) staysWithKeptChild(file fileContent, m mismatch) bool {
 // isExpected reports whether a result may depart from the intentions in a spot.
 func (e *fileExchange) isExpected(m mismatch) bool {
 	switch {
-	case e.isChosen(m.spot):
+	case e.isChosen(m.spot), e.wasMissedByPick(m):
 		return true
 	case len(m.lacking) == 0 && (e.isKept(m.spot) || e.wasRemovedBlindly(m)):
 		return true
@@ -258,6 +258,12 @@ func (e *fileExchange) isExpected(m mismatch) bool {
 		return true
 	}
 	return false
+}
+
+// wasMissedByPick reports whether neither side has the value of a backfill, because a cherry-pick has run it without that row.
+func (e *fileExchange) wasMissedByPick(m mismatch) bool {
+	lacksBackfill := m.surplus == "" && len(m.lacking) == 1 && m.lacking[0].isBackfill
+	return lacksBackfill && e.hasCopied && !e.target.file.has(m.spot) && !e.state[e.source].file.has(m.spot)
 }
 
 // baseHasDeleted reports whether both sides know one deletion of a row. As in Git, another deletion of it is then no change since the merge base.

@@ -28,6 +28,7 @@ func TestRareHistoriesOfFiles(t *testing.T) {
 		"a choice after a dropped column has come through a merge":            105,
 		"a kept row whose parent was deleted with it":                         20174976312717,
 		"a row that both sides keep, whose parent one has deleted":            20174976312691,
+		"a row that arrives after a picked backfill":                          20174976312824,
 		"a kept row that two branches have deleted before they met":           126887319996917,
 		"a table that both sides have renamed, and a VACUUM":                  1089,
 		"a rename that has reached both sides through other merges":           1141,
