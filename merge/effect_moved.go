@@ -49,6 +49,10 @@ func (j *judge) followMove(s *sqlcontract.Session, e *step, r *rowStates, replay
 	if key == nil {
 		return err
 	}
+	isOtherRow, err := j.isReusedNumber(e, *r)
+	if err != nil || isOtherRow {
+		return err
+	}
 	there, err := j.changesOnSource(e)
 	if err != nil {
 		return err

@@ -56,7 +56,9 @@ func (j *judge) rekeyedRows(s *sqlcontract.Session, e *step, x *effect, replayed
 			states[from], states[string(moves[from])] = old, new
 			delete(replayed, string(old.key))
 			delete(replayed, string(new.key))
-			x.unlike, j.needsReplay, j.rekeyed[string(new.key)] = true, true, true
+			x.unlike = true
+			j.needsReplay = true
+			j.rekeyed[string(new.key)] = true
 		}
 	}
 	return states, nil

@@ -32,7 +32,7 @@ func (j *judge) cancellingGroups(steps []*step) (groups [][]*step, err error) {
 			}
 		}
 		isTaken := slices.ContainsFunc(edits, func(edit *step) bool { return isGrouped[edit] })
-		if !isInForce || !isComplete || isTaken {
+		if !isInForce || !isComplete || isTaken || j.isCopiedFrom(edits, steps[:i]) {
 			continue
 		}
 
@@ -50,6 +50,29 @@ func (j *judge) cancellingGroups(steps []*step) (groups [][]*step, err error) {
 		}
 	}
 	return groups, nil
+}
+
+// isCopiedFrom tells whether a statement after the first of some edits takes values from one of their tables, and so needs them.
+func (j *judge) isCopiedFrom(edits, steps []*step) bool {
+	var tables []string
+	for _, e := range edits {
+		switch e.class {
+		case adHoc:
+			tables = append(tables, j.textOf(e).Targets...)
+		case imported:
+			tables = append(tables, e.table)
+		}
+	}
+
+	for _, e := range slices.Backward(steps) {
+		if e.index <= edits[0].index {
+			break
+		}
+		if e.class == adHoc && !slices.Contains(edits, e) && slices.ContainsFunc(tables, j.textOf(e).Reads) {
+			return true
+		}
+	}
+	return false
 }
 
 // findCancelled notes the steps of the cancellingGroups of which the target has none.
@@ -90,13 +113,16 @@ func (j *judge) judgeUndone() error {
 
 	steps := slices.SortedFunc(maps.Values(j.steps), func(a, b *step) int { return a.index - b.index })
 	groups, err := j.cancellingGroups(steps)
+	if err != nil {
+		return err
+	}
 	for _, group := range groups {
 		isKnown := slices.ContainsFunc(group, func(e *step) bool { return e.isKnown })
 		if !isKnown && slices.ContainsFunc(group, func(e *step) bool { return isHarmful[e] }) {
 			j.add(group[0], Finding{Kind: Dependent, Text: "was undone on its branch, but its revert would not undo it on " + j.terms.Target})
 		}
 	}
-	return err
+	return nil
 }
 
 // revertedSteps returns the edits among the steps that a revert names, in their order. isComplete is false if it names anything else.

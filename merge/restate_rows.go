@@ -255,8 +255,10 @@ func (r *restater) statementRequests(e *step, changes []sqlcontract.RowChange, a
 			continue
 		}
 		endsAt := change.Key
-		if to := changeOf(changes, e.newKeys[string(change.Key)]); to != nil && len(change.New)+len(to.Old) == 0 { // a DELETE would cascade
-			endsAt, change.New, isUpdated[string(to.Key)] = to.Key, to.New, true
+		to := changeOf(changes, e.newKeys[string(change.Key)])
+		if to != nil && len(change.New) == 0 && len(to.Old) == 0 { // a DELETE would cascade
+			endsAt, change.New = to.Key, to.New
+			isUpdated[string(to.Key)] = true
 		}
 
 		table, old, new, err := decodeChange(r.s, change)

@@ -1,7 +1,6 @@
 package repo
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"strings"
@@ -63,8 +62,11 @@ func (r *Repository) openConflicts(ctx context.Context, into string) ([]Conflict
 		return nil, err
 	}
 	open, _, ok, err := r.ledger.Opened(by.record.ID)
-	if err != nil || !ok {
-		return nil, cmp.Or(err, r.noOpenMerge(by.record.Name))
+	if err != nil {
+		return nil, err
+	}
+	if !ok {
+		return nil, r.noOpenMerge(by.record.Name)
 	}
 	by.choosers = []objectstore.Account{open.Account}
 	plan, isPlan, err := r.resumed(by, false)

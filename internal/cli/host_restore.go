@@ -151,6 +151,7 @@ func resumeHost(a *app, c *ucli.Context, f tenant.Folder) error {
 		return err
 	}
 
+	var continued []*ledgerResult
 	for _, l := range ledgers {
 		l.fail(f.Use(l.path, repo.Options{}, func(r *repo.Repository) error {
 			l.Ledger = jsonview.ID(r.Ledger().ID())
@@ -162,6 +163,7 @@ func resumeHost(a *app, c *ucli.Context, f tenant.Folder) error {
 				a.Note("%s is only stored, because the host makes the blocks of that ledger under another name.", l.Place)
 				return nil
 			}
+			continued = append(continued, l)
 			return resumeBranches(r)
 		}))
 		if err := a.ctx.Err(); err != nil {
@@ -169,7 +171,7 @@ func resumeHost(a *app, c *ucli.Context, f tenant.Folder) error {
 		}
 	}
 
-	a.Done("The host continues %s from the blocks that it has.", countLedgers(ledgers))
+	a.Done("The host continues %s from the blocks that it has.", countLedgers(continued))
 	if err := a.document(map[string]any{"host": f.Root, "ledgers": ledgers}); err != nil {
 		return err
 	}

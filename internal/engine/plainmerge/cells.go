@@ -128,7 +128,7 @@ func (m *merger) mergeRow(t *table, e *entry) (row, error) {
 	merged := slices.Clone(o)
 	for i := len(t.Key); i < t.width(); i++ {
 		rows := [3]row{b, o, th}
-		isEditOfOldKey := e.mayBeOtherRow && !sameCell(b[i], rows[opposite(e.keyFrom)][i]) && !sameCell(o[i], th[i]) && !t.backfilled[i]
+		isEditOfOldKey := e.keyFrom != base && !sameCell(b[i], rows[opposite(e.keyFrom)][i]) && !sameCell(o[i], th[i]) && !t.backfilled[i]
 		if isEditOfOldKey || m.isMiscounted(t, rows, i) {
 			m.FollowsRows = true
 			merged[i] = m.chooseCell(e, t.cellConflict(key, i, rows))

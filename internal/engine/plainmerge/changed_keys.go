@@ -32,7 +32,7 @@ func (m *merger) findChangedKeys(t *table) {
 }
 
 // joinChangedKeys finds the rows of the base that a side has under another key, and that the other side has edited. Each becomes one entry
-// with the new key. Unless the rowid shows that they are one row, they may be equal by chance, and mergeRow asks about each edited cell.
+// with the new key. After a reload, another row can have the same values and rowid, so mergeRow asks about each edited cell.
 func (m *merger) joinChangedKeys(t *table, side int) error {
 	if t.KeyIsRowid() || t.Derived {
 		return nil
@@ -60,34 +60,8 @@ func (m *merger) joinChangedKeys(t *table, side int) error {
 			isJoined[new[id][0]], m.FollowsRows = true, true
 		}
 	}
-	if len(isJoined) == 0 {
-		return nil
-	}
-
-	highest, err := t.highestKeptRowid(side)
-	if err != nil {
-		return err
-	}
-	for _, e := range edited {
-		hasOwnRowid := t.HasRowidValue() && t.preferredNumber(e, t.numberSlot()) < highest
-		e.mayBeOtherRow = e.keyFrom == side && !hasOwnRowid
-	}
 	t.entries = slices.DeleteFunc(t.entries, func(e *entry) bool { return isJoined[e] })
 	return nil
-}
-
-// highestKeptRowid returns the highest rowid among the rows that a side has under a key of the base. SQLite gives no new row a lower one.
-func (t *table) highestKeptRowid(side int) (highest int64, err error) {
-	if !t.HasRowidValue() {
-		return 0, nil
-	}
-	err = t.eachRowIn(t.in[side], func(end string, r row) {
-		if all, isChanged := t.stored[end]; !isChanged || all[base] != nil {
-			rowid, _ := numberIn(r, t.numberSlot())
-			highest = max(highest, rowid)
-		}
-	})
-	return highest, err
 }
 
 // byValues groups entries by the valuesID of their rows in a version. It leaves out those without one.

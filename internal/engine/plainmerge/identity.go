@@ -19,7 +19,6 @@ type entry struct {
 	isUnmatched   bool  // one side lacks it, although it has the commit that has inserted it
 	isChosen      bool  // a conflict was about it
 	mayBeDeleted  bool  // the conflict about its deletion is open
-	mayBeOtherRow bool  // the side keyFrom may have replaced it by an equal row
 	followsParent bool  // it stays because the row does with which a side has deleted it
 	number        int64 // in the result, if its table has numbers
 }

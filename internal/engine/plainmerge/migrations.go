@@ -63,13 +63,18 @@ func withoutMissedRows(before, after plaindb.Version, side Side) (plaindb.Versio
 		}
 		err := prolly.Diff(before.Rows, after.Rows, t.Prefix, wire.KeyPrefixEnd(t.Prefix), func(key, old, new []byte) error {
 			copied, wasThere, err := commits[i].After.Rows.Get(key)
-			if err == nil && !wasThere {
-				copied, _, err = side.Rows.Get(key)
+			if err != nil {
+				return err
+			}
+			if !wasThere {
+				if copied, _, err = side.Rows.Get(key); err != nil {
+					return err
+				}
 			}
 			if len(old) > 0 && len(new) > 0 && bytes.Equal(copied, old) {
 				missed = append(missed, prolly.Edit{Key: bytes.Clone(key), Value: bytes.Clone(old)})
 			}
-			return err
+			return nil
 		})
 		if err != nil {
 			return after, err
