@@ -238,3 +238,32 @@ func TestANewWriteDoesNotDependOnJoinedCommitsThatNoLongerFit(t *testing.T) {
 	must(van.Sync(ctx))
 	wantValue(t, o.Database("tour"), "Chile,Cuba,Italy,Peru,Spain", "SELECT group_concat(place ORDER BY place) FROM visit")
 }
+
+func TestALaterWriteDoesNotUndoAChoice(t *testing.T) {
+	const refused, delivered = "0 delivered, 1 refused, 1 waiting, 0 conflicts", "1 delivered, 0 refused, 0 waiting, 0 conflicts"
+	for _, c := range []struct{ later, price, counts string }{
+		{"UPDATE shop.item SET price = 3 WHERE sku = 'rice'", "5.00", refused},
+		{"UPDATE shop.item SET price = 4 WHERE sku = 'rice'", "5.00", refused},
+		{"DELETE FROM shop.item WHERE sku = 'rice'", "5.00", refused},
+		{"UPDATE shop.item SET price = price + 1 WHERE sku = 'rice'", "6.00", delivered},
+		{"UPDATE shop.item SET stock = 77 WHERE sku = 'rice'", "5.00", delivered},
+	} {
+		t.Run(c.later, func(t *testing.T) {
+			o, resolve := newOffice(t), decideNothing
+			van := o.van(func(c aergo.Conflict) aergo.Choice { return resolve(c) })
+			exec(o.DB, "UPDATE shop.item SET price = 5 WHERE sku = 'rice'")
+			exec(van, "UPDATE shop.item SET price = 4 WHERE sku = 'rice'")
+			wantError(t, errorOf(van.Sync(ctx)), aergo.ErrConflict)
+			exec(van, c.later)
+
+			resolve = aergo.Conflict.TakeTheirs
+			synced, err := van.Sync(ctx)
+			if (err == nil) != (c.counts == delivered) {
+				t.Errorf("the error is %v", err)
+			}
+			wantCounts(t, synced, c.counts)
+			wantValue(t, o.SQL(), c.price, priceOfRice)
+			wantValue(t, van.SQL(), c.price, priceOfRice)
+		})
+	}
+}

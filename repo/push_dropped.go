@@ -173,7 +173,7 @@ func (r *Repository) lostInserts(dropped, head objectstore.Hash) (map[string]boo
 // An editedRow is an existing row that a step updates or deletes.
 type editedRow struct {
 	editedKey
-	old []byte
+	old, new []byte
 }
 
 type editedKey struct {
@@ -185,14 +185,17 @@ type editedKey struct {
 func (r *Repository) rowsEditedOn(ctx context.Context, rec branch.Record, base objectstore.Hash, steps []request.Step) ([]editedRow, error) {
 	blocks := r.newProvisionalBlocks()
 	defer blocks.release()
+	return blocks.editedRows(ctx, rec, base, steps)
+}
 
+func (p *provisionalBlocks) editedRows(ctx context.Context, rec branch.Record, base objectstore.Hash, steps []request.Step) ([]editedRow, error) {
 	var rows []editedRow
 	for _, step := range steps {
-		last, err := blocks.run(ctx, rec, base, []request.Step{step})
+		last, err := p.run(ctx, rec, base, []request.Step{step})
 		if err != nil {
 			return nil, err
 		}
-		changes, err := blocks.changesSince(base, last)
+		changes, err := p.changesSince(base, last)
 		if err != nil {
 			return nil, err
 		}
@@ -201,7 +204,7 @@ func (r *Repository) rowsEditedOn(ctx context.Context, rec branch.Record, base o
 		isEdit := step.IsUnit || mayBeEdit(step.Transactions[0].Data)
 		for _, c := range changes {
 			if isEdit && len(c.Old) > 0 {
-				rows = append(rows, editedRow{editedKey{step.ID, string(c.Key)}, bytes.Clone(c.Old)})
+				rows = append(rows, editedRow{editedKey{step.ID, string(c.Key)}, bytes.Clone(c.Old), bytes.Clone(c.New)})
 			}
 		}
 	}

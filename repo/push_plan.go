@@ -88,7 +88,7 @@ func (r *Repository) planPush(ctx context.Context, by signer, o MergeOptions) (t
 
 		done = len(work.steps)
 		if res.restates && !o.DryRun {
-			if done, err = r.replaceWork(ctx, by, work, script); err != nil {
+			if done, err = r.replaceWork(ctx, by, work, script, stage.resolved.cells); err != nil {
 				return total, err
 			}
 		}

@@ -26,7 +26,7 @@ import (
 
 // replaceWork stores the transactions of a script in place of the requests for which it was made. The requests that the script excludes
 // without a choice stay as they are. It returns the number of steps that wait now instead of the work.
-func (r *Repository) replaceWork(ctx context.Context, by signer, work draftedWork, script merge.Script) (int, error) {
+func (r *Repository) replaceWork(ctx context.Context, by signer, work draftedWork, script merge.Script, choices []merge.Choice) (int, error) {
 	before, err := r.unsentSteps(by)
 	if err != nil {
 		return 0, err
@@ -36,6 +36,12 @@ func (r *Repository) replaceWork(ctx context.Context, by signer, work draftedWor
 		return 0, err
 	}
 	successors, err := request.InOrder(lists)
+	if err != nil {
+		return 0, err
+	}
+
+	later := before[len(work.steps):]
+	undoing, err := r.undoingSteps(ctx, by.record, work, successors, later, choices)
 	if err != nil {
 		return 0, err
 	}
@@ -52,6 +58,9 @@ func (r *Repository) replaceWork(ctx context.Context, by signer, work draftedWor
 		if err := request.Replace(r.ledger, b, slicesx.Map(replaced, sqlcontract.Transaction.ID), successors); err != nil {
 			return err
 		}
+		if err := r.refuseUndoing(b, undoing); err != nil {
+			return err
+		}
 		return objectstore.ReplaceRef(b, r.ledger.Store(), judgedWorkRef(by.record.ID), note)
 	})
 	if err != nil {
@@ -62,7 +71,7 @@ func (r *Repository) replaceWork(ctx context.Context, by signer, work draftedWor
 	if err != nil {
 		return 0, err
 	}
-	laterSteps := len(before) - len(work.steps)
+	laterSteps := len(later) - len(undoing)
 	return len(after) - laterSteps, nil
 }
 

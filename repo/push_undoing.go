@@ -1,0 +1,130 @@
+package repo
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A waiting edit hides the value with which it collides, also from the edits that are made after a fetch. These belong to a later stage,
+// whose plan takes that value as seen. So if a choice keeps the value, such an edit would undo the choice. It is refused instead.
+
+// undoingSteps returns the later steps that overwrite a chosen value, once some requests have replaced the work.
+func (r *Repository) undoingSteps(
+	ctx context.Context, rec branch.Record, work draftedWork, successors []request.Request, later []request.Step, choices []merge.Choice,
+) ([]request.Step, error) {
+	chosen := map[string][]string{} // the columns, by state key
+	for _, c := range choices {
+		if c.Take == merge.Ours || c.Take == merge.Value {
+			chosen[string(c.Key)] = append(chosen[string(c.Key)], c.Column)
+		}
+	}
+	if len(chosen) == 0 || len(later) == 0 {
+		return nil, nil
+	}
+
+	meant, err := r.rowsEditedInReads(ctx, rec, work.onto, slices.Concat(work.steps, later))
+	if err != nil {
+		return nil, err
+	}
+	replacing := slicesx.Map(successors, func(q request.Request) request.Step {
+		return request.Step{ID: q.ID(), Transactions: q.Transactions(), IsUnit: q.Kind == request.Unit}
+	})
+	made, err := r.rowsEditedOn(ctx, rec, work.onto, slices.Concat(replacing, later))
+	if err != nil {
+		return nil, err
+	}
+
+	seen := map[editedKey]editedRow{}
+	for _, row := range meant {
+		seen[row.editedKey] = row
+	}
+	isUndoing := map[objectstore.Hash]bool{}
+	for _, row := range made {
+		columns := chosen[row.key]
+		if columns == nil || isUndoing[row.step] {
+			continue
+		}
+		if isUndoing[row.step], err = r.overwritesUnseen(work.onto, seen[row.editedKey], row, columns); err != nil {
+			return nil, err
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(later), func(s request.Step) bool { return !isUndoing[s.ID] }), nil
+}
+
+// rowsEditedInReads is rowsEditedOn, as the reads of a clone show the steps.
+func (r *Repository) rowsEditedInReads(ctx context.Context, rec branch.Record, base objectstore.Hash, steps []request.Step) ([]editedRow, error) {
+	blocks := r.newProvisionalBlocks()
+	defer blocks.release()
+	blocks.isForReads = true
+	return blocks.editedRows(ctx, rec, base, steps)
+}
+
+// overwritesUnseen tells whether an edit replaces a value in one of some columns, where its author has seen another one. meant is what the
+// edit did for its author, or zero if it left the row as it was. The column "" stands for the whole row.
+func (r *Repository) overwritesUnseen(block objectstore.Hash, meant, made editedRow, columns []string) (bool, error) {
+	if bytes.Equal(meant.old, made.old) {
+		return false, nil
+	}
+	if meant.old == nil {
+		meant.old, meant.new = made.old, made.old
+	}
+	if slices.Contains(columns, "") || len(made.new) == 0 || len(meant.new) == 0 {
+		return true, nil
+	}
+
+	table, err := r.tableOfRow(block, []byte(made.key))
+	if table == nil {
+		return true, err
+	}
+	var cells [4][]any
+	for i, value := range [][]byte{meant.old, meant.new, made.old, made.new} {
+		cells[i], err = table.DecodeRow(value)
+		if errors.Is(err, sqlcontract.ErrColumns) { // waiting work has changed the table
+			return true, nil
+		}
+		if err != nil {
+			return false, err
+		}
+	}
+	row := merge.Row{Table: table, Base: cells[0], Theirs: cells[1], Ours: cells[2], Merged: cells[3]}
+	return slices.ContainsFunc(row.Unlike(), func(name string) bool { return slices.Contains(columns, name) }), nil
+}
+
+// tableOfRow returns the table that a state key has in a block, or nil.
+func (r *Repository) tableOfRow(block objectstore.Hash, key []byte) (*sqlcontract.Table, error) {
+	name, table, _, err := sqlcontract.RowKey(key)
+	if err != nil {
+		return nil, err
+	}
+	b, err := r.ledger.History().Read(block)
+	if err != nil {
+		return nil, err
+	}
+	contract, err := r.ledger.Engine().ContractAt(b.State, name)
+	if err != nil {
+		return nil, err
+	}
+	return contract.TableStoredAs(table), nil
+}
+
+// refuseUndoing stores the results of undoingSteps as refused.
+func (r *Repository) refuseUndoing(b objectstore.Batch, steps []request.Step) error {
+	for _, step := range steps {
+		for _, t := range step.Transactions {
+			why := strandedError(t.ID(), "a value of yours that a choice has given up, and would overwrite the chosen one")
+			if err := request.Refuse(r.ledger, b, t.ID(), request.RefusalOf(why)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
