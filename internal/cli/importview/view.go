@@ -165,7 +165,7 @@ func printCounts(p *render.Printer, t *importer.Table, n map[string]int64) {
 	}
 	p.Say("  %d new%s", n["new"], counted(n["repeated"], repeated)+counted(n["updated"], "to update")+
 		counted(n["skipped"], "with other values to skip")+counted(n["deleted"], "to delete from the table"))
-	if n["repeated"] > 0 && t.Counted() {
+	if n["repeated"] > 0 && t.Counted() && !t.Plan.Replaces {
 		p.Say("  If those equal rows are new ones, add --append.")
 	}
 }

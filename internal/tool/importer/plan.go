@@ -23,6 +23,7 @@ type Plan struct {
 	Sums     []decimal.Decimal // of all rows of the file, by column; see Table.Summed
 	Repeated []int64           // the places of the first rows that the table has already
 	Removed  [][]any           // the keys of the stored rows that Replace deletes
+	Replaces bool              // the load is one with Replace
 
 	fates  []Fate // by row of the file
 	differ *differ
@@ -109,6 +110,7 @@ func (f *File) plan(ctx context.Context, r *repo.Repository, o LoadOptions, t *T
 // matchRows begins t.Plan, and gives each row of the file its fate.
 func (f *File) matchRows(ctx context.Context, r *repo.Repository, o LoadOptions, t *Table) (m matcher, err error) {
 	p := &Plan{Sums: make([]decimal.Decimal, len(t.Columns)), fates: make([]Fate, 0, t.Rows), differ: newDiffer(t)}
+	p.Replaces = o.Other == Replace
 	t.Plan, t.appends = p, o.Other == Append
 	m = &byKey{Table: t, other: o.Other, stored: map[uint64]uint64{}}
 	numbersAddedLines := o.Other == Replace && t.Exists && t.hasNumbersInFile()
