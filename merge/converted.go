@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/engine/rowmigration"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -155,7 +156,7 @@ func (r *restater) canConvert(e *step, theirs, ours *sqlcontract.Contract) (bool
 
 // mayReachUnseenRows tells whether a converted step computes values for the rows that meet a condition, and the target has new rows, or
 // rows with other values in the columns of that condition.
-func (j *judge) mayReachUnseenRows(e *step) (mayReach bool, err error) {
+func (j *judge) mayReachUnseenRows(e *step) (bool, error) {
 	if !e.isConverted || e.class != adHoc || !j.textOf(e).ComputesAny() {
 		return false, nil
 	}
@@ -172,15 +173,48 @@ func (j *judge) mayReachUnseenRows(e *step) (mayReach bool, err error) {
 			continue
 		}
 		selecting := slices.DeleteFunc(slices.Clone(t.Columns), func(c sqlcontract.Column) bool { return isFree(c.Name) })
-		err := j.target.eachUnseenRow(e.Block, e.contract(), t.StoredAs(), func(row Row) error {
-			mayReach = mayReach || row.Ours != nil && slices.ContainsFunc(selecting, row.isNewIn)
-			return nil
-		})
-		if err != nil {
-			return false, err
+		mayReach, err := j.target.hasUnseenValues(e.Block, e.contract(), t.StoredAs(), selecting)
+		if err != nil || mayReach {
+			return mayReach, err
 		}
 	}
-	return mayReach, nil
+	return false, nil
+}
+
+// A seenColumn is a column in a state that an author on the source has seen.
+type seenColumn struct {
+	state objectstore.Hash
+	storedColumn
+}
+
+// hasUnseenValues tells whether one of some columns has a value that the author of a block has not seen. A new row has one in each.
+func (w *ownWork) hasUnseenValues(block objectstore.Hash, contract, table string, columns []sqlcontract.Column) (bool, error) {
+	seen, _, err := w.states(block)
+	if err != nil {
+		return false, err
+	}
+	if w.hasUnseen == nil {
+		w.hasUnseen = map[seenColumn]bool{}
+	}
+
+	for _, column := range columns {
+		key := seenColumn{seen.Root(), storedColumn{contract, table, column.StoredAs()}}
+		has, isKnown := w.hasUnseen[key]
+		if !isKnown {
+			err := w.eachUnseenRow(block, contract, table, func(row Row) error {
+				has = has || row.Ours != nil && row.isNewIn(column)
+				return nil
+			})
+			if err != nil {
+				return false, err
+			}
+			w.hasUnseen[key] = has
+		}
+		if has {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 // isNewIn tells whether Ours is a new row, or has another value than Base in a column.

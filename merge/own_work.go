@@ -29,6 +29,7 @@ type ownWork struct {
 	bases      map[objectstore.Hash][2]*prolly.Map        // the last result of states
 	writes     map[objectstore.Hash]map[string][]rowWrite // cache of writesIn
 	notReused  map[string]objectstore.Hash                // by state key, the last block for which isReused was false
+	hasUnseen  map[seenColumn]bool                        // cache of hasUnseenValues
 	declined   *bool                                      // the result of hasDeclined; nil until it is known
 	settled    settledRows                                // nil until it is read
 }
