@@ -131,6 +131,10 @@ func (j *judge) eachRow(s *sqlcontract.Session, e *step, x *effect, skipSame boo
 			x.unfit = "in " + r.pair.name() + ", " + cell.Error() + "; it can arrive if you give the column a type that holds it"
 			return nil
 		}
+		if errors.Is(err, errRedirected) {
+			x.unfit = r.pair.name() + "." + r.pair.redirected[0].Name + " refers to another key on " + j.terms.Target
+			return nil
+		}
 		if errors.Is(err, errUnreadable) {
 			x.unfit = "a value of " + r.pair.name() + " is erased, or does not fit the type that its column has here; a wider type may let it arrive"
 			return nil
@@ -240,6 +244,9 @@ func (r *rowStates) readSource(x *effect, change sqlcontract.RowChange) error {
 	new, err := decodeCells(r.pair.there, change.New)
 	if err != nil {
 		return err
+	}
+	if r.pair.isRedirected(old, new) {
+		return errRedirected
 	}
 	for _, name := range r.pair.lostChanges(old, new) {
 		if !slices.Contains(x.lostColumns, name) {

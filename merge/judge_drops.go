@@ -48,6 +48,9 @@ func (j *judge) judgeDeploy(s *sqlcontract.Session, e *step, here []sqlcontract.
 			return err
 		}
 	}
+	if err := j.judgeRedirected(e, before, after); err != nil {
+		return err
+	}
 	migration := newMigration(before, after)
 	deleted, err := deletedRows(here)
 	if err != nil {

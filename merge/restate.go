@@ -608,7 +608,11 @@ func (r *restater) bringExcluded(e *step, o Outcome) error {
 		}
 	}
 
-	if e.class == adHoc {
+	isRedirected, err := r.usesRedirected(e)
+	if err != nil {
+		return err
+	}
+	if e.class == adHoc && !isRedirected {
 		if done, err := r.signAgain(e, o.Receipt); done || err != nil {
 			return err
 		}

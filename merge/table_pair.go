@@ -26,6 +26,8 @@ type tablePair struct {
 	source []int // for each of here.Values, the index into there.Values, or -1
 	lost   []int // the indexes into there.Values that have no place here
 
+	redirected []sqlcontract.Column // whose values refer to other columns here
+
 	migration   *rowmigration.Migration // that has converted the values here; nil if there is none
 	converted   convertedRows
 	isRewritten bool // a migration that single rows cannot follow may have changed the values here
@@ -71,6 +73,9 @@ func (j *judge) pairOfTable(s *sqlcontract.Session, e *step, name, table string)
 	pair, err := j.newPair(name, ours, there, here)
 	if err != nil {
 		return nil, err
+	}
+	if there != nil && here != nil {
+		pair.redirected = redirectedColumns(theirs, ours, there)
 	}
 	if err := j.addMigration(pair, e); err != nil {
 		return nil, err

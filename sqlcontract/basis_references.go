@@ -36,3 +36,9 @@ type ForeignKey = ir.ForeignKey
 
 // ForeignKeys returns the foreign keys of a table.
 func ForeignKeys(t *Table) []ForeignKey { return ir.ForeignKeys(t) }
+
+// A Redirect is a foreign key that refers to other columns of its parent in a later version, so that its values may name other rows.
+type Redirect = ir.Redirect
+
+// Redirects returns those of a table of the old version.
+func Redirects(old, new *Contract, t *Table) []Redirect { return ir.Redirects(old, new, t) }

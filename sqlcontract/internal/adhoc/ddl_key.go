@@ -28,6 +28,9 @@ func (s *ddl) tryKey(before *ir.Table) error {
 	if !isConverted {
 		f = newFill(stored, after)
 	}
+	if err := s.tryReferences(after, f); err != nil {
+		return err
+	}
 
 	var values []string
 	for _, i := range after.Key {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
@@ -47,6 +48,7 @@ func Preview(state Catalog, next *ir.Contract) (Plan, error) {
 		return p, err
 	}
 	p.Skipped = skippedMigration(old, next, p)
+	p.redirects(old, next)
 	for i := range p.Entries {
 		e := &p.Entries[i]
 		if e.needsEmpty != "" {
@@ -77,6 +79,17 @@ func Preview(state Catalog, next *ir.Contract) (Plan, error) {
 		}
 	}
 	return p, p.callers(state, next)
+}
+
+// redirects adds an entry for each foreign key that refers to other columns afterwards.
+func (p *Plan) redirects(old, next *ir.Contract) {
+	for _, t := range old.Tables {
+		for _, r := range ir.Redirects(old, next, t) {
+			what := fmt.Sprintf("foreign key %s (%s)", t.Name, strings.Join(r.Old.From, ", "))
+			p.add(PlanBreaks, "~", what, "its values now mean (%s) of %s, and no longer (%s)",
+				strings.Join(r.New.To, ", "), r.New.Parent, strings.Join(r.Old.To, ", "))
+		}
+	}
 }
 
 // skippedMigration returns Plan.Skipped. Statements and imports make versions too, so the author of a file may have miscounted them.
