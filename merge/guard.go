@@ -57,7 +57,8 @@ type Guard struct {
 
 	// isReused, which a plan sets, tells whether the target has given the key of a deleted row to another one, although it did not generate it.
 	isReused     func(h sqlcontract.Header, block objectstore.Hash, key []byte) (bool, error)
-	restatedRows map[string]bool // the state keys of the rows that restated edits of the session have inserted
+	restatedRows map[string]bool           // the state keys of the rows that restated edits of the session have inserted
+	cancelled    map[objectstore.Hash]bool // the edits and reverts that a plan leaves out together, so that their rows stay as they are
 
 	// About the blocks from which calls come:
 	last       objectstore.Hash // see expect
@@ -219,7 +220,7 @@ func (g *Guard) moved(s *sqlcontract.Session, c *checkedCall) (list []movedRow, 
 		if err != nil {
 			return nil, err
 		}
-		arrived := g.restatedRows[string(row.Key)]
+		arrived := g.restatedRows[string(row.Key)] || g.cancelled[row.By]
 		if !arrived && len(effect.changed) == 0 {
 			if arrived, err = g.past.hasRestatedWhole(row.By); err != nil {
 				return nil, err

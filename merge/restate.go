@@ -151,7 +151,6 @@ type restater struct {
 	rejoined      map[string]bool      // the state keys under which the source has given up its own row for that of the target
 	chosenRows    map[string]chosenRow // by state key
 	adoptions     map[objectstore.Hash]*adoption
-	cancelled     map[*step]bool     // see findCancelled
 	writers       map[string][]*step // the steps that change a row, by state key; nil until laterWriters needs them
 
 	returned      family                    // the rows that the target has deleted, and that choices have brought back
@@ -171,7 +170,7 @@ func newRestater(j *judge, s *sqlcontract.Session, in Restating) (*restater, err
 		judge: j, resolver: newResolver(in.Choices), s: s, in: in,
 		accepts: map[*unit]bool{}, brought: map[string]bool{}, undeleted: map[string]bool{}, rejoined: map[string]bool{},
 		declinedCells: map[string][]declinedCell{}, adoptions: map[objectstore.Hash]*adoption{}, readDeletions: map[objectstore.Hash]bool{},
-		cancelled: map[*step]bool{}, chosenRows: map[string]chosenRow{},
+		chosenRows: map[string]chosenRow{},
 	}
 	if err := r.chooseFiles(); err != nil {
 		return nil, err
@@ -222,7 +221,7 @@ func (r *restater) bring(e *step) error {
 	if status != 0 && !isRetry && !(isPick && status == sqlcontract.StatusExcluded) {
 		return r.bringKnown(e)
 	}
-	if r.cancelled[e] {
+	if r.guard.cancelled[e.id] {
 		r.addNeedless(e)
 		return nil
 	}

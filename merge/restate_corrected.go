@@ -136,7 +136,7 @@ func (r *restater) correctCells(e *step, row *Row, later []laterChange, found co
 // mayCorrect tells whether a later step only assigns values to rows that it names, and has the author of an earlier one.
 func (r *restater) mayCorrect(later, e *step) bool {
 	isAccepted, isChosen := r.accepts[later.unit]
-	isLeftOut := isChosen && !isAccepted || r.cancelled[later]
+	isLeftOut := isChosen && !isAccepted || r.guard.cancelled[later.id]
 	if isLeftOut || !later.editsRows() || later.header.Account != e.header.Account {
 		return false
 	}

@@ -81,13 +81,14 @@ func (r *restater) findCancelled(steps []*step) error {
 	if err != nil {
 		return err
 	}
+	r.guard.cancelled = map[objectstore.Hash]bool{}
 	for _, group := range groups {
 		areNew, err := r.areNewToTarget(group)
 		if err != nil {
 			return err
 		}
 		for _, e := range group {
-			r.cancelled[e] = r.cancelled[e] || areNew
+			r.guard.cancelled[e.id] = r.guard.cancelled[e.id] || areNew
 		}
 	}
 	return nil
