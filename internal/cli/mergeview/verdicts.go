@@ -118,15 +118,19 @@ func (p View) ShortVerdicts(m repo.MergeResult) {
 		p.Verdicts(m)
 		return
 	}
+	restates := slices.ContainsFunc(m.Verdicts, func(v ledger.Verdict) bool { return v.Restated })
 	rest := m.Verdicts[MaxVerdicts:]
 	m.Verdicts = m.Verdicts[:MaxVerdicts]
 	p.Verdicts(m)
 	counts := map[string]int{}
 	for _, v := range rest {
 		what := jsonview.VerdictWord(v)
-		if v.NoEffect {
+		switch {
+		case v.IsNeedless:
+			what = "not needed"
+		case v.NoEffect:
 			what = "included, without an effect"
-		} else if what == "different" {
+		case what == "different":
 			what = "included, with another effect"
 		}
 		if v.Code != "" {
@@ -136,10 +140,13 @@ func (p View) ShortVerdicts(m repo.MergeResult) {
 	}
 	parts := slicesx.Map(slices.Sorted(maps.Keys(counts)), func(what string) string { return fmt.Sprintf("%d %s", counts[what], what) })
 	p.Say("  … and %d more: %s", len(rest), strings.Join(parts, ", "))
-	if !m.Block.IsZero() {
-		p.Next("to list all: aergo show %s", m.Block.Short())
-	} else {
+	switch {
+	case m.Block.IsZero():
 		p.Say("  After the merge, aergo show BLOCK lists all of them.")
+	case restates || m.Blocks > 1:
+		p.Next("to find the blocks that list them: aergo log %s", m.Block.Short())
+	default:
+		p.Next("to list all: aergo show %s", m.Block.Short())
 	}
 }
 
