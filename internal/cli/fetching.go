@@ -93,7 +93,7 @@ func (a *app) fetched(c *ucli.Context, then func(repo.Source, repo.FetchOptions,
 		err = a.sayRan(r)
 	}
 	if err == nil {
-		err = a.mergeOutdatedImports()
+		err = a.mergeOutdatedWork()
 	}
 	if err == nil {
 		a.sayStranded(keptIn(r))

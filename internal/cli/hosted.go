@@ -145,7 +145,7 @@ func (a *app) refresh() error {
 	if err := a.repo.Via(a.origin()).Refresh(a.ctx); err != nil {
 		return err
 	}
-	return a.mergeOutdatedImports()
+	return a.mergeOutdatedWork()
 }
 
 // deliver lets the producer run signed requests: this replica, or the origin, which first gets the branches. It fails if one is refused.

@@ -8,8 +8,8 @@ import (
 
 // A waiting import would hide the cells of its rows that a fetch has brought. So it is merged after the fetch, or else each read warns.
 
-// mergeOutdatedImports merges the user's waiting imports with the fetched rows, unless that needs a decision.
-func (a *app) mergeOutdatedImports() error {
+// mergeOutdatedWork merges the user's waiting imports and commits with the fetched rows, unless that needs a decision.
+func (a *app) mergeOutdatedWork() error {
 	if a.sends() { // a follower plans the work by itself
 		return nil
 	}
@@ -22,6 +22,9 @@ func (a *app) mergeOutdatedImports() error {
 		if err := a.mergeOutdatedImportsOf(r, name); err != nil {
 			return err
 		}
+		if err := a.mergeOutdatedCommits(r, name); localFailure(err) != nil {
+			return err
+		}
 	}
 	return nil
 }
@@ -31,16 +34,20 @@ func (a *app) mergeOutdatedImportsOf(r *repo.Repository, branch string) error {
 	if !repo.MeaningChanged(why) {
 		return localFailure(why)
 	}
-	key, err := a.reader()
-	if err != nil || key == nil {
-		return err
-	}
-
-	isMerged, err := r.MergeWaitingImports(a.ctx, key, branch)
+	isMerged, err := a.mergeWaiting(r, branch)
 	if isMerged {
 		a.Note("Your waiting import is merged with the new rows of %s.", human.Clean(branch))
 	}
 	return localFailure(err)
+}
+
+// mergeWaiting restates the user's waiting work on a branch, unless that needs a decision or a key that is not at hand.
+func (a *app) mergeWaiting(r *repo.Repository, branch string) (isMerged bool, err error) {
+	key, err := a.reader()
+	if err != nil || key == nil {
+		return false, err
+	}
+	return r.MergeWaitingImports(a.ctx, key, branch)
 }
 
 // localFailure returns nil for a refusal of the waiting work, such as its expiry. That must not fail a fetch or a read, and the push reports it.
