@@ -76,7 +76,7 @@ var adviceForPrograms = map[string]string{
 	fault.DeltaDiscarded:       "The column is a sum, so a side would lose the other one's part. Resolve it with Conflict.Set.",
 	fault.MigrationNeeded:      "Add new columns at the end, and rename one with STORED AS. Any other change needs a MIGRATION: docs/how-to/evolve-a-contract.md",
 	fault.ContractOwnerChanged: "Only the owner of a contract can migrate it. A clone gets the new version from DB.Sync, so call that first.",
-	fault.NeededChangeMissing:  "This write needs an earlier one that was refused. Remove it with DB.Discard, and write it again.",
+	fault.NeededChangeMissing:  "This write needs an earlier one that was refused or given up. Remove it with DB.Discard, and write it again.",
 	fault.Expired:              "Remove the write with DB.Discard, and write it again.",
 	fault.MeaningChanged:       "The contract has changed since this write. If it waits in a clone, remove it with DB.Discard, and write it again.",
 	fault.Unreachable:          "Try again later. Writes that wait in a clone stay there until a DB.Sync succeeds.",

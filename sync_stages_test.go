@@ -267,3 +267,21 @@ func TestALaterWriteDoesNotUndoAChoice(t *testing.T) {
 		})
 	}
 }
+
+func TestALaterWriteDoesNotUndoAChoiceAfterARename(t *testing.T) {
+	o, resolve := newOffice(t), decideNothing
+	exec(o.DB, "CREATE TABLE lab.t (id TEXT PRIMARY KEY, v INTEGER); INSERT INTO lab.t VALUES ('a', 2)")
+	van := o.editor(func(c aergo.Conflict) aergo.Choice { return resolve(c) })
+	exec(van, "UPDATE lab.t SET v = 3 WHERE id = 'a'")
+	exec(o.DB, "UPDATE lab.t SET v = 4 WHERE id = 'a'")
+	exec(o.DB, "ALTER TABLE lab.t RENAME COLUMN v TO w")
+	wantError(t, errorOf(van.Sync(ctx)), aergo.ErrConflict)
+	wantValue(t, van.SQL(), "4", "SELECT w FROM lab.t")
+	exec(van, "UPDATE lab.t SET w = 50 WHERE id = 'a'")
+
+	resolve = func(c aergo.Conflict) aergo.Choice { return c.Set(35) }
+	synced, err := van.Sync(ctx)
+	wantError(t, err, aergo.ErrConflict)
+	wantCounts(t, synced, "1 delivered, 1 refused, 1 waiting, 0 conflicts")
+	wantValue(t, o.SQL(), "35", "SELECT w FROM lab.t")
+}

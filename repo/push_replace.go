@@ -41,7 +41,7 @@ func (r *Repository) replaceWork(ctx context.Context, by signer, work draftedWor
 	}
 
 	later := before[len(work.steps):]
-	undoing, err := r.undoingSteps(ctx, by.record, work, successors, later, choices)
+	undoing, err := r.undoingSteps(ctx, by.record, work, lists, later, choices)
 	if err != nil {
 		return 0, err
 	}

@@ -17,13 +17,14 @@ import (
 // A waiting edit hides the value with which it collides, also from the edits that are made after a fetch. These belong to a later stage,
 // whose plan takes that value as seen. So if a choice keeps the value, such an edit would undo the choice. It is refused instead.
 
-// undoingSteps returns the later steps that overwrite a chosen value, once some requests have replaced the work.
+// undoingSteps returns the later steps that overwrite a chosen value, once some transactions have replaced the work.
 func (r *Repository) undoingSteps(
-	ctx context.Context, rec branch.Record, work draftedWork, successors []request.Request, later []request.Step, choices []merge.Choice,
+	ctx context.Context, rec branch.Record, work draftedWork,
+	successors [][]sqlcontract.Transaction, later []request.Step, choices []merge.Choice,
 ) ([]request.Step, error) {
 	chosen := map[string][]string{} // the columns, by state key
 	for _, c := range choices {
-		if c.Take == merge.Ours || c.Take == merge.Value {
+		if slices.Contains([]merge.Side{merge.Ours, merge.Value, merge.ForceOurs, merge.ForceValue}, c.Take) {
 			chosen[string(c.Key)] = append(chosen[string(c.Key)], c.Column)
 		}
 	}
@@ -35,8 +36,8 @@ func (r *Repository) undoingSteps(
 	if err != nil {
 		return nil, err
 	}
-	replacing := slicesx.Map(successors, func(q request.Request) request.Step {
-		return request.Step{ID: q.ID(), Transactions: q.Transactions(), IsUnit: q.Kind == request.Unit}
+	replacing := slicesx.Map(successors, func(members []sqlcontract.Transaction) request.Step {
+		return request.Step{ID: members[len(members)-1].ID(), Transactions: members, IsUnit: true}
 	})
 	made, err := r.rowsEditedOn(ctx, rec, work.onto, slices.Concat(replacing, later))
 	if err != nil {
