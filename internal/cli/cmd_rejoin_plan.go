@@ -38,6 +38,8 @@ type lostHistory struct {
 	needsMerge bool  // the plan has found conflicts, or edits to restate
 	replaysAll bool  // the plan includes each change as it was signed
 	noCopy     error // why the changes could not be copied to a branch, if that is known
+
+	idle []string // the texts of the changes that the plan runs without changing a row
 }
 
 // readLostHistory reads the changes that a branch has dropped. Those of an unregistered branch are only the ones of its own blocks.
@@ -201,6 +203,11 @@ func (j *rejoining) planMerge(h *lostHistory) error {
 	restates := slices.ContainsFunc(plan.Verdicts, func(v ledger.Verdict) bool { return v.Restated && !v.Adopted })
 	h.needsMerge = err != nil || len(plan.Conflicts) > 0 || restates || plan.ByCellBecause != ""
 	h.replaysAll = isComplete && !h.needsMerge && plan.Excluded == 0
+	for _, v := range plan.Verdicts {
+		if v.NoEffect && !h.needsMerge {
+			h.idle = append(h.idle, v.Text)
+		}
+	}
 	return nil
 }
 

@@ -76,8 +76,14 @@ func (j *rejoining) concludeLoss(h *lostHistory) error {
 			return err
 		}
 	}
-	if isRestored || isCopied {
+	for _, text := range h.idle {
+		j.Note("Warning: this lost change of %s finds nothing to change there now: %s", human.Clean(h.Branch), human.Clean(text))
+	}
+	if isRestored {
 		return nil
+	}
+	if err := j.warnOfBranchesOn(h); err != nil || isCopied {
+		return err
 	}
 
 	if h.noCopy != nil {
@@ -152,4 +158,35 @@ func mergeAdvice(source string, target ledger.Branch) string {
 		command = fmt.Sprintf("aergo request open %s --into %s --title restored", source, into)
 	}
 	return fmt.Sprintf("To have %[1]s merged: %[2]s\nTo give it up: aergo branch -D %[1]s", source, command)
+}
+
+// warnOfBranchesOn names the user's branches that build on the blocks of a lost history, because their merge brings these along.
+func (j *rejoining) warnOfBranchesOn(h *lostHistory) error {
+	l := j.repo.Ledger()
+	branches, err := l.Branches()
+	if err != nil {
+		return err
+	}
+	for _, b := range branches {
+		if b.Deleted || b.Registered || !produces(j.repo, j.account(), b.Name) {
+			continue
+		}
+		bases, err := l.History().MergeBases(b.Head, h.Head)
+		if err != nil {
+			return err
+		}
+		if len(bases) == 0 || bases[0] == b.Head {
+			continue
+		}
+		isKept, err := ledger.Before(l.History(), bases[0], h.fork)
+		if err != nil {
+			return err
+		}
+		if !isKept {
+			j.Note("Warning: branch %s builds on lost changes of %s, and its merge brings them, even if you give them up. "+
+				"To go on without them: aergo switch -c NAME %[2]s, then: aergo cherry-pick %s..%[1]s",
+				human.ShellWord(b.Name), human.ShellWord(h.Branch), bases[0].Short())
+		}
+	}
+	return nil
 }
