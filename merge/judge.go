@@ -274,8 +274,7 @@ func (j *judge) judgeExcluded(s *sqlcontract.Session, e *step, receipt sqlcontra
 	}
 	if arrived {
 		j.addArrived(e, receipt)
-		j.judgeNeedlessRemoval(e)
-		return nil
+		return j.judgeNeedlessRemoval(s, e)
 	}
 	refused := isRefusal(receipt.Code)
 	j.needsReplay = j.needsReplay || refused || e.class != imported
@@ -351,6 +350,9 @@ func (j *judge) arrive(s *sqlcontract.Session, e *step, x *effect) error {
 	if err := j.noteTriggersAndRules(s, e); err != nil {
 		return err
 	}
+	if err := j.judgeCopies(s, e, x.here); err != nil {
+		return err
+	}
 	if err := j.judgeTwins(e, x.here); err != nil {
 		return err
 	}
@@ -374,7 +376,9 @@ func (j *judge) arrive(s *sqlcontract.Session, e *step, x *effect) error {
 			return err
 		}
 		if !x.changesRows() {
-			j.judgeNeedlessRemoval(e)
+			if err := j.judgeNeedlessRemoval(s, e); err != nil {
+				return err
+			}
 		}
 		j.judgeContestedRemoval(e, x)
 	}

@@ -81,15 +81,31 @@ func (counts rowCounts) hasAny() bool {
 	return false
 }
 
-// judgeNeedlessRemoval judges a step that changes nothing. If an import removes a row that the target has removed too, and both sides have
-// added other rows, these may be two versions of that row.
-func (j *judge) judgeNeedlessRemoval(e *step) {
-	hasOtherRows := e.unit.hasOtherRows[e.table]
-	if e.class != imported || !e.removes() || hasOtherRows == nil || !hasOtherRows() {
-		return
+// judgeNeedlessRemoval judges a step that changes nothing. If an import removes a row that the target has removed too, a new row of the
+// target may be its corrected version. If the import has added other rows as well, there may be two such versions.
+func (j *judge) judgeNeedlessRemoval(s *sqlcontract.Session, e *step) error {
+	if e.class != imported || !e.removes() {
+		return nil
 	}
-	e.doubles++
-	j.add(e, Finding{Kind: Doubled, Text: "replaces a row that " + j.terms.Target + " has replaced too, so both versions would stay", listed: true})
+	if hasOtherRows := e.unit.hasOtherRows[e.table]; hasOtherRows != nil && hasOtherRows() {
+		e.doubles++
+		j.add(e, Finding{Kind: Doubled, Text: "replaces a row that " + j.terms.Target + " has replaced too, so both versions would stay", listed: true})
+		return nil
+	}
+
+	contract, err := contractIn(s, e.contract())
+	if contract == nil {
+		return err
+	}
+	table := contract.Table(e.table)
+	if table == nil || !isNumbered(table) || slices.Contains(e.unit.numberedTables, e.table) {
+		return nil
+	}
+	unseen, err := j.unseenInserts(e, table)
+	if unseen.hasAny() {
+		j.add(e, Finding{Kind: Doubled, Text: "deletes a row that " + j.terms.Target + " may have replaced, and its new version would stay", listed: true})
+	}
+	return err
 }
 
 // judgeContestedRemoval judges the removal of a row that stays because the target has changed it. A new row of the import may be its

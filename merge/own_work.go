@@ -22,16 +22,17 @@ type ownWork struct {
 	source objectstore.Hash
 	isPick bool
 
-	statements map[string]bool                 // the texts of its ad-hoc statements; nil until they are read
-	copies     map[storedColumn][]storedColumn // the columns into which it has copied a column
-	updates    []update
-	moves      map[string]move                            // by the old state key; nil until they are read
-	bases      map[objectstore.Hash][2]*prolly.Map        // the last result of states
-	writes     map[objectstore.Hash]map[string][]rowWrite // cache of writesIn
-	notReused  map[string]objectstore.Hash                // by state key, the last block for which isReused was false
-	hasUnseen  map[seenColumn]bool                        // cache of hasUnseenValues
-	declined   *bool                                      // the result of hasDeclined; nil until it is known
-	settled    settledRows                                // nil until it is read
+	statements  map[string]bool                 // the texts of its ad-hoc statements; nil until they are read
+	copies      map[storedColumn][]storedColumn // the columns into which it has copied a column
+	updates     []update
+	moves       map[string]move                            // by the old state key; nil until they are read
+	bases       map[objectstore.Hash][2]*prolly.Map        // the last result of states
+	writes      map[objectstore.Hash]map[string][]rowWrite // cache of writesIn
+	notReused   map[string]objectstore.Hash                // by state key, the last block for which isReused was false
+	hasUnseen   map[seenColumn]bool                        // cache of hasUnseenValues
+	otherCopies map[numberedTable]rowCounts                // cache of deletedCopies
+	declined    *bool                                      // the result of hasDeclined; nil until it is known
+	settled     settledRows                                // nil until it is read
 }
 
 func newOwnWork(past *Past, guard *Guard, source objectstore.Hash, isPick bool) *ownWork {

@@ -107,7 +107,7 @@ func (p View) DoneVerdicts(block, into string, m repo.MergeResult) {
 func (p View) deletedTwice(verdicts []ledger.Verdict, into string) {
 	rows := slicesx.Sum(verdicts, func(v ledger.Verdict) int { return ledger.Rank(v.DeletesTwice) })
 	if rows > 0 {
-		p.Say("%d of them would have deleted a row that %s lacks already, so that is no loss.", rows, into)
+		p.Say("%d of them would have deleted a row that %s has deleted or replaced already.", rows, into)
 	}
 }
 
