@@ -37,6 +37,8 @@ func (m *merger) joinChangedKeys(t *table, side int) error {
 	if t.KeyIsRowid() || t.Derived {
 		return nil
 	}
+	t.separateReusedKeys(side)
+
 	var edited []*entry
 	deleted := filter(t.entries, func(e *entry) bool { return e.isDeletedBy(side) })
 	for _, e := range deleted {
@@ -62,6 +64,47 @@ func (m *merger) joinChangedKeys(t *table, side int) error {
 	}
 	t.entries = slices.DeleteFunc(t.entries, func(e *entry) bool { return isJoined[e] })
 	return nil
+}
+
+// separateReusedKeys finds the rows that the other side has edited, if a side has changed their key and has given the old one to another
+// row. It splits the entries of both keys into a deletion and an insertion. Only a rowid tells such a change from one of the values.
+func (t *table) separateReusedKeys(side int) {
+	if !t.HasRowidValue() {
+		return
+	}
+	keepsRowid := func(e *entry, version int) bool {
+		return sameCell(e.rows[base][t.numberSlot()], e.rows[version][t.numberSlot()])
+	}
+	contested := filter(t.entries, func(e *entry) bool {
+		isEditedByBoth := e.keyFrom == base && t.isEditedBy(e, ours) && t.isEditedBy(e, theirs)
+		return isEditedByBoth && !keepsRowid(e, side) && keepsRowid(e, opposite(side))
+	})
+	if len(contested) == 0 {
+		return
+	}
+
+	isChanged := func(e *entry) bool {
+		return e.rows[side] != nil && (e.isInsertedBy(side) || e.keyFrom == base && t.isEditedBy(e, side))
+	}
+	places := t.byValues(filter(t.entries, isChanged), side)
+	for _, e := range contested {
+		moved := places[t.valuesID(e.rows[base])]
+		if len(moved) != 1 {
+			continue
+		}
+		t.separate(e, side)
+		t.separate(moved[0], side)
+	}
+}
+
+// separate gives the row that a side has in the place of one of the base an entry of its own.
+func (t *table) separate(e *entry, side int) {
+	if e.rows[base] == nil || e.rows[side] == nil {
+		return
+	}
+	inserted := &entry{}
+	inserted.rows[side], e.rows[side] = e.rows[side], nil
+	t.entries = append(t.entries, inserted)
 }
 
 // byValues groups entries by the valuesID of their rows in a version. It leaves out those without one.
