@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -33,6 +34,21 @@ func onlyUpdatesMakeRows(text *statement.Text) bool {
 func setsKey(text *statement.Text, t *sqlcontract.Table) bool {
 	isSet := func(name string) bool { return text.Assigns(name) || text.Computes(name) }
 	return text.Mentions(t.Name) && slices.ContainsFunc(t.KeyNames(), isSet)
+}
+
+// mayRekey is setsKey, also through the foreign keys within primary keys, along which an UPDATE may cascade.
+func mayRekey(c *sqlcontract.Contract, text *statement.Text, t *sqlcontract.Table, visited map[*sqlcontract.Table]bool) bool {
+	visited[t] = true
+	if setsKey(text, t) {
+		return true
+	}
+	isInKey := func(name string) bool {
+		return slices.ContainsFunc(t.KeyNames(), func(key string) bool { return strings.EqualFold(key, name) })
+	}
+	return slices.ContainsFunc(sqlcontract.ForeignKeys(t), func(k sqlcontract.ForeignKey) bool {
+		parent := c.Table(k.Parent)
+		return parent != nil && !visited[parent] && slices.ContainsFunc(k.From, isInKey) && mayRekey(c, text, parent, visited)
+	})
 }
 
 // followMove gives a row that the target lacks under its key the place to which the target has moved it.
@@ -149,7 +165,7 @@ func (w *ownWork) addMove(firstKeys map[string]string, old string, m move) {
 // rekeyedTables returns the state prefixes of the tables in which statements may have changed keys.
 func rekeyedTables(c *sqlcontract.Contract, text *statement.Text) (prefixes [][]byte, err error) {
 	for _, t := range c.Tables {
-		if !setsKey(text, t) {
+		if !mayRekey(c, text, t, map[*sqlcontract.Table]bool{}) {
 			continue
 		}
 		prefix, err := tablePrefix(c.Name, t)
