@@ -36,7 +36,13 @@ func (r *restater) mayRestate(e *step, receipt sqlcontract.Receipt) (bool, error
 	if needsOtherSchema(receipt.Said.Text) || !sameUnits(theirs, ours) {
 		return false, nil
 	}
-	if !keepsValues(theirs, ours, direct, receipt.Said.Text) {
+	isKept := keepsValues(theirs, ours, direct, receipt.Said.Text)
+	if !isKept && !namesMigration(receipt.Said.Text) {
+		if isKept, err = r.avoidsMigrations(e, theirs, ours); err != nil {
+			return false, err
+		}
+	}
+	if !isKept {
 		e.isConverted, err = r.canConvert(e, theirs, ours)
 		if err != nil || !e.isConverted {
 			return false, err
@@ -53,7 +59,7 @@ func needsOtherSchema(cause string) bool {
 
 // keepsValues tells whether the target's versions of a contract have left the values of some tables as they are.
 func keepsValues(theirs, ours *sqlcontract.Contract, tables []string, cause string) bool {
-	isExplained := !strings.Contains(cause, "MIGRATION FROM")
+	isExplained := !namesMigration(cause)
 	for _, m := range newMigrations(theirs, ours) {
 		if !m.KeepsValues() && (len(m.Targets) > 0 || slices.ContainsFunc(tables, m.Mentions)) {
 			return false
@@ -61,6 +67,44 @@ func keepsValues(theirs, ours *sqlcontract.Contract, tables []string, cause stri
 		isExplained = isExplained || strings.Contains(cause, "MIGRATION FROM "+strconv.Itoa(m.From)+" ")
 	}
 	return isExplained // otherwise the source no longer has the migration
+}
+
+func namesMigration(cause string) bool { return strings.Contains(cause, "MIGRATION FROM") }
+
+// avoidsMigrations tells whether the target's new migrations use none of the tables that a step names, changes or refers to.
+func (r *restater) avoidsMigrations(e *step, theirs, ours *sqlcontract.Contract) (bool, error) {
+	names := func(string) bool { return false }
+	if e.class == adHoc {
+		if r.textOf(e).Calls {
+			return false, nil
+		}
+		names = r.textOf(e).Mentions
+	}
+	for _, o := range slices.Concat(theirs.Schema, ours.Schema) {
+		if o.Type == "trigger" || o.Type == "view" && names(o.Name) { // it may use any table
+			return false, nil
+		}
+	}
+
+	isChanged := map[string]bool{}
+	err := r.eachChangeOnSource(r.s, e, func(c sourceChange) error {
+		isChanged[c.table.StoredAs()] = true
+		return nil
+	})
+	if err != nil {
+		return false, err
+	}
+
+	migrations := newMigration(theirs, ours)
+	isMigrated := func(t *sqlcontract.Table) bool { // a migration may know a renamed table by a third name
+		here := ours.TableStoredAs(t.StoredAs())
+		return here == nil || here.Name != t.Name || migrations.MentionsTable(t.Name)
+	}
+	hasMigratedParent := func(k sqlcontract.ForeignKey) bool { return isMigrated(theirs.Table(k.Parent)) }
+	return !slices.ContainsFunc(theirs.Tables, func(t *sqlcontract.Table) bool {
+		isUsed := isChanged[t.StoredAs()] || names(t.Name)
+		return isUsed && (isMigrated(t) || slices.ContainsFunc(sqlcontract.ForeignKeys(t), hasMigratedParent))
+	}), nil
 }
 
 // sameUnits tells whether no column of dialect 1 counts in another unit, such as cents instead of euros.
