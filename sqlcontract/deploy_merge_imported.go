@@ -9,7 +9,7 @@ import (
 
 // MergeImported merges the changes from base to theirs into ours, as the replay of a deploy does. But it sets the unedited actions of
 // imported tables aside, and generates them for the result. So two changes of one table do not conflict in SQL that nobody wrote.
-// ok is false if the versions have no such actions, or conflict in anything else.
+// ok is false if the versions have no such actions, or conflict in anything else. A MIGRATION of theirs must only copy rows.
 func (e *Engine) MergeImported(base, ours, theirs ContractVersion) (source string, ok bool, err error) {
 	source, err = e.mergeImported(base, ours, theirs)
 	if fault.Of(err) != nil && !fault.IsLocalFailure(err) {
@@ -50,6 +50,7 @@ func (e *Engine) mergeImported(base, ours, theirs ContractVersion) (string, erro
 		return "", nil
 	}
 
+	result.Migration = "" // it only copies values, so it does not matter what they mean
 	merged := &mergedDeploy{Result: result, ours: named[1], signed: named[2]}
 	if merged.contract, err = e.Compile(ours.Name, result.Source); err != nil {
 		return "", err
