@@ -38,6 +38,9 @@ func (j *judge) mergeRows(s *sqlcontract.Session, e *step, here []sqlcontract.Ro
 		if row, err = j.withoutSettled(row); err != nil {
 			return err
 		}
+		if err := j.noteSharedNumber(s, e, row); err != nil {
+			return err
+		}
 
 		if len(row.Conflicts) > 0 || !sameRow(row.Merged, r.c) || r.isRekeyed {
 			x.rows = append(x.rows, row)

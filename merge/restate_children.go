@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
@@ -12,18 +13,46 @@ import (
 
 // Two rows that have one number of an identity column are different things. A choice keeps one of them, and the rows that refer to
 // the other one would then refer to it. This file turns that into a conflict. Plan.checkCollisions does so for a merge by cell.
+// Any other integer key may have been generated too, as by the SQLite file of an import. There a person can accept the conflict.
 
 // A chosenRow is such a choice.
 type chosenRow struct {
 	step *step
 	take Side
+
+	mayBeOneRow bool // its key is no identity column
 }
 
-// noteChosenRow remembers a choice if it is between two rows with one generated key.
+// noteChosenRow remembers a choice if it is between two rows with one number.
 func (r *restater) noteChosenRow(e *step, row Row, conflict Conflict, choice Choice) {
-	if conflict.Kind == KindKey && sqlcontract.HasIdentityKey(row.Table) {
-		r.chosenRows[string(row.Key)] = chosenRow{e, choice.Take}
+	switch {
+	case conflict.Kind == KindKey && sqlcontract.HasIdentityKey(row.Table):
+		r.chosenRows[string(row.Key)] = chosenRow{step: e, take: choice.Take}
+	case e.class == imported && row.sharesNumber():
+		r.chosenRows[string(row.Key)] = chosenRow{step: e, take: choice.Take, mayBeOneRow: true}
 	}
+}
+
+// sharesNumber tells whether the sides have inserted rows with different values under one integer key.
+func (r Row) sharesNumber() bool {
+	isInsertedByBoth := r.Base == nil && r.Ours != nil && r.Theirs != nil
+	return isInsertedByBoth && len(r.Conflicts) > 0 && len(r.Table.Key) == 1 && r.Table.Columns[r.Table.Key[0]].Type == "INTEGER"
+}
+
+// noteSharedNumber rules out a merge by cell if an imported row shares its number and may have children, which that merge does not check.
+func (j *judge) noteSharedNumber(s *sqlcontract.Session, e *step, row Row) error {
+	if j.reusesKey || e.class != imported || !row.sharesNumber() {
+		return nil
+	}
+	contract, err := contractIn(s, row.Contract)
+	if contract == nil {
+		return err
+	}
+	refersToIt := func(k sqlcontract.ForeignKey) bool { return strings.EqualFold(k.Parent, row.Table.Name) }
+	j.reusesKey = slices.ContainsFunc(contract.Tables, func(t *sqlcontract.Table) bool {
+		return slices.ContainsFunc(sqlcontract.ForeignKeys(t), refersToIt)
+	})
+	return nil
 }
 
 // judgeChildren adds a finding for each step after which rows would refer to another parent than their author meant.
@@ -106,6 +135,12 @@ func (r *restater) addWrongParent(e *step, child []byte, parent string) error {
 	parentTable, key, err := tableOfRow([]byte(parent))
 	if err != nil {
 		return err
+	}
+	if r.chosenRows[parent].mayBeOneRow {
+		text := fmt.Sprintf("would let a row of %s refer to the other side's row of %s with the key %s, which is right only if both mean one thing",
+			childTable, parentTable, keyText(key))
+		r.add(e, Finding{Kind: Stale, Text: text})
+		return nil
 	}
 	text := fmt.Sprintf("would let a row of %s refer to the wrong row of %s, because each side has its own row with the key %s",
 		childTable, parentTable, keyText(key))
