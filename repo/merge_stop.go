@@ -49,7 +49,11 @@ func (d *draft) findingLines(findings []merge.Finding) []string {
 		if f.Receipt.Code != "" {
 			line += fmt.Sprintf(": %s [%s]", d.summary(f.Transaction, f.Receipt).Reason, f.Receipt.Code)
 		}
-		if len(f.Rows) > 0 {
+		const namedRows = 5
+		isAboutAnyRow := f.Receipt.Code != "" && len(f.Rows) > 1 // a receipt does not say which one has failed
+		if isAboutAnyRow {
+			line += "; among its rows are " + strings.Join(slicesx.Map(f.Rows[:min(len(f.Rows), namedRows)], rowPath), ", ")
+		} else if len(f.Rows) > 0 {
 			line += ", as in " + rowPath(f.Rows[0])
 		}
 		lines = append(lines, line)

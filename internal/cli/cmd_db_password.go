@@ -71,7 +71,9 @@ func newPassword(ctx context.Context, at sync.Address, key crypto.Signer) (strin
 	defer func() { _ = answer.Body.Close() }()
 	var port uint16
 	if _, err := fmt.Fscan(io.LimitReader(answer.Body, 10), &port); err != nil || answer.StatusCode != http.StatusOK {
-		return "", fault.New(fault.PasswordNotAccepted, "Only the ledger's owner can set it, on a host that runs with: aergo serve --root DIR --sql :5432", "%s did not accept a password for psql", at.URL)
+		next := "Only the ledger's owner can set it, on a host that runs with: aergo serve --root DIR --sql :5432\n" +
+			"Other members, and the admins after the owner has left, get a login with: aergo token new NAME"
+		return "", fault.New(fault.PasswordNotAccepted, next, "%s did not accept a password for psql", at.URL)
 	}
 	return fmt.Sprintf("postgres://%s:%s@%s%s", daemon.PasswordUser, secret, net.JoinHostPort(u.Hostname(), fmt.Sprint(port)), u.Path), nil
 }

@@ -31,7 +31,7 @@ func ContinueCommand(m repo.MergeResult) string {
 
 // SidesOfPush says whose values the sides of a push's conflicts are, because most people would call their own changes ours.
 func (p View) SidesOfPush(conflicts []repo.Conflict) {
-	if len(conflicts) > 0 {
+	if slices.ContainsFunc(conflicts, func(c repo.Conflict) bool { return len(c.Unit) == 0 }) {
 		p.Say("  Your waiting changes are merged into the branch. So --theirs keeps your values, and --ours gives them up.")
 	}
 	if slices.ContainsFunc(conflicts, repo.Conflict.CanKeepBoth) {

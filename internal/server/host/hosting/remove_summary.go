@@ -30,6 +30,9 @@ func (r Removal) sentences(who string) (lines []string) {
 	if lost := r.lost(); len(lost) > 0 {
 		lines = append(lines, fmt.Sprintf("In %s, %s has lost %s.", place, who, strings.Join(lost, ", ")))
 	}
+	if r.Ownership && !IsOrg(r.Place) {
+		lines = append(lines, "If "+place+" has a password for psql, that ends too. For a new login: aergo token new NAME")
+	}
 	if len(r.Contracts) > 0 {
 		lines = append(lines, HandedOverText(who, place, r.Contracts))
 	}
