@@ -2,6 +2,7 @@ package merge
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -33,7 +34,8 @@ func (r *restater) mayRestate(e *step, receipt sqlcontract.Receipt) (bool, error
 	if err != nil {
 		return false, err
 	}
-	if needsOtherSchema(receipt.Said.Text) || !sameUnits(theirs, ours) {
+	lacksOnlyColumn := e.class == signedRows && namesDroppedColumn(receipt.Said.Text, theirs, ours)
+	if needsOtherSchema(receipt.Said.Text) && !lacksOnlyColumn || !sameUnits(theirs, ours) {
 		return false, nil
 	}
 	isKept := keepsValues(theirs, ours, direct, receipt.Said.Text)
@@ -55,6 +57,20 @@ func (r *restater) mayRestate(e *step, receipt sqlcontract.Receipt) (bool, error
 // text of the verdict AG0750, which is part of the engine.
 func needsOtherSchema(cause string) bool {
 	return strings.Contains(cause, "it was made after") || strings.Contains(cause, "does not have") || strings.Contains(cause, "created again")
+}
+
+// namesDroppedColumn tells whether a cause is about a column that the target has only dropped. For row changes, the engine calls that
+// created again too.
+func namesDroppedColumn(cause string, theirs, ours *sqlcontract.Contract) bool {
+	for _, t := range theirs.Tables {
+		for _, c := range t.Columns {
+			if strings.Contains(cause, fmt.Sprintf("made before table %s.%s (column %s) was dropped", theirs.Name, t.Name, c.Name)) {
+				table, _ := findStored(ours, storedColumn{theirs.Name, t.StoredAs(), c.StoredAs()})
+				return table == nil && len(newMigrations(theirs, ours)) == 0
+			}
+		}
+	}
+	return false
 }
 
 // keepsValues tells whether the target's versions of a contract have left the values of some tables as they are.
