@@ -336,6 +336,11 @@ func (r *restater) casualty(state objectstore.Hash, c sqlcontract.RowChange) (Ro
 	if row.Merged, err = cellsIn(row.Table, earlier, c.Old); err != nil {
 		return Row{}, err
 	}
+	isConverted, err := r.followMigrations(&row, state, earlier, c.Old)
+	if err != nil {
+		return Row{}, err
+	}
+	r.unconverted[string(c.Key)] = !isConverted
 	row.Theirs, err = r.target.rowOnSource(row)
 	return row, err
 }
@@ -378,7 +383,8 @@ func (r *restater) hasParents(child Row) (bool, error) {
 	return true, nil
 }
 
-// insertChildren adds the insertion of rows to the last step. isBack is false if they break a constraint, or another row has one of their keys.
+// insertChildren adds the insertion of rows to the last step. isBack is false if they break a constraint or cannot catch up, or if
+// another row has one of their keys.
 func (r *restater) insertChildren(e *step, children []Row) (isBack bool, err error) {
 	parents, err := r.withPresent(r.returned.rows)
 	if err != nil {
@@ -391,8 +397,16 @@ func (r *restater) insertChildren(e *step, children []Row) (isBack bool, err err
 	if slices.ContainsFunc(children, func(row Row) bool { return row.Ours != nil }) {
 		return false, nil
 	}
+	for i := range children {
+		if ok, err := r.catchUp(e, &children[i]); err != nil || !ok {
+			return false, err
+		}
+	}
 	if isBack, err = r.restore(e.contract(), &effect{rows: children}, settledBy{e.id}); err != nil || !isBack {
 		return false, err
+	}
+	for _, child := range children {
+		r.guard.restatedRows[string(child.Key)] = true
 	}
 
 	// The kept rows have counted their children already, so they keep their values if a trigger has counted again.

@@ -45,7 +45,7 @@ func (r *restater) returnParents(e *step, x *effect) error {
 	return nil
 }
 
-// deletedParent returns a row with the values that it had when the target deleted it. Theirs is nil if the row must not come back.
+// deletedParent returns a row that the target has deleted, as catchUp leaves it. Theirs is nil if the row must not come back.
 func (r *restater) deletedParent(e *step, key []byte) (Row, error) {
 	choice, isChosen := r.choiceFor(key, "")
 	if isChosen && choice.Take != Theirs || r.open[string(key)] != nil {
@@ -68,6 +68,12 @@ func (r *restater) deletedParent(e *step, key []byte) (Row, error) {
 		return Row{}, err
 	}
 	row, err := r.casualty(block.State, sqlcontract.RowChange{Key: key, Old: deletion.Old})
+	if err != nil || row.Theirs == nil {
+		return Row{}, err
+	}
+	if ok, err := r.catchUp(e, &row); err != nil || !ok {
+		return Row{}, err
+	}
 	row.Base = row.Merged
-	return row, err
+	return row, nil
 }

@@ -1,0 +1,109 @@
+package merge
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/engine/rowmigration"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A relative of a kept row comes back with the values that it had when the target deleted it. So it has missed the target's later
+// migrations, and the steps of the source that have run so far. This file makes up for both.
+
+// followMigrations converts Merged as the target would have, had it not deleted the row in a state. earlier and stored are its table and
+// its value at that time. ok is false if a single row cannot follow these migrations.
+func (r *restater) followMigrations(row *Row, state objectstore.Hash, earlier *sqlcontract.Table, stored []byte) (ok bool, err error) {
+	target, err := r.History.Read(r.Target)
+	if err != nil {
+		return false, err
+	}
+	rewrites, err := rowmigration.Rewrites(r.Engine, state, target.State, row.Contract, earlier.StoredAs())
+	if err != nil || !rewrites {
+		return true, err
+	}
+	m, err := rowmigration.Between(r.Engine, state, target.State, row.Contract, earlier.StoredAs())
+	if m == nil {
+		return false, err
+	}
+
+	c, err := decodeSourceChange(&tablePair{there: earlier}, sqlcontract.RowChange{Key: row.Key, Old: stored})
+	if err != nil {
+		return false, err
+	}
+	converted := rowmigration.RowOf(earlier, c.primary, c.old)
+	err = m.Apply([]rowmigration.Row{converted})
+	if errors.Is(err, rowmigration.ErrRefused) {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+
+	for i, at := range row.Table.Values {
+		if column := row.Table.Columns[at]; m.Computes(column) {
+			row.Merged[i] = converted[column.StoredAs()]
+		}
+	}
+	return true, nil
+}
+
+// catchUp gives Merged the cells that the source has changed up to a step. ok is false if the target had changed one of them too, or if
+// the right values are unknown.
+func (r *restater) catchUp(e *step, row *Row) (ok bool, err error) {
+	if r.unconverted[string(row.Key)] {
+		return false, nil
+	}
+	later, err := r.laterWriters(e, []Row{*row})
+	if err != nil {
+		return false, err
+	}
+	earlier := slices.DeleteFunc(slices.Clone(r.writers[string(row.Key)]), func(other *step) bool { return other.index > e.index })
+	hasArrived := func(other *step) bool {
+		return other.failure.Code == "" && !other.isKnown && !r.guard.cancelled[other.id]
+	}
+	if !slices.ContainsFunc(earlier, hasArrived) {
+		return true, nil
+	}
+	isPending := func(other *step) bool { return other.Block == e.Block || r.guard.cancelled[other.id] }
+	isUntracked := func(other *step) bool { return other.isKnown || other.class == deployment && !hasArrived(other) }
+	if r.terms.isPick() || slices.ContainsFunc(later, isPending) || slices.ContainsFunc(earlier, isUntracked) {
+		return false, nil
+	}
+
+	was, is, err := r.rowAround(e, *row)
+	if was == nil || is == nil {
+		return false, ignoreUnreadable(err)
+	}
+	row.Merged = slices.Clone(row.Merged)
+	for i, cell := range is {
+		if equalCell(was[i], cell) {
+			continue
+		}
+		if !equalCell(row.Merged[i], was[i]) {
+			return false, nil
+		}
+		row.Merged[i] = cell
+	}
+	return true, nil
+}
+
+// rowAround returns a row as the author of a step has got it from the target, and as the steps that have arrived have left it since.
+func (r *restater) rowAround(e *step, row Row) (was, is []any, err error) {
+	if was, err = r.target.seenRow(e.Block, row); err != nil {
+		return nil, nil, err
+	}
+	block, err := r.History.Read(e.Block)
+	if err != nil {
+		return nil, nil, err
+	}
+	state := prolly.Load(prolly.Shared(r.Engine), block.State)
+	if is, err = r.target.rowIn(state, row); err != nil {
+		return nil, nil, err
+	}
+	row.Base, row.Theirs = is, is
+	r.withoutMissed(e, &row)
+	return was, row.Theirs, nil
+}
