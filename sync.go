@@ -32,7 +32,7 @@ type Synced struct {
 	// Conflicts has the conflicts that Options.Resolve has left undecided. All writes of their branch are still waiting.
 	// Reads omit the ones that do not fit the new rows, and those that depend on them. They show the others by their keys, so until the
 	// conflict is decided, a waiting row can appear with a parent that has taken the number of its own, and a value in a new column
-	// that has taken the name of its own.
+	// that has taken the name of its own. In a plain database, it can also appear although its parent is deleted.
 	Conflicts []Conflict
 	// LeftOut has the Writes of the conflicts that Options.Resolve has decided against their transactions, as in [Merged].
 	LeftOut []string

@@ -33,6 +33,9 @@ func (p View) unitConflict(c repo.Conflict) {
 	p.Columns(rows)
 
 	if len(c.Unit) > 1 {
+		if c.OfImport {
+			p.Say("    Its parts: %s", partsText(c.Unit))
+		}
 		p.Say("    To leave out its %d parts: aergo resolve --leave-out %s", len(c.Unit), id)
 	} else {
 		p.Say("    To leave it out: aergo resolve --leave-out %s", id)
@@ -61,6 +64,18 @@ func (p View) unitConflict(c repo.Conflict) {
 		}
 		p.Say("    To merge it with a valid value: aergo resolve --set PATH=VALUE")
 	}
+}
+
+// partsText names the different actions of an import, and its deploys.
+func partsText(unit []ledger.CallSummary) string {
+	var names []string
+	for _, part := range unit {
+		name, _, _ := strings.Cut(part.Text, "(")
+		if name = strings.TrimSpace(name); !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return human.Clean(strings.Join(names, ", "))
 }
 
 // valuesText shows the cells of a conflict on each side that has its row.
