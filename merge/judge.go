@@ -218,11 +218,12 @@ func (j *judge) judgeIncluded(s *sqlcontract.Session, e *step, here []sqlcontrac
 		return err
 	}
 	e.hasOtherEffect = x.computes || len(x.troubled) > 0
+	mayRunAgain := e.class == adHoc && (j.textOf(e).ComputesAny() || len(x.troubled) > 0) // the next merge may find rows for it
 	repeats, err := j.hasChangeOf(e.Pick)
 	switch {
 	case err != nil:
 		return err
-	case repeats && x.changesRows():
+	case repeats && (x.changesRows() || mayRunAgain):
 		j.addRepeated(e)
 	case x.stranger != nil:
 		j.add(e, Finding{Kind: Misplaced, Text: "would change another row that has the same key", Rows: x.stranger})

@@ -355,7 +355,9 @@ func (j *rejoining) describeMergedRequest(q mergerequest.Request, block branch.B
 		return "", err
 	}
 	when := "To repeat it"
-	if needsAuthor {
+	if needsAuthor && j.signsFor(q.Author) {
+		when = "When you have updated it"
+	} else if needsAuthor {
 		when = "When " + j.Who(q.Author) + " has run aergo rejoin and has updated it"
 	}
 	return fmt.Sprintf("the merge of request %d, which is open again. %s: aergo request merge %[1]d --careful", q.Number, when), nil
