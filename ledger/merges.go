@@ -177,8 +177,53 @@ func (p *Part) PickedAgain(rec branch.MergeRecord, txs []Body) ([]merge.Pick, er
 	return picks, nil
 }
 
-// MergedInto tells whether a block has all blocks of a branch. If so, excluded lists the calls of the branch that a merge has left
-// out there, and that nothing has brought later.
+// mergedHead skips the last blocks of a head as long as they only repeat what a block has. has tells whether the block has the result.
+func (r *Ledger) mergedHead(head, block objectstore.Hash) (_ objectstore.Hash, has bool, err error) {
+	for {
+		if has, err := r.history.IsAncestor(head, block); has || err != nil {
+			return head, has, err
+		}
+		last, err := r.history.Read(head)
+		if err != nil {
+			return head, false, err
+		}
+		if repeats, err := r.onlyRepeats(last, block); !repeats || err != nil {
+			return head, false, err
+		}
+		head = last.Parents[0]
+	}
+}
+
+// onlyRepeats tells whether b is a merge of a block's history, and has run no transaction that the block lacks.
+func (r *Ledger) onlyRepeats(b branch.Block, block objectstore.Hash) (bool, error) {
+	if len(b.Parents) < 2 {
+		return false, nil
+	}
+	if has, err := r.history.IsAncestor(b.Parents[1], block); !has || err != nil {
+		return false, err
+	}
+	bodies, receipts, err := r.Bodies(b)
+	if fault.Is(err, branch.ShallowCode) {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+
+	past := r.PastOf(block)
+	for i, t := range bodies {
+		if receipts[i].Status != sqlcontract.StatusOK {
+			continue
+		}
+		if has, err := past.Counts(t.Id); !has || err != nil {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+// MergedInto tells whether a block has all blocks of a branch, apart from merges of its own history into that branch. If so, excluded
+// lists the calls of the branch that a merge has left out there, and that nothing has brought later.
 func (r *Ledger) MergedInto(id branch.ID, block objectstore.Hash) (has bool, excluded []objectstore.Hash, err error) {
 	if err := errors.Join(r.checkReads(id), r.checkSees(block), r.CheckUnrestricted("inspect a merge")); err != nil {
 		return false, nil, err
@@ -190,7 +235,7 @@ func (r *Ledger) MergedInto(id branch.ID, block objectstore.Hash) (has bool, exc
 	if on, err := r.history.OnLine(head, block); on || err != nil {
 		return on, nil, err
 	}
-	if has, err = r.history.IsAncestor(head, block); !has || err != nil {
+	if head, has, err = r.mergedHead(head, block); !has || err != nil {
 		return false, nil, err
 	}
 	verdicts, err := r.excluded(block, head, map[objectstore.Hash]bool{})
