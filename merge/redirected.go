@@ -10,14 +10,6 @@ import (
 
 // If one side gives a table another primary key, a reference that the other side has written may name another row afterwards.
 
-// redirectedColumns returns the columns of a table of the old version whose foreign keys the new one redirects.
-func redirectedColumns(old, new *sqlcontract.Contract, t *sqlcontract.Table) (columns []sqlcontract.Column) {
-	for _, redirect := range sqlcontract.Redirects(old, new, t) {
-		columns = append(columns, redirect.Columns...)
-	}
-	return columns
-}
-
 // setsReference tells whether the change of a row gives a value to one of some referring columns.
 func setsReference(t *sqlcontract.Table, old, new []any, referring []sqlcontract.Column) bool {
 	return new != nil && slices.ContainsFunc(referring, func(column sqlcontract.Column) bool {
@@ -54,7 +46,7 @@ var errRedirected = fmt.Errorf("a foreign key refers to other columns: %w", errU
 // judgeRedirected adds a finding if a deploy that has run redirects references that its author never saw, and does not convert them.
 func (j *judge) judgeRedirected(e *step, before, after *sqlcontract.Contract) error {
 	for _, t := range before.Tables {
-		referring := redirectedColumns(before, after, t)
+		referring := sqlcontract.RedirectedColumns(before, after, t)
 		if len(referring) == 0 || slices.Contains(newMigration(before, after).Targets, aergosql.Fold(t.Name)) {
 			continue
 		}

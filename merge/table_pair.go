@@ -75,7 +75,7 @@ func (j *judge) pairOfTable(s *sqlcontract.Session, e *step, name, table string)
 		return nil, err
 	}
 	if there != nil && here != nil {
-		pair.redirected = redirectedColumns(theirs, ours, there)
+		pair.redirected = sqlcontract.RedirectedColumns(theirs, ours, there)
 	}
 	if err := j.addMigration(pair, e); err != nil {
 		return nil, err

@@ -37,8 +37,11 @@ type ForeignKey = ir.ForeignKey
 // ForeignKeys returns the foreign keys of a table.
 func ForeignKeys(t *Table) []ForeignKey { return ir.ForeignKeys(t) }
 
-// A Redirect is a foreign key that refers to other columns of its parent in a later version, so that its values may name other rows.
-type Redirect = ir.Redirect
-
-// Redirects returns those of a table of the old version.
-func Redirects(old, new *Contract, t *Table) []Redirect { return ir.Redirects(old, new, t) }
+// RedirectedColumns returns the columns of a table of the old version whose foreign keys refer to other columns in the new one, so that
+// their values may name other rows.
+func RedirectedColumns(old, new *Contract, t *Table) (columns []Column) {
+	for _, redirect := range ir.Redirects(old, new, t) {
+		columns = append(columns, redirect.Columns...)
+	}
+	return columns
+}
