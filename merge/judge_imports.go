@@ -102,10 +102,12 @@ func (j *judge) judgeNeedlessRemoval(s *sqlcontract.Session, e *step) error {
 		return nil
 	}
 	unseen, err := j.unseenInserts(e, table)
-	if unseen.hasAny() {
-		j.add(e, Finding{Kind: Doubled, Text: "deletes a row that " + j.terms.Target + " may have replaced, and its new version would stay", listed: true})
+	if err != nil || !unseen.hasAny() {
+		return err
 	}
-	return err
+	text := "deletes a row that " + j.terms.Target + " may have replaced, and its new version would stay"
+	j.add(e, Finding{Kind: Doubled, Text: text, listed: true})
+	return nil
 }
 
 // judgeContestedRemoval judges the removal of a row that stays because the target has changed it. A new row of the import may be its

@@ -156,7 +156,8 @@ type restater struct {
 	returned      family                    // the rows that the target has deleted, and that choices have brought back
 	casualties    []Row                     // the rows that it has deleted together with them, and that are not back
 	readDeletions map[objectstore.Hash]bool // the transactions that have deleted them
-	unconverted   map[string]bool           // the state keys of those that cannot follow its later migrations
+	unconverted   map[string]bool           // tells of each, by state key, whether it cannot follow the later migrations
+	madeUp        map[tableWriter]bool      // cache of mayMakeUp
 
 	departs bool // choices make the result differ from the source
 }
@@ -171,7 +172,7 @@ func newRestater(j *judge, s *sqlcontract.Session, in Restating) (*restater, err
 		judge: j, resolver: newResolver(in.Choices), s: s, in: in,
 		accepts: map[*unit]bool{}, brought: map[string]bool{}, undeleted: map[string]bool{}, rejoined: map[string]bool{},
 		declinedCells: map[string][]declinedCell{}, adoptions: map[objectstore.Hash]*adoption{}, readDeletions: map[objectstore.Hash]bool{},
-		chosenRows: map[string]chosenRow{}, unconverted: map[string]bool{},
+		chosenRows: map[string]chosenRow{}, unconverted: map[string]bool{}, madeUp: map[tableWriter]bool{},
 	}
 	if err := r.chooseFiles(); err != nil {
 		return nil, err

@@ -73,6 +73,15 @@ func (r *restater) catchUp(e *step, row *Row) (ok bool, err error) {
 		return false, nil
 	}
 
+	for _, writer := range earlier {
+		if !hasArrived(writer) {
+			continue
+		}
+		if ok, err := r.mayMakeUp(writer, row.Table); err != nil || !ok {
+			return false, err
+		}
+	}
+
 	was, is, err := r.rowAround(e, *row)
 	if was == nil || is == nil {
 		return false, ignoreUnreadable(err)
@@ -88,6 +97,52 @@ func (r *restater) catchUp(e *step, row *Row) (ok bool, err error) {
 		row.Merged[i] = cell
 	}
 	return true, nil
+}
+
+// A tableWriter is a step that has changed a table.
+type tableWriter struct {
+	step  *step
+	table *sqlcontract.Table
+}
+
+// mayMakeUp tells whether a returning row can take over what a step has done to it on the source. That would lose a value if an earlier
+// statement has copied the table without the row, and double a change if the step has found another row in its place.
+func (r *restater) mayMakeUp(e *step, t *sqlcontract.Table) (ok bool, err error) {
+	if ok, isKnown := r.madeUp[tableWriter{e, t}]; isKnown {
+		return ok, nil
+	}
+	isCopied := slices.ContainsFunc(r.in.Picks, func(pick Pick) bool {
+		other := r.steps[pick.Transaction.ID()]
+		return other.index <= e.index && other.class == adHoc && r.textOf(other).Reads(t.Name)
+	})
+	switch {
+	case isCopied:
+	case e.class == deployment, e.class == imported, e.class == signedRows, r.sweeps(e):
+		ok = true
+	default:
+		if ok, err = r.skipsOnlyDeleted(e); err != nil {
+			return false, err
+		}
+	}
+	r.madeUp[tableWriter{e, t}] = ok
+	return ok, nil
+}
+
+// skipsOnlyDeleted tells whether a step has made the changes of the source, apart from those of rows that the target has deleted.
+func (r *restater) skipsOnlyDeleted(e *step) (bool, error) {
+	at := slices.IndexFunc(r.script.Outcomes, func(o Outcome) bool { return o.Transaction.ID() == e.id })
+	if isCurrent := at < 0; isCurrent || r.script.Outcomes[at].Restated { // its rows are merged one by one
+		return true, nil
+	}
+	there, err := r.changesOnSource(e)
+	if err != nil {
+		return false, err
+	}
+	others := slices.DeleteFunc(onlyChanged(onlyData(there)), func(c sqlcontract.RowChange) bool {
+		_, isDeleted := r.unconverted[string(c.Key)]
+		return isDeleted
+	})
+	return sameChanges(others, onlyChanged(onlyData(r.script.Outcomes[at].Changes))), nil
 }
 
 // rowAround returns a row as the author of a step has got it from the target, and as the steps that have arrived have left it since.

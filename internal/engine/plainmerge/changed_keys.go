@@ -79,7 +79,10 @@ func (t *table) separateReusedKeys(side int) {
 		isEditedByBoth := e.keyFrom == base && t.isEditedBy(e, ours) && t.isEditedBy(e, theirs)
 		return isEditedByBoth && !keepsRowid(e, side) && keepsRowid(e, opposite(side))
 	})
-	if len(contested) == 0 {
+	isReloaded := func(e *entry) bool { // then the rowids say nothing
+		return e.rows[base] != nil && e.rows[side] != nil && !keepsRowid(e, side) && !t.isEditedBy(e, side)
+	}
+	if len(contested) == 0 || slices.ContainsFunc(t.entries, isReloaded) {
 		return
 	}
 
