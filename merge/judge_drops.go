@@ -48,7 +48,7 @@ func (j *judge) judgeDeploy(s *sqlcontract.Session, e *step, here []sqlcontract.
 			return err
 		}
 	}
-	if err := j.judgeRedirected(e, before, after); err != nil {
+	if err := j.judgeRedirected(e, keyChange{s, before, after, here}); err != nil {
 		return err
 	}
 	migration := newMigration(before, after)

@@ -3,8 +3,11 @@ package merge
 import (
 	"fmt"
 	"slices"
+	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/rowmigration"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -44,7 +47,8 @@ func (r *restater) usesRedirected(e *step) (uses bool, err error) {
 var errRedirected = fmt.Errorf("a foreign key refers to other columns: %w", errUnreadable)
 
 // judgeRedirected adds a finding if a deploy that has run redirects references that its author never saw, and does not convert them.
-func (j *judge) judgeRedirected(e *step, before, after *sqlcontract.Contract) error {
+func (j *judge) judgeRedirected(e *step, deploy keyChange) error {
+	before, after := deploy.before, deploy.after
 	for _, t := range before.Tables {
 		referring := sqlcontract.RedirectedColumns(before, after, t)
 		if len(referring) == 0 || slices.Contains(newMigration(before, after).Targets, aergosql.Fold(t.Name)) {
@@ -53,7 +57,14 @@ func (j *judge) judgeRedirected(e *step, before, after *sqlcontract.Contract) er
 
 		var rows []Row
 		err := j.target.eachUnseenRow(e.Block, e.contract(), t.StoredAs(), func(row Row) error {
-			if len(rows) < listedRows && setsReference(row.Table, row.Base, row.Ours, referring) {
+			if len(rows) == listedRows || !setsReference(row.Table, row.Base, row.Ours, referring) {
+				return nil
+			}
+			isKept, err := deploy.keepsParents(row, referring)
+			if ignoreUnreadable(err) != nil {
+				return err
+			}
+			if !isKept {
 				rows = append(rows, row)
 			}
 			return nil
@@ -68,4 +79,64 @@ func (j *judge) judgeRedirected(e *step, before, after *sqlcontract.Contract) er
 		}
 	}
 	return nil
+}
+
+// A keyChange is a deploy that has run in a session, and may have given tables other primary keys.
+type keyChange struct {
+	s             *sqlcontract.Session
+	before, after *sqlcontract.Contract
+	changes       []sqlcontract.RowChange
+}
+
+// keepsParents tells whether the rows to which some columns of Ours refer have the same values in their old and their new key.
+func (d keyChange) keepsParents(child Row, referring []sqlcontract.Column) (bool, error) {
+	isReferring := func(name string) bool {
+		stored, _ := storedName(d.before, child.Table.Name, aergosql.Fold(name))
+		return slices.ContainsFunc(referring, func(c sqlcontract.Column) bool { return c.StoredAs() == stored.column })
+	}
+	checked := 0
+	for _, k := range sqlcontract.ForeignKeys(child.Table) {
+		if !slices.ContainsFunc(k.From, isReferring) {
+			continue
+		}
+		if isKept, err := d.keepsKey(k, child.cellsOf(child.Ours, k.From)); err != nil || !isKept {
+			return false, err
+		}
+		checked += len(k.From)
+	}
+	return checked == len(referring), nil // otherwise an earlier step has renamed one of them
+}
+
+// keepsKey tells whether the parent with some cells as its old primary key has had these in the columns of its new one, too.
+func (d keyChange) keepsKey(k sqlcontract.ForeignKey, cells []any) (bool, error) {
+	was := d.before.Table(k.Parent)
+	if was == nil || !slices.EqualFunc(k.To, was.KeyNames(), strings.EqualFold) || slices.Contains(cells, nil) {
+		return false, nil
+	}
+	is := d.after.TableStoredAs(was.StoredAs())
+	if is == nil || slices.Equal(is.StoredNames(is.Key), was.StoredNames(was.Key)) { // the foreign key itself has changed
+		return false, nil
+	}
+	prefix, err := tablePrefix(d.before.Name, was)
+	if err != nil {
+		return false, err
+	}
+	key, err := wire.AppendKey(prefix, cells...)
+	if err != nil {
+		return false, err
+	}
+
+	value, err := d.s.Row(key)
+	if err != nil {
+		return false, asUnreadable(err)
+	}
+	if change := changeOf(d.changes, key); change != nil {
+		value = change.Old
+	}
+	values, err := decodeCells(was, value)
+	if values == nil {
+		return false, err
+	}
+	parent := rowmigration.RowOf(was, cells, values)
+	return slices.EqualFunc(is.StoredNames(is.Key), cells, func(name string, cell any) bool { return equalCell(parent[name], cell) }), nil
 }

@@ -157,7 +157,8 @@ type restater struct {
 	casualties    []Row                     // the rows that it has deleted together with them, and that are not back
 	readDeletions map[objectstore.Hash]bool // the transactions that have deleted them
 	unconverted   map[string]bool           // tells of each, by state key, whether it cannot follow the later migrations
-	madeUp        map[tableWriter]bool      // cache of mayMakeUp
+	madeUp        map[stepAndTable]bool     // cache of mayMakeUp
+	copiers       map[stepAndTable]bool     // cache of mayHaveCopied
 
 	departs bool // choices make the result differ from the source
 }
@@ -172,7 +173,8 @@ func newRestater(j *judge, s *sqlcontract.Session, in Restating) (*restater, err
 		judge: j, resolver: newResolver(in.Choices), s: s, in: in,
 		accepts: map[*unit]bool{}, brought: map[string]bool{}, undeleted: map[string]bool{}, rejoined: map[string]bool{},
 		declinedCells: map[string][]declinedCell{}, adoptions: map[objectstore.Hash]*adoption{}, readDeletions: map[objectstore.Hash]bool{},
-		chosenRows: map[string]chosenRow{}, unconverted: map[string]bool{}, madeUp: map[tableWriter]bool{},
+		chosenRows: map[string]chosenRow{}, unconverted: map[string]bool{},
+		madeUp: map[stepAndTable]bool{}, copiers: map[stepAndTable]bool{},
 	}
 	if err := r.chooseFiles(); err != nil {
 		return nil, err

@@ -99,22 +99,21 @@ func (r *restater) catchUp(e *step, row *Row) (ok bool, err error) {
 	return true, nil
 }
 
-// A tableWriter is a step that has changed a table.
-type tableWriter struct {
+type stepAndTable struct {
 	step  *step
 	table *sqlcontract.Table
 }
 
 // mayMakeUp tells whether a returning row can take over what a step has done to it on the source. That would lose a value if an earlier
-// statement has copied the table without the row, and double a change if the step has found another row in its place.
+// step has copied the table without the row, and double a change if the step has found another row in its place.
 func (r *restater) mayMakeUp(e *step, t *sqlcontract.Table) (ok bool, err error) {
-	if ok, isKnown := r.madeUp[tableWriter{e, t}]; isKnown {
+	if ok, isKnown := r.madeUp[stepAndTable{e, t}]; isKnown {
 		return ok, nil
 	}
-	isCopied := slices.ContainsFunc(r.in.Picks, func(pick Pick) bool {
-		other := r.steps[pick.Transaction.ID()]
-		return other.index <= e.index && other.class == adHoc && r.textOf(other).Reads(t.Name)
-	})
+	isCopied, err := r.isCopiedUpTo(e, t)
+	if err != nil {
+		return false, err
+	}
 	switch {
 	case isCopied:
 	case e.class == deployment, e.class == imported, e.class == signedRows, r.sweeps(e):
@@ -124,8 +123,49 @@ func (r *restater) mayMakeUp(e *step, t *sqlcontract.Table) (ok bool, err error)
 			return false, err
 		}
 	}
-	r.madeUp[tableWriter{e, t}] = ok
+	r.madeUp[stepAndTable{e, t}] = ok
 	return ok, nil
+}
+
+// isCopiedUpTo tells whether mayHaveCopied holds for a step or an earlier one.
+func (r *restater) isCopiedUpTo(last *step, t *sqlcontract.Table) (isCopied bool, err error) {
+	for _, pick := range r.in.Picks {
+		e := r.steps[pick.Transaction.ID()]
+		if isCopied || e.index > last.index {
+			break
+		}
+		var isKnown bool
+		if isCopied, isKnown = r.copiers[stepAndTable{e, t}]; isKnown {
+			continue
+		}
+		if isCopied, err = r.mayHaveCopied(e, t); err != nil {
+			return false, err
+		}
+		r.copiers[stepAndTable{e, t}] = isCopied
+	}
+	return isCopied, nil
+}
+
+// mayHaveCopied tells whether a step takes values from a table or from any view, or calls an action that has done something else here.
+func (r *restater) mayHaveCopied(e *step, t *sqlcontract.Table) (bool, error) {
+	calls := e.class == action
+	if e.class == adHoc {
+		contract, err := r.contractOnSource(e, e.contract())
+		if contract == nil {
+			return true, err
+		}
+		text := r.textOf(e)
+		isReadView := func(o sqlcontract.Object) bool { return o.Type == "view" && text.Reads(o.Name) }
+		if text.Reads(t.Name) || slices.ContainsFunc(contract.Schema, isReadView) {
+			return true, nil
+		}
+		calls = text.Calls
+	}
+	if !calls {
+		return false, nil
+	}
+	isAlike, err := r.skipsOnlyDeleted(e)
+	return !isAlike, err
 }
 
 // skipsOnlyDeleted tells whether a step has made the changes of the source, apart from those of rows that the target has deleted.
