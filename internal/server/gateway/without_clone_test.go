@@ -1,7 +1,6 @@
 package gateway_test
 
 import (
-	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/apiclient"
 	"github.com/aergo-git/aergo-git/internal/server/auth/token"
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
+	"github.com/aergo-git/aergo-git/internal/testing/proxytest"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/sync"
@@ -27,7 +27,7 @@ func TestAValidProofOfSomethingElseIsRefused(t *testing.T) {
 	f.do("branch", "--register", "side")
 	server, err := url.Parse(f.clone)
 	f.check(err)
-	liar := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
+	liar := proxytest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
 		r.SetURL(&url.URL{Scheme: server.Scheme, Host: server.Host})
 		if strings.Contains(r.In.URL.Path, "/proofs/") {
 			r.Out.URL.Path, r.Out.URL.RawQuery = "/api/v1/firm/proofs/rows/firm.item", "key=tea"

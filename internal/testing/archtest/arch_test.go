@@ -60,6 +60,7 @@ var allowed = map[string]string{
 	"internal/testing/overload":           "",
 	"internal/testing/mergeoracle":        "",
 	"internal/testing/released":           "",
+	"internal/testing/proxytest":          "",
 	"internal/testing/seed":               "",
 	"internal/testing/pgtest":             "internal/engine/sqlvalue internal/testing/tier",
 	"internal/testing/tier":               "",

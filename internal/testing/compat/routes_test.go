@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
 	"os"
@@ -12,6 +11,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/aergo-git/aergo-git/internal/testing/proxytest"
 	"github.com/aergo-git/aergo-git/keys"
 )
 
@@ -70,7 +70,7 @@ func (s shell) replicationNames(host server) (names []string) {
 		}
 		return nil
 	}
-	front := httptest.NewServer(proxy)
+	front := proxytest.NewServer(proxy)
 	defer front.Close()
 	pushed := s.ok("-C shop push " + front.URL + "/acme/shop --json")
 	s.ok("clone " + front.URL + "/acme/shop hosted")
