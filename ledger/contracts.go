@@ -249,5 +249,8 @@ func (l *Ledger) Alter(rev string, d sqlcontract.Draft, statements ...string) (s
 	for i := 0; i < len(statements) && err == nil; i++ {
 		d, err = l.Engine().Alter(state, engine, d, statements[i])
 	}
-	return d, err
+	if err != nil {
+		return d, err
+	}
+	return d, d.CheckReferences(d.Described(), nil)
 }

@@ -520,9 +520,11 @@ func (t *Transaction) Alter(r *Repository, d sqlcontract.Draft, sql string) (nex
 	}
 	if err := r.ledger.CheckUnrestricted("change tables"); err != nil {
 		return d, err
-	} else if !t.writes() {
-		return r.ledger.Alter(t.Block.String(), d, sql)
-	} else if err := t.enter(r); err != nil {
+	}
+	if !t.writes() {
+		return t.alterUnchanged(r, d, sql)
+	}
+	if err := t.enter(r); err != nil {
 		return d, err
 	}
 	defer t.owner.Rest()
@@ -530,6 +532,19 @@ func (t *Transaction) Alter(r *Repository, d sqlcontract.Draft, sql string) (nex
 		next, err = w.Alter(d, sql)
 		return err
 	})
+}
+
+// alterUnchanged is Alter for a transaction that has not written. Unlike Ledger.Alter, it leaves the check of references to the commit.
+func (t *Transaction) alterUnchanged(r *Repository, d sqlcontract.Draft, sql string) (sqlcontract.Draft, error) {
+	state, err := r.ledger.StateOf(t.Block.String())
+	if err != nil {
+		return d, err
+	}
+	engine, err := r.ledger.CurrentEngine()
+	if err != nil {
+		return d, err
+	}
+	return r.ledger.Engine().Alter(state, engine, d, sql)
 }
 
 // Deployed returns the newest version of each contract that the transaction has deployed.

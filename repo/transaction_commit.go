@@ -138,6 +138,9 @@ func (t *Transaction) partsCommit(r *Repository) (call Call, writes bool, err er
 	if err := t.Check(r); err != nil {
 		return call, false, err
 	}
+	if err := t.checkReferences(); err != nil {
+		return call, false, err
+	}
 	size := slicesx.Sum(t.parts, func(p part) int { return p.size })
 	if size > rowset.PartSize {
 		if err := r.pipeline.Scratch().Discard(t.begun); err != nil {

@@ -22,6 +22,7 @@ import (
 // part has consecutive statements of a transaction.
 type part struct {
 	deploys  *sqlcontract.Contract
+	rekeying *sqlcontract.Draft // the draft of deploys, if other parts have to convert references for it
 	from, to rowset.Log
 	writes   bool
 	blind    bool // when it ended, the client had seen no stored row
@@ -279,6 +280,9 @@ func (t *Transaction) Deploy(ctx context.Context, r *Repository, d sqlcontract.D
 		return err
 	}
 	next.open = part{deploys: c, writes: true, seed: q.Reservation.Seed}
+	if d.CheckReferences(c, nil) != nil {
+		next.open.rekeying = &d
+	}
 	next.endPart()
 	*t = next
 	return nil

@@ -25,6 +25,7 @@ type Draft struct {
 	base      *ir.Contract    // the active version; nil for a new contract
 	edited    *ir.Contract    // Source without the MIGRATION that the statements need
 	fills     map[string]fill // by the identity of a table
+	stale     []staleReferences
 	dropsRows bool
 	extended  bool // edited was not compiled as a whole, see extend
 }

@@ -28,7 +28,7 @@ func (s *ddl) tryKey(before *ir.Table) error {
 	if !isConverted {
 		f = newFill(stored, after)
 	}
-	if err := s.tryReferences(after, f); err != nil {
+	if err := s.noteStaleReferences(after, f); err != nil {
 		return err
 	}
 

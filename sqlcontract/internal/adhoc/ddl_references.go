@@ -12,9 +12,15 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
-// tryReferences fails if stored references to a table would name other rows, because it has got another primary key. The deploy
-// checks only that they name any row. f computes the rows of after, which is the table after the statement.
-func (s *ddl) tryReferences(after *ir.Table, f fill) error {
+// staleReferences are stored references that would name other rows, because their parent table has got another primary key. The deploy
+// checks only that they name any row.
+type staleReferences struct {
+	child *ir.Table // in the active version
+	ir.Redirect
+}
+
+// noteStaleReferences adds the stale references to a table to the draft. f computes the rows of after, which is the table after the statement.
+func (s *ddl) noteStaleReferences(after *ir.Table, f fill) error {
 	d := &s.draft
 	for _, child := range d.base.Tables {
 		for _, r := range ir.Redirects(d.base, d.edited, child) {
@@ -26,13 +32,52 @@ func (s *ddl) tryReferences(after *ir.Table, f fill) error {
 				return err
 			}
 			if isMisled {
-				return fault.New(fault.DeployBreaksConstraint, "Convert these references first: docs/how-to/evolve-a-contract.md#change-a-referenced-key",
-					"(%s) cannot be the primary key of %s, because rows of %s have its old key (%s) in (%s), and would lose their parents",
-					strings.Join(r.New.To, ", "), after.Name, child.Name, strings.Join(r.Old.To, ", "), strings.Join(r.Old.From, ", "))
+				d.stale = append(slices.Clip(d.stale), staleReferences{child, r})
 			}
 		}
 	}
 	return nil
+}
+
+// CheckReferences fails if the draft gives a table a primary key with which stored references would name other rows, unless its
+// transaction converts or drops them. last is the contract at the end of the transaction. isRewritten tells whether the transaction
+// updates or deletes rows of the table with a storage name; it is nil if the draft is all that the transaction does.
+func (d Draft) CheckReferences(last *ir.Contract, isRewritten func(table string) (bool, error)) error {
+	for _, stale := range d.stale {
+		if !d.keeps(stale, last) {
+			continue
+		}
+		if isRewritten == nil {
+			return stale.refusal()
+		}
+		isConverted, err := isRewritten(stale.child.StoredAs())
+		if err != nil {
+			return err
+		}
+		if !isConverted {
+			return stale.refusal()
+		}
+	}
+	return nil
+}
+
+// keeps tells whether last still has the foreign key of stale references, and no ALTER COLUMN of the draft computes other values for them.
+func (d Draft) keeps(stale staleReferences, last *ir.Contract) bool {
+	isSame := func(r ir.Redirect) bool { return slices.Equal(r.Old.From, stale.Old.From) }
+	if !slices.ContainsFunc(ir.Redirects(d.base, last, stale.child), isSame) {
+		return false
+	}
+
+	f, isFilled := d.fills[stale.child.StoredAs()]
+	isConverted := func(c ir.Column) bool { return f.values[c.StoredAs()] != aergosql.Name(c.Name) }
+	return !isFilled || !slices.ContainsFunc(stale.Columns, isConverted)
+}
+
+func (r staleReferences) refusal() error {
+	const next = "Convert these references in the same transaction: docs/how-to/evolve-a-contract.md#change-a-referenced-key"
+	return fault.New(fault.DeployBreaksConstraint, next,
+		"(%s) cannot be the primary key of %s, because rows of %s have its old key (%s) in (%s), and would lose their parents",
+		strings.Join(r.New.To, ", "), r.New.Parent, r.child.Name, strings.Join(r.Old.To, ", "), strings.Join(r.Old.From, ", "))
 }
 
 // hasMisledRow tells whether a stored row refers to a parent whose new key has other values than its old one.
