@@ -30,7 +30,7 @@ type patchRows struct {
 // walk merges the rows, with the present choices.
 func (p *Plan) walk(mayCompact bool) (err error) {
 	p.Rows, p.Touched, p.Open, p.compact, p.touches = nil, 0, 0, nil, map[string]touch{}
-	p.mixed = mixedRows{}
+	p.mixed, p.shortened = mixedRows{}, nil
 	for _, plain := range p.plain {
 		clear(plain.rowids)
 	}
@@ -43,6 +43,7 @@ func (p *Plan) walk(mayCompact bool) (err error) {
 		}
 		p.Rows, p.Open, p.touches[r.Contract] = append(p.Rows, r), p.Open+len(r.Conflicts), p.touches[r.Contract].with(r)
 		p.noteMixed(r)
+		p.noteShortened(r)
 		if !mayCompact || p.Touched < compactFrom {
 			return nil
 		}

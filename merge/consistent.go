@@ -177,6 +177,9 @@ type Plan struct {
 	compact *patchRows                                                   // nil if Rows has all rows
 	touches map[string]touch                                             // by contract
 	mixed   mixedRows
+
+	shortened []storedColumn // the tables without a key from which it deletes rows
+
 	choices []Choice
 	plain   map[string]*plainMerge
 	table   func(key []byte) (*layout, error)

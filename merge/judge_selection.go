@@ -189,7 +189,11 @@ func (j *judge) concludeByCell(s *sqlcontract.Session, plan Plan) ([]Finding, er
 	if err != nil {
 		return nil, err
 	}
-	minded = slices.Concat(minded, emptied, files, reused)
+	copies, err := j.copiesByCell(plan.shortened)
+	if err != nil {
+		return nil, err
+	}
+	minded = slices.Concat(minded, emptied, files, reused, copies)
 
 	changes, err := plan.Changes()
 	if err != nil {
