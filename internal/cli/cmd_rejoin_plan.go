@@ -35,6 +35,9 @@ type lostHistory struct {
 	uncopied  map[objectstore.Hash]bool             // the changes that only their merge or an adoption may bring again, see picks
 	arrived   int                                   // so many of the first changes are known to have run again
 
+	isOwn bool         // the branch is unregistered
+	base  branch.Block // if isOwn: the last dropped block that another branch has made, or zero
+
 	needsMerge bool  // the plan has found conflicts, or edits to restate
 	replaysAll bool  // the plan includes each change as it was signed
 	noCopy     error // why the changes could not be copied to a branch, if that is known
@@ -51,11 +54,13 @@ func readLostHistory(l *ledger.Ledger, b ledger.Branch, note lossNote) (*lostHis
 
 	h := &lostHistory{lossNote: note, place: map[objectstore.Hash]int{}, originals: map[objectstore.Hash]objectstore.Hash{}}
 	h.uncopied = map[objectstore.Hash]bool{}
+	h.isOwn = !b.Registered
 	if len(blocks) > 0 {
 		h.fork = blocks[0].Parents[0]
 	}
 	for _, block := range blocks {
-		if !b.Registered && block.Branch != b.ID {
+		if h.isOwn && block.Branch != b.ID {
+			h.base = block
 			continue
 		}
 		if err := h.addBlock(l, block); err != nil {
@@ -200,8 +205,7 @@ func (j *rejoining) planMerge(h *lostHistory) error {
 	if err != nil && j.isOwnFailure(err) {
 		return err
 	}
-	restates := slices.ContainsFunc(plan.Verdicts, func(v ledger.Verdict) bool { return v.Restated && !v.Adopted })
-	h.needsMerge = err != nil || len(plan.Conflicts) > 0 || restates || plan.ByCellBecause != ""
+	h.needsMerge = err != nil || needsMerge(plan)
 	h.replaysAll = isComplete && !h.needsMerge && plan.Excluded == 0
 	for _, v := range plan.Verdicts {
 		if v.NoEffect && !h.needsMerge {
@@ -209,6 +213,12 @@ func (j *rejoining) planMerge(h *lostHistory) error {
 		}
 	}
 	return nil
+}
+
+// needsMerge reports whether a plan does more than run transactions as they were signed.
+func needsMerge(plan repo.MergeResult) bool {
+	restates := slices.ContainsFunc(plan.Verdicts, func(v ledger.Verdict) bool { return v.Restated && !v.Adopted })
+	return len(plan.Conflicts) > 0 || restates || plan.ByCellBecause != ""
 }
 
 // copyToBranch runs the lost transactions on a new branch at the fork. The lost blocks themselves cannot be merged, because they may name a

@@ -42,7 +42,7 @@ func (j *rejoining) beginResending() (*resending, error) {
 	return r, err
 }
 
-// resend runs the requests for the user's own branches here, and sends those for registered branches to the host.
+// resend sends the requests for registered branches to the host, and then runs those for the user's own branches here.
 func (r *resending) resend(did repo.Fetched) error {
 	if err := r.noteHistories(did); err != nil {
 		return err
@@ -63,15 +63,49 @@ func (r *resending) resend(did repo.Fetched) error {
 			}
 			return did.Answers, err
 		}
-		for len(list) > 0 {
-			n := r.stepLength(list)
-			if err := r.repeatStep(list[:n], push); err != nil {
-				return err
-			}
-			list = list[n:]
-		}
-		return nil
+		return r.repeatByBranch(list, push)
 	})
+}
+
+// A pushFunc sends requests to the host.
+type pushFunc func(...request.Request) ([]repo.Answer, error)
+
+// repeatByBranch repeats the requests for each of the user's own branches after those for the branch on which it was built.
+func (r *resending) repeatByBranch(list []request.Status, push pushFunc) error {
+	var shared []request.Status
+	own := map[*lostHistory][]request.Status{}
+	for _, st := range list {
+		if h := r.historyOf(st); h != nil && h.isOwn {
+			own[h] = append(own[h], st)
+		} else {
+			shared = append(shared, st)
+		}
+	}
+	if err := r.repeatAll(shared, push); err != nil {
+		return err
+	}
+
+	byBase := func(a, b *lostHistory) int { return cmp.Compare(a.base.Generation, b.base.Generation) }
+	for _, h := range slices.SortedStableFunc(slices.Values(r.histories), byBase) {
+		if err := r.restoreBase(h); err != nil {
+			return err
+		}
+		if err := r.repeatAll(own[h], push); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *resending) repeatAll(list []request.Status, push pushFunc) error {
+	for len(list) > 0 {
+		n := r.stepLength(list)
+		if err := r.repeatStep(list[:n], push); err != nil {
+			return err
+		}
+		list = list[n:]
+	}
+	return nil
 }
 
 // noteHistories reads and notes what the branches have dropped. The calls about merge requests need no plan, see checkNumber.
@@ -232,7 +266,7 @@ func isEdit(st request.Status) bool {
 }
 
 // repeatStep repeats requests, and notes why one was refused. It fails only if the next step could not be repeated either.
-func (r *resending) repeatStep(step []request.Status, push func(...request.Request) ([]repo.Answer, error)) error {
+func (r *resending) repeatStep(step []request.Status, push pushFunc) error {
 	if h := r.historyOf(step[0]); h != nil {
 		why, err := h.whyHeld(r.repo.Ledger(), step[0].ID)
 		if err != nil {
@@ -304,7 +338,7 @@ func (r *resending) requestsOf(step []request.Status) ([]request.Request, error)
 	return []request.Request{unit}, r.dropAll(step) // the unit has the id of its last part
 }
 
-func (r *resending) deliverStep(branchName string, list []request.Request, push func(...request.Request) ([]repo.Answer, error)) ([]repo.Answer, error) {
+func (r *resending) deliverStep(branchName string, list []request.Request, push pushFunc) ([]repo.Answer, error) {
 	b, err := r.repo.Ledger().Branch(branchName)
 	if err != nil {
 		return nil, err
