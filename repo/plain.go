@@ -182,7 +182,7 @@ func (p Plain) Call(c *plaindb.Comparison, owner *txlock.Owner, signed func(id o
 		return call, false, err
 	}
 	call = p.callOf(step)
-	isNewTeamTable, err := p.r.ledger.MakesTeamTable(c.Old.Rows.Root(), call.request())
+	isNewTeamTable, err := p.makesTeamTable(c.Old, call)
 	if err != nil {
 		return call, false, err
 	}
@@ -199,6 +199,15 @@ func (p Plain) Call(c *plaindb.Comparison, owner *txlock.Owner, signed func(id o
 	call.owner, call.signed = owner, signed
 	call.isOnPresent = owner != nil // a working copy has no lock, and its file has all of its earlier commits
 	return call, true, err
+}
+
+// makesTeamTable reports whether a call creates the database for the team. The state of a database that exists may be in no block,
+// because commits wait for a push.
+func (p Plain) makesTeamTable(old plaindb.Version, call Call) (bool, error) {
+	if old.Source != "" {
+		return false, nil
+	}
+	return p.r.ledger.MakesTeamTable(old.Rows.Root(), call.request())
 }
 
 // Check fails (AG0444) unless a state has a version of the database.
