@@ -50,6 +50,10 @@ func TestRandomMergesOfSchemas(t *testing.T) {
 		tier.Slow(t)
 		play(t, 178318369684559)
 	})
+	t.Run("a cherry-pick would drop an amount that its author has not seen", func(t *testing.T) {
+		tier.Slow(t)
+		play(t, 114783985933458)
+	})
 	manyTimes(t, tier.Rounds(1, 4), play)
 }
 
@@ -63,6 +67,7 @@ type schemaModel struct {
 	payers  map[string]string        // tags of customers, by the tag of an invoice
 	amounts map[string]writtenAmount // by euros; no two writes have the same
 	gifts   map[string]string        // the column to which an action writes a constant amount
+	drops   []droppedColumn
 
 	included, excluded int
 	partial            bool // some branch may lack a transaction of a branch that it has merged
@@ -71,6 +76,12 @@ type schemaModel struct {
 type writtenAmount struct {
 	column  string
 	invoice string // empty for the amount of a gift
+}
+
+// droppedColumn is a DROP COLUMN, with the cells that its author has seen.
+type droppedColumn struct {
+	column string
+	cells  []string
 }
 
 var modelBranches = []string{"main", "east", "west"}
@@ -224,6 +235,7 @@ func (m *schemaModel) alter(b modelBranch) {
 	case n < 5 && len(free) > 0:
 		m.run(b.name, table+" RENAME COLUMN "+c.Name+" TO "+oneOf(m.rng, free))
 	case n < 6 && len(b.columns) > 1:
+		m.drops = append(m.drops, droppedColumn{c.StoredAs(), m.cells(b, c)})
 		m.run(m.withoutGifts(b, c).name, table+" DROP COLUMN "+c.Name)
 	case n < 8 && c.Type == "INTEGER":
 		m.run(m.withoutGifts(b, c).name, fmt.Sprintf("%s ALTER COLUMN %s TYPE DECIMAL(30,2) USING %[2]s / 100.0", table, c.Name))
@@ -265,6 +277,7 @@ func (m *schemaModel) combine(into string) {
 	from := oneOf(m.rng, slices.DeleteFunc(slices.Clone(modelBranches), func(name string) bool { return name == into }))
 	way := oneOf(m.rng, []string{"merge", "merge", "merge", "strict merge", "merge by cell", "merge by cell", "pick all", "pick one", "rebase"})
 	before := mustBlock(m.story, into).ID
+	target := into // on whose rows the other branch's work runs
 	var res repo.MergeResult
 	var err error
 	switch way {
@@ -273,6 +286,7 @@ func (m *schemaModel) combine(into string) {
 	case "pick one":
 		res, err = m.CherryPick(ctx, m.key, from, repo.PickOptions{Into: into})
 	case "rebase":
+		target = from
 		var rebased repo.RebaseResult
 		rebased, err = m.Rebase(ctx, m.key, from, into, false)
 		res = rebased.MergeResult
@@ -280,7 +294,8 @@ func (m *schemaModel) combine(into string) {
 		res, err = m.Merge(ctx, m.key, from, repo.MergeOptions{Into: into, Strict: way == "strict merge", Consistent: way == "merge by cell"})
 	}
 	m.steps = append(m.steps, fmt.Sprintf("%s: %s of %s: %v, %d conflicts", into, way, from, err, len(res.Conflicts)))
-	if err == nil && len(res.Conflicts) > 0 {
+	wouldDrop := code(err) == fault.ReplayDiffers && m.protectsAmounts(target, err, res.Conflicts)
+	if (err == nil || wouldDrop) && len(res.Conflicts) > 0 {
 		if err := m.AbortMerge(into); err != nil {
 			m.Fatal(err)
 		}
@@ -289,7 +304,6 @@ func (m *schemaModel) combine(into string) {
 	// After an exclusion, no merge may be able to give the rows of a source that contains the target. A strict merge can stop
 	// without one: the source's older calls may not fit the target's schema, and no merge by cell takes the replay's place.
 	mustReplay := way == "strict merge" && m.contains(from, into)
-	wouldDrop := way == "strict merge" && strings.Contains(fmt.Sprint(err), "would drop") // other merges open a conflict for that
 	cannotMatch := (m.partial || mustReplay || wouldDrop) && code(err) == fault.ReplayDiffers
 	if cannotMatch || slices.Contains([]string{fault.NotMergeableByCell, fault.NothingToPick, fault.NotPickable, fault.NotRebasable}, code(err)) {
 		if mustBlock(m.story, into).ID != before {
@@ -305,6 +319,35 @@ func (m *schemaModel) combine(into string) {
 	m.included, m.excluded = m.included+res.Included, m.excluded+res.Excluded
 	m.partial = m.partial || res.Excluded > 0 || way == "pick one"
 	m.check(m.on(into), m.on(from))
+}
+
+// cells returns the amounts in a column, each with the tag of its invoice.
+func (m *schemaModel) cells(b modelBranch, c sqlcontract.Column) (cells []string) {
+	for _, row := range m.table(b.name, "SELECT tag, "+c.Name+" FROM "+b.invoices.Name+" WHERE "+c.Name+" IS NOT NULL") {
+		cells = append(cells, fmt.Sprint(row))
+	}
+	return cells
+}
+
+// protectsAmounts reports whether a merge has stopped at a drop for a true reason. The target must have an amount in a dropped column,
+// and either the author of the drop has not seen that amount, or the target would keep the column without it.
+func (m *schemaModel) protectsAmounts(target string, err error, conflicts []repo.Conflict) bool {
+	cause := err.Error()
+	for _, c := range conflicts {
+		cause += c.Text
+	}
+	drops, empties := strings.Contains(cause, "would drop"), strings.Contains(cause, "would empty cells")
+
+	b := m.on(target)
+	for _, c := range b.columns {
+		for _, drop := range m.drops {
+			isProtected := func(cell string) bool { return empties || drops && !slices.Contains(drop.cells, cell) }
+			if drop.column == c.StoredAs() && slices.ContainsFunc(m.cells(b, c), isProtected) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // contains reports whether the history of source has the head of target.
