@@ -75,7 +75,7 @@ var adviceForPrograms = map[string]string{
 	fault.NotProducer:          "Another key makes the blocks of this branch. Write on a DB.Branch of your own, or open the DB with Options.Remote.",
 	fault.DeltaDiscarded:       "The column is a sum, so a side would lose the other one's part. Resolve it with Conflict.Set.",
 	fault.MigrationNeeded:      "Add new columns at the end, and rename one with STORED AS. Any other change needs a MIGRATION: docs/how-to/evolve-a-contract.md",
-	fault.ContractOwnerChanged: "Only the owner of a contract can migrate it. A clone gets the new version from DB.Sync, so call that first.",
+	fault.ContractOwnerChanged: "Only the owner of a contract can change its tables. If the owner has done so, a clone gets that from DB.Sync.",
 	fault.NeededChangeMissing:  "This write needs an earlier one that was refused or given up. Remove it with DB.Discard, and write it again.",
 	fault.Expired:              "Remove the write with DB.Discard, and write it again.",
 	fault.MeaningChanged:       "The contract has changed since this write. If it waits in a clone, remove it with DB.Discard, and write it again.",

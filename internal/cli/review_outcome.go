@@ -71,6 +71,9 @@ func (e reviewer) restated(list []ledger.CallSummary, all string) {
 		e.Say("The merge signed the changes of %s again:", human.Plural(len(whole), "transaction"))
 		e.calls(whole, mergeview.Refusal, all)
 	}
+	if len(list) > 0 {
+		e.Say("Values that restated transactions have replaced are not listed here, but the diff of the merge has them.")
+	}
 }
 
 // sayRetry says how to bring in the transactions that the merge of a request has excluded.
