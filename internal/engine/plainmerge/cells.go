@@ -17,6 +17,9 @@ func (m *merger) writeRows() error {
 		if err := m.checkReusedNames(t); err != nil {
 			return err
 		}
+		if err := m.checkReusedTable(t); err != nil {
+			return err
+		}
 		if err := m.writeTable(t); err != nil {
 			return err
 		}
