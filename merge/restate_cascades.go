@@ -130,15 +130,10 @@ func (r *restater) spareRelatives(e *step, x *effect, changes []sqlcontract.RowC
 	if len(kept.rows) == 0 {
 		return changes, nil
 	}
-	deleted, err := r.deletedBy(changes)
+	deleted, err := r.deletedForGood(changes)
 	if err != nil {
 		return nil, err
 	}
-	moved, err := r.movedBy(changes)
-	if err != nil {
-		return nil, err
-	}
-	deleted = slices.DeleteFunc(deleted, func(row Row) bool { return moved.has(row, row.Merged) })
 
 	ancestors, deleted := r.keepAncestors(&kept, deleted)
 	spared := map[string]*sqlcontract.Table{}
@@ -184,6 +179,19 @@ func split(rows []Row, selects func(Row) bool) (selected, others []Row) {
 		}
 	}
 	return selected, others
+}
+
+// deletedForGood is deletedBy without the rows that only get another key.
+func (r *restater) deletedForGood(changes []sqlcontract.RowChange) ([]Row, error) {
+	deleted, err := r.deletedBy(changes)
+	if err != nil || len(deleted) == 0 {
+		return nil, err
+	}
+	moved, err := r.movedBy(changes)
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(deleted, func(row Row) bool { return moved.has(row, row.Merged) }), nil
 }
 
 // deletedBy returns the rows of the session that some changes delete.

@@ -39,6 +39,17 @@ func (r Row) sharesNumber() bool {
 	return isInsertedByBoth && len(r.Conflicts) > 0 && len(r.Table.Key) == 1 && r.Table.Columns[r.Table.Key[0]].Type == "INTEGER"
 }
 
+// findTakenNumber finds a waiting import whose new row in a table without a key has the number of another new row. A choice between
+// the two would lose one of them, so the conflict is about the whole import.
+func (r *restater) findTakenNumber(e *step, x *effect) (f Finding, isFound bool) {
+	isTaken := func(row Row) bool { return isNumbered(row.Table) && row.sharesNumber() }
+	if !r.terms.IsWaiting || e.class == adHoc || r.accepts[e.unit] || !slices.ContainsFunc(x.rows, isTaken) {
+		return f, false
+	}
+	text := "gives a new row the number of another new row of " + r.terms.Target + "; a repeated import would number it afresh"
+	return Finding{Kind: Misplaced, Text: text}, true
+}
+
 // noteSharedNumber rules out a merge by cell if an imported row shares its number and may have children, which that merge does not check.
 func (j *judge) noteSharedNumber(s *sqlcontract.Session, e *step, row Row) error {
 	if j.reusesKey || e.class != imported || !row.sharesNumber() {

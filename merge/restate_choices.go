@@ -207,10 +207,11 @@ func (r *resolver) addCollision(e *step, row Row, conflict Conflict) {
 	r.collisions, r.open[string(row.Key)] = append(r.collisions, c), append(r.open[string(row.Key)], c)
 }
 
-// addSeenBases gives a Base to the conflicts of cells that a statement reaches only here, if its author knew their row.
+// addSeenBases gives a Base to the conflicts of rows that a statement reaches only here, if its author knew these rows.
 func (r *restater) addSeenBases() (err error) {
 	for _, c := range r.collisions {
-		if c.Base != nil || c.column == "" || c.step.class != adHoc {
+		isInsert := c.column == "" && c.Theirs != nil
+		if c.Base != nil || isInsert || c.step.class != adHoc {
 			continue
 		}
 		if c.Base, err = r.target.seenRow(c.step.Block, c.Row); err != nil {

@@ -23,11 +23,17 @@ func (r *restater) restateRows(e *step, x *effect, text string) error {
 	if err != nil {
 		return err
 	}
+	if !isLost {
+		f, isLost = r.findTakenNumber(e, x)
+	}
 	if isLost {
 		r.add(e, f)
 		return r.miss(r.s, e, r.exclude(e))
 	}
 
+	if err := r.contestNewChildren(e, x); err != nil {
+		return err
+	}
 	if err := r.addRepairs(e, x); err != nil {
 		return err
 	}
@@ -71,7 +77,11 @@ func (r *restater) restateRows(e *step, x *effect, text string) error {
 		}
 	}
 	if !settled.open { // otherwise the cause may be a value that stays only until somebody has chosen
-		r.add(e, Finding{Kind: Omitted, Text: "cannot be merged with the rows of " + r.terms.Target, Receipt: failure, Rows: x.troubled})
+		add := r.add
+		if len(e.unit.steps) == 1 {
+			add = r.addUnacceptable
+		}
+		add(e, Finding{Kind: Omitted, Text: "cannot be merged with the rows of " + r.terms.Target, Receipt: failure, Rows: x.troubled})
 	}
 	r.exclude(e)
 	e.runsIfAccepted = x.here != nil

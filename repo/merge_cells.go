@@ -87,6 +87,11 @@ func (d *draft) mergeCells(ctx context.Context, res *MergeResult, o MergeOptions
 		if err := d.addViolations(in, &plan, violations, res); err != nil {
 			return err
 		}
+		if o.canRestate {
+			if err := d.maySettleReferences(res.Conflicts); err != nil {
+				return err
+			}
+		}
 		return d.addAuthors(res.Conflicts, res.Source, res.Source)
 	}
 	if plan.Nothing {

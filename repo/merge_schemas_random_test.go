@@ -295,7 +295,8 @@ func (m *schemaModel) combine(into string) {
 	}
 	m.steps = append(m.steps, fmt.Sprintf("%s: %s of %s: %v, %d conflicts", into, way, from, err, len(res.Conflicts)))
 	wouldDrop := code(err) == fault.ReplayDiffers && m.protectsAmounts(target, err, res.Conflicts)
-	if (err == nil || wouldDrop) && len(res.Conflicts) > 0 {
+	isOpen := err == nil || wouldDrop && way != "merge by cell"
+	if isOpen && len(res.Conflicts) > 0 {
 		if err := m.AbortMerge(into); err != nil {
 			m.Fatal(err)
 		}

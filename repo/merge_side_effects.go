@@ -3,6 +3,7 @@ package repo
 import (
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
@@ -69,6 +70,22 @@ func (d *draft) addChoices(plan *merge.Plan, choices, more []merge.Choice) ([]me
 	}
 	return slices.Concat(choices, more), plan.Add(more)
 }
+
+// maySettleReferences is mayChoose for the choices that would settle the broken foreign keys among some conflicts.
+func (d *draft) maySettleReferences(conflicts []Conflict) error {
+	var choices []merge.Choice
+	for _, c := range conflicts {
+		if !c.breaksReference() {
+			continue
+		}
+		for _, key := range c.involved {
+			choices = append(choices, merge.Choice{Key: key, Take: merge.ForceOurs})
+		}
+	}
+	return d.mayChoose(choices)
+}
+
+func (c Conflict) breaksReference() bool { return c.Code == fault.ForeignKeyViolation }
 
 // addViolations adds the broken declarations to the conflicts of res, with the side effects of the calls that wrote their rows.
 func (d *draft) addViolations(in merge.Input, plan *merge.Plan, violations []sqlcontract.Violation, res *MergeResult) error {

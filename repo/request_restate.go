@@ -87,6 +87,9 @@ func (r *Repository) checkMayRestate(ctx context.Context, by signer, res MergeRe
 	if err != nil {
 		return err
 	}
+	if slices.ContainsFunc(byOwners.Conflicts, Conflict.breaksReference) { // they would merge by cell, and stop too
+		return nil
+	}
 
 	needsRights := func(c Conflict) bool {
 		isSame := func(other Conflict) bool {
