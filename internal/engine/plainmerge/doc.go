@@ -9,6 +9,7 @@
 //	renames.go         infers renamed tables and columns from their content
 //	rename_history.go  finds in the commits the renames that later edits hide
 //	reused_names.go    finds the renamed columns whose old names other columns have got
+//	reused_tables.go   finds the archived tables whose names new tables have got
 //	schema.go          merges the schemas, and matches each side's tables with the merged ones
 //	columns.go         reads the rows of each side in the merged columns
 //	identity.go        tells which rows of the three versions are one row

@@ -114,18 +114,6 @@ func (p tablePair) eachRow(fn func(old, new []any)) error {
 	})
 }
 
-// countRows counts the old rows, and those whose new version matches them.
-func (p tablePair) countRows(matches func(old, new []any, places []int) bool) (all, matching int, err error) {
-	places := p.places()
-	err = p.eachRow(func(old, new []any) {
-		all++
-		if new != nil && matches(old, new, places) {
-			matching++
-		}
-	})
-	return all, matching, err
-}
-
 // keylessRows returns the new rows by their commonCells, if the table has no key. A VACUUM may have moved them.
 func (p tablePair) keylessRows() (map[string][]any, error) {
 	if !p.is.Columns[p.is.Key[0]].Hidden {
@@ -161,7 +149,15 @@ func successorOf(old, new plaindb.Version, was *plaindb.Table) (successor *plain
 		if is.Derived || old.Table(is.Name) != nil || len(is.Key) != len(was.Key) {
 			continue
 		}
-		all, kept, err := tablePair{old, new, was, is}.countRows(isKept)
+		pair := tablePair{old, new, was, is}
+		places := pair.places()
+		all, kept := 0, 0
+		err := pair.eachRow(func(old, new []any) {
+			all++
+			if new != nil && isKept(old, new, places) {
+				kept++
+			}
+		})
 		if err != nil {
 			return nil, err
 		}
