@@ -376,7 +376,7 @@ func (j *judge) arrive(s *sqlcontract.Session, e *step, x *effect) error {
 		if err := j.judgeDoubles(s, e, x.here); err != nil {
 			return err
 		}
-		if !x.changesRows() {
+		if !x.changesRows() && len(x.troubled) == 0 {
 			if err := j.judgeNeedlessRemoval(s, e); err != nil {
 				return err
 			}

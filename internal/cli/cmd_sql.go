@@ -10,6 +10,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/activity"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
@@ -135,6 +136,9 @@ func (s sqlRun) runStatement(ctx context.Context, r *repo.Repository, st sqlsess
 	t.Submit = func(call repo.Call) (_ repo.Result, err error) {
 		endProgress()
 		submitted, err = s.a.submitOrAsk(r, call)
+		if err == nil && st.Kind == sqlsession.Write {
+			s.noteNoReplay(r, call)
+		}
 		return submitted, err
 	}
 	if st.Kind == sqlsession.Query || st.Kind == sqlsession.Call {
@@ -194,6 +198,17 @@ func (s sqlRun) findAction(r *repo.Repository, st sqlsession.Statement) error {
 		_, _, err = s.a.findAction(r, s.Revision(), c.Contract+"."+c.Action)
 	}
 	return err
+}
+
+// noteNoReplay warns if a statement on a contract was signed as its rows, on a branch that is likely to be merged.
+func (s sqlRun) noteNoReplay(r *repo.Repository, call repo.Call) {
+	name := cmp.Or(s.Branch, r.Ledger().Current())
+	if call.Action != sqlcontract.RowChanges || name == string(branch.Main) {
+		return
+	}
+	if c, _, err := r.Ledger().Contract(name, call.Contract); err == nil && c.Plain() == nil {
+		s.Note("A merge brings these values, but cannot run the statement again. So it misses the rows that others add or change meanwhile.")
+	}
 }
 
 // noteMatched says how many rows a committed statement has matched, if that is not the number of changed rows that was printed.

@@ -3,6 +3,7 @@ package importer
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/repo"
@@ -11,6 +12,20 @@ import (
 
 // A file may lack columns of its table. The action load_T sets all columns that it lists, so the import sends the stored values of these
 // columns with each changed row. The block then records only the cells that differ, and a merge brings only these.
+
+const keptNote = "is not in the file, so stored rows keep their values"
+
+// noteReplacedLines warns if the plan may replace the rows of edited lines, which have values that the file cannot bring back.
+func (t *Table) noteReplacedLines(d *Draft) {
+	if !t.Counted() || len(t.Plan.Removed) == 0 || !slices.Contains(t.Plan.fates, Inserted) {
+		return
+	}
+	for _, note := range d.Notes {
+		if note.Text == keptNote && strings.HasPrefix(note.What, t.Name+".") {
+			d.noteOnce(note.What, "is LOST for each edited line, which becomes a new row in a table without a key; to keep it, edit an export")
+		}
+	}
+}
 
 // loadedNames returns the columns of a deployed table whose values the import sends, in their order. It leaves out the columns that neither
 // the file nor the load action has, such as one that ALTER TABLE has added.
@@ -23,7 +38,7 @@ func (t *Table) loadedNames(d *Draft, table *sqlcontract.Table) (list []string) 
 		case name == t.hiddenKey: // the column that counts the rows comes first
 			list = slices.Insert(list, 0, name)
 		case isUnknown:
-			d.noteOnce(table.Name+"."+name, "is not in the file, so stored rows keep their values")
+			d.noteOnce(table.Name+"."+name, keptNote)
 		default:
 			list = append(list, name)
 		}
@@ -45,7 +60,7 @@ func (t *Table) mayLack(d *Draft, c *Column, kept sqlcontract.Column, other Othe
 		c.keeps, c.counts = true, true
 	case keepsValues:
 		c.keeps, c.fallback = true, kept.Default
-		d.noteOnce(what, "is not in the file, so stored rows keep their values")
+		d.noteOnce(what, keptNote)
 	case isSparse:
 		d.noteOnce(what, "no object has it, so it is NULL in the file's rows")
 	default:

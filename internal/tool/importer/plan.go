@@ -102,6 +102,7 @@ func (f *File) plan(ctx context.Context, r *repo.Repository, o LoadOptions, t *T
 		return refusal
 	}
 
+	t.noteReplacedLines(f.Draft)
 	t.Plan.written = append(t.Plan.written, slicesx.Map(t.Plan.Removed, hash)...)
 	slices.Sort(t.Plan.written)
 	return f.readChanged(ctx, r, o.Branch, t)
