@@ -325,12 +325,14 @@ func (g *group) fitDeploy(p *preparedCall, member Call) error {
 	if err := g.Session().Rebase(&p.request); err != nil {
 		return err
 	}
-	if g.queues && p.request.Basis != nil {
+	if g.queues {
 		seen, err := g.Guard().Seen()
 		if err != nil {
 			return err
 		}
-		p.request.Basis.Seen = seen
+		if err := g.addSeenBlock(&p.request, seen); err != nil {
+			return err
+		}
 	}
 	if member.checkActive != nil {
 		return member.checkActive(p.request.Replaces)

@@ -136,7 +136,7 @@ func (d *draft) runSigned(t sqlcontract.VerifiedTransaction) (sqlcontract.Receip
 func (r *Repository) addBasis(ctx context.Context, s dd.State, by signer, q *sqlcontract.Request) (err error) {
 	switch {
 	case q.Kind == sqlcontract.KindDeploy && r.includePending:
-		if q.Basis, err = by.withSeenHead(q.Basis); err != nil {
+		if err := by.addSeenHead(q); err != nil {
 			return err
 		}
 		_, err = r.prepareBehindWaiting(ctx, by, q)
@@ -190,16 +190,28 @@ func (s signer) addDeployBasis(q *sqlcontract.Request) error {
 	return err
 }
 
-// withSeenHead adds to the basis of a deploy that may wait the last block that its signer has, from which a push plans. It keeps nil.
-func (s signer) withSeenHead(basis *sqlcontract.Basis) (*sqlcontract.Basis, error) {
-	if basis == nil {
-		return nil, nil
-	}
+// addSeenHead is addSeenBlock for the head of the signer's branch.
+func (s signer) addSeenHead(q *sqlcontract.Request) error {
 	head, err := s.r.ledger.History().ReadHead(s.r.ledger.Store(), s.record.ID)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return &sqlcontract.Basis{Replaced: basis.Replaced, Seen: uint64(head.Number)}, nil
+	return s.addSeenBlock(q, uint64(head.Number))
+}
+
+// addSeenBlock adds to a deploy that may wait the last block that its signer has, from which a push plans. The deploy may have no basis
+// yet, as that of a plain database. There is nothing to plan for the first version of a contract, or on engine 1.
+func (s signer) addSeenBlock(q *sqlcontract.Request, number uint64) error {
+	engine, err := s.r.ledger.CurrentEngine()
+	if err != nil || engine < 2 || q.Replaces == nil {
+		return err
+	}
+	basis := sqlcontract.Basis{Seen: number}
+	if q.Basis != nil {
+		basis.Replaced = q.Basis.Replaced
+	}
+	q.Basis = &basis
+	return nil
 }
 
 // basisAtHead returns the basis of a call that relies on no waiting call.

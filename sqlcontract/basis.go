@@ -18,7 +18,7 @@ type Basis struct {
 	Versions []ContractVersion `cbor:"1,keyasint,omitempty"` // the called contract first, then all that it USEs
 	Rows     []NewRow          `cbor:"2,keyasint,omitempty"`
 	Seen     uint64            `cbor:"3,keyasint,omitempty"` // number of the branch's last block that the signer had
-	// Replaced is the only field for a deploy: its difference from the source that it replaces, see Engine.DeployBasis.
+	// Replaced is the difference of a deploy from the source that it replaces, see Engine.DeployBasis. A deploy has only this and Seen.
 	Replaced []byte `cbor:"4,keyasint,omitempty"`
 }
 
@@ -61,8 +61,12 @@ const (
 const basisExtension = 7
 
 // extensions gives the extensions of a header with this basis. b may be nil.
-func (b *Basis) extensions() (wire.Extensions, error) {
-	if b == nil || len(b.Versions) == 0 && len(b.Replaced) == 0 {
+func (b *Basis) extensions(kind TransactionKind) (wire.Extensions, error) {
+	if b == nil {
+		return nil, nil
+	}
+	isWaitingDeploy := kind == KindDeploy && b.Seen > 0
+	if len(b.Versions) == 0 && len(b.Replaced) == 0 && !isWaitingDeploy {
 		return nil, nil
 	}
 	data, err := wire.Marshal(b)
