@@ -22,12 +22,17 @@ type statementJudge struct {
 	missing  []Row                      // rows that it has inserted only on the source
 	inserted map[*sqlcontract.Table]int // number of rows that it inserts only here
 	deleted  []Row                      // rows that it deletes with values that its author never saw
+
+	displaced []rowStates // rows that it has inserted only on the source, and whose numbers the target has too
 }
 
 func (j *judge) compareStatement(s *sqlcontract.Session, e *step, here []sqlcontract.RowChange) (*effect, error) {
 	c := &statementJudge{judge: j, effect: &effect{here: here}, step: e, text: j.textOf(e), inserted: map[*sqlcontract.Table]int{}}
 	c.rows, c.differing = make([]Row, 0, len(here)), make([]Row, 0, len(here))
 	if err := j.eachRow(s, e, c.effect, true, c.compareRow); err != nil {
+		return nil, err
+	}
+	if err := c.compareDisplaced(); err != nil {
 		return nil, err
 	}
 
@@ -60,6 +65,33 @@ func (j *judge) compareStatement(s *sqlcontract.Session, e *step, here []sqlcont
 	var err error
 	c.otherParent, err = c.givesOtherParent(s)
 	return c.effect, err
+}
+
+// compareDisplaced compares each displaced row with the one that has its number, unless the replay inserts it under another number.
+func (c *statementJudge) compareDisplaced() error {
+	if len(c.displaced) == 0 {
+		return nil
+	}
+	arrived := rowCounts{}
+	for _, row := range c.differing {
+		if row.Ours == nil && row.Theirs == nil && row.Merged != nil {
+			arrived[valuesDigest(row.Table, row.Merged)]++
+		}
+	}
+
+	for _, r := range c.displaced {
+		row := r.row()
+		if digest := valuesDigest(row.Table, r.b); arrived[digest] > 0 && c.inserted[row.Table] > 0 {
+			arrived[digest]--
+			c.inserted[row.Table]--
+			c.otherKeys, c.needsReplay = true, true
+			continue
+		}
+		if err := c.compareCells(r, row); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // overwriteRow adds a row that the replay would delete, although the author of the statement has not seen all of its values.
@@ -116,6 +148,8 @@ func (c *statementJudge) compareRow(r rowStates) error {
 		return c.compareDeletion(r, row)
 	case r.c != nil && r.onSource && r.b == nil: // the row stays, although the source has deleted it
 		return c.omit(inConflict(row, KindRow), r.d)
+	case r.c != nil && r.a == nil && !r.replayed && hasIntegerKey(row.Table):
+		c.displaced = append(c.displaced, r)
 	case r.c != nil:
 		return c.compareCells(r, row)
 	case r.a != nil && r.b != nil && r.d == nil && c.text.Sweeps(): // it converts the rows that there are

@@ -36,7 +36,11 @@ func (r *restater) noteChosenRow(e *step, row Row, conflict Conflict, choice Cho
 // sharesNumber tells whether the sides have inserted rows with different values under one integer key.
 func (r Row) sharesNumber() bool {
 	isInsertedByBoth := r.Base == nil && r.Ours != nil && r.Theirs != nil
-	return isInsertedByBoth && len(r.Conflicts) > 0 && len(r.Table.Key) == 1 && r.Table.Columns[r.Table.Key[0]].Type == "INTEGER"
+	return isInsertedByBoth && len(r.Conflicts) > 0 && hasIntegerKey(r.Table)
+}
+
+func hasIntegerKey(t *sqlcontract.Table) bool {
+	return len(t.Key) == 1 && t.Columns[t.Key[0]].Type == "INTEGER"
 }
 
 // findTakenNumber finds a waiting import whose new row in a table without a key has the number of another new row. A choice between
