@@ -354,10 +354,19 @@ func (j *rejoining) describeMergedRequest(q mergerequest.Request, block branch.B
 	if err != nil {
 		return "", err
 	}
+	directory, err := j.repo.Ledger().DD().Head()
+	if err != nil {
+		return "", err
+	}
+	isMember, err := directory.IsMember(q.Author)
+	if err != nil {
+		return "", err
+	}
+
 	when := "To repeat it"
 	if needsAuthor && j.signsFor(q.Author) {
 		when = "When you have updated it"
-	} else if needsAuthor {
+	} else if needsAuthor && isMember {
 		when = "When " + j.Who(q.Author) + " has run aergo rejoin and has updated it"
 	}
 	return fmt.Sprintf("the merge of request %d, which is open again. %s: aergo request merge %[1]d --careful", q.Number, when), nil

@@ -319,10 +319,12 @@ func (h *lostHistory) picks() (revision string, o repo.PickOptions, hasPicks boo
 	return h.Head.String(), o, len(o.Transactions) > 0
 }
 
+const copyPrefix = "lost-"
+
 // copyName ends with a part of the account, because several people may copy the same blocks and push their copies.
 func copyName(head objectstore.Hash, account objectstore.Account) string {
 	const letters = 4
-	return "lost-" + head.Short() + "-" + string(account[max(0, len(account)-letters):])
+	return copyPrefix + head.Short() + "-" + string(account[max(0, len(account)-letters):])
 }
 
 // noteNoCopy keeps the reason why a lost history has no copy. It returns a failure of this computer.

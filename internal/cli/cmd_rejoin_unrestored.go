@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
@@ -168,7 +169,7 @@ func (j *rejoining) warnOfBranchesOn(h *lostHistory) error {
 		return err
 	}
 	for _, b := range branches {
-		if b.Deleted || b.Registered || !produces(j.repo, j.account(), b.Name) {
+		if b.Deleted || b.Registered || strings.HasPrefix(b.Name, copyPrefix) || !produces(j.repo, j.account(), b.Name) {
 			continue
 		}
 		bases, err := l.History().MergeBases(b.Head, h.Head)

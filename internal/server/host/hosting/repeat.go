@@ -227,6 +227,14 @@ func (p *repeatPlan) planManual(e dd.Entry) error {
 		if len(c.Key) > 0 {
 			text += " " + DeviceID(c.Key)
 		}
+	case dd.ProtectBranch:
+		protected, isKnown, err := p.seen.Branch(c.ID)
+		if err != nil {
+			return err
+		}
+		if isKnown {
+			text += ". That branch is " + string(protected.Name) + "; see: aergo help branch protect"
+		}
 	case dd.SetThreshold:
 		if p.host.Threshold() == p.seen.Threshold() {
 			return nil
