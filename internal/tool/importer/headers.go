@@ -101,7 +101,8 @@ func (s *sheetSource) columnNames(d *Draft, t *Table, fields []string, kept *sql
 			}
 			continue
 		}
-		if was := stored.Stored(deployed.Name); signsOf(was) != "" && signsOf(field) != "" && !isSameHeader(field, was, d.Dialect) {
+		was := stored.Stored(deployed.Name)
+		if field != deployed.Name && saysMoreThanName(was) && saysMoreThanName(field) && !isSameHeader(field, was, d.Dialect) {
 			d.note(what, "gets the file's column %q, although its header is %q", short(field), short(was))
 		}
 	}
@@ -303,8 +304,10 @@ func looseHeader(header string) string {
 	if header == "" {
 		return ""
 	}
-	return plainName(header) + " " + signsOf(header)
+	return plainName(header) + cutEnd(header) + " " + signsOf(header)
 }
+
+func saysMoreThanName(header string) bool { return signsOf(header) != "" || cutEnd(header) != "" }
 
 // signsOf returns the characters of a header that its name does not show, but for blanks and brackets.
 func signsOf(header string) string {

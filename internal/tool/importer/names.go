@@ -33,8 +33,22 @@ func rename(kind string, from ...string) []string {
 	return list
 }
 
+// maxBaseName is the length to which baseName cuts a name.
+const maxBaseName = 40
+
+// cutEnd returns the end of a text that its name lacks, because it is too long.
+func cutEnd(text string) string {
+	name := uncutName("column", text, 0)
+	return name[min(len(name), maxBaseName):]
+}
+
 // baseName returns the name for a text at a position, from 0, before numberedName makes it distinct.
 func baseName(kind, text string, position int) string {
+	name := uncutName(kind, text, position)
+	return strings.TrimRight(name[:min(len(name), maxBaseName)], "_")
+}
+
+func uncutName(kind, text string, position int) string {
 	name := strings.Trim(noName().ReplaceAllString(strings.ToLower(unidecode.Unidecode(text)), "_"), "_")
 	if name == "" {
 		name = fmt.Sprintf("%s_%d", kind, position+1)
@@ -42,7 +56,7 @@ func baseName(kind, text string, position int) string {
 	if reserved().MatchString(name) {
 		name = kind[:1] + "_" + name
 	}
-	return strings.TrimRight(name[:min(len(name), 40)], "_")
+	return name
 }
 
 // numberedName returns the name of the n-th thing with a base name, from 1.
