@@ -165,7 +165,7 @@ func TestAStatementThatSelectsAnotherRowDoesNotChangeBoth(t *testing.T) {
 CREATE TABLE ticket (id INTEGER PRIMARY KEY, who TEXT);`
 	for sql, want := range map[string]string{
 		"UPDATE desk.ticket SET who = ? WHERE id = (SELECT min(id) FROM desk.ticket WHERE who IS NULL)": "1 van,2 free",
-		"INSERT INTO desk.ticket VALUES ((SELECT max(id) + 1 FROM desk.ticket), ?)":                     "1 free,2 free,3 van",
+		"INSERT INTO desk.ticket VALUES ((SELECT max(id) + 1 FROM desk.ticket), ?)":                     "1 free,2 free,3 office,4 van",
 	} {
 		o := newOffice(t)
 		check(o.Migrate(ctx, files("desk.sql", tables)))

@@ -24,12 +24,16 @@ type statementJudge struct {
 	deleted  []Row                      // rows that it deletes with values that its author never saw
 
 	displaced []rowStates // rows that it has inserted only on the source, and whose numbers the target has too
+	upserted  []rowStates // rows that an upsert has written on the source, and that do not exist here
 }
 
 func (j *judge) compareStatement(s *sqlcontract.Session, e *step, here []sqlcontract.RowChange) (*effect, error) {
 	c := &statementJudge{judge: j, effect: &effect{here: here}, step: e, text: j.textOf(e), inserted: map[*sqlcontract.Table]int{}}
 	c.rows, c.differing = make([]Row, 0, len(here)), make([]Row, 0, len(here))
 	if err := j.eachRow(s, e, c.effect, true, c.compareRow); err != nil {
+		return nil, err
+	}
+	if err := c.compareUpserted(); err != nil {
 		return nil, err
 	}
 	if err := c.compareDisplaced(); err != nil {
@@ -152,6 +156,17 @@ func (c *statementJudge) compareRow(r rowStates) error {
 		c.displaced = append(c.displaced, r)
 	case r.c != nil:
 		return c.compareCells(r, row)
+	case r.b != nil && r.d == nil && c.text.Upserts:
+		c.upserted = append(c.upserted, r)
+	default:
+		return c.compareAbsent(r, row)
+	}
+	return nil
+}
+
+// compareAbsent is compareRow for a row that the target lacks.
+func (c *statementJudge) compareAbsent(r rowStates, row Row) error {
+	switch {
 	case r.a != nil && r.b != nil && r.d == nil && c.text.Sweeps(): // it converts the rows that there are
 	case r.a != nil && r.b != nil: // the target has deleted a row that the source has changed
 		return c.omit(inConflict(row, KindRow), r.d)

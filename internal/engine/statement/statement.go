@@ -18,6 +18,7 @@ type Text struct {
 	Targets []string // the tables after INSERT INTO, UPDATE and DELETE FROM
 	Queries bool     // the client has seen stored rows, through a SELECT or a RETURNING
 	Calls   bool     // it has a CALL or an EMIT, whose effect is more than its rows
+	Upserts bool     // an INSERT has ON CONFLICT
 	Copies  []Copy
 
 	sql      string
@@ -201,6 +202,7 @@ func (t *Text) readInsert(s words) {
 	conflict := s.find("conflict")
 	t.readValues(s[source:max(source, conflict)])
 	t.readAssignments(s[conflict:])
+	t.Upserts = t.Upserts || conflict < len(s)
 
 	columns, values, from, ok := s.insertSelect()
 	for i := 0; ok && i < len(columns); i++ {

@@ -1,0 +1,72 @@
+package merge
+
+import (
+	"crypto/sha256"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// An upsert finds its row by a unique value. If each side has inserted that row with a key of its own, the replay adds to the target's
+// row, and the source's row never arrives. That is no loss, if the target's row has the same other values and grows by the same amounts.
+
+// compareUpserted judges the rows that an upsert has written only on the source, unless the replay adds their amounts to other rows.
+func (c *statementJudge) compareUpserted() error {
+	type addition struct {
+		table  string
+		digest [sha256.Size]byte
+	}
+	if len(c.upserted) == 0 {
+		return nil
+	}
+	arrived := map[addition]int{}
+	for _, row := range c.differing {
+		if row.Theirs != nil || row.Ours == nil || row.Merged == nil {
+			continue
+		}
+		if digest, onlyAdds := c.additionDigest(row.Table, row.Ours, row.Merged); onlyAdds {
+			arrived[addition{row.Table.Name, digest}]++
+		}
+	}
+
+	for _, r := range c.upserted {
+		row := r.row()
+		digest, onlyAdds := c.additionDigest(row.Table, r.a, r.b)
+		if made := (addition{row.Table.Name, digest}); onlyAdds && arrived[made] > 0 {
+			arrived[made]--
+			c.otherKeys, c.needsReplay = true, true
+			continue
+		}
+		if err := c.compareAbsent(r, row); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// additionDigest identifies the change of a row by the differences in its computed cells, and the values of the others. old is nil for a
+// new row. onlyAdds is false if the change does more than add exact numbers.
+func (c *statementJudge) additionDigest(t *sqlcontract.Table, old, new []any) (digest [sha256.Size]byte, onlyAdds bool) {
+	cells := slices.Clone(new)
+	for i, name := range t.Names(t.Values) {
+		if !c.text.Computes(name) {
+			if old != nil && !equalCell(old[i], new[i]) {
+				return digest, false
+			}
+			continue
+		}
+
+		var before any = int64(0)
+		if old != nil {
+			before = old[i]
+		}
+		was, wasExact := sqlvalue.Exact(before)
+		is, isExact := sqlvalue.Exact(new[i])
+		if !wasExact || !isExact {
+			return digest, false
+		}
+		cells[i] = is.Sub(was).String()
+	}
+	return valuesDigest(t, cells), true
+}
