@@ -39,17 +39,21 @@ func (p *Past) restatingTransactions(original objectstore.Hash) (list []objectst
 
 // repeatsUnrecorded tells whether the target has the change of a pick through a restatement without a verdict, which the source has not seen.
 func (p *Past) repeatsUnrecorded(pick Pick) (bool, error) {
-	id := pick.Transaction.ID()
-	original := id
-	if claim, restates := pick.Transaction.Header().Restates(); restates {
-		original = claim.Transaction
-		if isReplaced, err := p.hasReplacementOf(claim, pick); err != nil || isReplaced {
-			return isReplaced, err
-		}
+	repeats, err := p.hasUnseenRestatement(pick.Transaction.ID(), pick)
+	claim, restates := pick.Transaction.Header().Restates()
+	if err != nil || repeats || !restates {
+		return repeats, err
 	}
+	if isReplaced, err := p.hasReplacementOf(claim, pick); err != nil || isReplaced {
+		return isReplaced, err
+	}
+	return p.hasUnseenRestatement(claim.Transaction, pick)
+}
 
+// hasUnseenRestatement is repeatsUnrecorded for one original: the pick itself, or the transaction that it restates.
+func (p *Past) hasUnseenRestatement(original objectstore.Hash, pick Pick) (bool, error) {
 	others, err := p.restatingTransactions(original)
-	if err != nil || len(others) == 0 || slices.Contains(others, id) {
+	if err != nil || len(others) == 0 || slices.Contains(others, pick.Transaction.ID()) {
 		return false, err
 	}
 	hasVerdict, err := p.HasRestated(original)

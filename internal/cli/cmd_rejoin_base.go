@@ -124,7 +124,7 @@ func (h *lostHistory) restoredAt(l *ledger.Ledger, b ledger.Branch) (objectstore
 
 // reportMissingBase says that a branch stays at the rows of the backup. That is a loss only if it has changes of its own.
 func (j *rejoining) reportMissingBase(h *lostHistory, upstream ledger.Branch) {
-	lack := fmt.Sprintf("%s lacks the lost changes of %s on which it was built", h.Branch, upstream.Name)
+	lack := fmt.Sprintf("%s lacks some lost changes of %s on which it was built", h.Branch, upstream.Name)
 	advice := fmt.Sprintf("When %[1]s has its changes again: aergo rebase %[1]s --into %[2]s --careful",
 		human.ShellWord(upstream.Name), human.ShellWord(h.Branch))
 	if len(h.changes) == 0 {

@@ -387,6 +387,10 @@ func (j *rejoining) describeMergedBranch(into ledger.Branch, block branch.Block)
 		if err != nil {
 			return "", err
 		}
+		if isOfBlock && !into.Registered {
+			return fmt.Sprintf("the merge of branch %s. To repeat it: aergo merge %s --into %s --careful",
+				b.Name, human.ShellWord(b.Name), human.ShellWord(into.Name)), nil
+		}
 		if isOfBlock {
 			again := human.ShellWord(b.Name + "-again")
 			return fmt.Sprintf("the merge of branch %s. To ask for it again: aergo switch -c %s %s && aergo request open --into %s",
