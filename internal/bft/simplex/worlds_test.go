@@ -463,6 +463,9 @@ func (n *node) have(id ID) bool {
 	return false
 }
 
+// keepsProposing tells whether a node will use its turns. An old copy stops as soon as the others show it a ballot that it has forgotten.
+func (n *node) keepsProposing() bool { return !n.evil && n.disk.state.Lost == 0 && !n.forgets() }
+
 // work says whether transactions wait here.
 func (n *node) work() bool { return !n.w.quiet && (n.w.busy == nil || n.w.busy == n) }
 
@@ -776,10 +779,15 @@ func live(seed int64, kind string) *world {
 	for _, n := range w.nodes {
 		top = max(top, w.blocks[n.disk.head].number)
 	}
-	if n := w.nodes[w.Intn(count)]; w.Intn(4) == 0 && w.epoch == 0 && w.delay == 10 && !n.evil && n.disk.state.Lost == 0 {
+	if n := w.nodes[w.Intn(count)]; w.Intn(4) == 0 && w.epoch == 0 && w.delay == 10 && n.keepsProposing() {
 		w.busy = n // the others must let it come to its turn
 	}
 	limit := w.now + 100_000 // ms; the timeout is 100
+	for _, n := range w.nodes {
+		if n.evil { // its turn can take the longest timeout, see roundTimeout
+			limit += w.wait << 8
+		}
+	}
 	for w.bad == "" {
 		low := uint64(1 << 62)
 		for _, n := range w.nodes {
@@ -843,6 +851,18 @@ func (w *world) run(until uint64) {
 		}
 	}
 	w.now = until
+}
+
+func TestRareWorldsMakeProgress(t *testing.T) {
+	tier.Slow(t)
+	for name, seed := range map[string]int64{
+		"an old copy is noticed after the network has recovered": 20270101080288,
+		"three liars lead in a row at the longest timeout":       20270101085883,
+	} {
+		if w := live(seed, ""); w.bad != "" {
+			t.Errorf("%s: %s", name, w.bad)
+		}
+	}
 }
 
 // TestCalm measures in message delays: four nodes, each message takes one.
