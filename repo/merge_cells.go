@@ -87,7 +87,7 @@ func (d *draft) mergeCells(ctx context.Context, res *MergeResult, o MergeOptions
 		if err := d.addViolations(in, &plan, violations, res); err != nil {
 			return err
 		}
-		if o.canRestate {
+		if o.restatesNow {
 			if err := d.maySettleReferences(res.Conflicts); err != nil {
 				return err
 			}

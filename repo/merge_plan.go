@@ -184,6 +184,7 @@ func (r *Repository) mergeByCellInstead(ctx context.Context, by signer, first Me
 		because = "in a replay, " + d.lines[0]
 	}
 	if !d.AboutEdits() {
+		cells.restatesNow = cells.canRestate
 		res, err := r.mergePart(ctx, by, first.Source, "", at, cells)
 		res.ByCellBecause = because
 		return res, err
