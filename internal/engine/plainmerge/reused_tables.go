@@ -63,14 +63,19 @@ func (m *merger) missesChanges(t *table, archive *plaindb.Table, side int) (bool
 }
 
 // archivedRows returns the positions of the rows of the base that a side has only in another table. It returns none if that is
-// rather a backup, because half of its rows have stayed.
+// rather a backup, because half of its rows have stayed, or the old table still has all its keys.
 func (m *merger) archivedRows(t *table, archive *plaindb.Table, side int) (moved []int, err error) {
 	was, version := t.in[base].Table, m.versions[side]
 	isInArchive, err := tablePair{m.Base, version, was, archive}.matchRows(isKept)
 	if err != nil {
 		return nil, err
 	}
-	hasStayed, err := tablePair{m.Base, version, was, t.in[side].Table}.matchRows(isKept)
+	namesakes := tablePair{m.Base, version, was, t.in[side].Table}
+	hasKey, err := namesakes.matchRows(func(_, _ []any, _ []int) bool { return true })
+	if err != nil || !slices.Contains(hasKey, false) {
+		return nil, err
+	}
+	hasStayed, err := namesakes.matchRows(isKept)
 	if err != nil {
 		return nil, err
 	}
