@@ -138,7 +138,7 @@ func (t *Transaction) partsCommit(r *Repository) (call Call, writes bool, err er
 	if err := t.Check(r); err != nil {
 		return call, false, err
 	}
-	if err := t.checkReferences(); err != nil {
+	if err := t.checkReferences(r); err != nil {
 		return call, false, err
 	}
 	size := slicesx.Sum(t.parts, func(p part) int { return p.size })

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
@@ -16,6 +17,7 @@ import (
 // checks only that they name any row.
 type staleReferences struct {
 	child *ir.Table // in the active version
+	rows  int
 	ir.Redirect
 }
 
@@ -27,12 +29,12 @@ func (s *ddl) noteStaleReferences(after *ir.Table, f fill) error {
 			if d.edited.Table(r.New.Parent) != after {
 				continue
 			}
-			isMisled, err := s.hasMisledRow(child, r, f)
+			rows, err := s.countMisledRows(child, r, f)
 			if err != nil {
 				return err
 			}
-			if isMisled {
-				d.stale = append(slices.Clip(d.stale), staleReferences{child, r})
+			if rows > 0 {
+				d.stale = append(slices.Clip(d.stale), staleReferences{child, rows, r})
 			}
 		}
 	}
@@ -40,21 +42,21 @@ func (s *ddl) noteStaleReferences(after *ir.Table, f fill) error {
 }
 
 // CheckReferences fails if the draft gives a table a primary key with which stored references would name other rows, unless its
-// transaction converts or drops them. last is the contract at the end of the transaction. isRewritten tells whether the transaction
-// updates or deletes rows of the table with a storage name; it is nil if the draft is all that the transaction does.
-func (d Draft) CheckReferences(last *ir.Contract, isRewritten func(table string) (bool, error)) error {
+// transaction converts or drops them. last is the contract at the end of the transaction. countConverted counts the rows
+// in which it changes some columns of the table with a storage name; it is nil if the draft is all that the transaction does.
+func (d Draft) CheckReferences(last *ir.Contract, countConverted func(table string, columns []ir.Column) (int, error)) error {
 	for _, stale := range d.stale {
 		if !d.keeps(stale, last) {
 			continue
 		}
-		if isRewritten == nil {
+		if countConverted == nil {
 			return stale.refusal()
 		}
-		isConverted, err := isRewritten(stale.child.StoredAs())
+		converted, err := countConverted(stale.child.StoredAs(), stale.Columns)
 		if err != nil {
 			return err
 		}
-		if !isConverted {
+		if converted < stale.rows {
 			return stale.refusal()
 		}
 	}
@@ -74,14 +76,32 @@ func (d Draft) keeps(stale staleReferences, last *ir.Contract) bool {
 }
 
 func (r staleReferences) refusal() error {
-	const next = "Convert these references in the same transaction: docs/how-to/evolve-a-contract.md#change-a-referenced-key"
+	const next = "Convert all these references in the same transaction: docs/how-to/evolve-a-contract.md#change-a-referenced-key"
 	return fault.New(fault.DeployBreaksConstraint, next,
 		"(%s) cannot be the primary key of %s, because rows of %s have its old key (%s) in (%s), and would lose their parents",
 		strings.Join(r.New.To, ", "), r.New.Parent, r.child.Name, strings.Join(r.Old.To, ", "), strings.Join(r.Old.From, ", "))
 }
 
-// hasMisledRow tells whether a stored row refers to a parent whose new key has other values than its old one.
-func (s *ddl) hasMisledRow(child *ir.Table, r ir.Redirect, f fill) (isMisled bool, err error) {
+// countMisledRows counts the stored rows that refer to a parent whose new key has other values than its old one.
+func (s *ddl) countMisledRows(child *ir.Table, r ir.Redirect, f fill) (int, error) {
+	references := fmt.Sprintf("SELECT %s FROM %s.%s", aergosql.Names(r.Old.From...), aergosql.Name(s.contract), aergosql.Name(child.Name))
+	changed, err := s.changedKeys(references, r, f)
+	if err != nil || len(changed) == 0 {
+		return 0, err
+	}
+
+	rows := 0
+	err = s.state.Query(references, func() {}, func(row []any) bool {
+		if changed[referenceText(row)] {
+			rows++
+		}
+		return true
+	})
+	return max(rows, len(changed)), err // a reference may have another spelling than its key
+}
+
+// changedKeys returns those of the old keys that a query selects whose rows get a new key with other values.
+func (s *ddl) changedKeys(references string, r ir.Redirect, f fill) (map[string]bool, error) {
 	var old, new []string
 	for _, c := range r.From {
 		old = append(old, cmp.Or(f.values[c.StoredAs()], aergosql.Name(c.Name)))
@@ -91,13 +111,18 @@ func (s *ddl) hasMisledRow(child *ir.Table, r ir.Redirect, f fill) (isMisled boo
 	}
 	oldKey := strings.Join(old, ", ")
 	selected := oldKey + ", " + strings.Join(new, ", ")
-	sql := fmt.Sprintf("SELECT %s FROM %s WHERE (%s) IN (SELECT %s FROM %s.%s)",
-		selected, f.from(s.contract), oldKey, aergosql.Names(r.Old.From...), aergosql.Name(s.contract), aergosql.Name(child.Name))
+	sql := fmt.Sprintf("SELECT %s FROM %s WHERE (%s) IN (%s)", selected, f.from(s.contract), oldKey, references)
 
-	isEqual := func(a, b any) bool { return sqlvalue.CellText(a) == sqlvalue.CellText(b) }
-	err = s.state.Query(sql, func() {}, func(row []any) bool {
-		isMisled = !slices.EqualFunc(row[:len(old)], row[len(old):], isEqual)
-		return !isMisled
+	changed := map[string]bool{}
+	err := s.state.Query(sql, func() {}, func(row []any) bool {
+		if key := referenceText(row[:len(old)]); key != referenceText(row[len(old):]) {
+			changed[key] = true
+		}
+		return true
 	})
-	return isMisled, err
+	return changed, err
+}
+
+func referenceText(cells []any) string {
+	return fmt.Sprintf("%q", slicesx.Map(cells, sqlvalue.CellText))
 }
