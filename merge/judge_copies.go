@@ -11,9 +11,15 @@ import (
 // A table without a key can have a row twice. If each side removes another one of the two copies, no number collides, and a merge would
 // leave none.
 
+// A copiedTable is a table without a key, together with the block that shows which rows the source has kept.
+type copiedTable struct {
+	numberedTable
+	source objectstore.Hash
+}
+
 // judgeCopies adds a finding if a step deletes a row of which the merge would leave no copy, although each side has one.
 func (j *judge) judgeCopies(s *sqlcontract.Session, e *step, here []sqlcontract.RowChange) error {
-	if !e.editsRows() || j.terms.isPick() {
+	if !e.editsRows() {
 		return nil
 	}
 	for _, change := range here {
@@ -75,7 +81,10 @@ func (w *ownWork) lastCopies(block objectstore.Hash, contract, table string) (ro
 	if err != nil {
 		return nil, err
 	}
-	name := numberedTable{contract, table, seen.Root()}
+	name := copiedTable{numberedTable{contract, table, seen.Root()}, w.source}
+	if w.isPick {
+		name.source = block
+	}
 	if counts, isKnown := w.otherCopies[name]; isKnown {
 		return counts, nil
 	}
@@ -90,7 +99,7 @@ func (w *ownWork) lastCopies(block objectstore.Hash, contract, table string) (ro
 		}
 	}
 	if w.otherCopies == nil {
-		w.otherCopies = map[numberedTable]rowCounts{}
+		w.otherCopies = map[copiedTable]rowCounts{}
 	}
 	w.otherCopies[name] = counts
 	return counts, nil
@@ -98,7 +107,7 @@ func (w *ownWork) lastCopies(block objectstore.Hash, contract, table string) (ro
 
 // deletedCopies counts the rows that the target has deleted since the author of a block has seen them, and that the source still has.
 // It omits those of which the target has got a new copy.
-func (w *ownWork) deletedCopies(block objectstore.Hash, name numberedTable) (rowCounts, error) {
+func (w *ownWork) deletedCopies(block objectstore.Hash, name copiedTable) (rowCounts, error) {
 	deleted, inserted := rowCounts{}, rowCounts{}
 	err := w.eachUnseenRow(block, name.contract, name.table, func(row Row) error {
 		if row.Base == nil && row.Ours != nil {
@@ -107,7 +116,7 @@ func (w *ownWork) deletedCopies(block objectstore.Hash, name numberedTable) (row
 		if row.Base == nil || row.Ours != nil {
 			return nil
 		}
-		kept, err := w.rowOnSource(row)
+		kept, err := w.rowAt(name.source, row)
 		if kept != nil {
 			deleted[valuesDigest(row.Table, row.Base)]++
 		}
@@ -120,7 +129,7 @@ func (w *ownWork) deletedCopies(block objectstore.Hash, name numberedTable) (row
 }
 
 // withoutSurvivor counts the target's copies of some rows, unless the source has one of these copies too. It reads the whole table.
-func (w *ownWork) withoutSurvivor(block objectstore.Hash, name numberedTable, rows rowCounts) (rowCounts, error) {
+func (w *ownWork) withoutSurvivor(block objectstore.Hash, name copiedTable, rows rowCounts) (rowCounts, error) {
 	_, head, err := w.states(block)
 	if err != nil {
 		return nil, err
@@ -144,7 +153,7 @@ func (w *ownWork) withoutSurvivor(block objectstore.Hash, name numberedTable, ro
 		if rows[digest] == 0 || survivors[digest] > 0 {
 			return nil
 		}
-		kept, err := w.rowOnSource(Row{Key: key, Contract: name.contract, Table: table})
+		kept, err := w.rowAt(name.source, Row{Key: key, Contract: name.contract, Table: table})
 		if err != nil {
 			return ignoreUnreadable(err)
 		}

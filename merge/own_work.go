@@ -30,7 +30,7 @@ type ownWork struct {
 	writes      map[objectstore.Hash]map[string][]rowWrite // cache of writesIn
 	notReused   map[string]objectstore.Hash                // by state key, the last block for which isReused was false
 	hasUnseen   map[seenColumn]bool                        // cache of hasUnseenValues
-	otherCopies map[numberedTable]rowCounts                // cache of lastCopies
+	otherCopies map[copiedTable]rowCounts                  // cache of lastCopies
 	declined    *bool                                      // the result of hasDeclined; nil until it is known
 	settled     settledRows                                // nil until it is read
 }

@@ -235,8 +235,11 @@ func (w *ownWork) seenAndPresent(row Row) (seen, present []any, err error) {
 }
 
 // rowOnSource returns a row of the source's head in the columns of row.Table, or nil.
-func (w *ownWork) rowOnSource(row Row) ([]any, error) {
-	source, err := w.past.History.Read(w.source)
+func (w *ownWork) rowOnSource(row Row) ([]any, error) { return w.rowAt(w.source, row) }
+
+// rowAt is rowOnSource for any block.
+func (w *ownWork) rowAt(block objectstore.Hash, row Row) ([]any, error) {
+	source, err := w.past.History.Read(block)
 	if err != nil {
 		return nil, err
 	}
