@@ -44,6 +44,9 @@ func (j *rejoining) restoreBase(h *lostHistory) error {
 	if err != nil && j.isOwnFailure(err) {
 		return err
 	}
+	if err != nil {
+		j.Note("Branch %s cannot be rebased: %s", human.Clean(h.Branch), human.Clean(err.Error()))
+	}
 	if err != nil || len(preview.Conflicts) > 0 || preview.Excluded > 0 {
 		j.reportMissingBase(h, upstream)
 		return nil

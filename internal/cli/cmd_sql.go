@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -137,7 +138,7 @@ func (s sqlRun) runStatement(ctx context.Context, r *repo.Repository, st sqlsess
 		endProgress()
 		submitted, err = s.a.submitOrAsk(r, call)
 		if err == nil && st.Kind == sqlsession.Write {
-			s.noteNoReplay(r, call)
+			err = s.noteNoReplay(r, call)
 		}
 		return submitted, err
 	}
@@ -201,14 +202,22 @@ func (s sqlRun) findAction(r *repo.Repository, st sqlsession.Statement) error {
 }
 
 // noteNoReplay warns if a statement on a contract was signed as its rows, on a branch that is likely to be merged.
-func (s sqlRun) noteNoReplay(r *repo.Repository, call repo.Call) {
+func (s sqlRun) noteNoReplay(r *repo.Repository, call repo.Call) error {
 	name := cmp.Or(s.Branch, r.Ledger().Current())
 	if call.Action != sqlcontract.RowChanges || name == string(branch.Main) {
-		return
+		return nil
 	}
-	if c, _, err := r.Ledger().Contract(name, call.Contract); err == nil && c.Plain() == nil {
+	c, _, err := r.Ledger().Contract(name, call.Contract)
+	if fault.Is(err, fault.NotDeployed) { // its deploy waits for a push
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("the statement was submitted, but its contract cannot be read: %w", err)
+	}
+	if c.Plain() == nil {
 		s.Note("A merge brings these values, but cannot run the statement again. So it misses the rows that others add or change meanwhile.")
 	}
+	return nil
 }
 
 // noteMatched says how many rows a committed statement has matched, if that is not the number of changed rows that was printed.
