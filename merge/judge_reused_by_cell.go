@@ -68,16 +68,21 @@ func (j *judge) reusedOn(side, other objectstore.Hash, keys [][]byte) ([]Finding
 		if err != nil {
 			return nil, err
 		}
-		if !slices.ContainsFunc(cells, isNumber) {
+		work := j.historyOf(side, other).line
+		moved, err := work.formerHolder(other, key)
+		if err != nil {
+			return nil, err
+		}
+		if moved == nil && !slices.ContainsFunc(cells, isNumber) {
 			continue
 		}
-		isReused, err := j.historyOf(side, other).line.isReused(other, key)
+		isReused, err := work.isReused(other, key)
 		if err != nil {
 			return nil, err
 		}
 		if isReused {
 			text := "one branch has changed the row of " + table + " with the key " + keyText(cells) +
-				", but the other one has deleted it and has given its key to a new row"
+				", but the other one has deleted or moved it, and has given its key to a new row"
 			return []Finding{{Kind: Misplaced, Text: text}}, nil
 		}
 	}

@@ -1,0 +1,119 @@
+package merge
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A name that is used again after a deletion means the same thing. But if the row lives on under another key, a new row with its former
+// name is a second thing. This file finds the edits that would take one for the other. The guard does that for keys with a number.
+
+// judgeRenamed adds a finding if a step changes a row, or gives it a child, only because that row has the former key of another one.
+func (j *judge) judgeRenamed(s *sqlcontract.Session, e *step, here []sqlcontract.RowChange) error {
+	if !e.editsRows() || j.sweeps(e) {
+		return nil
+	}
+	reached, err := rowsMeantBy(s, here)
+	if err != nil {
+		return err
+	}
+
+	for _, key := range reached {
+		moved, err := j.target.formerHolder(e.Block, []byte(key))
+		if err != nil {
+			return err
+		}
+		if _, reachesBoth := slices.BinarySearch(reached, string(moved)); moved == nil || reachesBoth {
+			continue
+		}
+		there, err := j.changesOnSource(e)
+		if err != nil {
+			return err
+		}
+		meant, err := rowsMeantBy(s, there)
+		if err != nil {
+			return err
+		}
+		if slices.Contains(meant, key) {
+			return j.addRenamed(e, []byte(key), moved)
+		}
+	}
+	return nil
+}
+
+func (j *judge) addRenamed(e *step, old, new []byte) error {
+	table, oldCells, err := tableOfRow(old)
+	if err != nil {
+		return err
+	}
+	_, newCells, err := tableOfRow(new)
+	if err != nil {
+		return err
+	}
+	text := "means the row of " + table + " whose key " + j.terms.Target + " has changed to " + keyText(newCells) +
+		", but would reach the new row with the key " + keyText(oldCells)
+	j.needsReplay, j.reusesKey = true, true
+	j.add(e, Finding{Kind: Misplaced, Text: text})
+	return nil
+}
+
+// rowsMeantBy returns the sorted state keys of the rows that some changes update, delete or begin to refer to.
+func rowsMeantBy(s *sqlcontract.Session, changes []sqlcontract.RowChange) ([]string, error) {
+	var keys []string
+	for _, change := range changes {
+		if len(change.Old) > 0 && isData(change.Key) {
+			keys = append(keys, string(change.Key))
+		}
+		_, parents, err := newParentsOf(s, change)
+		if err != nil {
+			return nil, err
+		}
+		keys = append(keys, parents...)
+	}
+	slices.Sort(keys)
+	return slices.Compact(keys), nil
+}
+
+// formerHolder returns the present key of the row that the author of a block knew by a name, if the target has given that name to
+// another row. Otherwise it returns nil.
+func (w *ownWork) formerHolder(block objectstore.Hash, key []byte) ([]byte, error) {
+	_, cells, err := tableOfRow(key)
+	if err != nil || slices.ContainsFunc(cells, isNumber) {
+		return nil, err
+	}
+	if differs, err := w.hasOtherValues(block, key); err != nil || !differs { // this is much cheaper than reading the moves
+		return nil, ignoreUnreadable(asUnreadable(err))
+	}
+	moved, err := w.movedTo(key)
+	if moved == nil || bytes.Equal(moved, key) {
+		return nil, err
+	}
+
+	// The author's branch may have changed the key too, or may have picked that change.
+	known, err := w.lastWrite(block, key, rowWrite.inserts)
+	if known == nil {
+		return nil, err
+	}
+	isShared, err := w.past.History.IsAncestor(known.block, w.past.Target)
+	if !isShared {
+		return nil, lacking(err)
+	}
+	return moved, nil
+}
+
+// hasOtherValues tells whether the target has a row under a key, and it differs from the one that the author of a block has seen there.
+func (w *ownWork) hasOtherValues(block objectstore.Hash, key []byte) (bool, error) {
+	seen, head, err := w.states(block)
+	if err != nil || seen == nil {
+		return false, err
+	}
+	before, existed, err := seen.Get(key)
+	if err != nil || !existed {
+		return false, err
+	}
+	now, exists, err := head.Get(key)
+	return exists && !bytes.Equal(before, now), err
+}
