@@ -42,9 +42,13 @@ func (j *judge) judgeDoubles(s *sqlcontract.Session, e *step, here []sqlcontract
 		}
 		if unseen == nil {
 			e.unit.numberedTables = append(e.unit.numberedTables, e.table)
-			if unseen, err = j.unseenInserts(e, table); err != nil || len(unseen) == 0 {
+			if unseen, err = j.unseenInserts(e, table); err != nil {
 				return err
 			}
+		}
+		if len(unseen) == 0 {
+			e.unit.addsBeside(e.table, unseen)
+			return nil
 		}
 		if digest := valuesDigest(table, cells); unseen[digest] > 0 {
 			unseen[digest]--
@@ -61,7 +65,7 @@ func (j *judge) judgeDoubles(s *sqlcontract.Session, e *step, here []sqlcontract
 	return nil
 }
 
-// addsBeside notes that an import adds a row to a table without a key, in which the target has other new rows.
+// addsBeside notes that an import adds a row that the target lacks to a table without a key. unseen has the target's new rows.
 func (u *unit) addsBeside(table string, unseen rowCounts) {
 	if u.hasOtherRows[table] != nil {
 		return
@@ -82,14 +86,20 @@ func (counts rowCounts) hasAny() bool {
 }
 
 // judgeNeedlessRemoval judges a step that changes nothing. If an import removes a row that the target has removed too, a new row of the
-// target may be its corrected version. If the import has added other rows as well, there may be two such versions.
+// target may be its corrected version. If the import has added other rows as well, one of these may be such a version too.
 func (j *judge) judgeNeedlessRemoval(s *sqlcontract.Session, e *step) error {
 	if e.class != imported || !e.removes() {
 		return nil
 	}
-	if hasOtherRows := e.unit.hasOtherRows[e.table]; hasOtherRows != nil && hasOtherRows() {
+	hasOtherRows, addsRows := e.unit.hasOtherRows[e.table]
+	if addsRows && hasOtherRows() {
 		e.doubles++
 		j.add(e, Finding{Kind: Doubled, Text: "replaces a row that " + j.terms.Target + " has replaced too, so both versions would stay", listed: true})
+		return nil
+	}
+	if addsRows {
+		text := "may replace a row that " + j.terms.Target + " has deleted, and its new version would arrive"
+		j.add(e, Finding{Kind: Doubled, Text: text, listed: true})
 		return nil
 	}
 

@@ -56,7 +56,7 @@ func (p View) unitConflict(c repo.Conflict) {
 	case merge.Doubled:
 		p.Say("    If they are other rows all the same: aergo resolve --accept %s", id)
 		p.Say("    If both sides have added the same rows, leave it out, and import its file again with --skip after the merge.")
-		p.Say("    If both have corrected one row, accept it, and delete one of the two versions after the merge.")
+		p.Say("    If both have corrected or deleted one row, accept it, and delete the unwanted version after the merge.")
 	case merge.Invalid:
 		if len(c.Rows) == 0 {
 			p.Say("    To merge it, correct this on one of the branches, and merge again.")
