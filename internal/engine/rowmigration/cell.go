@@ -8,7 +8,7 @@ import (
 )
 
 // ConvertCell gives a cell another type. ok is false if that would change its value. The empty text is NULL in a type that cannot
-// hold it, and the text of a number may get other zeros at the end of its fraction.
+// hold it, and the text of a number may get other zeros at the end of its fraction. A truth value or a UUID may get another spelling.
 func ConvertCell(cell any, from, to string) (converted any, ok bool) {
 	if cell == nil || from == to {
 		return cell, true
@@ -17,6 +17,9 @@ func ConvertCell(cell any, from, to string) (converted any, ok bool) {
 	converted, err := sqlvalue.Cast(cell, was.Kind, is)
 	if err != nil {
 		return nil, cell == ""
+	}
+	if was.Kind == sqlvalue.Text && (is.Kind == sqlvalue.Boolean || is.Kind == sqlvalue.UUID) {
+		return converted, true
 	}
 	back, err := sqlvalue.Cast(converted, is.Kind, was)
 	if err != nil {
