@@ -117,7 +117,7 @@ func (j *rejoining) restoreSource(q mergerequest.Request) error {
 		return err
 	}
 	if !hasMore {
-		return j.pushBranch(q.From)
+		return j.pushSource(q)
 	}
 	wasMerged, err := wasMergedInto(j.repo.Ledger(), source, q.Into)
 	if err != nil {
@@ -127,7 +127,8 @@ func (j *rejoining) restoreSource(q mergerequest.Request) error {
 		return fmt.Errorf("%s has newer blocks here, which the request never had. To add them to it: aergo push origin %[1]s. "+
 			"To offer only the old ones: aergo switch -c NAME %[2]s, then: aergo request open", q.From, source.Short())
 	}
-	return j.pushBranch(q.From)
+	j.Say("  Branch %s has newer blocks here than merge request %d. They are pushed with it.", human.Clean(q.From), q.Number)
+	return j.pushSource(q)
 }
 
 // wasMergedInto reports whether a block of a branch, even one that it has dropped, has a verdict on the last transaction of a block.
@@ -186,9 +187,12 @@ func (j *rejoining) mergeRequests() ([]mergerequest.Request, error) {
 	return book.List(j.ctx)
 }
 
-func (j *rejoining) pushBranch(name string) error {
+// pushSource pushes the branch of a merge request. A push also updates each own branch that it fetches, so it fetches only the requests
+// and main.
+func (j *rejoining) pushSource(q mergerequest.Request) error {
 	return j.withOrigin(func(key crypto.Signer, to repo.Target, o repo.FetchOptions) error {
-		did, err := j.repo.PushRequests(j.ctx, key, to, []string{name}, o)
+		o.Branches = []string{branch.MergeRequests, string(branch.Main)}
+		did, err := j.repo.PushRequests(j.ctx, key, to, []string{q.From}, o)
 		if err != nil {
 			return err
 		}

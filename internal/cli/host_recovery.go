@@ -57,7 +57,7 @@ func (a *app) sayGivenBack(did repo.Fetched) {
 		}
 	}
 	if slices.ContainsFunc(given.Branches, func(b repo.SentBranch) bool { return b.Err != nil }) {
-		a.warnOfHost("  To give back a branch that was not taken, its author runs: aergo rejoin")
+		a.warnOfHost("  To give back a branch that was not taken, its author runs aergo rejoin, and then: aergo push origin BRANCH")
 	}
 }
 
