@@ -124,7 +124,7 @@ func (r Request) sender() (by objectstore.Account, on objectstore.Hash, expires 
 			on = objectstore.Hash(h.Branch)
 		}
 		return h.Account, on, h.Expiry, err
-	case Unit: // the members have one account and one branch, and the unit cannot run after any of them has expired
+	case Unit: // the members have one signer and one branch, and the unit cannot run after any of them has expired
 		return New(Transaction, r.lastMember().Data).sender()
 	case Approval:
 		var a dd.Approval

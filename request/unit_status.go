@@ -24,6 +24,8 @@ type unitSummary struct {
 	expiry  int64              // the earliest of all members
 	message string             // of the last member
 
+	keysOf map[objectstore.Account]objectstore.Account // Header.By of each account's first member; an admin also signs for the team
+
 	deployed       []string // contracts, in order
 	calls, reverts int
 }
@@ -32,6 +34,7 @@ type unitSummary struct {
 func summarize(members []sqlcontract.Transaction) (s unitSummary, err error) {
 	var first sqlcontract.Header
 	seen := make(map[objectstore.Hash]bool, len(members))
+	s.keysOf = map[objectstore.Account]objectstore.Account{}
 	for i, t := range members {
 		h, err := sqlcontract.DecodeHeader(t.Data)
 		if err != nil {
@@ -87,6 +90,9 @@ func (s *unitSummary) add(h sqlcontract.Header) {
 		s.oldest = h
 	}
 	s.expiry, s.message = min(s.expiry, h.Expiry), h.Message()
+	if _, isKnown := s.keysOf[h.Account]; !isKnown {
+		s.keysOf[h.Account] = h.By
+	}
 
 	switch h.Kind {
 	case sqlcontract.KindDeploy:

@@ -150,7 +150,7 @@ func stepOf(t sqlcontract.Transaction) Step {
 
 // readWaitingUnit is readWaiting for a unit, whose stored form is data.
 func readWaitingUnit(l *ledger.Ledger, state dd.State, branch objectstore.Hash, r Request, data []byte) (*waiting, error) {
-	account, on, _, err := r.sender()
+	_, on, _, err := r.sender()
 	if err != nil || on != branch {
 		return nil, err
 	}
@@ -163,9 +163,11 @@ func readWaitingUnit(l *ledger.Ledger, state dd.State, branch objectstore.Hash, 
 	if err != nil {
 		return nil, err
 	}
-	by, err := state.By(account)
-	if err != nil || by != unit.oldest.By { // the account has changed its keys; this must not block other calls
-		return nil, err
+	for account, signedWith := range unit.keysOf {
+		by, err := state.By(account)
+		if err != nil || by != signedWith { // the account has changed its keys; this must not block other calls
+			return nil, err
+		}
 	}
 	return &waiting{Step: step, created: unit.oldest.Created, expiry: unit.expiry, salt: unit.oldest.Salt, stored: data}, nil
 }
