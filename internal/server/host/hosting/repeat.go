@@ -177,7 +177,11 @@ func (p *repeatPlan) planGrant(e dd.Entry) error {
 	if err != nil || isPresent {
 		return err
 	}
-	p.add(grant.Account, grant, e.Message, fmt.Sprintf("grant %s on %s to %s", grant.Role, grant.Pattern, p.seen.called(grant.Account)))
+	text := fmt.Sprintf("grant %s on %s to %s", grant.Role, grant.Pattern, p.seen.called(grant.Account))
+	if grant.Account == dd.ReviewMark {
+		text = fmt.Sprintf("require review on %s", grant.Pattern)
+	}
+	p.add(grant.Account, grant, e.Message, text)
 	return nil
 }
 

@@ -45,6 +45,10 @@ func (b *Book) Review(ctx context.Context, q Request) (v Review, err error) {
 		return v, err
 	}
 	v.Problem = err
+	if fault.Is(err, fault.NoSuchObject) && subject == q.Source {
+		next := "Run aergo fetch. If the host lacks the block too, as after a restore, the author runs on the branch: aergo request open"
+		v.Problem = fault.New(fault.NoSuchObject, next, "%w", err)
+	}
 	if v.Problem == nil && q.IsOpen() {
 		all, err := b.requestsInto(ctx, q.Into)
 		if err != nil {
