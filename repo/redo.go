@@ -1,8 +1,11 @@
 package repo
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -92,19 +95,54 @@ func (r *Repository) keepKeys(c *Call) error {
 }
 
 // noteRedone tells the working copies which transaction has taken the place of their commits. Otherwise these would count as uncommitted.
-func (r *Repository) noteRedone(replaced []sqlcontract.Transaction, by objectstore.Hash) error {
+// It also notes from which branch the work has moved, for workToMove.
+func (r *Repository) noteRedone(c Call, by objectstore.Hash) error {
+	old, err := sqlcontract.DecodeHeader(c.replaces[0].Data)
+	if err != nil {
+		return err
+	}
+	to, err := r.ledger.Record(c.Branch)
+	if err != nil {
+		return err
+	}
 	note, err := wire.Marshal([]objectstore.Hash{by})
 	if err != nil {
 		return err
 	}
 	return r.pipeline.Update(func(b objectstore.Batch) error {
-		for _, t := range replaced {
+		for _, t := range c.replaces {
 			if err := b.SetIndex(successorsKey(t.ID()), note); err != nil {
 				return err
 			}
 		}
-		return nil
+		return b.SetIndex(movedFromKey(to.ID), old.Branch)
 	})
+}
+
+func movedFromKey(to branch.ID) []byte { return append([]byte("moved-from/"), to[:]...) }
+
+// workToMove returns the transactions that still wait for another branch, whose earlier ones were redone on this one. They may follow
+// after a rebase, which therefore must leave their numbers free.
+func (r *Repository) workToMove(to branch.ID) ([]sqlcontract.Transaction, error) {
+	from, err := r.ledger.Store().Index(movedFromKey(to))
+	if errors.Is(err, objectstore.ErrNotFound) || bytes.Equal(from, to[:]) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	kept, err := request.Kept(r.ledger)
+	if err != nil {
+		return nil, err
+	}
+
+	var work []sqlcontract.Transaction
+	for _, st := range kept {
+		if on := st.Request.BranchID(); bytes.Equal(on[:], from) && !st.Ran() {
+			work = append(work, st.Request.Transactions()...)
+		}
+	}
+	return work, nil
 }
 
 // checkSameSource fails unless the active version of a contract has the source that a deploy of a request was made to replace.

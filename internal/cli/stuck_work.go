@@ -69,7 +69,13 @@ func (a *app) moveStuckWork(r *repo.Repository, work stuckWork, to string) error
 		if err := work.checkHasBase(r, st, to); err != nil {
 			return err
 		}
-		if err := a.redoOn(r, st, to); err != nil {
+		err := a.redoOn(r, st, to)
+		if fault.Is(err, fault.SerializationFailure) {
+			next := fmt.Sprintf("Make its change again here, with the same keys. Then: aergo request drop %s, and: aergo request redo %s",
+				st.ID.Short(), human.ShellWord(work.branch))
+			err = fault.New(fault.SerializationFailure, next, "it does not fit the rows of this branch")
+		}
+		if err != nil {
 			return fmt.Errorf("you are on the new branch %s, but request %s and the later ones still wait for aergo request redo: %w", to, st.ID.Short(), err)
 		}
 		a.Note("Moved from %s: %s", work.from, human.Clean(st.Text(a.Who)))
