@@ -43,7 +43,8 @@ unless a flag settles it. As in aergo resolve, "ours" is the branch. --both can 
 
 func runCommit(a *app, c *ucli.Context) error {
 	if paths, err := a.workingCopyPaths(); len(paths) == 0 {
-		return cmp.Or[error](err, fault.New(fault.UnknownCommand, "aergo call CONTRACT.ACTION NAME=VALUE",
+		next := "aergo call CONTRACT.ACTION NAME=VALUE\nTo edit a plain database as a file in this clone: aergo checkout DATABASE FILE"
+		return cmp.Or[error](err, fault.New(fault.UnknownCommand, next,
 			"there is nothing to commit: each call is stored in a block at once, and aergo track has not been given a SQLite file"))
 	}
 	take := workcopy.CommitOptions{TakeBranch: c.Bool("ours"), TakeFile: c.Bool("theirs"), KeepBoth: c.Bool("both")}

@@ -61,6 +61,7 @@ func (j *rejoining) reportEarlierLosses(notes []lossNote) error {
 		if !isRestored && !isCopied {
 			j.hasNamedGaps = true
 			j.Note("An earlier aergo rejoin could not restore all changes of %s up to block %s.", human.Clean(note.Branch), note.Head.Short())
+			j.Note("  If they were made again or are not needed, nothing is left to do.")
 		}
 	}
 	return nil

@@ -80,6 +80,7 @@ func (e reviewer) restated(list []ledger.CallSummary, all string) {
 func (e reviewer) sayRetry(r mergerequest.Report) {
 	if before := r.Landing.Target; !before.IsZero() {
 		e.Say("  To try again on a new branch: aergo switch -c NAME %s, then: aergo cherry-pick %s..%s --careful", human.ShellWord(r.Into), before.Short(), r.Source[:7])
+		e.Say("  If a change still does not fit, make it again there.")
 	}
 }
 

@@ -265,7 +265,8 @@ func Remove(store Store, name string) error {
 }
 
 func notFound(name string) error {
-	return fault.New(fault.NoSuchKey, "aergo token lists the tokens.", "there is no token %q", name)
+	next := "aergo token lists the tokens. If a host has lost one and has kept its roles: aergo remove NAME"
+	return fault.New(fault.NoSuchKey, next, "there is no token %q", name)
 }
 
 // fileMu is held while the file changes. Only one process has a repository open, but a server runs many
