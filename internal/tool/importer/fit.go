@@ -113,6 +113,9 @@ func (f *File) Prepare(ctx context.Context, r *repo.Repository, o LoadOptions) (
 		f.noteIdleMode(o.Other, t)
 		f.noteCascades(c, t)
 	}
+	if err := f.Draft.checkTriggers(c); err != nil {
+		return "", err
+	}
 	if err := f.noteSimilarTable(r, o); err != nil {
 		return "", err
 	}

@@ -198,6 +198,7 @@ func (s *sqliteSource) objects(ctx context.Context, d *Draft) error {
 		}
 	}
 	addFitting(ctx, d, &d.Objects, same)
+	d.generateKeysForTriggers()
 	for _, o := range d.Objects {
 		_, words := wordsOf(o.SQL)
 		if i := slices.IndexFunc(words, func(w string) bool { return typed[w] }); i >= 0 && o.Type != "index" {
