@@ -95,6 +95,7 @@ func (r *restater) addRestatedRows(e *step, x *effect, text string, requests []s
 			r.guard.restatedRows[string(row.Key)] = true
 		}
 	}
+	r.noteInserted(x.unchanged)
 	r.addRestated(e, text, requests, made)
 	if err := r.returnChildren(e, x); err != nil {
 		return err
