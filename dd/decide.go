@@ -254,7 +254,7 @@ func (s State) need(q Question, t target, roles ...Role) error {
 	}
 	who := s.who(q.Account)
 	return fault.New(fault.PermissionDenied,
-		fmt.Sprintf("ask an admin for: aergo grant %s --to %s --branch '%s'", roles[0], who, t.name),
+		fmt.Sprintf("ask an admin for: aergo grant %s --to %s --branch '%s'\nThen, in a clone: aergo fetch", roles[0], who, t.name),
 		"%s may not %s %s: that needs the role %s there; accounts with this right: %s", who, q.Right, t.name, either(roles), s.holders(t.name, roles...))
 }
 

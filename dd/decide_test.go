@@ -252,7 +252,7 @@ func TestDenialsSayWhoMayAndWhatToDo(t *testing.T) {
 	}{
 		{Question{Account: account("bob"), Right: RightWrite, Branch: main.ID}, "AG0501",
 			"bob may not write to main: that needs the role writer or producer there; accounts with this right: owner",
-			"ask an admin for: aergo grant writer --to bob --branch 'main'"},
+			"ask an admin for: aergo grant writer --to bob --branch 'main'\nThen, in a clone: aergo fetch"},
 		{Question{Account: account("bob"), Right: RightProduce, Branch: main.ID}, "AG0502",
 			"bob may not make blocks of main: its producer is owner", "Sign with its producer's key (--key), or work on a branch of your own: aergo switch -c NAME"},
 		{Question{Account: account("bob"), Right: RightDirect}, "AG0503",

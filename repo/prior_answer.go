@@ -43,6 +43,11 @@ func priorAnswer(l *ledger.Ledger, q request.Request, changes func(ledger.Found)
 		return a, false, err
 	}
 	a.Result = Result{Transaction: st.ID, Block: found.Block.ID, Branch: st.Branch, Receipt: found.Receipt}
+	if found.Header.Account == st.Account {
+		if a.Summary.SignedBy, err = l.SignedForTeam(found.Block, found.Body); err != nil {
+			return a, false, err
+		}
+	}
 	if a.Final, err = validatorset.IsFinal(l, rec.ID, found.Block.ID); err != nil {
 		return a, false, err
 	}

@@ -108,7 +108,7 @@ func (a *app) answer(s repo.Answer, dry bool) jsonview.Answer {
 	}
 	what := "a request whose signature is not valid"
 	if j.Account != "" {
-		what = human.Clean(j.Call) + " by " + a.Who(s.Summary.Account)
+		what = human.Clean(j.Call) + " by " + a.Signer(s.Summary.Account, s.Summary.SignedBy)
 	} else if j.Code == fault.NewerFormat {
 		what = "a request"
 	}
