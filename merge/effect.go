@@ -28,11 +28,12 @@ type effect struct {
 	unlike       bool     // it computes another change than on the source, and not just the same difference
 	skipsRows    bool     // it does not change a row that it changed on the source
 	otherRows    bool     // it changes a row that it did not change on the source
-	otherParent  bool     // it gives a new row another parent than the one that its author has inserted
+	otherParent  bool     // it gives a row no parent, or another one than its author has inserted
 	otherKeys    bool     // it inserts a row under another key than on the source
 	skipsUnfit   bool     // it does not change a row whose cells on the source cannot be converted
 	readsChanged bool     // it selects a row by a cell that the target has changed, or computes from that cell
 	unfit        string   // why the rows of the source have no place on the target, or ""
+	emptyLookup  string   // a column for which a subquery finds no value any more, or ""
 	lostColumns  []string // columns that the edit sets and the target lacks
 }
 

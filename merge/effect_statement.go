@@ -66,8 +66,8 @@ func (j *judge) compareStatement(s *sqlcontract.Session, e *step, here []sqlcont
 		}
 	}
 
-	var err error
-	c.otherParent, err = c.givesOtherParent(s)
+	otherParent, err := c.givesOtherParent(s)
+	c.otherParent = c.otherParent || otherParent
 	return c.effect, err
 }
 
@@ -136,6 +136,7 @@ func (c *statementJudge) compareRow(r rowStates) error {
 	if !r.onSource {
 		c.computes, c.unlike, c.otherRows, row.Theirs = true, true, true, r.d
 	}
+	c.noteEmptyLookup(r)
 	if err := c.noteStranger(r); err != nil {
 		return err
 	}

@@ -228,7 +228,7 @@ func (j *judge) judgeIncluded(s *sqlcontract.Session, e *step, here []sqlcontrac
 	case x.stranger != nil:
 		j.add(e, Finding{Kind: Misplaced, Text: "would change another row that has the same key", Rows: x.stranger})
 	case x.otherParent:
-		j.add(e, Finding{Kind: Misplaced, Text: "would give a new row another parent than its author did", listed: true})
+		j.add(e, Finding{Kind: Misplaced, Text: "would not give a row the parent that its author did", listed: true})
 	case len(x.troubled) > 0:
 		f := x.finding()
 		f.listed = e.class == adHoc
@@ -362,6 +362,9 @@ func (j *judge) arrive(s *sqlcontract.Session, e *step, x *effect) error {
 	}
 	if e.class == adHoc {
 		text := j.textOf(e)
+		if x.emptyLookup != "" {
+			j.add(e, Finding{Kind: Stale, Text: "would store NULL in " + x.emptyLookup + ", because a subquery finds no value", listed: true})
+		}
 		j.addCarrier(carrierName{e.contract(), text}, x.differing)
 		j.noteRekeyed(x.differing)
 		readsContested, err := j.contested.areReadBy(s, text, x.here)

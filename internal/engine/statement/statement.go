@@ -32,6 +32,7 @@ type Text struct {
 	chosen   map[string]bool // see MayAssign
 	deleted  []string        // the tables after DELETE FROM
 	reloaded []string        // see Reloads
+	looksUp  bool            // see LooksUp
 	readsAll bool            // a written value comes from a SELECT *
 	singles  bool            // a statement names rows: by its VALUES, or by a condition with = or IN
 }
@@ -49,8 +50,10 @@ func Parse(sql string) *Text {
 		names: map[string]bool{}, values: map[string]bool{}, added: map[string]bool{},
 		assigned: map[string]bool{}, computed: map[string]bool{}, chosen: map[string]bool{}, filters: map[string]bool{},
 	}
-	for _, w := range t.words {
+	for i, w := range t.words {
 		t.names[w.text] = true
+		opensSubquery := t.words.is(i+1, "(") && t.words.is(i+2, "select")
+		t.looksUp = t.looksUp || opensSubquery && !slices.Contains(beforeTables, w.text)
 	}
 	for _, statement := range t.words.split(";") {
 		t.read(statement)
@@ -91,6 +94,12 @@ func (t *Text) SelectsBy(name string) bool { return t.filters[aergosql.Fold(name
 func (t *Text) OnlyAddsTo(column string) bool {
 	return t.added[aergosql.Fold(column)] && !t.DerivesFrom(column) && !t.Assigns(column)
 }
+
+// beforeTables has the words after which a subquery is a table, and not a single value.
+var beforeTables = []string{"in", "exists", "from", "join", "as"}
+
+// LooksUp tells whether a statement uses a subquery as a single value.
+func (t *Text) LooksUp() bool { return t.looksUp }
 
 // HasSource tells whether a statement may take values from other rows than the one that it writes.
 func (t *Text) HasSource() bool { return t.names["select"] || t.names["from"] }
