@@ -25,6 +25,12 @@ var (
 	errMayDepend  = errors.New("it was not sent, because it may depend on an earlier change that has not run again")
 )
 
+// failuresByRows has the codes with which a merge excludes a transaction that would fail on the branch itself too.
+var failuresByRows = []string{
+	fault.RequireFailed, fault.CheckViolation, fault.UniqueViolation, fault.KeyCollision,
+	fault.NotNullViolation, fault.ForeignKeyViolation, fault.InvariantViolation,
+}
+
 // A lostHistory has the blocks that one branch has dropped.
 type lostHistory struct {
 	lossNote
@@ -42,7 +48,8 @@ type lostHistory struct {
 	replaysAll bool  // the plan includes each change as it was signed
 	noCopy     error // why the changes could not be copied to a branch, if that is known
 
-	idle []string // the texts of the changes that the plan runs without changing a row
+	failing map[objectstore.Hash]error // why changes fail in the plan; a merge would skip one that the host has recorded as failed
+	idle    []string                   // the texts of the changes that the plan runs without changing a row
 }
 
 // readLostHistory reads the changes that a branch has dropped. Those of an unregistered branch are only the ones of its own blocks.
@@ -178,7 +185,7 @@ func (h *lostHistory) whyHeld(l *ledger.Ledger, id objectstore.Hash) (why, err e
 			return errMayDepend, nil
 		}
 	}
-	return nil, nil
+	return h.failing[id], nil
 }
 
 // safeLength returns how many of some calls of actions can be sent together. The host would run the later ones even if an earlier one failed.
@@ -207,7 +214,11 @@ func (j *rejoining) planMerge(h *lostHistory) error {
 	}
 	h.needsMerge = err != nil || needsMerge(plan)
 	h.replaysAll = isComplete && !h.needsMerge && plan.Excluded == 0
+	h.failing = map[objectstore.Hash]error{}
 	for _, v := range plan.Verdicts {
+		if !v.Included && slices.Contains(failuresByRows, v.Code) {
+			h.failing[v.Transaction] = errors.New(v.Reason)
+		}
 		if v.NoEffect && !h.needsMerge {
 			h.idle = append(h.idle, v.Text)
 		}
