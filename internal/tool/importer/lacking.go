@@ -51,7 +51,8 @@ func (t *Table) mayLack(d *Draft, c *Column, kept sqlcontract.Column, other Othe
 	what := t.Name + "." + c.Name
 	addsColumn := slices.ContainsFunc(t.Columns, func(c Column) bool { return c.added })
 	isSparse := t.sheet != nil && t.sheet.Sparse() && !addsColumn
-	keepsValues := other == Update && !t.Counted() || other == Replace && !isSparse
+	findsByKey := !t.Counted() && (other == Update || other == Skip && !isSparse)
+	keepsValues := findsByKey || other == Replace && !isSparse
 
 	switch {
 	case slices.Contains(t.Key, c.Name) && !isSparse:

@@ -119,10 +119,27 @@ func (e *earlierRows) matchColumns(v versions) error {
 			e.cells[i] = cell
 		}
 	}
-	if added := slices.Index(e.cells, -1); added >= 0 && len(e.lost) > 0 && (v.is.Dialect < 2 || !e.sameBytes) { // only dialect 2 records a new name
-		return refuse("column " + e.lost[0] + " was dropped, or renamed to " + names[added])
+	added := slices.Index(e.cells, -1)
+	if added < 0 || len(e.lost) == 0 {
+		return nil
 	}
-	return nil
+	if mayBeRenamed, err := e.mayHideRename(v); err != nil || !mayBeRenamed {
+		return err
+	}
+	return refuse("column " + e.lost[0] + " was dropped, or renamed to " + names[added])
+}
+
+// mayHideRename tells whether a new column may have got the values of a lost one. Only dialect 2 records a new name, and even there a
+// migration can copy the values.
+func (e *earlierRows) mayHideRename(v versions) (bool, error) {
+	if v.is.Dialect < 2 {
+		return true, nil
+	}
+	if e.sameBytes {
+		return false, nil
+	}
+	m, err := rowmigration.Between(e.l.Engine(), e.to.State, e.head.Root(), v.is.Name, e.was.StoredAs())
+	return m == nil || !m.KeepsValues(), err
 }
 
 // hasLostNumbers tells whether an import had numbered the earlier rows, and a later version has dropped that column.
