@@ -139,6 +139,7 @@ func pickedLines(a *app, m repo.MergeResult, into string, dry bool) error {
 		a.Say("All transactions were skipped or excluded, so no block was made.")
 	case m.Block.IsZero():
 		a.Say("All transactions were excluded, so no block was made.")
+		a.merges().Losses(m, false)
 	default:
 		a.merges().DoneVerdicts("Block "+m.Block.Short(), into, m)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"path/filepath"
+	"slices"
 
 	ucli "github.com/urfave/cli/v2"
 
@@ -198,7 +199,8 @@ func (a *app) planWaitingCommits(r *repo.Repository, file *workingcopy.Copy) err
 
 	stopped := a.sayPlans([]repo.PlannedWork{plan}, false)
 	takeBack := file.TakeBackCommand()
-	if len(plan.Conflicts) == 0 || takeBack == "" {
+	isElsewhere := func(c repo.Conflict) bool { return c.Contract != file.Name }
+	if len(plan.Conflicts) == 0 || slices.ContainsFunc(plan.Conflicts, isElsewhere) || takeBack == "" {
 		return stopped
 	}
 	next := "To see the rows and the ways out: aergo conflicts\nTo correct the file instead, first make its commits uncommitted changes again: aergo merge --abort && " + takeBack
