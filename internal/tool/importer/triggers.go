@@ -15,9 +15,10 @@ import (
 
 // A trigger is one of the file, as far as its text shows what it does.
 type trigger struct {
-	name, table string
-	event       string // INSERT, UPDATE or DELETE
-	writes      []triggerWrite
+	name, table  string
+	event        string // INSERT, UPDATE or DELETE
+	hasCondition bool   // it has WHEN
+	writes       []triggerWrite
 }
 
 // A triggerWrite is a statement of a trigger that changes a table.
@@ -36,7 +37,7 @@ func (d *Draft) triggers() (list []trigger) {
 		event := slices.IndexFunc(words, func(w string) bool { return w == "INSERT" || w == "UPDATE" || w == "DELETE" })
 		on := slices.Index(words, "ON")
 		if o.Type == "trigger" && event >= 0 && on >= 0 {
-			list = append(list, trigger{o.Name, words[on+1], words[event], writesOf(o.SQL)})
+			list = append(list, trigger{o.Name, words[on+1], words[event], slices.Contains(words, "WHEN"), writesOf(o.SQL)})
 		}
 	}
 	return list
@@ -65,7 +66,8 @@ func writesOf(createTrigger string) (writes []triggerWrite) {
 	return writes
 }
 
-// checkTriggers refuses the plans if a trigger of the file would repeat a change that they have already. The contract may be nil.
+// checkTriggers refuses the plans if a trigger of the file would repeat a change that they have already. If that depends on the
+// rows, it adds a note. The contract may be nil.
 func (d *Draft) checkTriggers(c *sqlcontract.Contract) error {
 	for _, x := range d.triggers() {
 		isSame := func(o sqlcontract.Object) bool { return o.Type == "trigger" && strings.EqualFold(o.Name, x.name) }
@@ -73,31 +75,35 @@ func (d *Draft) checkTriggers(c *sqlcontract.Contract) error {
 			continue
 		}
 		for _, w := range x.writes {
-			if !d.repeats(x, w) {
-				continue
+			if err := d.checkWrite(x, w); err != nil {
+				return err
 			}
-			next := "Run this with aergo sql, and import again: DROP TRIGGER " + aergosql.Name(x.name) +
-				"\nTo keep the versions of a file with triggers, it is easier to use: aergo track"
-			return fault.New(fault.ImportRefused, next,
-				"nothing was written, because trigger %s could repeat changes of %s that the file has already", x.name, w.table)
 		}
 	}
 	return nil
 }
 
-// repeats tells whether the plans fire a trigger, and may also have the result of one of its statements.
-func (d *Draft) repeats(x trigger, w triggerWrite) bool {
+func (d *Draft) checkWrite(x trigger, w triggerWrite) error {
 	cause := slices.IndexFunc(d.Tables, func(t *Table) bool { return t.Name == x.table })
 	target := slices.IndexFunc(d.Tables, func(t *Table) bool { return t.Name == w.table })
-	if cause < 0 || target < 0 || !d.Tables[cause].Plan.fires(x.event) {
-		return false
+	if cause < 0 || target < 0 || !d.Tables[cause].Plan.fires(x.event) || !w.addsRow && !w.counts {
+		return nil
 	}
+
 	plan := d.Tables[target].Plan
-	if w.addsRow {
-		return plan.fires("INSERT")
+	hasResult := plan.fires("INSERT") || w.counts && plan.fires("UPDATE")
+	isLoadedAfterwards := target > cause && x.event != "DELETE" // the tables are loaded in order, and deletions come last
+	mayDoNothing := x.hasCondition || w.addsRow && slices.Contains(w.words, "WHERE")
+	drop := "DROP TRIGGER " + aergosql.Name(x.name)
+	if !hasResult || isLoadedAfterwards || mayDoNothing {
+		d.noteOnce("trigger "+x.name, "runs for the imported rows, so %s may differ from the file; to prevent that, first run: %s", w.table, drop)
+		return nil
 	}
-	isSetAfterwards := target > cause && x.event != "DELETE" // the tables are loaded in order, and deletions come last
-	return w.counts && !isSetAfterwards && (plan.fires("INSERT") || plan.fires("UPDATE"))
+
+	next := "Run this with aergo sql, and import again: " + drop +
+		"\nTo keep the versions of a file with triggers, it is easier to use: aergo track"
+	return fault.New(fault.ImportRefused, next,
+		"nothing was written, because trigger %s would repeat changes of %s that the file has already", x.name, w.table)
 }
 
 // fires tells whether a plan has the event of a trigger.
