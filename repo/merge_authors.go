@@ -60,6 +60,12 @@ func (w rowWriter) sets(place int, value any) bool {
 	return false
 }
 
+// leavesRow reports whether the row has exactly some cells after the change.
+func (w rowWriter) leavesRow(row []any) bool {
+	cells, err := wire.DecodeRow(w.change.New)
+	return err == nil && row != nil && slices.EqualFunc(cells, row, sqlcontract.SameCell)
+}
+
 // authorLists collects the writers of one side for each conflict.
 type authorLists map[*Conflict]authorList
 
@@ -82,6 +88,9 @@ func (lists authorLists) add(c *Conflict, w rowWriter, side []any) []ledger.Call
 	list.has[w.Transaction] = true
 
 	setsValue := c.Column != "" && len(side) == 1 && w.sets(c.place, side[0])
+	if c.Column == "" {
+		setsValue = w.leavesRow(side)
+	}
 	if list.endsWithValue && !setsValue {
 		list.calls = slices.Insert(list.calls, len(list.calls)-1, w.CallSummary)
 	} else {

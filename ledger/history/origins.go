@@ -4,9 +4,12 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -20,6 +23,8 @@ type origins struct {
 
 	// byValue is set for restated transactions, whose rows may have other keys here. It has a write for each stored value.
 	byValue map[string]*write
+	// byOwnValues has their new rows by ownValues, because their parents may have other keys too.
+	byOwnValues map[string][]*write
 }
 
 // A choice names a cell, or without a column a row.
@@ -173,7 +178,7 @@ func (s *restatement) changesOf(ctx context.Context, account objectstore.Account
 	}
 
 	r := s.block.r
-	found := &origins{byKey: map[string][]*write{}, byValue: map[string]*write{}}
+	found := &origins{byKey: map[string][]*write{}, byValue: map[string]*write{}, byOwnValues: map[string][]*write{}}
 	for _, id := range blocks {
 		if err := ctx.Err(); err != nil {
 			return nil, err
@@ -262,7 +267,39 @@ func (o *origins) add(w *write) error {
 	if value := string(w.change.New); o.byValue != nil && value != "" && o.byValue[value] == nil {
 		o.byValue[value] = w
 	}
-	return nil
+	if o.byOwnValues == nil {
+		return nil
+	}
+	values, err := w.ownValues()
+	if values != "" {
+		o.byOwnValues[values] = append(o.byOwnValues[values], w)
+	}
+	return err
+}
+
+// ownValues identifies a new row that has a foreign key by its cells outside all keys. For any other write it returns "".
+func (w *write) ownValues() (string, error) {
+	table := w.layout()
+	references := sqlcontract.ForeignKeys(table)
+	if len(w.change.Old) > 0 || len(references) == 0 {
+		return "", nil
+	}
+	cells, err := table.DecodeRow(w.change.New)
+	if errors.Is(err, wire.ErrErased) {
+		return "", nil
+	}
+	if err != nil {
+		return "", err
+	}
+
+	var values strings.Builder
+	for i, name := range table.Names(table.Values) {
+		refersWith := func(k sqlcontract.ForeignKey) bool { return slices.Contains(k.From, name) }
+		if !slices.ContainsFunc(references, refersWith) {
+			fmt.Fprintf(&values, "%#v,", cells[i])
+		}
+	}
+	return values.String(), nil
 }
 
 // newestKey returns the state key of the written row in the layout at the head, or nil if that has another primary key.
@@ -308,7 +345,14 @@ func (o *origins) writesOfRow(w *write) ([]*write, error) {
 	if moved != nil && !slices.ContainsFunc(list, sameValues) {
 		return []*write{moved}, nil
 	}
-	return list, nil
+	if len(list) > 0 || len(o.byOwnValues) == 0 {
+		return list, nil
+	}
+	values, err := w.ownValues()
+	if alike := o.byOwnValues[values]; len(alike) == 1 {
+		return alike, nil
+	}
+	return nil, err
 }
 
 // counterpart returns what w wrote to the column of a cell, which belongs to another version of the table. If w's version lacks
