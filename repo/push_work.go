@@ -52,6 +52,9 @@ func (r *Repository) PushWork(ctx context.Context, key crypto.Signer, to Target,
 		return Pushed{}, nil, err
 	}
 	defer release()
+	if err := r.closeEmptyPushes(); err != nil {
+		return Pushed{}, nil, err
+	}
 
 	blocks, err := r.replica().PushBlocks(ctx, key, to, o.Branches, o.FetchOptions)
 	var work plannedPush
@@ -311,6 +314,34 @@ func (r *Repository) openPush(by signer) (resumedPlan, bool, error) {
 		return resumedPlan{}, false, err
 	}
 	return r.resumed(by, true)
+}
+
+// closeEmptyPushes closes the conflicts of earlier pushes whose work has all been dropped or moved since.
+func (r *Repository) closeEmptyPushes() error {
+	branches, err := r.ledger.Branches()
+	if err != nil {
+		return err
+	}
+	for _, b := range branches {
+		plan, _, err := r.openPlanOf(b.ID)
+		if err != nil && !fault.Is(err, fault.OpenMergeDamaged) { // the commands for that merge report its damage
+			return err
+		}
+		if plan.Operation != opPush {
+			continue
+		}
+		waiting, err := request.WaitingSteps(r.ledger, b.ID)
+		if err != nil {
+			return err
+		}
+		if len(waiting) > 0 {
+			continue
+		}
+		if err := r.closePlan(b.ID); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // openPushConflicts stores the conflicts of a push with the choices so far for their stage, unless another merge is open.
