@@ -42,7 +42,7 @@ func (j *judge) judgeDoubles(s *sqlcontract.Session, e *step, here []sqlcontract
 		}
 		if unseen == nil {
 			e.unit.numberedTables = append(e.unit.numberedTables, e.table)
-			if unseen, err = j.unseenInserts(e, table); err != nil {
+			if unseen, err = j.unseenInserts(e.Block, e.contract(), table); err != nil {
 				return err
 			}
 		}
@@ -63,6 +63,38 @@ func (j *judge) judgeDoubles(s *sqlcontract.Session, e *step, here []sqlcontract
 		j.add(e, Finding{Kind: Doubled, Text: text, listed: true})
 	}
 	return nil
+}
+
+// doublesByCell is judgeDoubles for a careful merge by cell that has not been compared with a replay.
+func (j *judge) doublesByCell(s *sqlcontract.Session, changes []sqlcontract.RowChange) ([]Finding, error) {
+	if !j.terms.Careful || j.terms.CanRestate {
+		return nil, nil
+	}
+	for _, change := range changes {
+		if len(change.Old) > 0 || !isData(change.Key) {
+			continue
+		}
+		table, _, cells, err := decodeChange(s, change)
+		if ignoreUnreadable(err) != nil {
+			return nil, err
+		}
+		if cells == nil || !isNumbered(table) {
+			continue
+		}
+		contract, _, _, err := sqlcontract.RowKey(change.Key)
+		if err != nil {
+			return nil, err
+		}
+		unseen, err := j.unseenInserts(j.terms.Source, contract, table)
+		if err != nil {
+			return nil, err
+		}
+		if unseen[valuesDigest(table, cells)] > 0 {
+			text := "both sides have added equal rows to " + contract + "." + table.Name + ", and a merge by cell would keep both"
+			return []Finding{{Kind: Doubled, Text: text}}, nil
+		}
+	}
+	return nil, nil
 }
 
 // addsBeside notes that an import adds a row that the target lacks to a table without a key. unseen has the target's new rows.
@@ -111,7 +143,7 @@ func (j *judge) judgeNeedlessRemoval(s *sqlcontract.Session, e *step) error {
 	if table == nil || !isNumbered(table) || slices.Contains(e.unit.numberedTables, e.table) {
 		return nil
 	}
-	unseen, err := j.unseenInserts(e, table)
+	unseen, err := j.unseenInserts(e.Block, e.contract(), table)
 	if err != nil || !unseen.hasAny() {
 		return err
 	}
@@ -133,21 +165,21 @@ func isNumbered(t *sqlcontract.Table) bool {
 	return len(t.Key) == 1 && strings.HasPrefix(t.Columns[t.Key[0]].StoredAs(), importactions.RowNumber)
 }
 
-// unseenInserts counts the rows that the target has inserted into a table, and that the author of a step has not seen. The steps share the
+// unseenInserts counts the rows that the target has inserted into a table, and that the author of a block has not seen. The steps share the
 // result, so that each row of the target stands for one row of the source.
-func (j *judge) unseenInserts(e *step, t *sqlcontract.Table) (rowCounts, error) {
-	seen, _, err := j.target.states(e.Block)
+func (j *judge) unseenInserts(block objectstore.Hash, contract string, t *sqlcontract.Table) (rowCounts, error) {
+	seen, _, err := j.target.states(block)
 	if err != nil || seen == nil {
 		return nil, err
 	}
-	name := numberedTable{e.contract(), t.StoredAs(), seen.Root()}
+	name := numberedTable{contract, t.StoredAs(), seen.Root()}
 	if counts, isKnown := j.numbered[name]; isKnown {
 		return counts, nil
 	}
 
 	counts := rowCounts{}
 	j.numbered[name] = counts
-	err = j.target.eachUnseenRow(e.Block, name.contract, name.table, func(row Row) error {
+	err = j.target.eachUnseenRow(block, name.contract, name.table, func(row Row) error {
 		if row.Base == nil && row.Ours != nil {
 			counts[valuesDigest(row.Table, row.Ours)]++
 		}

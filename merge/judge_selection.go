@@ -199,6 +199,10 @@ func (j *judge) concludeByCell(s *sqlcontract.Session, plan Plan) ([]Finding, er
 	if err != nil {
 		return nil, err
 	}
+	doubles, err := j.doublesByCell(s, changes)
+	if err != nil {
+		return nil, err
+	}
 	invalid, err := j.invalidByCell(s, changes)
-	return append(minded, invalid...), err
+	return slices.Concat(minded, doubles, invalid), err
 }

@@ -24,6 +24,8 @@ type collision struct {
 	void   bool // a later step has set the target's value, or the old one
 	isRead bool // a later step may have copied the value before that, so the choice still matters
 
+	isComputed bool // a later step has computed from the row, so equal results may be two changes, like two sales
+
 	spares [][]string // for each step, the state keys of the rows that it would have deleted without the conflict
 }
 
@@ -188,7 +190,7 @@ func (r *resolver) setChosenValues(row *Row) (changed bool) {
 }
 
 // addCollision notes a conflict, or updates the one that an earlier step has had with the same cell or row.
-func (r *resolver) addCollision(e *step, row Row, conflict Conflict) {
+func (r *restater) addCollision(e *step, row Row, conflict Conflict) {
 	column := columnOf(row, conflict)
 	row.Conflicts = []Conflict{conflict}
 	for _, c := range r.open[string(row.Key)] {
@@ -197,7 +199,9 @@ func (r *resolver) addCollision(e *step, row Row, conflict Conflict) {
 		}
 		c.Theirs, c.step = row.Theirs, e
 		if conflict.Column == WholeRow {
-			c.void = sameRow(c.Theirs, c.Base) || sameRow(c.Theirs, c.Ours)
+			c.isComputed = c.isComputed || e.class == adHoc && !r.sweeps(e) && r.textOf(e).ComputesAny()
+			agrees := sameRow(c.Theirs, c.Ours) && (c.Ours == nil || !c.isComputed)
+			c.void = sameRow(c.Theirs, c.Base) || agrees
 		} else {
 			c.void = c.Base != nil && equalCell(c.Theirs[conflict.Column], c.Base[conflict.Column])
 		}

@@ -66,7 +66,7 @@ func sayReverted(a *app, res repo.RevertResult, rev, into string, dry bool) erro
 	if len(res.Conflicts) > 0 {
 		a.merges().ConflictLines(res.Conflicts)
 		a.Say("%s: these rows were changed later, or the contract does not allow the old values. No block was made.", human.Plural(len(res.Conflicts), "conflict"))
-		a.Note("A merge that has given a row another parent counts as a change. Revert the later changes first, or edit the rows yourself.")
+		a.Note("Revert the later changes first, or edit the rows yourself. A merge can be such a change, if it has replaced a parent row.")
 		return nil
 	}
 	if len(res.Changes) < res.Counts.Rows() {
