@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/marks"
 	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // Waiting work names the block on which it was made by its number. If the branch has dropped that block, as after the
@@ -119,14 +120,22 @@ func (r *Repository) checkNeedsNoLostChange(ctx context.Context, by signer, head
 			return isReached && !isOtherRow
 		})
 	}
-	if len(missed) == 0 {
-		return nil
+	if len(missed) > 0 {
+		return lostChangeError(by.record.Name, missed[0].step)
 	}
 
-	id := missed[0].step.Short()
+	retaken, err := r.retakenKeys(isLost, dropped.Head, head)
+	if err != nil {
+		return err
+	}
+	return r.checkRefersToNone(ctx, by.record, dropped.Head, own, retaken)
+}
+
+func lostChangeError(on branch.Name, step objectstore.Hash) error {
+	id := step.Short()
 	return fault.New(fault.NeededChangeMissing,
 		"Have the lost changes merged as aergo rejoin says, and push again. To give the edit up: aergo request drop "+id,
-		"your changes of %s stay in this clone, because request %s depends on changes that the branch has lost", by.record.Name, id)
+		"your changes of %s stay in this clone, because request %s depends on changes that the branch has lost", on, id)
 }
 
 // lostInserts returns the state keys of the rows that were inserted up to a dropped head, by transactions whose change the present one lacks.
@@ -190,23 +199,36 @@ func (r *Repository) rowsEditedOn(ctx context.Context, rec branch.Record, base o
 
 func (p *provisionalBlocks) editedRows(ctx context.Context, rec branch.Record, base objectstore.Hash, steps []request.Step) ([]editedRow, error) {
 	var rows []editedRow
-	for _, step := range steps {
-		last, err := p.run(ctx, rec, base, []request.Step{step})
-		if err != nil {
-			return nil, err
-		}
-		changes, err := p.changesSince(base, last)
-		if err != nil {
-			return nil, err
-		}
-		base = last.ID
-
+	err := p.eachStep(ctx, rec, base, steps, func(step request.Step, _ branch.Block, changes []sqlcontract.RowChange) error {
 		isEdit := step.IsUnit || mayBeEdit(step.Transactions[0].Data)
 		for _, c := range changes {
 			if isEdit && len(c.Old) > 0 {
 				rows = append(rows, editedRow{editedKey{step.ID, string(c.Key)}, bytes.Clone(c.Old), bytes.Clone(c.New)})
 			}
 		}
+		return nil
+	})
+	return rows, err
+}
+
+// eachStep runs steps on a base, and calls fn with the last block and the changes of each.
+func (p *provisionalBlocks) eachStep(
+	ctx context.Context, rec branch.Record, base objectstore.Hash, steps []request.Step,
+	fn func(request.Step, branch.Block, []sqlcontract.RowChange) error,
+) error {
+	for _, step := range steps {
+		last, err := p.run(ctx, rec, base, []request.Step{step})
+		if err != nil {
+			return err
+		}
+		changes, err := p.changesSince(base, last)
+		if err != nil {
+			return err
+		}
+		if err := fn(step, last, changes); err != nil {
+			return err
+		}
+		base = last.ID
 	}
-	return rows, nil
+	return nil
 }

@@ -96,7 +96,8 @@ func (d *Draft) checkWrite(x trigger, w triggerWrite) error {
 	mayDoNothing := x.hasCondition || w.addsRow && slices.Contains(w.words, "WHERE")
 	drop := "DROP TRIGGER " + aergosql.Name(x.name)
 	if !hasResult || isLoadedAfterwards || mayDoNothing {
-		d.noteOnce("trigger "+x.name, "runs for the imported rows, so %s may differ from the file; to prevent that, first run: %s", w.table, drop)
+		const warning = "runs for the imported rows, so %s may differ from the file; to prevent that, first run: %s"
+		d.noteOnce("trigger "+x.name, warning, w.table, drop)
 		return nil
 	}
 
