@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"context"
 	"crypto"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -38,7 +37,8 @@ func startHost(b *bench, bin, root, config string, env ...string) *running {
 		}
 	}
 	h.end()
-	check(errors.New("the host did not start"))
+	said := must(os.ReadFile(log.Name()))
+	check(fmt.Errorf("the host did not start: %s", said))
 	return nil
 }
 

@@ -57,7 +57,9 @@ func (s *countingS3) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		fmt.Fprint(w, "<DeleteResult/>")
 	case q.Has("list-type"):
-		names := slices.DeleteFunc(slices.Sorted(maps.Keys(s.folder(q.Get("prefix")))), func(name string) bool { return name <= q.Get("start-after") })
+		prefix, after := q.Get("prefix"), q.Get("start-after")
+		names := slices.Sorted(maps.Keys(s.folder(prefix)))
+		names = slices.DeleteFunc(names, func(name string) bool { return name <= after || !strings.HasPrefix(name, prefix) })
 		s.used[sim.Writes] += float64(1 + len(names)/1000)
 		fmt.Fprint(w, "<ListBucketResult>")
 		for _, name := range names {
