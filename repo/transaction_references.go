@@ -1,6 +1,7 @@
 package repo
 
 import (
+	"math"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -26,6 +27,10 @@ func (t *Transaction) checkReferences(r *Repository) error {
 	return nil
 }
 
+// uncountable stands for a count that net changes do not show. If a reference belongs to the key of its own row, a converted row can take the
+// place of another one, so any change of that table has to suffice.
+const uncountable = math.MaxInt
+
 // countConverted counts the rows that the transaction deletes from the table with a storage name, or whose cells in some columns it changes.
 func (t *Transaction) countConverted(r *Repository, contract, table string, columns []sqlcontract.Column) (int, error) {
 	version, err := r.ledger.Engine().ContractAt(t.state, contract)
@@ -42,8 +47,8 @@ func (t *Transaction) countConverted(r *Repository, contract, table string, colu
 			continue
 		}
 		rows, err := p.countConverted(version, table, columns)
-		if err != nil {
-			return 0, err
+		if err != nil || rows == uncountable {
+			return rows, err
 		}
 		total += rows
 	}
@@ -70,7 +75,14 @@ func (p part) countConverted(c *sqlcontract.Contract, table string, columns []sq
 			inserted++
 			continue
 		}
-		isChanged, err := changesColumns(c.TableStoredAs(table), columns, change.Old, change.New)
+		layout := c.TableStoredAs(table)
+		isInKey := func(column sqlcontract.Column) bool {
+			return slices.Contains(layout.StoredNames(layout.Key), column.StoredAs())
+		}
+		if slices.ContainsFunc(columns, isInKey) {
+			return uncountable, nil
+		}
+		isChanged, err := changesColumns(layout, columns, change.Old, change.New)
 		if err != nil {
 			return 0, err
 		}
