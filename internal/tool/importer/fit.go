@@ -283,7 +283,7 @@ func (t *Table) fit(d *Draft, c *sqlcontract.Contract, table *sqlcontract.Table,
 		columns[i] = Column{Name: name, Type: kept.Type, Scale: units.Scale(table.Name, name), NotNull: kept.NotNull, field: absent}
 		if !t.mayLack(d, &columns[i], *kept, other) {
 			refusal := mismatch(c, "%s has the columns %s, the file has %s; %s is missing", t.Name, strings.Join(want, ", "), strings.Join(inFile, ", "), name)
-			fault.Of(refusal).Next = t.adviceForLacking(c.Name, name) + " " + nextForMismatch
+			fault.Of(refusal).Next = t.adviceForLacking(c.Name, name, other) + " " + nextForMismatch
 			t.Columns = slices.DeleteFunc(columns, func(c Column) bool { return c.Name == "" || c.field == absent }) // a page shows them
 			return refusal
 		}

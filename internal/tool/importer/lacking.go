@@ -51,8 +51,7 @@ func (t *Table) mayLack(d *Draft, c *Column, kept sqlcontract.Column, other Othe
 	what := t.Name + "." + c.Name
 	addsColumn := slices.ContainsFunc(t.Columns, func(c Column) bool { return c.added })
 	isSparse := t.sheet != nil && t.sheet.Sparse() && !addsColumn
-	findsByKey := !t.Counted() && (other == Update || other == Skip && !isSparse)
-	keepsValues := findsByKey || other == Replace && !isSparse
+	keepsValues := other == Update && !t.Counted() || other == Replace && !isSparse
 
 	switch {
 	case slices.Contains(t.Key, c.Name) && !isSparse:
@@ -71,13 +70,16 @@ func (t *Table) mayLack(d *Draft, c *Column, kept sqlcontract.Column, other Othe
 }
 
 // adviceForLacking returns the ways to import a file that lacks a column.
-func (t *Table) adviceForLacking(contract, column string) string {
+func (t *Table) adviceForLacking(contract, column string, other Other) string {
 	if slices.Contains(t.Key, column) {
 		return "It belongs to the key, which tells the import which row is meant."
 	}
 	drop := "To remove the column: " + sqlCommand(contract, t.Name, "DROP COLUMN "+aergosql.Name(column)) + "."
 	if t.Counted() {
 		return "If a column identifies the rows, add --primary-key COL --update. " + drop
+	}
+	if other == Skip { // it cannot be combined with --update
+		return "Add that column to the file, where it may be empty. " + drop
 	}
 	return "To leave that column as it is, add --update. " + drop
 }
