@@ -113,9 +113,7 @@ func (f *File) Prepare(ctx context.Context, r *repo.Repository, o LoadOptions) (
 		f.noteIdleMode(o.Other, t)
 		f.noteCascades(c, t)
 	}
-	if err := f.Draft.checkTriggers(c); err != nil {
-		return "", err
-	}
+	f.Draft.noteTriggers(c)
 	if err := f.noteSimilarTable(r, o); err != nil {
 		return "", err
 	}

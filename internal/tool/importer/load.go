@@ -74,6 +74,10 @@ type Loaded struct {
 // that the table does not have yet. With Replace or AllOrNothing, for an update of some columns, and for another producer, all of that is one unit. Otherwise, rows that
 // were loaded before an error stay, and another Load continues from there.
 func (f *File) Load(ctx context.Context, r *repo.Repository, o LoadOptions) (Loaded, error) {
+	if err := f.checkTriggers(ctx, r, o); err != nil {
+		return Loaded{}, err
+	}
+
 	loaded, err := f.loadByCalls(ctx, r, o)
 	if f.lacksOnlyActions() && fault.Is(err, fault.ContractOwnerChanged) {
 		loaded, err = f.loadAsRows(ctx, r, o, err)

@@ -20,6 +20,10 @@ func (f *File) lacksOnlyActions() bool {
 	return f.Change != nil && f.Change.onlyAddsActions() && f.Draft.Dialect > 1
 }
 
+func (f *File) changesTables() bool {
+	return f.Change != nil && f.Change.IsRequired() && !f.Change.onlyAddsActions()
+}
+
 // checkNeedlessProposal refuses f.Change as main would, if the rows can do without it and it would be an editor's proposal for a table of the
 // team. The merge of their branch would otherwise wait for the owner's approval.
 func (f *File) checkNeedlessProposal(l *ledger.Ledger, o LoadOptions) error {
@@ -93,9 +97,21 @@ func (w *rowWriter) load(ctx context.Context) error {
 	if err := w.planUnderLock(ctx); err != nil {
 		return err
 	}
+	if f := w.file; f.changesTables() {
+		return fault.New(fault.ImportMismatch, "Import the file again.", "the tables of %s have changed during the import", f.Draft.Contract)
+	}
 
+	if err := w.writeTables(ctx); err != nil {
+		return err
+	}
+	return w.commit(ctx)
+}
+
+func (w *rowWriter) writeTables(ctx context.Context) error {
 	tables := w.file.Draft.Tables
 	for _, t := range tables {
+		actions := t.deployed.actions
+		defer func() { t.deployed.actions = actions }()
 		t.deployed.actions = nil // the statements have the usual names for their parameters
 		if err := w.table(ctx, t); err != nil {
 			return err
@@ -106,7 +122,7 @@ func (w *rowWriter) load(ctx context.Context) error {
 			return err
 		}
 	}
-	return w.commit(ctx)
+	return nil
 }
 
 func (w *rowWriter) begin(ctx context.Context) (err error) {
@@ -127,17 +143,11 @@ func (w *rowWriter) begin(ctx context.Context) (err error) {
 
 // planUnderLock keeps other writers out of the contract, and makes sure that the plan is for its present rows and tables.
 func (w *rowWriter) planUnderLock(ctx context.Context) error {
-	f := w.file
-	if _, err := w.tx.Lock(ctx, w.view, f.Draft.Contract); err != nil {
+	if _, err := w.tx.Lock(ctx, w.view, w.file.Draft.Contract); err != nil {
 		return err
 	}
-	if _, err := f.Prepare(ctx, w.view, w.LoadOptions); err != nil {
-		return err
-	}
-	if f.Change != nil && f.Change.IsRequired() && !f.Change.onlyAddsActions() {
-		return fault.New(fault.ImportMismatch, "Import the file again.", "the tables of %s have changed during the import", f.Draft.Contract)
-	}
-	return nil
+	_, err := w.file.Prepare(ctx, w.view, w.LoadOptions)
+	return err
 }
 
 // execute runs the statement of a table's action, and counts its rows.

@@ -25,8 +25,9 @@ type Plan struct {
 	Removed  [][]any           // the keys of the stored rows that Replace deletes
 	Replaces bool              // the load is one with Replace
 
-	fates  []Fate // by row of the file
-	differ *differ
+	storedRows int
+	fates      []Fate // by row of the file
+	differ     *differ
 	// With Update or Replace, see PlanDigest and watch:
 	replaced uint64   // the sum of the hashes of the stored rows that are updated or deleted
 	written  []uint64 // the hashes of the keys of all rows that are added, updated or deleted, sorted
@@ -124,6 +125,7 @@ func (f *File) matchRows(ctx context.Context, r *repo.Repository, o LoadOptions,
 	altered := t.searchAlterations()
 	if err == nil && t.Exists {
 		err = f.eachStored(ctx, r, o.Branch, t, func(row []any) {
+			p.storedRows++
 			m.addStored(row)
 			altered.addStored(row)
 		})

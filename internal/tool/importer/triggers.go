@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -13,37 +12,25 @@ import (
 // A SQLite file has the results of its triggers among its rows. The first import deploys these triggers after the rows. In the import of a
 // later version they run again, and could double a count or an audit row.
 
-// A trigger is one of the file, as far as its text shows what it does.
-type trigger struct {
-	name, table  string
-	event        string // INSERT, UPDATE or DELETE
-	hasCondition bool   // it has WHEN
-	writes       []triggerWrite
-}
-
 // A triggerWrite is a statement of a trigger that changes a table.
 type triggerWrite struct {
-	table string
-	words []string // see wordsOf
-
-	counts  bool // it computes a value from the old one
-	addsRow bool // it inserts a row each time
+	trigger string
+	table   string
+	words   []string // see wordsOf
+	text    *statement.Text
 }
 
-// triggers returns those of the draft.
-func (d *Draft) triggers() (list []trigger) {
+// triggerWrites returns those of all triggers of the draft.
+func (d *Draft) triggerWrites() (writes []triggerWrite) {
 	for _, o := range d.Objects {
-		_, words := wordsOf(o.SQL)
-		event := slices.IndexFunc(words, func(w string) bool { return w == "INSERT" || w == "UPDATE" || w == "DELETE" })
-		on := slices.Index(words, "ON")
-		if o.Type == "trigger" && event >= 0 && on >= 0 {
-			list = append(list, trigger{o.Name, words[on+1], words[event], slices.Contains(words, "WHEN"), writesOf(o.SQL)})
+		if o.Type == "trigger" {
+			writes = append(writes, writesOf(o.Name, o.SQL)...)
 		}
 	}
-	return list
+	return writes
 }
 
-func writesOf(createTrigger string) (writes []triggerWrite) {
+func writesOf(name, createTrigger string) (writes []triggerWrite) {
 	start := 0
 	for _, token := range aergosql.Split(createTrigger) {
 		word := createTrigger[token.Start:token.End]
@@ -58,72 +45,44 @@ func writesOf(createTrigger string) (writes []triggerWrite) {
 		start = token.End
 		text := statement.Parse(sql)
 		for _, table := range text.Targets {
-			isRefill := slices.ContainsFunc(writes, func(w triggerWrite) bool { return w.table == table && w.words[0] == "DELETE" })
-			findsItsRow := isRefill || text.Upserts || text.Reloads(table) || text.Mentions("ignore") || text.Mentions("exists")
-			writes = append(writes, triggerWrite{table, words, text.ComputesAny(), words[0] == "INSERT" && !findsItsRow})
+			writes = append(writes, triggerWrite{name, table, words, text})
 		}
 	}
 	return writes
 }
 
-// checkTriggers refuses the plans if a trigger of the file would repeat a change that they have already. If that depends on the
-// rows, it adds a note. The contract may be nil.
-func (d *Draft) checkTriggers(c *sqlcontract.Contract) error {
-	for _, x := range d.triggers() {
-		isSame := func(o sqlcontract.Object) bool { return o.Type == "trigger" && strings.EqualFold(o.Name, x.name) }
-		if c == nil || !slices.ContainsFunc(c.Schema, isSame) {
-			continue
-		}
-		for _, w := range x.writes {
-			if err := d.checkWrite(x, w); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-func (d *Draft) checkWrite(x trigger, w triggerWrite) error {
-	cause := slices.IndexFunc(d.Tables, func(t *Table) bool { return t.Name == x.table })
-	target := slices.IndexFunc(d.Tables, func(t *Table) bool { return t.Name == w.table })
-	if cause < 0 || target < 0 || !d.Tables[cause].Plan.fires(x.event) || !w.addsRow && !w.counts {
+// repeatableWrites returns the statements that count or insert, of the file's triggers that a contract has too. The contract may be nil.
+func (d *Draft) repeatableWrites(c *sqlcontract.Contract) []triggerWrite {
+	if c == nil {
 		return nil
 	}
-
-	plan := d.Tables[target].Plan
-	hasResult := plan.fires("INSERT") || w.counts && plan.fires("UPDATE")
-	isLoadedAfterwards := target > cause && x.event != "DELETE" // the tables are loaded in order, and deletions come last
-	mayDoNothing := x.hasCondition || w.addsRow && slices.Contains(w.words, "WHERE")
-	drop := "DROP TRIGGER " + aergosql.Name(x.name)
-	if !hasResult || isLoadedAfterwards || mayDoNothing {
-		const warning = "runs for the imported rows, so %s may differ from the file; to prevent that, first run: %s"
-		d.noteOnce("trigger "+x.name, warning, w.table, drop)
-		return nil
-	}
-
-	next := "Run this with aergo sql, and import again: " + drop +
-		"\nTo keep the versions of a file with triggers, it is easier to use: aergo track"
-	return fault.New(fault.ImportRefused, next,
-		"nothing was written, because trigger %s would repeat changes of %s that the file has already", x.name, w.table)
+	return slices.DeleteFunc(d.triggerWrites(), func(w triggerWrite) bool {
+		isItsTrigger := func(o sqlcontract.Object) bool { return o.Type == "trigger" && strings.EqualFold(o.Name, w.trigger) }
+		mayRepeat := w.inserts() || w.text.ComputesAny()
+		return !mayRepeat || !slices.ContainsFunc(c.Schema, isItsTrigger)
+	})
 }
 
-// fires tells whether a plan has the event of a trigger.
-func (p *Plan) fires(event string) bool {
-	switch event {
-	case "INSERT":
-		return p.Count(Inserted) > 0
-	case "UPDATE":
-		return p.Count(Updated) > 0
+// noteTriggers names the triggers whose changes the plan does not list. The contract may be nil.
+func (d *Draft) noteTriggers(c *sqlcontract.Contract) {
+	for _, w := range d.repeatableWrites(c) {
+		d.noteOnce("trigger "+w.trigger, "runs for the imported rows, so %s may differ from the file; to prevent that, first run: %s", w.table, w.drop())
 	}
-	return len(p.Removed) > 0
 }
+
+func (w triggerWrite) inserts() bool { return w.words[0] == "INSERT" }
+
+// counts tells whether the statement computes a column from its old value. One that only sets the time names the column once.
+func (w triggerWrite) counts(column string) bool {
+	first := slices.Index(w.words, column)
+	return w.text.Computes(column) && slices.Contains(w.words[first+1:], column)
+}
+
+func (w triggerWrite) drop() string { return "DROP TRIGGER " + aergosql.Name(w.trigger) }
 
 // generateKeysForTriggers makes an identity of each INTEGER PRIMARY KEY that a trigger leaves to SQLite.
 func (d *Draft) generateKeysForTriggers() {
-	var writes []triggerWrite
-	for _, x := range d.triggers() {
-		writes = append(writes, x.writes...)
-	}
+	writes := d.triggerWrites()
 	for _, t := range d.Tables {
 		key := &t.Columns[t.index(t.Key[0])]
 		omitsKey := func(w triggerWrite) bool { return w.table == t.Name && w.insertsWithout(key.Name) }
@@ -136,5 +95,5 @@ func (d *Draft) generateKeysForTriggers() {
 // insertsWithout tells whether the statement is an INSERT that does not name a column.
 func (w triggerWrite) insertsWithout(column string) bool {
 	values := slices.IndexFunc(w.words, func(word string) bool { return word == "VALUES" || word == "SELECT" })
-	return w.words[0] == "INSERT" && values >= 0 && !slices.Contains(w.words[:values], column)
+	return w.inserts() && values >= 0 && !slices.Contains(w.words[:values], column)
 }
