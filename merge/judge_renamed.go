@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -84,8 +85,8 @@ func (w *ownWork) formerHolder(block objectstore.Hash, key []byte) ([]byte, erro
 	if err != nil || slices.ContainsFunc(cells, isNumber) {
 		return nil, err
 	}
-	if differs, err := w.hasOtherValues(block, key); err != nil || !differs { // this is much cheaper than reading the moves
-		return nil, ignoreUnreadable(asUnreadable(err))
+	if mayHaveMoved, err := w.mayHaveMoved(block, key); err != nil || !mayHaveMoved {
+		return nil, err
 	}
 	moved, err := w.movedTo(key)
 	if moved == nil || bytes.Equal(moved, key) {
@@ -104,16 +105,20 @@ func (w *ownWork) formerHolder(block objectstore.Hash, key []byte) ([]byte, erro
 	return moved, nil
 }
 
-// hasOtherValues tells whether the target has a row under a key, and it differs from the one that the author of a block has seen there.
-func (w *ownWork) hasOtherValues(block objectstore.Hash, key []byte) (bool, error) {
-	seen, head, err := w.states(block)
-	if err != nil || seen == nil {
-		return false, err
+// mostProbes is the number of rows up to which asking the index about each is cheaper than reading all statements of the target.
+const mostProbes = 100
+
+// mayHaveMoved is false only if the author of a block has seen the last change of a row on the target.
+func (w *ownWork) mayHaveMoved(block objectstore.Hash, key []byte) (bool, error) {
+	if w.moves != nil || w.probes == mostProbes {
+		return true, nil
 	}
-	before, existed, err := seen.Get(key)
-	if err != nil || !existed {
+	w.probes++
+
+	isSeen := true
+	err := w.past.History.Changed(w.guard.sources.Scan, w.past.Target, key, false, func(last branch.Block) (more bool, err error) {
+		isSeen, err = w.past.History.IsAncestor(last.ID, block)
 		return false, err
-	}
-	now, exists, err := head.Get(key)
-	return exists && !bytes.Equal(before, now), err
+	})
+	return !isSeen, lacking(err)
 }

@@ -26,6 +26,7 @@ type ownWork struct {
 	copies      map[storedColumn][]storedColumn // the columns into which it has copied a column
 	updates     []update
 	moves       map[string]move                            // by the old state key; nil until they are read
+	probes      int                                        // the number of rows about which mayHaveMoved has asked the index
 	bases       map[objectstore.Hash][2]*prolly.Map        // the last result of states
 	writes      map[objectstore.Hash]map[string][]rowWrite // cache of writesIn
 	notReused   map[string]objectstore.Hash                // by state key, the last block for which isReused was false
