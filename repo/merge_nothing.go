@@ -17,7 +17,7 @@ import (
 // bringsNothing tells whether a replay leaves out edits, and brings no work. For the call of an action, an exclusion is the right result.
 func (m MergeResult) bringsNothing() bool {
 	arrives := func(v ledger.Verdict) bool {
-		changesRows := v.Included && !v.NoEffect
+		changesRows := v.Included && !v.NoEffect && (v.Changed > 0 || v.Restated)
 		return changesRows || v.IsNeedless || v.DeletesTwice
 	}
 	isWholeReplay := m.Kind == branch.Automatic.String() && m.Part.IsZero() && len(m.Conflicts) == 0
