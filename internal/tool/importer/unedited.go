@@ -4,14 +4,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
-	"github.com/aergo-git/aergo-git/internal/server/output/xlsx"
 )
 
 // Some values change on their way out and back although nobody edits them. A cell alone does not show that: '=x is the download of both =x
@@ -24,7 +22,7 @@ const (
 	escapedFormula  alteration = iota // the CSV of a page has '=x for =x
 	droppedText                       // the empty text, or \N without its quotes, has become NULL
 	changedLineEnds                   // CR LF has become LF
-	shortenedNumber                   // a CSV has 7 for 007, or 15 digits for more
+	shortenedNumber                   // a CSV has 7 for 007, 15 digits for more, or an exponent
 	alterations                       // their number
 )
 
@@ -37,27 +35,6 @@ type fileSigns struct {
 func (s *fileSigns) add(text string) {
 	s.escape = s.escape || jsonview.UnescapeFormula(text) != text
 	s.fragileNumber = s.fragileNumber || isFragileNumber(text)
-}
-
-// isFragileNumber reports whether a spreadsheet that opens a CSV takes digits from a field: leading zeros, or those after the fifteenth.
-func isFragileNumber(text string) bool {
-	if len(text) > 1 && text[0] == '0' && digits(text) {
-		return true
-	}
-	if len(text) <= xlsx.ExactDigits {
-		return false
-	}
-	before, after := split(strings.TrimPrefix(text, "-"))
-	return digits(before) && digits(after) && len(strings.Trim(before+after, "0")) > xlsx.ExactDigits
-}
-
-// spreadsheetNumber returns the number that a spreadsheet keeps of a value, or "" if that is no number.
-func spreadsheetNumber(value any) string {
-	number, err := strconv.ParseFloat(sqlvalue.CellText(value), 64)
-	if err != nil {
-		return ""
-	}
-	return strconv.FormatFloat(number, 'g', xlsx.ExactDigits, 64)
 }
 
 var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
@@ -87,12 +64,14 @@ type alterationSearch struct {
 	escapes int              // cells that are escaped, and whose stored text would be
 
 	// A shortened key is not restored, because 7 may be a new row beside 007.
-	fragileKeys  map[string]string // parts of stored keys, by spreadsheetNumber
-	shortenedKey string            // the first of these whose number the file has
+	fragileKeys     map[string]string // parts of stored keys, by spreadsheetNumber
+	shortenedKey    string            // the first of these whose number the file has
+	shortenedColumn int
+	roundKeys       map[string]bool // long parts of stored keys that only look shortened
 }
 
 func (t *Table) searchAlterations() *alterationSearch {
-	s := &alterationSearch{Table: t, stored: map[uint64][]fragileRow{}, fragileKeys: map[string]string{}}
+	s := &alterationSearch{Table: t, stored: map[uint64][]fragileRow{}, fragileKeys: map[string]string{}, roundKeys: map[string]bool{}}
 	if t.sheet == nil || t.sheet.Sparse() { // only CSV and workbooks pass through spreadsheets
 		return s
 	}
@@ -115,10 +94,10 @@ func (s *alterationSearch) addStored(row []any) {
 		switch {
 		case isText && isFragileText(text):
 			cells = append(cells, restoredCell{column: i, value: text})
-		case !s.numbers || !isFragileNumber(sqlvalue.CellText(row[i])):
+		case !s.numbers:
 		case s.isInKey(i):
-			s.fragileKeys[spreadsheetNumber(row[i])] = sqlvalue.CellText(row[i])
-		default:
+			s.addStoredKey(i, row[i])
+		case s.shortenedTo(i, row[i]) != "":
 			cells = append(cells, restoredCell{column: i, value: row[i]})
 		}
 	}
@@ -206,8 +185,8 @@ func (s *alterationSearch) addRow(at int64, row []any) {
 	for _, i := range s.columns {
 		was := slicesx.Find(fragile, func(c restoredCell) bool { return c.column == i }).value
 		s.compare(restoredCell{at: at, column: i, value: was}, row[i])
-		if len(s.fragileKeys) > 0 && s.shortenedKey == "" && s.isInKey(i) {
-			s.shortenedKey = s.fragileKeys[spreadsheetNumber(row[i])]
+		if s.isInKey(i) {
+			s.addKey(i, row[i])
 		}
 	}
 }
@@ -221,7 +200,7 @@ func (s *alterationSearch) compare(stored restoredCell, value any) {
 		}
 		return
 	}
-	if stored.value != nil && isFragileNumber(sqlvalue.CellText(stored.value)) && spreadsheetNumber(value) == spreadsheetNumber(stored.value) {
+	if number := s.shortenedTo(stored.column, stored.value); number != "" && number == spreadsheetNumber(value) {
 		s.found[shortenedNumber] = append(s.found[shortenedNumber], stored)
 	}
 	if text, isText := value.(string); isText {
@@ -276,6 +255,9 @@ func (f *File) restoreAltered(ctx context.Context, s *alterationSearch) error {
 		return nil
 	})
 	if err != nil {
+		return err
+	}
+	if err := s.checkKeys(); err != nil {
 		return err
 	}
 

@@ -94,11 +94,15 @@ type numberSurvey struct {
 	code, sure    bool // some number could be a phone number or a code; some number is surely an amount
 	decimals      int  // of the last number
 	uneven        bool // the numbers differ in their decimals
+	exponents     bool // some number is written as 4.00638E+12
 	typedFraction bool // some field of the kind Number has decimals
 
 	nonzero         bool       // some number is not 0
 	sum, sumAtTotal [2]float64 // of all rows, and of those before the last total line
 }
+
+// HasExponents tells whether a number of a column has a positive exponent, as a spreadsheet writes it.
+func (t *Table) HasExponents(column int) bool { return t.surveys[column].numbers.exponents }
 
 // readings returns a text as a number with each decimal mark, or "". typed is for a field of the kind Number.
 func readings(text string, typed bool) (a amount, as [2]string) {
@@ -120,6 +124,7 @@ func (s *numberSurvey) add(at example, typed bool) {
 		s.other.noteIf(true, at)
 		return
 	}
+	s.exponents = s.exponents || strings.HasPrefix(a.exponent, "E+")
 	value, decimals := 0.0, 0
 	for i, number := range as {
 		if number == "" {

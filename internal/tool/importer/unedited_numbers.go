@@ -1,0 +1,96 @@
+package importer
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/internal/server/output/xlsx"
+)
+
+// This file recognizes the numbers from which a spreadsheet has taken digits.
+
+// Excel shows a number of longDigits or more with an exponent and shownDigits, such as 8.27933E+15, and saves a CSV as it shows it.
+const (
+	longDigits  = 12
+	shownDigits = 6
+)
+
+// isFragileNumber reports whether a spreadsheet that opens a CSV takes digits from a field: leading zeros, or those after the fifteenth.
+func isFragileNumber(text string) bool {
+	if len(text) > 1 && text[0] == '0' && digits(text) {
+		return true
+	}
+	if len(text) <= xlsx.ExactDigits {
+		return false
+	}
+	before, after := split(strings.TrimPrefix(text, "-"))
+	return digits(before) && digits(after) && len(strings.Trim(before+after, "0")) > xlsx.ExactDigits
+}
+
+// spreadsheetNumber returns the number that a spreadsheet keeps of a value, or "" if that is no number.
+func spreadsheetNumber(value any) string { return rounded(value, xlsx.ExactDigits) }
+
+func rounded(value any, precision int) string {
+	number, err := strconv.ParseFloat(sqlvalue.CellText(value), 64)
+	if err != nil {
+		return ""
+	}
+	return strconv.FormatFloat(number, 'g', precision, 64)
+}
+
+// shortenedTo returns the spreadsheetNumber that the file has for a stored value if that has lost digits, or "" if it cannot lose any.
+func (s *alterationSearch) shortenedTo(column int, stored any) string {
+	text := sqlvalue.CellText(stored)
+	if s.sheet.HasExponents(s.Columns[column].field) && isLongNumber(text) {
+		shown := spreadsheetNumber(rounded(stored, shownDigits))
+		if shown != spreadsheetNumber(stored) {
+			return shown
+		}
+	}
+	if isFragileNumber(text) {
+		return spreadsheetNumber(stored)
+	}
+	return ""
+}
+
+func isLongNumber(text string) bool {
+	before, _ := split(strings.TrimPrefix(text, "-"))
+	return len(before) >= longDigits && digits(before)
+}
+
+// addStoredKey looks at a part of a stored key.
+func (s *alterationSearch) addStoredKey(column int, stored any) {
+	text := sqlvalue.CellText(stored)
+	if number := s.shortenedTo(column, stored); number != "" {
+		s.fragileKeys[number] = text
+	} else if isLongNumber(text) && strings.HasSuffix(text, "0") {
+		s.roundKeys[spreadsheetNumber(stored)] = true
+	}
+}
+
+// addKey looks at a part of a key in the file.
+func (s *alterationSearch) addKey(column int, value any) {
+	if len(s.fragileKeys) == 0 || s.shortenedKey != "" {
+		return
+	}
+	number := spreadsheetNumber(value)
+	if !s.roundKeys[number] {
+		s.shortenedKey, s.shortenedColumn = s.fragileKeys[number], column
+	}
+}
+
+// checkKeys refuses a shortened key that nobody would give to a new row: a row number, or one with an exponent.
+func (s *alterationSearch) checkKeys() error {
+	if !isLongNumber(s.shortenedKey) {
+		return nil
+	}
+	column := &s.Columns[s.shortenedColumn]
+	if !s.hasNumbersInFile() && !s.sheet.HasExponents(column.field) {
+		return nil
+	}
+	return fault.New(fault.ImportRefused, "Export the table as an xlsx file, which keeps all digits, and edit that. Nothing was written.",
+		"%s.%s has lost digits in the file, as when a spreadsheet saves a CSV, so the stored row %s cannot be found",
+		s.Name, column.Name, short(s.shortenedKey))
+}
