@@ -291,6 +291,9 @@ func (r *Ledger) overwritten(rows map[string]*overwriting, tables bothSides) ([]
 				return nil, err
 			}
 		}
+		if err := noteFormerNames(values, row.Key, tables); err != nil {
+			return nil, err
+		}
 		list = append(list, values...)
 	}
 	return list, nil

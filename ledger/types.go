@@ -53,7 +53,8 @@ type RowDiff struct {
 	New      []any
 	Internal bool // the row belongs to the statistics or a full-text index of a plain database
 
-	converted []string // the columns whose number is only stored in another form, see Differs
+	converted []string     // the columns whose number is only stored in another form, see Differs
+	former    *formerNames // see NamedAsBefore
 }
 
 // Entry is one block in a log.

@@ -11,6 +11,7 @@ import (
 // LastSet finds the last change to the non-key columns of row on the line of a revision. It returns who made the change, and
 // when. ok is false if there is no such change.
 func LastSet(ctx context.Context, r *ledger.Ledger, revision string, row ledger.RowDiff) (last RowEntry, ok bool, err error) {
+	row = row.NamedAsBefore()
 	found := errors.New("found")
 	err = RowLog(ctx, r, revision, row.Contract+"."+row.Table, row.Key, func(e RowEntry) error {
 		if !sets(e.Change, row.Columns[len(row.Key):]) {
