@@ -281,10 +281,43 @@ func (r *restater) bring(e *step) error {
 // bringRepeated decides about a step whose change the target has already, in another transaction. Only the choices in it are new.
 func (r *restater) bringRepeated(e *step) error {
 	r.addNeedless(e)
+	if err := r.noteArrivedRows(e); err != nil {
+		return err
+	}
 	if err := r.rejoinRows(e); err != nil {
 		return err
 	}
 	return r.repeatChoices(e)
+}
+
+// noteArrivedRows tells the guard which new rows of a restatement the target has got from its original, or from another restatement of that.
+func (r *restater) noteArrivedRows(e *step) error {
+	original, restates := e.header.Restates()
+	if !restates {
+		return nil
+	}
+	changes, err := r.changesOnSource(e)
+	if err != nil {
+		return err
+	}
+
+	for _, change := range onlyData(changes) {
+		if len(change.Old) > 0 {
+			continue
+		}
+		own, err := r.target.lastWrite(r.Target, change.Key, rowWrite.inserts)
+		if err != nil {
+			return err
+		}
+		if own == nil || !change.Same(own.RowChange) {
+			continue
+		}
+		other, _ := own.header.Restates()
+		if own.id == original.Transaction || other.Transaction == original.Transaction {
+			r.guard.restatedRows[string(change.Key)] = true
+		}
+	}
+	return nil
 }
 
 // bringKnown decides about a step on which the target has a verdict already. It repeats the changes of judge.undoneRows.
