@@ -299,6 +299,9 @@ func (c *statementJudge) judgeCell(r rowStates, i int) (cellVerdict, error) {
 	if !r.onSource {
 		reloads := c.text.Reloads(r.pair.there.Name) && !c.text.DerivesFrom(r.pair.there.Name)
 		isOwnTable := slices.Contains(c.text.Targets, aergosql.Fold(r.pair.there.Name)) // a cascade reaches the others
+		if isOwnTable && assigns && computes {
+			return c.judgeRecountedCell(r, i)
+		}
 		isBlind := !computes && (reloads || isOwnTable && assigns && present != nil)
 		return c.judgeReachedCell(r, i, isBlind)
 	}
@@ -364,6 +367,23 @@ func (c *statementJudge) judgeReachedCell(r rowStates, i int, isBlind bool) (cel
 		return cellReset, err
 	}
 	return cellOverwritten, err
+}
+
+// judgeRecountedCell is judgeReachedCell for a column that the statements both assign and compute, as in n = 0; n = n + 9. On the source they may
+// have ended at the old value, which leaves no change.
+func (c *statementJudge) judgeRecountedCell(r rowStates, i int) (cellVerdict, error) {
+	if equalCell(r.c[i], r.d[i]) || c.isCarried(r.row(), i) {
+		return cellRight, nil
+	}
+	seen, err := c.target.seenRow(c.step.Block, r.row())
+	if seen == nil || equalCell(seen[i], r.c[i]) {
+		return cellRight, err
+	}
+	converts := c.text.Sweeps() || c.step.unit.migrates()
+	if converts && !equalCell(seen[i], r.d[i]) {
+		return cellRight, nil
+	}
+	return cellOverwritten, nil
 }
 
 // overwrite adds a row in which the replay, whose result is replayed, would lose a value of the target.

@@ -51,6 +51,10 @@ func (r *restater) restateRows(e *step, x *effect, text string) error {
 	if x.here != nil && !settled.open && sameChanges(changes, onlyData(x.here)) { // the choices want what the replay gives
 		return r.runAsChosen(e, x)
 	}
+	isUnasked := !settled.open && !settled.chosen
+	if len(changes) == 0 && isUnasked && e.class == adHoc && r.textOf(e).Calls {
+		return r.keepEvents(e, x)
+	}
 
 	switch {
 	case settled.chosen:
@@ -86,6 +90,16 @@ func (r *restater) restateRows(e *step, x *effect, text string) error {
 	r.exclude(e)
 	e.runsIfAccepted = x.here != nil
 	return r.miss(r.s, e, failure)
+}
+
+// keepEvents decides about a step with a CALL or an EMIT whose merged change is empty. Restating would drop its events.
+func (r *restater) keepEvents(e *step, x *effect) error {
+	if r.accepts[e.unit] {
+		return r.runUnguarded(e)
+	}
+	r.add(e, Finding{Kind: Omitted, Text: "has a CALL or an EMIT, so it cannot arrive without its changes of rows", Receipt: x.failure, Rows: x.troubled})
+	e.runsIfAccepted = x.here != nil
+	return r.miss(r.s, e, r.exclude(e))
 }
 
 // addRestatedRows adds a step to the script whose merged change the requests have made.
