@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -226,10 +227,11 @@ func (ac *acceptor) explainRefusal(q request.Request, refused Answer) (Answer, e
 }
 
 // freesStored reports whether stored requests may run after an answer: a merge that has waited for this approval, or the calls of
-// the blocks that this epoch has dropped.
+// the blocks that this epoch has dropped. A step of a merge request may instead end the wait of its merge with a refusal.
 func freesStored(a Answer) bool {
 	_, begins := a.Operation.Change.(dd.BeginEpoch)
-	return a.Approval != nil || begins && a.Err == nil && !a.Repeated
+	isStep := a.Branch == branch.MergeRequests && !a.Waiting
+	return a.Approval != nil || (begins || isStep) && a.Err == nil && !a.Repeated
 }
 
 // storeWaiting stores the requests whose answers are Waiting for their producer, and updates these answers. A validator waits until
@@ -402,6 +404,9 @@ func (ac *acceptor) checkAndRun(ctx context.Context, q request.Request) (Answer,
 		// runs, unless the account that asks has the right to merge.
 		by, err := ac.signer(ac.key, st.Branch)
 		if err != nil {
+			return a, err
+		}
+		if err := ac.checkStillWanted(ctx, by, st); err != nil {
 			return a, err
 		}
 		if may, err = ac.mayMergeUnattended(by, st); err != nil {

@@ -520,6 +520,15 @@ func (r *Repository) checkMerge(ctx context.Context, source objectstore.Hash, by
 	return nil
 }
 
+// checkStillWanted fails if a requested merge can never run, because its merge request has been closed or updated.
+func (r *Repository) checkStillWanted(ctx context.Context, by signer, st request.Status) error {
+	err := r.checkMerge(ctx, st.Merging().Source, by)
+	if fault.Is(err, fault.MergeRequestClosed) || fault.Is(err, fault.MergeRequestOutdated) || fault.IsLocalFailure(err) {
+		return err
+	}
+	return nil // the merge checks the rest when it runs
+}
+
 // nothingToMerge returns the error for the request of a merge that would make no block.
 func (r *Repository) nothingToMerge(into branch.Name, res MergeResult) error {
 	hasSource, err := r.ledger.History().IsAncestor(res.Source, res.Target)

@@ -185,6 +185,9 @@ func (b *Book) MayMerge(q Request, v Review, by objectstore.Account) error {
 	others := slices.DeleteFunc(slices.Clone(v.Approved), func(a objectstore.Account) bool { return a == by })
 	if len(others) < v.Needed && !v.restatesFirst() {
 		next := "Ask a colleague for: " + ask
+		if len(v.Void) > 0 {
+			next = "An earlier approval no longer counts, because the merge would now have another result. " + next
+		}
 		if len(v.Preview.Conflicts) > 0 && v.Preview.ByCellBecause != "" { // an approval of the replay is not one of the choices
 			next = "It has conflicts, which the page of the request shows. Resolve them there. Or: " + rebase
 		}
