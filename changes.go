@@ -68,6 +68,7 @@ func (db *DB) Diff(ctx context.Context, from, to string) iter.Seq2[Change, error
 //
 // In a contract, a renamed column or a new one with a default shows only in the rows that change afterwards. If a change of the schema
 // writes the rows again, as a rename in a plain database does, Old and New have the columns of both versions.
+// The rename of a table is not reported as a change: its later changes have the new name.
 //
 // To see each change exactly once, store the id of a block together with what you make of it, and pass it after a restart.
 func (db *DB) Changes(ctx context.Context, after string) iter.Seq2[Block, error] {
