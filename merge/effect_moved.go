@@ -76,9 +76,33 @@ func (j *judge) followMove(s *sqlcontract.Session, e *step, r *rowStates, replay
 	if changeOf(there, key) != nil { // both sides have made this change
 		return nil
 	}
+	if isTaken, err := j.hasInsertedBefore(e, key); err != nil || isTaken { // an import makes it in two steps
+		return err
+	}
 	r.key, r.isMoved = key, true
 	j.needsReplay, j.reusesKey = true, true
 	return nil
+}
+
+// hasInsertedBefore tells whether the source has a row of its own under a key, from before a step.
+func (j *judge) hasInsertedBefore(e *step, key []byte) (bool, error) {
+	writers, err := j.writersOf(key)
+	if err != nil {
+		return false, err
+	}
+	has := false
+	for _, earlier := range writers {
+		if earlier.index >= e.index {
+			break
+		}
+		changes, err := j.changesOnSource(earlier)
+		if err != nil {
+			return false, err
+		}
+		change := changeOf(changes, key)
+		has = len(change.New) > 0 && (has || len(change.Old) == 0)
+	}
+	return has, nil
 }
 
 // changeOf returns the change of a row among some that are in key order, or nil.

@@ -1,6 +1,7 @@
 package merge
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -57,6 +58,7 @@ type judge struct {
 	generated importedTables
 	numbered  map[numberedTable]rowCounts // see unseenInserts
 	texts     map[string]*statement.Text
+	writers   map[string][]*step // see writersOf
 	pairs     map[[2]*sqlcontract.Table]*tablePair
 }
 
@@ -545,6 +547,24 @@ func (j *judge) changesOnSource(e *step) ([]sqlcontract.RowChange, error) {
 		return nil, err
 	}
 	return j.guard.rows.of(e.Block, e.position)
+}
+
+// writersOf returns the steps that change a row on the source, in their order.
+func (j *judge) writersOf(key []byte) ([]*step, error) {
+	if j.writers != nil {
+		return j.writers[string(key)], nil
+	}
+	j.writers = map[string][]*step{}
+	for _, e := range slices.SortedFunc(maps.Values(j.steps), func(a, b *step) int { return a.index - b.index }) {
+		changes, err := j.changesOnSource(e)
+		if err != nil {
+			return nil, err
+		}
+		for _, c := range changes {
+			j.writers[string(c.Key)] = append(j.writers[string(c.Key)], e)
+		}
+	}
+	return j.writers[string(key)], nil
 }
 
 // hasChangedNothing tells whether a step has left all rows of the source as they were.

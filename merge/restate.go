@@ -151,7 +151,6 @@ type restater struct {
 	rejoined      map[string]bool      // the state keys under which the source has given up its own row for that of the target
 	chosenRows    map[string]chosenRow // by state key
 	adoptions     map[objectstore.Hash]*adoption
-	writers       map[string][]*step // the steps that change a row, by state key; nil until laterWriters needs them
 
 	returned      family                    // the rows that the target has deleted, and that choices have brought back
 	casualties    []Row                     // the rows that it has deleted together with them, and that are not back

@@ -183,33 +183,17 @@ func (r *restater) laterChanges(e *step, rows []Row) (map[string][]laterChange, 
 
 // laterWriters returns the steps after a step that change one of some rows, in their order.
 func (r *restater) laterWriters(e *step, rows []Row) ([]*step, error) {
-	if r.writers == nil {
-		if err := r.indexWriters(); err != nil {
-			return nil, err
-		}
-	}
 	var steps []*step
 	for _, row := range rows {
-		steps = append(steps, r.writers[string(row.Key)]...)
+		writers, err := r.writersOf(row.Key)
+		if err != nil {
+			return nil, err
+		}
+		steps = append(steps, writers...)
 	}
 	steps = slices.DeleteFunc(steps, func(other *step) bool { return other.index <= e.index })
 	slices.SortFunc(steps, func(a, b *step) int { return a.index - b.index })
 	return slices.Compact(steps), nil
-}
-
-func (r *restater) indexWriters() error {
-	r.writers = map[string][]*step{}
-	for _, pick := range r.in.Picks {
-		e := r.steps[pick.Transaction.ID()]
-		changes, err := r.changesOnSource(e)
-		if err != nil {
-			return err
-		}
-		for _, c := range changes {
-			r.writers[string(c.Key)] = append(r.writers[string(c.Key)], e)
-		}
-	}
-	return nil
 }
 
 // bringCorrection decides about a step some of whose changes an earlier step has brought. If the target refuses it, somebody must leave it out.
