@@ -25,7 +25,8 @@ const (
 	// Writer may also call the PUBLIC actions of contracts, and create branches.
 	Writer Role = "writer"
 	// Editor may also run INSERT, UPDATE and DELETE in plain databases, and in contracts that have only tables. A contract with actions
-	// decides by itself, as in "ROLE (clerk) MAY WRITE;".
+	// decides by itself, as in "ROLE (clerk) MAY WRITE;". A grant or a revocation of this role takes effect on main. An older branch
+	// follows when you merge main into it. Until then a former Editor can write there, but that work cannot be merged into main.
 	Editor Role = "editor"
 )
 
@@ -37,6 +38,7 @@ func (db *DB) Grant(ctx context.Context, publicKey string, role Role) error {
 
 // Revoke removes a role that [DB.Grant] has given, and the roles that include it. So revoking Reader ends all access, and revoking
 // Editor leaves a Writer. Revoking Writer ends all access too, unless you have granted Reader. Clones keep what they have fetched.
+// The roles of contracts stay, and apply again if the key becomes a Writer again, so revoke them separately.
 func (db *DB) Revoke(ctx context.Context, publicKey string, role Role) error {
 	return db.changeRole(ctx, publicKey, role, false)
 }

@@ -17,8 +17,8 @@ import (
 
 // This file decides whose work a merge adopts, and merge/adopt.go how:
 //
-//   - With MergeOptions.Adopt, it adopts all work whose signer the target does not admit.
-//   - A reviewed merge does the same, but refuses the work of a revoked key.
+//   - With MergeOptions.Adopt, it adopts all work whose signer the target does not admit, or lacks a role of the contract.
+//   - A reviewed merge adopts the work of the former, but refuses the work of a revoked key.
 //   - A rebase and a pull adopt the signer's own work, except that of a revoked key.
 //   - A cherry-pick adopts the work of admitted signers whose blocks rely on dropped rights, see pick_dropped_rights.go.
 //
@@ -85,7 +85,9 @@ func (r *Repository) closesRequest(ctx context.Context, source objectstore.Hash,
 }
 
 // orphanCheck returns merge.Terms.Orphan for the draft, or nil if it adopts nothing.
-func (d *draft) orphanCheck(o MergeOptions, isFirstRelease bool) (func(sqlcontract.VerifiedTransaction) (*merge.Orphan, error), error) {
+func (d *draft) orphanCheck(
+	source objectstore.Hash, o MergeOptions, isFirstRelease bool,
+) (func(sqlcontract.VerifiedTransaction) (*merge.Orphan, error), error) {
 	adoptsAll := o.Adopt || o.isReviewed
 	adoptsOwn := (d.restarts || o.rebases) && d.Session().MergesSchemas() && !isFirstRelease
 	if !adoptsAll && !adoptsOwn && len(o.droppedRights) == 0 {
@@ -110,12 +112,48 @@ func (d *draft) orphanCheck(o MergeOptions, isFirstRelease bool) (func(sqlcontra
 
 		switch {
 		case adoptsAll:
-			return orphanOn(state, target, t, d.Time())
+			orphan, err := orphanOn(state, target, t, d.Time())
+			if err != nil || orphan != nil || !o.Adopt {
+				return orphan, err
+			}
+			return d.orphanWithoutRole(t.Header(), source)
 		case adoptsOwn:
 			return d.ownOrphan(state, t, d.Time())
 		}
 		return nil, nil
 	}, nil
+}
+
+// orphanWithoutRole returns the signer of a call if the target has taken the role of its contract from them, or nil. source is zero
+// for a cherry-pick.
+func (d *draft) orphanWithoutRole(h sqlcontract.Header, source objectstore.Hash) (*merge.Orphan, error) {
+	if h.Kind != sqlcontract.KindCall || h.ProposedTo() != "" {
+		return nil, nil
+	}
+	l := d.r.ledger
+	call := sqlcontract.Request{Kind: h.Kind, Contract: h.Contract, Action: h.Action, Account: h.Account}
+	approver, err := l.ProposedTo(d.Parent().State, call)
+	if err != nil || approver == "" {
+		return nil, err
+	}
+	orphan := &merge.Orphan{Account: h.Account, Reason: "the account lacks the role for it in " + h.Contract}
+	if source.IsZero() {
+		return orphan, nil
+	}
+
+	bases, err := l.History().MergeBases(source, d.Parent().ID)
+	if err != nil || len(bases) == 0 {
+		return nil, err
+	}
+	base, err := l.History().Read(bases[0])
+	if err != nil {
+		return nil, err
+	}
+	approver, err = l.ProposedTo(base.State, call)
+	if err != nil || approver != "" { // the source has given the right, and brings it along
+		return nil, err
+	}
+	return orphan, nil
 }
 
 // finalTarget returns the branch on which the work of the draft will land.

@@ -50,7 +50,7 @@ func (d *draft) terms(ctx context.Context, source objectstore.Hash, o MergeOptio
 	if err != nil {
 		return merge.Terms{}, err
 	}
-	orphan, err := d.orphanCheck(o, firstRelease)
+	orphan, err := d.orphanCheck(source, o, firstRelease)
 	if err != nil {
 		return merge.Terms{}, err
 	}
