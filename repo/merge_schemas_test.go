@@ -208,7 +208,7 @@ func TestReusedTableAndRevert(t *testing.T) {
 	s.does("try", "INSERT INTO loan VALUES (1)")
 	s.does("main", "DROP TABLE loan", create)
 	s.does("main", s.sourceOn("main")+"MIGRATION FROM 3 AS BEGIN UPDATE book SET price = price * 100; END;")
-	s.excludes(s.merge("try", "main", repo.MergeOptions{}), "before MIGRATION FROM 3", "before table app.loan was dropped and created again")
+	s.excludes(s.merge("try", "main", repo.MergeOptions{}), "before MIGRATION FROM 3", "before table app.loan was dropped")
 	s.verify()
 }
 

@@ -92,6 +92,9 @@ var mergeDecisions = map[string]string{
 	"left out by choice":               "it was left out by choice",
 }
 
+// recreated follows "was dropped" in a receipt of AG0750, whether or not anybody has created the table or column again.
+const recreated = " and created again"
+
 // Explain says why a transaction was refused. Receipts have only codes and the contract's own text;
 // this program supplies the words.
 func Explain(r txformat.Receipt, limits Limits) string {
@@ -105,6 +108,8 @@ func Explain(r txformat.Receipt, limits Limits) string {
 		return "refused with " + r.Code
 	case r.Code == fault.MeaningChanged && mergeDecisions[r.Text] != "":
 		return mergeDecisions[r.Text]
+	case r.Code == fault.MeaningChanged && strings.Contains(r.Text, recreated):
+		return fmt.Sprintf(form, strings.Replace(r.Text, recreated, "", 1))
 	case r.Code == fault.CallerNotAllowed && r.Text == "typed":
 		return "this account cannot write these rows with SQL"
 	case r.Code == fault.Restricted && !r.Erased() && !strings.Contains(r.Text, " "): // see sqltype.HiddenFunction
