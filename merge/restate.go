@@ -629,11 +629,12 @@ func (r *restater) bringExcluded(e *step, o Outcome) error {
 	if err != nil {
 		return err
 	}
-	if !allowed {
-		return r.keep(e, o)
+	isIdle, err := r.hasChangedNothing(e)
+	if err != nil {
+		return err
 	}
 
-	if r.terms.IsWaiting && !isStale(o.Receipt.Code) {
+	if r.terms.IsWaiting && !isStale(o.Receipt.Code) && (allowed || isIdle) {
 		arrived, err := r.hasArrived(r.s, e)
 		if err != nil {
 			return err
@@ -641,6 +642,9 @@ func (r *restater) bringExcluded(e *step, o Outcome) error {
 		if arrived {
 			return r.bringArrived(e, o)
 		}
+	}
+	if !allowed {
+		return r.keep(e, o)
 	}
 
 	isRedirected, err := r.usesRedirected(e)
@@ -665,10 +669,6 @@ func (r *restater) bringExcluded(e *step, o Outcome) error {
 	accepted := r.accepts[e.unit]
 	isMinded := r.terms.Careful || accepted || wasSettled || e.isGenerated() || o.Conflicting() || len(e.unit.steps) > 1
 	needsItsSQL := e.class == adHoc && (r.textOf(e).Calls || e.unit.migrates() && !accepted)
-	isIdle, err := r.hasChangedNothing(e)
-	if err != nil {
-		return err
-	}
 	hasNothingToRestate := e.class == adHoc && isIdle && !r.terms.IsWaiting
 	if !isMinded || needsItsSQL || hasNothingToRestate {
 		return r.keep(e, o)
