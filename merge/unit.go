@@ -64,12 +64,13 @@ func (e *step) editsRows() bool {
 // has written SQL whose result could be meant.
 func (e *step) isGenerated() bool {
 	_, restates := e.header.Restates()
-	return e.class == imported || e.class == signedRows && restates
+	return e.class == imported || e.class == signedRows && (restates || e.header.GasLimit == sqlcontract.MaxGas-importactions.RowsMark)
 }
 
 // mayBringBack tells whether a merge has made a step, and its changes insert a row. That row may be one that somebody had deleted.
 func (e *step) mayBringBack(changes []sqlcontract.RowChange) bool {
-	return e.class == signedRows && e.isGenerated() && slices.ContainsFunc(changes, func(c sqlcontract.RowChange) bool { return len(c.Old) == 0 })
+	_, restates := e.header.Restates()
+	return e.class == signedRows && restates && slices.ContainsFunc(changes, func(c sqlcontract.RowChange) bool { return len(c.Old) == 0 })
 }
 
 // asWritten returns the call of an import in place of the step that restates it.

@@ -60,6 +60,10 @@ END;
 `
 )
 
+// RowsMark tells a merge that an import has made some row changes: their gas limit is the largest one, less RowsMark. No other writer
+// chooses that limit.
+const RowsMark = 1
+
 // MaxParams is the largest number of arguments of an action.
 const MaxParams = 64
 

@@ -176,7 +176,16 @@ func (w *rowWriter) execute(ctx context.Context, c call, verb string, args map[s
 }
 
 func (w *rowWriter) commit(ctx context.Context) error {
-	res, err := w.tx.Commit(ctx, w.view, w.Key)
+	priced, err := chargesForLimit(w.repo, w.Branch)
+	if err != nil {
+		return err
+	}
+	res, _, err := w.tx.CommitBy(w.view, func(call repo.Call) (repo.Result, error) {
+		if call.Action == sqlcontract.RowChanges && !priced {
+			call.GasLimit = sqlcontract.MaxGas - importactions.RowsMark
+		}
+		return w.view.Call(ctx, w.Key, call)
+	})
 	if err != nil || res.Transaction.IsZero() {
 		return err
 	}
