@@ -288,6 +288,9 @@ func (j *judge) judgeExcluded(s *sqlcontract.Session, e *step, receipt sqlcontra
 	if err := j.judgeHeaders(s, e); err != nil {
 		return err
 	}
+	if err := j.noteRenamed(s, e); err != nil {
+		return err
+	}
 	isNeedless, err := j.conflictsInGeneratedActions(s, e, receipt)
 	if err != nil {
 		return err

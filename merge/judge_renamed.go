@@ -45,6 +45,30 @@ func (j *judge) judgeRenamed(s *sqlcontract.Session, e *step, here []sqlcontract
 	return nil
 }
 
+// noteRenamed rules out a merge by cell if an excluded step means a row whose key the target has changed. Only restating follows that.
+func (j *judge) noteRenamed(s *sqlcontract.Session, e *step) error {
+	if !j.suitsMergeByCell() || !e.editsRows() {
+		return nil
+	}
+	there, err := j.changesOnSource(e)
+	if err != nil {
+		return err
+	}
+	meant, err := rowsMeantBy(s, there)
+	if err != nil {
+		return err
+	}
+
+	for _, key := range meant {
+		moved, err := j.target.formerHolder(e.Block, []byte(key))
+		if err != nil {
+			return err
+		}
+		j.reusesKey = j.reusesKey || moved != nil
+	}
+	return nil
+}
+
 func (j *judge) addRenamed(e *step, old, new []byte) error {
 	table, oldCells, err := tableOfRow(old)
 	if err != nil {
