@@ -97,7 +97,7 @@ func (s *alterationSearch) addStored(row []any) {
 		case !s.numbers:
 		case s.isInKey(i):
 			s.addStoredKey(i, row[i])
-		case s.shortenedTo(i, row[i]) != "":
+		case s.shortenedTo(i, row[i]) != nil:
 			cells = append(cells, restoredCell{column: i, value: row[i]})
 		}
 	}
@@ -200,7 +200,7 @@ func (s *alterationSearch) compare(stored restoredCell, value any) {
 		}
 		return
 	}
-	if number := s.shortenedTo(stored.column, stored.value); number != "" && number == spreadsheetNumber(value) {
+	if stored.value != nil && slices.Contains(s.shortenedTo(stored.column, stored.value), spreadsheetNumber(value)) {
 		s.found[shortenedNumber] = append(s.found[shortenedNumber], stored)
 	}
 	if text, isText := value.(string); isText {

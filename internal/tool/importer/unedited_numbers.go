@@ -40,19 +40,19 @@ func rounded(value any, precision int) string {
 	return strconv.FormatFloat(number, 'g', precision, 64)
 }
 
-// shortenedTo returns the spreadsheetNumber that the file has for a stored value if that has lost digits, or "" if it cannot lose any.
-func (s *alterationSearch) shortenedTo(column int, stored any) string {
+// shortenedTo returns each spreadsheetNumber that the file may have for a stored value if that has lost digits.
+func (s *alterationSearch) shortenedTo(column int, stored any) (numbers []string) {
 	text := sqlvalue.CellText(stored)
 	if s.sheet.HasExponents(s.Columns[column].field) && isLongNumber(text) {
 		shown := spreadsheetNumber(rounded(stored, shownDigits))
 		if shown != spreadsheetNumber(stored) {
-			return shown
+			numbers = append(numbers, shown)
 		}
 	}
 	if isFragileNumber(text) {
-		return spreadsheetNumber(stored)
+		numbers = append(numbers, spreadsheetNumber(stored))
 	}
-	return ""
+	return numbers
 }
 
 func isLongNumber(text string) bool {
@@ -63,9 +63,10 @@ func isLongNumber(text string) bool {
 // addStoredKey looks at a part of a stored key.
 func (s *alterationSearch) addStoredKey(column int, stored any) {
 	text := sqlvalue.CellText(stored)
-	if number := s.shortenedTo(column, stored); number != "" {
+	for _, number := range s.shortenedTo(column, stored) {
 		s.fragileKeys[number] = text
-	} else if isLongNumber(text) && strings.HasSuffix(text, "0") {
+	}
+	if isLongNumber(text) && strings.HasSuffix(text, "0") && !isFragileNumber(text) {
 		s.roundKeys[spreadsheetNumber(stored)] = true
 	}
 }
