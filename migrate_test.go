@@ -106,3 +106,16 @@ func TestAMigrationForOtherLedgersNeverRuns(t *testing.T) {
 		}
 	}
 }
+
+func TestAMigrationThatHasRunMayBeDeleted(t *testing.T) {
+	const table = "DIALECT 2;\nCREATE TABLE t (\n  id INTEGER PRIMARY KEY,\n  age INTEGER"
+	const migration = "\nMIGRATION FROM 1 AS BEGIN UPDATE t SET months = age * 12; END;\n"
+	db := open(t, "", aergo.Options{})
+	check(db.Migrate(ctx, files("fish.sql", table+"\n);\n")))
+	check(db.Migrate(ctx, files("fish.sql", table+",\n  months INTEGER\n);\n"+migration)))
+
+	err := db.Migrate(ctx, files("fish.sql", "-- An old file.\n"+table+"\n);\n"))
+	wantError(t, err, aergo.ErrConflict)
+	check(db.Migrate(ctx, files("fish.sql", table+",\n  months INTEGER,\n  lake TEXT\n);\n")))
+	wantValue(t, db.SQL(), "0", "SELECT count(lake) FROM fish.t")
+}

@@ -2,10 +2,12 @@ package repo
 
 import (
 	"strconv"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -96,6 +98,7 @@ func (r *Repository) Outdated(branch, contract, source string) (j Joined, err er
 		if kept {
 			break
 		}
+		undone = undone && !lacksOnlyMigrations(v.Source, ours.Source, source, current)
 		if far := lineDistance(v.Source, source); undone && (j.From == 0 || far < nearest) {
 			j.From, base, nearest = n, v.Source, far
 		}
@@ -104,4 +107,19 @@ func (r *Repository) Outdated(branch, contract, source string) (j Joined, err er
 		j.Source, j.Open = mergeLines(base, ours.Source, source, contract+"@"+strconv.Itoa(current), "the file")
 	}
 	return j, nil
+}
+
+// lacksOnlyMigrations tells whether a contract has changed apart from its MIGRATION blocks, and a file undoes none of those changes. A block
+// that has run may be deleted.
+func lacksOnlyMigrations(older, newer, file string, version int) bool {
+	var past []int64
+	for n := range version {
+		past = append(past, int64(n))
+	}
+	bare := func(source string) string {
+		return strings.TrimSpace(sqltext.WithoutMigrationsFrom(source, past...)) + "\n"
+	}
+	older, newer = bare(older), bare(newer)
+	_, undone := compareLineChanges(older, newer, bare(file))
+	return older != newer && !undone
 }
