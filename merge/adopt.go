@@ -72,6 +72,7 @@ type adoption struct {
 	step     *step
 	orphan   *Orphan               // nil for a retry, and for a revert that only follows an adopted step
 	requests []sqlcontract.Request // that make its changes
+	isIdle   bool                  // it has changed rows on the source, and changes none here
 }
 
 // noteAdoption decides whether a step is adopted. A revert of an adopted step is, because the target lacks the transaction that it names.
@@ -115,6 +116,9 @@ func (a *adoption) inPlaceOf(step ScriptStep) ScriptStep {
 	step.isAdopted = true
 	if step.Included {
 		step.Included, step.exclusion, step.Requests = false, restatedText, a.requests
+		if a.isIdle {
+			step.exclusion = restatedIdleText
+		}
 	}
 	return step
 }
@@ -133,6 +137,12 @@ func (r *restater) runAdopted(e *step, accept func([]sqlcontract.RowChange) stri
 	case accept != nil && accept(meant) != "":
 		return Outcome{}, sqlcontract.ErrDeclined
 	}
+
+	wasIdle, err := r.hasChangedNothing(e)
+	if err != nil {
+		return Outcome{}, err
+	}
+	r.adoptions[e.id].isIdle = !wasIdle && len(onlyData(meant)) == 0
 
 	q, suits, err := r.suitableCall(e, meant)
 	if err != nil {

@@ -83,6 +83,7 @@ const (
 	restatedText            = "restated"
 	restatedWithChoicesText = "restated with choices"
 	restatedWithDropsText   = "restated without dropped columns"
+	restatedIdleText        = "restated without an effect"
 	leftOutText             = "left out by choice"
 )
 
@@ -91,11 +92,11 @@ func Restated(r sqlcontract.Receipt) bool {
 	return r.Code == sqlcontract.CodeMeaningChanged && (r.Said.Text == restatedText || isInPart(r.Said.Text))
 }
 
-// RestatedInPart tells whether a receipt is that of a restated edit, some or all of whose values were given up by choice.
+// RestatedInPart tells whether a receipt is that of a restated edit, some or all of whose values have not arrived.
 func RestatedInPart(r sqlcontract.Receipt) bool { return Restated(r) && isInPart(r.Said.Text) }
 
 func isInPart(text string) bool {
-	return text == restatedWithChoicesText || text == restatedWithDropsText
+	return text == restatedWithChoicesText || text == restatedWithDropsText || text == restatedIdleText
 }
 
 func isLeftOut(r sqlcontract.Receipt) bool {

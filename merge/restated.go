@@ -213,7 +213,8 @@ func (p *Past) hasChangeOf(edit Pick) (bool, error) {
 // hasRestatedWhole tells whether all rows that a transaction inserted have reached the target with their keys, in another transaction.
 func (p *Past) hasRestatedWhole(tx objectstore.Hash) (bool, error) {
 	list, err := p.restatements(tx, objectstore.Hash{})
-	return slices.ContainsFunc(list, func(r restatement) bool { return r.text != restatedWithChoicesText }), err
+	isWhole := func(r restatement) bool { return r.text != restatedWithChoicesText && r.text != restatedIdleText }
+	return slices.ContainsFunc(list, isWhole), err
 }
 
 // hasPickExcluded tells whether a picked block of the target has excluded a transaction with one of some receipts.

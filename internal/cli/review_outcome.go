@@ -64,7 +64,7 @@ func (e reviewer) restated(list []ledger.CallSummary, all string) {
 	}
 
 	if len(inPart) > 0 {
-		e.Say("After its conflicts, the merge brought only the chosen values of %s:", human.Plural(len(inPart), "transaction"))
+		e.Say("The merge did not bring all values of %s:", human.Plural(len(inPart), "transaction"))
 		e.calls(inPart, mergeview.Refusal, all)
 	}
 	if len(whole) > 0 {

@@ -184,7 +184,11 @@ func (p View) Verdicts(m repo.MergeResult) {
 
 func verdictText(v ledger.Verdict) string {
 	switch {
-	case v.Adopted && !v.Different:
+	case v.Adopted && v.NoEffect:
+		return "included and signed again, but it changes nothing here"
+	case v.Adopted && v.Different:
+		return "included and signed again, with another effect than on its branch"
+	case v.Adopted:
 		return "included, signed again"
 	case v.IsNeedless:
 		return "not needed: its change is here already, or was reverted"
