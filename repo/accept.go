@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -227,11 +226,10 @@ func (ac *acceptor) explainRefusal(q request.Request, refused Answer) (Answer, e
 }
 
 // freesStored reports whether stored requests may run after an answer: a merge that has waited for this approval, or the calls of
-// the blocks that this epoch has dropped. A step of a merge request may instead end the wait of its merge with a refusal.
+// the blocks that this epoch has dropped.
 func freesStored(a Answer) bool {
 	_, begins := a.Operation.Change.(dd.BeginEpoch)
-	isStep := a.Branch == branch.MergeRequests && !a.Waiting
-	return a.Approval != nil || (begins || isStep) && a.Err == nil && !a.Repeated
+	return a.Approval != nil || begins && a.Err == nil && !a.Repeated
 }
 
 // storeWaiting stores the requests whose answers are Waiting for their producer, and updates these answers. A validator waits until
