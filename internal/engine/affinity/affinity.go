@@ -140,6 +140,26 @@ func (a Type) Holds(cell any) bool {
 	return false
 }
 
+// Convert returns the cell that a column stores for another one. It does not turn a REAL into a text, whose digits depend on SQLite's version.
+func (a Type) Convert(cell any) any {
+	if cell == nil || a.Holds(cell) {
+		return cell
+	}
+	switch v := cell.(type) {
+	case int64:
+		return a.Parse(strconv.FormatInt(v, 10))
+	case float64:
+		if a == Numeric {
+			return int64(v)
+		}
+	case string:
+		if IsNumber(v) {
+			return a.Parse(v)
+		}
+	}
+	return cell
+}
+
 // Parse returns the cell for a text that a person has typed: 0x begins a BLOB, and digits are a number unless the column has texts.
 func (a Type) Parse(text string) any {
 	if raw, err := hex.DecodeString(strings.TrimPrefix(text, "0x")); err == nil && a == Blob && strings.HasPrefix(text, "0x") {

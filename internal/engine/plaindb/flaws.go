@@ -91,7 +91,9 @@ func (f flaws) note(flaw Flaw, err error) error {
 	switch {
 	case isSQLite && (e.Code.Judges() || e.Primary() == sqlite.CodeCorrupt):
 		flaw.Text += ": " + e.Message
-	case fault.Is(err, fault.UnstorableValue), fault.Is(err, fault.UnsupportedDatabase):
+	case fault.Is(err, fault.UnstorableValue):
+		flaw.Text += ": " + fault.Of(err).What + " has a value of another type, so both branches need the migration that has changed it"
+	case fault.Is(err, fault.UnsupportedDatabase):
 		flaw.Text += ": " + fault.Of(err).What
 	default:
 		return err

@@ -23,6 +23,7 @@ type slot struct {
 	isAdded   bool // the base has the table without it
 	isNew     bool // only one side has it
 	isDropped bool
+	isRetyped bool // a side has changed its type, and has kept its values
 }
 
 // A table is a merged table, with its forms in the three versions.
@@ -111,6 +112,10 @@ func (m *merger) newTable(merged, was *plaindb.Table) (*table, error) {
 	if err := m.resolveOtherKey(t); err != nil {
 		return nil, err
 	}
+	if err := t.findRetyped(); err != nil {
+		return nil, err
+	}
+	m.Combines = m.Combines || t.hasRetyped()
 	return t, t.findFills()
 }
 
@@ -210,6 +215,7 @@ func (t *table) decode(f form, end, value []byte) (row, error) {
 			r[f.slots[i]] = cell
 		}
 	}
+	t.convertRetyped(r)
 	return r, nil
 }
 
@@ -249,7 +255,7 @@ func (t *table) eachRowIn(f form, fn func(end string, r row)) error {
 func (t *table) keepsBytesOf(version int) bool {
 	f := t.in[version]
 	isFilled := slices.ContainsFunc(t.slots, func(s slot) bool { return !sameCell(s.fill, s.Default) && !s.isDropped })
-	return f.Table == nil || bytes.Equal(f.Prefix, t.Prefix) && t.Layout.Extends(f.Layout) && !isFilled
+	return f.Table == nil || bytes.Equal(f.Prefix, t.Prefix) && t.Layout.Extends(f.Layout) && !isFilled && !t.hasRetyped()
 }
 
 // readChanges reads the rows that a side has changed. If the table has another name or layout somewhere, it reads all of them.
