@@ -110,6 +110,9 @@ func (f *File) Prepare(ctx context.Context, r *repo.Repository, o LoadOptions) (
 		if err := f.plan(ctx, r, o, t); err != nil {
 			return "", err
 		}
+		if err := f.noteUndone(ctx, r.Ledger(), o.Branch, t); err != nil {
+			return "", err
+		}
 		f.noteIdleMode(o.Other, t)
 		f.noteCascades(c, t)
 	}
