@@ -215,7 +215,11 @@ func (j *judge) statesOf(s *sqlcontract.Session, e *step, x *effect, key []byte,
 		r.a = r.b
 	}
 	j.noteTwin(e, r)
-	if why := j.whyNotFollowed(e, r); why != "" {
+	why, err := j.whyNotFollowed(e, r)
+	if err != nil {
+		return r, err
+	}
+	if why != "" {
 		x.skipsUnfit, x.unfit = true, why
 		return rowStates{}, nil
 	}
@@ -223,17 +227,24 @@ func (j *judge) statesOf(s *sqlcontract.Session, e *step, x *effect, key []byte,
 }
 
 // whyNotFollowed says why the change of a row that the target lacks is neither done nor a conflict of that row. Otherwise it returns "".
-func (j *judge) whyNotFollowed(e *step, r rowStates) string {
+func (j *judge) whyNotFollowed(e *step, r rowStates) (string, error) {
 	isMissing := r.a != nil && r.c == nil && !r.replayed
 	switch {
 	case !isMissing, j.sweeps(e):
-		return ""
+		return "", nil
 	case r.pair.hasOtherKey:
-		return j.terms.Target + " has deleted that row of " + r.pair.name() + ", or has changed a cell of its new primary key"
+		return j.terms.Target + " has deleted that row of " + r.pair.name() + ", or has changed a cell of its new primary key", nil
 	case r.pair.isRewritten && r.b != nil: // a choice would bring the row back with its old values
-		return j.terms.Target + " has deleted that row of " + r.pair.name() + ", and has migrated the others"
+		return j.terms.Target + " has deleted that row of " + r.pair.name() + ", and has migrated the others", nil
+	case !r.pair.isRewritten:
+		return "", nil
 	}
-	return ""
+
+	last, err := j.target.lastWrite(j.Target, r.key, func(w rowWrite) bool { return len(w.New) == 0 })
+	if last == nil || last.header.Kind != sqlcontract.KindDeploy {
+		return "", err
+	}
+	return "a migration of " + j.terms.Target + " has changed the key of that row of " + r.pair.name() + ", or has deleted it", nil
 }
 
 // readSource sets a, b and the key.
