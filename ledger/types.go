@@ -87,7 +87,7 @@ type CallSummary struct {
 	Proposed    bool                // see sqlcontract.Header.ProposedTo
 	SignedBy    objectstore.Account // the admin who has signed for Account, if the team holds that and a block has the transaction
 	Restated    bool                // it is excluded, but another transaction has brought its change; see sqlcontract.Original
-	InPart      bool                // it is restated, but some or all of its values have not arrived
+	InPart      bool                // it is restated, but some or all of its values may not have arrived
 }
 
 // BlockInfo is a block with all its transactions.

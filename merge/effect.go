@@ -129,7 +129,7 @@ func (j *judge) eachRow(s *sqlcontract.Session, e *step, x *effect, skipSame boo
 	visit := func(key []byte, onSource *sqlcontract.RowChange) error {
 		r, err := j.statesOf(s, e, x, key, onSource, replayed)
 		if cell, isUnfit := errors.AsType[unfitCell](err); isUnfit {
-			x.unfit = "in " + r.pair.name() + ", " + cell.Error() + "; it can arrive if you give the column a type that holds it"
+			x.unfit = "in " + r.pair.name() + ", " + cell.Error() + "; it can arrive if you give the column the type " + cell.onSource
 			return nil
 		}
 		if errors.Is(err, errRedirected) {

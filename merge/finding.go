@@ -92,7 +92,7 @@ func Restated(r sqlcontract.Receipt) bool {
 	return r.Code == sqlcontract.CodeMeaningChanged && (r.Said.Text == restatedText || isInPart(r.Said.Text))
 }
 
-// RestatedInPart tells whether a receipt is that of a restated edit, some or all of whose values have not arrived.
+// RestatedInPart tells whether a receipt is that of a restated edit, some or all of whose values may not have arrived.
 func RestatedInPart(r sqlcontract.Receipt) bool { return Restated(r) && isInPart(r.Said.Text) }
 
 func isInPart(text string) bool {

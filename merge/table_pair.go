@@ -195,6 +195,7 @@ var errUnreadable = errors.New("the row cannot be read")
 // unfitCell is the errUnreadable of a value that the type of its column on the target cannot hold.
 type unfitCell struct {
 	column, declared string
+	onSource         string // the type there
 	value            any
 }
 
@@ -244,9 +245,10 @@ func (p *tablePair) placed(cells []any, converted rowmigration.Row, isNew bool) 
 		case from < 0:
 			row[i] = column.StoredDefault()
 		default:
-			cell, ok := rowmigration.ConvertCell(cells[from], p.there.Columns[p.there.Values[from]].Type, column.Type)
+			onSource := p.there.Columns[p.there.Values[from]].Type
+			cell, ok := rowmigration.ConvertCell(cells[from], onSource, column.Type)
 			if !ok {
-				return nil, unfitCell{column.Name, column.Type, cells[from]}
+				return nil, unfitCell{column.Name, column.Type, onSource, cells[from]}
 			}
 			row[i] = cell
 		}

@@ -46,7 +46,7 @@ type ExportedTable struct {
 //
 //   - .csv and .jsonl hold one table.
 //   - .xlsx has a sheet for each table.
-//   - .sqlite and .db also have the constraints, indexes, views and triggers.
+//   - .sqlite and .db also have the constraints, indexes, views and triggers, except those that the result's Notes name.
 //   - .sql is a script for PostgreSQL.
 //   - A name without the ending of a file format is a folder with one CSV file for each table.
 //

@@ -93,7 +93,21 @@ func importWith(ctx context.Context, db DB, name string, o ImportOptions, open i
 		loading.Progress = progress
 		return file.Load(ctx, r, loading)
 	})
-	return importedOf(file.Draft, loaded), err
+	done := importedOf(file.Draft, loaded)
+	if len(o.PrimaryKey) == 0 && !isCommand {
+		done.Notes = append(done.Notes, numberedTables(file.Draft)...)
+	}
+	return done, err
+}
+
+// numberedTables returns a note for each new table in which the import has found no key.
+func numberedTables(draft *importer.Draft) (notes []string) {
+	for _, t := range draft.Tables {
+		if !t.Exists && t.Counted() {
+			notes = append(notes, t.Name+": its rows are numbered; if a column identifies them, name it in PrimaryKey")
+		}
+	}
+	return notes
 }
 
 func importedOf(draft *importer.Draft, loaded importer.Loaded) Imported {

@@ -52,7 +52,7 @@ func (e reviewer) outcome(r mergerequest.Report) {
 	}
 }
 
-// restated prints the transactions whose changes the merging account has signed, first those that have lost values.
+// restated prints the transactions whose changes the merging account has signed, first those that may have lost values.
 func (e reviewer) restated(list []ledger.CallSummary, all string) {
 	var whole, inPart []ledger.CallSummary
 	for _, c := range list {
@@ -64,7 +64,7 @@ func (e reviewer) restated(list []ledger.CallSummary, all string) {
 	}
 
 	if len(inPart) > 0 {
-		e.Say("The merge did not bring all values of %s:", human.Plural(len(inPart), "transaction"))
+		e.Say("The merge signed %s again, not necessarily with all values:", human.Plural(len(inPart), "transaction"))
 		e.calls(inPart, mergeview.Refusal, all)
 	}
 	if len(whole) > 0 {

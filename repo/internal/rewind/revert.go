@@ -280,7 +280,7 @@ func (r *reverter) systemAdvice(contract string, key []any) string {
 			return fmt.Sprintf("A tracked database stays in the ledger. To stop tracking its file: aergo track --stop %s.", name)
 		}
 		return fmt.Sprintf("To return to an earlier version deploy its source: aergo contract show NAME@VERSION prints it. "+
-			"To bring back a dropped table: aergo restore %s CONTRACT.TABLE. "+
+			"To bring back earlier rows or a dropped table: aergo restore %s CONTRACT.TABLE. "+
 			"For a dropped column, add it again with ALTER TABLE before that restore.", r.Since.ID.Short())
 	case "aergo_role":
 		return "Revoke the role, or grant it again: aergo revoke ROLE --from WHO --contract C."
