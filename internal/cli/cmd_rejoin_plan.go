@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
+	"github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -34,12 +35,13 @@ var failuresByRows = []string{
 // A lostHistory has the blocks that one branch has dropped.
 type lostHistory struct {
 	lossNote
-	fork      objectstore.Hash                      // the last block that the branch has kept
-	changes   []objectstore.Hash                    // the successful transactions in order, and zero for each block whose transactions are unknown
-	place     map[objectstore.Hash]int              // of each request: the number of changes before it
-	originals map[objectstore.Hash]objectstore.Hash // by change, see originalOf
-	uncopied  map[objectstore.Hash]bool             // the changes that only their merge or an adoption may bring again, see picks
-	arrived   int                                   // so many of the first changes are known to have run again
+	fork      objectstore.Hash                        // the last block that the branch has kept
+	changes   []objectstore.Hash                      // the successful transactions in order, and zero for each block whose transactions are unknown
+	place     map[objectstore.Hash]int                // of each request: the number of changes before it
+	originals map[objectstore.Hash]objectstore.Hash   // by change, see originalOf
+	uncopied  map[objectstore.Hash]bool               // the changes that only their merge or an adoption may bring again, see picks
+	headers   map[objectstore.Hash]sqlcontract.Header // by change
+	arrived   int                                     // so many of the first changes are known to have run again
 
 	isOwn bool         // the branch is unregistered
 	base  branch.Block // if isOwn: the last dropped block that another branch has made, or zero
@@ -60,7 +62,7 @@ func readLostHistory(l *ledger.Ledger, b ledger.Branch, note lossNote) (*lostHis
 	}
 
 	h := &lostHistory{lossNote: note, place: map[objectstore.Hash]int{}, originals: map[objectstore.Hash]objectstore.Hash{}}
-	h.uncopied = map[objectstore.Hash]bool{}
+	h.uncopied, h.headers = map[objectstore.Hash]bool{}, map[objectstore.Hash]sqlcontract.Header{}
 	h.isOwn = !b.Registered
 	if len(blocks) > 0 {
 		h.fork = blocks[0].Parents[0]
@@ -103,7 +105,7 @@ func (h *lostHistory) addBlock(l *ledger.Ledger, block branch.Block) error {
 		case t.Header.OfMerge(): // the patch of a merge by cell is its request
 			h.place[t.Id] = first
 		default:
-			h.place[t.Id] = len(h.changes)
+			h.place[t.Id], h.headers[t.Id] = len(h.changes), t.Header
 			h.changes = append(h.changes, t.Id)
 		}
 		if h.originals[t.Id], err = originalOf(l, block, t); err != nil {
@@ -298,9 +300,31 @@ func (j *rejoining) leaveOutRemovedPeople(h *lostHistory, revision string, o rep
 
 // leaveOutDependents takes the changes out of the copy that have another effect without the excluded ones, and reports whether there are any.
 // They would count as restored, and could not be brought again.
+//
+// The other parts of their SQL transactions go with them. So do all later changes of a contract in which a missing statement copies values,
+// because they may remove what it had saved.
 func (h *lostHistory) leaveOutDependents(verdicts []ledger.Verdict) (found bool) {
+	type unit struct {
+		account objectstore.Account
+		created int64
+	}
+	isIncomplete := map[unit]bool{}
 	for _, v := range verdicts {
-		if v.Included && v.Different && !h.uncopied[v.Transaction] {
+		if header := h.headers[v.Transaction]; !v.Included || v.Different {
+			isIncomplete[unit{header.Account, header.Created}] = true
+		}
+	}
+
+	lacksCopy := map[string]bool{} // by contract
+	for _, v := range verdicts {
+		header := h.headers[v.Transaction]
+		if !isIncomplete[unit{header.Account, header.Created}] && !lacksCopy[header.Contract] {
+			continue
+		}
+		if sqlcontract.IsTyped(header.Action) && statement.Parse(header.Action).CopiesValues() {
+			lacksCopy[header.Contract] = true
+		}
+		if v.Included && !h.uncopied[v.Transaction] {
 			h.uncopied[v.Transaction], found = true, true
 		}
 	}

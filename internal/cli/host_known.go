@@ -69,7 +69,7 @@ func (p hostPlace) Certificate(ctx context.Context) (*x509.Certificate, error) {
 // NeedLedger fails unless the place names a ledger.
 func (p hostPlace) NeedLedger() error {
 	if p.Name == "" {
-		return fault.New(fault.InvalidArgument, "To list the ledgers: aergo db list", "name the ledger as HOST/OWNER/NAME, or run the command in a clone of it")
+		return fault.New(fault.InvalidArgument, "To list the ledgers: aergo db list", "name the ledger as HOST/OWNER/NAME or OWNER/NAME; in a clone of it, most commands need no name")
 	}
 	return tenant.CheckPlace(p.Path())
 }
