@@ -7,6 +7,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -47,6 +48,9 @@ func runTag(a *app, c *ucli.Context, r *repo.Repository) error {
 			return err
 		}
 		a.Done("Tag %s at block %s.", t.Name, t.Block.Short())
+		if err := a.noteOlderTag(r.Ledger(), t, c.Args().Get(1)); err != nil {
+			return err
+		}
 		return a.document(jsonview.TagOf(t))
 	}
 	if c.IsSet("message") || c.Bool("annotate") {
@@ -82,4 +86,18 @@ func deleteTag(a *app, c *ucli.Context, r *repo.Repository) error {
 	}
 	a.Done("Tag %s withdrawn. It was at block %s.", deletion.Name, deletion.Block.Short())
 	return a.document(map[string]any{"name": deletion.Name, "block": jsonview.ID(deletion.Block), "deleted": true})
+}
+
+// noteOlderTag warns if the delivery of a new tag has fetched later blocks of the branch whose head it names.
+func (a *app) noteOlderTag(l *ledger.Ledger, t ledger.Tag, revision string) error {
+	if revision != "" && revision != l.Current() {
+		return nil
+	}
+	head, err := l.Resolve(revision)
+	if err != nil || head == t.Block {
+		return err
+	}
+	a.Note("This clone was behind, so the tag lacks the blocks that it has fetched just now. "+
+		"To include them: aergo tag -d %[1]s, then: aergo tag %[1]s", human.ShellWord(t.Name))
+	return nil
 }

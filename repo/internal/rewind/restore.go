@@ -78,6 +78,15 @@ func (r *restorer) names(name string) (found bool) {
 	return found
 }
 
+// askedNames returns the names of the scope or, if it has none, of all contracts that it covers.
+func (r *restorer) askedNames() ([]string, error) {
+	if len(r.Names) > 0 {
+		return r.Names, nil
+	}
+	contracts, err := r.l.Engine().Contracts(r.to.State)
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(contracts)), sqlcontract.IsSystem), err
+}
+
 func (r *restorer) note(format string, args ...any) {
 	r.Notes = append(r.Notes, fmt.Sprintf(format, args...))
 }

@@ -172,7 +172,12 @@ func (r *restorer) checkMeaning(v versions, e *earlierRows, changes bool) error 
 		}
 	}
 	if len(doubts) > 0 && changes && !r.namesTable(v, e.was) {
-		next := fmt.Sprintf("To restore it all the same, name the table, beside any contracts: aergo restore %s %s", r.to.ID.Short(), name)
+		others, err := r.askedNames()
+		if err != nil {
+			return err
+		}
+		next := fmt.Sprintf("To restore it all the same, name the table, beside any contracts: aergo restore %s %s %s",
+			r.to.ID.Short(), name, strings.Join(others, " "))
 		if r.Deleted {
 			next += " --deleted"
 		}
