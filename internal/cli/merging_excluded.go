@@ -37,9 +37,9 @@ func (a *app) adviseRetry(m repo.MergeResult, into string) error {
 	case slices.ContainsFunc(m.Verdicts, mergeview.HasOtherKey) && len(m.Adopted) == 0:
 		a.Say("To try that now: %s --careful%s", pick, where)
 	case m.Losses > 0 && len(m.Adopted) > 0:
-		a.Say("To adapt the excluded edits now: %s --careful --adopt%s", pick, where)
+		a.Say("To try to adapt the excluded edits now: %s --careful --adopt%s", pick, where)
 	case m.Losses > 0:
-		a.Say("To adapt the excluded edits now: %s --careful%s", pick, where)
+		a.Say("To try to adapt the excluded edits now: %s --careful%s", pick, where)
 	}
 	return nil
 }

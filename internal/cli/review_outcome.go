@@ -78,7 +78,11 @@ func (e reviewer) restated(list []ledger.CallSummary, all string) {
 
 // sayRetry says how to bring in the transactions that the merge of a request has excluded.
 func (e reviewer) sayRetry(r mergerequest.Report) {
-	if before := r.Landing.Target; !before.IsZero() {
+	o := r.Landing
+	if o.OnSource > 0 {
+		e.Say("  Its own branch had excluded %d of them before, as in a pull. Make such a change again if it is still needed.", o.OnSource)
+	}
+	if before := o.Target; !before.IsZero() && len(o.Excluded) > o.OnSource {
 		e.Say("  To try again on a new branch: aergo switch -c NAME %s, then: aergo cherry-pick %s..%s --careful", human.ShellWord(r.Into), before.Short(), r.Source[:7])
 		e.Say("  If a change still does not fit, make it again there.")
 	}

@@ -75,8 +75,7 @@ func (p View) Preview(m repo.MergeResult, source string, o repo.MergeOptions) er
 	all := "aergo merge " + human.ShellWord(source) + " --preview --json"
 	p.Notes(m, source, true)
 	if m.Kind == "up to date" {
-		p.Say("%s already has all blocks of %s.", o.Into, source)
-		return nil
+		return p.upToDate(m, source, o.Into)
 	}
 	p.TakenBack(m, o.Into)
 	if len(m.Conflicts) == 0 || m.Kind == "consistent" { // otherwise the verdicts depend on the choices
@@ -107,6 +106,20 @@ func (p View) Preview(m repo.MergeResult, source string, o repo.MergeOptions) er
 	p.callCounts(m.Calls)
 	if m.Kind == "consistent" {
 		p.guards(m.Guards)
+	}
+	return nil
+}
+
+// upToDate says why a merge has nothing to bring.
+func (p View) upToDate(m repo.MergeResult, source, into string) error {
+	hasBlocks, err := p.Ledger.History().IsAncestor(m.Source, m.Target)
+	if err != nil {
+		return err
+	}
+	if hasBlocks {
+		p.Say("%s already has all blocks of %s.", into, source)
+	} else {
+		p.Say("There is nothing to merge: the transactions of %s have failed or were excluded there, or %s has their changes.", source, into)
 	}
 	return nil
 }

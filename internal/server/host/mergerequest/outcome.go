@@ -22,6 +22,7 @@ type Outcome struct {
 	Merger objectstore.Account // see Decider; empty for a fast-forward
 
 	Excluded    []ledger.CallSummary // did not arrive, and nothing has brought them since
+	OnSource    int                  // so many of the last Excluded were excluded on the source itself, as by a pull
 	NoEffect    []ledger.CallSummary // were included, but changed no row on the target
 	Restated    []ledger.CallSummary // arrived in a transaction of the merging account
 	Chosen      []ledger.Chosen      // conflicts of a merge by cell
@@ -84,6 +85,9 @@ func (b *Book) outcome(ctx context.Context, q Request) (Outcome, error) {
 		return Outcome{}, err
 	}
 	err = l.read(ctx, l.Block, l.source)
+	if err == nil {
+		err = l.readSource()
+	}
 	if fault.Is(err, fault.Shallow) || fault.Is(err, fault.HistoryMissing) || errors.Is(err, wire.ErrErased) {
 		l.Unknown = err.Error()
 		return l.Outcome, nil
