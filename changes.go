@@ -37,6 +37,9 @@ type Event struct {
 
 // Diff returns the rows that differ between two revisions, table by table. Its time depends on the number of differences. After an
 // error it returns nothing more.
+//
+// Columns have the names of to, and in a deleted row those of from. If from has another column under such a name, that one is called
+// NAME:1. To see only the work of a branch, pass the block at which it began as from, or run aergo diff main...BRANCH.
 func (db *DB) Diff(ctx context.Context, from, to string) iter.Seq2[Change, error] {
 	from, to = db.revision(from), db.revision(to)
 	return sequence(func(emit func(Change) error) error {

@@ -24,6 +24,7 @@ import (
 // migrations, and none is from the deployed version. An import and the first [Editor] make versions too, and the error names the number.
 //
 // Only the MIGRATION from the deployed version runs, so it must make the whole conversion. The others never run in this ledger.
+// To compare a file with the deployed source, run aergo contract show NAME.
 func (db *DB) Migrate(ctx context.Context, sources fs.FS) error {
 	end, err := db.beginWrite(ctx)
 	if err != nil {

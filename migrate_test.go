@@ -1,6 +1,8 @@
 package aergo_test
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -118,4 +120,37 @@ func TestAMigrationThatHasRunMayBeDeleted(t *testing.T) {
 	wantError(t, err, aergo.ErrConflict)
 	check(db.Migrate(ctx, files("fish.sql", table+",\n  months INTEGER,\n  lake TEXT\n);\n")))
 	wantValue(t, db.SQL(), "0", "SELECT count(lake) FROM fish.t")
+}
+
+func TestMigrateAfterAMergeBesideTheFirstEditor(t *testing.T) {
+	const first = "DIALECT 2;\nCREATE TABLE t (id INTEGER PRIMARY KEY, age INTEGER);\n"
+	const second = first + "MIGRATION FROM 1 AS BEGIN UPDATE t SET age = age * 12; END;\n"
+	db := open(t, "", aergo.Options{})
+	check(db.Migrate(ctx, files("fish.sql", first)))
+	exec(db, "INSERT INTO fish.t VALUES (1, 2)")
+	check(must(db.Branch(ctx, "months")).Migrate(ctx, files("fish.sql", second)))
+	check(db.Grant(ctx, keys.PublicLine(must(keys.New(nil)), ""), aergo.Editor))
+	must(db.Merge(ctx, "months", nil))
+
+	wantError(t, db.Migrate(ctx, files("fish.sql", first)), aergo.ErrConflict)
+	for range 2 {
+		check(db.Migrate(ctx, files("fish.sql", second)))
+		wantValue(t, db.SQL(), "24", "SELECT age FROM fish.t")
+	}
+}
+
+func TestADiffKeepsTwoColumnsWithOneName(t *testing.T) {
+	db := open(t, "", aergo.Options{})
+	exec(db, "CREATE TABLE fish.t (id INTEGER PRIMARY KEY, age INTEGER); INSERT INTO fish.t VALUES (1, 5)")
+	exec(must(db.Branch(ctx, "old")), "UPDATE fish.t SET age = 9")
+	exec(db, "ALTER TABLE fish.t RENAME age TO years; ALTER TABLE fish.t ADD age TEXT")
+
+	var changes []string
+	for change, err := range db.Diff(ctx, "main", "old") {
+		check(err)
+		changes = append(changes, fmt.Sprint(change.Old["age"], change.New["age"]))
+	}
+	if !slices.Equal(changes, []string{"5 9"}) {
+		t.Errorf("the diff has the ages %q", changes)
+	}
 }

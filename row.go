@@ -112,7 +112,11 @@ func rowOf(columns []string, cells []any, kinds map[string]sqlvalue.Kind) Row {
 		if blob, isBlob := cell.([]byte); isBlob {
 			cell = slices.Clone(blob)
 		}
-		row[columns[i]] = sqlvalue.GoValue(cell, kinds[columns[i]])
+		name := columns[i]
+		if _, isTaken := row[name]; isTaken {
+			name += ":1"
+		}
+		row[name] = sqlvalue.GoValue(cell, kinds[name])
 	}
 	return row
 }

@@ -1,6 +1,7 @@
 package repo
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -8,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
+	sqlstatement "github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -109,9 +111,14 @@ func (r *Repository) Outdated(branch, contract, source string) (j Joined, err er
 	return j, nil
 }
 
-// lacksOnlyMigrations tells whether a contract has changed apart from its MIGRATION blocks, and a file undoes none of those changes. A block
-// that has run may be deleted.
+// lacksOnlyMigrations tells whether a file undoes nothing but the text of MIGRATION blocks. One that has run may be deleted, and a merge may
+// have renumbered it. If the contract has changed in nothing else, only their statements show that the file is not older.
 func lacksOnlyMigrations(older, newer, file string, version int) bool {
+	written := sqlstatement.Migrations(file)
+	lacksStatements := slices.ContainsFunc(sqlstatement.Migrations(newer), func(m sqlstatement.Migration) bool {
+		return !slices.ContainsFunc(written, m.HasStatementsOf)
+	})
+
 	var past []int64
 	for n := range version {
 		past = append(past, int64(n))
@@ -121,5 +128,5 @@ func lacksOnlyMigrations(older, newer, file string, version int) bool {
 	}
 	older, newer = bare(older), bare(newer)
 	_, undone := compareLineChanges(older, newer, bare(file))
-	return older != newer && !undone
+	return (older != newer || !lacksStatements) && !undone
 }

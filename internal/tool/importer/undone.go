@@ -35,7 +35,7 @@ func (f *File) noteUndone(ctx context.Context, l *ledger.Ledger, branch string, 
 
 		if isKnown && undoes(row, last.Change) {
 			key := strings.Join(slicesx.Map(row.Key, sqlvalue.CellText), ", ")
-			f.Draft.noteOnce(t.Name, "the file UNDOES the change of the row %s from %s UTC; if it is an older export, "+
+			f.Draft.noteOnce(t.Name, "the file UNDOES the change of the row %s from %s UTC, and perhaps others; if it is an older export, "+
 				"import it on a branch from the time of the export, and merge that", short(key), last.Time.Format(time.DateTime))
 			return nil
 		}
