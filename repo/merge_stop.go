@@ -209,7 +209,8 @@ func lossAdvice(d *detour, by signer) string {
 	case d.isEngine1:
 		return "On engine 2 these are conflicts that you can resolve. An admin can upgrade the ledger: aergo dd engine 2"
 	case by.onRequest || by.mergeRequest != nil:
-		return fmt.Sprintf("Fetch, and ask for the merge again with --careful. Or resolve this on the source first: aergo rebase %s --careful", by.record.Name)
+		return fmt.Sprintf("Fetch, and ask for the merge again with --careful. If it changes the schema, the contract's owner must make that merge.\n"+
+			"Or resolve this on the source first: aergo rebase %s --careful", by.record.Name)
 	}
 	return "To merge these edits, or to resolve them as conflicts, ask for no other kind of merge: aergo merge SRC --automatic"
 }

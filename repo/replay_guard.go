@@ -127,7 +127,11 @@ func (d *draft) runSigned(t sqlcontract.VerifiedTransaction) (sqlcontract.Receip
 		return receipt, fault.New(c.Code, outdatedImportAdvice, "%s would lose work: %s", c.Text, c.Reason)
 	}
 	next := fmt.Sprintf("Its sender should fetch, drop it with aergo request drop %s, and make the call again.\n"+
-		"If it is still right, the sender can run aergo request -o FILE, and the producer aergo submit FILE --allow-changed.", t.ID().Short())
+		"If it is still right and the producer is a person, not a host, the sender can run aergo request -o FILE, "+
+		"and the producer aergo submit FILE --allow-changed.", t.ID().Short())
+	if merge.MayBeEdit(t.Header()) && d.Session().MergesSchemas() {
+		next += "\nOr its sender can try to adapt it: aergo push --careful"
+	}
 	return receipt, fault.New(c.Code, next, "%s would have another meaning than when it was made: %s", c.Text, c.Reason)
 }
 

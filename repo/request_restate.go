@@ -107,7 +107,9 @@ func (r *Repository) checkMayRestate(ctx context.Context, by signer, res MergeRe
 			"nothing was merged, because you cannot sign work on %s in its author's place:\n  %s", contract, res.Conflicts[i].Text)
 	}
 	return fault.New(fault.ReplayDiffers, "The owner of "+contract+" can make this merge. Or the author can "+rebaseAdvice(by.record.Name),
-		"nothing was merged: a replay would lose edits of %s, and you may not write its tables to restate them:\n  %s", contract, firstLines(res.reasons))
+		"nothing was merged: a replay would lose edits of %s, "+
+			"and restating them needs a right that you lack, to write its tables or to deploy it:\n  %s",
+		contract, firstLines(res.reasons))
 }
 
 // restateAndLand restates a source beside the signer's branch, and merges the result into that branch.
