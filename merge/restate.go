@@ -721,7 +721,11 @@ func (r *restater) restateFromSource(e *step, failed *Outcome) error {
 	isSeen = isSeen && !mayReachMore
 	hasUncheckedRead := e.isConverted && x.readsChanged || mayReachMore // its SQL has not run here
 	if failed != nil && e.class == adHoc && !isSeen && (hasUncheckedRead || r.mayBeStale(e, failed.Receipt)) {
-		r.add(e, Finding{Kind: Stale, Text: "has read rows that are different on " + r.terms.Target, Receipt: failed.Receipt})
+		text := "has read rows that are different on "
+		if !isStale(failed.Receipt.Code) {
+			text = "has read rows that may be different on "
+		}
+		r.add(e, Finding{Kind: Stale, Text: text + r.terms.Target, Receipt: failed.Receipt})
 	}
 	return r.restateRows(e, x, restatedText)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -39,7 +40,7 @@ func (r *restater) mayRestate(e *step, receipt sqlcontract.Receipt) (bool, error
 		return false, nil
 	}
 	isKept := keepsValues(theirs, ours, direct, receipt.Said.Text)
-	if !isKept && !namesMigration(receipt.Said.Text) {
+	if !isKept && hasMigrationOf(theirs, ours, receipt.Said.Text) {
 		if isKept, err = r.avoidsMigrations(e, theirs, ours); err != nil {
 			return false, err
 		}
@@ -75,26 +76,33 @@ func namesDroppedColumn(cause string, theirs, ours *sqlcontract.Contract) bool {
 
 // keepsValues tells whether the target's versions of a contract have left the values of some tables as they are.
 func keepsValues(theirs, ours *sqlcontract.Contract, tables []string, cause string) bool {
-	isExplained := !namesMigration(cause)
 	for _, m := range newMigrations(theirs, ours) {
 		if !m.KeepsValues() && (len(m.Targets) > 0 || slices.ContainsFunc(tables, m.Mentions)) {
 			return false
 		}
-		isExplained = isExplained || strings.Contains(cause, "MIGRATION FROM "+strconv.Itoa(m.From)+" ")
 	}
-	return isExplained // otherwise the source no longer has the migration
+	return hasMigrationOf(theirs, ours, cause)
+}
+
+// hasMigrationOf is false if a cause names a migration that the target's source text no longer has.
+func hasMigrationOf(theirs, ours *sqlcontract.Contract, cause string) bool {
+	isNamed := func(m statement.Migration) bool {
+		return strings.Contains(cause, "MIGRATION FROM "+strconv.Itoa(m.From)+" ")
+	}
+	return !namesMigration(cause) || slices.ContainsFunc(newMigrations(theirs, ours), isNamed)
 }
 
 func namesMigration(cause string) bool { return strings.Contains(cause, "MIGRATION FROM") }
 
-// avoidsMigrations tells whether the target's new migrations use none of the tables that a step names, changes or refers to.
+// avoidsMigrations tells whether the target's new migrations use none of the tables that a step names or changes, and keep the keys
+// to which these refer.
 func (r *restater) avoidsMigrations(e *step, theirs, ours *sqlcontract.Contract) (bool, error) {
 	names := func(string) bool { return false }
 	if e.class == adHoc {
 		if r.textOf(e).Calls {
 			return false, nil
 		}
-		names = r.textOf(e).Mentions
+		names = r.textOf(e).MentionsTable
 	}
 	for _, o := range slices.Concat(theirs.Schema, ours.Schema) {
 		if o.Type == "trigger" || o.Type == "view" && names(o.Name) { // it may use any table
@@ -116,10 +124,36 @@ func (r *restater) avoidsMigrations(e *step, theirs, ours *sqlcontract.Contract)
 		here := ours.TableStoredAs(t.StoredAs())
 		return here == nil || here.Name != t.Name || migrations.MentionsTable(t.Name)
 	}
-	hasMigratedParent := func(k sqlcontract.ForeignKey) bool { return isMigrated(theirs.Table(k.Parent)) }
-	return !slices.ContainsFunc(theirs.Tables, func(t *sqlcontract.Table) bool {
-		isUsed := isChanged[t.StoredAs()] || names(t.Name)
-		return isUsed && (isMigrated(t) || slices.ContainsFunc(sqlcontract.ForeignKeys(t), hasMigratedParent))
+	for _, t := range theirs.Tables {
+		if !isChanged[t.StoredAs()] && !names(t.Name) {
+			continue
+		}
+		pair, err := r.pairOfTable(r.s, e, theirs.Name, t.StoredAs())
+		if err != nil || isMigrated(t) || pair.isRewritten || pair.migration != nil {
+			return false, err
+		}
+		for _, k := range sqlcontract.ForeignKeys(t) {
+			parent := theirs.Table(k.Parent)
+			if !isMigrated(parent) {
+				continue
+			}
+			if keeps, err := r.keepsReferred(e, parent, k.To); err != nil || !keeps {
+				return false, err
+			}
+		}
+	}
+	return true, nil
+}
+
+// keepsReferred tells whether the target has migrated a table row by row, and has kept its key and some columns.
+func (r *restater) keepsReferred(e *step, parent *sqlcontract.Table, columns []string) (bool, error) {
+	pair, err := r.pairOfTable(r.s, e, e.contract(), parent.StoredAs())
+	if err != nil || pair.migration == nil {
+		return false, err
+	}
+	return !slices.ContainsFunc(parent.Columns, func(c sqlcontract.Column) bool {
+		isReferred := slices.ContainsFunc(columns, func(name string) bool { return strings.EqualFold(name, c.Name) })
+		return isReferred && pair.migration.Computes(c)
 	}), nil
 }
 
