@@ -327,7 +327,8 @@ func (s *resolution) undecidedError() error {
 	next := "Pass a resolver to DB.Merge, or set Options.Resolve for DB.Sync."
 	if s.resolve != nil {
 		next = "The resolver has made no choice, or one that cannot arrive. Take the other side, or first remove the cause on the target: " +
-			"change the rows that are in the way, or grant the role that is missing. After a migration, give the write up, and make it again."
+			"change the rows that are in the way, or grant the role that is missing. " +
+			"If a migration has made a write impossible, give it up, and make it again."
 	}
 	if slices.ContainsFunc(conflicts, func(c Conflict) bool { return c.CanKeepBoth }) {
 		next += " Conflict.KeepBoth keeps two rows that have only their number in common."

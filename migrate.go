@@ -17,7 +17,7 @@ import (
 
 // Migrate brings the contracts of the DB's branch to the .sql files in sources, such as an embed.FS. The file shop.sql is the contract
 // shop, and describes its whole schema, after the line "DIALECT 2;". To add a table or a column, edit the file. A change that would lose or
-// convert values needs a MIGRATION in the file.
+// convert values needs a MIGRATION in the file. That must copy the rows of each table whose columns change their types or their order.
 //
 // Call it at every start: if nothing differs, it writes nothing. All contracts change, or none. It fails with [ErrConflict] if a file
 // is an older version of its contract, so that an outdated program cannot undo a migration. It fails with [ErrInvalid] if a file adds
@@ -208,6 +208,11 @@ func (f *contractFile) checkPlan(ctx context.Context, r *repo.Repository, branch
 		next := fmt.Sprintf("Write MIGRATION FROM %d, beside the other one if some ledger still has that version. "+
 			"If a merge has run this migration already, remove it instead.", plan.From)
 		return fault.New(fault.InvalidValue, next, "%s", plan.Skipped)
+	}
+	if len(plan.Emptied) > 0 {
+		next := fmt.Sprintf("Add new columns at the end, or copy the rows in the MIGRATION: INSERT INTO %[1]s (…) SELECT … FROM old.%[1]s. "+
+			"To give the rows up, add WHERE false to that.", plan.Emptied[0])
+		return fault.New(fault.InvalidValue, next, "the changed table %s would lose all rows, because the MIGRATION does not fill it", plan.Emptied[0])
 	}
 	return plan.Forbidden()
 }

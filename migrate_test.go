@@ -154,3 +154,19 @@ func TestADiffKeepsTwoColumnsWithOneName(t *testing.T) {
 		t.Errorf("the diff has the ages %q", changes)
 	}
 }
+
+func TestMigrateDoesNotEmptyATableUnasked(t *testing.T) {
+	const other = "DIALECT 2;\nCREATE TABLE obs (id INTEGER PRIMARY KEY, n INTEGER);\n"
+	const second = other + "CREATE TABLE kit (sku TEXT PRIMARY KEY, label TEXT, n INTEGER);\nMIGRATION FROM 1 AS BEGIN UPDATE obs SET n = n * 10; "
+	db := open(t, "", aergo.Options{})
+	check(db.Migrate(ctx, files("wx.sql", other+"CREATE TABLE kit (sku TEXT PRIMARY KEY, n INTEGER);\n")))
+	exec(db, "INSERT INTO wx.kit VALUES ('cup', 2)")
+
+	for _, end := range []string{"END;", "UPDATE kit SET label = sku; END;"} {
+		err := db.Migrate(ctx, files("wx.sql", second+end))
+		wantError(t, err, aergo.ErrInvalid)
+		wantHint(t, err, "FROM old.kit")
+	}
+	check(db.Migrate(ctx, files("wx.sql", second+"INSERT INTO kit (sku, n) SELECT sku, n FROM old.kit; END;")))
+	wantValue(t, db.SQL(), "2", "SELECT n FROM wx.kit")
+}

@@ -72,6 +72,8 @@ type Plan struct {
 	Disclosures []string
 	// Skipped has a sentence if the new version adds a MIGRATION, and none runs. Only a plan on a state has it.
 	Skipped string
+	// Emptied has the tables that stay but lose their rows, because the MIGRATION does not fill them. Only a plan on a state has them.
+	Emptied []string
 
 	replaced   map[string]bool // tables of the previous version whose rows are not copied
 	alteration *Alteration

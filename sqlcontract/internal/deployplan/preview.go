@@ -67,6 +67,9 @@ func Preview(state Catalog, next *ir.Contract) (Plan, error) {
 		if err != nil {
 			return p, fmt.Errorf("planning the deploy of %s: %w", name, err)
 		}
+		if t := next.TableStoredAs(e.emptied); t != nil && n > 0 {
+			p.Emptied = append(p.Emptied, t.Name)
+		}
 		switch {
 		case e.Class == PlanChecked && n == 0:
 			e.Class, e.Why = PlanSafe, ""
