@@ -2,6 +2,7 @@ package merge
 
 import (
 	"fmt"
+	"hash/crc32"
 	"maps"
 	"slices"
 
@@ -181,7 +182,7 @@ func (g *Guard) reusedKey(c *checkedCall, refers map[string]bool) (string, error
 		if !u.existed && !g.senderInserted(c, table, key) {
 			continue
 		}
-		generated, err := generatedNumber(c.versions, *u.inserted, c.Arguments())
+		generated, err := g.generatesAgain(c, *u.inserted)
 		if err == nil && !generated && g.isReused != nil {
 			c.reusesChosenKey, err = g.isReused(c.Header(), c.from.block, []byte(key))
 		}
@@ -194,6 +195,30 @@ func (g *Guard) reusedKey(c *checkedCall, refers map[string]bool) (string, error
 		}
 	}
 	return "", nil
+}
+
+// generatesAgain is generatedNumber, but false for row changes that only bring back the row which the sender of a call knew. An editor's revert
+// or restore is signed in that way.
+func (g *Guard) generatesAgain(c *checkedCall, in insertion) (bool, error) {
+	generated, err := generatedNumber(c.versions, in, c.Arguments())
+	if err != nil || !generated {
+		return false, err
+	}
+	h, err := sqlcontract.DecodeHeader(in.call.Data)
+	if err != nil || !h.HasRowChanges() {
+		return true, err
+	}
+
+	changes, err := g.targetChanges(c.from, string(in.row.Key))
+	insertsAnother := func(b blockChange) bool { return b.inserted != nil && b.inserted.row.By != in.row.By }
+	if err != nil || slices.ContainsFunc(changes, insertsAnother) {
+		return true, lacking(err)
+	}
+	if g.deletions == nil {
+		g.deletions = newOwnWork(g.past, g, objectstore.Hash{}, false)
+	}
+	deletion, err := g.deletions.lastWrite(g.past.Target, in.row.Key, func(w rowWrite) bool { return len(w.New) == 0 })
+	return deletion == nil || crc32.ChecksumIEEE(deletion.Old) != in.row.Value, err
 }
 
 // senderInserted tells whether an earlier call of a basis has inserted a row on the target with the key that the sender knows.
