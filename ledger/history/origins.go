@@ -302,9 +302,38 @@ func (w *write) ownValues() (string, error) {
 	return values.String(), nil
 }
 
-// newestKey returns the state key of the written row in the layout at the head, or nil if that has another primary key.
+// newestKey returns the state key of the written row in the layout at the head, or nil if the row lacks a cell of that key.
 func (w *write) newestKey() ([]byte, error) {
-	return ledger.Rekey(w.change.NewKey, w.layout(), w.by.rows.table)
+	layout, newest := w.layout(), w.by.rows.table
+	key, err := ledger.Rekey(w.change.NewKey, layout, newest)
+	if err != nil || key != nil {
+		return key, err
+	}
+
+	tuple, err := wire.DecodeKey(w.change.NewKey)
+	if err != nil {
+		return nil, err
+	}
+	value := w.change.New
+	if len(value) == 0 {
+		value = w.change.Old
+	}
+	cells, err := ledger.Cells(layout, tuple[2:], value)
+	if err != nil {
+		return nil, err
+	}
+
+	names := layout.StoredNames(slices.Concat(layout.Key, layout.Values))
+	tuple = slices.Clone(tuple[:2])
+	for _, name := range newest.StoredNames(newest.Key) {
+		at := slices.Index(names, name)
+		if at < 0 || at >= len(cells) || cells[at] == nil { // an erased row has only its key
+			return nil, nil
+		}
+		tuple = append(tuple, cells[at])
+	}
+	key, _ = wire.AppendKey(nil, tuple...) // no row has a value as its key that is too long for one
+	return key, nil
 }
 
 // find returns the write from which w has taken a cell, and the cell there. earlier is nil if the merge chose or computed the value.
