@@ -78,10 +78,11 @@ var adviceForPrograms = map[string]string{
 	fault.ContractOwnerChanged: "Only the owner of a contract can change its tables. If the owner has done so, a clone gets that from DB.Sync.",
 	fault.NeededChangeMissing:  "This write needs an earlier one that was refused or given up. Remove it with DB.Discard, and write it again.",
 	fault.Expired:              "Remove the write with DB.Discard, and write it again.",
-	fault.MeaningChanged:       "The contract has changed since this write. If it waits in a clone, remove it with DB.Discard, and write it again.",
-	fault.Unreachable:          "Try again later. Writes that wait in a clone stay there until a DB.Sync succeeds.",
-	fault.Unauthenticated:      "Check Options.Remote. The server must pass the host name of that address to DB.Handler.",
-	fault.BranchNameTaken:      "Continue under another name: call DB.Branch on the DB of this branch, call DB.Sync on the new one, and delete this one.",
-	fault.RestoredFolder:       "In a clone, call DB.Sync. On a server, let the clones sync first, which gives back the newer blocks. Then call RestoreHead of DB.Repository for each branch.",
-	fault.BlockWithheld:        "Call DB.Sync again.",
+	fault.MeaningChanged: "The contract has changed since this write. If it waits in a clone, remove it with DB.Discard. " +
+		"Later writes may have arrived, so check the rows, and write it again if it is still needed.",
+	fault.Unreachable:     "Try again later. Writes that wait in a clone stay there until a DB.Sync succeeds.",
+	fault.Unauthenticated: "Check Options.Remote. The server must pass the host name of that address to DB.Handler.",
+	fault.BranchNameTaken: "Continue under another name: call DB.Branch on the DB of this branch, call DB.Sync on the new one, and delete this one.",
+	fault.RestoredFolder:  "In a clone, call DB.Sync. On a server, let the clones sync first, which gives back the newer blocks. Then call RestoreHead of DB.Repository for each branch.",
+	fault.BlockWithheld:   "Call DB.Sync again.",
 }

@@ -112,6 +112,9 @@ func runResolve(a *app, c *ucli.Context, r *repo.Repository) error {
 		if !ok {
 			return fault.New(fault.InvalidChoice, "aergo resolve --set 'shop.item[tea].price=475'", "--set %s has no value", text)
 		}
+		if value == "NULL" {
+			a.Note("--set takes NULL for a text. For an empty cell: aergo resolve --set-null %s", human.ShellWord(path))
+		}
 		choice, err := mergechoice.Set(r.Ledger(), into, path, &value)
 		if err != nil {
 			return err

@@ -147,6 +147,9 @@ func (p View) sideText(c repo.Conflict, in bool, cells []any) string {
 	if c.Column == "" && in && c.InBase && !slices.EqualFunc(c.Base, cells, sqlcontract.SameCell) {
 		return "changed"
 	}
+	if c.Kind == "row" && c.Column == "" && !in && !c.InBase && !c.BaseUnknown { // choosing this side removes the other one's new row
+		return "absent"
+	}
 	if before == after {
 		return "kept"
 	}
