@@ -131,7 +131,11 @@ type headerMatch struct {
 // matchHeader returns the column of each field, or a name for a new one. After renames, a field can be the former header of one column and
 // the name of another, so the reading wins that explains more fields. unclear is a field for which two readings are equally good, or -1.
 func matchHeader(fields []string, table *sqlcontract.Table, stored headers.Table, dialect int) (names []string, unclear int) {
-	begin := func() *headerMatch { return &headerMatch{fields, table, stored, dialect, make([]string, len(fields))} }
+	begin := func() *headerMatch {
+		m := &headerMatch{fields, table, stored, dialect, make([]string, len(fields))}
+		m.bySuccessors()
+		return m
+	}
 	present, former := begin(), begin()
 	present.byPresentNames()
 	former.byFormerHeaders()
@@ -155,6 +159,22 @@ func matchHeader(fields []string, table *sqlcontract.Table, stored headers.Table
 		}
 	}
 	return names, -1
+}
+
+// bySuccessors matches the columns that were added under the former header of a renamed one.
+func (m *headerMatch) bySuccessors() {
+	isFormer := map[string]bool{}
+	for _, c := range m.table.Columns {
+		if m.stored.IsRenamed(c.Name) {
+			isFormer[looseHeader(m.stored.Stored(c.Name))] = true
+		}
+	}
+	m.pair(looseHeader, func(column string) string {
+		if m.stored.Stored(column) != "" || !isFormer[looseHeader(column)] {
+			return ""
+		}
+		return looseHeader(column)
+	})
 }
 
 // byPresentNames matches the fields that are spellings of the names that renamed columns have now.
