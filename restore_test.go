@@ -270,7 +270,7 @@ func TestAVanFromABackupWritesItsOwnBranchInOrder(t *testing.T) {
 
 	// Nobody would run a write of the office on the merged branch.
 	_, err := must(o.Branch(ctx, "tour")).SQL().Exec("UPDATE shop.item SET stock = 4")
-	wantError(t, err, aergo.ErrConflict)
+	wantError(t, err, aergo.ErrDenied)
 }
 
 func TestAVanFromABackupRepeatsNeitherAMistakeNorItsCorrection(t *testing.T) {

@@ -56,7 +56,7 @@ func deliver[T any](ctx context.Context, c delivery[T]) (result T, err error) {
 	}
 
 	if to == toWaiting && c.by.r.origin.IsAbsent {
-		if err := c.by.checkNotStranded(); err != nil {
+		if err := c.by.checkOwnBranch(); err != nil {
 			return result, err
 		}
 	}
@@ -68,8 +68,8 @@ func deliver[T any](ctx context.Context, c delivery[T]) (result T, err error) {
 	return c.request(carrier)
 }
 
-// checkNotStranded fails if the signer's branch is a colleague's, and takes no more changes. Without an origin, nobody else would say so.
-func (s signer) checkNotStranded() error {
+// checkOwnBranch fails if the signer's branch is a colleague's. Without an origin, the signer would never hear what becomes of a change there.
+func (s signer) checkOwnBranch() error {
 	state, err := s.r.ledger.DD().Head()
 	if err != nil {
 		return err
@@ -78,11 +78,8 @@ func (s signer) checkNotStranded() error {
 	if err != nil || isRegistered || s.record.Creator == s.account {
 		return err
 	}
-	why, err := request.Stranded(s.r.ledger, state, s.record)
-	if err != nil || why == nil {
-		return err
-	}
-	return fault.New(why.Code, "Create a branch of your own, and make the change there.", "%s", why.Text)
+	return fault.New(fault.NotProducer, "Create a branch of your own from it, and make the change there.",
+		"nothing was written, because only %s makes the blocks of branch %s", s.r.ledger.Called(s.record.Creator), s.record.Name)
 }
 
 // destination decides where the signer's changes go.

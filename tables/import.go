@@ -17,7 +17,7 @@ type Imported struct {
 
 	Added     int64 // rows that are new
 	Updated   int64 // stored rows that got the values of the file
-	Deleted   int64 // stored rows that the file lacks, with Replace
+	Deleted   int64 // stored rows that the file lacks, with Replace, and the rows that a cascade deletes with them
 	Unchanged int64 // rows that were stored already, with the same values
 	Skipped   int64 // rows that Skip has left out, or that an edited action of the contract did not store
 
