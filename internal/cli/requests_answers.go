@@ -19,6 +19,7 @@ func (a *app) answered(answers []repo.Answer, dry bool) error {
 	a.names = nil // a request may have given an account a name
 	sum := jsonview.Submission{Verdicts: make([]jsonview.Answer, len(answers))}
 	blocks, on := 0, ""
+	earlier := 0 // merges that were made before, and are in none of these blocks
 	for i, s := range answers {
 		v := a.answer(s, dry)
 		sum.Verdicts[i] = v
@@ -35,6 +36,9 @@ func (a *app) answered(answers []repo.Answer, dry bool) error {
 		switch v.Verdict {
 		case "included":
 			sum.Included++
+			if s.Merge != nil && s.Block.IsZero() {
+				earlier++
+			}
 		case "failed":
 			sum.Failed++
 		case "not admitted":
@@ -59,7 +63,7 @@ func (a *app) answered(answers []repo.Answer, dry bool) error {
 		if blocks > 1 {
 			where = fmt.Sprintf("%d blocks, the last one %s", blocks, sum.Block[:7])
 		}
-		a.Done("%s%s: %d included, %d failed, %d not admitted.", where, a.onBranch(on), sum.Included, sum.Failed, sum.NotAdmitted)
+		a.Done("%s%s: %d included, %d failed, %d not admitted.", where, a.onBranch(on), sum.Included-earlier, sum.Failed, sum.NotAdmitted)
 	}
 	if refused > 0 {
 		return fault.New(fault.BatchPartlyRefused, "The lines above give the reason for each, and the remedy.", "%d of %s %s refused", refused, human.Plural(n, "request"), human.Were(refused))
