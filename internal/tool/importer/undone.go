@@ -2,6 +2,7 @@ package importer
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -15,7 +16,7 @@ import (
 
 // A file does not say when it was exported. But if it has a value that somebody has replaced since, it is probably older than that change.
 
-// noteUndone warns if one of the rows that the plan lists gets back a value that its last change has replaced.
+// noteUndone warns if one of the rows that the plan lists gets back a value that one of its last changes has replaced.
 func (f *File) noteUndone(ctx context.Context, l *ledger.Ledger, branch string, t *Table) error {
 	if t.deployed.changesKey {
 		return nil
@@ -25,7 +26,7 @@ func (f *File) noteUndone(ctx context.Context, l *ledger.Ledger, branch string, 
 		if row.Old == nil || row.New == nil {
 			continue
 		}
-		last, isKnown, err := history.LastSet(ctx, l, branch, row)
+		last, err := undoneChange(ctx, l, branch, row)
 		if fault.Of(err) != nil && !fault.IsLocalFailure(err) { // this replica or this reader lacks the history
 			return nil
 		}
@@ -33,7 +34,7 @@ func (f *File) noteUndone(ctx context.Context, l *ledger.Ledger, branch string, 
 			return err
 		}
 
-		if isKnown && undoes(row, last.Change) {
+		if last != nil {
 			key := strings.Join(slicesx.Map(row.Key, sqlvalue.CellText), ", ")
 			f.Draft.noteOnce(t.Name, "the file UNDOES the change of the row %s from %s UTC, and perhaps others; if it is an older export, "+
 				"import it on a branch from the time of the export, and merge that", short(key), last.Time.Format(time.DateTime))
@@ -41,6 +42,28 @@ func (f *File) noteUndone(ctx context.Context, l *ledger.Ledger, branch string, 
 		}
 	}
 	return nil
+}
+
+// searchedChanges is the number of a row's changes that undoneChange reads.
+const searchedChanges = 3
+
+// undoneChange returns a recent change of a row that an update undoes, or nil.
+func undoneChange(ctx context.Context, l *ledger.Ledger, branch string, update ledger.RowDiff) (found *history.RowEntry, err error) {
+	read := 0
+	err = history.RowLog(ctx, l, branch, update.Contract+"."+update.Table, update.Key, func(e history.RowEntry) error {
+		read++
+		if undoes(update, e.Change) {
+			found = &e
+		}
+		if found != nil || read == searchedChanges {
+			return fault.ErrEnough
+		}
+		return nil
+	})
+	if errors.Is(err, fault.ErrEnough) {
+		return found, nil
+	}
+	return nil, err
 }
 
 // undoes tells whether an update gives a cell the value that it had before an earlier change.
