@@ -57,7 +57,7 @@ type Guard struct {
 
 	// isReused, which a plan sets, tells whether the target has given the key of a deleted row to another one, although it did not generate it.
 	isReused     func(h sqlcontract.Header, block objectstore.Hash, key []byte) (bool, error)
-	deletions    *ownWork                  // see generatesAgain
+	rowReader    *ownWork                  // see rowHistory
 	restatedRows map[string]bool           // the state keys of the rows that restated edits of the session have inserted
 	cancelled    map[objectstore.Hash]bool // the edits and reverts that a plan leaves out together, so that their rows stay as they are
 

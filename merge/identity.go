@@ -82,6 +82,25 @@ func (w *ownWork) originalWrite(h sqlcontract.Header, key []byte) (*rowWrite, er
 	return nil, nil
 }
 
+// HasRowOf tells whether the target is known to have the same row under a state key as an earlier block, as when a merge has kept the row
+// against its deletion.
+func (g *Guard) HasRowOf(block objectstore.Hash, key []byte) (bool, error) {
+	first, err := g.rowHistory().origin(block, key)
+	if err != nil || first.IsZero() {
+		return false, err
+	}
+	second, err := g.rowHistory().origin(g.past.Target, key)
+	return first == second, err
+}
+
+// rowHistory returns a reader for the changes of single rows, which knows no source.
+func (g *Guard) rowHistory() *ownWork {
+	if g.rowReader == nil {
+		g.rowReader = newOwnWork(g.past, g, objectstore.Hash{}, false)
+	}
+	return g.rowReader
+}
+
 // haveOtherOrigins tells whether two blocks are known to have different rows under a key.
 func (w *ownWork) haveOtherOrigins(a, b objectstore.Hash, key []byte) (bool, error) {
 	first, err := w.origin(a, key)

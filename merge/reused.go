@@ -214,10 +214,7 @@ func (g *Guard) generatesAgain(c *checkedCall, in insertion) (bool, error) {
 	if err != nil || slices.ContainsFunc(changes, insertsAnother) {
 		return true, lacking(err)
 	}
-	if g.deletions == nil {
-		g.deletions = newOwnWork(g.past, g, objectstore.Hash{}, false)
-	}
-	deletion, err := g.deletions.lastWrite(g.past.Target, in.row.Key, func(w rowWrite) bool { return len(w.New) == 0 })
+	deletion, err := g.rowHistory().lastWrite(g.past.Target, in.row.Key, func(w rowWrite) bool { return len(w.New) == 0 })
 	return deletion == nil || crc32.ChecksumIEEE(deletion.Old) != in.row.Value, err
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -223,6 +224,7 @@ func (k *reusedKeys) read(ctx context.Context) error {
 	}
 
 	k.reused = map[string]bool{}
+	guard := commit.NewGuard(k.l, k.onto, nil)
 	for key, list := range changes {
 		differs, err := k.differs([]byte(key))
 		if err != nil {
@@ -239,7 +241,14 @@ func (k *reusedKeys) read(ctx context.Context) error {
 		// A revert or a restore inserts the row that was deleted.
 		first, last := list[0], list[len(list)-1]
 		isBack := bytes.Equal(last.New, first.Old) || bytes.Equal(last.New, earlier)
-		if len(first.New) == 0 && !isBack {
+		if len(first.New) > 0 || isBack {
+			continue
+		}
+		isKept, err := guard.HasRowOf(k.to.ID, []byte(key))
+		if err != nil {
+			return err
+		}
+		if !isKept {
 			k.reused[key] = true
 		}
 	}
