@@ -237,7 +237,12 @@ func (m *merger) pairRows(t *table, side int, stored [][3]row) (*pairing, error)
 	}
 
 	isKept := map[int64]bool{} // the numbers under which the side seems to have the row of the base
+	hasOldChild := m.parentsOfOldChildren(t, side)
 	for _, all := range updates {
+		if all[opposite(side)] == nil && hasOldChild[numberOf(all[base])] && !t.areUnrelated(all[base], all[side]) {
+			isKept[numberOf(all[base])] = true
+			continue
+		}
 		isReplaced, err := m.isReplaced(t, side, all, matters)
 		if err != nil {
 			return nil, err
@@ -258,6 +263,26 @@ func (m *merger) pairRows(t *table, side int, stored [][3]row) (*pairing, error)
 		}
 	}
 	return p, nil
+}
+
+// parentsOfOldChildren returns the numbers to which unchanged rows of a side refer that the other side has deleted. If the side has inserted
+// such a parent again, a choice or a revert has brought it back with its children.
+func (m *merger) parentsOfOldChildren(t *table, side int) map[int64]bool {
+	numbers := map[int64]bool{}
+	for _, child := range m.tables {
+		for _, ref := range child.references {
+			if ref.parent != t {
+				continue
+			}
+			for _, all := range child.stored {
+				n, refers := numberIn(all[base], ref.slot)
+				if refers && all[opposite(side)] == nil && child.sameCells(all[base], all[side]) {
+					numbers[n] = true
+				}
+			}
+		}
+	}
+	return numbers
 }
 
 // isReplaced tells whether a side has another row than the base under a number, and not an edited one.
