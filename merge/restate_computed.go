@@ -78,7 +78,8 @@ func (r *restater) collidesInComputedNumber(e *step, row Row) (bool, error) {
 		name := pair.nameOnSource(c.Column)
 		_, isExact := sqlvalue.Exact(row.Base[c.Column])
 		_, isReal := row.Base[c.Column].(float64)
-		return (isExact || isReal) && text.Computes(name) && text.Reads(name)
+		mayComputeItsInput := name == "" && pair.isConverted(c.Column) && text.ComputesAny() // a migration has filled it from another column
+		return (isExact || isReal) && (text.Computes(name) && text.Reads(name) || mayComputeItsInput)
 	}), nil
 }
 
