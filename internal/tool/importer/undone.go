@@ -7,8 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/history"
@@ -26,7 +28,7 @@ func (f *File) noteUndone(ctx context.Context, l *ledger.Ledger, branch string, 
 		if row.Old == nil || row.New == nil {
 			continue
 		}
-		last, err := undoneChange(ctx, l, branch, row)
+		last, err := t.undoneChange(ctx, l, branch, row)
 		if fault.Of(err) != nil && !fault.IsLocalFailure(err) { // this replica or this reader lacks the history
 			return nil
 		}
@@ -48,7 +50,11 @@ func (f *File) noteUndone(ctx context.Context, l *ledger.Ledger, branch string, 
 const searchedChanges = 3
 
 // undoneChange returns a recent change of a row that an update undoes, or nil.
-func undoneChange(ctx context.Context, l *ledger.Ledger, branch string, update ledger.RowDiff) (found *history.RowEntry, err error) {
+func (t *Table) undoneChange(ctx context.Context, l *ledger.Ledger, branch string, update ledger.RowDiff) (found *history.RowEntry, err error) {
+	if isUnchanged, err := t.hasOneVersion(l, branch, update); err != nil || isUnchanged {
+		return nil, err
+	}
+
 	read := 0
 	err = history.RowLog(ctx, l, branch, update.Contract+"."+update.Table, update.Key, func(e history.RowEntry) error {
 		read++
@@ -64,6 +70,25 @@ func undoneChange(ctx context.Context, l *ledger.Ledger, branch string, update l
 		return found, nil
 	}
 	return nil, err
+}
+
+// hasOneVersion tells whether only one block has written a row. It asks the index, which is much cheaper than reading the block of an import.
+func (t *Table) hasOneVersion(l *ledger.Ledger, revision string, row ledger.RowDiff) (bool, error) {
+	head, err := l.Resolve(revision)
+	if err != nil {
+		return false, err
+	}
+	key, err := wire.AppendKey(nil, append([]any{row.Contract, t.storedAs}, row.Key...)...)
+	if err != nil {
+		return false, err
+	}
+
+	blocks := 0
+	err = l.History().Changed(l.Store().ScanIndex, head, key, false, func(branch.Block) (bool, error) {
+		blocks++
+		return blocks == 1, nil
+	})
+	return blocks == 1, err
 }
 
 // undoes tells whether an update gives a cell the value that it had before an earlier change.

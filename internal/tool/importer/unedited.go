@@ -30,11 +30,13 @@ const (
 type fileSigns struct {
 	escape        bool // a text such as '=x
 	fragileNumber bool
+	fullNumber    bool // a long number that Excel would have shortened
 }
 
 func (s *fileSigns) add(text string) {
 	s.escape = s.escape || jsonview.UnescapeFormula(text) != text
 	s.fragileNumber = s.fragileNumber || isFragileNumber(text)
+	s.fullNumber = s.fullNumber || isFullNumber(text)
 }
 
 var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")

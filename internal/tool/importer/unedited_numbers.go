@@ -43,7 +43,7 @@ func rounded(value any, precision int) string {
 // shortenedTo returns each spreadsheetNumber that the file may have for a stored value if that has lost digits.
 func (s *alterationSearch) shortenedTo(column int, stored any) (numbers []string) {
 	text := sqlvalue.CellText(stored)
-	if s.sheet.HasExponents(s.Columns[column].field) && isLongNumber(text) {
+	if s.hasShownNumbers(column) && isLongNumber(text) {
 		shown := spreadsheetNumber(rounded(stored, shownDigits))
 		if shown != spreadsheetNumber(stored) {
 			numbers = append(numbers, shown)
@@ -53,6 +53,16 @@ func (s *alterationSearch) shortenedTo(column int, stored any) (numbers []string
 		numbers = append(numbers, spreadsheetNumber(stored))
 	}
 	return numbers
+}
+
+// hasShownNumbers tells whether a column of the file has exponents in place of long numbers. For a key that must hold throughout.
+func (s *alterationSearch) hasShownNumbers(column int) bool {
+	c := &s.Columns[column]
+	return s.sheet.HasExponents(c.field) && !(c.seen.fullNumber && s.isInKey(column))
+}
+
+func isFullNumber(text string) bool {
+	return len(text) >= longDigits && isLongNumber(text) && len(strings.Trim(text, "-0")) > shownDigits
 }
 
 func isLongNumber(text string) bool {
@@ -88,7 +98,7 @@ func (s *alterationSearch) checkKeys() error {
 		return nil
 	}
 	column := &s.Columns[s.shortenedColumn]
-	if !s.hasNumbersInFile() && !s.sheet.HasExponents(column.field) {
+	if !s.hasNumbersInFile() && !s.hasShownNumbers(s.shortenedColumn) {
 		return nil
 	}
 	return fault.New(fault.ImportRefused, "Export the table as an xlsx file, which keeps all digits, and edit that. Nothing was written.",
