@@ -240,7 +240,7 @@ func (m *merger) combine(t *table, slot int, b, o, th any) (value any, ok bool) 
 
 // isOneChange tells whether a value that both sides have written is the same change. Equal numbers may be two changes, like two sales.
 func (m *merger) isOneChange(t *table, slot int, value any) bool {
-	if m.SharesCommits || t.isMigratedByBoth() {
+	if m.SharesCommits || t.isMigratedByBoth() || t.isConvertedByBoth(slot) {
 		m.Combines = true
 		return true
 	}

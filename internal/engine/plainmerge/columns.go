@@ -32,6 +32,8 @@ type table struct {
 	slots []slot // the key, the values, and then the dropped columns
 	in    [3]form
 
+	withOldKey form // the table in the base if it has another key there; in then lacks it
+
 	references  []reference
 	foreignKeys []foreignKey
 	counters    [][]trigger      // for each stored slot, the triggers that add to it
@@ -149,7 +151,7 @@ func (m *merger) resolveOtherKey(t *table) error {
 		t.in[side] = form{}
 	}
 	if !t.in[base].hasKeyOf(t) {
-		t.in[base] = form{}
+		t.withOldKey, t.in[base] = t.in[base], form{}
 	}
 	return nil
 }

@@ -77,6 +77,9 @@ func (m *merger) identifyRows(t *table) error {
 	if err := m.joinSharedRows(t); err != nil {
 		return err
 	}
+	if err := m.questionDeletedCopies(t); err != nil {
+		return err
+	}
 	for _, side := range sides {
 		if err := m.joinChangedKeys(t, side); err != nil {
 			return err

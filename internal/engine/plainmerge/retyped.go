@@ -65,6 +65,15 @@ func (t *table) keepsMostValues(side, slot int) (bool, error) {
 	return kept > changed, errors.Join(err, failure)
 }
 
+// isConvertedByBoth tells whether both sides have given a slot the same new type, and new values.
+func (t *table) isConvertedByBoth(slot int) bool {
+	hasNewType := func(version int) bool {
+		c, _ := t.in[version].columnIn(slot)
+		return c.Type == t.slots[slot].Type
+	}
+	return !t.slots[slot].isRetyped && !hasNewType(base) && hasNewType(ours) && hasNewType(theirs)
+}
+
 // convertRetyped gives the cells of a row the new types of their slots.
 func (t *table) convertRetyped(r row) {
 	for i := range t.slots {
