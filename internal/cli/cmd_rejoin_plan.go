@@ -215,6 +215,11 @@ func (j *rejoining) planMerge(h *lostHistory) error {
 		return err
 	}
 	h.needsMerge = err != nil || needsMerge(plan)
+	if !h.needsMerge {
+		if h.needsMerge, err = h.hasOutdatedDeploy(j.repo.Ledger(), plan); err != nil {
+			return err
+		}
+	}
 	h.replaysAll = isComplete && !h.needsMerge && plan.Excluded == 0
 	h.failing = map[objectstore.Hash]error{}
 	for _, v := range plan.Verdicts {
@@ -226,6 +231,25 @@ func (j *rejoining) planMerge(h *lostHistory) error {
 		}
 	}
 	return nil
+}
+
+// hasOutdatedDeploy reports whether a plan deploys a contract of which the branch has got another version since the fork. A merge can join the
+// two versions, but the host would record the deploy itself as failed.
+func (h *lostHistory) hasOutdatedDeploy(l *ledger.Ledger, plan repo.MergeResult) (bool, error) {
+	var contracts [2]map[string]sqlcontract.ContractInfo
+	for i, revision := range []string{h.fork.String(), h.Branch} {
+		state, err := l.StateOf(revision)
+		if err != nil {
+			return false, err
+		}
+		if contracts[i], err = l.Engine().Contracts(state); err != nil {
+			return false, err
+		}
+	}
+	return slices.ContainsFunc(plan.Verdicts, func(v ledger.Verdict) bool {
+		header := h.headers[v.Transaction]
+		return header.Kind == sqlcontract.KindDeploy && contracts[0][header.Contract].Version != contracts[1][header.Contract].Version
+	}), nil
 }
 
 // needsMerge reports whether a plan does more than run transactions as they were signed.
