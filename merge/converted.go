@@ -40,6 +40,7 @@ func (j *judge) addMigration(p *tablePair, e *step) error {
 		return err
 	}
 	if m.KeepsValues() {
+		p.isCopied = true
 		return nil
 	}
 
@@ -51,6 +52,20 @@ func (j *judge) addMigration(p *tablePair, e *step) error {
 // isConverted tells whether the target's migration computes the i-th value column.
 func (p *tablePair) isConverted(i int) bool {
 	return p.migration != nil && p.migration.Computes(p.column(i))
+}
+
+// absorbedColumn returns a column that an edit has changed from old to new, and in which the migration gives both rows the same value. It returns
+// "" if there is none.
+func (r *rowStates) absorbedColumn(old, new []any) string {
+	if r.pair.migration == nil || r.a == nil || r.b == nil {
+		return ""
+	}
+	for i, from := range r.pair.source {
+		if from >= 0 && r.pair.isConverted(i) && !equalCell(old[from], new[from]) && equalCell(r.a[i], r.b[i]) {
+			return r.pair.column(i).Name
+		}
+	}
+	return ""
 }
 
 // convertedRows has the rows that one step has changed in one table, after the target's migration.
@@ -145,7 +160,7 @@ func (r *restater) canConvert(e *step, theirs, ours *sqlcontract.Contract) (bool
 		case err != nil:
 			return false, err
 		case pair == nil:
-		case pair.migration != nil:
+		case pair.migration != nil, pair.isCopied:
 			converts = true
 		case pair.here == nil, migrations.MentionsTable(pair.there.Name), migrations.MentionsTable(pair.here.Name):
 			return false, nil

@@ -272,6 +272,9 @@ func (r *rowStates) readSource(x *effect, change sqlcontract.RowChange) error {
 	if r.b, err = r.pair.placed(new, r.pair.converted.of(change.Key, change.New), old == nil); err != nil {
 		return err
 	}
+	if column := r.absorbedColumn(old, new); column != "" {
+		x.unfit = "a migration would overwrite its change of " + r.pair.name() + "." + column
+	}
 	r.key, err = r.pair.keyHere(change.Key)
 	return err
 }

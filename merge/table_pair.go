@@ -30,6 +30,7 @@ type tablePair struct {
 
 	migration   *rowmigration.Migration // that has converted the values here; nil if there is none
 	converted   convertedRows
+	isCopied    bool // a migration has copied the rows one by one, with their values
 	isRewritten bool // a migration that single rows cannot follow may have changed the values here
 }
 
