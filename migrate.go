@@ -197,7 +197,7 @@ func (f *contractFile) compareWithVersions(r *repo.Repository, branch, deployed 
 func (f *contractFile) checkPlan(ctx context.Context, r *repo.Repository, branch string, changed []contractFile) error {
 	for _, use := range f.uses {
 		if slices.ContainsFunc(changed, func(other contractFile) bool { return other.name == use.Contract }) {
-			return nil
+			return f.checkWithoutState(r, branch)
 		}
 	}
 	plan, err := r.Plan(ctx, branch, f.name, f.source)
@@ -209,12 +209,40 @@ func (f *contractFile) checkPlan(ctx context.Context, r *repo.Repository, branch
 			"If a merge has run this migration already, remove it instead.", plan.From)
 		return fault.New(fault.InvalidValue, next, "%s", plan.Skipped)
 	}
-	if len(plan.Emptied) > 0 {
-		next := fmt.Sprintf("Add new columns at the end, or copy the rows in the MIGRATION: INSERT INTO %[1]s (…) SELECT … FROM old.%[1]s. "+
-			"To give the rows up, add WHERE false to that.", plan.Emptied[0])
-		return fault.New(fault.InvalidValue, next, "the changed table %s would lose all rows, because the MIGRATION does not fill it", plan.Emptied[0])
+	if err := checkKeepsRows(plan); err != nil {
+		return err
 	}
 	return plan.Forbidden()
+}
+
+// checkWithoutState is checkKeepsRows for a file that can only be compared with the deployed source.
+func (f *contractFile) checkWithoutState(r *repo.Repository, branch string) error {
+	if f.replaces == 0 {
+		return nil
+	}
+	deployed, _, err := r.Ledger().Contract(branch, f.name)
+	if err != nil {
+		return err
+	}
+	next, err := r.Ledger().Engine().Compile(f.name, f.source)
+	if err != nil {
+		return err
+	}
+	plan, err := sqlcontract.PlanDeploy(deployed, next, int(f.replaces))
+	if err != nil {
+		return err
+	}
+	return checkKeepsRows(plan)
+}
+
+func checkKeepsRows(plan sqlcontract.Plan) error {
+	if len(plan.Emptied) == 0 {
+		return nil
+	}
+	table := plan.Emptied[0]
+	next := fmt.Sprintf("Add new columns at the end, or copy the rows in the MIGRATION: INSERT INTO %[1]s (…) SELECT … FROM old.%[1]s. "+
+		"To give the rows up, add WHERE false to that.", table)
+	return fault.New(fault.InvalidValue, next, "the changed table %s would lose all rows, because the MIGRATION does not fill it", table)
 }
 
 // usedFirst orders contracts so that each comes after those that it uses.

@@ -170,3 +170,15 @@ func TestMigrateDoesNotEmptyATableUnasked(t *testing.T) {
 	check(db.Migrate(ctx, files("wx.sql", second+"INSERT INTO kit (sku, n) SELECT sku, n FROM old.kit; END;")))
 	wantValue(t, db.SQL(), "2", "SELECT n FROM wx.kit")
 }
+
+func TestMigrateDoesNotEmptyATableBesideAChangedContract(t *testing.T) {
+	const used = "DIALECT 2;\nCREATE TABLE obs (id INTEGER PRIMARY KEY);\n"
+	const user = "DIALECT 2;\nUSE base AS b;\nCREATE TABLE kit (sku TEXT PRIMARY KEY, "
+	db := open(t, "", aergo.Options{})
+	check(db.Migrate(ctx, files("base.sql", used, "wx.sql", user+"n INTEGER);\n")))
+	exec(db, "INSERT INTO wx.kit VALUES ('cup', 2)")
+
+	const second = user + "label TEXT, n INTEGER);\nMIGRATION FROM 1 AS BEGIN UPDATE kit SET label = sku; END;"
+	err := db.Migrate(ctx, files("base.sql", used+"CREATE TABLE more (id INTEGER PRIMARY KEY);", "wx.sql", second))
+	wantHint(t, err, "FROM old.kit")
+}

@@ -72,7 +72,7 @@ type Plan struct {
 	Disclosures []string
 	// Skipped has a sentence if the new version adds a MIGRATION, and none runs. Only a plan on a state has it.
 	Skipped string
-	// Emptied has the tables that stay but lose their rows, because the MIGRATION does not fill them. Only a plan on a state has them.
+	// Emptied has the tables that stay but lose their rows, because the MIGRATION does not fill them. A plan on a state omits empty ones.
 	Emptied []string
 
 	replaced   map[string]bool // tables of the previous version whose rows are not copied

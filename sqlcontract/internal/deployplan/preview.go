@@ -67,8 +67,8 @@ func Preview(state Catalog, next *ir.Contract) (Plan, error) {
 		if err != nil {
 			return p, fmt.Errorf("planning the deploy of %s: %w", name, err)
 		}
-		if t := next.TableStoredAs(e.emptied); t != nil && n > 0 {
-			p.Emptied = append(p.Emptied, t.Name)
+		if t := next.TableStoredAs(e.emptied); t != nil && n == 0 {
+			p.Emptied = slices.DeleteFunc(p.Emptied, func(table string) bool { return table == t.Name })
 		}
 		switch {
 		case e.Class == PlanChecked && n == 0:

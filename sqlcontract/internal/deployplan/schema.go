@@ -107,6 +107,7 @@ func (p *Plan) replaceRows(before int, old, t *ir.Table) {
 		p.add(PlanMigrated, "~", "rows of "+t.Name, "the table starts empty and the migration fills it")
 		return
 	}
+	p.Emptied = append(p.Emptied, t.Name)
 	p.add(PlanMigrated, "-", "rows of "+t.Name, "its rows are deleted")
 	p.Entries[len(p.Entries)-1].emptied = t.StoredAs()
 }
