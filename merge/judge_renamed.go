@@ -45,7 +45,7 @@ func (j *judge) judgeRenamed(s *sqlcontract.Session, e *step, here []sqlcontract
 	return nil
 }
 
-// noteRenamed rules out a merge by cell if an excluded step means a row whose key the target has changed. Only restating follows that.
+// noteRenamed rules out a merge by cell if an excluded step means a row whose former key another row has now. Restating finds the conflict.
 func (j *judge) noteRenamed(s *sqlcontract.Session, e *step) error {
 	if !j.suitsMergeByCell() || !e.editsRows() {
 		return nil
@@ -114,6 +114,10 @@ func (w *ownWork) formerHolder(block objectstore.Hash, key []byte) ([]byte, erro
 	}
 	moved, err := w.movedTo(key)
 	if moved == nil || bytes.Equal(moved, key) {
+		return nil, err
+	}
+	last, err := w.lastWrite(w.past.Target, key, func(rowWrite) bool { return true })
+	if last == nil || len(last.New) == 0 { // no other row has the name
 		return nil, err
 	}
 

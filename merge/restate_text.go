@@ -148,8 +148,11 @@ func (r *restater) avoidsMigrations(e *step, theirs, ours *sqlcontract.Contract)
 // keepsReferred tells whether the target has migrated a table row by row, and has kept its key and some columns.
 func (r *restater) keepsReferred(e *step, parent *sqlcontract.Table, columns []string) (bool, error) {
 	pair, err := r.pairOfTable(r.s, e, e.contract(), parent.StoredAs())
-	if err != nil || pair.migration == nil {
+	if err != nil {
 		return false, err
+	}
+	if pair.migration == nil {
+		return pair.isCopied, nil
 	}
 	return !slices.ContainsFunc(parent.Columns, func(c sqlcontract.Column) bool {
 		isReferred := slices.ContainsFunc(columns, func(name string) bool { return strings.EqualFold(name, c.Name) })

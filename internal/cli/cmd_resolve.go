@@ -113,7 +113,7 @@ func runResolve(a *app, c *ucli.Context, r *repo.Repository) error {
 			return fault.New(fault.InvalidChoice, "aergo resolve --set 'shop.item[tea].price=475'", "--set %s has no value", text)
 		}
 		if value == "NULL" {
-			a.Note("--set takes NULL for a text. For an empty cell: aergo resolve --set-null %s", human.ShellWord(path))
+			a.Note("For --set, NULL is a text of four letters. For an empty cell: aergo resolve --set-null %s", human.ShellWord(path))
 		}
 		choice, err := mergechoice.Set(r.Ledger(), into, path, &value)
 		if err != nil {

@@ -97,7 +97,7 @@ func (a *app) noteOlderTag(l *ledger.Ledger, t ledger.Tag, revision string) erro
 	if err != nil || head == t.Block {
 		return err
 	}
-	a.Note("This clone was behind, so the tag lacks the blocks that it has fetched just now. "+
+	a.Note("The branch already has newer blocks than the tag, as when this clone was behind. "+
 		"To include them: aergo tag -d %[1]s, then: aergo tag %[1]s", human.ShellWord(t.Name))
 	return nil
 }
