@@ -6,7 +6,6 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 )
 
@@ -63,8 +62,7 @@ func carefulHere(a *app, wanted *bool) (bool, error) {
 	return *wanted, r.SetCarefulMerges(*wanted)
 }
 
-// carefulOnHost is carefulHere for the host. This replica follows a change, so that its previews show what the host will do, unless a daemon has
-// it open.
+// carefulOnHost is carefulHere for the host.
 func carefulOnHost(a *app, wanted *bool) (isCareful bool, err error) {
 	origin, _, err := a.originAddress()
 	if err != nil {
@@ -86,8 +84,5 @@ func carefulOnHost(a *app, wanted *bool) (isCareful bool, err error) {
 		isCareful, err = hosting.OpCareful.Do(a.ctx, s.Client, hosting.Switch{Place: s.Path()})
 		return err
 	})
-	if err != nil || wanted == nil || forward.IsServed(a.repoDir()) {
-		return isCareful, err
-	}
-	return carefulHere(a, wanted)
+	return isCareful, err
 }
