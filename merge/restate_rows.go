@@ -105,7 +105,8 @@ func (r *restater) keepEvents(e *step, x *effect) error {
 // addRestatedRows adds a step to the script whose merged change the requests have made.
 func (r *restater) addRestatedRows(e *step, x *effect, text string, requests []sqlcontract.Request, made []sqlcontract.RowChange) error {
 	for _, row := range x.rows {
-		if row.Ours == nil && row.Merged != nil || row.isRekeyed {
+		isChosen := row.Base == nil && row.Merged != nil && sameRow(row.Merged, row.Theirs) && r.choices[string(row.Key)] != nil
+		if row.Ours == nil && row.Merged != nil || row.isRekeyed || isChosen {
 			r.guard.restatedRows[string(row.Key)] = true
 		}
 	}
