@@ -116,7 +116,7 @@ func (run *syncRun) countSent(sent []repo.SentBranch, before tracking.Heads) err
 			if err != nil {
 				return err
 			}
-			if block.Branch == record.ID {
+			if block.Branch == record.ID && len(block.Parents) == 1 { // a merge block repeats the transactions of others
 				run.result.Delivered += int(block.Transactions.Count)
 			}
 		}
