@@ -108,6 +108,7 @@ func (p View) deletedTwice(verdicts []ledger.Verdict, into string) {
 	rows := slicesx.Sum(verdicts, func(v ledger.Verdict) int { return ledger.Rank(v.DeletesTwice) })
 	if rows > 0 {
 		p.Say("%d of them would have deleted a row that %s has deleted or replaced already.", rows, into)
+		p.Say("If the file had corrected such a row, its new version may have arrived as a new row.")
 	}
 }
 
