@@ -19,10 +19,10 @@ func (t *table) findRetyped() error {
 
 		keepsValues := true
 		for _, side := range sides {
-			if is, exists := t.in[side].columnIn(i); !exists || is.Type != s.Type {
+			if !t.hasMergedType(side, i) {
 				continue
 			}
-			keeps, err := t.keepsMostValues(side, i)
+			keeps, err := t.keepsValues(side, i)
 			if err != nil {
 				return err
 			}
@@ -42,8 +42,15 @@ func (f form) columnIn(slot int) (c column, ok bool) {
 	return f.Columns[slices.Concat(f.Key, f.Values)[i]], true
 }
 
-// keepsMostValues tells whether most rows of a side have the converted value of the base in a slot. NULL and 0 are the same in every unit.
-func (t *table) keepsMostValues(side, slot int) (bool, error) {
+// hasMergedType tells whether a version has the column of a slot, with the type that the merge gives it.
+func (t *table) hasMergedType(version, slot int) bool {
+	c, exists := t.in[version].columnIn(slot)
+	return exists && c.Type == t.slots[slot].Type
+}
+
+// keepsValues tells whether the rows of a side have the converted values of the base in a slot. NULL and 0 are the same in every unit.
+// A changed value may come from a migration of some rows, so a few pass as edits only if the other side has the new type too.
+func (t *table) keepsValues(side, slot int) (bool, error) {
 	typ := t.slots[slot].Type
 	kept, changed := 0, 0
 	var failure error
@@ -62,7 +69,8 @@ func (t *table) keepsMostValues(side, slot int) (bool, error) {
 			changed++
 		}
 	})
-	return kept > changed, errors.Join(err, failure)
+	mayHaveEdits := t.hasMergedType(opposite(side), slot)
+	return kept > changed && (changed == 0 || mayHaveEdits), errors.Join(err, failure)
 }
 
 // isConvertedByBoth tells whether both sides have given a slot the same new type, and new values.
