@@ -472,9 +472,11 @@ func (r *Repository) runStored(ctx context.Context, producer crypto.Signer) erro
 		if err != nil {
 			return err
 		}
-		for _, st := range own {
-			list = append(list, st.Request)
+		_, others, err := r.runReceived(ctx, key, own)
+		if err != nil {
+			return err
 		}
+		list = append(list, others...)
 	}
 	answers, err := r.Node(producer).Accept(ctx, "", list)
 	return errors.Join(err, r.pipeline.Update(func(b objectstore.Batch) error {

@@ -77,23 +77,29 @@ type datedStep struct {
 
 // withOvertakers returns the steps of some work, and in their order the transactions that have reached a block without them.
 func (r *Repository) withOvertakers(id branch.ID, work draftedWork) ([]request.Step, error) {
-	var waiting []datedStep
-	for _, step := range work.steps {
+	if len(work.steps) == 0 {
+		return nil, nil
+	}
+	overtakers, err := r.overtakersOf(id, work)
+	if err != nil {
+		return nil, err
+	}
+	return inOrderOfCreation(overtakers, work.steps)
+}
+
+// inOrderOfCreation joins the steps that have reached a block with those that wait.
+func inOrderOfCreation(landed []datedStep, waiting []request.Step) ([]request.Step, error) {
+	if len(landed) == 0 {
+		return waiting, nil
+	}
+	all := slices.Clone(landed)
+	for _, step := range waiting {
 		h, err := sqlcontract.DecodeHeader(step.Transactions[0].Data)
 		if err != nil {
 			return nil, err
 		}
-		waiting = append(waiting, datedStep{step, h.Created})
+		all = append(all, datedStep{step, h.Created})
 	}
-	if len(waiting) == 0 {
-		return nil, nil
-	}
-	all, err := r.overtakersOf(id, work)
-	if err != nil || len(all) == 0 {
-		return work.steps, err
-	}
-
-	all = append(all, waiting...)
 	slices.SortStableFunc(all, func(a, b datedStep) int { return cmp.Compare(a.created, b.created) })
 	return slicesx.Map(all, func(s datedStep) request.Step { return s.Step }), nil
 }
@@ -108,6 +114,11 @@ func (r *Repository) overtakersOf(id branch.ID, work draftedWork) (steps []dated
 	if err != nil || !hasNotes {
 		return nil, err
 	}
+	return r.landedSteps(work, func(h sqlcontract.Header) (bool, error) { return r.hasWaited(id, h) })
+}
+
+// landedSteps returns the selected transactions of the blocks after the base of some work.
+func (r *Repository) landedSteps(work draftedWork, selects func(sqlcontract.Header) (bool, error)) (steps []datedStep, err error) {
 	landed, err := merge.Candidates(r.ledger.History(), work.onto, work.base)
 	if err != nil {
 		return nil, err
@@ -119,11 +130,11 @@ func (r *Repository) overtakersOf(id branch.ID, work draftedWork) (steps []dated
 		if err != nil {
 			return nil, err
 		}
-		hasWaited, err := r.hasWaited(id, h)
+		isSelected, err := selects(h)
 		if err != nil {
 			return nil, err
 		}
-		if hasWaited {
+		if isSelected {
 			alone := request.Step{ID: t.ID(), Transactions: []sqlcontract.Transaction{t}, IsUnit: true} // it shares no block with waiting work
 			steps = append(steps, datedStep{alone, h.Created})
 		}

@@ -46,29 +46,54 @@ func (r *Repository) Run(ctx context.Context, key crypto.Signer, list ...request
 		return nil, err
 	}
 
+	return runInParts(ctx, key, list, r.checkAndRunLeading)
+}
+
+// A partRunner answers at least the first request of a list.
+type partRunner func(ctx context.Context, key crypto.Signer, list []request.Request) ([]Answer, error)
+
+// runInParts calls run until each request has its answer. After an error it returns the answers so far.
+func runInParts(ctx context.Context, key crypto.Signer, list []request.Request, run partRunner) ([]Answer, error) {
 	answers := make([]Answer, 0, len(list))
 	for len(answers) < len(list) {
 		if err := ctx.Err(); err != nil {
 			return answers, err
 		}
-		txs, on, err := r.leadingTransactions(list[len(answers):min(len(answers)+DefaultBlockSize, len(list))])
+		more, err := run(ctx, key, list[len(answers):])
+		answers = append(answers, more...)
 		if err != nil {
-			return answers, err
-		}
-		if len(txs) == 0 {
-			a, err := r.runOne(ctx, key, list[len(answers)])
-			if err != nil {
-				return answers, err
-			}
-			answers = append(answers, a)
-			continue
-		}
-		more, err := r.submit(ctx, key, batch{on: on, txs: txs})
-		if answers = append(answers, more...); err != nil {
 			return answers, err
 		}
 	}
 	return answers, nil
+}
+
+// checkAndRunLeading is runLeading, but first plans the changes that a colleague has sent to an unregistered branch.
+func (r *Repository) checkAndRunLeading(ctx context.Context, key crypto.Signer, list []request.Request) ([]Answer, error) {
+	work, err := r.leadingContributions(list)
+	if err != nil {
+		return nil, err
+	}
+	if len(work.steps) > 0 {
+		return r.runContributed(ctx, key, work)
+	}
+	return r.runLeading(ctx, key, list)
+}
+
+// runLeading runs the transactions at the beginning of a list that can share a block, or else the first request.
+func (r *Repository) runLeading(ctx context.Context, key crypto.Signer, list []request.Request) ([]Answer, error) {
+	txs, on, err := r.leadingTransactions(list[:min(DefaultBlockSize, len(list))])
+	if err != nil {
+		return nil, err
+	}
+	if len(txs) > 0 {
+		return r.submit(ctx, key, batch{on: on, txs: txs})
+	}
+	a, err := r.runOne(ctx, key, list[0])
+	if err != nil {
+		return nil, err
+	}
+	return []Answer{a}, nil
 }
 
 // leadingTransactions returns the transactions at the beginning of a list that are for one branch and have all

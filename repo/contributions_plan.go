@@ -1,0 +1,121 @@
+package repo
+
+import (
+	"context"
+	"crypto"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// The push of a contribution is planned on the blocks that the server has, while the creator of the branch may have newer ones. So the
+// creator plans it again. Only its author can restate it, so it is refused unless a careful merge would replay it as it is.
+
+// A contributedWork has consecutive contributions that one account has made on one block of a branch.
+type contributedWork struct {
+	draftedWork
+	on       branch.Record
+	author   objectstore.Account
+	requests []request.Status // one for each step
+}
+
+// leadingContributions returns the work at the beginning of a list. It is empty unless the first request is a received contribution.
+func (r *Repository) leadingContributions(list []request.Request) (work contributedWork, err error) {
+	for _, q := range list {
+		isReceived, err := request.Received(r.ledger, q.ID())
+		if err != nil || !isReceived || !q.HasTransactions() {
+			return work, err
+		}
+		st, err := request.Look(r.ledger, q)
+		if err != nil || !st.Ready {
+			return work, err
+		}
+		belongs, err := r.addContribution(&work, st)
+		if err != nil || !belongs {
+			return work, err
+		}
+	}
+	return work, nil
+}
+
+// addContribution adds a request to some work, unless it has another branch, author or base.
+func (r *Repository) addContribution(work *contributedWork, st request.Status) (belongs bool, err error) {
+	if len(work.steps) == 0 {
+		work.author = st.Account
+		if work.on, err = r.ledger.Record(st.Branch); err != nil {
+			return false, err
+		}
+		if work.onto, err = branch.Head(r.ledger.Store(), work.on.ID); err != nil {
+			return false, err
+		}
+	}
+	if st.Account != work.author || st.Branch != string(work.on.Name) {
+		return false, nil
+	}
+
+	step := request.Step{ID: st.ID, Transactions: st.Request.Members(), IsUnit: st.Request.Kind == request.Unit}
+	if !step.IsUnit {
+		step.Transactions = []sqlcontract.Transaction{st.Transaction()}
+	}
+	base, err := blockSeenBy(r.ledger, step, work.onto)
+	if err != nil || len(work.steps) > 0 && base != work.base {
+		return false, err
+	}
+	work.base = base
+	work.steps = append(work.steps, step)
+	work.requests = append(work.requests, st)
+	return true, nil
+}
+
+// runContributed runs all requests of some work, or refuses all of them.
+func (r *Repository) runContributed(ctx context.Context, key crypto.Signer, work contributedWork) (answers []Answer, err error) {
+	why := r.checkReplays(ctx, work)
+	if why != nil && (fault.Of(why) == nil || fault.IsLocalFailure(why)) {
+		return nil, why
+	}
+
+	var list []request.Request
+	for _, st := range work.requests {
+		list = append(list, st.Request)
+		answers = append(answers, Answer{Summary: r.summaryOfRequest(st), Err: why})
+	}
+	if why != nil {
+		return answers, nil
+	}
+	return runInParts(ctx, key, list, r.runLeading)
+}
+
+// checkReplays fails if some work collides with the blocks that its author has not seen.
+func (r *Repository) checkReplays(ctx context.Context, work contributedWork) error {
+	hasEdits := slices.ContainsFunc(work.requests, func(st request.Status) bool { return isEditRequest(st.Request) })
+	if !hasEdits || r.allowChanged || work.base.IsZero() || work.base == work.onto {
+		return nil
+	}
+
+	isByAuthor := func(h sqlcontract.Header) (bool, error) { return h.Account == work.author, nil }
+	earlier, err := r.landedSteps(work.draftedWork, isByAuthor)
+	if err != nil {
+		return err
+	}
+	if work.steps, err = inOrderOfCreation(earlier, work.steps); err != nil {
+		return err
+	}
+
+	by := r.provisionalSigner(work.on)
+	by.account = work.author
+	res, _, err := r.planDraftedWork(ctx, by, work.draftedWork, MergeOptions{Careful: true})
+	if err != nil || len(res.Conflicts) == 0 && !res.restates {
+		return err
+	}
+
+	collision := "its edits would have another effect now"
+	if len(res.Conflicts) > 0 {
+		collision = "its edits collide at " + conflictPaths(res.Conflicts)
+	}
+	return fault.New(fault.ReplayDiffers, "Its author can fetch the branch, and make the change again.",
+		"branch %s has changed since this work was made, and %s", work.on.Name, collision)
+}
