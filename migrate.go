@@ -62,7 +62,7 @@ func (db *DB) Migrate(ctx context.Context, sources fs.FS) error {
 func (db *DB) deploy(ctx context.Context, files []contractFile) error {
 	deployAll := func(r *repo.Repository) error {
 		for _, file := range files {
-			o := repo.DeployOptions{Modules: file.modules, Replaces: &file.replaces, Brief: true}
+			o := repo.DeployOptions{Origin: file.origin(), Modules: file.modules, Replaces: &file.replaces, Brief: true}
 			if _, err := r.Deploy(ctx, db.Key(), db.branch, file.name, file.source, o); err != nil {
 				return fmt.Errorf("%s: %w", file.path, err)
 			}
@@ -152,6 +152,9 @@ func (f *contractFile) prepare(r *repo.Repository, branch string) (differs bool,
 	active := f.withoutStale(deployed.Source)
 	if active == f.source {
 		return false, nil
+	}
+	if err := f.checkUndoesNothing(l, branch, deployed, compiled); err != nil {
+		return false, err
 	}
 	return f.compareWithVersions(r, branch, active)
 }

@@ -182,3 +182,35 @@ func TestMigrateDoesNotEmptyATableBesideAChangedContract(t *testing.T) {
 	err := db.Migrate(ctx, files("base.sql", used+"CREATE TABLE more (id INTEGER PRIMARY KEY);", "wx.sql", second))
 	wantHint(t, err, "FROM old.kit")
 }
+
+func TestMigrateDoesNotUndoDDL(t *testing.T) {
+	const first = "DIALECT 2;\nCREATE TABLE kit (id INTEGER PRIMARY KEY, n INTEGER);\n"
+	const second = "DIALECT 2;\nCREATE TABLE kit (id INTEGER PRIMARY KEY, n TEXT);\n" +
+		"MIGRATION FROM 2 AS BEGIN INSERT INTO kit SELECT id, CAST(n AS TEXT) FROM old.kit; END;\n"
+	for _, ddl := range []string{
+		"ALTER TABLE wx.kit ADD who TEXT",
+		"ALTER TABLE wx.kit ADD CHECK (id > 0)",
+		"ALTER TABLE wx.kit ADD UNIQUE (n)",
+		"CREATE UNIQUE INDEX by_n ON wx.kit (n)",
+	} {
+		t.Run(ddl, func(t *testing.T) {
+			db := open(t, "", aergo.Options{})
+			check(db.Migrate(ctx, files("wx.sql", first)))
+			exec(db, ddl)
+			wantError(t, db.Migrate(ctx, files("wx.sql", second)), aergo.ErrConflict)
+			wantError(t, db.Migrate(ctx, files("wx.sql", first+"CREATE TABLE note (id INTEGER PRIMARY KEY);\n")), aergo.ErrConflict)
+		})
+	}
+}
+
+func TestAFileMayRemoveTheDDLThatItHasTakenOver(t *testing.T) {
+	const table = "DIALECT 2;\nCREATE TABLE kit (id INTEGER PRIMARY KEY, n INTEGER);\n"
+	const note = "CREATE TABLE note (id INTEGER PRIMARY KEY);\n"
+	db := open(t, "", aergo.Options{})
+	check(db.Migrate(ctx, files("wx.sql", table)))
+	exec(db, "CREATE UNIQUE INDEX by_n ON wx.kit (n)")
+	check(db.Migrate(ctx, files("wx.sql", table+"CREATE UNIQUE INDEX by_n ON kit (n);\n"+note)))
+	check(db.Migrate(ctx, files("wx.sql", table+note)))
+	exec(db, "INSERT INTO wx.kit VALUES (1, 5), (2, 5)")
+	wantValue(t, db.SQL(), "2", "SELECT count(*) FROM wx.kit")
+}
