@@ -20,7 +20,7 @@ func (j *judge) judgeSelection() error {
 			if err != nil {
 				return err
 			}
-			if other != nil && u.changed != nil && (e.class == imported) == (other.class == imported) {
+			if other != nil && u.changed != nil && (e.asWritten().class == imported) == (other.asWritten().class == imported) {
 				j.add(e, Finding{Kind: Split, Text: "is picked without transaction " + other.id.Short() + " of block " + other.Block.Short() + ", which belongs to the same " + u.noun() + "; a range of blocks such as BRANCH~2..BRANCH picks them together"})
 				break
 			}

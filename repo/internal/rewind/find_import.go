@@ -45,12 +45,38 @@ type importWalk struct {
 
 // areClose tells whether one import can have signed two calls at their times.
 func (w importWalk) areClose(a, b sqlcontract.Header) bool {
-	pause := time.Duration(b.Created-a.Created) * time.Millisecond
+	_, from := authorOf(a)
+	_, to := authorOf(b)
+	pause := time.Duration(to-from) * time.Millisecond
 	return pause.Abs() <= w.pause
 }
 
+// authorOf returns the signer and the time of a call, or of the one that it restates.
+func authorOf(h sqlcontract.Header) (objectstore.Account, int64) {
+	if original, ok := h.Restates(); ok {
+		return original.Account, original.Created
+	}
+	return h.Account, h.Created
+}
+
+// areSignedTogether tells whether two calls have the same author and time.
+func areSignedTogether(a, b sqlcontract.Header) bool {
+	first, firstTime := authorOf(a)
+	second, secondTime := authorOf(b)
+	return first == second && firstTime == secondTime
+}
+
+func restates(h sqlcontract.Header) bool {
+	_, ok := h.Restates()
+	return ok
+}
+
+// mayBePart tells whether a call may be one of an import, or restate one.
+func mayBePart(h sqlcontract.Header) bool { return merge.MayBeImport(h) || restates(h) }
+
 // blockBefore returns the block before the import of a call, which is the first one of b.
 func (w importWalk) blockBefore(b branch.Block, call merge.Call) (objectstore.Hash, error) {
+	beforeLast := b.Parents[0]
 	for {
 		parent, err := w.ledger.History().Read(b.Parents[0])
 		if err != nil {
@@ -63,6 +89,10 @@ func (w importWalk) blockBefore(b branch.Block, call merge.Call) (objectstore.Ha
 		continues, err := w.continues(calls.last, call, b)
 		if err != nil || !continues {
 			return parent.ID, err
+		}
+		hasOtherWork := restates(call.Header) && !areSignedTogether(calls.first.Header, call.Header)
+		if hasOtherWork && w.pause == 0 { // a rebase or cherry-pick has put that into the same block
+			return beforeLast, nil
 		}
 		b, call = parent, calls.first
 	}
@@ -109,7 +139,7 @@ func (w importWalk) outerCalls(b branch.Block) (*outerCalls, error) {
 	}
 
 	first, last := txs[0], txs[len(txs)-1]
-	begins, ends := merge.MayBeImport(first.Header), merge.MayBeImport(last.Header)
+	begins, ends := mayBePart(first.Header), mayBePart(last.Header)
 	isBatch := begins && ends && !w.areClose(first.Header, last.Header)
 	if !begins && !ends || isBatch {
 		return nil, nil
@@ -119,6 +149,9 @@ func (w importWalk) outerCalls(b branch.Block) (*outerCalls, error) {
 
 // continues tells whether next, the first call of b, belongs to the same import as the call before it.
 func (w importWalk) continues(last, next merge.Call, b branch.Block) (bool, error) {
+	if restates(last.Header) || restates(next.Header) {
+		return areSignedTogether(last.Header, next.Header), nil
+	}
 	if !w.areClose(last.Header, next.Header) || !merge.MayBeImport(next.Header) {
 		return false, nil
 	}
