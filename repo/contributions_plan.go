@@ -91,7 +91,7 @@ func (r *Repository) runContributed(ctx context.Context, key crypto.Signer, work
 
 // checkReplays fails if some work collides with the blocks that its author has not seen.
 func (r *Repository) checkReplays(ctx context.Context, work contributedWork) error {
-	hasEdits := slices.ContainsFunc(work.requests, func(st request.Status) bool { return isEditRequest(st.Request) })
+	hasEdits := slices.ContainsFunc(work.steps, isEditStep)
 	if !hasEdits || r.allowChanged || work.base.IsZero() || work.base == work.onto {
 		return nil
 	}

@@ -101,6 +101,10 @@ func (r *Repository) checkNeedsNoLostChange(ctx context.Context, by signer, head
 	if err != nil {
 		return err
 	}
+	lost := lostBase{on: by.record, dropped: dropped.Head, kept: kept, head: head, own: own, all: all}
+	if err := r.checkHasSameEffect(ctx, lost); err != nil {
+		return err
+	}
 	isLost, err := r.lostInserts(dropped.Head, head)
 	if err != nil {
 		return err
@@ -134,7 +138,8 @@ func (r *Repository) checkNeedsNoLostChange(ctx context.Context, by signer, head
 func lostChangeError(on branch.Name, step objectstore.Hash) error {
 	id := step.Short()
 	return fault.New(fault.NeededChangeMissing,
-		"Have the lost changes merged as aergo rejoin says, and push again. To give the edit up: aergo request drop "+id,
+		"Have the lost changes merged as aergo rejoin says, and push again.\n"+
+			"If that merge has left them out or kept another row, give the edit up: aergo request drop "+id,
 		"your changes of %s stay in this clone, because request %s depends on changes that the branch has lost", on, id)
 }
 
@@ -200,7 +205,7 @@ func (r *Repository) rowsEditedOn(ctx context.Context, rec branch.Record, base o
 func (p *provisionalBlocks) editedRows(ctx context.Context, rec branch.Record, base objectstore.Hash, steps []request.Step) ([]editedRow, error) {
 	var rows []editedRow
 	err := p.eachStep(ctx, rec, base, steps, func(step request.Step, _ branch.Block, changes []sqlcontract.RowChange) error {
-		isEdit := step.IsUnit || mayBeEdit(step.Transactions[0].Data)
+		isEdit := isEditStep(step)
 		for _, c := range changes {
 			if isEdit && len(c.Old) > 0 {
 				rows = append(rows, editedRow{editedKey{step.ID, string(c.Key)}, bytes.Clone(c.Old), bytes.Clone(c.New)})

@@ -59,9 +59,13 @@ func (r *Repository) doesTheSameOn(ctx context.Context, rec branch.Record, other
 	if err != nil || !succeeds {
 		return false, err
 	}
-	return slices.EqualFunc(own, there, func(a, b sqlcontract.RowChange) bool {
+	return areSameChanges(own, there), nil
+}
+
+func areSameChanges(first, second []sqlcontract.RowChange) bool {
+	return slices.EqualFunc(first, second, func(a, b sqlcontract.RowChange) bool {
 		return bytes.Equal(a.Key, b.Key) && bytes.Equal(a.Old, b.Old) && bytes.Equal(a.New, b.New)
-	}), nil
+	})
 }
 
 // hasSignedRows reports whether some steps have row changes. These are the same on any base, although a number in them may mean another row.
