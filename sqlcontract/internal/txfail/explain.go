@@ -2,6 +2,7 @@ package txfail
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -96,6 +97,9 @@ var mergeDecisions = map[string]string{
 // recreated follows "was dropped" in a receipt of AG0750, whether or not anybody has created the table or column again.
 const recreated = " and created again"
 
+// migratedColumn matches a receipt of AG0750 about a column. That says "changed" even if the MIGRATION has only read the column.
+var migratedColumn = regexp.MustCompile(`before MIGRATION FROM \d+ changed .* \(column .*\)$`)
+
 // Explain says why a transaction was refused. Receipts have only codes and the contract's own text;
 // this program supplies the words.
 func Explain(r txformat.Receipt, limits Limits) string {
@@ -111,6 +115,8 @@ func Explain(r txformat.Receipt, limits Limits) string {
 		return mergeDecisions[r.Text]
 	case r.Code == fault.MeaningChanged && strings.Contains(r.Text, recreated):
 		return fmt.Sprintf(form, strings.Replace(r.Text, recreated, "", 1))
+	case r.Code == fault.MeaningChanged && migratedColumn.MatchString(r.Text):
+		return fmt.Sprintf(form, r.Text+" or computed from it")
 	case r.Code == fault.CallerNotAllowed && r.Text == "typed":
 		return "this account cannot write these rows with SQL"
 	case r.Code == fault.Restricted && !r.Erased() && !strings.Contains(r.Text, " "): // see sqltype.HiddenFunction
