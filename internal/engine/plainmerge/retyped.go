@@ -75,11 +75,7 @@ func (t *table) keepsValues(side, slot int) (bool, error) {
 
 // isConvertedByBoth tells whether both sides have given a slot the same new type, and new values.
 func (t *table) isConvertedByBoth(slot int) bool {
-	hasNewType := func(version int) bool {
-		c, _ := t.in[version].columnIn(slot)
-		return c.Type == t.slots[slot].Type
-	}
-	return !t.slots[slot].isRetyped && !hasNewType(base) && hasNewType(ours) && hasNewType(theirs)
+	return !t.slots[slot].isRetyped && !t.hasMergedType(base, slot) && t.hasMergedType(ours, slot) && t.hasMergedType(theirs, slot)
 }
 
 // convertRetyped gives the cells of a row the new types of their slots.
