@@ -362,6 +362,9 @@ func (j *judge) arrive(s *sqlcontract.Session, e *step, x *effect) error {
 	if err := j.judgeRenamed(s, e, x.here); err != nil {
 		return err
 	}
+	if err := j.judgeUniqueParents(s, e, x.here); err != nil {
+		return err
+	}
 	if err := j.judgeTwins(e, x.here); err != nil {
 		return err
 	}

@@ -30,11 +30,7 @@ func (j *judge) judgeRenamed(s *sqlcontract.Session, e *step, here []sqlcontract
 		if _, reachesBoth := slices.BinarySearch(reached, string(moved)); moved == nil || reachesBoth {
 			continue
 		}
-		there, err := j.changesOnSource(e)
-		if err != nil {
-			return err
-		}
-		meant, err := rowsMeantBy(s, there)
+		meant, err := j.rowsMeantOnSource(s, e)
 		if err != nil {
 			return err
 		}
@@ -50,11 +46,7 @@ func (j *judge) noteRenamed(s *sqlcontract.Session, e *step) error {
 	if !j.suitsMergeByCell() || !e.editsRows() {
 		return nil
 	}
-	there, err := j.changesOnSource(e)
-	if err != nil {
-		return err
-	}
-	meant, err := rowsMeantBy(s, there)
+	meant, err := j.rowsMeantOnSource(s, e)
 	if err != nil {
 		return err
 	}
@@ -83,6 +75,14 @@ func (j *judge) addRenamed(e *step, old, new []byte) error {
 	j.needsReplay, j.reusesKey = true, true
 	j.add(e, Finding{Kind: Misplaced, Text: text})
 	return nil
+}
+
+func (j *judge) rowsMeantOnSource(s *sqlcontract.Session, e *step) ([]string, error) {
+	there, err := j.changesOnSource(e)
+	if err != nil {
+		return nil, err
+	}
+	return rowsMeantBy(s, there)
 }
 
 // rowsMeantBy returns the sorted state keys of the rows that some changes update, delete or begin to refer to.

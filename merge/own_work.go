@@ -34,10 +34,15 @@ type ownWork struct {
 	otherCopies map[copiedTable]rowCounts                  // cache of lastCopies
 	declined    *bool                                      // the result of hasDeclined; nil until it is known
 	settled     settledRows                                // nil until it is read
+
+	formerValues map[referredColumns]formerValues // cache of formerValuesOf
 }
 
 func newOwnWork(past *Past, guard *Guard, source objectstore.Hash, isPick bool) *ownWork {
-	return &ownWork{past: past, guard: guard, source: source, isPick: isPick, notReused: map[string]objectstore.Hash{}}
+	return &ownWork{
+		past: past, guard: guard, source: source, isPick: isPick,
+		notReused: map[string]objectstore.Hash{}, formerValues: map[referredColumns]formerValues{},
+	}
 }
 
 // storedColumn identifies a column by the names that no rename changes.
