@@ -122,6 +122,11 @@ func existsBefore(s *sqlcontract.Session, key []byte, change *sqlcontract.RowCha
 	return s.HasRow(key)
 }
 
+// MovesSince returns a function that gives the state key to which statements of the target have moved a row of an earlier block, or nil.
+func (g *Guard) MovesSince(block objectstore.Hash) func(key []byte) ([]byte, error) {
+	return newOwnWork(g.past, g, block, false).movedTo
+}
+
 // movedTo returns the state key that the target has given to a row, or nil.
 func (w *ownWork) movedTo(key []byte) ([]byte, error) {
 	if err := w.readMoves(); err != nil {

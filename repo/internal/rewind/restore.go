@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/plainmerge"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -34,6 +35,8 @@ type restorer struct {
 	then      *prolly.Map // the state of to
 	directory dd.State
 	matched   map[string]bool // of Names
+
+	movedTo func(key []byte) ([]byte, error) // see merge.Guard.MovesSince
 }
 
 // Restore plans to give the rows of a head the values that they had at an earlier block. The plan lists up to listed rows.
@@ -43,7 +46,8 @@ func Restore(ctx context.Context, l *ledger.Ledger, head, to branch.Block, scope
 	if err := cmp.Or(err1, err2); err != nil {
 		return nil, err
 	}
-	r := restorer{newPlan(l, head, listed), scope, head.ID, to, prolly.Load(l.Nodes(), to.State), directory, map[string]bool{}}
+	movedTo := commit.NewGuard(l, head.ID, nil).MovesSince(to.ID)
+	r := restorer{newPlan(l, head, listed), scope, head.ID, to, prolly.Load(l.Nodes(), to.State), directory, map[string]bool{}, movedTo}
 	for _, name := range slices.Sorted(maps.Keys(contracts)) {
 		if sqlcontract.IsSystem(name) || !r.reaches(name) {
 			continue
@@ -200,6 +204,9 @@ func (r *restorer) addTable(ctx context.Context, v versions, was *sqlcontract.Ta
 	t.asRows = v.is.Plain() != nil
 	if err := r.add(ctx, t); err != nil {
 		return err
+	}
+	if rows.moved > 0 {
+		r.note("Rows of %s have other keys now, and do not come back: %d.", t, rows.moved)
 	}
 	if rows.erased > 0 {
 		r.note("Erased rows of %s do not come back: %d.", t, rows.erased)

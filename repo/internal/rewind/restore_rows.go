@@ -28,6 +28,7 @@ type earlierRows struct {
 
 	newRowids map[int64]int64 // by the earlier ones; see keepRowidsApart
 	erased    int             // the rows that each has left out
+	moved     int             // the rows that each has left out, because they have only changed their keys
 }
 
 func (r *restorer) newEarlierRows(v versions, was *sqlcontract.Table) (*earlierRows, error) {
@@ -98,13 +99,15 @@ func rowidOf(cells []any) int64 {
 
 // each gives the changes from the earlier rows to the present ones.
 func (e *earlierRows) each(fn func(sqlcontract.RowChange, []byte) error) error {
-	e.erased = 0
+	e.erased, e.moved = 0, 0
 	if e.Deleted && e.hasNoKey {
 		return e.eachMissingByValues(fn)
 	}
 	return e.pairs(func(key, old, now []byte) error {
-		if e.Deleted && now != nil {
-			return nil
+		if e.Deleted {
+			if exists, err := e.stillExists(key, now); exists || err != nil {
+				return err
+			}
 		}
 		if old != nil {
 			erased, err := e.isErased(key, old)
@@ -117,6 +120,19 @@ func (e *earlierRows) each(fn func(sqlcontract.RowChange, []byte) error) error {
 		}
 		return fn(sqlcontract.RowChange{Key: key, Old: old, New: now}, now)
 	})
+}
+
+// stillExists tells whether an earlier row has a present value, or has moved to another key.
+func (e *earlierRows) stillExists(key, now []byte) (bool, error) {
+	if now != nil {
+		return true, nil
+	}
+	newKey, err := e.movedTo(key)
+	if newKey == nil {
+		return false, err
+	}
+	e.moved++
+	return true, nil
 }
 
 // isErased tells whether the earlier value of the row under a present key was erased.
