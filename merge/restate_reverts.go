@@ -16,9 +16,7 @@ import (
 func (j *judge) cancellingGroups(steps []*step) (groups [][]*step, err error) {
 	isReverted, isGrouped := map[objectstore.Hash]bool{}, map[*step]bool{}
 	for i, e := range slices.Backward(steps) {
-		_, restates := e.header.Restates()
-		mayUndo := e.header.IsRevert() || e.class == signedRows && !restates // a clone signs its revert as row changes
-		if !mayUndo || isGrouped[e] {
+		if !e.mayUndo() || isGrouped[e] {
 			continue
 		}
 		isInForce := !isReverted[e.id] && !isReverted[e.Block]
@@ -139,39 +137,6 @@ func (j *judge) revertedSteps(revert *step) (edits []*step, isComplete bool) {
 	}
 	slices.SortFunc(edits, func(a, b *step) int { return a.index - b.index })
 	return edits, len(edits) > 0 && len(edits) == len(named)
-}
-
-// restoredSteps is revertedSteps for a restore, which names nothing. It returns the last of the earlier steps that have changed its rows.
-// Row changes may be ordinary work, so they count only as the revert of statements and imports. For a single row, such as a lock, they must
-// follow these at once.
-func (j *judge) restoredSteps(restore *step, earlier []*step) (edits []*step, isComplete bool, err error) {
-	changes, err := j.changesOnSource(restore)
-	if err != nil {
-		return nil, false, err
-	}
-	open := keysOf(onlyData(changes))
-	mustFollow := len(open) == 1
-	for i := len(earlier) - 1; i >= 0 && len(open) > 0; i-- {
-		if changes, err = j.changesOnSource(earlier[i]); err != nil {
-			return nil, false, err
-		}
-		before := len(open)
-		for _, c := range changes {
-			delete(open, string(c.Key))
-		}
-		if !restore.header.IsRevert() && (mustFollow && len(open) == before || earlier[i].class == signedRows) {
-			return nil, false, nil
-		}
-		if len(open) == before {
-			continue
-		}
-		if !earlier[i].editsRows() {
-			return nil, false, nil
-		}
-		edits = append(edits, earlier[i])
-	}
-	slices.Reverse(edits)
-	return edits, len(edits) > 0 && len(open) == 0, nil
 }
 
 // cancelsOut reports whether some steps together have left each row of the source as it was. No other step may have changed one of these
