@@ -45,7 +45,8 @@ func (r *restater) mayRestate(e *step, receipt sqlcontract.Receipt) (bool, error
 			return false, err
 		}
 	}
-	if !isKept {
+	hidesMigration := lacksOnlyColumn && len(newMigrations(theirs, ours)) > 0 // the receipt names only the first cause
+	if !isKept || hidesMigration {
 		e.isConverted, err = r.canConvert(e, theirs, ours)
 		if err != nil || !e.isConverted {
 			return false, err
@@ -67,7 +68,7 @@ func namesDroppedColumn(cause string, theirs, ours *sqlcontract.Contract) bool {
 		for _, c := range t.Columns {
 			if strings.Contains(cause, fmt.Sprintf("made before table %s.%s (column %s) was dropped", theirs.Name, t.Name, c.Name)) {
 				table, _ := findStored(ours, storedColumn{theirs.Name, t.StoredAs(), c.StoredAs()})
-				return table == nil && len(newMigrations(theirs, ours)) == 0
+				return table == nil
 			}
 		}
 	}
