@@ -66,7 +66,7 @@ func Automatic(ctx context.Context, past *Past, s *sqlcontract.Session,
 			return nil, fmt.Errorf("block %s of the source: %w", candidates[i].Block.Short(), err)
 		}
 	}
-	rows := sourceRows{Past: past, schemas: s.MergesSchemas()}
+	rows := sourceRows{Past: past, schemas: s.MergesSchemas(), comparesNumbers: !o.Strict}
 	if past.Guard != nil {
 		rows.blocks = past.Guard.rows.blocks // both read the same blocks
 	}

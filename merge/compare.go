@@ -107,6 +107,10 @@ func (s *sourceRows) sameTable(here *sqlcontract.Table, state objectstore.Hash, 
 		return nil, err
 	case sqlcontract.SameLayout(here, there):
 		return &version{Table: here, target: here}, nil
+	case s.schemas && s.comparesNumbers && matches(here, withNumberTypesOf(here, there)):
+		v := newVersion(there, here)
+		v.convertsNumbers = true
+		return v, nil
 	case s.schemas && matches(here, there):
 		return newVersion(there, here), nil
 	}
@@ -230,7 +234,7 @@ func (x *comparison) done(included bool) {
 // Compare fills in Outcome.Compared for re-executed transactions. at is the time of their block; table returns a table as it was
 // before the transaction at a position. Erased values are not compared.
 func (p *Past) Compare(outcomes []Outcome, at int64, table func(contract, table string, position int) (*sqlcontract.Table, error)) error {
-	rows := sourceRows{Past: p, schemas: true}
+	rows := sourceRows{Past: p, schemas: true, comparesNumbers: true}
 	for i, o := range outcomes {
 		if _, deploy, err := sqlcontract.DeploymentIn(o.Changes); o.Code == branch.Excluded || deploy || err != nil {
 			if err != nil {

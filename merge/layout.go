@@ -135,6 +135,8 @@ type version struct {
 	cells    []int // for each value cell of target, the cell here or -1; nil if the table is target
 	defaults []any // of target, for the cells that are missing here
 	unlike   []int // the cells here that target lacks, or has with another type
+
+	convertsNumbers bool // see sourceRows.comparesNumbers
 }
 
 func newVersion(t, target *sqlcontract.Table) *version {
@@ -167,7 +169,11 @@ func (v *version) row(value []byte) ([]any, error) {
 	if err != nil || v.cells == nil {
 		return cells, err
 	}
-	return v.inTarget(cells), nil
+	row := v.inTarget(cells)
+	if v.convertsNumbers {
+		v.convertNumbers(row)
+	}
+	return row, nil
 }
 
 // inTarget returns the cells of a row of this version in the places that they have in target.

@@ -21,9 +21,11 @@ const (
 // sourceRows reads the change lists of the source's blocks, with a cache for the last ones.
 type sourceRows struct {
 	*Past
-	schemas bool         // a comparison matches columns by their storage names
-	own     own          // cells with the target's own value, after the last comparison
-	blocks  *changeLists // nil until it is needed
+	schemas bool // a comparison matches columns by their storage names
+	// comparesNumbers compares numbers of different types by their values. The verdicts of a strict merge must not depend on it.
+	comparesNumbers bool
+	own             own          // cells with the target's own value, after the last comparison
+	blocks          *changeLists // nil until it is needed
 }
 
 // of gives the rows that the transaction at a position of a block changed.
