@@ -27,7 +27,7 @@ that and asks. Ask the operator first: a host that was not restored must not go 
 
 If you are an admin, it then signs the lost removals, members and devices again. The clone drops the
 blocks that the host has lost, and sends their transactions again, whoever signed them. These run
-after the host's newer ones, and can overwrite their values. If they conflict with those, or if one
+after the host's newer ones. If they conflict with those or would overwrite their values, or if one
 is refused, the rest stays on a new branch for you to merge.
 
 The command fails if something could not be repeated, and names it. That includes your changes of

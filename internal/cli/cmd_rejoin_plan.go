@@ -252,10 +252,10 @@ func (h *lostHistory) hasOutdatedDeploy(l *ledger.Ledger, plan repo.MergeResult)
 	}), nil
 }
 
-// needsMerge reports whether a plan does more than run transactions as they were signed.
+// needsMerge reports whether a plan does more than run transactions as they were signed, or overwrites newer values.
 func needsMerge(plan repo.MergeResult) bool {
 	restates := slices.ContainsFunc(plan.Verdicts, func(v ledger.Verdict) bool { return v.Restated && !v.Adopted })
-	return len(plan.Conflicts) > 0 || restates || plan.ByCellBecause != ""
+	return len(plan.Conflicts) > 0 || len(plan.Overwritten) > 0 || restates || plan.ByCellBecause != ""
 }
 
 // copyToBranch runs the lost transactions on a new branch at the fork. The lost blocks themselves cannot be merged, because they may name a
