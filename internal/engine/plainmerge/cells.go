@@ -20,6 +20,9 @@ func (m *merger) writeRows() error {
 		if err := m.checkReusedTable(t); err != nil {
 			return err
 		}
+		if err := m.checkLastCopies(t); err != nil {
+			return err
+		}
 		if err := m.writeTable(t); err != nil {
 			return err
 		}
@@ -342,5 +345,6 @@ func (t *table) adviceForRename(dropped slot, side int) string {
 	if successor.Declared != dropped.Declared || !lacksColumn(was, successor.Name) {
 		return ""
 	}
-	return fmt.Sprintf(" (if it was renamed to %s, rename it back on that side until the writes have arrived)", successor.Name)
+	return fmt.Sprintf(" (if it was renamed to %s, rename it back on that side until the writes have arrived; "+
+		"if its values were converted too, run that migration on the other side instead)", successor.Name)
 }
