@@ -52,7 +52,11 @@ func runRestore(a *app, c *ucli.Context) error {
 	res, err := r.RestoreRows(a.ctx, key, rev, o)
 	if fault.Is(err, fault.NoSuchObject) && strings.Contains(rev, ".") { // a table, or a file as in Git
 		return fault.New(fault.NoSuchObject, "Name the time or block first: aergo restore REV CONTRACT.TABLE", "%w", err)
-	} else if err != nil {
+	}
+	if fault.Is(err, fault.ForeignKeyViolation) && len(o.Only) > 0 {
+		return fault.New(fault.ForeignKeyViolation, "If a foreign key connects these rows with another table, name that too, or the whole contract.", "%w", err)
+	}
+	if err != nil {
 		return a.withFlagsOfRestore(err, o.Into, dry)
 	}
 	if a.hosted() && !produces(r, a.account(), o.Into) {
