@@ -29,7 +29,7 @@ type Imported struct {
 // Import loads a file: CSV, xlsx, JSON, JSON Lines, a SQLite database, or the plain output of pg_dump or dolt dump. If the
 // database does not exist, Import generates and deploys it. Otherwise it adds and widens columns as the file needs.
 //
-// An import never rounds a value, and repeating it changes nothing. It takes effect as a whole or not at all, and other writers of
+// An import never rounds a value, and repeating it changes no row. It takes effect as a whole or not at all, and other writers of
 // the branch wait meanwhile. With Resumable or InParts, the result of a failed import counts the rows that stay.
 func Import(ctx context.Context, db DB, path string, o ImportOptions) (Imported, error) {
 	return importWith(ctx, db, path, o, func(reading importer.Options) (*importer.File, error) {

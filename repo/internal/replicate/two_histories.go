@@ -55,5 +55,5 @@ func twoHistoriesAdvice(name branch.Name, producer string) string {
 	return fmt.Sprintf(`Both histories are published, as after a write to a server that was restored from an older backup. To keep the work of both:
 1. In the clone with the blocks that the server has lost: aergo branch rescued %[1]s, then: aergo push origin rescued
 2. An admin, on the server: aergo merge rescued --into %[1]s --careful, then: aergo branch producer %[1]s %[2]s
-3. In each clone: aergo pull, then: aergo push`, name, producer)
+3. In each clone: aergo pull, then: aergo push --careful. A Go program calls DB.Sync in the place of that push.`, name, producer)
 }
