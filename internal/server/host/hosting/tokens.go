@@ -143,7 +143,11 @@ func (h *hostedTokens) check(d *Directory, account objectstore.Account, t token.
 		if err != nil {
 			return err
 		}
-		if !isMember {
+		person, err := d.person(objectstore.Account(holder))
+		if err != nil {
+			return err
+		}
+		if !isMember || person.isHandedOver {
 			return h.deleteKnownTo(d.called(objectstore.Account(holder)), t)
 		}
 	}
