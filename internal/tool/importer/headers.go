@@ -104,6 +104,11 @@ func (s *sheetSource) columnNames(d *Draft, t *Table, fields []string, kept *sql
 		was := stored.Stored(deployed.Name)
 		if field != deployed.Name && saysMoreThanName(was) && saysMoreThanName(field) && !isSameHeader(field, was, d.Dialect) {
 			d.note(what, "gets the file's column %q, although its header is %q", short(field), short(was))
+			continue
+		}
+		isRenamed := stored.IsRenamed(deployed.Name) || deployed.StoredAs() != deployed.Name
+		if isRenamed && looseHeader(field) != looseHeader(deployed.Name) {
+			d.note(what, "gets the file's column %q, which is its former name; the values are not converted, so check their unit", short(field))
 		}
 	}
 	return names, nil
