@@ -241,7 +241,11 @@ func (c *statementJudge) isMoved(row Row, own *carrier) bool {
 	if len(unseen) == 0 {
 		return c.isCarried(row, WholeRow)
 	}
-	isKept := func(i int) bool { return own.hasValue(row.Ours[i]) || c.isCarried(row, i) && c.copiesToOtherRows() }
+	namesCopiedColumns := c.text.HasSource() && !onlyUpdatesMakeRows(c.text)
+	isKept := func(i int) bool {
+		mayCopy := !namesCopiedColumns || c.text.Reads(row.Table.Columns[row.Table.Values[i]].Name)
+		return mayCopy && own.hasValue(row.Ours[i]) || c.isCarried(row, i) && c.copiesToOtherRows()
+	}
 	return !slices.ContainsFunc(unseen, func(i int) bool { return !isKept(i) })
 }
 

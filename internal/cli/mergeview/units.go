@@ -110,6 +110,7 @@ func (p View) Losses(m repo.MergeResult, isDone bool) {
 	case m.Losses == 0 || len(m.Conflicts) > 0:
 	case slices.ContainsFunc(m.Verdicts, HasOtherKey):
 		p.Say("The table has another primary key here. --careful brings a statement that still makes the same changes. Make any other edit again.")
+	case isDone && m.Included == 0 && ExcludesForSigner(m): // a careful merge does not bring that work either
 	case isDone:
 		p.Say("Next time, add --careful. A merge then adapts an edit that would not arrive, and asks before a value is lost.")
 		if slices.ContainsFunc(m.Verdicts, func(v ledger.Verdict) bool { return v.NoEffect }) {
