@@ -14,20 +14,25 @@ type migration struct {
 	renames links
 }
 
-// renamesOf returns the renames that lead from the base to a side. It reads the commits only if something seems to be dropped.
+// renamesOf returns the renames that lead from the base to a side. It reads the commits only if something seems to be dropped,
+// or a column to be renamed.
 func (m *merger) renamesOf(side int) (links, error) {
 	version := m.versions[side]
 	found, err := renamesBetween(m.Base, version)
 	if err != nil {
 		return nil, err
 	}
-	if len(lostNames(m.Base, version, found)) == 0 {
+	isOfColumn := func(r plaindb.Renaming) bool { return r.Column != "" }
+	if len(lostNames(m.Base, version, found)) == 0 && !slices.ContainsFunc(found, isOfColumn) {
 		return found, nil
 	}
 	migrations, err := migrationsIn(m.histories[side])
 	if err != nil {
 		return nil, err
 	}
+	found = slices.DeleteFunc(found, func(r plaindb.Renaming) bool { // a later column has equal values by chance
+		return isOfColumn(r) && Renames{migrations}.IsDroppedForGood(m.Base.Table(r.Table), r.Column)
+	})
 
 	for _, lost := range lostNames(m.Base, version, found) {
 		now, isKept := lost.after(migrations)
@@ -173,4 +178,14 @@ func (r Renames) Column(table, name string) string {
 		return ""
 	}
 	return now.column
+}
+
+// IsDroppedForGood tells whether a commit has dropped a column of an earlier table, and has left no new column that could have its values.
+func (r Renames) IsDroppedForGood(was *plaindb.Table, name string) bool {
+	dropped := columnName{was.Name, name}
+	isNew := func(c column) bool { return lacksColumn(was, c.Name) }
+	return slices.ContainsFunc(r.migrations, func(step migration) bool {
+		is := step.After.Table(was.Name)
+		return is != nil && dropped.isIn(step.Before) && lacksColumn(is, name) && !slices.ContainsFunc(is.Columns, isNew)
+	})
 }

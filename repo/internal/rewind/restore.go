@@ -218,7 +218,11 @@ func (r *restorer) addTable(ctx context.Context, v versions, was *sqlcontract.Ta
 }
 
 func (r *restorer) othersAdvice() string {
-	return "To restore other tables, name them: aergo restore " + r.to.ID.Short() + " CONTRACT.TABLE"
+	advice := "To restore other tables, name them: aergo restore " + r.to.ID.Short() + " CONTRACT.TABLE"
+	if r.Deleted {
+		advice += " --deleted"
+	}
+	return advice
 }
 
 // restoresIndex reports whether the earlier index of a virtual table fits the rows after the restore.

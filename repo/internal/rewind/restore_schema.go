@@ -126,12 +126,17 @@ func (e *earlierRows) matchColumns(v versions) error {
 	if mayBeRenamed, err := e.mayHideRename(v); err != nil || !mayBeRenamed {
 		return err
 	}
+	advice = "If it was dropped, add it again; the new column can stay. Otherwise: " + advice
 	return refuse("column " + e.lost[0] + " was dropped, or renamed to " + names[added])
 }
 
 // mayHideRename tells whether a new column may have got the values of a lost one. Only dialect 2 records a new name, and even there a
 // migration can copy the values.
 func (e *earlierRows) mayHideRename(v versions) (bool, error) {
+	if plain := v.was.Plain(); plain != nil {
+		mayLiveOn := func(column string) bool { return !v.renames.IsDroppedForGood(plain.Table(e.was.Name), column) }
+		return slices.ContainsFunc(e.lost, mayLiveOn), nil
+	}
 	if v.is.Dialect < 2 {
 		return true, nil
 	}
