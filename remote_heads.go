@@ -116,7 +116,7 @@ func (run *syncRun) countSent(sent []repo.SentBranch, before tracking.Heads) err
 			if err != nil {
 				return err
 			}
-			if block.Branch == record.ID && len(block.Parents) == 1 { // a merge block repeats the transactions of others
+			if block.Branch == record.ID && block.MergeRecord.IsZero() { // the blocks of a merge repeat the transactions of others
 				run.result.Delivered += int(block.Transactions.Count)
 			}
 		}

@@ -23,7 +23,7 @@ type Synced struct {
 	Waiting   int // writes that still wait for the remote to run them
 
 	// Unsent has the branches with blocks that the remote lacks: one that you have created and not synced, or one that the remote has
-	// lost, or deleted without a merge. If it is empty and Waiting is 0, the remote has all work of this clone.
+	// lost, or deleted before it had merged the last block. If it is empty and Waiting is 0, the remote has all work of this clone.
 	Unsent []string
 
 	// Refused has the writes that have failed at the remote, such as a sale of goods that are sold there, too. One that is not

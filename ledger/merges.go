@@ -179,6 +179,7 @@ func (p *Part) PickedAgain(rec branch.MergeRecord, txs []Body) ([]merge.Pick, er
 
 // mergedHead skips the last blocks of a head as long as they only repeat what a block has. has tells whether the block has the result.
 func (r *Ledger) mergedHead(head, block objectstore.Hash) (_ objectstore.Hash, has bool, err error) {
+	var later branch.Block
 	for {
 		if has, err := r.history.IsAncestor(head, block); has || err != nil {
 			return head, has, err
@@ -187,20 +188,22 @@ func (r *Ledger) mergedHead(head, block objectstore.Hash) (_ objectstore.Hash, h
 		if err != nil {
 			return head, false, err
 		}
-		if repeats, err := r.onlyRepeats(last, block); !repeats || err != nil {
+		if repeats, err := r.onlyRepeats(last, later, block); !repeats || err != nil {
 			return head, false, err
 		}
-		head = last.Parents[0]
+		head, later = last.Parents[0], last
 	}
 }
 
-// onlyRepeats tells whether b is a merge of a block's history, and has run no transaction that the block lacks.
-func (r *Ledger) onlyRepeats(b branch.Block, block objectstore.Hash) (bool, error) {
-	if len(b.Parents) < 2 {
+// onlyRepeats tells whether b belongs to a merge of a block's history, and has run no transaction that the block lacks. later is its child,
+// or empty. A merge that restates edits picks the transactions in blocks with its own time.
+func (r *Ledger) onlyRepeats(b, later branch.Block, block objectstore.Hash) (bool, error) {
+	if len(b.Parents) == 2 {
+		if has, err := r.history.IsAncestor(b.Parents[1], block); !has || err != nil {
+			return false, err
+		}
+	} else if b.MergeRecord.IsZero() || b.Time != later.Time {
 		return false, nil
-	}
-	if has, err := r.history.IsAncestor(b.Parents[1], block); !has || err != nil {
-		return false, err
 	}
 	bodies, receipts, err := r.Bodies(b)
 	if fault.Is(err, branch.ShallowCode) {

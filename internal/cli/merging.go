@@ -110,7 +110,7 @@ func (a *app) merged(m repo.MergeResult, source, into string) (err error) {
 	}
 	switch {
 	case m.Kind == "up to date":
-		if err := a.sayUpToDate(source, into); err != nil {
+		if err := a.sayUpToDate(m, source, into); err != nil {
 			return err
 		}
 	case m.Kind == "fast-forward":

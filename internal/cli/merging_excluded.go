@@ -89,8 +89,15 @@ func (a *app) retryAdvice(source, into string) (string, error) {
 }
 
 // sayUpToDate says that a merge has nothing to bring. A user who wants to adopt or adapt work also learns what has become of it.
-func (a *app) sayUpToDate(source, into string) error {
+func (a *app) sayUpToDate(m repo.MergeResult, source, into string) error {
 	a.Say("%s already has all blocks of %s.", into, source)
+	hasLastBlock, err := a.repo.Ledger().History().IsAncestor(m.Source, m.Target)
+	if err != nil {
+		return err
+	}
+	if !hasLastBlock {
+		a.Say("  That does not count its last blocks, which bring no new change.")
+	}
 	if !a.cmd.Bool("adopt") && !a.cmd.Bool("careful") {
 		return nil
 	}
