@@ -38,7 +38,7 @@ func (j *judge) mergeRows(s *sqlcontract.Session, e *step, here []sqlcontract.Ro
 		if row, err = j.withoutSettled(row); err != nil {
 			return err
 		}
-		if err := j.noteSharedNumber(s, e, row); err != nil {
+		if err := j.noteSharedNumber(s, row); err != nil {
 			return err
 		}
 

@@ -28,7 +28,7 @@ func (r *restater) noteChosenRow(e *step, row Row, conflict Conflict, choice Cho
 	switch {
 	case conflict.Kind == KindKey && sqlcontract.HasIdentityKey(row.Table):
 		r.chosenRows[string(row.Key)] = chosenRow{step: e, take: choice.Take}
-	case e.class == imported && row.sharesNumber():
+	case row.sharesNumber():
 		r.chosenRows[string(row.Key)] = chosenRow{step: e, take: choice.Take, mayBeOneRow: true}
 	}
 }
@@ -54,9 +54,9 @@ func (r *restater) findTakenNumber(e *step, x *effect) (f Finding, isFound bool)
 	return Finding{Kind: Misplaced, Text: text}, true
 }
 
-// noteSharedNumber rules out a merge by cell if an imported row shares its number and may have children, which that merge does not check.
-func (j *judge) noteSharedNumber(s *sqlcontract.Session, e *step, row Row) error {
-	if j.reusesKey || e.class != imported || !row.sharesNumber() {
+// noteSharedNumber rules out a merge by cell if a new row shares its number and may have children, which that merge does not check.
+func (j *judge) noteSharedNumber(s *sqlcontract.Session, row Row) error {
+	if j.reusesKey || !row.sharesNumber() {
 		return nil
 	}
 	contract, err := contractIn(s, row.Contract)
