@@ -111,7 +111,7 @@ func (r *Repository) planRestating(ctx context.Context, by signer, first MergeRe
 func (m MergeResult) withoutOutcomes() MergeResult {
 	return MergeResult{
 		Merged: ledger.Merged{Kind: m.Kind, Source: m.Source, Target: m.Target, Bases: m.Bases, Approved: m.Approved},
-		Policy: m.Policy, Void: m.Void, Missing: m.Missing, Shown: m.Shown, Uncovered: m.Uncovered,
+		Policy: m.Policy, Void: m.Void, Missing: m.Missing, Authors: m.Authors, Shown: m.Shown, Uncovered: m.Uncovered,
 		reasons: m.reasons, planned: true, restates: true,
 	}
 }

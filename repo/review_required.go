@@ -65,13 +65,12 @@ func (d *draft) checkReviewed(state dd.State, kind branch.MergeKind, source obje
 	if err != nil {
 		return 0, err
 	}
-	if d.authors == nil {
-		if d.authors, err = d.authorsOf(kind, source); err != nil {
-			return 0, err
-		}
+	authors, err := d.reviewedAuthors(kind, source)
+	if err != nil {
+		return 0, err
 	}
 
-	for _, author := range d.authors {
+	for _, author := range authors {
 		others := slices.DeleteFunc(slices.Clone(reviewers), func(a objectstore.Account) bool { return a == author })
 		if missing = max(need, 1) - len(others); missing > 0 {
 			next := fmt.Sprintf("Ask a colleague for: aergo request approve NUMBER. Without a merge request: aergo approve %s --into %s", source.Short(), d.record.Name)
@@ -80,6 +79,20 @@ func (d *draft) checkReviewed(state dd.State, kind branch.MergeKind, source obje
 		}
 	}
 	return 0, nil
+}
+
+// reviewedAuthors is authorsOf, computed once. It returns nil unless the branch requires review.
+func (d *draft) reviewedAuthors(kind branch.MergeKind, source objectstore.Hash) ([]objectstore.Account, error) {
+	state, err := d.r.ledger.DD().At(d.Directory())
+	if err != nil {
+		return nil, err
+	}
+	isRequired, err := state.RequiresReview(d.record.ID)
+	if err != nil || !isRequired || d.authors != nil {
+		return d.authors, err
+	}
+	d.authors, err = d.authorsOf(kind, source)
+	return d.authors, err
 }
 
 // reviewers returns the accounts whose review of a source counts. Unless the protection needs approvals, the merging account is one of them.

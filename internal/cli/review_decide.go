@@ -100,6 +100,9 @@ func (e reviewer) Approve(number int64) error {
 	if err := e.step(number, q.Approval(v.Preview), "has your approval"); err != nil {
 		return fmt.Errorf("your approval is stored and valid, but the merge request does not list it yet: %w", err)
 	}
+	if v.IsAuthor(e.app.account()) {
+		e.Say("  You have signed some of its changes, and your approval does not count for those.")
+	}
 	if v.Needed == 0 {
 		return nil
 	}

@@ -98,7 +98,7 @@ func (b *Book) Review(ctx context.Context, q Request) (v Review, err error) {
 		v.Needed = int(known.Protection.Approvals)
 	}
 	// Only the producer has the approvals themselves, so the preview of another replica lacks them.
-	v.Preview.Approved, v.Preview.Void, v.Preview.Missing = v.Approved, v.Void, max(0, v.Needed-len(v.Approved))
+	v.Preview.Approved, v.Preview.Void, v.Preview.Missing = v.Approved, v.Void, v.missingApprovals()
 	for i := range v.Preview.Proposals {
 		p := &v.Preview.Proposals[i]
 		for _, account := range v.Approved {
@@ -109,6 +109,20 @@ func (b *Book) Review(ctx context.Context, q Request) (v Review, err error) {
 		}
 	}
 	return v, err
+}
+
+// missingApprovals counts for the change that has the fewest, because no author's approval counts for their own.
+func (v Review) missingApprovals() int {
+	approvals := len(v.Approved)
+	if slices.ContainsFunc(v.Approved, v.IsAuthor) {
+		approvals--
+	}
+	return max(0, v.Needed-approvals)
+}
+
+// IsAuthor reports whether the target requires review, and an account has made one of the changes.
+func (v Review) IsAuthor(account objectstore.Account) bool {
+	return slices.Contains(v.Preview.Authors, account)
 }
 
 // preview computes the merge that is under review. If the target has changed a cell since somebody chose its value, a careful review has the
