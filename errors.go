@@ -53,7 +53,7 @@ func Hint(err error) string {
 	case advice != "" && !isForPrograms:
 		return advice
 	case namesFlag && (isOfImport || !namesCommand):
-		return f.Next + "\nIn Go, set the field of the options whose comment names the flag."
+		return f.Next + "\nIn Go, set the field of the options whose comment names the flag. If there is none, use the aergo command."
 	case namesCommand:
 		return "Close the DB, and use the aergo command in its folder. " + f.Next
 	}
