@@ -86,7 +86,8 @@ func (p Plan) asksWorseThan(name string, merged plainmerge.Result) bool {
 		}
 	}
 	hasRunTwice := slices.ContainsFunc(p.seen, func(r sqlcontract.SeenRow) bool { return !r.Overrules.IsZero() })
-	return conflicts > len(merged.Conflicts) || conflicts > 0 && hasRunTwice
+	needsChoice := conflicts > 0 || len(merged.Orphans) > 0
+	return conflicts > len(merged.Conflicts) || needsChoice && hasRunTwice
 }
 
 // DecidePatched returns the findings that forbid a merge by cell, after Plan.Write has written its patch in s. Where the schemas are equal,

@@ -228,12 +228,18 @@ type merger struct {
 
 // Merge applies the changes from the base to theirs to ours.
 func Merge(in Input) (Result, error) {
+	stored := in.Base
 	var err error
 	if in.Base, err = baseWithSharedMigrations(in); err != nil {
 		return Result{}, err
 	}
 
-	return mergeKeeping(in, map[baseRow]bool{})
+	merged, err := mergeKeeping(in, map[baseRow]bool{})
+	if err != nil || merged.FollowsRows {
+		return merged, err
+	}
+	merged.FollowsRows, err = deletesMigratedRow(stored, in)
+	return merged, err
 }
 
 // mergeKeeping is Merge, but some deleted rows stay because kept rows refer to them. It adds to these, and begins again if there are more.

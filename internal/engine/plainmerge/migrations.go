@@ -44,6 +44,29 @@ func baseWithSharedMigrations(in Input) (plaindb.Version, error) {
 	return version, nil
 }
 
+// deletesMigratedRow tells whether a side has deleted a row of a table that only the shared migrations have added to the stored base. A merge
+// by names and keys takes that row for a new one of the other side.
+func deletesMigratedRow(stored plaindb.Version, in Input) (deletes bool, err error) {
+	if in.Base.Source == stored.Source {
+		return false, nil
+	}
+	for _, t := range in.Base.Tables {
+		if t.Internal || t.Derived || stored.Table(t.Name) != nil {
+			continue
+		}
+		for _, side := range []Side{in.Ours, in.Theirs} {
+			err := prolly.Diff(in.Base.Rows, side.Rows, t.Prefix, wire.KeyPrefixEnd(t.Prefix), func(_, _, new []byte) error {
+				deletes = deletes || len(new) == 0
+				return nil
+			})
+			if err != nil {
+				return false, err
+			}
+		}
+	}
+	return deletes, nil
+}
+
 // withoutMissedRows undoes a migration of the base in the rows that a side's copy of it has left as they were, because the target of
 // its cherry-pick lacked them. Otherwise that side would seem to have cleared their new cells.
 func withoutMissedRows(before, after plaindb.Version, side Side) (plaindb.Version, error) {
