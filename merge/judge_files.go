@@ -77,10 +77,16 @@ func (j *judge) judgeFile(s *sqlcontract.Session, f *file, outcomes []Outcome) e
 }
 
 // needsRestating tells whether a merge by cell is no good for commits that do not fit. Rows that break a constraint together are left to it,
-// because a choice can settle them there.
+// because a choice can settle them there, unless a trigger may have counted them.
 func needsRestating(merged plainmerge.Result, origins []plaindb.Version) (bool, error) {
 	if merged.FollowsRows || merged.MissesIndex || len(merged.Problems) > 0 {
 		return true, nil
+	}
+	if merged.Counts && len(merged.Obstacles) == 0 {
+		flaws, err := flawsOf(merged, origins...)
+		if err != nil || len(flaws)+len(merged.Orphans) > 0 {
+			return true, err
+		}
 	}
 	if len(merged.Obstacles)+len(merged.Orphans) > 0 || !merged.Combines && !changesSchema(origins) {
 		return false, nil

@@ -149,7 +149,12 @@ func (c countedRows) rows(of *table, x trigger) (rows []row) {
 func (m *merger) includeCounters(t *table) error {
 	for _, x := range slices.Concat(t.counters...) {
 		of := m.tableNamed(x.table)
-		if of == nil || !of.changed[ours] || !of.changed[theirs] {
+		if of == nil {
+			continue
+		}
+		hasCounted := func(side int) bool { return t.changed[side] && of.changed[side] }
+		m.Counts = m.Counts || slices.ContainsFunc(sides, hasCounted)
+		if !of.changed[ours] || !of.changed[theirs] {
 			continue
 		}
 		for _, key := range x.keysUsed(of, t) {

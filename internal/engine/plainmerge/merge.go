@@ -151,6 +151,8 @@ type Result struct {
 	FollowsRows, Combines bool
 	// MissesIndex tells that a side has rows which wait for a rebuild of a full-text index, so that the other side's index lacks them.
 	MissesIndex bool
+	// Counts tells that a side has changed a table with a counter, and a table whose triggers add to that.
+	Counts bool
 	// Renumbered has the tables in which rows of theirs have got other numbers.
 	Renumbered []string
 
@@ -189,6 +191,7 @@ func (r *Result) Add(next Result) {
 	r.Renumbered = append(r.Renumbered, next.Renumbered...)
 	r.FollowsRows = r.FollowsRows || next.FollowsRows
 	r.Combines = r.Combines || next.Combines
+	r.Counts = r.Counts || next.Counts
 	r.MissesIndex = r.MissesIndex || next.MissesIndex
 }
 
