@@ -286,7 +286,7 @@ func (r *Ledger) overwritten(rows map[string]*overwriting, tables bothSides) ([]
 		if err != nil {
 			return nil, err
 		}
-		isBack := len(row.loss.New) == 0 && len(row.Old) > 0 && bytes.Equal(row.Old, row.New) // it is deleted, and inserted as it was
+		isBack := len(row.loss.New) == 0 && len(row.Old) > 0 && len(row.New) > 0 // it is deleted, and inserted with the target's values
 		if len(values) == 0 && !isBack {
 			if values, err = r.overwrittenBy(row.loss, row, row.tablesOfLoss); err != nil {
 				return nil, err

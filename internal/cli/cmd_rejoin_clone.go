@@ -94,6 +94,7 @@ func (j *rejoining) restoreSources() error {
 			j.hasNamedGaps = true
 			j.Say("  The host lacks the branch of merge request %d, by %s. To give it back, its author runs: aergo rejoin",
 				q.Number, j.Who(q.Author))
+			j.Say("  If the author has left, an admin whose clone has the branch can still run: aergo request merge %d --careful", q.Number)
 			continue
 		}
 		if err := j.restoreSource(q); err != nil {

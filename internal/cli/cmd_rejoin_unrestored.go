@@ -155,9 +155,9 @@ func readLostOrCopy(l *ledger.Ledger, target ledger.Branch, note lossNote, copie
 // mergeAdvice says how to merge the copy of a lost history, and how to give it up.
 func mergeAdvice(source string, target ledger.Branch) string {
 	into := human.ShellWord(target.Name)
-	command := fmt.Sprintf("aergo merge %s --into %s", source, into)
+	command := fmt.Sprintf("aergo merge %s --into %s --careful", source, into)
 	if target.Registered {
-		command = fmt.Sprintf("aergo request open %s --into %s --title restored", source, into)
+		command = fmt.Sprintf("aergo request open %s --into %s --title restored\nThen an admin runs: aergo request merge NUMBER --careful", source, into)
 	}
 	return fmt.Sprintf("To have %[1]s merged: %[2]s\nTo give it up: aergo branch -D %[1]s", source, command)
 }
