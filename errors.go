@@ -60,6 +60,8 @@ func Hint(err error) string {
 	return f.Next
 }
 
+const restoreGuide = "docs/how-to/embed.md#restore-the-server"
+
 // adviceForPrograms replaces the advice for users of the command, by the code of the error.
 var adviceForPrograms = map[string]string{
 	fault.NoSuchBranch:   "DB.Branches lists the branches, DB.Branch creates one, and DB.Sync fetches those of the remote.",
@@ -71,18 +73,20 @@ var adviceForPrograms = map[string]string{
 	fault.NoSuchAction:   "Check the name of the action. DB.Migrate installs a new version of its contract.",
 	fault.CallerNotAllowed: "The owner can give your key a role with DB.Grant. Then call DB.Sync. " +
 		"An older branch gets the role when you merge main into it. In a transaction, a CALL needs the right to write SQL too.",
-	fault.PermissionDenied:     "The owner can give your key a role with DB.Grant. Send them keys.PublicLine(key, name).",
+	fault.PermissionDenied: "The owner can give your key a role with DB.Grant. Send them keys.PublicLine(key, name). " +
+		"If a restore of the server has lost your role, see instead: " + restoreGuide,
 	fault.NotProducer:          "Another key makes the blocks of this branch. Write on a DB.Branch of your own, or open the DB with Options.Remote.",
 	fault.DeltaDiscarded:       "The column is a sum, so a side would lose the other one's part. Resolve it with Conflict.Set.",
 	fault.MigrationNeeded:      "Add new columns at the end, and rename one with STORED AS. Any other change needs a MIGRATION: docs/how-to/evolve-a-contract.md",
 	fault.ContractOwnerChanged: "Only the owner of a contract can change its tables. If the owner has done so, a clone gets that from DB.Sync.",
 	fault.NeededChangeMissing:  "This write needs an earlier one that was refused or given up. Remove it with DB.Discard, and write it again.",
 	fault.Expired:              "Remove the write with DB.Discard, and write it again.",
-	fault.MeaningChanged: "The contract has changed since this write. If it waits in a clone, remove it with DB.Discard. " +
+	fault.MeaningChanged: "The contract or the rows have changed since this write. If it waits in a clone, remove it with DB.Discard. " +
 		"Later writes may have arrived, so check the rows, and write it again if it is still needed.",
 	fault.Unreachable:     "Try again later. Writes that wait in a clone stay there until a DB.Sync succeeds.",
 	fault.Unauthenticated: "Check Options.Remote. The server must pass the host name of that address to DB.Handler.",
 	fault.BranchNameTaken: "Continue under another name: call DB.Branch on the DB of this branch, call DB.Sync on the new one, and delete this one.",
-	fault.RestoredFolder:  "In a clone, call DB.Sync. On a server, let the clones sync first, which gives back the newer blocks. Then call RestoreHead of DB.Repository for each branch.",
-	fault.BlockWithheld:   "Call DB.Sync again.",
+	fault.RestoredFolder: "In a clone, call DB.Sync. On a server, let the clones sync first, which gives back the newer blocks. " +
+		"Then call RestoreHead of DB.Repository for each branch. If a clone is denied, first see: " + restoreGuide,
+	fault.BlockWithheld: "Call DB.Sync again.",
 }

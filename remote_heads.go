@@ -13,6 +13,22 @@ import (
 
 // This file compares the branches of a clone with the heads that its remote has.
 
+// checkOneDirectory fails while the directory has two histories. If the clone sent its own, and that were the longer one, the remote would
+// give up its newer revocations and blocks.
+func (run *syncRun) checkOneDirectory() error {
+	directory := run.repo.Ledger().DD()
+	state, err := directory.Head()
+	if err != nil {
+		return err
+	}
+	fork, err := directory.StandingFork(state)
+	if err != nil || fork == nil {
+		return err
+	}
+	return fault.New(fault.StateConflict, "The owner must choose one of them: "+restoreGuide,
+		"no write was delivered, because the record of rights has two histories, as when a restored server has changed rights too early")
+}
+
 // alignBranches gives the remote the blocks that it has lost, as after a restore. It fails if writes wait for a branch on which the two
 // replicas still differ. The remote would run them on other rows than this clone has checked, and the clone could not fetch the result.
 func (run *syncRun) alignBranches(ctx context.Context, fetched []repo.FetchedBranch) error {

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	aergo "github.com/aergo-git/aergo-git"
+	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/keys"
 )
 
@@ -137,7 +138,7 @@ func TestNothingIsDeliveredToAnotherHistory(t *testing.T) {
 }
 
 // The office's record of rights is longer than the one that it has lost, so the van drops the lost block and sends its sale again.
-func TestOneSyncFollowsAnOfficeThatHasGrantedTheRoleAgain(t *testing.T) {
+func TestAVanFollowsAnOfficeThatHasGrantedTheRoleAgain(t *testing.T) {
 	o := newBackedUpOffice(t)
 	o.backUp()
 	van := o.van(nil)
@@ -150,9 +151,48 @@ func TestOneSyncFollowsAnOfficeThatHasGrantedTheRoleAgain(t *testing.T) {
 	o.hire(aergo.Reader)
 	check(o.Grant(ctx, keys.PublicLine(van.Key(), ""), aergo.Writer))
 	exec(o.DB, "CALL shop.sell('tea', 4)")
+	wantError(t, errorOf(van.Sync(ctx)), aergo.ErrConflict)
+	o.keepOwnRights()
 	must(van.Sync(ctx))
 	wantTea(t, o.DB, "stock", "3")
 	o.wantSame(van)
+}
+
+// keepOwnRights chooses the office's history of the directory.
+func (o *backedUpOffice) keepOwnRights() {
+	state := must(o.Repository().Ledger().DD().Head())
+	check(o.Repository().Change(ctx, o.Key(), dd.SetProducer{Account: state.Producer(), After: state.Block().ID}))
+}
+
+func TestALostHistoryUndoesNeitherARevocationNorANewerValue(t *testing.T) {
+	o := newBackedUpOffice(t)
+	van, leaver := o.van(nil), o.van(nil)
+	o.backUp()
+	for range 5 { // the lost history is the longer one
+		o.hire(aergo.Reader)
+	}
+	exec(van, "UPDATE shop.item SET stock = 1")
+	exec(van, "UPDATE shop.item SET price = 5.00")
+	must(van.Sync(ctx))
+
+	o.restore()
+	o.confirm()
+	check(o.Revoke(ctx, keys.PublicLine(leaver.Key(), ""), aergo.Reader))
+	exec(o.DB, "UPDATE shop.item SET stock = 2")
+	for range 2 {
+		wantError(t, errorOf(van.Sync(ctx)), aergo.ErrConflict)
+	}
+
+	o.keepOwnRights()
+	synced, err := van.Sync(ctx)
+	if len(synced.Refused) != 1 {
+		t.Fatalf("the result is %+v, and the error %v; want one refusal", synced, err)
+	}
+	check(van.Discard(ctx, synced.Refused[0].ID))
+	must(van.Sync(ctx))
+	wantTea(t, o.DB, "stock", "2")
+	wantTea(t, o.DB, "price", "5.00")
+	wantError(t, errorOf(leaver.Sync(ctx)), aergo.ErrDenied)
 }
 
 func TestAVanSavesABranchThatTheOfficeHasLost(t *testing.T) {

@@ -137,6 +137,9 @@ func (run *syncRun) exchange(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := run.checkOneDirectory(); err != nil {
+		return err
+	}
 	if err := run.alignBranches(ctx, fetched.Branches); err != nil {
 		return err
 	}

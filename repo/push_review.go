@@ -22,13 +22,19 @@ func (r *Repository) withoutUnreviewed(ready []request.Status) (rest []request.S
 
 		why := fault.New(fault.ReviewRequired, "It stays in this clone. To move it to a new branch: aergo switch -c NAME. Then ask for its review: aergo request open",
 			"%s requires review, so it changes only by the merge of a branch", st.Branch)
-		err = r.pipeline.Update(func(b objectstore.Batch) error { return request.Refuse(r.ledger, b, st.ID, request.RefusalOf(why)) })
+		a, err := r.keepAsRefused(st, why)
 		if err != nil {
 			return nil, nil, err
 		}
-		refused = append(refused, Answer{Summary: r.summaryOfRequest(st), Err: why})
+		refused = append(refused, a)
 	}
 	return rest, refused, nil
+}
+
+// keepAsRefused stores why a request is not sent, and returns the answer to it.
+func (r *Repository) keepAsRefused(st request.Status, why error) (Answer, error) {
+	err := r.pipeline.Update(func(b objectstore.Batch) error { return request.Refuse(r.ledger, b, st.ID, request.RefusalOf(why)) })
+	return Answer{Summary: r.summaryOfRequest(st), Err: why}, err
 }
 
 // waitsUnreviewed tells whether a request needs a review, no server has it, and its author does not await the producer's answer.

@@ -150,6 +150,12 @@ func (r *Repository) planOwnWork(ctx context.Context, key crypto.Signer, ready [
 	if err != nil {
 		return push, err
 	}
+	var overwriting []Answer
+	if o.Careful {
+		if ready, overwriting, err = r.withoutOverwriting(ctx, ready); err != nil {
+			return push, err
+		}
+	}
 	if ready, push.failing, err = r.withoutStranded(r.newNeedLookup(), ready); err != nil {
 		return push, err
 	}
@@ -157,7 +163,7 @@ func (r *Repository) planOwnWork(ctx context.Context, key crypto.Signer, ready [
 	if err != nil {
 		return push, err
 	}
-	push.failing = slices.Concat(expired, outdated, unreviewed, push.failing)
+	push.failing = slices.Concat(expired, outdated, unreviewed, overwriting, push.failing)
 	signers, err := r.signersOfWork(key, ready)
 	if err != nil {
 		return push, err

@@ -1,0 +1,94 @@
+package repo
+
+import (
+	"context"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/marks"
+	"github.com/aergo-git/aergo-git/request"
+)
+
+// The transactions of dropped blocks are sent again as they were signed, so no plan restates them. A careful push still must not let them
+// overwrite what the branch has got in their place.
+
+// withoutOverwriting takes such edits out of a push, stores them as refused, and returns the answers to them.
+func (r *Repository) withoutOverwriting(ctx context.Context, ready []request.Status) (rest []request.Status, refused []Answer, err error) {
+	overwrites := map[string]map[objectstore.Hash]bool{} // by branch
+	for _, st := range ready {
+		if _, isKnown := overwrites[st.Branch]; !isKnown && isEditRequest(st.Request) {
+			if overwrites[st.Branch], err = r.overwritingLostEdits(ctx, st.Branch); err != nil {
+				return nil, nil, err
+			}
+		}
+		if !overwrites[st.Branch][st.ID] || !isEditRequest(st.Request) {
+			rest = append(rest, st)
+			continue
+		}
+
+		why := fault.New(fault.MeaningChanged, "Check the rows, and make the change again if it is still needed. Then: aergo request drop "+st.ID.Short(),
+			"%s has lost this edit, and has newer values that it may overwrite", st.Branch)
+		a, err := r.keepAsRefused(st, why)
+		if err != nil {
+			return nil, nil, err
+		}
+		refused = append(refused, a)
+	}
+	return rest, refused, nil
+}
+
+// overwritingLostEdits returns the lost transactions of a branch that would have another effect now, if any value would be overwritten.
+func (r *Repository) overwritingLostEdits(ctx context.Context, name string) (map[objectstore.Hash]bool, error) {
+	rec, err := r.ledger.Record(name)
+	if err != nil {
+		return nil, err
+	}
+	work, err := r.lostWork(rec)
+	if err != nil || len(work.steps) == 0 || work.base == work.onto {
+		return nil, err
+	}
+
+	replaying := r.AllowChanged()
+	res, _, err := replaying.planDraftedWork(ctx, r.provisionalSigner(rec), work, MergeOptions{})
+	if err != nil || len(res.Overwritten) == 0 {
+		return nil, err
+	}
+	isDifferent := map[objectstore.Hash]bool{}
+	for _, v := range res.Verdicts {
+		isDifferent[v.Transaction] = v.Included && v.Different
+	}
+	return isDifferent, nil
+}
+
+// lostWork returns the waiting transactions of the blocks that a branch has dropped last.
+func (r *Repository) lostWork(rec branch.Record) (work draftedWork, err error) {
+	dropped, err := marks.DroppedHeadOf(r.ledger.Store(), rec.ID)
+	if err != nil || dropped.Head.IsZero() {
+		return work, err
+	}
+	history := r.ledger.History()
+	if isStored, err := history.Whole(dropped.Head); err != nil || !isStored { // garbage collection may have removed it
+		return work, err
+	}
+	if work.onto, err = branch.Head(r.ledger.Store(), rec.ID); err != nil {
+		return work, err
+	}
+	if work.base, err = history.Fork(dropped.Head, work.onto); err != nil {
+		return work, err
+	}
+	lost, err := merge.Candidates(history, dropped.Head, work.onto)
+	if err != nil {
+		return work, err
+	}
+
+	isLost := map[objectstore.Hash]bool{}
+	for _, c := range lost {
+		isLost[c.Transaction.ID()] = true
+	}
+	waiting, err := request.WaitingSteps(r.ledger, rec.ID)
+	work.steps = slices.DeleteFunc(waiting, func(s request.Step) bool { return !isLost[s.ID] })
+	return work, err
+}
