@@ -42,6 +42,7 @@ func (a *app) dispatch(c *ucli.Context) error {
 			return err
 		}
 		err := a.tracked(name, func() error { return a.runWithCopies(command, c) })
+		a.copyOrganisation()
 		if err == nil {
 			a.updateTeamAfter(command)
 			err = a.followValidators()

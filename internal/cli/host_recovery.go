@@ -18,6 +18,12 @@ type hostRecovery struct {
 	hasComparedAll     bool // the directories that the user has seen were compared with the host's
 	hasTriedMembership bool // see giveBackMembership
 	hasNotedLocation   bool
+	hasNewRights       bool // see copyOrganisation
+}
+
+// noteRights notes whether a fetch has brought changes of rights.
+func (h *hostRecovery) noteRights(did repo.Fetched) {
+	h.hasNewRights = h.hasNewRights || did.Directory.Block != did.Directory.Before
 }
 
 // isOrigin reports whether an address is that of the origin. No other server gets blocks that the user has not pushed to it.
@@ -71,7 +77,7 @@ func (a *app) recoverHost(did repo.Fetched) {
 		a.warnOfHost("! Your approvals could not be compared with the host's: %v", err)
 	}
 	if did.GivenBack == nil {
-		a.copyOrganisation(did)
+		a.recovery.noteRights(did)
 		return
 	}
 	if did.GivenBack.Err != nil {
@@ -84,10 +90,11 @@ func (a *app) recoverHost(did repo.Fetched) {
 
 // copyOrganisation updates the user's copy of the organisation after a fetch that has brought changes of rights. Otherwise only a leaver
 // would know that they have left it, and a restored host would take them back.
-func (a *app) copyOrganisation(did repo.Fetched) {
-	if did.Directory.Block == did.Directory.Before || !a.hosted() {
+func (a *app) copyOrganisation() {
+	if !a.recovery.hasNewRights || !a.direct() {
 		return
 	}
+	a.recovery.hasNewRights = false
 	err := a.withOwnHost(func(s hostSession) error { return s.CopyOrg(a.ctx, s.Owner) })
 	if err != nil && !fault.Is(err, fault.NotHosted) { // somebody who has joined no host is in no organisation
 		a.warnOfHost("! Your copy of the organisation could not be updated: %v", err)

@@ -116,6 +116,7 @@ func (a *app) sayRefreshed(did repo.Fetched) {
 	a.sayRejected(did)
 	a.sayGivenBack(did)
 	a.warnOfMigrations(did)
+	a.recovery.noteRights(did)
 }
 
 // sending returns the view through which the command's changes reach their producer. That is r if nothing leads to another one.
