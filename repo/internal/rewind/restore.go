@@ -205,6 +205,9 @@ func (r *restorer) addTable(ctx context.Context, v versions, was *sqlcontract.Ta
 	if err := r.add(ctx, t); err != nil {
 		return err
 	}
+	if err := rows.noteEqualRows(t); err != nil {
+		return err
+	}
 	if rows.moved > 0 {
 		r.note("Rows of %s have other keys now, and do not come back: %d.", t, rows.moved)
 	}
