@@ -331,9 +331,10 @@ func (c *statementJudge) judgeCell(r rowStates, i int) (cellVerdict, error) {
 	}
 
 	mayAssign := assigns || !computes || c.text.MayAssign(name) && !c.step.unit.migrates()
-	isBlind := equal(after, result) && mayAssign || assigns && !computes
+	isBlind := equal(after, result) && mayAssign || assigns && !computes || overwritesField(before, after, present, result)
 	if changedHere && isBlind && !equal(before, present) && !c.clearsCopied(r, i) {
-		if !changedThere && equal(after, result) {
+		hasResultAlready := changedThere && !computes && sameRow(r.b, r.c) // as when both sides have swapped two cells
+		if !changedThere && equal(after, result) || hasResultAlready && !c.text.HasSource() {
 			return cellReset, nil
 		}
 		if edited, err := c.hasUnseenEdit(c.step, r, false); err != nil || !edited {

@@ -79,7 +79,7 @@ func (r *restater) collidesInComputedNumber(e *step, row Row) (bool, error) {
 		_, isExact := sqlvalue.Exact(row.Base[c.Column])
 		_, isReal := row.Base[c.Column].(float64)
 		mayComputeItsInput := name == "" && pair.isConverted(c.Column) && text.ComputesAny() // a migration has filled it from another column
-		return (isExact || isReal) && (text.Computes(name) && text.Reads(name) || mayComputeItsInput)
+		return (isExact || isReal) && (text.Computes(name) && text.Reads(name) && !text.OnlyChooses(name) || mayComputeItsInput)
 	}), nil
 }
 

@@ -21,20 +21,21 @@ type Text struct {
 	Upserts bool     // an INSERT has ON CONFLICT
 	Copies  []Copy
 
-	sql      string
-	words    words
-	names    map[string]bool
-	values   map[string]bool
-	filters  map[string]bool // the names after a WHERE
-	added    map[string]bool // the columns of assignments such as n = n + 1, which does not put n into values
-	assigned map[string]bool
-	computed map[string]bool
-	chosen   map[string]bool // see MayAssign
-	deleted  []string        // the tables after DELETE FROM
-	reloaded []string        // see Reloads
-	looksUp  bool            // see LooksUp
-	readsAll bool            // a written value comes from a SELECT *
-	singles  bool            // a statement names rows: by its VALUES, or by a condition with = or IN
+	sql        string
+	words      words
+	names      map[string]bool
+	values     map[string]bool
+	filters    map[string]bool // the names after a WHERE
+	added      map[string]bool // the columns of assignments such as n = n + 1, which does not put n into values
+	assigned   map[string]bool
+	computed   map[string]bool
+	chosen     map[string]bool // see MayAssign
+	arithmetic map[string]bool // the computed columns whose values have an operator such as +
+	deleted    []string        // the tables after DELETE FROM
+	reloaded   []string        // see Reloads
+	looksUp    bool            // see LooksUp
+	readsAll   bool            // a written value comes from a SELECT *
+	singles    bool            // a statement names rows: by its VALUES, or by a condition with = or IN
 }
 
 // A Copy fills a column with the unchanged values of another column, in all rows.
@@ -48,7 +49,7 @@ func Parse(sql string) *Text {
 	t := &Text{
 		sql: sql, words: wordsOf(sql),
 		names: map[string]bool{}, values: map[string]bool{}, added: map[string]bool{},
-		assigned: map[string]bool{}, computed: map[string]bool{}, chosen: map[string]bool{}, filters: map[string]bool{},
+		assigned: map[string]bool{}, computed: map[string]bool{}, chosen: map[string]bool{}, arithmetic: map[string]bool{}, filters: map[string]bool{},
 	}
 	for i, w := range t.words {
 		t.names[w.text] = true
@@ -129,6 +130,11 @@ func (t *Text) Assigns(column string) bool { return t.assigned[aergosql.Fold(col
 // MayAssign tells whether a SET names the column in its value, but may still ignore the old one. Examples are coalesce(:new, note), and
 // a column of the same name in another table.
 func (t *Text) MayAssign(column string) bool { return t.chosen[aergosql.Fold(column)] }
+
+// OnlyChooses tells whether the statements either keep the old value of a column or ignore it, and calculate nothing.
+func (t *Text) OnlyChooses(column string) bool {
+	return t.MayAssign(column) && !t.arithmetic[aergosql.Fold(column)]
+}
 
 // Reloads tells whether new rows may take the place of old ones in a table: by a REPLACE, or by an INSERT after a DELETE.
 func (t *Text) Reloads(table string) bool { return slices.Contains(t.reloaded, aergosql.Fold(table)) }
@@ -266,12 +272,23 @@ func (t *Text) readAssignments(s words) []words {
 			if value.readsOld(column.text) {
 				t.computed[column.text] = true
 				t.chosen[column.text] = t.chosen[column.text] || hasOtherTable || value.chooses()
+				t.arithmetic[column.text] = t.arithmetic[column.text] || value.calculates()
 			} else {
 				t.assigned[column.text] = true
 			}
 		}
 	}
 	return assignments
+}
+
+// calculates tells whether an expression has an arithmetic operator.
+func (s words) calculates() bool {
+	for i := range s {
+		if slices.ContainsFunc([]string{"+", "-", "*", "/", "%"}, func(operator string) bool { return s.is(i, operator) }) {
+			return true
+		}
+	}
+	return false
 }
 
 // readValues notes the names of an expression or a query that are outside its conditions.
