@@ -152,7 +152,12 @@ func (r *restater) bringCommit(f *file, e *step) error {
 		return nil
 	}
 
+	changes, err := r.changesOnSource(e)
+	if err != nil {
+		return err
+	}
 	r.addRestated(e, restatedText, nil, nil)
+	r.script.Outcomes[len(r.script.Outcomes)-1].InPart = r.concerns(changes)
 	if f.isPicked {
 		return r.pickCommit(f, e)
 	}

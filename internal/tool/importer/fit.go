@@ -162,10 +162,14 @@ func (f *File) fit(ctx context.Context, r *repo.Repository, o LoadOptions, c *sq
 			if err := t.fit(f.Draft, c, table, o.Other); err != nil {
 				return err
 			}
-		case sheets && len(f.Draft.Tables) > 1 && !f.options.AddTables && len(c.Tables) > 0:
-			return fault.New(fault.ImportMismatch, "To import one sheet, add --sheet NAME. "+nextForMismatch,
+		case sheets && !f.options.AddTables && len(c.Tables) > 0:
+			next := "To name the table, add --table NAME. "
+			if len(f.Draft.Tables) > 1 {
+				next = "To import one sheet, add --sheet NAME. "
+			}
+			return fault.New(fault.ImportMismatch, next+nextForMismatch,
 				"the deployed contract %s does not fit the file: it has no table %s", c.Name, t.Name)
-		case !sheets || !f.options.AddTables && len(c.Tables) > 0:
+		case !sheets:
 			return mismatch(c, "it has no table %s", t.Name)
 		default:
 			t.deployed = deployedTable{suffix: actions.Suffix(t.Name)}
