@@ -135,7 +135,7 @@ func (m *merger) mergeRow(t *table, e *entry) (row, error) {
 	for i := len(t.Key); i < t.width(); i++ {
 		rows := [3]row{b, o, th}
 		isEditOfOldKey := e.keyFrom != base && !sameCell(b[i], rows[opposite(e.keyFrom)][i]) && !sameCell(o[i], th[i]) && !t.backfilled[i]
-		if isEditOfOldKey || m.isMiscounted(t, rows, i) {
+		if isEditOfOldKey || m.isMiscounted(t, rows, i) || t.mayBeClearedBeforeConversion(rows, i) {
 			m.FollowsRows = true
 			merged[i] = m.chooseCell(e, t.cellConflict(key, i, rows))
 			continue
@@ -323,7 +323,8 @@ func (m *merger) checkDroppedCells(t *table, e *entry) {
 			if e.rows[base] != nil {
 				seen = e.rows[base][i]
 			}
-			if cell := e.rows[side][i]; cell != nil && !sameCell(cell, seen) {
+			cell := e.rows[side][i]
+			if !sameCell(cell, seen) && (cell != nil || t.hasAddedValue(e, opposite(side))) {
 				m.addProblem("one side has dropped the column %s.%s, and the other one has written to it%s", t.Name, s.Name, t.adviceForRename(s, opposite(side)))
 			}
 		}
