@@ -180,6 +180,7 @@ func (r *restorer) addContract(ctx context.Context, name string) error {
 	if err := r.checkReusedKeys(ctx, v, chosen, r.tables[before:]); err != nil {
 		return err
 	}
+	r.noteCascades(v, chosen, r.tables[before:])
 	return r.checkFile(ctx, v, chosen, r.tables[before:])
 }
 
