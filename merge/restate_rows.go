@@ -112,6 +112,7 @@ func (r *restater) addRestatedRows(e *step, x *effect, text string, requests []s
 	}
 	r.noteInserted(x.unchanged)
 	r.addRestated(e, text, requests, made)
+	r.script.Outcomes[len(r.script.Outcomes)-1].IsNeedless = len(requests) == 0 && text == restatedText && r.adoptions[e.id] == nil
 	if err := r.returnChildren(e, x); err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -14,8 +15,9 @@ import (
 // warnOfMigrations names the tables whose values were converted in the blocks that a command has fetched by itself. Its user has only seen
 // the old units.
 func (a *app) warnOfMigrations(did repo.Fetched) {
+	written := cmp.Or(a.cmd.String("branch"), a.repo.Ledger().Current())
 	for _, b := range did.Branches {
-		if b.New || b.Head == b.Before {
+		if b.Name != written || b.New || b.Head == b.Before {
 			continue
 		}
 		tables, err := migratedTables(a.repo.Ledger(), b)
