@@ -248,7 +248,8 @@ func (c Change) Diffs(contract string) ([]RowDiff, error) {
 // align gives both sides the same columns: the columns of after, then the columns that only before
 // has. If the version of one side lacks a column, the row has the default of the column there.
 func (d *RowDiff) align(before, after *sqlcontract.Table, old, new []any) {
-	was, is := storedColumns(before), storedColumns(after)
+	is := storedColumns(after)
+	was := withNamesakes(storedColumns(before), is)
 	columns := slices.Clone(is)
 	for _, c := range was {
 		if placeOf(is, c) < 0 {
@@ -274,6 +275,19 @@ func (d *RowDiff) align(before, after *sqlcontract.Table, old, new []any) {
 			d.converted = append(d.converted, c.Name)
 		}
 	}
+}
+
+// withNamesakes replaces each dropped column by the one that was added under its name, but keeps its type. So the two are compared.
+func withNamesakes(was, is []sqlcontract.Column) []sqlcontract.Column {
+	return slicesx.Map(was, func(c sqlcontract.Column) sqlcontract.Column {
+		at := slices.IndexFunc(is, func(other sqlcontract.Column) bool { return other.Name == c.Name })
+		if at < 0 || placeOf(is, c) >= 0 || placeOf(was, is[at]) >= 0 {
+			return c
+		}
+		namesake := is[at]
+		namesake.Type = c.Type
+		return namesake
+	})
 }
 
 // storedColumns returns the columns that ColumnsOf names.
