@@ -112,7 +112,9 @@ func (r *restater) addRestatedRows(e *step, x *effect, text string, requests []s
 	}
 	r.noteInserted(x.unchanged)
 	r.addRestated(e, text, requests, made)
-	r.script.Outcomes[len(r.script.Outcomes)-1].IsNeedless = len(requests) == 0 && text == restatedText && r.adoptions[e.id] == nil
+	collides := slices.ContainsFunc(x.rows, func(row Row) bool { return len(row.Conflicts) > 0 })
+	isNeedless := len(requests) == 0 && !collides && text == restatedText && r.adoptions[e.id] == nil
+	r.script.Outcomes[len(r.script.Outcomes)-1].IsNeedless = isNeedless
 	if err := r.returnChildren(e, x); err != nil {
 		return err
 	}

@@ -108,8 +108,19 @@ func (d *draft) addViolations(in merge.Input, plan *merge.Plan, violations []sql
 		return err
 	}
 	open, err := d.describeSideEffects(slices.DeleteFunc(effects, func(e merge.SideEffect) bool { return !e.Open || e.Lost }), false)
-	res.SideEffects = append(res.SideEffects, open...)
+	res.SideEffects = append(withoutConflicting(res.SideEffects, res.Conflicts), open...)
 	return err
+}
+
+// withoutConflicting removes the inserted and deleted rows that have turned out to break a declaration.
+func withoutConflicting(effects []SideEffect, conflicts []Conflict) []SideEffect {
+	hasConflict := func(cell ChangedCell) bool {
+		return slices.ContainsFunc(conflicts, func(c Conflict) bool { return c.Matches(cell.Path) })
+	}
+	for i := range effects {
+		effects[i].Cells = slices.DeleteFunc(effects[i].Cells, hasConflict)
+	}
+	return slices.DeleteFunc(effects, func(e SideEffect) bool { return len(e.Cells) == 0 })
 }
 
 // describeSideEffects names the calls and cells. withdrawn tells whether the discarded calls are removed from the sums.

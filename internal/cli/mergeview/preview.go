@@ -129,4 +129,7 @@ func (p View) Changes(m repo.MergeResult, all string) {
 	p.SchemaLines(m.Schema)
 	p.DiffLines(m.Changes[:min(len(m.Changes), maxChanges)])
 	p.omitted(m.Counts.Rows()-maxChanges, all)
+	if len(m.Conflicts) > 0 && m.Kind != "consistent" && !m.Source.IsZero() {
+		p.Say("The merged rows depend on the choices. To see all that the source has changed: aergo diff %s...%s", m.Target.Short(), m.Source.Short())
+	}
 }

@@ -190,7 +190,8 @@ func (e *earlierRows) convert(old, now []byte) ([]byte, error) {
 		column := e.is.Columns[e.is.Values[i]]
 		cell, fits := rowmigration.ConvertCell(row[i], e.was.Columns[e.was.Values[e.cells[i]]].Type, column.Type)
 		if !fits {
-			return nil, fault.New(fault.RevertSchemaChanged, "Give the column more digits, and run the restore again.",
+			return nil, fault.New(fault.RevertSchemaChanged, "If the column has another unit now, insert the rows with SQL, because a restore "+
+				"does not convert them. Otherwise give the column more digits, and run the restore again.",
 				"the earlier value %s of %s.%s does not fit its present type %s", sqlvalue.CellText(row[i]), e.is.Name, column.Name, column.Type)
 		}
 		row[i] = cell
