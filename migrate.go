@@ -212,6 +212,11 @@ func (f *contractFile) checkPlan(ctx context.Context, r *repo.Repository, branch
 			"If a merge has run this migration already, remove it instead.", plan.From)
 		return fault.New(fault.InvalidValue, next, "%s", plan.Skipped)
 	}
+	if plan.Migration == nil && !plan.New {
+		if err := f.checkEditsNoMigration(r.Ledger(), branch); err != nil {
+			return err
+		}
+	}
 	if err := checkKeepsRows(plan); err != nil {
 		return err
 	}

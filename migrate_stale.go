@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -38,4 +39,21 @@ func (f *contractFile) findStale(l *ledger.Ledger, branch string) error {
 // withoutStale returns a version of the file's contract without these migrations.
 func (f *contractFile) withoutStale(source string) string {
 	return sqltext.WithoutMigrationsFrom(source, f.stale...)
+}
+
+// checkEditsNoMigration fails if the file has new statements under the number of a migration that is past. Its author may have forgotten to
+// raise that number.
+func (f *contractFile) checkEditsNoMigration(l *ledger.Ledger, branch string) error {
+	deployed, _, err := l.Contract(branch, f.name)
+	if err != nil {
+		return err
+	}
+	known := statement.Migrations(deployed.Source)
+	for _, m := range statement.Migrations(f.source) {
+		if !slices.ContainsFunc(known, m.HasStatementsOf) {
+			next := fmt.Sprintf("Write the new statements as MIGRATION FROM %d. If only older ledgers need them, give that one the statement REQUIRE true.", f.replaces)
+			return fault.New(fault.InvalidValue, next, "MIGRATION FROM %d has new statements, but does not run, because this deploy replaces version %d", m.From, f.replaces)
+		}
+	}
+	return nil
 }

@@ -214,3 +214,16 @@ func TestAFileMayRemoveTheDDLThatItHasTakenOver(t *testing.T) {
 	exec(db, "INSERT INTO wx.kit VALUES (1, 5), (2, 5)")
 	wantValue(t, db.SQL(), "2", "SELECT count(*) FROM wx.kit")
 }
+
+func TestMigrateNoticesANumberThatWasNotRaised(t *testing.T) {
+	const first = "DIALECT 2;\nCREATE TABLE fee (id INTEGER PRIMARY KEY, n INTEGER);\n"
+	const third = "DIALECT 2;\nCREATE TABLE fee (id INTEGER PRIMARY KEY, n INTEGER, due INTEGER);\n" +
+		"MIGRATION FROM 1 AS BEGIN UPDATE fee SET due = n; END;\n"
+	db := open(t, "", aergo.Options{})
+	check(db.Migrate(ctx, files("club.sql", first)))
+	check(db.Migrate(ctx, files("club.sql", first+"MIGRATION FROM 1 AS BEGIN UPDATE fee SET n = n * 100; END;\n")))
+	err := db.Migrate(ctx, files("club.sql", third))
+	wantError(t, err, aergo.ErrInvalid)
+	wantHint(t, err, "MIGRATION FROM 2")
+	check(db.Migrate(ctx, files("club.sql", third+"MIGRATION FROM 2 AS BEGIN REQUIRE true; END;\n")))
+}
