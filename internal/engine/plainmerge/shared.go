@@ -32,7 +32,7 @@ type pastValue struct {
 func (m *merger) joinSharedRows(t *table) error {
 	rowsCanMove := t.hasNoKey() || t.numberSlot() == 0
 	mayShare := m.SharesCommits || m.HasCopies && rowsCanMove && t.changed[ours] && t.changed[theirs]
-	if !mayShare || !t.mayHaveNewRows() {
+	if !mayShare || len(t.entries) == 0 {
 		return nil
 	}
 	var lives [3][]*life
@@ -48,6 +48,12 @@ func (m *merger) joinSharedRows(t *table) error {
 	present, err := t.entriesByKey()
 	if err != nil {
 		return err
+	}
+
+	m.advanceSharedCells(t, lives, present)
+	m.questionReturnedRows(lives, present)
+	if !t.mayHaveNewRows() {
+		return nil
 	}
 
 	pairs := t.lastCommonValues(lives)

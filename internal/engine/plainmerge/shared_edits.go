@@ -1,0 +1,68 @@
+package plainmerge
+
+import "slices"
+
+// Both sides may have a commit that has edited a row of the base. The value that it has written is then the base of that cell. Otherwise a
+// side that has taken the edit back would seem to have left the cell alone.
+
+// advanceSharedCells gives the base of each old row the values that shared commits have written on both sides.
+func (m *merger) advanceSharedCells(t *table, lives [3][]*life, present [3]map[string]*entry) {
+	theirLives := map[*entry]*life{}
+	for _, l := range lives[theirs] {
+		theirLives[present[theirs][l.end]] = l
+	}
+
+	for _, here := range lives[ours] {
+		e := present[ours][here.end]
+		there := theirLives[e]
+		if e == nil || e.rows[base] == nil || there == nil || here.before == nil || there.before == nil {
+			continue
+		}
+
+		advanced := slices.Clone(e.rows[base])
+		for i := len(t.Key); i < t.width(); i++ {
+			if i == t.numberSlot() || sameCell(e.rows[ours][i], e.rows[theirs][i]) {
+				continue
+			}
+			if value, isShared := lastSharedEdit(here.editsOf(i), there.editsOf(i), i); isShared {
+				advanced[i], m.FollowsRows = value, true
+			}
+		}
+		e.rows[base] = advanced
+	}
+}
+
+// editsOf returns the values of a life in which a shared commit or a copy has changed a slot.
+func (l *life) editsOf(slot int) (edits []pastValue) {
+	previous := l.before
+	for _, v := range l.values {
+		if (v.by.IsShared || v.by.IsCopy) && !v.by.isMigration() && !sameCell(previous[slot], v.row[slot]) {
+			edits = append(edits, v)
+		}
+		previous = v.row
+	}
+	return edits
+}
+
+// lastSharedEdit returns the cell that the last edits of both sides have written, if these may be one commit.
+func lastSharedEdit(here, there []pastValue, slot int) (cell any, isShared bool) {
+	if len(here) == 0 || len(there) == 0 {
+		return nil, false
+	}
+	a, b := here[len(here)-1], there[len(there)-1]
+	return a.row[slot], a.by.mayBe(b.by) && sameCell(a.row[slot], b.row[slot])
+}
+
+// questionReturnedRows asks about each deleted row that the other side has deleted too, and has inserted again with a commit of its own. The
+// two deletions may be one commit.
+func (m *merger) questionReturnedRows(lives [3][]*life, present [3]map[string]*entry) {
+	for _, side := range sides {
+		for _, l := range lives[side] {
+			e, first := present[side][l.end], l.values[0].by
+			isOwnInsert := l.before == nil && !first.IsShared && !first.IsCopy && !first.isMigration()
+			if m.SharesCommits && isOwnInsert && e != nil && e.isDeletedBy(opposite(side)) {
+				e.isUnmatched, m.FollowsRows = true, true
+			}
+		}
+	}
+}
