@@ -327,7 +327,7 @@ func (s *resolution) undecidedError() error {
 	next := "Pass a resolver to DB.Merge, or set Options.Resolve for DB.Sync."
 	if s.resolve != nil {
 		next = "The resolver has made no choice with Conflict.TakeOurs, TakeTheirs or Set, or one that cannot arrive. " +
-			"Take the other side, or first remove the cause on the target: " +
+			"Make another choice, or first remove the cause on the target: " +
 			"change the rows that are in the way, or grant the role that is missing. " +
 			"If a migration has made a write impossible, give it up, and make it again."
 	}

@@ -85,7 +85,11 @@ func (r *restater) restateRows(e *step, x *effect, text string) error {
 		if len(e.unit.steps) == 1 {
 			add = r.addUnacceptable
 		}
-		add(e, Finding{Kind: Omitted, Text: "cannot be merged with the rows of " + r.terms.Target, Receipt: failure, Rows: x.troubled})
+		why := "cannot be merged with the rows of " + r.terms.Target
+		if settled.chosen {
+			why += " and the values that were chosen"
+		}
+		add(e, Finding{Kind: Omitted, Text: why, Receipt: failure, Rows: x.troubled})
 	}
 	r.exclude(e)
 	e.runsIfAccepted = x.here != nil
