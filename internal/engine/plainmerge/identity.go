@@ -304,6 +304,12 @@ func (m *merger) isReplaced(t *table, side int, all [3]row, matters bool) (bool,
 	if !matters && (t.hasNoKey() || isSimilar) {
 		return false, nil
 	}
+	if isSimilar && all[opposite(side)] == nil { // a choice may have brought the row back, and to assume that only leads to a question
+		hasReceived, err := m.histories[side].HasReceived(t.keyInBase(all[base]))
+		if err != nil || hasReceived {
+			return false, err
+		}
+	}
 	return m.hasInserted(t, side, all[base], all[side])
 }
 
@@ -317,7 +323,7 @@ func (m *merger) isTouchedBy(t *table, side int) bool {
 // hasInserted tells whether a side has inserted another row under the key of a row of the base. The history of a key ends at a rename of the
 // table, so after one, a row that has little in common with the old one counts as another. A merge may have brought the rename.
 func (m *merger) hasInserted(t *table, side int, old, new row) (bool, error) {
-	key := wire.AppendKeyInt(slices.Clip(t.in[base].Prefix), numberOf(old))
+	key := t.keyInBase(old)
 	if !t.areUnrelated(old, new) {
 		return m.histories[side].HasInserted(key)
 	}
@@ -330,6 +336,11 @@ func (m *merger) hasInserted(t *table, side int, old, new row) (bool, error) {
 		return hasReceived, err
 	}
 	return m.histories[side].HasInserted(key)
+}
+
+// keyInBase returns the state key of a numbered row of the base.
+func (t *table) keyInBase(old row) []byte {
+	return wire.AppendKeyInt(slices.Clip(t.in[base].Prefix), numberOf(old))
 }
 
 // areUnrelated tells whether two rows have too little in common to be versions of one row. Without a key, one unusual value is enough.

@@ -58,8 +58,7 @@ func (m *merger) displacedRows(t *table, side int, p *pairing, isKept map[int64]
 		if !isKept[number] {
 			continue
 		}
-		key := wire.AppendKeyInt(slices.Clip(t.in[base].Prefix), number)
-		hasReceived, err := m.histories[side].HasReceived(key)
+		hasReceived, err := m.histories[side].HasReceived(t.keyInBase(old))
 		if err != nil {
 			return nil, err
 		}

@@ -28,6 +28,7 @@ func TestRareHistoriesOfFiles(t *testing.T) {
 		"a choice after a dropped column has come through a merge":            105,
 		"a deletion in a table whose rename was picked":                       218375065140495,
 		"an orphan after a dropped column was left out":                       218375065140964,
+		"a deletion of a row that a choice has brought back":                  225257021596695,
 		"a kept row whose parent was deleted with it":                         20174976312717,
 		"a row that both sides keep, whose parent one has deleted":            20174976312691,
 		"a row that arrives after a picked backfill":                          20174976312824,
