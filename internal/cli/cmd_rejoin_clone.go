@@ -78,11 +78,11 @@ func (j *rejoining) restoreSources() error {
 		return err
 	}
 	open = slices.DeleteFunc(open, func(q mergerequest.Request) bool { return !q.IsOpen() })
-	if len(open) == 0 {
-		return nil
-	}
 	has, err := j.fetchOrigin(false)
 	if err != nil {
+		return err
+	}
+	if err := j.noteMissingBranches(has, open); err != nil {
 		return err
 	}
 

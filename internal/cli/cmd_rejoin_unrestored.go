@@ -3,12 +3,15 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
 )
 
 // A clone that follows its host no longer differs from it, even if changes are still missing there. So it keeps a note of each lost history
@@ -170,7 +173,7 @@ func (j *rejoining) warnOfBranchesOn(h *lostHistory) error {
 		return err
 	}
 	for _, b := range branches {
-		if b.Deleted || b.Registered || strings.HasPrefix(b.Name, copyPrefix) || !produces(j.repo, j.account(), b.Name) {
+		if !j.isOwnDraft(b) {
 			continue
 		}
 		bases, err := l.History().MergeBases(b.Head, h.Head)
@@ -191,4 +194,48 @@ func (j *rejoining) warnOfBranchesOn(h *lostHistory) error {
 		}
 	}
 	return nil
+}
+
+// noteMissingBranches names the user's unmerged branches that the host lacks, except for those of open merge requests.
+func (j *rejoining) noteMissingBranches(host repo.Fetched, open []mergerequest.Request) error {
+	l := j.repo.Ledger()
+	branches, err := l.Branches()
+	if err != nil {
+		return err
+	}
+	for _, b := range branches {
+		isOnHost := slices.ContainsFunc(host.Branches, func(other repo.FetchedBranch) bool { return other.Name == b.Name })
+		isRequested := slices.ContainsFunc(open, func(q mergerequest.Request) bool { return q.From == b.Name })
+		if isOnHost || isRequested || !j.isOwnDraft(b) {
+			continue
+		}
+		isMerged, err := isBelowAny(l, b.Head, host.Branches)
+		if err != nil {
+			return err
+		}
+		if !isMerged {
+			j.hasNamedGaps = true
+			j.Say("  The host does not have your branch %s. If you had pushed it: aergo push origin %s", human.Clean(b.Name), human.ShellWord(b.Name))
+		}
+	}
+	return nil
+}
+
+// isOwnDraft tells whether the user makes the blocks of an unregistered branch that is no copy of a lost history.
+func (j *rejoining) isOwnDraft(b ledger.Branch) bool {
+	return !b.Deleted && !b.Registered && !strings.HasPrefix(b.Name, copyPrefix) && produces(j.repo, j.account(), b.Name)
+}
+
+// isBelowAny tells whether one of some branches has a block.
+func isBelowAny(l *ledger.Ledger, block objectstore.Hash, branches []repo.FetchedBranch) (bool, error) {
+	for _, b := range branches {
+		if b.Head.IsZero() { // it is deleted here
+			continue
+		}
+		isAncestor, err := l.History().IsAncestor(block, b.Head)
+		if err != nil || isAncestor {
+			return isAncestor, err
+		}
+	}
+	return false, nil
 }

@@ -185,6 +185,9 @@ func (a *app) sayFetched(did repo.Fetched) {
 		lines = append(lines, []string{"  " + name, "deleted"})
 	}
 	a.Columns(lines)
+	if len(did.Pruned) > 0 {
+		a.Say("  A deleted branch may have had unmerged work. To find its last block: aergo reflog")
+	}
 	for _, name := range did.Kept {
 		a.Say("  The source no longer has %s. It stays, because it is the current branch or has work that only this replica has.", name)
 	}
