@@ -124,7 +124,22 @@ func existsBefore(s *sqlcontract.Session, key []byte, change *sqlcontract.RowCha
 
 // MovesSince returns a function that gives the state key to which statements of the target have moved a row of an earlier block, or nil.
 func (g *Guard) MovesSince(block objectstore.Hash) func(key []byte) ([]byte, error) {
-	return newOwnWork(g.past, g, block, false).movedTo
+	w := newOwnWork(g.past, g, block, false)
+	return func(key []byte) ([]byte, error) {
+		moved, err := w.movedTo(key)
+		if moved == nil {
+			return nil, err
+		}
+		insert, err := w.lastWrite(w.past.Target, key, rowWrite.inserts)
+		if insert == nil {
+			return nil, err
+		}
+		isThatRow, err := w.past.History.IsAncestor(insert.block, block) // otherwise a newer row has had the key, and has moved
+		if !isThatRow {
+			return nil, lacking(err)
+		}
+		return moved, nil
+	}
 }
 
 // movedTo returns the state key that the target has given to a row, or nil.

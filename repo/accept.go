@@ -472,13 +472,14 @@ func (r *Repository) runStored(ctx context.Context, producer crypto.Signer) erro
 		if err != nil {
 			return err
 		}
-		_, others, err := r.runReceived(ctx, key, own)
-		if err != nil {
-			return err
+		for _, st := range own {
+			list = append(list, st.Request)
 		}
-		list = append(list, others...)
 	}
-	answers, err := r.Node(producer).Accept(ctx, "", list)
+	accept := func(ctx context.Context, key crypto.Signer, list []request.Request) ([]Answer, error) {
+		return r.Node(key).Accept(ctx, "", list)
+	}
+	answers, err := runInParts(ctx, producer, list, r.checkingContributions(accept))
 	return errors.Join(err, r.pipeline.Update(func(b objectstore.Batch) error {
 		for i, a := range answers {
 			why, err := r.signRefusal(producer, list[i], a.Err)

@@ -24,30 +24,22 @@ func (r *Repository) RunContributions(ctx context.Context, key crypto.Signer) ([
 	if err != nil {
 		return nil, err
 	}
-	answers, _, err := r.runReceived(ctx, key, runnable)
-	return answers, err
-}
-
-// runReceived runs the contributions among some stored requests, and returns the other requests.
-func (r *Repository) runReceived(ctx context.Context, key crypto.Signer, stored []request.Status) (answers []Answer, others []request.Request, err error) {
 	var list []request.Request
-	for _, st := range stored {
-		isReceived, err := request.Received(r.ledger, st.ID)
+	for _, st := range runnable {
+		received, err := request.Received(r.ledger, st.ID)
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
-		if isReceived {
+		if received {
 			list = append(list, st.Request)
-		} else {
-			others = append(others, st.Request)
 		}
 	}
 
-	answers, err = r.Run(ctx, key, list...)
+	answers, err := r.Run(ctx, key, list...)
 	if err != nil {
-		return answers, nil, err
+		return answers, err
 	}
-	return answers, others, r.ReturnRefusals(key, list, answers)
+	return answers, r.ReturnRefusals(key, list, answers)
 }
 
 // ReturnRefusals rejects the received contributions that Run has not admitted, so that Push tells their senders why. answers[i] belongs

@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -21,6 +22,24 @@ type contributedWork struct {
 	on       branch.Record
 	author   objectstore.Account
 	requests []request.Status // one for each step
+}
+
+// checkingContributions returns a runner that plans the contributions at the beginning of a list, before another one runs them.
+func (r *Repository) checkingContributions(run partRunner) partRunner {
+	return func(ctx context.Context, key crypto.Signer, list []request.Request) ([]Answer, error) {
+		work, err := r.leadingContributions(list)
+		if err != nil {
+			return nil, err
+		}
+		if len(work.steps) == 0 {
+			return run(ctx, key, list)
+		}
+		refusals, err := r.refusalsOf(ctx, work)
+		if err != nil || len(refusals) > 0 {
+			return refusals, err
+		}
+		return runInParts(ctx, key, list[:len(work.steps)], run)
+	}
 }
 
 // leadingContributions returns the work at the beginning of a list. It is empty unless the first request is a received contribution.
@@ -71,22 +90,16 @@ func (r *Repository) addContribution(work *contributedWork, st request.Status) (
 	return true, nil
 }
 
-// runContributed runs all requests of some work, or refuses all of them.
-func (r *Repository) runContributed(ctx context.Context, key crypto.Signer, work contributedWork) (answers []Answer, err error) {
+// refusalsOf returns an answer for each request of some work, or none if it may run.
+func (r *Repository) refusalsOf(ctx context.Context, work contributedWork) ([]Answer, error) {
 	why := r.checkReplays(ctx, work)
-	if why != nil && (fault.Of(why) == nil || fault.IsLocalFailure(why)) {
+	if fault.Is(why, branch.ShallowCode) { // this replica lacks the rows for a plan, which is no fault of the author
+		return nil, nil
+	}
+	if fault.Of(why) == nil || fault.IsLocalFailure(why) {
 		return nil, why
 	}
-
-	var list []request.Request
-	for _, st := range work.requests {
-		list = append(list, st.Request)
-		answers = append(answers, Answer{Summary: r.summaryOfRequest(st), Err: why})
-	}
-	if why != nil {
-		return answers, nil
-	}
-	return runInParts(ctx, key, list, r.runLeading)
+	return slicesx.Map(work.requests, func(st request.Status) Answer { return Answer{Summary: r.summaryOfRequest(st), Err: why} }), nil
 }
 
 // checkReplays fails if some work collides with the blocks that its author has not seen.

@@ -20,7 +20,8 @@ func (r *Repository) withoutOverwriting(ctx context.Context, ready []request.Sta
 	overwrites := map[string]map[objectstore.Hash]bool{} // by branch
 	for _, st := range ready {
 		if _, isKnown := overwrites[st.Branch]; !isKnown && isEditRequest(st.Request) {
-			if overwrites[st.Branch], err = r.overwritingLostEdits(ctx, st.Branch); err != nil {
+			overwrites[st.Branch], err = r.overwritingLostEdits(ctx, st.Branch)
+			if err != nil && !fault.Is(err, branch.ShallowCode) { // a replica without the rows cannot plan any push
 				return nil, nil, err
 			}
 		}

@@ -46,7 +46,7 @@ func (r *Repository) Run(ctx context.Context, key crypto.Signer, list ...request
 		return nil, err
 	}
 
-	return runInParts(ctx, key, list, r.checkAndRunLeading)
+	return runInParts(ctx, key, list, r.checkingContributions(r.runLeading))
 }
 
 // A partRunner answers at least the first request of a list.
@@ -66,18 +66,6 @@ func runInParts(ctx context.Context, key crypto.Signer, list []request.Request, 
 		}
 	}
 	return answers, nil
-}
-
-// checkAndRunLeading is runLeading, but first plans the changes that a colleague has sent to an unregistered branch.
-func (r *Repository) checkAndRunLeading(ctx context.Context, key crypto.Signer, list []request.Request) ([]Answer, error) {
-	work, err := r.leadingContributions(list)
-	if err != nil {
-		return nil, err
-	}
-	if len(work.steps) > 0 {
-		return r.runContributed(ctx, key, work)
-	}
-	return r.runLeading(ctx, key, list)
 }
 
 // runLeading runs the transactions at the beginning of a list that can share a block, or else the first request.

@@ -24,7 +24,7 @@ func (m *merger) advanceSharedCells(t *table, lives [3][]*life, present [3]map[s
 			if i == t.numberSlot() || sameCell(e.rows[ours][i], e.rows[theirs][i]) {
 				continue
 			}
-			if value, isShared := lastSharedEdit(here.editsOf(i), there.editsOf(i), i); isShared {
+			if value, isShared := lastSharedEdit(t.sharedEdits(here, i), t.sharedEdits(there, i), i); isShared {
 				advanced[i], m.FollowsRows = value, true
 			}
 		}
@@ -32,12 +32,17 @@ func (m *merger) advanceSharedCells(t *table, lives [3][]*life, present [3]map[s
 	}
 }
 
-// editsOf returns the values of a life in which a shared commit or a copy has changed a slot.
-func (l *life) editsOf(slot int) (edits []pastValue) {
+// sharedEdits returns the values of a life in which a shared commit or a copy has changed a slot. For a counter it stops at the side's first
+// own change, because later values include that.
+func (t *table) sharedEdits(l *life, slot int) (edits []pastValue) {
 	previous := l.before
 	for _, v := range l.values {
-		if (v.by.IsShared || v.by.IsCopy) && !v.by.isMigration() && !sameCell(previous[slot], v.row[slot]) {
+		switch {
+		case sameCell(previous[slot], v.row[slot]):
+		case (v.by.IsShared || v.by.IsCopy) && !v.by.isMigration():
 			edits = append(edits, v)
+		case len(t.counters[slot]) > 0:
+			return edits
 		}
 		previous = v.row
 	}
