@@ -167,7 +167,7 @@ func (w *ownWork) readMoves() error {
 		return err
 	}
 
-	w.moves = map[string]move{}
+	w.moves, w.shifts = map[string]move{}, map[string]move{}
 	firstKeys := map[string]string{} // by the present state key
 	rows := sourceRows{Past: w.past}
 	for _, u := range w.updates {
@@ -187,6 +187,7 @@ func (w *ownWork) readMoves() error {
 			if err != nil {
 				return err
 			}
+			w.addShifts(changes, prefix, u.Transaction.ID())
 			for old, new := range movesAmong(changes, prefix) {
 				w.addMove(firstKeys, old, move{new, u.Transaction.ID()})
 			}

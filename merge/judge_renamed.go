@@ -105,11 +105,14 @@ func rowsMeantBy(s *sqlcontract.Session, changes []sqlcontract.RowChange) ([]str
 // formerHolder returns the present key of the row that the author of a block knew by a name, if the target has given that name to
 // another row. Otherwise it returns nil.
 func (w *ownWork) formerHolder(block objectstore.Hash, key []byte) ([]byte, error) {
-	_, cells, err := tableOfRow(key)
-	if err != nil || slices.ContainsFunc(cells, isNumber) {
+	if mayHaveMoved, err := w.mayHaveMoved(block, key); err != nil || !mayHaveMoved {
 		return nil, err
 	}
-	if mayHaveMoved, err := w.mayHaveMoved(block, key); err != nil || !mayHaveMoved {
+	if shifted, err := w.shiftedTo(block, key); err != nil || shifted != nil {
+		return shifted, err
+	}
+	_, cells, err := tableOfRow(key)
+	if err != nil || slices.ContainsFunc(cells, isNumber) {
 		return nil, err
 	}
 	moved, err := w.movedTo(key)

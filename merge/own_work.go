@@ -26,6 +26,7 @@ type ownWork struct {
 	copies      map[storedColumn][]storedColumn // the columns into which it has copied a column
 	updates     []update
 	moves       map[string]move                            // by the old state key; nil until they are read
+	shifts      map[string]move                            // likewise, see addShifts
 	probes      int                                        // the number of rows about which mayHaveMoved has asked the index
 	bases       map[objectstore.Hash][2]*prolly.Map        // the last result of states
 	writes      map[objectstore.Hash]map[string][]rowWrite // cache of writesIn

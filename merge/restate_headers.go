@@ -65,7 +65,7 @@ func (j *judge) judgeHeaders(s *sqlcontract.Session, e *step) error {
 	}
 
 	if clash := v.headerClash(ours); clash != "" {
-		const advice = "; leave the import out, and import its file after the merge with another name for that column"
+		const advice = "; leave the import out, and import its file after the merge, with another name for that column unless the table has its header"
 		j.add(e, Finding{Kind: Misplaced, Text: clash + advice})
 	}
 	return nil

@@ -43,6 +43,9 @@ func (in *receiver) adviseOnTwoHistories(is *FetchedBranch, h sync.Head) error {
 		}
 		if !isKept {
 			advice := twoHistoriesAdvice(branch.Name(known.Name), in.ledger.Called(known.Producer))
+			if in.bundle {
+				advice = "If the bundle is from before the restore of a server, only this branch is refused, and you can merge its others. Otherwise:\n" + advice
+			}
 			is.Refused = fault.New(fault.Of(is.Refused).ID, advice, "%w", is.Refused)
 			return nil
 		}

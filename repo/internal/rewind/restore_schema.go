@@ -67,7 +67,7 @@ func (e *earlierRows) matchColumns(v versions) error {
 	was, is := v.withPresentNames(e.was), e.is
 	advice := "Change the table back, and run the restore again. "
 	if e.Deleted && v.is.Plain() == nil {
-		advice += "Or export the old rows with aergo export --at, and add the missing ones with aergo import --skip. "
+		advice += "Or export the old rows with aergo export --at, convert any values whose unit has changed, and add the missing ones with aergo import --skip. "
 	}
 	hasLostNumbers, err := e.hasLostNumbers(v)
 	if err != nil {
