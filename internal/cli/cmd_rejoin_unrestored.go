@@ -142,7 +142,8 @@ func (j *rejoining) reportCopy(note lossNote) (isRestored, isCopied bool, err er
 		return false, false, nil
 	}
 	j.result.Lost = append(j.result.Lost, fmt.Sprintf("%s lacks %s that branch %s of this clone has", target.Name, human.Plural(n, "change"), copied.Name))
-	j.waysOut = append(j.waysOut, mergeAdvice(copied.Name, target))
+	j.waysOut = append(j.waysOut, mergeAdvice(copied.Name, target),
+		"If you repeat a lost merge too, keep the original order of the two, because an older statement would also change the merged rows.")
 	return false, true, nil
 }
 

@@ -281,7 +281,8 @@ func (r *reverter) systemAdvice(contract string, key []any) string {
 		}
 		return fmt.Sprintf("To return to an earlier version deploy its source: aergo contract show NAME@VERSION prints it. "+
 			"To bring back earlier rows or a dropped table: aergo restore %s CONTRACT.TABLE. "+
-			"For a dropped column, add it again with ALTER TABLE before that restore.", r.Since.ID.Short())
+			"For a dropped column, add it again with ALTER TABLE before that restore. "+
+			"For a changed type, restore the rows instead of the source, and then run ALTER TABLE … ALTER COLUMN … TYPE.", r.Since.ID.Short())
 	case "aergo_role":
 		return "Revoke the role, or grant it again: aergo revoke ROLE --from WHO --contract C."
 	case sqlcontract.LinkContract:
