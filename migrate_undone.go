@@ -18,7 +18,7 @@ const originPrefix = "Migrate:"
 
 func (f *contractFile) origin() string { return originPrefix + f.name + ".sql" }
 
-// checkUndoesNothing fails if the compiled file takes back a change of a table that was made since the last version of Migrate.
+// checkUndoesNothing fails if the compiled file reverts a change of a table that was made since the last version of Migrate.
 func (f *contractFile) checkUndoesNothing(l *ledger.Ledger, branch string, deployed, compiled *sqlcontract.Contract) error {
 	previous, err := f.lastMigrated(l, branch)
 	if err != nil || previous == nil {
@@ -43,7 +43,7 @@ func (f *contractFile) checkUndoesNothing(l *ledger.Ledger, branch string, deplo
 	if len(undone) == 0 {
 		return nil
 	}
-	return fault.New(fault.DeployOutdated, "Add those changes to the file, or take them back with SQL first.",
+	return fault.New(fault.DeployOutdated, "Add those changes to the file, or revert them with SQL first.",
 		"the file would undo changes that SQL, an import or a merge has made to %s: %s", f.name, strings.Join(undone, "; "))
 }
 

@@ -150,8 +150,12 @@ func (r *Repository) planOwnWork(ctx context.Context, key crypto.Signer, ready [
 	if err != nil {
 		return push, err
 	}
+	isAlwaysCareful, err := r.MergesCarefully()
+	if err != nil {
+		return push, err
+	}
 	var overwriting []Answer
-	if o.Careful {
+	if o.Careful || isAlwaysCareful {
 		if ready, overwriting, err = r.withoutOverwriting(ctx, ready); err != nil {
 			return push, err
 		}

@@ -3,7 +3,7 @@ package plainmerge
 import "slices"
 
 // Both sides may have a commit that has edited a row of the base. The value that it has written is then the base of that cell. Otherwise a
-// side that has taken the edit back would seem to have left the cell alone.
+// side that has reverted the edit would seem to have left the cell alone.
 
 // advanceSharedCells gives the base of each old row the values that shared commits have written on both sides.
 func (m *merger) advanceSharedCells(t *table, lives [3][]*life, present [3]map[string]*entry) {

@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/retry"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
+	answers "github.com/aergo-git/aergo-git/sync"
 )
 
 // overwrite replaces the start of the files that match a pattern.
@@ -69,11 +70,20 @@ func TestDamagedLedgerIsNamedAndCanBeDeleted(t *testing.T) {
 }
 
 func TestLedgerWithoutFolderCanBeDeleted(t *testing.T) {
-	h, _ := hosted(t, Quota{})
-	if err := os.RemoveAll(h.dir("acme/books")); err != nil {
-		t.Fatal(err)
+	var h *Host
+	var err error
+	for range 5 { // the first scan of a new host may forget the ledger before the deletion
+		h, _ = hosted(t, Quota{})
+		if err := os.RemoveAll(h.dir("acme/books")); err != nil {
+			t.Fatal(err)
+		}
+		_, err = h.Delete("acme/books")
+		isForgotten := errors.Is(err, answers.Denied()) && !h.isIndexed("acme/books")
+		if !isForgotten {
+			break
+		}
 	}
-	if _, err := h.Delete("acme/books"); err != nil && h.isIndexed("acme/books") { // the host's first scan may have forgotten it already
+	if err != nil {
 		t.Fatal(err)
 	}
 	if exists, err := h.Exists("acme/books"); exists || err != nil {
