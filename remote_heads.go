@@ -13,8 +13,8 @@ import (
 
 // This file compares the branches of a clone with the heads that its remote has.
 
-// checkOneDirectory fails while the directory has two histories. If the clone sent its own, and that were the longer one, the remote would
-// give up its newer revocations and blocks.
+// checkOneDirectory fails while the directory has two histories. A program has no other way to learn that a grant or a revocation
+// may be lost.
 func (run *syncRun) checkOneDirectory() error {
 	directory := run.repo.Ledger().DD()
 	state, err := directory.Head()

@@ -192,6 +192,9 @@ func (a *app) sayFetched(did repo.Fetched) {
 		a.Say("  The source no longer has %s. It stays, because it is the current branch or has work that only this replica has.", name)
 	}
 	a.notExecuted(did.Report)
+	if did.Directory.Fork != nil {
+		a.Note("! The record of rights has two histories, so a grant or a revocation may be lost. Tell an admin: aergo explain %s", fault.DirectoryFork)
+	}
 	if f := fault.Shown(did.Stale); f != nil { // also with --quiet and --json, as in warnOfStore
 		if what := human.WithoutPasswords(did.Stale.Error()); a.JSON {
 			a.writeJSON(a.Err, map[string]any{"problems": []health.Problem{{Task: "fetching", Code: f.ID, What: what, Next: f.Next}}})

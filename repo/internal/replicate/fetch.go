@@ -154,7 +154,7 @@ func (r *Replica) receive(ctx context.Context, from *sync.Reader, did *Fetched, 
 	if got := list[0].ledger; !ledger.IsZero() && got != ledger {
 		return fault.New(fault.VerificationFailed, "Compare the ledger id with one that you got from a source you trust.", "this replica is of ledger %s, not %s", got, ledger)
 	}
-	if err := take(list); did.HostWentBack {
+	if err := take(list); fault.Is(err, fault.DirectoryFork) {
 		return err
 	} else if err != nil {
 		return BlamePeer(ctx, err)

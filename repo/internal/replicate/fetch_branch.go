@@ -232,6 +232,9 @@ func (r *Replica) saveBranch(in *receiver, is *FetchedBranch) error {
 	if is.Refused != nil && fault.Of(is.Refused) == nil {
 		is.Refused = fault.New(fault.VerificationFailed, "Fetch from another replica. If every replica gives this error, ask the branch's producer.", "%w", is.Refused)
 	}
+	if err := in.adviseOnTwoDirectories(is); err != nil {
+		return err
+	}
 	if err := in.adviseOnRevoked(is); err != nil {
 		return err
 	}

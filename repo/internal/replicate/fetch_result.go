@@ -124,9 +124,10 @@ func (f *Fetched) forgetOutdatedRefusals() bool {
 
 // Accumulate adds the result of a later fetch to f.
 func Accumulate(f *Fetched, more Fetched) {
-	if before := f.Directory.Before; !more.Directory.Block.IsZero() {
+	if first := f.Directory; !more.Directory.Block.IsZero() {
 		f.Directory = more.Directory
-		f.Directory.Before = before
+		f.Directory.Before = first.Before
+		f.Directory.Fork = cmp.Or(more.Directory.Fork, first.Fork)
 	}
 	for _, b := range more.Branches {
 		i := slices.IndexFunc(f.Branches, func(was FetchedBranch) bool { return was.id == b.id })

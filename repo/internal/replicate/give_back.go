@@ -195,7 +195,7 @@ func (r *Replica) TakeBackDirectory(chain []dd.SealedBlock) (isTaken bool, err e
 	if err != nil || common != head.Block().ID {
 		return false, err
 	}
-	blocks, err := r.verifyAfter(common, rest)
+	blocks, _, err := r.verifyAfter(common, rest)
 	if err != nil {
 		return false, err
 	}

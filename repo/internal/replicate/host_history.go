@@ -51,12 +51,17 @@ func (r *Replica) takeChain(c chain, did *Fetched, o FetchOptions) error {
 	if err != nil {
 		return err
 	}
-	if !hasParted {
-		_, err := r.importChains(&did.Directory, c.blocks, c.other, r.ledger.Now().UnixMilli())
-		return err
+	if hasParted {
+		did.HostWentBack = true
+		return fault.New(fault.DirectoryFork, rejoinAdvice, "the host has signed two histories of the directory, which has the people and their rights, and each replica has another one")
 	}
-	did.HostWentBack = true
-	return fault.New(fault.DirectoryFork, rejoinAdvice, "the host has signed two histories of the directory, which has the people and their rights, and each replica has another one")
+	if o.pusher != "" {
+		if err := r.checkKeepsDirectory(c); err != nil {
+			return err
+		}
+	}
+	_, err = r.importChains(&did.Directory, c.blocks, c.other, r.ledger.Now().UnixMilli())
+	return err
 }
 
 // hostHasParted reports whether the host has made both a valid chain and this replica's, and no admin has decided between them.
@@ -69,92 +74,8 @@ func (r *Replica) hostHasParted(c chain) (bool, error) {
 	if err != nil || !isHosted {
 		return false, err
 	}
-	common, rest, err := partOf(head, c.blocks)
-	if err != nil || common.IsZero() || common == head.Block().ID {
-		return false, err
-	}
-
-	parted, err := r.verifyAfter(common, rest)
-	if err != nil {
-		return false, err
-	}
-	for b, err := range r.ledger.DD().Log() {
-		if err != nil {
-			return false, err
-		}
-		if b.ID == common {
-			break
-		}
-		parted = append(parted, b)
-	}
-	return areOfOneTerm(parted, head.Producer())
-}
-
-// partOf returns the blocks of a chain that a state does not include, and the block of that state which they follow. That is zero if there
-// are no such blocks, or if they follow another one. It verifies nothing.
-func partOf(state dd.State, blocks []dd.SealedBlock) (common objectstore.Hash, rest []dd.SealedBlock, err error) {
-	for i, sealed := range blocks {
-		isIncluded, err := state.Includes(objectstore.Sum(objectstore.KindDirectoryBlock, sealed.Data))
-		if err != nil {
-			return common, nil, err
-		}
-		if isIncluded {
-			continue
-		}
-
-		first, err := dd.DecodeBlock(sealed.Data)
-		if err != nil {
-			return common, nil, err
-		}
-		follows, err := state.Includes(first.Parent)
-		if err != nil || !follows {
-			return common, blocks[i:], err
-		}
-		return first.Parent, blocks[i:], nil
-	}
-	return common, nil, nil
-}
-
-// verifyAfter verifies directory blocks that follow a stored one.
-func (r *Replica) verifyAfter(stored objectstore.Hash, chain []dd.SealedBlock) ([]dd.Block, error) {
-	state, err := r.ledger.DD().At(stored)
-	if err != nil {
-		return nil, err
-	}
-	var blocks []dd.Block
-	for _, sealed := range chain {
-		if state, err = state.Next(sealed); err != nil {
-			return nil, err
-		}
-		blocks = append(blocks, state.Block())
-	}
-	return blocks, nil
-}
-
-// areOfOneTerm reports whether one producer has made all blocks, and none of them appoints a producer or changes its keys.
-func areOfOneTerm(blocks []dd.Block, producer objectstore.Account) (bool, error) {
-	for _, b := range blocks {
-		entries, err := dd.OperationsOf(b)
-		if err != nil || b.Producer != producer {
-			return false, err
-		}
-		if slices.ContainsFunc(entries, func(e dd.Entry) bool { return beginsTerm(e.Change, producer) }) {
-			return false, nil
-		}
-	}
-	return true, nil
-}
-
-func beginsTerm(change dd.Change, producer objectstore.Account) bool {
-	switch c := change.(type) {
-	case dd.SetProducer, dd.SetValidators, dd.TakeDirectory:
-		return true
-	case dd.SetKeys:
-		return c.Account == producer
-	case dd.RevokeKey:
-		return c.Account == producer
-	}
-	return false
+	rival, err := r.rivalOf(head, c.blocks)
+	return rival != nil, err
 }
 
 // noteHostHistory finds out whether the source is the ledger's host, and how its history relates to that of this replica.
