@@ -11,8 +11,8 @@ import (
 // maxComparisons bounds the search for rows that were both moved and edited.
 const maxComparisons = 1_000_000
 
-// pairByCommits follows the rows without a key that the other side has changed through the commits of a side. So it finds a row that has moved,
-// however much it was edited since. It reports whether it has found one.
+// pairByCommits follows the rows without a key that the other side has changed through the commits of a side. So it finds a row
+// however much it was edited since. It reports whether one of them has moved.
 func (m *merger) pairByCommits(t *table, p *pairing, side int) (hasMoved bool, err error) {
 	disputed := map[string]row{}
 	for _, old := range p.removed {
@@ -34,10 +34,11 @@ func (m *merger) pairByCommits(t *table, p *pairing, side int) (hasMoved bool, e
 
 	for _, l := range lives {
 		old, new := t.earlierRowOf(l, disputed), t.stored[l.end][side]
-		if old != nil && new != nil && numberOf(new) != numberOf(old) && !p.hasPartner(old, new) {
-			p.pair(old, new)
-			hasMoved = true
+		if old == nil || new == nil || p.hasPartner(old, new) {
+			continue
 		}
+		p.pair(old, new)
+		hasMoved = hasMoved || numberOf(new) != numberOf(old)
 	}
 	return hasMoved, nil
 }
@@ -52,7 +53,16 @@ func (t *table) earlierRowOf(l *life, rows map[string]row) row {
 			return r
 		}
 	}
-	return rows[fingerprint(t.content(l.before))]
+	if r := rows[fingerprint(t.content(l.before))]; r != nil {
+		return r
+	}
+
+	// The base may have an edit of the row that a choice has rejected on this side.
+	inPlace := t.storedUnder(numberOf(l.before))[base]
+	if inPlace == nil || t.resemblance(inPlace, l.before) == 0 {
+		return nil
+	}
+	return rows[fingerprint(t.content(inPlace))]
 }
 
 // pairByContent pairs the rows of a table without a key if some of them have moved, as in a VACUUM. It reports whether they have, or
@@ -96,6 +106,7 @@ func (t *table) pairByContent(p *pairing, updates [][3]row, side int, hasMoved b
 	hasMoved = hasMoved || slices.ContainsFunc(removed, isDisputed)
 	if hasMoved {
 		t.pairSimilar(p, removed, added)
+		t.pairByNextRow(p, added)
 	}
 	return hasMoved
 }
@@ -144,6 +155,21 @@ func (t *table) pairSimilar(p *pairing, removed, added []row) {
 	for _, c := range candidates {
 		if !p.hasPartner(c.old, c.new) {
 			p.pair(c.old, c.new)
+		}
+	}
+}
+
+// pairByNextRow pairs much edited rows that come directly before the same row in both versions. A VACUUM keeps the order, and a new row would
+// come after all old ones.
+func (t *table) pairByNextRow(p *pairing, added []row) {
+	for _, new := range slices.Backward(added) {
+		next, isOld := p.from[numberOf(new)+1]
+		if !isOld {
+			continue
+		}
+		old := t.storedUnder(next - 1)[base]
+		if old != nil && !p.hasPartner(old, new) && !t.areUnrelated(old, new) {
+			p.pair(old, new)
 		}
 	}
 }

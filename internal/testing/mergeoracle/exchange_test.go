@@ -144,8 +144,8 @@ func (e *exchange) handleStop(stop error) (finished bool, err error) {
 		return false, failf(needlessStop, "%s (%v)", describeAll(e.result.Conflicts), stop)
 	}
 
-	// A merge that would undo what the source has excluded stops as it always has, unless it is careful and that is an edit.
-	undoesExcluded := e.disagreeOnPayment() || !e.careful && len(e.disputed()) > 0
+	// A merge that would undo what the source has excluded stops as it always has, unless it is careful and that is a whole edit.
+	undoesExcluded := e.disagreeOnPayment() || e.sharesIncompleteUnit() || !e.careful && len(e.disputed()) > 0
 	switch {
 	case isGuarded(stop) || undoesExcluded && len(e.result.Conflicts) == 0:
 		e.counts[guarded]++
@@ -216,6 +216,11 @@ func (e *exchange) disputed() []*unit {
 	return slices.DeleteFunc(e.brought.list(), func(u *unit) bool {
 		return !e.target.known.knows(u) || e.target.known.units[u] == e.brought.units[u]
 	})
+}
+
+// sharesIncompleteUnit reports whether both sides have a unit of which one may lack a part. That loss must not spread unasked.
+func (e *exchange) sharesIncompleteUnit() bool {
+	return slices.ContainsFunc(e.brought.list(), func(u *unit) bool { return u.hasLostPart && e.target.known.knows(u) })
 }
 
 // disagreeOnPayment reports whether one side has excluded a payment that the other has made. A merge then may not undo it unasked.

@@ -9,6 +9,10 @@ func (e *exchange) follow(k knowledge, s sheet) {
 		return
 	}
 
+	for _, u := range e.decisions.accepted {
+		u.hasLostPart = u.hasLostPart || e.hasVerdict(u, isExcluded)
+	}
+
 	chosen := &unit{step: e.step.number, form: asChoice}
 	for _, d := range differences(k, s) {
 		// A choice in a cherry-pick holds only on its target, because a later merge does not know that the two branches have met.

@@ -115,6 +115,8 @@ type unit struct {
 	removes []*fact // all that its author knew in the slots that it overwrites, deletes or drops
 	saw     map[*unit]bool
 
+	hasLostPart bool // somebody has accepted that it arrives without one of its transactions
+
 	reach
 	payment *payment
 }

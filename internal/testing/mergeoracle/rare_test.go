@@ -70,6 +70,7 @@ func TestRareHistories(t *testing.T) {
 		"a row that returns after one of its edits was left out":             73162857657639,
 		"a restated deletion that is left out":                               73162857658673,
 		"a deleted row whose counter a choice has set":                       20018135462420,
+		"a merge back after the loss of a backfill was accepted":             218805591768537,
 		"an accepted edit of a column that only its own branch has":          176437056285800,
 	}
 	playAll(t, inFolder.story, seeds)
