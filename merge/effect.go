@@ -215,6 +215,15 @@ func (j *judge) statesOf(s *sqlcontract.Session, e *step, x *effect, key []byte,
 		r.a = r.b
 	}
 	j.noteTwin(e, r)
+	input, err := j.changedInput(e, r, onSource)
+	if err != nil {
+		return r, err
+	}
+	if input != "" {
+		x.skipsUnfit = true
+		x.unfit = "a migration converts its values by " + pair.name() + "." + input + ", which " + j.terms.Target + " has changed in that row"
+		return rowStates{}, nil
+	}
 	why, err := j.whyNotFollowed(e, r)
 	if err != nil {
 		return r, err

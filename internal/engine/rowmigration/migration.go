@@ -17,10 +17,9 @@ import (
 
 // A Migration is what the MIGRATION blocks of some versions have done to the rows of one table. It names columns by their storage names.
 type Migration struct {
-	state    sqlcontract.Snapshot // in which the expressions are evaluated
-	stages   []stage
-	computed map[string]bool // the columns that get other values
-	inputs   map[string]bool // the columns from which these are computed
+	state  sqlcontract.Snapshot // in which the expressions are evaluated
+	stages []stage
+	inputs map[string][]string // for each column that gets other values, the columns from which they are computed
 }
 
 // A stage is one deploy with a MIGRATION block.
@@ -46,7 +45,7 @@ func Between(e *sqlcontract.Engine, from, to objectstore.Hash, contract, table s
 		return nil, nil
 	}
 
-	m := &Migration{state: e.Snapshot(to), stages: stages, computed: map[string]bool{}, inputs: map[string]bool{}}
+	m := &Migration{state: e.Snapshot(to), stages: stages, inputs: map[string][]string{}}
 	for _, s := range stages {
 		if !m.noteColumns(s) {
 			return nil, nil
@@ -56,13 +55,28 @@ func Between(e *sqlcontract.Engine, from, to objectstore.Hash, contract, table s
 }
 
 // KeepsValues tells whether the migration has at most changed the types of columns.
-func (m *Migration) KeepsValues() bool { return len(m.computed) == 0 }
+func (m *Migration) KeepsValues() bool { return len(m.inputs) == 0 }
 
 // Computes tells whether the migration gives a column other values.
-func (m *Migration) Computes(column sqlcontract.Column) bool { return m.computed[column.StoredAs()] }
+func (m *Migration) Computes(column sqlcontract.Column) bool {
+	_, isComputed := m.inputs[column.StoredAs()]
+	return isComputed
+}
+
+// ComputesFrom tells whether the values that the migration gives a column depend on another one.
+func (m *Migration) ComputesFrom(column, input sqlcontract.Column) bool {
+	return slices.Contains(m.inputs[column.StoredAs()], input.StoredAs())
+}
 
 // Reads tells whether the migration computes values from a column.
-func (m *Migration) Reads(column sqlcontract.Column) bool { return m.inputs[column.StoredAs()] }
+func (m *Migration) Reads(column sqlcontract.Column) bool {
+	for _, inputs := range m.inputs {
+		if slices.Contains(inputs, column.StoredAs()) {
+			return true
+		}
+	}
+	return false
+}
 
 // versionsApart returns the versions of a contract in each of two states, from the last one that they share. The lists
 // are empty if they share none.
@@ -208,8 +222,7 @@ func (m *Migration) noteColumns(s stage) bool {
 			if !slices.Contains(s.new.Values, at) || s.collates {
 				return false
 			}
-			m.computed[s.new.Columns[at].StoredAs()] = true
-			m.noteInputs(s.tableRead(step), a.Names)
+			m.noteInputs(s.new.Columns[at], s.tableRead(step), a.Names)
 		}
 	}
 	return true
@@ -226,12 +239,17 @@ func (s stage) omitsColumn(step statement.RowStep) bool {
 	})
 }
 
-func (m *Migration) noteInputs(t *sqlcontract.Table, names []string) {
+// noteInputs notes that a column is computed from some columns of a table, and so from those that earlier steps have read for them.
+func (m *Migration) noteInputs(column sqlcontract.Column, t *sqlcontract.Table, names []string) {
+	inputs := m.inputs[column.StoredAs()]
 	for _, name := range names {
 		if at := columnIndex(t, name); at >= 0 {
-			m.inputs[t.Columns[at].StoredAs()] = true
+			input := t.Columns[at].StoredAs()
+			inputs = slices.Concat(inputs, []string{input}, m.inputs[input])
 		}
 	}
+	slices.Sort(inputs)
+	m.inputs[column.StoredAs()] = slices.Compact(inputs)
 }
 
 // columnNames returns the names of the columns that an INSERT fills, in small letters.
