@@ -145,7 +145,7 @@ func (p *Planner) tolerates(s *sqlcontract.Session, departure Finding, outcomes 
 // unmetDemands returns a finding if the terms forbid one of the exclusions.
 func (p *Planner) unmetDemands(outcomes []Outcome) []Finding {
 	for _, o := range outcomes {
-		if p.terms.Update && o.excluded() && isAvoidable(o.Receipt.Code) {
+		if p.terms.Update && o.excluded() && isAvoidable(o) {
 			return []Finding{{Kind: Avoidable, Text: "a call of the branch would be excluded, although it fits the rows"}}
 		}
 	}
@@ -158,7 +158,11 @@ func (p *Planner) unmetDemands(outcomes []Outcome) []Finding {
 }
 
 // isAvoidable tells whether a restart excludes a call for another reason than the rows or the actions of the upstream.
-func isAvoidable(code string) bool {
+func isAvoidable(o Outcome) bool {
+	code := o.Receipt.Code
+	if code == fault.CallerNotAllowed { // for an action, this is the verdict of its contract
+		return MayBeEdit(o.Transaction.Header())
+	}
 	codes := []string{fault.Expired, fault.MergeBlockFull, fault.DeployOutdated, StaysCode}
 	return slices.Contains(codes, code) || fault.ClassOf(code) == fault.ClassDenied
 }
