@@ -144,15 +144,15 @@ func (f *Refusal) VerifyIn(l *ledger.Ledger, state dd.State, r Request) error {
 	return nil
 }
 
-// received is the value of refSent for a contribution that a fetch has brought.
+// received is the value of refSent for a copy that a fetch has brought.
 const received = "received"
 
-// NoteReceived notes that a stored contribution is a copy of one that a server keeps. Sent is then true as well.
+// NoteReceived notes that a stored request is a copy of one that a server keeps. Sent is then true as well.
 func NoteReceived(l *ledger.Ledger, b objectstore.Batch, id objectstore.Hash) error {
 	return objectstore.ReplaceRef(b, l.Store(), refSent+id.String(), []byte(received))
 }
 
-// Received reports whether a stored request is a contribution that a fetch has brought.
+// Received reports whether a stored request is a contribution, or a merge that waits on a host, that a fetch has brought.
 func Received(l *ledger.Ledger, id objectstore.Hash) (bool, error) {
 	note, err := l.Store().Ref(refSent + id.String())
 	if errors.Is(err, objectstore.ErrNotFound) {

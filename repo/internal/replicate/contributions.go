@@ -143,7 +143,7 @@ func (r *Replica) refuseStranded(from *sync.Reader, did *Fetched, o FetchOptions
 	})
 }
 
-// storeOffered stores the requests that a source has offered, and notes the contributions among them.
+// storeOffered stores the requests that a source has offered. It notes as copies the contributions, and the merges that wait on a host.
 func (r *Replica) storeOffered(list []request.Request, did *Fetched, o FetchOptions) error {
 	isNew := make([]bool, len(list))
 	for i, q := range list {
@@ -172,6 +172,14 @@ func (r *Replica) storeOffered(list []request.Request, did *Fetched, o FetchOpti
 			did.Requests++
 		}
 		switch {
+		case !isContribution && isNew[i] && refused[i] == nil:
+			isOnHost, err := r.isMergeOnHost(state, q)
+			if err != nil {
+				return err
+			}
+			if isOnHost {
+				copies = append(copies, q.ID())
+			}
 		case !isContribution:
 		case refused[i] == nil:
 			did.Contributions = append(did.Contributions, q.ID())
@@ -185,6 +193,22 @@ func (r *Replica) storeOffered(list []request.Request, did *Fetched, o FetchOpti
 		}
 	}
 	return r.noteReceived(copies)
+}
+
+// isMergeOnHost reports whether a request is a merge that only the ledger's host can make. Its admins get it, so that they can reject it.
+func (r *Replica) isMergeOnHost(state dd.State, q request.Request) (bool, error) {
+	if q.Kind != request.Merge {
+		return false, nil
+	}
+	ids, err := hostBranches(state)
+	if err != nil || len(ids) == 0 {
+		return false, err
+	}
+	st, err := request.Look(r.ledger, q)
+	if err != nil {
+		return false, err
+	}
+	return slices.Contains(ids, st.Merging().Branch), nil
 }
 
 // noteAwaited adds a draft to Fetched.Awaited, under the name that it has at the source.
@@ -215,12 +239,17 @@ func (r *Replica) noteReceived(ids []objectstore.Hash) error {
 	})
 }
 
-// dropOutdatedCopies deletes the received contributions that a server no longer offers, because they ran, were withdrawn or are stranded.
+// dropOutdatedCopies deletes the received copies that a server no longer offers, because they ran, were withdrawn or are stranded.
+// A merge stays while it can run, so that a push gives it back to a restored host.
 func (r *Replica) dropOutdatedCopies(offered []objectstore.Hash) error {
 	var outdated []objectstore.Hash
-	err := request.Each(r.ledger, func(id objectstore.Hash, _ []byte) error {
+	err := request.Each(r.ledger, func(id objectstore.Hash, data []byte) error {
 		isCopy, err := request.Received(r.ledger, id)
-		if isCopy && !slices.Contains(offered, id) {
+		if err != nil || !isCopy || slices.Contains(offered, id) {
+			return err
+		}
+		mayRun, err := r.isReadyMerge(data)
+		if !mayRun {
 			outdated = append(outdated, id)
 		}
 		return err
@@ -229,4 +258,13 @@ func (r *Replica) dropOutdatedCopies(offered []objectstore.Hash) error {
 		return err
 	}
 	return r.pipeline.Update(func(b objectstore.Batch) error { return request.Drop(r.ledger, b, outdated...) })
+}
+
+func (r *Replica) isReadyMerge(stored []byte) (bool, error) {
+	q, err := request.Parse(stored)
+	if err != nil || q.Kind != request.Merge {
+		return false, err
+	}
+	st, err := request.Look(r.ledger, q)
+	return st.Ready || st.LacksSource(), err
 }

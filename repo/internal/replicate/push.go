@@ -140,7 +140,8 @@ func (r *Replica) forwardable(key crypto.Signer, kept []request.Status) (ready [
 		if err != nil {
 			return nil, err
 		}
-		if !own[st.ID] && !isCopy && (st.Ready || st.Ran()) { // a request that has run is pushed to get its answer
+		staysHere := own[st.ID] || isCopy && st.Request.Kind != request.Merge
+		if !staysHere && (st.Ready || st.Ran()) { // a request that has run is pushed to get its answer
 			ready = append(ready, st)
 		}
 	}
