@@ -32,7 +32,11 @@ func (r *Repository) checkingContributions(run partRunner) partRunner {
 			return nil, err
 		}
 		if len(work.steps) == 0 {
-			return run(ctx, key, list)
+			others, err := r.beforeNextReceived(list)
+			if err != nil {
+				return nil, err
+			}
+			return runInParts(ctx, key, others, run)
 		}
 		refusals, err := r.refusalsOf(ctx, work)
 		if err != nil || len(refusals) > 0 {
@@ -40,6 +44,17 @@ func (r *Repository) checkingContributions(run partRunner) partRunner {
 		}
 		return runInParts(ctx, key, list[:len(work.steps)], run)
 	}
+}
+
+// beforeNextReceived returns the first request of a list, and those between it and the next one that a fetch has brought.
+func (r *Repository) beforeNextReceived(list []request.Request) ([]request.Request, error) {
+	for i := 1; i < len(list); i++ {
+		isReceived, err := request.Received(r.ledger, list[i].ID())
+		if err != nil || isReceived {
+			return list[:i], err
+		}
+	}
+	return list, nil
 }
 
 // leadingContributions returns the work at the beginning of a list. It is empty unless the first request is a received contribution.
