@@ -451,7 +451,7 @@ func (s State) holders(target string, roles ...Role) string {
 				return nil
 			})
 			if len(names) == most || err != nil && !errors.Is(err, errEnough) { // a message without all names is good enough
-				return strings.Join(append(names, s.who(s.Owner())), ", ")
+				return strings.Join(append(names, s.who(s.Owner())), ", ") + ", and maybe others"
 			}
 		}
 	}

@@ -250,6 +250,10 @@ func (r *Repository) waysOn(kind merge.FindingKind, by signer, source objectstor
 	if err != nil {
 		return nil, err
 	}
+	if isRequested := by.onRequest || by.mergeRequest != nil; isRequested && kind == merge.Unfit {
+		return []string{fmt.Sprintf("A requested merge cannot open conflicts. To see and resolve them, fetch and run: aergo merge %s --into %s", source.Short(), by.record.Name),
+			"To merge without these changes, add --allow-changed."}, nil
+	}
 	if (byCell == nil || fault.Is(byCell, fault.ExcludedCallsLost)) && audit.GuardKind(known, branch.Consistent) == nil && !by.restarts {
 		ways = append(ways, fmt.Sprintf("To take the rows of the source: aergo merge %s --into %s --consistent", source.Short(), by.record.Name))
 	}

@@ -167,9 +167,13 @@ func (r row) newReference(foreign sqlcontract.ForeignKey) (cells []any, err erro
 	return cells, nil
 }
 
+// keptRowRemark names what the history cannot tell. A push sends only the restated change, which is an insertion.
+const keptRowRemark = "A row that somebody has kept in the conflict of a push also counts as newer."
+
 func (k *reusedKeys) refusal(child *table, key []any) error {
 	next := fmt.Sprintf("Give the newer row another key first. Or restore both tables without --deleted, which removes their newer rows: aergo restore %s %s %s",
 		k.to.ID.Short(), k, child)
+	next += "\n" + keptRowRemark + " For such a row, restore from a block after that push."
 	return fault.New(fault.RevertSchemaChanged, next, "nothing was restored, because rows of %s would get another parent: the row %s of %s was deleted, and a newer row has its key",
 		child, keyText(key), k)
 }
@@ -186,6 +190,7 @@ func (k *reusedKeys) noteMissing(ctx context.Context) error {
 		return err
 	}
 	k.note("Deleted rows of %s do not come back, because newer rows have their keys: %d. The first key is %s.", k, len(k.reused), keyText(first))
+	k.note(keptRowRemark)
 	return nil
 }
 
