@@ -57,7 +57,7 @@ func (p View) Adopted(m repo.MergeResult, dry bool) {
 		if dry {
 			p.Say("The merge would adopt %s. Whoever merges signs that work again.", work.Text(p.Who))
 		} else {
-			p.Say("You have signed again %s.", work.Text(p.Who))
+			p.Say("You have adopted %s. You have signed what arrives of that work.", work.Text(p.Who))
 		}
 	}
 }
