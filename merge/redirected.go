@@ -137,6 +137,5 @@ func (d keyChange) keepsKey(k sqlcontract.ForeignKey, cells []any) (bool, error)
 	if values == nil {
 		return false, err
 	}
-	parent := rowmigration.RowOf(was, cells, values)
-	return slices.EqualFunc(is.StoredNames(is.Key), cells, func(name string, cell any) bool { return equalCell(parent[name], cell) }), nil
+	return rowmigration.RowOf(was, cells, values).HasKey(is, cells), nil
 }

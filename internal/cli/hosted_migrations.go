@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // warnOfMigrations names the tables whose values were converted in the blocks that a command has fetched by itself. Its user has only seen
@@ -25,7 +26,7 @@ func (a *app) warnOfMigrations(did repo.Fetched) {
 			a.Note("Warning: the new blocks of %s could not be checked for migrations: %v", human.Clean(b.Name), err)
 		}
 		if len(tables) > 0 {
-			a.Note("Warning: since your last pull, a migration has converted values of %s on %s. Check the units of what you write there.",
+			a.Note("Warning: since your last pull, a migration has converted values of %s on %s. Check the units and references of what you write there.",
 				human.Clean(strings.Join(tables, ", ")), human.Clean(b.Name))
 		}
 	}
@@ -57,12 +58,18 @@ func migratedTables(l *ledger.Ledger, b repo.FetchedBranch) (tables []string, er
 		if err != nil {
 			return nil, err
 		}
+		earlier, err := l.Engine().ContractAt(before.State, name)
+		if err != nil {
+			return nil, err
+		}
 		for _, t := range contract.Tables {
 			isRewritten, err := rowmigration.Rewrites(l.Engine(), before.State, after.State, name, t.StoredAs())
 			if err != nil {
 				return nil, err
 			}
-			if isRewritten {
+			was := earlier.TableStoredAs(t.StoredAs())
+			isRedirected := was != nil && len(sqlcontract.RedirectedColumns(earlier, contract, was)) > 0
+			if isRewritten || isRedirected {
 				tables = append(tables, name+"."+t.Name)
 			}
 		}

@@ -31,6 +31,11 @@ func RowOf(t *sqlcontract.Table, key, values []any) Row {
 	return row
 }
 
+// HasKey tells whether the row has some cells in the columns that are the primary key in a version of its table.
+func (r Row) HasKey(t *sqlcontract.Table, cells []any) bool {
+	return slices.EqualFunc(t.StoredNames(t.Key), cells, func(name string, cell any) bool { return sqlcontract.SameCell(r[name], cell) })
+}
+
 // cellsInQuery bounds the parameters of one query. Preparing a query takes as long as converting some hundred cells.
 const cellsInQuery = 900
 

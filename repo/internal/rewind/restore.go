@@ -218,6 +218,9 @@ func (r *restorer) addTable(ctx context.Context, v versions, was *sqlcontract.Ta
 	if t.AppendOnly && (t.ops[sqlcontract.RowDelete] || t.ops[sqlcontract.RowUpdate]) {
 		return fault.New(fault.AppendOnlyViolation, r.othersAdvice(), "table %s is APPEND ONLY, so the rows that it got after block %s cannot be removed", t, r.to.ID.Short())
 	}
+	if err := r.checkRedirected(ctx, r.to, t); err != nil {
+		return err
+	}
 	return r.checkMeaning(v, rows, len(t.ops) > 0)
 }
 

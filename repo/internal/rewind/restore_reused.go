@@ -114,7 +114,7 @@ func (k *reusedKeys) stateKey(cells ...any) ([]byte, error) {
 // checkChildren fails if the restore of a table makes a row refer to a reused key. A name that is used again means the same thing.
 func (k *reusedKeys) checkChildren(ctx context.Context, child *table) error {
 	for _, foreign := range sqlcontract.ForeignKeys(child.Table) {
-		if !strings.EqualFold(foreign.Parent, k.table.Name) || !slices.EqualFunc(foreign.To, k.table.KeyNames(), strings.EqualFold) {
+		if !refersToKey(foreign, k.table) {
 			continue
 		}
 		err := child.each(ctx, func(r row) error {

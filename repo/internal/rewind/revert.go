@@ -52,6 +52,9 @@ func Revert(ctx context.Context, l *ledger.Ledger, guard *merge.Guard, head bran
 		return nil, err
 	}
 	for _, t := range tables {
+		if err := r.checkRedirected(ctx, of.Since, t); err != nil {
+			return nil, err
+		}
 		if err := r.checkSameRows(ctx, t); err != nil {
 			return nil, err
 		}

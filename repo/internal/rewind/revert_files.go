@@ -80,6 +80,11 @@ func (r *reverter) addFile(ctx context.Context, f *file) error {
 		return r.addMerged(merged)
 	}
 
+	for _, t := range p.tables {
+		if err := r.checkRedirected(ctx, r.Since, t); err != nil {
+			return err
+		}
+	}
 	if p.hasConflicts {
 		return r.addConflicting(ctx, p, merged)
 	}
