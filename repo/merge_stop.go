@@ -159,8 +159,11 @@ func firstLines(lines []string) string {
 
 // conflictsError is the error of a merge that a plan has stopped and opened.
 func conflictsError(res MergeResult) error {
-	return fault.New(fault.ReplayDiffers, "To see the rows and the ways out: aergo conflicts. To give up: aergo merge --abort",
-		"nothing was merged, because work would be lost: the merge has %s", openConflicts(res.Conflicts))
+	next := "To see the rows and the ways out: aergo conflicts. To give up: aergo merge --abort"
+	if slices.ContainsFunc(res.Conflicts, Conflict.CanKeepBoth) {
+		next += "\nTo keep both new rows with one number, and renumber one of them: aergo resolve --both"
+	}
+	return fault.New(fault.ReplayDiffers, next, "nothing was merged, because work would be lost: the merge has %s", openConflicts(res.Conflicts))
 }
 
 // stopError words a decision that leaves no way. byCell is the error of the merge by cell, or nil if none was tried.

@@ -214,6 +214,7 @@ func (a *app) settled(r *repo.Repository, m repo.MergeResult, into string) error
 		return err
 	}
 	a.merges().SideEffects(m)
+	a.merges().Adopted(m, false)
 	if m.Kind != "consistent" {
 		a.merges().ShortVerdicts(m)
 		a.merges().DoneVerdicts("Checks pass. Block "+m.Block.Short(), into, m)
