@@ -153,10 +153,36 @@ func (w *ownWork) movedTo(key []byte) ([]byte, error) {
 	}
 	beginsOrEnds := func(write rowWrite) bool { return write.inserts() || len(write.New) == 0 }
 	last, err := w.lastWrite(w.past.Target, m.key, beginsOrEnds)
-	if last == nil || last.id != m.by { // the row is deleted by now
+	if last == nil || !last.inserts() { // the row is deleted by now
+		return nil, err
+	}
+	if last.id == m.by {
+		return m.key, nil
+	}
+	isBack, err := w.isBack(m)
+	if !isBack {
 		return nil, err
 	}
 	return m.key, nil
+}
+
+// isBack tells whether the last insertion under the key of a moved row has values that this row has had, as after a revert of its deletion.
+func (w *ownWork) isBack(m move) (bool, error) {
+	writes, err := w.writesBeside(w.source, m.key)
+	if err != nil {
+		return false, err
+	}
+
+	hasHad := map[string]bool{}
+	isThatRow := false
+	for _, write := range slices.Backward(writes) {
+		if write.inserts() {
+			isThatRow = write.id == m.by || hasHad[string(write.New)]
+		} else if isThatRow {
+			hasHad[string(write.Old)] = true
+		}
+	}
+	return isThatRow, nil
 }
 
 func (w *ownWork) readMoves() error {
