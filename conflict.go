@@ -329,7 +329,7 @@ func (s *resolution) undecidedError() error {
 		next = "The resolver has made no choice with Conflict.TakeOurs, TakeTheirs or Set, or one that cannot arrive. " +
 			"Make another choice, or first remove the cause on the target: " +
 			"change the rows that are in the way, or grant the role that is missing. " +
-			"If a migration has made a write impossible, give it up, and make it again."
+			"If a migration has made a write impossible, give it up with TakeOurs in a merge or TakeTheirs in a sync, and make it again."
 	}
 	if slices.ContainsFunc(conflicts, func(c Conflict) bool { return c.CanKeepBoth }) {
 		next += " Conflict.KeepBoth keeps two rows that have only their number in common."

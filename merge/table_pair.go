@@ -266,7 +266,8 @@ func (p *tablePair) lostChanges(old, new []any) []string {
 		if old != nil {
 			before = old[i]
 		}
-		if new != nil && new[i] != nil && !equalCell(before, new[i]) {
+		isSet := new != nil && (new[i] != nil || old != nil) // the target may have a copy of a value that an update clears
+		if isSet && !equalCell(before, new[i]) {
 			names = append(names, p.lostName(column))
 		}
 	}
