@@ -2,6 +2,7 @@ package aergo
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 	"path"
@@ -9,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/base/portable"
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/repo"
@@ -36,15 +38,24 @@ func (db *DB) Migrate(ctx context.Context, sources fs.FS) error {
 	if err != nil {
 		return err
 	}
+	changed, err := db.changedContracts(ctx, files)
+	if err != nil {
+		return db.blameRestore(err)
+	}
+	return db.deploy(ctx, usedFirst(changed))
+}
+
+// changedContracts returns the files that must be deployed. It fails if one of them does not fit its deployed version.
+func (db *DB) changedContracts(ctx context.Context, files []contractFile) ([]contractFile, error) {
 	present, err := db.repo.Present(ctx, db.branch)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	var changed []contractFile
 	for _, file := range files {
 		differs, err := file.prepare(present, db.branch)
 		if err != nil {
-			return fmt.Errorf("%s: %w", file.path, err)
+			return nil, fmt.Errorf("%s: %w", file.path, err)
 		}
 		if differs {
 			changed = append(changed, file)
@@ -52,10 +63,26 @@ func (db *DB) Migrate(ctx context.Context, sources fs.FS) error {
 	}
 	for _, file := range changed {
 		if err := file.checkPlan(ctx, present, db.branch, changed); err != nil {
-			return fmt.Errorf("%s: %w", file.path, err)
+			return nil, fmt.Errorf("%s: %w", file.path, err)
 		}
 	}
-	return db.deploy(ctx, usedFirst(changed))
+	return changed, nil
+}
+
+// blameRestore gives the refusal of a file the code AG0557 in a restored folder, which may only lack the version that the file replaces.
+func (db *DB) blameRestore(refusal error) error {
+	if fault.Of(refusal) == nil || fault.IsLocalFailure(refusal) {
+		return refusal
+	}
+	account, err := db.repo.Ledger().AccountFor(db.Key())
+	if err != nil {
+		return errors.Join(refusal, err)
+	}
+	obstacle, _ := errors.AsType[health.Problem](db.repo.Node(db.Key()).CannotSign(account))
+	if obstacle.Code != fault.RestoredFolder {
+		return refusal
+	}
+	return fault.New(fault.RestoredFolder, obstacle.Next, "this folder was restored from a backup, and may lack versions of its contracts: %s", refusal.Error())
 }
 
 // deploy deploys contracts as one unit.

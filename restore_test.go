@@ -333,3 +333,23 @@ func TestAVanFromABackupRepeatsNeitherAMistakeNorItsCorrection(t *testing.T) {
 		wantValue(t, o.SQL(), "Palau PW,Peru PE", "SELECT group_concat(name || ' ' || code ORDER BY name) FROM geo.land")
 	}
 }
+
+func TestAMigrationWaitsForTheVersionsThatARestoredOfficeLacks(t *testing.T) {
+	o := newBackedUpOffice(t)
+	check(o.Migrate(ctx, files("lab.sql", "DIALECT 2; CREATE TABLE run (id INTEGER PRIMARY KEY);")))
+	van := o.van(nil)
+	o.backUp()
+	newest := files("lab.sql", `DIALECT 2; CREATE TABLE run (id INTEGER PRIMARY KEY, mass INTEGER);
+		MIGRATION FROM 2 AS BEGIN UPDATE run SET mass = mass * 1000; END;`)
+	check(o.Migrate(ctx, files("lab.sql", "DIALECT 2; CREATE TABLE run (id INTEGER PRIMARY KEY, mass INTEGER);")))
+	check(o.Migrate(ctx, newest))
+	must(van.Sync(ctx))
+
+	o.restore()
+	err := o.Migrate(ctx, newest)
+	wantError(t, err, aergo.ErrDenied)
+	wantHint(t, err, "let the clones sync first")
+	must(van.Sync(ctx))
+	o.confirm()
+	check(o.Migrate(ctx, newest))
+}
