@@ -422,7 +422,7 @@ func (ac *acceptor) checkAndRun(ctx context.Context, q request.Request) (Answer,
 				return a, err
 			}
 		}
-		if err == nil && !(q.Kind == request.Merge && fault.Is(answers[0].Err, fault.ProposalNotAccepted)) { // it waits for that approval
+		if err == nil && !waitsForApproval(st, answers[0].Err) {
 			return answers[0], nil
 		}
 		if err != nil && !fault.Is(err, fault.NotProducer) && !fault.Is(err, fault.NotDirectoryProducer) {
@@ -433,6 +433,14 @@ func (ac *acceptor) checkAndRun(ctx context.Context, q request.Request) (Answer,
 		return a, err
 	}
 	return Answer{Waiting: true}, ac.mayQueue(st.Branch)
+}
+
+// waitsForApproval reports whether a request is stored after a refusal. Reviewers see the choices of a merge only in its stored request.
+func waitsForApproval(st request.Status, refusal error) bool {
+	if st.Request.Kind != request.Merge {
+		return false
+	}
+	return fault.Is(refusal, fault.ProposalNotAccepted) || fault.Is(refusal, fault.ApprovalsMissing) && len(st.Chosen) > 0
 }
 
 // mayQueue fails if the client does not want a request to be stored for a branch that the server's key does not produce.

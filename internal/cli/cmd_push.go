@@ -138,7 +138,7 @@ func runPush(a *app, c *ucli.Context, r *repo.Repository) error {
 	}
 	a.failRefused(fetched)
 	if e, _ := a.reviews(); len(did.Answers)+len(did.Sent) > 0 && cmp.Or(source, tracking.Origin) == tracking.Origin {
-		refused = cmp.Or(refused, e.CatchUp())
+		refused = cmp.Or(refused, e.CatchUp(), e.sayTooLate(did.Sent))
 	}
 	if len(did.Answers)+len(did.Sent) > 0 {
 		return errors.Join(rememberOrigin(a, address), cmp.Or(refused, stuck))

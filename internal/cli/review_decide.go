@@ -151,6 +151,9 @@ func (e reviewer) Accept(number int64, o repo.MergeOptions) (m repo.MergeResult,
 	}
 
 	err = q.book.MayMerge(q.Request, v, me)
+	if fault.Is(err, fault.ApprovalsMissing) && v.TakesChoices(true) && e.app.hosted() { // the host keeps the choices until they are approved
+		err = nil
+	}
 	if err == nil && len(v.Preview.Conflicts) == 0 { // conflicts have their own questions
 		err = e.confirm(q, v, "Accept")
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/repo"
 )
 
 // reviewCommands returns the commands of aergo request that only merge requests have.
@@ -190,7 +191,7 @@ func (e reviewer) CatchUp() error {
 // catchUp is CatchUp for a command that knows which requests it has merged. It marks those of earlier merges without a message.
 func (e reviewer) catchUp(hasMerged func(number int64) bool) error {
 	book, err1 := mergerequest.Open(e.Repo)
-	if errors.Is(err1, mergerequest.ErrNoBook) || errors.Is(err1, mergerequest.ErrUnknownContract) { // a push needs no requests
+	if hasNoRequests(err1) {
 		return nil
 	}
 	me, err2 := e.me()
@@ -212,4 +213,41 @@ func (e reviewer) catchUp(hasMerged func(number int64) bool) error {
 		}
 	}
 	return err
+}
+
+// sayTooLate names the pushed branches whose last request was merged without their newest blocks.
+func (e reviewer) sayTooLate(sent []repo.SentBranch) error {
+	if len(sent) == 0 {
+		return nil
+	}
+	book, err := mergerequest.Open(e.Repo)
+	if hasNoRequests(err) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	list, err := book.List(e.Ctx)
+	if err != nil {
+		return err
+	}
+
+	last := map[string]mergerequest.Request{}
+	for _, q := range list {
+		if q.Number > last[q.From].Number {
+			last[q.From] = q
+		}
+	}
+	for _, b := range sent {
+		q := last[b.Name]
+		if q.State == string(mergerequest.Merged) && !b.Deleted && b.Blocks > 0 && q.Source != b.Head.String() {
+			e.Say("  Merge request %d is merged already. Newer work on %s needs another one: aergo request open", q.Number, human.Clean(b.Name))
+		}
+	}
+	return nil
+}
+
+// hasNoRequests reports whether mergerequest.Open has found none that this program can read. A push works without them.
+func hasNoRequests(err error) bool {
+	return errors.Is(err, mergerequest.ErrNoBook) || errors.Is(err, mergerequest.ErrUnknownContract)
 }

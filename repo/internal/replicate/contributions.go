@@ -195,7 +195,7 @@ func (r *Replica) storeOffered(list []request.Request, did *Fetched, o FetchOpti
 	return r.noteReceived(copies)
 }
 
-// isMergeOnHost reports whether a request is a merge that only the ledger's host can make. Its admins get it, so that they can reject it.
+// isMergeOnHost reports whether a request is a merge that only the ledger's host can make. Others get it to reject or approve it.
 func (r *Replica) isMergeOnHost(state dd.State, q request.Request) (bool, error) {
 	if q.Kind != request.Merge {
 		return false, nil

@@ -183,7 +183,8 @@ func (s Server) addRequests(state dd.State, account objectstore.Account, what *s
 	return nil
 }
 
-// waitingFor returns the result of runnableOrOverseen. A host decides nothing, so it adds the requests that the account can reject.
+// waitingFor returns the result of runnableOrOverseen. A host decides nothing, so it adds the requests that the account can reject,
+// and the choices that it can approve.
 func (s Server) waitingFor(state dd.State, account objectstore.Account) ([]request.Status, error) {
 	list, err := s.runnableOrOverseen(account)
 	if err != nil {
@@ -207,7 +208,13 @@ func (s Server) waitingFor(state dd.State, account objectstore.Account) ([]reque
 			more = append(more, st)
 		}
 	}
-	return appendNew(list, more), nil
+	list = appendNew(list, more)
+
+	choices, err := s.choicesToApprove(state, account)
+	if err != nil {
+		return nil, err
+	}
+	return appendNew(list, choices), nil
 }
 
 // runnableOrOverseen returns the stored requests that an account can run, and the contributions that it oversees.
