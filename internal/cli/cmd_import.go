@@ -393,7 +393,7 @@ func importPlan(a *app, c *ucli.Context, r *repo.Repository, file *importer.File
 			}
 		}
 		if text, j.Plan = plan.String(), planLines(plan); len(j.Files) == 0 {
-			a.Say("%s\n-- Each table gets the actions add_, change_, remove_ and load_. The whole contract: aergo import %s --draft\n", human.CleanLines(file.Draft.Schema()), j.File)
+			a.Say("%s\n-- Each table gets the actions add_, change_, remove_ and load_. To see the whole contract, add --draft.\n", human.CleanLines(file.Draft.Schema()))
 		}
 	} else if skipsChange && file.Change != nil && file.Change.IsRequired() {
 		text = "You may not deploy contract " + j.Contract + ", so it stays as it is."

@@ -122,12 +122,13 @@ func (c *compiler) explainMessage(msg, word string, off int) error {
 
 func (c *compiler) explainColumn(msg, word string, off int) error {
 	hint, next := aergosql.DidYouMean(word, c.columnNames()), ""
+	isContract := len(c.starts) > 0 // ad-hoc statements do not have the parameters of actions
 	switch text := c.quotedText(off); {
 	case text != "":
 		hint, next = "", "write a text in single quotes: '"+text+"'"
 	case word == "rowid" || word == "_rowid_" || word == "oid":
 		hint, next = "", "tables have no rowid: use the primary key"
-	case slices.Contains(c.variableNames(), word):
+	case isContract && slices.Contains(c.variableNames(), word):
 		hint = ", did you mean :" + word + "?"
 	case slices.Contains(c.columnNames(), word) && !strings.Contains(msg, "."):
 		next = "the value of a row is read with (SELECT " + aergosql.Name(word) + " FROM …)"
