@@ -353,3 +353,40 @@ func TestAMigrationWaitsForTheVersionsThatARestoredOfficeLacks(t *testing.T) {
 	o.confirm()
 	check(o.Migrate(ctx, newest))
 }
+
+func TestLostWritesDoNotReachTheRowThatHasTakenTheirKey(t *testing.T) {
+	o := newBackedUpOffice(t)
+	check(o.Migrate(ctx, files("lab.sql", `DIALECT 2;
+		CREATE TABLE note (id INTEGER PRIMARY KEY AUTOINCREMENT, body TEXT, grams INTEGER);
+		CREATE TABLE tag (name TEXT PRIMARY KEY, note INTEGER REFERENCES note ON DELETE CASCADE);`)))
+	van := open(t, t.TempDir(), o.options(o.hire(aergo.Editor)))
+	o.backUp()
+	o.hire(aergo.Reader)
+	exec(o.DB, "INSERT INTO lab.note (body) VALUES ('lost'), ('mistake')")
+	must(van.Sync(ctx))
+	exec(van, "UPDATE lab.note SET grams = 77 WHERE id = 1")
+	exec(van, "INSERT INTO lab.tag VALUES ('of the lost note', 1)")
+	exec(van, "DELETE FROM lab.note WHERE id = 2")
+	exec(van, "INSERT INTO lab.tag VALUES ('free', NULL)")
+	must(van.Sync(ctx))
+	exec(van, "UPDATE lab.note SET body = 'still waiting' WHERE id = 1")
+
+	o.restore()
+	o.confirm()
+	o.hire(aergo.Reader)
+	exec(o.DB, "INSERT INTO lab.note (body) VALUES ('new'), ('newer')")
+	o.keepOwnRights()
+
+	synced, err := van.Sync(ctx)
+	if len(synced.Refused) != 5 {
+		t.Fatalf("the result is %+v, and the error %v; want all writes but the free tag", synced, err)
+	}
+	for _, refusal := range synced.Refused {
+		if refusal.Waiting {
+			check(van.Discard(ctx, refusal.ID))
+		}
+	}
+	must(van.Sync(ctx))
+	wantValue(t, o.SQL(), "new,newer", "SELECT group_concat(body || coalesce(grams, '')) FROM lab.note")
+	wantValue(t, o.SQL(), "free", "SELECT group_concat(name) FROM lab.tag")
+}

@@ -318,6 +318,10 @@ func (run *syncRun) settleOffline(ctx context.Context) error {
 // settlePlans resolves the conflicts that keep work here. held has the reasons of the work that stays.
 func (run *syncRun) settlePlans(ctx context.Context, plans []repo.PlannedWork, asked map[question]bool) (hasChosen bool, held error) {
 	for _, plan := range plans {
+		if id := plan.Blocker(); !id.IsZero() {
+			run.addRefusal(Refusal{ID: id.String(), Err: plan.Err}) // countWaiting describes it
+			continue
+		}
 		if len(plan.Conflicts) == 0 {
 			held = errors.Join(held, plan.Err)
 			continue

@@ -135,12 +135,19 @@ func (r *Repository) checkNeedsNoLostChange(ctx context.Context, by signer, head
 	return r.checkRefersToNone(ctx, by.record, dropped.Head, own, retaken)
 }
 
+// A lostNeed is the error of a waiting step that depends on lost changes.
+type lostNeed struct{ step objectstore.Hash }
+
+func (n lostNeed) Error() string {
+	return "request " + n.step.Short() + " depends on changes that the branch has lost"
+}
+
 func lostChangeError(on branch.Name, step objectstore.Hash) error {
 	id := step.Short()
 	return fault.New(fault.NeededChangeMissing,
 		"Have the lost changes merged as aergo rejoin says, and push again.\n"+
 			"If that merge has left them out or kept another row, give the edit up: aergo request drop "+id,
-		"your changes of %s stay in this clone, because request %s depends on changes that the branch has lost", on, id)
+		"your changes of %s stay in this clone, because %w", on, lostNeed{step})
 }
 
 // lostInserts returns the state keys of the rows that were inserted up to a dropped head, by transactions whose change the present one lacks.

@@ -6,32 +6,35 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/marks"
 	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // The transactions of dropped blocks are sent again as they were signed, so no plan restates them. A careful push still must not let them
-// overwrite what the branch has got in their place.
+// overwrite or reach what the branch has got in their place.
 
-// withoutOverwriting takes such edits out of a push, stores them as refused, and returns the answers to them.
+// withoutOverwriting takes such transactions out of a push, stores them as refused, and returns the answers to them.
 func (r *Repository) withoutOverwriting(ctx context.Context, ready []request.Status) (rest []request.Status, refused []Answer, err error) {
-	overwrites := map[string]map[objectstore.Hash]bool{} // by branch
+	dangers := map[string]map[objectstore.Hash]string{} // by branch
 	for _, st := range ready {
-		if _, isKnown := overwrites[st.Branch]; !isKnown && isEditRequest(st.Request) {
-			overwrites[st.Branch], err = r.overwritingLostEdits(ctx, st.Branch)
+		if _, isKnown := dangers[st.Branch]; !isKnown && st.Request.HasTransactions() {
+			dangers[st.Branch], err = r.dangersOfLostWork(ctx, st.Branch)
 			if err != nil && !fault.Is(err, branch.ShallowCode) { // a replica without the rows cannot plan any push
 				return nil, nil, err
 			}
 		}
-		if !overwrites[st.Branch][st.ID] || !isEditRequest(st.Request) {
+		danger := dangers[st.Branch][st.ID]
+		if danger == "" {
 			rest = append(rest, st)
 			continue
 		}
 
 		why := fault.New(fault.MeaningChanged, "Check the rows, and make the change again if it is still needed. Then: aergo request drop "+st.ID.Short(),
-			"%s has lost this edit, and has newer values that it may overwrite", st.Branch)
+			"%s has lost this change, and %s", st.Branch, danger)
 		a, err := r.keepAsRefused(st, why)
 		if err != nil {
 			return nil, nil, err
@@ -41,8 +44,8 @@ func (r *Repository) withoutOverwriting(ctx context.Context, ready []request.Sta
 	return rest, refused, nil
 }
 
-// overwritingLostEdits returns the lost transactions of a branch that would have another effect now, if any value would be overwritten.
-func (r *Repository) overwritingLostEdits(ctx context.Context, name string) (map[objectstore.Hash]bool, error) {
+// dangersOfLostWork says why lost transactions of a branch must not be sent again, by their ids.
+func (r *Repository) dangersOfLostWork(ctx context.Context, name string) (map[objectstore.Hash]string, error) {
 	rec, err := r.ledger.Record(name)
 	if err != nil {
 		return nil, err
@@ -51,7 +54,33 @@ func (r *Repository) overwritingLostEdits(ctx context.Context, name string) (map
 	if err != nil || len(work.steps) == 0 || work.base == work.onto {
 		return nil, err
 	}
+	isMisdirected, err := r.misdirectedSteps(ctx, rec, work)
+	if err != nil {
+		return nil, err
+	}
+	overwrites, err := r.overwritingLostEdits(ctx, rec, work)
+	if err != nil {
+		return nil, err
+	}
 
+	dangers := map[objectstore.Hash]string{}
+	for _, step := range work.steps {
+		for _, id := range slicesx.Map(step.Transactions, sqlcontract.Transaction.ID) {
+			if isMisdirected[step.ID] {
+				dangers[id] = "has given the key of a row that it needs to another row"
+			} else if overwrites[id] && isEditStep(step) {
+				dangers[id] = "has newer values that it may overwrite"
+			}
+		}
+	}
+	return dangers, nil
+}
+
+// overwritingLostEdits returns the lost transactions that would have another effect now, if any value would be overwritten.
+func (r *Repository) overwritingLostEdits(ctx context.Context, rec branch.Record, work draftedWork) (map[objectstore.Hash]bool, error) {
+	if !slices.ContainsFunc(work.steps, isEditStep) {
+		return nil, nil
+	}
 	replaying := r.AllowChanged()
 	res, _, err := replaying.planDraftedWork(ctx, r.provisionalSigner(rec), work, MergeOptions{})
 	if err != nil || len(res.Overwritten) == 0 {

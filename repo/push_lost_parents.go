@@ -1,7 +1,9 @@
 package repo
 
 import (
+	"bytes"
 	"context"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
@@ -55,32 +57,101 @@ func (r *Repository) checkRefersToNone(
 	blocks := r.newProvisionalBlocks()
 	defer blocks.release()
 
-	var references sqlcontract.References
+	rows := lostRows{blocks: &blocks, isRetaken: retaken}
 	return blocks.eachStep(ctx, rec, dropped, steps, func(step request.Step, last branch.Block, changes []sqlcontract.RowChange) error {
-		isChecked := map[string]bool{} // by contract
-		for _, t := range step.Transactions {
-			h, args, err := t.Read()
-			if err != nil {
-				return err
-			}
-			if h.Kind != sqlcontract.KindCall || len(changes) == 0 || isChecked[h.Contract] {
-				continue
-			}
-			isChecked[h.Contract] = true
-			versions, err := blocks.r.ledger.Engine().VersionsAt(last.State, h.Contract, nil)
-			if err != nil {
-				return err
-			}
-			rows, err := references.Of(versions, h, args, changes)
-			if err != nil {
-				return err
-			}
-			for key, isReferred := range rows {
-				if isReferred && retaken[key] {
-					return lostChangeError(rec.Name, step.ID)
-				}
+		refers, err := rows.areReferredBy(step, last, changes)
+		if refers {
+			return lostChangeError(rec.Name, step.ID)
+		}
+		return err
+	})
+}
+
+// misdirectedSteps returns the lost steps that change or refer to a lost row which cannot come back, because a newer row has its key.
+func (r *Repository) misdirectedSteps(ctx context.Context, rec branch.Record, lost draftedWork) (map[objectstore.Hash]bool, error) {
+	effects, err := r.effectsOn(ctx, rec, lost.onto, lost.steps)
+	if err != nil {
+		return nil, err
+	}
+	head, err := r.ledger.History().Read(lost.onto)
+	if err != nil {
+		return nil, err
+	}
+	present := prolly.Load(r.ledger.Nodes(), head.State)
+
+	blocks := r.newProvisionalBlocks()
+	defer blocks.release()
+	rows := lostRows{blocks: &blocks, isRetaken: map[string]bool{}}
+	isMisdirected := map[objectstore.Hash]bool{}
+	err = blocks.eachStep(ctx, rec, lost.base, lost.steps, func(step request.Step, last branch.Block, changes []sqlcontract.RowChange) error {
+		refers, err := rows.areReferredBy(step, last, changes)
+		if err != nil {
+			return err
+		}
+		isMisdirected[step.ID] = refers || slices.ContainsFunc(changes, rows.isChangedBy)
+		arrives := !isMisdirected[step.ID] && len(sqlcontract.WithoutDerived(effects[step.ID])) > 0
+		if arrives {
+			return nil
+		}
+		return rows.noteRetaken(present, changes)
+	})
+	return isMisdirected, err
+}
+
+// lostRows are those whose keys other rows have now.
+type lostRows struct {
+	blocks     *provisionalBlocks
+	isRetaken  map[string]bool // by state key
+	references sqlcontract.References
+}
+
+func (l *lostRows) isChangedBy(c sqlcontract.RowChange) bool { return l.isRetaken[string(c.Key)] }
+
+// noteRetaken adds the rows that some changes insert, and in whose place a state has other values.
+func (l *lostRows) noteRetaken(state *prolly.Map, changes []sqlcontract.RowChange) error {
+	for _, c := range sqlcontract.WithoutDerived(changes) {
+		if len(c.Old) > 0 {
+			continue
+		}
+		value, exists, err := state.Get(c.Key)
+		if err != nil {
+			return err
+		}
+		if exists && !bytes.Equal(value, c.New) {
+			l.isRetaken[string(c.Key)] = true
+		}
+	}
+	return nil
+}
+
+// areReferredBy reports whether a step refers to one of the rows. It has made some changes, and ends in the block last.
+func (l *lostRows) areReferredBy(step request.Step, last branch.Block, changes []sqlcontract.RowChange) (bool, error) {
+	if len(l.isRetaken) == 0 || len(changes) == 0 {
+		return false, nil
+	}
+	isChecked := map[string]bool{} // by contract
+	for _, t := range step.Transactions {
+		h, args, err := t.Read()
+		if err != nil {
+			return false, err
+		}
+		if h.Kind != sqlcontract.KindCall || isChecked[h.Contract] {
+			continue
+		}
+		isChecked[h.Contract] = true
+		versions, err := l.blocks.r.ledger.Engine().VersionsAt(last.State, h.Contract, nil)
+		if err != nil {
+			return false, err
+		}
+		rows, err := l.references.Of(versions, h, args, changes)
+		if err != nil {
+			return false, err
+		}
+		for key, isReferred := range rows {
+			if isReferred && l.isRetaken[key] {
+				return true, nil
 			}
 		}
-		return nil
-	})
+	}
+	return false, nil
 }

@@ -36,6 +36,12 @@ type PlannedWork struct {
 	isCareful bool
 }
 
+// Blocker returns the id of the one request that Err is about, or zero. The others can be sent without it.
+func (p PlannedWork) Blocker() objectstore.Hash {
+	need, _ := errors.AsType[lostNeed](p.Err)
+	return need.step
+}
+
 // PushWork is Push for people's edits. The waiting work of the key gets the plan of a merge into the newest head of its branch, which may
 // restate edits. If the plan has conflicts, that work stays here and they are open. An edit that would fail stays here too, and so does one
 // that the producer does not admit, or that needs a change which has not taken effect. Their answers have the reason.

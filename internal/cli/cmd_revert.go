@@ -41,7 +41,8 @@ creates no block. A counter column (MERGE RULE DELTA) is an exception: the rever
 subtracted from its current value.
 
 Reverting a merge undoes all of its changes. Merging the branch again does not restore them; revert
-the revert instead.
+the revert instead. A merge that has changed a contract, as when an import has widened a column,
+cannot be reverted (AG0722). Use aergo restore for its rows.
 
 In a tracked SQLite file, a revert follows its rows through a VACUUM, a rename or a merge that has
 renumbered them. It also undoes a schema change. It stops if it would drop values that were written
