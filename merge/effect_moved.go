@@ -53,7 +53,7 @@ func mayRekey(c *sqlcontract.Contract, text *statement.Text, t *sqlcontract.Tabl
 
 // followMove gives a row that the target lacks under its key the place to which the target has moved it.
 func (j *judge) followMove(s *sqlcontract.Session, e *step, r *rowStates, replayed map[string]*sqlcontract.RowChange) error {
-	insertsAgain := e.class == adHoc && replayed[string(r.key)] != nil
+	insertsAgain := e.class == adHoc && replayed[string(r.key)] != nil && !j.textOf(e).Upserts
 	if r.a == nil || insertsAgain || j.sweeps(e) {
 		return nil
 	}

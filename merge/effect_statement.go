@@ -25,10 +25,13 @@ type statementJudge struct {
 
 	displaced []rowStates // rows that it has inserted only on the source, and whose numbers the target has too
 	upserted  []rowStates // rows that an upsert has written on the source, and that do not exist here
+
+	missesUpdated map[*sqlcontract.Table]bool // it skips a row that it has updated on the source
 }
 
 func (j *judge) compareStatement(s *sqlcontract.Session, e *step, here []sqlcontract.RowChange) (*effect, error) {
 	c := &statementJudge{judge: j, effect: &effect{here: here}, step: e, text: j.textOf(e), inserted: map[*sqlcontract.Table]int{}}
+	c.missesUpdated = map[*sqlcontract.Table]bool{}
 	c.rows, c.differing = make([]Row, 0, len(here)), make([]Row, 0, len(here))
 	if err := j.eachRow(s, e, c.effect, true, c.compareRow); err != nil {
 		return nil, err
@@ -39,6 +42,7 @@ func (j *judge) compareStatement(s *sqlcontract.Session, e *step, here []sqlcont
 	if err := c.compareDisplaced(); err != nil {
 		return nil, err
 	}
+	c.dropSubstitutes()
 
 	for _, row := range c.missing {
 		if c.inserted[row.Table] > 0 { // it has another key here, as with max(id) + 1
@@ -132,6 +136,9 @@ func (c *statementJudge) compareRow(r rowStates) error {
 		c.differing = append(c.differing, result)
 	} else if r.c != nil || !c.text.Sweeps() {
 		c.skipsRows = true
+	}
+	if r.a != nil && r.b != nil && !r.replayed {
+		c.missesUpdated[row.Table] = true
 	}
 	if !r.onSource {
 		c.computes, c.unlike, c.otherRows, row.Theirs = true, true, true, r.d

@@ -9,9 +9,10 @@ import (
 )
 
 // An upsert finds its row by a unique value. If each side has inserted that row with a key of its own, the replay adds to the target's
-// row, and the source's row never arrives. That is no loss, if the target's row has the same other values and grows by the same amounts.
+// row, and the source's row never arrives. That is no loss, if the target's row has the same other values and grows by the same amounts,
+// or ends with the same values.
 
-// compareUpserted judges the rows that an upsert has written only on the source, unless the replay adds their amounts to other rows.
+// compareUpserted judges the rows that an upsert has written only on the source, unless the replay brings their values to other rows.
 func (c *statementJudge) compareUpserted() error {
 	type addition struct {
 		table  string
@@ -20,13 +21,15 @@ func (c *statementJudge) compareUpserted() error {
 	if len(c.upserted) == 0 {
 		return nil
 	}
-	arrived := map[addition]int{}
+	arrived, assigned := map[addition]int{}, rowCounts{}
 	for _, row := range c.differing {
 		if row.Theirs != nil || row.Ours == nil || row.Merged == nil {
 			continue
 		}
 		if digest, onlyAdds := c.additionDigest(row.Table, row.Ours, row.Merged); onlyAdds {
 			arrived[addition{row.Table.Name, digest}]++
+		} else {
+			assigned[valuesDigest(row.Table, row.Merged)]++
 		}
 	}
 
@@ -38,11 +41,38 @@ func (c *statementJudge) compareUpserted() error {
 			c.otherKeys, c.needsReplay = true, true
 			continue
 		}
+		if values := valuesDigest(row.Table, r.b); r.a == nil && assigned[values] > 0 { // the cells of that row have their own conflicts
+			assigned[values]--
+			c.otherKeys, c.needsReplay = true, true
+			continue
+		}
 		if err := c.compareAbsent(r, row); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// dropSubstitutes removes the rows that the replay of an upsert inserts because it no longer finds the ones that its author has updated. Those
+// have conflicts, and with either choice a second row would be wrong.
+func (c *statementJudge) dropSubstitutes() {
+	if !c.text.Upserts || c.text.HasSource() {
+		return
+	}
+	for _, row := range c.missing { // a new row of the replay may be this one under another key
+		delete(c.missesUpdated, row.Table)
+	}
+	isSubstitute := map[string]bool{}
+	for _, row := range c.differing {
+		isSubstitute[string(row.Key)] = c.missesUpdated[row.Table] && row.Ours == nil && row.Theirs == nil
+	}
+
+	for i, row := range c.rows {
+		if isSubstitute[string(row.Key)] {
+			c.rows[i].Merged = nil
+			c.troubled = append(c.troubled, c.rows[i])
+		}
+	}
 }
 
 // additionDigest identifies the change of a row by the differences in its computed cells, and the values of the others. old is nil for a
