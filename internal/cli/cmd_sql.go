@@ -125,8 +125,8 @@ func (s sqlRun) runStatement(ctx context.Context, r *repo.Repository, st sqlsess
 			return err
 		}
 	}
-	if st.Kind == sqlsession.Schema && !s.Session.InTransaction() {
-		if err := s.a.refreshForSchema(); err != nil {
+	if s.needsNewestBlocks(r, st) {
+		if err := s.a.refreshForWrite(); err != nil {
 			return err
 		}
 	}
@@ -173,6 +173,19 @@ func (s sqlRun) runStatement(ctx context.Context, r *repo.Repository, st sqlsess
 		s.Note("Called, not yet committed.")
 	}
 	return nil
+}
+
+// needsNewestBlocks reports whether a statement must follow a fetch from the host. The directory decides who owns and edits a new table. And
+// a write that goes to the host at once may be signed as the rows that it changes here.
+func (s sqlRun) needsNewestBlocks(r *repo.Repository, st sqlsession.Statement) bool {
+	if s.Session.InTransaction() || !s.a.direct() {
+		return false
+	}
+	if st.Kind != sqlsession.Write && st.Kind != sqlsession.Begin {
+		return st.Kind == sqlsession.Schema
+	}
+	name := cmp.Or(s.Branch, r.Ledger().Current())
+	return s.At == "" && !produces(r, s.a.account(), name) && !s.a.hasWaiting(name)
 }
 
 // target tells the session where the shell's statements run.

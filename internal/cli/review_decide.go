@@ -39,6 +39,11 @@ func (e reviewer) reviewed(number int64, kind mergerequest.Kind, careful bool) (
 		return q, v, err
 	}
 
+	if kind == mergerequest.Merged {
+		if err := e.app.deliverOrWarn(e.Repo, q.Into); err != nil {
+			return q, v, err
+		}
+	}
 	q.book.Careful, err = e.reviewsCarefully(q.Into, careful)
 	if err != nil {
 		return q, v, err

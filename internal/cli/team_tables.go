@@ -112,8 +112,8 @@ func (a *app) refreshForTeam() (isCurrent bool, err error) {
 	return err == nil, err
 }
 
-// refreshForSchema fetches from a host before a change of a schema, because the directory decides who owns and edits a new table.
-func (a *app) refreshForSchema() error {
+// refreshForWrite fetches from a host before a change is planned.
+func (a *app) refreshForWrite() error {
 	failed := a.refreshIfHosted()
 	if failed == nil || a.isOwnFailure(failed) {
 		return failed

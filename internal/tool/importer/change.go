@@ -66,7 +66,7 @@ func (f *File) planChange(ctx context.Context, r *repo.Repository, o LoadOptions
 				change.alter(f.Draft, t, "ALTER COLUMN "+name+" TYPE "+col.Type+using, fmt.Sprintf("the import cannot make %s.%s %s", t.Name, col.Name, col.Type))
 			} else if col.added {
 				change.alter(f.Draft, t, "ADD COLUMN "+aergosql.Name(col.Name)+" "+col.Type, fmt.Sprintf("%s has no column %s, and the import cannot add it", t.Name, col.Name))
-				f.Draft.note(t.Name+"."+col.Name, "is new, and is added as %s; stored rows get NULL there", col.Described())
+				f.Draft.note(t.Name+"."+col.Name, "is new, and is added as %s; stored rows get NULL there, unless the import updates them", col.Described())
 				if col.Name == importactions.RowNumber {
 					f.Draft.note(t.Name+"."+col.Name, "is not the key; if the file is an old export, delete that column from it")
 				}

@@ -1,6 +1,7 @@
 package rewind
 
 import (
+	"slices"
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -35,6 +36,21 @@ func ImportAround(l *ledger.Ledger, b, head branch.Block, guess bool) (since obj
 	}
 	last, err = w.lastBlock(b, calls.last, head)
 	return since, last, err
+}
+
+// IsImportWithDeploy tells whether a block has only a deploy, and then calls of an import into that contract. A push makes such a block of
+// an import that changes the schema.
+func IsImportWithDeploy(l *ledger.Ledger, b branch.Block) (bool, error) {
+	if len(b.Parents) != 1 || b.Transactions.Count < 2 {
+		return false, nil
+	}
+	txs, _, err := l.Bodies(b)
+	if err != nil {
+		return false, err
+	}
+	deploy := txs[0].Header
+	isOtherWork := func(t ledger.Body) bool { return t.Header.Contract != deploy.Contract || !merge.MayBeImport(t.Header) }
+	return deploy.Kind == sqlcontract.KindDeploy && !slices.ContainsFunc(txs[1:], isOtherWork), nil
 }
 
 // An importWalk follows an import through adjacent blocks.
