@@ -422,8 +422,10 @@ func (ac *acceptor) checkAndRun(ctx context.Context, q request.Request) (Answer,
 				return a, err
 			}
 		}
-		if err == nil && !waitsForApproval(st, answers[0].Err) {
-			return answers[0], nil
+		if err == nil {
+			if waits, err := waitsForApproval(state, st, answers[0].Err); err != nil || !waits {
+				return answers[0], err
+			}
 		}
 		if err != nil && !fault.Is(err, fault.NotProducer) && !fault.Is(err, fault.NotDirectoryProducer) {
 			return a, err
@@ -435,12 +437,17 @@ func (ac *acceptor) checkAndRun(ctx context.Context, q request.Request) (Answer,
 	return Answer{Waiting: true}, ac.mayQueue(st.Branch)
 }
 
-// waitsForApproval reports whether a request is stored after a refusal. Reviewers see the choices of a merge only in its stored request.
-func waitsForApproval(st request.Status, refusal error) bool {
+// waitsForApproval reports whether a request is stored after a refusal. Approvers see the choices of a merge only in its stored request. A mere
+// review is of the source, and needs no choices.
+func waitsForApproval(state dd.State, st request.Status, refusal error) (bool, error) {
 	if st.Request.Kind != request.Merge {
-		return false
+		return false, nil
 	}
-	return fault.Is(refusal, fault.ProposalNotAccepted) || fault.Is(refusal, fault.ApprovalsMissing) && len(st.Chosen) > 0
+	if !fault.Is(refusal, fault.ApprovalsMissing) || len(st.Chosen) == 0 {
+		return fault.Is(refusal, fault.ProposalNotAccepted), nil
+	}
+	protection, err := state.Protection(st.Merging().Branch)
+	return protection != nil && protection.Approvals > 0, err
 }
 
 // mayQueue fails if the client does not want a request to be stored for a branch that the server's key does not produce.
