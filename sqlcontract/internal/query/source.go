@@ -56,6 +56,9 @@ func ContractOfTable(on Source, table string) (string, error) {
 			found = append(found, name)
 		}
 	}
+	if own := slices.DeleteFunc(slices.Clone(found), ir.IsSystem); len(own) > 0 { // a user's table hides that of a system contract
+		found = own
+	}
 	switch len(found) {
 	case 0:
 		return "", ir.NoTableError(table)
