@@ -55,7 +55,14 @@ func (a *app) mergeFrom(r *repo.Repository, source string, o repo.MergeOptions) 
 			return err
 		}
 	}
+	earlier, wasOpen, err := r.Ledger().OpenMerge(into)
+	if err != nil {
+		return a.branchError(r, into, err)
+	}
 	m, err := r.Merge(a.ctx, key, source, o)
+	if isReplaced := wasOpen && earlier != m.Source && (!m.Block.IsZero() || len(m.Conflicts) > 0); isReplaced {
+		a.Note("This merge replaces an open one, whose conflicts were not resolved. If you still need that work, merge it again.")
+	}
 	if fault.Is(err, fault.NotProducer) && a.hosted() {
 		return openRequestAdvice(source, into, err)
 	}

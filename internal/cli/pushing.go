@@ -41,9 +41,19 @@ func (a *app) sayPlans(plans []repo.PlannedWork, dry bool) error {
 		if err := a.merges().Overwritten(p.MergeResult, does, p.Branch, "aergo push --dry-run --json"); err != nil {
 			return err
 		}
-		a.merges().Losses(p.MergeResult, false)
+		a.sayLossesOfPush(p.MergeResult, dry)
 	}
 	return errors.Join(held...)
+}
+
+// sayLossesOfPush names the edits that are sent with another effect. Only those that stay here can still be pushed carefully.
+func (a *app) sayLossesOfPush(plan repo.MergeResult, dry bool) {
+	if plan.Losses > 0 {
+		differing := plan
+		differing.Verdicts = slices.DeleteFunc(slices.Clone(plan.Verdicts), func(v ledger.Verdict) bool { return !v.Different && !v.NoEffect })
+		a.merges().ShortVerdicts(differing)
+	}
+	a.merges().Losses(plan, !dry && plan.Excluded == 0)
 }
 
 // sayWhatWaits ends the resolution of a push's conflicts. The choices may have given up all waiting changes of the branch.

@@ -31,6 +31,10 @@ func (e reviewer) outcome(r mergerequest.Report) {
 		e.Say("%s %s changed nothing on %s:", e.Paint("31", "✗"), human.Plural(len(o.NoEffect), "transaction"), human.Clean(r.Into))
 		e.calls(o.NoEffect, func(ledger.CallSummary) string { return "included, without an effect" }, all)
 	}
+	if len(o.Different) > 0 {
+		e.Say("%s changed other rows or values on %s:", human.Plural(len(o.Different), "transaction"), human.Clean(r.Into))
+		e.calls(o.Different, func(ledger.CallSummary) string { return "included, with another effect than on its branch" }, all)
+	}
 	e.restated(o.Restated, all)
 	if len(o.Chosen) > 0 {
 		e.Say("The merge settled %s by a choice, where ours is %s:", human.Plural(len(o.Chosen), "conflict"), human.Clean(r.Into))

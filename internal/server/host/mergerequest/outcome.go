@@ -24,6 +24,7 @@ type Outcome struct {
 	Excluded    []ledger.CallSummary // did not arrive, and nothing has brought them since
 	OnSource    int                  // so many of the last Excluded were excluded on the source itself, as by a pull
 	NoEffect    []ledger.CallSummary // were included, but changed no row on the target
+	Different   []ledger.CallSummary // were included, but changed other rows or values than on the source
 	Restated    []ledger.CallSummary // arrived in a transaction of the merging account
 	Chosen      []ledger.Chosen      // conflicts of a merge by cell
 	Overwritten []ledger.RowDiff     // values of the target that the merge replaced
@@ -37,6 +38,7 @@ type OutcomeRecord struct {
 	Merger      objectstore.Account    `json:"merger,omitempty"`
 	Excluded    []jsonview.Call        `json:"excluded"`
 	NoEffect    []jsonview.Call        `json:"no_effect"`
+	Different   []jsonview.Call        `json:"different"`
 	Restated    []jsonview.Call        `json:"restated"`
 	Chosen      []jsonview.Choice      `json:"chosen"`
 	Overwritten []jsonview.Overwritten `json:"overwritten"`
@@ -50,6 +52,7 @@ func (o Outcome) record() *OutcomeRecord {
 		Merger:      o.Merger,
 		Excluded:    slicesx.Map(o.Excluded, jsonview.CallOf),
 		NoEffect:    slicesx.Map(o.NoEffect, jsonview.CallOf),
+		Different:   slicesx.Map(o.Different, jsonview.CallOf),
 		Restated:    slicesx.Map(o.Restated, jsonview.CallOf),
 		Chosen:      slicesx.Map(o.Chosen, jsonview.ChoiceOf),
 		Overwritten: slicesx.Map(o.Overwritten, func(row ledger.RowDiff) jsonview.Overwritten { return jsonview.Overwritten{Row: jsonview.Row(row)} }),
@@ -57,10 +60,10 @@ func (o Outcome) record() *OutcomeRecord {
 	}
 }
 
-// Complete reports whether every transaction of the request is known to have arrived, and no choice may have discarded one of its values.
+// Complete reports whether every transaction of the request is known to have arrived as it was, and no choice may have discarded one of its values.
 func (o Outcome) Complete() bool {
 	hasPart := slices.ContainsFunc(o.Restated, func(c ledger.CallSummary) bool { return c.InPart })
-	return len(o.Excluded)+len(o.NoEffect)+len(o.Chosen) == 0 && !hasPart && o.Unknown == ""
+	return len(o.Excluded)+len(o.NoEffect)+len(o.Different)+len(o.Chosen) == 0 && !hasPart && o.Unknown == ""
 }
 
 // outcome reads the blocks by which a request was merged.
@@ -277,7 +280,7 @@ func (l *landing) add(b branch.Block) error {
 
 	target := l.ledger.PastOf(l.head)
 	for i, v := range info.Merge.Verdicts {
-		if v.Included && !v.NoEffect || l.seen[v.Transaction] {
+		if v.Included && !v.NoEffect && !v.Different || l.seen[v.Transaction] {
 			continue
 		}
 		own, err := l.ofRequest(v.From)
@@ -300,6 +303,8 @@ func (l *landing) add(b branch.Block) error {
 		case v.Restated:
 			l.restated[v.Transaction] = true
 			l.Restated = append(l.Restated, v.CallSummary)
+		case v.Included:
+			l.Different = append(l.Different, v.CallSummary)
 		case !arrived:
 			l.Excluded = append(l.Excluded, v.CallSummary)
 			l.Restated = slices.DeleteFunc(l.Restated, func(c ledger.CallSummary) bool { return c.Transaction == original.Transaction })

@@ -3,6 +3,7 @@ package webui
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -151,9 +152,9 @@ func (v *visit) addOutcome(m *MergeRequest) error {
 	o, c := m.Outcome, &m.Change
 	c.Into, c.From = m.Into, m.From
 	c.Losses = Losses{LeftOut: o.Excluded, NoEffect: o.NoEffect, Replaced: o.Overwritten, Chosen: o.Chosen, Unknown: o.Unknown}
-	m.Omitted = v.shortenLosses(&c.Losses) + shorten(&o.Restated, rowLines)
+	m.Omitted = v.shortenLosses(&c.Losses) + shorten(&o.Restated, rowLines) + shorten(&o.Different, rowLines)
 	o.Excluded, o.NoEffect, o.Overwritten, o.Chosen = c.Losses.LeftOut, c.Losses.NoEffect, c.Losses.Replaced, c.Losses.Chosen
-	c.Details.Calls = o.Restated
+	c.Details.Calls = slices.Concat(o.Restated, o.Different)
 
 	if m.Landing.Target.IsZero() || m.Landing.Unknown != "" {
 		c.RowsNote = "The history of " + m.From + " has its rows."
