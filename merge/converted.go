@@ -208,9 +208,6 @@ func (w *ownWork) hasUnseenValues(block objectstore.Hash, contract, table string
 	if err != nil {
 		return false, err
 	}
-	if w.hasUnseen == nil {
-		w.hasUnseen = map[seenColumn]bool{}
-	}
 
 	for _, column := range columns {
 		key := seenColumn{seen.Root(), storedColumn{contract, table, column.StoredAs()}}

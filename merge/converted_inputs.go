@@ -3,6 +3,7 @@ package merge
 import (
 	"slices"
 
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -23,7 +24,7 @@ func (j *judge) changedInput(e *step, r rowStates, change *sqlcontract.RowChange
 	isDeploy := func(w rowWrite) bool { return w.header.Kind == sqlcontract.KindDeploy }
 	earlier := writes[slices.IndexFunc(writes, isDeploy)+1:] // all of them, if the migration has left the row alone
 	for _, write := range slices.DeleteFunc(earlier, isDeploy) {
-		name, err := j.columnChangedBy(write, r.pair, inputs)
+		name, err := j.columnChangedBy(write, r.pair.contract, r.pair.there, inputs...)
 		if err != nil || name != "" {
 			return name, err
 		}
@@ -57,12 +58,12 @@ func (r rowStates) untouchedInputs(change *sqlcontract.RowChange) (inputs []sqlc
 }
 
 // columnChangedBy returns the name of one of some columns that an update of the target has changed, or "".
-func (j *judge) columnChangedBy(write rowWrite, p *tablePair, columns []sqlcontract.Column) (string, error) {
-	versions, _, err := j.guard.versionsIn(write.block, write.position, p.contract)
+func (j *judge) columnChangedBy(write rowWrite, contract string, table *sqlcontract.Table, columns ...sqlcontract.Column) (string, error) {
+	versions, _, err := j.guard.versionsIn(write.block, write.position, contract)
 	if err != nil || len(versions) == 0 {
 		return "", err
 	}
-	t := versions[0].Contract().TableStoredAs(p.there.StoredAs())
+	t := versions[0].Contract().TableStoredAs(table.StoredAs())
 	if t == nil {
 		return "", nil
 	}
@@ -81,4 +82,57 @@ func (j *judge) columnChangedBy(write rowWrite, p *tablePair, columns []sqlcontr
 		}
 	}
 	return "", nil
+}
+
+// queriesEditedTable tells whether a converted step has a subquery or a join, and the target has edited one of its tables. Its SQL
+// cannot run here, so nothing shows whether it would read other values.
+func (j *judge) queriesEditedTable(e *step) (bool, error) {
+	if !e.isConverted || e.class != adHoc {
+		return false, nil
+	}
+	text := j.textOf(e)
+	updatesFromJoin := text.Mentions("from") && !text.Mentions("delete")
+	if !text.Mentions("select") && !updatesFromJoin {
+		return false, nil
+	}
+	theirs, err := j.contractOnSource(e, e.contract())
+	if theirs == nil {
+		return false, err
+	}
+
+	for _, t := range theirs.Tables {
+		if !text.MentionsTable(t.Name) {
+			continue
+		}
+		isEdited, err := j.target.hasEditedTable(e.Block, e.contract(), t.StoredAs())
+		if err != nil || isEdited {
+			return isEdited, err
+		}
+	}
+	return false, nil
+}
+
+// hasEditedTable tells whether isEdited holds for any row of a table.
+func (w *ownWork) hasEditedTable(block objectstore.Hash, contract, table string) (bool, error) {
+	seen, _, err := w.states(block)
+	if err != nil {
+		return false, err
+	}
+	key := seenColumn{seen.Root(), storedColumn{contract: contract, table: table}}
+	if has, isKnown := w.hasUnseen[key]; isKnown {
+		return has, nil
+	}
+
+	has := false
+	err = w.eachUnseenRow(block, contract, table, func(row Row) (err error) {
+		if !has {
+			has, err = w.isEdited(block, false, row.Key)
+		}
+		return err
+	})
+	if err != nil {
+		return false, err
+	}
+	w.hasUnseen[key] = has
+	return has, nil
 }

@@ -144,6 +144,7 @@ func (c *statementJudge) compareRow(r rowStates) error {
 		c.computes, c.unlike, c.otherRows, row.Theirs = true, true, true, r.d
 	}
 	c.noteEmptyLookup(r)
+	c.noteAgreedCells(c.step, r)
 	if err := c.noteStranger(r); err != nil {
 		return err
 	}

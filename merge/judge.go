@@ -45,6 +45,7 @@ type judge struct {
 	copied    map[storedColumn]map[string]Row // see copiesIn
 	newCopies [][]Row                         // the rows of carriers that copied lacks
 	twins     map[string]Row                  // see noteTwin
+	agreed    map[string][]Row                // see noteAgreedCells
 	rekeyed   map[string]bool                 // the new state keys of the rows that statements have moved with values of the target
 	lastRead  lineBlock                       // cache of entryAt
 	target    *ownWork
@@ -74,6 +75,7 @@ func newJudge(past *Past, guard *Guard, terms Terms) judge {
 		steps:     map[objectstore.Hash]*step{},
 		contested: newContestedValues(),
 		twins:     map[string]Row{},
+		agreed:    map[string][]Row{},
 		rekeyed:   map[string]bool{},
 		generated: importedTables{},
 		numbered:  map[numberedTable]rowCounts{},
@@ -363,6 +365,9 @@ func (j *judge) arrive(s *sqlcontract.Session, e *step, x *effect) error {
 		return err
 	}
 	if err := j.judgeUniqueParents(s, e, x.here); err != nil {
+		return err
+	}
+	if err := j.judgeAgreedCells(e, x.here); err != nil {
 		return err
 	}
 	if err := j.judgeTwins(e, x.here); err != nil {

@@ -31,7 +31,7 @@ type ownWork struct {
 	bases       map[objectstore.Hash][2]*prolly.Map        // the last result of states
 	writes      map[objectstore.Hash]map[string][]rowWrite // cache of writesIn
 	notReused   map[string]objectstore.Hash                // by state key, the last block for which isReused was false
-	hasUnseen   map[seenColumn]bool                        // cache of hasUnseenValues
+	hasUnseen   map[seenColumn]bool                        // cache of hasUnseenValues, and of hasEditedTable for an empty column
 	otherCopies map[copiedTable]rowCounts                  // cache of lastCopies
 	declined    *bool                                      // the result of hasDeclined; nil until it is known
 	settled     settledRows                                // nil until it is read
@@ -42,7 +42,7 @@ type ownWork struct {
 func newOwnWork(past *Past, guard *Guard, source objectstore.Hash, isPick bool) *ownWork {
 	return &ownWork{
 		past: past, guard: guard, source: source, isPick: isPick,
-		notReused: map[string]objectstore.Hash{}, formerValues: map[referredColumns]formerValues{},
+		notReused: map[string]objectstore.Hash{}, formerValues: map[referredColumns]formerValues{}, hasUnseen: map[seenColumn]bool{},
 	}
 }
 

@@ -718,6 +718,11 @@ func (r *restater) restateFromSource(e *step, failed *Outcome) error {
 	if err != nil {
 		return err
 	}
+	if !mayReachMore && r.terms.Contained.IsZero() {
+		if mayReachMore, err = r.queriesEditedTable(e); err != nil {
+			return err
+		}
+	}
 	isSeen = isSeen && !mayReachMore
 	hasUncheckedRead := e.isConverted && x.readsChanged || mayReachMore // its SQL has not run here
 	if failed != nil && e.class == adHoc && !isSeen && (hasUncheckedRead || r.mayBeStale(e, failed.Receipt)) {
