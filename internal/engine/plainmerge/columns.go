@@ -49,6 +49,8 @@ type table struct {
 	insertions [3]map[string]*Commit // cache of insertionsOf
 	backfilled map[int]bool          // by slot, for the new columns of deleted rows
 	highest    int64                 // the last number that was given out; 0 until one is needed
+
+	passingNames [3][]string // see notePassingNames
 }
 
 // A form is a table in one version.

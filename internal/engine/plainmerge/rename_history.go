@@ -109,6 +109,24 @@ func migrationsOf(commits []Commit) (list []migration, err error) {
 	return list, nil
 }
 
+// notePassingNames notes the names that the commits of a side have given to a renamed table.
+func (t *table) notePassingNames(side int, commits []Commit) error {
+	was, is := t.in[base].Table, t.in[side].Table
+	if was == nil || is == nil || sameName(was.Name, is.Name) || t.passingNames[side] != nil {
+		return nil
+	}
+	migrations, err := migrationsOf(commits)
+	if err != nil {
+		return err
+	}
+	name := was.Name
+	for _, step := range migrations {
+		name = step.renames.tableAfter(name)
+		t.passingNames[side] = append(t.passingNames[side], name)
+	}
+	return nil
+}
+
 // A columnName names a column, or with an empty column a table.
 type columnName struct{ table, column string }
 

@@ -187,6 +187,9 @@ func (t *table) commonBase(side int, common [3]pastValue) row {
 
 // livesIn follows the rows of a table through the commits of a side.
 func (t *table) livesIn(side int, commits []Commit) (all []*life, err error) {
+	if err := t.notePassingNames(side, commits); err != nil {
+		return nil, err
+	}
 	living := map[string]*life{}
 	for i := range commits {
 		c := &commits[i]
@@ -300,6 +303,11 @@ func (t *table) formIn(side int, version plaindb.Version) form {
 	for _, k := range known {
 		if f.Table == nil && k.Table != nil {
 			f.Table = version.Table(k.Name)
+		}
+	}
+	for _, name := range t.passingNames[side] {
+		if f.Table == nil {
+			f.Table = version.Table(name)
 		}
 	}
 	if f.Table == nil {

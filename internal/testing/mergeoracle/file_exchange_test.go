@@ -231,9 +231,10 @@ func (e *fileExchange) isKept(s spot) bool {
 	return slices.ContainsFunc(e.keptRows, func(contains func(spot) bool) bool { return contains(s) })
 }
 
-// staysWithKeptChild reports whether a surplus value belongs to a deleted row, to which a row refers that a choice has kept.
+// staysWithKeptChild reports whether a surplus value belongs to a deleted or unpicked row, to which a row refers that a choice has kept.
 func (e *fileExchange) staysWithKeptChild(file fileContent, m mismatch) bool {
-	if len(m.lacking) > 0 || !e.target.known.with(e.brought...).hasRetracted(m.tag(), m.row) {
+	isNotPicked := e.operation.command == pickCommand && !e.target.file.has(m.tag())
+	if len(m.lacking) > 0 || !isNotPicked && !e.target.known.with(e.brought...).hasRetracted(m.tag(), m.row) {
 		return false
 	}
 	for s, parent := range file.values {
