@@ -155,12 +155,21 @@ func (r *Repository) restateForRequest(ctx context.Context, key crypto.Signer, b
 	by.r = r.guarded()
 	res, err := by.r.mergeBlock(ctx, by, side, "", landing)
 	if err == nil && (res.restates || len(res.Conflicts) > 0) {
-		err = changedMeanwhile(by)
+		err = unlandedError(by, planned, res)
 	}
 	if err != nil {
 		return res, landing, errors.Join(err, r.dropSideBranch(by.choosers[0], side))
 	}
 	return res, landing, nil
+}
+
+// unlandedError is the error for a side branch whose own merge would be more than a replay.
+func unlandedError(by signer, planned, landing MergeResult) error {
+	if landing.Target != planned.Target {
+		return changedMeanwhile(by)
+	}
+	return fault.New(fault.ReplayDiffers, "Run aergo merge --abort, merge again, and leave that transaction out. Then make its change again if it is still needed.",
+		"nothing was merged, because the producer of %s would stop again at a transaction that you have accepted", by.record.Name)
 }
 
 // restateBeside makes the planned merge on a new side branch of the key, and returns the head of that branch.

@@ -282,10 +282,10 @@ func (r *reverter) systemAdvice(contract string, key []any) string {
 		if v, _ := r.l.Engine().Plain(r.Last.State, name); v.Source != "" {
 			return fmt.Sprintf("A tracked database stays in the ledger. To stop tracking its file: aergo track --stop %s.", name)
 		}
-		return fmt.Sprintf("To return to an earlier version deploy its source: aergo contract show NAME@VERSION prints it. "+
-			"To bring back earlier rows or a dropped table: aergo restore %s CONTRACT.TABLE. "+
-			"For a dropped column, add it again with ALTER TABLE before that restore. "+
-			"For a changed type, restore the rows instead of the source, and then run ALTER TABLE … ALTER COLUMN … TYPE.", r.Since.ID.Short())
+		return fmt.Sprintf("The block has changed the tables or actions of %s, as an import does for a new or wider column.\n"+
+			"To bring back earlier rows or a dropped table: aergo restore %s CONTRACT.TABLE\n"+
+			"For a dropped column, add it again with ALTER TABLE before that restore. For a changed type, run ALTER COLUMN … TYPE after it.\n"+
+			"To return to an earlier version deploy its source: aergo contract show NAME@VERSION prints it.", name, r.Since.ID.Short())
 	case "aergo_role":
 		return "Revoke the role, or grant it again: aergo revoke ROLE --from WHO --contract C."
 	case sqlcontract.LinkContract:
