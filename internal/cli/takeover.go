@@ -94,6 +94,9 @@ func (a *app) sayLeft(b repo.FetchedBranch) {
 		blocks = fmt.Sprintf("Blocks #%d to #%d of %s are", l.From, l.To, human.Clean(b.Name))
 	}
 	why, verb := fmt.Sprintf("another producer continues after block #%d: %s", l.From-1, a.Who(l.Producer)), "push"
+	if last, err := a.repo.Ledger().History().Read(l.Head); err == nil && last.Producer == l.Producer { // otherwise the general reason stays
+		why = fmt.Sprintf("the admins have chosen another history after block #%d", l.From-1)
+	}
 	if l.Producer == "" {
 		why, verb = "a takeover has removed the rights under which they were made", "submit"
 	}

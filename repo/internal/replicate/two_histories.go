@@ -4,8 +4,11 @@ import (
 	"fmt"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/marks"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -31,13 +34,13 @@ func (in *receiver) adviseOnTwoHistories(is *FetchedBranch, h sync.Head) error {
 	if err != nil || !isRegistered || known.Together() {
 		return err
 	}
-	pins, err := in.ledger.Pins(state, is.id)
+	published, err := in.publishedBlocks(state, is)
 	if err != nil {
 		return err
 	}
 
-	for _, pin := range pins {
-		isKept, err := ledger.OnLine(in.ledger.History(), pin.Block, h.Block)
+	for _, block := range published {
+		isKept, err := ledger.OnLine(in.ledger.History(), block, h.Block)
 		if err != nil {
 			return err
 		}
@@ -51,6 +54,28 @@ func (in *receiver) adviseOnTwoHistories(is *FetchedBranch, h sync.Head) error {
 		}
 	}
 	return nil
+}
+
+// publishedBlocks returns blocks of a branch that its producer has published. If the branch has dropped its published head, because the directory has
+// changed, the block before the dropped ones stands for that head.
+func (in *receiver) publishedBlocks(state dd.State, is *FetchedBranch) (blocks []objectstore.Hash, err error) {
+	pins, err := in.ledger.Pins(state, is.id)
+	if err != nil {
+		return nil, err
+	}
+	for _, pin := range pins {
+		blocks = append(blocks, pin.Block)
+	}
+
+	dropped, err := marks.DroppedHeadOf(in.ledger.Store(), is.id)
+	if err != nil || dropped.Head.IsZero() {
+		return blocks, err
+	}
+	isKeptPart, err := ledger.Before(in.ledger.History(), is.Before, dropped.Head)
+	if isKeptPart {
+		blocks = append(blocks, is.Before)
+	}
+	return blocks, err
 }
 
 // twoHistoriesAdvice begins with a push, because that also returns the lost merges and the lost blocks of the directory.
