@@ -14,9 +14,7 @@ import (
 // writeRows merges the cells of the rows that stay, and adds the edits that bring ours to them.
 func (m *merger) writeRows() error {
 	for _, t := range m.tables {
-		if err := m.checkReusedNames(t); err != nil {
-			return err
-		}
+		m.checkReusedNames(t)
 		if err := m.checkReusedTable(t); err != nil {
 			return err
 		}

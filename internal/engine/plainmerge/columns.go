@@ -50,7 +50,8 @@ type table struct {
 	backfilled map[int]bool          // by slot, for the new columns of deleted rows
 	highest    int64                 // the last number that was given out; 0 until one is needed
 
-	passingNames [3][]string // see notePassingNames
+	passingNames [3][]string           // see notePassingNames
+	reused       [3][]plaindb.Renaming // see findReusedNames
 }
 
 // A form is a table in one version.
@@ -114,6 +115,9 @@ func (m *merger) newTable(merged, was *plaindb.Table) (*table, error) {
 	}
 
 	if err := m.resolveOtherKey(t); err != nil {
+		return nil, err
+	}
+	if err := m.findReusedNames(t); err != nil {
 		return nil, err
 	}
 	if err := t.findRetyped(); err != nil {
