@@ -221,7 +221,10 @@ func (j *judge) hasUnseenEdit(e *step, r rowStates, exceptSweeps bool) (bool, er
 	if j.rekeyed[string(r.key)] {
 		return true, nil
 	}
-	if _, isCopy := j.copiesIn(r.pair.contract, r.pair.here)[string(r.key)]; isCopy {
+	if copied, isCopy := j.copiesIn(r.pair.contract, r.pair.here)[string(r.key)]; isCopy {
+		if len(unseenCells(copied)) > 0 { // an earlier step has copied values of the target into it
+			return true, nil
+		}
 		atHead, err := j.target.tableAtHead(r.pair.contract, r.pair.here.StoredAs())
 		if atHead == nil { // the source has made the table, and has filled it with other values here
 			return true, err

@@ -194,7 +194,7 @@ func verdictText(v ledger.Verdict) string {
 	case v.IsNeedless:
 		return "not needed: its change is here already, or was reverted"
 	case v.InPart && v.Included:
-		return "restated, without the changes that the choices have given up"
+		return "restated; in its conflicts, only what was chosen arrives"
 	case v.Restated && v.Included:
 		return "included, restated for the rows of this branch"
 	case !v.Included:
