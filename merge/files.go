@@ -30,6 +30,7 @@ type file struct {
 	asked   map[string]askedRow // by state key, the last conflict to which the choice for that key has applied
 
 	isPicked     bool // its commits are merged one by one, as in a cherry-pick
+	hasLeftOut   bool // see lacksCommitsOfTarget
 	awaitsChoice bool // an earlier commit of a cherry-pick has a conflict
 	isRefused    bool // the target does not take one of the commits
 	cursor       fileCursor
@@ -69,8 +70,12 @@ func (j *judge) fileNamed(name string) (*file, error) {
 	if err != nil {
 		return nil, err
 	}
-	j.files[name] = &file{name: name, ours: ours, present: ours, written: map[string][][]byte{}, asked: map[string]askedRow{}}
-	return j.files[name], nil
+	f := &file{name: name, ours: ours, present: ours, written: map[string][][]byte{}, asked: map[string]askedRow{}}
+	if f.hasLeftOut, err = j.lacksCommitsOfTarget(name); err != nil {
+		return nil, err
+	}
+	j.files[name] = f
+	return f, nil
 }
 
 func (j *judge) filesInOrder() (list []*file) {

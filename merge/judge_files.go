@@ -40,7 +40,7 @@ func (j *judge) judgeFile(s *sqlcontract.Session, f *file, outcomes []Outcome) e
 		restates, err := needsRestating(merged, origins)
 		skipsCalls := j.terms.Careful && j.needsReplay // a merge by cell would not run the source's other steps on the target's rows
 		spoilsEdits := j.reusesKey || j.recomputes
-		j.restatesFile = j.restatesFile || restates || skipsCalls || spoilsEdits
+		j.restatesFile = j.restatesFile || restates || skipsCalls || spoilsEdits || f.hasLeftOut
 		return err
 	}
 
@@ -137,7 +137,7 @@ func changesSchema(versions []plaindb.Version) bool {
 
 // mergeAllSteps merges all commits of a file without choices. origins has the versions of both sides, or nothing if the result is one of them.
 func (j *judge) mergeAllSteps(f *file) (merged plainmerge.Result, origins []plaindb.Version, err error) {
-	if !j.terms.Source.IsZero() {
+	if !j.terms.Source.IsZero() && !f.hasLeftOut {
 		merged, in, err := j.mergeFile(f, j.terms.Source, nil)
 		if err != nil || merged.Rows == in.Theirs.Rows {
 			return merged, nil, err

@@ -64,7 +64,7 @@ func (r *restater) joinCommits(f *file) error {
 // needsSingleCommits tells whether the commits of a file are merged one by one. If waiting commits would break the file together, that shows
 // which of them is the cause, and the others can arrive without it. A choice about a commit comes from such a plan, and must keep its meaning.
 func (r *restater) needsSingleCommits(f *file) (bool, error) {
-	if r.terms.Source.IsZero() {
+	if r.terms.Source.IsZero() || f.hasLeftOut {
 		return true, nil
 	}
 	if !r.terms.IsWaiting || len(f.steps) == 1 {
