@@ -81,6 +81,7 @@ var adviceForPrograms = map[string]string{
 	fault.ContractOwnerChanged: "Only the owner of a contract can change its tables. If the owner has done so, a clone gets that from DB.Sync.",
 	fault.NeededChangeMissing:  "This write needs an earlier one that was refused or given up. Remove it with DB.Discard, and write it again.",
 	fault.KeyCollision:         "Another row has got this key first. Write the row again, which generates a new key.",
+	fault.NotNullViolation:     "Give the column a value. A contract generates an INTEGER PRIMARY KEY only with AUTOINCREMENT or an identity.",
 	fault.Expired:              "Remove the write with DB.Discard, and write it again.",
 	fault.MeaningChanged: "The contract or the rows have changed since this write. If it waits in a clone, remove it with DB.Discard. " +
 		"Later writes may have arrived, so check the rows, and write it again if it is still needed.",

@@ -117,7 +117,10 @@ func (t *Text) CopiesValues() bool {
 }
 
 // Sweeps tells whether the statements treat all rows of their tables alike, as a backfill does, and name no single rows.
-func (t *Text) Sweeps() bool { return len(t.Targets) > 0 && !t.singles && !t.Calls }
+func (t *Text) Sweeps() bool {
+	correctsByPattern := (t.names["like"] || t.names["glob"]) && t.AssignsAny() && !t.CopiesValues() && !t.ComputesAny()
+	return len(t.Targets) > 0 && !t.singles && !t.Calls && !correctsByPattern
+}
 
 // RecordsMigration tells whether a statement writes the table in which a migration tool lists what it has run.
 func (t *Text) RecordsMigration() bool {
