@@ -203,7 +203,9 @@ func (r *restater) addCollision(e *step, row Row, conflict Conflict) {
 			agrees := sameRow(c.Theirs, c.Ours) && (c.Ours == nil || !c.isComputed)
 			c.void = sameRow(c.Theirs, c.Base) || agrees
 		} else {
-			c.void = c.Base != nil && equalCell(c.Theirs[conflict.Column], c.Base[conflict.Column])
+			i := conflict.Column
+			hasKeptValue := equalCell(c.Ours[i], row.Ours[i]) // otherwise a step in between has computed from it
+			c.void = hasKeptValue && c.Base != nil && equalCell(c.Theirs[i], c.Base[i])
 		}
 		return
 	}
