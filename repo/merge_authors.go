@@ -7,6 +7,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -27,7 +28,34 @@ func (d *draft) addAuthors(conflicts []Conflict, seen, source objectstore.Hash) 
 	if err != nil {
 		return err
 	}
+	target := d.r.ledger.PastOf(d.Parent().ID)
+	for i := range conflicts {
+		if conflicts[i].OursBy, err = onlyArrived(target, conflicts[i].OursBy); err != nil {
+			return err
+		}
+	}
 	return d.r.eachWriter(conflicts, theirs, func(c *Conflict, w rowWriter) { c.TheirsBy = theirsBy.add(c, w, c.Theirs) })
+}
+
+// onlyArrived leaves out the calls that a target has in its history, but has excluded. A single writer must have arrived.
+func onlyArrived(target *merge.Past, calls []ledger.CallSummary) (arrived []ledger.CallSummary, err error) {
+	if len(calls) <= 1 {
+		return calls, nil
+	}
+	for _, call := range calls {
+		counts, err := target.Counts(call.Transaction)
+		if err != nil {
+			return nil, err
+		}
+		isRestated, err := target.HasRestated(call.Transaction)
+		if err != nil {
+			return nil, err
+		}
+		if counts || isRestated {
+			arrived = append(arrived, call)
+		}
+	}
+	return arrived, nil
 }
 
 // A rowWriter is a transaction with its change of one row.

@@ -26,6 +26,10 @@ func (a *app) openState(m repo.MergeResult, list func([]repo.Conflict)) error {
 	a.merges().SideEffects(m)
 	if len(m.Conflicts) == 0 {
 		a.Say("All conflicts are resolved.")
+		if mergeview.ExcludesForSigner(m) {
+			a.Say("Warning: the merge would exclude work whose signer may not write here, whatever you have chosen for it.")
+			a.Say("To sign that work yourself, run aergo merge --abort, and merge again with --adopt.")
+		}
 		a.Next("%s", mergeview.ContinueCommand(m))
 		return nil
 	}
@@ -225,6 +229,9 @@ func (a *app) settled(r *repo.Repository, m repo.MergeResult, into string) error
 	if m.Kind != "consistent" {
 		a.merges().ShortVerdicts(m)
 		a.merges().DoneVerdicts("Checks pass. Block "+m.Block.Short(), into, m)
+		if mergeview.ExcludesForSigner(m) && !m.Source.IsZero() {
+			return a.adviseRetry(m, into)
+		}
 		return nil
 	}
 	a.Done("Checks pass. Merge block %s on %s.", m.Block.Short(), into)
