@@ -12,7 +12,7 @@ import (
 // Some changes of a removal need several admins. Each of them runs the same command. The host keeps the signed operations in between, and an
 // admin consents only to one that they would have made themselves.
 
-// Unfinished are the operations for the removal of a person that lack the consent of other admins.
+// Unfinished are the operations for the removal of a person that lack the consent of other admins, or wait for one that does.
 type Unfinished struct {
 	Named
 	Operations []dd.SignedOperation `json:"operations"`
@@ -36,6 +36,7 @@ func (r *ledgerRemoval) signWithAdmins(change dd.Change) (isComplete bool, err e
 		r.unfinished = append(r.unfinished, op)
 		return false, nil
 	}
+	r.completed = append(r.completed, op)
 	return true, r.d.add(op)
 }
 
@@ -51,12 +52,13 @@ func (r *ledgerRemoval) signOrConsent(change dd.Change) (dd.SignedOperation, err
 			return op, fault.New(fault.ProtocolViolation, "Tell the person who runs the host.", "the host keeps a removal that cannot be read: %w", err)
 		}
 		_, refusal := r.d.With(op, r.d.c.Now.UnixMilli())
-		if lacksOnlyConsent := fault.Is(refusal, fault.SignaturesMissing); !lacksOnlyConsent || !isSameChange(asked, change) {
+		isComplete, lacksOnlyConsent := refusal == nil, fault.Is(refusal, fault.SignaturesMissing)
+		if !isComplete && !lacksOnlyConsent || !isSameChange(asked, change) {
 			continue
 		}
 
 		hasSigned := decoded.Account == own.account || slices.ContainsFunc(op.Consents, func(c dd.Consent) bool { return c.Account == own.account })
-		if hasSigned {
+		if hasSigned || isComplete {
 			return op, nil
 		}
 		return r.d.withConsent(op, own)

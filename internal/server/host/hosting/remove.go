@@ -89,6 +89,7 @@ func orgLast(plans []*ledgerRemoval) []*ledgerRemoval {
 // refuseRemoval keeps the client's signatures for the next admin, and returns the error for a removal that has changed nothing.
 func refuseRemoval(ctx context.Context, who string, plans []*ledgerRemoval, why error) error {
 	for _, plan := range plans {
+		plan.unfinished = append(plan.unfinished, plan.completed...) // otherwise two admins could each lose the consent that the other needs
 		if len(plan.unfinished) == 0 {
 			continue
 		}

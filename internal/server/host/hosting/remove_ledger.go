@@ -20,6 +20,7 @@ type ledgerRemoval struct {
 
 	begun       []dd.SignedOperation // by earlier admins
 	unfinished  []dd.SignedOperation // for the next admin
+	completed   []dd.SignedOperation // have the consent of enough admins
 	revocations []signedRevocation
 	isSigned    bool
 	isDone      bool
