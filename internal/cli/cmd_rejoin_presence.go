@@ -39,6 +39,10 @@ func hasChange(l *ledger.Ledger, b ledger.Branch, id, original objectstore.Hash)
 		if err != nil || isRestated {
 			return isRestated, err
 		}
+		isSettled, err := past.HasRestated(tx) // a merge has found nothing to bring, as for a mistake and its revert
+		if err != nil || isSettled {
+			return isSettled, err
+		}
 	}
 	return false, nil
 }
