@@ -318,6 +318,11 @@ func (e *fileExchange) checkResult() error {
 	if err != nil {
 		return err
 	}
+	if e.leavesOut && e.hasLeftOut { // a merge back asks about single commits, which the model cannot follow
+		e.hasEnded = true
+		return nil
+	}
+	e.hasLeftOut = e.hasLeftOut || e.leavesOut
 	if err := e.checkChoices(file); err != nil {
 		return err
 	}

@@ -134,6 +134,7 @@ type fileHistory struct {
 	numbers    map[string][]string // all rowids that a row has had, by its tag
 	unchecked  map[spot]bool       // a choice that holds on one branch only was made about them
 	hasCopied  bool                // a cherry-pick, a rebase, a repeated migration or a merge that left commits out has taken place
+	hasLeftOut bool                // an earlier merge has left out whole commits
 	hasEnded   bool                // the model cannot describe a branch
 
 	counts tally
