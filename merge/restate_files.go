@@ -124,6 +124,9 @@ func (r *restater) restatedFileOf(e *step) (*file, error) {
 	}
 	changes = onlyData(changes)
 	for _, f := range r.filesInOrder() {
+		if f.isPicked { // no merge of the whole file brings the revert, so it runs as in a cherry-pick
+			continue
+		}
 		if len(changes) > 0 && !slices.ContainsFunc(changes, func(c sqlcontract.RowChange) bool { return !f.hasRow(c) }) {
 			return f, nil
 		}
