@@ -138,7 +138,11 @@ func runPush(a *app, c *ucli.Context, r *repo.Repository) error {
 	}
 	a.failRefused(fetched)
 	if e, _ := a.reviews(); len(did.Answers)+len(did.Sent) > 0 && cmp.Or(source, tracking.Origin) == tracking.Origin {
-		refused = cmp.Or(refused, e.CatchUp(), e.sayTooLate(did.Sent))
+		failed := e.CatchUp()
+		if failed == nil {
+			failed = e.sayTooLate(did.Sent)
+		}
+		refused = cmp.Or(refused, failed)
 	}
 	if len(did.Answers)+len(did.Sent) > 0 {
 		return errors.Join(rememberOrigin(a, address), cmp.Or(refused, stuck))

@@ -65,7 +65,7 @@ func (a *app) mergeFrom(r *repo.Repository, source string, o repo.MergeOptions) 
 	}
 	m, err := r.Merge(a.ctx, key, source, o)
 	if isReplaced := wasOpen && earlier != m.Source && (!m.Block.IsZero() || len(m.Conflicts) > 0); isReplaced {
-		a.Note("This merge replaces an open one, whose conflicts were not resolved. If you still need that work, merge it again.")
+		a.Note("This merge replaces an open one, whose conflicts were not resolved. If that had other work which you need, merge it again.")
 	}
 	if fault.Is(err, fault.NotProducer) && a.hosted() {
 		return openRequestAdvice(source, into, err)
