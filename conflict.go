@@ -34,7 +34,7 @@ type Conflict struct {
 	// Base is the row before the sides diverged, and Ours and Theirs are what they have made of it. Each is nil if the row does not exist
 	// there. If Column is set, they have only the key and that column. If a statement reaches a row that it did not reach on its own
 	// side, that side has what the statement would make of the row. The side that receives the work includes the earlier
-	// writes of that work which had no conflict.
+	// writes of that work which had no conflict. A row that both sides have inserted is shown without the later calls of actions on it.
 	Base, Ours, Theirs Row
 
 	// CanKeepBoth says that Ours and Theirs are two rows of a plain database to which SQLite has given one number. See [Conflict.KeepBoth].

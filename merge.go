@@ -26,7 +26,7 @@ type Merged struct {
 }
 
 // Merge brings the work of the revision source into the DB's branch. It runs the source's transactions again, so all constraints
-// hold afterwards. It never overwrites a value that the source has not seen, and never splits a transaction. Instead it calls resolve,
+// hold afterwards. It never overwrites a value that the source has not seen, and never splits a transaction unasked. Instead it calls resolve,
 // which may be nil, and must not write to the ledger. A statement that computes, such as SET n = n * 2, also applies to this branch's new rows.
 //
 // The choice for a conflict without Writes decides only about its cell or row, and about the parents and children that go with that row.

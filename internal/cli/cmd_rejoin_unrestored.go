@@ -197,7 +197,7 @@ func (j *rejoining) warnOfBranchesOn(h *lostHistory) error {
 	return nil
 }
 
-// noteMissingBranches names the user's unmerged branches that the host lacks, except for those of open merge requests.
+// noteMissingBranches names the user's unmerged branches that the host lacks in whole or in part, except for those of open merge requests.
 func (j *rejoining) noteMissingBranches(host repo.Fetched, open []mergerequest.Request) error {
 	l := j.repo.Ledger()
 	branches, err := l.Branches()
@@ -207,17 +207,23 @@ func (j *rejoining) noteMissingBranches(host repo.Fetched, open []mergerequest.R
 	for _, b := range branches {
 		isOnHost := slices.ContainsFunc(host.Branches, func(other repo.FetchedBranch) bool { return other.Name == b.Name })
 		isRequested := slices.ContainsFunc(open, func(q mergerequest.Request) bool { return q.From == b.Name })
-		if isOnHost || isRequested || !j.isOwnDraft(b) {
+		if isRequested || !j.isOwnDraft(b) {
 			continue
 		}
 		isMerged, err := isBelowAny(l, b.Head, host.Branches)
 		if err != nil {
 			return err
 		}
-		if !isMerged {
-			j.hasNamedGaps = true
-			j.Say("  The host does not have your branch %s. If you had pushed it: aergo push origin %s", human.Clean(b.Name), human.ShellWord(b.Name))
+		if isMerged {
+			continue
 		}
+
+		what := "your branch"
+		if isOnHost {
+			what = "the newest block of your branch"
+		}
+		j.hasNamedGaps = true
+		j.Say("  The host does not have %s %s. If you had pushed it: aergo push origin %s", what, human.Clean(b.Name), human.ShellWord(b.Name))
 	}
 	return nil
 }
@@ -227,13 +233,13 @@ func (j *rejoining) isOwnDraft(b ledger.Branch) bool {
 	return !b.Deleted && !b.Registered && !strings.HasPrefix(b.Name, copyPrefix) && produces(j.repo, j.account(), b.Name)
 }
 
-// isBelowAny tells whether one of some branches has a block.
+// isBelowAny tells whether one of some branches has a block at its source.
 func isBelowAny(l *ledger.Ledger, block objectstore.Hash, branches []repo.FetchedBranch) (bool, error) {
 	for _, b := range branches {
 		if b.Head.IsZero() { // it is deleted here
 			continue
 		}
-		isAncestor, err := l.History().IsAncestor(block, b.Head)
+		isAncestor, err := ledger.Before(l.History(), block, b.SourceHead())
 		if err != nil || isAncestor {
 			return isAncestor, err
 		}
