@@ -40,6 +40,9 @@ const (
 
 // Update runs fn in a serializable transaction of [DB.SQL], and commits it if fn returns nil. If the transaction collides with another one,
 // Update runs fn again, so fn should have no other effects.
+//
+// A transaction that writes with datetime, strftime or printf is signed as its row changes. A merge or a sync then does not check its queries,
+// and does not repeat n = n - 1. For the time, write CURRENT_TIMESTAMP.
 func (db *DB) Update(ctx context.Context, fn func(*sql.Tx) error) error {
 	for attempt := 1; ; attempt++ {
 		if err := db.admit(ctx); err != nil {
