@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -372,13 +373,30 @@ func (r *resending) checkNumber(st request.Status) error {
 	}
 
 	if opening(r.numbered, number) != opening(present, number) {
-		return fault.New(fault.NoSuchRequest, "", "the merge request has another number now, or was not opened again")
+		return r.renumberedError(present, number)
 	}
 	q := slicesx.Find(present, func(q mergerequest.Request) bool { return q.Number == number })
 	if q.IsOpen() && mergerequest.IsFinish(t.Header().Contract, t.Header().Action) {
 		return fault.New(fault.StateConflict, "", "the merge request is open again")
 	}
 	return nil
+}
+
+// renumberedError is the error for a lost step of a merge request that no longer has its number.
+func (r *resending) renumberedError(present []mergerequest.Request, number int64) error {
+	lost := opening(r.numbered, number)
+	now := slicesx.Find(present, func(q mergerequest.Request) bool { return opening([]mergerequest.Request{q}, q.Number) == lost })
+	if lost == "" || now.Number == 0 {
+		return fault.New(fault.NoSuchRequest, "", "the merge request has another number now, or was not opened again")
+	}
+
+	text := fmt.Sprintf("the merge request has another number now: %d", now.Number)
+	was := slicesx.Find(r.numbered, func(q mergerequest.Request) bool { return q.Number == number })
+	wasDeclined := was.State == string(mergerequest.Refused) || was.State == string(mergerequest.Withdrawn)
+	if wasDeclined && now.IsOpen() {
+		text += fmt.Sprintf(". It was %s, and is open again. Do not merge it, but run: aergo request reject %d -m REASON", was.State, now.Number)
+	}
+	return fault.New(fault.NoSuchRequest, "", "%s", text)
 }
 
 // opening identifies the merge request with a number by its author and its first source. It is empty if there is none.
