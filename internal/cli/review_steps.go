@@ -190,12 +190,15 @@ func (e reviewer) CatchUp() error {
 
 // catchUp is CatchUp for a command that knows which requests it has merged. It marks those of earlier merges without a message.
 func (e reviewer) catchUp(hasMerged func(number int64) bool) error {
-	book, err1 := mergerequest.Open(e.Repo)
-	if hasNoRequests(err1) {
+	book, err := mergerequest.Open(e.Repo)
+	if hasNoRequests(err) {
 		return nil
 	}
-	me, err2 := e.me()
-	if err := cmp.Or(err1, err2); err != nil {
+	if err != nil {
+		return err
+	}
+	me, err := e.me()
+	if err != nil {
 		return err
 	}
 	steps, err := book.Due(e.Ctx, me)

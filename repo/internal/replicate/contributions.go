@@ -249,10 +249,13 @@ func (r *Replica) dropOutdatedCopies(offered []objectstore.Hash) error {
 			return err
 		}
 		mayRun, err := r.isReadyMerge(data)
+		if err != nil {
+			return err
+		}
 		if !mayRun {
 			outdated = append(outdated, id)
 		}
-		return err
+		return nil
 	})
 	if err != nil || len(outdated) == 0 {
 		return err

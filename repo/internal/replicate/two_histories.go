@@ -56,8 +56,9 @@ func (in *receiver) adviseOnTwoHistories(is *FetchedBranch, h sync.Head) error {
 	return nil
 }
 
-// publishedBlocks returns blocks of a branch that its producer has published. If the branch has dropped its published head, because the directory has
-// changed, the block before the dropped ones stands for that head.
+// publishedBlocks returns blocks of a branch that its producer has published.
+// A change of the directory can make the branch drop its published head.
+// The block before the dropped ones then stands for that head.
 func (in *receiver) publishedBlocks(state dd.State, is *FetchedBranch) (blocks []objectstore.Hash, err error) {
 	pins, err := in.ledger.Pins(state, is.id)
 	if err != nil {
@@ -72,10 +73,13 @@ func (in *receiver) publishedBlocks(state dd.State, is *FetchedBranch) (blocks [
 		return blocks, err
 	}
 	isKeptPart, err := ledger.Before(in.ledger.History(), is.Before, dropped.Head)
+	if err != nil {
+		return nil, err
+	}
 	if isKeptPart {
 		blocks = append(blocks, is.Before)
 	}
-	return blocks, err
+	return blocks, nil
 }
 
 // twoHistoriesAdvice begins with a push, because that also returns the lost merges and the lost blocks of the directory.

@@ -52,8 +52,9 @@ func (r *ledgerRemoval) signOrConsent(change dd.Change) (dd.SignedOperation, err
 			return op, fault.New(fault.ProtocolViolation, "Tell the person who runs the host.", "the host keeps a removal that cannot be read: %w", err)
 		}
 		_, refusal := r.d.With(op, r.d.c.Now.UnixMilli())
-		isComplete, lacksOnlyConsent := refusal == nil, fault.Is(refusal, fault.SignaturesMissing)
-		if !isComplete && !lacksOnlyConsent || !isSameChange(asked, change) {
+		isComplete := refusal == nil
+		isUsable := isComplete || fault.Is(refusal, fault.SignaturesMissing)
+		if !isUsable || !isSameChange(asked, change) {
 			continue
 		}
 
