@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/lockmode"
+	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
 	"github.com/aergo-git/aergo-git/sqldriver"
 )
 
@@ -41,8 +42,9 @@ const (
 // Update runs fn in a serializable transaction of [DB.SQL], and commits it if fn returns nil. If the transaction collides with another one,
 // Update runs fn again, so fn should have no other effects.
 //
-// A transaction that writes with datetime, strftime or printf is signed as its row changes. A merge or a sync then does not check its queries,
-// and does not repeat n = n - 1. For the time, write CURRENT_TIMESTAMP.
+// On a branch or in a clone, a merge or a sync repeats the statements and checks their results. So there, Update refuses a transaction that
+// depends on stored rows and cannot be repeated: one that uses two contracts, more than 1,024 statements, or a function that contracts
+// lack, such as datetime, printf or avg. For the time, write CURRENT_TIMESTAMP.
 func (db *DB) Update(ctx context.Context, fn func(*sql.Tx) error) error {
 	for attempt := 1; ; attempt++ {
 		if err := db.admit(ctx); err != nil {
@@ -62,7 +64,7 @@ func (db *DB) Update(ctx context.Context, fn func(*sql.Tx) error) error {
 }
 
 func updateOnce(ctx context.Context, handle *sql.DB, fn func(*sql.Tx) error) error {
-	tx, err := handle.BeginTx(ctx, &sql.TxOptions{Isolation: sql.LevelSerializable})
+	tx, err := handle.BeginTx(sqlsession.RequiringReplay(ctx), &sql.TxOptions{Isolation: sql.LevelSerializable})
 	if err != nil {
 		return err
 	}

@@ -13,12 +13,11 @@ import (
 
 // transact runs statements as one SQL transaction.
 func transact(db *aergo.DB, statements ...string) {
-	check(db.Update(ctx, func(tx *sql.Tx) error {
-		for _, statement := range statements {
-			must(tx.Exec(statement))
-		}
-		return nil
-	}))
+	tx := must(db.SQL().BeginTx(ctx, &sql.TxOptions{Isolation: sql.LevelSerializable}))
+	for _, statement := range statements {
+		must(tx.Exec(statement))
+	}
+	check(tx.Commit())
 }
 
 const priceOfRice = "SELECT price FROM shop.item WHERE sku = 'rice'"

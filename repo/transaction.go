@@ -52,6 +52,7 @@ type Transaction struct {
 	bytes    int // of the rows and statements that it keeps, see charge
 
 	recordsMigration bool // it has inserted into one of migrationTables
+	needsReplay      bool // see RequireReplay
 
 	claims   int           // how many row locks it has
 	selected *selectedRows // the last ones

@@ -98,6 +98,9 @@ func (t *Transaction) commitCall(r *Repository, how attempt) (call Call, writes 
 
 	whole := *t
 	whole.endPart()
+	if err := whole.checkQueriesReplay(r); err != nil {
+		return call, false, err
+	}
 	if len(whole.parts) == 1 && whole.parts[0].text != nil && (whole.unsigned == "" || whole.parts[0].noRows) {
 		p := &whole.parts[0]
 		call, isSigned, err := whole.textCommit(r, *p, how)
@@ -135,6 +138,9 @@ func (t *Transaction) beginCommit(r *Repository) error {
 
 // partsCommit returns the call or the group that signs each part by itself.
 func (t *Transaction) partsCommit(r *Repository) (call Call, writes bool, err error) {
+	if err := t.checkWritesReplay(r); err != nil {
+		return call, false, err
+	}
 	if err := t.Check(r); err != nil {
 		return call, false, err
 	}
@@ -214,16 +220,14 @@ func (t *Transaction) own(c Call) Call {
 func (t *Transaction) eachCall(r *Repository, emit func(Call) error) (err error) {
 	contracts := map[string]*sqlcontract.Contract{}
 	for _, p := range t.parts {
-		isUnlocked := t.locksRows() && p.text != nil && !slices.Contains(t.locked, p.text.Contract)
-		mayBeStale := (t.reads || isUnlocked) && !t.backfills(p)
 		switch {
 		case p.deploys != nil:
 			call := t.own(deployCall(p.deploys))
 			contracts[call.Contract], call.reservation.Seed = p.deploys, p.seed
 			err = emit(call)
-		case p.text != nil && (p.noRows || !mayBeStale && p.values <= maxValues):
+		case t.signsText(p):
 			call := t.textCall(p)
-			call.checksAnswer = mayBeStale
+			call.checksAnswer = t.mayBeStale(p)
 			err = emit(call)
 		default:
 			err = eachRowSet(p, func(name string, rows []rowset.Change) (err error) {
@@ -244,6 +248,17 @@ func (t *Transaction) eachCall(r *Repository, emit func(Call) error) (err error)
 		}
 	}
 	return nil
+}
+
+// signsText reports whether eachCall signs a part as its statements.
+func (t *Transaction) signsText(p part) bool {
+	return p.text != nil && (p.noRows || !t.mayBeStale(p) && p.values <= maxValues)
+}
+
+// mayBeStale reports whether a part that has a text may rely on rows that have changed since.
+func (t *Transaction) mayBeStale(p part) bool {
+	isUnlocked := t.locksRows() && !slices.Contains(t.locked, p.text.Contract)
+	return (t.reads || isUnlocked) && !t.backfills(p)
 }
 
 // eachRowSet gives the net changes of a part, by contract, in sets that fit a transaction.

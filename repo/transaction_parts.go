@@ -39,6 +39,9 @@ type part struct {
 	mustTry    bool             // only running the text as one call shows whether it succeeds
 	unanswered bool             // and with which answer
 	usesBlock  bool             // a statement may use a value of its block, such as @time
+
+	dependsOnRows bool   // stored rows may have decided a write; it is known only after RequireReplay
+	onceOnly      string // a statement that cannot be replayed
 }
 
 // textNode is a list of statements that copies of a transaction share.
@@ -178,6 +181,10 @@ func (t *Transaction) add(ctx context.Context, r *Repository, s statement) (e sq
 	p.answer, p.unanswered = e.Answer.Hash, p.unanswered || t.engine < 2 || !s.Writes || !s.joins()
 	p.usesBlock = p.usesBlock || s.usesBlock()
 	p.mustTry = p.mustTry || p.unanswered || !e.Settled || p.gas > maxUntriedGas
+	p.dependsOnRows = p.dependsOnRows || t.needsReplay && s.dependsOnRows()
+	if s.once {
+		p.onceOnly = s.Text
+	}
 	p.addText(s, t.engine)
 	if p.text != nil {
 		p.text.execution = e.Execution
