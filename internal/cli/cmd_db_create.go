@@ -87,7 +87,7 @@ func dbCreate(a *app, c *ucli.Context) error {
 		j.API = u.String()
 	}
 	psql := "aergo serve --sql localhost:5432, in the folder " + name
-	if j.SQL, err = newPassword(a.ctx, at, key); err == nil {
+	if j.SQL, err = a.newPassword(at, key); err == nil {
 		psql = j.SQL + "  (read-only; the password is shown only now)"
 	} else if !fault.Is(err, fault.PasswordNotAccepted) {
 		a.Note("The ledger has no password for psql yet: %s. To try again: aergo db password", err)

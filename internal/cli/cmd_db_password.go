@@ -35,7 +35,7 @@ func dbPassword(a *app, _ *ucli.Context, _ *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	address, err := newPassword(a.ctx, at, key)
+	address, err := a.newPassword(at, key)
 	if err != nil {
 		return err
 	}
@@ -45,7 +45,7 @@ func dbPassword(a *app, _ *ucli.Context, _ *repo.Repository) error {
 }
 
 // newPassword gives a ledger on a host a new password, and returns the address for psql.
-func newPassword(ctx context.Context, at sync.Address, key crypto.Signer) (string, error) {
+func (a *app) newPassword(at sync.Address, key crypto.Signer) (string, error) {
 	u, err := url.Parse(at.URL)
 	if err != nil {
 		return "", err
@@ -56,7 +56,7 @@ func newPassword(ctx context.Context, at sync.Address, key crypto.Signer) (strin
 		return "", err
 	}
 	text, _ := json.Marshal(login) // it has only plain fields
-	ctx, end := context.WithTimeout(ctx, time.Minute)
+	ctx, end := context.WithTimeout(a.ctx, time.Minute)
 	defer end()
 	q, err := http.NewRequestWithContext(ctx, http.MethodPost, u.Scheme+"://"+u.Host+daemon.PasswordPath+u.Path[1:], bytes.NewReader(text))
 	if err != nil {
@@ -75,5 +75,22 @@ func newPassword(ctx context.Context, at sync.Address, key crypto.Signer) (strin
 			"Other members, and the admins after the owner has left, get a login with: aergo token new NAME"
 		return "", fault.New(fault.PasswordNotAccepted, next, "%s did not accept a password for psql", at.URL)
 	}
+	if err := a.rememberPassword(at, login); err != nil {
+		a.Note("Warning: aergo rejoin will not be able to check this password: %s", err)
+	}
 	return fmt.Sprintf("postgres://%s:%s@%s%s", daemon.PasswordUser, secret, net.JoinHostPort(u.Hostname(), fmt.Sprint(port)), u.Path), nil
+}
+
+// rememberPassword notes a new password, so that aergo rejoin can tell whether a restored host has an older one.
+func (a *app) rememberPassword(at sync.Address, login token.Login) error {
+	place, err := hostPlaceAt(at.String())
+	if err != nil {
+		return err
+	}
+	known, err := a.knownHosts().Get(place.Host)
+	if err != nil || known.Home == "" { // only those who have joined a host can rejoin it
+		return err
+	}
+	known.NotePassword(place.Path(), login)
+	return a.knownHosts().put(known)
 }

@@ -286,6 +286,5 @@ func (j *rejoining) finish(isComplete bool) error {
 		j.Done("The host has everything that could be compared here. Run aergo rejoin in your other clones too.")
 	}
 	j.Say("  Renames and deletions of ledgers, invitations and hooks were not compared. A restored host has those of its backup.")
-	j.Say("  It also has the psql password of its backup. If the owner has replaced that since, they must run again: aergo db password")
 	return nil
 }

@@ -316,8 +316,11 @@ func (j *rejoining) compareTransactions(b ledger.Branch, block branch.Block, rea
 		if err != nil {
 			return 0, nil, err
 		}
-		if isBack {
+		if isBack || errors.Is(reasons[t.Id], errRenumbered) {
 			repeated++
+			continue
+		}
+		if errors.Is(reasons[t.Id], errStaysClosed) {
 			continue
 		}
 		if b.Name == branch.MergeRequests && mergerequest.IsFinish(t.Header.Contract, t.Header.Action) { // only its merge matters

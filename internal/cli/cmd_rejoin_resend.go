@@ -4,13 +4,11 @@ import (
 	"cmp"
 	"crypto"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -109,7 +107,7 @@ func (r *resending) repeatAll(list []request.Status, push pushFunc) error {
 	return nil
 }
 
-// noteHistories reads and notes what the branches have dropped. The calls about merge requests need no plan, see checkNumber.
+// noteHistories reads and notes what the branches have dropped. The calls about merge requests need no plan, see checkStep.
 func (r *resending) noteHistories(did repo.Fetched) error {
 	l := r.repo.Ledger()
 	for _, fetched := range did.Branches {
@@ -281,11 +279,7 @@ func (r *resending) repeatStep(step []request.Status, push pushFunc) error {
 		}
 	}
 
-	list, err := r.requestsOf(step)
-	var answers []repo.Answer
-	if err == nil {
-		answers, err = r.deliverStep(step[0].Branch, list, push)
-	}
+	answers, err := r.deliverStep(step, push)
 	isPassing := fault.Is(err, fault.Unreachable) || fault.Is(err, fault.TooManyRequests) || fault.Is(err, fault.RestoredFolder)
 	if err != nil && (isPassing || r.isOwnFailure(err)) {
 		return errors.Join(err, r.dropIfCopied(step))
@@ -320,9 +314,6 @@ func (r *resending) dropAll(step []request.Status) error {
 
 // requestsOf returns the requests to send for a step. The parts of a SQL transaction become a unit, so that all run or none.
 func (r *resending) requestsOf(step []request.Status) ([]request.Request, error) {
-	if err := r.checkNumber(step[0]); err != nil {
-		return nil, err
-	}
 	var list []request.Request
 	var members []sqlcontract.Transaction
 	for _, st := range step {
@@ -339,8 +330,16 @@ func (r *resending) requestsOf(step []request.Status) ([]request.Request, error)
 	return []request.Request{unit}, r.dropAll(step) // the unit has the id of its last part
 }
 
-func (r *resending) deliverStep(branchName string, list []request.Request, push pushFunc) ([]repo.Answer, error) {
-	b, err := r.repo.Ledger().Branch(branchName)
+func (r *resending) deliverStep(step []request.Status, push pushFunc) ([]repo.Answer, error) {
+	if err := r.checkStep(step[0], push); err != nil {
+		return nil, err
+	}
+	list, err := r.requestsOf(step)
+	if err != nil {
+		return nil, err
+	}
+
+	b, err := r.repo.Ledger().Branch(step[0].Branch)
 	if err != nil {
 		return nil, err
 	}
@@ -351,60 +350,4 @@ func (r *resending) deliverStep(branchName string, list []request.Request, push 
 		return r.repo.Run(r.ctx, r.host.Key, list...)
 	}
 	return nil, nil // the creator of the branch has its calls too
-}
-
-// checkNumber fails if a call names a merge request by a number that another one has on the host. It also fails if the call records
-// a merge that the host lacks, because that entry would then pass for the entry of the next merge.
-func (r *resending) checkNumber(st request.Status) error {
-	if st.Branch != branch.MergeRequests || st.Request.Kind != request.Transaction {
-		return nil
-	}
-	t, err := r.repo.Ledger().Verifier().Verify(st.Transaction())
-	if err != nil {
-		return err
-	}
-	number, isNumbered := t.Arguments()["number"].(int64)
-	if !isNumbered {
-		return nil
-	}
-	present, err := r.mergeRequests()
-	if err != nil {
-		return err
-	}
-
-	if opening(r.numbered, number) != opening(present, number) {
-		return r.renumberedError(present, number)
-	}
-	q := slicesx.Find(present, func(q mergerequest.Request) bool { return q.Number == number })
-	if q.IsOpen() && mergerequest.IsFinish(t.Header().Contract, t.Header().Action) {
-		return fault.New(fault.StateConflict, "", "the merge request is open again")
-	}
-	return nil
-}
-
-// renumberedError is the error for a lost step of a merge request that no longer has its number.
-func (r *resending) renumberedError(present []mergerequest.Request, number int64) error {
-	lost := opening(r.numbered, number)
-	now := slicesx.Find(present, func(q mergerequest.Request) bool { return opening([]mergerequest.Request{q}, q.Number) == lost })
-	if lost == "" || now.Number == 0 {
-		return fault.New(fault.NoSuchRequest, "", "the merge request has another number now, or was not opened again")
-	}
-
-	text := fmt.Sprintf("the merge request has another number now: %d", now.Number)
-	was := slicesx.Find(r.numbered, func(q mergerequest.Request) bool { return q.Number == number })
-	wasDeclined := was.State == string(mergerequest.Refused) || was.State == string(mergerequest.Withdrawn)
-	if wasDeclined && now.IsOpen() {
-		text += fmt.Sprintf(". It was %s, and is open again. Do not merge it, but run: aergo request reject %d -m REASON", was.State, now.Number)
-	}
-	return fault.New(fault.NoSuchRequest, "", "%s", text)
-}
-
-// opening identifies the merge request with a number by its author and its first source. It is empty if there is none.
-func opening(list []mergerequest.Request, number int64) string {
-	for _, q := range list {
-		if q.Number == number && len(q.Entries) > 0 {
-			return string(q.Author) + " " + q.Entries[0].Source
-		}
-	}
-	return ""
 }

@@ -105,6 +105,7 @@ func (m hostService) handler(s *server) http.Handler {
 	var pages webui.Options
 	if m.api != nil {
 		pages.Host, m.api.SQLPort = m.api.List, s.sqlPort()
+		m.api.Password = m.passwordLogin
 		m.api.Mount(mux, s.gateway, s.handshake)
 	}
 	mux.Handle("/", s.routes(sync.Handler(m.Serve(s.syncOptions())), pages, nil))

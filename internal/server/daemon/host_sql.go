@@ -40,6 +40,24 @@ type storedPassword struct {
 	Key   []byte // the public key that has set it
 }
 
+// readPassword returns the password of a ledger, which is zero if it has none.
+func (m hostService) readPassword(place string) (p storedPassword, err error) {
+	text, err := atomicfile.Read(metadir.Path(filepath.Join(m.root, place), passwordFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return p, nil
+	}
+	if err != nil {
+		return p, err
+	}
+	err = json.Unmarshal(text, &p)
+	return p, err
+}
+
+func (m hostService) passwordLogin(place string) (token.Login, error) {
+	p, err := m.readPassword(place)
+	return p.Login, err
+}
+
 // setPassword stores the password of a ledger, and responds with the port for psql.
 func (m hostService) setPassword(s *server, w http.ResponseWriter, q *http.Request) {
 	var p storedPassword
@@ -94,15 +112,8 @@ func (h *hostedDatabase) User(name string) (u pgwire.User, ok bool, err error) {
 	if h.Place(dir) != h.place || name != PasswordUser || !h.hasPasswords() {
 		return u, false, nil
 	}
-	var p storedPassword
-	text, err := atomicfile.Read(metadir.Path(dir, passwordFile))
-	if errors.Is(err, fs.ErrNotExist) {
-		return u, false, nil
-	}
-	if err == nil {
-		err = json.Unmarshal(text, &p)
-	}
-	if err != nil {
+	p, err := h.readPassword(h.place)
+	if err != nil || p.Key == nil {
 		return u, false, err
 	}
 	locksRows, err := lockmode.LocksRows("", os.Getenv)

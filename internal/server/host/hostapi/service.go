@@ -17,6 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fairshare"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/auth/token"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/host/tenant"
@@ -34,6 +35,8 @@ const (
 // Service answers for one host. It is safe for concurrent use.
 type Service struct {
 	SQLPort int // for PostgreSQL's protocol, or 0; set it before Mount
+	// Password returns the login with which psql reads a ledger, or the zero login. Set it before Mount.
+	Password func(place string) (token.Login, error)
 
 	ledgers    ledgers
 	records    tenant.Records
@@ -76,6 +79,7 @@ func New(h *tenant.Host) *Service {
 	handle(s, hosting.OpTokens, caller.listTokens)
 	handle(s, hosting.OpPutToken, void(caller.putToken))
 	handle(s, hosting.OpSQLPort, caller.sqlPort)
+	handle(s, hosting.OpPassword, caller.passwordID)
 	handle(s, hosting.OpCareful, caller.careful)
 	handle(s, hosting.OpLocate, caller.locate)
 	handle(s, hosting.OpMoved, void(caller.moved))

@@ -99,6 +99,15 @@ func (c caller) listTokens(place string) (list []token.Token, err error) {
 	return list, err
 }
 
+func (c caller) passwordID(place string) (id string, err error) {
+	err = c.admin(place, func(place string, _ *gateway.Session) error {
+		login, err := c.Password(place)
+		id = hosting.PasswordID(login)
+		return err
+	})
+	return id, err
+}
+
 func (c caller) sqlPort(place string) (int, error) {
 	return c.SQLPort, c.admin(place, func(string, *gateway.Session) error { return nil })
 }

@@ -71,6 +71,7 @@ const (
 	OpTokens    Operation[string, []token.Token] = "tokens" // without their private keys
 	OpPutToken  Operation[TokenChange, None]     = "put-token"
 	OpSQLPort   Operation[string, int]           = "sql-port" // for PostgreSQL's protocol, or 0
+	OpPassword  Operation[string, string]        = "password" // returns the PasswordID of the login for psql
 	OpCareful   Operation[Switch, bool]          = "careful"  // returns whether the host makes only careful merges in the ledger
 
 	OpLocate   Operation[Identified, string] = "locate" // returns the place that the ledger has now

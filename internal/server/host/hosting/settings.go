@@ -26,6 +26,7 @@ const (
 	carefulSetting  = "careful"
 	archivedSetting = "archived"
 	tokenSetting    = "token"
+	passwordSetting = "password"
 )
 
 // SetCareful makes every merge that the host makes in a ledger a careful one, or ends that.
@@ -49,6 +50,14 @@ func (c *Client) SetArchived(ctx context.Context, place string, isArchived bool)
 	c.Known.noteSetting(Setting{Place: place, Kind: archivedSetting, Value: strconv.FormatBool(isArchived)})
 	return nil
 }
+
+// NotePassword remembers the password for psql that the person has just given to a ledger.
+func (k *Known) NotePassword(place string, login token.Login) {
+	k.noteSetting(Setting{Place: place, Kind: passwordSetting, Value: PasswordID(login)})
+}
+
+// PasswordID tells passwords apart by their random salt, which is no secret. It is empty for the zero login.
+func PasswordID(login token.Login) string { return login.Salt }
 
 // limitsOf identifies what a token may do, and until when. It is empty for the zero token.
 func limitsOf(t token.Token) string {
@@ -112,6 +121,8 @@ func (c *Client) presentValue(ctx context.Context, s Setting) (string, error) {
 			return "", err
 		}
 		return strconv.FormatBool(list.Ledgers[i].Archived), nil
+	case passwordSetting:
+		return OpPassword.Do(ctx, c, s.Place)
 	case tokenSetting:
 		list, err := OpTokens.Do(ctx, c, s.Place)
 		i := slices.IndexFunc(list, func(t token.Token) bool { return t.Name == s.Token })
@@ -129,6 +140,8 @@ func (s Setting) UndoneText() string {
 	switch {
 	case s.Kind == carefulSetting:
 		return fmt.Sprintf("%s: host.merge.careful is not %s, as you had set it. %s in a clone: aergo config host.merge.careful %[2]s", s.Place, s.Value, remedy)
+	case s.Kind == passwordSetting:
+		return s.Place + ": the password for psql is not the one that you have made last, so an old one may work again. To end that, run in a clone: aergo db password"
 	case s.Kind == tokenSetting:
 		return fmt.Sprintf("%s: the token %s has other calls, another expiry or other settings than you had given it. %s in a clone: aergo token edit %[2]s", s.Place, s.Token, remedy)
 	case s.Value == "true":
