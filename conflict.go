@@ -61,8 +61,8 @@ type Choice struct {
 
 // TakeOurs keeps our side. As aergo.Conflict.TakeOurs, it is a resolver. It cannot bring a transaction that does not fit at all.
 // In a Sync, it also brings a transaction whose reads are out of date, unless that has a CALL or computes a number that the other side
-// has changed. So keep stock and balances in a contract, and change them with actions or with statements such as n = n - 1
-// in [DB.Update].
+// has changed. So keep stock and balances in a contract, and change them with actions. A choice is about one row or cell,
+// so either side can bring half of a transfer that was written as SQL.
 func (Conflict) TakeOurs() Choice { return Choice{take: merge.Ours} }
 
 // TakeTheirs keeps their side. As aergo.Conflict.TakeTheirs, it is a resolver. It cannot bring a transaction that does not fit at all.

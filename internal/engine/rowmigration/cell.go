@@ -14,14 +14,14 @@ func ConvertCell(cell any, from, to string) (converted any, ok bool) {
 		return cell, true
 	}
 	was, is := sqlvalue.Of(from), sqlvalue.Of(to)
-	converted, err := sqlvalue.Cast(cell, was.Kind, is)
+	converted, err := castAllDigits(cell, was.Kind, is)
 	if err != nil {
 		return nil, cell == ""
 	}
 	if was.Kind == sqlvalue.Text && (is.Kind == sqlvalue.Boolean || is.Kind == sqlvalue.UUID) {
 		return converted, true
 	}
-	back, err := sqlvalue.Cast(converted, is.Kind, was)
+	back, err := castAllDigits(converted, is.Kind, was)
 	if err != nil {
 		return converted, false
 	}
@@ -35,4 +35,12 @@ func ConvertCell(cell any, from, to string) (converted any, ok bool) {
 func shortestNumber(cell any) string {
 	whole, fraction, _ := strings.Cut(sqlvalue.CellText(cell), ".")
 	return whole + "." + strings.TrimRight(fraction, "0")
+}
+
+// castAllDigits is sqlvalue.Cast, but does not round a REAL to 15 digits when it becomes a DECIMAL.
+func castAllDigits(cell any, from sqlvalue.Kind, to sqlvalue.Type) (any, error) {
+	if from == sqlvalue.Real {
+		from = sqlvalue.Any
+	}
+	return sqlvalue.Cast(cell, from, to)
 }

@@ -228,6 +228,12 @@ func (c conversion) expressions() (value, inexact string) {
 	switch {
 	case c.scale > 0 && numeric:
 		inexact = value + " * 1" + strings.Repeat("0", c.scale) + " IS NOT " + name
+	case numeric && from == sqlvalue.Real:
+		// A cast to DECIMAL keeps only 15 digits. The others may be the noise of a calculation, so they need not fit, but they stay if they do.
+		allDigits := "CAST(CAST(" + name + " AS TEXT) AS DECIMAL)"
+		losesSignificant := value + " <> " + exact
+		value = "CAST(" + allDigits + " AS " + c.to + ")"
+		inexact = value + " <> " + allDigits + " AND " + losesSignificant
 	case numeric:
 		inexact = value + " <> " + exact
 	case to.Kind == sqlvalue.Text && to.Limited:
