@@ -2,6 +2,7 @@ package merge
 
 import (
 	"bytes"
+	"maps"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -150,7 +151,7 @@ func (h lineHistory) Restated(key []byte) (values [][]byte, err error) {
 }
 
 // copiedValues returns the value of a write if it is a copy, or if the base has a copy of it. A copy that has moved an edited row to another
-// key also stands for the value before the edit.
+// key also stands for the values before the edits.
 func (h lineHistory) copiedValues(write rowWrite) ([][]byte, error) {
 	if !write.restores() {
 		isCopied, err := h.inBase.HasRestated(write.id)
@@ -163,38 +164,78 @@ func (h lineHistory) copiedValues(write rowWrite) ([][]byte, error) {
 		return [][]byte{write.New}, nil
 	}
 
-	replaced, err := h.valuesReplacedBy(write.originalID())
+	replaced, err := h.valuesReplacedBy(write)
 	if err != nil {
 		return nil, err
 	}
-	if old := replaced[string(write.New)]; len(old) > 0 {
-		return [][]byte{write.New, old}, nil
+	var values [][]byte
+	isListed := map[string]bool{} // a row can return to an earlier value
+	for value := write.New; len(value) > 0 && !isListed[string(value)]; value = replaced[string(value)] {
+		values = append(values, value)
+		isListed[string(value)] = true
 	}
-	return [][]byte{write.New}, nil
+	return values, nil
 }
 
-// valuesReplacedBy returns the old values of the rows that a commit has edited, by their new values. It returns none if this replica lacks the commit.
-func (h lineHistory) valuesReplacedBy(tx objectstore.Hash) (map[string][]byte, error) {
-	if replaced, isKnown := h.replaced[tx]; isKnown {
+// valuesReplacedBy returns the old values of the rows that the originals of a copy have edited, by their new values. It returns none if
+// this replica lacks the originals.
+func (h lineHistory) valuesReplacedBy(copied rowWrite) (map[string][]byte, error) {
+	if replaced, isKnown := h.replaced[copied.id]; isKnown {
 		return replaced, nil
 	}
-	block, position, err := h.line.past.firstExecution(tx)
-	if err != nil || block.IsZero() {
-		return nil, err
-	}
-	changes, err := h.line.guard.rows.of(block, position)
+	originals, err := h.originalsOf(copied)
 	if err != nil {
 		return nil, err
 	}
 
 	replaced := map[string][]byte{}
-	for _, c := range changes {
-		if len(c.Old) > 0 {
-			noteReplaced(replaced, c)
+	for _, tx := range originals {
+		changes, err := h.firstChangesOf(tx)
+		if err != nil {
+			return nil, err
+		}
+		for _, c := range changes {
+			if len(c.Old) > 0 {
+				noteReplaced(replaced, c)
+			}
 		}
 	}
-	h.replaced[tx] = replaced
+	h.replaced[copied.id] = replaced
 	return replaced, nil
+}
+
+// originalsOf returns the commits for which a copy stands. It names only the last one, but the block before it has excluded them all.
+func (h lineHistory) originalsOf(copied rowWrite) ([]objectstore.Hash, error) {
+	past, named := h.line.past, copied.originalID()
+	block, err := past.History.Read(copied.block)
+	if err != nil {
+		return nil, err
+	}
+	before, err := past.History.Read(block.Parents[0])
+	if err != nil || before.MergeRecord.IsZero() {
+		return []objectstore.Hash{named}, lacking(err)
+	}
+	record, err := branch.ReadMergeRecord(past.Store, before.MergeRecord)
+	if err != nil {
+		return nil, err
+	}
+	restated, err := past.restatedIn(before, record)
+	if err != nil {
+		return nil, err
+	}
+	if _, isAmongThem := restated[named]; !isAmongThem {
+		return []objectstore.Hash{named}, nil
+	}
+	return slices.Collect(maps.Keys(restated)), nil
+}
+
+// firstChangesOf returns what a transaction has changed when it first ran, or nothing if this replica lacks that block.
+func (h lineHistory) firstChangesOf(tx objectstore.Hash) ([]sqlcontract.RowChange, error) {
+	block, position, err := h.line.past.firstExecution(tx)
+	if err != nil || block.IsZero() {
+		return nil, err
+	}
+	return h.line.guard.rows.of(block, position)
 }
 
 // noteReplaced adds a change to the result of valuesReplacedBy. A new value that several old ones have led to tells nothing.

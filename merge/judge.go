@@ -483,7 +483,7 @@ func (j *judge) judgeUnit(u *unit) {
 	switch {
 	case u.repeatedBy != nil:
 		j.add(u.repeatedBy, Finding{Kind: Twice, Text: "would change values that have its result already", Rows: u.repeated, listed: !migrates})
-	case u.classes[deployment] && u.replacesRows != nil && !u.changesCode && u.missed == nil:
+	case u.classes[deployment] && u.replacesRows != nil && !u.changesCode && !u.isAcceptedRepeat && u.missed == nil:
 		j.add(u.replacesRows, Finding{Kind: Twice, Text: "belongs to a migration whose schema " + j.terms.Target + " has already"})
 	case u.missed != nil && u.changed != nil:
 		split := Finding{Kind: Split, Text: "would be excluded, but the rest of its " + u.noun() + " would arrive"}

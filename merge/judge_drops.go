@@ -31,8 +31,11 @@ func (d drop) String() string {
 // judgeDeploy judges a deploy that has run and made these changes.
 func (j *judge) judgeDeploy(s *sqlcontract.Session, e *step, here []sqlcontract.RowChange) error {
 	before, after, err := versionsAround(s, here)
-	if after == nil || before != nil && before.Code == after.Code {
+	if err != nil {
 		return err
+	}
+	if after == nil || before != nil && before.Code == after.Code {
+		return j.noteNeedlessDeploy(e)
 	}
 	if e.unit.changesCode = true; e.unit.changed == nil {
 		e.unit.changed = e
@@ -66,6 +69,21 @@ func (j *judge) judgeDeploy(s *sqlcontract.Session, e *step, here []sqlcontract.
 		}
 	}
 	return nil
+}
+
+// noteNeedlessDeploy notes whether a deploy that changes nothing here has changed its contract on the source. If not, a merge has
+// brought it there, and somebody has accepted that its migration runs again.
+func (j *judge) noteNeedlessDeploy(e *step) error {
+	if !e.unit.migrates() {
+		return nil
+	}
+	there, err := j.changesOnSource(e)
+	if err != nil {
+		return err
+	}
+	_, hasDeployed, err := sqlcontract.DeploymentIn(there)
+	e.unit.isAcceptedRepeat = !hasDeployed
+	return err
 }
 
 // versionsAround returns a contract before and after the last deploy of a session. before is nil for a new contract, and both are nil if the

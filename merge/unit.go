@@ -108,6 +108,8 @@ type unit struct {
 	replacesRows *step // the first step that has done more than fill empty cells
 	repeated     []Row // rows that had the result of a step already, and were changed again
 	repeatedBy   *step
+	// isAcceptedRepeat tells that its deploy has found the schema in place on the source too.
+	isAcceptedRepeat bool
 	// numberedTables has the tables without a key to which an import has added rows.
 	numberedTables []string
 	// hasOtherRows has the tables without a key to which an import has added rows that the target lacks. Its functions tell whether the target

@@ -3,6 +3,7 @@ package mergeoracle
 import (
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/ledger"
 )
@@ -82,7 +83,13 @@ func (e *exchange) isExcused(d difference, k knowledge, s sheet) bool {
 	if isConverted(d, k, s) || e.isDroppedKnowingly(d, k, s) || isCopyOfDropped(d, k) || e.isDeletedAsSeen(d, k) {
 		return true
 	}
-	return outlivesDiscardedEdit(d, k) || e.isListed(d, k, s) || e.isVerdictOfCall(d, k, s)
+	return e.leavesOutChoice(d) || outlivesDiscardedEdit(d, k) || e.isListed(d, k, s) || e.isVerdictOfCall(d, k, s)
+}
+
+// leavesOutChoice reports whether a chosen value has not arrived, because a person has left out the restated edit that carries it.
+func (e *exchange) leavesOutChoice(d difference) bool {
+	isNewChoice := d.missing != nil && strings.HasPrefix(d.value, "chosen-") && !e.target.known.knows(d.missing.writer)
+	return isNewChoice && slices.ContainsFunc(e.decisions.leftOut, func(u *unit) bool { return u.writesSlot(d.slot) })
 }
 
 // isConverted reports whether a token has left with its column, and a backfill has carried it into another one.

@@ -93,6 +93,8 @@ func TestRarePushes(t *testing.T) {
 	playAll(t, onHost.story, map[string]uint64{
 		"a picked edit of a row that a pull has put in the place of the target's": 274807814598448,
 		"a waiting edit of a row that a choice in another push has replaced":      113794466819519,
+		"a requested merge that repeats a migration by choice":                    43500871996998,
+		"a chosen value whose edit is left out":                                   43500871996959,
 	})
 }
 
