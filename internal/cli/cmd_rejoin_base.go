@@ -73,10 +73,6 @@ func (j *rejoining) planOnNewBase(h *lostHistory) error {
 
 	h.needsMerge = err != nil || needsMerge(plan)
 	h.replaysAll, h.idle = false, nil
-	if h.needsMerge && h.Copy == "" {
-		j.waysOut = append(j.waysOut, fmt.Sprintf("To bring the changes of %[1]s again: aergo cherry-pick %[2]s..%[3]s --into %[1]s --careful",
-			human.ShellWord(h.Branch), h.base.ID.Short(), h.Head.Short()))
-	}
 	return nil
 }
 

@@ -101,8 +101,35 @@ func (j *rejoining) restoreSources() error {
 			j.result.Lost = append(j.result.Lost, fmt.Sprintf("the branch of merge request %d: %v", q.Number, err))
 			continue
 		}
-		j.Say("  The host has the branch of merge request %d again.", q.Number)
+		if err := j.sayRestoredSource(q); err != nil {
+			return err
+		}
 	}
+	return nil
+}
+
+// sayRestoredSource says that the branch of a merge request was pushed, and whether it still has the block that the request names.
+func (j *rejoining) sayRestoredSource(q mergerequest.Request) error {
+	l := j.repo.Ledger()
+	source, err := objectstore.ParseHash(q.Source)
+	if err != nil {
+		return err
+	}
+	b, err := l.Branch(q.From)
+	if err != nil {
+		return err
+	}
+	hasSource, err := ledger.Before(l.History(), source, b.Head)
+	if err != nil {
+		return err
+	}
+
+	if hasSource {
+		j.Say("  The host has the branch of merge request %d again.", q.Number)
+		return nil
+	}
+	j.Say("  Merge request %d names a block that its branch has dropped. When the branch has all its changes again: aergo request open %s",
+		q.Number, human.ShellWord(q.From))
 	return nil
 }
 

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -93,6 +94,11 @@ func (j *rejoining) concludeLoss(h *lostHistory) error {
 
 	if h.noCopy != nil {
 		j.Note("The lost changes of %s could not be copied to a branch: %s", human.Clean(h.Branch), human.CleanLines(h.noCopy.Error()))
+	}
+	if h.isOwn {
+		start := cmp.Or(h.base.ID, h.fork)
+		j.waysOut = append(j.waysOut, fmt.Sprintf("To bring the changes of %[1]s again, after any rebase above: aergo cherry-pick %[2]s..%[3]s --into %[1]s --careful",
+			human.ShellWord(h.Branch), start.Short(), h.Head.Short()))
 	}
 	j.waysOut = append(j.waysOut, fmt.Sprintf("To read the lost blocks of %s, until aergo gc removes them: aergo log %s", h.Branch, h.Head.Short()))
 	return nil
