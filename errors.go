@@ -55,7 +55,7 @@ func Hint(err error) string {
 	case namesFlag && (isOfImport || !namesCommand):
 		return f.Next + "\nIn Go, set the field of the options whose comment names the flag. If there is none, use the aergo command."
 	case namesCommand:
-		return "Close the DB, and use the aergo command in its folder. " + f.Next
+		return "Close the DB, and use the aergo command in its folder, with --key and the file of your key. " + f.Next
 	}
 	return f.Next
 }

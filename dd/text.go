@@ -107,9 +107,9 @@ func (o Entry) Text(who func(object.Account) string) string {
 	case DeleteTag:
 		return fmt.Sprintf("withdraw tag %s at block %s", c.Name, c.Block.Short())
 	case Grant:
-		return fmt.Sprintf("grant %s to %s on %s", c.Role, who(c.Account), c.Pattern)
+		return grantText(c, who)
 	case Revoke:
-		return fmt.Sprintf("revoke %s from %s on %s", c.Role, who(c.Account), c.Pattern)
+		return revokeText(Grant(c), who)
 	case AddIdentity:
 		return fmt.Sprintf("name %s = %s", c.Name, accountOfDescriptor(c.Descriptor))
 	case SetKeys:
@@ -377,4 +377,26 @@ func accountOfDescriptor(data []byte) object.Account {
 		return ""
 	}
 	return object.Account(sign.AccountOf(d))
+}
+
+// grantText describes a grant. One that only records a setting is named as that setting.
+func grantText(g Grant, who func(object.Account) string) string {
+	switch g {
+	case ReviewGrant(g.Pattern):
+		return "require review on " + g.Pattern
+	case EditorGrant(g.Account):
+		return "grant editor to " + who(g.Account)
+	}
+	return fmt.Sprintf("grant %s to %s on %s", g.Role, who(g.Account), g.Pattern)
+}
+
+// revokeText is grantText for the end of a grant.
+func revokeText(g Grant, who func(object.Account) string) string {
+	switch g {
+	case ReviewGrant(g.Pattern):
+		return "stop requiring review on " + g.Pattern
+	case EditorGrant(g.Account):
+		return "revoke editor from " + who(g.Account)
+	}
+	return fmt.Sprintf("revoke %s from %s on %s", g.Role, who(g.Account), g.Pattern)
 }

@@ -99,7 +99,7 @@ func (in Input) sameMeaning(base, ours, theirs *prolly.Map) error {
 				return err
 			}
 			if migrated {
-				return fault.New(fault.NotMergeableByCell, "Merge automatically: aergo merge SRC --automatic. After a rebase of the source, consistent merges work again.",
+				return fault.New(fault.NotMergeableByCell, migratedNext,
 					"contract %s ran a MIGRATION since the merge base, so its cells cannot be compared", name)
 			}
 		}
@@ -144,6 +144,9 @@ func (in Input) sameColumns(s *sqlcontract.Session, theirs *prolly.Map) error {
 	}
 	return nil
 }
+
+const migratedNext = "Merge automatically, which cannot squash: aergo merge SRC --automatic. " +
+	"If only the target has run a MIGRATION, a consistent merge works again after a rebase of the source."
 
 // joinNext tells people how to reconcile two versions of a contract.
 const joinNext = "aergo merge SRC --automatic keeps the target's version, and writes a version with both changes to a file. Deploy that version on the target. After a rebase of the source, consistent merges work again."

@@ -149,12 +149,20 @@ func (p *Plan) checkCollisions(s *sqlcontract.Session) error {
 				if err != nil {
 					return err
 				}
-				return fault.New(fault.KeyCollision, "On one of the branches, give the row another key, and change the rows that refer to it. Then merge again.",
+				return fault.New(fault.KeyCollision, collisionAdvice(r),
 					"each branch has its own row of %s.%s with the key %s, and other rows refer to the one that would be dropped", contract, r.Table.Name, keyText(key))
 			}
 		}
 	}
 	return nil
+}
+
+// collisionAdvice says how to merge two rows with one key, if the rows that refer to them rule out a choice between them.
+func collisionAdvice(r Row) string {
+	if r.isPlain {
+		return "Keep both rows, each with those that refer to it: aergo resolve --both. Then delete the one that you do not want."
+	}
+	return "On one of the branches, give the row another key, and change the rows that refer to it. Then merge again."
 }
 
 // referredBy returns the state keys to which the rows refer that one side has written in a contract.

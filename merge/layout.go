@@ -122,7 +122,8 @@ func (l *layout) keepsValues(base, theirs *prolly.Map, was, is []byte) error {
 	if column := source.lost(before, after); column != "" && l.plain {
 		return fault.New(fault.NotMergeableByCell, samePlainNext, "one branch has written to column %s.%s.%s, which the other one has dropped, renamed or given another type", l.contract, source.Name, column)
 	} else if column != "" {
-		return fault.New(fault.NotMergeableByCell, "Merge automatically: aergo merge SRC --automatic. It excludes the calls that use this column, or asks about them.",
+		return fault.New(fault.NotMergeableByCell, "Merge automatically: aergo merge SRC --automatic. It brings a column that the source has added. "+
+			"If the target has dropped the column, it excludes the calls that use it, or asks about them.",
 			"the source has written a value to column %s.%s.%s, but the target's version of the contract has no place for it", l.contract, source.Name, column)
 	}
 	return err

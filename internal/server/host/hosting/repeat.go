@@ -177,11 +177,7 @@ func (p *repeatPlan) planGrant(e dd.Entry) error {
 	if err != nil || isPresent {
 		return err
 	}
-	text := fmt.Sprintf("grant %s on %s to %s", grant.Role, grant.Pattern, p.seen.called(grant.Account))
-	if grant.Account == dd.ReviewMark {
-		text = fmt.Sprintf("require review on %s", grant.Pattern)
-	}
-	p.add(grant.Account, grant, e.Message, text)
+	p.add(grant.Account, grant, e.Message, e.Text(p.seen.called))
 	return nil
 }
 
@@ -211,7 +207,8 @@ func (p *repeatPlan) planRevocation(e dd.Entry) error {
 		}
 		isRevoked := dd.Revoke(role.Grant()) == revoke && !isWanted
 		if isRevoked || !isRevoke || !hasRole && !p.isReduced(account) {
-			p.add(account, dd.Revoke(role.Grant()), e.Message, fmt.Sprintf("revoke %s on %s from %s", role.Role, role.Pattern, p.seen.called(account)))
+			e.Change = dd.Revoke(role.Grant())
+			p.add(account, e.Change, e.Message, e.Text(p.seen.called))
 		}
 	}
 	return nil
