@@ -195,10 +195,10 @@ func (j *judge) isReusedNumber(e *step, r rowStates) (bool, error) {
 	return j.meansOtherRow(e, r.key)
 }
 
-// mergeDeletion merges the deletion of a row that is different on the target. A conversion of all rows is no reason to keep it.
+// mergeDeletion merges the deletion of a row that is different on the target.
 func (j *judge) mergeDeletion(e *step, r rowStates) (Row, error) {
 	row := r.row()
-	edited, err := j.hasUnseenEdit(e, r, true)
+	edited, err := j.contestsDeletion(e, r)
 	if err != nil {
 		return row, err
 	}
@@ -207,6 +207,38 @@ func (j *judge) mergeDeletion(e *step, r rowStates) (Row, error) {
 	}
 	row.Merged = nil
 	return row, nil
+}
+
+// contestsDeletion tells whether the target's change of a row is a reason to keep it. A conversion of all rows is none, unless the
+// condition of the DELETE may no longer hold, or the source inserts the row again without that conversion.
+func (j *judge) contestsDeletion(e *step, r rowStates) (bool, error) {
+	if e.class != adHoc {
+		return j.hasUnseenEdit(e, r, true)
+	}
+	if isDeletedHere := r.replayed && r.d == nil; !isDeletedHere && j.selectsByChangedCell(e, r) {
+		return j.hasUnseenEdit(e, r, false)
+	}
+	if e.unit.migrates() {
+		return j.hasUnseenEdit(e, r, true)
+	}
+
+	later, err := j.target.rowOnSource(r.row())
+	if ignoreUnreadable(err) != nil {
+		return false, err
+	}
+	return j.hasUnseenEdit(e, r, later == nil)
+}
+
+// selectsByChangedCell tells whether the condition of a step may use a cell of its row that the target has changed.
+func (j *judge) selectsByChangedCell(e *step, r rowStates) bool {
+	for i := range r.a {
+		name := r.pair.nameOnSource(i)
+		isFromOtherColumns := name == "" && r.pair.isConverted(i)
+		if !equalCell(r.a[i], r.c[i]) && (isFromOtherColumns || j.textOf(e).SelectsBy(name)) {
+			return true
+		}
+	}
+	return false
 }
 
 // noteReplacedRow notes whether the source has given the key of a deleted row to another one.

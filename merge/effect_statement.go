@@ -229,8 +229,8 @@ func (c *statementJudge) noteStranger(r rowStates) error {
 func (c *statementJudge) compareDeletion(r rowStates, row Row) (err error) {
 	row.Theirs = nil
 	isUnseen := !r.onSource || r.b != nil || r.isMoved
-	if !isUnseen && !sameRow(r.a, r.c) { // a conversion of all rows is no reason to keep it
-		if isUnseen, err = c.hasUnseenEdit(c.step, r, true); err != nil {
+	if !isUnseen && !sameRow(r.a, r.c) {
+		if isUnseen, err = c.contestsDeletion(c.step, r); err != nil {
 			return err
 		}
 	}
