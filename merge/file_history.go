@@ -2,7 +2,6 @@ package merge
 
 import (
 	"bytes"
-	"maps"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -183,59 +182,21 @@ func (h lineHistory) valuesReplacedBy(copied rowWrite) (map[string][]byte, error
 	if replaced, isKnown := h.replaced[copied.id]; isKnown {
 		return replaced, nil
 	}
-	originals, err := h.originalsOf(copied)
+	originals, err := h.line.writesOfOriginals(copied)
 	if err != nil {
 		return nil, err
 	}
 
 	replaced := map[string][]byte{}
-	for _, tx := range originals {
-		changes, err := h.firstChangesOf(tx)
-		if err != nil {
-			return nil, err
-		}
-		for _, c := range changes {
-			if len(c.Old) > 0 {
-				noteReplaced(replaced, c)
+	for _, writes := range originals {
+		for _, write := range writes {
+			if len(write.Old) > 0 {
+				noteReplaced(replaced, write.RowChange)
 			}
 		}
 	}
 	h.replaced[copied.id] = replaced
 	return replaced, nil
-}
-
-// originalsOf returns the commits for which a copy stands. It names only the last one, but the block before it has excluded them all.
-func (h lineHistory) originalsOf(copied rowWrite) ([]objectstore.Hash, error) {
-	past, named := h.line.past, copied.originalID()
-	block, err := past.History.Read(copied.block)
-	if err != nil {
-		return nil, err
-	}
-	before, err := past.History.Read(block.Parents[0])
-	if err != nil || before.MergeRecord.IsZero() {
-		return []objectstore.Hash{named}, lacking(err)
-	}
-	record, err := branch.ReadMergeRecord(past.Store, before.MergeRecord)
-	if err != nil {
-		return nil, err
-	}
-	restated, err := past.restatedIn(before, record)
-	if err != nil {
-		return nil, err
-	}
-	if _, isAmongThem := restated[named]; !isAmongThem {
-		return []objectstore.Hash{named}, nil
-	}
-	return slices.Collect(maps.Keys(restated)), nil
-}
-
-// firstChangesOf returns what a transaction has changed when it first ran, or nothing if this replica lacks that block.
-func (h lineHistory) firstChangesOf(tx objectstore.Hash) ([]sqlcontract.RowChange, error) {
-	block, position, err := h.line.past.firstExecution(tx)
-	if err != nil || block.IsZero() {
-		return nil, err
-	}
-	return h.line.guard.rows.of(block, position)
 }
 
 // noteReplaced adds a change to the result of valuesReplacedBy. A new value that several old ones have led to tells nothing.

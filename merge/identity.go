@@ -43,11 +43,8 @@ func (w *ownWork) earlierPlace(insert rowWrite, head objectstore.Hash) (block ob
 		return merged.Parents[1], insert.Key, nil
 	}
 	if insert.restores() {
-		original, err := w.originalWrite(insert.header, insert.Key)
-		if original == nil {
-			return block, nil, err
-		}
-		return original.block, insert.Key, nil
+		block, err = w.blockOfOriginalRow(insert)
+		return block, insert.Key, err
 	}
 
 	key, err = w.rebuiltFrom(insert, head)

@@ -30,6 +30,7 @@ type ownWork struct {
 	probes      int                                        // the number of rows about which mayHaveMoved has asked the index
 	bases       map[objectstore.Hash][2]*prolly.Map        // the last result of states
 	writes      map[objectstore.Hash]map[string][]rowWrite // cache of writesIn
+	originals   map[objectstore.Hash]map[string][]rowWrite // cache of writesOfOriginals
 	notReused   map[string]objectstore.Hash                // by state key, the last block for which isReused was false
 	hasUnseen   map[seenColumn]bool                        // cache of hasUnseenValues, and of hasEditedTable for an empty column
 	otherCopies map[copiedTable]rowCounts                  // cache of lastCopies

@@ -250,7 +250,7 @@ func (e *fileExchange) isExpected(m mismatch) bool {
 	switch {
 	case e.isChosen(m.spot), e.wasMissedByPick(m):
 		return true
-	case len(m.lacking) == 0 && (e.isKept(m.spot) || e.wasRemovedBlindly(m)):
+	case len(m.lacking) == 0 && (e.isKept(m.spot) || e.wasRemovedBlindly(m) || e.picksDropOfOtherName(m)):
 		return true
 	case len(m.lacking) == 0 && (e.hasCopied || e.baseHasDeleted(m)) && e.target.known.with(e.brought...).outlivesDeletion(m):
 		return true
@@ -281,6 +281,17 @@ func (e *fileExchange) wasRemovedBlindly(m mismatch) bool {
 	}
 	isMerge := e.operation.command != pickCommand
 	return isMerge && there.hasRetractedBlindly(m.spot, m.surplus) && !here.hasRetracted(m.spot, m.surplus)
+}
+
+// picksDropOfOtherName reports whether a column stays because a cherry-pick drops it under a name that the target has never had.
+func (e *fileExchange) picksDropOfOtherName(m mismatch) bool {
+	if e.operation.command != pickCommand || !e.brought[0].drops(m.heading()) {
+		return false
+	}
+	after := e.target.known.with(e.brought...)
+	return slices.ContainsFunc(e.brought[0].retracts, func(r *retraction) bool {
+		return r.of.spot == m.heading() && after.hasRetractedBlindly(r.of.spot, r.of.value)
+	})
 }
 
 // mayUndoChoices reports whether the merge base may lack work that a choice has given up, or the two sides have chosen independently. That

@@ -30,6 +30,7 @@ func TestRareHistoriesOfFiles(t *testing.T) {
 		"a row without a key that a rebase has moved and much edited":         230674355265242,
 		"a deleted row that was merged between two renames of its table":      1568,
 		"a parent that comes with a picked child":                             1641,
+		"a row that was restated together with a commit of another row":       3172,
 		"a moved row that was restated together with a later commit":          2460,
 		"a deletion in a table whose rename was picked":                       218375065140495,
 		"an orphan after a dropped column was left out":                       218375065140964,
