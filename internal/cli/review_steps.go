@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -243,7 +244,18 @@ func (e reviewer) sayTooLate(sent []repo.SentBranch) error {
 	}
 	for _, b := range sent {
 		q := last[b.Name]
-		if q.State == string(mergerequest.Merged) && !b.Deleted && b.Blocks > 0 && q.Source != b.Head.String() {
+		if q.State != string(mergerequest.Merged) || b.Deleted || b.Blocks == 0 || q.Source == b.Head.String() {
+			continue
+		}
+		source, err := objectstore.ParseHash(q.Source)
+		if err != nil {
+			return err
+		}
+		hasNewWork, err := hasContinued(e.Repo.Ledger(), b.Name, source)
+		if err != nil {
+			return err
+		}
+		if hasNewWork {
 			e.Say("  Merge request %d is merged already. Newer work on %s needs another one: aergo request open", q.Number, human.Clean(b.Name))
 		}
 	}

@@ -284,7 +284,8 @@ func (r *reverter) systemAdvice(contract string, key []any) string {
 		}
 		return fmt.Sprintf("The block has changed the tables or actions of %s, as an import does for a new or wider column.\n"+
 			"To bring back earlier rows or a dropped table: aergo restore %s CONTRACT.TABLE\n"+
-			"For a dropped column, add it again with ALTER TABLE before that restore. For a changed type, run ALTER COLUMN … TYPE after it.\n"+
+			"Before that restore, add a dropped column again with ALTER TABLE, and change a type back with ALTER COLUMN … TYPE.\n"+
+			"If a number has only got more decimals, change its type back after the restore.\n"+
 			"To return to an earlier version deploy its source: aergo contract show NAME@VERSION prints it.", name, r.Since.ID.Short())
 	case "aergo_role":
 		return "Revoke the role, or grant it again: aergo revoke ROLE --from WHO --contract C."
