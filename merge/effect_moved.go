@@ -219,6 +219,12 @@ func (w *ownWork) readMoves() error {
 			}
 		}
 	}
+
+	for _, deploy := range w.deploys {
+		if err := w.addShiftsOfMigration(deploy); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 

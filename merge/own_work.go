@@ -25,6 +25,7 @@ type ownWork struct {
 	statements  map[string]bool                 // the texts of its ad-hoc statements; nil until they are read
 	copies      map[storedColumn][]storedColumn // the columns into which it has copied a column
 	updates     []update
+	deploys     []Candidate
 	moves       map[string]move                            // by the old state key; nil until they are read
 	shifts      map[string]move                            // likewise, see addShifts
 	probes      int                                        // the number of rows about which mayHaveMoved has asked the index
@@ -102,6 +103,9 @@ func (w *ownWork) readStatements() error {
 		h, err := sqlcontract.DecodeHeader(c.Transaction.Data)
 		if err != nil {
 			return err
+		}
+		if h.Kind == sqlcontract.KindDeploy {
+			w.deploys = append(w.deploys, c)
 		}
 		if h.Kind != sqlcontract.KindCall || !sqlcontract.IsTyped(h.Action) {
 			continue

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -32,6 +33,32 @@ func (w *ownWork) addShifts(changes []sqlcontract.RowChange, prefix []byte, by o
 			w.shifts[string(c.Key)] = move{newKey, by}
 		}
 	}
+}
+
+// addShiftsOfMigration is addShifts for all tables of a deploy, if it has a MIGRATION that computes values.
+func (w *ownWork) addShiftsOfMigration(deploy Candidate) error {
+	versions, _, err := w.guard.versionsIn(deploy.Block, deploy.Position, deploy.contract)
+	if err != nil || len(versions) == 0 {
+		return lacking(err)
+	}
+	c := versions[0].Contract()
+	computes := func(m statement.Migration) bool { return !m.KeepsValues() }
+	if !slices.ContainsFunc(statement.Migrations(c.Source), computes) {
+		return nil
+	}
+
+	changes, err := w.guard.rows.of(deploy.Block, deploy.Position)
+	if err != nil {
+		return err
+	}
+	for _, t := range c.Tables {
+		prefix, err := tablePrefix(c.Name, t)
+		if err != nil {
+			return err
+		}
+		w.addShifts(changes, prefix, deploy.Transaction.ID())
+	}
+	return nil
 }
 
 // shiftedTo returns the key to which such a statement has moved a row, or nil if there is none that the author of a block lacks.

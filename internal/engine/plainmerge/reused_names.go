@@ -8,7 +8,8 @@ import (
 )
 
 // The columns of the three versions are matched by their names. That is wrong if a side has renamed a column and has given its old name to
-// another one, as with RENAME mass TO mass_g and ADD mass. Then the rows of the other side cannot be merged.
+// another one, as with RENAME mass TO mass_g and ADD mass. It is also wrong after DROP a and RENAME b TO a.
+// Then the rows of the other side cannot be merged.
 
 // findReusedNames notes such renames of a table. Where both sides have made one, the column of the base follows it.
 func (m *merger) findReusedNames(t *table) (err error) {
@@ -25,14 +26,21 @@ func (m *merger) findReusedNames(t *table) (err error) {
 
 	slots := slices.Clone(was.slots)
 	for _, r := range t.reused[ours] {
-		if slices.Contains(t.reused[theirs], r) {
-			m.FollowsRows = true
-			slots[slices.Index(was.slots, was.slotOf(r.Column))] = t.in[ours].slotOf(r.To)
+		if !slices.Contains(t.reused[theirs], r) {
+			continue
+		}
+		m.FollowsRows = true
+		from, to := was.slotOf(r.Column), t.in[ours].slotOf(r.To)
+		slots[slices.Index(was.slots, from)] = to
+		if replaced := slices.Index(was.slots, to); replaced >= 0 && t.slots[from].isDropped {
+			slots[replaced] = from
 		}
 	}
-	if areDistinct := len(slicesx.Set(slots)) == len(slots); areDistinct {
-		t.in[base].slots = slots
+	if areDistinct := len(slicesx.Set(slots)) == len(slots); !areDistinct {
+		m.addObstacle("both sides have given names of columns in %s to other columns, and their values do not show which is which", t.Name)
+		return nil
 	}
+	t.in[base].slots = slots
 	return nil
 }
 
@@ -42,15 +50,74 @@ func (m *merger) checkReusedNames(t *table) {
 		for _, r := range t.reused[side] {
 			if other := opposite(side); t.changed[other] && !slices.Contains(t.reused[other], r) {
 				m.FollowsRows = true
-				m.addObstacle("one side has renamed %s.%s to %s, and has given the old name to another column; "+
+				m.addObstacle("one side has renamed %s.%s to %s, and one of these names means another column on each side; "+
 					"first do the same on the other branch, or give up the writes that wait in a clone and make them again", t.Name, r.Column, r.To)
 			}
 		}
 	}
 }
 
-// reusedNames returns the renames of the columns whose old names other columns have now. A renamed column keeps its place and its values.
-func reusedNames(p tablePair) (found []plaindb.Renaming, err error) {
+// reusedNames returns the renames after which a name means another column.
+func reusedNames(p tablePair) ([]plaindb.Renaming, error) {
+	given, err := namesGivenAway(p)
+	if err != nil {
+		return nil, err
+	}
+	taken, err := namesTakenOver(p)
+	return slices.Concat(given, taken), err
+}
+
+// namesTakenOver returns the renames of the columns that have got the name of another one, and whose own names are gone.
+func namesTakenOver(p tablePair) (found []plaindb.Renaming, err error) {
+	for from, at := range p.was.Values {
+		gone := p.was.Columns[at]
+		if gone.Hidden || !lacksColumn(p.is, gone.Name) {
+			continue
+		}
+		name, err := nameTakenBy(p, from)
+		if err != nil {
+			return nil, err
+		}
+		if name != "" {
+			found = append(found, plaindb.Renaming{Column: gone.Name, To: name})
+		}
+	}
+	return found, nil
+}
+
+// nameTakenBy returns a name of both versions under which the new one has the values of another old column, and never its own. It returns
+// "" if there is none.
+func nameTakenBy(p tablePair, from int) (string, error) {
+	places := p.places()
+	counts := make([]struct{ taken, own, edited int }, len(places))
+	err := p.eachRow(func(old, new []any) {
+		for namesake, to := range places {
+			switch {
+			case to < 0, to >= len(new), sameCell(old[from], old[namesake]):
+			case sameCell(new[to], old[from]):
+				counts[namesake].taken++
+			case sameCell(new[to], old[namesake]):
+				counts[namesake].own++
+			default:
+				counts[namesake].edited++
+			}
+		}
+	})
+	if err != nil {
+		return "", err
+	}
+
+	for namesake, n := range counts {
+		name := p.was.Columns[p.was.Values[namesake]].Name
+		if n.own == 0 && n.taken > 0 && n.taken >= n.edited && !lacksColumn(p.is, name) {
+			return name, nil
+		}
+	}
+	return "", nil
+}
+
+// namesGivenAway returns the renames of the columns whose old names other columns have now. A renamed column keeps its place and its values.
+func namesGivenAway(p tablePair) (found []plaindb.Renaming, err error) {
 	for from, to := range p.places() {
 		if to < 0 || to == from || from >= len(p.is.Values) {
 			continue
