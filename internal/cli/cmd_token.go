@@ -77,9 +77,10 @@ and their locking.`,
 			},
 			{
 				Name: "revoke", Usage: "revoke a token", ArgsUsage: "NAME", Action: a.withTokens(tokenRevoke),
-				Description: `When you revoke an API token, the server deletes the key that signed for it, and removes its roles.
-The token's past calls remain in the ledger. The key of a token with a schema stays, without a
-secret, because it owns that contract.`,
+				Description: `When you revoke an API token, the server deletes the key that signed for it, and removes its roles
+on branches. A role of a contract stays listed, but allows nothing without these. The token's past
+calls remain in the ledger. The key of a token with a schema stays, without a secret, because it owns
+that contract.`,
 			},
 		},
 	}
@@ -249,8 +250,15 @@ func issueToken(a *app, r *repo.Repository, store token.Store, t token.Token, ac
 	if err != nil {
 		return err
 	}
-	if done, err := a.admitToken(r, t, r.Ledger().Current(), len(actions) > 0 || t.Schema != ""); done || err != nil {
+	writes := len(actions) > 0 || t.Schema != ""
+	lacksRole, err := a.keepsRevokedRole(r, t, writes)
+	if err != nil {
 		return err
+	}
+	if !lacksRole {
+		if done, err := a.admitToken(r, t, r.Ledger().Current(), writes); done || err != nil {
+			return err
+		}
 	}
 	database, err := configureSQL(a, r, store, t)
 	if err != nil {
@@ -291,7 +299,10 @@ func issueToken(a *app, r *repo.Repository, store token.Store, t token.Token, ac
 		j.Secret, j.URL = secret, database.url(t, secret)
 		return a.emit(j)
 	}
-	if what := cmp.Or(strings.Join(calls, ", "), "nothing"); t.Sender != "" {
+	if what := cmp.Or(strings.Join(calls, ", "), "nothing"); lacksRole {
+		a.Done("Token %s is changed. Its role %s stays revoked. To give it back: aergo grant %[2]s --to %[1]s --branch %[3]s",
+			t.Name, neededRole(t, writes), human.ShellWord(r.Ledger().Current()))
+	} else if t.Sender != "" {
 		a.Done("Token %s can deliver signed messages to %s, and do nothing else.", t.Name, what)
 		if strings.HasPrefix(t.Sender, "whpk_") && t.Endpoint == "" {
 			a.Say("  If the sender is a ledger or signs with v2a, repeat --sender together with --endpoint.")

@@ -138,19 +138,39 @@ func (a *app) admitToken(r *repo.Repository, t token.Token, branch string, calls
 	if err != nil {
 		return false, err
 	}
-	role := dd.Reader
-	if t.NoRead {
-		role = dd.Caller
-	} else if calls {
-		role = dd.Writer
-	}
-	if !slices.ContainsFunc(grants, func(g dd.RoleRecord) bool {
-		return !calls || g.Role == role || g.Role == dd.Writer || g.Role == dd.Producer
-	}) {
+	if role := neededRole(t, calls); !hasNeededRole(t, grants, calls) {
 		list = append(list, dd.Grant{Role: role, Pattern: branch, Account: account})
 		if t.Schema != "" {
 			list = append(list, dd.Grant{Role: role, Pattern: preview.Folder + "*", Account: account})
 		}
 	}
 	return a.changes(r.WithMessage(repo.TokenGrant), list)
+}
+
+// neededRole returns the role that a token needs on its branch. calls tells whether it writes.
+func neededRole(t token.Token, calls bool) dd.Role {
+	switch {
+	case t.NoRead:
+		return dd.Caller
+	case calls:
+		return dd.Writer
+	}
+	return dd.Reader
+}
+
+func hasNeededRole(t token.Token, grants []dd.RoleRecord, calls bool) bool {
+	return slices.ContainsFunc(grants, func(g dd.RoleRecord) bool {
+		return !calls || g.Role == neededRole(t, calls) || g.Role == dd.Writer || g.Role == dd.Producer
+	})
+}
+
+// keepsRevokedRole reports whether an admin has revoked the role that a token needs, and the command does not ask for it again with --call.
+func (a *app) keepsRevokedRole(r *repo.Repository, t token.Token, calls bool) (bool, error) {
+	grants, err := grantsOf(r, t.Account())
+	if err != nil {
+		return false, err
+	}
+	isNew := t.Hash == nil && len(grants) == 0
+	asksForRole := a.cmd.IsSet("call") || a.cmd.IsSet("schema")
+	return !isNew && !asksForRole && !hasNeededRole(t, grants, calls), nil
 }

@@ -17,7 +17,7 @@ func Summary(who string, done []Removal) (lines []string) {
 		}
 	}
 	if len(cloned) > 0 {
-		lines = append(lines, "The host refuses "+who+" from now on, also on open connections.", StillHeld(who, strings.Join(cloned, ", ")))
+		lines = append(lines, "The host refuses "+who+" in these ledgers from now on, also on open connections.", StillHeld(who, strings.Join(cloned, ", ")))
 	}
 	return lines
 }
