@@ -75,9 +75,10 @@ var adviceForPrograms = map[string]string{
 		"An older branch gets the role when you merge main into it. In a transaction, a CALL needs the right to write SQL too.",
 	fault.PermissionDenied: "The owner can give your key a role with DB.Grant. Send them keys.PublicLine(key, name). " +
 		"If a restore of the server has lost your role, see instead: " + restoreGuide,
-	fault.NotProducer:          "Another key makes the blocks of this branch. Write on a DB.Branch of your own, or open the DB with Options.Remote.",
-	fault.DeltaDiscarded:       "The column is a sum, so a side would lose the other one's part. Resolve it with Conflict.Set.",
-	fault.MigrationNeeded:      "Add new columns at the end, and rename one with STORED AS. Any other change needs a MIGRATION: docs/how-to/evolve-a-contract.md",
+	fault.NotProducer:    "Another key makes the blocks of this branch. Write on a DB.Branch of your own, or open the DB with Options.Remote.",
+	fault.DeltaDiscarded: "The column is a sum, so a side would lose the other one's part. Resolve it with Conflict.Set.",
+	fault.MigrationNeeded: "Add new columns at the end, rename one with STORED AS, and keep an old default with STORED DEFAULT. " +
+		"Any other change needs a MIGRATION: docs/how-to/evolve-a-contract.md",
 	fault.ContractOwnerChanged: "Only the owner of a contract can change its tables. If the owner has done so, a clone gets that from DB.Sync.",
 	fault.NeededChangeMissing:  "This write needs an earlier one that was refused or given up. Remove it with DB.Discard, and write it again.",
 	fault.KeyCollision:         "Another row has got this key first. Write the row again, which generates a new key.",

@@ -390,3 +390,38 @@ func TestLostWritesDoNotReachTheRowThatHasTakenTheirKey(t *testing.T) {
 	wantValue(t, o.SQL(), "new,newer", "SELECT group_concat(body || coalesce(grams, '')) FROM lab.note")
 	wantValue(t, o.SQL(), "free", "SELECT group_concat(name) FROM lab.tag")
 }
+
+// An edit that has waited for a migration comes back after it. If it cannot come back, a later edit of its row is refused too.
+func TestLostWritesAroundAMigration(t *testing.T) {
+	const table = "DIALECT 2; CREATE TABLE site (id INTEGER PRIMARY KEY, angle INTEGER, label TEXT); ROLE (clerk) MAY WRITE;\n"
+	inMinutes := files("geo.sql", table+"MIGRATION FROM 1 AS BEGIN UPDATE site SET angle = angle * 60; END;")
+	for _, migratesFirst := range []bool{false, true} {
+		o := newBackedUpOffice(t)
+		check(o.Migrate(ctx, files("geo.sql", table)))
+		van := open(t, t.TempDir(), o.options(o.hire(aergo.Writer, "geo.clerk")))
+		o.backUp()
+		o.hire(aergo.Reader)
+		exec(van, "INSERT INTO geo.site (id, angle) VALUES (1, 2)")
+		if migratesFirst {
+			must(van.Sync(ctx))
+		}
+		check(o.Migrate(ctx, inMinutes))
+		must(van.Sync(ctx))
+		exec(van, "UPDATE geo.site SET label = 'checked' WHERE id = 1")
+		must(van.Sync(ctx))
+
+		o.restore()
+		o.confirm()
+		o.hire(aergo.Reader)
+		o.keepOwnRights()
+		if migratesFirst {
+			check(o.Migrate(ctx, inMinutes))
+			if synced, err := van.Sync(ctx); len(synced.Refused) != 2 {
+				t.Fatalf("the result is %+v, and the error %v; want both writes refused", synced, err)
+			}
+			continue
+		}
+		must(van.Sync(ctx))
+		wantValue(t, o.SQL(), "120 checked", "SELECT angle || ' ' || label FROM geo.site")
+	}
+}

@@ -1,6 +1,7 @@
 package repo
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -67,7 +68,7 @@ func (r *Repository) dangersOfLostWork(ctx context.Context, name string) (map[ob
 	for _, step := range work.steps {
 		for _, id := range slicesx.Map(step.Transactions, sqlcontract.Transaction.ID) {
 			if isMisdirected[step.ID] {
-				dangers[id] = "has given the key of a row that it needs to another row"
+				dangers[id] = "a row that it needs, whose insertion cannot run again"
 			} else if overwrites[id] && isEditStep(step) {
 				dangers[id] = "has newer values that it may overwrite"
 			}
@@ -93,7 +94,7 @@ func (r *Repository) overwritingLostEdits(ctx context.Context, rec branch.Record
 	return isDifferent, nil
 }
 
-// lostWork returns the waiting transactions of the blocks that a branch has dropped last.
+// lostWork returns the waiting transactions of the blocks that a branch has dropped last, in the order of these blocks.
 func (r *Repository) lostWork(rec branch.Record) (work draftedWork, err error) {
 	dropped, err := marks.DroppedHeadOf(r.ledger.Store(), rec.ID)
 	if err != nil || dropped.Head.IsZero() {
@@ -114,11 +115,60 @@ func (r *Repository) lostWork(rec branch.Record) (work draftedWork, err error) {
 		return work, err
 	}
 
-	isLost := map[objectstore.Hash]bool{}
-	for _, c := range lost {
-		isLost[c.Transaction.ID()] = true
+	places := map[objectstore.Hash]int{}
+	for i, c := range lost {
+		places[c.Transaction.ID()] = i + 1
 	}
 	waiting, err := request.WaitingSteps(r.ledger, rec.ID)
-	work.steps = slices.DeleteFunc(waiting, func(s request.Step) bool { return !isLost[s.ID] })
-	return work, err
+	if err != nil {
+		return work, err
+	}
+	work.steps = slices.DeleteFunc(waiting, func(s request.Step) bool { return places[s.ID] == 0 })
+	slices.SortFunc(work.steps, func(a, b request.Step) int { return cmp.Compare(places[a.ID], places[b.ID]) })
+	return work, nil
+}
+
+// restoreLostOrder puts the lost transactions among some requests into the order of their blocks. Requests are sorted by their times, but
+// an edit that has waited in a clone may have been restated for a newer migration.
+func (r *Repository) restoreLostOrder(ready []request.Status) error {
+	isSorted := map[string]bool{} // by branch
+	for _, st := range ready {
+		if isSorted[st.Branch] || !st.Request.HasTransactions() {
+			continue
+		}
+		isSorted[st.Branch] = true
+		rec, err := r.ledger.Record(st.Branch)
+		if fault.Is(err, fault.NoSuchBranch) {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		work, err := r.lostWork(rec)
+		if err != nil && !fault.Is(err, branch.ShallowCode) {
+			return err
+		}
+		sortLike(work.steps, ready)
+	}
+	return nil
+}
+
+// sortLike gives the requests of some steps the order of these steps. The other requests keep their places.
+func sortLike(steps []request.Step, list []request.Status) {
+	positions := map[objectstore.Hash]int{}
+	for i, st := range list {
+		positions[st.ID] = i
+	}
+	var places []int
+	var sorted []request.Status
+	for _, step := range steps {
+		if i, isListed := positions[step.ID]; isListed {
+			places, sorted = append(places, i), append(sorted, list[i])
+		}
+	}
+
+	slices.Sort(places)
+	for i, place := range places {
+		list[place] = sorted[i]
+	}
 }

@@ -57,7 +57,7 @@ func (r *Repository) checkRefersToNone(
 	blocks := r.newProvisionalBlocks()
 	defer blocks.release()
 
-	rows := lostRows{blocks: &blocks, isRetaken: retaken}
+	rows := lostRows{blocks: &blocks, isGone: retaken}
 	return blocks.eachStep(ctx, rec, dropped, steps, func(step request.Step, last branch.Block, changes []sqlcontract.RowChange) error {
 		refers, err := rows.areReferredBy(step, last, changes)
 		if refers {
@@ -67,7 +67,7 @@ func (r *Repository) checkRefersToNone(
 	})
 }
 
-// misdirectedSteps returns the lost steps that change or refer to a lost row which cannot come back, because a newer row has its key.
+// misdirectedSteps returns the lost steps that change or refer to a lost row which cannot come back, as when a newer row has its key.
 func (r *Repository) misdirectedSteps(ctx context.Context, rec branch.Record, lost draftedWork) (map[objectstore.Hash]bool, error) {
 	effects, err := r.effectsOn(ctx, rec, lost.onto, lost.steps)
 	if err != nil {
@@ -81,9 +81,13 @@ func (r *Repository) misdirectedSteps(ctx context.Context, rec branch.Record, lo
 
 	blocks := r.newProvisionalBlocks()
 	defer blocks.release()
-	rows := lostRows{blocks: &blocks, isRetaken: map[string]bool{}}
+	rows := lostRows{blocks: &blocks, isGone: map[string]bool{}}
 	isMisdirected := map[objectstore.Hash]bool{}
 	err = blocks.eachStep(ctx, rec, lost.base, lost.steps, func(step request.Step, last branch.Block, changes []sqlcontract.RowChange) error {
+		_, deploys, err := sqlcontract.DeploymentIn(changes)
+		if err != nil || deploys { // a migration converts the rows that it finds
+			return err
+		}
 		refers, err := rows.areReferredBy(step, last, changes)
 		if err != nil {
 			return err
@@ -93,32 +97,32 @@ func (r *Repository) misdirectedSteps(ctx context.Context, rec branch.Record, lo
 		if arrives {
 			return nil
 		}
-		return rows.noteRetaken(present, changes)
+		return rows.noteGone(present, changes)
 	})
 	return isMisdirected, err
 }
 
-// lostRows are those whose keys other rows have now.
+// lostRows are those that cannot come back.
 type lostRows struct {
 	blocks     *provisionalBlocks
-	isRetaken  map[string]bool // by state key
+	isGone     map[string]bool // by state key
 	references sqlcontract.References
 }
 
-func (l *lostRows) isChangedBy(c sqlcontract.RowChange) bool { return l.isRetaken[string(c.Key)] }
+func (l *lostRows) isChangedBy(c sqlcontract.RowChange) bool { return l.isGone[string(c.Key)] }
 
-// noteRetaken adds the rows that some changes insert, and in whose place a state has other values.
-func (l *lostRows) noteRetaken(state *prolly.Map, changes []sqlcontract.RowChange) error {
+// noteGone adds the rows that some changes insert, unless a state has them.
+func (l *lostRows) noteGone(state *prolly.Map, changes []sqlcontract.RowChange) error {
 	for _, c := range sqlcontract.WithoutDerived(changes) {
 		if len(c.Old) > 0 {
 			continue
 		}
-		value, exists, err := state.Get(c.Key)
+		value, _, err := state.Get(c.Key)
 		if err != nil {
 			return err
 		}
-		if exists && !bytes.Equal(value, c.New) {
-			l.isRetaken[string(c.Key)] = true
+		if !bytes.Equal(value, c.New) {
+			l.isGone[string(c.Key)] = true
 		}
 	}
 	return nil
@@ -126,7 +130,7 @@ func (l *lostRows) noteRetaken(state *prolly.Map, changes []sqlcontract.RowChang
 
 // areReferredBy reports whether a step refers to one of the rows. It has made some changes, and ends in the block last.
 func (l *lostRows) areReferredBy(step request.Step, last branch.Block, changes []sqlcontract.RowChange) (bool, error) {
-	if len(l.isRetaken) == 0 || len(changes) == 0 {
+	if len(l.isGone) == 0 || len(changes) == 0 {
 		return false, nil
 	}
 	isChecked := map[string]bool{} // by contract
@@ -148,7 +152,7 @@ func (l *lostRows) areReferredBy(step request.Step, last branch.Block, changes [
 			return false, err
 		}
 		for key, isReferred := range rows {
-			if isReferred && l.isRetaken[key] {
+			if isReferred && l.isGone[key] {
 				return true, nil
 			}
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -190,6 +191,11 @@ func (r *Repository) planOwnWork(ctx context.Context, key crypto.Signer, ready [
 		if ready, err = r.replica().ReadyToPush(key); err != nil {
 			return push, err
 		}
+		isRefused := slicesx.Set(slicesx.Map(push.failing, func(a Answer) objectstore.Hash { return a.Summary.Transaction }))
+		ready = slices.DeleteFunc(ready, func(st request.Status) bool { return isRefused[st.ID] })
+	}
+	if err := r.restoreLostOrder(ready); err != nil {
+		return push, err
 	}
 	push.ready = ready
 	for i, by := range signers {
