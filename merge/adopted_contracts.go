@@ -52,7 +52,7 @@ func (j *judge) hasAdoptedDeploy(contract ownedContract) (found bool, err error)
 	err = j.eachMerge(j.Target, objectstore.Hash{}, func(b branch.Block, record branch.MergeRecord) error {
 		adoptions := adoptionsOf(record)
 		for position, v := range record.Verdicts {
-			if found || adoptions[v.Transaction] != restatedText {
+			if found || adoptions[v.Transaction] != restatedText && adoptions[v.Transaction] != needlessText {
 				continue
 			}
 			entry, err := j.entryAt(b, position)

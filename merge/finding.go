@@ -84,12 +84,17 @@ const (
 	restatedWithChoicesText = "restated with choices"
 	restatedWithDropsText   = "restated without dropped columns"
 	restatedIdleText        = "restated without an effect"
+	needlessText            = "not needed"
 	leftOutText             = "left out by choice"
 )
 
-// Restated tells whether a receipt is that of an excluded edit whose change has arrived in another transaction.
+// Restated tells whether a receipt is that of an excluded edit whose change has arrived in another transaction, or was not needed.
 func Restated(r sqlcontract.Receipt) bool {
-	return r.Code == sqlcontract.CodeMeaningChanged && (r.Said.Text == restatedText || isInPart(r.Said.Text))
+	return r.Code == sqlcontract.CodeMeaningChanged && isRestatedText(r.Said.Text)
+}
+
+func isRestatedText(text string) bool {
+	return text == restatedText || text == needlessText || isInPart(text)
 }
 
 // RestatedInPart tells whether a receipt is that of a restated edit, some or all of whose values may not have arrived.

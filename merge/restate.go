@@ -57,7 +57,7 @@ func (s ScriptStep) IsExcluded() bool { return s.exclusion != "" }
 
 // IsSettled tells whether the transaction is restated, or given up by choice.
 func (s ScriptStep) IsSettled() bool {
-	return s.isGivenUp || s.exclusion == restatedText || s.exclusion == leftOutText || isInPart(s.exclusion)
+	return s.isGivenUp || s.exclusion == leftOutText || isRestatedText(s.exclusion)
 }
 
 // Restate plans the merge in s, a session for a picked block that the caller rolls back afterwards.
@@ -472,14 +472,13 @@ func (r *restater) addRestated(e *step, text string, requests []sqlcontract.Requ
 	pick := e.Pick
 	pick.exclusion = text
 	o := restatedOutcome(e, changes)
-	o.InPart = isInPart(text)
+	o.InPart, o.IsNeedless = isInPart(text), text == needlessText
 	r.addStep(ScriptStep{Pick: pick, Requests: requests}, o)
 }
 
 // addNeedless adds a step to the script whose change the target has already, or that a revert cancels.
 func (r *restater) addNeedless(e *step) {
-	r.addRestated(e, restatedText, nil, nil)
-	r.script.Outcomes[len(r.script.Outcomes)-1].IsNeedless = true
+	r.addRestated(e, needlessText, nil, nil)
 	r.uncountAdoption(e)
 }
 

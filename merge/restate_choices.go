@@ -82,6 +82,7 @@ func (r *restater) resolve(e *step, rows []Row) settlement {
 	var result settlement
 	for i := range rows {
 		row := &rows[i]
+		r.joinChosenCells(row)
 		for _, conflict := range row.Conflicts {
 			isWholeRow := conflict.Column == WholeRow
 			if isWholeRow {
@@ -106,6 +107,25 @@ func (r *restater) resolve(e *step, rows []Row) settlement {
 	}
 	r.departs = r.departs || result.chosen
 	return result
+}
+
+// joinChosenCells turns the conflict of a row that both sides have inserted into conflicts of its cells, if somebody has chosen one of these.
+// That has happened while the merge was still one by cell.
+func (r *resolver) joinChosenCells(row *Row) {
+	isInsertedTwice := row.Base == nil && row.Ours != nil && row.Theirs != nil && slices.Contains(row.Conflicts, Conflict{KindKey, WholeRow})
+	_, isChosenWhole := r.choiceFor(row.Key, "")
+	isAboutCell := func(c Choice) bool { return c.Take != ForceValue }
+	if !isInsertedTwice || isChosenWhole || !slices.ContainsFunc(r.choices[string(row.Key)], isAboutCell) {
+		return
+	}
+
+	row.Conflicts, row.Merged = nil, slices.Clone(row.Ours)
+	for i := range row.Ours {
+		cell := Conflict{KindCell, i}
+		if _, isChosen := r.choiceFor(row.Key, columnOf(*row, cell)); isChosen || !equalCell(row.Ours[i], row.Theirs[i]) {
+			row.Conflicts = append(row.Conflicts, cell)
+		}
+	}
 }
 
 // rejoinRows ends the conflicts between two rows with one key, if a step records that the source has chosen the target's row. Later steps mean

@@ -115,10 +115,11 @@ func (r *restater) addRestatedRows(e *step, x *effect, text string, requests []s
 		}
 	}
 	r.noteInserted(x.unchanged)
-	r.addRestated(e, text, requests, made)
 	collides := slices.ContainsFunc(x.rows, func(row Row) bool { return len(row.Conflicts) > 0 })
-	isNeedless := len(requests) == 0 && !collides && text == restatedText && r.adoptions[e.id] == nil
-	r.script.Outcomes[len(r.script.Outcomes)-1].IsNeedless = isNeedless
+	if len(requests) == 0 && !collides && text == restatedText && r.adoptions[e.id] == nil {
+		text = needlessText
+	}
+	r.addRestated(e, text, requests, made)
 	if err := r.returnChildren(e, x); err != nil {
 		return err
 	}

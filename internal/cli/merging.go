@@ -224,6 +224,7 @@ func (a *app) settled(r *repo.Repository, m repo.MergeResult, into string) error
 	if err := a.merges().Overwritten(m, "This merge overwrites", older, "aergo diff "+m.Target.Short()+" "+m.Block.Short()); err != nil {
 		return err
 	}
+	a.merges().NewRowids(m)
 	a.merges().SideEffects(m)
 	a.merges().Adopted(m, false)
 	if m.Kind != "consistent" {

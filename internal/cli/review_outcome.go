@@ -72,7 +72,7 @@ func (e reviewer) restated(list []ledger.CallSummary, all string) {
 		e.calls(inPart, mergeview.Refusal, all)
 	}
 	if len(whole) > 0 {
-		e.Say("The merge signed the changes of %s again:", human.Plural(len(whole), "transaction"))
+		e.Say("The merge signed the changes of %s again, as far as they were needed:", human.Plural(len(whole), "transaction"))
 		e.calls(whole, mergeview.Refusal, all)
 	}
 	if len(list) > 0 {

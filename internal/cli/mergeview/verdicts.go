@@ -24,9 +24,7 @@ func (p View) Notes(m repo.MergeResult, source string, dry bool) {
 	if m.ByCellBecause != "" {
 		p.Say("Consistent merge (by cell): %s.", m.ByCellBecause)
 	}
-	for _, table := range m.NewRowids {
-		p.Say("Both branches have used the same rowids in %s. The rows of the source are renumbered, with all that refers to them.", human.Clean(table))
-	}
+	p.NewRowids(m)
 	if len(m.Void) > 0 && len(m.Adopted) > 0 {
 		p.Say("The approval of %s is void, because it does not cover the changes as the merge would sign them again.", p.Approvers(m.Void))
 	} else if len(m.Void) > 0 {
@@ -109,6 +107,16 @@ func (p View) deletedTwice(verdicts []ledger.Verdict, into string) {
 	if rows > 0 {
 		p.Say("%d of them would have deleted a row that %s has deleted or replaced already.", rows, into)
 		p.Say("If the file had corrected such a row, its new version may have arrived as a new row.")
+	}
+}
+
+// NewRowids names the tables in which a merge renumbers rows.
+func (p View) NewRowids(m repo.MergeResult) {
+	for _, table := range m.NewRowids {
+		p.Say("Both branches have used the same rowids in %s. The rows of the source are renumbered, with all that refers to them.", human.Clean(table))
+	}
+	if len(m.NewRowids) > 0 && !m.Block.IsZero() && !m.Target.IsZero() {
+		p.Say("  To see the new numbers: aergo diff %s %s", m.Target.Short(), m.Block.Short())
 	}
 }
 

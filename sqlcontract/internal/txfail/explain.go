@@ -91,6 +91,7 @@ var mergeDecisions = map[string]string{
 	"restated with choices":            "it had conflicts, so only the values that were chosen have arrived",
 	"restated without dropped columns": "its values for dropped columns were given up, and only its other changes have arrived",
 	"restated without an effect":       "it was signed again, but has changed nothing here",
+	"not needed":                       "it was not needed, because its change was here already, or was reverted",
 	"left out by choice":               "it was left out by choice",
 }
 
