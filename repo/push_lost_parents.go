@@ -84,8 +84,8 @@ func (r *Repository) misdirectedSteps(ctx context.Context, rec branch.Record, lo
 	rows := lostRows{blocks: &blocks, isGone: map[string]bool{}}
 	isMisdirected := map[objectstore.Hash]bool{}
 	err = blocks.eachStep(ctx, rec, lost.base, lost.steps, func(step request.Step, last branch.Block, changes []sqlcontract.RowChange) error {
-		_, deploys, err := sqlcontract.DeploymentIn(changes)
-		if err != nil || deploys { // a migration converts the rows that it finds
+		first, err := sqlcontract.DecodeHeader(step.Transactions[0].Data)
+		if err != nil || first.Kind == sqlcontract.KindDeploy { // a migration converts the rows that it finds
 			return err
 		}
 		refers, err := rows.areReferredBy(step, last, changes)
