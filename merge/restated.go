@@ -187,8 +187,12 @@ func (p *Past) hasChangeOf(edit Pick) (bool, error) {
 	if !restates {
 		return false, nil
 	}
-	if corrects, err := p.countsAt(original.Transaction, edit.Block); err != nil || corrects { // see restoreChoices
+	corrects, err := p.countsAt(original.Transaction, edit.Block)
+	if err != nil {
 		return false, err
+	}
+	if corrects { // it repeats a choice, see restoreChoices
+		return p.hasChosenFor(original.Transaction)
 	}
 	if counts, err := p.Counts(original.Transaction); err != nil || counts {
 		return counts, err
@@ -208,6 +212,13 @@ func (p *Past) hasChangeOf(edit Pick) (bool, error) {
 		}
 	}
 	return false, nil
+}
+
+// hasChosenFor tells whether the target has got a transaction only with the choices about its conflicts.
+func (p *Past) hasChosenFor(tx objectstore.Hash) (bool, error) {
+	list, err := p.restatements(tx, objectstore.Hash{})
+	hasChoices := func(r restatement) bool { return r.text == restatedWithChoicesText }
+	return slices.ContainsFunc(list, hasChoices), err
 }
 
 // hasRestatedWhole tells whether all rows that a transaction inserted have reached the target with their keys, in another transaction.
