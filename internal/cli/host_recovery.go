@@ -156,8 +156,7 @@ func (a *app) withBackupAdvice(denial error) error {
 	if f == nil {
 		return denial
 	}
-	advice := "If you were removed, an admin can let you return: aergo invite NAME --same-person\n" +
-		"To hand over changes that wait here instead: docs/how-to/host-a-team.md#hand-over-unpushed-changes\n" + olderMemberAdvice + "\n" +
+	advice := "If you were removed, an admin can let you return: aergo invite NAME --same-person\n" + olderMemberAdvice + "\n" +
 		"If that does not help, ask an admin to invite you again. If the host lacks the ledger, ask its owner to publish it again. Then: aergo pull"
 	if a.signsFor(a.repo.Ledger().Owner()) {
 		advice = "The admins may have removed you. If the host was restored from a backup that lacks this ledger: aergo publish origin"

@@ -63,6 +63,7 @@ func (a *app) mergeFrom(r *repo.Repository, source string, o repo.MergeOptions) 
 	if err != nil {
 		return a.branchError(r, into, err)
 	}
+	seen, _ := r.Ledger().Branch(source) // other revisions do not move, and Merge reports a wrong one
 	m, err := r.Merge(a.ctx, key, source, o)
 	if isReplaced := wasOpen && earlier != m.Source && (!m.Block.IsZero() || len(m.Conflicts) > 0); isReplaced {
 		a.Note("This merge replaces an open one, whose conflicts were not resolved. If that had other work which you need, merge it again.")
@@ -86,10 +87,20 @@ func (a *app) mergeFrom(r *repo.Repository, source string, o repo.MergeOptions) 
 		}
 		return a.showStop(m, a.branchError(r, source, a.askProducer(err, command)))
 	}
+	if hasMovedFrom(r, source, seen) {
+		a.Note("Warning: %s has newer blocks, which this command has fetched but not merged. To merge them too, repeat it.", human.Clean(source))
+		source = seen.Head.Short()
+	}
 	if err := a.merged(m, source, into); err != nil {
 		return err
 	}
 	return a.closeMergedRequests(into)
+}
+
+// hasMovedFrom reports whether a branch has another head than before. A merge for another producer fetches after it has resolved its source.
+func hasMovedFrom(r *repo.Repository, name string, before ledger.Branch) bool {
+	now, err := r.Ledger().Branch(name)
+	return err == nil && !before.Head.IsZero() && now.Head != before.Head
 }
 
 // tryMerge returns the dry run of a merge. The result is empty if that fails, because the merge itself then reports the error.

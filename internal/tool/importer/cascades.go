@@ -26,6 +26,7 @@ func (f *File) noteCascades(c *sqlcontract.Contract, t *Table) {
 			}
 		}
 	}
+	t.deployed.cascadesTo = losingRows[1:]
 }
 
 func (f *File) noteCascade(child, parent *sqlcontract.Table, key sqlcontract.ForeignKey) {

@@ -238,6 +238,8 @@ type deployedTable struct {
 	suffix  string                // of the names of its actions
 	actions importactions.Actions // of the contract
 	keyChange
+
+	cascadesTo []*sqlcontract.Table // the other tables that may lose rows with those that the import deletes
 }
 
 // fit adapts the table to a deployed contract. Its columns get the order of the contract, and new ones come last.

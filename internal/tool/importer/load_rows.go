@@ -2,10 +2,12 @@ package importer
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -118,11 +120,48 @@ func (w *rowWriter) writeTables(ctx context.Context) error {
 		}
 	}
 	for _, t := range slices.Backward(tables) {
-		if err := w.remove(ctx, t); err != nil {
+		if err := w.removeAndCount(ctx, t); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// removeAndCount is remove, and counts the rows that cascades delete.
+func (w *rowWriter) removeAndCount(ctx context.Context, t *Table) error {
+	before, err := w.countRows(ctx, t.deployed.cascadesTo)
+	if err != nil {
+		return err
+	}
+	if err := w.remove(ctx, t); err != nil {
+		return err
+	}
+	after, err := w.countRows(ctx, t.deployed.cascadesTo)
+	if err != nil {
+		return err
+	}
+	w.count(func(l *Loaded) {
+		l.Deleted += before - after
+		l.Cascaded += before - after
+	})
+	return nil
+}
+
+// countRows returns how many rows the transaction sees in some tables.
+func (w *rowWriter) countRows(ctx context.Context, tables []*sqlcontract.Table) (total int64, err error) {
+	for _, t := range tables {
+		rows, err := w.tx.Peek(ctx, w.view, "SELECT count(*) FROM "+aergosql.Name(w.file.Draft.Contract)+"."+aergosql.Name(t.Name))
+		if err != nil {
+			return 0, err
+		}
+		if rows.Next() {
+			total += rows.Values()[0].(int64)
+		}
+		if err := errors.Join(rows.Err(), rows.Close()); err != nil {
+			return 0, err
+		}
+	}
+	return total, nil
 }
 
 func (w *rowWriter) begin(ctx context.Context) (err error) {
