@@ -10,7 +10,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/lockmode"
-	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
 	"github.com/aergo-git/aergo-git/sqldriver"
 )
 
@@ -64,7 +63,7 @@ func (db *DB) Update(ctx context.Context, fn func(*sql.Tx) error) error {
 }
 
 func updateOnce(ctx context.Context, handle *sql.DB, fn func(*sql.Tx) error) error {
-	tx, err := handle.BeginTx(sqlsession.RequiringReplay(ctx), &sql.TxOptions{Isolation: sql.LevelSerializable})
+	tx, err := handle.BeginTx(lockmode.RequiringReplay(ctx), &sql.TxOptions{Isolation: sql.LevelSerializable})
 	if err != nil {
 		return err
 	}

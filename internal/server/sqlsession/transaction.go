@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/lockmode"
 	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/repo"
@@ -133,7 +134,7 @@ func (s *Session) control(ctx context.Context, t Target, st Statement) (Result, 
 			}
 		}
 		s.tx.implicit, s.tx.locks = false, st.locks // the earlier writes of the batch become part of the transaction
-		if ctx.Value(replayKey{}) != nil {
+		if lockmode.RequiresReplay(ctx) {
 			s.tx.RequireReplay()
 		}
 		return Result{}, s.setModes(t, st)
@@ -156,13 +157,6 @@ func (s *Session) control(ctx context.Context, t Target, st Statement) (Result, 
 	verb := map[Kind]string{Savepoint: "SAVEPOINT ", Release: "RELEASE ", RollbackTo: "ROLLBACK TO "}[st.Kind]
 	_, err := s.plain.Run(ctx, s.plainTarget(t), verb+aergosql.Name(st.Name))
 	return Result{}, err
-}
-
-type replayKey struct{}
-
-// RequiringReplay returns a context for a BEGIN whose transaction gets [repo.Transaction.RequireReplay].
-func RequiringReplay(ctx context.Context) context.Context {
-	return context.WithValue(ctx, replayKey{}, true)
 }
 
 // Atomic makes the following statements part of a transaction. If none is open, EndBatch commits them. single says that one
