@@ -104,6 +104,9 @@ func (r *restater) sourceAgain(e *step) (source string, ok bool, err error) {
 		return "", false, err
 	}
 	wanted, present := v.after.Contract(), v.ours.Contract()
+	if hasHad, err := r.hasHadVersion(v); err != nil || hasHad {
+		return present.Source, hasHad, err
+	}
 	if e.unit.imports() && statement.SameSchema(wanted.Source, present.Source) { // both sides have imported a file with these columns
 		return present.Source, true, nil
 	}
@@ -125,6 +128,21 @@ func (r *restater) sourceAgain(e *step) (source string, ok bool, err error) {
 		return r.withColumns(r.Target, v.ours, replaced, wanted)
 	}
 	return r.Engine.MergeImported(v.before, v.ours, v.after)
+}
+
+// hasHadVersion tells whether the target has made the same step from one version to the next, and has gone on since. Its present source
+// may no longer have the text of that migration.
+func (r *restater) hasHadVersion(v *deployVersions) (bool, error) {
+	if v.before.Number == 0 || v.ours.Number <= v.after.Number {
+		return false, nil
+	}
+	for _, theirs := range []sqlcontract.ContractVersion{v.before, v.after} {
+		ours, err := r.s.Deployed(theirs.Name, int(theirs.Number))
+		if err != nil || ours.Code != theirs.Code {
+			return false, err
+		}
+	}
+	return true, nil
 }
 
 // withColumns returns the source of a version with the changes of columns between two other versions, and with actions for them.
@@ -253,7 +271,9 @@ func retyping(column sqlcontract.Column, declared string, original *statement.Te
 func actionColumns(t *sqlcontract.Table) (columns []importactions.Column) {
 	for i, c := range t.Columns {
 		if !c.Generated {
-			columns = append(columns, importactions.Column{Name: c.Name, Type: c.Type, NotNull: c.NotNull, InKey: slices.Contains(t.Key, i)})
+			columns = append(columns, importactions.Column{
+				Name: c.Name, Type: c.Type, NotNull: c.NotNull, InKey: slices.Contains(t.Key, i), Default: c.Default,
+			})
 		}
 	}
 	return columns

@@ -17,9 +17,9 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
@@ -53,7 +53,7 @@ func (t *evoTable) sql() string {
 			s += " NOT NULL"
 		}
 		if c.deflt != nil {
-			s += " DEFAULT " + ir.SQLLiteral(c.deflt)
+			s += " DEFAULT " + sqlvalue.Literal(c.deflt)
 		}
 		parts = append(parts, s)
 	}
@@ -83,7 +83,7 @@ func (t *evoTable) dump() []string {
 func showCells(row []any) string {
 	var parts []string
 	for _, v := range row {
-		parts = append(parts, ir.SQLLiteral(v))
+		parts = append(parts, sqlvalue.Literal(v))
 	}
 	return strings.Join(parts, ",")
 }
@@ -183,7 +183,7 @@ func (e *evolution) evolve() {
 			c := e.column()
 			n.columns = append(n.columns, c)
 			set := e.cell(c.typ)
-			say("UPDATE %s SET %s = %s WHERE %s IS NOT NULL", t.name, c.name, ir.SQLLiteral(set), v.name)
+			say("UPDATE %s SET %s = %s WHERE %s IS NOT NULL", t.name, c.name, sqlvalue.Literal(set), v.name)
 			each(func(row []any) []any {
 				if row[value] != nil {
 					return append(row, set)

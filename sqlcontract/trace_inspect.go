@@ -216,7 +216,7 @@ func (f *Refusal) stored(l inspector) {
 		var where []string
 		for _, name := range unique {
 			if i := slices.Index(in.Columns, name); i >= 0 {
-				where = append(where, aergosql.Name(name)+" = "+ir.SQLLiteral(b.row[i]))
+				where = append(where, aergosql.Name(name)+" = "+sqlvalue.Literal(b.row[i]))
 			}
 		}
 		if _, rows, _, ok := l.ask("SELECT " + aergosql.Names(in.Columns...) + " FROM " + aergosql.Name(b.l.Name) + " WHERE " + strings.Join(where, " AND ")); ok {
@@ -258,7 +258,7 @@ func (l inspector) broken(v *Invariant, b broken) []Looked {
 	}
 	var where []string
 	for i, k := range b.l.Key {
-		where = append(where, aergosql.Name(b.l.Columns[k].Name)+" = "+ir.SQLLiteral(cells[i]))
+		where = append(where, aergosql.Name(b.l.Columns[k].Name)+" = "+sqlvalue.Literal(cells[i]))
 	}
 	return l.found(v.Table+" would have", "SELECT * FROM "+aergosql.Name(v.Table)+" WHERE "+strings.Join(where, " AND "))
 }

@@ -123,7 +123,7 @@ func (a Action) listedColumns(t Table, verb string) (listed Table, ok bool) {
 	return listed, len(listedKeys) == len(keys)
 }
 
-// parameters returns the parameters of an action, or nil if one has more than a type and DEFAULT NULL.
+// parameters returns the parameters of an action, or nil if one has more than a type and a DEFAULT.
 func (a Action) parameters() (list []parameter) {
 	end := slices.Index(a.words, "begin") - len([]string{")", "owner", "as"})
 	start := len([]string{"create", "action", "NAME", "("})
@@ -132,12 +132,12 @@ func (a Action) parameters() (list []parameter) {
 	}
 	for declaration := range strings.SplitSeq(strings.TrimPrefix(strings.Join(a.words[start:end], " "), ":"), " , :") {
 		name, typ, _ := strings.Cut(declaration, " ")
-		typ, isOptional := strings.CutSuffix(typ, " default null")
-		if !plainType().MatchString(typ) || strings.Contains(typ, "default") {
+		typ, fallback, isOptional := strings.Cut(typ, " default ")
+		if !plainType().MatchString(typ) {
 			return nil
 		}
 		typ = strings.NewReplacer(" ( ", "(", " , ", ",", " )", ")").Replace(strings.ToUpper(typ))
-		list = append(list, parameter{name: name, typ: typ, isOptional: isOptional})
+		list = append(list, parameter{name: name, typ: typ, isOptional: isOptional, hasDefault: isOptional && fallback != "null"})
 	}
 	return list
 }

@@ -112,6 +112,7 @@ func (t Table) storedAs(identity string) (_ Column, exists bool) {
 // newParameter returns the usual parameter for a column. Its name differs from those of the others, one of which may have had the column's name.
 func newParameter(c Column, others []Column) parameter {
 	p := c.declared()
+	p.hasDefault = !c.InKey // the earlier callers have got the default too
 	p.name = freeName(p.name, func(name string) bool {
 		return slices.ContainsFunc(others, func(other Column) bool { return other.declared().name == name })
 	})

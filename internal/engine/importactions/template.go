@@ -80,6 +80,7 @@ type Column struct {
 	Type    string
 	NotNull bool
 	InKey   bool
+	Default any // its constant DEFAULT, or nil
 
 	// Only for [Drafted.Follow]:
 	StoredAs string // identifies the column in all versions of the table
@@ -92,6 +93,7 @@ type Column struct {
 type parameter struct {
 	name, typ  string
 	isOptional bool
+	hasDefault bool // without an argument, add_T stores the DEFAULT of the column
 }
 
 // declared returns the parameter for the column.
@@ -198,6 +200,9 @@ func list(indent int, text string, columns []Column) string {
 		p := c.declared()
 		if !p.isOptional {
 			optional = ""
+		}
+		if p.hasDefault && c.Default != nil {
+			optional = " DEFAULT " + sqlvalue.Literal(c.Default)
 		}
 		if c.InKey {
 			ifGiven = ""

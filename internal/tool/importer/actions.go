@@ -26,7 +26,9 @@ func IsGenerated(c *sqlcontract.Contract, action string) bool {
 func (t *Table) generated() importactions.Table {
 	columns := make([]importactions.Column, len(t.Columns))
 	for i, c := range t.Columns {
-		columns[i] = importactions.Column{Name: c.Name, Type: c.Type, NotNull: c.NotNull, InKey: slices.Contains(t.Key, c.Name)}
+		columns[i] = importactions.Column{
+			Name: c.Name, Type: c.Type, NotNull: c.NotNull, InKey: slices.Contains(t.Key, c.Name), Default: c.deployedDefault,
+		}
 	}
 	return importactions.Table{Name: t.Name, Columns: columns, Suffix: t.deployed.suffix}
 }
@@ -50,6 +52,12 @@ func (t *Table) parameters(verb string, columns []string) []string {
 // withActions returns a source whose actions load all columns of the table, and with removes also delete a row. actions are those of
 // the source. A contract with actions of its own gets no new ones, which would bypass its rules.
 func (t *Table) withActions(source string, actions importactions.Actions, c *sqlcontract.Contract, removes bool) (string, error) {
+	for i, column := range t.Columns {
+		if deployed := columnNamed(c.Table(t.Name), column.Name); deployed != nil {
+			t.Columns[i].deployedDefault = deployed.Default
+		}
+	}
+
 	load, fresh := t.action("load"), importactions.In(t.actions(true))
 	needed := []string{load}
 	if removes {

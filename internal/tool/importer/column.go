@@ -30,6 +30,8 @@ type Column struct {
 	retyped  bool // the deployed column gets its type
 	seen     columnStats
 
+	deployedDefault any
+
 	// If the file lacks the column:
 	keeps    bool // stored rows keep their values
 	counts   bool // it was the key that counted the rows, so new rows get the next numbers

@@ -63,7 +63,7 @@ func forActions(t *ir.Table) importactions.Table {
 			continue
 		}
 		table.Columns = append(table.Columns, importactions.Column{
-			Name: c.Name, Type: c.Type, NotNull: c.NotNull, InKey: slices.Contains(t.Key, i),
+			Name: c.Name, Type: c.Type, NotNull: c.NotNull, InKey: slices.Contains(t.Key, i), Default: c.Default,
 			StoredAs: c.StoredAs(), IsFilled: c.Default != nil || isComputed(c),
 		})
 	}

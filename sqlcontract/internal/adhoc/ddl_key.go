@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
@@ -71,7 +72,7 @@ func keyViolation(t *ir.Table, rows int64, key []any) error {
 
 	var values []string
 	for i, name := range names {
-		values = append(values, name+" = "+shorten(ir.SQLLiteral(key[i])))
+		values = append(values, name+" = "+shorten(sqlvalue.Literal(key[i])))
 	}
 	return fault.New(fault.UniqueViolation, next, "%s: %s have %s", what, aergosql.Plural(int(rows), "row"), strings.Join(values, " and "))
 }

@@ -45,7 +45,7 @@ func (f fill) value(c ir.Column) string {
 	if value := f.values[c.StoredAs()]; value != "" || c.StoredDefault() == nil && !ir.ColumnStorage(&c).HasDefault {
 		return value
 	}
-	return "CAST(" + ir.SQLLiteral(c.StoredDefault()) + " AS " + castType(c.Type) + ")"
+	return "CAST(" + sqlvalue.Literal(c.StoredDefault()) + " AS " + castType(c.Type) + ")"
 }
 
 // named returns a fill on whose rows an expression can use the present names of the table and of its columns.
@@ -297,7 +297,7 @@ func (a *alteration) convert(c conversion) error {
 	}
 	if inexact != "" { // the rows may change before the deploy runs
 		f.requires = append(slices.Clip(f.requires), fmt.Sprintf("REQUIRE NOT EXISTS (SELECT 1 FROM %s WHERE %s) ELSE %s",
-			f.from(ir.OldSchema), inexact, ir.SQLLiteral("a value of "+c.table.Name+"."+c.column.Name+" does not fit "+c.to)))
+			f.from(ir.OldSchema), inexact, sqlvalue.Literal("a value of "+c.table.Name+"."+c.column.Name+" does not fit "+c.to)))
 	}
 	f.values[c.column.StoredAs()] = value
 	if d.fills == nil {
@@ -330,7 +330,7 @@ func (a *alteration) tryConversion(c conversion, f fill, value, inexact string) 
 		names, values = append(names, c.table.Columns[i].Name), append(values, cmp.Or(f.value(c.table.Columns[i]), "NULL"))
 	}
 	err := a.state.Query(fmt.Sprintf("SELECT %s%s LIMIT 1 OFFSET %d", strings.Join(values, ", "), from, fit), func() {}, func(row []any) bool {
-		values = slicesx.Map(row, func(v any) string { return shorten(ir.SQLLiteral(v)) })
+		values = slicesx.Map(row, func(v any) string { return shorten(sqlvalue.Literal(v)) })
 		return false
 	})
 	if err != nil {

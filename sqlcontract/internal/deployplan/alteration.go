@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
@@ -219,7 +220,7 @@ func (p *Plan) alterColumn(t *ir.Table, old, new *ir.Column, key bool) {
 		p.add(PlanForbidden, "~", what, "%s becomes %s", old.Type, new.Type)
 		return
 	case !key && !ir.SameCell(old.StoredDefault(), new.StoredDefault()):
-		p.add(PlanForbidden, "~", what, "stored rows use its old DEFAULT; keep that with STORED DEFAULT %s after the new one", ir.SQLLiteral(old.StoredDefault()))
+		p.add(PlanForbidden, "~", what, "stored rows use its old DEFAULT; keep that with STORED DEFAULT %s after the new one", sqlvalue.Literal(old.StoredDefault()))
 		return
 	case old.Type != new.Type:
 		p.add(PlanSafe, "~", what+", "+old.Type+" becomes "+new.Type, "")

@@ -1,5 +1,7 @@
 package ir
 
+import "github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+
 // ABI describes a contract for programs and people: its actions, tables, invariants and merge
 // rules. Its JSON form is stable.
 type ABI struct {
@@ -106,7 +108,7 @@ func (c *Contract) ABI() ABI {
 		for _, col := range t.Columns {
 			y := ABIColumn{Name: col.Name, Type: col.Type, NotNull: col.NotNull, Generated: col.Generated}
 			if col.Default != nil {
-				y.Default = SQLLiteral(col.Default)
+				y.Default = sqlvalue.Literal(col.Default)
 			} else {
 				y.Default = col.filling.Computed
 			}
@@ -140,7 +142,7 @@ func abiParams(list []Param) []ABIParam {
 	for _, x := range list {
 		p := ABIParam{Name: x.Name, Type: x.Type}
 		if x.HasDefault {
-			p.Default = SQLLiteral(x.Default)
+			p.Default = sqlvalue.Literal(x.Default)
 		}
 		if x.Of != nil {
 			p.Proves = x.Of.String()

@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
 
 // String gives the keyword in lower case.
@@ -137,7 +138,7 @@ func (c *Compare) String() string {
 	case c.Table != "":
 		return "total " + c.Op + " " + aergosql.Name(c.Table) + "." + aergosql.Name(c.Column)
 	}
-	return "total " + c.Op + " " + SQLLiteral(ConstantOf(c))
+	return "total " + c.Op + " " + sqlvalue.Literal(ConstantOf(c))
 }
 
 // BodyText returns statements without comments and blanks, one on each line.

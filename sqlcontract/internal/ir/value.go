@@ -113,21 +113,6 @@ func SameCell(a, b any) bool {
 // ValidText tells whether a text can be stored, returned, emitted or bound.
 func ValidText(s string) bool { return utf8.ValidString(s) && strings.IndexByte(s, 0) < 0 }
 
-// SQLLiteral formats a value as SQL.
-func SQLLiteral(v any) string {
-	switch v := v.(type) {
-	case int64:
-		return fmt.Sprint(v)
-	case string:
-		return "'" + strings.ReplaceAll(v, "'", "''") + "'"
-	case []byte:
-		return fmt.Sprintf("x'%x'", v)
-	case bool, decimal.Decimal, float64:
-		return fmt.Sprint(v)
-	}
-	return "NULL"
-}
-
 // ShowValue formats a value as SQL, cut to the length of a line.
 func ShowValue(v any) string {
 	const most = 60
@@ -136,12 +121,12 @@ func ShowValue(v any) string {
 		return strconv.FormatFloat(x, 'g', -1, 64)
 	case string:
 		if r := []rune(x); len(r) > most {
-			return SQLLiteral(string(r[:most]) + "…")
+			return sqlvalue.Literal(string(r[:most]) + "…")
 		}
 	case []byte:
 		if len(x) > most/2 {
 			return fmt.Sprintf("x'%x…'", x[:most/2])
 		}
 	}
-	return SQLLiteral(v)
+	return sqlvalue.Literal(v)
 }

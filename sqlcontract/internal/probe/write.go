@@ -90,7 +90,7 @@ func (w *Write) insert(t *sqltext.Cursor) bool {
 			if filling := ir.FillingOf(&col); filling.Computed != "" || filling.Identity != nil {
 				return "" // the value is not known
 			}
-			return ir.SQLLiteral(col.Default)
+			return sqlvalue.Literal(col.Default)
 		})
 		for k, i := range into {
 			if k > 0 && !t.Take(",") {
