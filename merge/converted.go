@@ -127,6 +127,7 @@ func (c convertedRows) of(key, value []byte) rowmigration.Row {
 }
 
 // ignoreConversion removes from the change of a row what only the migration would have done. A step that can be replayed runs after it.
+// That does not hold once an earlier step has converted the row, because the two would then run on different sides of the migration.
 func (r *rowStates) ignoreConversion() {
 	for i := range r.b {
 		switch {

@@ -208,7 +208,10 @@ func (j *judge) statesOf(s *sqlcontract.Session, e *step, x *effect, key []byte,
 	if err := r.readTarget(s, replayed); err != nil {
 		return r, err
 	}
-	if r.replayed {
+	if e.isConverted {
+		j.converted[string(r.key)] = true
+	}
+	if r.replayed && !j.converted[string(r.key)] {
 		r.ignoreConversion()
 	}
 	if j.spared[string(r.key)] && r.a == nil && r.b != nil && sameRow(r.b, r.c) { // the source has it again, and it has never left here

@@ -45,6 +45,7 @@ type judge struct {
 	copied    map[storedColumn]map[string]Row // see copiesIn
 	newCopies [][]Row                         // the rows of carriers that copied lacks
 	twins     map[string]Row                  // see noteTwin
+	converted map[string]bool                 // the state keys of the rows that have followed a migration of the target
 	agreed    map[string][]Row                // see noteAgreedCells
 	rekeyed   map[string]bool                 // the new state keys of the rows that statements have moved with values of the target
 	lastRead  lineBlock                       // cache of entryAt
@@ -74,7 +75,7 @@ func newJudge(past *Past, guard *Guard, terms Terms) judge {
 		lines:     map[objectstore.Hash]*ownWork{},
 		steps:     map[objectstore.Hash]*step{},
 		contested: newContestedValues(),
-		twins:     map[string]Row{},
+		twins:     map[string]Row{}, converted: map[string]bool{},
 		agreed:    map[string][]Row{},
 		rekeyed:   map[string]bool{},
 		generated: importedTables{},

@@ -642,6 +642,9 @@ func (r *restater) bringExcluded(e *step, o Outcome) error {
 			return r.bringArrived(e, o)
 		}
 	}
+	if !allowed && e.isConverted {
+		r.add(e, Finding{Kind: Omitted, Text: "could be converted, but its author lacks the role to write " + e.contract(), listed: true})
+	}
 	if !allowed {
 		return r.keep(e, o)
 	}
