@@ -174,7 +174,8 @@ func (r *Ledger) EditAdvice(state objectstore.Hash, contract string, account obj
 	case editors.has(account) || !t.IsShared && !t.MayBeShared: // the owner has revoked this one role, or has written rules
 		return "", nil
 	case t.IsShared:
-		return "an admin can make you an editor of the team's tables: " + grant, nil
+		return "an admin can make you an editor of the team's tables: " + grant +
+			"\na writer can also propose the change on a branch: aergo switch -c NAME", nil
 	case editors.team == "" && t.Owner == r.Owner():
 		return "its owner can make you an editor of the team's tables: " + grant, nil
 	}

@@ -89,6 +89,11 @@ func (a *app) stranger(key crypto.Signer, role dd.Role, err error) error {
 	if a.isDeniedByHost(err) { // people join a host by invitation, see withBackupAdvice
 		return err
 	}
-	return fault.New(fault.PermissionDenied, "If the ledger exists, send this command to its owner, who can grant you access:\naergo grant "+string(role)+" --to "+string(keys.Account(key))+"\n"+
-		"To list you under a name, the owner also runs: aergo identity add NAME "+human.ShellWord(strings.TrimSpace(keys.PublicLine(key, ""))), "%w", err)
+	next := "If the ledger exists, send this command to its owner, who can grant you access:\n" +
+		"aergo grant " + string(role) + " --to " + string(keys.Account(key)) + "\n" +
+		"To list you under a name, the owner also runs: aergo identity add NAME " + human.ShellWord(strings.TrimSpace(keys.PublicLine(key, "")))
+	if a.repo != nil {
+		next += "\nIf the server now prints another address, as after a restore into another folder: aergo remote set-url origin ADDRESS"
+	}
+	return fault.New(fault.PermissionDenied, next, "%w", err)
 }

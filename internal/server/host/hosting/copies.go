@@ -260,14 +260,19 @@ func (d *Directory) called(account objectstore.Account) string {
 	return name
 }
 
-// describe words a change of the directory. It explains the grant that belongs to the removal of somebody who owns contracts.
+// describe words a change of the directory. It explains the grant and the new keys that belong to the removal of somebody who owns contracts.
 func (d *Directory) describe(e dd.Entry) (string, error) {
 	text := e.Text(d.called)
-	grant, isGrant := e.Change.(dd.Grant)
-	if !isGrant {
+	var account objectstore.Account
+	switch change := e.Change.(type) {
+	case dd.Grant:
+		account = change.Account
+	case dd.SetKeys:
+		account = change.Account
+	default:
 		return text, nil
 	}
-	isHeld, err := d.IsHeldByTeam(grant.Account)
+	isHeld, err := d.IsHeldByTeam(account)
 	if isHeld {
 		text += " (only the team's admins sign for this account now)"
 	}
