@@ -494,3 +494,22 @@ func TestAWriteThatChangedNothingHoldsNoSyncBack(t *testing.T) {
 	must(van.Sync(ctx))
 	wantValue(t, o.SQL(), "680,713", "SELECT group_concat(people ORDER BY name) FROM map.city")
 }
+
+// A conflict hides a converted correction. A write that was guarded by the value on show must not count as delivered.
+func TestAWriteThatMissesItsRowAfterAHiddenOneIsRefused(t *testing.T) {
+	o := newOffice(t)
+	resolve := decideNothing
+	van := o.van(func(c aergo.Conflict) aergo.Choice { return resolve(c) })
+	exec(van, "UPDATE shop.item SET price = 1 WHERE sku = 'rice'")
+	exec(van, "UPDATE shop.item SET stock = 8 WHERE sku = 'tea'")
+	exec(o.DB, "UPDATE shop.item SET price = 77 WHERE sku = 'rice'")
+	check(o.Migrate(ctx, files("shop.sql", shopSource+"MIGRATION FROM 1 AS BEGIN UPDATE item SET stock = stock * 10; END;")))
+	wantError(t, errorOf(van.Sync(ctx)), aergo.ErrConflict)
+
+	exec(van, "UPDATE shop.item SET stock = 90 WHERE sku = 'tea' AND stock = 100")
+	resolve = aergo.Conflict.TakeOurs
+	if synced, err := van.Sync(ctx); err == nil || len(synced.Refused) != 1 {
+		t.Errorf("the result is %+v, and the error %v", synced, err)
+	}
+	wantTea(t, o.DB, "stock", "80")
+}

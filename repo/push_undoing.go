@@ -16,8 +16,9 @@ import (
 
 // A waiting edit hides the value with which it collides, also from the edits that are made after a fetch. These belong to a later stage,
 // whose plan takes that value as seen. So if a choice keeps the value, such an edit would undo the choice. It is refused instead.
+// So is an edit that was made while a conflict hid an earlier one, and that finds other rows once the earlier one has arrived.
 
-// undoingSteps returns the later steps that overwrite a chosen value, once some transactions have replaced the work.
+// undoingSteps returns the later steps that overwrite a chosen value or find other rows, once some transactions have replaced the work.
 func (r *Repository) undoingSteps(
 	ctx context.Context, rec branch.Record, work draftedWork,
 	successors [][]sqlcontract.Transaction, later []request.Step, choices []merge.Choice,
@@ -28,7 +29,7 @@ func (r *Repository) undoingSteps(
 			chosen[string(c.Key)] = append(chosen[string(c.Key)], c.Column)
 		}
 	}
-	if len(chosen) == 0 || len(later) == 0 {
+	if len(later) == 0 {
 		return nil, nil
 	}
 
@@ -48,7 +49,7 @@ func (r *Repository) undoingSteps(
 	for _, row := range meant {
 		seen[row.editedKey] = row
 	}
-	isUndoing := map[objectstore.Hash]bool{}
+	isUndoing := stepsWithOtherRows(meant, made, later)
 	for _, row := range made {
 		columns := chosen[row.key]
 		if columns == nil || isUndoing[row.step] {
@@ -59,6 +60,33 @@ func (r *Repository) undoingSteps(
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(later), func(s request.Step) bool { return !isUndoing[s.ID] }), nil
+}
+
+// stepsWithOtherRows returns the later steps that miss a row because a hidden edit changes it first, or that delete a row which their
+// author has not deleted. meant has the edits as the author saw them, and made as they will run.
+func stepsWithOtherRows(meant, made []editedRow, later []request.Step) map[objectstore.Hash]bool {
+	isLater := slicesx.Set(slicesx.Map(later, func(s request.Step) objectstore.Hash { return s.ID }))
+	keyOf := func(row editedRow) editedKey { return row.editedKey }
+	isMeant, isMade := slicesx.Set(slicesx.Map(meant, keyOf)), slicesx.Set(slicesx.Map(made, keyOf))
+
+	differs := map[objectstore.Hash]bool{}
+	hidden := map[string][]byte{} // the rows after the earlier work, by state key
+	for _, row := range made {
+		if !isLater[row.step] {
+			hidden[row.key] = row.new
+		} else if len(row.new) == 0 && !isMeant[row.editedKey] {
+			differs[row.step] = true
+		}
+	}
+	for _, row := range meant {
+		earlier, isHidden := hidden[row.key]
+		if !isLater[row.step] { // the author has seen that edit
+			delete(hidden, row.key)
+		} else if isHidden && !isMade[row.editedKey] && !bytes.Equal(earlier, row.new) {
+			differs[row.step] = true
+		}
+	}
+	return differs
 }
 
 // rowsEditedInReads is rowsEditedOn, as the reads of a clone show the steps.
@@ -121,7 +149,7 @@ func (r *Repository) tableOfRow(block objectstore.Hash, key []byte) (*sqlcontrac
 func (r *Repository) refuseUndoing(b objectstore.Batch, steps []request.Step) error {
 	for _, step := range steps {
 		for _, t := range step.Transactions {
-			why := strandedError(t.ID(), "a value of yours that a choice has given up, and would overwrite the chosen one")
+			why := strandedError(t.ID(), "rows as they were shown during a conflict, and would now overwrite a chosen value or find other rows")
 			if err := request.Refuse(r.ledger, b, t.ID(), request.RefusalOf(why)); err != nil {
 				return err
 			}
