@@ -274,11 +274,11 @@ func (p *tablePair) lostChanges(old, new []any) []string {
 	return names
 }
 
-// lostName names a column that the target lacks. The target may have dropped it, and given its name to a new one.
+// lostName names a column that the target lacks. The target may have given its name to a new or a renamed one.
 func (p *tablePair) lostName(column sqlcontract.Column) string {
 	name := p.name() + "." + column.Name
 	if slices.ContainsFunc(p.here.Columns, func(c sqlcontract.Column) bool { return strings.EqualFold(c.Name, column.Name) }) {
-		return "the earlier " + name
+		return name + " (another column has that name here; if the source has added its column, rename the other one to keep both)"
 	}
 	return name
 }

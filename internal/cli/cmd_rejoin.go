@@ -235,7 +235,7 @@ func (j *rejoining) sayLoss(loss *hosting.Loss) {
 	j.sayList("These lost changes of "+name+" must be repeated in a clone:", loss.Manual)
 	j.sayList("Only an admin can repeat these lost changes of "+name+", so tell one:", loss.NeedsAdmin)
 	if !loss.IsUnknown && len(loss.Repeatable)+len(loss.Manual)+len(loss.NeedsAdmin) == 0 {
-		j.Say("The host has another history of %s than you have seen, but none of your changes needs to be repeated.", name)
+		j.Say("The host has another history of %s than you have seen, but no change of rights needs to be repeated.", name)
 	}
 }
 

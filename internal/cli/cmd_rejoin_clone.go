@@ -97,40 +97,37 @@ func (j *rejoining) restoreSources() error {
 			j.Say("  If the author has left, an admin whose clone has the branch can still run: aergo request merge %d --careful", q.Number)
 			continue
 		}
+		hasSource, err := j.branchHasSource(q)
+		if err != nil {
+			return err
+		}
+		if !hasSource { // the branch may also have drafts, so its author decides
+			j.hasNamedGaps = true
+			j.Say("  Merge request %d names a block that its branch has dropped. To push the branch with all that it has now: aergo request open %s",
+				q.Number, human.ShellWord(q.From))
+			continue
+		}
 		if err := j.restoreSource(q); err != nil {
 			j.result.Lost = append(j.result.Lost, fmt.Sprintf("the branch of merge request %d: %v", q.Number, err))
 			continue
 		}
-		if err := j.sayRestoredSource(q); err != nil {
-			return err
-		}
+		j.Say("  The host has the branch of merge request %d again.", q.Number)
 	}
 	return nil
 }
 
-// sayRestoredSource says that the branch of a merge request was pushed, and whether it still has the block that the request names.
-func (j *rejoining) sayRestoredSource(q mergerequest.Request) error {
+// branchHasSource reports whether the branch of a merge request still has the block that the request names.
+func (j *rejoining) branchHasSource(q mergerequest.Request) (bool, error) {
 	l := j.repo.Ledger()
 	source, err := objectstore.ParseHash(q.Source)
 	if err != nil {
-		return err
+		return false, err
 	}
 	b, err := l.Branch(q.From)
 	if err != nil {
-		return err
+		return false, err
 	}
-	hasSource, err := ledger.Before(l.History(), source, b.Head)
-	if err != nil {
-		return err
-	}
-
-	if hasSource {
-		j.Say("  The host has the branch of merge request %d again.", q.Number)
-		return nil
-	}
-	j.Say("  Merge request %d names a block that its branch has dropped. When the branch has all its changes again: aergo request open %s",
-		q.Number, human.ShellWord(q.From))
-	return nil
+	return ledger.Before(l.History(), source, b.Head)
 }
 
 // restoreSource pushes the branch of a merge request. It refuses if a lost block had merged the request, and the branch has gone on since:

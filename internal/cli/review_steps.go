@@ -10,9 +10,11 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -204,6 +206,13 @@ func (e reviewer) catchUp(hasMerged func(number int64) bool) error {
 	}
 	steps, err := book.Due(e.Ctx, me)
 	for _, s := range steps {
+		isDraft, err := e.namesUnpushedBlock(book, s)
+		if err != nil {
+			return err
+		}
+		if isDraft {
+			continue
+		}
 		answer, err := e.send(s.Call)
 		if s.Kind == mergerequest.Merged && fault.Is(err, fault.RestoredFolder) { // it counts as merged anyway, and a later push marks it
 			continue
@@ -217,6 +226,26 @@ func (e reviewer) catchUp(hasMerged func(number int64) bool) error {
 		}
 	}
 	return err
+}
+
+// namesUnpushedBlock reports whether a step would move a request to a block that the origin lacks. A bundle also signs the head of a branch.
+func (e reviewer) namesUnpushedBlock(book *mergerequest.Book, s mergerequest.Step) (bool, error) {
+	if s.Kind != mergerequest.Updated {
+		return false, nil
+	}
+	q, err := book.Get(e.Ctx, s.Number)
+	if err != nil {
+		return false, err
+	}
+	pushed, err := e.Repo.Ledger().Resolve(tracking.Origin + "/" + q.From)
+	if fault.Of(err) != nil { // no origin is known to have the branch
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	isPushed, err := ledger.Before(e.Repo.Ledger().History(), s.Source, pushed)
+	return !isPushed, err
 }
 
 // sayTooLate names the pushed branches whose last request was merged without their newest blocks.

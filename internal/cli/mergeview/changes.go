@@ -75,7 +75,12 @@ func (p View) TakenBack(m repo.MergeResult, into string) {
 	if more := len(m.TakenBack) - len(lines); more > 0 {
 		p.Say("  … and %d more. To list all: aergo merge %s --consistent --preview --json", more, m.Source.Short())
 	}
-	p.Say("  To keep their changes, replay the calls of the source instead: aergo merge %s --automatic", m.Source.Short())
+	command := "aergo merge " + m.Source.Short() + " --automatic"
+	if into != p.Ledger.Current() {
+		command += " --into " + human.ShellWord(into)
+	}
+	p.Say("  To keep their changes, replay the calls of the source instead: %s", command)
+	p.Say("  If that stops because the source's own calls would fail, add --allow-changed.")
 }
 
 func (p View) OverwrittenRecords(m repo.MergeResult) ([]jsonview.Overwritten, error) {

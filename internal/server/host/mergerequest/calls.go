@@ -102,6 +102,7 @@ func (q Request) Close(how Kind, reason string) repo.Call {
 type Step struct {
 	Number int64
 	Kind   Kind
+	Source objectstore.Hash // the block that it names
 	Call   repo.Call
 }
 
@@ -130,6 +131,7 @@ func (b *Book) Due(ctx context.Context, by objectstore.Account) (steps []Step, e
 		if err := cmp.Or(b.allowed(q, Entry{Kind: step.Kind, Author: by}, b.l.DD().Head), b.May(q, Commented, by)); fault.Of(err) == nil && err != nil {
 			return nil, err
 		} else if err == nil {
+			step.Source = hashOf(source)
 			step.Call = call(action, map[string]any{"number": q.Number, "source": source})
 			steps = append(steps, step)
 		}
