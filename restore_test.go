@@ -425,3 +425,24 @@ func TestLostWritesAroundAMigration(t *testing.T) {
 		wantValue(t, o.SQL(), "120 checked", "SELECT angle || ' ' || label FROM geo.site")
 	}
 }
+
+func TestSyncNamesTheLostWritesOfALeaver(t *testing.T) {
+	o := newBackedUpOffice(t)
+	key := o.hire(aergo.Writer)
+	leaver, van := open(t, "", o.options(key)), open(t, t.TempDir(), o.options(o.hire(aergo.Writer)))
+	o.backUp()
+	o.hire(aergo.Reader)
+	exec(leaver, "CALL shop.sell('tea', 1)")
+	must(leaver.Sync(ctx))
+	must(van.Sync(ctx))
+
+	o.restore()
+	o.confirm()
+	check(o.Revoke(ctx, keys.PublicLine(key, ""), aergo.Writer))
+	o.keepOwnRights()
+	_, err := van.Sync(ctx)
+	if hint := aergo.Hint(err); !errors.Is(err, aergo.ErrConflict) || !strings.Contains(hint, "--adopt") {
+		t.Errorf("the error is %v, with the hint %q", err, hint)
+	}
+	must(van.Sync(ctx))
+}

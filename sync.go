@@ -201,11 +201,26 @@ func (run *syncRun) pull(ctx context.Context) (repo.Fetched, error) {
 	}
 	fetched, err := run.repo.Fetch(ctx, run.remote, run.fetchOptions())
 	run.result.Received += fetched.Blocks
+	run.noteLostWrites(fetched.Branches)
 	if err != nil || run.Key() == nil {
 		return fetched, err
 	}
 	err = run.continueFetch(ctx, &fetched)
 	return fetched, err
+}
+
+// noteLostWrites reports the writes and merges of dropped blocks that cannot be sent again.
+func (run *syncRun) noteLostWrites(branches []repo.FetchedBranch) {
+	for _, b := range branches {
+		if b.Left == nil || b.Left.Lost == 0 {
+			continue
+		}
+		next := fmt.Sprintf("To sign them again: aergo switch -c rescued %s~0, then: aergo cherry-pick ..%s --adopt --careful\n"+
+			"Then sync and merge that branch. Do so before aergo gc removes the blocks. This error is not repeated.", b.Name, b.Left.Head.Short())
+		run.problems = append(run.problems, fault.New(fault.StateConflict, next,
+			"the remote has lost blocks of %s up to %s, and %d of their writes or merges cannot be sent again, as those of a revoked key cannot",
+			b.Name, b.Left.Head.Short(), b.Left.Lost))
+	}
 }
 
 // continueFetch joins the DB's branch with its other head, and runs what colleagues have written on the key's branches.
