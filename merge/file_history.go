@@ -16,11 +16,11 @@ type lineHistory struct {
 	line     *ownWork
 	base     objectstore.Hash
 	inBase   *Past
-	replaced map[objectstore.Hash]map[string][]byte // cache of valuesReplacedBy
-	deleted  map[objectstore.Hash]map[string]bool   // cache of isRename
-	inserts  map[string]tableInserts                // cache of mayHaveInserted, by the prefix of a table
-	isOnLine bool                                   // the base is known to be on the line
-	commits  func() ([]plainmerge.Commit, error)    // nil if nobody needs them
+	replaced map[objectstore.Hash]earlierValues   // cache of valuesReplacedBy
+	deleted  map[objectstore.Hash]map[string]bool // cache of isRename
+	inserts  map[string]tableInserts              // cache of mayHaveInserted, by the prefix of a table
+	isOnLine bool                                 // the base is known to be on the line
+	commits  func() ([]plainmerge.Commit, error)  // nil if nobody needs them
 }
 
 func (j *judge) historyOf(head, base objectstore.Hash) lineHistory {
@@ -29,7 +29,7 @@ func (j *judge) historyOf(head, base objectstore.Hash) lineHistory {
 	}
 	return lineHistory{
 		line: j.lines[head], base: base, inBase: j.seenFrom(base),
-		replaced: map[objectstore.Hash]map[string][]byte{}, deleted: map[objectstore.Hash]map[string]bool{},
+		replaced: map[objectstore.Hash]earlierValues{}, deleted: map[objectstore.Hash]map[string]bool{},
 		inserts: map[string]tableInserts{},
 	}
 }
@@ -167,18 +167,12 @@ func (h lineHistory) copiedValues(write rowWrite) ([][]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	var values [][]byte
-	isListed := map[string]bool{} // a row can return to an earlier value
-	for value := write.New; len(value) > 0 && !isListed[string(value)]; value = replaced[string(value)] {
-		values = append(values, value)
-		isListed[string(value)] = true
-	}
-	return values, nil
+	return append([][]byte{write.New}, replaced[string(write.New)]...), nil
 }
 
 // valuesReplacedBy returns the old values of the rows that the originals of a copy have edited, by their new values. It returns none if
 // this replica lacks the originals.
-func (h lineHistory) valuesReplacedBy(copied rowWrite) (map[string][]byte, error) {
+func (h lineHistory) valuesReplacedBy(copied rowWrite) (earlierValues, error) {
 	if replaced, isKnown := h.replaced[copied.id]; isKnown {
 		return replaced, nil
 	}
@@ -187,25 +181,35 @@ func (h lineHistory) valuesReplacedBy(copied rowWrite) (map[string][]byte, error
 		return nil, err
 	}
 
-	replaced := map[string][]byte{}
+	replaced := earlierValues{}
 	for _, writes := range originals {
-		for _, write := range writes {
-			if len(write.Old) > 0 {
-				noteReplaced(replaced, write.RowChange)
-			}
-		}
+		replaced.add(writes)
 	}
 	h.replaced[copied.id] = replaced
 	return replaced, nil
 }
 
-// noteReplaced adds a change to the result of valuesReplacedBy. A new value that several old ones have led to tells nothing.
-func noteReplaced(replaced map[string][]byte, c sqlcontract.RowChange) {
-	if earlier, isKnown := replaced[string(c.New)]; isKnown && !bytes.Equal(earlier, c.Old) {
-		replaced[string(c.New)] = nil
+// earlierValues has the values that rows had before some edits, by their last values.
+type earlierValues map[string][][]byte
+
+// add notes the writes under one key, since its last insertion. A value that several rows have reached in different ways tells nothing.
+func (v earlierValues) add(writes []rowWrite) {
+	var earlier [][]byte
+	for _, write := range slices.Backward(writes) {
+		if write.inserts() {
+			break
+		}
+		earlier = append(earlier, write.Old)
+	}
+	if len(earlier) == 0 {
 		return
 	}
-	replaced[string(c.New)] = c.Old
+
+	last := string(writes[len(writes)-1].New)
+	if other, isKnown := v[last]; isKnown && !slices.EqualFunc(other, earlier, bytes.Equal) {
+		earlier = nil
+	}
+	v[last] = earlier
 }
 
 func (h lineHistory) Values(key []byte) ([][]byte, error) { return h.valuesAt(h.line.past.Target, key) }
