@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 
 	ucli "github.com/urfave/cli/v2"
@@ -15,7 +16,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -230,7 +230,8 @@ func (e reviewer) catchUp(hasMerged func(number int64) bool) error {
 
 // namesUnpushedBlock reports whether a step would move a request to a block that the origin lacks. A bundle also signs the head of a branch.
 func (e reviewer) namesUnpushedBlock(book *mergerequest.Book, s mergerequest.Step) (bool, error) {
-	if s.Kind != mergerequest.Updated {
+	hasSource := func(b repo.SentBranch) bool { return b.Head == s.Source }
+	if s.Kind != mergerequest.Updated || slices.ContainsFunc(e.pushed, hasSource) {
 		return false, nil
 	}
 	q, err := book.Get(e.Ctx, s.Number)
@@ -273,18 +274,18 @@ func (e reviewer) sayTooLate(sent []repo.SentBranch) error {
 	}
 	for _, b := range sent {
 		q := last[b.Name]
-		if q.State != string(mergerequest.Merged) || b.Deleted || b.Blocks == 0 || q.Source == b.Head.String() {
+		if q.State != string(mergerequest.Merged) || q.Into == "" || b.Deleted || b.Blocks == 0 || q.Source == b.Head.String() {
 			continue
 		}
-		source, err := objectstore.ParseHash(q.Source)
+		target, err := e.Repo.Ledger().Resolve(q.Into)
 		if err != nil {
 			return err
 		}
-		hasNewWork, err := hasContinued(e.Repo.Ledger(), b.Name, source)
+		isMerged, err := ledger.Before(e.Repo.Ledger().History(), b.Head, target) // as after a pull
 		if err != nil {
 			return err
 		}
-		if hasNewWork {
+		if !isMerged {
 			e.Say("  Merge request %d is merged already. Newer work on %s needs another one: aergo request open", q.Number, human.Clean(b.Name))
 		}
 	}

@@ -28,7 +28,7 @@ func (p View) Notes(m repo.MergeResult, source string, dry bool) {
 	if len(m.Void) > 0 && len(m.Adopted) > 0 {
 		p.Say("The approval of %s is void, because it does not cover the changes as the merge would sign them again.", p.Approvers(m.Void))
 	} else if len(m.Void) > 0 {
-		p.Say("The approval of %s is void, because the merge would now change other rows than were reviewed.", p.Approvers(m.Void))
+		p.Say("The approval of %s is void, because the merge would now change other rows than were reviewed, or the source has new blocks.", p.Approvers(m.Void))
 	}
 	if m.Missing > 0 {
 		p.Say("Needs %s more: %s", human.Plural(m.Missing, "approval"), cmp.Or(p.Approval, "aergo approve "+source))
