@@ -74,7 +74,8 @@ func (Conflict) KeepBoth() Choice { return Choice{take: merge.Both} }
 
 // Set gives the Column of the conflict a new value, which must fit its type, as the argument of a CALL must. Without a Column it decides nothing.
 // In a Merge of a plain database, a value that neither side has may need the owner. Others take a side, and write the value afterwards.
-// In a contract, a conflict is about one write, so a later n = n + 1 of that side adds to the value.
+// In a contract, a conflict is about one write, so a later n = n + 1 of that side adds to the value. After a migration of
+// the column, the conflict may show the sum instead. Take a side then, and correct the value afterwards.
 func (Conflict) Set(value any) Choice {
 	copied, err := goarg.Copy(value)
 	return Choice{take: merge.Value, value: copied, err: err}

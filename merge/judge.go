@@ -223,7 +223,7 @@ func (j *judge) judgeIncluded(s *sqlcontract.Session, e *step, here []sqlcontrac
 	if err != nil {
 		return err
 	}
-	e.hasOtherEffect = x.computes || len(x.troubled) > 0
+	e.hasOtherEffect = e.hasOtherEffect || x.computes || len(x.troubled) > 0
 	mayRunAgain := e.class == adHoc && (j.textOf(e).ComputesAny() || len(x.troubled) > 0) // the next merge may find rows for it
 	repeats, err := j.hasChangeOf(e.Pick)
 	switch {

@@ -7,9 +7,11 @@ import (
 // If both sides have inserted equal rows under one key, a merge keeps that of the target. A later DELETE of the source then seems to do the
 // same on both sides, but it removes a row that its author never saw.
 
-// noteTwin notes a row that a statement has inserted on the source, if the target has an equal one.
+// noteTwin notes a row that a statement or an import has inserted on the source, if the target has an equal one.
 func (j *judge) noteTwin(e *step, r rowStates) {
-	if e.class == adHoc && r.a == nil && r.b != nil && sameRow(r.b, r.c) {
+	isInsertion := (e.class == adHoc || e.class == imported) && r.a == nil && r.b != nil
+	if isInsertion && sameRow(r.b, r.c) {
+		e.hasOtherEffect = true // so its revert would delete the target's row
 		j.twins[string(r.key)] = r.row()
 	}
 }
@@ -35,7 +37,7 @@ func (j *judge) judgeTwins(e *step, changes []sqlcontract.RowChange) error {
 		}
 	}
 	if len(rows) > 0 {
-		j.add(e, Finding{Kind: Dropped, Text: "would delete a row that " + j.terms.Target + " has inserted too", Rows: rows, listed: true})
+		j.add(e, Finding{Kind: Dropped, Text: "would delete a row that " + j.terms.Target + " has inserted too", Rows: rows, listed: e.class != imported})
 	}
 	return nil
 }
