@@ -251,7 +251,7 @@ func issueToken(a *app, r *repo.Repository, store token.Store, t token.Token, ac
 		return err
 	}
 	writes := len(actions) > 0 || t.Schema != ""
-	lacksRole, err := a.keepsRevokedRole(r, t, writes)
+	lacksRole, err := a.keepsRevokedRole(r, t, writes, renew)
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -63,7 +64,7 @@ func (a *app) mergeFrom(r *repo.Repository, source string, o repo.MergeOptions) 
 	if err != nil {
 		return a.branchError(r, into, err)
 	}
-	seen, _ := r.Ledger().Branch(source) // other revisions do not move, and Merge reports a wrong one
+	seen, _ := r.Ledger().Resolve(source) // Merge reports a wrong revision
 	m, err := r.Merge(a.ctx, key, source, o)
 	if isReplaced := wasOpen && earlier != m.Source && (!m.Block.IsZero() || len(m.Conflicts) > 0); isReplaced {
 		a.Note("This merge replaces an open one, whose conflicts were not resolved. If that had other work which you need, merge it again.")
@@ -87,9 +88,13 @@ func (a *app) mergeFrom(r *repo.Repository, source string, o repo.MergeOptions) 
 		}
 		return a.showStop(m, a.branchError(r, source, a.askProducer(err, command)))
 	}
-	if hasMovedFrom(r, source, seen) {
+	hasMore, err := hasUnmergedSince(r.Ledger(), source, seen, into)
+	if err != nil {
+		return err
+	}
+	if hasMore {
 		a.Note("Warning: %s has newer blocks, which this command has fetched but not merged. To merge them too, repeat it.", human.Clean(source))
-		source = seen.Head.Short()
+		source = seen.Short()
 	}
 	if err := a.merged(m, source, into); err != nil {
 		return err
@@ -97,10 +102,22 @@ func (a *app) mergeFrom(r *repo.Repository, source string, o repo.MergeOptions) 
 	return a.closeMergedRequests(into)
 }
 
-// hasMovedFrom reports whether a branch has another head than before. A merge for another producer fetches after it has resolved its source.
-func hasMovedFrom(r *repo.Repository, name string, before ledger.Branch) bool {
-	now, err := r.Ledger().Branch(name)
-	return err == nil && !before.Head.IsZero() && now.Head != before.Head
+// hasUnmergedSince reports whether a revision has moved from a block to one that a branch lacks. A merge for another producer fetches
+// after it has resolved its source.
+func hasUnmergedSince(l *ledger.Ledger, revision string, seen objectstore.Hash, into string) (bool, error) {
+	now, err := l.Resolve(revision)
+	if fault.Of(err) != nil { // the fetch has deleted its branch
+		return false, nil
+	}
+	if err != nil || now == seen {
+		return false, err
+	}
+	head, err := l.Resolve(into)
+	if err != nil {
+		return false, err
+	}
+	isMerged, err := ledger.Before(l.History(), now, head)
+	return !isMerged, err
 }
 
 // tryMerge returns the dry run of a merge. The result is empty if that fails, because the merge itself then reports the error.

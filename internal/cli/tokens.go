@@ -165,12 +165,13 @@ func hasNeededRole(t token.Token, grants []dd.RoleRecord, calls bool) bool {
 }
 
 // keepsRevokedRole reports whether an admin has revoked the role that a token needs, and the command does not ask for it again with --call.
-func (a *app) keepsRevokedRole(r *repo.Repository, t token.Token, calls bool) (bool, error) {
+// A token without a secret and without roles gets its role with a secret, which renew asks for.
+func (a *app) keepsRevokedRole(r *repo.Repository, t token.Token, calls, renew bool) (bool, error) {
 	grants, err := grantsOf(r, t.Account())
 	if err != nil {
 		return false, err
 	}
-	isNew := t.Hash == nil && len(grants) == 0
+	isNew := renew && t.Hash == nil && len(grants) == 0
 	asksForRole := a.cmd.IsSet("call") || a.cmd.IsSet("schema")
 	return !isNew && !asksForRole && !hasNeededRole(t, grants, calls), nil
 }
