@@ -145,7 +145,7 @@ func (j *judge) commitsOn(f *file, line []branch.Block, base, other objectstore.
 				continue
 			}
 
-			c := lineCommit{block: b.ID, position: position, original: by.originalID(), isCopy: by.restores()}
+			c := lineCommit{block: b.ID, position: position, original: by.originalID(), isCopy: by.restores() && !by.header.IsRevert()}
 			if by.header.Contract == f.name {
 				if c.isShared, err = hasOnlyFirstRun(inOther, inBase, c.original); err != nil {
 					return nil, err

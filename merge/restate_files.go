@@ -113,7 +113,7 @@ func (r *restater) continuesTarget(f *file) (bool, error) {
 	return present.Equal(merged.Version)
 }
 
-// restatedFileOf returns the restated file that a step changes, or nil. A revert names no contract, so its rows tell.
+// restatedFileOf returns the restated file that a step changes, or nil. A revert may concern several contracts, so its rows tell.
 func (r *restater) restatedFileOf(e *step) (*file, error) {
 	if len(r.files) == 0 || !e.header.IsRevert() || r.terms.Source.IsZero() {
 		return r.files[e.contract()], nil
@@ -136,7 +136,7 @@ func (r *restater) restatedFileOf(e *step) (*file, error) {
 
 // bringCommit excludes a commit of a restated file. Its change follows with it, or with a later commit.
 func (r *restater) bringCommit(f *file, e *step) error {
-	if e.class != tracked {
+	if e.class != tracked && !f.isPicked { // the merge of the whole file brings a revert
 		r.addRestated(e, restatedText, nil, nil)
 		return nil
 	}
