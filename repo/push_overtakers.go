@@ -2,6 +2,7 @@ package repo
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"slices"
 
@@ -76,15 +77,31 @@ type datedStep struct {
 }
 
 // withOvertakers returns the steps of some work, and in their order the transactions that have reached a block without them.
-func (r *Repository) withOvertakers(id branch.ID, work draftedWork) ([]request.Step, error) {
+func (r *Repository) withOvertakers(ctx context.Context, rec branch.Record, work draftedWork) ([]request.Step, error) {
 	if len(work.steps) == 0 {
 		return nil, nil
 	}
-	overtakers, err := r.overtakersOf(id, work)
+	overtakers, err := r.overtakersOf(rec.ID, work)
+	if err != nil || len(overtakers) == 0 {
+		return work.steps, err
+	}
+	steps, err := inOrderOfCreation(overtakers, work.steps)
 	if err != nil {
 		return nil, err
 	}
-	return inOrderOfCreation(overtakers, work.steps)
+
+	// A fetch can make older work fail in the clone, until a push restates it. What was made in that time has not seen it.
+	isWaiting := slicesx.Set(slicesx.Map(work.steps, func(s request.Step) objectstore.Hash { return s.ID }))
+	first := slices.IndexFunc(steps, func(s request.Step) bool { return isWaiting[s.ID] })
+	_, followsOlder, err := r.changesAfter(ctx, rec, work.base, steps[:first], work.steps)
+	if err != nil || followsOlder {
+		return steps, err
+	}
+	_, runsAlone, err := r.changesAfter(ctx, rec, work.base, nil, work.steps)
+	if err != nil || !runsAlone {
+		return steps, err
+	}
+	return steps[first:], nil
 }
 
 // inOrderOfCreation joins the steps that have reached a block with those that wait.

@@ -343,7 +343,7 @@ func (r *Repository) judgedWorkOf(id branch.ID) (judged judgedWork, err error) {
 func (r *Repository) planDraftedWork(ctx context.Context, by signer, work draftedWork, o MergeOptions) (MergeResult, merge.Script, error) {
 	blocks := r.newProvisionalBlocks()
 	defer blocks.release()
-	steps, err := r.withOvertakers(by.record.ID, work)
+	steps, err := r.withOvertakers(ctx, by.record, work)
 	if err != nil {
 		return MergeResult{}, merge.Script{}, err
 	}
