@@ -22,8 +22,9 @@ type ownWork struct {
 	source objectstore.Hash
 	isPick bool
 
-	statements  map[string]bool                 // the texts of its ad-hoc statements; nil until they are read
-	copies      map[storedColumn][]storedColumn // the columns into which it has copied a column
+	statements  map[string]bool // the texts of its ad-hoc statements; nil until they are read
+	copies      columnLinks     // the columns into which it has copied a column
+	origins     columnLinks     // cache of originsOnSource
 	updates     []update
 	deploys     []Candidate
 	moves       map[string]move                            // by the old state key; nil until they are read
@@ -57,18 +58,30 @@ func (w *ownWork) follow(c *sqlcontract.Contract, from storedColumn) (table *sql
 	if c == nil {
 		return nil, 0, nil
 	}
-	for seen := map[storedColumn]bool{}; !seen[from]; from = w.copies[from][0] {
+	if table, column = findStored(c, from); table != nil {
+		return table, column, nil
+	}
+	if err := w.readStatements(); err != nil {
+		return nil, 0, err
+	}
+	table, column = w.copies.follow(c, from)
+	return table, column, nil
+}
+
+// columnLinks leads from a column to its copies, or from a copy to its origins.
+type columnLinks map[storedColumn][]storedColumn
+
+// follow goes along the links, as long as there is only one, until it reaches a column of a contract. The table is nil if it reaches none.
+func (links columnLinks) follow(c *sqlcontract.Contract, from storedColumn) (table *sqlcontract.Table, column int) {
+	for seen := map[storedColumn]bool{}; !seen[from]; from = links[from][0] {
 		if table, column = findStored(c, from); table != nil {
-			return table, column, nil
+			return table, column
 		}
-		if err := w.readStatements(); err != nil {
-			return nil, 0, err
-		}
-		if seen[from] = true; len(w.copies[from]) != 1 {
+		if seen[from] = true; len(links[from]) != 1 {
 			break
 		}
 	}
-	return nil, 0, nil
+	return nil, 0
 }
 
 func findStored(c *sqlcontract.Contract, name storedColumn) (*sqlcontract.Table, int) {
@@ -93,7 +106,7 @@ func (w *ownWork) readStatements() error {
 	if w.statements != nil {
 		return nil
 	}
-	w.statements, w.copies = map[string]bool{}, map[storedColumn][]storedColumn{}
+	w.statements, w.copies = map[string]bool{}, columnLinks{}
 	own, err := Candidates(w.past.History, w.past.Target, w.source)
 	if err != nil {
 		return lacking(err)
@@ -190,19 +203,6 @@ func (w *ownWork) seenRow(block objectstore.Hash, row Row) ([]any, error) {
 	}
 	cells, err := w.rowIn(seen, row)
 	return cells, ignoreUnreadable(err)
-}
-
-// rowIn returns a row of a state in the columns of row.Table, or nil.
-func (w *ownWork) rowIn(state *prolly.Map, row Row) ([]any, error) {
-	table, key, err := w.placeIn(state.Root(), row)
-	if table == nil {
-		return nil, err
-	}
-	value, _, err := state.Get(key)
-	if err != nil {
-		return nil, asUnreadable(err)
-	}
-	return cellsIn(row.Table, table, value)
 }
 
 // placeIn returns the table and the state key that a row has in a state. If a rebuild lies between the two, that is the table with the same
@@ -320,6 +320,23 @@ func (w *ownWork) eachUnseenRow(block objectstore.Hash, contract, table string, 
 
 // cellsIn decodes a row of an earlier version of a table, and returns it in the columns of a later one.
 func cellsIn(later, earlier *sqlcontract.Table, value []byte) ([]any, error) {
+	return arrangeCells(later, earlier, matchCells(later, earlier), value)
+}
+
+// matchCells returns the index into earlier.Values for each of later.Values, or -1. Across a rebuild, the names decide.
+func matchCells(later, earlier *sqlcontract.Table) []int {
+	matches := make([]int, len(later.Values))
+	for i, at := range later.Values {
+		matches[i] = cellOf(earlier, later.Columns[at])
+		if isRebuilt := later.StoredAs() != earlier.StoredAs(); isRebuilt {
+			matches[i] = slices.Index(earlier.Names(earlier.Values), later.Columns[at].Name)
+		}
+	}
+	return matches
+}
+
+// arrangeCells is cellsIn for given matches.
+func arrangeCells(later, earlier *sqlcontract.Table, matches []int, value []byte) ([]any, error) {
 	cells, err := decodeCells(earlier, value)
 	if cells == nil {
 		return nil, err
@@ -328,11 +345,7 @@ func cellsIn(later, earlier *sqlcontract.Table, value []byte) ([]any, error) {
 	for i, at := range later.Values {
 		column := later.Columns[at]
 		row[i] = column.StoredDefault()
-		from := cellOf(earlier, column)
-		if isRebuilt := later.StoredAs() != earlier.StoredAs(); isRebuilt {
-			from = slices.Index(earlier.Names(earlier.Values), column.Name)
-		}
-		if from >= 0 {
+		if from := matches[i]; from >= 0 {
 			row[i], _ = rowmigration.ConvertCell(cells[from], earlier.Columns[earlier.Values[from]].Type, column.Type)
 		}
 	}

@@ -199,11 +199,15 @@ func (w *ownWork) isSettled(row Row, c Conflict) (bool, error) {
 // mayHaveCopiedEdit tells whether a cell is in a column that the target's head lacks, and the target has changed the row since the source
 // saw it. The source may then fill the cell from a value that it has not seen.
 func (w *ownWork) mayHaveCopiedEdit(row Row, cell int) (bool, error) {
-	atHead, err := w.tableAtHead(row.Contract, row.Table.StoredAs())
-	if atHead == nil || cellOf(atHead, row.Table.Columns[row.Table.Values[cell]]) >= 0 {
+	head, err := w.past.History.Read(w.past.Target)
+	if err != nil {
 		return false, err
 	}
-	row.Table = atHead
+	atHead, err := w.formerPlaceIn(head.State, row)
+	if atHead.table == nil || err != nil || atHead.cells[cell] >= 0 {
+		return false, err
+	}
+	row.Table, row.Key = atHead.table, atHead.key
 	seen, present, err := w.seenAndPresent(row)
 	return !sameRow(seen, present), ignoreUnreadable(err)
 }

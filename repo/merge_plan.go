@@ -193,6 +193,9 @@ func (r *Repository) mergeByCellInstead(ctx context.Context, by signer, first Me
 	// Values that both sides have assigned alike need no question. The first round finds them.
 	cells.DryRun, cells.choices, cells.choicesAt = true, o.resolved.cells, first.Target
 	res, err := r.mergePart(ctx, by, first.Source, "", at, cells)
+	if err == nil && len(res.unused) > 0 && cells.canRestate {
+		return res, fault.New(fault.NotMergeableByCell, "", "a merge by cell would ignore a choice")
+	}
 	for err == nil && len(res.unused) > 0 {
 		cells.choices = withoutChoices(cells.choices, res.unused)
 		res, err = r.mergePart(ctx, by, first.Source, "", at, cells)

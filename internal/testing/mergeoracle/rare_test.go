@@ -34,6 +34,7 @@ func TestRareHistories(t *testing.T) {
 		"a deletion of a row whose insertion was excluded":                   9100611,
 		"a choice on the source to delete a row that the target keeps":       9101201,
 		"a pull of a picked edit, after which an earlier one runs":           9102089,
+		"a pull whose last choice would also settle a merge by cell":         209846525941948,
 		"a rebase onto a picked deletion of the branch's own row":            9102926,
 		"a picked import on a row that a choice has brought back":            9103775,
 		"an edit of a restated row that a pick has rejected":                 9104397,
@@ -89,6 +90,7 @@ func TestRarePushes(t *testing.T) {
 		"an accepted deploy that cannot run":                         209848253260985,
 		"a requested merge whose edit changes nothing":               150700155428213,
 		"a waiting edit whose block has the number of a migration":   175410690132698,
+		"a merge back after a rebuild, a rename and a choice":        142647809852469,
 	})
 	playAll(t, onHost.story, map[string]uint64{
 		"a picked edit of a row that a pull has put in the place of the target's": 274807814598448,
