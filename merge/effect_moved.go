@@ -208,11 +208,17 @@ func (w *ownWork) readMoves() error {
 		if err != nil {
 			return err
 		}
+		if len(tables) == 0 {
+			continue
+		}
+		changes, err := rows.of(u.Block, u.Position)
+		if err != nil {
+			return err
+		}
+		if changes, err = withoutDroppedValues(versions[0].Contract(), changes); err != nil {
+			return err
+		}
 		for _, prefix := range tables {
-			changes, err := rows.of(u.Block, u.Position)
-			if err != nil {
-				return err
-			}
 			w.addShifts(changes, prefix, u.Transaction.ID())
 			for old, new := range movesAmong(changes, prefix) {
 				w.addMove(firstKeys, old, move{new, u.Transaction.ID()})

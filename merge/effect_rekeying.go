@@ -29,10 +29,15 @@ func (j *judge) rekeyedRows(s *sqlcontract.Session, e *step, x *effect, replayed
 		return nil, err
 	}
 
+	current, err := withoutDroppedValues(contract, there)
+	if err != nil {
+		return nil, err
+	}
+
 	states := map[string]rowStates{}
 	e.newKeys = map[string][]byte{}
 	for _, prefix := range prefixes {
-		moves := movesAmong(there, prefix)
+		moves := movesAmong(current, prefix)
 		maps.Copy(e.newKeys, moves)
 		for _, from := range slices.Sorted(maps.Keys(moves)) {
 			old, err := j.peekStates(s, e, x, changeOf(there, []byte(from)), replayed)

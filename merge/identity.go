@@ -120,10 +120,13 @@ func (w *ownWork) isReused(block objectstore.Hash, key []byte) (bool, error) {
 		return false, err
 	}
 
-	var inserted []byte
+	var inserted *rowWrite
 	for _, write := range writes {
-		if len(write.New) == 0 && inserted != nil && !bytes.Equal(write.Old, inserted) {
-			return true, nil
+		if len(write.New) == 0 && inserted != nil {
+			isBack, err := w.past.hasValuesOf(inserted.block, write.Key, inserted.New, write.Old)
+			if err != nil || !isBack {
+				return true, err
+			}
 		}
 		if !write.inserts() || write.isRebuild {
 			continue
@@ -135,7 +138,7 @@ func (w *ownWork) isReused(block objectstore.Hash, key []byte) (bool, error) {
 			}
 		}
 		if isNewRow {
-			inserted = write.New
+			inserted = &write
 		}
 	}
 	w.notReused[string(key)] = block

@@ -161,9 +161,10 @@ func (j *judge) cancelsOut(group []*step) (bool, error) {
 			net[string(c.Key)] = c
 		}
 	}
+	last := group[len(group)-1]
 	for _, c := range net {
-		if !bytes.Equal(c.Old, c.New) {
-			return false, nil
+		if isBack, err := j.hasValuesOf(last.Block, c.Key, c.New, c.Old); err != nil || !isBack {
+			return false, err
 		}
 	}
 	return true, nil

@@ -1,7 +1,6 @@
 package merge
 
 import (
-	"bytes"
 	"maps"
 	"slices"
 
@@ -39,7 +38,11 @@ func (j *judge) restoredSteps(restore *step, earlier []*step) (edits []*step, is
 		if changes, err = j.changesOnSource(e); err != nil {
 			return nil, false, err
 		}
-		switch isUndone := open.goBack(changes); {
+		isUndone, err := j.goBack(restore, open, changes)
+		if err != nil {
+			return nil, false, err
+		}
+		switch {
 		case !isUndone && e.mayUndo() && len(parts) < mostRestoreParts:
 			parts = append(parts, e)
 		case mayBeWork && (mustFollow && !isUndone || e.class == signedRows), isUndone && !e.editsRows():
@@ -65,15 +68,22 @@ func (j *judge) restoredSteps(restore *step, earlier []*step) (edits []*step, is
 type restoredRows map[string][]byte
 
 // goBack removes the rows that had their values before some changes, and tells whether these concern any of the rows.
-func (rows restoredRows) goBack(changes []sqlcontract.RowChange) (concerns bool) {
+func (j *judge) goBack(restore *step, rows restoredRows, changes []sqlcontract.RowChange) (concerns bool, err error) {
 	for _, c := range changes {
 		value, isOpen := rows[string(c.Key)]
-		concerns = concerns || isOpen
-		if isOpen && bytes.Equal(c.Old, value) {
+		if !isOpen {
+			continue
+		}
+		concerns = true
+		isBack, err := j.hasValuesOf(restore.Block, c.Key, value, c.Old)
+		if err != nil {
+			return false, err
+		}
+		if isBack {
 			delete(rows, string(c.Key))
 		}
 	}
-	return concerns
+	return concerns, nil
 }
 
 // sharingRows returns those of some steps that change a row of the edits.

@@ -215,7 +215,14 @@ func (g *Guard) generatesAgain(c *checkedCall, in insertion) (bool, error) {
 		return true, lacking(err)
 	}
 	deletion, err := g.rowHistory().lastWrite(g.past.Target, in.row.Key, func(w rowWrite) bool { return len(w.New) == 0 })
-	return deletion == nil || crc32.ChecksumIEEE(deletion.Old) != in.row.Value, err
+	if deletion == nil || err != nil {
+		return true, err
+	}
+	if crc32.ChecksumIEEE(deletion.Old) == in.row.Value {
+		return false, nil
+	}
+	deleted, err := g.past.rewrittenAt(g.past.Target, in.row.Key, deletion.Old)
+	return crc32.ChecksumIEEE(deleted) != in.row.Value, err
 }
 
 // senderInserted tells whether an earlier call of a basis has inserted a row on the target with the key that the sender knows.

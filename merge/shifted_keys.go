@@ -51,6 +51,9 @@ func (w *ownWork) addShiftsOfMigration(deploy Candidate) error {
 	if err != nil {
 		return err
 	}
+	if changes, err = withoutDroppedValues(c, changes); err != nil {
+		return err
+	}
 	for _, t := range c.Tables {
 		prefix, err := tablePrefix(c.Name, t)
 		if err != nil {
