@@ -2,6 +2,7 @@ package aergo
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -58,6 +59,36 @@ func (run *syncRun) alignBranches(ctx context.Context, fetched []repo.FetchedBra
 	return nil
 }
 
+// offerMissingBranches sends the branches of others that the remote had at the last contact, and no longer shows. It accepts them only while
+// it is being restored. Otherwise it has deleted them, so a refusal is no error, and listUnsent names those that have blocks of their own.
+func (run *syncRun) offerMissingBranches(ctx context.Context, had tracking.Heads) error {
+	has, err := run.remoteHeads()
+	if err != nil {
+		return err
+	}
+	branches, err := run.repo.Ledger().Branches()
+	if err != nil {
+		return err
+	}
+
+	for _, b := range branches {
+		if _, isThere := has[b.ID]; isThere || b.Deleted || had[b.ID].Block != b.Head {
+			continue
+		}
+		isOwn, err := run.isOwnBranch(b.Name)
+		if err != nil {
+			return err
+		}
+		if isOwn {
+			continue
+		}
+		if err := run.giveBack(ctx, b.Name); err != nil && !errors.Is(err, ErrDenied) {
+			return fmt.Errorf("sending branch %s, which the remote no longer has: %w", b.Name, err)
+		}
+	}
+	return nil
+}
+
 // hasLostBlocks reports whether the remote is behind on a branch, and not just because the key has written on a branch of its own.
 func (run *syncRun) hasLostBlocks(b repo.FetchedBranch) (bool, error) {
 	isDeletedHere := b.Head.IsZero()
@@ -73,17 +104,29 @@ func (run *syncRun) giveBack(ctx context.Context, name string) error {
 	if run.Key() == nil {
 		return fault.New(fault.PermissionDenied, "Set Options.Key to the key of a Writer.", "this DB has no key to send them with")
 	}
+	before, err := run.remoteHeads()
+	if err != nil {
+		return err
+	}
 	pushed, err := run.repo.PushRequests(ctx, run.Key(), run.remote, []string{name}, run.fetchOptions())
 	run.result.Received += pushed.Blocks
 	if err != nil {
 		return err
 	}
+
+	var refusal error
+	var own []repo.SentBranch // each push takes these along
 	for _, sent := range pushed.Sent {
 		if sent.Name == name {
-			return sent.Err
+			refusal = sent.Err
+		} else {
+			own = append(own, sent)
 		}
 	}
-	return nil
+	if err := run.countSent(own, before); err != nil {
+		return err
+	}
+	return refusal
 }
 
 // holdWritesOf fails with a reason if writes wait for a branch.

@@ -195,6 +195,25 @@ func TestALostHistoryUndoesNeitherARevocationNorANewerValue(t *testing.T) {
 	wantError(t, errorOf(leaver.Sync(ctx)), aergo.ErrDenied)
 }
 
+func TestAVanGivesBranchesBackThatNobodyHadFetchedAtTheBackup(t *testing.T) {
+	o := newBackedUpOffice(t)
+	van := o.van(nil)
+	older := must(o.Branch(ctx, "older"))
+	exec(older, "CALL shop.sell('tea', 1)")
+	o.backUp()
+	exec(must(o.Branch(ctx, "older")), "CALL shop.sell('tea', 2)")
+	exec(must(o.Branch(ctx, "newer")), "CALL shop.sell('tea', 4)")
+	must(van.Sync(ctx))
+
+	o.restore()
+	must(van.Sync(ctx))
+	o.confirm()
+	wantTea(t, must(o.Branch(ctx, "older")), "stock", "7")
+	exec(must(o.Branch(ctx, "newer")), "CALL shop.sell('tea', 1)")
+	must(van.Sync(ctx))
+	wantTea(t, must(van.Branch(ctx, "newer")), "stock", "5")
+}
+
 func TestAVanSavesABranchThatTheOfficeHasLost(t *testing.T) {
 	o := newBackedUpOffice(t)
 	van := o.van(nil)

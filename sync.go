@@ -133,6 +133,10 @@ func (run *syncRun) noteDue() error {
 }
 
 func (run *syncRun) exchange(ctx context.Context) error {
+	had, err := run.remoteHeads()
+	if err != nil {
+		return err
+	}
 	fetched, err := run.pull(ctx)
 	if err != nil {
 		return err
@@ -145,6 +149,9 @@ func (run *syncRun) exchange(ctx context.Context) error {
 	}
 	if run.Key() == nil {
 		return fetched.Err()
+	}
+	if err := run.offerMissingBranches(ctx, had); err != nil {
+		return err
 	}
 
 	if _, err := run.repo.UpdateTeam(ctx, run.Key(), repo.TeamOptions{}); err != nil {

@@ -271,7 +271,9 @@ func (in *receiver) divergedError(rec branch.Record, ours, theirs objectstore.Ha
 	if err != nil {
 		return err
 	}
-	return fault.New(fault.Diverged, fmt.Sprintf("If you make the blocks of the branch, run aergo pull on it. Or remove the new blocks of this replica: aergo undo --into %s %s", rec.Name, base.Short()),
+	next := fmt.Sprintf("If you make the blocks of the branch, run aergo pull on it. Or remove the new blocks of this replica: aergo undo --into %s %s\n"+
+		"If you have fetched them, and the server has lost them: docs/how-to/replicate.md#repair-diverged-replicas", rec.Name, base.Short())
+	return fault.New(fault.Diverged, next,
 		"branch %s has new blocks in both replicas since block %s: its head is %s here, and %s there", rec.Name, base.Short(), ours.Short(), theirs.Short())
 }
 
