@@ -122,23 +122,20 @@ func existsBefore(s *sqlcontract.Session, key []byte, change *sqlcontract.RowCha
 	return s.HasRow(key)
 }
 
-// MovesSince returns a function that gives the state key to which statements of the target have moved a row of an earlier block, or nil.
-func (g *Guard) MovesSince(block objectstore.Hash) func(key []byte) ([]byte, error) {
+// MovesSince returns a function that tells whether statements of the target have given a row of an earlier block another key.
+func (g *Guard) MovesSince(block objectstore.Hash) func(key []byte) (bool, error) {
 	w := newOwnWork(g.past, g, block, false)
-	return func(key []byte) ([]byte, error) {
+	return func(key []byte) (bool, error) {
 		moved, err := w.movedTo(key)
-		if moved == nil {
-			return nil, err
+		if err != nil || moved == nil && !w.untraced[string(key)] {
+			return false, err
 		}
 		insert, err := w.lastWrite(w.past.Target, key, rowWrite.inserts)
 		if insert == nil {
-			return nil, err
+			return false, err
 		}
 		isThatRow, err := w.past.History.IsAncestor(insert.block, block) // otherwise a newer row has had the key, and has moved
-		if !isThatRow {
-			return nil, lacking(err)
-		}
-		return moved, nil
+		return isThatRow, lacking(err)
 	}
 }
 
@@ -193,7 +190,7 @@ func (w *ownWork) readMoves() error {
 		return err
 	}
 
-	w.moves, w.shifts = map[string]move{}, map[string]move{}
+	w.moves, w.shifts, w.untraced = map[string]move{}, map[string]move{}, map[string]bool{}
 	firstKeys := map[string]string{} // by the present state key
 	rows := sourceRows{Past: w.past}
 	for _, u := range w.updates {
@@ -218,11 +215,16 @@ func (w *ownWork) readMoves() error {
 		if changes, err = withoutDroppedValues(versions[0].Contract(), changes); err != nil {
 			return err
 		}
-		for _, prefix := range tables {
-			w.addShifts(changes, prefix, u.Transaction.ID())
-			for old, new := range movesAmong(changes, prefix) {
+		for _, t := range tables {
+			w.addShifts(changes, t.prefix, u.Transaction.ID())
+			moves, err := movesAmong(changes, t)
+			if err != nil {
+				return err
+			}
+			for old, new := range moves {
 				w.addMove(firstKeys, old, move{new, u.Transaction.ID()})
 			}
+			w.addUntraced(t, changes, moves)
 		}
 	}
 
@@ -232,6 +234,28 @@ func (w *ownWork) readMoves() error {
 		}
 	}
 	return nil
+}
+
+// addUntraced notes the rows that an update has moved, if their new keys are unknown.
+func (w *ownWork) addUntraced(t rekeyedTable, changes []sqlcontract.RowChange, moves map[string][]byte) {
+	var freed []string
+	balance := 0
+	for _, c := range changes {
+		switch {
+		case !bytes.HasPrefix(c.Key, t.prefix):
+		case len(c.Old) == 0:
+			balance++
+		case len(c.New) == 0:
+			balance--
+			freed = append(freed, string(c.Key))
+		}
+	}
+	if balance != 0 { // some rows are really deleted
+		return
+	}
+	for _, key := range freed {
+		w.untraced[key] = moves[key] == nil
+	}
 }
 
 // addMove notes the move of a row under the key that it had first. It skips a new row that has only taken the key of a moved one.
@@ -245,8 +269,13 @@ func (w *ownWork) addMove(firstKeys map[string]string, old string, m move) {
 	firstKeys[string(m.key)], w.moves[first] = first, m
 }
 
-// rekeyedTables returns the state prefixes of the tables in which statements may have changed keys.
-func rekeyedTables(c *sqlcontract.Contract, text *statement.Text) (prefixes [][]byte, err error) {
+// A rekeyedTable is a table in which statements may have changed keys.
+type rekeyedTable struct {
+	prefix    []byte // of its state keys
+	addsToKey bool   // they add to a column of its key
+}
+
+func rekeyedTables(c *sqlcontract.Contract, text *statement.Text) (tables []rekeyedTable, err error) {
 	for _, t := range c.Tables {
 		if !mayRekey(c, text, t, map[*sqlcontract.Table]bool{}) {
 			continue
@@ -255,36 +284,9 @@ func rekeyedTables(c *sqlcontract.Contract, text *statement.Text) (prefixes [][]
 		if err != nil {
 			return nil, err
 		}
-		prefixes = append(prefixes, prefix)
+		tables = append(tables, rekeyedTable{prefix, slices.ContainsFunc(t.KeyNames(), text.OnlyAddsTo)})
 	}
-	return prefixes, nil
-}
-
-// movesAmong returns the new state keys of a table's rows by their old ones. Of several rows, it finds those that have kept their values
-// and that no other one equals.
-func movesAmong(changes []sqlcontract.RowChange, prefix []byte) map[string][]byte {
-	changes = slices.DeleteFunc(slices.Clone(changes), func(c sqlcontract.RowChange) bool { return !bytes.HasPrefix(c.Key, prefix) })
-	deleted, inserted := map[string][][]byte{}, map[string][][]byte{} // by their values
-	for _, c := range changes {
-		values := string(c.Old) + string(c.New)
-		if isOneRow := len(changes) == 2; isOneRow {
-			values = ""
-		}
-		switch {
-		case len(c.New) == 0:
-			deleted[values] = append(deleted[values], c.Key)
-		case len(c.Old) == 0:
-			inserted[values] = append(inserted[values], c.Key)
-		}
-	}
-
-	moves := map[string][]byte{}
-	for values, old := range deleted {
-		if len(old) == 1 && len(inserted[values]) == 1 {
-			moves[string(old[0])] = inserted[values][0]
-		}
-	}
-	return moves
+	return tables, nil
 }
 
 // contestMovedRows gives a conflict to each new row of a step that may be a row under another key which the target has deleted or moved.

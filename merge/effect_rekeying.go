@@ -1,6 +1,7 @@
 package merge
 
 import (
+	"bytes"
 	"maps"
 	"slices"
 
@@ -24,8 +25,8 @@ func (j *judge) rekeyedRows(s *sqlcontract.Session, e *step, x *effect, replayed
 	if contract == nil {
 		return nil, err
 	}
-	prefixes, err := rekeyedTables(contract, j.textOf(e))
-	if len(prefixes) == 0 {
+	tables, err := rekeyedTables(contract, j.textOf(e))
+	if len(tables) == 0 {
 		return nil, err
 	}
 
@@ -36,8 +37,15 @@ func (j *judge) rekeyedRows(s *sqlcontract.Session, e *step, x *effect, replayed
 
 	states := map[string]rowStates{}
 	e.newKeys = map[string][]byte{}
-	for _, prefix := range prefixes {
-		moves := movesAmong(current, prefix)
+	for _, t := range tables {
+		freesKey := func(c sqlcontract.RowChange) bool { return bytes.HasPrefix(c.Key, t.prefix) && len(c.New) == 0 }
+		if slices.ContainsFunc(there, freesKey) { // by cell, a row that the target has deleted would come back under its new key
+			j.needsReplay = true
+		}
+		moves, err := movesAmong(current, t)
+		if err != nil {
+			return nil, err
+		}
 		maps.Copy(e.newKeys, moves)
 		for _, from := range slices.Sorted(maps.Keys(moves)) {
 			old, err := j.peekStates(s, e, x, changeOf(there, []byte(from)), replayed)
@@ -62,7 +70,6 @@ func (j *judge) rekeyedRows(s *sqlcontract.Session, e *step, x *effect, replayed
 			delete(replayed, string(old.key))
 			delete(replayed, string(new.key))
 			x.unlike = true
-			j.needsReplay = true
 			j.rekeyed[string(new.key)] = true
 		}
 	}

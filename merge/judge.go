@@ -223,7 +223,12 @@ func (j *judge) judgeIncluded(s *sqlcontract.Session, e *step, here []sqlcontrac
 	if err != nil {
 		return err
 	}
-	e.hasOtherEffect = e.hasOtherEffect || x.computes || len(x.troubled) > 0
+	there, err := j.changesOnSource(e)
+	if err != nil {
+		return err
+	}
+	findsWorkDone := countChanged(here) < countChanged(there) // so its revert would undo what the target has done
+	e.hasOtherEffect = e.hasOtherEffect || x.computes || len(x.troubled) > 0 || findsWorkDone
 	mayRunAgain := e.class == adHoc && (j.textOf(e).ComputesAny() || len(x.troubled) > 0) // the next merge may find rows for it
 	repeats, err := j.hasChangeOf(e.Pick)
 	switch {
@@ -466,7 +471,7 @@ func (j *judge) markOutcomes(outcomes []Outcome) {
 	for _, f := range j.findings {
 		e := j.steps[f.Transaction.ID()]
 		hasFinding[e.unit] = true
-		loses[e] = loses[e] || f.listed && (f.Kind == Overwritten || f.Kind == Omitted)
+		loses[e] = loses[e] || f.listed && (f.Kind == Overwritten || f.Kind == Omitted || f.Kind == Twice)
 	}
 	for i, o := range outcomes {
 		e := j.steps[o.Transaction.ID()]

@@ -36,8 +36,18 @@ func (j *judge) judgeTwins(e *step, changes []sqlcontract.RowChange) error {
 			rows = append(rows, inConflict(row, KindRow))
 		}
 	}
-	if len(rows) > 0 {
-		j.add(e, Finding{Kind: Dropped, Text: "would delete a row that " + j.terms.Target + " has inserted too", Rows: rows, listed: e.class != imported})
+	if len(rows) == 0 {
+		return nil
 	}
+
+	hasRun, err := j.target.hasRun(e.header.Action)
+	if err != nil {
+		return err
+	}
+	if hasRun && len(e.newKeys) > 0 { // both sides have converted the keys
+		e.unit.repeatedBy, e.unit.repeated = e, rows
+		return nil
+	}
+	j.add(e, Finding{Kind: Dropped, Text: "would delete a row that " + j.terms.Target + " has inserted too", Rows: rows, listed: e.class != imported})
 	return nil
 }

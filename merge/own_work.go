@@ -29,6 +29,7 @@ type ownWork struct {
 	deploys     []Candidate
 	moves       map[string]move                            // by the old state key; nil until they are read
 	shifts      map[string]move                            // likewise, see addShifts
+	untraced    map[string]bool                            // likewise, see addUntraced
 	probes      int                                        // the number of rows about which mayHaveMoved has asked the index
 	bases       map[objectstore.Hash][2]*prolly.Map        // the last result of states
 	writes      map[objectstore.Hash]map[string][]rowWrite // cache of writesIn

@@ -419,6 +419,15 @@ func onlyChanged(written []sqlcontract.RowChange) []sqlcontract.RowChange {
 	return slices.DeleteFunc(slices.Clone(written), func(c sqlcontract.RowChange) bool { return slices.Equal(c.Old, c.New) })
 }
 
+func countChanged(written []sqlcontract.RowChange) (n int) {
+	for _, c := range written {
+		if isData(c.Key) && !slices.Equal(c.Old, c.New) {
+			n++
+		}
+	}
+	return n
+}
+
 // addAsItRan adds a step to the script with the verdict that it has got by itself.
 func (r *restater) addAsItRan(e *step, o Outcome) {
 	pick := e.Pick

@@ -115,7 +115,7 @@ func (r *restater) continuesTarget(f *file) (bool, error) {
 
 // restatedFileOf returns the restated file that a step changes, or nil. A revert may concern several contracts, so its rows tell.
 func (r *restater) restatedFileOf(e *step) (*file, error) {
-	if len(r.files) == 0 || !e.header.IsRevert() || r.terms.Source.IsZero() {
+	if len(r.files) == 0 || e.class == tracked || !e.header.IsRevert() || r.terms.Source.IsZero() {
 		return r.files[e.contract()], nil
 	}
 	changes, err := r.changesOnSource(e)
@@ -136,7 +136,7 @@ func (r *restater) restatedFileOf(e *step) (*file, error) {
 
 // bringCommit excludes a commit of a restated file. Its change follows with it, or with a later commit.
 func (r *restater) bringCommit(f *file, e *step) error {
-	if e.class != tracked && !f.isPicked { // the merge of the whole file brings a revert
+	if e.class != tracked && !f.isPicked { // the merge of the whole file brings it
 		r.addRestated(e, restatedText, nil, nil)
 		return nil
 	}

@@ -131,7 +131,7 @@ func (j *judge) revertedSteps(revert *step) (edits []*step, isComplete bool) {
 		named = named[1:]
 	}
 	for _, id := range named {
-		if e := j.steps[id]; e != nil && e.editsRows() {
+		if e := j.steps[id]; e != nil && e.canBeCancelled() {
 			edits = append(edits, e)
 		}
 	}

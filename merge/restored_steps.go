@@ -45,7 +45,7 @@ func (j *judge) restoredSteps(restore *step, earlier []*step) (edits []*step, is
 		switch {
 		case !isUndone && e.mayUndo() && len(parts) < mostRestoreParts:
 			parts = append(parts, e)
-		case mayBeWork && (mustFollow && !isUndone || e.class == signedRows), isUndone && !e.editsRows():
+		case mayBeWork && (mustFollow && !isUndone || e.class == signedRows), isUndone && !e.canBeCancelled():
 			return nil, false, nil
 		case isUndone:
 			edits = append(edits, e)

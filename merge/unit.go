@@ -55,6 +55,11 @@ type step struct {
 
 func (e *step) contract() string { return e.header.Contract }
 
+// canBeCancelled tells whether a step changes only rows, and is an edit or a commit.
+func (e *step) canBeCancelled() bool {
+	return e.editsRows() || e.class == tracked && e.header.Kind == sqlcontract.KindCall
+}
+
 // editsRows tells whether a step is an edit that can be restated as changes of rows.
 func (e *step) editsRows() bool {
 	return e.class == adHoc || e.class == imported || e.class == signedRows
@@ -180,8 +185,20 @@ func (j *judge) stepsOf(picks []Pick, positions []int) ([]*step, error) {
 	return steps, nil
 }
 
+// classifyRevert treats a revert in a plain database like any other commit of it.
+func (j *judge) classifyRevert(e *step) error {
+	c, err := j.contractOnSource(e, e.contract())
+	if c != nil && c.Plain() != nil {
+		e.class = tracked
+	}
+	return err
+}
+
 func (j *judge) classify(e *step) error {
 	h := e.header
+	if e.args != nil && h.IsRevert() && !sqlcontract.IsSystem(h.Contract) {
+		return j.classifyRevert(e)
+	}
 	if e.args == nil || !MayBeEdit(h) {
 		return nil
 	}

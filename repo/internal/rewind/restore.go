@@ -36,7 +36,7 @@ type restorer struct {
 	directory dd.State
 	matched   map[string]bool // of Names
 
-	movedTo func(key []byte) ([]byte, error) // see merge.Guard.MovesSince
+	hasMoved func(key []byte) (bool, error) // see merge.Guard.MovesSince
 }
 
 // Restore plans to give the rows of a head the values that they had at an earlier block. The plan lists up to listed rows.
@@ -46,8 +46,8 @@ func Restore(ctx context.Context, l *ledger.Ledger, head, to branch.Block, scope
 	if err := cmp.Or(err1, err2); err != nil {
 		return nil, err
 	}
-	movedTo := commit.NewGuard(l, head.ID, nil).MovesSince(to.ID)
-	r := restorer{newPlan(l, head, listed), scope, head.ID, to, prolly.Load(l.Nodes(), to.State), directory, map[string]bool{}, movedTo}
+	hasMoved := commit.NewGuard(l, head.ID, nil).MovesSince(to.ID)
+	r := restorer{newPlan(l, head, listed), scope, head.ID, to, prolly.Load(l.Nodes(), to.State), directory, map[string]bool{}, hasMoved}
 	for _, name := range slices.Sorted(maps.Keys(contracts)) {
 		if sqlcontract.IsSystem(name) || !r.reaches(name) {
 			continue

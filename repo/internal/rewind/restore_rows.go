@@ -127,8 +127,7 @@ func (e *earlierRows) stillExists(key, now []byte) (bool, error) {
 	if now != nil {
 		return true, nil
 	}
-	newKey, err := e.movedTo(key)
-	if newKey == nil {
+	if hasMoved, err := e.hasMoved(key); err != nil || !hasMoved {
 		return false, err
 	}
 	e.moved++
