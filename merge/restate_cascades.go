@@ -216,7 +216,8 @@ func (r *restater) deletedBy(changes []sqlcontract.RowChange) (rows []Row, err e
 	return rows, nil
 }
 
-// withoutTriggerWrites removes what triggers have written in a step, if they have fired for rows that stay. They fire again for the others.
+// withoutTriggerWrites removes what triggers have written in a step, if they have fired for rows that may stay as they are. They fire again
+// for the rows that change.
 func (r *restater) withoutTriggerWrites(e *step, changes []sqlcontract.RowChange, kept []Row) ([]sqlcontract.RowChange, error) {
 	c, err := contractIn(r.s, e.contract())
 	if c == nil {
@@ -233,15 +234,23 @@ func (r *restater) withoutTriggerWrites(e *step, changes []sqlcontract.RowChange
 		return nil, err
 	}
 
-	var own []sqlcontract.RowChange
+	var own, withCascades []sqlcontract.RowChange
+	mayCascade := false
 	for _, change := range changes {
 		table, _, _, err := decodeChange(r.s, change)
 		if err != nil {
 			return nil, err
 		}
-		if len(change.New) == 0 || table == nil || slices.Contains(direct, aergosql.Fold(table.Name)) {
-			own = append(own, change)
+		isOwn, deletes := table == nil || slices.Contains(direct, aergosql.Fold(table.Name)), len(change.New) == 0
+		if isOwn {
+			own, mayCascade = append(own, change), mayCascade || deletes
 		}
+		if isOwn || deletes {
+			withCascades = append(withCascades, change)
+		}
+	}
+	if mayCascade {
+		return withCascades, nil
 	}
 	return own, nil
 }

@@ -51,6 +51,10 @@ func (r *restater) restateRows(e *step, x *effect, text string) error {
 	if x.here != nil && !settled.open && sameChanges(changes, onlyData(x.here)) { // the choices want what the replay gives
 		return r.runAsChosen(e, x)
 	}
+	contested := slices.DeleteFunc(slices.Clone(x.rows), func(row Row) bool { return len(row.Conflicts) == 0 })
+	if changes, err = r.withoutTriggerWrites(e, changes, contested); err != nil {
+		return err
+	}
 	isUnasked := !settled.open && !settled.chosen
 	if len(changes) == 0 && isUnasked && e.class == adHoc && r.textOf(e).Calls {
 		return r.keepEvents(e, x)
