@@ -64,13 +64,14 @@ const restoreGuide = "docs/how-to/embed.md#restore-the-server"
 
 // adviceForPrograms replaces the advice for users of the command, by the code of the error.
 var adviceForPrograms = map[string]string{
-	fault.NoSuchBranch:   "DB.Branches lists the branches, DB.Branch creates one, and DB.Sync fetches those of the remote.",
-	fault.NoSuchObject:   "Check the name. DB.Branches lists the branches, and DB.Sync fetches new ones from the remote.",
-	fault.NoSuchRevision: "DB.Branches lists the branches, and DB.Sync fetches those of the remote.",
-	fault.NoSuchTable:    "Call DB.Migrate, or DB.Sync in a clone, and name the table as contract.table.",
-	fault.NoSuchEntry:    "Check the name. DB.Migrate installs contracts, and DB.Sync fetches those of the remote.",
-	fault.NotDeployed:    "DB.Migrate installs a contract, and DB.Sync fetches those of the remote.",
-	fault.NoSuchAction:   "Check the name of the action. DB.Migrate installs a new version of its contract.",
+	fault.DeployBreaksConstraint: "Correct the rows first, or in a MIGRATION. To see them, close the DB, and run in its folder: aergo deploy FILE --dry-run",
+	fault.NoSuchBranch:           "DB.Branches lists the branches, DB.Branch creates one, and DB.Sync fetches those of the remote.",
+	fault.NoSuchObject:           "Check the name. DB.Branches lists the branches, and DB.Sync fetches new ones from the remote.",
+	fault.NoSuchRevision:         "DB.Branches lists the branches, and DB.Sync fetches those of the remote.",
+	fault.NoSuchTable:            "Call DB.Migrate, or DB.Sync in a clone, and name the table as contract.table.",
+	fault.NoSuchEntry:            "Check the name. DB.Migrate installs contracts, and DB.Sync fetches those of the remote.",
+	fault.NotDeployed:            "DB.Migrate installs a contract, and DB.Sync fetches those of the remote.",
+	fault.NoSuchAction:           "Check the name of the action. DB.Migrate installs a new version of its contract.",
 	fault.CallerNotAllowed: "The owner can give your key a role with DB.Grant. Then call DB.Sync. " +
 		"An older branch gets the role when you merge main into it. In a transaction, a CALL needs the right to write SQL too.",
 	fault.PermissionDenied: "The owner can give your key a role with DB.Grant. Send them keys.PublicLine(key, name). " +

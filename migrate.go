@@ -216,7 +216,7 @@ func (f *contractFile) compareWithVersions(r *repo.Repository, branch, deployed 
 		older = int64(origin.From)
 	}
 	if older != 0 && older < written {
-		return false, fault.New(fault.DeployOutdated, "Update the program, or add the newer changes to its file. To go back on purpose, call Deploy of DB.Repository.",
+		return false, fault.New(fault.DeployOutdated, "Update the program, or add the newer changes to its file. To go back on purpose, add a comment to the file, or call Deploy of DB.Repository.",
 			"the file was made from version %d of %s, but the ledger has version %d, whose changes it would undo", older, f.name, f.replaces)
 	}
 	return true, nil

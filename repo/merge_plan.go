@@ -183,7 +183,11 @@ func (r *Repository) mergeByCellInstead(ctx context.Context, by signer, first Me
 	if d.Findings[0].AboutEdit() {
 		because = "in a replay, " + d.lines[0]
 	}
+	ignoresChoice := fault.New(fault.NotMergeableByCell, "", "a merge by cell would ignore a choice")
 	if !d.AboutEdits() {
+		if cells.canRestate && len(o.resolved.cells) > 0 {
+			return first, ignoresChoice
+		}
 		cells.restatesNow = cells.canRestate
 		res, err := r.mergePart(ctx, by, first.Source, "", at, cells)
 		res.ByCellBecause = because
@@ -194,7 +198,7 @@ func (r *Repository) mergeByCellInstead(ctx context.Context, by signer, first Me
 	cells.DryRun, cells.choices, cells.choicesAt = true, o.resolved.cells, first.Target
 	res, err := r.mergePart(ctx, by, first.Source, "", at, cells)
 	if err == nil && len(res.unused) > 0 && cells.canRestate {
-		return res, fault.New(fault.NotMergeableByCell, "", "a merge by cell would ignore a choice")
+		return res, ignoresChoice
 	}
 	for err == nil && len(res.unused) > 0 {
 		cells.choices = withoutChoices(cells.choices, res.unused)
