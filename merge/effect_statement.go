@@ -27,11 +27,16 @@ type statementJudge struct {
 	upserted  []rowStates // rows that an upsert has written on the source, and that do not exist here
 
 	missesUpdated map[*sqlcontract.Table]bool // it skips a row that it has updated on the source
+	counters      map[string]bool             // see counterTables
 }
 
 func (j *judge) compareStatement(s *sqlcontract.Session, e *step, here []sqlcontract.RowChange) (*effect, error) {
 	c := &statementJudge{judge: j, effect: &effect{here: here}, step: e, text: j.textOf(e), inserted: map[*sqlcontract.Table]int{}}
-	c.missesUpdated = map[*sqlcontract.Table]bool{}
+	counters, err := j.countersOf(e)
+	if err != nil {
+		return nil, err
+	}
+	c.missesUpdated, c.counters = map[*sqlcontract.Table]bool{}, counters
 	c.rows, c.differing = make([]Row, 0, len(here)), make([]Row, 0, len(here))
 	if err := j.eachRow(s, e, c.effect, true, c.compareRow); err != nil {
 		return nil, err
@@ -130,6 +135,9 @@ func (c *statementJudge) ownCarrier() *carrier {
 
 func (c *statementJudge) compareRow(r rowStates) error {
 	row := r.row()
+	if c.counters[r.pair.there.StoredAs()] && !r.replayed && r.c != nil && r.b != nil { // the trigger has nothing to count there
+		return nil
+	}
 	if r.replayed {
 		result := row
 		result.Merged = r.d
@@ -308,6 +316,11 @@ func (c *statementJudge) judgeCell(r rowStates, i int) (cellVerdict, error) {
 	name := r.pair.nameOnSource(i)
 	computes, assigns := c.text.Computes(name), c.text.Assigns(name)
 	present, result := r.c[i], r.d[i]
+	if c.counters[r.pair.there.StoredAs()] && r.a != nil && r.b != nil {
+		c.computes = true
+		c.unlike = c.unlike || !new(comparison).alike(r.a[i], r.b[i], present, result)
+		return cellRight, nil
+	}
 	if !r.onSource {
 		reloads := c.text.Reloads(r.pair.there.Name) && !c.text.DerivesFrom(r.pair.there.Name)
 		isOwnTable := slices.Contains(c.text.Targets, aergosql.Fold(r.pair.there.Name)) // a cascade reaches the others

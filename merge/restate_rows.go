@@ -52,7 +52,7 @@ func (r *restater) restateRows(e *step, x *effect, text string) error {
 		return r.runAsChosen(e, x)
 	}
 	contested := slices.DeleteFunc(slices.Clone(x.rows), func(row Row) bool { return len(row.Conflicts) == 0 })
-	if changes, err = r.withoutTriggerWrites(e, changes, contested); err != nil {
+	if changes, err = r.withoutTriggerWrites(e, changes, slices.Concat(contested, x.troubled)); err != nil {
 		return err
 	}
 	isUnasked := !settled.open && !settled.chosen

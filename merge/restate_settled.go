@@ -101,11 +101,11 @@ func (w *ownWork) addRowsOfRestatements(settled settledRows, edits map[objectsto
 		if !restates || !edits[original.Transaction] {
 			continue
 		}
-		changes, err := rows.of(c.Block, c.Position)
+		changes, err := w.editedRows(&rows, c.Block, c.Position)
 		if err != nil {
 			return err
 		}
-		for _, change := range onlyData(changes) {
+		for _, change := range changes {
 			settled[string(change.Key)] = settledBy{original.Transaction}
 		}
 	}
@@ -161,12 +161,12 @@ func (w *ownWork) rowsOfExcluded(selects func(sqlcontract.Receipt) bool) (found 
 			if block.IsZero() { // it is an edit of another branch
 				continue
 			}
-			changes, err := rows.of(block, position)
+			changes, err := w.editedRows(&rows, block, position)
 			if err != nil {
 				return err
 			}
 			edits[v.Transaction] = true
-			for _, c := range onlyData(changes) {
+			for _, c := range changes {
 				found[string(c.Key)] = settledBy{v.Transaction}
 			}
 		}

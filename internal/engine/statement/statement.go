@@ -45,9 +45,17 @@ type Copy struct {
 }
 
 // Parse reads statements that the engine has compiled before. It never fails.
-func Parse(sql string) *Text {
+func Parse(sql string) *Text { return parse(sql, wordsOf(sql)) }
+
+// ParseTrigger is Parse for the statements in a CREATE TRIGGER.
+func ParseTrigger(sql string) *Text {
+	all := wordsOf(sql)
+	return parse(sql, all[min(all.find("begin")+1, len(all)):])
+}
+
+func parse(sql string, all words) *Text {
 	t := &Text{
-		sql: sql, words: wordsOf(sql),
+		sql: sql, words: all,
 		names: map[string]bool{}, values: map[string]bool{}, added: map[string]bool{},
 		assigned: map[string]bool{}, computed: map[string]bool{}, chosen: map[string]bool{}, arithmetic: map[string]bool{}, filters: map[string]bool{},
 	}
