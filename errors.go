@@ -64,7 +64,7 @@ const restoreGuide = "docs/how-to/embed.md#restore-the-server"
 
 // adviceForPrograms replaces the advice for users of the command, by the code of the error.
 var adviceForPrograms = map[string]string{
-	fault.DeployBreaksConstraint: "Correct the rows first, or in a MIGRATION. To see them, close the DB, and run in its folder: aergo deploy FILE --dry-run",
+	fault.DeployBreaksConstraint: "Query the rows that break the new constraints or foreign keys. Correct them first, or in a MIGRATION.",
 	fault.NoSuchBranch:           "DB.Branches lists the branches, DB.Branch creates one, and DB.Sync fetches those of the remote.",
 	fault.NoSuchObject:           "Check the name. DB.Branches lists the branches, and DB.Sync fetches new ones from the remote.",
 	fault.NoSuchRevision:         "DB.Branches lists the branches, and DB.Sync fetches those of the remote.",

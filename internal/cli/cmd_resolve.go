@@ -50,6 +50,7 @@ side also leaves these out, and the source's side accepts a drop, a stale read o
 
 The flags --ours and --theirs also resolve a violated FOREIGN KEY, UNIQUE or CHECK, by
 taking all rows involved from that side. You must own the contract or have its RESOLVE ROLE.
+If the conflict names a transaction instead of rows, correct the rows, or leave it out.
 
 In a column declared with MERGE RULE DELTA, a merge normally adds up both sides' changes. Choosing
 one side's value discards the other's change, so aergo resolve asks for confirmation.`,
