@@ -144,7 +144,7 @@ $(COMMITS)/%/bin/aergo:
 
 # The scripts, guides and Go examples of a commit, with the files that they read.
 $(COMMITS)/%/stories.zip: $(COMMITS)/%/bin/aergo
-	git archive -9 -o $@ $* internal/cli/testdata/script examples clients README.md docs/how-to/embed.md \
+	git archive -9 -o $@ $* internal/cli/testdata/script examples clients README.md 'docs/how-to/embed*.md' tables/db_test.go workcopy/db_test.go \
 	  '*/templates/shop.sql' '*/function/testdata/sample.wasm' ':!clients/testdata' ':!clients/*.go' ':!examples/branchbench' \
 	  $$(git grep -lE '^```console|^func Example' $* -- '*.md' '*_test.go' ':!internal' | cut -d: -f2)
 
