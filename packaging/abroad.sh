@@ -49,6 +49,9 @@ for target in ${TARGETS:-windows/amd64 linux/arm64}; do
   # Each program clones from the other one and pushes a call, which the other one runs.
   for pair in native:aergo aergo:native; do
     server=${pair%:*} client=${pair#*:}
+    if [ "$target" = windows/amd64 ]; then # the two systems identify files differently, so each takes the other's folder for a copy
+      $server -C shop branch restore --all --yes
+    fi
     $server -C shop serve --appoint --yes --listen 127.0.0.1:0 >"$server.out" &
     until grep -q 'aergo clone' "$server.out"; do kill -0 $!; sleep 0.3; done
     $client clone "$(grep -oP 'aergo clone \K\S+' "$server.out")" "of-$server"
