@@ -12,13 +12,13 @@ import (
 // A trigger may keep a count or a total in another table. It does so again for each change that a merge makes. So these values have no
 // conflicts, and no choice is about them.
 
-// counterTables returns the stored names of the tables in which triggers compute from old values, and that some statements do not write
-// by themselves.
-func counterTables(c *sqlcontract.Contract, text *statement.Text) map[string]bool {
+// counterTables returns the columns that triggers compute from their old values, by the stored names of their tables. It omits the tables
+// that some statements write by themselves.
+func counterTables(c *sqlcontract.Contract, text *statement.Text) map[string][]string {
 	if c == nil || text.Calls || len(text.Targets) == 0 {
 		return nil
 	}
-	counters := map[string]bool{}
+	counters := map[string][]string{}
 	for _, o := range c.Schema {
 		if o.Type != "trigger" || c.Table(o.Table) == nil { // that of a view makes the edit itself
 			continue
@@ -26,8 +26,13 @@ func counterTables(c *sqlcontract.Contract, text *statement.Text) map[string]boo
 		body := statement.ParseTrigger(o.SQL)
 		for _, name := range body.Targets {
 			t := c.Table(name)
-			if t != nil && !slices.Contains(text.Targets, aergosql.Fold(t.Name)) && slices.ContainsFunc(t.Names(t.Values), body.Computes) {
-				counters[t.StoredAs()] = true
+			if t == nil || slices.Contains(text.Targets, aergosql.Fold(t.Name)) {
+				continue
+			}
+			for _, column := range t.Names(t.Values) {
+				if body.Computes(column) {
+					counters[t.StoredAs()] = append(counters[t.StoredAs()], column)
+				}
 			}
 		}
 	}
@@ -35,7 +40,7 @@ func counterTables(c *sqlcontract.Contract, text *statement.Text) map[string]boo
 }
 
 // countersOf is counterTables for a step.
-func (j *judge) countersOf(e *step) (map[string]bool, error) {
+func (j *judge) countersOf(e *step) (map[string][]string, error) {
 	if e.class != adHoc {
 		return nil, nil
 	}
@@ -59,7 +64,7 @@ func (w *ownWork) editedRows(rows *sourceRows, block objectstore.Hash, position 
 		if err != nil {
 			return nil, err
 		}
-		if !counters[table] || len(c.Old) == 0 || len(c.New) == 0 {
+		if counters[table] == nil || len(c.Old) == 0 || len(c.New) == 0 {
 			rest = append(rest, c)
 		}
 	}
@@ -67,7 +72,7 @@ func (w *ownWork) editedRows(rows *sourceRows, block objectstore.Hash, position 
 }
 
 // countersAt is counterTables for the transaction at a position of a block. key is that of a row which it has changed.
-func (w *ownWork) countersAt(block objectstore.Hash, position int, key []byte) (map[string]bool, error) {
+func (w *ownWork) countersAt(block objectstore.Hash, position int, key []byte) (map[string][]string, error) {
 	b, err := w.past.History.Read(block)
 	if err != nil {
 		return nil, err

@@ -27,7 +27,7 @@ type statementJudge struct {
 	upserted  []rowStates // rows that an upsert has written on the source, and that do not exist here
 
 	missesUpdated map[*sqlcontract.Table]bool // it skips a row that it has updated on the source
-	counters      map[string]bool             // see counterTables
+	counters      map[string][]string         // see counterTables
 }
 
 func (j *judge) compareStatement(s *sqlcontract.Session, e *step, here []sqlcontract.RowChange) (*effect, error) {
@@ -135,7 +135,7 @@ func (c *statementJudge) ownCarrier() *carrier {
 
 func (c *statementJudge) compareRow(r rowStates) error {
 	row := r.row()
-	if c.counters[r.pair.there.StoredAs()] && !r.replayed && r.c != nil && r.b != nil { // the trigger has nothing to count there
+	if c.counters[r.pair.there.StoredAs()] != nil && !r.replayed && r.c != nil && r.b != nil { // the trigger has nothing to count there
 		return nil
 	}
 	if r.replayed {
@@ -316,7 +316,7 @@ func (c *statementJudge) judgeCell(r rowStates, i int) (cellVerdict, error) {
 	name := r.pair.nameOnSource(i)
 	computes, assigns := c.text.Computes(name), c.text.Assigns(name)
 	present, result := r.c[i], r.d[i]
-	if c.counters[r.pair.there.StoredAs()] && r.a != nil && r.b != nil {
+	if slices.Contains(c.counters[r.pair.there.StoredAs()], name) && r.a != nil && r.b != nil {
 		c.computes = true
 		c.unlike = c.unlike || !new(comparison).alike(r.a[i], r.b[i], present, result)
 		return cellRight, nil

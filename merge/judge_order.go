@@ -35,7 +35,7 @@ func (j *judge) undoneRows(s *sqlcontract.Session, e *step) ([]Row, error) {
 
 	var rows []Row
 	err = j.eachRow(s, e, &effect{}, false, func(r rowStates) error {
-		if r.a == nil || r.c == nil || counters[r.pair.there.StoredAs()] {
+		if r.a == nil || r.c == nil || counters[r.pair.there.StoredAs()] != nil {
 			return nil
 		}
 		row := r.row()

@@ -248,19 +248,18 @@ func (r *Repository) continueAsPlan(ctx context.Context, by signer, p resumedPla
 	return r.continuePlan(ctx, by, p, nil, write)
 }
 
-// restateChoices continues a merge by cell as a careful plan, if its chooser may not set a value there, but may write that value as an edit.
-// Otherwise it returns the refused result.
-func (r *Repository) restateChoices(ctx context.Context, by signer, p resumedPlan, write bool, refused MergeResult, denial error) (MergeResult, error) {
+// canRestateChoices tells whether a plan brings its choices as edits. That needs only the right to write their tables.
+func (r *Repository) canRestateChoices(ctx context.Context, by signer, p resumedPlan) (bool, error) {
 	trial, err := r.runPlan(ctx, by, p, true)
-	if isLocal := fault.Of(err) == nil || fault.IsLocalFailure(err); err != nil && isLocal {
-		return refused, err
+	isRefused := fault.Of(err) != nil && !fault.IsLocalFailure(err)
+	if isRefused {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
 	}
 	cannotArrive := func(c Conflict) bool { return len(c.Unit) > 0 }
-	if err != nil || !trial.restates || slices.ContainsFunc(trial.Conflicts, cannotArrive) {
-		return refused, denial
-	}
-	p.Careful = true
-	return r.continueAsPlan(ctx, by, p, write)
+	return trial.restates && !slices.ContainsFunc(trial.Conflicts, cannotArrive), nil
 }
 
 // resolve returns earlier choices together with more choices for the conflicts of the result.
