@@ -27,10 +27,14 @@ quick: ## the fast tests of all packages; starts no other program, and leaves ve
 	go test -vet=off -short ./...
 
 test: ## all tests
-	go test -timeout 30m ./...
+	go test -timeout 1h ./...
+
+.PHONY: long
+long: ## all checks that make ci leaves out, which take many hours; JOBS='race fuzz' selects some
+	@MAKE='$(MAKE)' VULNDB='$(VULNDB)' bash .ci/long $(JOBS)
 
 .PHONY: stories
-stories: ## the slow tests that make ci runs: scripts, guides, one story in a browser, the library, and the comparison with the releases
+stories: ## a part of make test: scripts, guides, one story in a browser, the library, and the comparison with the releases
 	go test -timeout 30m -run '^Test(Scripts|Docs|AdviceInSource|ReleasedStories|ATeamFinishesItsFirstMergeRequest)$$' ./internal/cli
 	go test ./internal/testing/archtest $(FROZEN) .
 
@@ -133,7 +137,7 @@ engines: ## ledgers on other S3 engines, behind a proxy that spoils requests
 # See docs/reference/compatibility.md. The package is found by a file of its own, so it may move.
 FROZEN = ./$(dir $(shell find internal -name frozen_test.go))
 FIRST_RELEASE = 8e4403e7
-LATER_RELEASES = 7b43f767 d5681f94
+LATER_RELEASES = 7b43f767 3e22f973
 COMMITS ?= $(HOME)/.cache/aergo/commits
 
 # The source of a commit with its program. This needs the Git history.
@@ -241,6 +245,11 @@ torture: ## kills, power cuts, bad disks, bit rot, wrong clocks, limits and part
 
 sabotage: ## breaks each promise of that page on purpose, and wants its tests to fail
 	AERGO_SABOTAGE=1 go test -count=1 -timeout 0 -v -run TestSabotage ./internal/testing/archtest
+	AERGO_SOAK=1s go test -count=1 -timeout 0 -v -run TestPlantedBugs ./sync
+
+.PHONY: gas
+gas: ## measures the time that a unit of gas buys, for each kind of statement
+	AERGO_GASFIT=50000 go test -count=1 -timeout 0 -v -run TestGasFit ./sqlcontract
 
 services: ## 20 hooks on two hosts that fail, for SOAK (1h has the end of summer time); ten nodes with 1,000 ledgers
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'TestHookOnTwoHosts|TestHorde' -v ./internal/cli ./internal/server/host/horde
@@ -277,5 +286,5 @@ container: ## serves from the OCI image in dist/, as its user; as root, with sko
 abroad: ## the tutorial, a server and clones with the programs in dist/ for Windows and arm64; needs Wine 10 and qemu-user
 	packaging/abroad.sh
 
-ci:
+ci: ## all tests, the linters and the type checkers; .ci/setup installs what they need
 	bash .ci/run

@@ -61,6 +61,7 @@ var allowed = map[string]string{
 	"internal/testing/mergeoracle":        "",
 	"internal/testing/released":           "",
 	"internal/testing/proxytest":          "",
+	"internal/testing/tally":              "",
 	"internal/testing/seed":               "",
 	"internal/testing/pgtest":             "internal/engine/sqlvalue internal/testing/tier",
 	"internal/testing/tier":               "",

@@ -6,7 +6,6 @@ package tier
 
 import (
 	"os"
-	"os/exec"
 	"testing"
 )
 
@@ -27,15 +26,15 @@ func Rounds(quick, full int) int {
 }
 
 // Needs leaves the test out of the quick run, because it starts the given programs. In the full run, it calls [Missing] for one that is
-// not installed. A test that looks for its programs itself passes none.
+// not installed, or too old. A test that looks for its programs itself passes none.
 func Needs(t testing.TB, programs ...string) {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("-short starts no other program")
 	}
 	for _, program := range programs {
-		if _, err := exec.LookPath(program); err != nil {
-			Missing(t, program)
+		if what := lacking(program); what != "" {
+			Missing(t, what)
 		}
 	}
 }
@@ -45,7 +44,7 @@ func Needs(t testing.TB, programs ...string) {
 func Missing(t testing.TB, what string) {
 	t.Helper()
 	if required() {
-		t.Fatalf("%s is not installed, and AERGO_REQUIRE_JUDGES is set: .ci/run shows how to install it", what)
+		t.Fatalf("%s is not installed, and AERGO_REQUIRE_JUDGES is set: .ci/setup shows how to install it", what)
 	}
 	t.Skipf("NOT JUDGED: %s is not installed", what)
 }
@@ -57,11 +56,11 @@ func Has(t testing.TB, program string) bool {
 	if testing.Short() {
 		return false
 	}
-	_, err := exec.LookPath(program)
-	if err != nil && required() {
-		Missing(t, program)
+	what := lacking(program)
+	if what != "" && required() {
+		Missing(t, what)
 	}
-	return err == nil
+	return what == ""
 }
 
 func required() bool { return os.Getenv("AERGO_REQUIRE_JUDGES") != "" }
