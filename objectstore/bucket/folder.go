@@ -51,19 +51,29 @@ func (f Folder) path(name string) string { return filepath.Join(string(f), filep
 
 // Get implements objectstore.Bucket.
 func (f Folder) Get(_ context.Context, name string) ([]byte, error) {
-	data, err := os.ReadFile(f.path(name))
-	if _, gone := os.Stat(string(f)); errors.Is(err, fs.ErrNotExist) && gone == nil {
-		return nil, objectstore.ErrNotFound
+	return readObject(f, name, os.ReadFile)
+}
+
+// readObject calls read with the path of an object. It reports ErrNotFound only if the folder is there both before and after, because
+// a file server that goes away or comes back meanwhile also has no such file.
+func readObject[T any](f Folder, name string, read func(path string) (T, error)) (T, error) {
+	var none T
+	if _, err := os.Stat(string(f)); err != nil {
+		return none, err
 	}
-	return data, err
+	object, err := read(f.path(name))
+	if !errors.Is(err, fs.ErrNotExist) {
+		return object, err
+	}
+	if _, err := os.Stat(string(f)); err != nil {
+		return none, err
+	}
+	return none, objectstore.ErrNotFound
 }
 
 // Part implements objectstore.Bucket.
 func (f Folder) Part(_ context.Context, name string, offset, length int64) ([]byte, error) {
-	file, err := os.Open(f.path(name))
-	if _, gone := os.Stat(string(f)); errors.Is(err, fs.ErrNotExist) && gone == nil {
-		return nil, objectstore.ErrNotFound
-	}
+	file, err := readObject(f, name, os.Open)
 	if err != nil {
 		return nil, err
 	}
@@ -91,8 +101,14 @@ func (f Folder) List(_ context.Context, prefix, after string) (names []string, e
 		}
 		return err
 	})
+	if err != nil {
+		return nil, err
+	}
+	if _, err := os.Stat(string(f)); err != nil { // the walk takes a file server that has gone away for an empty one
+		return nil, err
+	}
 	slices.Sort(names)
-	return names, err
+	return names, nil
 }
 
 // Delete implements objectstore.Bucket.

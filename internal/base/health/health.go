@@ -2,7 +2,7 @@
 //
 //	board := &health.Board{Log: log}
 //	board.Report("deleting old previews", err) // after every attempt; nil clears the problem
-//	go board.Watch(ctx, store.Failed)          // for work that keeps a board of its own
+//	go board.Mirror(store.Failed).Watch(ctx)   // for work that keeps a board of its own
 //	err := board.Err()                         // for the health check
 //	problems := health.Of(err)                 // for aergo status
 //
@@ -208,43 +208,4 @@ func (b *Board) Err() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return join(b.sorted())
-}
-
-// watchEvery is how often Watch asks its source.
-const watchEvery = 500 * time.Millisecond
-
-// Watch keeps a copy of the problems of a source on the board, until ctx ends. Then it removes them without a log line, because
-// nobody knows whether they have ended.
-func (b *Board) Watch(ctx context.Context, source func() error) {
-	always := make(chan struct{})
-	close(always)
-	b.WatchOn(ctx, always, source)
-}
-
-// WatchOn is Watch for a source that is expensive to ask. It asks at the start, and after a signal on changed.
-func (b *Board) WatchOn(ctx context.Context, changed <-chan struct{}, source func() error) {
-	copied := map[key]bool{}
-	for ctx.Err() == nil {
-		gone := copied
-		copied = map[key]bool{}
-		for _, p := range Of(source()) {
-			b.set(p)
-			copied[p.key()] = true
-			delete(gone, p.key())
-		}
-		for k := range gone {
-			b.clear(k)
-		}
-		select {
-		case <-time.After(watchEvery):
-		case <-ctx.Done():
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-		}
-	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	maps.DeleteFunc(b.problems, func(k key, _ Problem) bool { return copied[k] })
 }

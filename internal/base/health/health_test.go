@@ -59,7 +59,7 @@ func TestWatchFollowsItsSource(t *testing.T) {
 		var host, store Board
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
-		go host.Watch(ctx, func() error { return In("acme/shop", store.Err()) })
+		go host.Mirror(func() error { return In("acme/shop", store.Err()) }).Watch(ctx)
 		store.Report("reading", errors.New("refused"))
 		time.Sleep(2 * watchEvery)
 		if err := host.Err(); err == nil || err.Error() != "acme/shop: reading fails: refused" {

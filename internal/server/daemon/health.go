@@ -31,13 +31,14 @@ func (ledgerService) unwritable() []health.Problem { return nil }
 // watchHealth keeps the problems of the repository, of its logins and of following on the server's board, until ctx ends.
 func (o ledgerService) watchHealth(ctx context.Context, s *server) {
 	signers := o.signers()
-	s.health.Watch(ctx, func() error {
+	failures := s.health.Mirror(func() error {
 		err := errors.Join(o.Node(nil).Failed(), o.Node(nil).CannotSign(signers...), o.follower.failed())
 		if o.sso != nil {
 			err = errors.Join(err, o.sso.Failed())
 		}
 		return err
 	})
+	failures.Watch(ctx)
 }
 
 // retryFailed repeats the failed background work of the repository, until ctx ends.

@@ -43,7 +43,8 @@ func Failing(dir string) error {
 // watch keeps the problems of the hooks on the health board until ctx ends. It reads their files only after a change.
 func (s *Runner) watch(ctx context.Context) {
 	board := cmp.Or(s.Health, &health.Board{Log: s.Log})
-	board.WatchOn(ctx, s.changed, func() error { return health.In(s.Place, errors.Join(Failing(s.Dir), s.unsaved.Err())) })
+	failures := board.Mirror(func() error { return health.In(s.Place, errors.Join(Failing(s.Dir), s.unsaved.Err())) })
+	failures.WatchOn(ctx, s.changed)
 }
 
 // noteChange tells watch that the files of a hook have changed.

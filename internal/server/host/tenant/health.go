@@ -141,6 +141,10 @@ func DiskFullError() error {
 
 // Healthy returns an error if the host or one of its ledgers cannot write, or if background work fails.
 func (h *Host) Healthy() error {
+	if h.Health.Err() != nil {
+		h.failures.Refresh() // a problem may have ended since it was copied
+	}
+
 	errs := []error{h.Writable()}
 	for i, p := range health.Of(h.Health.Err()) {
 		if i == maxNamed {
@@ -155,7 +159,7 @@ func (h *Host) Healthy() error {
 // watchHealth keeps the health board up to date, and recovers from failed writes, until the host is closed.
 func (h *Host) watchHealth() {
 	ctx, cancel := context.WithCancel(context.Background())
-	h.ended.Go(func() { h.Health.Watch(ctx, h.failed) })
+	h.ended.Go(func() { h.failures.Watch(ctx) })
 	h.ended.Go(func() {
 		for notify.Sleep(ctx, recoverEvery) {
 			h.reopenStuck()

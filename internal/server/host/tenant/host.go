@@ -89,7 +89,9 @@ type Host struct {
 	// CallTimeout is the argument of [repo.Node.SetCallTimeout] for all ledgers. Set it before Serve.
 	CallTimeout time.Duration
 	// Health has the problems of the background work of the host and of its open ledgers.
-	Health  *health.Board
+	Health   *health.Board
+	failures *health.Mirror // copies those of the open ledgers to Health
+
 	Records Records
 
 	log   *slog.Logger
@@ -182,6 +184,7 @@ func Open(root string, set Settings, log *slog.Logger) (*Host, error) {
 		return nil, err
 	}
 	h := &Host{Records: records, Health: &health.Board{Log: log}, log: log, settings: set, root: root, index: index, store: shared, open: map[string]*openRepo{}, creating: map[string]bool{}, stamps: map[string]string{}, usage: map[string]*ownerUsage{}, changeSignals: map[string]chan struct{}{}, places: map[string][]string{}, published: map[string]publishedReaders{}, end: make(chan struct{})}
+	h.failures = h.Health.Mirror(h.failed)
 	h.producer, h.conditions = producer, conditions{board: h.Health, byPlace: map[string]condition{}}
 	h.scanWanted, h.examined = make(chan struct{}, 1), make(chan struct{})
 	h.markExamined = sync.OnceFunc(func() { close(h.examined) })

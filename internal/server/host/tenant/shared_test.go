@@ -284,6 +284,7 @@ func TestFolderAndStore(t *testing.T) {
 	if err := reads(t, f.at(1), keyOf("bob")); !fault.Is(err, "AG0801") || strings.Contains(err.Error(), address) || second.Healthy() == nil {
 		t.Errorf("without its store, the host says: %v", err)
 	}
+	second.failures.Refresh() // the periodic look at the open ledgers happens during the outage
 	f.must(os.Rename(address+".away", address))
 	f.must(errors.Join(reads(t, f.at(1), keyOf("bob")), second.Healthy()))
 
