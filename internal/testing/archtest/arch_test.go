@@ -150,7 +150,7 @@ var allowed = map[string]string{
 	"ledger/stampbook":                    "ledger/stamp ledger branch objectstore internal/base/prolly internal/base/wire",
 	"internal/server/peers/election":      "repo request ledger keys dd objectstore internal/bft/quorum internal/bft/validatorset",
 	"internal/server/builtin":             "internal/base/portable",
-	"internal/server/peers/witness":       "internal/server/builtin internal/server/output/jsonview repo sync ledger/proof ledger/stampbook ledger/stamp ledger dd branch objectstore",
+	"internal/server/peers/witness":       "internal/server/builtin repo sync ledger/proof ledger/stampbook ledger/stamp ledger dd branch objectstore",
 	"internal/testing/tsatest":            "",
 	"clients":                             "",
 	"internal/server/web/webdav":          "aergofs files branch internal/base/wire internal/server/gateway internal/base/fairshare internal/server/output/jsonview repo sync request ledger sqlcontract keys objectstore internal/base/portable",

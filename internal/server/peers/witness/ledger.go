@@ -12,7 +12,6 @@ import (
 	"net/url"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/stamp"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -95,7 +94,7 @@ func (a api) recordAndProve(ctx context.Context, h stamp.Head) ([]byte, error) {
 	if body, err = a.send(ctx, http.MethodPost, a.base.JoinPath("calls").String(), body); err != nil {
 		return nil, err
 	}
-	var result jsonview.Result
+	var result struct{ Status, Reason string }
 	if err := json.Unmarshal(body, &result); err != nil {
 		return nil, err
 	} else if result.Status != "ok" {
