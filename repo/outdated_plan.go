@@ -23,7 +23,7 @@ type admission func(head dd.State, now int64, op dd.SignedOperation) error
 func admitAny(dd.State, int64, dd.SignedOperation) error { return nil }
 
 // admitCurrent refuses a revocation, a protection or an erasure whose author has not seen blocks that it affects, and a revocation
-// that makes one of its own last blocks invalid (AG0605).
+// that makes one of its own last blocks invalid (AG0605). It also refuses an erasure that would bypass a required review.
 func (r *Repository) admitCurrent(head dd.State, now int64, op dd.SignedOperation) error {
 	what, planned, err := dd.DecodeOperation(op.Data)
 	if err != nil {
@@ -46,6 +46,9 @@ func (r *Repository) admitCurrent(head dd.State, now int64, op dd.SignedOperatio
 	}
 
 	if erase, ok := planned.(dd.Erase); ok {
+		if err := r.checkKeepsReviewedFiles(head, erase, branches); err != nil {
+			return err
+		}
 		return r.checkErasesAll(head, erase, branches, intended)
 	}
 	if revocation, ok := planned.(dd.RevokeKey); ok {

@@ -51,6 +51,39 @@ func directWriteError(name branch.Name) error {
 		"%s requires review, so it changes only by the merge of a branch", name)
 }
 
+// checkKeepsReviewedFiles fails if an erasure would destroy a current file of a branch that requires review.
+func (r *Repository) checkKeepsReviewedFiles(state dd.State, c dd.Erase, branches []branchAtStake) error {
+	if len(c.Files) == 0 {
+		return nil
+	}
+	for _, b := range branches {
+		isRequired, err := state.RequiresReview(b.ID)
+		if err != nil {
+			return err
+		}
+		if !isRequired || b.head.IsZero() {
+			continue
+		}
+		head, err := r.ledger.History().Read(b.head)
+		if err != nil {
+			return err
+		}
+
+		isCurrent := false
+		err = r.ledger.FilesOf(head.State, "", func(name objectstore.Hash) {
+			isCurrent = isCurrent || slices.Contains(c.Files, name)
+		})
+		if err != nil {
+			return err
+		}
+		if isCurrent {
+			return fault.New(fault.ReviewRequired, "Remove the file and its copies on a branch, and have that merged. Then run: aergo erase PATH@REV",
+				"nothing was erased, because %s requires review, and still has a file with these contents", b.Name)
+		}
+	}
+	return nil
+}
+
 // checkReviewed fails if a branch that requires review may not take a merge of a kind. It returns the number of missing approvals.
 // need is the number that the protection demands besides that of the merging account.
 func (d *draft) checkReviewed(state dd.State, kind branch.MergeKind, source objectstore.Hash, need int) (missing int, err error) {

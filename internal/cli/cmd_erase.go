@@ -234,18 +234,19 @@ func eraseFiles(a *app, c *ucli.Context, r *repo.Repository, reason dd.Reason) e
 
 	var names []objectstore.Hash
 	list := []erasedFileJSON{}
-	for i, given := range c.Args().Slice() {
-		f := found[i]
+	for _, f := range found {
 		if !slices.Contains(names, f.name) {
 			names, list = append(names, f.name), append(list, erasedFileJSON{Path: f.path, Hash: f.name.String(), Size: f.size})
 		}
-		a.Say("%s: its contents are erased, also at every other path with the same contents. The row, its hash and all proofs remain.", human.Clean(given))
 	}
 	slices.SortFunc(names, func(a, b objectstore.Hash) int { return bytes.Compare(a[:], b[:]) })
 	if !c.Bool("dry-run") {
 		if done, err := a.changes(r, []dd.Change{dd.Erase{Reason: reason, Files: names}}); done || err != nil {
 			return err
 		}
+	}
+	for _, given := range c.Args().Slice() {
+		a.Say("%s: its contents are erased, also at every other path with the same contents. The row, its hash and all proofs remain.", human.Clean(given))
 	}
 	left, err := tellRemnants(a, c, r, nil) // archives have no files
 	if err != nil {
