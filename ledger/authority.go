@@ -62,8 +62,12 @@ func (r *Ledger) mayCall(state objectstore.Hash, contract, action string, accoun
 		}
 		return sqlcontract.HoldsRole(get, contract, c.Writers, account)
 	}
-	for todo, i := []string{action}, 0; i < len(todo); i++ {
-		a := c.Action(todo[i])
+	names := []string{action}
+	if nested {
+		names = reachableActions(c, action)
+	}
+	for _, name := range names {
+		a := c.Action(name)
 		if a == nil || a.Visibility == sqlcontract.Owner {
 			return a == nil && !nested, nil // the call of an unknown action fails by itself
 		}
@@ -72,11 +76,23 @@ func (r *Ledger) mayCall(state objectstore.Hash, contract, action string, accoun
 				return false, err
 			}
 		}
+	}
+	return true, nil
+}
+
+// reachableActions returns the name of an action, and those of all actions of the same contract that it can call.
+func reachableActions(c *sqlcontract.Contract, action string) []string {
+	names := []string{action}
+	for i := 0; i < len(names); i++ {
+		a := c.Action(names[i])
+		if a == nil {
+			continue
+		}
 		for st := range a.Statements() {
-			if nested && st.Call != nil && st.Call.Use == nil && !slices.Contains(todo, st.Call.Action) {
-				todo = append(todo, st.Call.Action)
+			if st.Call != nil && st.Call.Use == nil && !slices.Contains(names, st.Call.Action) {
+				names = append(names, st.Call.Action)
 			}
 		}
 	}
-	return true, nil
+	return names
 }

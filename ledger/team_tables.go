@@ -20,6 +20,10 @@ func (r *Ledger) TeamAccount() (objectstore.Account, error) {
 	if err != nil {
 		return "", err
 	}
+	return teamAccountIn(directory)
+}
+
+func teamAccountIn(directory dd.State) (objectstore.Account, error) {
 	team, exists, err := directory.Identity(dd.TeamName)
 	if err != nil || !exists {
 		return "", err
@@ -96,6 +100,11 @@ func (t TeamTable) Awaits(account objectstore.Account) bool {
 	return slices.Contains(t.Changes, RoleChange{Grants: true, Role: importactions.Editor, Account: account})
 }
 
+// AwaitsGrants reports whether the Changes grant a role. A revocation is in effect without them, see [Ledger.IsOfFormerEditor].
+func (t TeamTable) AwaitsGrants() bool {
+	return slices.ContainsFunc(t.Changes, func(c RoleChange) bool { return c.Grants })
+}
+
 // TeamTables returns all contracts of a state in the order of their names. invited become editors when they join.
 func (r *Ledger) TeamTables(state objectstore.Hash, invited ...Invitee) ([]TeamTable, error) {
 	editors, err := r.teamEditors(state, invited)
@@ -121,8 +130,7 @@ func (r *Ledger) TeamTables(state objectstore.Hash, invited ...Invitee) ([]TeamT
 func (e teamEditors) tableOf(c *sqlcontract.Contract, owner objectstore.Account) TeamTable {
 	t := TeamTable{Name: c.Name, Owner: owner}
 	isPlain := c.Plain() != nil
-	isMeantForTeam := owner == e.team || e.roles[c.Name][e.team][teamMark] || !isPlain && importactions.IsShared(c.Source)
-	t.IsShared = e.team != "" && isMeantForTeam && slices.Contains(c.Writers, importactions.Editor)
+	t.IsShared = e.isShared(c, owner)
 	t.MayBeShared = !t.IsShared && isGenerated(c)
 
 	if t.MayBeShared && !isPlain {
@@ -137,6 +145,13 @@ func (e teamEditors) tableOf(c *sqlcontract.Contract, owner objectstore.Account)
 		t.Changes = nil
 	}
 	return t
+}
+
+// isShared reports whether the role editor of a contract follows the team's editors.
+func (e teamEditors) isShared(c *sqlcontract.Contract, owner objectstore.Account) bool {
+	isSharedBySource := c.Plain() == nil && importactions.IsShared(c.Source)
+	isMeantForTeam := owner == e.team || e.roles[c.Name][e.team][teamMark] || isSharedBySource
+	return e.team != "" && isMeantForTeam && slices.Contains(c.Writers, importactions.Editor)
 }
 
 // FirstGrants returns the changes that let the team's editors write a contract which an owner makes after a state.

@@ -167,6 +167,9 @@ func (d *draft) prepare(ctx context.Context, record *branch.MergeRecord) error {
 		record.Extensions, err = wire.Extensions(record.Extensions).WithMessage(d.mergeMessage())
 	}
 	if err == nil && record != nil {
+		err = d.checkMergedEditors(*record)
+	}
+	if err == nil && record != nil {
 		err = d.applyProtection(record)
 	}
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 
 // mayFastForward reports whether the draft's branch can move to a source. The head of the branch must
 // be in the source's first-parent history, and the newest directory must allow the new blocks on the branch.
-func (d *draft) mayFastForward(source objectstore.Hash) (bool, error) {
+func (d *draft) mayFastForward(source objectstore.Hash, o MergeOptions) (bool, error) {
 	r := d.r
 	if ok, err := r.ledger.History().OnLine(d.Parent().ID, source); !ok || err != nil {
 		return false, err
@@ -36,7 +36,11 @@ func (d *draft) mayFastForward(source objectstore.Hash) (bool, error) {
 	if ledger.IsDenial(err) {
 		return false, nil
 	}
-	return err == nil, err
+	if err != nil {
+		return false, err
+	}
+	hasFormer, err := d.hasFormerEditorsWork(source, o.Adopt)
+	return !hasFormer, err
 }
 
 // fastForward moves the head to the source of a merge. A dry run lists the rows that this changes instead.

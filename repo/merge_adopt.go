@@ -22,7 +22,7 @@ import (
 //   - A rebase and a pull adopt the signer's own work, except that of a revoked key.
 //   - A cherry-pick adopts the work of admitted signers whose blocks rely on dropped rights, see pick_dropped_rights.go.
 //
-// Any other merge excludes such work.
+// Any other merge excludes such work. It refuses that of a former editor, see former_editors.go.
 
 // AdoptedWork is the work of one author that a merge signs again, because the target does not admit its signatures.
 type AdoptedWork struct {
@@ -116,7 +116,7 @@ func (d *draft) orphanCheck(
 			if err != nil || orphan != nil || !o.Adopt {
 				return orphan, err
 			}
-			return d.orphanWithoutRole(t.Header(), source)
+			return d.orphanWithoutRole(t, source)
 		case adoptsOwn:
 			return d.ownOrphan(state, t, d.Time())
 		}
@@ -124,12 +124,21 @@ func (d *draft) orphanCheck(
 	}, nil
 }
 
-// orphanWithoutRole returns the signer of a call if the target has taken the role of its contract from them, or nil. source is zero
-// for a cherry-pick.
-func (d *draft) orphanWithoutRole(h sqlcontract.Header, source objectstore.Hash) (*merge.Orphan, error) {
+// orphanWithoutRole returns the signer of a call if the directory or the target has taken the role of its contract from them, or nil.
+// source is zero for a cherry-pick.
+func (d *draft) orphanWithoutRole(t sqlcontract.VerifiedTransaction, source objectstore.Hash) (*merge.Orphan, error) {
+	h := t.Header()
 	if h.Kind != sqlcontract.KindCall || h.ProposedTo() != "" {
 		return nil, nil
 	}
+	isFormer, err := d.needsEditorsAdoption(t.Raw(), source)
+	if err != nil {
+		return nil, err
+	}
+	if isFormer {
+		return &merge.Orphan{Account: h.Account, Reason: formerEditorReason}, nil
+	}
+
 	l := d.r.ledger
 	call := sqlcontract.Request{Kind: h.Kind, Contract: h.Contract, Action: h.Action, Account: h.Account}
 	approver, err := l.ProposedTo(d.Parent().State, call)
@@ -245,14 +254,16 @@ func hasRevokedSigner(state dd.State, t sqlcontract.VerifiedTransaction) (bool, 
 // checkAdopted fails if a merge would adopt the work of a revoked key, and nobody has asked for that. A preview shows such work.
 func (d *draft) checkAdopted(adopted []AdoptedWork, source objectstore.Hash, o MergeOptions) error {
 	i := slices.IndexFunc(adopted, func(w AdoptedWork) bool { return w.IsRevoked })
-	onlyShows := len(d.choosers) == 0 || o.forReview
-	if i < 0 || o.Adopt || onlyShows {
+	if i < 0 || o.Adopt || d.onlyShows(o) {
 		return nil
 	}
 	next := fmt.Sprintf("A thief may have made this change. To review its rows: aergo merge %[1]s --into %[2]s --preview\n"+
 		"If they are right: aergo merge %[1]s --into %[2]s --adopt", source.Short(), d.record.Name)
 	return fault.New(fault.KeyRevoked, next, "nothing was merged, because the source has %s", adopted[i].Text(d.r.ledger.Called))
 }
+
+// onlyShows tells whether the draft is a preview that no account is about to sign.
+func (d *draft) onlyShows(o MergeOptions) bool { return len(d.choosers) == 0 || o.forReview }
 
 // hasOutdatedWork tells whether the signer has made transactions between two blocks with keys that the branch no longer admits.
 func (r *Repository) hasOutdatedWork(by signer, head, since objectstore.Hash) (bool, error) {

@@ -103,6 +103,9 @@ func (r *Repository) planRestating(ctx context.Context, by signer, first MergeRe
 	if err := d.checkAdopted(res.Adopted, res.Source, o); err != nil {
 		return res, script, err
 	}
+	if err := d.checkRestatedEditors(script, res.Source, o); err != nil {
+		return res, script, err
+	}
 	err = d.describeScript(script, &res, o)
 	return res, script, err
 }
@@ -118,11 +121,17 @@ func (m MergeResult) withoutOutcomes() MergeResult {
 
 // candidatePicks returns the transactions of a source that the draft lacks, or has only picked.
 func (d *draft) candidatePicks(source objectstore.Hash) ([]merge.Pick, error) {
-	candidates, err := merge.Candidates(d.r.ledger.History(), source, d.Parent().ID)
+	offered, err := d.offeredBy(source)
 	if err != nil {
 		return nil, err
 	}
-	return d.verifyPicks(slicesx.Map(candidates, func(c merge.Candidate) chosenTx { return chosenTx{c.Transaction, c.Block} }), false)
+	return d.verifyPicks(offered, false)
+}
+
+// offeredBy is candidatePicks without the check of the signatures.
+func (d *draft) offeredBy(source objectstore.Hash) ([]chosenTx, error) {
+	candidates, err := merge.Candidates(d.r.ledger.History(), source, d.Parent().ID)
+	return slicesx.Map(candidates, func(c merge.Candidate) chosenTx { return chosenTx{c.Transaction, c.Block} }), err
 }
 
 // completeRestated adds what a restated edit needs on the signer's branch.

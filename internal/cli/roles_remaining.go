@@ -2,8 +2,10 @@ package cli
 
 import (
 	"errors"
+	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
@@ -120,6 +122,10 @@ func (a *app) sayAccess(account objectstore.Account, did jsonview.Revoked) {
 		a.Say("  Nothing is revoked until the request has run. Access that still remains for %s: %s.", who, human.Clean(strings.Join(left, "; ")))
 	default:
 		a.Say("  Access that still remains for %s: %s.", who, human.Clean(strings.Join(left, "; ")))
+	}
+	listsEditor := slices.ContainsFunc(is.ContractRoles, func(c jsonview.ContractRole) bool { return c.Role == string(dd.Editor) })
+	if listsEditor && a.namesEditors() && !did.Pending {
+		a.Say("  On main and other registered branches, a former editor can use a contract's role editor only if its owner has granted it directly.")
 	}
 	if len(is.Unchecked) > 0 {
 		a.Say("  This replica lacks the rows of %s, so roles of contracts may remain there.", human.Clean(strings.Join(is.Unchecked, ", ")))

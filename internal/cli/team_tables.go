@@ -154,7 +154,9 @@ func (a *app) sayTeamUpdate(done repo.TeamUpdate, say func(format string, args .
 // sayLeftToOwners prints the tables that an update has left as they are.
 func (a *app) sayLeftToOwners(done repo.TeamUpdate) {
 	for _, t := range done.Waiting {
-		a.Note("Who edits %s changes only at the next pull or push of %s.", t.Name, a.repo.Ledger().Approver(t.Owner))
+		if t.AwaitsGrants() {
+			a.Note("Who edits %s changes only at the next pull or push of %s.", t.Name, a.repo.Ledger().Approver(t.Owner))
+		}
 	}
 	for _, t := range done.Unshared {
 		a.Note("%s is not shared with the editors. To share it, %s runs: aergo share %[1]s", t.Name, a.repo.Ledger().Approver(t.Owner))

@@ -50,7 +50,7 @@ func (d *Directory) endEditor(ctx context.Context, account objectstore.Account) 
 			continue
 		}
 		if err := d.endMarkedRole(ctx, g, held.Revocable); err != nil {
-			failed = errors.Join(failed, fmt.Errorf("a former editor can write %s until its owner or an admin pulls: %w", g.Contract, err))
+			failed = errors.Join(failed, fmt.Errorf("%s lists a former editor until its owner or an admin pulls: %w", g.Contract, err))
 		}
 	}
 	return failed

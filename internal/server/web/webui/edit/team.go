@@ -59,6 +59,9 @@ func describeTeamUpdate(l *ledger.Ledger, done repo.TeamUpdate) string {
 	}
 
 	for _, t := range done.Waiting {
+		if !t.AwaitsGrants() {
+			continue
+		}
 		sentences = append(sentences, fmt.Sprintf("Who edits %s changes only when %s updates the team on the page People, or pulls.", t.Name, l.Approver(t.Owner)))
 	}
 	for _, t := range done.Unshared {
