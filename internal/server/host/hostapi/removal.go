@@ -111,7 +111,7 @@ func (c caller) runWithdrawal(n repo.Node, sender objectstore.Account, q request
 	return fault.New(fault.StateConflict, "To see why: aergo show "+answer.Transaction.Short(), "the call that revokes the role has failed")
 }
 
-// takesAccessAway reports whether a request revokes a role or a key, or replaces keys.
+// takesAccessAway reports whether a request revokes a role of a contract, or is a change that hosting.TakesAccessAway accepts.
 func (c caller) takesAccessAway(r *repo.Repository, q request.Request) (bool, error) {
 	if q.Kind == request.Change {
 		_, change, err := dd.DecodeOperation(q.Data)

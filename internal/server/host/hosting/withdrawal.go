@@ -15,9 +15,17 @@ type Withdrawal struct {
 
 // TakesAccessAway reports whether a change of the directory can be a Withdrawal.
 func TakesAccessAway(change dd.Change) bool {
-	switch change.(type) {
+	switch c := change.(type) {
 	case dd.Revoke, dd.RevokeKey, dd.SetKeys:
 		return true
+	case dd.SetVisibility:
+		return !c.Public
+	case dd.OpenContract:
+		return c.Owner == ""
+	case dd.SetPeer:
+		return c.Off
+	case dd.SetToken:
+		return len(c.Settings) == 0
 	}
 	return false
 }
