@@ -2,6 +2,7 @@ package cli
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/server/host/backup"
 	"github.com/aergo-git/aergo-git/internal/server/host/tenant"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
@@ -70,7 +72,7 @@ func backUpHost(a *app, c *ucli.Context, f tenant.Folder) error {
 	for _, file := range j.Omitted {
 		a.Note("Not in the backup: %s", human.Clean(file))
 	}
-	a.noteUnpublished(j.Ledgers)
+	a.warnOfUnpublished(report.Ledgers)
 	incomplete := failedLedgers(j.Ledgers, "could not be backed up in full, and the backup has all the rest")
 	if given == "-" {
 		if recipients == nil {
@@ -94,14 +96,21 @@ func backUpHost(a *app, c *ucli.Context, f tenant.Folder) error {
 	return nil
 }
 
-// noteUnpublished names the ledgers whose newest heads the host could not sign for its backup.
-func (a *app) noteUnpublished(ledgers []*ledgerResult) {
+// warnOfUnpublished names the ledgers whose newest heads the host could not sign for its backup. It does so also with --quiet and --json,
+// because a scheduled backup has these flags.
+func (a *app) warnOfUnpublished(ledgers []backup.Ledger) {
+	const next = "The backup has their blocks. After a restore, clones get them only once you have run: aergo branch restore --all"
 	for _, l := range ledgers {
-		if l.Unpublished == "" {
+		if l.Unpublished == nil {
 			continue
 		}
-		a.Note("The host could not sign the newest heads of %s: %s", l.name(), human.CleanLines(l.Unpublished))
-		a.Note("  The backup has their blocks. After a restore, clones get them only once you have run: aergo branch restore --all")
+		cause := human.WithoutPasswords(l.Unpublished.Error())
+		if a.JSON {
+			problem := health.Problem{Ledger: l.Place, Task: "signing the newest heads", What: cause, Next: next}
+			a.writeJSON(a.Err, map[string]any{"problems": []health.Problem{problem}})
+		} else {
+			fmt.Fprintf(a.Err, "! The host could not sign the newest heads of %s: %s\n  %s\n", l.Place, human.CleanLines(cause), next)
+		}
 	}
 }
 
