@@ -69,6 +69,9 @@ type memory struct {
 const outSize = 64
 
 func newMemory() (memory, error) {
+	if errAllocator != nil {
+		return memory{}, errAllocator
+	}
 	watchMemory()
 	m := memory{tls: libc.NewTLS()}
 	if m.out = m.malloc(outSize); m.out == 0 {

@@ -2,7 +2,6 @@ package sqlite
 
 import (
 	"sync"
-	"unsafe"
 
 	"modernc.org/libc"
 	sqlite3 "modernc.org/sqlite/lib"
@@ -15,13 +14,12 @@ import (
 // smaller ones.
 const largeAllocation = 128 << 10
 
-// heap is SQLite's own allocator. wrapAllocator sets it once, before SQLite starts.
+// heap is SQLite's own allocator. wrapAllocator sets it once, when the program starts.
 var heap struct {
 	malloc  func(*libc.TLS, int32) uintptr
 	realloc func(*libc.TLS, uintptr, int32) uintptr
 	free    func(*libc.TLS, uintptr)
 	size    func(*libc.TLS, uintptr) int32
-	wrapped bool
 }
 
 // memoryBounds maps the thread context of a bounded connection to its *memoryBound.
@@ -34,34 +32,13 @@ type memoryBound struct {
 }
 
 // BoundMemory makes a statement fail with the error exceeded if the large allocations of the connection grow by more than the given
-// bytes from now on. Zero removes the bound. BoundMemory returns false, and bounds nothing, if another package of the program
-// has started SQLite before this one.
-func (c *Conn) BoundMemory(bytes int64, exceeded error) bool {
+// bytes from now on. Zero removes the bound.
+func (c *Conn) BoundMemory(bytes int64, exceeded error) {
 	if bytes == 0 || c.closed {
 		memoryBounds.Delete(c.tls)
-	} else if heap.wrapped {
-		memoryBounds.Store(c.tls, &memoryBound{conn: c, most: bytes, exceeded: exceeded})
-	}
-	return heap.wrapped
-}
-
-// wrapAllocator installs the functions of this file. list has room for the arguments of sqlite3_config.
-func wrapAllocator(tls *libc.TLS, list uintptr) {
-	at := libc.Xmalloc(tls, libc.Tsize_t(unsafe.Sizeof(sqlite3.Tsqlite3_mem_methods{})))
-	if at == 0 {
 		return
 	}
-	defer libc.Xfree(tls, at)
-	if sqlite3.Xsqlite3_config(tls, sqlite3.SQLITE_CONFIG_GETMALLOC, libc.VaList(list, at)) != sqlite3.SQLITE_OK {
-		return
-	}
-	m := deref[sqlite3.Tsqlite3_mem_methods](at)
-	heap.malloc = goFunc[func(*libc.TLS, int32) uintptr](m.FxMalloc)
-	heap.realloc = goFunc[func(*libc.TLS, uintptr, int32) uintptr](m.FxRealloc)
-	heap.free = goFunc[func(*libc.TLS, uintptr)](m.FxFree)
-	heap.size = goFunc[func(*libc.TLS, uintptr) int32](m.FxSize)
-	m.FxMalloc, m.FxRealloc, m.FxFree = cFunc(boundedMalloc), cFunc(boundedRealloc), cFunc(boundedFree)
-	heap.wrapped = sqlite3.Xsqlite3_config(tls, sqlite3.SQLITE_CONFIG_MALLOC, libc.VaList(list, at)) == sqlite3.SQLITE_OK
+	memoryBounds.Store(c.tls, &memoryBound{conn: c, most: bytes, exceeded: exceeded})
 }
 
 // resize counts that an allocation changes its size, and tells whether it may.

@@ -4,7 +4,14 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"modernc.org/libc"
+	sqlite3 "modernc.org/sqlite/lib"
 )
+
+// earlyBlock starts SQLite before the init function of this package, as another package of a program may. The tests of all other
+// packages have the usual order.
+var earlyBlock = sqlite3.Xsqlite3_malloc(libc.NewTLS(), 2*largeAllocation)
 
 func TestBoundMemory(t *testing.T) {
 	c, err := Open(":memory:", Options{})
@@ -13,9 +20,9 @@ func TestBoundMemory(t *testing.T) {
 	}
 	defer c.Close()
 	tooMuch := errors.New("too much")
-	if !c.BoundMemory(3<<20, tooMuch) {
-		t.Fatal("the allocator is not wrapped")
-	}
+	c.BoundMemory(3<<20, tooMuch)
+	c.free(earlyBlock)
+	earlyBlock = 0
 	const value = "hex(randomblob(200000))"
 	wide := "SELECT " + strings.Repeat(value+", ", 10) + "1"
 	if err := c.Exec(wide); !errors.Is(err, tooMuch) {

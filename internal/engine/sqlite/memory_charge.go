@@ -24,12 +24,11 @@ var (
 	chargedConns atomic.Int64 // the length of charges
 )
 
-// HeapInUse returns the bytes that SQLite has allocated in this process.
-func HeapInUse() int64 { return heapInUse.Load() }
+// HeapInUse returns the bytes that SQLite has allocated in this process, without those from before wrapAllocator.
+func HeapInUse() int64 { return max(0, heapInUse.Load()) }
 
 // TrimCaches frees about so many bytes of the cached pages that no statement is using, of any connection.
 func TrimCaches(bytes int64) {
-	watchMemory()
 	tls := libc.NewTLS()
 	defer tls.Close()
 	sqlite3.Xsqlite3_release_memory(tls, int32(min(bytes/2, math.MaxInt32))) // a page takes twice its size, see footprint

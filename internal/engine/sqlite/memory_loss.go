@@ -25,7 +25,6 @@ var watchMemory = sync.OnceFunc(func() {
 	if list := libc.Xmalloc(tls, size); list != 0 {
 		defer libc.Xfree(tls, list)
 		sqlite3.Xsqlite3_config(tls, sqlite3.SQLITE_CONFIG_LOG, libc.VaList(list, cFunc(logCallback), uintptr(0)))
-		wrapAllocator(tls, list)
 	}
 })
 

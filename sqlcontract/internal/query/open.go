@@ -180,7 +180,9 @@ func (o *opening) start(args []any) error {
 	if longest < sqlfunc.MaxValue {
 		return fault.New(fault.InvalidQuery, "Ask for fewer columns at once.", "the query has too many expressions")
 	}
-	if r.conn.BoundMemory(0, nil); longest < rowset.MaxRow && r.conn.BoundMemory(2*maxQueryMemory, errQueryMemory) { // sorters need memory, too
+	r.conn.BoundMemory(0, nil)
+	if longest < rowset.MaxRow {
+		r.conn.BoundMemory(2*maxQueryMemory, errQueryMemory) // sorters need memory, too
 		longest = rowset.MaxRow
 	}
 	r.conn.Limit(sqlite.LimitLength, min(longest, maxQueryValue))

@@ -136,12 +136,10 @@ func (r *result) start(s *pgsql.Statement, args []any) error {
 		return err
 	}
 	r.conn.Limit(sqlite.LimitLength, maxValue)
-	bounded := r.conn.BoundMemory(maxMemory, errMemory)
+	r.conn.BoundMemory(maxMemory, errMemory)
 	r.conn.Charge(ctx)
 	if r.statement, _, err = r.conn.PrepareQuery(bound.SQL); err != nil {
 		return err
-	} else if !bounded {
-		r.conn.Limit(sqlite.LimitLength, min(maxValue, maxMemory/max(1, r.statement.Registers())))
 	}
 	return r.statement.BindAll(args...)
 }
