@@ -190,13 +190,16 @@ func (w *Writer) rebuild(v Version, wanted func(name string) bool) error {
 }
 
 // Format gives a new file the page size and the other physical settings of the schema.
-func (s *Schema) Format(conn *sqlite.Conn) (err error) {
+func (s *Schema) Format(conn *sqlite.Conn) error {
 	for _, x := range settings {
-		if x.physical && err == nil {
-			err = conn.Exec(s.pragma(x))
+		if !x.physical {
+			continue
+		}
+		if err := conn.Exec(s.pragma(x)); err != nil {
+			return err
 		}
 	}
-	return err
+	return conn.Exec("PRAGMA user_version = 0") // SQLite stores the page size only when it writes the first page
 }
 
 // Excerpt returns a database in memory with the whole schema, and with the rows of the tables that a query may read. It leaves erased rows out.
