@@ -17,6 +17,11 @@ const firstContract = "db"
 // keepsStamps reports whether a contract is the one that package stampbook reads. It is never meant to get a new table.
 func keepsStamps(c *ir.Contract) bool { return c.Name == "stamps" && ir.HasRelation(c, "stamped_head") }
 
+// keepsOnlyFiles reports whether a contract is the one that package aergofs deploys, and nobody has added a table to it.
+func keepsOnlyFiles(c *ir.Contract) bool {
+	return c.Name == "aergofs" && len(c.Tables) == 1 && ir.HasRelation(c, "file")
+}
+
 // Reshapes tells whether a statement is one for Reshape.
 func Reshapes(sql string) bool {
 	s := sqltext.NewEditor("", sql)
@@ -166,13 +171,17 @@ func (s *ddl) find() error {
 			}
 		}
 	}
+	createsTable := s.command == "CREATE" && s.kind == "table"
 	var names []string
 	for _, name := range list {
 		c, _, err := s.state.Contract(name)
 		if err != nil {
 			return err
 		}
-		if s.command == "CREATE" && s.kind == "table" && !keepsStamps(c) || ir.HasRelation(c, of) || ir.FindObject(c, s.kind, of) != nil {
+		if createsTable && keepsOnlyFiles(c) {
+			continue
+		}
+		if createsTable && !keepsStamps(c) || ir.HasRelation(c, of) || ir.FindObject(c, s.kind, of) != nil {
 			names = append(names, name)
 		}
 	}
@@ -182,7 +191,7 @@ func (s *ddl) find() error {
 	case len(names) > 1:
 		next := fmt.Sprintf("Name the contract, for instance: %s %s %s.%s …", s.command, strings.ToUpper(s.kind), names[0], s.object)
 		return fault.New(fault.NoSuchEntry, next, "it is not clear which contract is meant: %s", strings.Join(names, ", "))
-	case s.command == "CREATE" && s.kind == "table":
+	case createsTable:
 		s.contract = firstContract
 	case !s.conditional || s.command == "CREATE":
 		return s.findUnlisted(of)
