@@ -58,7 +58,8 @@ a second run skips calls that were already applied.
 
 CONTRACT.ACTION --csv FILE runs one call per row of a table, which is read as aergo import reads it.
 Each argument takes the column of the same name, unless --map or name=value overrides it. An empty
-field means the argument's default; without a default, it means '' for TEXT and NULL for other types.
+field means the argument's default. Without a default, it means '' for TEXT, and for other types the
+row is refused. To allow NULL, declare the argument with DEFAULT NULL.
 An argument of type FILE takes a path within the current folder. The file is refused if an unused
 column's name looks like a misspelled argument, or if a used column occurs twice.
 

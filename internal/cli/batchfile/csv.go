@@ -190,7 +190,7 @@ func (t *csvTable) checkFilled(args map[string]any, fields []tablefile.Field, he
 			state = fmt.Sprintf("has %q, which means no value", fields[at].Text)
 		}
 		return fault.New(fault.ArgumentMismatch, "Fill in the field, or give the argument a default in the contract, such as DEFAULT NULL.",
-			"the field in %s %s, but %s needs a value of type %s for %s", column, state, t.call, p.Type, p.Name)
+			"the field in %s %s, but %s needs a value of type %s for %s, which is not declared with DEFAULT NULL", column, state, t.call, p.Type, p.Name)
 	}
 	return nil
 }
