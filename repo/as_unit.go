@@ -17,16 +17,20 @@ type UnitOptions struct {
 
 // AsUnit makes the deploys and Writers of fn one unit, of which all takes effect or nothing. They must write to the branch of the unit,
 // one after the other, through the view that fn gets. Its queries do not see them. The result names the last block, unless the unit waits
-// for Push.
+// for Push. A deploy or a Writer that names another branch is refused (AG0704).
 //
 // If this replica makes the blocks, the Writers report their calls block by block, and the head moves when fn has succeeded. For another
 // producer the view only collects the changes, and the Writers report them when fn has returned.
 func (r *Repository) AsUnit(ctx context.Context, key crypto.Signer, o UnitOptions, fn func(*Repository) error) (Result, error) {
 	r = r.live()
-	if err := r.admitWrite(ctx, &o.Branch); err != nil {
+	name, err := r.branchInUnit(o.Branch)
+	if err != nil {
 		return Result{}, err
 	}
-	by, err := r.signer(key, o.Branch)
+	if err := r.admitWrite(ctx, &name); err != nil {
+		return Result{}, err
+	}
+	by, err := r.signer(key, name)
 	if err != nil {
 		return Result{}, err
 	}
@@ -47,6 +51,7 @@ func (r *Repository) AsUnit(ctx context.Context, key crypto.Signer, o UnitOption
 func (s signer) requestCollected(ctx context.Context, to courier, fn func(*Repository) error) (Result, error) {
 	collected := &collector{}
 	view := s.r.view()
+	view.unitBranch = &s.record
 	view.collecting = collected
 	if err := fn(view); err != nil || len(collected.members) == 0 {
 		return Result{}, err

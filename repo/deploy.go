@@ -31,6 +31,12 @@ type DeployOptions struct {
 func (r *Repository) Deploy(ctx context.Context, key crypto.Signer, branch, contract, source string, opts ...DeployOptions) (Result, error) {
 	r = r.live()
 	dryRun := slices.ContainsFunc(opts, func(o DeployOptions) bool { return o.DryRun })
+	if !dryRun {
+		var err error
+		if branch, err = r.branchInUnit(branch); err != nil {
+			return Result{}, err
+		}
+	}
 	if err := r.admitWriteUnless(ctx, dryRun, &branch); err != nil {
 		return Result{}, err
 	}

@@ -41,6 +41,7 @@ func (s signer) produceHeld(ctx context.Context, fn func(*Repository) error) (Re
 
 	view := r.view()
 	view.observer.Store(r.observer.Load())
+	view.unitBranch = &s.record
 	view.holding = &heldSeries{head: head.ID, last: head}
 	if err := fn(view); err != nil {
 		return Result{}, err

@@ -478,6 +478,9 @@ func (t *Transaction) CallReadOnly(ctx context.Context, r *Repository, c Call) (
 		return sqlcontract.Receipt{}, err
 	}
 	defer t.owner.Rest()
+	if err := r.checkNamedRevision(c.Branch, t.Branch); err != nil {
+		return sqlcontract.Receipt{}, err
+	}
 	return t.runReadOnly(ctx, r, c)
 }
 

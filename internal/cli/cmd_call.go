@@ -141,6 +141,7 @@ func runCall(a *app, c *ucli.Context) error {
 		}
 	}
 	if action.ReadOnly {
+		call.Branch = at // a READONLY action creates no branch
 		return a.callReadOnly(r, at, call)
 	}
 	key, err := a.key()

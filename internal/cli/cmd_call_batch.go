@@ -35,19 +35,21 @@ import (
 // idempotency key. A file of refused lines has errors in such fields, so it can be corrected and
 // run again.
 type batchLine struct {
-	Call string          `json:"call"`
-	Args json.RawMessage `json:"args"`
+	Call   string          `json:"call"`
+	Args   json.RawMessage `json:"args"`
+	Branch any             `json:"branch"` // see checkBranch
 }
 
 // refusedLine is a line of the file of refused lines.
 type refusedLine struct {
-	Line  int             `json:"line"`
-	Code  string          `json:"code"`
-	Error string          `json:"error"`
-	Call  string          `json:"call,omitempty"`
-	Args  json.RawMessage `json:"args,omitempty"`
-	Text  string          `json:"text,omitempty"` // of a line that is not JSON
-	Why   []string        `json:"why,omitempty"`  // the values and rows that explain the refusal, as the command prints them
+	Line   int             `json:"line"`
+	Code   string          `json:"code"`
+	Error  string          `json:"error"`
+	Call   string          `json:"call,omitempty"`
+	Args   json.RawMessage `json:"args,omitempty"`
+	Branch any             `json:"branch,omitempty"`
+	Text   string          `json:"text,omitempty"` // of a line that is not JSON
+	Why    []string        `json:"why,omitempty"`  // the values and rows that explain the refusal, as the command prints them
 }
 
 type batchJSON struct {
@@ -305,6 +307,9 @@ func (b *batch) parse(line []byte) (repo.Call, error) {
 	if l.Call == "" {
 		return bad(`the line has no field "call", which names the action`)
 	}
+	if err := b.checkBranch(l); err != nil {
+		return repo.Call{}, err
+	}
 	f, ok := b.actions[l.Call]
 	if !ok {
 		_, f.action, f.err = b.a.findAction(b.r, b.branch, l.Call)
@@ -346,6 +351,22 @@ func (b *batch) parse(line []byte) (repo.Call, error) {
 	return call, nil
 }
 
+// checkBranch refuses a line that names another branch of the ledger. Any other value of the field is the user's own data.
+func (b *batch) checkBranch(l batchLine) error {
+	named, _ := l.Branch.(string)
+	if named == "" || named == b.branch || b.keyed == "branch" {
+		return nil
+	}
+	_, err := b.r.Ledger().Record(named)
+	if fault.Is(err, fault.NoSuchBranch) || fault.Is(err, fault.InvalidRefName) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return fault.New(fault.NotForThisBranch, "Run a separate batch for each branch.", "the line names branch %s, but the batch runs on branch %s", named, b.branch)
+}
+
 // report receives the result of a line from the Writer.
 func (b *batch) report(n int, res repo.Result, err error) {
 	b.mu.Lock()
@@ -384,7 +405,7 @@ func (b *batch) refuse(n int, line []byte, err error) {
 	}
 	var l batchLine
 	if json.Unmarshal(line, &l) == nil {
-		r.Call, r.Args = l.Call, l.Args
+		r.Call, r.Args, r.Branch = l.Call, l.Args, l.Branch
 	} else if r.Text = string(line); !utf8.Valid(line) { // JSON would replace the bytes
 		r.Text = strconv.Quote(r.Text)
 	}
