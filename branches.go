@@ -63,7 +63,7 @@ func (db *DB) Branches(ctx context.Context) ([]string, error) {
 }
 
 // DeleteBranch deletes a branch in this replica. It fails with [ErrConflict] if the branch has work that is not merged, unless force is set.
-// That includes writes that wait for the branch.
+// That includes writes that wait for the branch. Its copies of the tables are freed at once, and its blocks stay until a garbage collection.
 func (db *DB) DeleteBranch(ctx context.Context, name string, force bool) error {
 	end, err := db.beginWrite(ctx)
 	if err != nil {

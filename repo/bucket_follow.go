@@ -57,6 +57,7 @@ func (s Node) FollowBucket(ctx context.Context, onError func(error)) error {
 			continue
 		}
 		pause = followInterval
+		s.pipeline.ReleaseDeleted() // the writing machine may have deleted branches
 		select {
 		case <-moved:
 			moved = s.changed.Next()

@@ -39,7 +39,7 @@ func (s *story) missing(id objectstore.Hash) bool {
 	return !here
 }
 
-// Undone blocks and those of deleted branches go, with their index and working trees. What a branch, a tag, a
+// Undone blocks and those of deleted branches go, with their index. What a branch, a tag, a
 // head statement or a merge needs stays, and all answers are as before.
 func TestCollect(t *testing.T) {
 	tier.Slow(t)
@@ -68,7 +68,7 @@ func TestCollect(t *testing.T) {
 	again := s.call("", "shop", "sell", args{"sku": "tea-8", "n": int64(1)}).Block
 	s.undo("", 1)
 
-	if g := s.collect(false, false); g.Blocks != 0 || g.Waiting != 4 || g.Trees != 1 {
+	if g := s.collect(false, false); g.Blocks != 0 || g.Waiting != 4 || g.Trees != 0 {
 		t.Fatalf("first %+v", g)
 	}
 	if dir := filepath.Join(s.dir, ".aergo", "work"); t.Failed() {

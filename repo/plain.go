@@ -68,14 +68,14 @@ func (p Plain) Shared(open func(path string) (io.Closer, error)) (io.Closer, err
 
 	type gateKey txlock.Key
 	scratch := p.r.pipeline.Scratch()
-	shared, err := scratch.Shared(gateKey(p.key), func(string) (io.Closer, error) { return &gate{}, nil })
+	shared, err := scratch.Shared(p.key.Branch, gateKey(p.key), func(string) (io.Closer, error) { return &gate{}, nil })
 	if err != nil {
 		return nil, err
 	}
 	g := shared.(*gate)
 	g.Lock()
 	defer g.Unlock()
-	return scratch.Shared(p.key, open)
+	return scratch.Shared(p.key.Branch, p.key, open)
 }
 
 // gate keeps the first connections of a pool from each copying the database and drawing its own range of keys.

@@ -227,7 +227,7 @@ func (r *Repository) createSideBranch(key crypto.Signer, creator signer, planned
 }
 
 func (r *Repository) removeBranch(rec branch.Record) error {
-	return r.pipeline.Update(func(b objectstore.Batch) error { return r.ledger.RemoveBranch(b, rec) })
+	return r.pipeline.RemoveBranch(rec)
 }
 
 // A sideBranch has restated edits that wait for their merge.

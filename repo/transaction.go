@@ -417,7 +417,7 @@ func (t *Transaction) lookUp(ctx context.Context, r *Repository, access *sqlcont
 
 // inWorkspace runs fn on a workspace that has the transaction's changes.
 func (t *Transaction) inWorkspace(r *Repository, fn func(*sqlcontract.Workspace) error) error {
-	use := commit.Use{User: t.begun, Branch: t.Branch}
+	use := commit.Use{User: t.begun, Branch: t.target.ID}
 	if t.isolation == ReadCommitted && len(t.joined) > 0 {
 		use.Follows = t.joined[0]
 	}

@@ -40,3 +40,7 @@ const slotTimeout = 10 * time.Second
 
 // maxSignAttempts is how often SignUnlocked runs a write. Two are enough unless the head or the directory changes meanwhile.
 const maxSignAttempts = 5
+
+// surplusDivisor divides the size of a deleted branch's working tree. If the branch's own rows exceed the result, no other branch gets the
+// tree, because its files would not shrink.
+const surplusDivisor = 8

@@ -24,7 +24,8 @@ type lane struct {
 	tree    *sqlcontract.Tree // nil if it is not open
 	treeDir string            // empty if there is no tree, or it is in memory
 	// Invariant: visibleHead is not zero exactly while the tree is borrowed. Queries then read this block.
-	visibleHead objectstore.Hash
+	visibleHead   objectstore.Hash
+	awaitsRelease bool // the branch was deleted while its tree was borrowed
 }
 
 // previewLane is a pseudo-branch with its own lock, so that previews do not block calls. It has a working tree only if trees are in

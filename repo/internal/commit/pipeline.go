@@ -62,7 +62,7 @@ type Pipeline struct {
 // New returns the pipeline of a ledger. It touches no file yet.
 func New(c Config) *Pipeline {
 	p := &Pipeline{config: c, ledger: c.Ledger, slots: make(chan struct{}, maxTrees), lanes: map[branch.ID]*lane{}}
-	p.scratch.p, p.scratch.shared = p, map[any]io.Closer{}
+	p.scratch.p, p.scratch.shared = p, map[any]sharedObject{}
 	if !c.TempTrees {
 		p.treeDir = c.TreeDir
 	}

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/tempdir"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -34,7 +36,7 @@ type Scratch struct {
 	dir    string       // "" until it is needed
 	temp   *tempdir.Dir // is dir if that is not among the working trees, and otherwise nil
 	idle   []*workspace // the least recently used first
-	shared map[any]io.Closer
+	shared map[any]sharedObject
 	era    int // counts the calls of clear
 
 	previews   *sqlcontract.Tree // nil until it is needed; only the holder of previewLane uses it
@@ -51,7 +53,7 @@ type workspace struct {
 // Use says for whom a workspace is wanted.
 type Use struct {
 	User   any
-	Branch string
+	Branch branch.ID
 	// Follows is the contract that the user writes if each of its statements moves to the head of the branch, and otherwise "". Such users
 	// take turns in one workspace while their logs are very short.
 	Follows string
@@ -215,7 +217,7 @@ func (s *Scratch) previewTree() (_ *sqlcontract.Tree, err error) {
 	return s.previews, err
 }
 
-// dropPreviewTree deletes that tree after it has failed. The next preview gets a new one.
+// dropPreviewTree deletes that tree. The next preview gets a new one.
 func (s *Scratch) dropPreviewTree() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -245,35 +247,54 @@ func (s *Scratch) Discard(user any) (err error) {
 	return err
 }
 
-// Shared returns the object under a key. The first call makes it with open, which gets the path for a file.
-func (s *Scratch) Shared(key any, open func(path string) (io.Closer, error)) (io.Closer, error) {
+// A sharedObject is an object of Shared, with the folder of its files.
+type sharedObject struct {
+	io.Closer
+	branch branch.ID
+	dir    string
+}
+
+func (o sharedObject) remove() error { return errors.Join(o.Close(), os.RemoveAll(o.dir)) }
+
+// Shared returns the object under a key. The first call makes it with open, which gets the path for a file. The object is closed when its
+// branch is deleted.
+func (s *Scratch) Shared(id branch.ID, key any, open func(path string) (io.Closer, error)) (_ io.Closer, err error) {
 	if err := s.prepare(); err != nil {
 		return nil, err
 	}
 	s.mu.Lock()
-	object, dir, err := s.shared[key], "", error(nil)
-	if object == nil {
-		dir, err = s.newDir()
+	object, exists := s.shared[key]
+	if !exists {
+		object.branch = id
+		object.dir, err = s.newDir()
 	}
 	era := s.era
-	if s.mu.Unlock(); object != nil || err != nil {
-		return object, err
+	s.mu.Unlock()
+	if exists || err != nil {
+		return object.Closer, err
 	}
-	made, err := open(filepath.Join(dir, "db")) // without the lock, because it takes long and uses a working tree
+
+	object.Closer, err = open(filepath.Join(object.dir, "db")) // without the lock, because it takes long and uses a working tree
 	if err != nil {
-		return nil, errors.Join(err, os.RemoveAll(dir))
+		return nil, errors.Join(err, os.RemoveAll(object.dir))
 	}
 	s.mu.Lock()
-	if s.shared[key] == nil && era == s.era {
+	_, exists = s.shared[key]
+	isDeleted := s.p.isDeleted(id)
+	if !exists && !isDeleted && era == s.era {
 		defer s.mu.Unlock()
-		s.shared[key] = made
-		return made, nil
+		s.shared[key] = object
+		return object.Closer, nil
 	}
 	s.mu.Unlock()
-	if err := errors.Join(made.Close(), os.RemoveAll(dir)); err != nil {
+
+	if err := object.remove(); err != nil {
 		return nil, err
 	}
-	return s.Shared(key, open)
+	if isDeleted {
+		return nil, fault.New(fault.NoSuchBranch, "", "the branch was deleted while its database was being opened")
+	}
+	return s.Shared(id, key, open)
 }
 
 // clear closes and deletes everything.

@@ -71,10 +71,16 @@ func (p *Pipeline) showHead(l *lane, head objectstore.Hash) {
 // returnTree ends borrowTree. It closes a broken tree, which the next use rebuilds.
 func (p *Pipeline) returnTree(l *lane, broken bool) {
 	p.mu.Lock()
-	defer p.mu.Unlock()
 	l.visibleHead = objectstore.Hash{}
 	if broken {
 		_ = l.closeTree() // only a cache
+	}
+	awaitsRelease := l.awaitsRelease
+	l.awaitsRelease = false
+	p.mu.Unlock()
+
+	if awaitsRelease {
+		p.releaseTrees()
 	}
 }
 

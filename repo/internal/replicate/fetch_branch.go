@@ -247,6 +247,9 @@ func (r *Replica) saveBranch(in *receiver, is *FetchedBranch) error {
 	if err := in.ledger.States().Close(); err != nil { // store the state of the new head if the last stored state is far away
 		return err
 	}
+	if in.pusher != "" {
+		defer r.pipeline.ReleaseDeleted() // see deletePushed
+	}
 	defer r.changed.Send()         // also for requests of blocks that a branch has left
 	defer r.pipeline.Exclusive()() // no block is made while heads move
 	return in.db.Save()

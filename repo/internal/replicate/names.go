@@ -148,7 +148,7 @@ func (r *Replica) prune(did *Fetched, id branch.ID, remote string) error {
 			return err
 		}
 		if err = change.MayDelete(l, rec, st.Block == head); err == nil {
-			err = r.pipeline.Update(func(b objectstore.Batch) error { return l.RemoveBranch(b, rec) })
+			err = r.pipeline.RemoveBranch(rec)
 		}
 		if fault.Of(err) != nil && !fault.IsLocalFailure(err) {
 			did.Kept = append(did.Kept, string(rec.Name))

@@ -4,7 +4,6 @@ import (
 	"regexp"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 )
 
@@ -38,5 +37,5 @@ func (r *Replica) dropSideBranch(id branch.ID, remote string) error {
 	if err != nil || isWanted {
 		return err
 	}
-	return r.pipeline.Update(func(b objectstore.Batch) error { return l.RemoveBranch(b, rec) })
+	return r.pipeline.RemoveBranch(rec)
 }

@@ -34,11 +34,12 @@ type Conn struct {
 	// AsMain calls the schema "main", as in any SQLite file, and not Name.
 	AsMain bool
 
-	mu   sync.Mutex // held by each method, because a writer that has waited too long rolls this connection back
-	db   database
-	file *file
-	conn *sqlite.Conn
-	ctx  context.Context // of the running statement
+	mu      sync.Mutex // held by each method, because a writer that has waited too long rolls this connection back
+	db      database
+	file    *file
+	conn    *sqlite.Conn
+	ctx     context.Context // of the running statement
+	streams int             // queries whose rows are still being read
 	statements
 	transaction
 }
@@ -59,12 +60,41 @@ func (c *Conn) Close() error {
 }
 
 func (c *Conn) close() error {
+	c.pragmas = nil
 	if c.conn == nil {
 		return nil
 	}
-	err := errors.Join(c.end(), c.conn.Close())
-	c.conn, c.file, c.statements = nil, nil, statements{}
+	return errors.Join(c.end(), c.detach())
+}
+
+// detach closes the connection to the file. The next attach repeats its PRAGMAs.
+func (c *Conn) detach() error {
+	if c.file != nil {
+		c.file.users.Delete(c)
+	}
+	err := c.conn.Close()
+	c.conn, c.file, c.statements = nil, nil, statements{pragmas: c.pragmas}
 	return err
+}
+
+// leaveIfIdle detaches from a closed file, whose disk space an idle connection of a pool would keep. A busy connection does so in unlock.
+func (c *Conn) leaveIfIdle(f *file) {
+	if !c.mu.TryLock() {
+		return
+	}
+	defer c.mu.Unlock()
+	if c.file == f && !c.open && c.streams == 0 {
+		_ = c.detach() // the file is being deleted
+	}
+}
+
+// unlock ends a method after which the connection may be idle.
+func (c *Conn) unlock() {
+	f := c.file
+	c.mu.Unlock()
+	if f != nil && f.closed.Load() {
+		c.leaveIfIdle(f)
+	}
 }
 
 // maxValue is the length of the longest value that a statement may compute.
@@ -89,7 +119,7 @@ func (c *Conn) attach(t Target) (err error) {
 		return err
 	}
 	if c.conn != nil {
-		err = c.conn.Close()
+		err = c.detach()
 	}
 	c.file, c.statements = nil, statements{cached: map[string]*statement{}, pragmas: c.pragmas}
 	conn, failed := f.connect(sqlite.Options{})
@@ -106,13 +136,14 @@ func (c *Conn) attach(t Target) (err error) {
 		return err
 	}
 	c.file = f
+	f.users.Store(c, nil)
 	return nil
 }
 
 // Run runs the statements of a script until one fails. The result is that of the last one. args are values or sqlcontract.Named.
 func (c *Conn) Run(ctx context.Context, t Target, sql string, args ...any) (res Result, err error) {
 	c.mu.Lock()
-	defer c.mu.Unlock()
+	defer c.unlock()
 	if err := cmp.Or(ctx.Err(), c.attach(t)); err != nil {
 		return res, err
 	}
@@ -236,6 +267,7 @@ func (c *Conn) step(s *statement) (res Result, err error) {
 		answer.Types = append(answer.Types, s.ColumnDecltype(i))
 	}
 	if res.Rows = answer.Result(c.ctx); s.streaming {
+		c.streams++
 		res.Rows = answer.Followed(c.ctx, &stream{c, s, c.ctx})
 	}
 	return res, nil
@@ -256,7 +288,7 @@ type stream struct {
 
 func (r *stream) Next() ([]any, error) {
 	r.c.mu.Lock()
-	defer r.c.mu.Unlock()
+	defer r.c.unlock()
 	if err := cmp.Or(r.ctx.Err(), r.c.aborted); r.s == nil || err != nil {
 		return nil, err
 	}
@@ -275,7 +307,7 @@ func (r *stream) Next() ([]any, error) {
 
 func (r *stream) Close() error {
 	r.c.mu.Lock()
-	defer r.c.mu.Unlock()
+	defer r.c.unlock()
 	r.release()
 	return nil
 }
@@ -283,6 +315,7 @@ func (r *stream) Close() error {
 func (r *stream) release() {
 	if r.s != nil {
 		r.c.release(r.s)
+		r.c.streams--
 		r.s = nil
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"sync/atomic"
 
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
@@ -18,7 +19,9 @@ import (
 
 // file is the shared copy of a plain database.
 type file struct {
-	path string
+	path   string
+	closed atomic.Bool
+	users  sync.Map // its keys are the *Conn that have the file open
 
 	// mu guards the fields below. It is taken after the mutex of a Conn.
 	mu      sync.Mutex
@@ -81,6 +84,11 @@ func (d database) file() (*file, error) {
 
 // Close implements io.Closer. A transaction that is open on the file can still end.
 func (f *file) Close() error {
+	f.closed.Store(true)
+	for user := range f.users.Range {
+		user.(*Conn).leaveIfIdle(f)
+	}
+
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	conn := f.conn
