@@ -121,8 +121,14 @@ func (m *merger) mergeRow(t *table, e *entry) (row, error) {
 	case b == nil:
 		return m.mergeInserts(t, e, o, th)
 	case t.hasNoKey() && t.isEditedBy(e, ours) && t.isEditedBy(e, theirs) && !sameCells(t.content(o), t.content(th)) && t.areOtherRows(b, o, th):
-		m.FollowsRows = true
-		return m.chooseRow(t, e)
+		areEdits, err := m.areSeparateEdits(t, e)
+		if err != nil {
+			return nil, err
+		}
+		if !areEdits {
+			m.FollowsRows = true
+			return m.chooseRow(t, e)
+		}
 	}
 
 	key, err := t.stateKey(o)
@@ -154,7 +160,7 @@ func (m *merger) mergeRow(t *table, e *entry) (row, error) {
 	return merged, nil
 }
 
-// areOtherRows tells whether both sides have changed old columns of a row. Without a key, such a change cannot be told from a replacement.
+// areOtherRows tells whether both sides have changed old columns of a row. Without a key, such a change may be a replacement.
 func (t *table) areOtherRows(b, o, th row) bool {
 	return !sameCells(t.content(b), t.content(o)) && !sameCells(t.content(b), t.content(th))
 }

@@ -17,6 +17,7 @@ type entry struct {
 	stays         bool
 	isEditedLater bool  // one side has deleted it, and the other one has written it apart from a migration
 	isUnmatched   bool  // one side lacks it, although it has the commit that has inserted it
+	mayHaveMoved  bool  // it has no key, and its rowid may mean another row on one side
 	isChosen      bool  // a conflict was about it
 	mayBeDeleted  bool  // the conflict about its deletion is open
 	followsParent bool  // it stays because the row does with which a side has deleted it
@@ -183,6 +184,9 @@ func (m *merger) identifyNumbered(t *table) error {
 		p, err := m.pairRows(t, side, stored)
 		if err != nil {
 			return err
+		}
+		if t.hasNoKey() {
+			t.markMovedRows(p, side, inBase)
 		}
 		for _, all := range stored {
 			r := all[side]
@@ -362,7 +366,7 @@ func (t *table) areUnrelated(a, b row) bool {
 }
 
 // resemblance returns in how many columns two rows agree, or 0 if that is less than half of them. Only columns that all versions have count.
-// A wrong guess costs only a conflict, because the cells of a row without a key are never merged.
+// A wrong guess costs only a conflict, because the cells of a row without a key are merged only if it has stayed in its place.
 func (t *table) resemblance(a, b row) int {
 	number, all, equal := t.numberSlot(), 0, 0
 	for i, s := range t.slots[:t.width()] {

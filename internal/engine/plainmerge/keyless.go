@@ -173,3 +173,46 @@ func (t *table) pairByNextRow(p *pairing, added []row) {
 		}
 	}
 }
+
+// markMovedRows sets mayHaveMoved for the rows of the base that a side has changed. A row that seems to be edited in its place may also be
+// one of the next rows, if these are gone and a VACUUM has closed the gap.
+func (t *table) markMovedRows(p *pairing, side int, inBase map[int64]*entry) {
+	var gone []row // the next rows that have left their places
+	for _, old := range slices.Backward(p.removed) {
+		number := numberOf(old)
+		if from, isPaired := p.from[number]; !isPaired || from != number {
+			inBase[number].mayHaveMoved = true
+			gone = append(gone, old)
+			continue
+		}
+
+		new := t.storedUnder(number)[side]
+		inPlace := max(t.resemblance(old, new), 1)
+		if slices.ContainsFunc(gone, func(next row) bool { return t.resemblance(next, new) >= inPlace }) {
+			inBase[number].mayHaveMoved = true
+		}
+		gone = nil
+	}
+}
+
+// areSeparateEdits tells whether the sides have changed different columns of a row without a key, and neither has moved or replaced it.
+func (m *merger) areSeparateEdits(t *table, e *entry) (bool, error) {
+	if e.mayHaveMoved || e.baseFrom != base {
+		return false, nil
+	}
+	b, o, th := t.placed(e, base), t.placed(e, ours), t.placed(e, theirs)
+	for i := len(t.Key); i < t.width(); i++ {
+		isChangedByBoth := !sameCell(b[i], o[i]) && !sameCell(b[i], th[i])
+		if isChangedByBoth && !sameCell(o[i], th[i]) {
+			return false, nil
+		}
+	}
+
+	for _, side := range sides {
+		isReplaced, err := m.hasInserted(t, side, e.rows[base], e.rows[side])
+		if err != nil || isReplaced {
+			return false, err
+		}
+	}
+	return true, nil
+}

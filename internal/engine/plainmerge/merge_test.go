@@ -111,6 +111,12 @@ func TestMerge(t *testing.T) {
 			ours: "UPDATE log SET rowid = 9, n = 1 WHERE who = 'c'", theirs: "UPDATE log SET n = 2 WHERE who = 'c'", take: TakeTheirs,
 			query: "SELECT n FROM log WHERE who = 'c'", want: "2",
 		},
+		"edits of different columns of a row without a key merge": {
+			ours: "UPDATE log SET who = 'B' WHERE who = 'b'", theirs: "UPDATE log SET n = 2 WHERE who = 'b'", query: "SELECT * FROM log", want: "a|0 B|2 c|0",
+		},
+		"they are a conflict if the next row may have taken its place": {
+			ours: "DELETE FROM log WHERE who = 'b'; UPDATE log SET who = 'C' WHERE who = 'c'; VACUUM", theirs: "UPDATE log SET n = 2 WHERE who = 'b'", conflicts: 1,
+		},
 		"an edit follows a renamed column": {
 			ours: "ALTER TABLE customer RENAME name TO title", theirs: "UPDATE customer SET name = 'Ann' WHERE id = 1", query: "SELECT title FROM customer", want: "Ann ben",
 		},

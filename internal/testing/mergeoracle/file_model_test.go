@@ -236,7 +236,7 @@ func (a *assertion) interferes(b *assertion) bool {
 	case a.table != b.table:
 		return false
 	case isSameRow:
-		return a.column == b.column || a.column == tagName || a.table == logTable // the cells of a row without a key are never merged
+		return a.column == b.column || a.column == tagName || a.table == logTable // a row without a key may have moved
 	}
 	return a.row == "" && a.spot == b.spot
 }
