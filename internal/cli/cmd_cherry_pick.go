@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -91,7 +92,7 @@ func runCherryPick(a *app, c *ucli.Context) error {
 	}
 	m, err := flags.View(c, r).CherryPick(a.ctx, key, rev, o)
 	if err != nil {
-		return a.showStop(m, a.withRetryAdvice(a.branchError(r, rev, err), lastOfRange(rev), into))
+		return a.showStop(m, jsonview.MergeOf(m), a.withRetryAdvice(a.branchError(r, rev, err), lastOfRange(rev), into))
 	}
 	return pickedLines(a, m, into, o.DryRun)
 }

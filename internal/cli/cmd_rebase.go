@@ -69,7 +69,7 @@ func runRebase(a *app, c *ucli.Context) error {
 		}
 		o.DryRun = false
 		if res, err = r.RebaseWith(a.ctx, key, upstream, o); err != nil {
-			return a.showStop(res.MergeResult, err)
+			return a.showStop(res.MergeResult, jsonview.RebaseOf(res), err)
 		}
 	}
 	if stops {

@@ -86,7 +86,7 @@ func (a *app) mergeFrom(r *repo.Repository, source string, o repo.MergeOptions) 
 		if o.Careful {
 			command += " --careful"
 		}
-		return a.showStop(m, a.branchError(r, source, a.askProducer(err, command)))
+		return a.showStop(m, jsonview.MergeOf(m), a.branchError(r, source, a.askProducer(err, command)))
 	}
 	hasMore, err := hasUnmergedSince(r.Ledger(), source, seen, into)
 	if err != nil {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -59,18 +60,26 @@ func (a *app) confirmLossCount(edits int) error {
 	return err
 }
 
-// showStop prints the conflicts of a merge that has stopped with err, and returns err.
-func (a *app) showStop(m repo.MergeResult, err error) error {
-	if fault.Is(err, fault.ReplayDiffers) && !a.JSON {
-		a.merges().ConflictLines(m.Conflicts)
-		canAdopt := cmdline.CanonicalFlag(a.cmd.Command.Flags, "adopt") != "" && !a.cmd.Bool("adopt")
-		if canAdopt && mergeview.ExcludesForSigner(m) {
-			way := "add --adopt"
-			if len(m.Conflicts) > 0 {
-				way = "aergo merge --abort, then " + way
-			}
-			a.Say("If you trust the work whose signer may not write here, you can sign it yourself: %s.", way)
+// showStop prints the conflicts of a merge that has stopped with err, and returns err. record is the command's result for --json.
+func (a *app) showStop(m repo.MergeResult, record any, err error) error {
+	if !fault.Is(err, fault.ReplayDiffers) {
+		return err
+	}
+	if a.JSON {
+		if len(m.Conflicts) == 0 {
+			return err
 		}
+		return cmp.Or(a.emit(record), err)
+	}
+
+	a.merges().ConflictLines(m.Conflicts)
+	canAdopt := cmdline.CanonicalFlag(a.cmd.Command.Flags, "adopt") != "" && !a.cmd.Bool("adopt")
+	if canAdopt && mergeview.ExcludesForSigner(m) {
+		way := "add --adopt"
+		if len(m.Conflicts) > 0 {
+			way = "aergo merge --abort, then " + way
+		}
+		a.Say("If you trust the work whose signer may not write here, you can sign it yourself: %s.", way)
 	}
 	return err
 }
