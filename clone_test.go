@@ -41,6 +41,17 @@ func TestABranchOfTheOfficeReachesTheVans(t *testing.T) {
 	wantTea(t, van, "stock", "4")
 }
 
+func TestABranchPublishesNothingWithTheResultsOfTheSecondRelease(t *testing.T) {
+	t.Setenv("AERGO_COMPAT", "1.1")
+	o := newOffice(t)
+	van := o.van(nil)
+	exec(van, "CALL shop.sell('tea', 3)")
+
+	wantTea(t, must(van.Branch(ctx, "tour")), "stock", "10")
+	wantTea(t, o.DB, "stock", "10")
+	wantTea(t, van, "stock", "7")
+}
+
 func TestABranchWhoseNameIsTakenContinuesUnderAnother(t *testing.T) {
 	o := newOffice(t)
 	van := o.van(nil)

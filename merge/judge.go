@@ -242,13 +242,16 @@ func (j *judge) judgeIncluded(s *sqlcontract.Session, e *step, here []sqlcontrac
 		j.add(e, Finding{Kind: Misplaced, Text: "would not give a row the parent that its author did", listed: true})
 	case len(x.troubled) > 0:
 		f := x.finding()
-		f.listed = e.class == adHoc
+		f.listed = e.class == adHoc || x.overwrites && j.isListedImport(e)
 		j.add(e, f)
 	case x.skipsUnfit && e.class == adHoc && !j.sweeps(e):
 		j.addSkipped(e, x)
 	}
 	return j.arrive(s, e, x)
 }
+
+// isListedImport tells whether a step belongs to an import whose losses only a careful merge minds.
+func (j *judge) isListedImport(e *step) bool { return e.class == imported && j.terms.SecondRelease }
 
 // addSkipped records that a step arrives without one of its rows, which has no form on the target.
 func (j *judge) addSkipped(e *step, x *effect) {
@@ -304,7 +307,8 @@ func (j *judge) judgeExcluded(s *sqlcontract.Session, e *step, receipt sqlcontra
 	if err != nil {
 		return err
 	}
-	f := Finding{Kind: Omitted, Text: "would be excluded", Receipt: receipt, listed: refused || !e.isGenerated() && !isNeedless}
+	f := Finding{Kind: Omitted, Text: "would be excluded", Receipt: receipt}
+	f.listed = refused || j.isListedImport(e) || !e.isGenerated() && !isNeedless
 	if isStale(receipt.Code) {
 		f.Kind = Stale
 	}

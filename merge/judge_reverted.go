@@ -18,7 +18,7 @@ func (j *judge) judgeReverted(u *unit) error {
 		if !block.IsZero() {
 			text := "does not run again, because " + j.terms.Target + " has run it and reverted it. " +
 				"To bring it back, revert " + block.Short() + " there"
-			j.add(e, Finding{Kind: Omitted, Text: text, listed: j.terms.FirstRelease})
+			j.add(e, Finding{Kind: Omitted, Text: text, listed: j.terms.FirstRelease || j.terms.SecondRelease})
 			return nil
 		}
 	}

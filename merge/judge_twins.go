@@ -48,6 +48,6 @@ func (j *judge) judgeTwins(e *step, changes []sqlcontract.RowChange) error {
 		e.unit.repeatedBy, e.unit.repeated = e, rows
 		return nil
 	}
-	j.add(e, Finding{Kind: Dropped, Text: "would delete a row that " + j.terms.Target + " has inserted too", Rows: rows, listed: e.class != imported})
+	j.add(e, Finding{Kind: Dropped, Text: "would delete a row that " + j.terms.Target + " has inserted too", Rows: rows, listed: e.class != imported || j.isListedImport(e)})
 	return nil
 }

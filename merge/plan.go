@@ -31,6 +31,9 @@ type Terms struct {
 	IsBeside     bool // the cherry-pick is made on a side branch, which is then merged into the branch
 	FirstRelease bool // the caller expects the verdicts of release 1.0, and no stop before them
 
+	// SecondRelease only lists the losses of imports and of reverted edits, with which release 1.1 completed a merge.
+	SecondRelease bool
+
 	// LaterWork has the waiting transactions that follow the source, and were made on the target or on a later block.
 	LaterWork []sqlcontract.Transaction
 
@@ -98,7 +101,8 @@ func (p *Planner) Decide(s *sqlcontract.Session, part objectstore.Hash, outcomes
 	if err := p.judge.judgeFiles(s, outcomes); err != nil {
 		return Decision{}, err
 	}
-	if s.MergesSchemas() && !p.terms.FirstRelease && !p.judge.guard.Skip {
+	replaysUndone := p.terms.FirstRelease || p.terms.SecondRelease
+	if s.MergesSchemas() && !replaysUndone && !p.judge.guard.Skip {
 		if err := p.judge.judgeUndone(); err != nil {
 			return Decision{}, err
 		}

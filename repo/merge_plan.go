@@ -46,6 +46,10 @@ func (d *draft) terms(ctx context.Context, source objectstore.Hash, o MergeOptio
 	if err != nil {
 		return merge.Terms{}, err
 	}
+	secondRelease, err := d.r.mergesLikeSecondRelease(ctx, o)
+	if err != nil {
+		return merge.Terms{}, err
+	}
 	careful, err := d.r.MergesCarefully()
 	if err != nil {
 		return merge.Terms{}, err
@@ -60,23 +64,24 @@ func (d *draft) terms(ctx context.Context, source objectstore.Hash, o MergeOptio
 		target = "the upstream"
 	}
 	return merge.Terms{
-		Target:       target,
-		Source:       source,
-		Contained:    o.contained,
-		Careful:      o.Careful || careful,
-		AllowChanged: d.r.allowChanged,
-		AllOrNothing: o.AllOrNothing,
-		OnlyReplay:   o.Strict || o.requested,
-		Restart:      d.restarts || o.rebases,
-		Update:       o.Update && d.restarts && !o.resumes,
-		UnitChoices:  o.resolved.needRestating(),
-		IsWaiting:    o.pushes,
-		IsBeside:     d.landsOn != nil,
-		FirstRelease: firstRelease && isOwn,
-		CanRestate:   o.canRestate,
-		LaterWork:    o.laterWork,
-		Orphan:       orphan,
-		Admits:       d.admitsSigner,
+		Target:        target,
+		Source:        source,
+		Contained:     o.contained,
+		Careful:       o.Careful || careful,
+		AllowChanged:  d.r.allowChanged,
+		AllOrNothing:  o.AllOrNothing,
+		OnlyReplay:    o.Strict || o.requested,
+		Restart:       d.restarts || o.rebases,
+		Update:        o.Update && d.restarts && !o.resumes,
+		UnitChoices:   o.resolved.needRestating(),
+		IsWaiting:     o.pushes,
+		IsBeside:      d.landsOn != nil,
+		FirstRelease:  firstRelease && isOwn,
+		SecondRelease: secondRelease && isOwn,
+		CanRestate:    o.canRestate,
+		LaterWork:     o.laterWork,
+		Orphan:        orphan,
+		Admits:        d.admitsSigner,
 	}, nil
 }
 

@@ -36,7 +36,7 @@ func (r *Repository) cherryPickByRequest(ctx context.Context, to courier, by sig
 		return res, err
 	}
 
-	isSimple := !res.restates && !r.allowChanged && res.Left == 0 && len(res.Verdicts) <= maxRequestedPicks
+	isSimple := !res.restates && !r.mayNeedAllowance(ctx, res) && res.Left == 0 && len(res.Verdicts) <= maxRequestedPicks
 	switch {
 	case len(res.Conflicts) > 0:
 		return res, r.openRequestedPick(ask, res, o)

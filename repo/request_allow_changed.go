@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/compatmode"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 )
@@ -19,16 +20,23 @@ func (r *Repository) guarded() *Repository {
 	return v
 }
 
-// needsAllowance tells whether only AllowChanged gives the result of a preview, so that a producer would merge otherwise, or refuse.
+// mayNeedAllowance tells whether a preview can have accepted more than another producer would.
+func (r *Repository) mayNeedAllowance(ctx context.Context, preview MergeResult) bool {
+	return r.allowChanged || preview.Losses > 0 && compatmode.Of(ctx) != compatmode.Current
+}
+
+// needsAllowance tells whether only AllowChanged or AERGO_COMPAT gives the result of a preview, so that a producer would merge otherwise,
+// or refuse.
 func (r *Repository) needsAllowance(ctx context.Context, by signer, allowed MergeResult, o MergeOptions) (bool, error) {
-	if !r.allowChanged || allowed.restates || len(allowed.Conflicts) > 0 {
+	if !r.mayNeedAllowance(ctx, allowed) || allowed.restates || len(allowed.Conflicts) > 0 {
 		return false, nil
 	}
-	if !allowed.Part.IsZero() { // a preview does not compute the later blocks
+	if r.allowChanged && !allowed.Part.IsZero() { // a preview does not compute the later blocks
 		return true, nil
 	}
 
 	by.r = r.guarded()
+	ctx = compatmode.With(ctx, compatmode.Current)
 	usual, err := by.r.mergeBlock(ctx, by, allowed.Source, "", o)
 	if fault.Of(err) != nil && !fault.IsLocalFailure(err) {
 		return true, nil
@@ -37,7 +45,7 @@ func (r *Repository) needsAllowance(ctx context.Context, by signer, allowed Merg
 		return false, err
 	}
 
-	if usual.bringsNothing() { // see checkBringsWork
+	if r.allowChanged && usual.bringsNothing() { // see checkBringsWork
 		closesRequest, err := r.closesRequest(ctx, usual.Source, by.record)
 		if err != nil || closesRequest {
 			return closesRequest, err

@@ -48,7 +48,11 @@ func runDiff(a *app, c *ucli.Context) error {
 		if err != nil {
 			return err
 		}
-		if len(copies) > 0 || !a.hasWaiting("") {
+		leavesWaiting, err := a.leavesWaiting()
+		if err != nil {
+			return err
+		}
+		if len(copies) > 0 || leavesWaiting || !a.hasWaiting("") {
 			return diffUncommitted(a, c)
 		}
 		from = r.Ledger().Current() + "~0"

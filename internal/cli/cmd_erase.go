@@ -127,7 +127,7 @@ func fetchBeforeErasure(a *app, c *ucli.Context, r *repo.Repository) (fetched bo
 	if c.Bool("dry-run") {
 		return a.tryFetchFirst()
 	}
-	if err := a.deliverFirst(r, ""); err != nil { // waiting changes may have the values, too
+	if err := a.deliverWaiting(r, nil, ""); err != nil { // waiting changes may have the values, too
 		return false, err
 	}
 	return a.fetchFirst(r)

@@ -72,7 +72,7 @@ func switchBranch(a *app, c *ucli.Context, args []string, create bool) error {
 		if err != nil {
 			return err
 		}
-		err = a.deliverFirst(r, plan.start)
+		err = a.deliverForBranch(r, plan.start)
 		if takesWork {
 			stuck, err = a.findStuckWork(r, before, err)
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/compatmode"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
@@ -52,6 +53,12 @@ func (a *app) mergeFrom(r *repo.Repository, source string, o repo.MergeOptions) 
 	}
 	if err := a.deliverFirst(r, source, into); err != nil {
 		return err
+	}
+	if compatmode.Of(a.ctx) != compatmode.Current && !o.Careful { // a side branch would hide the losses from a careful host
+		o.Careful, err = a.hostMergesCarefully(into)
+		if err != nil {
+			return err
+		}
 	}
 	r = a.sending(r)
 	o.Keep, o.Brief = true, !a.JSON

@@ -10,6 +10,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/compatmode"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -23,6 +24,10 @@ import (
 
 // realLedger returns the open ledger without provisional blocks.
 func (a *app) realLedger() *ledger.Ledger { return a.repo.Ledger().Real() }
+
+// leavesWaiting reports whether the user expects a clone of release 1.1. Only its queries included the waiting work, and no command
+// pushed that to get a real block.
+func (a *app) leavesWaiting() (bool, error) { return compatmode.SecondApplies(a.ctx, a.realLedger()) }
 
 // waitingAt returns the waiting transactions that a revision includes.
 func (a *app) waitingAt(rev string) []sqlcontract.Transaction {
@@ -115,6 +120,10 @@ func (a *app) ahead(r *repo.Repository, rev string) *repo.Repository {
 
 // openPresent replaces the open repository by its present. A command that declares ShowsWaiting gets that from open.
 func (a *app) openPresent() (*repo.Repository, error) {
+	leavesWaiting, err := a.leavesWaiting()
+	if err != nil || leavesWaiting {
+		return a.repo, err
+	}
 	present, err := a.shownPresent(a.repo, namedRevisions(a.cmd)...)
 	if err != nil {
 		return nil, err
@@ -134,9 +143,36 @@ func namedRevisions(c *ucli.Context) []string {
 	return revisions
 }
 
-// deliverFirst pushes the user's waiting work if one of some revisions includes it, for a command that needs real blocks. It fails if that work
-// does not get its block.
+// deliverFirst is deliverWaiting for a command that needs real blocks, and that took the last real one in release 1.1.
 func (a *app) deliverFirst(r *repo.Repository, revisions ...string) error {
+	leavesWaiting, err := a.leavesWaiting()
+	if err != nil || leavesWaiting {
+		return err
+	}
+	return a.deliverWaiting(r, nil, revisions...)
+}
+
+// deliverForBranch is deliverFirst for the start of a new branch. A terminal asks, because nobody expects a local branch to publish work.
+func (a *app) deliverForBranch(r *repo.Repository, start string) error {
+	leavesWaiting, err := a.leavesWaiting()
+	if err != nil || leavesWaiting {
+		return err
+	}
+	confirm := func() error {
+		err := a.confirmOnTerminal("To begin the branch with your waiting changes, they must be pushed, and aergo undo cannot remove them then. Push them?")
+		if fault.Is(err, fault.Declined) {
+			a.pushDeclined = true
+			next := "To begin the branch without them: aergo branch NAME " + human.ShellWord(a.branchOfRevision(start)+"~0")
+			return fault.New(fault.Declined, next, "you did not confirm, so nothing was pushed, and no branch was made")
+		}
+		return err
+	}
+	return a.deliverWaiting(r, confirm, start)
+}
+
+// deliverWaiting pushes the user's waiting work if one of some revisions includes it. It fails if that work does not get its block.
+// confirm, which may be nil, can refuse the push.
+func (a *app) deliverWaiting(r *repo.Repository, confirm func() error, revisions ...string) error {
 	for _, rev := range revisions {
 		if !a.hasOwnWaiting(rev) {
 			continue
@@ -151,6 +187,11 @@ func (a *app) deliverFirst(r *repo.Repository, revisions ...string) error {
 
 		if countsBack(rev) || !a.hasServer() || !a.mayLogIn() {
 			return a.needsBlockError(rev, nil)
+		}
+		if confirm != nil {
+			if err := confirm(); err != nil {
+				return err
+			}
 		}
 		err = a.pushWaiting(r)
 		if fault.Is(err, fault.PermissionDenied) {
@@ -171,10 +212,14 @@ type deniedDelivery struct{ error }
 
 func (d deniedDelivery) Unwrap() error { return d.error }
 
-// deliverOrWarn is deliverFirst for a command that only names a head. If the work gets no block, it warns, and the command takes the last real one.
-func (a *app) deliverOrWarn(r *repo.Repository, revisions ...string) error {
-	err := a.deliverFirst(r, revisions...)
-	if !fault.Is(err, fault.StateConflict) || slices.ContainsFunc(revisions, countsBack) {
+// deliverOrWarn is deliverForBranch for a command that can go on with the last real block.
+func (a *app) deliverOrWarn(r *repo.Repository, start string) error {
+	return a.warnIfUndelivered(start, a.deliverForBranch(r, start))
+}
+
+// warnIfUndelivered replaces the error of a delivery by a warning, if the revision only names a head and its work has got no block.
+func (a *app) warnIfUndelivered(rev string, err error) error {
+	if !fault.Is(err, fault.StateConflict) || countsBack(rev) {
 		return err
 	}
 	a.Note("Warning: your waiting changes are not included, because they could not be pushed. The last real block is used.")
@@ -239,12 +284,17 @@ func (a *app) pushAdvice(err error) error {
 	return fault.New(cause.ID, strings.TrimSpace(cause.Next+"\nYour new tags, identities and rights count only after a push: aergo push"), "%w", err)
 }
 
+// branchOfRevision returns the branch of a revision that includes waiting work.
+func (a *app) branchOfRevision(rev string) string {
+	if ledger.CountsFromHead(rev) {
+		return a.realLedger().Current()
+	}
+	return rev
+}
+
 // needsBlockError says that a command has stopped, because the work that a revision includes is in no block. cause may be nil.
 func (a *app) needsBlockError(rev string, cause error) error {
-	name := rev
-	if ledger.CountsFromHead(rev) {
-		name = a.realLedger().Current()
-	}
+	name := a.branchOfRevision(rev)
 	next := "Send them, and repeat the command: " + cmp.Or(a.sendBy(), "aergo push") + ". To go on without them, name the last real block: " + name + "~0"
 	text := "this command needs a real block, but your last changes of " + name + " are not in one yet"
 	if cause == nil {

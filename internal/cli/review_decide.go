@@ -40,7 +40,8 @@ func (e reviewer) reviewed(number int64, kind mergerequest.Kind, careful bool) (
 	}
 
 	if kind == mergerequest.Merged {
-		if err := e.app.deliverOrWarn(e.Repo, q.Into); err != nil {
+		undelivered := e.app.deliverFirst(e.Repo, q.Into)
+		if err := e.app.warnIfUndelivered(q.Into, undelivered); err != nil {
 			return q, v, err
 		}
 	}

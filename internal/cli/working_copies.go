@@ -151,7 +151,13 @@ func (a *app) checkCopiesCanFollow(rule cmdline.CopyRule, c *ucli.Context) error
 
 // updateCopy brings a working copy to the current branch, unless it is in use or has changes.
 func (a *app) updateCopy(r *repo.Repository, name, path string) error {
+	expectsNoPush, err := a.leavesWaiting()
+	if err != nil {
+		return err
+	}
+
 	user := a.copyUser(r)
+	user.mayNotPush = expectsNoPush || a.pushDeclined
 	user.leavesWaiting = a.invocation.Command().Name != "pull"
 	done, err := workcopy.Update(a.ctx, user, name)
 	if user.undelivered && fault.Is(err, fault.StateConflict) {

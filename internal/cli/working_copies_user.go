@@ -14,6 +14,7 @@ import (
 type copyUser struct {
 	commandDB
 	leavesWaiting bool // commits that no longer apply to the branch stay as they are
+	mayNotPush    bool // Deliver fails instead
 	undelivered   bool // Deliver has failed
 }
 
@@ -46,7 +47,11 @@ func (u *copyUser) Submit(call repo.Call) (repo.Result, error) {
 }
 
 func (u *copyUser) Deliver(revision, _ string) error {
-	err := u.a.deliverFirst(u.r, revision)
+	if u.mayNotPush {
+		u.undelivered = true
+		return u.a.needsBlockError(revision, nil)
+	}
+	err := u.a.deliverWaiting(u.r, nil, revision)
 	u.undelivered = err != nil
 	return err
 }

@@ -1,5 +1,5 @@
-// Package compatmode reads the setting AERGO_COMPAT, with which a program asks for the answers of release 1.0 where
-// later releases answer differently. docs/reference/engine-1.md lists them.
+// Package compatmode reads the setting AERGO_COMPAT, with which a program asks for the results of an earlier release
+// where later releases give other ones. docs/reference/compatibility.md lists them.
 //
 // The mode may change how input is read, what its user agrees to sign, and how a result is reported. It must never
 // decide a receipt or a verdict, because replicas with different settings have to agree on every block.
@@ -23,15 +23,16 @@ type Mode string
 
 // The modes.
 const (
-	Current      Mode = ""
-	FirstRelease Mode = "1.0"
+	Current       Mode = ""
+	FirstRelease  Mode = "1.0"
+	SecondRelease Mode = "1.1"
 )
 
 // Read returns the mode of an environment. It refuses an unknown value.
 func Read(env func(name string) string) (Mode, error) {
 	mode := Mode(env(Variable))
-	if mode != Current && mode != FirstRelease {
-		return Current, fault.New(fault.InvalidValue, "Set it to 1.0 for the answers of release 1.0, or unset it.",
+	if mode != Current && mode != FirstRelease && mode != SecondRelease {
+		return Current, fault.New(fault.InvalidValue, "Set it to 1.0 or 1.1 for the results of that release, or unset it.",
 			"%s has the unknown value %q", Variable, string(mode))
 	}
 	return mode, nil
@@ -76,4 +77,13 @@ func Applies(ctx context.Context, ledger Ledger) (bool, error) {
 	}
 	engine, err := ledger.CurrentEngine()
 	return engine == 1, err
+}
+
+// SecondApplies reports whether work on a ledger gets the results of release 1.1. Release 1.0 had none of the changes
+// that this undoes, so its mode includes them wherever it applies.
+func SecondApplies(ctx context.Context, ledger Ledger) (bool, error) {
+	if Of(ctx) == SecondRelease {
+		return true, nil
+	}
+	return Applies(ctx, ledger)
 }

@@ -23,6 +23,9 @@ type Draft struct {
 	Notes    []Note   // what was changed or left out, and why
 
 	rules []rule // of a PostgreSQL dump
+
+	// isLiteral says that the file's values replace the stored ones as they are, as in release 1.1. Prepare sets it.
+	isLiteral bool
 }
 
 // Note describes something that the draft changed or left out.

@@ -101,6 +101,10 @@ func (f *File) Prepare(ctx context.Context, r *repo.Repository, o LoadOptions) (
 	if err != nil {
 		return "", err
 	}
+	f.Draft.isLiteral, err = compatmode.SecondApplies(ctx, r.Ledger())
+	if err != nil {
+		return "", err
+	}
 	if f.prepared.head.IsZero() || f.prepared.other != o.Other || sourceOf(c) != sourceOf(f.options.Deployed) {
 		if err := f.fit(ctx, r, o, c); err != nil {
 			return "", err

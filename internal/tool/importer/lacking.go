@@ -51,7 +51,8 @@ func (t *Table) mayLack(d *Draft, c *Column, kept sqlcontract.Column, other Othe
 	what := t.Name + "." + c.Name
 	addsColumn := slices.ContainsFunc(t.Columns, func(c Column) bool { return c.added })
 	isSparse := t.sheet != nil && t.sheet.Sparse() && !addsColumn
-	keepsValues := other == Update && !t.Counted() || other == Replace && !isSparse
+	meansNull := isSparse && (other == Replace || d.isLiteral)
+	keepsValues := !meansNull && (other == Replace || other == Update && !t.Counted())
 
 	switch {
 	case slices.Contains(t.Key, c.Name) && !isSparse:

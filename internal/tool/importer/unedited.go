@@ -262,6 +262,9 @@ func (f *File) restoreAltered(ctx context.Context, s *alterationSearch) error {
 	if err := s.checkKeys(); err != nil {
 		return err
 	}
+	if f.Draft.isLiteral {
+		return nil
+	}
 
 	s.restored = map[int64][]restoredCell{}
 	for a := range alterations {

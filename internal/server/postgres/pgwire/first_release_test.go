@@ -6,6 +6,17 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/compatmode"
 )
 
+func TestClientOfTheSecondReleaseFindsTheCodeInTheDetail(t *testing.T) {
+	t.Setenv(compatmode.Variable, "1.1")
+	c := connectToApplicationPort(t, "")
+	lastRow(t, c, "CREATE TABLE member (id serial PRIMARY KEY, email text UNIQUE); INSERT INTO member (email) VALUES ('a')")
+
+	failure := failureOf(t, c, "INSERT INTO member (email) VALUES ('a')")
+	if failure.Detail != "AG0412 this key is taken: member.email" {
+		t.Error(failure.Detail)
+	}
+}
+
 func TestClientOfTheFirstReleaseGetsItsAnswers(t *testing.T) {
 	t.Setenv(compatmode.Variable, "1.0")
 	m := openOn(t, 1)
