@@ -19,11 +19,12 @@ import (
 type alteration int
 
 const (
-	escapedFormula  alteration = iota // the CSV of a page has '=x for =x
-	droppedText                       // the empty text, or \N without its quotes, has become NULL
-	changedLineEnds                   // CR LF has become LF
-	shortenedNumber                   // a CSV has 7 for 007, 15 digits for more, or an exponent
-	alterations                       // their number
+	escapedFormula    alteration = iota // the CSV of a page has '=x for =x
+	escapedArithmetic                   // it also has '+1-2 for +1-2, unlike that of the API
+	droppedText                         // the empty text, or \N without its quotes, has become NULL
+	changedLineEnds                     // CR LF has become LF
+	shortenedNumber                     // a CSV has 7 for 007, 15 digits for more, or an exponent
+	alterations                         // their number
 )
 
 // fileSigns says what some cell of a file has. The first reading collects it for each column.
@@ -63,7 +64,7 @@ type alterationSearch struct {
 
 	found   [alterations][]restoredCell
 	spared  [alterations]int // cells that the alteration would have changed, and has not
-	escapes int              // cells that are escaped, and whose stored text would be
+	escapes [alterations]int // cells that are escaped, and whose stored text would be
 
 	// A shortened key is not restored, because 7 may be a new row beside 007.
 	fragileKeys     map[string]string // parts of stored keys, by spreadsheetNumber
@@ -115,7 +116,7 @@ func (s *alterationSearch) isInKey(column int) bool {
 
 // isFragileText reports whether some alteration changes a text, or whether it looks as if it had been escaped.
 func isFragileText(text string) bool {
-	return needsQuotes(text) || strings.Contains(text, "\r") || jsonview.EscapeFormula(text) != text || jsonview.UnescapeFormula(text) != text
+	return needsQuotes(text) || strings.Contains(text, "\r") || jsonview.EscapeComputed(text) != text || jsonview.UnescapeFormula(text) != text
 }
 
 // needsQuotes reports whether a value is a text that a CSV has only in quotes, because it is NULL without them.
@@ -220,16 +221,20 @@ func (s *alterationSearch) compareText(stored restoredCell, text string) {
 
 	old, _ := stored.value.(string)
 	bare := jsonview.UnescapeFormula(text)
-	wouldBeEscaped := jsonview.EscapeFormula(old) != old
+	wouldBeEscaped := jsonview.EscapeComputed(old) != old
+	escape := escapedFormula
+	if jsonview.IsArithmetic(bare) {
+		escape = escapedArithmetic
+	}
 	switch {
 	case bare != text && jsonview.UnescapeFormula(old) == old: // a stored apostrophe belongs to its text
-		s.found[escapedFormula] = append(s.found[escapedFormula], restoredCell{stored.at, stored.column, bare})
+		s.found[escape] = append(s.found[escape], restoredCell{stored.at, stored.column, bare})
 		if wouldBeEscaped {
-			s.escapes++
+			s.escapes[escape]++
 			text = bare
 		}
 	case wouldBeEscaped && text == old:
-		s.spared[escapedFormula]++
+		s.spared[escape]++
 	}
 
 	if text != old && strings.Contains(old, "\r") && lineEnds.Replace(text) == lineEnds.Replace(old) {
@@ -239,8 +244,8 @@ func (s *alterationSearch) compareText(stored restoredCell, text string) {
 
 // shows reports whether the file has undergone an alteration. A person may have removed some of the apostrophes.
 func (s *alterationSearch) shows(a alteration) bool {
-	if a == escapedFormula {
-		return s.escapes > 0 && s.escapes >= s.spared[a]
+	if a == escapedFormula || a == escapedArithmetic {
+		return s.escapes[a] > 0 && s.escapes[a] >= s.spared[a]
 	}
 	return len(s.found[a]) > 0 && s.spared[a] == 0
 }
@@ -297,10 +302,11 @@ func (s *alterationSearch) notes() (list []string) {
 		return fmt.Sprintf("%s (%s, first %s in %s %d)", text, aergosql.Plural(len(s.found[a]), "cell"), s.Columns[first.column].Name, s.line, first.at)
 	}
 	undone := [alterations]string{
-		escapedFormula:  "the apostrophe that a CSV download puts before a formula is removed",
-		droppedText:     "stored empty texts stay, because spreadsheets save them as empty cells",
-		changedLineEnds: "stored texts stay if only their line ends differ, because spreadsheets change these",
-		shortenedNumber: "stored values stay if only their leading zeros or last digits are missing, because spreadsheets drop these from a CSV",
+		escapedFormula:    "the apostrophe that a CSV download puts before a formula is removed",
+		escapedArithmetic: "the apostrophe that a CSV download puts before a text such as +1-2 is removed",
+		droppedText:       "stored empty texts stay, because spreadsheets save them as empty cells",
+		changedLineEnds:   "stored texts stay if only their line ends differ, because spreadsheets change these",
+		shortenedNumber:   "stored values stay if only their leading zeros or last digits are missing, because spreadsheets drop these from a CSV",
 	}
 	for a := range alterations {
 		if s.shows(a) {
@@ -308,8 +314,10 @@ func (s *alterationSearch) notes() (list []string) {
 		}
 	}
 
-	if !s.shows(escapedFormula) && len(s.found[escapedFormula]) > 0 {
-		list = append(list, withCells(escapedFormula, "an apostrophe before a formula is stored, because no stored row shows that a CSV download has added it"))
+	for _, a := range []alteration{escapedFormula, escapedArithmetic} {
+		if !s.shows(a) && len(s.found[a]) > 0 {
+			list = append(list, withCells(a, "an apostrophe before a formula is stored, because no stored row shows that a CSV download has added it"))
+		}
 	}
 	if s.shortenedKey != "" {
 		list = append(list, fmt.Sprintf("the key %s has lost digits in the file, as when a spreadsheet opens a CSV, so it counts as another row; an xlsx export keeps them", short(s.shortenedKey)))

@@ -68,7 +68,7 @@ func downloadOf(t *testing.T, r *repo.Repository) string {
 	defer rows.Close()
 	text := strings.Join(rows.Columns(), ",") + "\n"
 	for rows.Next() {
-		text += jsonview.Download(false)(rows.Values())
+		text += jsonview.PageDownload(false)(rows.Values())
 	}
 	if err := rows.Err(); err != nil {
 		t.Fatal(err)
@@ -96,7 +96,7 @@ var (
 	}
 	awkwardTexts = []string{
 		"NA", "NULL", "Total", "Source: the office", "=1+1", "- closed", "'quoted", "'=1+1", "@a", " lead", "trail ", "a\nb", "c\r\nd", "\tx", "007", "1234567890123456789",
-		"1.200", "3/4/26", "true", `a"b`, "a;b", "é😀", "_x0041_", "%",
+		"1.200", "3/4/26", "true", `a"b`, "a;b", "é😀", "_x0041_", "%", "+1-2", "-1:2",
 	}
 	awkwardValues = map[string][]string{
 		"INTEGER":       {"0", "1998", "-5", "9223372036854775807"},

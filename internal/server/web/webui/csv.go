@@ -22,7 +22,7 @@ func (v *visit) csvLine() (func([]any) string, error) {
 	if err != nil {
 		return nil, fault.New(fault.InvalidArgument, "Write raw=1 to get the texts unchanged.", "the parameter raw is 0 or 1, not %q", v.Asked("raw"))
 	}
-	return jsonview.Download(raw), nil
+	return jsonview.PageDownload(raw), nil
 }
 
 // checkNoPage refuses an address that asks for a later page of a download.

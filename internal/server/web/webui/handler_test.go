@@ -399,7 +399,10 @@ func TestSlowUpload(t *testing.T) {
 func TestFormulas(t *testing.T) {
 	s := open(t)
 	s.change(dd.SetVisibility{Public: true})
-	for text, cell := range map[string]string{"=1+1": "'=1+1", "@SUM(A1)": "'@SUM(A1)", "-1+cmd|x": "'-1+cmd|x", "+82 10-1234": "+82 10-1234", "-5": "-5", "tea": "tea"} {
+	for text, cell := range map[string]string{
+		"=1+1": "'=1+1", "@SUM(A1)": "'@SUM(A1)", "-1+cmd|x": "'-1+cmd|x", "+82 10-1234": "+82 10-1234", "-5": "-5", "tea": "tea",
+		"+1-2": "'+1-2", "+(1) - 2": "'+(1) - 2", "+4930123": "'+4930123", "-1:2": "'-1:2", "-02:00:00": "-02:00:00",
+	} {
 		if _, got := s.get("", "/shop/sql.csv?q="+url.QueryEscape("SELECT '"+text+"' AS x")); got != "x\n"+cell+"\n" {
 			t.Errorf("%s becomes %q", text, got)
 		}
