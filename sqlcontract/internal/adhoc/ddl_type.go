@@ -95,19 +95,29 @@ func (d Draft) migration() string {
 		case !empty:
 			statements = append(statements, "DELETE FROM "+aergosql.Name(t.Name))
 		}
-		var names, values []string
-		for _, c := range t.Columns {
-			if value := f.value(c); value != "" && !c.Generated {
-				names, values = append(names, c.Name), append(values, value)
-			}
-		}
-		statements = append(append(statements, f.requires...),
-			fmt.Sprintf("INSERT INTO %s (%s) SELECT %s FROM %s", aergosql.Name(t.Name), aergosql.Names(names...), strings.Join(values, ", "), f.from(ir.OldSchema)))
+		statements = append(statements, f.requires...)
+		statements = append(statements, f.insert(t))
 	}
 	if statements == nil {
 		return ""
 	}
 	return "\n  " + strings.Join(statements, ";\n  ") + ";\n"
+}
+
+// insert returns the statement that gives a table one row for each row of the active version.
+func (f fill) insert(t *ir.Table) string {
+	var names, values []string
+	for _, c := range t.Columns {
+		if value := f.value(c); value != "" && !c.Generated {
+			names, values = append(names, c.Name), append(values, value)
+		}
+	}
+
+	table, from := aergosql.Name(t.Name), f.from(ir.OldSchema)
+	if names == nil { // no column is kept, and a SELECT cannot ask for a default
+		return fmt.Sprintf("FOR kept IN (SELECT 1 AS one FROM %s) DO INSERT INTO %s (%s) VALUES (DEFAULT); END FOR", from, table, aergosql.Name(t.KeyNames()[0]))
+	}
+	return fmt.Sprintf("INSERT INTO %s (%s) SELECT %s FROM %s", table, aergosql.Names(names...), strings.Join(values, ", "), from)
 }
 
 // changeType reads TYPE name [USING expression].
