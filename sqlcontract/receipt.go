@@ -36,7 +36,7 @@ type Said = Output
 // Event is one EMIT, in order.
 type Event = txformat.Event
 
-// Cause returns the error of the value on which the transaction has failed, or nil. It has a method SQLState. Only a receipt that comes straight
+// Cause returns the error of the value or the limit on which the transaction has failed, or nil. It has a method SQLState. Only a receipt that comes straight
 // from running the transaction on engine 2 has one.
 func (r Receipt) Cause() error { return r.local().Cause }
 

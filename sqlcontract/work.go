@@ -176,7 +176,9 @@ func (r *run) undecided(err error) *failure {
 
 // undecidedError returns the error for an undecided run. subject names it, and gas is its limit.
 func (b *Block) undecidedError(subject string, f *failure, gas uint64) error {
-	what := Explain(Receipt{Code: f.Code, Gas: gas, Said: Output{Text: f.Text}})
+	receipt := Receipt{Code: f.Code, Gas: gas, Said: Output{Text: f.Text}}
+	receipt.local().Cause = f.Cause
+	what := Explain(receipt)
 	switch {
 	case b.Margin > 0:
 		return fault.Mark(undecidedError{fmt.Errorf("the block was not checked, because %s does not finish here with %d times the work that it may need: %s", subject, b.Margin, what)},

@@ -1,6 +1,7 @@
 package txfail
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -105,6 +106,7 @@ var migratedColumn = regexp.MustCompile(`before MIGRATION FROM \d+ changed .* \(
 // this program supplies the words.
 func Explain(r txformat.Receipt, limits Limits) string {
 	form, ok := reasons[r.Code]
+	limit, isAtLimit := errors.AsType[limitError](r.Local().Cause)
 	switch {
 	case r.Status == txformat.StatusOK:
 		return "ok"
@@ -112,6 +114,8 @@ func Explain(r txformat.Receipt, limits Limits) string {
 		return "its signer has no right to write on this branch"
 	case !ok:
 		return "refused with " + r.Code
+	case isAtLimit:
+		return fmt.Sprintf(reasons[fault.TransactionLimit], limit)
 	case r.Code == fault.MeaningChanged && mergeDecisions[r.Text] != "":
 		return mergeDecisions[r.Text]
 	case r.Code == fault.MeaningChanged && strings.Contains(r.Text, recreated):

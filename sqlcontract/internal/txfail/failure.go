@@ -70,6 +70,19 @@ var (
 // errOverflow is the cause if SQLite's own arithmetic exceeds 64 bits.
 var errOverflow = &sqlvalue.Error{Cause: sqlvalue.OutOfRange, What: "bigint out of range"}
 
+// A limitError is the cause of a statement's failure at a limit that its receipt does not name.
+type limitError string
+
+func (e limitError) Error() string { return string(e) }
+
+// SQLState returns the code for program_limit_exceeded.
+func (limitError) SQLState() string { return "54000" }
+
+var (
+	errTriggerDepth = limitError("cascades of foreign keys and triggers can be nested at most 16 levels deep; change the deepest rows first")
+	errLongPattern  = limitError(fmt.Sprintf("a LIKE or GLOB pattern can have at most %d bytes", sqlfunc.MaxPattern))
+)
+
 // maxText bounds a text in a receipt, in bytes. Longer texts are cut.
 const maxText = 1024
 
@@ -117,7 +130,9 @@ func Of(err error) error {
 		return TooLong
 	case errors.Is(err, sqlfunc.ErrReal):
 		return New(fault.NumericOverflow, "")
-	case errors.Is(err, sqlfunc.ErrPattern), errors.Is(err, sqlfunc.ErrEscape):
+	case errors.Is(err, sqlfunc.ErrPattern):
+		return New(fault.StatementFailed, "").Because(errLongPattern)
+	case errors.Is(err, sqlfunc.ErrEscape):
 		return New(fault.StatementFailed, "")
 	}
 	var e *sqlite.Error
@@ -153,6 +168,8 @@ func Of(err error) error {
 		switch {
 		case e.Message == "integer overflow":
 			return New(fault.NumericOverflow, "").Because(errOverflow)
+		case e.Message == "triggers nested too deep":
+			return New(fault.StatementFailed, "").Because(errTriggerDepth)
 		case strings.Contains(e.Message, "JSON"): // invalid JSON, or an invalid path
 			return New(fault.InvalidJSON, "")
 		}

@@ -31,6 +31,9 @@ func (e *Error) Error() string { return e.What }
 // NewError returns an [Error]. hint may be empty.
 func NewError(state, what, hint string) error { return &Error{State: state, What: what, Hint: hint} }
 
+// restrictViolation is the text of a receipt for ON DELETE RESTRICT or ON UPDATE RESTRICT, which SQLite reports as the error of a trigger.
+const restrictViolation = "FOREIGN KEY constraint failed"
+
 // Public returns what a client may learn about an error, or nil if it is the server's own.
 func Public(err error) *Error {
 	wrong, ofValue := errors.AsType[*sqlvalue.Error](err)
@@ -38,6 +41,9 @@ func Public(err error) *Error {
 		return new(*e)
 	} else if f := fault.Public(err); f != nil {
 		e := &Error{State: fault.StatusOf(f.ID).SQLState, What: f.ID + " " + f.What, Hint: hintOf(f)}
+		if f.ID == fault.RequireFailed && strings.HasSuffix(f.What, restrictViolation) {
+			e.State, e.Hint = "23503", ""
+		}
 		if ofValue {
 			e.State = wrong.SQLState()
 		}

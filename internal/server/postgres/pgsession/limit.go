@@ -35,6 +35,11 @@ func (s *session) explainLimit(e *pgclient.Error, f *fault.Error) bool {
 		if isAlone && strings.HasPrefix(limit, "the returned rows") {
 			limit, e.Hint = "outside a transaction, RETURNING can give at most 64 KiB", "Run the statement between BEGIN and COMMIT."
 		}
+	case fault.StatementFailed:
+		_, limit, _ = strings.Cut(f.What, "a limit is exceeded: ")
+		if limit != "" {
+			e.State = "0A000"
+		}
 	case fault.OutOfGas, fault.ChangesTooLarge:
 		if !s.isChangingSchema() {
 			return false
@@ -112,6 +117,9 @@ func limitOfCompiler(f *fault.Error) string {
 	limit, _, _ := strings.Cut(f.What, "\n")
 	if place, is := errors.AsType[*aergosql.Place](f); is {
 		limit = place.What
+	}
+	if limit == "triggers nested too deep" {
+		return "a cascade of foreign keys can have at most 16 levels"
 	}
 	if strings.HasSuffix(limit, "open parentheses") {
 		return limit + ", where each operator in a chain counts as one"

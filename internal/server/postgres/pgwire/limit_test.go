@@ -35,3 +35,27 @@ func TestErrorsNameTheLimit(t *testing.T) {
 		}
 	}
 }
+
+func TestActionsOfForeignKeys(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	b := newBranches(t, `CREATE TABLE reply (id int PRIMARY KEY, parent int REFERENCES reply ON DELETE CASCADE);
+		INSERT INTO reply SELECT n, nullif(n - 1, 0) FROM generate_series(1, 40) n;
+		CREATE TABLE vote (reply int REFERENCES reply ON DELETE RESTRICT ON UPDATE RESTRICT); INSERT INTO vote VALUES (40)`)
+	const (
+		tooDeep    = `the DELETE on relation "reply" exceeds a limit: cascades of foreign keys and triggers can be nested at most 16 levels deep`
+		restricted = `violates foreign key constraint "vote_reply_fkey" on table "vote" (SQLSTATE 23503)`
+	)
+	for sql, want := range map[string]string{
+		"DELETE FROM reply WHERE id = 1":                   tooDeep,
+		"DELETE FROM reply WHERE id = 1; SELECT 1":         tooDeep,
+		"DELETE FROM reply WHERE id = 40":                  restricted,
+		"UPDATE reply SET id = 41 WHERE id = 40; SELECT 1": restricted,
+	} {
+		_, err := b.main.conn.Exec(ctx, sql).ReadAll()
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %s", sql, err, want)
+		}
+	}
+	b.main.gives("DELETE FROM vote; DELETE FROM reply WHERE id = 25; SELECT count(*) FROM reply", "24")
+}
