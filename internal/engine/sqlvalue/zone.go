@@ -1,6 +1,8 @@
 package sqlvalue
 
 import (
+	_ "embed"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -39,16 +41,43 @@ func namedZone(name string) (Zone, error) {
 	if hours, ok := abbreviations[lower(name)]; ok {
 		return func(moment) moment { return hours * hour }, nil
 	}
-	if !strings.Contains(name, "/") { // it may be another abbreviation
+	if !strings.Contains(name, "/") && mayBeAbbreviation(lower(name)) {
 		return nil, unknownZone(name)
 	}
 	return loadZone(name)
 }
 
-// abbreviations has hours ahead of UTC. It lacks those such as CET, which are also the name of a zone with summer time.
+// mayBeAbbreviation reports whether a word in lower case may stand for an offset. Four abbreviations also name a zone with summer time.
+func mayBeAbbreviation(word string) bool {
+	return zoneSpellings()[word] == "" || slices.Contains([]string{"cet", "eet", "met", "wet"}, word)
+}
+
+// abbreviations has hours ahead of UTC.
 var abbreviations = map[string]moment{"est": -5, "edt": -4, "cst": -6, "cdt": -5, "mst": -7, "mdt": -6, "pst": -8, "pdt": -7, "cest": 2, "jst": 9}
 
+// zoneNames has the names in Go's lib/time/zoneinfo.zip, which package time cannot list.
+//
+//go:embed zones.txt
+var zoneNames string
+
+var zoneSpellings = sync.OnceValue(func() map[string]string {
+	byLowerCase := map[string]string{}
+	for name := range strings.FieldsSeq(zoneNames) {
+		byLowerCase[lower(name)] = name
+	}
+	return byLowerCase
+})
+
+// ZoneSpelling returns the name of a zone in the letter case of the time zone database. It returns an unknown name unchanged.
+func ZoneSpelling(name string) string {
+	if spelling, ok := zoneSpellings()[lower(name)]; ok {
+		return spelling
+	}
+	return name
+}
+
 func loadZone(name string) (Zone, error) {
+	name = ZoneSpelling(name)
 	if z, ok := locations.Load(name); ok {
 		return z.(Zone), nil
 	}

@@ -1,6 +1,7 @@
 package pgsetting
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +13,7 @@ import (
 
 var (
 	utcNames     = []string{"UTC", "GMT", "Etc/UTC", "Etc/GMT", "UCT", "Universal", "Zulu", "<+00>-00"}
+	posixZone    = lazyregexp.New(`^[A-Za-z]{3,}([-+]?)(\d[\d:]*)$`) // without summer time, such as KST-9
 	zoneInterval = lazyregexp.New(`(?i)^interval\s*'([-+]?\d+):(\d\d)(?::00)?'$`)
 )
 
@@ -28,10 +30,13 @@ func timeZone(text string) (string, error) {
 	} else if name := slicesx.Find(utcNames, func(name string) bool { return strings.EqualFold(name, text) }); name != "" {
 		return name, nil
 	}
+	if posixZone().MatchString(text) && sqlvalue.IsFixedZone(zoneOf(text)) {
+		return strings.ToUpper(text), nil
+	}
 	if _, err := sqlvalue.SessionZone(text); err != nil || text == "" {
 		return "", errInvalid
 	}
-	return text, nil
+	return sqlvalue.ZoneSpelling(text), nil
 }
 
 // fixedZone names an offset as POSIX does, which counts to the west.
@@ -51,6 +56,9 @@ func zoneOf(name string) string {
 		return ""
 	} else if _, offset, fixed := strings.Cut(name, ">"); fixed {
 		return "UTC" + offset
+	}
+	if m := posixZone().FindStringSubmatch(name); m != nil {
+		return "UTC" + cmp.Or(m[1], "+") + m[2]
 	}
 	return name
 }
