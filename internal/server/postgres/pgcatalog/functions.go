@@ -27,7 +27,10 @@ func (l library) addSession() {
 	l.define("pg_get_userbyid(oid) name", func(m *model, a arguments) (any, error) {
 		return cmp.Or(m.roles()[a.number(0)], fmt.Sprintf("unknown (OID=%d)", a[0])), nil
 	})
-	l.define("getdatabaseencoding|pg_client_encoding() name", always("UTF8"))
+	l.define("getdatabaseencoding() name", always("UTF8"))
+	l.define("pg_client_encoding() name", func(m *model, _ arguments) (any, error) {
+		return cmp.Or(m.host.Settings()["client_encoding"], "UTF8"), nil
+	})
 	l.define("pg_encoding_to_char(int4) name", func(_ *model, a arguments) (any, error) {
 		if name, known := map[int64]string{-1: "", 0: "SQL_ASCII", utf8Encoding: "UTF8", 8: "LATIN1"}[a.number(0)]; known {
 			return name, nil

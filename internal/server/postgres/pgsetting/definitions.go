@@ -31,7 +31,7 @@ type definition struct {
 
 var definitions = sync.OnceValue(func() map[string]definition {
 	byKey := map[string]definition{}
-	for _, d := range slices.Concat(obeyed(), fixed(), otherSettings()) {
+	for _, d := range slices.Concat(obeyed(), fixed(), otherSettings(), tuning()) {
 		byKey[strings.ToLower(d.name)] = d
 	}
 	return byKey
@@ -59,12 +59,13 @@ func obeyed() []definition {
 // fixed returns the settings that have only the values with which the server works.
 func fixed() []definition {
 	always := func(name, value string, parse parser) definition { return definition{name, value, only(parse, value)} }
-	locale := only(anyText, "C", "POSIX", "C.UTF-8", "C.utf8")
+	locale := only(anyText, "C", "POSIX", "C.UTF-8", "C.utf8", "C.utf-8", "C.UTF8")
 	return []definition{
 		always("array_nulls", "on", boolean),
+		{"backslash_quote", "safe_encoding", only(either(boolean, oneOf("safe_encoding")), "safe_encoding", "on")},
 		always("bytea_output", "hex", oneOf("hex", "escape")),
 		always("default_table_access_method", "heap", anyText),
-		always("default_tablespace", "", anyText),
+		{"default_tablespace", "", only(anyText, "", "pg_default")},
 		always("default_with_oids", "off", boolean),
 		always("quote_all_identifiers", "off", boolean),
 		always("session_replication_role", "origin", oneOf("origin", "replica", "local")),

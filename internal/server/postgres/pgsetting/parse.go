@@ -91,11 +91,17 @@ func only(parse parser, obeyed ...string) parser {
 	}
 }
 
+var punctuation = lazyregexp.New(`[^a-z0-9]`)
+
+// encoding takes the encodings that need no conversion. PostgreSQL compares only the letters and digits of their names.
 func encoding(text string) (string, error) {
-	if _, err := oneOf("utf8", "utf-8", "utf_8", "unicode")(text); err != nil {
-		return "", errRefused
+	switch punctuation().ReplaceAllString(strings.ToLower(text), "") {
+	case "utf8", "unicode":
+		return "UTF8", nil
+	case "sqlascii":
+		return "SQL_ASCII", nil
 	}
-	return "UTF8", nil
+	return "", errRefused
 }
 
 // units are those of a quantity, from the largest one. A number without a unit has that of the size 1.
