@@ -208,6 +208,12 @@ func (m *model) pgProc(add emit) {
 	}
 }
 
+func (m *model) pgAvailableExtensions(add emit) {
+	for _, r := range system()["pg_extension"].rows {
+		add(row{"name": r["extname"], "default_version": r["extversion"], "installed_version": r["extversion"]})
+	}
+}
+
 func (m *model) pgSequence(add emit) {
 	for _, r := range m.ofKind("S") {
 		q := r.sequence

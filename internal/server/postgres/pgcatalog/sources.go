@@ -22,6 +22,8 @@ var sources = map[string]func(*model, emit){
 	"pg_user":        (*model).pgUser,
 	"pg_views":       (*model).pgViews,
 
+	"pg_available_extensions": (*model).pgAvailableExtensions,
+
 	"pg_stat_all_indexes":    statistics("i", true),
 	"pg_stat_all_tables":     statistics("r", true),
 	"pg_stat_user_indexes":   statistics("i", false),

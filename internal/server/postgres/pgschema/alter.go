@@ -22,9 +22,10 @@ func (d *ddl) alterRelation(n *ast.AlterTableStmt) {
 	} else if n.Objtype != ast.ObjectType_OBJECT_TABLE {
 		s.expect(n.Relation.Relname, n.Objtype)
 	}
-	actions := slicesx.Map(n.Cmds, (*ast.Node).GetAlterTableCmd)
-	slices.SortStableFunc(actions, func(a, b *ast.AlterTableCmd) int { return cmp.Compare(pass(a), pass(b)) })
-	for _, a := range actions {
+	d.schedule(slicesx.Map(n.Cmds, (*ast.Node).GetAlterTableCmd)...)
+	for len(d.actions) > 0 {
+		a := d.actions[0]
+		d.actions = d.actions[1:]
 		if d.cascade = a.Behavior == ast.DropBehavior_DROP_CASCADE; a.Subtype == ast.AlterTableType_AT_ChangeOwner {
 			d.checkOwner(a.Newowner)
 		} else {
@@ -35,8 +36,17 @@ func (d *ddl) alterRelation(n *ast.AlterTableStmt) {
 	}
 }
 
+// schedule adds actions to those that the statement will run.
+func (d *ddl) schedule(actions ...*ast.AlterTableCmd) {
+	d.actions = append(d.actions, actions...)
+	slices.SortStableFunc(d.actions, func(a, b *ast.AlterTableCmd) int { return cmp.Compare(pass(a), pass(b)) })
+}
+
 // pass orders the actions of a statement as PostgreSQL does.
 func pass(a *ast.AlterTableCmd) int {
+	k := a.Def.GetConstraint()
+	isKey := k.GetContype() == ast.ConstrType_CONSTR_PRIMARY || k.GetContype() == ast.ConstrType_CONSTR_UNIQUE
+	isOfColumn := k.GetKeys() != nil && k.GetFkAttrs() != nil // see readColumn
 	switch {
 	case strings.HasPrefix(a.Subtype.String(), "AT_Drop"), a.Subtype == ast.AlterTableType_AT_ColumnDefault && a.Def == nil:
 		return 0
@@ -44,10 +54,14 @@ func pass(a *ast.AlterTableCmd) int {
 		return 1
 	case a.Subtype == ast.AlterTableType_AT_AddColumn:
 		return 2
-	case a.Subtype == ast.AlterTableType_AT_SetNotNull, a.Def.GetConstraint().GetKeys() != nil:
+	case isKey && isOfColumn:
 		return 3
+	case isKey, a.Subtype == ast.AlterTableType_AT_SetNotNull:
+		return 4
+	case isOfColumn:
+		return 5
 	}
-	return 4
+	return 6
 }
 
 var wordStart = lazyregexp.New(`[A-Z]`)
@@ -86,6 +100,11 @@ func (d *ddl) tableAction(t *Table, a *ast.AlterTableCmd) {
 		d.dropNotNull(t, t.column(a.Name))
 	case ast.AlterTableType_AT_AlterColumnType:
 		d.changeType(t, t.column(a.Name), a.Def.GetColumnDef())
+		if isLast := len(d.actions) == 0 || d.actions[0].Subtype != a.Subtype; isLast { // a check may compare two converted columns
+			for _, restore := range d.detached {
+				restore()
+			}
+		}
 	case ast.AlterTableType_AT_AddIdentity:
 		d.addIdentity(t, t.column(a.Name), a.Def.GetConstraint())
 	case ast.AlterTableType_AT_SetIdentity, ast.AlterTableType_AT_DropIdentity:
@@ -103,10 +122,25 @@ func (d *ddl) tableAction(t *Table, a *ast.AlterTableCmd) {
 	case ast.AlterTableType_AT_SetRelOptions, ast.AlterTableType_AT_ResetRelOptions:
 		checkStorage(a.Def.GetList().Items, "")
 	case ast.AlterTableType_AT_SetLogged, ast.AlterTableType_AT_SetUnLogged, ast.AlterTableType_AT_DropOids, ast.AlterTableType_AT_DisableRowSecurity:
+	case ast.AlterTableType_AT_DropCluster, ast.AlterTableType_AT_NoForceRowSecurity:
+	case ast.AlterTableType_AT_SetTableSpace:
+		checkStorage(nil, a.Name)
+	case ast.AlterTableType_AT_ClusterOn:
+		t.mustIndex(a.Name)
+	case ast.AlterTableType_AT_ReplicaIdentity:
+		refuseIf(a.Def.GetReplicaIdentityStmt().Name != "", "REPLICA IDENTITY USING INDEX")
 	default:
 		action := strings.Replace(strings.TrimPrefix(a.Subtype.String(), "AT_"), "Trig", "Trigger", 1)
 		panic(unsupported("ALTER TABLE" + strings.ToUpper(wordStart().ReplaceAllString(action, " $0"))))
 	}
+}
+
+func (t *Table) mustIndex(name string) Index {
+	i := slices.IndexFunc(t.Indexes, func(x Index) bool { return x.Name == name })
+	if i < 0 {
+		panic(errorf("42704", "index %q for table %q does not exist", name, t.Name))
+	}
+	return t.Indexes[i]
 }
 
 func (t *Table) hasNulls(c *pgsql.Column) failure {
@@ -133,8 +167,8 @@ func (d *ddl) addColumn(t *Table, n *ast.ColumnDef) {
 			d.setNotNull(t, d.fresh(t).column(c.Name))
 		}
 	}
-	for _, k := range c.constraints {
-		d.addConstraint(d.fresh(t), k)
+	for _, k := range c.constraints { // they may need a column or a key that a later action adds
+		d.schedule(&ast.AlterTableCmd{Subtype: ast.AlterTableType_AT_AddConstraint, Def: &ast.Node{Node: &ast.Node_Constraint{Constraint: k}}})
 	}
 }
 
@@ -196,22 +230,18 @@ func (d *ddl) changeType(t *Table, c *pgsql.Column, n *ast.ColumnDef) {
 	if value := optionalExpression(t.Defaults[c.Name]); value != nil {
 		actions = slices.Concat([]string{"DROP DEFAULT"}, actions, d.defaultActions(&next, value))
 	}
-	change := func() {
-		d.withoutSequence(t, c, func(q *Sequence) {
-			if q != nil && (q.Identity || q.keys != nil && largest[next.Type.Type] != 0) {
-				q.setType(next.Type.Type)
-			}
-			if d.alterColumn(t, c, actions...); using != "" {
-				d.convertRows(t)
-			}
-		})
-	}
 	isWide := pgsql.IsWide(c.Type) || pgsql.IsWide(next.Type)
-	if next.Type.Is(c.Type.Type) && keepsCollation && !isWide {
-		change()
-	} else {
-		d.retranslate(t, c.Name, change)
+	if !next.Type.Is(c.Type.Type) || !keepsCollation || isWide {
+		d.detached = append(d.detached, d.detachExpressions(t, c.Name))
 	}
+	d.withoutSequence(t, c, func(q *Sequence) {
+		if q != nil && (q.Identity || q.keys != nil && largest[next.Type.Type] != 0) {
+			q.setType(next.Type.Type)
+		}
+		if d.alterColumn(t, c, actions...); using != "" {
+			d.convertRows(t)
+		}
+	})
 }
 
 // convertRows deploys a conversion now, even for a table without rows, because only a deploy compiles it.

@@ -24,6 +24,9 @@ type ddl struct {
 	cascade bool // the statement, or its current action, drops what depends on an object
 	locked  []string
 	retyped []string // the columns whose types the statement has changed
+
+	actions  []*ast.AlterTableCmd // those of an ALTER TABLE that have not run yet
+	detached []func()             // see detachExpressions
 }
 
 type failure struct{ error }

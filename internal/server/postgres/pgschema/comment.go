@@ -32,6 +32,8 @@ func (d *ddl) comment(n *ast.CommentStmt) {
 		refuseIf(x.OfConstraint(), "a comment on the index of a constraint")
 		d.removeIndex(t, *x)
 		d.alter(s.Name, x.create(s.Name, commented(x.declaration)))
+	case ast.ObjectType_OBJECT_EXTENSION:
+		refuseIf(n.Comment == "" || n.Comment != extensionComments[n.Object.GetString_().Sval], "COMMENT ON EXTENSION")
 	default: // a dump repeats the comment that the schema public has from the start
 		refuseIf(n.Object.GetString_().GetSval() != "public" || n.Comment != "standard public schema", "COMMENT ON "+keyword(n.Objtype))
 	}

@@ -5,7 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sqlc-dev/oliphant"
 	"github.com/sqlc-dev/oliphant/ast"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
@@ -190,7 +192,30 @@ func (d *ddl) notUnique(t *Table, index string) failure {
 	return failure{&e}
 }
 
+// replaceIndex drops the index of a constraint USING INDEX, and returns the same constraint with a list of columns.
+func (d *ddl) replaceIndex(t *Table, n *ast.Constraint) *ast.Constraint {
+	x := t.mustIndex(n.Indexname)
+	if x.OfConstraint() {
+		panic(errorf("55000", "index %q is already associated with a constraint", x.Name))
+	}
+	hasOptions := slices.ContainsFunc(x.Keys, func(k IndexKey) bool { return k != IndexKey{Column: k.Column} })
+	if !x.Unique || x.hasExpressions() || hasOptions {
+		panic(errorf("42809", "%q is not a unique index on plain columns of all rows", x.Name))
+	}
+	refuseIf(x.Comment != "", "a comment on the index of a constraint")
+	d.removeIndex(t, x)
+
+	n = proto.CloneOf(n)
+	n.Conname, n.Indexname = cmp.Or(n.Conname, x.Name), ""
+	n.Keys = slicesx.Map(x.Keys, func(k IndexKey) *ast.Node { return oliphant.MakeStrNode(k.Column) })
+	return n
+}
+
 func (d *ddl) addConstraint(t *Table, n *ast.Constraint) {
+	if n.Indexname != "" {
+		n = d.replaceIndex(t, n)
+		t = d.fresh(t)
+	}
 	k := d.newConstraint(d.schema(t.Schema), t, n)
 	if k.Kind == 'p' {
 		d.alterTable(t, "DROP PRIMARY KEY", k.add(), "DROP COLUMN "+columnSQL(t.column(hiddenKey)))

@@ -8,12 +8,13 @@ import (
 	"github.com/sqlc-dev/oliphant/ast"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgsql"
 )
 
 func (d *ddl) drop(n *ast.DropStmt) {
 	switch d.cascade = n.Behavior == ast.DropBehavior_DROP_CASCADE; n.RemoveType {
-	case ast.ObjectType_OBJECT_TABLE, ast.ObjectType_OBJECT_VIEW, ast.ObjectType_OBJECT_INDEX, ast.ObjectType_OBJECT_SEQUENCE:
+	case ast.ObjectType_OBJECT_TABLE, ast.ObjectType_OBJECT_VIEW, ast.ObjectType_OBJECT_INDEX, ast.ObjectType_OBJECT_SEQUENCE, ast.ObjectType_OBJECT_MATVIEW:
 		d.dropRelations(n)
 	case ast.ObjectType_OBJECT_TYPE:
 		for _, item := range n.Objects {
@@ -26,9 +27,47 @@ func (d *ddl) drop(n *ast.DropStmt) {
 			refuseIf(d.deployed(name) != nil || name == "public", "DROP SCHEMA")
 			d.skip(n.MissingOk, errorf("3F000", "schema %q does not exist", name))
 		}
+	case ast.ObjectType_OBJECT_EXTENSION:
+		for _, name := range pgsql.Names(n.Objects) {
+			refuseIf(extensionComments[name] != "", "dropping the built-in extension "+name)
+			d.skip(n.MissingOk, errorf("42704", "extension %q does not exist", name))
+		}
+	case ast.ObjectType_OBJECT_TRIGGER:
+		d.dropTrigger(n.Objects[0].GetList().Items, n.MissingOk)
+	case ast.ObjectType_OBJECT_FUNCTION:
+		for _, item := range n.Objects {
+			d.dropFunction(item.GetObjectWithArgs().Objname, n.MissingOk)
+		}
 	default:
 		panic(unsupported("DROP " + keyword(n.RemoveType)))
 	}
+}
+
+// dropTrigger drops nothing, but lets a migration make sure that a trigger is absent. names are those of the table and of the trigger.
+func (d *ddl) dropTrigger(names []*ast.Node, conditional bool) {
+	table, name := rangeVar(names[:len(names)-1]), names[len(names)-1].GetString_().Sval
+	s := d.existing(table, conditional)
+	if s == nil {
+		return
+	}
+	for _, o := range s.Contract.Schema {
+		refuseIf(o.Type == "trigger" && strings.EqualFold(o.Name, name), "DROP TRIGGER")
+	}
+	d.skip(conditional, errorf("42704", "trigger %q for table %q does not exist", name, table.Relname))
+}
+
+// dropFunction is the same for a function.
+func (d *ddl) dropFunction(names []*ast.Node, conditional bool) {
+	schema, name := pgsql.Qualified(names)
+	_, isBuiltIn := pgvalue.Functions(name)
+	refuseIf(isBuiltIn || d.Routine("", name) != nil, "DROP FUNCTION")
+	for _, s := range d.searched(schema) {
+		refuseIf(s.Contract.Action(name) != nil, "DROP FUNCTION")
+		for _, f := range s.Contract.Functions {
+			refuseIf(strings.EqualFold(f.Name, name), "DROP FUNCTION")
+		}
+	}
+	d.skip(conditional, errorf("42883", "function %s does not exist", name))
 }
 
 func (d *ddl) dropRelations(n *ast.DropStmt) {

@@ -165,7 +165,8 @@ func (d *ddl) alterEnum(n *ast.AlterEnumStmt) {
 		if n.OldVal != "" {
 			d.renameLabel(d.fresh(t), c, n.OldVal, n.NewVal)
 		}
-		d.retranslate(d.fresh(t), c.Name, func() {})
+		restore := d.detachExpressions(d.fresh(t), c.Name)
+		restore()
 	}
 	for _, v := range s.viewsWith(e) {
 		refuseIf(n.OldVal != "" && strings.Contains(v.Query, pgsql.Literal(n.OldVal)), "renaming an enum label that a view names")

@@ -142,8 +142,8 @@ func (x Index) hasExpressions() bool {
 	return x.Where != "" || slices.ContainsFunc(x.Keys, func(k IndexKey) bool { return k.Column == "" })
 }
 
-// retranslate runs a change of a column's type, and translates the checks and indexes that use the column again.
-func (d *ddl) retranslate(t *Table, column string, change func()) {
+// detachExpressions drops the checks and indexes whose translation depends on the type of a column. restore adds them for the types that the table has then.
+func (d *ddl) detachExpressions(t *Table, column string) (restore func()) {
 	checks := slices.DeleteFunc(slices.Clone(t.Constraints), func(k Constraint) bool { return k.Kind != 'c' || !slices.Contains(k.Columns, column) })
 	indexes := slices.DeleteFunc(slices.Clone(t.Indexes), func(x Index) bool { return !x.hasExpressions() || !slices.Contains(x.columns, column) })
 	for _, k := range slices.Backward(checks) {
@@ -152,8 +152,10 @@ func (d *ddl) retranslate(t *Table, column string, change func()) {
 	for _, x := range indexes {
 		d.removeIndex(t, x)
 	}
-	change()
-	t = d.fresh(t)
+	return func() { d.retranslate(d.fresh(t), checks, indexes) }
+}
+
+func (d *ddl) retranslate(t *Table, checks []Constraint, indexes []Index) {
 	for _, k := range checks {
 		again := newCheck(d, t, must(parseExpression(k.Check)))
 		k.body, k.notes = again.body, k.notes.With(sqltext.ZoneNote, again.notes[sqltext.ZoneNote])

@@ -49,7 +49,7 @@ func (s *session) utility(p pgsql.Parsed) (*pgclient.Result, error) {
 	case *ast.Node_ExplainStmt:
 		return nil, pgvalue.Unsupported("EXPLAIN of a statement other than SELECT")
 	case *ast.Node_CreateExtensionStmt:
-		return pgclient.Tag("CREATE EXTENSION"), s.extension(n.CreateExtensionStmt.Extname)
+		return pgclient.Tag("CREATE EXTENSION"), pgschema.CreateExtension(s, n.CreateExtensionStmt)
 	case *ast.Node_UnlistenStmt: // nobody listens
 		return pgclient.Tag("UNLISTEN"), nil
 	}
@@ -199,13 +199,4 @@ func (s *session) vacuum(n *ast.VacuumStmt) (*pgclient.Result, error) {
 		return pgclient.Tag("VACUUM"), s.checkAlone("VACUUM")
 	}
 	return pgclient.Tag("ANALYZE"), nil
-}
-
-// extension takes the extensions that migrations create for their random UUIDs, which are built in.
-func (s *session) extension(name string) error {
-	if name != "uuid-ossp" && name != "pgcrypto" {
-		return pgvalue.Unsupported("the extension %s", name)
-	}
-	s.Notice("of the extension " + name + ", only the function for random UUIDs is supported, and it is built in")
-	return nil
 }

@@ -15,6 +15,7 @@ INSERT INTO kept VALUES
   ('pg_cast', $$casttarget = 'text'::regtype AND castsource IN (SELECT oid FROM types)$$),
   ('pg_collation', 'oid < 1000'),
   ('pg_conversion', $$conname = 'iso_8859_1_to_utf8'$$),
+  ('pg_extension', 'true'),
   ('pg_language', 'true'),
   ('pg_opclass', 'oid IN (SELECT oid FROM classes)'),
   ('pg_opfamily', 'oid IN (SELECT opcfamily FROM classes)'),

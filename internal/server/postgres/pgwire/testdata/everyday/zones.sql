@@ -5,4 +5,4 @@ SET timezone = japan
 SELECT current_setting('timezone'), timestamptz '2026-07-01 20:00+00'::date
 SET timezone = 'kst-9'
 SELECT current_setting('timezone'), timestamptz '2026-07-01 20:00+00'::timestamp
-SELECT timestamptz '2026-07-01 12:00 us/eastern' AT TIME ZONE 'EUROPE/BERLIN'
+SELECT timestamptz '2026-07-01 12:00 america/new_york' AT TIME ZONE 'EUROPE/BERLIN'
