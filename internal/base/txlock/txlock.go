@@ -10,6 +10,8 @@
 //
 // A transaction with row locks does not lock a contract, but joins it together with others, and then claims items in it (rows.go). These locks are
 // never taken away.
+//
+// A merge or a sync is a [Task]. It waits for all writers of a branch, and pauses them while it moves the head (pause.go).
 package txlock
 
 import (
@@ -67,6 +69,9 @@ type Table struct {
 	unclaimed map[Key]int // the running calls that claim no items, so nobody can join
 
 	moreWaiters chan struct{} // see RowWaiters; may be nil
+
+	pauses      []*pause // active and waiting ones, the oldest first
+	endedPauses int
 }
 
 // Close makes all that wait for a lock, now or later, fail with an error.
@@ -106,6 +111,9 @@ type Owner struct {
 	wantsAs Mode
 	wanted  Claim         // if wantsAs is claiming
 	wake    chan struct{} // nil unless it sleeps in the queue
+
+	task              *Task // for which it waits in the queue; may be nil
+	hasWaitedForPause bool  // it goes before the next pause
 }
 
 // NewOwner returns an owner without locks.

@@ -16,6 +16,7 @@ func (t *Table) await(ctx context.Context, o *Owner, mode Mode, keys ...Key) (fr
 		t.members, t.unclaimed = map[Key][]*Owner{}, map[Key]int{}
 	}
 	o.wants, o.wantsAs, t.queue = keys, mode, append(t.queue, o)
+	o.task, o.hasWaitedForPause = TaskOf(ctx), false
 	defer func() {
 		o.wants, o.wanted, o.wake, t.queue = nil, Claim{}, nil, slices.DeleteFunc(t.queue, func(x *Owner) bool { return x == o })
 	}()
@@ -26,6 +27,13 @@ func (t *Table) await(ctx context.Context, o *Owner, mode Mode, keys ...Key) (fr
 		switch {
 		case t.closed != nil:
 			return false, t.closed
+		case t.isPaused(o):
+			if mode == Read && (late || time.Since(since) > Idle) {
+				return false, nil
+			}
+			if late {
+				return false, fault.New(fault.LockTimeout, "Try again when it has ended.", "lock timeout: a merge or a sync has the branch")
+			}
 		case holder == nil && t.isNext(o):
 			return true, nil
 		case holder == nil:
@@ -61,10 +69,11 @@ func (o *Owner) wantedName(k Key) string {
 	return cmp.Or(k.Contract, "the branch")
 }
 
-// wakeNext wakes the waiters whose turn has come.
+// wakeNext wakes the tasks and the waiters whose turn has come.
 func (t *Table) wakeNext() {
+	t.beginPauses()
 	for _, o := range t.queue {
-		if o.wake == nil {
+		if o.wake == nil || t.isPaused(o) {
 			continue
 		} else if blocker, _ := t.blockerOf(o); blocker == nil && t.isNext(o) {
 			close(o.wake)
@@ -86,7 +95,8 @@ func (o *Owner) isAbandoned() bool {
 	return o.mode == Read && o.isLong() || o.mode == Write && o.busy == 0 && time.Since(o.last) >= Idle
 }
 
-// blockerOf returns a transaction that has one of the locks that a waiter wants, or nil. It takes them from abandoned transactions.
+// blockerOf returns a transaction that has one of the locks that a waiter wants, or nil. It takes them from abandoned transactions,
+// but a task takes none from a writer.
 func (t *Table) blockerOf(waiter *Owner) (*Owner, Key) {
 	if waiter.wantsAs == claiming {
 		if rivals := t.rivalsFor(waiter, waiter.wanted); len(rivals) > 0 {
@@ -97,7 +107,8 @@ func (t *Table) blockerOf(waiter *Owner) (*Owner, Key) {
 
 	for _, k := range waiter.wants {
 		if o := t.holders[k]; o != nil && o != waiter {
-			if !o.isAbandoned() {
+			isSpared := waiter.task != nil && o.mode == Write
+			if isSpared || !o.isAbandoned() {
 				return o, k
 			}
 			delete(t.holders, k)
@@ -141,7 +152,7 @@ func (t *Table) isNext(o *Owner) bool {
 
 	comesFirst := func(earlier *Owner) bool {
 		canCoexist := o.wantsAs >= shared && earlier.wantsAs >= shared
-		return !canCoexist && slices.ContainsFunc(earlier.wants, func(k Key) bool { return slices.Contains(o.wants, k) })
+		return !canCoexist && !t.isPaused(earlier) && slices.ContainsFunc(earlier.wants, func(k Key) bool { return slices.Contains(o.wants, k) })
 	}
 	return !o.began.IsZero() || !slices.ContainsFunc(t.queue[:slices.Index(t.queue, o)], comesFirst)
 }
