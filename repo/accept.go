@@ -36,7 +36,7 @@ func (s Node) Judge(key []byte) (sync.Judge, error) {
 		return nil, err
 	}
 	ac := s.newAcceptor(account, s.options)
-	return func(ctx context.Context, list [][]byte, tell func([]sync.Verdict) error) error {
+	return ac.withCondition(func(ctx context.Context, list [][]byte, tell func([]sync.Verdict) error) error {
 		ac := *ac
 		ac.waitsIfBusy = func() bool { return ctx.Err() == nil }
 		for part := range slices.Chunk(list, verdictBatch) {
@@ -69,7 +69,7 @@ func (s Node) Judge(key []byte) (sync.Judge, error) {
 			}
 		}
 		return nil
-	}, nil
+	}), nil
 }
 
 // Accept is like Run, for requests that a client sends over a network. account is the client; if it is empty, each request

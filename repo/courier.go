@@ -171,10 +171,17 @@ func (c courier) send(ctx context.Context, parcels ...*parcel) error {
 		err = c.r.await(ctx, list, answers)
 	}
 
+	mayBeSent := isAwaited || c.to == toOrigin
+	unanswered := map[objectstore.Hash]objectstore.Hash{} // no plan has named a head for them
 	for i, a := range answers {
 		if out := outcomeOfAnswer(a); out.state != txWaiting {
 			parcels[i].outcome = out
+		} else if mayBeSent && isEditRequest(list[i]) {
+			unanswered[list[i].ID()] = objectstore.Hash{}
 		}
+	}
+	if failure := c.r.noteTried(unanswered); failure != nil {
+		return errors.Join(err, failure)
 	}
 	return err
 }

@@ -55,7 +55,8 @@ type Taken = replicate.Taken
 // replica returns the replication of this view of the repository.
 func (r *Repository) replica() *replicate.Replica {
 	return replicate.New(replicate.Config{
-		Ledger: r.ledger, Files: r.files, Pipeline: r.pipeline, Changed: r.changed, Clock: r.clock, Sealer: r.sealer, Fetching: r.fetching,
+		Ledger: r.ledger, Files: r.files, Pipeline: r.pipeline, Locks: &r.locks,
+		Changed: r.changed, Clock: r.clock, Sealer: r.sealer, Fetching: r.fetching,
 		Hooks: replicate.Hooks{PublishHead: r.publishHead, StoreRequests: r.storeForeignRequests, EraseAfter: r.collector.EraseAfter},
 	})
 }

@@ -2,10 +2,7 @@ package repo
 
 import (
 	"context"
-	"errors"
 
-	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/replicate"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sync"
@@ -25,11 +22,22 @@ type Peer = replicate.Peer
 // The node's key authenticates the link to the other replica; with a nil key the link is anonymous and only
 // fetches. The link calls tell with the result of each fetch and push; tell may be nil.
 func (s Node) Follow(to Peer, tell func(Pushed)) *sync.Link {
+	return s.FollowWith(to, FollowOptions{}, tell)
+}
+
+// FollowOptions say how a link plans the edits that have waited. The fields are those of [PushOptions].
+type FollowOptions struct {
+	Careful bool
+	Policy  func(context.Context) (isCareful bool, err error)
+}
+
+// FollowWith is [Node.Follow] with options.
+func (s Node) FollowWith(to Peer, o FollowOptions, tell func(Pushed)) *sync.Link {
 	if tell == nil {
 		tell = func(Pushed) {}
 	}
 	report := func(fetched Fetched, sent []SentBranch) { tell(Pushed{Fetched: fetched, Sent: sent}) }
-	pair := s.replica().Pair(s.key, to, linkRequests{s, to, tell}, report)
+	pair := s.replica().Pair(s.key, to, linkRequests{s, to, o, tell}, report)
 	return &sync.Link{Pair: gatedPair{pair, s.Repository}}
 }
 
@@ -97,93 +105,4 @@ func (s Node) AwaitForwarded(ctx context.Context, list []request.Request, answer
 			return nil
 		}
 	}
-}
-
-// linkRequests implements replicate.Requests, which describes its methods.
-type linkRequests struct {
-	Node
-	to   Peer
-	tell func(Pushed)
-}
-
-func (p linkRequests) RunStored(ctx context.Context) error { return p.runStored(ctx, p.key) }
-
-func (p linkRequests) IsHeld(id objectstore.Hash) bool { return p.outbox.isHeld(id) }
-
-func (p linkRequests) Forward(ctx context.Context, ready []request.Status) (Fetched, map[objectstore.Hash]error, error) {
-	needsPlan, err := p.hasWaitingEdits(ready)
-	if err != nil {
-		return Fetched{}, nil, err
-	}
-	if !needsPlan {
-		return p.send(ctx, ready)
-	}
-
-	release, err := p.outbox.takeTurn(ctx)
-	if err != nil {
-		return Fetched{}, nil, err
-	}
-	defer release()
-	if ready, err = p.planWaiting(ctx, ready); err != nil {
-		return Fetched{}, nil, err
-	}
-	return p.send(ctx, ready)
-}
-
-// send is Forward for requests that need no further plan.
-func (p linkRequests) send(ctx context.Context, ready []request.Status) (Fetched, map[objectstore.Hash]error, error) {
-	p.outbox.stopHolding(ready) // a push may have sent them, or the edit before them may be dropped
-
-	retry := map[objectstore.Hash]error{}
-	var did Pushed
-	err := p.deliver(ctx, p.to, ready, FetchOptions{}, &did, func(b objectstore.Batch, a Answer) error {
-		mayRun, err := p.storeProducersRefusal(b, a)
-		if mayRun { // try again later
-			retry[a.Summary.Transaction] = a.Err
-		}
-		return err
-	})
-	stranded, failure := p.refuseStrandedAfter(ready, did.Answers)
-	err = errors.Join(err, failure)
-	for i, a := range did.Answers {
-		if why := stranded[a.Summary.Transaction]; why != nil {
-			did.Answers[i].Err = why
-			delete(retry, a.Summary.Transaction)
-		}
-		// With AG0806 the block comes later, or the other replica is about to drop it.
-		if fault.Is(a.Err, fault.BlockWithheld) || retry[a.Summary.Transaction] != nil {
-			did.Answers[i].Waiting, did.Answers[i].Err = true, nil
-		}
-	}
-	if len(did.Answers) > 0 {
-		p.tell(did)
-	}
-	return did.Fetched, retry, err
-}
-
-func (p linkRequests) ReportCompleted() error {
-	var did Pushed
-	effects := changeReader{l: p.ledger}
-	defer effects.close()
-	var ran []objectstore.Hash
-	if err := request.Each(p.ledger, func(id objectstore.Hash, data []byte) error {
-		q, err := request.Parse(data)
-		if err != nil {
-			return err
-		}
-		if q.HasTransactions() { // there may be thousands
-			if on, err := p.ledger.Appearances(id); err != nil || len(on) == 0 {
-				return err
-			}
-		}
-		a, ok, err := priorAnswer(p.ledger, q, effects.read)
-		if ok {
-			did.Answers, ran = append(did.Answers, a), append(ran, id)
-		}
-		return err
-	}); err != nil || len(ran) == 0 {
-		return err
-	}
-	p.tell(did)
-	return p.pipeline.Update(func(b objectstore.Batch) error { return request.Drop(p.ledger, b, ran...) })
 }

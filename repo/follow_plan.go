@@ -2,9 +2,12 @@ package repo
 
 import (
 	"context"
+	"errors"
+	"maps"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -40,39 +43,50 @@ func (p linkRequests) hasWaitingEdits(list []request.Status) (bool, error) {
 	return slices.ContainsFunc(edits, func(st request.Status) bool { return !p.outbox.isAwaited(st.ID) }), nil
 }
 
-// planWaiting returns the requests that the link is to send now, and reports what the plans have found. The caller has the turn of the outbox.
-func (p linkRequests) planWaiting(ctx context.Context, offered []request.Status) ([]request.Status, error) {
+// planAndSend is Forward for requests that include edits which have waited.
+func (p linkRequests) planAndSend(ctx context.Context, offered []request.Status) (Fetched, map[objectstore.Hash]error, error) {
 	work, err := p.workMadeHere(offered)
 	if err != nil {
-		return nil, err
+		return Fetched{}, nil, err
 	}
 	if p.outbox.holdsExactly(work) {
-		return slices.DeleteFunc(slices.Clone(offered), func(st request.Status) bool { return p.outbox.isHeld(st.ID) }), nil
+		isHeld := slicesx.Set(idsOf(work))
+		return p.send(ctx, slices.DeleteFunc(slices.Clone(offered), func(st request.Status) bool { return isHeld[st.ID] }))
 	}
 
-	ready, err := p.replica().ReadyToPush(p.key) // another sender may have replaced the offered ones before this turn
+	x, err := p.beginExchange(ctx, p.key, p.to, PushOptions{Careful: p.plans.Careful, Policy: p.plans.Policy})
 	if err != nil {
-		return nil, err
+		return Fetched{}, nil, err
 	}
-	push, err := p.planOwnWork(ctx, p.key, ready, PushOptions{})
+	defer x.end(ctx)
+	ready, err := p.replica().ReadyToPush(p.key) // another sender may have replaced the offered ones meanwhile
 	if err != nil {
-		return nil, err
-	}
-	if err := p.planOthersWork(ctx, &push); err != nil {
-		return nil, err
+		return Fetched{}, nil, err
 	}
 
-	if news := p.unreported(push); len(news.Answers)+len(news.Plans) > 0 {
+	retry := map[objectstore.Hash]error{}
+	x.refused = p.storingRefusals(retry)
+	x.narrow = func(ctx context.Context, push *plannedPush) error {
+		return p.planOthersWork(ctx, push, x.options.Careful)
+	}
+	err = x.run(ctx, ready)
+	isRefused := map[objectstore.Hash]bool{} // in the last try, because an earlier refusal may have led to a new plan
+	for _, a := range x.did.Answers {
+		isRefused[a.Summary.Transaction] = a.Err != nil
+	}
+	maps.DeleteFunc(retry, func(id objectstore.Hash, _ error) bool { return !isRefused[id] })
+
+	if news := p.unreported(x.planned); len(news.Answers)+len(news.Plans) > 0 {
 		p.tell(news)
 	}
-	p.outbox.hold(push.held)
+	p.outbox.hold(x.planned.held)
 	p.changed.Send() // for AwaitForwarded
-	return push.ready, nil
+	return x.did.Fetched, retry, errors.Join(err, p.reportAnswers(x.did, retry))
 }
 
 // planOthersWork plans the edits that were made here with other keys than the link's. The link cannot sign for them, so their work stays here
 // unless it can be sent as it is.
-func (p linkRequests) planOthersWork(ctx context.Context, push *plannedPush) error {
+func (p linkRequests) planOthersWork(ctx context.Context, push *plannedPush, isCareful bool) error {
 	own, err := p.ledger.AccountFor(p.key)
 	if err != nil {
 		return err
@@ -99,7 +113,7 @@ func (p linkRequests) planOthersWork(ctx context.Context, push *plannedPush) err
 			return err
 		}
 		by.account, by.choosers = st.Account, []objectstore.Account{st.Account}
-		plan, err := p.planWork(ctx, by, MergeOptions{DryRun: true})
+		plan, err := p.planWork(ctx, by, MergeOptions{DryRun: true, Careful: isCareful})
 		if err != nil {
 			return err
 		}

@@ -35,7 +35,7 @@ func (r *Repository) Present(ctx context.Context, revisions ...string) (*Reposit
 	if !r.includePending {
 		return r, nil
 	}
-	work, err := r.waitingWork(revisions)
+	work, err := r.settledWork(ctx, revisions)
 	if err != nil || len(work) == 0 {
 		return r, err
 	}

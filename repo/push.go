@@ -62,7 +62,7 @@ func (r *Repository) Push(ctx context.Context, key crypto.Signer, to Target, bra
 	defer finish(&err)
 
 	blocks, err := r.replica().PushBlocks(ctx, key, to, branches, o)
-	return r.finishPush(ctx, to, o, blocks, err, nil)
+	return r.finishPush(ctx, to, o, blocks, err)
 }
 
 // PushRequests stores requests, and is a Push that sends no other requests. If there are requests, and none of them is a merge, it sends blocks
@@ -90,7 +90,7 @@ func (r *Repository) PushRequests(ctx context.Context, key crypto.Signer, to Tar
 			err = errors.Join(err, r.Drop(st.ID))
 		}
 	}
-	return r.finishPush(ctx, to, o, blocks, err, nil)
+	return r.finishPush(ctx, to, o, blocks, err)
 }
 
 // resendSources pushes the refused sources of some sent merges again, and updates their results. A server takes a colleague's branch
@@ -118,38 +118,47 @@ func (r *Repository) resendSources(
 	return nil
 }
 
-// finishPush sends the requests of a push, unless its first half has failed with err. stays tells which of them stay stored if the producer
-// does not admit them. It may be nil.
-func (r *Repository) finishPush(ctx context.Context, to Target, o FetchOptions, blocks replicate.PushResult, err error, stays func(request.Request) bool) (Pushed, error) {
-	did := Pushed{Fetched: blocks.Fetched, Sent: blocks.Sent, Unsent: blocks.Unsent, SentFiles: blocks.SentFiles, Rights: blocks.Directory, Rejections: blocks.Rejections}
+// pushedBlocks returns the result of the first half of a push.
+func pushedBlocks(blocks replicate.PushResult) Pushed {
+	return Pushed{
+		Fetched: blocks.Fetched, Sent: blocks.Sent, Unsent: blocks.Unsent,
+		SentFiles: blocks.SentFiles, Rights: blocks.Directory, Rejections: blocks.Rejections,
+	}
+}
+
+// finishPush sends the requests of a push as they are, unless its first half has failed with err.
+func (r *Repository) finishPush(ctx context.Context, to Target, o FetchOptions, blocks replicate.PushResult, err error) (Pushed, error) {
+	did := pushedBlocks(blocks)
 	if err != nil {
 		return did, err
 	}
-	staying := map[objectstore.Hash]bool{}
-	for _, st := range blocks.Ready {
-		staying[st.ID] = stays != nil && stays(st.Request)
-	}
-	err = r.deliver(ctx, to, blocks.Ready, o, &did, func(b objectstore.Batch, a Answer) error {
-		id := a.Summary.Transaction
-		needsBranch := stays != nil && fault.Is(a.Err, fault.ReviewRequired) && !r.outbox.isAwaited(id) // see withoutUnreviewed
-		awaitsDecision := MeaningChanged(a.Err) || lacksNeeded(a.Err) || staying[id] || needsBranch     // of its author
-		if !awaitsDecision {
-			return request.Drop(r.ledger, b, id)
-		}
-		isRelayed, err := request.Relayed(r.ledger, id)
-		if err != nil {
-			return err
-		}
-		if !isRelayed { // the next push plans it again
-			return request.ForgetSent(r.ledger, b, id)
-		}
-		_, err = r.storeProducersRefusal(b, a)
-		return err
+	err = r.deliver(ctx, to, blocks.Ready, o, &did, func(b objectstore.Batch, _ request.Status, a Answer) error {
+		return r.settleRefused(b, a, false)
 	})
 	if err != nil {
 		return did, err
 	}
 	return did, r.dropSideBranchesAfter(blocks.Ready, did.Answers)
+}
+
+// A refusalHandler decides what becomes of a stored request that the other replica has not admitted.
+type refusalHandler func(objectstore.Batch, request.Status, Answer) error
+
+// settleRefused deletes a request that a push has not got admitted, unless it stays for a decision of its author.
+func (r *Repository) settleRefused(b objectstore.Batch, a Answer, stays bool) error {
+	id := a.Summary.Transaction
+	if !stays && !MeaningChanged(a.Err) && !lacksNeeded(a.Err) {
+		return request.Drop(r.ledger, b, id)
+	}
+	isRelayed, err := request.Relayed(r.ledger, id)
+	if err != nil {
+		return err
+	}
+	if !isRelayed { // the next push plans it again
+		return request.ForgetSent(r.ledger, b, id)
+	}
+	_, err = r.storeProducersRefusal(b, a)
+	return err
 }
 
 // PlanPush returns what Push would send with the same arguments. It asks the server for its heads, and changes nothing
@@ -171,7 +180,7 @@ func (r *Repository) PlanPushTo(ctx context.Context, key crypto.Signer, to Targe
 
 // deliver sends requests, fetches the results, and adds the answers to did. It calls refused for each request that was
 // not admitted.
-func (r *Repository) deliver(ctx context.Context, to Target, ready []request.Status, o FetchOptions, did *Pushed, refused func(objectstore.Batch, Answer) error) error {
+func (r *Repository) deliver(ctx context.Context, to Target, ready []request.Status, o FetchOptions, did *Pushed, refused refusalHandler) error {
 	if len(ready) == 0 {
 		return nil
 	}
@@ -197,7 +206,7 @@ func (r *Repository) deliver(ctx context.Context, to Target, ready []request.Sta
 	if replicate.Accumulate(&did.Fetched, more); err != nil {
 		return errors.Join(cut, err)
 	}
-	var judged []Answer
+	judged := map[int]Answer{} // by position
 	effects := changeReader{l: r.ledger}
 	defer effects.close()
 	for i, v := range verdicts {
@@ -206,8 +215,11 @@ func (r *Repository) deliver(ctx context.Context, to Target, ready []request.Sta
 			return err
 		}
 		a.refusal = v.Refusal
-		if did.Answers = append(did.Answers, a); done {
-			judged = append(judged, a)
+		if a.isOvertaken, err = r.isOvertaken(ready[i].Request, a); err != nil {
+			return err
+		}
+		if did.Answers = append(did.Answers, a); done && !a.isOvertaken {
+			judged[i] = a
 		}
 	}
 	err = r.pipeline.Update(func(b objectstore.Batch) error {
@@ -219,10 +231,10 @@ func (r *Repository) deliver(ctx context.Context, to Target, ready []request.Sta
 				return err
 			}
 		}
-		for _, a := range judged {
+		for i, a := range judged {
 			var err error
 			if a.Err != nil && a.Block.IsZero() {
-				err = refused(b, a)
+				err = refused(b, ready[i], a)
 			} else {
 				err = request.Drop(r.ledger, b, a.Summary.Transaction)
 			}

@@ -240,7 +240,7 @@ func (r *Repository) refuseIfStranded(lookup *needLookup, st request.Status, was
 // applyNeeds goes through the requests of a push, of which the signer's unsent ones are planned. It adds to failing the edits that need a request
 // which stays here. It replaces the edits whose needs are gone, in the store and in ready.
 func (r *Repository) applyNeeds(by signer, ready []request.Status, isPlanned map[objectstore.Hash]bool, failing map[objectstore.Hash]Answer) error {
-	again := signingAgain{by: by, lookup: r.newNeedLookup(), newIDs: map[objectstore.Hash]objectstore.Hash{}}
+	again := r.newSigningAgain(by)
 	outdated := map[int]request.Request{} // the replacements, by position
 	for i, st := range ready {
 		if !isPlanned[st.ID] {

@@ -61,6 +61,12 @@ func (r *Repository) planPush(ctx context.Context, by signer, o MergeOptions) (t
 	}
 	by.account = by.choosers[0]
 
+	endStep, err := r.locks.Pause(ctx, by.record.ID) // a new write must not build on rows that this plan renumbers
+	if err != nil {
+		return total, err
+	}
+	defer endStep()
+
 	if err := r.checkNeedsNoLostChange(ctx, by, total.Target); err != nil {
 		return total, err
 	}

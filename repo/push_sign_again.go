@@ -1,6 +1,9 @@
 package repo
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -12,9 +15,20 @@ type signingAgain struct {
 	by     signer
 	lookup *needLookup
 	newIDs map[objectstore.Hash]objectstore.Hash
+
+	newNeeds   map[sqlcontract.Once]sqlcontract.Once // for the transactions that have got new salts
+	keepsNeeds bool                                  // also those that are gone, because no plan has judged that yet
 }
 
-// request returns the request that is to be sent for a stored one. isNew tells whether the two differ.
+func (r *Repository) newSigningAgain(by signer) signingAgain {
+	return signingAgain{
+		by: by, lookup: r.newNeedLookup(),
+		newIDs: map[objectstore.Hash]objectstore.Hash{}, newNeeds: map[sqlcontract.Once]sqlcontract.Once{},
+	}
+}
+
+// request returns the request that is to be sent for a stored one. isNew tells whether the two differ. One that has run must have
+// been overtaken, and gets a new salt.
 func (s signingAgain) request(st request.Status) (q request.Request, isNew bool, err error) {
 	transactions := st.Request.Members()
 	if st.Request.Kind == request.Transaction {
@@ -29,6 +43,11 @@ func (s signingAgain) request(st request.Status) (q request.Request, isNew bool,
 		signed, err := s.transaction(t)
 		if err != nil {
 			return q, false, err
+		}
+		if st.Ran() {
+			if signed, err = s.withNewSalt(signed); err != nil {
+				return q, false, err
+			}
 		}
 		if signed.ID() != t.ID() {
 			transactions[i], s.newIDs[t.ID()], isNew = signed.Raw(), signed.ID(), true
@@ -50,13 +69,13 @@ func (s signingAgain) transaction(t sqlcontract.VerifiedTransaction) (sqlcontrac
 		if err != nil {
 			return t, err
 		}
-		if found.fate != needGone {
-			remaining = append(remaining, need)
+		if found.fate != needGone || s.keepsNeeds {
+			remaining = append(remaining, cmp.Or(s.newNeeds[need], need))
 		}
 	}
 
 	basis, err := s.changedBasis(t)
-	if err != nil || basis == nil && len(remaining) == len(needs) {
+	if err != nil || basis == nil && slices.Equal(remaining, needs) {
 		return t, err
 	}
 	if s.by.preview {

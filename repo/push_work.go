@@ -8,7 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/txlock"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -24,6 +24,28 @@ type PushOptions struct {
 	Careful bool
 	// Confirm gets the plan of a branch before anything of it is sent, if that has Losses. Its error keeps the work here. It may be nil.
 	Confirm func(PlannedWork) error
+	// Policy tells whether the producer demands careful plans. It is asked only if requests wait, and may be nil.
+	Policy func(context.Context) (isCareful bool, err error)
+	// Resolve gets a plan with open conflicts. It resolves all of them by calling Settle with the given context, and the push goes on. Its
+	// error keeps the work here, and becomes that of the plan. It may be nil.
+	Resolve func(context.Context, PlannedWork) error
+}
+
+// withPolicy returns the options after Policy has been asked.
+func (o PushOptions) withPolicy(ctx context.Context, l *ledger.Ledger) (PushOptions, error) {
+	if o.Careful || o.Policy == nil {
+		return o, nil
+	}
+	hasRequests := false
+	err := request.Each(l, func(objectstore.Hash, []byte) error {
+		hasRequests = true
+		return nil
+	})
+	if err != nil || !hasRequests {
+		return o, err
+	}
+	o.Careful, err = o.Policy(ctx)
+	return o, err
 }
 
 // PlannedWork is the plan for the transactions that wait for the producer of one branch. Its verdicts are about those that were made
@@ -46,7 +68,17 @@ func (p PlannedWork) Blocker() objectstore.Hash {
 // PushWork is Push for people's edits. The waiting work of the key gets the plan of a merge into the newest head of its branch, which may
 // restate edits. If the plan has conflicts, that work stays here and they are open. An edit that would fail stays here too, and so does one
 // that the producer does not admit, or that needs a change which has not taken effect. Their answers have the reason.
+//
+// If the head moves before the work arrives, PushWork fetches and plans again. If it has moved for each of five plans, PushWork fails with
+// AG0804, and the work keeps waiting. Before it moves a local head, it waits for the transactions that are open there, as Merge does.
 func (r *Repository) PushWork(ctx context.Context, key crypto.Signer, to Target, o PushOptions) (_ Pushed, plans []PlannedWork, err error) {
+	ctx, endTask := txlock.BeginTask(ctx)
+	defer endTask()
+	return r.pushWork(ctx, key, to, o)
+}
+
+// pushWork is PushWork for a caller that may be an open transaction itself.
+func (r *Repository) pushWork(ctx context.Context, key crypto.Signer, to Target, o PushOptions) (_ Pushed, plans []PlannedWork, err error) {
 	r = r.live()
 	if err := r.admitWrite(ctx); err != nil {
 		return Pushed{}, nil, err
@@ -54,47 +86,35 @@ func (r *Repository) PushWork(ctx context.Context, key crypto.Signer, to Target,
 	ctx, finish := r.interruptible(ctx)
 	defer finish(&err)
 
-	release, err := r.outbox.takeTurn(ctx)
+	x, err := r.beginExchange(ctx, key, to, o)
 	if err != nil {
 		return Pushed{}, nil, err
 	}
-	defer release()
-	if err := r.closeEmptyPushes(); err != nil {
-		return Pushed{}, nil, err
-	}
+	defer x.end(ctx)
 
 	blocks, err := r.replica().PushBlocks(ctx, key, to, o.Branches, o.FetchOptions)
-	var work plannedPush
-	if err == nil {
-		work, err = r.planOwnWork(ctx, key, blocks.Ready, o)
-		blocks.Ready = blocks.Sendable(work.ready)
+	x.did = pushedBlocks(blocks)
+	if err != nil {
+		return x.did, nil, err
 	}
-	did, err := r.finishPush(ctx, to, o.FetchOptions, blocks, err, r.staysIfRefused)
-	if err == nil {
-		err = r.resendSources(ctx, key, to, o.FetchOptions, blocks.Ready, did.Sent)
+	x.narrow = func(_ context.Context, push *plannedPush) error {
+		push.ready = blocks.Sendable(push.ready)
+		return nil
 	}
-	stranded, failure := r.refuseStrandedAfter(blocks.Ready, did.Answers)
-	err = errors.Join(err, failure)
-	r.describeWork(did.Answers, blocks.Ready, stranded)
-	did.Answers = append(did.Answers, work.failing...)
-	return did, work.plans, err
-}
+	x.refused = func(b objectstore.Batch, st request.Status, a Answer) error {
+		needsBranch := fault.Is(a.Err, fault.ReviewRequired) && !r.outbox.isAwaited(st.ID) // see withoutUnreviewed
+		return r.settleRefused(b, a, needsBranch || r.staysIfRefused(st.Request))
+	}
 
-// describeWork completes the answers to the requests that PushWork has sent. It marks those to units, and removes their changes, which are only
-// those of the last member. A refusal says if its request stays here. stranded has the reasons of the edits that can never run.
-func (r *Repository) describeWork(answers []Answer, sent []request.Status, stranded map[objectstore.Hash]error) {
-	for i := range answers {
-		a, st := &answers[i], sent[i]
-		if st.Request.Kind == request.Unit {
-			a.IsUnit, a.Changes = true, nil
-		}
-		isNotAdmitted := a.Err != nil && a.refusal != nil
-		if why := stranded[st.ID]; why != nil {
-			a.Err = why
-		} else if isNotAdmitted && r.staysIfRefused(st.Request) {
-			a.Err = staysError(a.Err, st.ID, false)
-		}
+	err = x.run(ctx, blocks.Ready)
+	if err == nil {
+		err = r.dropSideBranchesAfter(x.sent, x.did.Answers)
 	}
+	if err == nil {
+		err = r.resendSources(ctx, key, to, o.FetchOptions, x.sent, x.did.Sent)
+	}
+	x.did.Answers = append(x.did.Answers, x.planned.failing...)
+	return x.did, x.planned.plans, err
 }
 
 // PlanWork returns the plans that PushWork would make on the heads that this replica has. It changes nothing.
@@ -126,125 +146,18 @@ func (r *Repository) PrepareWork(ctx context.Context, key crypto.Signer, name st
 	if err := r.admitWrite(ctx, &name); err != nil {
 		return PlannedWork{}, err
 	}
-	release, err := r.outbox.takeTurn(ctx)
-	if err != nil {
-		return PlannedWork{}, err
-	}
-	defer release()
-
 	by, err := r.signer(key, name)
 	if err != nil {
 		return PlannedWork{}, err
 	}
-	return r.prepareWork(ctx, by, o)
-}
-
-// A plannedPush says which of the stored requests are to be sent.
-type plannedPush struct {
-	plans   []PlannedWork
-	ready   []request.Status // to be sent, in order
-	held    []request.Status // their plans keep them here
-	failing []Answer         // to the held edits that would fail
-}
-
-// planOwnWork plans the key's work among the requests that are about to be sent.
-func (r *Repository) planOwnWork(ctx context.Context, key crypto.Signer, ready []request.Status, o PushOptions) (push plannedPush, err error) {
-	ready, outdated, err := r.withoutReplaced(ready)
+	ctx, endTask := txlock.BeginTask(ctx)
+	defer endTask()
+	x, err := r.beginExchange(ctx, key, nil, o)
 	if err != nil {
-		return push, err
+		return PlannedWork{}, err
 	}
-	ready, unreviewed, err := r.withoutUnreviewed(ready)
-	if err != nil {
-		return push, err
-	}
-	isAlwaysCareful, err := r.MergesCarefully()
-	if err != nil {
-		return push, err
-	}
-	var overwriting []Answer
-	if o.Careful || isAlwaysCareful {
-		if ready, overwriting, err = r.withoutOverwriting(ctx, ready); err != nil {
-			return push, err
-		}
-	}
-	if ready, push.failing, err = r.withoutStranded(r.newNeedLookup(), ready); err != nil {
-		return push, err
-	}
-	expired, err := r.expiredWork(key)
-	if err != nil {
-		return push, err
-	}
-	push.failing = slices.Concat(expired, outdated, unreviewed, overwriting, push.failing)
-	signers, err := r.signersOfWork(key, ready)
-	if err != nil {
-		return push, err
-	}
-	for _, by := range signers {
-		p, err := r.prepareWork(ctx, by, o)
-		if err != nil {
-			return push, err
-		}
-		push.plans = append(push.plans, p)
-	}
-
-	if slices.ContainsFunc(push.plans, func(p PlannedWork) bool { return p.restates }) {
-		if ready, err = r.replica().ReadyToPush(key); err != nil {
-			return push, err
-		}
-		isRefused := slicesx.Set(slicesx.Map(push.failing, func(a Answer) objectstore.Hash { return a.Summary.Transaction }))
-		ready = slices.DeleteFunc(ready, func(st request.Status) bool { return isRefused[st.ID] })
-	}
-	if err := r.restoreLostOrder(ready); err != nil {
-		return push, err
-	}
-	push.ready = ready
-	for i, by := range signers {
-		if err := r.holdBack(ctx, by, &push.plans[i], &push); err != nil {
-			return push, err
-		}
-	}
-	return push, nil
-}
-
-// holdBack takes the signer's requests out of a push that their plan keeps here, and the edits that need those.
-func (r *Repository) holdBack(ctx context.Context, by signer, p *PlannedWork, push *plannedPush) error {
-	steps, err := r.unsentSteps(by)
-	if err != nil {
-		return err
-	}
-	isPlanned := map[objectstore.Hash]bool{}
-	for _, step := range steps {
-		for _, t := range step.Transactions {
-			isPlanned[t.ID()] = true
-		}
-	}
-	failing, err := r.failingEdits(ctx, by, steps, *p)
-	if err != nil {
-		return err
-	}
-	if p.Err == nil && !p.Target.IsZero() {
-		err := r.applyNeeds(by, push.ready, isPlanned, failing)
-		if isLocal := fault.Of(err) == nil || fault.IsLocalFailure(err); err != nil && isLocal {
-			return err
-		}
-		p.Err = err
-	}
-
-	var ready []request.Status
-	for _, st := range push.ready {
-		a, fails := failing[st.ID]
-		if fails {
-			a.Summary = r.summaryOfRequest(st)
-			push.failing = append(push.failing, a)
-		}
-		if fails || p.Err != nil && isPlanned[st.ID] {
-			push.held = append(push.held, st)
-		} else {
-			ready = append(ready, st)
-		}
-	}
-	push.ready = ready
-	return nil
+	defer x.end(ctx)
+	return x.prepare(ctx, by)
 }
 
 func (r *Repository) summaryOfRequest(st request.Status) ledger.CallSummary {
@@ -385,6 +298,8 @@ func (r *Repository) openPushConflicts(by signer, res MergeResult, o MergeOption
 
 // settlePush is Settle for the conflicts of a push. When none is left, the waiting work is replaced by the chosen one.
 func (r *Repository) settlePush(ctx context.Context, by signer, choices []request.Choice) (MergeResult, error) {
+	ctx, endTask := txlock.BeginTask(ctx)
+	defer endTask()
 	release, err := r.outbox.takeTurn(ctx)
 	if err != nil {
 		return MergeResult{}, err
@@ -501,7 +416,7 @@ func (r *Repository) staysIfRefused(q request.Request) bool {
 
 // pushAwaited pushes all that waits here, and fills in the answers to some of the requests. It fails if one of them still waits.
 func (r *Repository) pushAwaited(ctx context.Context, key crypto.Signer, to Target, o FetchOptions, list []request.Request, answers []Answer) (err error) {
-	did, plans, cut := r.PushWork(ctx, key, to, PushOptions{FetchOptions: o})
+	did, plans, cut := r.pushWork(ctx, key, to, PushOptions{FetchOptions: o})
 	for _, p := range plans {
 		if p.Err != nil {
 			cut = errors.Join(cut, p.Err)

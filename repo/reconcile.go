@@ -32,6 +32,12 @@ func (r *Repository) ReconcileWith(ctx context.Context, key crypto.Signer, from 
 	if err != nil {
 		return MergeResult{}, err
 	}
+	ctx, resume, err := by.pauseWriters(ctx, false)
+	if err != nil {
+		return MergeResult{}, err
+	}
+	defer resume()
+
 	ours, shared, err := r.stepAside(by, diverged)
 	if err != nil {
 		return MergeResult{}, err

@@ -372,6 +372,12 @@ func (r *Repository) runMerge(ctx context.Context, producer crypto.Signer, st re
 	} else {
 		by.choosers = []objectstore.Account{st.Account}
 	}
+	ctx, resume, err := by.pauseWriters(ctx, false)
+	if err != nil {
+		return err
+	}
+	defer resume()
+
 	by.onRequest = true
 	m := st.Merging()
 	o := optionsOf(m)

@@ -49,7 +49,14 @@ func (w *rewinder) run(ctx context.Context) error {
 	}
 	_, err := deliver(ctx, delivery[struct{}]{
 		by: w.signer, pace: afterPush,
-		produce: func() (struct{}, error) { return struct{}{}, w.repeat(1, func() error { return w.produce(ctx) }) },
+		produce: func() (struct{}, error) {
+			ctx, resume, err := w.pauseWriters(ctx, w.dryRun)
+			if err != nil {
+				return struct{}{}, err
+			}
+			defer resume()
+			return struct{}{}, w.repeat(1, func() error { return w.produce(ctx) })
+		},
 		request: func(to courier) (struct{}, error) {
 			w.whole = to.queues() || !w.resumable
 			return struct{}{}, w.repeat(requestAttempts, func() error { return w.request(ctx, to) })

@@ -30,7 +30,8 @@ type Answer struct {
 	Waiting   bool                  // the other replica stores the request for its producer, see Push
 	Ahead     *sqlcontract.Output   // the earlier answer of CallAhead, if the producer's answer differs
 
-	refusal []byte // see sync.Verdict
+	refusal     []byte // see sync.Verdict
+	isOvertaken bool   // see request.Overtaken
 	// IsUnit is set for a request with several transactions. Its Changes are at most those of the last one.
 	IsUnit bool
 }

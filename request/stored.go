@@ -18,6 +18,7 @@ import (
 // that its producer has refused. refSender has the sender of a refused request, to save parsing it. refAhead has the
 // answer that this copy gave to a stored call. refSent exists if a server also stores the request for its producer.
 // refStep has the same value for the transactions of one KeepTogether. refRelayed exists if a transaction or a unit is relayed.
+// refTried has the block of NoteTried.
 const (
 	refRequest = "request/"
 	refRefused = "refused/"
@@ -26,10 +27,11 @@ const (
 	refSent    = "sent/"
 	refStep    = "step/"
 	refRelayed = "relayed/"
+	refTried   = "tried/"
 )
 
 // notePlaces has the prefixes of all refs that belong to a request, except refRequest.
-var notePlaces = []string{refRefused, refSender, refAhead, refSent, refStep, refRelayed, refRejected}
+var notePlaces = []string{refRefused, refSender, refAhead, refSent, refStep, refRelayed, refRejected, refTried}
 
 // Kept lists the stored requests, the oldest first. A reader whom read rules restrict gets only their own, and the changes of
 // the directory.
@@ -219,15 +221,23 @@ func For(l *ledger.Ledger, account objectstore.Account) (list []Status, err erro
 	return list, err
 }
 
-// Settle deletes the stored requests that ran.
+// Settle deletes the stored requests that ran, except those that were [Overtaken].
 func Settle(l *ledger.Ledger, b objectstore.Batch) error {
 	kept, err := Kept(l)
+	if err != nil {
+		return err
+	}
+	var done []objectstore.Hash
 	for _, st := range kept {
-		if err == nil && fault.Is(st.Problem, fault.RequestDone) {
-			err = Drop(l, b, st.ID)
+		isOvertaken, err := Overtaken(l, st)
+		if err != nil {
+			return err
+		}
+		if st.Ran() && !isOvertaken {
+			done = append(done, st.ID)
 		}
 	}
-	return err
+	return Drop(l, b, done...)
 }
 
 // KeepNew stores new requests that have all signatures.

@@ -67,11 +67,28 @@ func (v *Verifier) SignAgain(t VerifiedTransaction, basis *Basis, needs []Once, 
 			return again, err
 		}
 	}
+	return v.signWithHeader(t, h, keys, key)
+}
 
+// signWithHeader signs the arguments of a transaction with another header.
+func (v *Verifier) signWithHeader(t VerifiedTransaction, h Header, keys []byte, key crypto.Signer) (again VerifiedTransaction, err error) {
 	data, err := wire.Marshal(h)
 	if err != nil {
 		return again, fmt.Errorf("encoding a transaction: %w", err)
 	}
 	raw := Transaction{Data: data, Blind: t.raw.Blind, Arguments: t.raw.Arguments}
 	return v.sealed(VerifiedTransaction{id: raw.ID(), header: h, args: t.args, raw: raw}, keys, key)
+}
+
+// SignWithSalt signs a transaction again with another salt, so that it can run although a block records the original as failed. With the
+// reservation of the original, it generates the same keys. keys is Request.Keys.
+func (v *Verifier) SignWithSalt(
+	t VerifiedTransaction, salt objectstore.Hash, reserved Reservation, keys []byte, key crypto.Signer,
+) (again VerifiedTransaction, err error) {
+	h := t.header
+	h.Salt = salt
+	if h.Extensions, err = withReservation(maps.Clone(h.Extensions), reserved); err != nil {
+		return again, err
+	}
+	return v.signWithHeader(t, h, keys, key)
 }

@@ -323,6 +323,10 @@ func (c *Client) post(ctx context.Context, to, token string, b body, p pace) (An
 		r.Header.Set("Authorization", "Bearer "+token)
 	}
 	c.nameLedger(r)
+	if err := writeCondition(r); err != nil {
+		end()
+		return Answer{}, 0, err
+	}
 	resp, err := c.do(r)
 	if err != nil {
 		end()

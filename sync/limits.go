@@ -62,6 +62,9 @@ const (
 	maxPush     = 10_000
 	maxPushSize = 16 << 20
 
+	// maxCondition is the largest size of the Condition of a push: enough for waiting edits on 600 branches.
+	maxCondition = 64 << 10
+
 	// maxPart is the largest size of a part of a file: the list of a million chunks.
 	maxPart = 40 << 20
 

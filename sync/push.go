@@ -117,8 +117,11 @@ func readRequests(r io.Reader) (list [][]byte, err error) {
 }
 
 // Push sends requests in their stored form. It calls fn with the verdict for each, in their order. It
-// fails as Fetch does.
+// fails as Fetch does, or because its [Condition] does not hold.
 func (c *Client) Push(ctx context.Context, list [][]byte, fn func(Verdict) error) error {
+	if _, hasCondition := ConditionOf(ctx); hasCondition && len(list) == 0 {
+		return c.push(ctx, nil, fn)
+	}
 	for len(list) > 0 {
 		n, size := 0, 0
 		for n < len(list) && n < maxPush && (size+len(list[n]) <= maxPushSize || n == 0 && len(list[n]) <= objectstore.MaxRefValue) {

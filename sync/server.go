@@ -460,7 +460,12 @@ func (h *Server) push(w http.ResponseWriter, a *asked) {
 		return
 	}
 	a.ends(from)
-	err = judge(a.Context(), list, func(verdicts []Verdict) error {
+	ctx, err := readCondition(a.Request)
+	if err != nil {
+		h.refuse(w, http.StatusBadRequest, fault.New(fault.ProtocolViolation, "", "the condition of the push is not valid: %v", err))
+		return
+	}
+	err = judge(ctx, list, func(verdicts []Verdict) error {
 		for _, v := range verdicts {
 			activity.From(a.Context()).Fail(v.Err)
 			if err := writeVerdict(w, v); err != nil {
@@ -470,7 +475,8 @@ func (h *Server) push(w http.ResponseWriter, a *asked) {
 		_ = a.conn.Flush() // without a flush the verdicts only arrive later
 		return nil
 	})
-	if fault.Is(err, fault.Fenced) || fault.Is(err, fault.RestoredFolder) || fault.IsOverBudget(err) { // in place of the next verdict
+	failsCondition := fault.Is(err, fault.StaleBranch) || fault.Is(err, fault.LockTimeout)
+	if failsCondition || fault.Is(err, fault.Fenced) || fault.Is(err, fault.RestoredFolder) || fault.IsOverBudget(err) { // in place of the next verdict
 		err = refuse(w, fault.Public(err))
 	} else if err == nil {
 		err = write(w, kindEnd)

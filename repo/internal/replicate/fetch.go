@@ -217,7 +217,8 @@ func BlamePeer(ctx context.Context, err error) error {
 	}
 	var refused *sync.Refused
 	f := fault.Of(err)
-	if fault.IsLocalFailure(err) || fault.Local(err) || errors.As(err, &refused) || f.Class() == fault.ClassNetwork {
+	isLocal := fault.IsLocalFailure(err) || fault.Local(err) || fault.Is(err, fault.LockTimeout)
+	if isLocal || errors.As(err, &refused) || f.Class() == fault.ClassNetwork {
 		return err
 	}
 	return fault.New(fault.ProtocolViolation, "Fetch from another replica. Only verified blocks were stored.", "the received data is not valid: %w", err)

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/txlock"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -64,7 +65,7 @@ func (r *Replica) receiveBranches(ctx context.Context, did *Fetched, next any, f
 			break
 		}
 		var is FetchedBranch
-		is, next, err = r.receiveBranch(in, h, from, o)
+		is, next, err = r.receiveBranch(ctx, in, h, from, o)
 		if !o.wants(h) || o.admitBranch == nil && fault.Is(is.Refused, fault.BranchDeleted) { // a bundle has all branches, and an older server offers deleted ones
 			continue
 		}
@@ -126,7 +127,7 @@ func (r *Replica) retryRefused(in *receiver, branches []FetchedBranch, heads []s
 }
 
 // receiveBranch takes the blocks after a head, and moves the branch. next is the message after them.
-func (r *Replica) receiveBranch(in *receiver, h sync.Head, from *sync.Reader, o FetchOptions) (is FetchedBranch, next any, err error) {
+func (r *Replica) receiveBranch(ctx context.Context, in *receiver, h sync.Head, from *sync.Reader, o FetchOptions) (is FetchedBranch, next any, err error) {
 	is.Name, is.remoteName, is.remoteHead = printable(h.Name), printable(h.Name), h.Block
 	is.id, is.descriptor = objectstore.Sum(objectstore.KindBranch, h.Descriptor), string(h.Descriptor)
 	deleted, err := in.deletedHere(is.id, h, o)
@@ -197,6 +198,11 @@ func (r *Replica) receiveBranch(in *receiver, h sync.Head, from *sync.Reader, o 
 			return is, nil, e
 		}
 	} else if bad == nil && o.wants(h) && !deleted { // the blocks of other branches are kept, because later heads may descend from them
+		endStep, e := r.pauseFor(ctx, is.id, h.Block)
+		if e != nil {
+			return is, nil, e
+		}
+		defer endStep()
 		if e := r.tryMoveHead(in, h, &is); e != nil {
 			return is, nil, e
 		}
@@ -205,6 +211,26 @@ func (r *Replica) receiveBranch(in *receiver, h sync.Head, from *sync.Reader, o 
 		return is, nil, e
 	}
 	return is, next, err // perhaps io.EOF
+}
+
+// pauseFor pauses the writers of a branch, if a task has fetched a head that the branch lacks.
+func (r *Replica) pauseFor(ctx context.Context, id branch.ID, fetched objectstore.Hash) (endStep func(), err error) {
+	nothing := func() {}
+	if txlock.TaskOf(ctx) == nil {
+		return nothing, nil
+	}
+	head, err := branch.Head(r.ledger.Store(), id)
+	if errors.Is(err, objectstore.ErrNotFound) || err == nil && head.IsZero() {
+		return nothing, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	isKnown, err := ledger.Before(r.ledger.History(), fetched, head)
+	if err != nil || isKnown {
+		return nothing, err
+	}
+	return r.locks.Pause(ctx, id)
 }
 
 // tryMoveHead moves a branch, or sets is.Refused to the reason why it cannot move. It returns only local errors.

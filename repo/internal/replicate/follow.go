@@ -29,7 +29,7 @@ type Requests interface {
 	// RunStored runs the stored requests whose producer is the link's key.
 	RunStored(ctx context.Context) error
 	// ReportCompleted reports the results of the stored requests that are in blocks now, and deletes these requests.
-	ReportCompleted() error
+	ReportCompleted(ctx context.Context) error
 	// Forward sends requests to the peer, fetches, and reports the results. retry has the requests that the peer has rejected
 	// without the producer's signature, each with the reason.
 	Forward(ctx context.Context, ready []request.Status) (_ Fetched, retry map[objectstore.Hash]error, err error)
@@ -153,7 +153,7 @@ func (p *pair) fetchMissing(ctx context.Context, there *sync.News, anew bool) er
 	if err != nil || !anew && did.Blocks == 0 && did.Directory.Before == did.Directory.Block {
 		return err
 	}
-	return p.requests.ReportCompleted()
+	return p.requests.ReportCompleted(ctx)
 }
 
 // updateNews updates there with the heads that the other replica showed in a fetch.
@@ -419,7 +419,7 @@ func (p *pair) forwardRequests(ctx context.Context, there *sync.News) error {
 	maps.DeleteFunc(p.forwarded, func(id objectstore.Hash, _ int) bool { return p.requests.IsHeld(id) })
 	updateNews(there, fetched)
 	if err == nil && fetched.Blocks > 0 { // they may have requests that were forwarded earlier, and fetchMissing will not see them
-		err = p.requests.ReportCompleted()
+		err = p.requests.ReportCompleted(ctx)
 	}
 	if err != nil || !slices.ContainsFunc(ready, func(st request.Status) bool { return st.Request.Kind == request.Merge }) {
 		return err

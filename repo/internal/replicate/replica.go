@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/files"
 	"github.com/aergo-git/aergo-git/internal/base/notify"
+	"github.com/aergo-git/aergo-git/internal/base/txlock"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/request"
@@ -18,6 +19,7 @@ type Config struct {
 	Ledger   *ledger.Ledger
 	Files    *files.Store
 	Pipeline *commit.Pipeline
+	Locks    *txlock.Table
 	Changed  *notify.Signal // is sent after a head has moved or the stored requests have changed
 	Clock    func() time.Time
 	Sealer   crypto.Signer // may be nil, see repo.Options
@@ -41,6 +43,7 @@ type Replica struct {
 	ledger   *ledger.Ledger
 	files    *files.Store
 	pipeline *commit.Pipeline
+	locks    *txlock.Table
 	changed  *notify.Signal
 	clock    func() time.Time
 	sealer   crypto.Signer
@@ -50,5 +53,5 @@ type Replica struct {
 
 // New returns the replica of a repository.
 func New(c Config) *Replica {
-	return &Replica{c.Ledger, c.Files, c.Pipeline, c.Changed, c.Clock, c.Sealer, c.Fetching, c.Hooks}
+	return &Replica{c.Ledger, c.Files, c.Pipeline, c.Locks, c.Changed, c.Clock, c.Sealer, c.Fetching, c.Hooks}
 }

@@ -1,0 +1,60 @@
+package repo
+
+import (
+	"context"
+
+	"github.com/aergo-git/aergo-git/internal/base/txlock"
+)
+
+// An open transaction would fail if the head of its branch moved beneath it. So whatever moves a head, and is no transaction itself, waits for
+// the writers of that branch and pauses them: a merge, the fetch and the plan of an exchange, and a planned push at its producer.
+
+// pauseWriters begins an operation that moves the head of the signer's branch. If another replica makes the block, the writers pause only
+// when it arrives. The operation uses the returned context, and calls resume at its end.
+func (s signer) pauseWriters(ctx context.Context, isDryRun bool) (_ context.Context, resume func(), err error) {
+	if isDryRun {
+		return ctx, func() {}, nil
+	}
+	to, err := s.destination(withAnswer)
+	if err != nil {
+		return nil, nil, err
+	}
+	ctx, endTask := txlock.BeginTask(ctx)
+	if to != toOwnBlock {
+		return ctx, endTask, nil
+	}
+
+	endStep, err := s.r.locks.Pause(ctx, s.record.ID)
+	if err != nil {
+		endTask()
+		return nil, nil, err
+	}
+	return ctx, func() {
+		endStep()
+		endTask()
+	}, nil
+}
+
+// settledWork is waitingWork for a reader. Between the fetch and the plan of an exchange, the work may not fit the head, and the reader
+// would miss their own rows.
+func (r *Repository) settledWork(ctx context.Context, revisions []string) ([]branchWork, error) {
+	work, err := r.waitingWork(revisions)
+	if err != nil {
+		return nil, err
+	}
+
+	var settled []branchWork
+	for _, w := range work {
+		err := r.locks.ReadBetweenPauses(ctx, w.record.ID, func() (err error) {
+			w.Queued, err = r.queued(w.record.ID)
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+		if len(w.Steps) > 0 {
+			settled = append(settled, w)
+		}
+	}
+	return settled, nil
+}

@@ -1,0 +1,115 @@
+package repo
+
+import (
+	"crypto"
+
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// Validators, relays and servers of release 1.2 ignore the condition of a push. There an edit may run after a write that its plan has not
+// seen, and fail in a block, which uses up its salt. This file lets such an edit wait again.
+
+// noteTried notes for some stored edits that their authors count on them, see request.Overtaken.
+func (r *Repository) noteTried(heads map[objectstore.Hash]objectstore.Hash) error {
+	if len(heads) == 0 {
+		return nil
+	}
+	return r.pipeline.Update(func(b objectstore.Batch) error {
+		for id, head := range heads {
+			isStored, _, err := request.Has(r.ledger, id)
+			if err != nil {
+				return err
+			}
+			if !isStored {
+				continue
+			}
+			if err := request.NoteTried(r.ledger, b, id, head); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// isOvertaken is request.Overtaken for a request with its answer.
+func (r *Repository) isOvertaken(q request.Request, a Answer) (bool, error) {
+	if a.Block.IsZero() || a.Receipt.Status == sqlcontract.StatusOK {
+		return false, nil
+	}
+	st, err := request.Look(r.ledger, q)
+	if err != nil {
+		return false, err
+	}
+	return request.Overtaken(r.ledger, st)
+}
+
+// renewOvertaken signs the key's overtaken edits among some stored requests with new salts, and makes the later edits need these instead. It
+// replaces them in the store and in the list. The caller has the turn of the outbox.
+func (r *Repository) renewOvertaken(key crypto.Signer, list []request.Status) error {
+	account, err := r.ledger.AccountFor(key)
+	if err != nil {
+		return err
+	}
+
+	again := r.newSigningAgain(signer{})
+	again.keepsNeeds = true
+	replacements := map[int]request.Request{}
+	for i, st := range list {
+		isOvertaken, err := request.Overtaken(r.ledger, st)
+		if err != nil {
+			return err
+		}
+		mayFollow := len(replacements) > 0 && st.Ready && st.Request.HasTransactions()
+		if !isOvertaken && !mayFollow {
+			continue
+		}
+		isOwn, err := r.ledger.SignsFor(account, st.Account)
+		if err != nil {
+			return err
+		}
+		if !isOwn {
+			continue
+		}
+
+		if again.by, err = r.signer(key, st.Branch); err != nil {
+			return err
+		}
+		q, isNew, err := again.request(st)
+		if err != nil {
+			return err
+		}
+		if isNew {
+			replacements[i] = q
+		}
+	}
+	return again.store(list, replacements)
+}
+
+// withNewSalt signs a transaction that has failed with another salt. That follows from the old one, so a restored copy of this replica
+// makes the same, and the edit still runs only once.
+func (s signingAgain) withNewSalt(t sqlcontract.VerifiedTransaction) (sqlcontract.VerifiedTransaction, error) {
+	l, h := s.by.r.ledger, t.Header()
+	directory, err := l.DD().Head()
+	if err != nil {
+		return t, err
+	}
+	reserved, err := request.SameKeys(directory, h)
+	if err != nil {
+		return t, err
+	}
+	by, err := s.by.identityFor(h.Account)
+	if err != nil {
+		return t, err
+	}
+
+	salt := objectstore.Sum(objectstore.KindSalt, h.Salt[:])
+	copy(salt[:objectstore.HashSize/2], h.Salt[:]) // transactions of one millisecond run in the order of their salts
+	renewed, err := l.Verifier().SignWithSalt(t, salt, reserved, by.keys, by.key)
+	if err != nil {
+		return t, err
+	}
+	s.newNeeds[h.Once()] = renewed.Header().Once()
+	return renewed, nil
+}
