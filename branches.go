@@ -8,7 +8,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 )
 
@@ -108,26 +107,6 @@ func (db *DB) checkNothingWaits(name string) error {
 		return err
 	}
 	return fault.New(fault.StateConflict, "Send them with DB.Sync first.", "writes still wait for branch %s", name)
-}
-
-// isOwnBranch reports whether the key has created a branch for itself, so that it makes the blocks of that branch in any replica.
-func (db *DB) isOwnBranch(name string) (bool, error) {
-	if db.Key() == nil {
-		return false, nil
-	}
-	account, err := db.repo.Ledger().AccountFor(db.Key())
-	if err != nil {
-		return false, err
-	}
-	b, err := db.repo.Ledger().Branch(name)
-	if err != nil {
-		return false, err
-	}
-	return isDraftOf(b, account), nil
-}
-
-func isDraftOf(b ledger.Branch, account objectstore.Account) bool {
-	return !b.Registered && b.Creator == account
 }
 
 // revision returns a revision that does not depend on the folder's current branch.

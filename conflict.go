@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/goarg"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -132,7 +133,7 @@ func (s *resolution) settle(ctx context.Context, open repo.MergeResult) (repo.Me
 		}
 		s.hasStored = true
 		next, err := s.db.sending().Settle(ctx, s.db.Key(), s.branch, choices...)
-		if err != nil && !hasStopped(next, err) {
+		if err != nil && !client.HasStopped(next, err) {
 			return open, err
 		}
 		open = next
@@ -150,11 +151,6 @@ func (s *resolution) giveUpChoices() error {
 		return nil
 	}
 	return err
-}
-
-// hasStopped reports whether the error of a merge only says that it has conflicts.
-func hasStopped(res repo.MergeResult, err error) bool {
-	return len(res.Conflicts) > 0 && fault.Is(err, fault.ReplayDiffers)
 }
 
 // choose asks the resolver about each conflict. It fails only if it gets no new choice, because one choice may end other conflicts too.

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -60,8 +61,6 @@ func Hint(err error) string {
 	return f.Next
 }
 
-const restoreGuide = "docs/how-to/embed.md#restore-the-server"
-
 // adviceForPrograms replaces the advice for users of the command, by the code of the error.
 var adviceForPrograms = map[string]string{
 	fault.DeployBreaksConstraint: "Query the rows that break the new constraints or foreign keys. Correct them first, or in a MIGRATION.",
@@ -75,7 +74,7 @@ var adviceForPrograms = map[string]string{
 	fault.CallerNotAllowed: "The owner can give your key a role with DB.Grant. Then call DB.Sync. " +
 		"An older branch gets the role when you merge main into it. In a transaction, a CALL needs the right to write SQL too.",
 	fault.PermissionDenied: "The owner can give your key a role with DB.Grant. Send them keys.PublicLine(key, name). " +
-		"If a restore of the server has lost your role, see instead: " + restoreGuide,
+		"If a restore of the server has lost your role, see instead: " + client.RestoreGuide,
 	fault.NotProducer:    "Another key makes the blocks of this branch. Write on a DB.Branch of your own, or open the DB with Options.Remote.",
 	fault.DeltaDiscarded: "The column is a sum, so a side would lose the other one's part. Resolve it with Conflict.Set.",
 	fault.MigrationNeeded: "Add new columns at the end, rename one with STORED AS, and keep an old default with STORED DEFAULT. " +
@@ -91,6 +90,6 @@ var adviceForPrograms = map[string]string{
 	fault.Unauthenticated: "Check Options.Remote. The server must pass the host name of that address to DB.Handler.",
 	fault.BranchNameTaken: "Continue under another name: call DB.Branch on the DB of this branch, call DB.Sync on the new one, and delete this one.",
 	fault.RestoredFolder: "In a clone, call DB.Sync. On a server, let the clones sync first, which gives back the newer blocks. " +
-		"Then call RestoreHead of DB.Repository for each branch. If a clone is denied, first see: " + restoreGuide,
+		"Then call RestoreHead of DB.Repository for each branch. If a clone is denied, first see: " + client.RestoreGuide,
 	fault.BlockWithheld: "Call DB.Sync again.",
 }

@@ -9,6 +9,7 @@ import (
 	gosync "sync"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -78,7 +79,7 @@ func (n servedNode) publishOwnBranches(offered []sync.Head) (hasPublished bool, 
 
 	for _, b := range branches {
 		isOffered := slices.ContainsFunc(offered, func(h sync.Head) bool { return h.Name == b.Name && h.Block == b.Head })
-		if isOffered || b.Scratch || !isDraftOf(b, account) {
+		if isOffered || b.Scratch || !client.IsDraftOf(b, account) {
 			continue
 		}
 		err := n.PublishHead(b.Name)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -38,6 +39,8 @@ type Merged struct {
 // If the source has work of a key that may no longer write here, as after [DB.Revoke], Merge fails with [ErrDenied] and changes nothing.
 // To bring that work under your own signature, call Merge of [DB.Repository] with the option Adopt, and resolve its conflicts with Settle.
 //
+// Merge waits up to 30 seconds for the transactions that write on the branch, so end your own one first.
+//
 // In a clone, Merge first delivers the waiting writes of the two branches. A merge into a branch of the remote needs the network, and
 // the right to make that branch's blocks.
 func (db *DB) Merge(ctx context.Context, source string, resolve func(Conflict) Choice) (_ Merged, err error) {
@@ -69,7 +72,7 @@ func (db *DB) Merge(ctx context.Context, source string, resolve func(Conflict) C
 	if fault.Is(err, fault.NotProducer) && db.remote != nil {
 		return Merged{}, fault.New(fault.NotProducer, "Call DB.Sync on the branch that you want to merge, which sends it. Then call DB.Merge at the remote.", "%w", err)
 	}
-	if err != nil && !hasStopped(res, err) {
+	if err != nil && !client.HasStopped(res, err) {
 		return Merged{}, err
 	}
 	return db.newResolution(db.branch, resolve).complete(ctx, res)

@@ -4,9 +4,8 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
-	"github.com/aergo-git/aergo-git/internal/tool/pull"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -38,24 +37,18 @@ func (s *shared) adoptRemote() error {
 	if s.repo.Dir() == "" || s.repo.Ledger().Store().Writable() != nil {
 		return nil
 	}
-	_, err := pull.RememberOrigin(s.repo, s.remote.Address.String())
+	_, err := client.RememberOrigin(s.repo, s.remote.Address.String())
 	return err
 }
 
 // takeOrigin makes the folder's origin the remote. If that is no server, only the methods that need one fail.
 func (s *shared) takeOrigin() error {
 	s.noRemote = fault.New(fault.NoRemote, "Set Options.Remote.", "this DB has no remote")
-	if s.repo.Dir() == "" {
-		return nil
-	}
-	remotes, err := tracking.ReadFile(s.repo.Dir())
-	if err != nil {
+	origin, err := client.OriginOf(s.repo)
+	if err != nil || origin == "" {
 		return err
 	}
-	origin := slicesx.Find(remotes, func(r tracking.Remote) bool { return r.Name == tracking.Origin })
-	if origin.Address != "" {
-		s.noRemote = s.setRemote(origin.Address)
-	}
+	s.noRemote = s.setRemote(origin)
 	return nil
 }
 
@@ -70,7 +63,7 @@ func (s *shared) fetchOptions() repo.FetchOptions {
 }
 
 func (s *shared) cloneOptions() repo.FetchOptions {
-	return repo.FetchOptions{Remote: s.fetchOptions().Remote, Execute: pull.ExecutedByClone}
+	return repo.FetchOptions{Remote: s.fetchOptions().Remote, Execute: client.ExecutedByClone}
 }
 
 // sending returns the view through which merges and grants reach the remote at once.

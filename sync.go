@@ -3,13 +3,11 @@ package aergo
 import (
 	"cmp"
 	"context"
-	"crypto"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/tool/pull"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -42,10 +40,13 @@ type Synced struct {
 // have created the DB's branch, Sync sends that, too. It checks the writes as [DB.Merge] does, and Options.Resolve decides their conflicts.
 // A write that another goroutine makes meanwhile may wait for the next Sync, which is no error.
 //
+// If somebody else writes at the remote first, Sync fetches and checks again, so Options.Resolve may get a conflict twice. Before it
+// moves a branch, Sync waits up to 30 seconds for the transactions that write there.
+//
 // If the remote lacks blocks that it had before, because it was restored from a backup, Sync first gives them back. While the two
 // replicas differ on a branch for which writes wait, Sync fails and delivers nothing.
 //
-// It fails with [ErrNetwork] if the remote cannot be reached, with [ErrConflict] if a conflict stays undecided, and with the reason of
+// It fails with [ErrNetwork] if the remote cannot be reached or stays too busy, with [ErrConflict] if a conflict stays undecided, and with the reason of
 // each write that is refused. You can always call it again: no write is lost, and none runs twice.
 func (db *DB) Sync(ctx context.Context) (Synced, error) {
 	end, err := db.takeTurn(ctx)
@@ -90,12 +91,15 @@ func (db *DB) deliverWaiting(ctx context.Context, revisions ...string) error {
 	return nil
 }
 
-// A syncRun is one call of Sync.
+// A syncRun answers the questions of one exchange, and turns its report into a Synced.
 type syncRun struct {
 	*DB
 	result    Synced
 	refusedAt map[string]int // positions in result.Refused, by id
 	problems  []error        // which do not keep the rest from happening
+
+	asked     map[question]bool     // in all plans, so that a conflict which returns ends the sync
+	undecided map[string][]Conflict // of the last plan of each branch
 
 	isDue   map[objectstore.Hash]bool // the writes that waited at the start, and those that were sent
 	overdue int                       // how many of them still wait
@@ -106,17 +110,30 @@ func (db *DB) sync(ctx context.Context) (Synced, error) {
 	if db.remote == nil {
 		return Synced{}, db.noRemote
 	}
-	run := &syncRun{DB: db, refusedAt: map[string]int{}, isDue: map[objectstore.Hash]bool{}}
+	run := &syncRun{
+		DB: db, refusedAt: map[string]int{}, isDue: map[objectstore.Hash]bool{},
+		asked: map[question]bool{}, undecided: map[string][]Conflict{},
+	}
 	if err := run.noteDue(); err != nil {
 		return Synced{}, err
 	}
-	stop := run.exchange(ctx)
-	if errors.Is(stop, ErrNetwork) && run.result.Received > 0 && run.Key() != nil {
-		run.problems = append(run.problems, run.settleOffline(ctx))
+	writes := &writeReader{ledger: db.repo.Ledger(), branch: db.branch}
+	if err := writes.loadWaiting(); err != nil { // a refusal may remove them
+		return Synced{}, err
 	}
-	unread := errors.Join(run.countWaiting(), run.listUnsent())
 
-	err := errors.Join(stop, errors.Join(run.problems...), refusalsError(run.result.Refused), unread)
+	clone := client.Clone{Repository: db.repo, Key: db.Key(), Remote: db.remote}
+	report, stop := clone.Sync(ctx, client.Options{
+		PushOptions:  repo.PushOptions{FetchOptions: db.fetchOptions(), Careful: true, Resolve: run.resolvePlan},
+		Branch:       db.branch,
+		CompleteJoin: run.completeReconciling,
+	})
+	held := run.addReport(report, writes)
+	uncounted := run.countWaiting()
+	unsent, unlisted := client.UnsentBranches(db.repo.Ledger(), db.fetchOptions().Remote)
+	run.result.Unsent = unsent
+
+	err := errors.Join(held, stop, errors.Join(run.problems...), refusalsError(run.result.Refused), uncounted, unlisted)
 	if err == nil && run.overdue > 0 {
 		err = fault.New(fault.OutcomeUnknown, "Call DB.Sync again later.",
 			"%d writes still wait for a signature, or for the replica that makes the blocks of their branch", run.overdue)
@@ -130,145 +147,6 @@ func (run *syncRun) noteDue() error {
 		run.isDue[id] = true
 		return nil
 	})
-}
-
-func (run *syncRun) exchange(ctx context.Context) error {
-	had, err := run.remoteHeads()
-	if err != nil {
-		return err
-	}
-	fetched, err := run.pull(ctx)
-	if err != nil {
-		return err
-	}
-	if err := run.checkOneDirectory(); err != nil {
-		return err
-	}
-	if err := run.alignBranches(ctx, fetched.Branches); err != nil {
-		return err
-	}
-	if run.Key() == nil {
-		return fetched.Err()
-	}
-	if err := run.offerMissingBranches(ctx, had); err != nil {
-		return err
-	}
-
-	if _, err := run.repo.UpdateTeam(ctx, run.Key(), repo.TeamOptions{}); err != nil {
-		run.problems = append(run.problems, fmt.Errorf("updating the roles of the editors: %w", err))
-	}
-	if err := run.push(ctx); err != nil {
-		return err
-	}
-	return run.runOwnWrites(ctx)
-}
-
-// runOwnWrites runs and sends the writes that still wait for the key's own branch. A restored clone stores them until a push has shown that the
-// remote has no newer blocks of it.
-func (run *syncRun) runOwnWrites(ctx context.Context) error {
-	isOwn, err := run.isOwnBranch(run.branch)
-	if err != nil || !isOwn {
-		return err
-	}
-	account, err := run.repo.Ledger().AccountFor(run.Key())
-	if err != nil {
-		return err
-	}
-	waiting, err := request.For(run.repo.Ledger(), account)
-	if err != nil {
-		return err
-	}
-	var own []request.Request
-	for _, st := range waiting {
-		if st.Branch == run.branch && st.Account == account && st.Request.HasTransactions() {
-			own = append(own, st.Request)
-		}
-	}
-	if len(own) == 0 {
-		return nil
-	}
-
-	writes := &writeReader{ledger: run.repo.Ledger(), branch: run.branch}
-	if err := writes.loadWaiting(); err != nil {
-		return err
-	}
-	answers, err := run.repo.Run(ctx, run.Key(), own...)
-	failed := slices.DeleteFunc(answers, func(a repo.Answer) bool { return a.Err == nil && a.ReceiptError() == nil })
-	run.addAnswers(repo.Pushed{Answers: failed}, writes) // the push counts the others
-	if err != nil {
-		return err
-	}
-	return run.push(ctx)
-}
-
-// pull fetches, and continues as aergo pull does for a branch without an upstream.
-func (run *syncRun) pull(ctx context.Context) (repo.Fetched, error) {
-	if err := run.resumeReconciling(ctx); err != nil {
-		return repo.Fetched{}, err
-	}
-	fetched, err := run.repo.Fetch(ctx, run.remote, run.fetchOptions())
-	run.result.Received += fetched.Blocks
-	run.noteLostWrites(fetched.Branches)
-	if err != nil || run.Key() == nil {
-		return fetched, err
-	}
-	err = run.continueFetch(ctx, &fetched)
-	return fetched, err
-}
-
-// noteLostWrites reports the writes and merges of dropped blocks that cannot be sent again.
-func (run *syncRun) noteLostWrites(branches []repo.FetchedBranch) {
-	for _, b := range branches {
-		if b.Left == nil || b.Left.Lost == 0 {
-			continue
-		}
-		next := fmt.Sprintf("To sign them again: aergo switch -c rescued %s~0, then: aergo cherry-pick ..%s --adopt --careful\n"+
-			"Then sync and merge that branch. Do so before aergo gc removes the blocks. This error is not repeated.", b.Name, b.Left.Head.Short())
-		run.problems = append(run.problems, fault.New(fault.StateConflict, next,
-			"the remote has lost blocks of %s up to %s, and %d of their writes or merges cannot be sent again, as those of a revoked key cannot",
-			b.Name, b.Left.Head.Short(), b.Left.Lost))
-	}
-}
-
-// continueFetch joins the DB's branch with its other head, and runs what colleagues have written on the key's branches.
-func (run *syncRun) continueFetch(ctx context.Context, fetched *repo.Fetched) error {
-	key := func() (crypto.Signer, error) { return run.Key(), nil }
-	p := pull.Pull{Repository: run.repo, Key: key, From: run.remote, Options: run.fetchOptions(), Fetched: fetched}
-	joined, err := p.Reconcile(ctx, run.branch, true)
-	if err != nil && (joined == nil || !hasStopped(*joined, err)) {
-		return err
-	}
-	if joined != nil {
-		if err := run.completeReconciling(ctx, *joined); err != nil {
-			return err
-		}
-	}
-
-	account, err := run.repo.Ledger().AccountFor(run.Key())
-	if err != nil {
-		return err
-	}
-	_, err = p.RunContributions(ctx, account) // their refusals go to their authors
-	return err
-}
-
-// resumeReconciling continues the merge of a branch with its other head, if an earlier Sync has left that open.
-func (run *syncRun) resumeReconciling(ctx context.Context) error {
-	isReconciling, err := pull.IsReconciling(run.repo.Ledger(), run.branch)
-	if err != nil || !isReconciling || run.Key() == nil {
-		return err
-	}
-	open, err := run.repo.Conflicts(ctx, run.Key(), run.branch)
-	if err != nil {
-		return err
-	}
-	if len(open.Conflicts) == 0 {
-		open, err = run.repo.Settle(ctx, run.Key(), run.branch)
-		if err != nil {
-			return err
-		}
-	}
-	return run.completeReconciling(ctx, open)
 }
 
 func (run *syncRun) completeReconciling(ctx context.Context, open repo.MergeResult) error {
@@ -286,84 +164,39 @@ func (run *syncRun) completeReconciling(ctx context.Context, open repo.MergeResu
 	return err
 }
 
-// push delivers the waiting work, and again after each round of choices.
-func (run *syncRun) push(ctx context.Context) error {
-	isOwn, err := run.isOwnBranch(run.branch)
-	if err != nil {
-		return err
+// resolvePlan decides the conflicts of waiting writes with Options.Resolve.
+func (run *syncRun) resolvePlan(ctx context.Context, plan repo.PlannedWork) error {
+	s := run.newResolution(plan.Branch, run.options.Resolve)
+	s.asked = run.asked
+	s.isMirrored = true // a push merges the waiting work into the branch of the remote
+	_, err := s.settle(ctx, plan.MergeResult)
+	run.undecided[plan.Branch] = s.undecided
+	if err == nil {
+		run.result.LeftOut = append(run.result.LeftOut, s.leftOut...)
 	}
-	o := repo.PushOptions{FetchOptions: run.fetchOptions(), Careful: true}
-	if isOwn {
-		o.Branches = []string{run.branch}
-	}
-
-	asked := map[question]bool{} // in all rounds, so that a conflict which returns ends the loop
-	for {
-		before, err := run.remoteHeads()
-		if err != nil {
-			return err
-		}
-		writes := &writeReader{ledger: run.repo.Ledger(), branch: run.branch}
-		if err := writes.loadWaiting(); err != nil { // a refusal may remove them
-			return err
-		}
-		pushed, plans, err := run.repo.PushWork(ctx, run.Key(), run.remote, o)
-		run.addAnswers(pushed, writes)
-		err = errors.Join(err, run.countSent(pushed.Sent, before))
-		if err != nil {
-			return err
-		}
-
-		hasChosen, held := run.settlePlans(ctx, plans, asked)
-		if !hasChosen || held != nil {
-			branchErrors := repo.Pushed{Sent: pushed.Sent, Fetched: pushed.Fetched}.Err()
-			return errors.Join(held, branchErrors)
-		}
-	}
+	return err
 }
 
-// settleOffline fits the waiting work to the blocks that have arrived before the connection broke. Otherwise reads would omit a write that
-// collides with them, and the program would not know.
-func (run *syncRun) settleOffline(ctx context.Context) error {
-	asked := map[question]bool{}
-	for {
-		plan, err := run.repo.PrepareWork(ctx, run.Key(), run.branch, repo.PushOptions{Careful: true})
-		if err != nil || len(plan.Conflicts) == 0 { // the next push reports any other obstacle
-			return err
-		}
-		if _, held := run.settlePlans(ctx, []repo.PlannedWork{plan}, asked); held != nil {
-			return held
-		}
-	}
-}
+// addReport adds the report of the exchange to the result. It returns the reasons of the work that its plans keep here.
+func (run *syncRun) addReport(report client.Report, writes *writeReader) (held error) {
+	run.result.Received = report.Blocks
+	run.result.Delivered = report.SentTransactions
+	run.problems = report.Problems
+	run.addAnswers(report.Answers, writes)
 
-// settlePlans resolves the conflicts that keep work here. held has the reasons of the work that stays.
-func (run *syncRun) settlePlans(ctx context.Context, plans []repo.PlannedWork, asked map[question]bool) (hasChosen bool, held error) {
-	for _, plan := range plans {
+	for _, plan := range report.Plans {
 		if id := plan.Blocker(); !id.IsZero() {
 			run.addRefusal(Refusal{ID: id.String(), Err: plan.Err}) // countWaiting describes it
-			continue
-		}
-		if len(plan.Conflicts) == 0 {
+		} else if plan.Err != nil {
+			run.result.Conflicts = append(run.result.Conflicts, run.undecided[plan.Branch]...)
 			held = errors.Join(held, plan.Err)
-			continue
 		}
-		s := run.newResolution(plan.Branch, run.options.Resolve)
-		s.asked = asked
-		s.isMirrored = true // a push merges the waiting work into the branch of the remote
-		_, err := s.settle(ctx, plan.MergeResult)
-		run.result.Conflicts = append(run.result.Conflicts, s.undecided...)
-		if err == nil {
-			run.result.LeftOut = append(run.result.LeftOut, s.leftOut...)
-		}
-		hasChosen, held = true, errors.Join(held, err)
 	}
-	return hasChosen, held
+	return held
 }
 
-func (run *syncRun) addAnswers(pushed repo.Pushed, writes *writeReader) {
-	run.result.Received += pushed.Blocks
-	for _, a := range pushed.Answers {
+func (run *syncRun) addAnswers(answers []repo.Answer, writes *writeReader) {
+	for _, a := range answers {
 		run.isDue[a.Summary.Transaction] = true
 		switch why := cmp.Or(a.Err, a.ReceiptError()); {
 		case fault.Is(why, fault.BlockWithheld):
@@ -411,6 +244,14 @@ func (run *syncRun) countWaiting() error {
 		isOwn, err := isOfClone(l, st, account)
 		if err != nil {
 			return err
+		}
+		isOvertaken, err := request.Overtaken(l, st)
+		if err != nil {
+			return err
+		}
+		if isOvertaken {
+			run.result.Waiting++
+			run.overdue++
 		}
 		if !isOwn || st.Ran() || st.Request.Kind == request.Approval {
 			continue

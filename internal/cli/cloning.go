@@ -17,9 +17,9 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/keyring"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
-	"github.com/aergo-git/aergo-git/internal/tool/pull"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -34,7 +34,7 @@ func (a *app) clone(c *ucli.Context) error {
 		}
 		return a.cloneStore(c)
 	}
-	o, err := flags.FetchOptions(c, pull.ExecutedByClone)
+	o, err := flags.FetchOptions(c, client.ExecutedByClone)
 	if err != nil {
 		return err
 	}
@@ -104,7 +104,7 @@ func (a *app) clone(c *ucli.Context) error {
 		return a.cloneRefusal(key, source, err)
 	}
 	a.repo = r
-	if err := errors.Join(pull.SetRemotes(a.repo, []tracking.Remote{{Name: tracking.Origin, Address: address}}), remember()); err != nil {
+	if err := errors.Join(client.SetRemotes(a.repo, []tracking.Remote{{Name: tracking.Origin, Address: address}}), remember()); err != nil {
 		return err
 	}
 	if key != nil {

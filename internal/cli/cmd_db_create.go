@@ -14,10 +14,10 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
-	"github.com/aergo-git/aergo-git/internal/tool/pull"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
@@ -77,7 +77,7 @@ func dbCreate(a *app, c *ucli.Context) error {
 	if err != nil {
 		return errors.Join(err, a.close(), os.RemoveAll(dir))
 	}
-	if err := pull.SetRemotes(a.repo, []tracking.Remote{{Name: tracking.Origin, Address: at.String()}}); err != nil {
+	if err := client.SetRemotes(a.repo, []tracking.Remote{{Name: tracking.Origin, Address: at.String()}}); err != nil {
 		return err
 	}
 	at.Ledger = a.repo.Ledger().ID()

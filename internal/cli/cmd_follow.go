@@ -11,9 +11,9 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
-	"github.com/aergo-git/aergo-git/internal/tool/pull"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -105,5 +105,5 @@ func sayFollowed(a *app, given string, follow bool) (is tracking.Remote, err err
 		return is, fault.New(fault.NoRemote, "Start a server for that replica: aergo serve. Then: aergo remote add "+list[i].Name+" ADDRESS", "only a server can be followed, and %s is a folder or a file", human.Clean(list[i].Address))
 	}
 	list[i].Followed = follow
-	return list[i], pull.SetRemotes(a.repo, list)
+	return list[i], client.SetRemotes(a.repo, list)
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
-	"github.com/aergo-git/aergo-git/internal/tool/pull"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -49,7 +49,7 @@ func runPull(a *app, c *ucli.Context) error {
 	var joined *repo.MergeResult
 	var contributed []repo.Answer
 	did, err := a.fetched(c, func(from repo.Source, o repo.FetchOptions, did *repo.Fetched) (err error) {
-		p := pull.Pull{Repository: flags.View(c, a.repo), Key: a.key, From: from, Options: o, Fetched: did}
+		p := client.Pull{Repository: flags.View(c, a.repo), Key: a.key, From: from, Options: o, Fetched: did}
 		if !c.Bool("ff-only") {
 			joined, err = p.Reconcile(a.ctx, a.repo.Ledger().Current(), c.Bool("careful"))
 		}
@@ -76,7 +76,7 @@ type pulled struct {
 	Contributions []jsonview.Answer `json:"contributions"`
 }
 
-// mergePulled is the second half of a pull. joined is the result of pull.Pull.Reconcile.
+// mergePulled is the second half of a pull. joined is the result of client.Pull.Reconcile.
 func mergePulled(a *app, c *ucli.Context, did repo.Fetched, joined *repo.MergeResult) error {
 	l := a.repo.Ledger()
 	if joined != nil {

@@ -9,15 +9,14 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
-	"github.com/aergo-git/aergo-git/internal/tool/pull"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -66,11 +65,6 @@ func runPush(a *app, c *ucli.Context, r *repo.Repository) error {
 	if c.Bool("dry-run") {
 		return pushDry(a, r, key, source, names)
 	}
-	if current := r.Ledger().Current(); len(names) == 0 || slices.Contains(names, current) {
-		if err := a.signOwnWorkAgain(r, current, string(branch.Main)); err != nil {
-			return err
-		}
-	}
 	given, err := a.remoteOr(source)
 	if err != nil {
 		return err
@@ -80,15 +74,14 @@ func runPush(a *app, c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	defer to.Close()
-	isCareful, err := a.pushesCarefully(r)
-	if err != nil {
-		return err
-	}
-	o := repo.PushOptions{Branches: names, Careful: isCareful, Confirm: a.confirmPush}
+	o := client.Options{PushOptions: a.pushOptions(), Branch: r.Ledger().Current()}
+	o.Branches = names
+	o.SignsAgain = len(names) == 0 || slices.Contains(names, o.Branch)
 	o.Remote = tracking.SourceOf(address)
 	o.GiveBack = a.isOrigin(given)
 	defer a.noteLocation(to, address)
-	did, plans, err := r.PushWork(a.ctx, key, to, o)
+	did, err := client.Clone{Repository: r, Key: key, Remote: to}.Push(a.ctx, o)
+	a.merges().Adopted(did.SignedAgain, false)
 	if err == nil && o.GiveBack {
 		defer a.recoverHost(did.Fetched)
 	}
@@ -123,11 +116,11 @@ func runPush(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err != nil && len(did.Answers)+len(did.Sent) == 0 {
 		return err
 	}
-	records, unreadable := a.planRecords(plans)
+	records, unreadable := a.planRecords(did.Plans)
 	if unreadable != nil {
 		return errors.Join(err, unreadable)
 	}
-	stuck := cmp.Or(a.sayPlans(plans, false), a.sayStuck(withoutJustStranded(keptIn(r), did.Answers)))
+	stuck := cmp.Or(a.sayPlans(did.Plans, false), a.sayStuck(withoutJustStranded(keptIn(r), did.Answers)))
 	refused := pushAnswers(a, did.Answers, false, jsonview.Push{
 		Branches: jsonview.PushedBranches(did.Sent), Directory: did.Rights, Files: did.SentFiles, Unsent: did.Unsent,
 		Fetched: jsonview.FetchedOf(r.Ledger().ID(), did.Fetched).Branches, Plans: records,
@@ -247,7 +240,7 @@ func sayUnsent(a *app, source string, names []string) {
 
 // rememberOrigin makes the server to which a push went the origin of a repository that has none.
 func rememberOrigin(a *app, address string) error {
-	isAdded, err := pull.RememberOrigin(a.repo, address)
+	isAdded, err := client.RememberOrigin(a.repo, address)
 	if err != nil || !isAdded {
 		return err
 	}

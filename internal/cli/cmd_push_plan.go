@@ -50,9 +50,11 @@ func pushDry(a *app, r *repo.Repository, key crypto.Signer, source string, names
 	if plan.Files > 0 {
 		a.Say("  %s would be sent.", human.Plural(plan.Files, "file"))
 	}
-	isCareful, err := a.pushesCarefully(r)
-	if err != nil {
-		return err
+	isCareful := a.cmd.Bool("careful")
+	if !isCareful && len(kept) > 0 {
+		if isCareful, err = a.hostDemandsCarefulPush(a.ctx); err != nil {
+			return err
+		}
 	}
 	plans, err := r.PlanWork(a.ctx, key, isCareful)
 	if err != nil {

@@ -5,7 +5,6 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
@@ -124,53 +123,4 @@ func confirmRebase(a *app, tried repo.RebaseResult, upstream string) error {
 		return a.confirmLossCount(tried.Losses)
 	}
 	return nil
-}
-
-// signOwnWorkAgain signs what the user has made on their own branch with earlier keys, by a rebase onto the block where the branch has left its
-// upstream. It leaves the branch as it is if anything would be lost. Whoever merges can still adopt the work then.
-func (a *app) signOwnWorkAgain(r *repo.Repository, name, upstream string) error {
-	state, err := r.Ledger().DD().Head()
-	if err != nil {
-		return err
-	}
-	_, hasNewKeys, err := state.Keys(a.account())
-	if err != nil || !hasNewKeys {
-		return err
-	}
-	own, err := a.branchNamed(r, name)
-	if err != nil || own.Registered || own.Scratch || own.Creator != a.account() {
-		return err
-	}
-	target, err := r.Ledger().Branch(upstream)
-	if fault.Is(err, fault.NoSuchBranch) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	bases, err := r.Ledger().History().MergeBases(own.Head, target.Head)
-	if err != nil || len(bases) != 1 || bases[0] == own.Head {
-		return err
-	}
-	key, err := a.key()
-	if err != nil {
-		return err
-	}
-
-	o := repo.RebaseOptions{Into: own.Name, DryRun: true}
-	tried, err := r.RebaseWith(a.ctx, key, bases[0].String(), o)
-	if fault.Of(err) == nil && err != nil || fault.IsLocalFailure(err) {
-		return err
-	}
-	isLossless := err == nil && tried.Excluded+tried.Losses+len(tried.Conflicts) == 0
-	if !isLossless || len(tried.Adopted) == 0 {
-		return nil
-	}
-
-	o.DryRun = false
-	res, err := r.RebaseWith(a.ctx, key, bases[0].String(), o)
-	if err == nil {
-		a.merges().Adopted(res.MergeResult, false)
-	}
-	return err
 }

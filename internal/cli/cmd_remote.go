@@ -9,8 +9,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/keyring"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
-	"github.com/aergo-git/aergo-git/internal/tool/pull"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -65,7 +65,7 @@ func remoteSet(a *app, c *ucli.Context, _ *repo.Repository) error {
 		before = list[i].Address
 		now.Followed, list = list[i].Followed, slices.Delete(list, i, i+1) // the same copy at another place
 	}
-	if err := pull.SetRemotes(a.repo, append(list, now)); err != nil {
+	if err := client.SetRemotes(a.repo, append(list, now)); err != nil {
 		return err
 	}
 	a.Done("%s is %s", name, human.Clean(address))
@@ -96,5 +96,5 @@ func remoteRemove(a *app, c *ucli.Context, _ *repo.Repository) error {
 	if len(left) == len(list) {
 		return fault.New(fault.NoRemote, "aergo remote", "there is no remote %s", human.Clean(c.Args().First()))
 	}
-	return pull.SetRemotes(a.repo, left)
+	return client.SetRemotes(a.repo, left)
 }

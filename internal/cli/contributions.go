@@ -5,15 +5,15 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
-	"github.com/aergo-git/aergo-git/internal/tool/pull"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 )
 
-// sayContributed prints the results of pull.Pull.RunContributions, and returns their records. A colleague's refused change does not fail the command.
+// sayContributed prints the results of client.Pull.RunContributions, and returns their records. A colleague's refused change does not fail the command.
 func (a *app) sayContributed(answers []repo.Answer) (records []jsonview.Answer) {
 	if len(answers) == 0 {
 		return nil
@@ -46,7 +46,7 @@ func (a *app) sayContributions(did repo.Fetched) {
 		return
 	}
 
-	list, err := pull.Contributions(a.repo.Ledger())
+	list, err := client.Contributions(a.repo.Ledger())
 	if err != nil {
 		a.Note("The changes that wait for branches cannot be listed: %s", human.CleanLines(err.Error()))
 		return

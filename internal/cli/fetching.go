@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
@@ -83,7 +84,7 @@ func (a *app) fetched(c *ucli.Context, then func(repo.Source, repo.FetchOptions,
 	var filesEnd func()
 	o.FileProgress, filesEnd = a.filesComing()
 	defer filesEnd()
-	did, err = r.Fetch(a.ctx, from, o)
+	did, err = client.Fetch(a.ctx, r, from, o)
 	if bar.End(); err == nil && then != nil {
 		err = then(from, o, &did)
 	}
@@ -138,6 +139,15 @@ func (a *app) sayRan(r *repo.Repository) error {
 		if !st.Ran() || !a.signsFor(st.Account) || st.Request.Kind == request.Approval {
 			continue
 		}
+		isOvertaken, err := request.Overtaken(r.Ledger(), st)
+		if err != nil {
+			return err
+		}
+		if isOvertaken {
+			a.Say("  %s has met a newer write, and stays in this clone. To merge it: aergo push", human.Clean(st.Text(a.Who)))
+			continue
+		}
+
 		answers := []repo.Answer{{Waiting: true}}
 		if err := r.Node(nil).AwaitForwarded(a.ctx, []request.Request{st.Request}, answers); err != nil {
 			return err

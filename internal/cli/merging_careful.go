@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
@@ -18,19 +17,6 @@ func (a *app) isCarefulWith(name string) (bool, error) {
 		return true, nil
 	}
 	return a.hostMergesCarefully(name)
-}
-
-// pushesCarefully is isCarefulWith for the work that waits in a replica.
-func (a *app) pushesCarefully(r *repo.Repository) (bool, error) {
-	if isCareful := a.cmd.Bool("careful"); isCareful || len(keptIn(r)) == 0 { // so the host need not be asked
-		return isCareful, nil
-	}
-	isCareful, err := a.askIfHostIsCareful(string(branch.Main))
-	if fault.Of(err) != nil && !fault.IsLocalFailure(err) {
-		// The push probably meets the same failure, and has better advice. If it gets through, it must not get round the setting.
-		return !fault.Is(err, fault.PermissionDenied), nil
-	}
-	return isCareful, err
 }
 
 // asksAboutLosses tells whether a person is there to confirm that edits are overwritten or omitted. A script gets the result without a question.

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/compatmode"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
@@ -244,15 +245,13 @@ func (a *app) pushWaiting(r *repo.Repository) error {
 		return err
 	}
 	return a.withOrigin(func(_ crypto.Signer, to repo.Target, o repo.FetchOptions) error {
-		isCareful, err := a.pushesCarefully(r)
+		options := client.Options{PushOptions: a.pushOptions()}
+		options.FetchOptions = o
+		did, err := client.Clone{Repository: r, Key: key, Remote: to}.Push(a.ctx, options)
 		if err != nil {
 			return err
 		}
-		did, plans, err := r.PushWork(a.ctx, key, to, repo.PushOptions{FetchOptions: o, Careful: isCareful, Confirm: a.confirmPush})
-		if err != nil {
-			return err
-		}
-		if err := errors.Join(a.sayPlans(plans, false), repo.Pushed{Answers: did.Answers}.Err()); err != nil {
+		if err := errors.Join(a.sayPlans(did.Plans, false), repo.Pushed{Answers: did.Answers}.Err()); err != nil {
 			return err
 		}
 		switch pushed := len(did.Answers); {

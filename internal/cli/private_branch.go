@@ -12,9 +12,9 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
-	"github.com/aergo-git/aergo-git/internal/tool/pull"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -44,7 +44,7 @@ func initPrivate(a *app, c *ucli.Context, dir string, key crypto.Signer, o repo.
 	}
 	a.repo = r
 	if from.Path, err = filepath.Abs(from.Path); err == nil {
-		err = pull.SetRemotes(a.repo, []tracking.Remote{{Name: tracking.Origin, Address: from.Path}})
+		err = client.SetRemotes(a.repo, []tracking.Remote{{Name: tracking.Origin, Address: from.Path}})
 	}
 	return r, &did, err
 }

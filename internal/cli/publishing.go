@@ -8,8 +8,8 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
-	"github.com/aergo-git/aergo-git/internal/tool/pull"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -39,7 +39,7 @@ func (a *app) publishAt(r *repo.Repository, at hostPlace) (hostPlace, error) {
 		}
 		remotes = slices.Delete(remotes, i, i+1)
 	}
-	return at, pull.SetRemotes(a.repo, append(remotes, origin))
+	return at, client.SetRemotes(a.repo, append(remotes, origin))
 }
 
 // pushProducer pushes the directory, and the registered branches that the user produces. Until a change of the producer has arrived, the host

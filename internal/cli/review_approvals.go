@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
@@ -26,7 +27,11 @@ func (e reviewer) approvalsOfProducer(into string, source objectstore.Hash) ([]o
 
 // approvalsOnHost asks the origin, if that is a host of many ledgers.
 func (e reviewer) approvalsOnHost(into string, source objectstore.Hash) (accounts []objectstore.Account, err error) {
-	err = e.app.askOriginHost(func(c *hosting.Client, place string) (err error) {
+	host, err := e.app.originHost()
+	if err != nil {
+		return nil, err
+	}
+	err = host.Ask(func(c *hosting.Client, place string) (err error) {
 		accounts, err = hosting.OpApprovals.Do(e.Ctx, c, hosting.Merging{Place: place, Into: into, Source: source})
 		if fault.Of(err) != nil { // the host is unreachable or older, or the user is no member
 			e.Note("The host has not confirmed the approvals: %s", human.CleanLines(err.Error()))
@@ -34,7 +39,7 @@ func (e reviewer) approvalsOnHost(into string, source objectstore.Hash) (account
 		}
 		return err
 	})
-	if errors.Is(err, errCannotAskHost) {
+	if errors.Is(err, client.ErrCannotAsk) {
 		return nil, mergerequest.ErrApprovalsUnknown
 	}
 	return accounts, err

@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -86,9 +87,16 @@ func (e reviewer) Open(from, into, title, description string) error {
 	if err != nil {
 		return err
 	}
-	if err := e.app.signOwnWorkAgain(e.Repo, from, into); err != nil {
+	key, err := e.app.key()
+	if err != nil {
 		return err
 	}
+	signed, err := client.SignAgain(e.Ctx, e.Repo, key, from, into)
+	if err != nil {
+		return e.app.branchError(e.Repo, from, err)
+	}
+	e.app.merges().Adopted(signed, false)
+
 	call, number, err := book.Ask(e.Ctx, me, from, into, title, description)
 	if err != nil {
 		return err

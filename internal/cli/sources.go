@@ -10,8 +10,8 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/keyring"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
-	"github.com/aergo-git/aergo-git/internal/tool/pull"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -25,7 +25,7 @@ func (a *app) source(given string, key crypto.Signer) (from repo.Source, address
 		return nil, "", ledger, fault.New(fault.InvalidArgument, "To accept it: aergo join LINK", "this is the link of an invitation, not the address of a ledger")
 	}
 	if a.repo != nil { // an earlier release has written only the file of the remotes
-		if err := pull.TrackRemotes(a.repo); err != nil {
+		if err := client.TrackRemotes(a.repo); err != nil {
 			return nil, "", ledger, err
 		}
 	}

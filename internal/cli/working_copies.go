@@ -194,11 +194,7 @@ func (a *app) planWaitingCommits(r *repo.Repository, file *workingcopy.Copy) err
 	if err != nil {
 		return err
 	}
-	isCareful, err := a.pushesCarefully(r)
-	if err != nil {
-		return err
-	}
-	plan, err := db.PlanWork(a.ctx, key, repo.PushOptions{Careful: isCareful, Confirm: a.confirmPush})
+	plan, err := db.PlanWork(a.ctx, key, a.pushOptions())
 	if err != nil {
 		return err
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
@@ -148,9 +149,9 @@ func (f *Follower) Refresh() {
 
 // login prepares a connection that key authenticates. Blocks and heads are signed with f.Key in any case.
 func (f *Follower) login(r wantedRemote, at sync.Address, key crypto.Signer) *login {
-	client := &sync.Client{Address: at, Key: key, Peer: !r.chosen && !r.member, Machine: f.machine}
-	link := f.repo.Node(f.Key).Follow(client, func(did repo.Pushed) { f.logChanges(r.Name, did) })
-	return &login{link.Pair, client}
+	remote := &sync.Client{Address: at, Key: key, Peer: !r.chosen && !r.member, Machine: f.machine}
+	link := client.Follow(f.repo, f.Key, remote, func(did client.Report) { f.logChanges(r.Name, did) })
+	return &login{link.Pair, remote}
 }
 
 // wanted gives the replicas to follow by their addresses: those that the user chose, their other machines, and then some peers
@@ -231,7 +232,7 @@ func addressOf(p dd.Peer, r *repo.Repository) (at sync.Address, err error) {
 }
 
 // logChanges logs the changes that arrived through a link.
-func (f *Follower) logChanges(name string, did repo.Pushed) {
+func (f *Follower) logChanges(name string, did client.Report) {
 	for _, b := range did.Branches {
 		switch {
 		case b.Refused != nil:

@@ -1,6 +1,4 @@
-// Package pull has what the command and package aergo do around a fetch: they keep the named remotes, join a branch that has got
-// different blocks on two machines, and run the changes that colleagues have sent to the user's branches.
-package pull
+package client
 
 import (
 	"context"
@@ -9,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/txlock"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -17,6 +16,13 @@ import (
 
 // ExecutedByClone is how many transactions a clone executes again, which takes about ten seconds.
 const ExecutedByClone = 50_000
+
+// Fetch is the first step of a pull. It waits for the open transactions of a branch before it moves that.
+func Fetch(ctx context.Context, r *repo.Repository, from repo.Source, o repo.FetchOptions) (repo.Fetched, error) {
+	ctx, endTask := txlock.BeginTask(ctx)
+	defer endTask()
+	return r.Fetch(ctx, from, o)
+}
 
 // A Pull continues a fetch.
 type Pull struct {
@@ -100,4 +106,9 @@ func Contributions(l *ledger.Ledger) ([]request.Contribution, error) {
 		return nil, err
 	}
 	return request.Contributions(l, state)
+}
+
+// HasStopped reports whether the error of a merge only says that it has conflicts.
+func HasStopped(res repo.MergeResult, err error) bool {
+	return len(res.Conflicts) > 0 && fault.Is(err, fault.ReplayDiffers)
 }

@@ -1,4 +1,4 @@
-package aergo
+package client
 
 import (
 	"context"
@@ -7,17 +7,19 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
-	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 )
 
-// This file compares the branches of a clone with the heads that its remote has.
+// This file gives a server that was restored from a backup what it lacks. A host gets that in any fetch, see repo.FetchOptions.
+
+// RestoreGuide is the page that tells the owner of a program what to do after a restore.
+const RestoreGuide = "docs/how-to/embed.md#restore-the-server"
 
 // checkOneDirectory fails while the directory has two histories. A program has no other way to learn that a grant or a revocation
 // may be lost.
 func (run *syncRun) checkOneDirectory() error {
-	directory := run.repo.Ledger().DD()
+	directory := run.Repository.Ledger().DD()
 	state, err := directory.Head()
 	if err != nil {
 		return err
@@ -26,7 +28,7 @@ func (run *syncRun) checkOneDirectory() error {
 	if err != nil || fork == nil {
 		return err
 	}
-	return fault.New(fault.StateConflict, "The owner must choose one of them: "+restoreGuide,
+	return fault.New(fault.StateConflict, "The owner must choose one of them: "+RestoreGuide,
 		"no write was delivered, because the record of rights has two histories, as when a restored server has changed rights too early")
 }
 
@@ -53,20 +55,20 @@ func (run *syncRun) alignBranches(ctx context.Context, fetched []repo.FetchedBra
 			if err := run.holdWritesOf(b.Name, why); err != nil {
 				return err
 			}
-			run.problems = append(run.problems, why)
+			run.report.Problems = append(run.report.Problems, why)
 		}
 	}
 	return nil
 }
 
 // offerMissingBranches sends the branches of others that the remote had at the last contact, and no longer shows. It accepts them only while
-// it is being restored. Otherwise it has deleted them, so a refusal is no error, and listUnsent names those that have blocks of their own.
+// it is being restored. Otherwise it has deleted them, so a refusal is no error, and UnsentBranches names those that have blocks of their own.
 func (run *syncRun) offerMissingBranches(ctx context.Context, had tracking.Heads) error {
 	has, err := run.remoteHeads()
 	if err != nil {
 		return err
 	}
-	branches, err := run.repo.Ledger().Branches()
+	branches, err := run.Repository.Ledger().Branches()
 	if err != nil {
 		return err
 	}
@@ -82,7 +84,7 @@ func (run *syncRun) offerMissingBranches(ctx context.Context, had tracking.Heads
 		if isOwn {
 			continue
 		}
-		if err := run.giveBack(ctx, b.Name); err != nil && !errors.Is(err, ErrDenied) {
+		if err := run.giveBack(ctx, b.Name); err != nil && !errors.Is(err, repo.ErrDenied) {
 			return fmt.Errorf("sending branch %s, which the remote no longer has: %w", b.Name, err)
 		}
 	}
@@ -101,15 +103,15 @@ func (run *syncRun) hasLostBlocks(b repo.FetchedBranch) (bool, error) {
 
 // giveBack sends the blocks of a branch, and none of the waiting writes.
 func (run *syncRun) giveBack(ctx context.Context, name string) error {
-	if run.Key() == nil {
+	if run.Key == nil {
 		return fault.New(fault.PermissionDenied, "Set Options.Key to the key of a Writer.", "this DB has no key to send them with")
 	}
 	before, err := run.remoteHeads()
 	if err != nil {
 		return err
 	}
-	pushed, err := run.repo.PushRequests(ctx, run.Key(), run.remote, []string{name}, run.fetchOptions())
-	run.result.Received += pushed.Blocks
+	pushed, err := run.Repository.PushRequests(ctx, run.Key, run.Remote, []string{name}, run.options.FetchOptions)
+	run.report.Blocks += pushed.Blocks
 	if err != nil {
 		return err
 	}
@@ -131,96 +133,30 @@ func (run *syncRun) giveBack(ctx context.Context, name string) error {
 
 // holdWritesOf fails with a reason if writes wait for a branch.
 func (run *syncRun) holdWritesOf(name string, why error) error {
-	record, err := run.repo.Ledger().Record(name)
+	record, err := run.Repository.Ledger().Record(name)
 	if fault.Is(err, fault.NoSuchBranch) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	waiting, err := request.WaitingSteps(run.repo.Ledger(), record.ID)
+	waiting, err := request.WaitingSteps(run.Repository.Ledger(), record.ID)
 	if err != nil || len(waiting) == 0 {
 		return err
 	}
 	return fmt.Errorf("no write was delivered: %w", why)
 }
 
-// remoteHeads returns the heads that the remote had at the last contact.
-func (s *shared) remoteHeads() (tracking.Heads, error) {
-	return tracking.ReadHeads(s.repo.Ledger().Store(), s.fetchOptions().Remote)
-}
-
-// countSent counts the transactions of the branches that a push has sent. before has the earlier heads of the remote.
-func (run *syncRun) countSent(sent []repo.SentBranch, before tracking.Heads) error {
-	l := run.repo.Ledger()
-	for _, b := range sent {
-		if b.Err != nil {
-			continue
-		}
-		record, err := l.Record(b.Name)
-		if err != nil {
-			return err
-		}
-		since := record.From
-		if head, wasThere := before[record.ID]; wasThere {
-			since = head.Block
-		}
-
-		ids, err := l.History().Only(b.Head, since)
-		if err != nil {
-			return err
-		}
-		for _, id := range ids {
-			block, err := l.History().Read(id)
-			if err != nil {
-				return err
-			}
-			if block.Branch == record.ID && block.MergeRecord.IsZero() { // the blocks of a merge repeat the transactions of others
-				run.result.Delivered += int(block.Transactions.Count)
-			}
-		}
-	}
-	return nil
-}
-
-// listUnsent notes the branches with blocks that the remote lacks.
-func (run *syncRun) listUnsent() error {
-	heads, err := run.remoteHeads()
-	if err != nil {
-		return err
-	}
-	branches, err := run.repo.Ledger().Branches()
-	if err != nil {
-		return err
-	}
-
+// noteLostWrites reports the writes and merges of dropped blocks that cannot be sent again.
+func (run *syncRun) noteLostWrites(branches []repo.FetchedBranch) {
 	for _, b := range branches {
-		isThere, err := run.isBelow(b.Head, heads)
-		if err != nil {
-			return err
-		}
-		if !isThere && !b.Deleted {
-			run.result.Unsent = append(run.result.Unsent, b.Name)
-		}
-	}
-	return nil
-}
-
-// isBelow reports whether a block is in the history of one of some heads.
-func (s *shared) isBelow(block objectstore.Hash, heads tracking.Heads) (bool, error) {
-	history := s.repo.Ledger().History()
-	for _, head := range heads {
-		isStored, err := history.Whole(head.Block)
-		if err != nil {
-			return false, err
-		}
-		if !isStored {
+		if b.Left == nil || b.Left.Lost == 0 {
 			continue
 		}
-		isAncestor, err := history.IsAncestor(block, head.Block)
-		if err != nil || isAncestor {
-			return isAncestor, err
-		}
+		next := fmt.Sprintf("To sign them again: aergo switch -c rescued %s~0, then: aergo cherry-pick ..%s --adopt --careful\n"+
+			"Then sync and merge that branch. Do so before aergo gc removes the blocks. This error is not repeated.", b.Name, b.Left.Head.Short())
+		run.report.Problems = append(run.report.Problems, fault.New(fault.StateConflict, next,
+			"the remote has lost blocks of %s up to %s, and %d of their writes or merges cannot be sent again, as those of a revoked key cannot",
+			b.Name, b.Left.Head.Short(), b.Left.Lost))
 	}
-	return false, nil
 }

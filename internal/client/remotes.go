@@ -1,13 +1,27 @@
-package pull
+package client
 
 import (
 	"maps"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
+
+// OriginOf returns the address of a repository's origin, or "".
+func OriginOf(r *repo.Repository) (string, error) {
+	if r.Dir() == "" {
+		return "", nil
+	}
+	remotes, err := tracking.ReadFile(r.Dir())
+	if err != nil {
+		return "", err
+	}
+	origin := slicesx.Find(remotes, func(r tracking.Remote) bool { return r.Name == tracking.Origin })
+	return origin.Address, nil
+}
 
 // SetRemotes replaces the remotes of a repository.
 func SetRemotes(r *repo.Repository, list []tracking.Remote) error {
