@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/txlock"
+	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/replicate"
 	"github.com/aergo-git/aergo-git/request"
@@ -89,18 +90,17 @@ func (x *exchange) run(ctx context.Context, ready []request.Status) error {
 			return err
 		}
 		txlock.TaskOf(ctx).Resume()
+		if try > maxTries { // that plan only lets reads show the work on the new head
+			busy := fault.New(fault.TooManyRequests, "Your changes keep waiting in this clone. Try again later.",
+				"the changes were not delivered, because others have written first in each of %d tries", maxTries)
+			return errors.Join(busy, x.completeAnswers())
+		}
 
 		hold := time.Duration(try) * (txlock.Brief + 2*time.Since(began))
 		isOutdated, err := x.send(ctx, hold)
 		if err != nil || !isOutdated {
 			return errors.Join(err, x.completeAnswers())
 		}
-		if try == maxTries {
-			busy := fault.New(fault.TooManyRequests, "Your changes keep waiting in this clone. Try again later.",
-				"the changes were not delivered, because others have written first in each of %d tries", maxTries)
-			return errors.Join(busy, x.completeAnswers())
-		}
-
 		if ready, err = x.r.replica().ReadyToPush(x.key); err != nil {
 			return err
 		}
@@ -134,13 +134,15 @@ func (x *exchange) send(ctx context.Context, hold time.Duration) (isOutdated boo
 	}
 
 	did := Pushed{Fetched: x.did.Fetched}
-	conditional := sync.WithCondition(ctx, x.condition(hold))
+	condition := x.condition(hold)
+	conditional := sync.WithCondition(ctx, condition)
 	cut := x.r.deliver(conditional, x.to, ready, x.options.FetchOptions, &did, x.refused)
 	x.did.Fetched = did.Fetched
 	x.planned.hasArrived = len(did.Answers) > 0
 
+	hasOtherWork := gosync.OnceValues(func() (bool, error) { return x.hasOtherWork(condition.Heads) })
 	for i, a := range did.Answers {
-		waitsAgain, err := x.needsNewPlan(ready[i], a)
+		waitsAgain, err := x.needsNewPlan(ready[i], a, hasOtherWork)
 		if err != nil {
 			return false, errors.Join(cut, err)
 		}
@@ -174,7 +176,7 @@ func (x *exchange) condition(hold time.Duration) sync.Condition {
 }
 
 // needsNewPlan reports whether an edit may have failed only because its server ignores the condition, and has run other work first.
-func (x *exchange) needsNewPlan(st request.Status, a Answer) (bool, error) {
+func (x *exchange) needsNewPlan(st request.Status, a Answer, hasOtherWork func() (bool, error)) (bool, error) {
 	if a.isOvertaken {
 		account, err := x.r.ledger.AccountFor(x.key)
 		if err != nil {
@@ -183,13 +185,37 @@ func (x *exchange) needsNewPlan(st request.Status, a Answer) (bool, error) {
 		return x.r.ledger.SignsFor(account, st.Account)
 	}
 
-	planned, isPlanned := x.planned.edits[st.ID]
+	_, isPlanned := x.planned.edits[st.ID]
 	concernsRows := errors.Is(a.Err, ErrRefused) || MeaningChanged(a.Err)
 	if !isPlanned || !concernsRows {
 		return false, nil
 	}
-	head, err := branch.Head(x.r.ledger.Store(), st.Request.BranchID())
-	return head != planned, err
+	return hasOtherWork()
+}
+
+// hasOtherWork reports whether one of some branches has got transactions since its plan, besides those of this try.
+func (x *exchange) hasOtherWork(planned []sync.PlannedHead) (bool, error) {
+	isOwn := map[objectstore.Hash]bool{}
+	for _, st := range x.planned.ready {
+		for _, t := range st.Request.Transactions() {
+			isOwn[t.ID()] = true
+		}
+	}
+
+	for _, since := range planned {
+		head, err := branch.Head(x.r.ledger.Store(), since.Branch)
+		if err != nil {
+			return false, err
+		}
+		landed, err := merge.Candidates(x.r.ledger.History(), head, since.Block)
+		if err != nil {
+			return false, err
+		}
+		if slices.ContainsFunc(landed, func(c merge.Candidate) bool { return !isOwn[c.Transaction.ID()] }) {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 // completeAnswers refuses the edits that can never run now, and says in the other refusals if their requests stay here. It marks the answers

@@ -335,3 +335,15 @@ func FillQueue(t *testing.T, r *Repository, key crypto.Signer, account objectsto
 
 // IsFirstTry reports whether a transaction has made the call without a trial.
 func (c Call) IsFirstTry() bool { return c.isFirstTry }
+
+// MergeBehindWriters merges into main without waiting for its open transactions, as another replica would.
+func MergeBehindWriters(t testing.TB, r *Repository, key crypto.Signer, source string) {
+	t.Helper()
+	by, err := r.signer(key, "main")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := r.merge(t.Context(), by, source, MergeOptions{Into: "main"}); err != nil {
+		t.Fatal(err)
+	}
+}

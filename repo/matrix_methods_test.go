@@ -226,7 +226,7 @@ var harmless = map[string]string{
 		AllowChanged FullProofs LinkProofs Failed RetryFailed Observe OnErase OnMerge OnReview Outdated NeedsTransaction Plain Sealing Plan PlanPush PlanPushTo PushRequests MustPublish Query RowsAffected Status Together Typed Verify Watch With WithMessage WithoutQueue WithPromises`,
 	"only the producer's key can: TestABranchBelongsToItsCreator in webui/edit":                `PublishHead`,
 	"it signs only ballots, and the directory says whose count: TestFourCompaniesShareABranch": `RunValidator Sit`,
-	"it signs what its key's account asks for; Submit and the origin judge it":                 `Sign CallAhead CallFinal Follow MergeWaitingImports PrepareWork Push PushWork RequestMerge UpdateTeam WithOwnersApprovals`,
+	"it signs what its key's account asks for; Submit and the origin judge it":                 `Sign CallAhead CallFinal Follow FollowWith MergeWaitingImports PrepareWork Push PushWork RequestMerge UpdateTeam WithOwnersApprovals`,
 	"it changes what only this repository has: names, a setting, an open merge, what is kept of files": `AbortMerge Archive Collect DeleteBranch Drop
 		RenameBranch SetCallTimeout SetCarefulMerges Switch SwitchAt Unsettle`,
 	"it keeps what has been verified, and its signers are asked for":                                                  `Fetch FetchFile FollowBucket Keep KeepGitTag NoteFile Refresh TakeBackDirectory TakeDirectory`,

@@ -23,6 +23,7 @@ CREATE ACTION stock(:sku TEXT) PUBLIC AS BEGIN INSERT INTO item VALUES (:sku, 1)
 
 const (
 	addSalt      = "INSERT INTO room.item VALUES ('salt', 1)"
+	stockSalt    = "CALL room.stock('salt')"
 	addOtherSalt = "INSERT INTO room.item VALUES ('salt', 7)"
 	scaleSalt    = "UPDATE room.item SET n = n * 100 WHERE sku = 'salt'"
 	addRice      = "INSERT INTO room.item VALUES ('rice', 2)"
@@ -61,7 +62,20 @@ func (r stockroom) pushWork(to repo.Target) string {
 	if err != nil {
 		r.clone.Fatal(err)
 	}
+	return codesOf(did, plans)
+}
 
+// pushUnplanned is pushWork for Push, which sends the requests as they are.
+func (r stockroom) pushUnplanned(to repo.Target) string {
+	r.clone.Helper()
+	did, err := r.clone.Push(ctx, r.clone.key, to, nil, repo.FetchOptions{})
+	if err != nil {
+		r.clone.Fatal(err)
+	}
+	return codesOf(did, nil)
+}
+
+func codesOf(did repo.Pushed, plans []repo.PlannedWork) string {
 	var codes []string
 	for _, a := range did.Answers {
 		switch {
@@ -120,7 +134,8 @@ func (r stockroom) racing(sql string) repo.Peer {
 	return &racingPeer{r.to, func() { r.server.execOn("main", sql) }}
 }
 
-// TestRaceAfterThePlan: the first edit fails only at the producer. What depends on it stays in the clone, also in a later push, and the rest lands.
+// TestRaceAfterThePlan: a colleague makes the first edit fail. PushWork plans again, and keeps all edits as a conflict. After a push without
+// a plan, what depends on that edit stays in the clone, and the rest lands.
 func TestRaceAfterThePlan(t *testing.T) {
 	const lacks = fault.NeededChangeMissing
 	for _, c := range []struct {
@@ -142,7 +157,15 @@ func TestRaceAfterThePlan(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			r := newDepot(t, fixed(112))
 			r.queue(c.edits...)
-			r.expect(r.pushWork(r.racing(c.colleague)), c.answers, c.rows)
+			if answers := r.pushWork(r.racing(c.colleague)); answers != "conflict" || len(r.kept()) != len(c.edits) {
+				t.Errorf("the answers are %q, and the clone keeps %d edits", answers, len(r.kept()))
+			}
+		})
+		t.Run(c.name+" without a plan", func(t *testing.T) {
+			r := newDepot(t, fixed(112))
+			r.queue(c.edits...)
+			r.expect(r.pushUnplanned(r.racing(c.colleague)), c.answers, c.rows)
+			r.pushWork(r.to) // it finds that they are stranded
 			r.expect(r.pushWork(r.to), "", c.rows)
 
 			kept := r.kept()
@@ -153,12 +176,12 @@ func TestRaceAfterThePlan(t *testing.T) {
 	}
 }
 
-// TestRaceThroughARelay: the colleague writes while the edits wait at a mirror. The stranded edit can be signed anew.
+// TestRaceThroughARelay: the colleague writes while a call and edits wait at a mirror. The stranded edit can be signed anew.
 func TestRaceThroughARelay(t *testing.T) {
 	r := newDepot(t, fixed(113))
 	mirror, _ := r.server.clone(keyOf("bob"), r.to, full)
 	relay := mirror.asks(mirror.serveAs(nil), keyOf("bob"))
-	r.queue(addSalt, scaleSalt, addRice)
+	r.queue(stockSalt, scaleSalt, addRice)
 	r.expect(r.pushWork(relay), "waits waits waits", "tea=10")
 
 	r.server.execOn("main", addOtherSalt)
@@ -183,7 +206,7 @@ func TestRefusalReturnsThroughARelayThatPushes(t *testing.T) {
 	r := newDepot(t, fixed(115))
 	mirror, _ := r.server.clone(keyOf("bob"), r.to, full)
 	relay := mirror.asks(mirror.serveAs(nil), keyOf("bob"))
-	r.queue(addSalt, scaleSalt)
+	r.queue(stockSalt, scaleSalt)
 	r.expect(r.pushWork(relay), "waits waits", "tea=10")
 
 	r.server.execOn("main", addOtherSalt)
@@ -193,16 +216,34 @@ func TestRefusalReturnsThroughARelayThatPushes(t *testing.T) {
 	r.expect(r.pushWork(relay), "failed "+fault.NeededChangeMissing, "salt=7 tea=10")
 }
 
+// TestAnEditThatFailsBehindARelayIsAConflict: a block records the edit as failed, and its author can still decide about it.
+func TestAnEditThatFailsBehindARelayIsAConflict(t *testing.T) {
+	r := newDepot(t, fixed(115))
+	mirror, _ := r.server.clone(keyOf("bob"), r.to, full)
+	relay := mirror.asks(mirror.serveAs(nil), keyOf("bob"))
+	r.queue(addSalt, scaleSalt)
+	r.expect(r.pushWork(relay), "waits waits", "tea=10")
+
+	r.server.execOn("main", addOtherSalt)
+	if _, _, err := mirror.PushWork(ctx, keyOf("bob"), r.to, repo.PushOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	r.expect(r.pushWork(relay), "conflict", "salt=7 tea=10")
+
+	r.server.execOn("main", "DELETE FROM room.item WHERE sku = 'salt'")
+	r.expect(r.pushWork(r.to), "ok ok", "salt=100 tea=10")
+}
+
 func TestRaceInALink(t *testing.T) {
 	r := newDepot(t, fixed(114))
 	r.queue(addSalt, scaleSalt, addRice)
 	stop := r.clone.followsPeer(r.clone.key, r.racing(addOtherSalt))
-	until(t, "only the stranded edit is left", func() bool {
-		kept := r.kept()
-		return len(kept) == 1 && fault.Is(kept[0].Problem, fault.NeededChangeMissing)
+	until(t, "the conflict is open", func() bool {
+		open, err := r.clone.Conflicts(ctx, r.clone.key, "main")
+		return err == nil && len(open.Conflicts) > 0
 	})
 	stop()
-	r.expect("", "", "rice=2 salt=7 tea=10")
+	r.expect(r.pushWork(r.to), "conflict", "salt=7 tea=10")
 }
 
 func TestRaceAtValidators(t *testing.T) {
@@ -219,8 +260,8 @@ func TestRaceAtValidators(t *testing.T) {
 			r.queue(sql)
 			time.Sleep(time.Millisecond) // their times order them, and the virtual clock stands still
 		}
-		r.expect(r.pushWork(r.racing(addOtherSalt)), "failed "+fault.NeededChangeMissing+" ok ok", "rice=6 salt=7 tea=10")
-		r.expect(r.pushWork(r.to), "", "rice=6 salt=7 tea=10")
+		r.expect(r.pushWork(r.racing(addOtherSalt)), "ok ok conflict", "rice=6 salt=7 tea=10")
+		r.expect(r.pushWork(r.to), "conflict", "rice=6 salt=7 tea=10")
 	})
 }
 

@@ -95,7 +95,7 @@ func TestATransactionThatHasPassedACommitLosesNoMergedUpdate(t *testing.T) {
 	finish, tx := s.committing("UPDATE till SET n = 1 WHERE id = 1"), s.transaction()
 	s.gives(s.in(tx, "UPDATE till SET n = n + 1 WHERE id = 2 RETURNING n"), "[[11]]")
 	finish()
-	s.merge("eu", "main", repo.MergeOptions{})
+	repo.MergeBehindWriters(t, s.Repository, s.key, "eu")
 	s.in(tx, "UPDATE till SET n = 11 + 0 * random() WHERE id = 3")
 	if _, err := tx.Commit(ctx, s.Repository, s.key); code(err) != "AG0444" {
 		t.Errorf("got %v", err)

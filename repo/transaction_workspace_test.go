@@ -88,7 +88,7 @@ func TestAMergeThatCollidesWithAnOpenTransactionFailsIt(t *testing.T) {
 
 				tx := s.transactionWith(repo.ReadCommitted)
 				s.gives(s.in(tx, insertTills(1000, padding))+s.in(tx, with(x.own)), "[][]")
-				s.merge("b"+n, "main", repo.MergeOptions{})
+				repo.MergeBehindWriters(t, s.Repository, s.key, "b"+n)
 				if goesOn {
 					s.gives(s.in(tx, "UPDATE till SET n = 0 WHERE id = 2"), "AG0444")
 					s.gives(s.in(tx, "SELECT count(*) FROM seat"), "AG0444")

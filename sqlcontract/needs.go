@@ -90,5 +90,6 @@ func (v *Verifier) SignWithSalt(
 	if h.Extensions, err = withReservation(maps.Clone(h.Extensions), reserved); err != nil {
 		return again, err
 	}
+	h.Version = max(h.Version, versionOf(&h, t.args, 0)) // the reservation may be new
 	return v.signWithHeader(t, h, keys, key)
 }

@@ -67,7 +67,7 @@ func readCondition(r *http.Request) (context.Context, error) {
 	if len(text) > maxCondition {
 		return nil, lie("it has more than %d bytes", maxCondition)
 	}
-	data, err := base64.StdEncoding.DecodeString(text)
+	data, err := base64.StdEncoding.Strict().DecodeString(text)
 	if err != nil {
 		return nil, err
 	}

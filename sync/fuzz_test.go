@@ -3,11 +3,14 @@ package sync
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"crypto/ed25519"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
+	"net/http/httptest"
 	"reflect"
 	"runtime"
 	"strings"
@@ -358,4 +361,26 @@ func TestEndlessMessage(t *testing.T) {
 	if is := (*Lie)(nil); !errors.As(err, &is) || took > 3*maxPart { // the race detector allocates each frame twice
 		t.Errorf("%d MB took %d MB: %v", maxPart>>20, took>>20, err)
 	}
+}
+
+func FuzzCondition(f *testing.F) {
+	headerOf := func(t testing.TB, ctx context.Context) string {
+		r := httptest.NewRequestWithContext(ctx, http.MethodPost, "/shop/v1/push", nil)
+		if err := writeCondition(r); err != nil {
+			t.Fatal(err)
+		}
+		return r.Header.Get(conditionHeader)
+	}
+	f.Add(headerOf(f, WithCondition(f.Context(), Condition{Heads: []PlannedHead{{Block: objectstore.Hash{1}}}, HoldMillis: 1})))
+	f.Fuzz(func(t *testing.T, text string) {
+		r := httptest.NewRequest(http.MethodPost, "/shop/v1/push", nil)
+		r.Header.Set(conditionHeader, text)
+		ctx, err := readCondition(r)
+		if err != nil || strings.ContainsAny(text, "\r\n") { // no header has a line break
+			return
+		}
+		if again := headerOf(t, ctx); again != text {
+			t.Errorf("%s becomes %s", text, again)
+		}
+	})
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/txlock"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -201,9 +202,14 @@ func (run *syncRun) fitWaiting(ctx context.Context) error {
 		return err
 	}
 
+	isAnswered := map[objectstore.Hash]bool{} // and still stored, so the report says why
+	for _, a := range run.report.Answers {
+		isAnswered[a.Summary.Transaction] = true
+	}
+
 	isPlanned := map[string]bool{}
 	for _, st := range kept {
-		if !st.Ready || !st.Request.HasTransactions() || isPlanned[st.Branch] {
+		if !st.Ready || !st.Request.HasTransactions() || isAnswered[st.ID] || isPlanned[st.Branch] {
 			continue
 		}
 		isPlanned[st.Branch] = true

@@ -1,0 +1,182 @@
+package aergo_test
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	aergo "github.com/aergo-git/aergo-git"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
+)
+
+// A racingNetwork lets the office write between the plan of a sync and its push.
+type racingNetwork struct {
+	*office
+	ignoresCondition bool // as a validator, a relay or release 1.2 does
+	races            int  // the number of pushes before which write is still to be called
+	write            func()
+	pushes           int
+}
+
+func (n *racingNetwork) RoundTrip(r *http.Request) (*http.Response, error) {
+	if strings.HasSuffix(r.URL.Path, "/push") {
+		n.pushes++
+		if n.races > 0 {
+			n.races--
+			n.write()
+		}
+	}
+	if n.ignoresCondition {
+		r = r.Clone(r.Context())
+		r.Header.Del("Aergo-Condition")
+	}
+	return n.office.RoundTrip(r)
+}
+
+// newRace returns the network of a van whose office inserts a note before some of its pushes.
+func newRace(t *testing.T) (*racingNetwork, *aergo.DB) {
+	n := &racingNetwork{office: newOffice(t)}
+	must(n.Database("app").Exec("CREATE TABLE note (id TEXT PRIMARY KEY, author TEXT)"))
+	n.write = func() { addNote(n.DB, "office", n.pushes) }
+
+	key := n.hire(aergo.Editor, "shop.clerk")
+	options := n.options(key)
+	options.HTTPClient = &http.Client{Transport: n}
+	return n, open(t, "", options)
+}
+
+func addNote(db *aergo.DB, author string, number int) {
+	must(db.Database("app").Exec("INSERT INTO note VALUES (?, ?)", fmt.Sprint(author, number), author))
+}
+
+func wantNotes(t *testing.T, db *aergo.DB, author string, want int) {
+	t.Helper()
+	wantValue(t, db.Database("app"), fmt.Sprint(want), "SELECT count(*) FROM note WHERE author = '"+author+"'")
+}
+
+func TestNewRowsArriveAlthoughTheOfficeInsertsFirst(t *testing.T) {
+	for _, ignoresCondition := range []bool{false, true} {
+		for _, losesAnswer := range []bool{false, true} {
+			t.Run(fmt.Sprintf("ignored=%t,lost=%t", ignoresCondition, losesAnswer), func(t *testing.T) {
+				n, van := newRace(t)
+				n.ignoresCondition, n.races = ignoresCondition, 1
+				for i := range 3 {
+					addNote(van, "van", i)
+				}
+				if losesAnswer {
+					n.syncWithoutAnswer(van)
+				}
+
+				synced := must(van.Sync(ctx))
+				if synced.Waiting != 0 || synced.Delivered == 0 {
+					t.Errorf("the sync reports %+v", synced)
+				}
+				wantNotes(t, n.DB, "van", 3)
+				wantNotes(t, van, "van", 3)
+				wantNotes(t, van, "office", 1)
+				n.wantSame(van)
+			})
+		}
+	}
+}
+
+func TestAValueWrittenAfterThePlanIsAConflict(t *testing.T) {
+	n, van := newRace(t)
+	n.races, n.write = 1, func() { exec(n.DB, "UPDATE shop.item SET stock = 50 WHERE sku = 'tea'") }
+	exec(van, "UPDATE shop.item SET stock = 42 WHERE sku = 'tea'")
+
+	synced, err := van.Sync(ctx)
+	wantError(t, err, aergo.ErrConflict)
+	if len(synced.Conflicts) != 1 || synced.Waiting != 1 {
+		t.Errorf("the sync reports %+v", synced)
+	}
+	wantTea(t, n.DB, "stock", "50")
+}
+
+func TestWorkKeepsWaitingIfEveryPlanIsOutdated(t *testing.T) {
+	n, van := newRace(t)
+	n.ignoresCondition, n.races = true, 100
+	addNote(van, "van", 1)
+
+	synced, err := van.Sync(ctx)
+	wantError(t, err, aergo.ErrNetwork)
+	if synced.Waiting != 1 || len(synced.Refused) != 0 || n.pushes != 5 {
+		t.Errorf("after %d pushes, the sync reports %+v", n.pushes, synced)
+	}
+	wantNotes(t, van, "van", 1)
+
+	n.races = 0
+	must(van.Sync(ctx))
+	wantNotes(t, n.DB, "van", 1)
+}
+
+// The office never rests, so only the turn that it holds for the van lets a plan arrive.
+func TestAVanWritesAndReadsBesideItsSync(t *testing.T) {
+	tier.Slow(t)
+	n, van := newRace(t)
+	running, stop := context.WithCancel(ctx)
+	var background sync.WaitGroup
+	background.Go(func() {
+		for i := 0; running.Err() == nil; i++ {
+			addNote(n.DB, "office", i)
+		}
+	})
+	background.Go(func() {
+		defer stop()
+		for range 5 {
+			if _, err := van.Sync(ctx); err != nil {
+				t.Error(err)
+			}
+		}
+	})
+
+	written := 0
+	for running.Err() == nil && written < 100 {
+		addNote(van, "van", written)
+		written++
+		wantNotes(t, van, "van", written)
+	}
+	background.Wait()
+	must(van.Sync(ctx))
+	wantNotes(t, n.DB, "van", written)
+}
+
+func TestBackgroundWorkWaitsForAnOpenTransaction(t *testing.T) {
+	type work func(context.Context) error
+	for name, prepare := range map[string]func(office, van *aergo.DB) (writer *aergo.DB, _ work){
+		"a merge": func(office, _ *aergo.DB) (*aergo.DB, work) {
+			addNote(must(office.Branch(ctx, "agent")), "other", 1)
+			return office, func(ctx context.Context) error { return errorOf(office.Merge(ctx, "agent", nil)) }
+		},
+		"a sync that fetches": func(office, van *aergo.DB) (*aergo.DB, work) {
+			addNote(office, "other", 1)
+			return van, func(ctx context.Context) error { return errorOf(van.Sync(ctx)) }
+		},
+		"the push of a clone": func(office, van *aergo.DB) (*aergo.DB, work) {
+			addNote(van, "other", 1)
+			return office, func(ctx context.Context) error { return errorOf(van.Sync(ctx)) }
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n, van := newRace(t)
+			writer, run := prepare(n.DB, van)
+			tx := must(writer.Database("app").Begin())
+			must(tx.Exec("INSERT INTO note VALUES ('open', 'writer')"))
+
+			brief, cancel := context.WithTimeout(ctx, 200*time.Millisecond)
+			defer cancel()
+			wantError(t, run(brief), context.DeadlineExceeded)
+
+			done := make(chan error)
+			go func() { done <- run(ctx) }()
+			check(tx.Commit())
+			check(<-done)
+			wantNotes(t, writer, "writer", 1)
+			wantNotes(t, writer, "other", 1)
+		})
+	}
+}
