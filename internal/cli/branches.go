@@ -15,7 +15,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -140,14 +139,4 @@ func (a *app) protection(b ledger.Branch) string {
 		return strings.Join(append(list, "validators "+a.merges().Approvers(p.Council)), ", ")
 	}
 	return strings.Join(append(list, "producer "+a.Who(p.Producer)), ", ")
-}
-
-// produces reports whether an account can make a block of a branch alone, which a merge needs.
-func produces(r *repo.Repository, account objectstore.Account, name string) bool {
-	state, err := r.Ledger().DD().Head()
-	if err != nil {
-		return false
-	}
-	rec, err := r.Ledger().Record(name)
-	return err == nil && r.Ledger().MayProduce(state, account, rec) == nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
@@ -144,7 +145,7 @@ func pickedLines(a *app, m repo.MergeResult, into string, dry bool) error {
 	default:
 		a.merges().DoneVerdicts("Block "+m.Block.Short(), into, m)
 	}
-	if mergeview.ExcludesForSigner(m) && !a.cmd.Bool("adopt") {
+	if client.ExcludesForSigner(m) && !a.cmd.Bool("adopt") {
 		a.Say("If you trust the work whose signer may not write here, you can sign it yourself: add --adopt.")
 	}
 	_, err := a.joined(m, into)

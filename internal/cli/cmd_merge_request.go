@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -33,7 +34,7 @@ func requestMerge(a *app, r *repo.Repository, source string, o repo.MergeOptions
 
 // requestOwnMerge lets the host make a merge that the user decides.
 func (a *app) requestOwnMerge(r *repo.Repository, source string, o repo.MergeOptions) error {
-	if !produces(r, a.account(), o.Into) {
+	if !client.Produces(r, a.account(), o.Into) {
 		return a.mergeFrom(r, source, o)
 	}
 	e, err := a.reviews()

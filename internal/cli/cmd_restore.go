@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
@@ -59,7 +60,7 @@ func runRestore(a *app, c *ucli.Context) error {
 	if err != nil {
 		return a.withFlagsOfRestore(err, o.Into, dry)
 	}
-	if a.hosted() && !produces(r, a.account(), o.Into) {
+	if a.hosted() && !client.Produces(r, a.account(), o.Into) {
 		a.Note("This undoes only the changes that this clone has fetched. To include the newest ones of the host, run aergo pull first.")
 	}
 	previewRestore(a, res, o.Into)

@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/shell"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -185,7 +186,7 @@ func (s sqlRun) needsNewestBlocks(r *repo.Repository, st sqlsession.Statement) b
 		return st.Kind == sqlsession.Schema
 	}
 	name := cmp.Or(s.Branch, r.Ledger().Current())
-	return s.At == "" && !produces(r, s.a.account(), name) && !s.a.hasWaiting(name)
+	return s.At == "" && !client.Produces(r, s.a.account(), name) && !s.a.hasWaiting(name)
 }
 
 // target tells the session where the shell's statements run.

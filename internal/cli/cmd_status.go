@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
@@ -44,7 +45,7 @@ func statusOf(a *app, c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	plain := func(name string) bool { return isPlainDatabase(r, name) }
-	next := nextSteps(s, account != "", account == "" || produces(r, account, "main"), plain)
+	next := nextSteps(s, account != "", account == "" || client.Produces(r, account, "main"), plain)
 	links, transfers, err := linkStatus(a, r, s, account)
 	if err != nil {
 		return err

@@ -3,12 +3,11 @@ package cli
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/client/rejoin"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
-	"github.com/aergo-git/aergo-git/sync"
 )
 
 // A host refuses a deleted ledger like one that never existed. Only its listing shows the deleted ones, and only to those who may restore them.
@@ -51,8 +50,7 @@ func (a *app) withRestoreAdvice(refusal error, given string) error {
 
 // isDeniedByHost reports whether the error of a command in a clone says that its host has not found the ledger.
 func (a *app) isDeniedByHost(err error) bool {
-	isNotFound := err != nil && strings.Contains(err.Error(), sync.Denied().Error())
-	return isNotFound && a.repo != nil && a.hosted()
+	return rejoin.IsDenial(err) && a.repo != nil && a.hosted()
 }
 
 // withOriginRestoreAdvice is withRestoreAdvice for such an error. If the ledger was not deleted, the host may have lost it.
@@ -60,5 +58,5 @@ func (a *app) withOriginRestoreAdvice(err error) error {
 	if !a.isDeniedByHost(err) {
 		return err
 	}
-	return a.withRestoreAdvice(a.withBackupAdvice(err), "")
+	return a.withRestoreAdvice(rejoin.WithBackupAdvice(err, a.signsFor(a.repo.Ledger().Owner())), "")
 }

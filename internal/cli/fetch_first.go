@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -27,7 +28,7 @@ func fetches(*ucli.Context) forward.Rights { return forward.Rights{LogsIn: true}
 // fetchFirst fetches, and fails if it cannot. A replica that makes all blocks goes on, because its origin only has a copy.
 func (a *app) fetchFirst(r *repo.Repository) (fetched bool, err error) {
 	failed := a.refresh()
-	if failed == nil || a.isOwnFailure(failed) {
+	if failed == nil || client.IsOwnFailure(a.ctx, failed) {
 		return failed == nil, failed
 	}
 
@@ -54,7 +55,7 @@ func (a *app) tryFetchFirst() (fetched bool, err error) {
 		return false, nil
 	}
 	failed := a.refresh()
-	if failed == nil || a.isOwnFailure(failed) {
+	if failed == nil || client.IsOwnFailure(a.ctx, failed) {
 		return failed == nil, failed
 	}
 	a.noteNotFetched(failed)
@@ -72,11 +73,6 @@ func pinRevision(r *repo.Repository, rev string) (string, error) {
 		return rev, nil
 	}
 	return block.String(), err
-}
-
-// isOwnFailure reports whether a fetch has failed because of this machine or its user.
-func (a *app) isOwnFailure(err error) bool {
-	return fault.Of(err) == nil || fault.IsLocalFailure(err) || a.ctx.Err() != nil
 }
 
 func (a *app) noteNotFetched(cause error) {

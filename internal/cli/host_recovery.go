@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
+	"github.com/aergo-git/aergo-git/internal/client/rejoin"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -128,39 +129,15 @@ func (a *app) compareAll(s hostSession) error {
 	return err
 }
 
-// giveBackMembership sends the directory of this clone to a host that has denied the user access, and reports whether the host lacked it.
-// If that fails, the denial remains the command's error.
+// giveBackMembership calls rejoin.GiveBackMembership for the open ledger, once in a command.
 func (a *app) giveBackMembership() (isTaken bool) {
 	if a.recovery.hasTriedMembership || a.forwarded != nil {
 		return false
 	}
 	a.recovery.hasTriedMembership = true
-	file, err := a.repo.Ledger().ExportDirectory(a.account())
-	if err != nil {
-		return false
-	}
-
-	err = a.withOwnHost(func(s hostSession) (err error) {
-		isTaken, err = s.GiveBackMembership(a.ctx, s.Path(), file)
-		return err
+	err := a.withOwnHost(func(s hostSession) error {
+		isTaken = rejoin.GiveBackMembership(a.ctx, s.Client, s.Path(), a.repo.Ledger())
+		return nil
 	})
 	return isTaken && err == nil
-}
-
-// olderMemberAdvice is for somebody whose membership a host cannot take back from them.
-const olderMemberAdvice = "If the host was restored from a backup that lacks you, ask those who joined before you to run aergo pull, and then try again."
-
-// withBackupAdvice adds to the denial of a host what to do if it was restored from a backup that lacks the ledger or the user.
-func (a *app) withBackupAdvice(denial error) error {
-	f := fault.Of(denial)
-	if f == nil {
-		return denial
-	}
-	advice := "If you were removed, an admin can let you return: aergo invite NAME --same-person\n" + olderMemberAdvice + "\n" +
-		"If that does not help, ask an admin to invite you again. If the host lacks the ledger, ask its owner to publish it again. Then: aergo pull"
-	if a.signsFor(a.repo.Ledger().Owner()) {
-		advice = "The admins may have removed you. If the host was restored from a backup that lacks this ledger: aergo publish origin"
-	}
-	advice += "\nIf aergo db list shows the ledger under an earlier name, an admin repeats the rename instead: aergo db rename"
-	return fault.New(f.ID, f.Next+"\n"+advice, "%w", denial)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/compatmode"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -28,7 +29,7 @@ func (a *app) openState(m repo.MergeResult, list func([]repo.Conflict)) error {
 	a.merges().SideEffects(m)
 	if len(m.Conflicts) == 0 {
 		a.Say("All conflicts are resolved.")
-		if mergeview.ExcludesForSigner(m) {
+		if client.ExcludesForSigner(m) {
 			a.Say("Warning: the merge would exclude work whose signer may not write here, whatever you have chosen for it.")
 			a.Say("To sign that work yourself, run aergo merge --abort, and merge again with --adopt.")
 		}
@@ -265,7 +266,7 @@ func (a *app) settled(r *repo.Repository, m repo.MergeResult, into string) error
 	if m.Kind != "consistent" {
 		a.merges().ShortVerdicts(m)
 		a.merges().DoneVerdicts("Checks pass. Block "+m.Block.Short(), into, m)
-		if mergeview.ExcludesForSigner(m) && !m.Source.IsZero() {
+		if client.ExcludesForSigner(m) && !m.Source.IsZero() {
 			return a.adviseRetry(m, into)
 		}
 		return nil

@@ -6,7 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
-	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -60,7 +60,7 @@ func (a *app) showStop(m repo.MergeResult, record any, err error) error {
 
 	a.merges().ConflictLines(m.Conflicts)
 	canAdopt := cmdline.CanonicalFlag(a.cmd.Command.Flags, "adopt") != "" && !a.cmd.Bool("adopt")
-	if canAdopt && mergeview.ExcludesForSigner(m) {
+	if canAdopt && client.ExcludesForSigner(m) {
 		way := "add --adopt"
 		if len(m.Conflicts) > 0 {
 			way = "aergo merge --abort, then " + way

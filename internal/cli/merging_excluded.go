@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
@@ -32,7 +33,7 @@ func (a *app) adviseRetry(m repo.MergeResult, into string) error {
 	}
 
 	switch {
-	case mergeview.ExcludesForSigner(m):
+	case client.ExcludesForSigner(m):
 		a.Say("If you trust the work whose signer may not write here, you can sign it yourself: %s --adopt%s", pick, where)
 	case slices.ContainsFunc(m.Verdicts, mergeview.HasOtherKey) && len(m.Adopted) == 0:
 		a.Say("To try that now: %s --careful%s", pick, where)

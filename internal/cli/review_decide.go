@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -186,7 +187,7 @@ func (e reviewer) Accept(number int64, o repo.MergeOptions) (m repo.MergeResult,
 // if only the present merge is careful. It sends the user's own merge again, which a restored host may have lost.
 // If the host has enough approvals and makes that merge, it returns the block.
 func (e reviewer) resumeRestated(number int64, v mergerequest.Review, careful bool) (block objectstore.Hash, err error) {
-	waiting, err := waitingMerges(e.Ledger)
+	waiting, err := client.WaitingMerges(e.Ledger)
 	if err != nil {
 		return block, err
 	}
@@ -208,15 +209,6 @@ func (e reviewer) resumeRestated(number int64, v mergerequest.Review, careful bo
 		return block, err
 	}
 	return answers[0].Block, nil
-}
-
-// waitingMerges returns the stored requests for merges that can still run.
-func waitingMerges(l *ledger.Ledger) ([]request.Status, error) {
-	kept, err := request.Kept(l)
-	if err != nil {
-		return nil, err
-	}
-	return slices.DeleteFunc(kept, func(st request.Status) bool { return st.Request.Kind != request.Merge || !st.Ready }), nil
 }
 
 // mergeSource merges the source of a request. A fetch skips a branch that the user has deleted here, so the merge would try to push it, which

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -41,7 +42,7 @@ func openRequestAdvice(source, into string, denied error) error {
 
 // closeMergedRequests closes the merge requests that a merge by another producer has brought into a branch.
 func (a *app) closeMergedRequests(into string) error {
-	if !a.hosted() || produces(a.repo, a.account(), into) {
+	if !a.hosted() || client.Produces(a.repo, a.account(), into) {
 		return nil
 	}
 	e, err := a.reviews()

@@ -113,7 +113,7 @@ func (e reviewer) Open(from, into, title, description string) error {
 		done = "is updated"
 	}
 	err = e.step(number, call, done, from)
-	if fault.Is(err, fault.NotProducer) && !produces(e.Repo, me, from) {
+	if fault.Is(err, fault.NotProducer) && !client.Produces(e.Repo, me, from) {
 		return fault.New(fault.NotProducer, "To take over its work on a branch of your own: aergo switch -c NAME "+human.ShellWord(from)+", then: aergo request open",
 			"somebody else makes the blocks of %s, so you cannot open a merge request for it", from)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -115,7 +116,7 @@ func (a *app) refreshForTeam() (isCurrent bool, err error) {
 // refreshForWrite fetches from a host before a change is planned.
 func (a *app) refreshForWrite() error {
 	failed := a.refreshIfHosted()
-	if failed == nil || a.isOwnFailure(failed) {
+	if failed == nil || client.IsOwnFailure(a.ctx, failed) {
 		return failed
 	}
 	return nil // a change of the user's own branch needs no host, and any other meets this error again when it is sent

@@ -7,6 +7,7 @@ import (
 	"github.com/mattn/go-runewidth"
 
 	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -95,7 +96,7 @@ func (p View) Preview(m repo.MergeResult, source string, o repo.MergeOptions) er
 	if !o.Strict && len(m.Overwritten) > 0 && m.Kind != "consistent" {
 		p.Say("  To exclude calls that have another effect here, add --strict.")
 	}
-	if ExcludesForSigner(m) && !o.Adopt {
+	if client.ExcludesForSigner(m) && !o.Adopt {
 		p.Say("  If you trust the work whose signer may not write here, you can sign it yourself: add --adopt.")
 	}
 	p.Losses(m, false)

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
@@ -90,12 +90,6 @@ func valuesText(c repo.Conflict) string {
 	return strings.Join(sides, " | ")
 }
 
-// ExcludesForSigner tells whether a merge or a cherry-pick has excluded work that it could have adopted.
-func ExcludesForSigner(m repo.MergeResult) bool {
-	codes := []string{fault.PermissionDenied, fault.KeyRotated, fault.KeyRevoked}
-	return slices.ContainsFunc(m.Verdicts, func(v ledger.Verdict) bool { return !v.Included && slices.Contains(codes, v.Code) })
-}
-
 // HasOtherKey tells whether a transaction is excluded because its table has got another primary key.
 func HasOtherKey(v ledger.Verdict) bool {
 	return !v.Included && merge.HasOtherKey(v.Reason)
@@ -110,7 +104,7 @@ func (p View) Losses(m repo.MergeResult, isDone bool) {
 	case m.Losses == 0 || len(m.Conflicts) > 0:
 	case slices.ContainsFunc(m.Verdicts, HasOtherKey):
 		p.Say("The table has another primary key here. --careful brings a statement that still makes the same changes. Make any other edit again.")
-	case isDone && m.Included == 0 && ExcludesForSigner(m): // a careful merge does not bring that work either
+	case isDone && m.Included == 0 && client.ExcludesForSigner(m): // a careful merge does not bring that work either
 	case isDone:
 		p.Say("Next time, add --careful. A merge then adapts an edit that would not arrive, and asks before a value is lost.")
 		if slices.ContainsFunc(m.Verdicts, func(v ledger.Verdict) bool { return v.NoEffect }) {

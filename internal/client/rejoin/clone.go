@@ -1,7 +1,6 @@
-package cli
+package rejoin
 
 import (
-	"crypto"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -25,7 +25,7 @@ func (j *rejoining) followInClone() error {
 	}
 	did, err := j.fetchOrigin(true)
 	if err != nil {
-		j.sayFetched(did)
+		j.progress.Fetched(did)
 		return err
 	}
 	if err := again.resend(did); err != nil {
@@ -64,13 +64,13 @@ func (j *rejoining) fetchRefused(first repo.Fetched) error {
 
 // restoreSources pushes the branches of the user's open merge requests that the host lacks, and says who must push the others.
 func (j *rejoining) restoreSources() error {
-	waiting, err := waitingMerges(j.repo.Ledger())
+	waiting, err := client.WaitingMerges(j.repo.Ledger())
 	if err != nil {
 		return err
 	}
 	for _, st := range waiting {
-		j.hasNamedGaps = true
-		j.Say("  The host may have lost a merge that waited there: %s. To send it again: aergo push", human.Clean(st.Text(j.Who)))
+		j.result.HasNamedGaps = true
+		j.tell("  The host may have lost a merge that waited there: %s. To send it again: aergo push", human.Clean(st.Text(j.progress.Who)))
 	}
 
 	open, err := j.mergeRequests()
@@ -90,11 +90,11 @@ func (j *rejoining) restoreSources() error {
 		if slices.ContainsFunc(has.Branches, func(b repo.FetchedBranch) bool { return b.Name == q.From }) {
 			continue
 		}
-		if !produces(j.repo, j.account(), q.From) {
-			j.hasNamedGaps = true
-			j.Say("  The host lacks the branch of merge request %d, by %s. To give it back, its author runs: aergo rejoin",
-				q.Number, j.Who(q.Author))
-			j.Say("  If the author has left, an admin whose clone has the branch can still run: aergo request merge %d --careful", q.Number)
+		if !client.Produces(j.repo, j.account, q.From) {
+			j.result.HasNamedGaps = true
+			j.tell("  The host lacks the branch of merge request %d, by %s. To give it back, its author runs: aergo rejoin",
+				q.Number, j.progress.Who(q.Author))
+			j.tell("  If the author has left, an admin whose clone has the branch can still run: aergo request merge %d --careful", q.Number)
 			continue
 		}
 		hasSource, err := j.branchHasSource(q)
@@ -102,8 +102,8 @@ func (j *rejoining) restoreSources() error {
 			return err
 		}
 		if !hasSource { // the branch may also have drafts, so its author decides
-			j.hasNamedGaps = true
-			j.Say("  Merge request %d names a block that its branch has dropped. To push the branch with all that it has now: aergo request open %s",
+			j.result.HasNamedGaps = true
+			j.tell("  Merge request %d names a block that its branch has dropped. To push the branch with all that it has now: aergo request open %s",
 				q.Number, human.ShellWord(q.From))
 			continue
 		}
@@ -111,7 +111,7 @@ func (j *rejoining) restoreSources() error {
 			j.result.Lost = append(j.result.Lost, fmt.Sprintf("the branch of merge request %d: %v", q.Number, err))
 			continue
 		}
-		j.Say("  The host has the branch of merge request %d again.", q.Number)
+		j.tell("  The host has the branch of merge request %d again.", q.Number)
 	}
 	return nil
 }
@@ -152,7 +152,7 @@ func (j *rejoining) restoreSource(q mergerequest.Request) error {
 		return fmt.Errorf("%s has newer blocks here, which the request never had. To add them to it: aergo push origin %[1]s. "+
 			"To offer only the old ones: aergo switch -c NAME %[2]s, then: aergo request open", q.From, source.Short())
 	}
-	j.Say("  Branch %s has newer blocks here than merge request %d. They are pushed with it.", human.Clean(q.From), q.Number)
+	j.tell("  Branch %s has newer blocks here than merge request %d. They are pushed with it.", human.Clean(q.From), q.Number)
 	return j.pushSource(q)
 }
 
@@ -215,14 +215,13 @@ func (j *rejoining) mergeRequests() ([]mergerequest.Request, error) {
 // pushSource pushes the branch of a merge request. A push also updates each own branch that it fetches, so it fetches only the requests
 // and main.
 func (j *rejoining) pushSource(q mergerequest.Request) error {
-	return j.withOrigin(func(key crypto.Signer, to repo.Target, o repo.FetchOptions) error {
-		o.Branches = []string{branch.MergeRequests, string(branch.Main)}
-		did, err := j.repo.PushRequests(j.ctx, key, to, []string{q.From}, o)
-		if err != nil {
-			return err
-		}
-		return did.Err()
-	})
+	o := j.clone.Options
+	o.Branches = []string{branch.MergeRequests, string(branch.Main)}
+	did, err := j.repo.PushRequests(j.ctx, j.host.Key, j.clone.Remote, []string{q.From}, o)
+	if err != nil {
+		return err
+	}
+	return did.Err()
 }
 
 // accountFor says what has become of the blocks that a branch has dropped.
@@ -233,9 +232,9 @@ func (j *rejoining) accountFor(fetched repo.FetchedBranch, reasons map[objectsto
 		return err
 	}
 	name, left := human.Clean(b.Name), fetched.Left
-	isOwn := produces(j.repo, j.account(), b.Name)
+	isOwn := client.Produces(j.repo, j.account, b.Name)
 	if !b.Registered && !isOwn {
-		j.Say("  Branch %s has dropped blocks that built on the lost history. Its creator has their calls. To read them: aergo log %s", name, left.Head.Short())
+		j.tell("  Branch %s has dropped blocks that built on the lost history. Its creator has their calls. To read them: aergo log %s", name, left.Head.Short())
 		return nil
 	}
 
@@ -263,9 +262,9 @@ func (j *rejoining) accountFor(fetched repo.FetchedBranch, reasons map[objectsto
 	}
 
 	j.result.Resent += repeated
-	j.Say("  Branch %s has dropped %s, and has %s of them again.", name, human.Plural(len(blocks), "block"), human.Plural(repeated, "change"))
+	j.tell("  Branch %s has dropped %s, and has %s of them again.", name, human.Plural(len(blocks), "block"), human.Plural(repeated, "change"))
 	if !b.Registered {
-		j.Say("  If it has a merge request, update that: aergo request open %s", human.ShellWord(name))
+		j.tell("  If it has a merge request, update that: aergo request open %s", human.ShellWord(name))
 	}
 	return nil
 }
@@ -350,7 +349,7 @@ func (j *rejoining) compareTransactions(b ledger.Branch, block branch.Block, rea
 		if b.Name == branch.MergeRequests && mergerequest.IsFinish(t.Header.Contract, t.Header.Action) { // only its merge matters
 			continue
 		}
-		text := ledger.Summary(nil, t, receipts[i]).Text + " by " + j.Who(t.Header.Account)
+		text := ledger.Summary(nil, t, receipts[i]).Text + " by " + j.progress.Who(t.Header.Account)
 		if why := reasons[t.Id]; why != nil {
 			text += ": " + why.Error()
 		}
@@ -394,12 +393,16 @@ func (j *rejoining) describeMergedRequest(q mergerequest.Request, block branch.B
 	if err != nil {
 		return "", err
 	}
+	isAuthor, err := j.repo.Ledger().SignsFor(j.account, q.Author)
+	if err != nil {
+		return "", err
+	}
 
 	when := "To repeat it"
-	if needsAuthor && j.signsFor(q.Author) {
+	if needsAuthor && isAuthor {
 		when = "When you have updated it"
 	} else if needsAuthor && isMember {
-		when = "When " + j.Who(q.Author) + " has run aergo rejoin and has updated it"
+		when = "When " + j.progress.Who(q.Author) + " has run aergo rejoin and has updated it"
 	}
 	return fmt.Sprintf("the merge of request %d, which is open again. %s: aergo request merge %[1]d --careful", q.Number, when), nil
 }

@@ -1,14 +1,14 @@
-package cli
+package rejoin
 
 import (
 	"cmp"
-	"crypto"
 	"errors"
 	"slices"
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -53,24 +53,11 @@ func (r *resending) resend(did repo.Fetched) error {
 	if err := r.planHistories(list); err != nil {
 		return err
 	}
-
-	return r.withOrigin(func(key crypto.Signer, to repo.Target, o repo.FetchOptions) error {
-		push := func(list ...request.Request) ([]repo.Answer, error) {
-			did, err := r.repo.PushRequests(r.ctx, key, to, nil, o, list...)
-			if err == nil && len(did.Answers) == 0 { // the source of a merge was refused
-				err = did.Err()
-			}
-			return did.Answers, err
-		}
-		return r.repeatByBranch(list, push)
-	})
+	return r.repeatByBranch(list)
 }
 
-// A pushFunc sends requests to the host.
-type pushFunc func(...request.Request) ([]repo.Answer, error)
-
 // repeatByBranch repeats the requests for each of the user's own branches after those for the branch on which it was built.
-func (r *resending) repeatByBranch(list []request.Status, push pushFunc) error {
+func (r *resending) repeatByBranch(list []request.Status) error {
 	var shared []request.Status
 	own := map[*lostHistory][]request.Status{}
 	for _, st := range list {
@@ -80,7 +67,7 @@ func (r *resending) repeatByBranch(list []request.Status, push pushFunc) error {
 			shared = append(shared, st)
 		}
 	}
-	if err := r.repeatAll(shared, push); err != nil {
+	if err := r.repeatAll(shared); err != nil {
 		return err
 	}
 
@@ -89,17 +76,17 @@ func (r *resending) repeatByBranch(list []request.Status, push pushFunc) error {
 		if err := r.restoreBase(h); err != nil {
 			return err
 		}
-		if err := r.repeatAll(own[h], push); err != nil {
+		if err := r.repeatAll(own[h]); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (r *resending) repeatAll(list []request.Status, push pushFunc) error {
+func (r *resending) repeatAll(list []request.Status) error {
 	for len(list) > 0 {
 		n := r.stepLength(list)
-		if err := r.repeatStep(list[:n], push); err != nil {
+		if err := r.repeatStep(list[:n]); err != nil {
 			return err
 		}
 		list = list[n:]
@@ -118,7 +105,7 @@ func (r *resending) noteHistories(did repo.Fetched) error {
 		if err != nil {
 			return err
 		}
-		if !b.Registered && !produces(r.repo, r.account(), b.Name) {
+		if !b.Registered && !client.Produces(r.repo, r.account, b.Name) {
 			continue
 		}
 
@@ -265,7 +252,7 @@ func isEdit(st request.Status) bool {
 }
 
 // repeatStep repeats requests, and notes why one was refused. It fails only if the next step could not be repeated either.
-func (r *resending) repeatStep(step []request.Status, push pushFunc) error {
+func (r *resending) repeatStep(step []request.Status) error {
 	if h := r.historyOf(step[0]); h != nil {
 		why, err := h.whyHeld(r.repo.Ledger(), step[0].ID)
 		if err != nil {
@@ -279,9 +266,9 @@ func (r *resending) repeatStep(step []request.Status, push pushFunc) error {
 		}
 	}
 
-	answers, err := r.deliverStep(step, push)
+	answers, err := r.deliverStep(step)
 	isPassing := fault.Is(err, fault.Unreachable) || fault.Is(err, fault.TooManyRequests) || fault.Is(err, fault.RestoredFolder)
-	if err != nil && (isPassing || r.isOwnFailure(err)) {
+	if err != nil && (isPassing || client.IsOwnFailure(r.ctx, err)) {
 		return errors.Join(err, r.dropIfCopied(step))
 	}
 
@@ -330,8 +317,8 @@ func (r *resending) requestsOf(step []request.Status) ([]request.Request, error)
 	return []request.Request{unit}, r.dropAll(step) // the unit has the id of its last part
 }
 
-func (r *resending) deliverStep(step []request.Status, push pushFunc) ([]repo.Answer, error) {
-	if err := r.checkStep(step[0], push); err != nil {
+func (r *resending) deliverStep(step []request.Status) ([]repo.Answer, error) {
+	if err := r.checkStep(step[0]); err != nil {
 		return nil, err
 	}
 	list, err := r.requestsOf(step)
@@ -344,9 +331,9 @@ func (r *resending) deliverStep(step []request.Status, push pushFunc) ([]repo.An
 		return nil, err
 	}
 	if b.Registered {
-		return push(list...)
+		return r.push(list...)
 	}
-	if produces(r.repo, r.account(), b.Name) {
+	if client.Produces(r.repo, r.account, b.Name) {
 		return r.repo.Run(r.ctx, r.host.Key, list...)
 	}
 	return nil, nil // the creator of the branch has its calls too

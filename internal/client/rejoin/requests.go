@@ -1,4 +1,4 @@
-package cli
+package rejoin
 
 import (
 	"errors"
@@ -30,7 +30,7 @@ type lostStep struct {
 }
 
 // checkStep fails if a lost call about a merge request must not be sent as it was. It may send another call in its place.
-func (r *resending) checkStep(st request.Status, push pushFunc) error {
+func (r *resending) checkStep(st request.Status) error {
 	if st.Branch != branch.MergeRequests || st.Request.Kind != request.Transaction {
 		return nil
 	}
@@ -59,7 +59,7 @@ func (r *resending) checkStep(st request.Status, push pushFunc) error {
 	case now.IsOpen() && mergerequest.IsFinish(call.Contract, call.Action): // the entry would pass for that of the next merge
 		return fault.New(fault.StateConflict, "", "the merge request is open again")
 	case now.Number != number:
-		return r.renumberStep(step, now.Number, push)
+		return r.renumberStep(step, now.Number)
 	}
 	return nil
 }
@@ -72,12 +72,12 @@ func (r *resending) checkOpening(st request.Status, present []mergerequest.Reque
 	if !lost.IsDeclined() || keepsNumber || isBack {
 		return nil
 	}
-	r.Say("  The former merge request %d was %s, and cannot get its number back, so it is not opened again.", lost.Number, lost.State)
+	r.tell("  The former merge request %d was %s, and cannot get its number back, so it is not opened again.", lost.Number, lost.State)
 	return errStaysClosed
 }
 
 // renumberStep signs a step of the user again with the new number of its request. It returns errRenumbered if the request has the step then.
-func (r *resending) renumberStep(step lostStep, number int64, push pushFunc) error {
+func (r *resending) renumberStep(step lostStep, number int64) error {
 	book, err := mergerequest.Open(r.repo)
 	if err != nil {
 		return err
@@ -89,20 +89,16 @@ func (r *resending) renumberStep(step lostStep, number int64, push pushFunc) err
 	if now.HasEntryOf(step.signer, step.Call) {
 		return errRenumbered
 	}
-	if step.signer != r.account() || !now.IsOpen() {
+	if step.signer != r.account || !now.IsOpen() {
 		return renumberedError(step.of, now)
 	}
 
 	step.Args["number"] = number
-	e, err := r.reviews()
+	signed, err := r.repo.WithMessage("").Ask(r.ctx, r.host.Key, step.Call, "")
 	if err != nil {
 		return err
 	}
-	signed, err := e.sign(r.repo.WithMessage(""), step.Call)
-	if err != nil {
-		return err
-	}
-	answers, err := push(signed.Request)
+	answers, err := r.push(signed.Request)
 	if err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-package cli
+package rejoin
 
 import (
 	"fmt"
@@ -7,6 +7,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -41,11 +42,11 @@ func (j *rejoining) restoreBase(h *lostHistory) error {
 
 	how := repo.RebaseOptions{Into: h.Branch, Careful: true, DryRun: true}
 	preview, err := j.repo.RebaseWith(j.ctx, j.host.Key, onto.String(), how)
-	if err != nil && j.isOwnFailure(err) {
+	if err != nil && client.IsOwnFailure(j.ctx, err) {
 		return err
 	}
 	if err != nil {
-		j.Note("Branch %s cannot be rebased: %s", human.Clean(h.Branch), human.Clean(err.Error()))
+		j.warn("Branch %s cannot be rebased: %s", human.Clean(h.Branch), human.Clean(err.Error()))
 	}
 	if err != nil || len(preview.Conflicts) > 0 || preview.Excluded > 0 {
 		j.reportMissingBase(h, upstream)
@@ -67,7 +68,7 @@ func (j *rejoining) planOnNewBase(h *lostHistory) error {
 	if fault.Is(err, fault.NothingToPick) {
 		return nil
 	}
-	if err != nil && j.isOwnFailure(err) {
+	if err != nil && client.IsOwnFailure(j.ctx, err) {
 		return err
 	}
 
@@ -127,9 +128,9 @@ func (j *rejoining) reportMissingBase(h *lostHistory, upstream ledger.Branch) {
 	advice := fmt.Sprintf("When %[1]s has its changes again: aergo rebase %[1]s --into %[2]s --careful",
 		human.ShellWord(upstream.Name), human.ShellWord(h.Branch))
 	if len(h.changes) == 0 {
-		j.Note("Branch %s. %s", human.Clean(lack), advice)
+		j.warn("Branch %s. %s", human.Clean(lack), advice)
 		return
 	}
 	j.result.Lost = append(j.result.Lost, lack+", so its own may have had another effect this time")
-	j.waysOut = append(j.waysOut, advice)
+	j.result.waysOut = append(j.result.waysOut, advice)
 }

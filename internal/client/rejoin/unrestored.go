@@ -1,4 +1,4 @@
-package cli
+package rejoin
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -63,9 +64,9 @@ func (j *rejoining) reportEarlierLosses(notes []lossNote) error {
 			return err
 		}
 		if !isRestored && !isCopied {
-			j.hasNamedGaps = true
-			j.Note("An earlier aergo rejoin could not restore all changes of %s up to block %s.", human.Clean(note.Branch), note.Head.Short())
-			j.Note("  If they were made again or are not needed, nothing is left to do.")
+			j.result.HasNamedGaps = true
+			j.warn("An earlier aergo rejoin could not restore all changes of %s up to block %s.", human.Clean(note.Branch), note.Head.Short())
+			j.warn("  If they were made again or are not needed, nothing is left to do.")
 		}
 	}
 	return nil
@@ -83,7 +84,7 @@ func (j *rejoining) concludeLoss(h *lostHistory) error {
 		}
 	}
 	for _, text := range h.idle {
-		j.Note("Warning: this lost change of %s finds nothing to change there now: %s", human.Clean(h.Branch), human.Clean(text))
+		j.warn("Warning: this lost change of %s finds nothing to change there now: %s", human.Clean(h.Branch), human.Clean(text))
 	}
 	if isRestored {
 		return nil
@@ -93,14 +94,14 @@ func (j *rejoining) concludeLoss(h *lostHistory) error {
 	}
 
 	if h.noCopy != nil {
-		j.Note("The lost changes of %s could not be copied to a branch: %s", human.Clean(h.Branch), human.CleanLines(h.noCopy.Error()))
+		j.warn("The lost changes of %s could not be copied to a branch: %s", human.Clean(h.Branch), human.CleanLines(h.noCopy.Error()))
 	}
 	if h.isOwn {
 		start := cmp.Or(h.base.ID, h.fork)
-		j.waysOut = append(j.waysOut, fmt.Sprintf("To bring the changes of %[1]s again, after any rebase above: aergo cherry-pick %[2]s..%[3]s --into %[1]s --careful",
+		j.result.waysOut = append(j.result.waysOut, fmt.Sprintf("To bring the changes of %[1]s again, after any rebase above: aergo cherry-pick %[2]s..%[3]s --into %[1]s --careful",
 			human.ShellWord(h.Branch), start.Short(), h.Head.Short()))
 	}
-	j.waysOut = append(j.waysOut, fmt.Sprintf("To read the lost blocks of %s, until aergo gc removes them: aergo log %s", h.Branch, h.Head.Short()))
+	j.result.waysOut = append(j.result.waysOut, fmt.Sprintf("To read the lost blocks of %s, until aergo gc removes them: aergo log %s", h.Branch, h.Head.Short()))
 	return nil
 }
 
@@ -148,7 +149,7 @@ func (j *rejoining) reportCopy(note lossNote) (isRestored, isCopied bool, err er
 		return false, false, nil
 	}
 	j.result.Lost = append(j.result.Lost, fmt.Sprintf("%s lacks %s that branch %s of this clone has", target.Name, human.Plural(n, "change"), copied.Name))
-	j.waysOut = append(j.waysOut, mergeAdvice(copied.Name, target),
+	j.result.waysOut = append(j.result.waysOut, mergeAdvice(copied.Name, target),
 		"If you repeat a lost merge too, keep the original order of the two, because an older statement would also change the merged rows.")
 	return false, true, nil
 }
@@ -195,7 +196,7 @@ func (j *rejoining) warnOfBranchesOn(h *lostHistory) error {
 			return err
 		}
 		if !isKept {
-			j.Note("Warning: branch %s builds on lost changes of %s, and its merge brings them, even if you give them up. "+
+			j.warn("Warning: branch %s builds on lost changes of %s, and its merge brings them, even if you give them up. "+
 				"To go on without them: aergo switch -c NAME %[2]s, then: aergo cherry-pick %s..%[1]s",
 				human.ShellWord(b.Name), human.ShellWord(h.Branch), bases[0].Short())
 		}
@@ -228,15 +229,15 @@ func (j *rejoining) noteMissingBranches(host repo.Fetched, open []mergerequest.R
 		if isOnHost {
 			what = "the newest block of your branch"
 		}
-		j.hasNamedGaps = true
-		j.Say("  The host does not have %s %s. If you had pushed it: aergo push origin %s", what, human.Clean(b.Name), human.ShellWord(b.Name))
+		j.result.HasNamedGaps = true
+		j.tell("  The host does not have %s %s. If you had pushed it: aergo push origin %s", what, human.Clean(b.Name), human.ShellWord(b.Name))
 	}
 	return nil
 }
 
 // isOwnDraft tells whether the user makes the blocks of an unregistered branch that is no copy of a lost history.
 func (j *rejoining) isOwnDraft(b ledger.Branch) bool {
-	return !b.Deleted && !b.Registered && !strings.HasPrefix(b.Name, copyPrefix) && produces(j.repo, j.account(), b.Name)
+	return !b.Deleted && !b.Registered && !strings.HasPrefix(b.Name, copyPrefix) && client.Produces(j.repo, j.account, b.Name)
 }
 
 // isBelowAny tells whether one of some branches has a block at its source.

@@ -1,4 +1,4 @@
-package cli
+package rejoin
 
 import (
 	"errors"
@@ -7,7 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -205,13 +205,13 @@ func (j *rejoining) planMerge(h *lostHistory) error {
 	if err != nil || h.Copy == "" {
 		return err
 	}
-	isCareful, err := j.hostMergesCarefully(h.Branch)
+	isCareful, err := j.mergesCarefully(h.Branch)
 	if err != nil {
 		return err
 	}
 
 	plan, err := j.repo.Merge(j.ctx, nil, h.Copy, repo.MergeOptions{Into: h.Branch, DryRun: true, Automatic: true, Careful: isCareful})
-	if err != nil && j.isOwnFailure(err) {
+	if err != nil && client.IsOwnFailure(j.ctx, err) {
 		return err
 	}
 	h.needsMerge = err != nil || needsMerge(plan)
@@ -265,7 +265,7 @@ func (j *rejoining) copyToBranch(h *lostHistory) (isComplete bool, err error) {
 	if !hasPicks {
 		return false, nil
 	}
-	name := copyName(h.Head, j.account())
+	name := copyName(h.Head, j.account)
 	if _, err := j.repo.CreateBranch(name, h.fork.String(), j.host.Key, false); err != nil {
 		return false, j.noteNoCopy(h, err)
 	}
@@ -308,7 +308,7 @@ func (j *rejoining) copyToBranch(h *lostHistory) (isComplete bool, err error) {
 func (j *rejoining) leaveOutRemovedPeople(h *lostHistory, revision string, o repo.PickOptions) (found bool, err error) {
 	o.DryRun, o.SkipChanged = true, false
 	preview, err := j.repo.AllowChanged().CherryPick(j.ctx, j.host.Key, revision, o)
-	if err != nil || !mergeview.ExcludesForSigner(preview) {
+	if err != nil || !client.ExcludesForSigner(preview) {
 		return false, j.noteNoCopy(h, err)
 	}
 
@@ -359,8 +359,8 @@ func (h *lostHistory) leaveOutDependents(verdicts []ledger.Verdict) (found bool)
 func (j *rejoining) adviseAdoption(h *lostHistory) {
 	advice := fmt.Sprintf("To sign again the work of removed people, and what builds on it: aergo switch -c NAME %s, then: "+
 		"aergo cherry-pick %s..%s --adopt --careful", human.ShellWord(h.Branch), h.fork.Short(), h.Head.Short())
-	if !slices.Contains(j.waysOut, advice) {
-		j.waysOut = append(j.waysOut, advice)
+	if !slices.Contains(j.result.waysOut, advice) {
+		j.result.waysOut = append(j.result.waysOut, advice)
 	}
 }
 
@@ -388,7 +388,7 @@ func copyName(head objectstore.Hash, account objectstore.Account) string {
 
 // noteNoCopy keeps the reason why a lost history has no copy. It returns a failure of this computer.
 func (j *rejoining) noteNoCopy(h *lostHistory, why error) error {
-	if why != nil && j.isOwnFailure(why) {
+	if why != nil && client.IsOwnFailure(j.ctx, why) {
 		return why
 	}
 	h.noCopy = why
