@@ -24,6 +24,21 @@ import (
 // Each request is replaced by one of its own. If they were joined, one that fails later would hold back the others, and newer work would
 // overtake them all.
 
+// A replacement is what takes the place of some waiting work.
+type replacement struct {
+	work    draftedWork
+	script  merge.Script
+	lists   [][]sqlcontract.Transaction // see signScript
+	undoing []request.Step              // see undoingSteps
+}
+
+// unitsOf returns a step for each list of transactions.
+func unitsOf(lists [][]sqlcontract.Transaction) []request.Step {
+	return slicesx.Map(lists, func(members []sqlcontract.Transaction) request.Step {
+		return request.Step{ID: members[len(members)-1].ID(), Transactions: members, IsUnit: true}
+	})
+}
+
 // replaceWork stores the transactions of a script in place of the requests for which it was made. The requests that the script excludes
 // without a choice stay as they are. It returns the number of steps that wait now instead of the work.
 func (r *Repository) replaceWork(ctx context.Context, by signer, work draftedWork, script merge.Script, choices []merge.Choice) (int, error) {
@@ -35,18 +50,23 @@ func (r *Repository) replaceWork(ctx context.Context, by signer, work draftedWor
 	if err != nil {
 		return 0, err
 	}
-	successors, err := request.InOrder(lists)
-	if err != nil {
-		return 0, err
-	}
 
 	later := before[len(work.steps):]
-	undoing, err := r.undoingSteps(ctx, by.record, work, lists, later, choices)
+	next := replacement{work: work, script: script, lists: lists}
+	next.undoing, err = r.undoingSteps(ctx, by.record, work, later, slices.Concat(unitsOf(lists), later), choices)
+	if err != nil {
+		return 0, err
+	}
+	next, err = r.withOutdatedSteps(ctx, by, next, later, choices)
+	if err != nil {
+		return 0, err
+	}
+	successors, err := request.InOrder(next.lists)
 	if err != nil {
 		return 0, err
 	}
 
-	replaced, excluded := work.dividedBy(script)
+	replaced, excluded := next.work.dividedBy(next.script)
 	note, err := wire.Marshal(judgedWork{Head: work.onto, Planned: slicesx.Map(successors, request.Request.ID), Excluded: excluded})
 	if err != nil {
 		return 0, err
@@ -58,7 +78,7 @@ func (r *Repository) replaceWork(ctx context.Context, by signer, work draftedWor
 		if err := request.Replace(r.ledger, b, slicesx.Map(replaced, sqlcontract.Transaction.ID), successors); err != nil {
 			return err
 		}
-		if err := r.refuseUndoing(b, undoing); err != nil {
+		if err := r.refuseUndoing(b, next.undoing); err != nil {
 			return err
 		}
 		return objectstore.ReplaceRef(b, r.ledger.Store(), judgedWorkRef(by.record.ID), note)
@@ -71,7 +91,7 @@ func (r *Repository) replaceWork(ctx context.Context, by signer, work draftedWor
 	if err != nil {
 		return 0, err
 	}
-	laterSteps := len(later) - len(undoing)
+	laterSteps := len(later) - len(next.undoing)
 	return len(after) - laterSteps, nil
 }
 

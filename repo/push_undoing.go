@@ -19,9 +19,10 @@ import (
 // So is an edit that was made while a conflict hid an earlier one, and that finds other rows once the earlier one has arrived.
 
 // undoingSteps returns the later steps that overwrite a chosen value or find other rows, once some transactions have replaced the work.
+// upcoming has the steps that will run: those transactions, and then the later steps.
 func (r *Repository) undoingSteps(
 	ctx context.Context, rec branch.Record, work draftedWork,
-	successors [][]sqlcontract.Transaction, later []request.Step, choices []merge.Choice,
+	later, upcoming []request.Step, choices []merge.Choice,
 ) ([]request.Step, error) {
 	chosen := map[string][]string{} // the columns, by state key
 	for _, c := range choices {
@@ -37,10 +38,7 @@ func (r *Repository) undoingSteps(
 	if err != nil {
 		return nil, err
 	}
-	replacing := slicesx.Map(successors, func(members []sqlcontract.Transaction) request.Step {
-		return request.Step{ID: members[len(members)-1].ID(), Transactions: members, IsUnit: true}
-	})
-	made, err := r.rowsEditedOn(ctx, rec, work.onto, slices.Concat(replacing, later))
+	made, err := r.rowsEditedOn(ctx, rec, work.onto, upcoming)
 	if err != nil {
 		return nil, err
 	}
