@@ -28,6 +28,9 @@ shows the changes, asks, and signs a new block. Name contracts or tables to leav
 TABLE is CONTRACT.TABLE, or only the table's name if no other contract has it. With --deleted, the
 rows that were written since REV stay, too.
 
+A clone fetches first, and main~1 stays the block that it was before. If the origin cannot be
+reached, the command says so, and undoes only the changes that the clone has.
+
 History, code, roles, and newer tables and columns stay. A dropped table is created again. A table
 that was migrated or has lost a column is restored only if you name it.
 
@@ -47,6 +50,9 @@ func runRestore(a *app, c *ucli.Context) error {
 	}
 	dry := c.Bool("dry-run")
 	o := repo.RestoreOptions{Into: cmp.Or(c.String("into"), r.Ledger().Current()), Only: c.Args().Tail(), Deleted: c.Bool("deleted"), DryRun: dry || !c.Bool("yes")}
+	if rev, err = a.fetchBeforeRestore(r, rev, o.Into); err != nil {
+		return err
+	}
 	if o.Only, err = restoredNames(r, rev, o); err != nil {
 		return err
 	}
@@ -60,9 +66,6 @@ func runRestore(a *app, c *ucli.Context) error {
 	if err != nil {
 		return a.withFlagsOfRestore(err, o.Into, dry)
 	}
-	if a.hosted() && !client.Produces(r, a.account(), o.Into) {
-		a.Note("This undoes only the changes that this clone has fetched. To include the newest ones of the host, run aergo pull first.")
-	}
 	previewRestore(a, res, o.Into)
 	if o.DryRun && !dry && changesText(res) && len(res.Conflicts) == 0 {
 		if err := a.confirm("Restore them?", confirmedRestore(res, o)); err != nil {
@@ -74,6 +77,29 @@ func runRestore(a *app, c *ucli.Context) error {
 		}
 	}
 	return sayRestored(a, res, o)
+}
+
+// fetchBeforeRestore fetches if another replica makes the blocks of a branch, because a restore undoes only the changes that it sees.
+// It returns the revision to restore.
+func (a *app) fetchBeforeRestore(r *repo.Repository, rev, into string) (_ string, err error) {
+	if !a.hasServer() || client.Produces(r, a.account(), into) {
+		return rev, nil
+	}
+	if !a.mayLogIn() {
+		if a.hosted() {
+			a.Note("This undoes only the changes that this clone has fetched. To include the newest ones of the host, run aergo pull first.")
+		}
+		return rev, nil
+	}
+
+	countsFromHead := strings.ContainsAny(rev, "~^") && !strings.ContainsAny(rev, "@#")
+	if countsFromHead { // a time is not pinned, because the fetch may bring its block
+		if rev, err = pinRevision(r, rev); err != nil {
+			return "", err
+		}
+	}
+	_, err = a.tryFetchFirst()
+	return rev, err
 }
 
 // withFlagsOfRestore completes advice that ends with another restore, so that this keeps the branch and stays a dry run.
