@@ -47,6 +47,8 @@ func Hint(err error) string {
 	isOfImport := f.ID == fault.ImportRefused || f.ID == fault.ImportMismatch
 
 	switch advice := adviceForPrograms[f.ID]; {
+	case strings.HasSuffix(f.Next, ": aergo rejoin"):
+		return "If its operator has restored the host from a backup, call aergo.Rejoin, which follows it and sends the lost writes again."
 	case f.ID == fault.PermissionDenied && strings.Contains(f.Next, "aergo resolve"):
 		return "Take a side with Conflict.TakeOurs or TakeTheirs, and write the value after the merge."
 	case f.ID == fault.ReplayDiffers && strings.Contains(f.Next, "aergo conflicts"):

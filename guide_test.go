@@ -65,7 +65,7 @@ func TestThePackageIsSmallAndDocumented(t *testing.T) {
 	for _, group := range values {
 		names += len(group.Names)
 	}
-	if names > 58 {
+	if names > 60 {
 		t.Errorf("the package has %d exported names", names)
 	}
 	for _, f := range functions {

@@ -32,7 +32,7 @@ func TestMain(m *testing.M) {
 	}
 	// Many stories wait for a server or a timeout, so more of them run at once than there are processors. -parallel overrides this.
 	_ = flag.Set("test.parallel", strconv.Itoa(runtime.GOMAXPROCS(0)+2))
-	testscript.Main(m, map[string]func(){"aergo": mainServed, "aergo-worker": mainWorker, "acme": acme})
+	testscript.Main(m, map[string]func(){"aergo": mainServed, "aergo-worker": mainWorker, "acme": acme, "embedder": mainEmbedder})
 }
 
 // quickScripts are the scripts of go test -short. They start no program but aergo.

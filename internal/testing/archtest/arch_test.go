@@ -29,7 +29,7 @@ var openToAll = []string{
 // Those of openToAll need no entry. A package that is not listed fails the test:
 // a new package gets its rule here first.
 var allowed = map[string]string{
-	".":                                   "internal/base/compatmode internal/engine/sqltext internal/engine/statement internal/base/lockmode branch dd keys ledger ledger/proof merge objectstore repo request sqlcontract sqldriver sync internal/base/goarg internal/base/portable internal/base/sign internal/base/tracking internal/engine/aergosql internal/engine/importactions internal/engine/rowset internal/engine/sqlvalue internal/server/host/mergerequest internal/client internal/tool/roles",
+	".":                                   "internal/base/compatmode internal/engine/sqltext internal/engine/statement internal/base/lockmode branch dd keys ledger ledger/proof merge objectstore repo request sqlcontract sqldriver sync internal/base/goarg internal/base/portable internal/base/sign internal/base/tracking internal/engine/aergosql internal/engine/importactions internal/engine/rowset internal/engine/sqlvalue internal/server/host/mergerequest internal/client internal/client/rejoin internal/server/host/hosting internal/base/txlock internal/tool/roles",
 	"internal/client":                     "branch ledger objectstore repo request sync internal/base/tracking internal/base/txlock internal/server/host/hosting",
 	"internal/client/rejoin":              "branch ledger merge objectstore repo request sqlcontract sync internal/base/wire internal/client internal/engine/statement internal/server/host/hosting internal/server/host/mergerequest internal/server/output/human",
 	"internal/tool/roles":                 "dd ledger objectstore repo",

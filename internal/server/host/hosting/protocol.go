@@ -12,10 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/server/auth/token"
-
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/auth/token"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
@@ -194,7 +193,10 @@ const (
 )
 
 // Dial returns the transport to a host, and a function that closes its connections. It is not safe for concurrent use.
-func Dial(host sync.Address) (Transport, func()) {
+func Dial(host sync.Address) (Transport, func()) { return DialWith(host, nil) }
+
+// DialWith is Dial with an HTTP client, which may be nil.
+func DialWith(host sync.Address, via *http.Client) (Transport, func()) {
 	sessions := map[objectstore.Account]*sync.Client{}
 	send := func(ctx context.Context, key crypto.Signer, operation string, request []byte) ([]byte, error) {
 		var who objectstore.Account
@@ -202,7 +204,7 @@ func Dial(host sync.Address) (Transport, func()) {
 			who = keys.Account(key)
 		}
 		if sessions[who] == nil {
-			sessions[who] = &sync.Client{Address: host, Key: key}
+			sessions[who] = &sync.Client{Address: host, Key: key, HTTP: via}
 		}
 		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
