@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"net/url"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -84,15 +83,11 @@ func (s *shared) placeOnHost() (host sync.Address, place string, err error) {
 	if err != nil {
 		return host, "", err
 	}
-	at, err := url.Parse(s.remote.Address.URL)
-	if err != nil {
-		return host, "", err
-	}
-	place = strings.Trim(at.Path, "/")
-	if !isHosted || strings.Count(place, "/") != 1 {
+	host, place, isOnHost := client.PlaceOnHost(s.remote.Address)
+	if !isHosted || !isOnHost {
 		return host, "", fault.New(fault.NotHosted, "For other servers, see: "+client.RestoreGuide, "the remote is no host that makes the blocks of this ledger")
 	}
-	return sync.Address{URL: at.Scheme + "://" + at.Host, Server: s.remote.Address.Server}, place, nil
+	return host, place, nil
 }
 
 // rejoinNotes collects the progress of Rejoin.

@@ -176,7 +176,7 @@ func (c courier) send(ctx context.Context, parcels ...*parcel) error {
 	for i, a := range answers {
 		if out := outcomeOfAnswer(a); out.state != txWaiting {
 			parcels[i].outcome = out
-		} else if mayBeSent && isEditRequest(list[i]) {
+		} else if mayBeSent && hasEdit(list[i]) {
 			unanswered[list[i].ID()] = objectstore.Hash{}
 		}
 	}

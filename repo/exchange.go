@@ -186,7 +186,7 @@ func (x *exchange) needsNewPlan(st request.Status, a Answer, hasOtherWork func()
 	}
 
 	_, isPlanned := x.planned.edits[st.ID]
-	concernsRows := errors.Is(a.Err, ErrRefused) || MeaningChanged(a.Err)
+	concernsRows := errors.Is(a.Err, ErrRefused) || MeaningChanged(a.Err) || fault.Is(a.Err, fault.DeployOutdated)
 	if !isPlanned || !concernsRows {
 		return false, nil
 	}

@@ -126,7 +126,7 @@ func (r *Repository) holdBack(ctx context.Context, by signer, p *PlannedWork, pu
 		}
 
 		ready = append(ready, st)
-		if wasPlanned[i] && !p.Target.IsZero() && r.staysIfRefused(st.Request) {
+		if wasPlanned[i] && !p.Target.IsZero() && hasEdit(st.Request) && !r.outbox.isAwaited(st.ID) {
 			push.edits[st.ID] = p.Target
 		}
 	}

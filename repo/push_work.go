@@ -408,6 +408,11 @@ func isEditRequest(q request.Request) bool {
 	return q.Kind == request.Unit || q.Kind == request.Transaction && mayBeEdit(q.Data)
 }
 
+// hasEdit reports whether a transaction of a request may be an edit. Unlike isEditRequest, it is false for a unit of calls.
+func hasEdit(q request.Request) bool {
+	return slices.ContainsFunc(q.Transactions(), func(t sqlcontract.Transaction) bool { return mayBeEdit(t.Data) })
+}
+
 // staysIfRefused reports whether a request stays stored when the producer has not admitted it. An author who awaits the answer hears that the
 // change has failed, so no later push may run it.
 func (r *Repository) staysIfRefused(q request.Request) bool {

@@ -5,6 +5,7 @@
 //	aergo push     [Clone.Push]
 //	aergo follow   [Follow]
 //	DB.Sync        [Clone.Sync]: a pull, the return of what a restored server lacks, the team's roles, and a push
+//	aergo rejoin   package rejoin, for a restored host that has continued; aergo.Rejoin calls it too
 //
 // The entrances differ only in their options:
 //

@@ -24,23 +24,29 @@ type Host struct {
 // ErrCannotAsk means that there is nobody to answer a question for a host.
 var ErrCannotAsk = errors.New("the origin is no host of many ledgers, or the user has no key")
 
+// PlaceOnHost splits the address of a ledger into that of its host and OWNER/NAME. isOnHost is false if it has another form.
+func PlaceOnHost(address sync.Address) (host sync.Address, place string, isOnHost bool) {
+	at, err := url.Parse(address.URL)
+	if err != nil {
+		return host, "", false
+	}
+	place = strings.Trim(at.Path, "/")
+	host = sync.Address{URL: at.Scheme + "://" + at.Host, Server: address.Server}
+	return host, place, strings.Count(place, "/") == 1
+}
+
 // Ask runs a question about the ledger. It needs none of the user's files, so it also works in a daemon.
 func (h Host) Ask(ask func(c *hosting.Client, place string) error) error {
 	address, err := sync.ParseAddress(h.Address)
 	if err != nil {
 		return err
 	}
-	at, err := url.Parse(address.URL)
-	if err != nil {
-		return err
-	}
-	place := strings.Trim(at.Path, "/")
-	hasOwnerAndName := strings.Count(place, "/") == 1
-	if !hasOwnerAndName || h.Key == nil { // the host tells only its members
+	host, place, isOnHost := PlaceOnHost(address)
+	if !isOnHost || h.Key == nil { // the host tells only its members
 		return ErrCannotAsk
 	}
 
-	send, done := hosting.Dial(sync.Address{URL: at.Scheme + "://" + at.Host, Server: address.Server})
+	send, done := hosting.Dial(host)
 	defer done()
 	return ask(&hosting.Client{Send: send, Key: h.Key}, place)
 }

@@ -34,7 +34,7 @@ func TestTheLibraryLinksNoServer(t *testing.T) {
 	visit = func(pkg, way string) {
 		seen[pkg] = true
 		for _, heavy := range []string{"internal/cli", "internal/server/daemon", "internal/server/web"} {
-			if strings.HasPrefix(pkg, heavy) {
+			if strings.HasPrefix(pkg+"/", heavy+"/") {
 				t.Errorf("%s links the command or the server", way)
 			}
 		}

@@ -1,4 +1,4 @@
-// Tally reads the output of go test -json. It prints what go test prints without -v, and then the slowest tests, each test that
+// Command tally reads the output of go test -json. It prints what go test prints without -v, and then the slowest tests, each test that
 // was skipped with its reason, and how many tests ran. It fails if anything has failed, or if no test ran.
 package main
 
