@@ -127,8 +127,7 @@ func (c courier) try(ctx context.Context, by signer, isUnit bool, fn func(*draft
 		return c.r.afterPending(ctx, name, asSigner)
 	}
 	if c.queues() {
-		_, err := c.r.runPending(ctx, name, asSigner)
-		return err
+		return c.r.afterOwnWork(ctx, name, asSigner)
 	}
 
 	preview, err := c.r.previewSigner(name)

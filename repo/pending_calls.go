@@ -143,8 +143,7 @@ func (r *Repository) afterPending(ctx context.Context, name string, try func(*dr
 		return err
 	}
 	if d == nil {
-		_, err := r.runPending(ctx, name, try)
-		return err
+		return r.afterOwnWork(ctx, name, try)
 	}
 
 	defer d.Abort()
@@ -175,30 +174,63 @@ func (r *Repository) Waiting(ctx context.Context, name string) ([]Answer, error)
 	if err != nil {
 		return nil, err
 	}
-	waiting, err := request.Waiting(r.ledger, rec.ID)
-	if err != nil || len(waiting) == 0 {
+	all, err := new(request.Queue).Read(r.ledger, rec.ID)
+	if err != nil {
 		return nil, err
 	}
+	return r.answersTo(ctx, name, all)
+}
 
-	answers, why := r.runPending(ctx, name, nil)
+// OwnWaiting is Waiting without the requests that this replica only relays.
+func (r *Repository) OwnWaiting(ctx context.Context, name string) ([]Answer, error) {
+	r = r.live()
+	own, err := r.ownWorkOf(name)
+	if err != nil {
+		return nil, err
+	}
+	return r.answersTo(ctx, name, own)
+}
+
+// ownWorkOf is OwnWork for the name of a branch.
+func (r *Repository) ownWorkOf(name string) (request.Queued, error) {
+	rec, err := r.ledger.Record(name)
+	if err != nil {
+		return request.Queued{}, err
+	}
+	return r.OwnWork(rec.ID)
+}
+
+// answersTo returns the answers that waiting work would get on the head of its branch.
+func (r *Repository) answersTo(ctx context.Context, name string, work request.Queued) ([]Answer, error) {
+	if len(work.Steps) == 0 {
+		return nil, nil
+	}
+
+	answers, why := r.runPending(ctx, name, work.Steps, nil)
 	if !fault.Is(why, branch.ShallowCode) {
 		return answers, why
 	}
-	answers, _ = r.verifyAll(waiting)
+	answers, _ = r.verifyAll(work.Transactions())
 	for i := range answers {
 		answers[i].Err = why
 	}
 	return answers, nil
 }
 
-// runPending runs the waiting transactions of a branch, and then more, in a block that it discards. If more is nil, it returns their answers.
-func (r *Repository) runPending(ctx context.Context, name string, more func(*draft) error) ([]Answer, error) {
+// afterOwnWork runs the replica's own waiting transactions, and then try in the same session, in a block that it discards.
+func (r *Repository) afterOwnWork(ctx context.Context, name string, try func(*draft) error) error {
 	r = r.live()
-	by, err := r.previewSigner(name)
+	own, err := r.ownWorkOf(name)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	steps, err := request.WaitingSteps(r.ledger, by.record.ID)
+	_, err = r.runPending(ctx, name, own.Steps, try)
+	return err
+}
+
+// runPending runs waiting steps of a branch, and then more, in a block that it discards. If more is nil, it returns their answers.
+func (r *Repository) runPending(ctx context.Context, name string, steps []request.Step, more func(*draft) error) ([]Answer, error) {
+	by, err := r.previewSigner(name)
 	if err != nil {
 		return nil, err
 	}

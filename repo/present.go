@@ -25,6 +25,7 @@ import (
 // Present returns the ledger as it will be after the transactions that wait here for the producers of some revisions. Its Ledger shows them
 // in provisional blocks, so HEAD and the name of a branch include them, and main~0 names the last real block. An empty revision means the
 // current branch. Only a view of Ahead has such a present; otherwise, and if nothing waits, Present returns r.
+// Requests that the replica only relays are not included.
 //
 // The result need not follow later changes, so call Present again for each read. It takes the changes that can wait, such as calls, deploys and reverts, and refuses other writes.
 func (r *Repository) Present(ctx context.Context, revisions ...string) (*Repository, error) {

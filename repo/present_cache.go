@@ -16,11 +16,20 @@ import (
 // This file keeps the cost of a write that waits independent of the number of those before it. The write is tried on the last provisional block,
 // and then gets the next one. All blocks are made again only after another kind of change, such as a fetch or a dropped request.
 
-// queued returns the steps that wait for the producer of a branch.
+// OwnWork returns the steps that wait for the producer of a branch, without the requests that this replica only relays. These are the steps
+// that [Repository.Present] shows. It does not run them, and a repeated call reads only the new ones.
+func (r *Repository) OwnWork(id branch.ID) (request.Queued, error) {
+	if err := r.checkOpen(); err != nil {
+		return request.Queued{}, err
+	}
+	return r.queued(id)
+}
+
+// queued is OwnWork for an open repository.
 func (r *Repository) queued(id branch.ID) (request.Queued, error) {
 	queue, isKnown := r.presents.queues.Load(id)
 	if !isKnown {
-		queue, _ = r.presents.queues.LoadOrStore(id, new(request.Queue))
+		queue, _ = r.presents.queues.LoadOrStore(id, &request.Queue{OnlyOwn: true})
 	}
 	return queue.(*request.Queue).Read(r.ledger.Real(), id)
 }

@@ -94,7 +94,7 @@ func (x *Box) Keep(b objectstore.Batch, r Request) (Status, error) {
 	if err != nil || !isNew {
 		return st, err
 	}
-	return st, noteRelayed(x.l, b, r)
+	return st, noteRelayed(x.l, b, r, fromElsewhere)
 }
 
 // Account returns the account that asks, or "" if the request cannot be read.

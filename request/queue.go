@@ -17,6 +17,10 @@ import (
 // A Queue follows the WaitingSteps of one branch. As long as requests are only added at its end, it reads only those. The zero value is ready,
 // and safe for concurrent use.
 type Queue struct {
+	// OnlyOwn leaves out the requests that have come from a client or another replica. Those of dropped blocks stay, because this
+	// replica has shown their rows as committed, and its own work may build on them. Set it before the first Read.
+	OnlyOwn bool
+
 	mu        sync.Mutex
 	cursor    objectstore.RefCursor
 	directory objectstore.Hash
@@ -35,6 +39,9 @@ type Queued struct {
 	// Version increases with each change of the head, the directory or the steps, except for new steps at the end.
 	Version int
 }
+
+// Transactions returns the transactions of all steps in order.
+func (q Queued) Transactions() []sqlcontract.Transaction { return transactionsOf(q.Steps) }
 
 // Read returns the steps that wait now.
 func (q *Queue) Read(l *ledger.Ledger, on branch.ID) (Queued, error) {
@@ -81,6 +88,13 @@ func (q *Queue) readNew(l *ledger.Ledger, state dd.State, on branch.ID, changed 
 		if err != nil {
 			return false, err
 		}
+		isLeftOut, err := q.leavesOut(l, w)
+		if err != nil {
+			return false, err
+		}
+		if isLeftOut {
+			w = nil
+		}
 		if known := q.known[name]; known != nil {
 			if w == nil || !bytes.Equal(w.stored, known.stored) || w.note != known.note {
 				return false, nil
@@ -99,6 +113,18 @@ func (q *Queue) readNew(l *ledger.Ledger, state dd.State, on branch.ID, changed 
 	}
 	q.add(added)
 	return true, nil
+}
+
+// leavesOut reports whether OnlyOwn excludes a request, which may be nil.
+func (q *Queue) leavesOut(l *ledger.Ledger, w *waiting) (bool, error) {
+	if !q.OnlyOwn || w == nil {
+		return false, nil
+	}
+	from, err := l.Store().Ref(refRelayed + w.ID.String())
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return false, nil
+	}
+	return string(from) == fromElsewhere, err
 }
 
 // requestRefsAmong returns the refs of the requests that have changed, or whose notes of KeepTogether have, in order.
@@ -147,13 +173,21 @@ func (q *Queue) readAll(l *ledger.Ledger, on branch.ID) error {
 	if err != nil {
 		return err
 	}
+	var included []*waiting
 	for _, w := range all {
-		w.note = notes[w.ID.String()]
+		isLeftOut, err := q.leavesOut(l, w)
+		if err != nil {
+			return err
+		}
+		if !isLeftOut {
+			w.note = notes[w.ID.String()]
+			included = append(included, w)
+		}
 	}
 
 	old := q.now.Steps
 	q.now.Steps, q.known, q.last, q.isTimed = nil, map[string]*waiting{}, nil, false
-	q.add(all)
+	q.add(included)
 	hasGrown := len(old) <= len(q.now.Steps) && slices.EqualFunc(old, q.now.Steps[:len(old)], isSameStep)
 	if !hasGrown {
 		q.now.Version++

@@ -255,7 +255,7 @@ func KeepAgain(l *ledger.Ledger, b objectstore.Batch, list []Request) error {
 	for _, r := range list {
 		_, err := l.Store().Ref(refRequest + r.ID().String())
 		if errors.Is(err, objectstore.ErrNotFound) {
-			more, err = append(more, r), noteRelayed(l, b, r)
+			more, err = append(more, r), noteRelayed(l, b, r, fromDroppedBlock)
 		}
 		if err != nil {
 			return err
@@ -307,16 +307,19 @@ func Sent(l *ledger.Ledger, id objectstore.Hash) (bool, error) {
 	return err == nil, err
 }
 
+// The values of refRelayed say where a request has come from.
+const (
+	fromElsewhere    = "\x01" // a client or another replica
+	fromDroppedBlock = "\x02"
+)
+
 // noteRelayed notes that a new request is relayed, if it has transactions.
-func noteRelayed(l *ledger.Ledger, b objectstore.Batch, r Request) error {
+func noteRelayed(l *ledger.Ledger, b objectstore.Batch, r Request, from string) error {
 	if !r.HasTransactions() {
 		return nil
 	}
-	id := r.ID()
-	if isNoted, err := Relayed(l, id); isNoted || err != nil { // an earlier release deletes a request without this note
-		return err
-	}
-	return b.SetRef(refRelayed+id.String(), nil, []byte{1})
+	// The note may exist, because an earlier release deletes a request without it.
+	return objectstore.ReplaceRef(b, l.Store(), refRelayed+r.ID().String(), []byte(from))
 }
 
 // Relayed reports whether a stored transaction or unit has come from a client, another replica or a dropped block. Its author expects these

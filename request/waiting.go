@@ -22,6 +22,7 @@ func Waiting(l *ledger.Ledger, branch objectstore.Hash) (list []sqlcontract.Tran
 }
 
 func transactionsOf(steps []Step) (list []sqlcontract.Transaction) {
+	list = slices.Grow(list, len(steps))
 	for _, s := range steps {
 		list = append(list, s.Transactions...)
 	}

@@ -46,7 +46,7 @@ func (p *program) Queue(revision string) workingcopy.Queue {
 		if err != nil {
 			return nil, err
 		}
-		return workingcopy.Waiting(l, revision, account)
+		return workingcopy.Waiting(p.r, revision, account)
 	}
 }
 

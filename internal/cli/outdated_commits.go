@@ -46,7 +46,7 @@ func (a *app) mergeOutdatedCommits(r *repo.Repository, branch string) error {
 // databaseWithWaitingCommit returns the first plain database whose row changes wait for a branch, or "".
 func (a *app) databaseWithWaitingCommit(r *repo.Repository, branch string) (string, error) {
 	l := r.Ledger()
-	waiting, err := workingcopy.Waiting(l, branch, a.account())
+	waiting, err := workingcopy.Waiting(r, branch, a.account())
 	if err != nil {
 		return "", err
 	}

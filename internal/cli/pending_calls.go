@@ -98,7 +98,7 @@ func (a *app) waiting(r *repo.Repository, branch string) ([]repo.Answer, error) 
 	if list, err := a.waitingTransactions(branch); len(list) == 0 || err != nil {
 		return nil, err
 	}
-	return r.Waiting(a.ctx, branch)
+	return r.OwnWaiting(a.ctx, branch)
 }
 
 // waitingTransactions is waiting without the results. The calls that this user runs with aergo submit are not among them.
@@ -106,7 +106,7 @@ func (a *app) waitingTransactions(branch string) ([]sqlcontract.Transaction, err
 	if !a.queues() {
 		return nil, nil
 	}
-	return workingcopy.Waiting(a.realLedger(), branch, a.account())
+	return workingcopy.Waiting(a.repo, branch, a.account())
 }
 
 // onTheWay says how the calls that wait here, up to the last one, reach their producer, or returns "" if the user has to push them.

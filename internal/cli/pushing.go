@@ -62,12 +62,12 @@ func (a *app) sayWhatWaits(r *repo.Repository, branch string) error {
 	if err != nil {
 		return err
 	}
-	waiting, err := request.WaitingSteps(r.Ledger(), record.ID)
+	waiting, err := r.OwnWork(record.ID)
 	if err != nil {
 		return err
 	}
 
-	if len(waiting) == 0 {
+	if len(waiting.Steps) == 0 {
 		a.Done("All conflicts are resolved. Your changes are given up, so nothing is left to push.")
 		return nil
 	}

@@ -9,7 +9,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -99,14 +98,14 @@ func (s *Set) waitingAuthor(name string) (objectstore.Account, error) {
 // revert, counts as a change of the last one.
 func (s *Set) addWaiting(t *target, present plaindb.Version) error {
 	key, _ := t.Lock()
-	steps, err := request.WaitingSteps(s.r.Ledger(), key.Branch)
+	work, err := s.r.OwnWork(key.Branch)
 	if err != nil {
 		return err
 	}
 
 	t.requests = map[objectstore.Hash]bool{}
 	last := ""
-	for _, step := range steps {
+	for _, step := range work.Steps {
 		hasRun, err := t.history.HasRun(step.ID)
 		if err != nil {
 			return err

@@ -3,8 +3,8 @@ package workingcopy
 import (
 	"slices"
 
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -12,26 +12,39 @@ import (
 // A Queue returns the transactions that wait for the producer of a branch. It is nil in a replica in which none can wait.
 type Queue func() ([]sqlcontract.Transaction, error)
 
-// Waiting returns the transactions that wait here for another machine to run them on a branch. There are none if the account runs the
+// Waiting returns the replica's own transactions that wait for another machine to run them on a branch. There are none if the account runs the
 // requests of that branch itself.
-func Waiting(l *ledger.Ledger, branch string, account objectstore.Account) ([]sqlcontract.Transaction, error) {
+func Waiting(r *repo.Repository, branch string, account objectstore.Account) ([]sqlcontract.Transaction, error) {
+	l := r.Ledger().Real()
 	rec, err := l.Record(branch)
 	if err != nil {
 		return nil, err
 	}
-	list, err := request.Waiting(l, rec.ID)
-	if len(list) == 0 || err != nil {
+	work, err := r.OwnWork(rec.ID)
+	if len(work.Steps) == 0 || err != nil {
 		return nil, err
 	}
 	state, err := l.DD().Head()
 	if err != nil || l.MayProduce(state, account, rec) == nil {
 		return nil, err
 	}
+	known, isRegistered, err := state.Branch(rec.ID)
+	if err != nil {
+		return nil, err
+	}
+	producer := rec.Creator
+	if isRegistered {
+		producer = known.Producer
+	}
+	if producer != account { // request.For would read all requests to find that out
+		return work.Transactions(), nil
+	}
+
 	own, err := request.For(l, account)
 	if err != nil || slices.ContainsFunc(own, func(st request.Status) bool { return st.Branch == string(rec.Name) }) {
 		return nil, err
 	}
-	return list, nil
+	return work.Transactions(), nil
 }
 
 // WaitsBesideCopy reports whether waiting work may change a plain database by other means than the commits of its working copy.
