@@ -159,8 +159,10 @@ func (r *Repository) newProvisionalBlocks() provisionalBlocks {
 }
 
 // release lets the states of the blocks leave the memory.
-func (p *provisionalBlocks) release() {
-	for _, unpin := range p.unpin {
+func (p *provisionalBlocks) release() { unpinAll(p.unpin) }
+
+func unpinAll(list []func()) {
+	for _, unpin := range list {
 		unpin()
 	}
 }

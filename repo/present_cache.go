@@ -2,6 +2,7 @@ package repo
 
 import (
 	"context"
+	"runtime"
 	"slices"
 	"sync"
 
@@ -123,9 +124,10 @@ func (c *presentCache) restart(r *Repository, work []branchWork) error {
 	return nil
 }
 
+// clear forgets the blocks. Their states stay in memory as long as a reader has the view, because they cannot be computed again.
 func (c *presentCache) clear() {
 	for _, b := range c.branches {
-		b.release()
+		runtime.AddCleanup(b.r.ledger.Store(), unpinAll, b.unpin)
 	}
 	c.ledger, c.branches = nil, nil
 }

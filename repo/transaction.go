@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/txlock"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -73,6 +74,8 @@ type begun struct {
 
 	stateAt, state objectstore.Hash // the block that it sees, and its state
 
+	provisional *ledger.Ledger // the last view with provisional blocks that had its block, or nil; it keeps their states in memory
+
 	follows bool // see Refresh
 	earlier []reading
 	locked  []string // the contracts that it may write
@@ -100,6 +103,7 @@ func (r *Repository) Begin(branch string, who objectstore.Account) (*Transaction
 		return t, err
 	}
 
+	t.noteView(r)
 	t.target, _ = r.ledger.Record(t.Branch) // a write reports that it is no branch
 	t.engine, err = r.ledger.CurrentEngine()
 	return t, err
@@ -175,12 +179,10 @@ func (t *Transaction) enter(r *Repository) error {
 		t.on = &openedOn{signer: signer{r: r.live(), identity: identity{account: t.who}, record: rec}, branch: t.Branch, isBranch: err == nil, proposed: map[string]objectstore.Account{}}
 		t.on.reserve = t.on.reserveOne(sqlcontract.Request{Account: t.who, Created: t.created})
 	}
-	if err := t.checkSeenBlock(r); err != nil {
+	if err := t.FollowPresent(r); err != nil {
 		return err
 	}
-	if len(t.used) > 0 { // a savepoint may be older than the last lock
-		t.Block = t.stateAt
-	} else if t.stateAt != t.Block {
+	if t.stateAt != t.Block {
 		at, err := r.ledger.History().Read(t.Block)
 		if err != nil {
 			return err
@@ -189,18 +191,6 @@ func (t *Transaction) enter(r *Repository) error {
 	}
 	t.owner.Busy()
 	return nil
-}
-
-// checkSeenBlock fails if the transaction has seen a provisional block that is gone, because its branch has moved.
-func (t *Transaction) checkSeenBlock(r *Repository) error {
-	if !r.includePending {
-		return nil
-	}
-	_, err := r.ledger.History().Read(t.Block)
-	if errors.Is(err, objectstore.ErrNotFound) {
-		return changedError(t.Branch)
-	}
-	return err
 }
 
 // Lock waits until the transaction may write some contracts, as BEGIN IMMEDIATE and LOCK TABLE do. It keeps them until it ends, also while it is idle.

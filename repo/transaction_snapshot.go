@@ -71,6 +71,7 @@ func (t *Transaction) advance(r *Repository) error {
 	}
 
 	t.Block, t.stateAt, t.state = head.ID, head.ID, head.State
+	t.noteView(present)
 	if r.isForStatement {
 		r.ledger = present.ledger
 	}
@@ -110,6 +111,9 @@ func (t *Transaction) checkEarlier(r *Repository) error {
 			return e.changed
 		} else if queries.text == nil {
 			continue
+		}
+		if isGone, err := t.isGone(r, e.block); err != nil || isGone {
+			return cmp.Or(err, e.changed)
 		}
 		call, then := t.textCall(queries), Transaction{Branch: t.Branch, Block: e.block, begun: &begun{who: t.who, state: e.state}}
 		before, err1 := then.try(r, call, t.created)

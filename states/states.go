@@ -244,14 +244,14 @@ func (s *Store) trim() {
 func (s *Store) Save() error {
 	s.saving.Lock()
 	defer s.saving.Unlock()
-	return s.save(true, true)
+	return s.saveTo(s.db, true, true, s.pinned)
 }
 
 // SaveTo is Save for a Store that reads through a result of db.Over. It writes to db, which must have the blocks already.
 func (s *Store) SaveTo(db *objectstore.DB) error {
 	s.saving.Lock()
 	defer s.saving.Unlock()
-	return s.saveTo(db, true, true)
+	return s.saveTo(db, true, true, nil)
 }
 
 // Close writes the states of the branches' heads if it would take long to compute them again.
@@ -274,10 +274,15 @@ func (s *Store) Close() error {
 // save drops the nodes that no newest state has. Then it writes the states of the branches' heads, and
 // the other newest states if all is set. It skips the writing if the store is read-only, or if must is
 // false and dropping freed enough memory. The caller holds saving.
-func (s *Store) save(all, must bool) error { return s.saveTo(s.db, all, must) }
+func (s *Store) save(all, must bool) error {
+	if must { // the deletion of stored states relies on old states being dropped
+		return s.saveTo(s.db, all, must, nil)
+	}
+	return s.saveTo(s.db, all, must, s.pinned)
+}
 
-// saveTo is save with the store that gets the batches.
-func (s *Store) saveTo(db *objectstore.DB, all, must bool) error {
+// saveTo is save with the store that gets the batches. The pinned states, which mu guards, stay in memory.
+func (s *Store) saveTo(db *objectstore.DB, all, must bool, pinned map[objectstore.Hash]int) error {
 	var heads []branch.Block // a head that moves meanwhile is in s.tips
 	err := s.heads(func(b branch.Block) error {
 		heads = append(heads, b)
@@ -295,10 +300,6 @@ func (s *Store) saveTo(db *objectstore.DB, all, must bool) error {
 	var made []stored
 	left := 0 // bytes in newest
 	s.mu.Lock()
-	pinned := s.pinned
-	if must { // an erasure relies on old states being dropped
-		pinned = nil
-	}
 	must = must || s.open > mostAfterKill
 	newest := map[objectstore.Hash]object{}
 	collect := func(root, block objectstore.Hash, write bool) error {

@@ -117,6 +117,9 @@ func (s *Session) Run(ctx context.Context, t Target, st Statement, args ...any) 
 	if t.Caller != nil {
 		return s.runAsCaller(ctx, t, st, args)
 	}
+	if t.Repository, err = s.viewWithBlock(t.Repository); err != nil {
+		return Result{}, err
+	}
 	s.chooseIsolation(t)
 	st = s.chooseLocks(t, st)
 	if st.locking != "" && s.tx == nil {
@@ -150,6 +153,17 @@ func (s *Session) Run(ctx context.Context, t Target, st Statement, args ...any) 
 		return s.writePlain(ctx, t, name, st, args)
 	}
 	return res, err
+}
+
+// viewWithBlock returns a view of r that has the block of the open transaction, which may have been a provisional one.
+func (s *Session) viewWithBlock(r *repo.Repository) (*repo.Repository, error) {
+	switch {
+	case s.tx == nil:
+		return r, nil
+	case s.tx.readOnly && !s.tx.plain:
+		return s.tx.SnapshotIn(r)
+	}
+	return r, s.tx.FollowPresent(r)
 }
 
 // compileMemory estimates the memory for compiling a write. It is bound once to move its values into parameters, and once more to run.
