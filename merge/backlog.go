@@ -28,24 +28,31 @@ func NewBacklog(seen uint64) *Backlog {
 // Add appends the transactions of the next provisional block.
 func (b *Backlog) Add(s *sqlcontract.Session) error {
 	for i := range s.Len() {
-		t, changes := s.Transaction(i), s.Changes(i)
-		h, err := sqlcontract.DecodeHeader(t.Data)
-		if err != nil {
+		if err := b.AddTransaction(s.Transaction(i), s.Changes(i)); err != nil {
 			return err
 		}
-		list, err := insertionsOf(t, len(b.ran), changes)
-		if err != nil {
-			return err
-		}
+	}
+	return nil
+}
 
-		for _, in := range list {
-			b.inserted[string(in.row.Key)] = in
-		}
-		noteFirstChanges(b.missing, changes)
-		b.ran = append(b.ran, ranTransaction{h, changes})
-		if h.Kind == sqlcontract.KindDeploy { // the earlier changes must be read with the new tables
-			b.work = nil
-		}
+// AddTransaction appends one transaction of a provisional block, with the rows that it has changed.
+func (b *Backlog) AddTransaction(t sqlcontract.Transaction, changes []sqlcontract.RowChange) error {
+	h, err := sqlcontract.DecodeHeader(t.Data)
+	if err != nil {
+		return err
+	}
+	list, err := insertionsOf(t, len(b.ran), changes)
+	if err != nil {
+		return err
+	}
+
+	for _, in := range list {
+		b.inserted[string(in.row.Key)] = in
+	}
+	noteFirstChanges(b.missing, changes)
+	b.ran = append(b.ran, ranTransaction{h, changes})
+	if h.Kind == sqlcontract.KindDeploy { // the earlier changes must be read with the new tables
+		b.work = nil
 	}
 	return nil
 }

@@ -22,6 +22,8 @@ type over struct {
 
 	// received has the lists that are stored whole, unless batch has written or erased them since.
 	received heldLists
+	// imported has the large objects of ImportHeld, by key.
+	imported map[string][]byte
 
 	// mu lets other goroutines read while a batch is committed. It guards the content of batch, long and received. It is taken after DB.commit.
 	mu sync.RWMutex

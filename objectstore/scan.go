@@ -61,6 +61,9 @@ func (db *DB) get(key []byte) ([]byte, error) {
 	if db.over == nil && isSmall(key) {
 		return db.small.get(key, db.load)
 	}
+	if db.over != nil && db.over.imported[string(key)] != nil {
+		return bytes.Clone(db.over.imported[string(key)]), nil
+	}
 	return db.load(bytes.Clone(key)) // so the caller's key can stay on its stack
 }
 

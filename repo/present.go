@@ -20,7 +20,7 @@ import (
 )
 
 // The work that waits for another producer is stored as requests. To show it, this file runs the requests in provisional blocks on the head of
-// their branch, one block for each command. These blocks exist only in memory, and no valid key signs them.
+// their branch, one block for each command. These blocks are never in the store, and no valid key signs them.
 
 // Present returns the ledger as it will be after the transactions that wait here for the producers of some revisions. Its Ledger shows them
 // in provisional blocks, so HEAD and the name of a branch include them, and main~0 names the last real block. An empty revision means the
@@ -145,9 +145,11 @@ func (r *Repository) branchMeantBy(rev string) (branch.Record, bool) {
 type provisionalBlocks struct {
 	r     *Repository // the view
 	unpin []func()
+	nodes []objectstore.Loaded // that the blocks have added to the state
 
-	backlog *merge.Backlog // gets the transactions of each block; it may be nil
-	omits   bool           // a transaction has not succeeded
+	backlog       *merge.Backlog // gets the transactions of each block; it may be nil
+	omits         bool           // a transaction has not succeeded
+	hasUnadmitted bool           // a transaction was not admitted, which may be due to a setting or the clock of this process
 
 	failed map[sqlcontract.Once]bool // the transactions that have not succeeded
 	// isForReads lets a transaction run although it needs failed row changes that only update cells. No row can be mistaken for another then.
@@ -291,6 +293,7 @@ func (p *provisionalBlocks) runBlock(
 		return parent, ran, refused, err
 	}
 	p.unpin = append(p.unpin, unpin)
+	p.nodes = append(p.nodes, d.NewNodes()...)
 	return last, ran, refused, nil
 }
 
@@ -326,6 +329,7 @@ func (p *provisionalBlocks) runTransaction(d *draft, t sqlcontract.VerifiedTrans
 
 	receipt, err := d.runSigned(t)
 	if isNotAdmitted(err) {
+		p.hasUnadmitted = true
 		return false, nil
 	}
 	if err != nil {

@@ -1,14 +1,17 @@
 package repo
 
 import (
+	"cmp"
 	"context"
 	"runtime"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -37,7 +40,8 @@ func (r *Repository) queued(id branch.ID) (request.Queued, error) {
 
 // presentCache keeps the last ledger with provisional blocks.
 type presentCache struct {
-	queues sync.Map // a *request.Queue for each branch.ID
+	queues          sync.Map    // a *request.Queue for each branch.ID
+	isFileDiscarded atomic.Bool // see discardPresentFile
 
 	mu       sync.Mutex // guards the following fields; it is taken before a preview begins
 	ledger   *ledger.Ledger
@@ -51,6 +55,10 @@ type provisionalBranch struct {
 	version int // see request.Queued
 	steps   int
 	last    branch.Block
+
+	firstSteps  int            // the steps of the first run, see maxAddedSteps
+	loadedSteps int            // the steps whose blocks have come from the file
+	unread      []branch.Block // the blocks from the file that the backlog still lacks, the newest first
 }
 
 // ledgerWith returns the ledger of r with the provisional blocks of some work.
@@ -73,6 +81,11 @@ func (c *presentCache) beginAfter(ctx context.Context, r *Repository, work branc
 		return nil, nil
 	}
 
+	if err := blocks.completeBacklog(); err != nil {
+		c.clear()
+		return nil, err
+	}
+
 	view := r.over(c.ledger)
 	by, err := view.previewSigner(string(work.record.Name))
 	if err != nil {
@@ -89,7 +102,7 @@ func (c *presentCache) beginAfter(ctx context.Context, r *Repository, work branc
 // update makes the blocks of some work that are missing. The caller holds mu.
 func (c *presentCache) update(ctx context.Context, r *Repository, work []branchWork) error {
 	if !slices.EqualFunc(c.branches, work, (*provisionalBranch).leadsTo) {
-		if err := c.restart(r, work); err != nil {
+		if err := c.resume(r, work); err != nil {
 			c.clear()
 			return err
 		}
@@ -104,6 +117,21 @@ func (c *presentCache) update(ctx context.Context, r *Repository, work []branchW
 			c.clear()
 			return err
 		}
+	}
+	return nil
+}
+
+// resume replaces the ledger by one with the blocks that an earlier process has left for some work, if there are any.
+func (c *presentCache) resume(r *Repository, work []branchWork) error {
+	if err := c.restart(r, work); err != nil || len(work) > 1 {
+		return err
+	}
+	saved, err := r.readPresentFile()
+	if err != nil || !r.beginsWith(work[0].Queued, saved.Header) {
+		return nil //nolint:nilerr // without the cache, the work runs again
+	}
+	if err := c.branches[0].load(saved); err != nil {
+		return c.restart(r, work)
 	}
 	return nil
 }
@@ -124,6 +152,13 @@ func (c *presentCache) restart(r *Repository, work []branchWork) error {
 	return nil
 }
 
+// forget is clear for a caller that does not hold mu.
+func (c *presentCache) forget() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.clear()
+}
+
 // clear forgets the blocks. Their states stay in memory as long as a reader has the view, because they cannot be computed again.
 func (c *presentCache) clear() {
 	for _, b := range c.branches {
@@ -142,15 +177,44 @@ func (b *provisionalBranch) extend(ctx context.Context, w branchWork) error {
 	if w.Version != b.version || len(w.Steps) <= b.steps {
 		return nil
 	}
+	if err := b.completeBacklog(); err != nil {
+		return err
+	}
 	last, err := b.run(ctx, w.record, b.last.ID, w.Steps[b.steps:])
 	if err != nil {
 		return err
 	}
 
 	b.steps = len(w.Steps)
+	b.firstSteps = cmp.Or(b.firstSteps, b.steps)
 	if last.ID == b.last.ID {
 		return nil
 	}
 	b.last = last
 	return b.setHead(b.id, last.ID)
+}
+
+// completeBacklog adds the blocks from the file to the backlog. Only a further transaction needs that, so a query does not pay for it.
+func (b *provisionalBranch) completeBacklog() error {
+	for _, block := range slices.Backward(b.unread) {
+		leaves, err := b.r.ledger.History().Leaves(block, objectstore.KindTransactionList)
+		if err != nil {
+			return err
+		}
+		changes, err := b.r.ledger.Changes(block)
+		if err != nil {
+			return err
+		}
+		for i, leaf := range leaves {
+			t, err := sqlcontract.FromLeaf(leaf)
+			if err != nil {
+				return err
+			}
+			if err := b.backlog.AddTransaction(t, changes[i]); err != nil {
+				return err
+			}
+		}
+	}
+	b.unread = nil
+	return nil
 }

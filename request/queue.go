@@ -21,21 +21,21 @@ type Queue struct {
 	// replica has shown their rows as committed, and its own work may build on them. Set it before the first Read.
 	OnlyOwn bool
 
-	mu        sync.Mutex
-	cursor    objectstore.RefCursor
-	directory objectstore.Hash
-	now       Queued
-	known     map[string]*waiting // the requests of the steps, by ref
-	last      *waiting
-	isTimed   bool // a request has to be checked each time
+	mu      sync.Mutex
+	cursor  objectstore.RefCursor
+	now     Queued
+	known   map[string]*waiting // the requests of the steps, by ref
+	last    *waiting
+	isTimed bool // a request has to be checked each time
 }
 
 // Queued is the content of a Queue at one moment. The caller must not change its steps.
 type Queued struct {
-	Head   objectstore.Hash // of the branch
-	Steps  []Step
-	Newest int64 // when the last request was created, in ms since 1970
-	Expiry int64 // the earliest one
+	Head      objectstore.Hash // of the branch
+	Directory objectstore.Hash // the head of the directory
+	Steps     []Step
+	Newest    int64 // when the last request was created, in ms since 1970
+	Expiry    int64 // the earliest one
 	// Version increases with each change of the head, the directory or the steps, except for new steps at the end.
 	Version int
 }
@@ -61,8 +61,8 @@ func (q *Queue) Read(l *ledger.Ledger, on branch.ID) (Queued, error) {
 	if err != nil {
 		return Queued{}, err
 	}
-	if q.directory != state.Block().ID || q.now.Head != head {
-		q.directory, q.now, isComplete = state.Block().ID, Queued{Head: head, Version: q.now.Version + 1}, false
+	if q.now.Directory != state.Block().ID || q.now.Head != head {
+		q.now, isComplete = Queued{Head: head, Directory: state.Block().ID, Version: q.now.Version + 1}, false
 	}
 
 	isCurrent := false

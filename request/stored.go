@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
@@ -32,6 +33,9 @@ const (
 
 // notePlaces has the prefixes of all refs that belong to a request, except refRequest.
 var notePlaces = []string{refRefused, refSender, refAhead, refSent, refStep, refRelayed, refRejected, refTried}
+
+// IsRequestRef reports whether a ref of the store holds a request that is not refused.
+func IsRequestRef(name string) bool { return strings.HasPrefix(name, refRequest) }
 
 // Kept lists the stored requests, the oldest first. A reader whom read rules restrict gets only their own, and the changes of
 // the directory.

@@ -35,7 +35,7 @@ func statusOfRemote(a *app, r *repo.Repository, b ledger.Branch) (*remoteStatus,
 	}
 	remote := remotes[max(0, slices.IndexFunc(remotes, func(x tracking.Remote) bool { return x.Name == tracking.Origin }))]
 
-	waiting, err := a.waiting(r, "")
+	waiting, err := a.waitingTransactions("")
 	if err != nil {
 		return nil, err
 	}

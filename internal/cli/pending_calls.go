@@ -125,17 +125,15 @@ func (a *app) onTheWay(last objectstore.Hash) (string, error) {
 
 // aheadText describes the calls on the current branch that wait for the producer, or returns "".
 func aheadText(a *app, r *repo.Repository) (string, error) {
-	waiting, err := a.waiting(r, "")
+	waiting, err := a.waitingTransactions("")
 	if len(waiting) == 0 || err != nil {
 		return "", err
 	}
-	fail := 0
-	for _, w := range waiting {
-		if !fault.Is(w.Err, branch.ShallowCode) && (w.Err != nil || w.Receipt.Status != sqlcontract.StatusOK) {
-			fail++
-		}
+	fail, err := a.countFailing(r, len(waiting))
+	if err != nil {
+		return "", err
 	}
-	how, err := a.onTheWay(waiting[len(waiting)-1].Summary.Transaction)
+	how, err := a.onTheWay(waiting[len(waiting)-1].ID())
 	if err != nil {
 		return "", err
 	}
@@ -147,6 +145,30 @@ func aheadText(a *app, r *repo.Repository) (string, error) {
 		text += fmt.Sprintf(" (%d would fail now: aergo push --dry-run)", fail)
 	}
 	return text, nil
+}
+
+// countFailing returns how many of the waiting calls of the current branch would fail now. It runs them only if the present omits some.
+func (a *app) countFailing(r *repo.Repository, calls int) (int, error) {
+	present, err := a.present(r, "")
+	if err != nil {
+		return 0, err
+	}
+	omitted, err := countOmitted(present.Ledger(), "", calls)
+	if err != nil || omitted == 0 {
+		return 0, err
+	}
+
+	waiting, err := a.waiting(r, "")
+	if err != nil {
+		return 0, err
+	}
+	fail := 0
+	for _, w := range waiting {
+		if !fault.Is(w.Err, branch.ShallowCode) && (w.Err != nil || w.Receipt.Status != sqlcontract.StatusOK) {
+			fail++
+		}
+	}
+	return fail, nil
 }
 
 // waitingLine describes a transaction that waits for the producer, with the error if it would fail

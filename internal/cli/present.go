@@ -82,32 +82,40 @@ func (a *app) shownPresent(r *repo.Repository, revisions ...string) (*repo.Repos
 
 // warnOfOmittedCalls warns if the provisional blocks of a revision's branch lack some of the calls that wait for it.
 func (a *app) warnOfOmittedCalls(present *ledger.Ledger, rev string, waiting int) error {
+	omitted, err := countOmitted(present, rev, waiting)
+	if err != nil {
+		return err
+	}
+	if omitted > 0 {
+		a.Note("Warning: the result lacks the changes of %d of them, which would fail now. To see why: aergo push --dry-run", omitted)
+	}
+	return nil
+}
+
+// countOmitted returns how many of the calls that wait for a revision's branch are in none of its provisional blocks.
+func countOmitted(present *ledger.Ledger, rev string, waiting int) (int, error) {
 	if ledger.CountsFromHead(rev) {
 		rev = ""
 	}
 	head, err := present.Resolve(rev)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	omitted := waiting
 	for block, err := range present.History().Walk(true, head) {
 		if err != nil {
-			return err
+			return 0, err
 		}
 		isReal, err := present.Real().Store().Has(block.ID)
 		if err != nil {
-			return err
+			return 0, err
 		}
 		if isReal {
 			break
 		}
 		omitted -= int(block.Transactions.Count)
 	}
-
-	if omitted > 0 {
-		a.Note("Warning: the result lacks the changes of %d of them, which would fail now. To see why: aergo push --dry-run", omitted)
-	}
-	return nil
+	return omitted, nil
 }
 
 // ahead is shownPresent for a query, which meets an error of the waiting work again.

@@ -88,7 +88,8 @@ type Builder struct {
 	promises  []pendingPromise
 	sealed    branch.Block
 	keepHead  bool
-	unpin     func() // of the state of a provisional block
+	unpin     func()               // of the state of a provisional block
+	nodes     []objectstore.Loaded // that a provisional block adds to the state
 	cut       bool
 	strangers time.Duration // that the calls of strangers have taken
 }

@@ -1,6 +1,9 @@
 package commit
 
-import "github.com/aergo-git/aergo-git/branch"
+import (
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/objectstore"
+)
 
 // FinishProvisional seals the block of a preview, and adds it to Spec.Provisional without moving the head. Its state stays in memory until
 // unpin is called.
@@ -21,3 +24,6 @@ func (b *Builder) FinishProvisional() (_ branch.Block, unpin func(), err error) 
 	b.end(b.session.Commit())
 	return g.last, b.unpin, nil
 }
+
+// NewNodes returns the nodes that the block of FinishProvisional has added to the state.
+func (b *Builder) NewNodes() []objectstore.Loaded { return b.nodes }

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/repo/internal/marks"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
+	"github.com/aergo-git/aergo-git/states"
 )
 
 // A group has consecutive blocks that are stored in one batch, with one sync.
@@ -72,15 +73,18 @@ func (b *Builder) seal(g *group, record *branch.MergeRecord) error {
 
 // holdState keeps the state of a new block in memory.
 func (b *Builder) holdState(block branch.Block, sealed *sqlcontract.Sealed) (err error) {
-	states := b.ledger.States()
+	store := b.ledger.States()
 	if b.spec.Provisional == nil {
-		return states.Hold(b.parent, block, sealed)
+		return store.Hold(b.parent, block, sealed)
 	}
-	if err := states.Ready(b.parent); err != nil {
+	if err := store.Ready(b.parent); err != nil {
 		return err
 	}
-	b.unpin, err = states.HoldProvisional(sealed)
-	return err
+	if b.nodes, err = states.NewNodes(sealed); err != nil {
+		return err
+	}
+	b.unpin = store.Pin(sealed.State)
+	return store.HoldNodes(b.nodes)
 }
 
 // writeLists adds the lists of a block to a group. A block that enters an erased row again has the same change list as the block that
