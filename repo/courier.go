@@ -82,23 +82,37 @@ func (r *Repository) hasOwnWaiting(key crypto.Signer) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	kept, err := request.Kept(r.ledger)
-	if err != nil {
+	found := errors.New("one waits") // a script asks before each statement, so the search must end early
+	err = request.Each(r.ledger, func(_ objectstore.Hash, data []byte) error {
+		q, err := request.Parse(data)
+		if err != nil {
+			return err
+		}
+		waits, err := r.waitsForPushOf(account, q)
+		if err != nil || !waits {
+			return err
+		}
+		return found
+	})
+	if errors.Is(err, found) {
+		return true, nil
+	}
+	return false, err
+}
+
+// waitsForPushOf reports whether a stored request has transactions of an account that can run, and that no server has.
+func (r *Repository) waitsForPushOf(account objectstore.Account, q request.Request) (bool, error) {
+	if !q.HasTransactions() {
+		return false, nil
+	}
+	if isSent, err := request.Sent(r.ledger, q.ID()); err != nil || isSent {
 		return false, err
 	}
-	for _, st := range kept {
-		isOwn, err := r.ledger.SignsFor(account, st.Account)
-		if err != nil {
-			return false, err
-		}
-		if !st.Request.HasTransactions() || !st.Ready || !isOwn {
-			continue
-		}
-		if isSent, err := request.Sent(r.ledger, st.ID); err != nil || !isSent {
-			return true, err
-		}
+	st, err := request.Look(r.ledger, q)
+	if err != nil || !st.Ready {
+		return false, err
 	}
-	return false, nil
+	return r.ledger.SignsFor(account, st.Account)
 }
 
 // takeWritersTurn waits until no other change is between its trial and the store. Otherwise two changes could both succeed in their trials, although
