@@ -43,8 +43,8 @@ func (t *Transaction) goneState() (objectstore.Hash, error) {
 // FollowPresent makes sure that r has Block. If that was a provisional block and is gone, the transaction moves to the head of its branch.
 // It fails with AG0444 if a contract that it has used has other rows there. The transaction's own statements call it themselves.
 func (t *Transaction) FollowPresent(r *Repository) error {
-	if t.begun == nil {
-		return nil
+	if err := t.checkActive(r); err != nil || t.begun == nil {
+		return err
 	}
 	if len(t.used) > 0 && !t.stateAt.IsZero() { // a savepoint may be older than the last lock
 		t.Block = t.stateAt
@@ -79,6 +79,9 @@ func (t *Transaction) FollowPresent(r *Repository) error {
 
 // SnapshotIn returns a view of r that has Block, even if that is a provisional block which is gone. It is for a transaction that only reads.
 func (t *Transaction) SnapshotIn(r *Repository) (*Repository, error) {
+	if err := t.checkActive(r); err != nil {
+		return nil, err
+	}
 	isGone, err := t.isGone(r, t.Block)
 	if err != nil || !isGone {
 		return r, err

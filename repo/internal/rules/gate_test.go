@@ -16,7 +16,7 @@ import (
 const (
 	reading = `AwaitForwarded BaseOf Begin BucketStatus CallReadOnly CannotProduce CannotSign CannotStore Carried CheckWaitingImports Conflicts ConflictsWhere Elsewhere Failed
 		MayWriteRows MergesCarefully MustPublish Names NextKey Outdated ParsedCall Plain Plan PlanPush PlanPushTo PlanWork Present PresentForStatement Query Recipients
-		Refresh RowsAffected SettledMerge Status Together Typed ValidatorStatus Verify Waiting Watch WriteSnapshot`
+		Refresh RowsAffected SettledMerge Status Together Typed ValidatorStatus Verify Waiting OwnWaiting OwnWork Watch WriteSnapshot`
 	// A server runs these for its readers. They may publish a head or reserve keys, but change no row and no branch.
 	serving = "Ask KeyCounter ProveConsistency ProveRow ProveTransaction Readable SignCall SignFor WithOwnersApprovals WriteBundle"
 	// These return no error.
