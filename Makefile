@@ -208,7 +208,7 @@ fuzz: ## every decoder, FUZZTIME each
 	done
 
 SOAK ?= 2m
-soak torture weeks merges organisations expressions kills services directory-worlds: export AERGO_SEEDS ?= fresh
+soak torture weeks merges devices organisations expressions kills services directory-worlds: export AERGO_SEEDS ?= fresh
 soak: race ## the race detector, and all tests with fresh seeds; then random histories and contracts, for SOAK each
 	go test -count=1 -timeout 1h ./...
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'FilesLikeFolders|SameBlocks|RandomMerges|RandomCells|BruteMerges|BerkaBranches|TakenBackLater|TakeOversS' ./repo
@@ -225,6 +225,11 @@ weeks: ## WEEKS random weeks of a team, which SQLite judges; about a second each
 HISTORIES ?= 5000
 merges: $(LATER_RELEASES:%=$(COMMITS)/%/bin/aergo) ## HISTORIES random histories of edits and merges in a folder, as many of a tracked file, and a fifth as many each through a server and a host; nobody's work may get lost
 	AERGO_HISTORIES=$(HISTORIES) AERGO_LATER_RELEASES='$(LATER_RELEASES:%=$(COMMITS)/%)' go test -count=1 -timeout 0 -v ./internal/testing/mergeoracle
+
+.PHONY: devices
+RUNS ?= 300
+devices: ## RUNS runs in which five devices and an office write and sync at the same time, go offline and are killed; no write may get lost
+	AERGO_RUNS=$(RUNS) go test -count=1 -timeout 0 -v ./internal/testing/devices
 
 .PHONY: organisations
 LIVES ?= 200

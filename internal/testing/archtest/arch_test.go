@@ -60,6 +60,7 @@ var allowed = map[string]string{
 	"internal/base/lazyregexp":            "",
 	"internal/testing/overload":           "",
 	"internal/testing/mergeoracle":        "",
+	"internal/testing/devices":            "",
 	"internal/testing/released":           "",
 	"internal/testing/proxytest":          "",
 	"internal/testing/tally":              "",

@@ -1,0 +1,147 @@
+package devices
+
+import (
+	"bufio"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log"
+	"regexp"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+)
+
+// This file has the devices that use the command.
+
+func (d *Device) run(stdout, stderr io.Writer, args ...string) int {
+	env := map[string]string{"HOME": d.dir() + ".home"}
+	args = append([]string{"aergo", "-C", d.dir(), "--key", d.keyFile(), "--yes"}, args...)
+	return cli.Run(ctx, args, strings.NewReader(""), stdout, stderr, func(name string) string { return env[name] })
+}
+
+var codePattern = regexp.MustCompile(`AG\d{4}`)
+
+// command runs aergo. Its error has the first code that the command has printed.
+func (d *Device) command(args ...string) (string, error) {
+	if d.Entrance == byPush {
+		d.folder.Lock()
+		defer d.folder.Unlock()
+	}
+	var stdout, stderr strings.Builder
+	status := d.run(&stdout, &stderr, args...)
+	output := stdout.String() + stderr.String()
+	if args[0] != "--json" {
+		log.Printf("aergo %s\n%s", strings.Join(args, " "), output)
+	}
+
+	code := codePattern.FindString(stderr.String() + stdout.String())
+	listsConflicts := status == 1 && code == "" && strings.Contains(output, "conflict")
+	if status == 0 || listsConflicts {
+		return stdout.String(), nil
+	}
+	if code == "" {
+		return stdout.String(), fmt.Errorf("aergo %s: status %d: %s", args, status, output)
+	}
+	return stdout.String(), fault.New(code, "", "aergo %s: %s", args, output)
+}
+
+// startFollowing returns when the follower accepts other commands.
+func (d *Device) startFollowing() error {
+	output, input := io.Pipe()
+	go func() { log.Fatal("aergo follow has ended with status ", d.run(input, input, "follow")) }()
+
+	lines := bufio.NewScanner(output)
+	for lines.Scan() && !strings.Contains(lines.Text(), "This replica follows") {
+		log.Print(lines.Text())
+	}
+	err := lines.Err()
+	go func() {
+		for lines.Scan() {
+			log.Print(lines.Text())
+		}
+	}()
+	return err
+}
+
+// submit runs a command that writes. Beside a follower, that waits for the verdict of the office, so it can lose against another writer
+// as it would there. It then says so, and is repeated.
+func (d *Device) submit(args ...string) (string, error) {
+	for {
+		output, err := d.command(args...)
+		hasMoved := fault.Is(err, fault.WorkingCopyBehind) && strings.Contains(err.Error(), "has changed on the branch while")
+		hasLost := hasMoved || fault.Is(err, fault.SerializationFailure)
+		if !hasLost || d.Entrance != byFollow {
+			return output, err
+		}
+	}
+}
+
+func (d *Device) writeByCommand(w Write) error {
+	script := strings.Join(w.Statements, "; ")
+	if len(w.Statements) > 1 {
+		script = "BEGIN; " + script + "; COMMIT"
+	}
+	_, err := d.submit("sql", script)
+	return err
+}
+
+func (d *Device) syncByCommand() error {
+	if d.Entrance == byPush {
+		_, err := d.command("push", "--careful")
+		if !fault.Is(err, fault.ReplayDiffers) {
+			return err
+		}
+	}
+	return d.resolveByCommand()
+}
+
+// headByCommand returns the head of the branch, or "" if work waits.
+func (d *Device) headByCommand() (string, error) {
+	output, err := d.command("--json", "status")
+	if err != nil {
+		return "", err
+	}
+	var status struct {
+		Branch struct{ Head string }
+		Remote struct {
+			Waiting int `json:"waiting_calls"`
+		}
+	}
+	if err := json.Unmarshal([]byte(output), &status); err != nil || status.Remote.Waiting > 0 {
+		return "", err
+	}
+	return status.Branch.Head, nil
+}
+
+// resolveByCommand decides the open conflicts as resolve does.
+func (d *Device) resolveByCommand() error {
+	const maxChoices = 100
+	for range maxChoices {
+		output, failure := d.command("--json", "conflicts")
+		if fault.Is(failure, fault.NoOpenMerge) {
+			return nil
+		}
+		var open struct{ Conflicts []jsonview.Conflict }
+		if err := json.NewDecoder(strings.NewReader(output)).Decode(&open); err != nil || len(open.Conflicts) == 0 {
+			return errors.Join(err, failure)
+		}
+
+		c := open.Conflicts[0]
+		log.Printf("conflict: %s %s: base %v, ours %v, theirs %v %s", c.Kind, c.Path, c.Base, c.Ours, c.Theirs, c.Text)
+		args := []string{"resolve", c.Path, "--ours"}
+		if c.Table != "contested" {
+			args = []string{"resolve", "--both"}
+		} else if d.keepsOwnValue(c.Theirs["v"], c.Ours["v"]) {
+			args = []string{"resolve", c.Path, "--theirs"}
+		}
+		_, err := d.command(args...)
+		if err != nil && !fault.Is(err, fault.ReplayDiffers) {
+			return err
+		}
+	}
+	return fmt.Errorf("conflicts are left after %d choices", maxChoices)
+}
