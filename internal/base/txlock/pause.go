@@ -145,9 +145,26 @@ func (t *Table) isPaused(o *Owner) bool {
 	if p.isActive {
 		return true
 	}
+	if t.holders[delayKey(p.branch)] != nil { // its holder may be this waiter
+		return false
+	}
 
 	isNew := o.began.IsZero() && slices.ContainsFunc(o.wants, func(k Key) bool { return k.Contract != "" })
 	return isNew && !o.hasWaitedForPause && time.Since(p.nextSince) < Brief
+}
+
+func delayKey(branch [32]byte) Key { return Key{Branch: branch, Contract: "the next pause"} }
+
+// DelayPauses waits for the pause of a branch, and lets no other begin until release. It is for a writer that reads for a long time before it
+// takes a lock, so it keeps no transaction out. Its callers take turns.
+func (t *Table) DelayPauses(ctx context.Context, branch [32]byte) (release func(), err error) {
+	owner := t.NewOwner()
+	owner.Busy()
+	if err := owner.Lock(ctx, delayKey(branch), Write); err != nil {
+		owner.Release()
+		return nil, err
+	}
+	return owner.Release, nil
 }
 
 // ReadBetweenPauses calls read until no other task has paused a branch meanwhile, but waits no longer than [Idle].
