@@ -85,6 +85,12 @@ func (c *Copy) Update() (written bool, err error) {
 	if !exists(c.File()) {
 		return false, cannotFollow(c.missingError())
 	}
+	release, err := c.set.holdBranch()
+	if err != nil {
+		return false, err
+	}
+	defer release()
+
 	before := c.record
 	head, current, err := c.compareWithPresent()
 	if err != nil {
@@ -187,6 +193,12 @@ func (c *Copy) update(to target, force bool) error {
 // Checkout writes a plain database at a revision to a file. If the revision is empty, and the database has no other working copy, the file becomes that.
 // force discards the uncommitted changes of a working copy.
 func (s *Set) Checkout(name, path, revision string, force bool) (tracked bool, err error) {
+	release, err := s.holdBranch()
+	if err != nil {
+		return false, err
+	}
+	defer release()
+
 	to, err := s.target(revision, name)
 	old, c := s.Named(name), s.At(path)
 	switch {

@@ -30,6 +30,12 @@ func (c *Copy) Changes(fn func(plaindb.RowChange) error) (s Status, err error) {
 	if s.Schema, s.Missing = []plaindb.SchemaChange{}, !exists(c.File()); s.Missing {
 		return s, nil
 	}
+	release, err := c.set.holdBranch()
+	if err != nil {
+		return s, err
+	}
+	defer release()
+
 	head, current, err := c.compareWithPresent()
 	if err != nil {
 		return s, err
@@ -79,6 +85,12 @@ func (c *Copy) Commit(submit Submit, take Take) error {
 	if !exists(c.File()) {
 		return c.MissingError()
 	}
+	release, err := c.set.holdBranch()
+	if err != nil {
+		return err
+	}
+	defer release()
+
 	for attempt := 1; ; attempt++ {
 		head, current, err := c.compareWithPresent()
 		if err != nil {

@@ -109,6 +109,8 @@ type Set struct {
 	dir    string // of the repository, absolute
 	branch string // which commits go to, and files follow
 	queue  Queue  // of that branch
+
+	holdsBranch bool
 }
 
 // Copy is a working copy.
@@ -148,6 +150,29 @@ func With(ctx context.Context, r *repo.Repository, branch string, user User, que
 	s := &Set{User: user, ctx: ctx, r: r, dir: dir, branch: branch, queue: queue}
 	s.Copies = slicesx.Map(list, func(x record) *Copy { return &Copy{record: x, set: s} })
 	return fn(s)
+}
+
+// holdBranch keeps syncs and merges from moving the set's branch, and from restating its waiting commits, until release. Otherwise the base of
+// a file and the present of the branch could be from different moments. Calls may nest.
+func (s *Set) holdBranch() (release func(), err error) {
+	if s.holdsBranch {
+		return func() {}, nil
+	}
+	db, err := s.r.Plain(s.branch, "")
+	if err != nil {
+		return nil, err
+	}
+	key, locks := db.Lock()
+	endDelay, err := locks.DelayPauses(s.ctx, key.Branch)
+	if err != nil {
+		return nil, err
+	}
+
+	s.holdsBranch = true
+	return func() {
+		s.holdsBranch = false
+		endDelay()
+	}, nil
 }
 
 func (s *Set) save() error {

@@ -52,6 +52,12 @@ func (s *Set) WaitsBesideCopy(queue Queue, name string) (bool, error) {
 	if queue == nil {
 		return false, nil
 	}
+	release, err := s.holdBranch()
+	if err != nil {
+		return false, err
+	}
+	defer release()
+
 	waiting, err := queue()
 	if err != nil {
 		return false, err
