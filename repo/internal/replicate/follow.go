@@ -52,9 +52,10 @@ type pair struct {
 	report   func(Fetched, []SentBranch)
 
 	declined       declined
-	forwarded      map[objectstore.Hash]int // requests that were sent or need not be, with their sizes
-	acceptedHeads  map[objectstore.Hash]int // how often the other replica took a head
-	ranAtDirectory objectstore.Hash         // directory block for which runAfterDirectoryChange ran the requests
+	forwarded      map[objectstore.Hash]int  // requests that were sent or need not be, with their sizes
+	undelivered    map[objectstore.Hash]bool // those of them whose transfer has failed; they go with the next new request, or the next retry
+	acceptedHeads  map[objectstore.Hash]int  // how often the other replica took a head
+	ranAtDirectory objectstore.Hash          // directory block for which runAfterDirectoryChange ran the requests
 }
 
 // declined has the ids of blocks and requests that one replica offered and the other did not take, each with the reason.
@@ -94,6 +95,7 @@ func (p *pair) Moved() <-chan struct{} { return p.changed.Next() }
 func (p *pair) Settle(ctx context.Context, there *sync.News, anew bool) error {
 	if anew {
 		p.declined, p.forwarded, p.acceptedHeads = declined{}, map[objectstore.Hash]int{}, map[objectstore.Hash]int{}
+		p.undelivered = map[objectstore.Hash]bool{}
 		if _, err := p.DropSuperseded(ctx); err != nil { // the process may have been killed before DropSuperseded ran
 			return err
 		}
@@ -410,11 +412,26 @@ func (p *pair) forwardRequests(ctx context.Context, there *sync.News) error {
 	if err != nil || len(ready) == 0 {
 		return err
 	}
+	isNew := func(st request.Status) bool { return !p.undelivered[st.ID] }
+	if len(p.undelivered) > 0 && slices.ContainsFunc(ready, isNew) { // it must not overtake them
+		maps.DeleteFunc(p.forwarded, func(id objectstore.Hash, _ int) bool { return p.undelivered[id] })
+		for _, st := range ready {
+			delete(p.forwarded, st.ID)
+		}
+		clear(p.undelivered)
+		return p.forwardRequests(ctx, there)
+	}
+
 	request.Sort(ready)
 	for _, st := range ready {
 		delete(p.declined, st.ID) // an earlier refusal is no answer to this try
 	}
 	fetched, retry, err := p.requests.Forward(ctx, ready)
+	if err != nil {
+		for _, st := range ready {
+			p.undelivered[st.ID] = true
+		}
+	}
 	maps.Copy(p.declined, retry)
 	maps.DeleteFunc(p.forwarded, func(id objectstore.Hash, _ int) bool { return p.requests.IsHeld(id) })
 	updateNews(there, fetched)
