@@ -14,6 +14,7 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	_ "modernc.org/sqlite"
 
@@ -78,6 +79,8 @@ type Device struct {
 	random  *rand.Rand // only Sync uses it
 	editing sync.Mutex // keeps a write of the tracked file together with its commit
 	folder  sync.Mutex // without a follower, only one command can have the folder open; it is taken after editing
+
+	hasUnmerged atomic.Bool // see writeInSession
 }
 
 // Start opens the replica in whatever state the previous process has left it.
@@ -92,7 +95,7 @@ func (d *Device) Start(s Setup, _ *struct{}) (err error) {
 		return d.startFollowing()
 	}
 
-	d.db, err = s.open(aergo.Options{Resolve: d.resolve})
+	d.db, err = d.openReplica()
 	if err != nil || s.Entrance != byServing {
 		return err
 	}
@@ -107,25 +110,50 @@ func (d *Device) Start(s Setup, _ *struct{}) (err error) {
 	return nil
 }
 
-// Write runs a transaction, which must succeed.
-func (d *Device) Write(w Write, _ *struct{}) error {
+// Write runs a transaction, which must succeed, unless writeInSession declines it.
+func (d *Device) Write(w Write, isDeclined *bool) error {
 	log.Print(w.Statements)
 	switch {
 	case d.Storage == inFile:
 		return d.writeFile(w)
 	case d.db != nil:
-		return transact(d.handle(d.db), w)
+		return d.writeInSession(d.db, w, isDeclined)
 	case d.Storage == inContract:
 		return d.writeByCommand(w)
 	}
 
 	d.folder.Lock()
 	defer d.folder.Unlock()
-	db, err := d.open(aergo.Options{})
+	db, err := d.openReplica()
 	if err != nil {
 		return err
 	}
-	return errors.Join(transact(d.handle(db), w), db.Close())
+	return errors.Join(d.writeInSession(db, w, isDeclined), db.Close())
+}
+
+// writeInSession declines to write a plain database whose waiting work an earlier process or command has left unmerged. Reads omit such work
+// until the next plan, so the write would not see the device's own rows. AERGO_UNMERGED=write makes it write all the same.
+func (d *Device) writeInSession(db *aergo.DB, w Write, isDeclined *bool) error {
+	if *isDeclined = d.hasUnmerged.Load(); *isDeclined {
+		log.Print("declines that write")
+		return nil
+	}
+	return transact(d.handle(db), w)
+}
+
+// openReplica also notes whether the replica has such work.
+func (d *Device) openReplica() (*aergo.DB, error) {
+	db, err := d.open(aergo.Options{Resolve: d.resolve})
+	if err != nil || d.Storage != inPlain || os.Getenv("AERGO_UNMERGED") == "write" {
+		return db, err
+	}
+	plain, err := db.Repository().Plain("main", "app")
+	if err != nil {
+		return nil, err
+	}
+	needsPlan, err := plain.NeedsPlan(ctx, keys.Account(db.Key()))
+	d.hasUnmerged.Store(needsPlan)
+	return db, err
 }
 
 func transact(db *sql.DB, w Write) error {
@@ -184,6 +212,9 @@ func (d *Device) syncByLibrary() error {
 	log.Print("Sync begins")
 	synced, err := d.db.Sync(ctx)
 	log.Printf("Sync: %+v, %v", synced, err)
+	if err == nil {
+		d.hasUnmerged.Store(false)
+	}
 	if len(synced.Refused)+len(synced.Conflicts) > 0 {
 		return fmt.Errorf("work is left behind: %v", err)
 	}

@@ -114,8 +114,9 @@ type Write struct {
 	Statements []string
 	Token      string // set if it appends to the contested cell
 
-	apply     func(*share)
-	isInDoubt bool // the process was killed before it acknowledged the write
+	apply      func(*share)
+	isInDoubt  bool // the process was killed before it acknowledged the write
+	isDeclined bool // the device has not begun it
 }
 
 // A writer draws the writes of one process, and remembers them.
@@ -124,7 +125,7 @@ type writer struct {
 	number  int
 	drawn   int
 	tableOf map[string]table // of the rows that are no children, by tag
-	writes  []Write
+	writes  []*Write
 }
 
 // counterBase is more than the number of writes of one writer.
@@ -230,6 +231,9 @@ func (t table) delete(tag string) Write {
 func (w *writer) possibleShares() []share {
 	shares := []share{{rows: map[string]string{}}}
 	for _, write := range w.writes {
+		if write.isDeclined {
+			continue
+		}
 		for i, s := range shares {
 			if write.isInDoubt {
 				shares = append(shares, share{rows: maps.Clone(s.rows), count: s.count, tokens: slices.Clone(s.tokens)})

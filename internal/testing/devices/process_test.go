@@ -134,8 +134,8 @@ func (p *process) step() error {
 
 func (p *process) beginWrite() *rpc.Call {
 	write := p.writer.draw(p.random)
-	p.writer.writes = append(p.writer.writes, write)
-	return p.client.Go("Device.Write", write, nil, nil)
+	p.writer.writes = append(p.writer.writes, &write)
+	return p.client.Go("Device.Write", write, &write.isDeclined, nil)
 }
 
 func (p *process) beginSync() error {
