@@ -12,6 +12,7 @@
 //	go run ./bench reports 30000     with so many orders
 //	go run ./bench migration 60      with so many tables
 //	go run ./bench writers 10        with turns of so many seconds
+//	go run ./bench devices 10        for so many seconds
 //
 // On Linux, strace makes a disk that needs 5 ms for a sync, as plain cloud disks do:
 //
@@ -74,6 +75,7 @@ var parts = []part{
 	{"agents", agents},
 	{"rivals", rivals},
 	{"writers", writers},
+	{"devices", devices},
 	{"overhead", overhead},
 	{"read-rules", readRules},
 	{"floor", floor},
