@@ -1,9 +1,7 @@
 package aergo_test
 
 import (
-	"crypto"
 	"database/sql"
-	"io"
 	"path/filepath"
 	"testing"
 	"time"
@@ -21,38 +19,30 @@ func writeSQLiteFile(path, statements string) {
 	check(file.Close())
 }
 
-// An interruptedKey runs the functions that it is sent, each before a signature.
-type interruptedKey struct {
-	crypto.Signer
-	interruptions chan func()
-}
-
-func (k interruptedKey) Sign(random io.Reader, digest []byte, o crypto.SignerOpts) ([]byte, error) {
-	select {
-	case interrupt := <-k.interruptions:
-		interrupt()
-	default:
-	}
-	return k.Signer.Sign(random, digest, o)
-}
-
 func TestSyncWaitsForTheCommitOfAFile(t *testing.T) {
 	tier.Slow(t)
 	o := newOffice(t)
 	must(o.Database("app").Exec("CREATE TABLE note (id INTEGER PRIMARY KEY)"))
-	key := interruptedKey{o.hire(aergo.Editor), make(chan func(), 1)}
+	key := o.hire(aergo.Editor)
 	van, path := open(t, t.TempDir(), o.options(key)), filepath.Join(t.TempDir(), "app.db")
 	must(workcopy.Checkout(ctx, van, "app", path, workcopy.CheckoutOptions{}))
 	writeSQLiteFile(path, "INSERT INTO note VALUES (1)")
 	must(workcopy.Commit(ctx, van, "app", workcopy.CommitOptions{}))
 
-	synced := make(chan error, 1)
-	key.interruptions <- func() {
-		go func() { synced <- errorOf(van.Sync(ctx)) }()
-		time.Sleep(300 * time.Millisecond)
-	}
-	writeSQLiteFile(path, "INSERT INTO note VALUES (2)")
-	must(workcopy.Commit(ctx, van, "app", workcopy.CommitOptions{}))
+	// The lock of the application stops the next commit after it has read the branch.
+	application := must(sql.Open("sqlite", path))
+	defer application.Close()
+	connection := must(application.Conn(ctx))
+	defer connection.Close()
+	must(connection.ExecContext(ctx, "PRAGMA busy_timeout = 5000; BEGIN EXCLUSIVE; INSERT INTO note VALUES (2)"))
+
+	committed, synced := make(chan error, 1), make(chan error, 1)
+	go func() { committed <- errorOf(workcopy.Commit(ctx, van, "app", workcopy.CommitOptions{})) }()
+	time.Sleep(500 * time.Millisecond)
+	go func() { synced <- errorOf(van.Sync(ctx)) }()
+	time.Sleep(time.Second)
+	must(connection.ExecContext(ctx, "COMMIT"))
+	check(<-committed)
 	check(<-synced)
 
 	must(van.Sync(ctx))
