@@ -44,32 +44,39 @@ func noteNumbers(used map[string]plainmerge.UsedNumbers, schema *plaindb.Schema,
 			used[name] = plainmerge.UsedNumbers{}
 		}
 		for _, row := range table.Rows {
-			number, hasNumber, err := numberOfRow(schema.Table(name), row)
-			if err != nil {
+			if err := noteNumbersOfRow(used[name], schema.Table(name), row); err != nil {
 				return err
-			}
-			if !hasNumber {
-				continue
-			}
-			if _, isKnown := used[name][number]; isKnown {
-				continue
-			}
-			used[name][number] = nil
-			if len(row.Old) == 0 {
-				used[name][number] = row.New
 			}
 		}
 	}
 	return nil
 }
 
-// numberOfRow returns the rowid that a change gives its row, or else a key that is a number. t is nil for a new table.
-func numberOfRow(t *plaindb.Table, row rowset.Change) (number int64, hasNumber bool, err error) {
+// noteNumbersOfRow notes the numbers that a row has before and after a change. The first use of a number tells whether it was free.
+func noteNumbersOfRow(used plainmerge.UsedNumbers, t *plaindb.Table, row rowset.Change) error {
+	for _, value := range [][]byte{row.Old, row.New} {
+		number, hasNumber, err := numberOfRow(t, row.Key, value)
+		if err != nil {
+			return err
+		}
+		if _, isKnown := used[number]; isKnown || !hasNumber {
+			continue
+		}
+		used[number] = nil
+		if len(row.Old) == 0 {
+			used[number] = row.New
+		}
+	}
+	return nil
+}
+
+// numberOfRow returns the rowid in the value of a row, or else a key that is a number. t is nil for a new table.
+func numberOfRow(t *plaindb.Table, key, value []byte) (number int64, hasNumber bool, err error) {
 	var cells []any
 	if t == nil || !t.HasRowidValue() {
-		_, cells, err = tableOfRow(row.Key)
-	} else if len(row.New) > 0 {
-		cells, err = wire.DecodeRow(row.New)
+		_, cells, err = tableOfRow(key)
+	} else if len(value) > 0 {
+		cells, err = wire.DecodeRow(value)
 	}
 	if err != nil || len(cells) == 0 {
 		return 0, false, err
