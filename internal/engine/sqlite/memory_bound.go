@@ -32,13 +32,14 @@ type memoryBound struct {
 }
 
 // BoundMemory makes a statement fail with the error exceeded if the large allocations of the connection grow by more than the given
-// bytes from now on. Zero removes the bound.
-func (c *Conn) BoundMemory(bytes int64, exceeded error) {
+// bytes from now on. Zero removes the bound. The result is always true, and exists because released programs can reach this method.
+func (c *Conn) BoundMemory(bytes int64, exceeded error) bool {
 	if bytes == 0 || c.closed {
 		memoryBounds.Delete(c.tls)
-		return
+		return true
 	}
 	memoryBounds.Store(c.tls, &memoryBound{conn: c, most: bytes, exceeded: exceeded})
+	return true
 }
 
 // resize counts that an allocation changes its size, and tells whether it may.

@@ -18,7 +18,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
-	"github.com/aergo-git/aergo-git/internal/client"
+	exchange "github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
@@ -150,7 +150,7 @@ func (f *Follower) Refresh() {
 // login prepares a connection that key authenticates. Blocks and heads are signed with f.Key in any case.
 func (f *Follower) login(r wantedRemote, at sync.Address, key crypto.Signer) *login {
 	remote := &sync.Client{Address: at, Key: key, Peer: !r.chosen && !r.member, Machine: f.machine}
-	link := client.Follow(f.repo, f.Key, remote, func(did client.Report) { f.logChanges(r.Name, did) })
+	link := exchange.Follow(f.repo, f.Key, remote, func(did exchange.Report) { f.logChanges(r.Name, did) })
 	return &login{link.Pair, remote}
 }
 
@@ -232,7 +232,7 @@ func addressOf(p dd.Peer, r *repo.Repository) (at sync.Address, err error) {
 }
 
 // logChanges logs the changes that arrived through a link.
-func (f *Follower) logChanges(name string, did client.Report) {
+func (f *Follower) logChanges(name string, did exchange.Report) {
 	for _, b := range did.Branches {
 		switch {
 		case b.Refused != nil:

@@ -20,7 +20,7 @@ const (
 	// A server runs these for its readers. They may publish a head or reserve keys, but change no row and no branch.
 	serving = "Ask KeyCounter ProveConsistency ProveRow ProveTransaction Readable SignCall SignFor WithOwnersApprovals WriteBundle"
 	// These return no error.
-	infallible = `Ahead AllowChanged As Brief Dir Follow FullProofs GitDir IsAhead Ledger LinkProofs Moved
+	infallible = `Ahead AllowChanged As Brief Dir Follow FollowWith FullProofs GitDir IsAhead Ledger LinkProofs Moved
 		NeedsTransaction Node Observe Offline OnErase OnMerge OnReview QueueLength Reconfigured RetryFailed RunValidator Sealing SetCallTimeout Sit
 		Unpublished Via With WithMessage WithPromises WithoutQueue`
 )
