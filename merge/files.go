@@ -36,6 +36,7 @@ type file struct {
 	cursor       fileCursor
 
 	laterNumbers map[string]plainmerge.UsedNumbers // cache of judge.laterNumbers
+	laterNeeds   map[sqlcontract.Once]bool         // cache of restater.laterNeeds
 }
 
 // A fileCursor is the last version that was read from the source.

@@ -319,3 +319,19 @@ func eachEditedRow(s *sqlcontract.Session, changes []sqlcontract.RowChange, fn f
 	}
 	return nil
 }
+
+// NeedsOf returns the transactions that some others name as their needs.
+func NeedsOf(list []sqlcontract.Transaction) (all []sqlcontract.Once, err error) {
+	for _, t := range list {
+		h, err := sqlcontract.DecodeHeader(t.Data)
+		if err != nil {
+			return nil, err
+		}
+		needs, err := h.Needs()
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, needs...)
+	}
+	return all, nil
+}

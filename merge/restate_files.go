@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/plainmerge"
@@ -164,7 +165,7 @@ func (r *restater) bringCommit(f *file, e *step) error {
 	if f.isPicked {
 		return r.pickCommit(f, e)
 	}
-	return r.bringCommitsOfAuthor(f, e)
+	return r.bringCommitsUpTo(f, e)
 }
 
 // refusalOfCommit says why the target does not take a commit from its author, or returns "". Restating must not get round that.
@@ -224,15 +225,21 @@ func (r *restater) pickChoice(f *file, e *step, c plainmerge.Conflict) plainmerg
 	return r.fileChoice(c)
 }
 
-// bringCommitsOfAuthor brings the commits up to a step, if the next one has another author. Each value then keeps its author. If that
-// version has a finding, its changes come with the next ones.
-func (r *restater) bringCommitsOfAuthor(f *file, e *step) error {
+// bringCommitsUpTo brings the commits up to a step, if the next one has another author, so that each value keeps its author. It also does so if
+// later work was made on that version, which its own plan will need. If the version has a finding, its changes come with the next ones.
+func (r *restater) bringCommitsUpTo(f *file, e *step) error {
 	i := slices.Index(f.steps, e)
 	if f.isRefused || i == len(f.steps)-1 {
 		return nil
 	}
 	author, _ := e.origin()
-	if next, _ := f.steps[i+1].origin(); next == author || f.steps[i+1].Block == e.Block {
+	next, _ := f.steps[i+1].origin()
+	isNeeded, err := r.laterNeeds(f)
+	if err != nil {
+		return err
+	}
+	endsVersion := next != author || isNeeded[e.header.Once()]
+	if !endsVersion || f.steps[i+1].Block == e.Block {
 		return nil
 	}
 
@@ -242,6 +249,19 @@ func (r *restater) bringCommitsOfAuthor(f *file, e *step) error {
 	}
 	_, err = r.advanceFile(f, e, merged)
 	return err
+}
+
+// laterNeeds returns the transactions that Terms.LaterWork needs.
+func (r *restater) laterNeeds(f *file) (map[sqlcontract.Once]bool, error) {
+	if f.laterNeeds != nil {
+		return f.laterNeeds, nil
+	}
+	needs, err := NeedsOf(r.terms.LaterWork)
+	if err != nil {
+		return nil, err
+	}
+	f.laterNeeds = slicesx.Set(needs)
+	return f.laterNeeds, nil
 }
 
 // finishFiles brings each file of a merge to its merged version, after the last step.

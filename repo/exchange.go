@@ -231,7 +231,8 @@ func (x *exchange) completeAnswers() error {
 		if why := stranded[st.ID]; why != nil {
 			a.Err = why
 		} else if isNotAdmitted && x.r.staysIfRefused(st.Request) {
-			a.Err = staysError(a.Err, st.ID, false)
+			hasMetOtherRows := fault.Is(a.Err, fault.SerializationFailure) // the next plan sees them
+			a.Err = staysError(a.Err, st.ID, hasMetOtherRows)
 		}
 	}
 	return err

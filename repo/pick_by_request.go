@@ -116,14 +116,14 @@ func (r *Repository) pickBeside(ctx context.Context, to courier, by signer, dry 
 		err = changedMeanwhile(by)
 	}
 	if err != nil || res.Block.IsZero() {
-		return res, errors.Join(err, r.removeBranch(side.record))
+		return res, errors.Join(err, r.pipeline.RemoveBranch(side.record))
 	}
 
 	landing := landingOptions(MergeOptions{Into: string(by.record.Name)})
 	landed, err := r.requestMerge(ctx, to, by, Merge{Source: res.Block.String(), MergeOptions: landing, Choices: []request.Choice{}})
 	if fault.Is(err, fault.RequestDone) { // the choices have left nothing to bring
 		res.Block = objectstore.Hash{}
-		return res, r.removeBranch(side.record)
+		return res, r.pipeline.RemoveBranch(side.record)
 	}
 	if err != nil {
 		return res, err

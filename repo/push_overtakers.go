@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -93,15 +94,45 @@ func (r *Repository) withOvertakers(ctx context.Context, rec branch.Record, work
 	// A fetch can make older work fail in the clone, until a push restates it. What was made in that time has not seen it.
 	isWaiting := slicesx.Set(slicesx.Map(work.steps, func(s request.Step) objectstore.Hash { return s.ID }))
 	first := slices.IndexFunc(steps, func(s request.Step) bool { return isWaiting[s.ID] })
-	_, followsOlder, err := r.changesAfter(ctx, rec, work.base, steps[:first], work.steps)
-	if err != nil || followsOlder {
-		return steps, err
+	needed, err := neededSteps(steps[:first], work.steps)
+	if err != nil {
+		return nil, err
 	}
-	_, runsAlone, err := r.changesAfter(ctx, rec, work.base, nil, work.steps)
-	if err != nil || !runsAlone {
-		return steps, err
+	for _, seen := range [][]request.Step{steps[:first], needed, nil} {
+		_, runs, err := r.changesAfter(ctx, rec, work.base, seen, work.steps)
+		if err != nil {
+			return nil, err
+		}
+		if runs {
+			return slices.Concat(seen, steps[first:]), nil
+		}
 	}
-	return steps[first:], nil
+	return steps, nil
+}
+
+// neededSteps returns those of the landed steps that the waiting ones need, also through one another.
+func neededSteps(landed, waiting []request.Step) (needed []request.Step, err error) {
+	isNeeded := map[sqlcontract.Once]bool{}
+	for i, step := range slices.Backward(slices.Concat(landed, waiting)) {
+		if i < len(landed) {
+			h, err := sqlcontract.DecodeHeader(step.Transactions[0].Data)
+			if err != nil {
+				return nil, err
+			}
+			if !isNeeded[h.Once()] {
+				continue
+			}
+			needed = append(needed, step)
+		}
+
+		needs, err := merge.NeedsOf(step.Transactions)
+		if err != nil {
+			return nil, err
+		}
+		maps.Copy(isNeeded, slicesx.Set(needs))
+	}
+	slices.Reverse(needed)
+	return needed, nil
 }
 
 // inOrderOfCreation joins the steps that have reached a block with those that wait.

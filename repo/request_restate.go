@@ -200,7 +200,7 @@ func (r *Repository) restateBeside(ctx context.Context, key crypto.Signer, plann
 		err = fault.New(fault.ProposalNotAccepted, next, "nothing was merged: a replay would lose edits, and you cannot restate them: %s", fault.Of(err).What)
 	}
 	if err != nil {
-		return head, errors.Join(err, r.removeBranch(side.record))
+		return head, errors.Join(err, r.pipeline.RemoveBranch(side.record))
 	}
 	return res.Block, nil
 }
@@ -224,10 +224,6 @@ func (r *Repository) createSideBranch(key crypto.Signer, creator signer, planned
 	side, err := r.signer(key, name)
 	side.landsOn = &creator.record
 	return side, err
-}
-
-func (r *Repository) removeBranch(rec branch.Record) error {
-	return r.pipeline.RemoveBranch(rec)
 }
 
 // A sideBranch has restated edits that wait for their merge.
@@ -270,7 +266,7 @@ func (r *Repository) dropSideBranch(creator objectstore.Account, head objectstor
 	}
 	for _, side := range list {
 		if side.Creator == creator && side.head == head {
-			return r.removeBranch(side.Record)
+			return r.pipeline.RemoveBranch(side.Record)
 		}
 	}
 	return nil
@@ -297,7 +293,7 @@ func (r *Repository) dropLandedSideBranches() error {
 		if !hasLanded {
 			continue
 		}
-		if err := r.removeBranch(side.Record); err != nil {
+		if err := r.pipeline.RemoveBranch(side.Record); err != nil {
 			return err
 		}
 	}

@@ -95,16 +95,21 @@ func (d depotWithRowLocks) reads(on handle, want int, query string, args ...any)
 // waits begins a statement that must wait for a lock. The channel gets its error.
 func (d depotWithRowLocks) waits(on handle, query string) <-chan error {
 	d.Helper()
-	ended, before := make(chan error, 1), lockwait.Count()
-	go func() {
+	return d.startWaiting(query, func() error {
 		_, err := on.Exec(query)
-		ended <- err
-	}()
+		return err
+	})
+}
+
+func (d depotWithRowLocks) startWaiting(name string, operation func() error) <-chan error {
+	d.Helper()
+	ended, before := make(chan error, 1), lockwait.Count()
+	go func() { ended <- operation() }()
 
 	for lockwait.Count() <= before {
 		select {
 		case err := <-ended:
-			d.Fatalf("%s has not waited: %v", query, err)
+			d.Fatalf("%s has not waited: %v", name, err)
 		case <-time.After(time.Millisecond):
 		}
 	}
@@ -213,35 +218,31 @@ func TestLockedRowsNeedNoRetry(t *testing.T) {
 	})
 }
 
-// TestMergeChangesALockedRow: a merge waits for no lock, so the holder of the lock must fail.
-func TestMergeChangesALockedRow(t *testing.T) {
+func TestAMergeWaitsForALockedRow(t *testing.T) {
 	tier.Slow(t)
 	const insertParcel = "INSERT INTO depot.parcel (n) VALUES (1)"
-	for name, c := range map[string]struct{ before, merged, after, failure string }{
-		"written":  {"UPDATE depot.total SET n = n + 1 WHERE id = 1", "UPDATE depot.total SET n = 100 WHERE id = 1", insertParcel, fault.SerializationFailure},
-		"selected": {"SELECT n FROM depot.total WHERE id = 1 FOR UPDATE", "UPDATE depot.total SET n = 100 WHERE id = 1", "UPDATE depot.total SET n = 1 WHERE id = 1", fault.SerializationFailure},
-		"inserted": {"INSERT INTO depot.total VALUES (3, 1)", "INSERT INTO depot.total VALUES (3, 100)", insertParcel, fault.SerializationFailure},
-		"other":    {"UPDATE depot.total SET n = n WHERE id = 2", "UPDATE depot.total SET n = 100 WHERE id = 1", insertParcel, ""},
+	for name, c := range map[string]struct{ before, after string }{
+		"written":  {"UPDATE depot.total SET n = n + 1 WHERE id = 1", insertParcel},
+		"selected": {"SELECT n FROM depot.total WHERE id = 1 FOR UPDATE", "UPDATE depot.total SET n = 1 WHERE id = 1"},
+		"inserted": {"INSERT INTO depot.total VALUES (3, 1)", insertParcel},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := newDepotWithRowLocks(t)
 			_, err := d.repo.CreateBranch("side", "main", d.key, false)
 			d.ends(err, "")
-			_, err = d.repo.Exec(t.Context(), d.key, "side", c.merged)
+			_, err = d.repo.Exec(t.Context(), d.key, "side", "UPDATE depot.total SET n = n + 100 WHERE id = 1")
 			d.ends(err, "")
 
 			tx := d.begin(sql.LevelDefault)
 			d.runs(tx, c.before)
-			_, err = d.repo.Merge(t.Context(), d.key, "side", repo.MergeOptions{Into: "main"})
-			d.ends(err, "")
-			_, err = tx.Exec(c.after) // a statement that meets the merged row fails at once
-			if err == nil {
-				err = tx.Commit()
-			} else {
-				d.ends(tx.Rollback(), "")
-			}
-			d.ends(err, c.failure)
-			d.reads(d.db, 100, "SELECT sum(n) FROM depot.total")
+			merged := d.startWaiting("the merge", func() error {
+				_, err := d.repo.Merge(t.Context(), d.key, "side", repo.MergeOptions{Into: "main"})
+				return err
+			})
+			d.runs(tx, c.after)
+			d.ends(tx.Commit(), "")
+			d.ends(<-merged, "")
+			d.reads(d.db, 101, "SELECT sum(n) FROM depot.total")
 		})
 	}
 }

@@ -122,13 +122,13 @@ func TestPlainOldSnapshotSignsNothing(t *testing.T) {
 
 func TestPlainMergeDuringTransaction(t *testing.T) {
 	onFakeClock(t, func(s site) {
-		var tx *sql.Tx
-		s.mergeIn("UPDATE t SET n = 'side'", func() { tx = s.begin("INSERT INTO t (n) SELECT n FROM t") })
-		s.stored("SELECT n FROM t", "side")
-		if err := tx.Commit(); coded(err) != fault.SerializationFailure {
-			s.Error(err)
-		}
-		s.stored("SELECT n FROM t", "side")
+		committed := make(chan error, 1)
+		s.mergeIn("UPDATE t SET n = 'side'", func() {
+			tx := s.begin("INSERT INTO t (n) SELECT n FROM t")
+			time.AfterFunc(10*time.Second, func() { committed <- tx.Commit() })
+		})
+		s.ok(<-committed)
+		s.stored("SELECT n FROM t", "side;0")
 	})
 }
 

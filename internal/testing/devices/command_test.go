@@ -132,16 +132,26 @@ func (d *Device) resolveByCommand() error {
 
 		c := open.Conflicts[0]
 		log.Printf("conflict: %s %s: base %v, ours %v, theirs %v %s", c.Kind, c.Path, c.Base, c.Ours, c.Theirs, c.Text)
-		args := []string{"resolve", c.Path, "--ours"}
-		if c.Table != "contested" {
-			args = []string{"resolve", "--both"}
-		} else if d.keepsOwnValue(c.Theirs["v"], c.Ours["v"]) {
-			args = []string{"resolve", c.Path, "--theirs"}
-		}
-		_, err := d.command(args...)
+		_, err := d.command(append([]string{"resolve"}, d.choiceFor(c)...)...)
 		if err != nil && !fault.Is(err, fault.ReplayDiffers) {
 			return err
 		}
 	}
 	return fmt.Errorf("conflicts are left after %d choices", maxChoices)
+}
+
+// choiceFor returns the arguments of aergo resolve, to which the device's own changes are "theirs".
+func (d *Device) choiceFor(c jsonview.Conflict) []string {
+	switch {
+	case c.Table == "contested" && d.keepsOwnValue(c.Theirs["v"], c.Ours["v"]):
+		return []string{c.Path, "--theirs"}
+	case c.Table == "contested":
+		return []string{c.Path, "--ours"}
+	case d.Storage != inPlain || c.Base == nil:
+		return []string{"--both"}
+	case c.Table == "counter":
+		sum := c.Ours["n"].(float64) + c.Theirs["n"].(float64) - c.Base["n"].(float64)
+		return []string{"--set", fmt.Sprintf("%s=%.0f", c.Path, sum)}
+	}
+	return []string{c.Path, "--theirs"}
 }

@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -110,14 +111,14 @@ func (d *Device) Start(s Setup, _ *struct{}) (err error) {
 	return nil
 }
 
-// Write runs a transaction, which must succeed, unless writeInSession declines it.
-func (d *Device) Write(w Write, isDeclined *bool) error {
+// Write runs a transaction, which must succeed. findsNoRow is the result of writeInSession.
+func (d *Device) Write(w Write, findsNoRow *bool) error {
 	log.Print(w.Statements)
 	switch {
 	case d.Storage == inFile:
 		return d.writeFile(w)
 	case d.db != nil:
-		return d.writeInSession(d.db, w, isDeclined)
+		return d.writeInSession(d.db, w, findsNoRow)
 	case d.Storage == inContract:
 		return d.writeByCommand(w)
 	}
@@ -128,23 +129,22 @@ func (d *Device) Write(w Write, isDeclined *bool) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(d.writeInSession(db, w, isDeclined), db.Close())
+	return errors.Join(d.writeInSession(db, w, findsNoRow), db.Close())
 }
 
-// writeInSession declines to write a plain database whose waiting work an earlier process or command has left unmerged. Reads omit such work
-// until the next plan, so the write would not see the device's own rows. AERGO_UNMERGED=write makes it write all the same.
-func (d *Device) writeInSession(db *aergo.DB, w Write, isDeclined *bool) error {
-	if *isDeclined = d.hasUnmerged.Load(); *isDeclined {
-		log.Print("declines that write")
-		return nil
-	}
-	return transact(d.handle(db), w)
+// writeInSession tells whether the database has answered that a write changes no row. That is right only if an earlier process or command has
+// left waiting work unmerged, because reads omit colliding work until its plan. In any other case, the write must have its effect.
+func (d *Device) writeInSession(db *aergo.DB, w Write, findsNoRow *bool) error {
+	mayMissRow := d.hasUnmerged.Load()
+	changed, err := transact(d.handle(db), w)
+	*findsNoRow = mayMissRow && changed == 0
+	return err
 }
 
 // openReplica also notes whether the replica has such work.
 func (d *Device) openReplica() (*aergo.DB, error) {
 	db, err := d.open(aergo.Options{Resolve: d.resolve})
-	if err != nil || d.Storage != inPlain || os.Getenv("AERGO_UNMERGED") == "write" {
+	if err != nil || d.Storage != inPlain {
 		return db, err
 	}
 	plain, err := db.Repository().Plain("main", "app")
@@ -156,19 +156,25 @@ func (d *Device) openReplica() (*aergo.DB, error) {
 	return db, err
 }
 
-func transact(db *sql.DB, w Write) error {
+func transact(db *sql.DB, w Write) (changed int64, err error) {
 	tx, err := db.Begin()
 	if err != nil {
-		return err
+		return 0, err
 	}
 	defer tx.Rollback()
 
 	for _, statement := range w.Statements {
-		if _, err := tx.Exec(statement); err != nil {
-			return err
+		result, err := tx.Exec(statement)
+		if err != nil {
+			return 0, err
 		}
+		rows, err := result.RowsAffected()
+		if err != nil {
+			return 0, err
+		}
+		changed += rows
 	}
-	return tx.Commit()
+	return changed, tx.Commit()
 }
 
 // Sync exchanges once, and decides the conflicts.
@@ -199,7 +205,9 @@ func (d *Device) sync() (isComplete bool, err error) {
 	case byPush, byFollow:
 		err = d.syncByCommand()
 	}
-	if errors.Is(err, aergo.ErrNetwork) {
+	// A write that collides with a hidden one stays, and the next sync has its conflict.
+	meetsHiddenWrite := d.Storage == inPlain && strings.Contains(fmt.Sprint(err), "has changed its rows since BEGIN")
+	if errors.Is(err, aergo.ErrNetwork) || meetsHiddenWrite {
 		return false, nil
 	}
 	if err != nil || d.Storage != inFile {
@@ -215,18 +223,23 @@ func (d *Device) syncByLibrary() error {
 	if err == nil {
 		d.hasUnmerged.Store(false)
 	}
-	if len(synced.Refused)+len(synced.Conflicts) > 0 {
+	isGivenUp := func(r aergo.Refusal) bool { return !r.Waiting }
+	if len(synced.Conflicts) > 0 || slices.ContainsFunc(synced.Refused, isGivenUp) {
 		return fmt.Errorf("work is left behind: %v", err)
 	}
 	return err
 }
 
-// resolve decides only the two conflicts for which the writes give a reason.
+// resolve decides only the conflicts for which the writes give a reason. In a plain database, a write can collide with a hidden one of its own.
 func (d *Device) resolve(c aergo.Conflict) aergo.Choice {
 	log.Printf("conflict: %s %q", c, c.Writes)
 	switch {
 	case c.CanKeepBoth:
 		return c.KeepBoth()
+	case d.Storage == inPlain && c.Table == "app.counter":
+		return c.Set(c.Ours["n"].(int64) + c.Theirs["n"].(int64) - c.Base["n"].(int64))
+	case d.Storage == inPlain && c.Table != "app.contested":
+		return c.TakeOurs()
 	case c.Table != "app.contested":
 		return aergo.Choice{}
 	case d.keepsOwnValue(c.Ours["v"], c.Theirs["v"]):
@@ -270,7 +283,8 @@ func (d *Device) writeFile(w Write) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(transact(file, w), file.Close()); err != nil {
+	_, err = transact(file, w)
+	if err := errors.Join(err, file.Close()); err != nil {
 		return err
 	}
 	_, err = d.commitFile()

@@ -172,7 +172,8 @@ func (f *fleet) createLedger() {
 	} else {
 		statements = slices.Insert(statements, 0, f.schema.source())
 	}
-	f.check(transact(f.office.handle(db), Write{Statements: statements}))
+	_, err = transact(f.office.handle(db), Write{Statements: statements})
+	f.check(err)
 
 	for _, p := range f.devices {
 		key, err := keys.LoadOrCreate(p.keyFile())

@@ -116,7 +116,7 @@ type Write struct {
 
 	apply      func(*share)
 	isInDoubt  bool // the process was killed before it acknowledged the write
-	isDeclined bool // the device has not begun it
+	findsNoRow bool // see Device.writeInSession
 }
 
 // A writer draws the writes of one process, and remembers them.
@@ -231,7 +231,7 @@ func (t table) delete(tag string) Write {
 func (w *writer) possibleShares() []share {
 	shares := []share{{rows: map[string]string{}}}
 	for _, write := range w.writes {
-		if write.isDeclined {
+		if write.findsNoRow {
 			continue
 		}
 		for i, s := range shares {

@@ -135,7 +135,7 @@ func (p *process) step() error {
 func (p *process) beginWrite() *rpc.Call {
 	write := p.writer.draw(p.random)
 	p.writer.writes = append(p.writer.writes, &write)
-	return p.client.Go("Device.Write", write, &write.isDeclined, nil)
+	return p.client.Go("Device.Write", write, &write.findsNoRow, nil)
 }
 
 func (p *process) beginSync() error {

@@ -11,7 +11,8 @@ import (
 func Count() (waiters int) {
 	for goroutine := range bytes.SplitSeq(allStacks(), []byte("\n\n")) {
 		header, calls, _ := bytes.Cut(goroutine, []byte("\n"))
-		if bytes.Contains(header, []byte("[select")) && bytes.Contains(calls, []byte("txlock.(*Table).await(")) {
+		isQueued := bytes.Contains(calls, []byte("txlock.(*Table).await(")) || bytes.Contains(calls, []byte("txlock.(*Table).awaitPause("))
+		if isQueued && bytes.Contains(header, []byte("[select")) {
 			waiters++
 		}
 	}
