@@ -2,6 +2,7 @@ package aergo_test
 
 import (
 	"database/sql"
+	"net/http"
 	"path/filepath"
 	"testing"
 	"time"
@@ -47,4 +48,35 @@ func TestSyncWaitsForTheCommitOfAFile(t *testing.T) {
 
 	must(van.Sync(ctx))
 	wantValue(t, o.Database("app"), "1,2", "SELECT group_concat(id) FROM note")
+}
+
+func TestAnOvertakenCommitOfAFileStaysCommitted(t *testing.T) {
+	tier.Slow(t)
+	for name, losesAnswer := range map[string]bool{"answered": false, "answer lost": true} {
+		t.Run(name, func(t *testing.T) {
+			n, _ := newRace(t)
+			options := n.options(n.hire(aergo.Editor))
+			options.HTTPClient = &http.Client{Transport: n}
+			van, path := open(t, t.TempDir(), options), filepath.Join(t.TempDir(), "app.db")
+			must(workcopy.Checkout(ctx, van, "app", path, workcopy.CheckoutOptions{}))
+			writeSQLiteFile(path, "INSERT INTO note VALUES ('van1', 'van')")
+			must(workcopy.Commit(ctx, van, "app", workcopy.CommitOptions{}))
+
+			n.ignoresCondition, n.races = true, 1
+			if losesAnswer {
+				n.syncWithoutAnswer(van)
+				must(workcopy.Commit(ctx, van, "app", workcopy.CommitOptions{}))
+			}
+			must(van.Sync(ctx))
+			wantNotes(t, n.DB, "van", 1)
+
+			must(n.Database("app").Exec("DELETE FROM note WHERE author = 'van'"))
+			must(van.Sync(ctx))
+			if must(workcopy.Commit(ctx, van, "app", workcopy.CommitOptions{})).Changed {
+				t.Error("the row was committed a second time")
+			}
+			must(van.Sync(ctx))
+			wantNotes(t, n.DB, "van", 0)
+		})
+	}
 }

@@ -148,14 +148,16 @@ func (c *Copy) fateOf(db repo.Plain, commit signed) (f fate, err error) {
 	return fate{isDropped: true}, nil
 }
 
-// fateOfTransaction looks for a transaction in the blocks and among the stored requests.
+// fateOfTransaction looks for a transaction in the blocks and among the stored requests. A failure in a block does not decide its fate, because
+// a push signs an overtaken commit again.
 func (s *Set) fateOfTransaction(id objectstore.Hash) (f fate, isKnown bool, err error) {
 	found, err := s.r.Ledger().Find(id)
-	if err == nil {
-		return fate{isDropped: found.Receipt.Status != sqlcontract.StatusOK, block: found.Block.ID, args: found.Args}, true, nil
-	}
-	if !fault.Is(err, fault.NoSuchObject) {
+	if err != nil && !fault.Is(err, fault.NoSuchObject) {
 		return f, false, err
+	}
+	hasRun := err == nil
+	if hasRun && found.Receipt.Status == sqlcontract.StatusOK {
+		return fate{block: found.Block.ID, args: found.Args}, true, nil
 	}
 
 	q, err := request.Stored(s.r.Ledger(), id)
@@ -164,6 +166,15 @@ func (s *Set) fateOfTransaction(id objectstore.Hash) (f fate, isKnown bool, err 
 	}
 	if err != nil {
 		return f, false, err
+	}
+	if hasRun {
+		st, err := request.Look(s.r.Ledger(), q)
+		if err != nil {
+			return f, false, err
+		}
+		if isOvertaken, err := request.Overtaken(s.r.Ledger(), st); err != nil || !isOvertaken {
+			return f, false, err
+		}
 	}
 	return fate{isDropped: q.Refused != nil, request: id, members: q.Transactions()}, true, nil
 }
