@@ -17,6 +17,7 @@ func TestAWriteThatCollidesWithAHiddenOneIsAConflict(t *testing.T) {
 	}{
 		"alone":               {[]string{visit, count}, []string{count}, "2"},
 		"after a visible one": {[]string{count, visit, count}, []string{count}, "3"},
+		"by another amount":   {[]string{count, visit, count}, []string{"UPDATE total SET n = n + 10"}, "12"},
 		"twice":               {[]string{count, visit, count}, []string{count, count}, "4"},
 		"after another write": {[]string{visit, count}, []string{"INSERT INTO visit (note) VALUES ('later')", count}, "2"},
 	} {

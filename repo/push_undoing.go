@@ -57,7 +57,23 @@ func (r *Repository) undoingSteps(
 			return nil, err
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(later), func(s request.Step) bool { return !isUndoing[s.ID] }), nil
+	undoing := slices.DeleteFunc(slices.Clone(later), func(s request.Step) bool { return !isUndoing[s.ID] })
+	return withoutFailingRows(undoing, made)
+}
+
+// withoutFailingRows leaves out the signed row changes that will not run. They undo nothing, and a later plan has their conflicts.
+func withoutFailingRows(steps []request.Step, made []editedRow) (rest []request.Step, err error) {
+	runs := slicesx.Set(slicesx.Map(made, func(row editedRow) objectstore.Hash { return row.step }))
+	for _, step := range steps {
+		hasRows, err := hasSignedRows([]request.Step{step})
+		if err != nil {
+			return nil, err
+		}
+		if runs[step.ID] || !hasRows {
+			rest = append(rest, step)
+		}
+	}
+	return rest, nil
 }
 
 // stepsWithOtherRows returns the later steps that miss a row because a hidden edit changes it first, or that delete a row which their
