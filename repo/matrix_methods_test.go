@@ -222,7 +222,7 @@ var methods = []method{
 // harmless are the methods that no right is asked for, and why not.
 var harmless = map[string]string{
 	"it reads what is here, and who reads the folder asks nobody": `AwaitForwarded BucketStatus CannotProduce CannotSign CannotStore WriteSnapshot QueueLength ValidatorStatus Elsewhere Names Ahead IsAhead Waiting Begin CallReadOnly Carried Close ConflictsWhere Dir GitDir Inspect Ledger
-		BaseOf Brief CheckWaitingImports MergesCarefully Offline ParsedCall PlanWork Present PresentForStatement SettledMerge Via
+		BaseOf Brief CheckWaitingImports MergesCarefully Offline OwnWaiting OwnWork ParsedCall PlanWork Present PresentForStatement SettledMerge Via
 		AllowChanged FullProofs LinkProofs Failed RetryFailed Observe OnErase OnMerge OnReview Outdated NeedsTransaction Plain Sealing Plan PlanPush PlanPushTo PushRequests MustPublish Query RowsAffected Status Together Typed Verify Watch With WithMessage WithoutQueue WithPromises`,
 	"only the producer's key can: TestABranchBelongsToItsCreator in webui/edit":                `PublishHead`,
 	"it signs only ballots, and the directory says whose count: TestFourCompaniesShareABranch": `RunValidator Sit`,
