@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/txlock"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -147,6 +148,8 @@ func (x *exchange) prepare(ctx context.Context, by signer) (PlannedWork, error) 
 		if err != nil || len(p.Conflicts) == 0 || o.Resolve == nil {
 			return p, err
 		}
+
+		txlock.TaskOf(ctx).ResumeAfter(txlock.Brief) // the resolver may ask a person, or write
 
 		x.releaseOutbox() // Settle takes that turn
 		unresolved := o.Resolve(ctx, p)

@@ -44,7 +44,7 @@ func TestAWriterOutlastsALongStep(t *testing.T) {
 		s.takes(0, func() { s.lock(Key{Branch: [32]byte{1}, Contract: "a"}, Write) })
 
 		time.AfterFunc(2*Timeout, endStep)
-		s.takes(2*Timeout+Brief, func() { s.lock(a, Write) })
+		s.takes(2*Timeout+Idle, func() { s.lock(a, Write) })
 	})
 }
 

@@ -39,7 +39,7 @@ func TaskOf(ctx context.Context) *Task {
 }
 
 // Pause begins a step of the context's task. It waits until no transaction writes on a branch, and then keeps all writers out except the
-// task itself, until [Brief] after endStep. It fails after [Timeout], or with the context.
+// task itself, until [Idle] after endStep. It fails after [Timeout], or with the context.
 //
 // Without a task it does nothing, because the caller may be a writer that holds locks.
 func (t *Table) Pause(ctx context.Context, branch [32]byte) (endStep func(), err error) {
@@ -84,7 +84,7 @@ func (task *Task) endStep() {
 	task.mu.Lock()
 	task.steps--
 	task.mu.Unlock()
-	task.ResumeAfter(Brief)
+	task.ResumeAfter(Idle)
 }
 
 func (task *Task) cancelLapse() {
@@ -94,8 +94,11 @@ func (task *Task) cancelLapse() {
 	}
 }
 
-// ResumeAfter ends the task's pauses after some time, unless a step is running or begins before that.
+// ResumeAfter ends the task's pauses after some time, unless a step is running or begins before that. The task may be nil.
 func (task *Task) ResumeAfter(d time.Duration) {
+	if task == nil {
+		return
+	}
 	task.mu.Lock()
 	defer task.mu.Unlock()
 	if task.steps > 0 {
