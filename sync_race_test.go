@@ -114,7 +114,7 @@ func TestWorkKeepsWaitingIfEveryPlanIsOutdated(t *testing.T) {
 	wantNotes(t, n.DB, "van", 1)
 }
 
-// The office never rests, so only the turn that it holds for the van lets a plan arrive.
+// The office keeps writing, so only the turn that it holds for the van lets a plan arrive.
 func TestAVanWritesAndReadsBesideItsSync(t *testing.T) {
 	tier.Slow(t)
 	n, van := newRace(t)
@@ -123,6 +123,7 @@ func TestAVanWritesAndReadsBesideItsSync(t *testing.T) {
 	background.Go(func() {
 		for i := 0; running.Err() == nil; i++ {
 			addNote(n.DB, "office", i)
+			time.Sleep(5 * time.Millisecond) // or else each sync would have more to fetch than the last
 		}
 	})
 	background.Go(func() {

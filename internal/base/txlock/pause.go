@@ -167,9 +167,9 @@ func (t *Table) DelayPauses(ctx context.Context, branch [32]byte) (release func(
 	return owner.Release, nil
 }
 
-// ReadBetweenPauses calls read until no other task has paused a branch meanwhile, but waits no longer than [Idle].
+// ReadBetweenPauses calls read until no other task has paused a branch meanwhile, but waits no longer than [Timeout].
 func (t *Table) ReadBetweenPauses(ctx context.Context, branch [32]byte, read func() error) error {
-	for deadline := time.Now().Add(Idle); ; {
+	for deadline := time.Now().Add(Timeout); ; {
 		_, endedBefore := t.activePause(branch)
 		err := read()
 		if err != nil || time.Now().After(deadline) {

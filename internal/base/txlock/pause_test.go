@@ -15,7 +15,7 @@ func (s story) pause() (ctx context.Context, endStep func()) {
 	ctx, _ = BeginTask(s.Context())
 	endStep, err := s.Pause(ctx, a.Branch)
 	if err != nil {
-		s.Fatal(err)
+		s.Error(err)
 	}
 	return ctx, endStep
 }

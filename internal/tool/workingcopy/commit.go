@@ -77,7 +77,7 @@ func (c *Copy) checkClean(changes *plaindb.Comparison) error {
 }
 
 // commitAttempts bounds how often a commit begins again, because the branch has moved while the file was read.
-const commitAttempts = 3
+const commitAttempts = 10
 
 // Commit signs what has changed in the file, for the set's branch. It does not call submit if that is nothing. If the branch has changed
 // since the base, it signs the merged changes, and take settles their conflicts. It writes no row to the file.
