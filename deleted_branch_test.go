@@ -53,8 +53,10 @@ func TestDeletedBranchFreesItsFiles(t *testing.T) {
 		"during a query": func(db, task *aergo.DB) {
 			rows := must(task.Database("app").Query("SELECT id FROM note UNION ALL SELECT id FROM note"))
 			check(db.Repository().DeleteBranch("task", true))
-			if !rows.Next() || !rows.Next() {
-				t.Errorf("the query has ended early: %v", rows.Err())
+			for range 2 {
+				if !rows.Next() {
+					t.Errorf("the query has ended early: %v", rows.Err())
+				}
 			}
 			check(rows.Close())
 		},
