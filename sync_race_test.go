@@ -1,8 +1,11 @@
 package aergo_test
 
 import (
+	"bytes"
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"strings"
 	"sync"
@@ -82,6 +85,34 @@ func TestNewRowsArriveAlthoughTheOfficeInsertsFirst(t *testing.T) {
 			})
 		}
 	}
+}
+
+// The first push is still on its way when the next sync restates its write. It then fails in a block, with the salt that both have.
+func TestAWriteArrivesAlthoughItsLatePushHasFailed(t *testing.T) {
+	n, _ := newRace(t)
+	n.ignoresCondition = true
+	var delayed []*http.Request
+	options := n.options(n.hire(aergo.Editor))
+	options.HTTPClient.Transport = roundTripper(func(r *http.Request) (*http.Response, error) {
+		if !strings.HasSuffix(r.URL.Path, "/push") || len(delayed) == 2 {
+			return n.RoundTrip(r)
+		}
+		late := r.Clone(ctx)
+		late.Body = io.NopCloser(bytes.NewReader(must(io.ReadAll(r.Body))))
+		delayed = append(delayed, late)
+		return nil, errors.New("the push is delayed")
+	})
+	van := open(t, "", options)
+
+	addNote(van, "van", 1)
+	wantError(t, errorOf(van.Sync(ctx)), aergo.ErrNetwork)
+	addNote(n.DB, "office", 1)
+	wantError(t, errorOf(van.Sync(ctx)), aergo.ErrNetwork)
+	check(must(n.RoundTrip(delayed[0])).Write(io.Discard))
+
+	wantCounts(t, must(van.Sync(ctx)), "1 delivered, 0 refused, 0 waiting, 0 conflicts")
+	wantNotes(t, n.DB, "van", 1)
+	n.wantSame(van)
 }
 
 func TestAValueWrittenAfterThePlanIsAConflict(t *testing.T) {

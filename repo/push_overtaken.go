@@ -57,12 +57,13 @@ func (r *Repository) renewOvertaken(key crypto.Signer, list []request.Status) er
 	again.keepsNeeds = true
 	replacements := map[int]request.Request{}
 	for i, st := range list {
-		isOvertaken, err := request.Overtaken(r.ledger, st)
+		overtaken, err := r.overtakenMembers(st)
 		if err != nil {
 			return err
 		}
+		again.overtaken = overtaken
 		mayFollow := len(replacements) > 0 && st.Ready && st.Request.HasTransactions()
-		if !isOvertaken && !mayFollow {
+		if len(overtaken) == 0 && !mayFollow {
 			continue
 		}
 		isOwn, err := r.ledger.SignsFor(account, st.Account)
@@ -85,6 +86,32 @@ func (r *Repository) renewOvertaken(key crypto.Signer, list []request.Status) er
 		}
 	}
 	return again.store(list, replacements)
+}
+
+// overtakenMembers returns the ids of the edits in a stored request whose salts a failure has used up. That is the edit's own failure, or that
+// of its original, if a plan has replaced it while it was on its way.
+func (r *Repository) overtakenMembers(st request.Status) (ids []objectstore.Hash, err error) {
+	isOvertaken, err := request.Overtaken(r.ledger, st)
+	if err != nil {
+		return nil, err
+	}
+	if isOvertaken {
+		return []objectstore.Hash{st.ID}, nil
+	}
+	if !st.Ready || !isEditRequest(st.Request) {
+		return nil, nil
+	}
+
+	uses, err := r.saltUses(st.Request)
+	if err != nil {
+		return nil, err
+	}
+	for _, use := range uses {
+		if use.isByOther && use.status == sqlcontract.StatusFailed {
+			ids = append(ids, use.member)
+		}
+	}
+	return ids, nil
 }
 
 // withNewSalt signs a transaction that has failed with another salt. That follows from the old one, so a restored copy of this replica

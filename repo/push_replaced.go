@@ -111,41 +111,60 @@ func (n *needLookup) noteReplacedCommits(q request.Request) error {
 
 // hasArrivedReplaced tells whether another transaction has succeeded with the random salt of one of a request's transactions.
 func (r *Repository) hasArrivedReplaced(q request.Request) (bool, error) {
+	uses, err := r.saltUses(q)
+	if err != nil {
+		return false, err
+	}
+	for _, use := range uses {
+		if use.isByOther && use.status == sqlcontract.StatusOK {
+			return true, nil
+		}
+		if use.status != 0 {
+			continue
+		}
+		if isHandedOver, err := r.hasArrivedHandedOver(q.BranchID(), use.member); err != nil || isHandedOver {
+			return isHandedOver, err
+		}
+	}
+	return false, nil
+}
+
+// A saltUse is what the head of a branch records about the salt of a waiting transaction.
+type saltUse struct {
+	member    objectstore.Hash
+	status    sqlcontract.Status // 0 if the salt is unused
+	isByOther bool               // the salt is random, and another transaction has used it
+}
+
+// saltUses returns a saltUse for each transaction of a request, or nothing if this replica cannot tell.
+func (r *Repository) saltUses(q request.Request) (uses []saltUse, err error) {
 	if !q.HasTransactions() {
-		return false, nil
+		return nil, nil
 	}
 	state, err := r.ledger.HeadState(q.BranchID())
 	if f := fault.Of(err); f != nil && !fault.IsLocalFailure(err) { // the push reports a branch that is gone
-		return false, nil
+		return nil, nil
 	}
 	if err != nil {
-		return false, err
+		return nil, err
 	}
 
 	rows := prolly.Load(r.ledger.Nodes(), state)
 	for _, t := range q.Transactions() {
 		h, err := sqlcontract.DecodeHeader(t.Data)
 		if err != nil {
-			return false, err
+			return nil, err
 		}
 		id, status, err := sqlcontract.SeenIn(rows.Get, h.Once())
 		if fault.Is(err, branch.ShallowCode) { // only the producer can tell
-			return false, nil
+			return nil, nil
 		}
 		if err != nil {
-			return false, err
+			return nil, err
 		}
-		if !h.Keyed && status == sqlcontract.StatusOK && id != t.ID() {
-			return true, nil
-		}
-		if status != 0 {
-			continue
-		}
-		if isHandedOver, err := r.hasArrivedHandedOver(q.BranchID(), t.ID()); err != nil || isHandedOver {
-			return isHandedOver, err
-		}
+		uses = append(uses, saltUse{member: t.ID(), status: status, isByOther: !h.Keyed && status != 0 && id != t.ID()})
 	}
-	return false, nil
+	return uses, nil
 }
 
 // hasArrivedHandedOver tells whether a waiting transaction was made again on another branch, and a merge has brought or adopted that copy.

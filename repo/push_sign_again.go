@@ -16,6 +16,7 @@ type signingAgain struct {
 	lookup *needLookup
 	newIDs map[objectstore.Hash]objectstore.Hash
 
+	overtaken  []objectstore.Hash                    // the members of the next request that get new salts
 	newNeeds   map[sqlcontract.Once]sqlcontract.Once // for the transactions that have got new salts
 	keepsNeeds bool                                  // also those that are gone, because no plan has judged that yet
 }
@@ -27,8 +28,7 @@ func (r *Repository) newSigningAgain(by signer) signingAgain {
 	}
 }
 
-// request returns the request that is to be sent for a stored one. isNew tells whether the two differ. One that has run must have
-// been overtaken, and gets a new salt.
+// request returns the request that is to be sent for a stored one. isNew tells whether the two differ.
 func (s signingAgain) request(st request.Status) (q request.Request, isNew bool, err error) {
 	transactions := st.Request.Members()
 	if st.Request.Kind == request.Transaction {
@@ -44,7 +44,7 @@ func (s signingAgain) request(st request.Status) (q request.Request, isNew bool,
 		if err != nil {
 			return q, false, err
 		}
-		if st.Ran() {
+		if slices.Contains(s.overtaken, t.ID()) {
 			if signed, err = s.withNewSalt(signed); err != nil {
 				return q, false, err
 			}
