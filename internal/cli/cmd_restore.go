@@ -22,7 +22,7 @@ func restoreCommand(a *app) *cmdline.Command {
 		Name: "restore", Usage: "bring rows back to a time or block, with a new block", ArgsUsage: "REV [CONTRACT|TABLE…]", Category: "history",
 		Flags:        withRestoreFlags(&ucli.BoolFlag{Name: "deleted", Usage: "only bring back deleted rows, and keep all present ones"}),
 		Action:       a.action(runRestore),
-		TakesMessage: true, Completes: cmdline.Revisions, Copies: cmdline.MustFollow,
+		TakesMessage: true, Rights: fetches, Completes: cmdline.Revisions, Copies: cmdline.MustFollow,
 		Description: `Gives the rows of a branch the values that they had at REV, which is a block, a tag or a time. It
 shows the changes, asks, and signs a new block. Name contracts or tables to leave all others alone.
 TABLE is CONTRACT.TABLE, or only the table's name if no other contract has it. With --deleted, the
@@ -85,18 +85,14 @@ func (a *app) fetchBeforeRestore(r *repo.Repository, rev, into string) (_ string
 	if !a.hasServer() || client.Produces(r, a.account(), into) {
 		return rev, nil
 	}
-	if !a.mayLogIn() {
-		if a.hosted() {
-			a.Note("This undoes only the changes that this clone has fetched. To include the newest ones of the host, run aergo pull first.")
-		}
-		return rev, nil
-	}
 
 	countsFromHead := strings.ContainsAny(rev, "~^") && !strings.ContainsAny(rev, "@#")
 	if countsFromHead { // a time is not pinned, because the fetch may bring its block
-		if rev, err = pinRevision(r, rev); err != nil {
-			return "", err
+		pinned, isWaiting, err := a.pinInPresent(r, rev, into)
+		if err != nil || isWaiting { // no fetched block comes after a waiting change
+			return rev, err
 		}
+		rev = pinned
 	}
 	_, err = a.tryFetchFirst()
 	return rev, err

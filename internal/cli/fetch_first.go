@@ -75,6 +75,24 @@ func pinRevision(r *repo.Repository, rev string) (string, error) {
 	return block.String(), err
 }
 
+// pinInPresent is pinRevision for a revision that counts the waiting changes of a branch. isWaiting tells that it names one of them.
+func (a *app) pinInPresent(r *repo.Repository, rev, branch string) (pinned string, isWaiting bool, err error) {
+	present, err := r.Present(a.ctx, branch)
+	if err != nil {
+		return "", false, err
+	}
+	pinned, err = pinRevision(present, rev)
+	if err != nil || pinned == rev {
+		return pinned, false, err
+	}
+
+	_, err = r.Ledger().Resolve(pinned)
+	if fault.Of(err).Class() == fault.ClassNotFound {
+		return pinned, true, nil
+	}
+	return pinned, false, err
+}
+
 func (a *app) noteNotFetched(cause error) {
 	a.Note("The command uses the blocks of this replica, because the newest ones cannot be fetched: %s", human.CleanLines(cause.Error()))
 }
