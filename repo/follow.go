@@ -41,7 +41,7 @@ func (s Node) FollowWith(to Peer, o FollowOptions, tell func(Pushed)) *sync.Link
 	return &sync.Link{Pair: gatedPair{pair, s.Repository}}
 }
 
-// gatedPair applies the checks of a method that writes to the work of a link.
+// gatedPair applies the checks of a method that writes to the work of a link, and lets that wait for open transactions.
 type gatedPair struct {
 	sync.Pair
 	r *Repository
@@ -52,7 +52,9 @@ func (p gatedPair) Settle(ctx context.Context, there *sync.News, anew bool) erro
 	if err := p.r.admitWrite(ctx); err != nil {
 		return err
 	}
-	return p.Pair.Settle(ctx, there, anew)
+	task := p.r.newLinkTask()
+	defer task.Resume()
+	return p.Pair.Settle(task.Context(ctx), there, anew)
 }
 
 // UntilClosed lets the link end with the repository.
@@ -67,6 +69,8 @@ func (s Node) AwaitForwarded(ctx context.Context, list []request.Request, answer
 	if err := s.checkOpen(); err != nil {
 		return err
 	}
+	s.outbox.linkWaiters.Add(1)
+	defer s.outbox.linkWaiters.Add(-1)
 
 	effects := changeReader{l: s.ledger}
 	defer effects.close()

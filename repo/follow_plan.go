@@ -54,6 +54,7 @@ func (p linkRequests) planAndSend(ctx context.Context, offered []request.Status)
 		return p.send(ctx, slices.DeleteFunc(slices.Clone(offered), func(st request.Status) bool { return isHeld[st.ID] }))
 	}
 
+	p.yieldToSender(ctx)
 	x, err := p.beginExchange(ctx, p.key, p.to, PushOptions{Careful: p.plans.Careful, Policy: p.plans.Policy})
 	if err != nil {
 		return Fetched{}, nil, err

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/txlock"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -19,7 +20,10 @@ type linkRequests struct {
 	tell  func(Pushed)
 }
 
-func (p linkRequests) RunStored(ctx context.Context) error { return p.runStored(ctx, p.key) }
+func (p linkRequests) RunStored(ctx context.Context) error {
+	txlock.TaskOf(ctx).ResumeAfter(txlock.Brief) // in case this replica now produces a branch that the link has just moved
+	return p.runStored(txlock.WithoutTask(ctx), p.key)
+}
 
 func (p linkRequests) IsHeld(id objectstore.Hash) bool { return p.outbox.isHeld(id) }
 
@@ -37,6 +41,7 @@ func (p linkRequests) Forward(ctx context.Context, ready []request.Status) (Fetc
 // send is Forward for requests that need no plan.
 func (p linkRequests) send(ctx context.Context, ready []request.Status) (Fetched, map[objectstore.Hash]error, error) {
 	p.outbox.stopHolding(ready) // a push may have sent them, or the edit before them may be dropped
+	txlock.TaskOf(ctx).Resume()
 
 	retry := map[objectstore.Hash]error{}
 	var did Pushed
@@ -102,6 +107,7 @@ func (p linkRequests) renewAllOvertaken(ctx context.Context) error {
 	if p.key == nil {
 		return nil
 	}
+	p.yieldToSender(ctx)
 	release, err := p.outbox.takeTurn(ctx)
 	if err != nil {
 		return err
@@ -113,6 +119,13 @@ func (p linkRequests) renewAllOvertaken(ctx context.Context) error {
 		return err
 	}
 	return p.renewOvertaken(p.key, ready)
+}
+
+// yieldToSender ends the link's pauses if somebody else has the turn of the outbox, and may be waiting for them.
+func (p linkRequests) yieldToSender(ctx context.Context) {
+	if len(p.outbox.turn) > 0 {
+		txlock.TaskOf(ctx).Resume()
+	}
 }
 
 func (p linkRequests) ReportCompleted(ctx context.Context) error {

@@ -3,6 +3,7 @@ package repo
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
@@ -14,6 +15,8 @@ type outbox struct {
 	turn chan struct{}
 	// writersTurn is full from the trial of a change that will wait until that is stored.
 	writersTurn chan struct{}
+	// linkWaiters counts the running calls of AwaitForwarded.
+	linkWaiters atomic.Int32
 
 	mu      sync.Mutex                // guards the following fields; it is taken after the turn
 	awaited map[objectstore.Hash]bool // the requests whose authors wait for the producer's answer now
@@ -67,6 +70,13 @@ func (o *outbox) isAwaited(id objectstore.Hash) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.awaited[id]
+}
+
+// hasWaiters reports whether anybody waits for the answer of a producer now.
+func (o *outbox) hasWaiters() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return len(o.awaited) > 0 || o.linkWaiters.Load() > 0
 }
 
 // hold replaces the held requests.

@@ -35,6 +35,13 @@ func (s signer) pauseWriters(ctx context.Context, isDryRun bool) (_ context.Cont
 	}, nil
 }
 
+// newLinkTask returns the task for one round of a link. A writer keeps its locks until the link has brought the producer's answer, so the link
+// cannot wait for that one. Validators may need the link for any commit, and move their head without it too.
+func (r *Repository) newLinkTask() *txlock.Task {
+	hasValidator := func(id [32]byte) bool { return r.validators.Has(id) }
+	return &txlock.Task{IsAwaited: r.outbox.hasWaiters, Exempts: hasValidator}
+}
+
 // settledWork is waitingWork for a reader. Between the fetch and the plan of an exchange, the work may not fit the head, and the reader
 // would miss their own rows.
 func (r *Repository) settledWork(ctx context.Context, revisions []string) ([]branchWork, error) {

@@ -31,7 +31,12 @@ func (t *Table) awaitPause(ctx context.Context, task *Task, branch [32]byte) (*p
 
 	defer yield(ctx)()
 	for since := time.Now(); ; {
-		if err := t.checkPauses(ctx, since); err != nil {
+		isLate := time.Since(since) > Timeout
+		isUrgent := task.IsAwaited != nil && (isLate || task.IsAwaited())
+		if isUrgent && p.beginNow() {
+			return p, nil
+		}
+		if err := t.checkPauses(ctx, isLate); err != nil {
 			p.end()
 			return nil, err
 		}
@@ -44,14 +49,30 @@ func (t *Table) awaitPause(ctx context.Context, task *Task, branch [32]byte) (*p
 	}
 }
 
-// checkPauses begins the pauses that are due. It fails if a task that has waited since some time must give up.
-func (t *Table) checkPauses(ctx context.Context, since time.Time) error {
+// beginNow begins a pause ahead of the open transactions and of the waiting pauses, unless another one is active.
+func (p *pause) beginNow() (hasBegun bool) {
+	t := p.table
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if first := t.firstPause(p.branch); first.isActive {
+		return first == p
+	}
+
+	others := slices.DeleteFunc(t.pauses, func(other *pause) bool { return other == p })
+	t.pauses = slices.Insert(others, 0, p)
+	p.isActive = true
+	close(p.begun)
+	return true
+}
+
+// checkPauses begins the pauses that are due. It fails if a waiting task must give up.
+func (t *Table) checkPauses(ctx context.Context, isLate bool) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.closed != nil {
 		return t.closed
 	}
-	if time.Since(since) > Timeout {
+	if isLate {
 		return fault.New(fault.LockTimeout, "Commit or roll back the open transactions, and try again.",
 			"the branch was not changed, because other writers have kept it busy for more than %s", Timeout)
 	}

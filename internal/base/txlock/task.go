@@ -10,6 +10,12 @@ import (
 // the writers of a branch, and the pause lasts for the next step too, if that comes soon. So a task that waits for the network or for a
 // person stops no writer for long.
 type Task struct {
+	// IsAwaited is set for a task on which writers depend, and reports whether one waits for it now. Then, and after [Timeout], its pause
+	// begins although transactions are open.
+	IsAwaited func() bool
+	// Exempts reports whether the task leaves the writers of a branch alone. It may be nil.
+	Exempts func(branch [32]byte) bool
+
 	mu     sync.Mutex // guards the following fields; it is taken before Table.mu
 	pauses []*pause
 	steps  int         // that are running
@@ -32,6 +38,11 @@ func (task *Task) Context(ctx context.Context) context.Context {
 	return context.WithValue(ctx, taskKey{}, task)
 }
 
+// WithoutTask returns a context for work that is no part of the task of ctx.
+func WithoutTask(ctx context.Context) context.Context {
+	return context.WithValue(ctx, taskKey{}, nil)
+}
+
 // TaskOf returns the task of a context, or nil.
 func TaskOf(ctx context.Context) *Task {
 	task, _ := ctx.Value(taskKey{}).(*Task)
@@ -44,7 +55,7 @@ func TaskOf(ctx context.Context) *Task {
 // Without a task it does nothing, because the caller may be a writer that holds locks.
 func (t *Table) Pause(ctx context.Context, branch [32]byte) (endStep func(), err error) {
 	task := TaskOf(ctx)
-	if task == nil {
+	if task == nil || task.Exempts != nil && task.Exempts(branch) {
 		return func() {}, nil
 	}
 	if task.beginStep(t, branch) {

@@ -67,25 +67,12 @@ func (d *Device) startFollowing() error {
 	return err
 }
 
-// submit runs a command that writes. Beside a follower, that waits for the verdict of the office, so it can lose against another writer
-// as it would there. It then says so, and is repeated.
-func (d *Device) submit(args ...string) (string, error) {
-	for {
-		output, err := d.command(args...)
-		hasMoved := fault.Is(err, fault.WorkingCopyBehind) && strings.Contains(err.Error(), "has changed on the branch while")
-		hasLost := hasMoved || fault.Is(err, fault.SerializationFailure)
-		if !hasLost || d.Entrance != byFollow {
-			return output, err
-		}
-	}
-}
-
 func (d *Device) writeByCommand(w Write) error {
 	script := strings.Join(w.Statements, "; ")
 	if len(w.Statements) > 1 {
 		script = "BEGIN; " + script + "; COMMIT"
 	}
-	_, err := d.submit("sql", script)
+	_, err := d.command("sql", script)
 	return err
 }
 

@@ -320,7 +320,7 @@ func awaitsSync(err error) bool {
 
 func (d *Device) commit(takesBranch bool) (wasClean bool, err error) {
 	if d.db == nil {
-		output, err := d.submit("commit", "--both", fmt.Sprint("--ours=", takesBranch))
+		output, err := d.command("commit", "--both", fmt.Sprint("--ours=", takesBranch))
 		return err == nil && strings.Contains(output, "Nothing to commit"), err
 	}
 	result, err := workcopy.Commit(ctx, d.db, "app", workcopy.CommitOptions{KeepBoth: true, TakeBranch: takesBranch})
