@@ -1,9 +1,12 @@
 package aergo_test
 
 import (
+	"net/http"
 	"testing"
 
 	aergo "github.com/aergo-git/aergo-git"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sync"
 )
 
 // An undecided conflict hides a commit that has counted a visit. The next commit counts from the old value, so the two collide.
@@ -51,4 +54,20 @@ func TestAWriteThatCollidesWithAHiddenOneIsAConflict(t *testing.T) {
 			o.wantSame(van)
 		})
 	}
+}
+
+// A fetch alone leaves the clone as a crash in the middle of a Sync does.
+func TestAnOfflineSyncMergesWritesThatAnEarlierFetchHasHidden(t *testing.T) {
+	o := newOffice(t)
+	must(o.Database("crm").Exec("CREATE TABLE visit (id INTEGER PRIMARY KEY, note)"))
+	van := o.editor(aergo.Conflict.KeepBoth)
+	must(o.Database("crm").Exec("INSERT INTO visit (note) VALUES ('office')"))
+	must(van.Database("crm").Exec("INSERT INTO visit (note) VALUES ('van')"))
+	remote := &sync.Client{Address: must(sync.ParseAddress(o.address)), Key: van.Key(), HTTP: &http.Client{Transport: o}}
+	must(van.Repository().Fetch(ctx, remote, repo.FetchOptions{}))
+	wantValue(t, van.Database("crm"), "office", "SELECT group_concat(note) FROM visit")
+
+	o.isDown.Store(true)
+	wantError(t, errorOf(van.Sync(ctx)), aergo.ErrNetwork)
+	wantValue(t, van.Database("crm"), "office,van", "SELECT group_concat(note) FROM visit")
 }

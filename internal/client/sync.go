@@ -186,13 +186,13 @@ func (run *syncRun) holdsWork() bool {
 	return slices.ContainsFunc(run.report.Plans, func(p repo.PlannedWork) bool { return p.Err != nil })
 }
 
-// hasUnplannedBlocks reports whether work may wait whose plan has not seen the last fetch: the connection broke, or it was written meanwhile.
-// stop is the error of the exchange.
+// hasUnplannedBlocks reports whether work may wait whose plan has not seen the last fetch: it was written meanwhile, or the connection broke.
+// In that case the fetch may be that of an earlier process. stop is the error of the exchange.
 func (run *syncRun) hasUnplannedBlocks(stop error) bool {
-	if run.Key == nil || run.report.Blocks == 0 || run.holdsWork() {
+	if run.Key == nil || run.holdsWork() {
 		return false
 	}
-	return stop == nil || errors.Is(stop, repo.ErrNetwork)
+	return stop == nil && run.report.Blocks > 0 || errors.Is(stop, repo.ErrNetwork)
 }
 
 // fitWaiting plans that work. Otherwise reads would omit a write that collides with the new blocks, and the program would not know.
