@@ -187,6 +187,7 @@ var methods = []method{
 		_, err := s.Merge(ctx, k, "eu", repo.MergeOptions{Consistent: true})
 		return err
 	}},
+	{"PeekConflicts", "AG05", func(s *story, k crypto.Signer) error { _, err := s.PeekConflicts(ctx, k, "main"); return err }},
 	{"Conflicts", "AG05", func(s *story, k crypto.Signer) error { _, err := s.Conflicts(ctx, k, "main"); return err }},
 	{"Settle", "AG05", func(s *story, k crypto.Signer) error {
 		_, err := s.Settle(ctx, k, "main", request.Choice{Take: merge.Ours})

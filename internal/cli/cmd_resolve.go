@@ -66,7 +66,7 @@ func runResolve(a *app, c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	into := c.String("into")
-	open, err := r.Conflicts(a.ctx, key, into)
+	open, err := r.PeekConflicts(a.ctx, key, into)
 	if err != nil {
 		return err
 	}
@@ -142,6 +142,11 @@ func runResolve(a *app, c *ucli.Context, r *repo.Repository) error {
 		if !a.inTerminal || a.JSON {
 			return fault.New(fault.ConfirmationNeeded, "aergo resolve --theirs", "this command asks about each conflict, but there is no terminal")
 		}
+		if open.OfPush { // the walk shows them
+			if open, err = r.Conflicts(a.ctx, key, into); err != nil {
+				return err
+			}
+		}
 		if choices, err = a.merges().Walk(a.stdin, into, open.Conflicts); err != nil {
 			return err
 		}
@@ -159,6 +164,10 @@ func runResolve(a *app, c *ucli.Context, r *repo.Repository) error {
 		}
 	}
 	m, err := a.sending(r).Settle(a.ctx, key, into, choices...)
+	if m.HasChanged && fault.Is(err, fault.ReplayDiffers) {
+		a.Note("Nothing was resolved, because the branch has got other values since the conflicts were shown. Choose again.")
+		return a.openState(m, a.merges().AllConflictLines)
+	}
 	if err != nil {
 		return err
 	}

@@ -248,10 +248,9 @@ func (d *Device) resolve(c aergo.Conflict) aergo.Choice {
 	return c.TakeTheirs()
 }
 
-// keepsOwnValue chooses between two values of the contested cell. A follower gives way: it fetches between aergo conflicts and aergo resolve,
-// so the test could not tell which value the choice replaces.
+// keepsOwnValue chooses between two values of the contested cell.
 func (d *Device) keepsOwnValue(own, other any) bool {
-	keepsOwn := d.random.IntN(2) == 0 && d.Entrance != byFollow
+	keepsOwn := d.random.IntN(2) == 0
 	if keepsOwn {
 		giveUp(without(tokensIn(other), tokensIn(own)))
 	} else {
