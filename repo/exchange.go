@@ -30,6 +30,7 @@ type exchange struct {
 	key     crypto.Signer
 	to      Target
 	options PushOptions
+	isLink  bool
 
 	narrow  func(context.Context, *plannedPush) error // takes further requests out of a planned push
 	refused refusalHandler

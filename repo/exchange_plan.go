@@ -145,6 +145,9 @@ func (x *exchange) prepare(ctx context.Context, by signer) (PlannedWork, error) 
 	for hasChosen := false; ; hasChosen = true {
 		p, err := x.r.prepareWork(ctx, by, o)
 		p.restates = p.restates || hasChosen
+		if err == nil {
+			err = x.r.noteShown(by.record.ID, p.MergeResult, x.isLink)
+		}
 		if err != nil || len(p.Conflicts) == 0 || o.Resolve == nil {
 			return p, err
 		}

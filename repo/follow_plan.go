@@ -66,6 +66,7 @@ func (p linkRequests) planAndSend(ctx context.Context, offered []request.Status)
 	}
 
 	retry := map[objectstore.Hash]error{}
+	x.isLink = true
 	x.refused = p.storingRefusals(retry)
 	x.narrow = func(ctx context.Context, push *plannedPush) error {
 		return p.planOthersWork(ctx, push, x.options.Careful)

@@ -306,11 +306,17 @@ func (r *Repository) settlePush(ctx context.Context, by signer, choices []reques
 	}
 	defer release()
 
+	endStep, err := r.locks.Pause(ctx, by.record.ID)
+	if err != nil {
+		return MergeResult{}, err
+	}
+	defer endStep()
+
 	p, _, err := r.resumed(by, true)
 	if err != nil {
 		return MergeResult{}, err
 	}
-	res, err := r.continuePlan(ctx, by, p, choices, true)
+	res, err := r.continueShown(ctx, by, p, choices)
 	if err != nil {
 		return res, err
 	}
