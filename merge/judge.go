@@ -94,11 +94,11 @@ func newJudge(past *Past, guard *Guard, terms Terms) judge {
 func (p *Planner) judgesEdits() bool { return p != nil && !p.terms.AllowChanged }
 
 // needsJudge tells whether the loss of a transaction would be that of a person's work on rows.
-func needsJudge(h sqlcontract.Header) bool { return MayBeEdit(h) || h.IsRevert() }
+func (j *judge) needsJudge(h sqlcontract.Header) bool { return MayBeEdit(h) || j.isRevert(h) }
 
 // expectPicks tells the planner, which may be nil, the transactions of a cherry-pick.
 func (p *Planner) expectPicks(picks []Pick) error {
-	if !p.judgesEdits() || !slices.ContainsFunc(picks, func(p Pick) bool { return needsJudge(p.Transaction.Header()) }) {
+	if !p.judgesEdits() || !slices.ContainsFunc(picks, func(pick Pick) bool { return p.judge.needsJudge(pick.Transaction.Header()) }) {
 		return nil
 	}
 	_, err := p.judge.prepare(picks, nil)
@@ -107,7 +107,7 @@ func (p *Planner) expectPicks(picks []Pick) error {
 
 // expectCandidates tells the planner, which may be nil, the transactions of a merge.
 func (p *Planner) expectCandidates(candidates []Candidate, verified []sqlcontract.VerifiedTransaction) error {
-	if !p.judgesEdits() || !slices.ContainsFunc(verified, func(t sqlcontract.VerifiedTransaction) bool { return needsJudge(t.Header()) }) {
+	if !p.judgesEdits() || !slices.ContainsFunc(verified, func(t sqlcontract.VerifiedTransaction) bool { return p.judge.needsJudge(t.Header()) }) {
 		return nil
 	}
 	picks, positions := make([]Pick, len(candidates)), make([]int, len(candidates))

@@ -624,7 +624,7 @@ func (r *restater) bringChanged(e *step, held []sqlcontract.RowChange) error {
 
 // bringExcluded decides about a step that has failed.
 func (r *restater) bringExcluded(e *step, o Outcome) error {
-	if e.header.IsRevert() {
+	if r.isRevert(e.header) {
 		return r.bringExcludedRevert(e, o)
 	}
 	if e.class == action || e.class == tracked || isRefusal(o.Receipt.Code) {

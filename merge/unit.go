@@ -196,7 +196,7 @@ func (j *judge) classifyRevert(e *step) error {
 
 func (j *judge) classify(e *step) error {
 	h := e.header
-	if e.args != nil && h.IsRevert() && !sqlcontract.IsSystem(h.Contract) {
+	if e.args != nil && j.isRevert(h) && !sqlcontract.IsSystem(h.Contract) {
 		return j.classifyRevert(e)
 	}
 	if e.args == nil || !MayBeEdit(h) {

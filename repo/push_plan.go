@@ -189,7 +189,7 @@ func (r *Repository) excludesDependentEdit(ctx context.Context, rec branch.Recor
 	blocks := r.newProvisionalBlocks()
 	defer blocks.release()
 	for _, step := range script.Steps {
-		if step.Included || step.IsSettled() || !step.MayBeEdit() {
+		if step.Included || step.IsSettled() || !isEditHeader(step.Transaction.Header()) {
 			continue
 		}
 		alone := request.Step{ID: step.Transaction.ID(), Transactions: []sqlcontract.Transaction{step.Transaction.Raw()}}
@@ -210,7 +210,7 @@ func excludesNeededEdit(script merge.Script) (bool, error) {
 	for _, step := range script.Steps {
 		h := step.Transaction.Header()
 		if !step.Included && !step.IsSettled() {
-			isExcluded[h.Once()] = step.MayBeEdit()
+			isExcluded[h.Once()] = isEditHeader(h)
 			continue
 		}
 		if isLeftOut := !step.Included && len(step.Requests) == 0; isLeftOut {

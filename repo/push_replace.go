@@ -195,6 +195,11 @@ func (g *group) addScriptStep(step merge.ScriptStep, planned merge.Outcome) erro
 			return err
 		}
 	}
+	undone, err := g.undoneSums(step.Transaction)
+	if err != nil {
+		return err
+	}
+
 	original := step.Transaction.Header()
 	for i, q := range step.Requests {
 		q.Restates = nil // no block will have the original
@@ -203,11 +208,34 @@ func (g *group) addScriptStep(step merge.ScriptStep, planned merge.Outcome) erro
 		if i == len(step.Requests)-1 && !step.Included { // see push_replaced.go
 			q.Salt, q.Keyed = original.Salt, original.Keyed
 		}
+		if q.Action == sqlcontract.RowChanges && !step.Included { // so that nobody reverts the same difference again
+			q.Undoes = undone
+		}
 		if err := g.addSigned(q); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// undoneSums returns sqlcontract.Header.Undoes for the row changes that take the place of a transaction.
+func (g *group) undoneSums(t sqlcontract.VerifiedTransaction) ([]objectstore.Hash, error) {
+	h := t.Header()
+	if !h.IsRevert() {
+		return h.Undoes(), nil
+	}
+	contract, _, _, err := g.Session().Contract(h.Contract)
+	if fault.Is(err, fault.NotDeployed) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	isSum := func(rule sqlcontract.MergeRule) bool { return rule.By == "DELTA" }
+	if !slices.ContainsFunc(contract.Rules, isSum) {
+		return nil, nil
+	}
+	return h.TakenBack(), nil
 }
 
 // addSigned signs a request for the state of the trial, runs it, and keeps it.
@@ -218,6 +246,11 @@ func (g *group) addSigned(q sqlcontract.Request) error {
 	}
 	if err := g.fitToSession(&p, Call{}); err != nil {
 		return err
+	}
+	if q.Kind == sqlcontract.KindPatch {
+		if err := g.addRewindBasis(&p.request, uint64(g.Parent().Number)); err != nil {
+			return err
+		}
 	}
 	t, err := p.sign(nil)
 	if err != nil {
@@ -356,7 +389,7 @@ func requestOf(t sqlcontract.VerifiedTransaction) (q sqlcontract.Request, err er
 	q = sqlcontract.Request{
 		Kind: h.Kind, Contract: h.Contract, Action: h.Action, Args: maps.Clone(t.Arguments()), Preconditions: h.Preconditions,
 		Salt: h.Salt, Keyed: h.Keyed, Created: time.UnixMilli(h.Created), Expiry: time.UnixMilli(h.Expiry),
-		GasLimit: h.GasLimit, Message: h.Message(),
+		GasLimit: h.GasLimit, Message: h.Message(), Reverts: h.TakenBack(), Undoes: h.Undoes(),
 	}
 	if h.Kind == sqlcontract.KindDeploy { // the merged source may be longer, and its migration may meet more rows
 		q.GasLimit = sqlcontract.MaxGas

@@ -403,10 +403,15 @@ func staysError(why error, id objectstore.Hash, isConflict bool) error {
 	return fault.New(f.ID, next, "%s", f.What)
 }
 
-// mayBeEdit reports whether an encoded header may be that of a deploy, of SQL or of an import.
+// isEditHeader reports whether a header may be that of a deploy, of SQL, of an import or of a revert.
+func isEditHeader(h sqlcontract.Header) bool {
+	return merge.MayBeEdit(h) || h.IsRevert() || h.Undoes() != nil
+}
+
+// mayBeEdit is isEditHeader for an encoded header.
 func mayBeEdit(header []byte) bool {
 	h, err := sqlcontract.DecodeHeader(header)
-	return err == nil && merge.MayBeEdit(h)
+	return err == nil && isEditHeader(h)
 }
 
 // isEditRequest reports whether a request is a unit, or a transaction that may be an edit.

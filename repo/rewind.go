@@ -19,7 +19,8 @@ type rewinder struct {
 	dryRun    bool
 	resumable bool // running it again completes it, so validators may get it in parts
 	makePlan  func(*draft) (*rewind.Plan, error)
-	whole     bool // even a large plan must not run in parts
+	whole     bool   // even a large plan must not run in parts
+	seen      uint64 // the number of the head, if the transactions will wait in this replica
 
 	rewound
 }
@@ -133,10 +134,20 @@ func (w *rewinder) try(ctx context.Context, d *draft) (err error) {
 
 // runStep signs a step, and runs it in a draft.
 func (w *rewinder) runStep(d *draft, s rewind.Step) error {
-	t, err := d.sign(s.Request)
+	p, err := d.prepareCall(s.Request, preparation{})
 	if err != nil {
 		return err
 	}
+	if w.seen > 0 {
+		if err := d.addRewindBasis(&p.request, w.seen); err != nil {
+			return err
+		}
+	}
+	t, err := p.sign(nil)
+	if err != nil {
+		return err
+	}
+
 	receipt, err := d.runSigned(t)
 	if err != nil {
 		return err
@@ -147,6 +158,23 @@ func (w *rewinder) runStep(d *draft, s rewind.Step) error {
 	if w.transaction = t.ID(); !w.inParts() {
 		w.signed = append(w.signed, t)
 	}
+	return nil
+}
+
+// addRewindBasis records in a waiting step of a revert or restore the number of the block from which its push is planned.
+func (d *draft) addRewindBasis(q *sqlcontract.Request, seen uint64) error {
+	engine, err := d.r.ledger.CurrentEngine()
+	if err != nil || engine < 2 { // engine 1 cannot restate it
+		return err
+	}
+	if q.Kind == sqlcontract.KindDeploy {
+		return d.addSeenBlock(q, seen)
+	}
+	versions, err := d.Session().Versions(q.Contract)
+	if err != nil {
+		return err
+	}
+	q.Basis = &sqlcontract.Basis{Versions: versions, Seen: seen}
 	return nil
 }
 
@@ -260,6 +288,11 @@ func (w *rewinder) request(ctx context.Context, to courier) error {
 func (w *rewinder) beginTrial(ctx context.Context, to courier) (_ *draft, err error) {
 	r, name := w.r, string(w.record.Name)
 	if to.queues() {
+		head, err := r.ledger.History().ReadHead(r.ledger.Store(), w.record.ID)
+		if err != nil {
+			return nil, err
+		}
+		w.seen = uint64(head.Number)
 		if r, err = r.Present(ctx, name); err != nil {
 			return nil, err
 		}
