@@ -77,16 +77,9 @@ func (r *Repository) rejectionOfContribution(key crypto.Signer, q request.Reques
 		return nil, err
 	}
 
-	rejection, err := r.signRejection(key, q, reasonOf(refusal))
+	rejection, err := r.signRejection(key, q, refusal.AsReason())
 	if ledger.IsDenial(err) { // the branch is somebody else's
 		return nil, nil
 	}
 	return rejection, err
-}
-
-// reasonOf returns a refusal as the reason of a rejection.
-func reasonOf(f *request.Refusal) string {
-	const maxRunes = 900 // of four bytes each, which a rejection can hold
-	text := []rune(f.Text)
-	return "it was not admitted: " + string(text[:min(len(text), maxRunes)]) + " [" + f.Code + "]"
 }

@@ -14,7 +14,27 @@ import (
 )
 
 // The push of a contribution is planned on the blocks that the server has, while the creator of the branch may have newer ones. So the
-// creator plans it again. Only its author can restate it, so it is refused unless a careful merge would replay it as it is.
+// creator plans it again. Only its author can restate it, so it is returned unless a careful merge would replay it as it is.
+
+// isUnregistered reports whether the waiting work of a branch goes to its creator.
+func (r *Repository) isUnregistered(id branch.ID) (bool, error) {
+	state, err := r.ledger.DD().Head()
+	if err != nil {
+		return false, err
+	}
+	_, isRegistered, err := state.Branch(id)
+	return !isRegistered, err
+}
+
+// returnsCollisions reports whether the creator of a branch is known to plan this replica's work again. A push then plans carefully, and signs
+// the work for the head of its plan. Otherwise the creator would return it for the same cause.
+func (r *Repository) returnsCollisions(id branch.ID) (bool, error) {
+	hasReturned, err := request.HasReturnedAny(r.ledger, id)
+	if err != nil || !hasReturned {
+		return false, err
+	}
+	return r.isUnregistered(id)
+}
 
 // A contributedWork has consecutive contributions that one account has made on one block of a branch.
 type contributedWork struct {
@@ -144,6 +164,6 @@ func (r *Repository) checkReplays(ctx context.Context, work contributedWork) err
 	if len(res.Conflicts) > 0 {
 		collision = "its edits collide at " + conflictPaths(res.Conflicts)
 	}
-	return fault.New(fault.ReplayDiffers, "Its author can fetch the branch, and make the change again.",
+	return fault.New(fault.ReplayDiffers, "It goes back to its author, whose next push merges it.",
 		"branch %s has changed since this work was made, and %s", work.on.Name, collision)
 }

@@ -147,7 +147,8 @@ type refusalHandler func(objectstore.Batch, request.Status, Answer) error
 // settleRefused deletes a request that a push has not got admitted, unless it stays for a decision of its author.
 func (r *Repository) settleRefused(b objectstore.Batch, a Answer, stays bool) error {
 	id := a.Summary.Transaction
-	if !stays && !MeaningChanged(a.Err) && !lacksNeeded(a.Err) {
+	needsPlan := MeaningChanged(a.Err) || lacksNeeded(a.Err) || request.RefusalOf(a.Err).AsksForPlan()
+	if !stays && !needsPlan {
 		return request.Drop(r.ledger, b, id)
 	}
 	isRelayed, err := request.Relayed(r.ledger, id)

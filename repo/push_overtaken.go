@@ -3,6 +3,7 @@ package repo
 import (
 	"crypto"
 
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -89,7 +90,7 @@ func (r *Repository) renewOvertaken(key crypto.Signer, list []request.Status) er
 }
 
 // overtakenMembers returns the ids of the edits in a stored request whose salts a failure has used up. That is the edit's own failure, or that
-// of its original, if a plan has replaced it while it was on its way.
+// of its original, if a plan has replaced it while it was on its way. A returned contribution needs new salts too, because servers keep its rejection.
 func (r *Repository) overtakenMembers(st request.Status) (ids []objectstore.Hash, err error) {
 	isOvertaken, err := request.Overtaken(r.ledger, st)
 	if err != nil {
@@ -97,6 +98,13 @@ func (r *Repository) overtakenMembers(st request.Status) (ids []objectstore.Hash
 	}
 	if isOvertaken {
 		return []objectstore.Hash{st.ID}, nil
+	}
+	isReturned, err := request.Returned(r.ledger, st.ID)
+	if err != nil {
+		return nil, err
+	}
+	if isReturned && st.Ready {
+		return slicesx.Map(st.Request.Transactions(), sqlcontract.Transaction.ID), nil
 	}
 	if !st.Ready || !isEditRequest(st.Request) {
 		return nil, nil

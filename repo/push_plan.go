@@ -74,6 +74,11 @@ func (r *Repository) planPush(ctx context.Context, by signer, o MergeOptions) (t
 	if err != nil {
 		return total, err
 	}
+	mayBeReturned, err := r.returnsCollisions(by.record.ID)
+	if err != nil {
+		return total, err
+	}
+	o.Careful = o.Careful || mayBeReturned
 
 	for done := 0; ; {
 		work, found, err := r.nextStage(ctx, by, total.Target, done)
@@ -166,7 +171,15 @@ func (r *Repository) planWholeUnits(ctx context.Context, by signer, work drafted
 // which it was made. If it needs earlier work there, and this plan replaces that work, the plan is a careful one, so the author decides now.
 // The same holds if the replacement would take along an edit that needs a refused one.
 func (r *Repository) planStage(ctx context.Context, by signer, work draftedWork, o MergeOptions) (MergeResult, merge.Script, error) {
+	mayBeReturned, err := r.returnsCollisions(by.record.ID)
+	if err != nil {
+		return MergeResult{}, merge.Script{}, err
+	}
+
 	res, script, err := r.planDraftedWork(ctx, by, work, o)
+	if mayBeReturned && slices.ContainsFunc(script.Steps, merge.ScriptStep.MayBeEdit) {
+		res.restates = true
+	}
 	replacesWork := res.restates && len(res.Conflicts) == 0
 	if err != nil || o.Careful || !replacesWork {
 		return res, script, err

@@ -272,14 +272,22 @@ func (g *group) addPlanned(t sqlcontract.VerifiedTransaction) error {
 	return nil
 }
 
-// addIncluded runs a transaction that the plan includes, and keeps it. It signs it again if an ordinary block would refuse it.
+// addIncluded runs a transaction that the plan includes, and keeps it. It signs it again if an ordinary block would refuse it. It also
+// signs a contribution again, because the creator of the branch judges that by the block which it has seen.
 func (g *group) addIncluded(planned merge.Outcome) error {
+	isContribution, err := g.r.isUnregistered(g.record.ID)
+	if err != nil {
+		return err
+	}
+
 	t := planned.Transaction
 	if t.Header().Kind == sqlcontract.KindDeploy {
-		return g.addIncludedDeploy(planned)
+		return g.addIncludedDeploy(planned, isContribution)
 	}
-	if err := g.addPlanned(t); !MeaningChanged(err) && !lacksNeeded(err) {
-		return err
+	if !isContribution || !isEditHeader(t.Header()) {
+		if err := g.addPlanned(t); !MeaningChanged(err) && !lacksNeeded(err) {
+			return err
+		}
 	}
 
 	q, err := requestOf(t)
@@ -290,13 +298,13 @@ func (g *group) addIncluded(planned merge.Outcome) error {
 }
 
 // addIncludedDeploy is addIncluded for a deploy. An outdated one is replaced by a deploy of the merged source.
-func (g *group) addIncludedDeploy(planned merge.Outcome) error {
+func (g *group) addIncludedDeploy(planned merge.Outcome, isContribution bool) error {
 	t := planned.Transaction
 	versions, err := g.Session().Versions(t.Header().Contract)
 	if err != nil {
 		return err
 	}
-	if replacesActive(t.Header(), versions) {
+	if replacesActive(t.Header(), versions) && !isContribution {
 		if err := g.addPlanned(t); !lacksNeeded(err) {
 			return err
 		}

@@ -19,20 +19,21 @@ import (
 // that its producer has refused. refSender has the sender of a refused request, to save parsing it. refAhead has the
 // answer that this copy gave to a stored call. refSent exists if a server also stores the request for its producer.
 // refStep has the same value for the transactions of one KeepTogether. refRelayed exists if a transaction or a unit is relayed.
-// refTried has the block of NoteTried.
+// refTried has the block of NoteTried. refReturned exists after NoteReturned.
 const (
-	refRequest = "request/"
-	refRefused = "refused/"
-	refSender  = "sender/"
-	refAhead   = "ahead/"
-	refSent    = "sent/"
-	refStep    = "step/"
-	refRelayed = "relayed/"
-	refTried   = "tried/"
+	refRequest  = "request/"
+	refRefused  = "refused/"
+	refSender   = "sender/"
+	refAhead    = "ahead/"
+	refSent     = "sent/"
+	refStep     = "step/"
+	refRelayed  = "relayed/"
+	refTried    = "tried/"
+	refReturned = "returned/"
 )
 
 // notePlaces has the prefixes of all refs that belong to a request, except refRequest.
-var notePlaces = []string{refRefused, refSender, refAhead, refSent, refStep, refRelayed, refRejected, refTried}
+var notePlaces = []string{refRefused, refSender, refAhead, refSent, refStep, refRelayed, refRejected, refTried, refReturned}
 
 // IsRequestRef reports whether a ref of the store holds a request that is not refused.
 func IsRequestRef(name string) bool { return strings.HasPrefix(name, refRequest) }

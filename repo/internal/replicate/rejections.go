@@ -50,6 +50,14 @@ func (r *Replica) takeRejection(q request.Request, did *Fetched) error {
 	if did.rejectedThere = append(did.rejectedThere, q.ID()); refused {
 		return nil
 	}
+	mayReturn, err := request.MayReturn(r.ledger, q)
+	if err != nil {
+		return err
+	}
+	if mayReturn {
+		return r.pipeline.Update(func(b objectstore.Batch) error { return request.NoteReturned(r.ledger, b, q) })
+	}
+
 	st, err := request.Look(r.ledger, q)
 	did.Rejected = append(did.Rejected, st)
 	return cmp.Or(err, r.pipeline.Update(func(b objectstore.Batch) error { return request.Refuse(r.ledger, b, q.ID(), q.Refused) }))
