@@ -65,7 +65,7 @@ func (ac *acceptor) withCondition(judge sync.Judge) sync.Judge {
 		}
 
 		var verdicts []sync.Verdict // a slow reader must not prolong the pause
-		err := ac.whileHeadsAre(ctx, condition.Heads, func() error {
+		err := ac.whileHeadsAre(ctx, condition, func() error {
 			return judge(ctx, list, func(more []sync.Verdict) error {
 				verdicts = append(verdicts, more...)
 				return nil
@@ -86,24 +86,27 @@ func (ac *acceptor) withCondition(judge sync.Judge) sync.Judge {
 	}
 }
 
-// whileHeadsAre pauses the writers of some branches, and calls run unless one of their heads has moved.
-func (ac *acceptor) whileHeadsAre(ctx context.Context, planned []sync.PlannedHead, run func() error) error {
+// whileHeadsAre calls run unless a head of a condition has moved. It pauses the writers of the branches that this server produces.
+func (ac *acceptor) whileHeadsAre(ctx context.Context, condition sync.Condition, run func() error) error {
 	byBranch := func(a, b sync.PlannedHead) int { return bytes.Compare(a.Branch[:], b.Branch[:]) }
 	hasMoved := false
-	for _, p := range slices.SortedFunc(slices.Values(planned), byBranch) { // so two pushes never wait for each other
-		mayPause, err := ac.mayPause(p.Branch)
+	for _, p := range slices.SortedFunc(slices.Values(condition.Heads), byBranch) { // so two pushes never wait for each other
+		mayWrite, produces, err := ac.rightsOn(p.Branch)
 		if err != nil {
 			return err
 		}
-		if !mayPause {
+		isChecked := produces || condition.ChecksOnArrival
+		if !mayWrite || !isChecked {
 			continue
 		}
 
-		endStep, err := ac.locks.Pause(ctx, p.Branch)
-		if err != nil {
-			return err
+		if produces {
+			endStep, err := ac.locks.Pause(ctx, p.Branch)
+			if err != nil {
+				return err
+			}
+			defer endStep()
 		}
-		defer endStep()
 		head, err := branch.Head(ac.ledger.Store(), p.Branch)
 		if err != nil {
 			return err
@@ -117,20 +120,24 @@ func (ac *acceptor) whileHeadsAre(ctx context.Context, planned []sync.PlannedHea
 	return run()
 }
 
-// mayPause reports whether this server alone makes the blocks of a branch, and the client may write there.
-func (ac *acceptor) mayPause(id branch.ID) (bool, error) {
+// rightsOn reports whether the client may write on a branch, and if so, whether this server alone makes its blocks.
+func (ac *acceptor) rightsOn(id branch.ID) (mayWrite, produces bool, err error) {
+	rec := ac.visible.SignedFor(id[:])
+	if rec.Name == "" {
+		return false, false, nil
+	}
 	state, err := ac.ledger.DD().Head()
 	if err != nil {
-		return false, err
+		return false, false, err
 	}
-	produces, err := ac.produces(state, id[:])
-	if err != nil || !produces {
-		return false, err
+	err = ledger.May(state, dd.RightWrite, ac.account, rec)
+	if ledger.IsDenial(err) {
+		return false, false, nil
+	}
+	if err != nil {
+		return false, false, err
 	}
 
-	err = ledger.May(state, dd.RightWrite, ac.account, ac.visible.SignedFor(id[:]))
-	if ledger.IsDenial(err) {
-		return false, nil
-	}
-	return err == nil, err
+	produces, err = ac.produces(state, id[:])
+	return true, produces, err
 }

@@ -23,6 +23,9 @@ import (
 // maxTries is how often an exchange plans and sends. Two tries are enough for a producer that holds the branch after the first.
 const maxTries = 5
 
+// checkedTries is how many tries have sync.Condition.ChecksOnArrival. If all had it, nothing would arrive at busy validators.
+const checkedTries = 2
+
 // An exchange takes the requests that wait in this replica to another one, for PushWork and for a link of Follow. Each try plans the work on
 // the fetched head, and sends it on the condition that the head is still the same. For the producer's side, see accept_condition.go.
 type exchange struct {
@@ -98,7 +101,7 @@ func (x *exchange) run(ctx context.Context, ready []request.Status) error {
 		}
 
 		hold := time.Duration(try) * (txlock.Brief + 2*time.Since(began))
-		isOutdated, err := x.send(ctx, hold)
+		isOutdated, err := x.send(ctx, x.condition(try, hold))
 		if err != nil || !isOutdated {
 			return errors.Join(err, x.completeAnswers())
 		}
@@ -124,8 +127,8 @@ func (x *exchange) plan(ctx context.Context, ready []request.Status) error {
 }
 
 // send sends the planned requests, and fetches. isOutdated tells that edits still wait, because their plan has not seen the head that they
-// met. hold is the time that the next try may need.
-func (x *exchange) send(ctx context.Context, hold time.Duration) (isOutdated bool, err error) {
+// met.
+func (x *exchange) send(ctx context.Context, condition sync.Condition) (isOutdated bool, err error) {
 	ready := x.planned.ready
 	if len(ready) == 0 {
 		return false, nil
@@ -135,7 +138,6 @@ func (x *exchange) send(ctx context.Context, hold time.Duration) (isOutdated boo
 	}
 
 	did := Pushed{Fetched: x.did.Fetched}
-	condition := x.condition(hold)
 	conditional := sync.WithCondition(ctx, condition)
 	cut := x.r.deliver(conditional, x.to, ready, x.options.FetchOptions, &did, x.refused)
 	x.did.Fetched = did.Fetched
@@ -163,9 +165,10 @@ func (x *exchange) send(ctx context.Context, hold time.Duration) (isOutdated boo
 	return true, err
 }
 
-// condition returns the condition of the next try. Calls of actions need none, because their contracts judge them on any head.
-func (x *exchange) condition(hold time.Duration) sync.Condition {
-	c := sync.Condition{Sender: x.sender, HoldMillis: uint32(min(hold, maxHold).Milliseconds())}
+// condition returns the condition of a try. Calls of actions need none, because their contracts judge them on any head.
+// hold is the time that the next try may need.
+func (x *exchange) condition(try int, hold time.Duration) sync.Condition {
+	c := sync.Condition{Sender: x.sender, HoldMillis: uint32(min(hold, maxHold).Milliseconds()), ChecksOnArrival: try <= checkedTries}
 	for _, st := range x.planned.ready {
 		block, isPlanned := x.planned.edits[st.ID]
 		head := sync.PlannedHead{Branch: st.Request.BranchID(), Block: block}

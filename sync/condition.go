@@ -17,12 +17,14 @@ const conditionHeader = "Aergo-Condition"
 // moved, the push fails with AG0605, and none of its requests run. The server then holds the branch for the sender's next push, so that a
 // busy branch cannot outrun every plan. A push without requests only gives that turn up.
 //
-// Validators, servers that only relay, and releases before 1.3 ignore the condition.
+// Validators and servers that only relay cannot hold a branch, see ChecksOnArrival. Releases before 1.3 ignore the condition.
 type Condition struct {
 	Sender objectstore.Hash `cbor:"1,keyasint"` // random, and the same for all tries of one exchange
 	Heads  []PlannedHead    `cbor:"2,keyasint,omitempty"`
 	// HoldMillis is how long the sender needs to fetch, plan and push again.
 	HoldMillis uint32 `cbor:"3,keyasint,omitempty"`
+	// ChecksOnArrival asks a server that cannot hold a branch to compare its head all the same. Other work may still run first.
+	ChecksOnArrival bool `cbor:"4,keyasint,omitempty"`
 }
 
 // A PlannedHead is the block that a plan has taken for the head of a branch.
