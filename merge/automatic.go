@@ -73,6 +73,7 @@ func Automatic(ctx context.Context, past *Past, s *sqlcontract.Session,
 	if len(candidates) > 0 {
 		past.Guard.expect(candidates[len(candidates)-1].Block)
 	}
+	past.planner.watch(s)
 	if err := past.planner.expectCandidates(candidates, verified); err != nil {
 		return nil, err
 	}

@@ -18,6 +18,7 @@ type Candidate struct {
 	Position int
 
 	status   sqlcontract.Status // its last verdict on the source's line
+	changed  uint64             // the number of rows that it has changed there
 	kind     sqlcontract.TransactionKind
 	account  objectstore.Account
 	once     sqlcontract.Once
@@ -97,6 +98,7 @@ func candidates(history *branch.History, blocks []lineBlock) ([]Candidate, error
 				}
 				if later {
 					all[at].Block, all[at].Position, all[at].status = b.ID, i, e.status
+					all[at].changed = e.changed
 				}
 				continue
 			}
@@ -197,7 +199,7 @@ func readBlock(history *branch.History, b branch.Block) ([]Candidate, error) {
 		if err != nil {
 			return nil, err
 		}
-		entries[i] = Candidate{Transaction: t, status: r.Status, kind: h.Kind, account: h.Account, by: h.By, once: h.Once(), contract: h.Contract, ofMerge: h.OfMerge(), keyed: h.Keyed, edits: MayBeEdit(h)}
+		entries[i] = Candidate{Transaction: t, status: r.Status, changed: r.Changed, kind: h.Kind, account: h.Account, by: h.By, once: h.Once(), contract: h.Contract, ofMerge: h.OfMerge(), keyed: h.Keyed, edits: MayBeEdit(h)}
 	}
 	return entries, nil
 }

@@ -67,7 +67,7 @@ type rowStates struct {
 func (r rowStates) row() Row {
 	return Row{
 		Key: r.key, Contract: r.pair.contract, Table: r.pair.here, Base: r.a, Ours: r.c, Theirs: r.b, Merged: slices.Clone(r.c),
-		stored: r.present, isRekeyed: r.isRekeyed,
+		keyThere: r.keyThere, stored: r.present, isRekeyed: r.isRekeyed,
 	}
 }
 

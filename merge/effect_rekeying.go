@@ -1,10 +1,6 @@
 package merge
 
 import (
-	"bytes"
-	"maps"
-	"slices"
-
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -14,64 +10,49 @@ import (
 
 // rekeyedRows returns the states of such rows by their old and their new state keys on the source, and removes them from replayed.
 func (j *judge) rekeyedRows(s *sqlcontract.Session, e *step, x *effect, replayed map[string]*sqlcontract.RowChange) (map[string]rowStates, error) {
-	if e.class != adHoc || !onlyUpdatesMakeRows(j.textOf(e)) {
-		return nil, nil
+	change, err := j.factsOf(e)
+	if change == nil {
+		return nil, err
 	}
 	there, err := j.changesOnSource(e)
 	if err != nil {
 		return nil, err
 	}
-	contract, err := j.contractOnSource(e, e.contract())
-	if contract == nil {
-		return nil, err
-	}
-	tables, err := rekeyedTables(contract, j.textOf(e))
-	if len(tables) == 0 {
-		return nil, err
-	}
-
-	current, err := withoutDroppedValues(contract, there)
-	if err != nil {
-		return nil, err
+	moved := change.Moved()
+	if len(moved)+len(change.Untraced) > 0 { // by cell, a row that the target has deleted would come back under its new key
+		j.needsReplay = true
 	}
 
 	states := map[string]rowStates{}
 	e.newKeys = map[string][]byte{}
-	for _, t := range tables {
-		freesKey := func(c sqlcontract.RowChange) bool { return bytes.HasPrefix(c.Key, t.prefix) && len(c.New) == 0 }
-		if slices.ContainsFunc(there, freesKey) { // by cell, a row that the target has deleted would come back under its new key
-			j.needsReplay = true
+	for _, row := range moved {
+		e.newKeys[string(row.From)] = row.To
+		if sharesKey := change.After(row.From) != nil || change.Before(row.To) != nil; sharesKey {
+			continue
 		}
-		moves, err := movesAmong(current, t)
+		old, err := j.peekStates(s, e, x, changeOf(there, row.From), replayed)
 		if err != nil {
 			return nil, err
 		}
-		maps.Copy(e.newKeys, moves)
-		for _, from := range slices.Sorted(maps.Keys(moves)) {
-			old, err := j.peekStates(s, e, x, changeOf(there, []byte(from)), replayed)
-			if err != nil {
-				return nil, err
-			}
-			new, err := j.peekStates(s, e, x, changeOf(there, moves[from]), replayed)
-			if err != nil {
-				return nil, err
-			}
-			joins, err := j.takesCellsAlong(e, x, old, new)
-			if err != nil {
-				return nil, err
-			}
-			if !joins {
-				continue
-			}
-
-			new.a, new.c, new.keyThere, new.isRekeyed = old.a, old.c, old.keyThere, true
-			old.a = old.c // its deletion loses nothing
-			states[from], states[string(moves[from])] = old, new
-			delete(replayed, string(old.key))
-			delete(replayed, string(new.key))
-			x.unlike = true
-			j.rekeyed[string(new.key)] = true
+		new, err := j.peekStates(s, e, x, changeOf(there, row.To), replayed)
+		if err != nil {
+			return nil, err
 		}
+		joins, err := j.takesCellsAlong(e, x, old, new)
+		if err != nil {
+			return nil, err
+		}
+		if !joins {
+			continue
+		}
+
+		new.a, new.c, new.keyThere, new.isRekeyed = old.a, old.c, old.keyThere, true
+		old.a = old.c // its deletion loses nothing
+		states[string(row.From)], states[string(row.To)] = old, new
+		delete(replayed, string(old.key))
+		delete(replayed, string(new.key))
+		x.unlike = true
+		j.rekeyed[string(new.key)] = true
 	}
 	return states, nil
 }

@@ -18,7 +18,7 @@ func (j *judge) mergeRows(s *sqlcontract.Session, e *step, here []sqlcontract.Ro
 	}
 
 	x := &effect{here: here}
-	removesGone := map[*tablePair]bool{}
+	var gone [][]byte
 	err = j.eachRow(s, e, x, false, func(r rowStates) error {
 		if isIndirect(r.pair.here) || j.skipCorrected(e, r) {
 			return nil
@@ -26,7 +26,7 @@ func (j *judge) mergeRows(s *sqlcontract.Session, e *step, here []sqlcontract.Ro
 		x.readsChanged = x.readsChanged || j.readsChangedCell(e, r)
 		row := r.row()
 		if r.a != nil && r.b == nil && (r.c == nil || r.isMoved) {
-			removesGone[r.pair] = true
+			gone = append(gone, r.keyThere)
 		}
 		if r.onSource {
 			if row, err = j.mergeRow(e, r); err != nil {
@@ -54,7 +54,7 @@ func (j *judge) mergeRows(s *sqlcontract.Session, e *step, here []sqlcontract.Ro
 	if err != nil {
 		return nil, err
 	}
-	j.contestMovedRows(e, x, removesGone)
+	j.contestMovedRows(e, x, gone)
 	return x, nil
 }
 

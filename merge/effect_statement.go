@@ -257,7 +257,7 @@ func (c *statementJudge) isMoved(row Row, own *carrier) bool {
 	if len(unseen) == 0 {
 		return c.isCarried(row, WholeRow)
 	}
-	namesCopiedColumns := c.text.Mentions("select") && !onlyUpdatesMakeRows(c.text)
+	namesCopiedColumns := c.text.Mentions("select") && c.step.newKeys[string(row.keyThere)] == nil
 	isKept := func(i int) bool {
 		mayCopy := !namesCopiedColumns || c.text.Reads(row.Table.Columns[row.Table.Values[i]].Name)
 		return mayCopy && own.hasValue(row.Ours[i]) || c.isCarried(row, i) && c.copiesToOtherRows()

@@ -40,6 +40,7 @@ type Guard struct {
 	past     *Past
 	sources  Sources
 	rows     sourceRows
+	facts    *factReader
 	refs     sqlcontract.References
 	meanings sqlcontract.Meanings
 
@@ -95,12 +96,14 @@ type Stop struct {
 
 // NewGuard returns a guard for a block on past.Target.
 func NewGuard(past *Past, sources Sources) *Guard {
-	return &Guard{
+	g := &Guard{
 		past: past, sources: sources, rows: sourceRows{Past: past, blocks: &changeLists{}},
 		positions: map[objectstore.Hash]int{}, inserted: map[string]insertion{}, effects: map[objectstore.Hash]map[string]tableEffect{},
 		origins: map[objectstore.Hash]*origin{}, versions: map[versionsKey][]sqlcontract.ContractVersion{}, insertions: map[string]rowHistory{},
 		missing: map[string]bool{}, histories: map[string]targetHistory{}, importChecks: newImportChecks(),
 	}
+	g.facts = newFactReader(g)
+	return g
 }
 
 // Run runs a call that has waited for its producer, and checks it against the basis in its header. If the guard stops the

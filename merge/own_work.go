@@ -22,14 +22,11 @@ type ownWork struct {
 	source objectstore.Hash
 	isPick bool
 
-	statements  map[string]bool // the texts of its ad-hoc statements; nil until they are read
-	copies      columnLinks     // the columns into which it has copied a column
-	origins     columnLinks     // cache of originsOnSource
-	updates     []update
-	deploys     []Candidate
-	moves       map[string]move                            // by the old state key; nil until they are read
-	shifts      map[string]move                            // likewise, see addShifts
-	untraced    map[string]bool                            // likewise, see addUntraced
+	statements  map[string]bool                            // the texts of its ad-hoc statements; nil until they are read
+	copies      columnLinks                                // the columns into which it has copied a column
+	origins     columnLinks                                // cache of originsOnSource
+	severalRows []Candidate                                // its transactions that have changed more than one row
+	moves       *movedRows                                 // nil until they are read
 	probes      int                                        // the number of rows about which mayHaveMoved has asked the index
 	bases       map[objectstore.Hash][2]*prolly.Map        // the last result of states
 	writes      map[objectstore.Hash]map[string][]rowWrite // cache of writesIn
@@ -118,8 +115,8 @@ func (w *ownWork) readStatements() error {
 		if err != nil {
 			return err
 		}
-		if h.Kind == sqlcontract.KindDeploy {
-			w.deploys = append(w.deploys, c)
+		if c.changed > 1 {
+			w.severalRows = append(w.severalRows, c)
 		}
 		if h.Kind != sqlcontract.KindCall || !sqlcontract.IsTyped(h.Action) {
 			continue
@@ -127,11 +124,7 @@ func (w *ownWork) readStatements() error {
 		if !w.statements[h.Action] {
 			w.statements[h.Action], texts[h.Action] = true, statement.Parse(h.Action)
 		}
-		text := texts[h.Action]
-		if onlyUpdatesMakeRows(text) {
-			w.updates = append(w.updates, update{c, text})
-		}
-		if err := w.addCopies(c, text.Copies); err != nil {
+		if err := w.addCopies(c, texts[h.Action].Copies); err != nil {
 			return err
 		}
 	}

@@ -63,6 +63,7 @@ func (s ScriptStep) IsSettled() bool {
 // Restate plans the merge in s, a session for a picked block that the caller rolls back afterwards.
 func (p *Planner) Restate(ctx context.Context, s *sqlcontract.Session, in Restating) (Script, error) {
 	s.LiftLimits()
+	p.watch(s)
 	steps, err := p.judge.prepare(in.Picks, nil)
 	if err != nil {
 		return Script{}, err

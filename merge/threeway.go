@@ -78,6 +78,7 @@ type Row struct {
 	Conflicts                  []Conflict
 	Renumbered                 bool // Theirs has a new rowid, which is not its key, because ours has taken the old one
 
+	keyThere    []byte       // the state key on the source, in the row of a step
 	stored      []byte       // Ours in the state map, if encoding Ours gives other bytes
 	isPlain     bool         // it is in a plain database
 	isRekeyed   bool         // the target lacks Key, and Base and Ours are the row under its old key

@@ -28,6 +28,7 @@ type rowWriter struct {
 	id       objectstore.Hash
 	block    objectstore.Hash
 	position int // in the block
+	raw      sqlcontract.Transaction
 	header   sqlcontract.Header
 	text     *statement.Text // nil until it is needed
 }
@@ -114,7 +115,7 @@ func (w *ownWork) writesIn(b branch.Block) (map[string][]rowWrite, error) {
 		if err != nil {
 			return nil, err
 		}
-		by := &rowWriter{id: entry.Transaction.ID(), block: b.ID, position: position}
+		by := &rowWriter{id: entry.Transaction.ID(), block: b.ID, position: position, raw: entry.Transaction}
 		if by.header, err = sqlcontract.DecodeHeader(entry.Transaction.Data); err != nil {
 			return nil, err
 		}

@@ -160,7 +160,7 @@ type statementCounts struct {
 
 // executeAdhoc runs an ad-hoc statement, and gives take the rows that it returns.
 func (r *run) executeAdhoc(q *Query, take func(row []any) error) (statementCounts, error) {
-	before := r.changes()
+	before, logged := r.changes(), len(r.s.capture.log.writes)
 	err := r.query(q, func(st *statement) error {
 		row, err := r.readRow(st)
 		if err != nil {
@@ -172,6 +172,7 @@ func (r *run) executeAdhoc(q *Query, take func(row []any) error) (statementCount
 		return statementCounts{}, err
 	}
 
+	r.s.capture.log.endStatement(logged)
 	counts := statementCounts{changed: r.changes() - before}
 	if !q.ReadOnly {
 		counts.matched = r.db.conn.Changes()

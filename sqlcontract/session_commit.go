@@ -25,6 +25,7 @@ func (s *Session) Commit() error {
 	if s.ended || s.sealed == nil {
 		return errors.New("committing a block: the block is not sealed, or has ended")
 	}
+	s.endRerun()
 	t, base, next := s.tree, s.base.Root(), s.sealed.state
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -70,6 +71,7 @@ func (s *Session) rollback() error {
 	if s.ended {
 		return nil
 	}
+	s.endRerun()
 	s.tree.mu.Lock()
 	defer s.tree.mu.Unlock()
 	s.undo()

@@ -45,6 +45,7 @@ func (s *Session) execute(tx VerifiedTransaction, accept func([]RowChange) strin
 // attempt runs a transaction once at the present tier.
 func (s *Session) attempt(r *run, tx VerifiedTransaction, accept func([]RowChange) string) (done recorded, f *failure, err error) {
 	s.capture.reset()
+	s.capture.log.isOn = s.logsWrites && tx.header.Kind == KindCall
 	if s.capture.most = changesBound(tx.header); s.open != nil {
 		s.capture.most = wideChanges
 	}
@@ -104,7 +105,9 @@ func (s *Session) attempt(r *run, tx VerifiedTransaction, accept func([]RowChang
 		return done, nil, err
 	}
 	var rows []RowChange
+	s.lastWrites = nil
 	if f == nil {
+		s.lastWrites = s.capture.log.informative()
 		if accept != nil {
 			if code := accept(s.capture.written()); code == Decline {
 				f = declined
@@ -151,6 +154,9 @@ func (s *Session) attempt(r *run, tx VerifiedTransaction, accept func([]RowChang
 				f = full
 			}
 		}
+		if f == nil {
+			done.writes = s.lastWrites
+		}
 		keep = f == nil || f != full && r.fee > 0
 	}
 	return done, f, s.conclude(r, d, keep, err)
@@ -181,7 +187,7 @@ func (s *Session) count(tx VerifiedTransaction, receipt Receipt, rows []RowChang
 		return recorded{tx: tx, receipt: receipt, rows: rows}, true, nil
 	}
 	answer, err := receipt.Leaf()
-	return recorded{tx, receipt, answer, rows}, err == nil && s.tally.add(costOf(tx.raw, answer, receipt, rows)), err
+	return recorded{tx: tx, receipt: receipt, answer: answer, rows: rows}, err == nil && s.tally.add(costOf(tx.raw, answer, receipt, rows)), err
 }
 
 // call runs a transaction of kind call.

@@ -166,10 +166,6 @@ func wantLog(t testing.TB, log *[]string, lines ...string) {
 // Columns returns the number of columns of the row.
 func (ch *Change) Columns() int { return int(sqlite3.Xsqlite3_preupdate_count(ch.c.tls, ch.c.db)) }
 
-// Depth is 0 for a change by the statement itself, 1 for a change by a trigger or foreign-key
-// action, 2 for a change by a trigger that this one fired, and so on.
-func (ch *Change) Depth() int { return int(sqlite3.Xsqlite3_preupdate_depth(ch.c.tls, ch.c.db)) }
-
 // Version returns the version of SQLite, such as "3.54.1".
 func Version() string { return sqlite3.SQLITE_VERSION }
 

@@ -43,6 +43,10 @@ func (ch *Change) New(i int) any {
 	return ch.value(rc)
 }
 
+// Depth is 0 for a change by the statement itself, 1 for a change by a trigger or foreign-key
+// action, 2 for a change by a trigger that this one fired, and so on.
+func (ch *Change) Depth() int { return int(sqlite3.Xsqlite3_preupdate_depth(ch.c.tls, ch.c.db)) }
+
 // Size estimates the bytes of the old and the new row, without copying them.
 func (ch *Change) Size() (bytes int) {
 	const perValue = 16

@@ -51,29 +51,8 @@ var steps = []string{";", ",", "REQUIRE", "IF", "THEN", "ELSEIF", "ELSE", "END",
 // OutlineOf parses SQL statements, or statements of an action that need no variables. schema may be nil. After an error, which is
 // an [*Error], the outline has what precedes it.
 func OutlineOf(sql string, schema Schema) (Outline, error) {
-	p := newParser(sql)
-	p.numbers, p.outline = map[string]int{}, &outline{values: map[int]bool{}, qualified: map[int]bool{}}
-	var list []*statement
-	var passed []*expr // to CALL and EMIT
-	for p.at < len(p.tokens) {
-		switch {
-		case p.acceptAny(steps...):
-		case p.accept("EMIT"):
-			s := &statement{}
-			p.call(s)
-			passed = append(passed, s.target.args...)
-			list = append(list, selecting(s.target.args...))
-		case p.seesQuery(), slices.ContainsFunc([]string{"CALL", "INSERT", "REPLACE", "UPDATE", "DELETE"}, func(w string) bool { return p.sees(w) && !p.sees(w, "(") }):
-			s := p.statement()
-			if s.target != nil && s.target.called {
-				passed = append(passed, s.target.args...)
-				s = selecting(s.target.args...)
-			}
-			list = append(list, s)
-		default:
-			list = append(list, selecting(p.expr()))
-		}
-	}
+	p := newOutlineParser(sql)
+	list, passed := p.steps()
 	o := Outline{Qualified: p.outline.qualified, Values: p.outline.values}
 	for _, s := range slices.Concat(p.outline.written, p.outline.read) {
 		if s.name.text != "" && !s.called && (s.schema.text != "" || !slices.Contains(p.outline.defined, s.name.text)) {
@@ -99,6 +78,36 @@ func OutlineOf(sql string, schema Schema) (Outline, error) {
 		return o, errTooComplex
 	}
 	return o, nil
+}
+
+func newOutlineParser(sql string) *parser {
+	p := newParser(sql)
+	p.numbers, p.outline = map[string]int{}, &outline{values: map[int]bool{}, qualified: map[int]bool{}}
+	return p
+}
+
+// steps reads statements to the end of the input. passed has the arguments of CALL and EMIT.
+func (p *parser) steps() (list []*statement, passed []*expr) {
+	for p.at < len(p.tokens) {
+		switch {
+		case p.acceptAny(steps...):
+		case p.accept("EMIT"):
+			s := &statement{}
+			p.call(s)
+			passed = append(passed, s.target.args...)
+			list = append(list, selecting(s.target.args...))
+		case p.seesQuery(), slices.ContainsFunc([]string{"CALL", "INSERT", "REPLACE", "UPDATE", "DELETE"}, func(w string) bool { return p.sees(w) && !p.sees(w, "(") }):
+			s := p.statement()
+			if s.target != nil && s.target.called {
+				passed = append(passed, s.target.args...)
+				s = selecting(s.target.args...)
+			}
+			list = append(list, s)
+		default:
+			list = append(list, selecting(p.expr()))
+		}
+	}
+	return list, passed
 }
 
 // equalities returns the terms column = value that a condition, which may be nil, requires.
