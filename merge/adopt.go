@@ -348,17 +348,17 @@ func (r *restater) adoptRows(e *step, changes []sqlcontract.RowChange) (Outcome,
 	for _, name := range slices.Sorted(maps.Keys(byContract)) {
 		part := *e
 		part.header.Contract = name
-		more, written, failure, err := r.runChanges(&part, byContract[name])
+		result, err := r.runChanges(&part, &effect{}, byContract[name])
 		if err != nil {
 			return Outcome{}, err
 		}
-		if failure.Code != "" {
-			return r.cannotAdopt(e, "you cannot write its rows in its author's place", failure), nil
+		if result.failure.Code != "" {
+			return r.cannotAdopt(e, "you cannot write its rows in its author's place", result.failure), nil
 		}
-		if !sameChanges(onlyData(written), byContract[name]) {
+		if !sameChanges(onlyData(result.made), byContract[name]) {
 			return r.cannotAdopt(e, "triggers would write other rows with your signature", sqlcontract.Receipt{}), nil
 		}
-		requests, made = append(requests, more...), append(made, written...)
+		requests, made = append(requests, result.requests...), append(made, result.made...)
 	}
 	return r.adopted(e, requests, made), nil
 }

@@ -235,3 +235,59 @@ func (r Row) isNewIn(column sqlcontract.Column) bool {
 	i := cellOf(r.Table, column)
 	return r.Base == nil || i >= 0 && !equalCell(r.Base[i], r.Ours[i])
 }
+
+// missesConversion tells whether a step has inserted a row with a default that a migration of the target has converted in all rows of
+// its time. The engine lets such a step run, because it does not name the column.
+func (j *judge) missesConversion(s *sqlcontract.Session, e *step) (misses bool, err error) {
+	theirs, err := j.contractOnSource(e, e.contract())
+	if theirs == nil || e.class != adHoc {
+		return false, err
+	}
+	ours, err := contractIn(s, e.contract())
+	if ours == nil || ours.Code == theirs.Code {
+		return false, err
+	}
+	changes, err := j.changesOnSource(e)
+	if err != nil {
+		return false, err
+	}
+
+	for _, change := range changes {
+		if misses || len(change.Old) > 0 {
+			continue
+		}
+		if misses, err = j.isChangedByMigration(s, e, change); err != nil {
+			return false, ignoreUnreadable(err)
+		}
+	}
+	return misses, nil
+}
+
+// isChangedByMigration tells whether the target's migration would have replaced a value of a new row.
+func (j *judge) isChangedByMigration(s *sqlcontract.Session, e *step, insertion sqlcontract.RowChange) (bool, error) {
+	pair, err := j.pairOf(s, e, insertion.Key)
+	if pair == nil || pair.migration == nil {
+		return false, err
+	}
+	if err := j.convertRows(pair, e); err != nil {
+		return false, err
+	}
+	cells, err := decodeCells(pair.there, insertion.New)
+	if err != nil {
+		return false, err
+	}
+	converted, err := pair.placed(cells, pair.converted.of(insertion.Key, insertion.New), true)
+	if err != nil {
+		return false, err
+	}
+
+	for i, from := range pair.source {
+		if from < 0 || cells[from] == nil || !pair.isConverted(i) {
+			continue
+		}
+		if !equalCell(converted[i], pair.column(i).Default) && !equalCell(converted[i], cells[from]) {
+			return true, nil
+		}
+	}
+	return false, nil
+}

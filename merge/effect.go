@@ -5,18 +5,20 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/merge/internal/facts"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // An effect is what an edit does on the target, beside what it should do there.
 type effect struct {
 	here    []sqlcontract.RowChange // the changes of its replay
+	replay  *facts.Change           // the writes behind here, if that hides any
 	failure sqlcontract.Receipt     // of its replay, if that has failed
 
 	// rows and unchanged together are the merged change. In a Row, Base and Theirs are the versions before and after the edit on the source,
 	// Ours is the present one, and Merged keeps the present value of each cell in conflict.
 	rows      []Row
-	unchanged []sqlcontract.RowChange // changes of the replay that are the same as on the source
+	unchanged []sqlcontract.RowChange // changes of the replay that are the same as on the source, or indirect
 
 	troubled  []Row // rows with a conflict, and rows that the replay would leave otherwise than Merged
 	differing []Row // rows that the replay changes otherwise than on the source; Merged has its result
@@ -32,6 +34,8 @@ type effect struct {
 	otherKeys    bool     // it inserts a row under another key than on the source
 	skipsUnfit   bool     // it does not change a row whose cells on the source cannot be converted
 	readsChanged bool     // it selects a row by a cell that the target has changed, or computes from that cell
+	missesMoved  bool     // it does not find a row, because the target has changed its key
+	movedParent  []byte   // the new state key of a row to which it refers by the old one, or nil
 	unfit        string   // why the rows of the source have no place on the target, or ""
 	emptyLookup  string   // a column for which a subquery finds no value any more, or ""
 	lostColumns  []string // columns that the edit sets and the target lacks
@@ -115,7 +119,7 @@ func (j *judge) redirects(e *step, changes []sqlcontract.RowChange) bool {
 }
 
 // eachRow calls fn for each row that a step changes on the source or in its replay. With skipSame, it adds those that change in the same
-// way to x.unchanged instead.
+// way to x.unchanged instead. The rows are without indirect writes, see setAsideIndirect.
 func (j *judge) eachRow(s *sqlcontract.Session, e *step, x *effect, skipSame bool, fn func(rowStates) error) error {
 	there, err := j.changesOnSource(e)
 	if err != nil {
@@ -126,6 +130,12 @@ func (j *judge) eachRow(s *sqlcontract.Session, e *step, x *effect, skipSame boo
 		replayed[string(c.Key)] = &x.here[i]
 	}
 
+	compareDirect := func(r rowStates) error {
+		if isDone, err := j.setAsideIndirect(s, e, x, &r); isDone || err != nil {
+			return err
+		}
+		return fn(r)
+	}
 	visit := func(key []byte, onSource *sqlcontract.RowChange) error {
 		r, err := j.statesOf(s, e, x, key, onSource, replayed)
 		if cell, isUnfit := errors.AsType[unfitCell](err); isUnfit {
@@ -143,7 +153,7 @@ func (j *judge) eachRow(s *sqlcontract.Session, e *step, x *effect, skipSame boo
 		if err != nil || r.pair == nil {
 			return err
 		}
-		return fn(r)
+		return compareDirect(r)
 	}
 	rekeyed, err := j.rekeyedRows(s, e, x, replayed)
 	if err != nil {
@@ -151,7 +161,7 @@ func (j *judge) eachRow(s *sqlcontract.Session, e *step, x *effect, skipSame boo
 	}
 	for i, c := range there {
 		if r, isRekeyed := rekeyed[string(c.Key)]; isRekeyed {
-			if err := fn(r); err != nil {
+			if err := compareDirect(r); err != nil {
 				return err
 			}
 			continue
@@ -203,6 +213,9 @@ func (j *judge) statesOf(s *sqlcontract.Session, e *step, x *effect, key []byte,
 		}
 	}
 	if err := j.followMove(s, e, &r, replayed); err != nil {
+		return r, err
+	}
+	if err := j.followParents(s, x, &r); err != nil {
 		return r, err
 	}
 	if err := r.readTarget(s, replayed); err != nil {

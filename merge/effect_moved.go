@@ -3,7 +3,9 @@ package merge
 import (
 	"bytes"
 	"slices"
+	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -97,4 +99,88 @@ func (j *judge) contestMovedRows(e *step, x *effect, gone [][]byte) {
 			x.rows[i] = inConflict(row, KindRow)
 		}
 	}
+}
+
+// followParents lets the source's states of a row refer to the keys that the target has given to its parents.
+func (j *judge) followParents(s *sqlcontract.Session, x *effect, r *rowStates) error {
+	if len(sqlcontract.ForeignKeys(r.pair.here)) == 0 {
+		return nil
+	}
+	before, after := r.row(), r.row()
+	before.Merged, after.Merged = r.a, r.b
+	hadMoved, err := j.redirectToMoved(s, &before)
+	if err != nil {
+		return err
+	}
+	hasMoved, err := j.redirectToMoved(s, &after)
+	if err != nil {
+		return err
+	}
+
+	r.a, r.b = before.Merged, after.Merged
+	if r.a == nil {
+		r.key = after.Key
+	}
+	if hasMoved != nil && !bytes.Equal(hadMoved, hasMoved) {
+		x.movedParent = hasMoved
+	}
+	return nil
+}
+
+// redirectToMoved changes the references in Key and Merged whose parents the target has moved. It returns the new key of such a parent, or nil.
+func (j *judge) redirectToMoved(s *sqlcontract.Session, child *Row) (parent []byte, err error) {
+	if child.Merged == nil {
+		return nil, nil
+	}
+	references, err := referencesOf(s, *child)
+	if err != nil {
+		return nil, err
+	}
+	for _, reference := range references {
+		exists, err := s.HasRow(reference.parent)
+		if err != nil {
+			return nil, err
+		}
+		if exists {
+			continue
+		}
+		moved, err := j.target.movedTo(reference.parent)
+		if err != nil {
+			return nil, err
+		}
+		if moved == nil || bytes.Equal(moved, reference.parent) {
+			continue
+		}
+		if err := child.referTo(reference.columns, moved); err != nil {
+			return nil, err
+		}
+		parent = moved
+	}
+	return parent, nil
+}
+
+// referTo gives some columns in Key and Merged the primary key of another row.
+func (r *Row) referTo(columns []string, parent []byte) error {
+	_, values, err := tableOfRow(parent)
+	if err != nil {
+		return err
+	}
+	_, key, err := tableOfRow(r.Key)
+	if err != nil {
+		return err
+	}
+	cells := slices.Concat(key, r.Merged)
+	for i, name := range slices.Concat(r.Table.KeyNames(), r.Table.Names(r.Table.Values)) {
+		if at := slices.IndexFunc(columns, func(column string) bool { return strings.EqualFold(column, name) }); at >= 0 {
+			cells[i] = values[at]
+		}
+	}
+
+	prefix, err := tablePrefix(r.Contract, r.Table)
+	if err != nil {
+		return err
+	}
+	r.Merged = cells[len(key):]
+	r.Key, err = wire.AppendKey(prefix, cells[:len(key)]...)
+	return err
 }

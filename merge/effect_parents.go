@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -119,7 +120,36 @@ func newParentsOf(s *sqlcontract.Session, change sqlcontract.RowChange) (table *
 }
 
 // parentKeysOf returns the state keys of the rows to whose primary keys the cells in Merged refer.
-func parentKeysOf(s *sqlcontract.Session, child Row) (keys [][]byte, err error) {
+func parentKeysOf(s *sqlcontract.Session, child Row) ([][]byte, error) {
+	references, err := referencesOf(s, child)
+	return slicesx.Map(references, func(r parentReference) []byte { return r.parent }), err
+}
+
+// missingParents returns those of parentKeysOf that the session lacks. The engine checks any other foreign key.
+func missingParents(s *sqlcontract.Session, child Row) (missing [][]byte, err error) {
+	keys, err := parentKeysOf(s, child)
+	if err != nil {
+		return nil, err
+	}
+	for _, key := range keys {
+		exists, err := s.HasRow(key)
+		if err != nil {
+			return nil, err
+		}
+		if !exists {
+			missing = append(missing, key)
+		}
+	}
+	return missing, nil
+}
+
+// A parentReference has the columns of a row that refer to the primary key of another one, and the state key of that row.
+type parentReference struct {
+	columns []string
+	parent  []byte
+}
+
+func referencesOf(s *sqlcontract.Session, child Row) (references []parentReference, err error) {
 	c, _, _, err := s.Contract(child.Contract)
 	if err != nil {
 		return nil, err
@@ -137,7 +167,7 @@ func parentKeysOf(s *sqlcontract.Session, child Row) (keys [][]byte, err error) 
 		if err != nil {
 			return nil, err
 		}
-		keys = append(keys, key)
+		references = append(references, parentReference{k.From, key})
 	}
-	return keys, nil
+	return references, nil
 }

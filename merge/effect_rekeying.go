@@ -27,7 +27,7 @@ func (j *judge) rekeyedRows(s *sqlcontract.Session, e *step, x *effect, replayed
 	e.newKeys = map[string][]byte{}
 	for _, row := range moved {
 		e.newKeys[string(row.From)] = row.To
-		if sharesKey := change.After(row.From) != nil || change.Before(row.To) != nil; sharesKey {
+		if sharesKey := change.After(row.From) != nil || change.Before(row.To) != nil; sharesKey || row.IsIndirect() {
 			continue
 		}
 		old, err := j.peekStates(s, e, x, changeOf(there, row.From), replayed)

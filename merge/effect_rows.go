@@ -12,15 +12,13 @@ import (
 
 // mergeRows merges the changes that a step made on the source with the rows of the target. here has the changes of its replay, or is nil.
 func (j *judge) mergeRows(s *sqlcontract.Session, e *step, here []sqlcontract.RowChange) (*effect, error) {
-	isIndirect, err := j.writtenByTriggers(s, e)
-	if err != nil {
-		return nil, err
-	}
-
 	x := &effect{here: here}
+	if here != nil {
+		x.replay = factsOfReplay(s)
+	}
 	var gone [][]byte
-	err = j.eachRow(s, e, x, false, func(r rowStates) error {
-		if isIndirect(r.pair.here) || j.skipCorrected(e, r) {
+	err := j.eachRow(s, e, x, false, func(r rowStates) (err error) {
+		if j.skipCorrected(e, r) {
 			return nil
 		}
 		x.readsChanged = x.readsChanged || j.readsChangedCell(e, r)
@@ -72,23 +70,6 @@ func (j *judge) readsChangedCell(e *step, r rowStates) bool {
 		}
 	}
 	return false
-}
-
-// writtenByTriggers returns a function that tells whether only triggers can have changed a table in a step. These changes are not merged,
-// because the triggers fire again.
-func (j *judge) writtenByTriggers(s *sqlcontract.Session, e *step) (func(*sqlcontract.Table) bool, error) {
-	c, err := contractIn(s, e.contract())
-	if err != nil {
-		return nil, err
-	}
-	direct, err := j.directTables(s, e)
-	if err != nil {
-		return nil, err
-	}
-	fires := c != nil && slices.ContainsFunc(c.Schema, func(o sqlcontract.Object) bool {
-		return o.Type == "trigger" && slices.Contains(direct, aergosql.Fold(o.Table))
-	})
-	return func(t *sqlcontract.Table) bool { return fires && !slices.Contains(direct, aergosql.Fold(t.Name)) }, nil
 }
 
 // directTables returns the names that the tables which a step writes by itself have on the target, in small letters.
@@ -286,7 +267,7 @@ func (j *judge) mayHaveComputed(e *step, pair *tablePair, i int) bool {
 	if pair.isConverted(i) && pair.source[i] < 0 {
 		return j.textOf(e).ComputesAny()
 	}
-	return j.textOf(e).Computes(pair.nameOnSource(i))
+	return j.mannerOf(e, pair, i)&computing != 0
 }
 
 // noteAgreement notes that the target has a change of a step already. A merge by cell would ask about that if the step restates an import.

@@ -27,16 +27,11 @@ type statementJudge struct {
 	upserted  []rowStates // rows that an upsert has written on the source, and that do not exist here
 
 	missesUpdated map[*sqlcontract.Table]bool // it skips a row that it has updated on the source
-	counters      map[string][]string         // see counterTables
 }
 
 func (j *judge) compareStatement(s *sqlcontract.Session, e *step, here []sqlcontract.RowChange) (*effect, error) {
 	c := &statementJudge{judge: j, effect: &effect{here: here}, step: e, text: j.textOf(e), inserted: map[*sqlcontract.Table]int{}}
-	counters, err := j.countersOf(e)
-	if err != nil {
-		return nil, err
-	}
-	c.missesUpdated, c.counters = map[*sqlcontract.Table]bool{}, counters
+	c.missesUpdated, c.replay = map[*sqlcontract.Table]bool{}, factsOfReplay(s)
 	c.rows, c.differing = make([]Row, 0, len(here)), make([]Row, 0, len(here))
 	if err := j.eachRow(s, e, c.effect, true, c.compareRow); err != nil {
 		return nil, err
@@ -135,9 +130,7 @@ func (c *statementJudge) ownCarrier() *carrier {
 
 func (c *statementJudge) compareRow(r rowStates) error {
 	row := r.row()
-	if c.counters[r.pair.there.StoredAs()] != nil && !r.replayed && r.c != nil && r.b != nil { // the trigger has nothing to count there
-		return nil
-	}
+	c.missesMoved = c.missesMoved || r.isMoved && !r.replayed
 	if r.replayed {
 		result := row
 		result.Merged = r.d
@@ -314,13 +307,9 @@ const (
 
 func (c *statementJudge) judgeCell(r rowStates, i int) (cellVerdict, error) {
 	name := r.pair.nameOnSource(i)
-	computes, assigns := c.text.Computes(name), c.text.Assigns(name)
+	manner := c.mannerOf(c.step, r.pair, i)
+	computes, assigns := manner&computing != 0, manner&assigning != 0
 	present, result := r.c[i], r.d[i]
-	if slices.Contains(c.counters[r.pair.there.StoredAs()], name) && r.a != nil && r.b != nil {
-		c.computes = true
-		c.unlike = c.unlike || !new(comparison).alike(r.a[i], r.b[i], present, result)
-		return cellRight, nil
-	}
 	if !r.onSource {
 		reloads := c.text.Reloads(r.pair.there.Name) && !c.text.DerivesFrom(r.pair.there.Name)
 		isOwnTable := slices.Contains(c.text.Targets, aergosql.Fold(r.pair.there.Name)) // a cascade reaches the others

@@ -163,6 +163,9 @@ func (f *factReader) blockToRun(id objectstore.Hash) (sqlcontract.Block, error) 
 
 // factsOf returns the change that a step has made on the source, see factReader.of.
 func (j *judge) factsOf(e *step) (*facts.Change, error) {
+	if e.restores {
+		return nil, nil
+	}
 	if err := j.locate(e); err != nil {
 		return nil, err
 	}

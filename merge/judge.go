@@ -230,6 +230,10 @@ func (j *judge) judgeIncluded(s *sqlcontract.Session, e *step, here []sqlcontrac
 	findsWorkDone := countChanged(here) < countChanged(there) // so its revert would undo what the target has done
 	e.hasOtherEffect = e.hasOtherEffect || x.computes || len(x.troubled) > 0 || findsWorkDone
 	mayRunAgain := e.class == adHoc && (j.textOf(e).ComputesAny() || len(x.troubled) > 0) // the next merge may find rows for it
+	missesConversion, err := j.missesConversion(s, e)
+	if err != nil {
+		return err
+	}
 	repeats, err := j.hasChangeOf(e.Pick)
 	switch {
 	case err != nil:
@@ -238,6 +242,8 @@ func (j *judge) judgeIncluded(s *sqlcontract.Session, e *step, here []sqlcontrac
 		j.addRepeated(e)
 	case x.stranger != nil:
 		j.add(e, Finding{Kind: Misplaced, Text: "would change another row that has the same key", Rows: x.stranger})
+	case missesConversion:
+		j.add(e, Finding{Kind: Omitted, Text: "would insert a default that " + j.terms.Target + " has converted in the other rows", listed: !s.MergesSchemas()})
 	case x.otherParent:
 		j.add(e, Finding{Kind: Misplaced, Text: "would not give a row the parent that its author did", listed: true})
 	case len(x.troubled) > 0:

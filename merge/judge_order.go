@@ -28,14 +28,9 @@ func (j *judge) undoneRows(s *sqlcontract.Session, e *step) ([]Row, error) {
 		return nil, err
 	}
 
-	counters, err := j.countersOf(e)
-	if err != nil {
-		return nil, err
-	}
-
 	var rows []Row
 	err = j.eachRow(s, e, &effect{}, false, func(r rowStates) error {
-		if r.a == nil || r.c == nil || counters[r.pair.there.StoredAs()] != nil {
+		if r.a == nil || r.c == nil {
 			return nil
 		}
 		row := r.row()

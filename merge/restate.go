@@ -153,12 +153,13 @@ type restater struct {
 	chosenRows    map[string]chosenRow // by state key
 	adoptions     map[objectstore.Hash]*adoption
 
-	returned      family                    // the rows that the target has deleted, and that choices have brought back
-	casualties    []Row                     // the rows that it has deleted together with them, and that are not back
-	readDeletions map[objectstore.Hash]bool // the transactions that have deleted them
-	unconverted   map[string]bool           // tells of each, by state key, whether it cannot follow the later migrations
-	madeUp        map[stepAndTable]bool     // cache of mayMakeUp
-	copiers       map[stepAndTable]bool     // cache of mayHaveCopied
+	returned       family                    // the rows that the target has deleted, and that choices have brought back
+	casualties     []Row                     // the rows that it has deleted together with them, and that are not back
+	readDeletions  map[objectstore.Hash]bool // the transactions that have deleted them
+	unconverted    map[string]bool           // tells of each, by state key, whether it cannot follow the later migrations
+	countsChildren map[countingCell]bool     // see resetTotals
+	madeUp         map[stepAndTable]bool     // cache of mayMakeUp
+	copiers        map[stepAndTable]bool     // cache of mayHaveCopied
 
 	departs bool // choices make the result differ from the source
 }
@@ -173,7 +174,7 @@ func newRestater(j *judge, s *sqlcontract.Session, in Restating) (*restater, err
 		judge: j, resolver: newResolver(in.Choices), s: s, in: in,
 		accepts: map[*unit]bool{}, brought: map[string]bool{}, undeleted: map[string]bool{}, rejoined: map[string]bool{},
 		declinedCells: map[string][]declinedCell{}, adoptions: map[objectstore.Hash]*adoption{}, readDeletions: map[objectstore.Hash]bool{},
-		chosenRows: map[string]chosenRow{}, unconverted: map[string]bool{},
+		chosenRows: map[string]chosenRow{}, unconverted: map[string]bool{}, countsChildren: map[countingCell]bool{},
 		madeUp: map[stepAndTable]bool{}, copiers: map[stepAndTable]bool{},
 	}
 	if err := r.chooseFiles(); err != nil {
@@ -376,7 +377,10 @@ func (r *restater) try(e *step) (o Outcome, held []sqlcontract.RowChange, err er
 	if err != nil {
 		return o, nil, err
 	}
-	isDecided := r.redirects(e, there) || r.concerns(there) || e.mayBringBack(there)
+	if e.missesConversion, err = r.missesConversion(r.s, e); err != nil {
+		return o, nil, err
+	}
+	isDecided := e.missesConversion || r.redirects(e, there) || r.concerns(there) || e.mayBringBack(there)
 	mayDiffer := e.class == adHoc && !r.terms.Careful
 
 	o, err = r.run(e, func(written []sqlcontract.RowChange) string {
@@ -594,6 +598,10 @@ func (r *restater) bringChanged(e *step, held []sqlcontract.RowChange) error {
 	if err != nil {
 		return err
 	}
+	if e.missesConversion {
+		e.isConverted = true
+		return r.restateFromSource(e, nil)
+	}
 	mayReachOtherRows := e.class == adHoc || e.removes() // the removal of an import can cascade
 	if r.redirects(e, there) || r.concerns(there) && (!mayReachOtherRows || sameChanges(there, held)) {
 		return r.restateFromSource(e, nil)
@@ -608,7 +616,7 @@ func (r *restater) bringChanged(e *step, held []sqlcontract.RowChange) error {
 		r.addDependent(e, needed, "would change other rows in the place of its own")
 		return r.miss(r.s, e, r.exclude(e))
 	}
-	if x.stranger == nil && (x.otherParent || r.takesSkippedRow(e, x, there)) {
+	if x.stranger == nil && (x.otherParent || r.takesSkippedRow(e, x, there) || x.missesMoved && r.accepts[e.unit]) {
 		return r.restateFromSource(e, nil)
 	}
 	if x.stranger != nil || len(x.troubled) == 0 && !r.concerns(there) {
@@ -715,6 +723,12 @@ func (r *restater) restateFromSource(e *step, failed *Outcome) error {
 	if x.unfit != "" {
 		r.add(e, Finding{Kind: Omitted, Text: "cannot arrive: " + x.unfit})
 		return r.miss(r.s, e, r.exclude(e))
+	}
+	if err := r.runAdditions(e, x); err != nil {
+		return err
+	}
+	if err := r.askAboutMovedParent(e, x); err != nil {
+		return err
 	}
 	if len(x.lostColumns) > 0 {
 		r.add(e, Finding{Kind: Dropped, Text: "sets " + x.lostColumns[0] + ", a column that " + r.terms.Target + " does not have"})

@@ -120,7 +120,7 @@ func (r *restater) keepAncestors(kept *family, deleted []Row) (ancestors, others
 
 // spareRelatives removes the deletions of the parents of a row that stays from the merged change of a step, and those that only follow from
 // the deletion of such a row.
-func (r *restater) spareRelatives(e *step, x *effect, changes []sqlcontract.RowChange) ([]sqlcontract.RowChange, error) {
+func (r *restater) spareRelatives(x *effect, changes []sqlcontract.RowChange) ([]sqlcontract.RowChange, error) {
 	var kept family
 	for _, row := range x.rows {
 		if row.Ours != nil && row.Theirs == nil && row.Merged != nil {
@@ -165,8 +165,7 @@ func (r *restater) spareRelatives(e *step, x *effect, changes []sqlcontract.RowC
 		return changes, nil
 	}
 	r.noteSpared(x.rows, slices.Collect(maps.Keys(spared)))
-	changes = slices.DeleteFunc(changes, func(c sqlcontract.RowChange) bool { return spared[string(c.Key)] != nil })
-	return r.withoutTriggerWrites(e, changes, kept.rows)
+	return slices.DeleteFunc(changes, func(c sqlcontract.RowChange) bool { return spared[string(c.Key)] != nil }), nil
 }
 
 // split returns the rows that a function selects, and the others.
@@ -216,45 +215,6 @@ func (r *restater) deletedBy(changes []sqlcontract.RowChange) (rows []Row, err e
 	return rows, nil
 }
 
-// withoutTriggerWrites removes what triggers have written in a step, if they have fired for rows that may stay as they are. They fire again
-// for the rows that change.
-func (r *restater) withoutTriggerWrites(e *step, changes []sqlcontract.RowChange, kept []Row) ([]sqlcontract.RowChange, error) {
-	c, err := contractIn(r.s, e.contract())
-	if c == nil {
-		return changes, err
-	}
-	hasFired := slices.ContainsFunc(c.Schema, func(o sqlcontract.Object) bool {
-		return o.Type == "trigger" && slices.ContainsFunc(kept, func(row Row) bool { return strings.EqualFold(row.Table.Name, o.Table) })
-	})
-	if !hasFired {
-		return changes, nil
-	}
-	direct, err := r.directTables(r.s, e)
-	if err != nil {
-		return nil, err
-	}
-
-	var own, withCascades []sqlcontract.RowChange
-	mayCascade := false
-	for _, change := range changes {
-		table, _, _, err := decodeChange(r.s, change)
-		if err != nil {
-			return nil, err
-		}
-		isOwn, deletes := table == nil || slices.Contains(direct, aergosql.Fold(table.Name)), len(change.New) == 0
-		if isOwn {
-			own, mayCascade = append(own, change), mayCascade || deletes
-		}
-		if isOwn || deletes {
-			withCascades = append(withCascades, change)
-		}
-	}
-	if mayCascade {
-		return withCascades, nil
-	}
-	return own, nil
-}
-
 // returnChildren brings back the rows that the target has deleted together with those that a step has just brought back.
 func (r *restater) returnChildren(e *step, x *effect) error {
 	for _, row := range x.rows {
@@ -278,7 +238,7 @@ func (r *restater) returnChildren(e *step, x *effect) error {
 		}
 		if !isBack {
 			text := "keeps a deleted row, but the rows that were deleted with it do not fit those of " + r.terms.Target
-			r.add(e, Finding{Kind: Omitted, Text: text, Rows: children})
+			r.add(e, Finding{Kind: Omitted, Text: text, Rows: children, IfAccepted: "leave these rows deleted"})
 			return nil
 		}
 		r.returned.add(children...)
@@ -372,9 +332,11 @@ func (r *restater) nextChildren() (children []Row, err error) {
 		}
 		isReady := r.returned.takesAlong(row)
 		if isReady {
-			if isReady, err = r.hasParents(row); err != nil {
+			missing, err := missingParents(r.s, row)
+			if err != nil {
 				return nil, err
 			}
+			isReady = len(missing) == 0
 		}
 		if isReady {
 			children = append(children, row)
@@ -384,20 +346,6 @@ func (r *restater) nextChildren() (children []Row, err error) {
 	}
 	r.casualties = waiting
 	return children, nil
-}
-
-// hasParents tells whether the session has the rows to whose primary keys a row refers. The engine checks any other foreign key.
-func (r *restater) hasParents(child Row) (bool, error) {
-	keys, err := parentKeysOf(r.s, child)
-	if err != nil {
-		return false, err
-	}
-	for _, key := range keys {
-		if value, err := r.s.Row(key); err != nil || len(value) == 0 {
-			return false, ignoreUnreadable(asUnreadable(err))
-		}
-	}
-	return true, nil
 }
 
 // insertChildren adds the insertion of rows to the last step. isBack is false if they break a constraint or cannot catch up, or if
@@ -419,6 +367,9 @@ func (r *restater) insertChildren(e *step, children []Row) (isBack bool, err err
 			return false, err
 		}
 	}
+	if err := r.resetTotals(e, children); err != nil {
+		return false, err
+	}
 	if isBack, err = r.restore(e.contract(), &effect{rows: children}, settledBy{e.id}); err != nil || !isBack {
 		return false, err
 	}
@@ -426,13 +377,20 @@ func (r *restater) insertChildren(e *step, children []Row) (isBack bool, err err
 		r.guard.restatedRows[string(child.Key)] = true
 	}
 
-	// The kept rows have counted their children already, so they keep their values if a trigger has counted again.
+	// The kept rows have counted their children already, except in the cells of resetTotals.
 	parents = slicesx.Map(parents, func(row Row) Row {
 		row.Merged = row.Ours
 		return row
 	})
 	if parents, err = r.withPresent(parents); err != nil {
 		return false, err
+	}
+	for _, parent := range parents {
+		for i := range min(len(parent.Ours), len(parent.Merged)) {
+			if r.countsChildren[countingCell{string(parent.Key), i}] {
+				parent.Merged[i] = parent.Ours[i]
+			}
+		}
 	}
 	return r.restore(e.contract(), &effect{rows: parents}, settledBy{e.id})
 }

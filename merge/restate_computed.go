@@ -3,6 +3,8 @@ package merge
 import (
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -32,7 +34,11 @@ func (r *restater) findLostDifference(e *step, x *effect) (f Finding, ok bool, e
 	}
 
 	if x.failure.Code == "" {
-		return Finding{Kind: Omitted, Text: "would not make the change that it computes", Rows: rows}, true, nil
+		f = Finding{Kind: Omitted, Text: "would not make the change that it computes", Rows: rows}
+		if x.missesMoved {
+			f.IfAccepted = "change its rows under their new keys"
+		}
+		return f, true, nil
 	}
 	cause, err := r.causeOf(e, x.failure)
 	return Finding{Kind: Omitted, Text: "would be excluded", Receipt: cause, Rows: rows}, true, err
@@ -79,11 +85,55 @@ func (r *restater) collidesInComputedNumber(e *step, row Row) (bool, error) {
 		_, isExact := sqlvalue.Exact(row.Base[c.Column])
 		_, isReal := row.Base[c.Column].(float64)
 		mayComputeItsInput := name == "" && pair.isConverted(c.Column) && text.ComputesAny() // a migration has filled it from another column
-		return (isExact || isReal) && (text.Computes(name) && text.Reads(name) && !text.OnlyChooses(name) || mayComputeItsInput)
+		return (isExact || isReal) && (r.mannerOf(e, pair, c.Column)&computing != 0 && text.Reads(name) && !text.OnlyChooses(name) || mayComputeItsInput)
 	}), nil
 }
 
 // addsOnConflict tells whether a step may be an upsert that computes from the row which it finds.
 func (j *judge) addsOnConflict(e *step) bool {
 	return e.class == adHoc && j.textOf(e).Mentions("conflict") && j.textOf(e).ComputesAny()
+}
+
+// runAdditions ends the conflicts of the cells to which a step only adds, by adding to the target's values. That needs a step whose
+// conditions hold here as on the source, and whose own run has not been refused for its values.
+func (r *restater) runAdditions(e *step, x *effect) error {
+	if e.class != adHoc || x.readsChanged || r.textOf(e).Queries || !r.textOf(e).ComputesAny() {
+		return nil
+	}
+	cause, err := r.causeOf(e, x.failure)
+	if err != nil {
+		return err
+	}
+	isAboutOtherThings := isStale(cause.Code) || slices.Contains([]string{"", sqlcontract.CodeMeaningChanged, fault.ForeignKeyViolation}, cause.Code)
+	if !isAboutOtherThings {
+		return nil
+	}
+
+	for i := range x.rows {
+		row := &x.rows[i]
+		pair, err := r.pairOf(r.s, e, row.keyThere)
+		if err != nil {
+			return err
+		}
+		row.Conflicts = slices.DeleteFunc(slices.Clone(row.Conflicts), func(c Conflict) bool {
+			return c.Kind == KindCell && r.addsBlindly(e, pair, c.Column) && row.addDifference(c.Column)
+		})
+	}
+	return nil
+}
+
+// addsBlindly tells whether a step only adds to a cell, and nothing else in it depends on the cell's value.
+func (j *judge) addsBlindly(e *step, pair *tablePair, i int) bool {
+	text, name := j.textOf(e), pair.nameOnSource(i)
+	return j.mannerOf(e, pair, i) == sqltype.Adds && !pair.isConverted(i) && !text.SelectsBy(name) && !text.DerivesFrom(name)
+}
+
+// addDifference sets a cell of Merged to the target's value plus the source's difference, and tells whether that is possible.
+func (r *Row) addDifference(i int) bool {
+	typ := sqlvalue.Of(r.Table.Columns[r.Table.Values[i]].Type)
+	sum, conflict := shift(typ, r.Ours[i], r.Base[i], r.Theirs[i])
+	if conflict == "" {
+		r.Merged[i] = sum
+	}
+	return conflict == ""
 }

@@ -37,11 +37,11 @@ func (r *restater) restateCorrected(e *step, x *effect, text string) (done bool,
 	if err != nil {
 		return false, err
 	}
-	if changes, err = r.spareRelatives(e, &corrected, changes); err != nil {
+	if changes, err = r.spareRelatives(&corrected, changes); err != nil {
 		return false, err
 	}
-	requests, made, failure, err := r.runChanges(e, changes)
-	if err != nil || failure.Code != "" {
+	result, err := r.runChanges(e, &corrected, changes)
+	if err != nil || result.failure.Code != "" {
 		return false, err
 	}
 
@@ -50,10 +50,11 @@ func (r *restater) restateCorrected(e *step, x *effect, text string) (done bool,
 			r.corrected.add(later, []byte(key), cells...)
 		}
 	}
-	if requests, err = r.withTrace(e, requests); err != nil {
+	requests, err := r.withTrace(e, result.requests)
+	if err != nil {
 		return false, err
 	}
-	return true, r.addRestatedRows(e, &corrected, text, requests, made)
+	return true, r.addRestatedRows(e, &corrected, text, requests, result.made)
 }
 
 // withTrace gives a waiting step an empty transaction if it and a later step together leave nothing of it. A clone that is

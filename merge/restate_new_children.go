@@ -6,15 +6,15 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Signed row changes do not cascade, so they fail if they delete a row that has got a child on the target. This file gives such a child
-// the conflict that the cascade of a statement would give it.
+// A step that has not run here may delete a row that has got a child on the target. This file gives such a child the conflict that the
+// cascade of a replay would give it.
 
 // contestNewChildren adds the children that the author of a failed step has not seen to its merged change.
 func (r *restater) contestNewChildren(e *step, x *effect) error {
-	if e.class != signedRows || x.here != nil {
+	if x.here != nil {
 		return nil
 	}
-	gone, err := r.goneWith(x)
+	gone, err := r.goneWith(e, x)
 	if err != nil || len(gone.rows) == 0 {
 		return err
 	}
@@ -40,13 +40,22 @@ func (r *restater) contestNewChildren(e *step, x *effect) error {
 	}
 }
 
-// goneWith returns the rows that the merged change of a step deletes.
-func (r *restater) goneWith(x *effect) (family, error) {
+// goneWith returns the rows that the merged change of a step deletes, also by choice.
+func (r *restater) goneWith(e *step, x *effect) (family, error) {
 	changes, err := mergedChanges(x)
 	if err != nil {
 		return family{}, err
 	}
+	changes = slices.DeleteFunc(changes, func(c sqlcontract.RowChange) bool { return e.newKeys[string(c.Key)] != nil })
 	deleted, err := r.deletedForGood(changes)
+
+	for _, row := range x.rows {
+		choice, _ := r.choiceFor(row.Key, "")
+		if row.Ours != nil && row.Theirs == nil && choice.Take == Theirs && e.newKeys[string(row.keyThere)] == nil {
+			row.Merged = row.Ours
+			deleted = append(deleted, row)
+		}
+	}
 	return family{rows: deleted}, err
 }
 
@@ -59,9 +68,8 @@ func (r *restater) unseenChildren(e *step) (children []Row, err error) {
 	}
 
 	var written []Row
-	cascades := func(k sqlcontract.ForeignKey) bool { return k.OnDelete == cascadeAction }
 	for _, t := range c.Tables {
-		if !slices.ContainsFunc(sqlcontract.ForeignKeys(t), cascades) {
+		if !deletesByCascade(t) {
 			continue
 		}
 		err := r.target.eachUnseenRow(e.Block, c.Name, t.StoredAs(), func(row Row) error {

@@ -321,13 +321,13 @@ func (r *restater) restore(contract string, x *effect, by settledBy) (bool, erro
 		return false, err
 	}
 	last := len(r.script.Steps) - 1
-	e := &step{Pick: r.script.Steps[last].Pick, id: by.transaction, class: signedRows, position: unknownPosition}
+	e := &step{Pick: r.script.Steps[last].Pick, id: by.transaction, class: signedRows, position: unknownPosition, restores: true}
 	e.header.Contract, e.header.Created = contract, r.s.Time()
-	requests, made, failure, err := r.runChanges(e, changes)
-	if err != nil || failure.Code != "" {
+	result, err := r.runChanges(e, x, changes)
+	if err != nil || result.failure.Code != "" {
 		return false, err
 	}
-	r.script.Steps[last].Requests = append(r.script.Steps[last].Requests, requests...)
-	r.script.Outcomes[last].Changes = slices.Concat(r.script.Outcomes[last].Changes, made)
+	r.script.Steps[last].Requests = append(r.script.Steps[last].Requests, result.requests...)
+	r.script.Outcomes[last].Changes = slices.Concat(r.script.Outcomes[last].Changes, result.made)
 	return true, nil
 }

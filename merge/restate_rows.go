@@ -5,12 +5,9 @@ import (
 	"cmp"
 	"errors"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -38,22 +35,21 @@ func (r *restater) restateRows(e *step, x *effect, text string) error {
 		return err
 	}
 	settled := r.resolve(e, x.rows)
-	if err := r.returnParents(e, x); err != nil {
+	if err := r.returnParents(e, x, r.accepts[e.unit]); err != nil {
+		return err
+	}
+	if err := r.resetTotals(e, x.rows); err != nil {
 		return err
 	}
 	changes, err := mergedChanges(x)
 	if err != nil {
 		return err
 	}
-	if changes, err = r.spareRelatives(e, x, changes); err != nil {
+	if changes, err = r.spareRelatives(x, changes); err != nil {
 		return err
 	}
 	if x.here != nil && !settled.open && sameChanges(changes, onlyData(x.here)) { // the choices want what the replay gives
 		return r.runAsChosen(e, x)
-	}
-	contested := slices.DeleteFunc(slices.Clone(x.rows), func(row Row) bool { return len(row.Conflicts) == 0 })
-	if changes, err = r.withoutTriggerWrites(e, changes, slices.Concat(contested, x.troubled)); err != nil {
-		return err
 	}
 	isUnasked := !settled.open && !settled.chosen
 	if len(changes) == 0 && isUnasked && e.class == adHoc && r.textOf(e).Calls {
@@ -66,38 +62,52 @@ func (r *restater) restateRows(e *step, x *effect, text string) error {
 	case len(x.lostColumns) > 0 && text == restatedText:
 		text = restatedWithDropsText
 	}
-	requests, made, failure, err := r.runMerged(e, x.rows, changes)
+	result, err := r.runChanges(e, x, changes)
 	if err == nil && (r.corrected[e] != nil || settled.open) { // a later step may end an open conflict
-		requests, err = r.withTrace(e, requests)
+		result.requests, err = r.withTrace(e, result.requests)
 	}
 	switch {
 	case err != nil:
 		return err
-	case failure.Code == "":
-		return r.addRestatedRows(e, x, text, requests, made)
+	case result.failure.Code == "":
+		return r.addRestatedRows(e, x, text, result.requests, result.made)
 	case r.accepts[e.unit] && x.here != nil:
 		return r.runUnguarded(e)
 	}
 
-	if breaksConstraint(failure) && len(requests) == 1 { // of several requests, the first ones have taken effect
+	if breaksConstraint(result.failure) && len(result.requests) == 1 { // of several requests, the first ones have taken effect
 		if done, err := r.restateCorrected(e, x, text); done || err != nil {
 			return err
 		}
 	}
 	if !settled.open { // otherwise the cause may be a value that stays only until somebody has chosen
-		add := r.add
-		if len(e.unit.steps) == 1 {
-			add = r.addUnacceptable
+		if err := r.addUnmergeable(e, x, result.failure, settled); err != nil {
+			return err
 		}
-		why := "cannot be merged with the rows of " + r.terms.Target
-		if settled.chosen {
-			why += " and the values that were chosen"
-		}
-		add(e, Finding{Kind: Omitted, Text: why, Receipt: failure, Rows: x.troubled})
 	}
 	r.exclude(e)
 	e.runsIfAccepted = x.here != nil
-	return r.miss(r.s, e, failure)
+	return r.miss(r.s, e, result.failure)
+}
+
+// addUnmergeable adds the finding for a step whose merged change fails.
+func (r *restater) addUnmergeable(e *step, x *effect, failure sqlcontract.Receipt, settled settlement) (err error) {
+	f := Finding{Kind: Omitted, Text: "cannot be merged with the rows of " + r.terms.Target, Receipt: failure, Rows: x.troubled}
+	if settled.chosen {
+		f.Text += " and the values that were chosen"
+	}
+	if failure.Code == fault.ForeignKeyViolation && !r.accepts[e.unit] {
+		if f.IfAccepted, err = r.offerParents(e, x); err != nil {
+			return err
+		}
+	}
+
+	if len(e.unit.steps) == 1 {
+		r.addUnacceptable(e, f)
+	} else {
+		r.add(e, f)
+	}
+	return nil
 }
 
 // keepEvents decides about a step with a CALL or an EMIT whose merged change is empty. Restating would drop its events.
@@ -164,32 +174,6 @@ func mergedChanges(x *effect) ([]sqlcontract.RowChange, error) {
 	}
 	slices.SortFunc(changes, func(a, b sqlcontract.RowChange) int { return bytes.Compare(a.Key, b.Key) })
 	return changes, nil
-}
-
-// runChanges makes changes in the session. It returns the requests that do that and the rows that they have changed, or the receipt of the
-// one that has failed.
-func (r *restater) runChanges(e *step, changes []sqlcontract.RowChange) (requests []sqlcontract.Request, made []sqlcontract.RowChange, failure sqlcontract.Receipt, err error) {
-	if len(changes) == 0 {
-		return nil, nil, failure, nil
-	}
-	if e.class == adHoc && r.textOf(e).Calls {
-		failure.Code, failure.Said.Text = fault.RowChangesForbidden, "it has a CALL or an EMIT"
-		return nil, nil, failure, nil
-	}
-	if requests, err = r.rowRequests(e, changes); err != nil {
-		return nil, nil, failure, err
-	}
-	made, failure, err = r.runAll(requests)
-	if err != nil || failure.Code != fault.RowChangesForbidden {
-		return requests, made, failure, err
-	}
-
-	// A table with a trigger or a FILE column takes only statements.
-	if requests, err = r.statementRequests(e, changes, nil); err != nil {
-		return nil, nil, failure, err
-	}
-	made, failure, err = r.runAll(requests)
-	return requests, made, failure, err
 }
 
 // runAll runs requests until one fails. It returns their changes, or the receipt of the failure.
@@ -275,125 +259,4 @@ func (r *restater) rowRequests(e *step, changes []sqlcontract.RowChange) ([]sqlc
 	}
 	err = parts.Flush()
 	return requests, err
-}
-
-// valuesInRequest is the number of values from which statementRequests begins another transaction.
-const valuesInRequest = 500
-
-// statementRequests returns changes as statements by key. It leaves out the tables that only triggers have written. added may be nil.
-func (r *restater) statementRequests(e *step, changes []sqlcontract.RowChange, added additions) ([]sqlcontract.Request, error) {
-	isIndirect, err := r.writtenByTriggers(r.s, e)
-	if err != nil {
-		return nil, err
-	}
-	var batches []*statementBatch
-	isUpdated := map[string]bool{} // by the new state keys of moved rows
-	for _, change := range deletionsFirst(changes) {
-		if isUpdated[string(change.Key)] {
-			continue
-		}
-		endsAt := change.Key
-		to := changeOf(changes, e.newKeys[string(change.Key)])
-		if to != nil && len(change.New) == 0 && len(to.Old) == 0 { // a DELETE would cascade
-			endsAt, change.New = to.Key, to.New
-			isUpdated[string(to.Key)] = true
-		}
-
-		table, old, new, err := decodeChange(r.s, change)
-		if err != nil {
-			return nil, err
-		}
-		if isIndirect(table) {
-			continue
-		}
-		_, key, err := tableOfRow(change.Key)
-		if err != nil {
-			return nil, err
-		}
-		_, newKey, err := tableOfRow(endsAt)
-		if err != nil {
-			return nil, err
-		}
-		if len(batches) == 0 || len(batches[len(batches)-1].args) >= valuesInRequest {
-			batches = append(batches, &statementBatch{args: map[string]any{}})
-		}
-		batches[len(batches)-1].add(table, key, newKey, old, new, added[string(change.Key)])
-	}
-
-	requests := make([]sqlcontract.Request, len(batches))
-	for i, b := range batches {
-		if requests[i], err = r.request(e, sqlcontract.KindCall, strings.Join(b.statements, "\n"), b.args); err != nil {
-			return nil, err
-		}
-	}
-	return requests, nil
-}
-
-// deletionsFirst orders changes so that a unique value is free before another row takes it.
-func deletionsFirst(changes []sqlcontract.RowChange) []sqlcontract.RowChange {
-	var deletions, others []sqlcontract.RowChange
-	for _, c := range changes {
-		if len(c.New) == 0 {
-			deletions = append(deletions, c)
-		} else {
-			others = append(others, c)
-		}
-	}
-	return append(deletions, others...)
-}
-
-// A statementBatch has the statements of one call, with their values as parameters.
-type statementBatch struct {
-	statements []string
-	args       map[string]any
-}
-
-// add adds the statement that changes one row. It adds differences to their cells, instead of assigning the new values.
-func (b *statementBatch) add(t *sqlcontract.Table, key, newKey, old, new []any, differences map[int]any) {
-	table, names := aergosql.Name(t.Name), t.Names(t.Values)
-	var sql string
-	switch {
-	case old == nil:
-		var values []string
-		for _, cell := range slices.Concat(key, new) {
-			values = append(values, b.parameter(cell))
-		}
-		sql = "INSERT INTO " + table + " (" + aergosql.Names(slices.Concat(t.KeyNames(), names)...) + ") VALUES (" + strings.Join(values, ", ") + ")"
-	case new == nil:
-		sql = "DELETE FROM " + table + b.whereKey(t, key)
-	default:
-		var assignments []string
-		for i, name := range t.KeyNames() {
-			if !equalCell(key[i], newKey[i]) {
-				assignments = append(assignments, aergosql.Name(name)+" = "+b.parameter(newKey[i]))
-			}
-		}
-		for i, name := range names {
-			column := aergosql.Name(name)
-			if d, isAdded := differences[i]; isAdded {
-				assignments = append(assignments, column+" = "+column+" + "+b.parameter(d))
-			} else if !equalCell(old[i], new[i]) {
-				assignments = append(assignments, column+" = "+b.parameter(new[i]))
-			}
-		}
-		sql = "UPDATE " + table + " SET " + strings.Join(assignments, ", ") + b.whereKey(t, key)
-	}
-	b.statements = append(b.statements, sql+";")
-}
-
-func (b *statementBatch) whereKey(t *sqlcontract.Table, key []any) string {
-	var conditions []string
-	for i, name := range t.KeyNames() {
-		conditions = append(conditions, aergosql.Name(name)+" = "+b.parameter(key[i]))
-	}
-	return " WHERE " + strings.Join(conditions, " AND ")
-}
-
-func (b *statementBatch) parameter(cell any) string {
-	if cell == nil {
-		return "NULL"
-	}
-	name := "p" + strconv.Itoa(len(b.args)+1)
-	b.args[name] = cell
-	return ":" + name
 }

@@ -91,7 +91,6 @@ func (w *ownWork) addRowsOfRestatements(settled settledRows, edits map[objectsto
 		return lacking(err)
 	}
 
-	rows := sourceRows{Past: w.past}
 	for _, c := range onSource {
 		h, err := sqlcontract.DecodeHeader(c.Transaction.Data)
 		if err != nil {
@@ -101,7 +100,7 @@ func (w *ownWork) addRowsOfRestatements(settled settledRows, edits map[objectsto
 		if !restates || !edits[original.Transaction] {
 			continue
 		}
-		changes, err := w.editedRows(&rows, c.Block, c.Position)
+		changes, err := w.editedRows(c.Block, c.Position)
 		if err != nil {
 			return err
 		}
@@ -144,7 +143,6 @@ func (w *ownWork) followRebuilds(settled settledRows) error {
 // rowsOfExcluded returns the target's edits that merges on the source have excluded with one of some receipts, and their rows.
 func (w *ownWork) rowsOfExcluded(selects func(sqlcontract.Receipt) bool) (found settledRows, edits map[objectstore.Hash]bool, err error) {
 	found, edits = settledRows{}, map[objectstore.Hash]bool{}
-	rows := sourceRows{Past: w.past}
 	err = w.past.eachMerge(w.source, w.past.Target, func(b branch.Block, record branch.MergeRecord) error {
 		texts, err := w.past.exclusionsIn(b, record, selects)
 		if err != nil {
@@ -161,7 +159,7 @@ func (w *ownWork) rowsOfExcluded(selects func(sqlcontract.Receipt) bool) (found 
 			if block.IsZero() { // it is an edit of another branch
 				continue
 			}
-			changes, err := w.editedRows(&rows, block, position)
+			changes, err := w.editedRows(block, position)
 			if err != nil {
 				return err
 			}

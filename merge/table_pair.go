@@ -1,6 +1,7 @@
 package merge
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -17,7 +18,8 @@ import (
 // columns and tables that the target has moved by copying them.
 type tablePair struct {
 	contract    string
-	there, here *sqlcontract.Table // here is nil if the target has no place for the rows
+	version     *sqlcontract.Contract // on the source
+	there, here *sqlcontract.Table    // here is nil if the target has no place for the rows
 
 	// hasOtherKey tells that the head of the target has the table with another primary key. If here is not nil,
 	// this merge has changed that key.
@@ -75,6 +77,7 @@ func (j *judge) pairOfTable(s *sqlcontract.Session, e *step, name, table string)
 	if err != nil {
 		return nil, err
 	}
+	pair.version = cmp.Or(theirs, ours)
 	if there != nil && here != nil {
 		pair.redirected = sqlcontract.RedirectedColumns(theirs, ours, there)
 	}

@@ -42,15 +42,17 @@ type step struct {
 	original *step           // the call of an import that it restates, or nil
 	isPlain  bool            // a deployment that has run without a MIGRATION block
 	doubles  int             // see judgeDoubles
+	restores bool            // it is no transaction of the source, but gives rows the values of earlier choices
 	isKnown  bool            // the target has a verdict on it already
 
 	failure sqlcontract.Receipt // why its change does not arrive, see judge.miss
 	newKeys map[string][]byte   // the state keys that it gives to rows, by their old ones; see judge.rekeyedRows
 
-	hasOtherEffect bool // its replay changes other rows or values than on the source
-	runsIfAccepted bool // it cannot be restated, but its replay succeeds
-	isSignedAgain  bool // its statements run as those of the signer, which the guard does not check
-	isConverted    bool // a migration of the target converts its rows, so its SQL must not run there
+	hasOtherEffect   bool // its replay changes other rows or values than on the source
+	runsIfAccepted   bool // it cannot be restated, but its replay succeeds
+	isSignedAgain    bool // its statements run as those of the signer, which the guard does not check
+	missesConversion bool // see judge.missesConversion
+	isConverted      bool // a migration of the target converts its rows, so its SQL must not run there
 }
 
 func (e *step) contract() string { return e.header.Contract }

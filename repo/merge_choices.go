@@ -218,7 +218,12 @@ func (c Conflict) unitChoice(want request.Choice) (accept, applies bool) {
 		return false, false
 	}
 	accept = c.side(want.Take) == merge.Theirs
-	return accept, !accept || merge.FindingKind(c.Kind).MayAccept()
+	return accept, !accept || c.MayAccept()
+}
+
+// MayAccept tells whether the conflict is about a unit that the source's side brings whole.
+func (c Conflict) MayAccept() bool {
+	return c.IfAccepted != "" || merge.FindingKind(c.Kind).MayAccept()
 }
 
 // forceValue returns the choice that sets a cell without a conflict, in a row that the merge touches.

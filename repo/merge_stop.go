@@ -134,6 +134,7 @@ func (d *draft) unitConflict(findings []merge.Finding) Conflict {
 	gravest := slices.MinFunc(findings, func(a, b merge.Finding) int { return slices.Index(order, a.Kind) - slices.Index(order, b.Kind) })
 	c := Conflict{Kind: string(gravest.Kind), Contract: gravest.Transaction.Header().Contract, Code: fault.ReplayDiffers}
 	c.Text, c.OfImport = firstLines(d.findingLines(findings)), gravest.OfImport
+	c.IfAccepted = ifAccepted(findings)
 	for _, p := range gravest.Unit {
 		c.Unit = append(c.Unit, d.summary(p.Transaction, succeeded))
 	}
@@ -298,4 +299,18 @@ func differenceText(d merge.Difference) string {
 		return fmt.Sprintf("%.60q", sqlvalue.CellText(cell))
 	}
 	return fmt.Sprintf("%s would be %s, but the source has %s", path, text(d.Merged[i]), text(d.Source[i]))
+}
+
+// ifAccepted joins what the findings about a unit offer. It returns "" if one of them rules the unit out.
+func ifAccepted(findings []merge.Finding) string {
+	var offers []string
+	for _, f := range findings {
+		if f.IfAccepted == "" && !f.Kind.MayAccept() {
+			return ""
+		}
+		if f.IfAccepted != "" && !slices.Contains(offers, f.IfAccepted) {
+			offers = append(offers, f.IfAccepted)
+		}
+	}
+	return strings.Join(offers, " and ")
 }

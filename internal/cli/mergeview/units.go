@@ -40,6 +40,9 @@ func (p View) unitConflict(c repo.Conflict) {
 	} else {
 		p.Say("    To leave it out: aergo resolve --leave-out %s", id)
 	}
+	if c.IfAccepted != "" {
+		p.Say("    To merge it and %s: aergo resolve --accept %s", human.Clean(c.IfAccepted), id)
+	}
 	switch merge.FindingKind(c.Kind) {
 	case merge.Omitted, merge.Misplaced:
 		p.Say("    If you leave it out and still need its change, make that again afterwards.")

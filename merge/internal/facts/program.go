@@ -73,7 +73,7 @@ func statementsOf(c *sqlcontract.Contract, action string, visited map[string]boo
 	return texts
 }
 
-// bind returns the writes of some texts together, or nil if the binder cannot read one of them.
+// bind returns the writes of some texts together, or nil if the binder cannot read one of them, or one writes to a view.
 func bind(c *sqlcontract.Contract, texts []string) sqltype.Writes {
 	all := sqltype.Writes{}
 	for _, sql := range texts {
@@ -82,6 +82,9 @@ func bind(c *sqlcontract.Contract, texts []string) sqltype.Writes {
 			return nil
 		}
 		for table, columns := range writes {
+			if isView := c.Table(table) == nil; isView {
+				return nil
+			}
 			for column, manner := range all[table] {
 				columns[column] |= manner
 			}

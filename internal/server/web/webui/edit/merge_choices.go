@@ -176,6 +176,8 @@ func (c comparison) withFurtherConflicts(err error) error {
 		options := [][2]string{{"ours", "As on " + c.Into}, {"theirs", "As on " + c.From}}
 		switch kind := merge.FindingKind(conflict.Kind); {
 		case len(conflict.Unit) == 0:
+		case conflict.IfAccepted != "":
+			options = [][2]string{{"ours", "Leave it out"}, {"theirs", "Merge it and " + conflict.IfAccepted}}
 		case kind.MayAccept():
 			options = [][2]string{{"ours", "Leave it out"}, {"theirs", "Merge it, and accept the loss"}}
 		default:

@@ -1,0 +1,138 @@
+package apply
+
+import (
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/merge/internal/facts"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// treatment says where the statements of a row take the values of a cell from.
+type treatment uint8
+
+const (
+	untouched treatment = iota // it keeps its value, or only triggers change it
+	asLogged                   // each direct write repeats its value
+	asMerged                   // the insertion, or else the last direct write, gives it the merged value
+)
+
+// A tracedRow is a row of a log in the columns of the target.
+type tracedRow struct {
+	Edit
+	logged     *sqlcontract.Table
+	columns    []int // for each of Table.Values, the index into logged.Values, or -1
+	treatments []treatment
+}
+
+// retrace returns a statement for each direct write of a row. positions has those of all its writes.
+func retrace(log Log, row *facts.Row, edit Edit, positions []int) (statements []Statement, err error) {
+	if row.IsIndirect() {
+		return nil, nil
+	}
+	r, err := newTracedRow(log.Tables[row], row, edit)
+	if err != nil {
+		return nil, err
+	}
+
+	isInserted := false
+	for i, w := range row.Writes {
+		isReplaced := w.NewKey == nil && i < len(row.Writes)-1
+		if w.Depth > 0 || isReplaced {
+			continue
+		}
+		if w.OldKey == nil && i > 0 { // an update stands for both, because a DELETE would cascade
+			w.OldKey, w.Old = row.Writes[i-1].OldKey, row.Writes[i-1].Old
+		}
+		s := Statement{Table: edit.Table, From: log.keyOnTarget(w.OldKey), To: log.keyOnTarget(w.NewKey), position: positions[i]}
+		if s.Values, err = r.valuesOf(w); err != nil {
+			return nil, err
+		}
+		isInserted = isInserted || w.OldKey == nil
+		statements = append(statements, s)
+	}
+
+	if last := len(statements) - 1; last >= 0 && !isInserted {
+		statements[last].Values = append(statements[last].Values, r.mergedValues()...)
+	}
+	return slices.DeleteFunc(statements, Statement.isIdle), nil
+}
+
+func newTracedRow(logged *sqlcontract.Table, row *facts.Row, edit Edit) (*tracedRow, error) {
+	r := &tracedRow{Edit: edit, logged: logged, columns: matchColumns(edit.Table, logged)}
+	r.treatments = make([]treatment, len(r.columns))
+	if edit.New == nil {
+		return r, nil
+	}
+	writers, err := row.Cells(logged)
+	if err != nil {
+		return nil, err
+	}
+	result, err := logged.DecodeRow(row.New)
+	if err != nil {
+		return nil, err
+	}
+
+	for i, at := range r.columns {
+		switch {
+		case at < 0 && edit.changes(i):
+			r.treatments[i] = asMerged
+		case at < 0, writers[at] == facts.Indirect:
+		case writers[at] == facts.Direct|facts.Indirect: // the merged value contains what triggers will add again
+			r.treatments[i] = asLogged
+		case !edit.changes(i):
+		case writers[at] == facts.Direct && edit.Roles[i]&Added == 0 && sqlcontract.SameCell(result[at], edit.New[i]):
+			r.treatments[i] = asLogged
+		case writers[at] == facts.Direct, edit.changesUnprompted(i):
+			r.treatments[i] = asMerged
+		}
+	}
+	return r, nil
+}
+
+// matchColumns returns the index into logged.Values for each of t.Values, or -1.
+func matchColumns(t, logged *sqlcontract.Table) []int {
+	names := logged.StoredNames(logged.Values)
+	return slicesx.Map(t.StoredNames(t.Values), func(name string) int { return slices.Index(names, name) })
+}
+
+// valuesOf returns the assignments of a direct write.
+func (r *tracedRow) valuesOf(w sqlcontract.RowWrite) (values []Assignment, err error) {
+	old, new, err := facts.Decode(r.logged, w)
+	if new == nil {
+		return nil, err
+	}
+	old, new = r.arranged(old), r.arranged(new)
+	for i, treatment := range r.treatments {
+		switch {
+		case old == nil && treatment != asLogged:
+			values = append(values, r.assign(i, nil, r.New[i]))
+		case old == nil, treatment == asLogged && !sqlcontract.SameCell(old[i], new[i]):
+			values = append(values, r.assign(i, old, new[i]))
+		}
+	}
+	return values, nil
+}
+
+// arranged returns logged cells in the columns of the target.
+func (r *tracedRow) arranged(cells []any) []any {
+	if cells == nil {
+		return nil
+	}
+	arranged := make([]any, len(r.columns))
+	for i, at := range r.columns {
+		if at >= 0 {
+			arranged[i] = cells[at]
+		}
+	}
+	return arranged
+}
+
+func (r *tracedRow) mergedValues() (values []Assignment) {
+	for i, treatment := range r.treatments {
+		if treatment == asMerged {
+			values = append(values, r.assign(i, r.Old, r.New[i]))
+		}
+	}
+	return values
+}

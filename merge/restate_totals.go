@@ -1,0 +1,110 @@
+package merge
+
+import (
+	"slices"
+	"time"
+
+	"github.com/aergo-git/aergo-git/merge/internal/apply"
+	"github.com/aergo-git/aergo-git/merge/internal/facts"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A choice can bring back a parent in which triggers keep a total of its children. Not all of these need come back with it, and the triggers
+// count those that do. So the parent returns with the total that it would have without children. Its own triggers tell which that is: this
+// file deletes the children in a copy of the source.
+
+// A countingCell is a cell of a returned row, by its state key and its position among the values.
+type countingCell struct {
+	key    string
+	column int
+}
+
+// resetTotals takes the shares of its children out of Merged, for each of some rows that a step brings back.
+func (r *restater) resetTotals(e *step, rows []Row) error {
+	for i, row := range rows {
+		isNew := row.Base == nil && len(row.Conflicts) == 0 && row.keyThere != nil
+		if row.Ours != nil || row.Merged == nil || isNew {
+			continue
+		}
+		if err := r.resetTotalsOf(e, &rows[i]); err != nil && !isUnavailable(err) {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *restater) resetTotalsOf(e *step, row *Row) error {
+	pair, err := r.pairOf(r.s, e, row.Key)
+	if pair == nil || pair.here != row.Table || !r.guard.facts.programs.Of(pair.version, "").TriggersWrite(pair.there) {
+		return err
+	}
+	childless, err := r.withoutChildren(e, pair, row.Key)
+	if childless == nil || childless.To == nil {
+		return err
+	}
+	writers, err := childless.Cells(pair.there)
+	if err != nil {
+		return err
+	}
+	cells, err := pair.there.DecodeRow(childless.New)
+	if err != nil {
+		return err
+	}
+
+	row.Merged = slices.Clone(row.Merged)
+	for i, from := range pair.source {
+		if from >= 0 && writers[from] != 0 && !pair.isConverted(i) {
+			row.Merged[i] = cells[from]
+			r.countsChildren[countingCell{string(row.Key), i}] = true
+		}
+	}
+	return nil
+}
+
+// withoutChildren returns what the deletion of its children would do to a row on the source, at the time of a step. It may be nil.
+func (r *restater) withoutChildren(e *step, pair *tablePair, key []byte) (*facts.Row, error) {
+	rerun, cells, err := r.sourceWith(e, pair, key)
+	if cells == nil {
+		return nil, ignoreUnreadable(err)
+	}
+
+	parent := Row{Key: key, Table: pair.there}
+	call := apply.Call{Args: map[string]any{}}
+	for _, t := range pair.version.Tables {
+		for _, k := range sqlcontract.ForeignKeys(t) {
+			if values := parent.cellsOf(cells, k.To); pair.version.Table(k.Parent) == pair.there && values != nil {
+				call.Delete(t, k.From, values)
+			}
+		}
+	}
+	if len(call.Args) == 0 {
+		return nil, nil
+	}
+
+	_, owner, _, err := r.s.Contract(pair.contract)
+	if err != nil {
+		return nil, err
+	}
+	log, err := rerun.Try(sqlcontract.Request{
+		Kind: sqlcontract.KindCall, Ledger: r.in.Ledger, Account: owner, Contract: pair.contract, Action: call.SQL(), Args: call.Args,
+		GasLimit: sqlcontract.MaxGas, Created: time.UnixMilli(e.header.Created),
+	})
+	return facts.FromLog(log).Before(key), err
+}
+
+// sourceWith returns the source after a step, or else before it, if it has a row then. cells is nil otherwise.
+func (r *restater) sourceWith(e *step, pair *tablePair, key []byte) (rerun *sqlcontract.Rerun, cells []any, err error) {
+	for _, position := range []int{e.position + 1, e.position} {
+		if rerun, err = r.guard.facts.rerunAt(location{e.Block, position}); err != nil {
+			return nil, nil, err
+		}
+		value, err := rerun.Row(key)
+		if err != nil {
+			return nil, nil, err
+		}
+		if cells, err = decodeCells(pair.there, value); cells != nil || err != nil {
+			return rerun, cells, err
+		}
+	}
+	return nil, nil, nil
+}
