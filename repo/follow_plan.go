@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -136,7 +137,9 @@ func (s signer) lacksKeyError() error {
 		"the changes of %s stay in this clone, because they must be merged with %s, and this process lacks their key", s.r.ledger.Called(s.account), s.record.Name)
 }
 
-// unreported returns what a push overwrites, and the reasons for the work that the last plan has not held already.
+func hasNoEffect(v ledger.Verdict) bool { return v.NoEffect }
+
+// unreported returns what a push overwrites or sends in vain, and the reasons for the work that the last plan has not held already.
 func (p linkRequests) unreported(push plannedPush) (news Pushed) {
 	for _, a := range push.failing {
 		if !p.outbox.isHeld(a.Summary.Transaction) {
@@ -146,7 +149,7 @@ func (p linkRequests) unreported(push plannedPush) (news Pushed) {
 	for _, plan := range push.plans {
 		holdsMore := slices.ContainsFunc(push.held, func(st request.Status) bool { return st.Branch == plan.Branch && !p.outbox.isHeld(st.ID) })
 		isStopped := plan.Err != nil
-		if isStopped && holdsMore || !isStopped && len(plan.Overwritten) > 0 {
+		if isStopped && holdsMore || !isStopped && (len(plan.Overwritten) > 0 || slices.ContainsFunc(plan.Verdicts, hasNoEffect)) {
 			news.Plans = append(news.Plans, plan)
 		}
 	}

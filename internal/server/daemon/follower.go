@@ -249,8 +249,16 @@ func (f *Follower) logChanges(name string, did exchange.Report) {
 	for _, plan := range did.Plans {
 		if plan.Err != nil {
 			f.log.Warn("waiting changes were not sent", "to", name, "branch", plan.Branch, "error", plan.Err, "next", adviceOf(plan.Err))
-		} else {
+			continue
+		}
+		if len(plan.Overwritten) > 0 {
 			f.log.Warn("waiting changes overwrite newer values", "to", name, "branch", plan.Branch, "next", "To see them: aergo log, then aergo show BLOCK")
+		}
+		for _, v := range plan.Verdicts {
+			if v.NoEffect {
+				f.log.Warn("a waiting change finds nothing to change", "to", name, "branch", plan.Branch, "transaction", v.Transaction.Short(),
+					"next", "If you still need it, make it again.")
+			}
 		}
 	}
 	for _, answer := range did.Answers {
