@@ -3,6 +3,7 @@ package merge
 import (
 	"bytes"
 	"errors"
+	"maps"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/merge/internal/facts"
@@ -34,6 +35,7 @@ type effect struct {
 	otherKeys    bool     // it inserts a row under another key than on the source
 	skipsUnfit   bool     // it does not change a row whose cells on the source cannot be converted
 	readsChanged bool     // it selects a row by a cell that the target has changed, or computes from that cell
+	isTangled    bool     // its rows take one another's keys, and cannot all move as on the source
 	missesMoved  bool     // it does not find a row, because the target has changed its key
 	movedParent  []byte   // the new state key of a row to which it refers by the old one, or nil
 	unfit        string   // why the rows of the source have no place on the target, or ""
@@ -159,11 +161,13 @@ func (j *judge) eachRow(s *sqlcontract.Session, e *step, x *effect, skipSame boo
 	if err != nil {
 		return err
 	}
+	for _, key := range slices.Sorted(maps.Keys(rekeyed)) {
+		if err := compareDirect(rekeyed[key]); err != nil {
+			return err
+		}
+	}
 	for i, c := range there {
-		if r, isRekeyed := rekeyed[string(c.Key)]; isRekeyed {
-			if err := compareDirect(r); err != nil {
-				return err
-			}
+		if _, isRekeyed := rekeyed[string(c.Key)]; isRekeyed {
 			continue
 		}
 		if here := replayed[string(c.Key)]; skipSame && here != nil && c.Same(*here) {
@@ -212,7 +216,7 @@ func (j *judge) statesOf(s *sqlcontract.Session, e *step, x *effect, key []byte,
 			return r, err
 		}
 	}
-	if err := j.followMove(s, e, &r, replayed); err != nil {
+	if err := j.followMove(s, e, x, &r, replayed); err != nil {
 		return r, err
 	}
 	if err := j.followParents(s, x, &r); err != nil {

@@ -36,17 +36,12 @@ func factsOfReplay(s *sqlcontract.Session) *facts.Change {
 	return nil
 }
 
-// rowOf returns what a change has done to the only row that has had a key, or nil.
-func rowOf(change *facts.Change, key []byte) *facts.Row {
+// onlyFollows tells whether only triggers and cascades have written under a key, and have deleted no row.
+func onlyFollows(change *facts.Change, key []byte) bool {
+	follows := func(row *facts.Row) bool { return row == nil || row.To != nil && row.IsIndirect() }
 	before, after := change.Before(key), change.After(key)
-	if before != nil && after != nil && before != after {
-		return nil
-	}
-	return cmp.Or(before, after)
+	return cmp.Or(before, after) != nil && follows(before) && follows(after)
 }
-
-// onlyFollows tells whether a row exists after a transaction, and only triggers and cascades have written it. The row may be nil.
-func onlyFollows(row *facts.Row) bool { return row != nil && row.To != nil && row.IsIndirect() }
 
 // setAsideIndirect gives the source's states of a row the indirect writes of the target, so that they differ only by direct ones. isDone
 // tells that nothing is left to compare.
@@ -55,18 +50,19 @@ func (j *judge) setAsideIndirect(s *sqlcontract.Session, e *step, x *effect, r *
 	if err != nil || onSource == nil && x.replay == nil {
 		return false, err
 	}
-	there, here := rowOf(onSource, r.keyThere), rowOf(x.replay, r.key)
+	there, here := onSource.Before(r.keyThere), x.replay.After(r.key)
+	isOneRow := there == nil || r.isRekeyed || there == onSource.After(r.keyThere)
 
 	collides := false
-	if r.a != nil && r.b != nil && r.c != nil {
+	if r.a != nil && r.b != nil && r.c != nil && isOneRow {
 		if collides, err = j.setAsideCells(e, x, r, there, here); err != nil {
 			return false, ignoreUnreadable(asUnreadable(err))
 		}
 	}
-	if collides || r.replayed && !onlyFollows(here) {
+	if collides || r.replayed && !onlyFollows(x.replay, r.key) {
 		return false, nil
 	}
-	if r.onSource && !onlyFollows(there) {
+	if r.onSource && !onlyFollows(onSource, r.keyThere) {
 		r.replayed = false // no statement has reached it
 		return false, nil
 	}
@@ -180,6 +176,25 @@ func isDeletedWithMovedParent(s *sqlcontract.Session, r rowStates) (bool, error)
 	return len(after) > 0 && !slices.EqualFunc(before, after, bytes.Equal), err
 }
 
+// isCascaded tells whether only foreign-key actions have made a write, so that it is nobody's edit.
+func (w *ownWork) isCascaded(write rowWrite) (bool, error) {
+	at := location{write.block, write.position}
+	program, err := w.guard.facts.programAt(at, write.header)
+	if program == nil {
+		return false, err
+	}
+	_, name, _, err := sqlcontract.RowKey(write.Key)
+	if err != nil {
+		return false, err
+	}
+	table := program.Contract.TableStoredAs(name)
+	if table == nil || len(sqlcontract.ForeignKeys(table)) == 0 || program.TriggersWrite(table) {
+		return false, nil
+	}
+	change, err := w.guard.facts.of(at, write.raw)
+	return onlyFollows(change, write.Key), err
+}
+
 // editedRows returns the changes of data that a transaction has made, apart from the updates by triggers and cascades.
 func (w *ownWork) editedRows(block objectstore.Hash, position int) ([]sqlcontract.RowChange, error) {
 	changes, err := w.guard.rows.of(block, position)
@@ -200,5 +215,5 @@ func (w *ownWork) editedRows(block objectstore.Hash, position int) ([]sqlcontrac
 	if err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(onlyData(changes), func(c sqlcontract.RowChange) bool { return onlyFollows(change.Before(c.Key)) }), nil
+	return slices.DeleteFunc(onlyData(changes), func(c sqlcontract.RowChange) bool { return len(c.Old) > 0 && onlyFollows(change, c.Key) }), nil
 }

@@ -13,9 +13,9 @@ import (
 // after the other side has deleted it. This file follows the rows that the target has moved.
 
 // followMove gives a row that the target lacks under its key the place to which the target has moved it.
-func (j *judge) followMove(s *sqlcontract.Session, e *step, r *rowStates, replayed map[string]*sqlcontract.RowChange) error {
+func (j *judge) followMove(s *sqlcontract.Session, e *step, x *effect, r *rowStates, replayed map[string]*sqlcontract.RowChange) error {
 	insertsAgain := e.class == adHoc && replayed[string(r.key)] != nil && !j.textOf(e).Upserts
-	if r.a == nil || insertsAgain || j.sweeps(e) {
+	if r.a == nil || insertsAgain {
 		return nil
 	}
 	if exists, err := existsBefore(s, r.key, replayed[string(r.key)]); err != nil || exists {
@@ -25,6 +25,9 @@ func (j *judge) followMove(s *sqlcontract.Session, e *step, r *rowStates, replay
 	key, err := j.target.movedTo(r.key)
 	if key == nil {
 		return err
+	}
+	if j.sweeps(e) && changeOf(x.here, key) != nil && !onlyFollows(x.replay, key) { // it has found the row by itself
+		return nil
 	}
 	isOtherRow, err := j.isReusedNumber(e, *r)
 	if err != nil || isOtherRow {

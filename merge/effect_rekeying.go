@@ -1,6 +1,11 @@
 package merge
 
 import (
+	"bytes"
+	"cmp"
+	"maps"
+
+	"github.com/aergo-git/aergo-git/merge/internal/facts"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -14,80 +19,134 @@ func (j *judge) rekeyedRows(s *sqlcontract.Session, e *step, x *effect, replayed
 	if change == nil {
 		return nil, err
 	}
-	there, err := j.changesOnSource(e)
-	if err != nil {
-		return nil, err
-	}
 	moved := change.Moved()
 	if len(moved)+len(change.Untraced) > 0 { // by cell, a row that the target has deleted would come back under its new key
 		j.needsReplay = true
 	}
-
-	states := map[string]rowStates{}
 	e.newKeys = map[string][]byte{}
 	for _, row := range moved {
 		e.newKeys[string(row.From)] = row.To
-		if sharesKey := change.After(row.From) != nil || change.Before(row.To) != nil; sharesKey || row.IsIndirect() {
-			continue
-		}
-		old, err := j.peekStates(s, e, x, changeOf(there, row.From), replayed)
-		if err != nil {
-			return nil, err
-		}
-		new, err := j.peekStates(s, e, x, changeOf(there, row.To), replayed)
-		if err != nil {
-			return nil, err
-		}
-		joins, err := j.takesCellsAlong(e, x, old, new)
-		if err != nil {
-			return nil, err
-		}
-		if !joins {
-			continue
-		}
+	}
 
-		new.a, new.c, new.keyThere, new.isRekeyed = old.a, old.c, old.keyThere, true
-		old.a = old.c // its deletion loses nothing
-		states[string(row.From)], states[string(row.To)] = old, new
-		delete(replayed, string(old.key))
-		delete(replayed, string(new.key))
-		x.unlike = true
-		j.rekeyed[string(new.key)] = true
+	k := rekeying{judge: j, s: s, step: e, effect: x, change: change, replayed: replayed}
+	states, err := k.join(moved)
+	if err != nil {
+		return nil, err
+	}
+	for _, r := range states {
+		delete(replayed, string(r.key))
+		if r.isRekeyed && !sameRow(r.a, r.c) {
+			x.unlike, x.computes = true, r.replayed
+			j.rekeyed[string(r.key)] = true
+		}
 	}
 	return states, nil
 }
 
-// peekStates is statesOf, but leaves replayed as it is. The result has no pair if the row cannot be read.
-func (j *judge) peekStates(
-	s *sqlcontract.Session, e *step, x *effect, onSource *sqlcontract.RowChange, replayed map[string]*sqlcontract.RowChange,
-) (rowStates, error) {
-	own := map[string]*sqlcontract.RowChange{string(onSource.Key): replayed[string(onSource.Key)]}
-	r, err := j.statesOf(s, e, x, onSource.Key, onSource, own)
+// A rekeying reads the rows that one step moves.
+type rekeying struct {
+	*judge
+	s        *sqlcontract.Session
+	step     *step
+	effect   *effect
+	change   *facts.Change // on the source
+	replayed map[string]*sqlcontract.RowChange
+}
+
+// join returns the states for rekeyedRows. Rows that take one another's keys are joined all together, or else the step cannot arrive.
+func (k rekeying) join(moved []*facts.Row) (map[string]rowStates, error) {
+	states, sharing := map[string]rowStates{}, map[string]rowStates{}
+	canShare := true
+	for _, row := range moved {
+		if row.IsIndirect() {
+			continue
+		}
+		own, err := k.statesOfMove(row)
+		if err != nil {
+			return nil, err
+		}
+		arrival := own[string(row.To)]
+		switch {
+		case k.change.After(row.From) != nil, k.change.Before(row.To) != nil:
+			maps.Copy(sharing, own)
+			canShare = canShare && own != nil
+		case !sameRow(arrival.a, arrival.c):
+			maps.Copy(states, own)
+		}
+	}
+
+	if canShare {
+		maps.Copy(states, sharing)
+	} else if !k.sweeps(k.step) {
+		k.effect.isTangled = true
+	}
+	return states, nil
+}
+
+// statesOfMove returns the states under both keys of a moved row, unless another moved row takes the old one. The result is nil if the
+// row cannot move here as it has on the source.
+func (k rekeying) statesOfMove(row *facts.Row) (map[string]rowStates, error) {
+	old, err := k.peek(row.From, row.Old)
+	if old.pair == nil {
+		return nil, err
+	}
+	new, err := k.peek(row.To, row.New)
+	if new.pair == nil {
+		return nil, err
+	}
+	if canMove, err := k.canMove(row, old, new); err != nil || !canMove {
+		return nil, err
+	}
+
+	new.a, new.c, new.keyThere, new.isRekeyed = old.a, old.c, old.keyThere, true
+	if k.effect.here == nil {
+		new.d = nil
+	}
+	states := map[string]rowStates{string(row.To): new}
+	switch successor := k.change.After(row.From); {
+	case successor == nil:
+		old.a = old.c // its deletion loses nothing
+	case successor.From == nil:
+		old.a, old.c = nil, nil
+	default:
+		return states, nil
+	}
+	states[string(row.From)] = old
+	return states, nil
+}
+
+// peek is statesOf, but leaves replayed as it is. value is that of the key on the source, for the case that an equal row takes it. The
+// result has no pair if the row cannot be read.
+func (k rekeying) peek(key, value []byte) (rowStates, error) {
+	there, err := k.changesOnSource(k.step)
+	if err != nil {
+		return rowStates{}, err
+	}
+	onSource := cmp.Or(changeOf(there, key), &sqlcontract.RowChange{Key: key, Old: value, New: value})
+	own := map[string]*sqlcontract.RowChange{string(key): k.replayed[string(key)]}
+	r, err := k.statesOf(k.s, k.step, k.effect, key, onSource, own)
 	if err != nil {
 		return rowStates{}, ignoreUnreadable(err)
 	}
 	return r, nil
 }
 
-// takesCellsAlong tells whether the target has edited the row that a step moves, and no replay carries all of these edits to the new key.
-func (j *judge) takesCellsAlong(e *step, x *effect, old, new rowStates) (bool, error) {
-	canMove := old.pair != nil && new.pair != nil && old.c != nil && new.c == nil && !old.isMoved && !j.kept[string(old.key)]
-	if !canMove || sameRow(old.a, old.c) {
+// canMove tells whether the target has a row under its old key, and the new key is free or becomes free without a loss.
+func (k rekeying) canMove(row *facts.Row, old, new rowStates) (bool, error) {
+	predecessor := k.change.Before(row.To)
+	isFree := new.c == nil || predecessor != nil && (predecessor.To != nil || sameRow(new.a, new.c))
+	if old.c == nil || old.isMoved || new.isMoved || !isFree || k.kept[string(old.key)] {
 		return false, nil
 	}
-	if isReplayed := x.here != nil; isReplayed && (old.d != nil || new.d == nil || !replacesEdit(old.a, old.c, new.d)) {
-		return false, nil
-	}
-	isOtherRow, err := j.isReusedNumber(e, old)
-	return !isOtherRow, err
-}
-
-// replacesEdit tells whether a result has another value in a cell in which an edited row differs from its base.
-func replacesEdit(base, edited, result []any) bool {
-	for i := range base {
-		if !equalCell(base[i], edited[i]) && !equalCell(edited[i], result[i]) {
-			return true
+	if isReplayed := k.effect.here != nil; isReplayed {
+		here := k.effect.replay.Before(old.key)
+		if here == nil || !bytes.Equal(here.To, new.key) || (old.b == nil) != (old.d == nil) {
+			return false, nil
 		}
 	}
-	return false
+	if sameRow(old.a, old.c) {
+		return true, nil
+	}
+	isOtherRow, err := k.isReusedNumber(k.step, old)
+	return !isOtherRow, err
 }

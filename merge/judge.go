@@ -242,6 +242,10 @@ func (j *judge) judgeIncluded(s *sqlcontract.Session, e *step, here []sqlcontrac
 		j.addRepeated(e)
 	case x.stranger != nil:
 		j.add(e, Finding{Kind: Misplaced, Text: "would change another row that has the same key", Rows: x.stranger})
+	case x.isTangled:
+		f := j.tangledFinding()
+		f.listed = true
+		j.add(e, f)
 	case missesConversion:
 		j.add(e, Finding{Kind: Omitted, Text: "would insert a default that " + j.terms.Target + " has converted in the other rows", listed: !s.MergesSchemas()})
 	case x.otherParent:

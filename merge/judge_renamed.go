@@ -12,33 +12,50 @@ import (
 // A name that is used again after a deletion means the same thing. But if the row lives on under another key, a new row with its former
 // name is a second thing. This file finds the edits that would take one for the other. The guard does that for keys with a number.
 
-// judgeRenamed adds a finding if a step changes a row, or gives it a child, only because that row has the former key of another one.
+// judgeRenamed adds the finding of findRenamed.
 func (j *judge) judgeRenamed(s *sqlcontract.Session, e *step, here []sqlcontract.RowChange) error {
+	f, isFound, err := j.findRenamed(s, e, here)
+	if isFound {
+		j.needsReplay, j.reusesKey = true, true
+		j.add(e, f)
+	}
+	return err
+}
+
+// findRenamed returns a finding if a step changes a row, or gives it a child, only because that row has the former key of another one.
+func (j *judge) findRenamed(s *sqlcontract.Session, e *step, here []sqlcontract.RowChange) (f Finding, isFound bool, err error) {
 	if !e.editsRows() || j.sweeps(e) {
-		return nil
+		return f, false, nil
 	}
 	reached, err := rowsMeantBy(s, here)
 	if err != nil {
-		return err
+		return f, false, err
 	}
 
 	for _, key := range reached {
 		moved, err := j.target.formerHolder(e.Block, []byte(key))
 		if err != nil {
-			return err
+			return f, false, err
 		}
-		if _, reachesBoth := slices.BinarySearch(reached, string(moved)); moved == nil || reachesBoth {
+		if moved == nil {
 			continue
 		}
 		meant, err := j.rowsMeantOnSource(s, e)
 		if err != nil {
-			return err
+			return f, false, err
 		}
-		if slices.Contains(meant, key) {
-			return j.addRenamed(e, []byte(key), moved)
+		findsItsOwn := slices.Contains(reached, string(moved)) && !slices.Contains(meant, string(moved))
+		if slices.Contains(meant, key) && !findsItsOwn {
+			f, err = j.renamedFinding([]byte(key), moved)
+			return f, err == nil, err
 		}
 	}
-	return nil
+	return f, false, nil
+}
+
+// tangledFinding is the finding about a step with effect.isTangled.
+func (j *judge) tangledFinding() Finding {
+	return Finding{Kind: Misplaced, Text: "gives rows one another's keys, but " + j.terms.Target + " has changed, moved or deleted one of them"}
 }
 
 // noteRenamed rules out a merge by cell if an excluded step means a row whose former key another row has now. Restating finds the conflict.
@@ -61,20 +78,18 @@ func (j *judge) noteRenamed(s *sqlcontract.Session, e *step) error {
 	return nil
 }
 
-func (j *judge) addRenamed(e *step, old, new []byte) error {
+func (j *judge) renamedFinding(old, new []byte) (Finding, error) {
 	table, oldCells, err := tableOfRow(old)
 	if err != nil {
-		return err
+		return Finding{}, err
 	}
 	_, newCells, err := tableOfRow(new)
 	if err != nil {
-		return err
+		return Finding{}, err
 	}
 	text := "means the row of " + table + " whose key " + j.terms.Target + " has changed to " + keyText(newCells) +
 		", but would reach the new row with the key " + keyText(oldCells)
-	j.needsReplay, j.reusesKey = true, true
-	j.add(e, Finding{Kind: Misplaced, Text: text})
-	return nil
+	return Finding{Kind: Misplaced, Text: text}, nil
 }
 
 func (j *judge) rowsMeantOnSource(s *sqlcontract.Session, e *step) ([]string, error) {

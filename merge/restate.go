@@ -619,7 +619,7 @@ func (r *restater) bringChanged(e *step, held []sqlcontract.RowChange) error {
 	if x.stranger == nil && (x.otherParent || r.takesSkippedRow(e, x, there) || x.missesMoved && r.accepts[e.unit]) {
 		return r.restateFromSource(e, nil)
 	}
-	if x.stranger != nil || len(x.troubled) == 0 && !r.concerns(there) {
+	if x.stranger != nil || x.isTangled || len(x.troubled) == 0 && !r.concerns(there) {
 		return r.runUnguarded(e)
 	}
 	r.deferOtherRows(e, x, there)

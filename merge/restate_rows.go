@@ -16,14 +16,14 @@ import (
 
 // restateRows puts the merged change of a step in its place. text is for its receipt, unless choices have changed the rows.
 func (r *restater) restateRows(e *step, x *effect, text string) error {
-	f, isLost, err := r.findLostDifference(e, x)
+	f, isFound, err := r.findUnitConflict(e, x)
 	if err != nil {
 		return err
 	}
-	if !isLost {
-		f, isLost = r.findTakenNumber(e, x)
+	if isFound && x.isTangled {
+		delete(r.accepts, e.unit) // no choice makes its merged rows right
 	}
-	if isLost {
+	if isFound {
 		r.add(e, f)
 		return r.miss(r.s, e, r.exclude(e))
 	}
@@ -88,6 +88,23 @@ func (r *restater) restateRows(e *step, x *effect, text string) error {
 	r.exclude(e)
 	e.runsIfAccepted = x.here != nil
 	return r.miss(r.s, e, result.failure)
+}
+
+// findUnitConflict returns a finding if no choice about single cells or rows can bring a step.
+func (r *restater) findUnitConflict(e *step, x *effect) (f Finding, isFound bool, err error) {
+	if x.isTangled {
+		return r.tangledFinding(), true, nil
+	}
+	if !r.accepts[e.unit] {
+		if f, isFound, err = r.findRenamed(r.s, e, x.here); isFound || err != nil {
+			return f, isFound, err
+		}
+	}
+	if f, isFound, err = r.findLostDifference(e, x); isFound || err != nil {
+		return f, isFound, err
+	}
+	f, isFound = r.findTakenNumber(e, x)
+	return f, isFound, nil
 }
 
 // addUnmergeable adds the finding for a step whose merged change fails.
@@ -170,7 +187,9 @@ func mergedChanges(x *effect) ([]sqlcontract.RowChange, error) {
 				return nil, err
 			}
 		}
-		changes = append(changes, change)
+		if !bytes.Equal(change.Old, change.New) { // a moved row may take the place of an equal one
+			changes = append(changes, change)
+		}
 	}
 	slices.SortFunc(changes, func(a, b sqlcontract.RowChange) int { return bytes.Compare(a.Key, b.Key) })
 	return changes, nil

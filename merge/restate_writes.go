@@ -253,7 +253,7 @@ func (r *restater) correctionsFor(e *step, x *effect, changes []sqlcontract.RowC
 		return nil, err
 	}
 	for _, row := range deleted {
-		if row.Ours != nil && deletesByCascade(row.Table) && !onlyFollows(x.replay.Before(row.Key)) {
+		if row.Ours != nil && deletesByCascade(row.Table) && !onlyFollows(x.replay, row.Key) {
 			statements = append(statements, apply.Statement{Table: row.Table, From: row.Key})
 		}
 	}

@@ -201,8 +201,8 @@ func (w *ownWork) lastWrite(block objectstore.Hash, key []byte, selects func(row
 	return found, lacking(err)
 }
 
-// isEdited tells whether somebody on the target has changed one of some rows, and the author of a block has not seen that. A deploy is no
-// such change. With exceptSweeps, neither is a statement that converts all rows of its table.
+// isEdited tells whether somebody on the target has changed one of some rows, and the author of a block has not seen that. A deploy or a
+// cascade is no such change. With exceptSweeps, neither is a statement that converts all rows of its table.
 func (w *ownWork) isEdited(block objectstore.Hash, exceptSweeps bool, keys ...[]byte) (bool, error) {
 	for _, key := range keys {
 		writes, err := w.unseenWritesAcrossRebuilds(block, key)
@@ -211,8 +211,11 @@ func (w *ownWork) isEdited(block objectstore.Hash, exceptSweeps bool, keys ...[]
 		}
 		for _, write := range writes {
 			converts := exceptSweeps && !write.isOtherCopy && write.statements().Sweeps()
-			if write.header.Kind != sqlcontract.KindDeploy && !converts {
-				return true, nil
+			if write.header.Kind == sqlcontract.KindDeploy || converts {
+				continue
+			}
+			if isCascaded, err := w.isCascaded(write); err != nil || !isCascaded {
+				return true, err
 			}
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/merge/internal/facts"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -59,4 +60,23 @@ func changesParent(t *sqlcontract.Table, old, new []any) bool {
 		}
 	}
 	return false
+}
+
+// isInsertedBeforeCascade tells whether a new row has followed its parent to another key, and has no other indirect write. It is inserted
+// after that move, because the parent need not have its old key on the target.
+func isInsertedBeforeCascade(t *sqlcontract.Table, row *facts.Row) (follows bool, err error) {
+	if row.From != nil || row.To == nil {
+		return false, nil
+	}
+	for _, w := range row.Writes {
+		if w.Depth == 0 {
+			continue
+		}
+		old, new, err := facts.Decode(t, w)
+		if old == nil || new == nil || !w.Moves() && !changesParent(t, old, new) {
+			return false, err
+		}
+		follows = true
+	}
+	return follows, nil
 }

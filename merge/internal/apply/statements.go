@@ -105,7 +105,14 @@ func (p *plan) follow(log Log) error {
 		if log.Tables[row] == nil {
 			continue
 		}
-		edit, isExplained := p.claim(log, row)
+		isLate, err := isInsertedBeforeCascade(log.Tables[row], row)
+		if err != nil {
+			return err
+		}
+		edit, isExplained := Edit{}, false
+		if !isLate {
+			edit, isExplained = p.claim(log, row)
+		}
 		if !isExplained {
 			if err := p.noteEarliest(log, row, positions[row]); err != nil {
 				return err
