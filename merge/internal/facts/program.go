@@ -168,8 +168,9 @@ func (p *Program) NeedsLog(list []sqlcontract.RowChange) (bool, error) {
 	if err != nil {
 		return false, err
 	}
+	mayFire := p.mayFire(tables)
 	for t, changes := range tables {
-		if p.TriggersWrite(t) {
+		if mayFire && p.TriggersWrite(t) {
 			return true, nil
 		}
 		if len(list) == 1 || !slices.ContainsFunc(changes, hasOld) {
@@ -180,6 +181,14 @@ func (p *Program) NeedsLog(list []sqlcontract.RowChange) (bool, error) {
 		}
 	}
 	return false, nil
+}
+
+// mayFire tells whether a call that has changed some tables may have fired a trigger.
+func (p *Program) mayFire(changed map[*sqlcontract.Table][]sqlcontract.RowChange) bool {
+	return slices.ContainsFunc(p.Contract.Schema, func(o sqlcontract.Object) bool {
+		isNamed := p.own == nil || p.own[aergosql.Fold(o.Table)] != nil
+		return o.Type == "trigger" && (isNamed || changed[p.Contract.Table(o.Table)] != nil)
+	})
 }
 
 // mayCascadeTo tells whether the changes of a parent may have changed a table.
