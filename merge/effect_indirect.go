@@ -28,6 +28,11 @@ func (j *judge) mannerOf(e *step, pair *tablePair, i int) sqltype.Manner {
 	return j.guard.facts.programs.Of(pair.version, e.header.Action).Manner(pair.there.Name, pair.nameOnSource(i))
 }
 
+// triggersOf returns the program of the triggers that the contract of a pair has on the source.
+func (j *judge) triggersOf(pair *tablePair) *facts.Program {
+	return j.guard.facts.programs.Of(pair.version, "")
+}
+
 // factsOfReplay returns the change of the transaction that has run last, or nil if its change list tells all.
 func factsOfReplay(s *sqlcontract.Session) *facts.Change {
 	if log := s.LastWrites(); log != nil {
@@ -131,7 +136,7 @@ func writersOf(row *facts.Row, t *sqlcontract.Table) ([]facts.Writers, error) {
 
 // triggerOverwrites tells whether triggers assign a cell regardless of its value, which somebody on the target has set.
 func (j *judge) triggerOverwrites(e *step, r rowStates, i int) (bool, error) {
-	manner := j.guard.facts.programs.Of(r.pair.version, "").TriggerManner(r.pair.there.Name, r.pair.nameOnSource(i))
+	manner := j.triggersOf(r.pair).TriggerManner(r.pair.there.Name, r.pair.nameOnSource(i))
 	if manner == 0 || manner&computing != 0 || equalCell(r.a[i], r.c[i]) {
 		return false, nil
 	}

@@ -22,7 +22,7 @@ func (j *judge) followMove(s *sqlcontract.Session, e *step, x *effect, r *rowSta
 		return err
 	}
 
-	key, err := j.target.movedTo(r.key)
+	key, err := j.target.movedTo(j.keyBeforeCascades(r.key))
 	if key == nil {
 		return err
 	}

@@ -26,6 +26,9 @@ func (j *judge) rekeyedRows(s *sqlcontract.Session, e *step, x *effect, replayed
 	e.newKeys = map[string][]byte{}
 	for _, row := range moved {
 		e.newKeys[string(row.From)] = row.To
+		if row.IsIndirect() {
+			j.cascadedKeys[string(row.To)] = j.keyBeforeCascades(row.From)
+		}
 	}
 
 	k := rekeying{judge: j, s: s, step: e, effect: x, change: change, replayed: replayed}
@@ -41,6 +44,14 @@ func (j *judge) rekeyedRows(s *sqlcontract.Session, e *step, x *effect, replayed
 		}
 	}
 	return states, nil
+}
+
+// keyBeforeCascades returns the state key that a row of the source has had before it followed its parent to another key.
+func (j *judge) keyBeforeCascades(key []byte) []byte {
+	if earlier := j.cascadedKeys[string(key)]; earlier != nil {
+		return earlier
+	}
+	return key
 }
 
 // A rekeying reads the rows that one step moves.
@@ -101,6 +112,8 @@ func (k rekeying) statesOfMove(row *facts.Row) (map[string]rowStates, error) {
 	new.a, new.c, new.keyThere, new.isRekeyed = old.a, old.c, old.keyThere, true
 	if k.effect.here == nil {
 		new.d = nil
+	} else if !k.converted[string(old.key)] {
+		new.ignoreConversion()
 	}
 	states := map[string]rowStates{string(row.To): new}
 	switch successor := k.change.After(row.From); {

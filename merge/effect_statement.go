@@ -228,6 +228,7 @@ func (c *statementJudge) noteStranger(r rowStates) error {
 }
 
 func (c *statementJudge) compareDeletion(r rowStates, row Row) (err error) {
+	c.otherParent = c.otherParent || r.isMoved && r.b != nil // the statement has missed it, and a cascade has not
 	row.Theirs = nil
 	isUnseen := !r.onSource || r.b != nil || r.isMoved
 	if !isUnseen && !sameRow(r.a, r.c) {

@@ -55,6 +55,7 @@ type judge struct {
 	lines        map[objectstore.Hash]*ownWork // cache of historyOf
 	restatesFile bool                          // only restating gives the right version of a file
 
+	cascadedKeys     map[string][]byte      // see keyBeforeCascades
 	adoptedContracts map[ownedContract]bool // see followsAdoptedContract
 
 	generated importedTables
@@ -86,6 +87,7 @@ func newJudge(past *Past, guard *Guard, terms Terms) judge {
 		carriers:  map[carrierName]*carrier{},
 		copied:    map[storedColumn]map[string]Row{},
 
+		cascadedKeys:     map[string][]byte{},
 		adoptedContracts: map[ownedContract]bool{},
 	}
 }

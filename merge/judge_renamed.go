@@ -89,6 +89,9 @@ func (j *judge) renamedFinding(old, new []byte) (Finding, error) {
 	}
 	text := "means the row of " + table + " whose key " + j.terms.Target + " has changed to " + keyText(newCells) +
 		", but would reach the new row with the key " + keyText(oldCells)
+	if bytes.Equal(old, new) {
+		text = "means a row of " + table + " that " + j.terms.Target + " has deleted, but would reach the row that now has the key " + keyText(oldCells)
+	}
 	return Finding{Kind: Misplaced, Text: text}, nil
 }
 

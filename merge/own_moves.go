@@ -15,7 +15,7 @@ import (
 // movedRows has the rows whose keys the target has changed.
 type movedRows struct {
 	keys     *lineage.Keys
-	shifts   map[string]lineage.Place // by their old keys, the rows whose keys the same transaction has given to others
+	shifts   map[string]lineage.Place // by their old keys, the rows whose keys moves have given to others; a deleted one keeps its key
 	untraced map[string]bool          // the old keys of the rows whose new keys are unknown
 
 	byTransaction map[objectstore.Hash][]lineage.Move
@@ -77,6 +77,13 @@ func (m *movedRows) add(by objectstore.Hash, moves []lineage.Move, changes []sql
 		isTaken := left == nil || len(left.New) > 0
 		if _, isKnown := m.shifts[string(move.From)]; isTaken && !isKnown {
 			m.shifts[string(move.From)] = lineage.Place{Key: move.To, By: by}
+		}
+	}
+	for _, move := range moves {
+		reached := changeOf(changes, move.To)
+		wasTaken := reached == nil || len(reached.Old) > 0
+		if _, isKnown := m.shifts[string(move.To)]; wasTaken && !isKnown {
+			m.shifts[string(move.To)] = lineage.Place{Key: move.To, By: by}
 		}
 	}
 }

@@ -79,6 +79,9 @@ func (p *Planner) Restate(ctx context.Context, s *sqlcontract.Session, in Restat
 	if err := r.findCancelled(steps); err != nil {
 		return Script{}, err
 	}
+	if err := r.chooseUnderEarlierKeys(steps); err != nil {
+		return Script{}, err
+	}
 	for _, e := range steps {
 		if err := ctx.Err(); err != nil {
 			return Script{}, err
@@ -161,6 +164,9 @@ type restater struct {
 	madeUp         map[stepAndTable]bool     // cache of mayMakeUp
 	copiers        map[stepAndTable]bool     // cache of mayHaveCopied
 
+	// deferred has the steps that have failed beside an open conflict, whose choice may let them succeed.
+	deferred []failedStep
+
 	departs bool // choices make the result differ from the source
 }
 
@@ -194,6 +200,11 @@ func newRestater(j *judge, s *sqlcontract.Session, in Restating) (*restater, err
 func (r *restater) conclude() (conflicts, listed []Finding, err error) {
 	if err := r.judgeChildren(); err != nil {
 		return nil, nil, err
+	}
+	if len(r.openCollisions(r.spared)) == 0 { // later steps have ended those conflicts
+		for _, failed := range r.deferred {
+			r.addFailure(failed)
+		}
 	}
 	minded, listed, err := r.judge.conclude(r.s, r.script.Outcomes)
 	if err != nil {

@@ -35,6 +35,7 @@ func (r *restater) restateRows(e *step, x *effect, text string) error {
 		return err
 	}
 	settled := r.resolve(e, x.rows)
+	joinChosenMoves(e, x.rows)
 	if err := r.returnParents(e, x, r.accepts[e.unit]); err != nil {
 		return err
 	}
@@ -80,10 +81,8 @@ func (r *restater) restateRows(e *step, x *effect, text string) error {
 			return err
 		}
 	}
-	if !settled.open { // otherwise the cause may be a value that stays only until somebody has chosen
-		if err := r.addUnmergeable(e, x, result.failure, settled); err != nil {
-			return err
-		}
+	if err := r.addUnmergeable(e, x, result.failure, settled); err != nil {
+		return err
 	}
 	r.exclude(e)
 	e.runsIfAccepted = x.here != nil
@@ -119,12 +118,26 @@ func (r *restater) addUnmergeable(e *step, x *effect, failure sqlcontract.Receip
 		}
 	}
 
-	if len(e.unit.steps) == 1 {
-		r.addUnacceptable(e, f)
+	if settled.open {
+		r.deferred = append(r.deferred, failedStep{e, f})
 	} else {
-		r.add(e, f)
+		r.addFailure(failedStep{e, f})
 	}
 	return nil
+}
+
+// A failedStep is a step whose merged change fails.
+type failedStep struct {
+	*step
+	finding Finding
+}
+
+func (r *restater) addFailure(failed failedStep) {
+	if len(failed.unit.steps) == 1 {
+		r.addUnacceptable(failed.step, failed.finding)
+	} else {
+		r.add(failed.step, failed.finding)
+	}
 }
 
 // keepEvents decides about a step with a CALL or an EMIT whose merged change is empty. Restating would drop its events.

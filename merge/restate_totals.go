@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/merge/internal/apply"
 	"github.com/aergo-git/aergo-git/merge/internal/facts"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -19,25 +20,49 @@ type countingCell struct {
 	column int
 }
 
-// resetTotals takes the shares of its children out of Merged, for each of some rows that a step brings back.
+// resetTotals takes the shares of its children out of Merged, for each of some rows that a step brings back. A row that is back already keeps its totals.
 func (r *restater) resetTotals(e *step, rows []Row) error {
 	for i, row := range rows {
-		isNew := row.Base == nil && len(row.Conflicts) == 0 && row.keyThere != nil
-		if row.Ours != nil || row.Merged == nil || isNew {
+		isChosen := slices.Contains(row.Conflicts, Conflict{KindRow, WholeRow})
+		isRelative := row.keyThere == nil
+		if row.Merged == nil || !isChosen && !isRelative {
 			continue
 		}
-		if err := r.resetTotalsOf(e, &rows[i]); err != nil && !isUnavailable(err) {
+		pair, err := r.pairOf(r.s, e, row.Key)
+		if err != nil {
+			return err
+		}
+		if pair == nil || pair.here != row.Table || !r.triggersOf(pair).TriggersWrite(pair.there) {
+			continue
+		}
+
+		if row.Ours != nil {
+			r.keepTotals(e, pair, &rows[i])
+		} else if err := r.resetTotalsOf(e, pair, &rows[i]); err != nil && !isUnavailable(err) {
 			return err
 		}
 	}
 	return nil
 }
 
-func (r *restater) resetTotalsOf(e *step, row *Row) error {
-	pair, err := r.pairOf(r.s, e, row.Key)
-	if pair == nil || pair.here != row.Table || !r.guard.facts.programs.Of(pair.version, "").TriggersWrite(pair.there) {
-		return err
+// keepTotals keeps a choice of the source's row from replacing the cells that triggers assign, as far as the step does not change them itself.
+func (r *restater) keepTotals(e *step, pair *tablePair, row *Row) {
+	if row.Base == nil || !sameRow(row.Merged, row.Theirs) {
+		return
 	}
+	row.Merged = slices.Clone(row.Merged)
+	for i := range row.Merged {
+		switch {
+		case r.triggersOf(pair).TriggerManner(pair.there.Name, pair.nameOnSource(i)) == 0:
+		case equalCell(row.Base[i], row.Theirs[i]):
+			row.Merged[i] = row.Ours[i]
+		case r.mannerOf(e, pair, i) == sqltype.Adds:
+			row.addDifference(i)
+		}
+	}
+}
+
+func (r *restater) resetTotalsOf(e *step, pair *tablePair, row *Row) error {
 	childless, err := r.withoutChildren(e, pair, row.Key)
 	if childless == nil || childless.To == nil {
 		return err

@@ -201,11 +201,10 @@ func (r *restater) statementsFor(e *step, x *effect, changes []sqlcontract.RowCh
 }
 
 // editOf returns the edit that gives a row its merged cells.
-func (r *restater) editOf(e *step, row Row) (apply.Edit, error) {
-	edit := apply.Edit{Key: row.Key, Table: row.Table, Old: row.Ours, New: row.Merged, Roles: make([]apply.Role, len(row.Table.Values))}
-	contract, _, _, err := r.s.Contract(e.contract())
-	if err != nil || row.Merged == nil {
-		return edit, err
+func (r *restater) editOf(e *step, row Row) (edit apply.Edit, err error) {
+	edit = apply.Edit{Key: row.Key, Table: row.Table, Old: row.Ours, New: row.Merged, Roles: make([]apply.Role, len(row.Table.Values))}
+	if row.Merged == nil {
+		return edit, nil
 	}
 	var pair *tablePair
 	if e.class == adHoc {
@@ -214,14 +213,10 @@ func (r *restater) editOf(e *step, row Row) (apply.Edit, error) {
 		}
 	}
 
-	triggers := r.guard.facts.programs.Of(contract, "")
 	isChosenWhole := slices.ContainsFunc(row.Conflicts, func(c Conflict) bool { return c.Column == WholeRow })
-	for i, name := range row.Table.Names(row.Table.Values) {
+	for i := range edit.Roles {
 		if pair != nil && pair.here == row.Table && !isChosenWhole && r.mannerOf(e, pair, i) == sqltype.Adds {
 			edit.Roles[i] |= apply.Added
-		}
-		if isChosenWhole && triggers.TriggerManner(row.Table.Name, name)&^sqltype.Sets != 0 {
-			edit.Roles[i] |= apply.Maintained
 		}
 		if r.holds(e, row, i) {
 			edit.Roles[i] |= apply.Held

@@ -83,7 +83,7 @@ func newTracedRow(logged *sqlcontract.Table, row *facts.Row, edit Edit) (*traced
 		case !edit.changes(i):
 		case writers[at] == facts.Direct && edit.Roles[i]&Added == 0 && sqlcontract.SameCell(result[at], edit.New[i]):
 			r.treatments[i] = asLogged
-		case writers[at] == facts.Direct, edit.changesUnprompted(i):
+		default:
 			r.treatments[i] = asMerged
 		}
 	}

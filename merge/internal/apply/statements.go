@@ -22,9 +22,8 @@ type Edit struct {
 type Role uint8
 
 const (
-	Added      Role = 1 << iota // the transaction only adds to it, so its statement adds too
-	Maintained                  // triggers assign its column, so it changes only by a write of the author
-	Held                        // it must end with its new value, whatever triggers do
+	Added Role = 1 << iota // the transaction only adds to it, so its statement adds too
+	Held                   // it must end with its new value, whatever triggers do
 )
 
 // A Log has the writes of one run of the transaction.
@@ -195,7 +194,7 @@ func (p *plan) remaining(c *sqlcontract.Contract, edits []Edit) []Statement {
 			s.To = edit.Key
 		}
 		for i := range edit.New {
-			if edit.Old == nil || edit.changesUnprompted(i) {
+			if edit.changes(i) {
 				s.Values = append(s.Values, edit.assign(i, edit.Old, edit.New[i]))
 			}
 		}
@@ -207,9 +206,6 @@ func (p *plan) remaining(c *sqlcontract.Contract, edits []Edit) []Statement {
 }
 
 func (e Edit) changes(i int) bool { return e.Old == nil || !sqlcontract.SameCell(e.Old[i], e.New[i]) }
-
-// changesUnprompted tells whether a cell gets its new value although no write of the author is known for it.
-func (e Edit) changesUnprompted(i int) bool { return e.changes(i) && e.Roles[i]&Maintained == 0 }
 
 // assign returns the assignment that gives a cell of a row, which is nil if it is new, a value.
 func (e Edit) assign(i int, row []any, value any) Assignment {
