@@ -223,7 +223,7 @@ weeks: ## WEEKS random weeks of a team, which SQLite judges; about a second each
 
 .PHONY: merges
 HISTORIES ?= 5000
-merges: $(LATER_RELEASES:%=$(COMMITS)/%/bin/aergo) ## HISTORIES random histories of edits and merges in a folder, as many of a tracked file, and a fifth as many each through a server and a host; nobody's work may get lost
+merges: $(LATER_RELEASES:%=$(COMMITS)/%/bin/aergo) ## HISTORIES random histories of edits and merges in a folder, as many of a tracked file and of related tables, and a fifth as many each through a server and a host; nobody's work may get lost
 	AERGO_HISTORIES=$(HISTORIES) AERGO_LATER_RELEASES='$(LATER_RELEASES:%=$(COMMITS)/%)' go test -count=1 -timeout 0 -v ./internal/testing/mergeoracle
 
 .PHONY: devices

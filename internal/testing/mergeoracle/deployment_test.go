@@ -76,7 +76,8 @@ func (d *driver) openServed(dir string) error {
 	if err := d.appoint(served, machine, "machine"); err != nil {
 		return err
 	}
-	d.note("aergo serve &")
+	d.note("aergo serve --appoint --yes --listen localhost:7070 > ../address &")
+	d.note("until SERVER=$(grep -om1 'http://[^ ]*' ../address); do sleep 1; done")
 	d.listen(sync.Options{Find: func(string, []byte) (sync.Repository, bool) { return served.Node(machine), true }})
 
 	if dir == "" {

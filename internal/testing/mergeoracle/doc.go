@@ -47,11 +47,28 @@
 // integrity_check and foreign_key_check, and each index finds what a scan finds. Two rows with one key are a reason to stop. The keys of
 // AUTOINCREMENT come from random ranges, so they differ in each run.
 //
+// # Related tables
+//
+// The files shop_*_test.go play histories of a shop. It has a UNIQUE column, foreign keys with CASCADE, SET NULL and RESTRICT, a foreign key
+// within a primary key, and triggers that keep a total, assign a cell and add audit rows. Two branches edit rows, upsert, change and swap
+// keys, migrate and revert, also in transactions over several tables. Each row stores its identity in a column that nobody edits.
+//
+// The branches are joined by a careful merge in each direction, a plain merge, a rebase, a cherry-pick and a push. A join that asks is
+// played twice, so that each side wins all choices once. These laws are checked:
+//
+//   - Each row exists once, and has its own parent and the values that people gave it. A collision needs a question.
+//   - A trigger counts once, and a change cancels with its revert.
+//   - A stop changes nothing, the offered choices finish the join, and they hold.
+//   - Merging again, or back, asks nothing and gives the same rows.
+//
+// If a plain merge lists a loss, only its totals and its distinct identities are checked. Needless questions are counted, but have no bound.
+// A failure is shortened to a script that runs in an empty folder. known_test.go lists the histories that are known to fail.
+//
 // # Settings
 //
-//	AERGO_HISTORIES=5000     plays so many histories in a folder, as many of a tracked file, and a fifth as many in each other deployment
+//	AERGO_HISTORIES=5000     plays so many histories in a folder, of a tracked file and of the shop, and a fifth as many in each other deployment
 //	AERGO_SEED=7             plays only this history, and logs its commands; -run MergesLoseNoWork/host chooses folder, server or host,
-//	                         and -run MergesOfFiles a tracked file
+//	                         -run MergesOfFiles a tracked file, and -run Shops the shop, which logs only its failures
 //	AERGO_NEEDLESS=1         fails at each needless stop, to show its history
 //	AERGO_LATER_RELEASES=DIR lets DIR/bin/aergo verify every tenth ledger; make merges builds that program
 package mergeoracle

@@ -8,6 +8,9 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 )
 
+// Each excuse names its ground: a rule of the model of merging, or a released result. A history that the product gets wrong belongs
+// in known_test.go, and never here.
+
 // explain looks for a set of whole units that gives the sheet. It returns the best one, with the differences that have no excuse.
 func (e *exchange) explain(s sheet) (best knowledge, unexplained []difference) {
 	expected := e.target.known.with(e.brought)
@@ -45,6 +48,7 @@ func (e *exchange) explain(s sheet) (best knowledge, unexplained []difference) {
 }
 
 // optionalUnits returns the units that may be in effect or not.
+// Released: a unit that one side has left out stays on the other, and an accepted unit that cannot run is excluded.
 func (e *exchange) optionalUnits() []*unit {
 	disputed := e.disputed()
 	all := e.target.known.with(e.brought).list()
@@ -65,6 +69,8 @@ func (e *exchange) optionalUnits() []*unit {
 	return optional
 }
 
+// mayBeExcluded reports whether the result lists the unit as excluded.
+// Model: a plain merge may lose SQL that it lists.
 func (e *exchange) mayBeExcluded(u *unit) bool {
 	return !e.careful && u.isSQL() && e.hasVerdict(u, isExcluded)
 }
@@ -73,6 +79,7 @@ func (e *exchange) hasVerdict(u *unit, matches func(ledger.Verdict) bool) bool {
 	return slices.ContainsFunc(e.result.Verdicts, func(v ledger.Verdict) bool { return e.units[v.Transaction] == u && matches(v) })
 }
 
+// isExcused reports whether any excuse applies. A blurred slot has had one in an earlier exchange.
 func (e *exchange) isExcused(d difference, k knowledge, s sheet) bool {
 	if d.aspect == isAdded && e.isBlurred(slot{d.row, d.column, holds}) { // a choice has set the counter, so its additions no longer sum
 		return true
@@ -80,19 +87,21 @@ func (e *exchange) isExcused(d difference, k knowledge, s sheet) bool {
 	if e.isBlurred(d.slot) || e.isChosen(d.slot) || e.revisesChoice(d, k) || e.followsLeftOut(d, k) || e.keepsOwnSum(d) {
 		return true
 	}
-	if isConverted(d, k, s) || e.isDroppedKnowingly(d, k, s) || isCopyOfDropped(d, k) || e.isDeletedAsSeen(d, k) {
+	if isConverted(d, k, s) || e.isDroppedKnowingly(d, k, s) || isCopyOfDropped(d, k) {
 		return true
 	}
 	return e.leavesOutChoice(d) || outlivesDiscardedEdit(d, k) || e.isListed(d, k, s) || e.isVerdictOfCall(d, k, s)
 }
 
 // leavesOutChoice reports whether a chosen value has not arrived, because a person has left out the restated edit that carries it.
+// Model: a choice may give up a change, which then stays out as a whole.
 func (e *exchange) leavesOutChoice(d difference) bool {
 	isNewChoice := d.missing != nil && strings.HasPrefix(d.value, "chosen-") && !e.target.known.knows(d.missing.writer)
 	return isNewChoice && slices.ContainsFunc(e.decisions.leftOut, func(u *unit) bool { return u.writesSlot(d.slot) })
 }
 
 // isConverted reports whether a token has left with its column, and a backfill has carried it into another one.
+// Model: a backfill converts the rows that exist.
 func isConverted(d difference, k knowledge, s sheet) bool {
 	if d.missing == nil || d.aspect != holds || s.hasColumn(d.column) {
 		return false
@@ -105,6 +114,7 @@ func isConverted(d difference, k knowledge, s sheet) bool {
 
 // outlivesDiscardedEdit reports whether a token is there because a choice has discarded the edit that replaced it, together with its row.
 // Another branch has then brought the row back.
+// Model: a change that a choice has given up replaces nothing.
 func outlivesDiscardedEdit(d difference, k knowledge) bool {
 	if d.kind != undoneRemoval || d.row == nil || d.column == nil {
 		return false
@@ -121,6 +131,7 @@ func outlivesDiscardedEdit(d difference, k knowledge) bool {
 
 // isDroppedKnowingly reports whether a token is missing because somebody who had seen it has dropped its column. The drop has not removed the
 // fact if the row was deleted at that time, and a choice has brought it back.
+// Model: somebody who has seen a value may remove it.
 func (e *exchange) isDroppedKnowingly(d difference, k knowledge, s sheet) bool {
 	if d.missing == nil || d.aspect != holds || s.hasColumn(d.column) {
 		return false
@@ -131,6 +142,7 @@ func (e *exchange) isDroppedKnowingly(d difference, k knowledge, s sheet) bool {
 }
 
 // isCopyOfDropped reports whether a cell has the value that one side has copied, although the other side has replaced it and dropped the column.
+// Model: a backfill copies the values that exist when it runs, and an edit belongs to its own column, not to a copy.
 func isCopyOfDropped(d difference, k knowledge) bool {
 	all := k.list()
 	return d.aspect == holds && slices.ContainsFunc(all, func(u *unit) bool {
@@ -139,30 +151,8 @@ func isCopyOfDropped(d difference, k knowledge) bool {
 	})
 }
 
-// isDeletedAsSeen reports whether an addition is gone with a row whose counter had the value that the author of the deletion saw. Unlike
-// tokens, the sums of two branches can be equal.
-func (e *exchange) isDeletedAsSeen(d difference, k knowledge) bool {
-	if d.missing == nil || d.aspect != isAdded {
-		return false
-	}
-	sum := func(facts []*fact) (total int) {
-		for _, f := range facts {
-			if f.slot == d.slot {
-				total += number(f.value)
-			}
-		}
-		return total
-	}
-	return slices.ContainsFunc(k.inEffect(), func(u *unit) bool {
-		if !u.deletes(d.row) {
-			return false
-		}
-		arrived := slices.DeleteFunc(slices.Clone(u.removes), func(f *fact) bool { return !k.units[f.writer] })
-		return sum(u.removes) == sum(slices.Concat(arrived, k.live()))
-	})
-}
-
 // revisesChoice reports whether an earlier choice between two rows with one key is void, because the row that won is left out now.
+// Model: a change that is left out has no effect, so it displaces no row.
 func (e *exchange) revisesChoice(d difference, k knowledge) bool {
 	for a := range k.rulings {
 		loser := a.fact.row
@@ -180,6 +170,7 @@ func (e *exchange) revisesChoice(d difference, k knowledge) bool {
 
 // followsLeftOut reports whether the target stays as it is, because the unit for which a fact was given up or kept elsewhere is left out now.
 // It may also keep a value that the source has given up, because it had left out the insertion of its row.
+// Released: leaving a unit out holds only on the branch where that was chosen.
 func (e *exchange) followsLeftOut(d difference, k knowledge) bool {
 	hasRuling := slices.ContainsFunc(k.facts(), func(f *fact) bool {
 		_, isRuled := k.rulings[act{unit: f.writer, fact: f}]
@@ -195,6 +186,7 @@ func (e *exchange) followsLeftOut(d difference, k knowledge) bool {
 }
 
 // keepsOwnSum reports whether a counter stays as the target has it, because the target has left out the deletion for which the source gave it up.
+// Model: a choice holds, so a deletion that is left out removes no addition.
 func (e *exchange) keepsOwnSum(d difference) bool {
 	if d.kind != wrongSum {
 		return false
@@ -208,6 +200,7 @@ func (e *exchange) keepsOwnSum(d difference) bool {
 
 // isVerdictOfCall reports whether the difference comes from a call of take that has found no row, or another row under its key.
 // Calls keep their verdicts even in a careful merge.
+// Model: a call runs again, with the arguments that it had.
 func (e *exchange) isVerdictOfCall(d difference, k knowledge, s sheet) bool {
 	if d.missing != nil && d.missing.writer.form == asCall {
 		_, isReused := s.lineAt(d.row.key)
@@ -221,16 +214,20 @@ func (e *exchange) isVerdictOfCall(d difference, k knowledge, s sheet) bool {
 }
 
 // isChosen reports whether a choice was about the slot.
+// Model: a choice may give up what it names.
 func (e *exchange) isChosen(s slot) bool {
 	inPlace := slices.ContainsFunc(e.decisions.places, func(p place) bool { return p.contains(s) })
 	return inPlace || e.isAccepted(s)
 }
 
+// isAccepted reports whether the slot is at stake in a unit that a person has accepted.
+// Released: resolve --accept takes all losses of a unit.
 func (e *exchange) isAccepted(s slot) bool {
 	return e.decisions.unbounded || slices.ContainsFunc(e.decisions.accepted, func(u *unit) bool { return u.covers(s) })
 }
 
 // isListed reports whether a merge that is not careful may cause the difference: SQL that somebody wrote has caused it, and the result says so.
+// Model: a plain merge lets the source's SQL win, and lists the collision.
 func (e *exchange) isListed(d difference, k knowledge, s sheet) bool {
 	if e.careful {
 		return false
@@ -241,9 +238,6 @@ func (e *exchange) isListed(d difference, k knowledge, s sheet) bool {
 
 	l, rowIsThere := s.lineOf(d.row)
 	if !rowIsThere && d.missing != nil && e.matchedNothing(d.missing.writer) {
-		return true
-	}
-	if rowIsThere && e.countsEarlyDeletion(d.row) {
 		return true
 	}
 	if !e.listsOverwriteAt(d.row.key) {
@@ -262,14 +256,9 @@ func (e *exchange) isListed(d difference, k knowledge, s sheet) bool {
 	})
 }
 
-// countsEarlyDeletion reports whether the result counts a loss, and the target has picked a DELETE of a row before that row has arrived.
-func (e *exchange) countsEarlyDeletion(r *row) bool {
-	deletesRow := func(u *unit) bool { return u.isSQL() && u.deletes(r) }
-	return e.result.Losses > 0 && !e.target.sheet.hasRow(r) && slices.ContainsFunc(e.target.known.inEffect(), deletesRow)
-}
-
 // listsAssignment reports whether the result counts a loss, and marks a statement that assigns the cell. It lists no value if the statement
 // finds its own result, or writes back one that the target has never had.
+// Released: a plain merge lists such a statement as having another effect, and completes.
 func (e *exchange) listsAssignment(cell slot, k knowledge, l line) bool {
 	return e.result.Losses > 0 && slices.ContainsFunc(k.inEffect(), func(u *unit) bool {
 		value, assigns := u.assigns[cell]

@@ -17,6 +17,9 @@ const (
 	wrongConversion failureKind = "wrong conversion"
 	wrongMoney      failureKind = "wrong money"
 	wrongChoice     failureKind = "ignored choice"
+	wrongAudit      failureKind = "wrong audit rows"
+	doubledRow      failureKind = "doubled row"
+	changedAgain    failureKind = "changed by a second merge"
 	brokenTable     failureKind = "broken table"
 	brokenFile      failureKind = "broken file"
 )
@@ -29,6 +32,7 @@ const (
 	deadEnd       failureKind = "dead end"
 	refused       failureKind = "refusal"
 	needlessStop  failureKind = "needless stop"
+	askedAgain    failureKind = "asked again"
 	notVerified   failureKind = "failed verification"
 	otherError    failureKind = "other error"
 )

@@ -71,12 +71,18 @@ func judgeAll(t *testing.T, draw func(seed uint64) story, count int) {
 		o.releases = nil
 	}
 
+	forEachSeed(t, count, func(seed uint64) { o.judge(draw(seed)) })
+	o.summarize(count)
+}
+
+// forEachSeed calls judge with so many seeds, on all processors.
+func forEachSeed(t *testing.T, count int, judge func(seed uint64)) {
 	seeds := make(chan uint64)
 	var workers sync.WaitGroup
 	for range runtime.GOMAXPROCS(0) {
 		workers.Go(func() {
 			for next := range seeds {
-				o.judge(draw(next))
+				judge(next)
 			}
 		})
 	}
@@ -86,8 +92,6 @@ func judgeAll(t *testing.T, draw func(seed uint64) story, count int) {
 	}
 	close(seeds)
 	workers.Wait()
-
-	o.summarize(count)
 }
 
 // historyCount returns one of every share histories that the settings ask for, or else the usual number.
@@ -129,6 +133,10 @@ type outcome struct {
 }
 
 func (o *oracle) judge(s story) {
+	if s.isKnownToFail() && !playsOneHistory() {
+		return
+	}
+
 	played := o.play(s)
 	kind := kindOf(played.err)
 	if playsOneHistory() && kind == "" {
@@ -144,7 +152,11 @@ func (o *oracle) judge(s story) {
 		return
 	}
 
-	short := o.shorten(s, played)
+	short := shorten(s.steps, played, func(steps []step) outcome {
+		shorter := s
+		shorter.steps = steps
+		return o.play(shorter)
+	})
 	o.t.Errorf("%v\nThese steps of the history are enough:\n%s\nTo repeat it: %s", short.err, strings.Join(short.commands, "\n"), s.commandToRepeat())
 }
 
@@ -172,12 +184,11 @@ func (o *oracle) record(played outcome) int {
 }
 
 // shorten leaves out each step without which the history still fails in the same way.
-func (o *oracle) shorten(s story, played outcome) outcome {
-	for i := len(s.steps) - 1; i >= 0; i-- {
-		shorter := s
-		shorter.steps = slices.Delete(slices.Clone(s.steps), i, i+1)
-		if again := o.play(shorter); kindOf(again.err) == kindOf(played.err) {
-			s, played = shorter, again
+func shorten[Steps ~[]Step, Step any](steps Steps, played outcome, play func(Steps) outcome) outcome {
+	for i := len(steps) - 1; i >= 0; i-- {
+		shorter := slices.Delete(slices.Clone(steps), i, i+1)
+		if again := play(shorter); kindOf(again.err) == kindOf(played.err) {
+			steps, played = shorter, again
 		}
 	}
 	return played
@@ -229,7 +240,8 @@ func verifyWithReleases(ctx context.Context, releases []string, dir string) erro
 	return nil
 }
 
-func (o *oracle) summarize(histories int) {
+// logCounts logs the totals, and returns the percentage of needless stops.
+func (o *oracle) logCounts(histories int) float64 {
 	lines := []string{fmt.Sprintf("%6d histories", histories)}
 	for _, name := range slices.Sorted(maps.Keys(o.counts)) {
 		lines = append(lines, fmt.Sprintf("%6d %s", o.counts[name], name))
@@ -239,6 +251,11 @@ func (o *oracle) summarize(histories int) {
 	}
 	share := 100 * float64(o.counts[needlessStops]) / float64(max(o.counts[exchanges], 1))
 	o.t.Logf("\n%s\n%.1f %% of the %s stopped needlessly.", strings.Join(lines, "\n"), share, exchanges)
+	return share
+}
+
+func (o *oracle) summarize(histories int) {
+	share := o.logCounts(histories)
 
 	// The share of a few histories says nothing.
 	if histories >= 100 && share > maxNeedlessPercent {

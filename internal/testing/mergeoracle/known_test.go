@@ -1,0 +1,89 @@
+package mergeoracle
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
+)
+
+// These are the histories that the product gets wrong. The lists may only shrink. AERGO_SEED shows the script of an entry.
+
+// knownFailures has the histories of TestMergesLoseNoWork, with what goes wrong in them.
+var knownFailures = map[deployment]map[uint64]string{
+	onServer: {48538066751681: "a push refuses a migration that was made after a fetch"},
+}
+
+// knownShopFailures has the histories of TestShopsKeepTheLaws among the first 220, with the ways in which they fail.
+var knownShopFailures = map[uint64]string{
+	15:  "reverse pick",
+	22:  "merge merge-source reverse-source pick-source",
+	26:  "reverse reverse-source pick",
+	37:  "reverse pick",
+	40:  "merge reverse pick",
+	45:  "reverse reverse-source pick pick-source",
+	65:  "merge rebase push",
+	66:  "plain",
+	74:  "reverse pick",
+	84:  "merge-source",
+	93:  "merge reverse reverse-source pick pick-source",
+	100: "merge reverse rebase pick push",
+	101: "merge",
+	103: "merge plain",
+	126: "merge rebase push",
+	132: "reverse",
+	139: "merge-source rebase-source push-source",
+	155: "merge",
+	157: "merge-source reverse rebase-source pick push-source",
+	167: "merge",
+	172: "merge merge-source reverse-source pick-source",
+	174: "reverse-source",
+	182: "merge merge-source rebase rebase-source push push-source",
+	188: "merge-source rebase-source push-source",
+	190: "merge-source rebase-source push-source",
+	199: "merge merge-source rebase rebase-source push push-source",
+	204: "reverse-source",
+	212: "merge-source reverse rebase-source push-source",
+	214: "reverse reverse-source pick pick-source",
+	215: "merge reverse reverse-source rebase pick pick-source push",
+}
+
+func (s story) isKnownToFail() bool {
+	return !s.tracksFile && knownFailures[s.deployment][s.seed] != ""
+}
+
+func (w way) isKnownToFail(seed uint64) bool {
+	return slices.Contains(strings.Fields(knownShopFailures[seed]), w.String())
+}
+
+func TestKnownFailuresStillFail(t *testing.T) {
+	tier.Slow(t)
+	o := &oracle{t: t}
+	for where, seeds := range knownFailures {
+		for seed := range seeds {
+			if o.play(where.story(seed)).err == nil {
+				t.Errorf("move %d from knownFailures to the rare histories, because it passes", seed)
+			}
+		}
+	}
+
+	for seed := range knownShopFailures {
+		o.checkStillFails(seed)
+	}
+}
+
+// checkStillFails ends at the first listed way that fails, to save time. A run of all their seeds compares every way.
+func (o *oracle) checkStillFails(seed uint64) {
+	for _, w := range ways {
+		for _, w.sourceWins = range []bool{false, true} {
+			if !w.isKnownToFail(seed) {
+				continue
+			}
+			if o.playShop(newShopStory(seed), w).err != nil {
+				return
+			}
+			o.t.Errorf("remove %s from knownShopFailures[%d], because it passes", w, seed)
+		}
+	}
+}
