@@ -45,7 +45,8 @@ func (s *Session) execute(tx VerifiedTransaction, accept func([]RowChange) strin
 // attempt runs a transaction once at the present tier.
 func (s *Session) attempt(r *run, tx VerifiedTransaction, accept func([]RowChange) string) (done recorded, f *failure, err error) {
 	s.capture.reset()
-	s.capture.log.isOn = s.logsWrites && tx.header.Kind == KindCall
+	s.capture.log.isOn = (s.logsWrites || s.open != nil) && tx.header.Kind == KindCall
+	s.capture.log.isBounded = s.open != nil
 	if s.capture.most = changesBound(tx.header); s.open != nil {
 		s.capture.most = wideChanges
 	}
@@ -108,6 +109,9 @@ func (s *Session) attempt(r *run, tx VerifiedTransaction, accept func([]RowChang
 	s.lastWrites = nil
 	if f == nil {
 		s.lastWrites = s.capture.log.informative()
+		if s.open != nil {
+			s.open.writesUnlisted = !s.capture.log.isOn
+		}
 		if accept != nil {
 			if code := accept(s.capture.written()); code == Decline {
 				f = declined

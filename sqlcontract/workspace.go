@@ -199,6 +199,9 @@ type Effect struct {
 	Rows         []RowChange // that it has written, also with their old values; see Input.ListsRows
 	RowsUnlisted bool        // they were too many for Rows
 
+	Writes         []RowWrite // of a statement, see Session.Writes
+	WritesUnlisted bool       // they were too many for Writes
+
 	Execution *Execution // nil unless a block may reuse it
 }
 
@@ -239,6 +242,10 @@ func (w *Workspace) Run(ctx context.Context, step Input) (e Effect, err error) {
 	}
 	db := s.touched[step.Contract]
 	e.Written = s.open.written
+	e.WritesUnlisted = s.open.writesUnlisted
+	if !e.WritesUnlisted {
+		e.Writes = s.lastWrites
+	}
 	e.Deferred = s.violatesDeferred()
 	e.Settled = step.Kind == KindCall && len(s.touched) == 1 && len(db.contract.Invariants) == 0 && !e.Deferred && e.Draws == nil && s.open.tier == 0
 	if rows := done.rows; len(rows) == 1 && s.open.runs.Len() == 0 && e.Answer.Changed == 1 && rows[0].Old != nil && rows[0].New != nil {
@@ -295,8 +302,9 @@ type openStep struct {
 	drawn *Draws // by its last attempt
 	tier  int    // of its last attempt
 
-	written   int        // see Effect.Written
-	execution *Execution // of its last attempt; may be nil
+	written        int        // see Effect.Written
+	writesUnlisted bool       // see Effect.WritesUnlisted
+	execution      *Execution // of its last attempt; may be nil
 
 	runs       rowset.Runs // the changes that its last attempt has spilled
 	spillError error

@@ -3,6 +3,8 @@ package sqlcontract
 import (
 	"bytes"
 	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/engine/claims"
 )
 
 // A change list has only the net change under each key. The write log also tells which rows have changed their keys, and what triggers and
@@ -47,8 +49,9 @@ func (s *Session) LastWrites() []RowWrite {
 
 // writeLog has the writes of the running call.
 type writeLog struct {
-	isOn   bool
-	writes []RowWrite
+	isOn      bool
+	isBounded bool // it turns itself off when the call gets large, as a workspace needs
+	writes    []RowWrite
 }
 
 // informative returns the writes, or nil if the change list tells the same.
@@ -76,6 +79,12 @@ func (c *capture) logWrite(w RowWrite) {
 	if !c.log.isOn || c.mismatch != "" {
 		return
 	}
+	isLarge := len(c.log.writes) == claims.MaxWrites || c.size > spillSize
+	if c.log.isBounded && isLarge {
+		c.log.isOn = false
+		return
+	}
+
 	if w.OldKey != nil {
 		row := c.rows[c.find(w.OldKey)]
 		w.OldKey = row.Key
