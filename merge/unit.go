@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/claims"
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -32,6 +33,7 @@ type step struct {
 	Pick
 	id       objectstore.Hash
 	header   sqlcontract.Header
+	claims   claims.Set
 	args     map[string]any // nil if they are erased
 	index    int            // among the steps
 	position int            // in Block, or unknownPosition
@@ -83,6 +85,16 @@ func (e *step) mayBringBack(changes []sqlcontract.RowChange) bool {
 // asWritten returns the call of an import in place of the step that restates it.
 func (e *step) asWritten() *step { return cmp.Or(e.original, e) }
 
+// restatedClaims returns the claims of a step that also hold for a transaction with its merged change.
+func (e *step) restatedClaims() claims.Set {
+	kept := e.claims
+	kept.Rows = nil // they are positions among other changes
+	if !kept.Undoes() {
+		kept.Reverts = e.header.TakenBack()
+	}
+	return kept
+}
+
 // removes tells whether an imported step deletes a row.
 func (e *step) removes() bool { return strings.HasPrefix(e.header.Action, "remove_") }
 
@@ -124,6 +136,12 @@ type unit struct {
 	hasOtherRows map[string]func() bool
 }
 
+// A unitName identifies a recorded unit. Anybody can copy its id, so the author is part of it.
+type unitName struct {
+	author objectstore.Account
+	id     claims.Unit
+}
+
 func (u *unit) imports() bool { return u.classes[imported] }
 
 // migrates tells whether the unit is a SQL transaction that changes both the schema and rows, or the transaction of a migration tool.
@@ -159,6 +177,7 @@ func (j *judge) stepsOf(picks []Pick, positions []int) ([]*step, error) {
 	for i, p := range picks {
 		t := p.Transaction
 		steps[i] = &step{Pick: p, id: t.ID(), header: t.Header(), args: t.Arguments(), index: i, position: unknownPosition}
+		steps[i].claims = claims.Of(t.Header().Extensions)
 		if positions != nil {
 			steps[i].position = positions[i]
 		}
@@ -167,19 +186,26 @@ func (j *judge) stepsOf(picks []Pick, positions []int) ([]*step, error) {
 		}
 	}
 
+	lastOfUnit := map[unitName]*step{}
 	for i, e := range steps {
-		e.unit = &unit{}
-		if i > 0 {
-			last := steps[i-1]
-			continues, err := j.continuesUnit(last, e)
-			if err != nil {
-				return nil, err
-			}
-			endsMigration := e.asWritten().class == imported && last.class == deployment && len(last.unit.steps) > 1
-			if continues && !endsMigration {
-				e.unit = last.unit
-			}
+		author, _ := e.origin()
+		name := unitName{author, e.claims.Unit}
+		last := lastOfUnit[name] // other work may come between the parts of an import
+		if last == nil && i > 0 {
+			last = steps[i-1]
 		}
+		continues, err := j.continuesUnit(last, e)
+		if err != nil {
+			return nil, err
+		}
+		e.unit = &unit{}
+		if continues {
+			e.unit = last.unit
+		}
+		if e.claims.Unit.IsKnown() && e.canShareUnit() {
+			lastOfUnit[name] = e
+		}
+
 		e.unit.steps = append(e.unit.steps, e)
 		e.unit.classes[e.asWritten().class] = true
 		e.unit.isRecorded = e.unit.isRecorded || e.class == adHoc && j.textOf(e).RecordsMigration()
@@ -287,16 +313,24 @@ type generatedAction struct {
 	name string
 }
 
-// continuesUnit tells whether a step belongs to the unit of the step before it. Blocks do not record units, so this follows from the way in
-// which transactions and imports are signed. Joining two units causes at worst a needless stop.
+// canShareUnit tells whether a step is an edit of a contract. A call runs again by itself, and a plain database merges by its versions.
+func (e *step) canShareUnit() bool { return e.class != action && e.class != tracked }
+
+// continuesUnit tells whether a step belongs to the unit of an earlier one, which may be nil. Unless both have recorded their units, this
+// follows from the way in which transactions and imports are signed. Joining two units causes at worst a needless stop.
 func (j *judge) continuesUnit(last, e *step) (bool, error) {
-	if last.class == action || e.class == action || last.class == tracked || e.class == tracked {
+	if last == nil || !last.canShareUnit() || !e.canShareUnit() {
 		return false, nil
 	}
 	lastAccount, lastCreated := last.origin()
 	account, created := e.origin()
+	followsMigration := e.asWritten().class == imported && last.class == deployment && len(last.unit.steps) > 1
 	switch {
 	case account != lastAccount && !isOneAdmin(last, e):
+		return false, nil
+	case last.claims.Unit.IsKnown() && e.claims.Unit.IsKnown():
+		return last.claims.Unit == e.claims.Unit, nil
+	case followsMigration:
 		return false, nil
 	case e.asWritten().class == imported || last.asWritten().class == imported:
 		return continuesImport(last.asWritten(), e.asWritten()), nil
@@ -342,8 +376,14 @@ func MayBeImport(h sqlcontract.Header) bool {
 }
 
 // ContinuesImport tells whether two adjacent calls can belong to one import, by the rule that makes the units of a merge. source is that of
-// their contract. Two imports that follow one another can look like one.
+// their contract. Two imports that follow one another can look like one, unless they have recorded their units.
 func ContinuesImport(source string, last, next Call) bool {
+	lastUnit := claims.Of(last.Header.Extensions).Unit
+	nextUnit := claims.Of(next.Header.Extensions).Unit
+	if lastUnit.IsKnown() && nextUnit.IsKnown() && lastUnit != nextUnit {
+		return false
+	}
+
 	actions := importactions.In(source)
 	stepOf := func(c Call) *step {
 		e := &step{header: c.Header, args: c.Args}

@@ -3,7 +3,10 @@ package repo
 import (
 	"context"
 	"crypto"
+	"fmt"
+	"io"
 
+	"github.com/aergo-git/aergo-git/internal/engine/claims"
 	"github.com/aergo-git/aergo-git/request"
 )
 
@@ -13,6 +16,9 @@ type UnitOptions struct {
 	// Resumable lets each change take effect as it comes, if this replica makes the blocks of the branch alone. They then stay after an
 	// error, other calls do not wait for them, and the result is empty.
 	Resumable bool
+	// MergesWhole records the unit in its transactions, so that a later merge brings its deploys, statements and imported rows together or
+	// not at all.
+	MergesWhole bool
 }
 
 // AsUnit makes the deploys and Writers of fn one unit, of which all takes effect or nothing. They must write to the branch of the unit,
@@ -30,6 +36,11 @@ func (r *Repository) AsUnit(ctx context.Context, key crypto.Signer, o UnitOption
 	if err := r.admitWrite(ctx, &name); err != nil {
 		return Result{}, err
 	}
+	if o.MergesWhole {
+		if r, err = r.inNewUnit(); err != nil {
+			return Result{}, err
+		}
+	}
 	by, err := r.signer(key, name)
 	if err != nil {
 		return Result{}, err
@@ -45,6 +56,21 @@ func (r *Repository) AsUnit(ctx context.Context, key crypto.Signer, o UnitOption
 		},
 		request: func(to courier) (Result, error) { return by.requestCollected(ctx, to, fn) },
 	})
+}
+
+// inNewUnit returns a view whose transactions claim to be one unit.
+func (r *Repository) inNewUnit() (view *Repository, err error) {
+	view = r.view()
+	view.observer.Store(r.observer.Load())
+	view.unit, err = r.newUnitID()
+	return view, err
+}
+
+func (r *Repository) newUnitID() (id claims.Unit, err error) {
+	if _, err := io.ReadFull(r.random, id[:]); err != nil {
+		return id, fmt.Errorf("reading randomness for a unit: %w", err)
+	}
+	return id, nil
 }
 
 // requestCollected collects the changes of fn, and hands them to a courier as one unit.

@@ -283,6 +283,7 @@ func (g *group) run(member Call) (outcome, error) {
 // prepareMember prepares a member for its signature. Only the last one is announced, when all have succeeded.
 func (g *group) prepareMember(member Call) (preparedCall, error) {
 	member.Message = cmp.Or(g.call.Message, member.Message)
+	member.claims.Unit = cmp.Or(g.call.claims.Unit, member.claims.Unit)
 	if g.queues {
 		if err := g.r.placeLast(g.record.ID, &member.created); err != nil {
 			return preparedCall{}, err

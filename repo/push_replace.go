@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/claims"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
@@ -397,7 +398,7 @@ func requestOf(t sqlcontract.VerifiedTransaction) (q sqlcontract.Request, err er
 	q = sqlcontract.Request{
 		Kind: h.Kind, Contract: h.Contract, Action: h.Action, Args: maps.Clone(t.Arguments()), Preconditions: h.Preconditions,
 		Salt: h.Salt, Keyed: h.Keyed, Created: time.UnixMilli(h.Created), Expiry: time.UnixMilli(h.Expiry),
-		GasLimit: h.GasLimit, Message: h.Message(), Reverts: h.TakenBack(), Undoes: h.Undoes(),
+		GasLimit: h.GasLimit, Message: h.Message(), Reverts: h.TakenBack(), Undoes: h.Undoes(), Claims: claims.Of(h.Extensions),
 	}
 	if h.Kind == sqlcontract.KindDeploy { // the merged source may be longer, and its migration may meet more rows
 		q.GasLimit = sqlcontract.MaxGas

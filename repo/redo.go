@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/claims"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -72,6 +73,7 @@ func memberToRedo(t sqlcontract.Transaction, of objectstore.Hash) (call Call, er
 	call = Call{Contract: h.Contract, Action: h.Action, Args: args, GasLimit: h.GasLimit, Preconditions: h.Preconditions, Message: h.Message()}
 	call.kind = h.Kind
 	call.redoes = &h
+	call.claims = claims.Of(h.Extensions)
 	if h.Kind == sqlcontract.KindDeploy {
 		call.checkActive = func(active *sqlcontract.Replaced) error { return checkSameSource(h, active, of) }
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/claims"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -243,7 +244,10 @@ func (r *Repository) repeat(ctx context.Context, key crypto.Signer, account obje
 		if err != nil {
 			return Result{}, err
 		}
-		return r.Call(ctx, key, Call{Contract: h.Contract, Action: h.Action, Args: t.Args, GasLimit: h.GasLimit, provenance: t.First(), basis: basis, reservation: same})
+		return r.Call(ctx, key, Call{
+			Contract: h.Contract, Action: h.Action, Args: t.Args, GasLimit: h.GasLimit,
+			provenance: t.First(), basis: basis, reservation: same, claims: claims.Of(h.Extensions),
+		})
 	}
 	return Result{}, fault.New(fault.NotForOrigin, "The private branch (a forked ledger) was recreated from its origin. Revert the calls again.", "a revert cannot be repeated on the new private branch, which has other rows")
 }

@@ -96,6 +96,11 @@ func (w *rewinder) prepare(ctx context.Context, d *draft) (err error) {
 	if err := w.plan.FitTo(w.account); err != nil {
 		return err
 	}
+	if w.plan.HasSeveralSteps() {
+		if w.plan.Unit, err = w.r.newUnitID(); err != nil {
+			return err
+		}
+	}
 
 	err = w.try(ctx, d)
 	if w.plan.NoEdit != "" && fault.Is(err, fault.PermissionDenied) {

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/bft/validator"
+	"github.com/aergo-git/aergo-git/internal/engine/claims"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -158,6 +159,11 @@ func (s signer) complete(q sqlcontract.Request) (sqlcontract.Request, error) {
 	}
 	q.Ledger, q.Branch = s.r.ledger.ID(), s.record.ID
 	q.Price, q.Message = s.offer, cmp.Or(q.Message, s.r.message)
+	if s.r.unit.IsKnown() {
+		set, _ := q.Claims.(claims.Set)
+		set.Unit = cmp.Or(set.Unit, s.r.unit)
+		q.Claims = set
+	}
 	if q.Stays = s.record.Scratch; q.Created.IsZero() {
 		q.Created = s.r.ledger.Now()
 	}

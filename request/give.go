@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/claims"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -136,6 +137,7 @@ func giveOne(l *ledger.Ledger, key crypto.Signer, there dd.State, keys []byte, f
 		Kind: f.Header.Kind, Ledger: origin, Branch: to, Contract: f.Header.Contract, Action: f.Header.Action, Args: f.Args,
 		Account: f.Header.Account, Keys: keys, Salt: salt, Keyed: true, Created: l.Now(), GasLimit: f.Header.GasLimit, Price: price, Provenance: f.First(), Reservation: same,
 		Owners: f.Header.Owners, Replaces: f.Header.Replaces, // no name changed its owner since the private branch began
+		Claims: claims.Of(f.Header.Extensions),
 	}, key, rand.Reader)
 	return t.Raw(), err
 }

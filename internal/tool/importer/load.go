@@ -99,7 +99,7 @@ func (f *File) loadByCalls(ctx context.Context, r *repo.Repository, o LoadOption
 
 	// An update of some columns sends the stored values of the others, which nobody may change meanwhile.
 	isWhole := o.Other == Replace || o.AllOrNothing || slices.ContainsFunc(f.Draft.Tables, (*Table).sendsStoredValues)
-	unit := repo.UnitOptions{Branch: o.Branch, Resumable: o.Resumable || !isWhole}
+	unit := repo.UnitOptions{Branch: o.Branch, Resumable: o.Resumable || !isWhole, MergesWhole: true}
 	s.locksBranch = !unit.Resumable
 	_, err := r.AsUnit(ctx, o.Key, unit, func(r *repo.Repository) error { return s.load(ctx, r) })
 	if err != nil {

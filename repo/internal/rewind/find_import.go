@@ -12,7 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Blocks do not record that they belong to one import. The rule of package merge tells which calls can, but it also joins two imports that
+// The blocks of older imports do not record their unit. The rule of package merge tells which calls can, but it also joins two imports that
 // follow one another, and a revert must not undo both. So an import signs all of its calls with the same time.
 
 // longestPause is the most time between two calls that have their own times: those of release 1.0 or 1.1, and those that another producer

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/gcpace"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/claims"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -28,8 +29,9 @@ type Plan struct {
 	Notes     []string         // what stays as it is
 	SetsSums  bool             // a cell with MERGE RULE DELTA changes
 	TakesBack []objectstore.Hash
-	Message   string // of the signer; it replaces the one that the commit or the row changes of a revert have by default
-	NoEdit    string // why the signer cannot use row changes, although they may write the rows; see FitTo
+	Unit      claims.Unit // that its transactions claim
+	Message   string      // of the signer; it replaces the one that the commit or the row changes of a revert have by default
+	NoEdit    string      // why the signer cannot use row changes, although they may write the rows; see FitTo
 
 	// Flaw says what would be wrong with the file of a plain database. Such a plan must not be stored. It can still be tried, because the
 	// executor names the rows that break a declaration.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/claims"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -39,6 +40,16 @@ func (p *Plan) FitsBlock() bool {
 	return p.size < sqlcontract.BlockBytes-sqlcontract.MaxPatch-frame
 }
 
+// HasSeveralSteps reports whether the plan may take more than one transaction.
+func (p *Plan) HasSeveralSteps() bool {
+	return p.IsLarge() || len(p.first)+len(groupsOf(p.tables, shareTransaction)) > 1
+}
+
+// claimsFor returns the claims of one of the plan's transactions.
+func (p *Plan) claimsFor(q sqlcontract.Request) claims.Set {
+	return claims.Set{Unit: p.Unit}
+}
+
 // A Step is one transaction.
 type Step struct {
 	sqlcontract.Request
@@ -53,7 +64,12 @@ func (s Step) Rows() []merge.Row {
 // Steps gives the transactions of the plan, the deploys and commits first. With Whole, all contracts share one patch, except
 // that row changes take one transaction for each contract. The constraints must hold after each step. The order of the parts sees to that for foreign keys between
 // tables, but not for an INVARIANT over many rows, or for rows that swap unique values.
-func (p *Plan) Steps(ctx context.Context, size PartSize, emit func(Step) error) error {
+func (p *Plan) Steps(ctx context.Context, size PartSize, take func(Step) error) error {
+	emit := func(s Step) error {
+		s.Claims = p.claimsFor(s.Request)
+		return take(s)
+	}
+
 	for _, q := range p.first {
 		q.Message = cmp.Or(p.Message, q.Message)
 		if err := emit(Step{Request: q}); err != nil {
