@@ -23,31 +23,66 @@ func (j *judge) cancellingGroups(steps []*step) (groups [][]*step, err error) {
 		for _, id := range e.header.TakenBack() {
 			isReverted[id] = true
 		}
-		edits, isComplete := j.revertedSteps(e)
-		if len(e.header.TakenBack()) == 0 && e.args != nil {
-			if edits, isComplete, err = j.restoredSteps(e, steps[:i]); err != nil {
-				return nil, err
-			}
+		if !isInForce {
+			continue
+		}
+
+		group, err := j.cancellingGroup(e, steps[:i], isGrouped)
+		if err != nil {
+			return nil, err
+		}
+		if group != nil {
+			groups = append(groups, group)
+		}
+		for _, member := range group {
+			isGrouped[member] = true
+		}
+	}
+	return groups, nil
+}
+
+// cancellingGroup returns the earlier steps that a step has undone completely, followed by itself, or nil. What its signer has recorded
+// comes first, but only the change lists decide.
+func (j *judge) cancellingGroup(e *step, earlier []*step, isGrouped map[*step]bool) ([]*step, error) {
+	for _, find := range []func(*step, []*step) ([]*step, bool, error){j.recordedSteps, j.restoredSteps} {
+		edits, isComplete, err := find(e, earlier)
+		if err != nil {
+			return nil, err
 		}
 		isTaken := slices.ContainsFunc(edits, func(edit *step) bool { return isGrouped[edit] })
-		if !isInForce || !isComplete || isTaken || j.isCopiedFrom(edits, steps[:i]) {
+		if !isComplete || isTaken || j.isCopiedFrom(edits, earlier) {
 			continue
 		}
 
 		group := append(edits, e)
-		cancels, err := j.cancelsOut(group)
-		if err != nil {
-			return nil, err
-		}
-		if !cancels {
-			continue
-		}
-		groups = append(groups, group)
-		for _, edit := range edits {
-			isGrouped[edit] = true
+		if cancels, err := j.cancelsOut(group); err != nil || cancels {
+			return group, err
 		}
 	}
-	return groups, nil
+	return nil, nil
+}
+
+// recordedSteps returns the steps that a revert or a restore says it undoes, with its own earlier parts, in their order.
+func (j *judge) recordedSteps(e *step, earlier []*step) (steps []*step, isComplete bool, err error) {
+	switch {
+	case len(e.header.TakenBack()) > 0:
+		steps, isComplete = j.revertedSteps(e)
+	case !e.claims.Restores.IsZero():
+		return j.stepsSinceRestored(e, earlier)
+	default:
+		steps, isComplete = j.namedSteps(e.claims.Reverts)
+		isComplete = isComplete && steps[len(steps)-1].index < e.index
+	}
+	if !isComplete || !e.claims.Unit.IsKnown() {
+		return steps, isComplete, nil
+	}
+
+	for _, part := range earlier {
+		if part.claims.Unit == e.claims.Unit && part.index > steps[len(steps)-1].index && part.mayUndo() {
+			steps = append(steps, part)
+		}
+	}
+	return steps, true, nil
 }
 
 // isCopiedFrom tells whether a statement after the first of some edits takes values from one of their tables, and so needs them.
@@ -126,7 +161,11 @@ func (j *judge) judgeUndone() error {
 
 // revertedSteps returns the edits among the steps that a revert names, in their order. isComplete is false if it names anything else.
 func (j *judge) revertedSteps(revert *step) (edits []*step, isComplete bool) {
-	named := revert.header.TakenBack()
+	return j.namedSteps(revert.header.TakenBack())
+}
+
+// namedSteps is revertedSteps for the ids of a revert.
+func (j *judge) namedSteps(named []objectstore.Hash) (edits []*step, isComplete bool) {
 	if len(named) > 1 { // the first id is that of a block
 		named = named[1:]
 	}

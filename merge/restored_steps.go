@@ -4,10 +4,13 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A restore names nothing, and neither does the revert of a clone. This file finds the edits that they undo by their rows.
+// A restore names only a block. Older restores name nothing, and neither do older reverts that were signed as row changes. This file finds
+// the edits that they undo by their rows.
 
 // mostRestoreParts is the number of earlier restores that can undo one mistake together with the last one, as table by table.
 const mostRestoreParts = 8
@@ -15,13 +18,60 @@ const mostRestoreParts = 8
 // mayUndo tells whether a step is a revert or a restore, or has row changes, as those of a clone do.
 func (e *step) mayUndo() bool {
 	_, restates := e.header.Restates()
-	return e.header.IsRevert() || e.class == signedRows && !restates
+	hasRows := e.class == signedRows || e.class == action && e.header.HasRowChanges() && e.claims.Undoes()
+	return e.header.IsRevert() || hasRows && !restates
+}
+
+// stepsSinceRestored returns the steps after the block that a restore names, as far as shared rows connect them with it. The others are
+// outside its tables.
+func (j *judge) stepsSinceRestored(restore *step, earlier []*step) (undone []*step, isComplete bool, err error) {
+	later, err := j.stepsAfter(restore.claims.Restores, earlier)
+	if err != nil {
+		return nil, false, err
+	}
+	for found := []*step{restore}; len(found) > 0; {
+		if found, err = j.sharingRows(later, found); err != nil {
+			return nil, false, err
+		}
+		isFound := slicesx.Set(found)
+		later = slices.DeleteFunc(later, func(e *step) bool { return isFound[e] })
+		undone = append(undone, found...)
+	}
+
+	slices.SortFunc(undone, func(a, b *step) int { return a.index - b.index })
+	mustRun := func(e *step) bool { return !e.canBeCancelled() && !e.mayUndo() }
+	return undone, len(undone) > 0 && !slices.ContainsFunc(undone, mustRun), nil
+}
+
+// stepsAfter returns the steps that a block lacks. It returns none if this replica has no such block.
+func (j *judge) stepsAfter(block objectstore.Hash, steps []*step) (later []*step, err error) {
+	kind, _, err := j.Store.Get(block)
+	if isUnavailable(err) {
+		return nil, nil
+	}
+	if err != nil || kind != objectstore.KindBlock {
+		return nil, err
+	}
+
+	for _, e := range steps {
+		isBefore, err := j.History.IsAncestor(e.Block, block)
+		if err != nil {
+			return nil, lacking(err)
+		}
+		if !isBefore {
+			later = append(later, e)
+		}
+	}
+	return later, nil
 }
 
 // restoredSteps is revertedSteps for a restore. It returns the earlier steps that have changed its rows since they had the restored values,
-// and the restores of the other rows of these steps. Row changes may be ordinary work, so they count only as the revert of statements and
-// imports. For a single row, such as a lock, they must follow these at once.
+// and the restores of the other rows of these steps. Row changes without a claim may be ordinary work, so they count only as the revert of
+// statements and imports. For a single row, such as a lock, they must follow these at once.
 func (j *judge) restoredSteps(restore *step, earlier []*step) (edits []*step, isComplete bool, err error) {
+	if len(restore.header.TakenBack()) > 0 || restore.args == nil {
+		return nil, false, nil
+	}
 	changes, err := j.changesOnSource(restore)
 	if err != nil {
 		return nil, false, err
@@ -31,7 +81,8 @@ func (j *judge) restoredSteps(restore *step, earlier []*step) (edits []*step, is
 		open[string(c.Key)] = c.New
 	}
 
-	mayBeWork, mustFollow := !restore.header.IsRevert(), len(open) == 1
+	mayBeWork := !restore.header.IsRevert() && !restore.claims.Undoes()
+	mustFollow := len(open) == 1
 	var parts []*step
 	for i := len(earlier) - 1; i >= 0 && len(open) > 0; i-- {
 		e := earlier[i]

@@ -37,15 +37,16 @@ type Plan struct {
 	// executor names the rows that break a declaration.
 	Flaw error
 
-	l      *ledger.Ledger
-	title  string // the default message of row changes
-	head   *prolly.Map
-	listed int                   // limit of Changes and Conflicts
-	first  []sqlcontract.Request // the deploys and commits that come before the rows of the tables
-	tables []*table
-	size   int // of the changes in a block
-	weight int // see row.weight
-	digest hash.Hash
+	l        *ledger.Ledger
+	title    string           // the default message of row changes
+	restores objectstore.Hash // the block whose rows come back; zero for a revert
+	head     *prolly.Map
+	listed   int                   // limit of Changes and Conflicts
+	first    []sqlcontract.Request // the deploys and commits that come before the rows of the tables
+	tables   []*table
+	size     int // of the changes in a block
+	weight   int // see row.weight
+	digest   hash.Hash
 }
 
 func newPlan(l *ledger.Ledger, head branch.Block, listed int) *Plan {

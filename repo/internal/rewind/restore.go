@@ -48,6 +48,7 @@ func Restore(ctx context.Context, l *ledger.Ledger, head, to branch.Block, scope
 	}
 	hasMoved := commit.NewGuard(l, head.ID, nil).MovesSince(to.ID)
 	r := restorer{newPlan(l, head, listed), scope, head.ID, to, prolly.Load(l.Nodes(), to.State), directory, map[string]bool{}, hasMoved}
+	r.restores = to.ID
 	for _, name := range slices.Sorted(maps.Keys(contracts)) {
 		if sqlcontract.IsSystem(name) || !r.reaches(name) {
 			continue

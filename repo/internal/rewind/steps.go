@@ -47,7 +47,11 @@ func (p *Plan) HasSeveralSteps() bool {
 
 // claimsFor returns the claims of one of the plan's transactions.
 func (p *Plan) claimsFor(q sqlcontract.Request) claims.Set {
-	return claims.Set{Unit: p.Unit}
+	set := claims.Set{Unit: p.Unit, Restores: p.restores}
+	if p.restores.IsZero() && q.Kind != sqlcontract.KindPatch { // a patch has a field for the ids
+		set.Reverts = p.TakesBack
+	}
+	return set
 }
 
 // A Step is one transaction.
