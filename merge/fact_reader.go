@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/claims"
 	"github.com/aergo-git/aergo-git/merge/internal/facts"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -65,8 +66,11 @@ func (f *factReader) of(at location, t sqlcontract.Transaction) (*facts.Change, 
 
 func (f *factReader) derive(at location, t sqlcontract.Transaction) (*facts.Change, error) {
 	h, err := sqlcontract.DecodeHeader(t.Data)
-	if err != nil || h.HasRowChanges() {
+	if err != nil {
 		return nil, err
+	}
+	if h.HasRowChanges() {
+		return f.claimed(at, h)
 	}
 	program, err := f.programAt(at, h)
 	if program == nil {
@@ -93,6 +97,32 @@ func (f *factReader) derive(at location, t sqlcontract.Transaction) (*facts.Chan
 		return nil, err
 	}
 	return facts.Infer(program, list)
+}
+
+// claimed returns the change that the signer of row changes has recorded, or nil.
+func (f *factReader) claimed(at location, h sqlcontract.Header) (*facts.Change, error) {
+	rows := claims.Of(h.Extensions).Rows
+	if len(rows) == 0 {
+		return nil, nil
+	}
+	list, err := f.guard.rows.of(at.block, at.position)
+	if err != nil {
+		return nil, err
+	}
+	byContract, err := changesByContract(list)
+	if err != nil {
+		return nil, err
+	}
+	return facts.FromClaim(rows, slices.DeleteFunc(byContract[h.Contract], isFee)), nil
+}
+
+// mayMoveRows tells whether the facts about a transaction can show a changed key.
+func (f *factReader) mayMoveRows(at location, h sqlcontract.Header) (bool, error) {
+	if h.HasRowChanges() {
+		return len(claims.Of(h.Extensions).Rows) > 0, nil
+	}
+	program, err := f.programAt(at, h)
+	return program != nil && program.MayMoveRows(), err
 }
 
 func isFee(c sqlcontract.RowChange) bool {

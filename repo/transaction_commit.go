@@ -245,7 +245,13 @@ func (t *Transaction) eachCall(r *Repository, emit func(Call) error) (err error)
 				if err != nil {
 					return err
 				}
-				return emit(t.own(rowsCall(name, data)))
+				call := t.own(rowsCall(name, data))
+				if p.size <= rowset.PartSize { // otherwise the writes of a row may be in several sets
+					if call.claims.Rows, err = p.trace.Claim(p.from, p.to, name, rows); err != nil {
+						return err
+					}
+				}
+				return emit(call)
 			})
 		}
 		if err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/rowtrace"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -24,6 +25,7 @@ type part struct {
 	deploys  *sqlcontract.Contract
 	rekeying *sqlcontract.Draft // the draft of deploys, if other parts have to convert references for it
 	from, to rowset.Log
+	trace    rowtrace.Trace
 	writes   bool
 	blind    bool // when it ended, the client had seen no stored row
 
@@ -173,9 +175,11 @@ func (t *Transaction) add(ctx context.Context, r *Repository, s statement) (e sq
 	if !s.restricted { // read rules add conditions, which may read any table
 		step.OneRow, step.Reads = s.OneRow, s.Reads
 	}
+	before := t.log
 	if e, err = t.run(ctx, r, step); err != nil {
 		return e, err
 	}
+	p.trace.Add(before, e)
 	p.to, p.writes, p.seed, p.draws, p.size, p.gas = t.log, true, q.Reservation.Seed, e.Draws, p.size+e.Size, p.gas+e.Gas
 	p.noRows = p.noRows || s.Acts || s.restricted || e.NoRows != "" || t.engine < 2
 	p.answer, p.unanswered = e.Answer.Hash, p.unanswered || t.engine < 2 || !s.Writes || !s.joins()

@@ -1,0 +1,44 @@
+package merge
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// Signed row changes apply key by key, and so does a merge by cell. This file judges those whose signer has recorded that this is not enough.
+
+// noteRecordedWrites rules out a merge by cell if row changes that do not fit move a row, or update one by a cascade.
+func (j *judge) noteRecordedWrites(e *step) error {
+	if e.class != signedRows {
+		return nil
+	}
+	change, err := j.factsOf(e)
+	if change == nil {
+		return err
+	}
+	j.needsReplay = j.needsReplay || len(change.Moved()) > 0 || slices.ContainsFunc(change.Rows, onlyFollows)
+	return nil
+}
+
+// judgeRecordedShifts adds a finding if row changes give the key of a row that the target has edited to another row. They fit, but the
+// edit stays under the old key. here has the changes of their replay.
+func (j *judge) judgeRecordedShifts(e *step, here []sqlcontract.RowChange) error {
+	if e.class != signedRows {
+		return nil
+	}
+	change, err := j.factsOf(e)
+	if err != nil {
+		return err
+	}
+	for _, row := range change.Moved() {
+		replayed := changeOf(here, row.From)
+		isEdited := replayed != nil && !bytes.Equal(replayed.Old, row.Old)
+		if isEdited && change.After(row.From) != nil {
+			j.add(e, Finding{Kind: Misplaced, Text: "gives the key of a row that " + j.terms.Target + " has edited to another row"})
+			return nil
+		}
+	}
+	return nil
+}
