@@ -48,6 +48,7 @@ type ScriptStep struct {
 	Included bool // the verdict that Picks must give
 	Requests []sqlcontract.Request
 
+	choices   stepChoices
 	isAdopted bool
 	isGivenUp bool // it is a deploy that fails, and somebody has accepted that
 }

@@ -40,13 +40,21 @@ func (w *ownWork) settledOnSource() (settledRows, error) {
 	if err != nil {
 		return nil, err
 	}
-	settled, edits, err := w.rowsOfExcluded(func(r sqlcontract.Receipt) bool { return Restated(r) && r.Said.Text == restatedWithChoicesText })
+	recorded, isRecorded, err := w.recordedChoices()
+	if err != nil {
+		return nil, err
+	}
+
+	// Without a record, any row of such an edit may have had the choice.
+	settled, edits, err := w.rowsOfExcluded(func(r sqlcontract.Receipt) bool { return isRestatedWithChoices(r) && !isRecorded[r.Transaction] })
 	if err != nil {
 		return nil, err
 	}
 	if err := w.addRowsOfRestatements(settled, edits); err != nil {
 		return nil, err
 	}
+	maps.Copy(settled, recorded)
+
 	leftOut, _, err := w.rowsOfExcluded(isLeftOut)
 	if err != nil {
 		return nil, err

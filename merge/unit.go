@@ -49,6 +49,7 @@ type step struct {
 
 	failure sqlcontract.Receipt // why its change does not arrive, see judge.miss
 	newKeys map[string][]byte   // the state keys that it gives to rows, by their old ones; see judge.rekeyedRows
+	choices stepChoices
 
 	hasOtherEffect   bool // its replay changes other rows or values than on the source
 	runsIfAccepted   bool // it cannot be restated, but its replay succeeds

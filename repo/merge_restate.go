@@ -268,6 +268,9 @@ func (r *Repository) storePicks(ctx context.Context, by signer, parent objectsto
 		record.Verdicts = append(record.Verdicts, o.Verdict)
 	}
 
+	if err := merge.RecordChoices(&record, steps[:len(outcomes)]); err != nil {
+		return block, 0, err
+	}
 	if err := merge.RecordAdoptions(&record, steps[:len(outcomes)]); err != nil {
 		return block, 0, err
 	}
