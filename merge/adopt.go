@@ -234,6 +234,7 @@ func (r *restater) sameTransaction(e *step, args map[string]any) (sqlcontract.Re
 		return q, err
 	}
 	q.Preconditions = e.header.Preconditions
+	q.Claims = e.claims
 	if e.class == action { // a higher limit could make it look like an import
 		q.GasLimit = e.header.GasLimit
 	}

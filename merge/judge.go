@@ -211,6 +211,9 @@ func (j *judge) add(e *step, f Finding) {
 
 // judgeIncluded judges a step that has run and made these changes.
 func (j *judge) judgeIncluded(s *sqlcontract.Session, e *step, here []sqlcontract.RowChange) error {
+	if err := j.judgeRecordedShifts(e, here); err != nil {
+		return err
+	}
 	if e.class == deployment {
 		if err := j.judgeHeaders(s, e); err != nil {
 			return err
@@ -292,6 +295,9 @@ func (j *judge) judgeExcluded(s *sqlcontract.Session, e *step, receipt sqlcontra
 		j.addRepeated(e)
 		return nil
 	case conflicting: // the plan has a finding about all of them, see compareWithSource
+		if err := j.noteRecordedWrites(e); err != nil {
+			return err
+		}
 		return j.noteReusedKeys(s, e)
 	}
 

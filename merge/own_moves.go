@@ -101,8 +101,8 @@ func (m *movedRows) inverseOf(reverted []objectstore.Hash) (moves []lineage.Move
 // movesOfCall returns the moves of a call, and notes the rows that it cannot trace.
 func (w *ownWork) movesOfCall(c Candidate, h sqlcontract.Header) (moves []lineage.Move, err error) {
 	at := location{c.Block, c.Position}
-	program, err := w.guard.facts.programAt(at, h)
-	if program == nil || !program.MayMoveRows() {
+	mayMove, err := w.guard.facts.mayMoveRows(at, h)
+	if err != nil || !mayMove {
 		return nil, err
 	}
 	change, err := w.guard.facts.of(at, c.Transaction)

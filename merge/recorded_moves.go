@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/merge/internal/facts"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -18,7 +19,8 @@ func (j *judge) noteRecordedWrites(e *step) error {
 	if change == nil {
 		return err
 	}
-	j.needsReplay = j.needsReplay || len(change.Moved()) > 0 || slices.ContainsFunc(change.Rows, onlyFollows)
+	isCascaded := func(row *facts.Row) bool { return onlyFollows(change, row.Key()) }
+	j.needsReplay = j.needsReplay || len(change.Moved()) > 0 || slices.ContainsFunc(change.Rows, isCascaded)
 	return nil
 }
 

@@ -499,7 +499,7 @@ func (r *restater) addRestated(e *step, text string, requests []sqlcontract.Requ
 	pick.exclusion = text
 	o := restatedOutcome(e, changes)
 	o.InPart, o.IsNeedless = isInPart(text), text == needlessText
-	r.addStep(ScriptStep{Pick: pick, Requests: requests}, o)
+	r.addStep(ScriptStep{Pick: pick, Requests: requests, choices: e.choices}, o)
 }
 
 // addNeedless adds a step to the script whose change the target has already, or that a revert cancels.

@@ -36,6 +36,9 @@ func (r *restater) restateRows(e *step, x *effect, text string) error {
 	}
 	settled := r.resolve(e, x.rows)
 	joinChosenMoves(e, x.rows)
+	if err := r.noteChoices(e, x.rows); err != nil {
+		return err
+	}
 	if err := r.returnParents(e, x, r.accepts[e.unit]); err != nil {
 		return err
 	}
@@ -178,7 +181,7 @@ func (r *restater) runAsChosen(e *step, x *effect) error {
 	if r.guard.Allow = false; err != nil {
 		return err
 	}
-	r.addStep(ScriptStep{Pick: e.Pick, Included: !o.excluded()}, o)
+	r.addStep(ScriptStep{Pick: e.Pick, Included: !o.excluded(), choices: e.choices}, o)
 	return r.arrive(r.s, e, x)
 }
 
@@ -247,7 +250,7 @@ func (r *restater) request(e *step, kind sqlcontract.TransactionKind, action str
 	}
 	q := sqlcontract.Request{
 		Kind: kind, Ledger: r.in.Ledger, Branch: r.in.Branch, Contract: e.contract(), Action: action, Args: args,
-		Account: r.in.Signer, GasLimit: sqlcontract.MaxGas, Message: e.header.Message(),
+		Account: r.in.Signer, GasLimit: sqlcontract.MaxGas, Message: e.header.Message(), Claims: e.restatedClaims(),
 		Created: time.UnixMilli(created), // now() keeps its value
 		Expiry:  time.UnixMilli(r.s.Time()).Add(sqlcontract.DefaultLife),
 	}
