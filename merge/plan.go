@@ -248,5 +248,5 @@ func (p *Planner) DecideByCell(s *sqlcontract.Session, plan Plan) ([]Finding, er
 	if p.terms.CanRestate && (plan.mayHaveMovedChildren(Ours, Theirs) || plan.mayHaveMovedChildren(Theirs, Ours)) {
 		return []Finding{{Kind: Misplaced, Text: "a merge by cell could double the rows that have moved to another parent"}}, nil
 	}
-	return p.unmetDemands(plan.Outcomes), nil
+	return p.unmetDemands(plan.Outcomes), p.judge.markIndependentByCell(s, plan.Rows)
 }

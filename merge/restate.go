@@ -119,7 +119,7 @@ func (p *Planner) Restate(ctx context.Context, s *sqlcontract.Session, in Restat
 	}
 	script := r.script
 	if script.Findings, script.Listed = findings, listed; len(findings) > 0 {
-		return script, nil
+		return script, r.markIndependent(findings)
 	}
 	script.Findings = p.unmetDemands(script.Outcomes)
 	return script, nil

@@ -25,6 +25,8 @@ type SideEffect struct {
 	// Whole tells that the choices have discarded all that the call did, except for its differences in columns with the rule DELTA.
 	// Plan.Withdrawals removes those.
 	Whole bool
+	// Conflicting has the cells of the call that make it Open.
+	Conflicting []CellChange
 }
 
 // A CellChange is what a call did to a cell.
@@ -161,6 +163,7 @@ func sideEffectOf(side Side, cells []CellChange, violating map[string]bool) Side
 		switch {
 		case violating[string(c.Row.Key)], slices.ContainsFunc(c.Row.Conflicts, func(x Conflict) bool { return covers(x.Column) }):
 			e.Open = true
+			e.Conflicting = append(e.Conflicting, c)
 		case len(taken) > 0:
 			isLost := slices.ContainsFunc(taken, func(take Side) bool { return take != side })
 			isEqual := equalRow(c.Row.Ours, c.Row.Theirs) && !slices.Contains(taken, Value)

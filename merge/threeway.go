@@ -85,6 +85,8 @@ type Row struct {
 	canKeepBoth bool         // see plainmerge.Conflict
 	collided    bool         // it had a conflict of KindKey
 	settled     map[int]Side // the choices for its conflicts, by column
+
+	independence independence // see IsIndependent
 }
 
 // each computes the merge and calls fn for each touched row, in key order. It skips system
