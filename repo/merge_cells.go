@@ -68,7 +68,11 @@ func (d *draft) mergeCells(ctx context.Context, res *MergeResult, o MergeOptions
 		res.unused = plan.Unused
 		return nil
 	}
+	res.directory = d.Directory()
 	if plan.Open > 0 {
+		for i, c := range res.Conflicts {
+			res.Conflicts[i].independence = independenceOf(*plan.Row(c.key))
+		}
 		return d.addAuthors(res.Conflicts, res.Source, res.Source)
 	}
 	patch, err := d.patch(directory, res.Source, res.choices)
@@ -201,7 +205,7 @@ func conflictsOf(state *prolly.Map, row merge.Row) ([]Conflict, error) {
 	for _, x := range row.Conflicts {
 		c := Conflict{Kind: string(x.Kind), Contract: row.Contract, Table: row.Table.Name, KeyNames: keyNames, Key: primary, key: row.Key,
 			InBase: row.Base != nil, InOurs: row.Ours != nil, InTheirs: row.Theirs != nil}
-		c.numbered = row.HasOneNumber()
+		c.numbered, c.independence = row.HasOneNumber(), independenceOf(row)
 		if x.Column == merge.WholeRow {
 			c.Columns, c.Base, c.Ours, c.Theirs = names, row.Base, row.Ours, row.Theirs
 			c.BaseUnknown = slices.Contains(row.Unknown, true)

@@ -236,7 +236,14 @@ func (m MergeResult) forceValue(want request.Choice) (merge.Choice, error) {
 			}
 		}
 	}
-	for i := 0; want.Take == merge.Value && want.Key != nil && i < len(m.touched); i++ {
+	setsCell := want.Take == merge.Value && want.Key != nil
+	if setsCell && m.findTouched != nil {
+		var err error
+		if m.touched, err = m.findTouched(); err != nil {
+			return merge.Choice{}, err
+		}
+	}
+	for i := 0; setsCell && i < len(m.touched); i++ {
 		row := m.touched[i]
 		_, _, key, err := sqlcontract.RowKey(row.Key)
 		if err != nil {
@@ -267,14 +274,13 @@ func (m MergeResult) forceValue(want request.Choice) (merge.Choice, error) {
 
 // withLater returns choices together with later ones, which replace those for the same cell or row.
 func withLater(choices, later []merge.Choice) (list []merge.Choice) {
-	type cell struct{ key, column string }
-	at := map[cell]int{}
+	at := map[cellName]int{}
 	for _, c := range slices.Concat(choices, later) {
-		if i, ok := at[cell{string(c.Key), c.Column}]; ok {
+		if i, ok := at[cellName{string(c.Key), c.Column}]; ok {
 			list[i] = c
 			continue
 		}
-		at[cell{string(c.Key), c.Column}], list = len(list), append(list, c)
+		at[cellName{string(c.Key), c.Column}], list = len(list), append(list, c)
 	}
 	return list
 }

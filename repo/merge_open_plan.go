@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/mergechoice"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/merge"
@@ -16,8 +17,8 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-// A merge, pull, rebase, cherry-pick or push whose plan has conflicts stays open, like a merge by cell. Only the command and the choices are
-// stored. The plan is made again each time, so a correction on the target takes effect, and the merge cannot be half finished.
+// A merge, pull, rebase, cherry-pick or push whose plan has conflicts stays open, like a merge by cell. The store has only the command and the
+// choices. The plan is made again, so a correction on the target takes effect, and the merge cannot be half finished. See also conflictCache.
 
 type operation uint8
 
@@ -107,17 +108,22 @@ func (r *Repository) isUntouchedPlan(id branch.ID, choices []merge.Choice) (bool
 
 // concludePlan ends a command that has made or tried a merge. With the conflicts of a plan, it opens the merge and fails. source is the block
 // that the open merge names.
-func (r *Repository) concludePlan(by signer, res MergeResult, source objectstore.Hash, plan openPlan, o MergeOptions) error {
+func (r *Repository) concludePlan(ctx context.Context, by signer, res MergeResult, source objectstore.Hash, plan openPlan, o MergeOptions) error {
 	switch {
 	case o.DryRun || o.resumes:
 		return nil
 	case len(res.Conflicts) == 0:
 		return r.closePlan(by.record.ID)
-	case !res.planned:
+	case !res.planned && o.requested:
 		return nil
+	case !res.planned: // the merge by cell is open already
+		return r.cacheOpened(ctx, by, res)
 	}
 	plan.Careful, plan.Disclose, plan.AllOrNothing, plan.Adopt = o.Careful, o.Disclose, o.AllOrNothing, o.Adopt
 	if err := r.saveMerge(by.record.ID, ledger.OpenMerge{Source: source, Account: by.choosers[0]}, nil, &plan); err != nil {
+		return err
+	}
+	if err := r.cacheOpened(ctx, by, res); err != nil {
 		return err
 	}
 	return conflictsError(res)
@@ -139,18 +145,30 @@ type resumedPlan struct {
 	cells []merge.Choice
 }
 
+// isByCell tells whether the merge has no plan, see resumedMerge.
+func (p resumedPlan) isByCell() bool { return p.Operation == 0 }
+
 // resumed reads the open plan of the signer's branch. ok is false if there is none. settles is that of opened.
 func (r *Repository) resumed(by signer, settles bool) (p resumedPlan, ok bool, err error) {
-	plan, ok, err := r.openPlanOf(by.record.ID)
+	_, ok, err = r.openPlanOf(by.record.ID)
 	if err != nil || !ok {
 		return p, false, err
 	}
+	p, err = r.resumedMerge(by, settles)
+	return p, err == nil, err
+}
+
+// resumedMerge is resumed for any open merge. A merge by cell has an empty openPlan.
+func (r *Repository) resumedMerge(by signer, settles bool) (resumedPlan, error) {
+	plan, _, err := r.openPlanOf(by.record.ID)
+	if err != nil {
+		return resumedPlan{}, err
+	}
 	open, choices, err := r.opened(by, settles)
 	if err != nil {
-		return p, false, err
+		return resumedPlan{}, err
 	}
-	p, err = r.withoutStaleChoices(by, open, choices, plan)
-	return p, err == nil, err
+	return r.withoutStaleChoices(by, open, choices, plan)
 }
 
 // withoutStaleChoices drops the choices for cells that have changed since. If the target has any new block, it also drops the accepted
@@ -205,14 +223,26 @@ func (r *Repository) runPlan(ctx context.Context, by signer, p resumedPlan, dryR
 	return r.mergeBlock(ctx, by, p.open.Source, "", o)
 }
 
+// planOpenMerge makes the dry run of any open merge, and returns it with the choices that still hold.
+func (r *Repository) planOpenMerge(ctx context.Context, by signer, p resumedPlan) (MergeResult, []merge.Choice, error) {
+	if p.isByCell() {
+		return r.mergeOpenCells(ctx, by, p, false)
+	}
+	res, err := r.runPlan(ctx, by, p, true)
+	return res, p.cells, err
+}
+
 // continuePlan is continueMerge for an open plan. It makes the blocks if write is set and no conflict remains.
 func (r *Repository) continuePlan(ctx context.Context, by signer, p resumedPlan, more []request.Choice, write bool) (MergeResult, error) {
 	byRequest, err := r.needsOwnRequest(by, p.open.Source)
 	if err != nil {
 		return MergeResult{}, err
 	}
+	cache := by.conflictCache()
+	var res MergeResult
+	isCached := false
 	if len(more) > 0 {
-		shown, err := r.runPlan(ctx, by, p, true)
+		shown, _, err := cache.readOrPlan(mergechoice.OnlyList(ctx), p)
 		if err != nil {
 			return shown, err
 		}
@@ -221,10 +251,19 @@ func (r *Repository) continuePlan(ctx context.Context, by signer, p resumedPlan,
 			return shown, err
 		}
 		p.cells, p.Units = chosen.cells, chosen.units
+		res, isCached = cache.readAfterChoice(ctx, p)
 	}
 
 	makes := write && !by.preview
-	res, err := r.runPlan(ctx, by, p, !makes)
+	switch {
+	case !write:
+		res, _, err = cache.readOrPlan(ctx, p)
+	case !isCached:
+		res, err = r.runPlan(ctx, by, p, !makes)
+		if err == nil {
+			cache.write(ctx, p, res, nil)
+		}
+	}
 	res.OfPush = p.Operation == opPush
 	res.ByRequest = byRequest && !res.OfPush
 	switch {
@@ -324,10 +363,9 @@ func (r *Repository) unsettleUnit(rec branch.Record, about request.Choice) (int,
 
 // withoutChoices returns choices without those for the same cells as others.
 func withoutChoices(choices, others []merge.Choice) []merge.Choice {
-	type cell struct{ key, column string }
-	gone := map[cell]bool{}
+	gone := map[cellName]bool{}
 	for _, c := range others {
-		gone[cell{string(c.Key), c.Column}] = true
+		gone[cellName{string(c.Key), c.Column}] = true
 	}
-	return slices.DeleteFunc(slices.Clone(choices), func(c merge.Choice) bool { return gone[cell{string(c.Key), c.Column}] })
+	return slices.DeleteFunc(slices.Clone(choices), func(c merge.Choice) bool { return gone[cellName{string(c.Key), c.Column}] })
 }

@@ -155,7 +155,11 @@ func (r *Repository) mergePlanned(ctx context.Context, by signer, from objectsto
 			o.planned = res.head
 			return r.mergePart(ctx, by, from, policy, at, o)
 		case merge.Restate:
-			return r.restateMerge(ctx, by, res, at, o)
+			res, err = r.restateMerge(ctx, by, res, at, o)
+			if refusal != nil && other.AboutEdits() { // a choice may make the merge by cell possible
+				res.forgetIndependence()
+			}
+			return res, err
 		case merge.ByCell:
 			byCell, err := r.mergeByCellInstead(ctx, by, res, at, o, other)
 			if !triesNextWay(byCell, err, by, other) {

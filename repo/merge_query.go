@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/mergechoice"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
@@ -69,15 +70,13 @@ func (r *Repository) openConflicts(ctx context.Context, into string) ([]Conflict
 		return nil, r.noOpenMerge(by.record.Name)
 	}
 	by.choosers = []objectstore.Account{open.Account}
-	plan, isPlan, err := r.resumed(by, false)
+	plan, err := r.resumedMerge(by, false)
 	if err != nil {
 		return nil, err
 	}
-	var res MergeResult
-	if isPlan {
-		res, err = r.runPlan(ctx, by, plan, true)
-	} else {
-		res, _, err = r.computeOpenMerge(ctx, by, false, false)
+	res, isCached := by.conflictCache().read(mergechoice.OnlyList(ctx), plan)
+	if !isCached { // a preview checks no rights, so its result is not stored
+		res, _, err = r.planOpenMerge(ctx, by, plan)
 	}
 	return res.Conflicts, err
 }

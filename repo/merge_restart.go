@@ -30,7 +30,7 @@ func (r *Repository) update(ctx context.Context, by signer, name string, upstrea
 		res, err = r.restart(ctx, by, upstream, o)
 	}
 	if err == nil {
-		return res, true, r.concludePlan(by, res, upstream, openPlan{Operation: opUpdate, Upstream: name}, o)
+		return res, true, r.concludePlan(ctx, by, res, upstream, openPlan{Operation: opUpdate, Upstream: name}, o)
 	}
 
 	// A merge in the other direction is no answer to a loss that the plan has found, and would ignore the choices for it.

@@ -57,6 +57,7 @@ func (d *draft) settleSideEffects(in merge.Input, plan *merge.Plan, choices []me
 			return nil, err
 		}
 	}
+	res.effectCauses = slicesx.Map(effects, causeOf)
 	res.SideEffects, err = d.describeSideEffects(effects, len(choices) > given)
 	return choices, err
 }

@@ -116,7 +116,7 @@ func (d *draft) addFindings(script merge.Script, res *MergeResult, isOwnWork boo
 		details[owners[i]] = append(details[owners[i]], c)
 	}
 
-	res.Conflicts = details[objectstore.Hash{}]
+	res.Conflicts, res.directory = details[objectstore.Hash{}], d.Directory()
 	for _, unit := range units {
 		c := d.unitConflict(byUnit[unit])
 		c.Rows, c.swapped = details[unit], isOwnWork

@@ -39,7 +39,7 @@ func (r *Repository) cherryPickByRequest(ctx context.Context, to courier, by sig
 	isSimple := !res.restates && !r.mayNeedAllowance(ctx, res) && res.Left == 0 && len(res.Verdicts) <= maxRequestedPicks
 	switch {
 	case len(res.Conflicts) > 0:
-		return res, r.openRequestedPick(ask, res, o)
+		return res, r.openRequestedPick(ctx, ask, res, o)
 	case res.Included == 0 && res.Left == 0 && !o.Empty:
 		return res, nil
 	case res.Included == 0 && res.Left == 0:
@@ -71,12 +71,12 @@ func (r *Repository) checkRequestedPick(res MergeResult, by signer, o PickOption
 }
 
 // openRequestedPick opens the conflicts of a cherry-pick. It always returns an error.
-func (r *Repository) openRequestedPick(ask signer, res MergeResult, o PickOptions) error {
+func (r *Repository) openRequestedPick(ctx context.Context, ask signer, res MergeResult, o PickOptions) error {
 	source := res.picked[len(res.picked)-1].block
 	if err := r.noteAskedMerge(ask.record.ID, askedMerge{Source: source}); err != nil {
 		return err
 	}
-	return r.concludePlan(ask, res, source, pickPlan(res.picked), MergeOptions{Disclose: o.Disclose, Careful: o.Careful, Adopt: o.Adopt})
+	return r.concludePlan(ctx, ask, res, source, pickPlan(res.picked), MergeOptions{Disclose: o.Disclose, Careful: o.Careful, Adopt: o.Adopt})
 }
 
 // requestPick asks the validators for the cherry-pick of a dry run.

@@ -93,6 +93,9 @@ func (r *Repository) planPush(ctx context.Context, by signer, o MergeOptions) (t
 		if err != nil || len(res.Conflicts) > 0 {
 			res.Source, res.Target = work.base, total.Target
 			work.noteEarlierStage(res)
+			if total.restates { // a choice also replaces the work of the earlier stages
+				res.forgetIndependence()
+			}
 			return res, err
 		}
 		total.addStage(res)

@@ -229,7 +229,7 @@ func (r *Repository) prepareWork(ctx context.Context, by signer, o PushOptions) 
 	}
 
 	if len(p.Conflicts) > 0 {
-		return p, r.openPushConflicts(by, p.MergeResult, options)
+		return p, r.openPushConflicts(ctx, by, p.MergeResult, options)
 	}
 	if p.Err != nil {
 		return p, nil
@@ -280,7 +280,7 @@ func (r *Repository) closeEmptyPushes() error {
 }
 
 // openPushConflicts stores the conflicts of a push with the choices so far for their stage, unless another merge is open.
-func (r *Repository) openPushConflicts(by signer, res MergeResult, o MergeOptions) error {
+func (r *Repository) openPushConflicts(ctx context.Context, by signer, res MergeResult, o MergeOptions) error {
 	earlier, isPush, err := r.openPush(by)
 	if err != nil {
 		return err
@@ -293,7 +293,11 @@ func (r *Repository) openPushConflicts(by signer, res MergeResult, o MergeOption
 		o.resolved = resolutions{}
 	}
 	open := ledger.OpenMerge{Source: res.Source, Seen: res.Target, Account: by.account}
-	return r.saveMerge(by.record.ID, open, o.resolved.cells, &openPlan{Operation: opPush, Careful: o.Careful, Units: o.resolved.units})
+	plan := &openPlan{Operation: opPush, Careful: o.Careful, Units: o.resolved.units}
+	if err := r.saveMerge(by.record.ID, open, o.resolved.cells, plan); err != nil {
+		return err
+	}
+	return r.cacheOpened(ctx, by, res)
 }
 
 // settlePush is Settle for the conflicts of a push. When none is left, the waiting work is replaced by the chosen one.
@@ -326,7 +330,7 @@ func (r *Repository) settlePush(ctx context.Context, by signer, choices []reques
 		r.outbox.hold(nil) // a link plans the work again
 	}
 	if !res.Waits && res.Source != p.open.Source {
-		return res, r.openPushConflicts(by, res, MergeOptions{Careful: p.Careful})
+		return res, r.openPushConflicts(ctx, by, res, MergeOptions{Careful: p.Careful})
 	}
 	if id := res.unacceptable; !res.Waits && !id.IsZero() {
 		return res, fault.New(fault.ReplayDiffers, "Leave it out, and make the change again if it is still needed: aergo resolve --leave-out "+id.Short(),

@@ -89,7 +89,7 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 		}
 	}
 	if len(res.Conflicts) > 0 {
-		return request.Request{}, m.openForRequest(r, by, res, o)
+		return request.Request{}, m.openForRequest(ctx, r, by, res, o)
 	}
 	if err := r.checkAsksForWork(ctx, res, by.record, o); err != nil {
 		return request.Request{}, err
@@ -226,7 +226,8 @@ func (m Merge) preview(ctx context.Context, r *Repository, by signer) (res Merge
 	o.DryRun, o.Keep = true, true
 	plan, isPlan, source := resumedPlan{}, false, m.Source
 	if source == "" {
-		plan, isPlan, err = r.resumed(by, true)
+		plan, err = r.resumedMerge(by, true)
+		isPlan = !plan.isByCell()
 	}
 	switch {
 	case m.Source != "":
@@ -242,7 +243,7 @@ func (m Merge) preview(ctx context.Context, r *Repository, by signer) (res Merge
 		o, source = plan.options(by, true), plan.open.Source.String()
 	default:
 		o.Consistent, o.Disclose = true, true // the merge could only open if the user allowed this
-		res, _, err = r.computeOpenMerge(ctx, by, true, false)
+		res, _, err = r.mergeOpenCells(ctx, by, plan, false)
 	}
 	if err == nil && source != "" {
 		res, err = r.merge(ctx, by, source, o)
@@ -298,7 +299,7 @@ func (e unresolvedError) Unwrap() error         { return e.error }
 func (e unresolvedError) Conflicts() []Conflict { return e.conflicts }
 
 // openForRequest opens a merge with conflicts, unless the request has its choices or continues one. It always returns an error.
-func (m Merge) openForRequest(r *Repository, by signer, res MergeResult, o MergeOptions) error {
+func (m Merge) openForRequest(ctx context.Context, r *Repository, by signer, res MergeResult, o MergeOptions) error {
 	next := "Resolve the conflicts with aergo resolve. Then: aergo request merge --continue"
 	if res.planned {
 		next = "To see the rows and the ways out: aergo conflicts. When they are resolved: aergo request merge --continue"
@@ -324,6 +325,9 @@ func (m Merge) openForRequest(r *Repository, by signer, res MergeResult, o Merge
 			return err
 		}
 		if err := r.saveMerge(by.record.ID, ledger.OpenMerge{Source: res.Source, Account: by.choosers[0]}, nil, plan); err != nil {
+			return err
+		}
+		if err := r.cacheOpened(ctx, by, res); err != nil {
 			return err
 		}
 	}

@@ -1,10 +1,13 @@
 package cli
 
 import (
+	"context"
+
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/engine/mergechoice"
 )
 
 func conflictsCommand(a *app) *cmdline.Command {
@@ -16,7 +19,7 @@ func conflictsCommand(a *app) *cmdline.Command {
 			if err != nil {
 				return err
 			}
-			m, err := r.Conflicts(a.ctx, key, c.String("into"))
+			m, err := r.Conflicts(a.listingContext(), key, c.String("into"))
 			if err != nil {
 				return err
 			}
@@ -29,4 +32,12 @@ func conflictsCommand(a *app) *cmdline.Command {
 violate, or a SQL transaction or import that cannot arrive whole. The exit status is 1 while
 conflicts remain. In SQL, use conflicts(): docs/reference/history.md`,
 	}
+}
+
+// listingContext returns the context for a result that openState will print. Only its JSON has verdicts and changed rows.
+func (a *app) listingContext() context.Context {
+	if a.JSON {
+		return a.ctx
+	}
+	return mergechoice.OnlyList(a.ctx)
 }

@@ -66,7 +66,7 @@ func runResolve(a *app, c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	into := c.String("into")
-	open, err := r.PeekConflicts(a.ctx, key, into)
+	open, err := r.PeekConflicts(mergechoice.OnlyList(a.ctx), key, into)
 	if err != nil {
 		return err
 	}
@@ -143,7 +143,7 @@ func runResolve(a *app, c *ucli.Context, r *repo.Repository) error {
 			return fault.New(fault.ConfirmationNeeded, "aergo resolve --theirs", "this command asks about each conflict, but there is no terminal")
 		}
 		if open.OfPush { // the walk shows them
-			if open, err = r.Conflicts(a.ctx, key, into); err != nil {
+			if open, err = r.Conflicts(mergechoice.OnlyList(a.ctx), key, into); err != nil {
 				return err
 			}
 		}
@@ -163,7 +163,7 @@ func runResolve(a *app, c *ucli.Context, r *repo.Repository) error {
 			return err
 		}
 	}
-	m, err := a.sending(r).Settle(a.ctx, key, into, choices...)
+	m, err := a.sending(r).Settle(a.listingContext(), key, into, choices...)
 	if m.HasChanged && fault.Is(err, fault.ReplayDiffers) {
 		a.Note("Nothing was resolved, because the branch has got other values since the conflicts were shown. Choose again.")
 		return a.openState(m, a.merges().AllConflictLines)

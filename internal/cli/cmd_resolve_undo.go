@@ -28,7 +28,7 @@ func undoResolve(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	m, err := r.Conflicts(a.ctx, key, c.String("into"))
+	m, err := r.Conflicts(a.listingContext(), key, c.String("into"))
 	if err != nil {
 		return err
 	}

@@ -61,7 +61,7 @@
 //	db/         Pebble: objects, refs and the index. db/PLACE detects a restored backup (package folderstamp).
 //	files/      the chunks of stored files (package files)
 //	work/       this package's working trees: a few folders for all branches, one SQLite file per contract. A cache.
-//	            work/waiting has the provisional blocks of waiting work (package repo).
+//	            work/waiting has the provisional blocks of waiting work, and work/conflicts the conflicts of open merges (package repo).
 //	git/        Git commits that a server has derived from the ledger. A cache.
 //	votes/      binds a validator's saved votes to this folder (package folderstamp)
 //	machine     the server key; registrar is the key that enrolls users

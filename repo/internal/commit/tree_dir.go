@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/tempdir"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/conflictfile"
 	"github.com/aergo-git/aergo-git/repo/internal/folderstamp"
 )
 
@@ -141,7 +142,7 @@ func (l *lane) nameTreeDir() error {
 func (p *Pipeline) findTrees() {
 	entries, _ := os.ReadDir(p.treeDir) // none is fine
 	for _, e := range entries {
-		if !e.IsDir() {
+		if !e.IsDir() || e.Name() == conflictfile.FolderName {
 			continue
 		}
 		dir := filepath.Join(p.treeDir, e.Name())
