@@ -7,6 +7,9 @@
 //	go run ./bench load 10           for so many minutes
 //	go run ./bench memory 100000     with so many rows
 //	go run ./bench everyday 10000    with so many rows; so does growth
+//	go run ./bench merge-behind 500  with a main that is so many commits ahead
+//	go run ./bench merge-large 5000  with so many rows
+//	go run ./bench resolve 200       with so many conflicts
 //	go run ./bench proofs 100000     with so many blocks and members
 //	go run ./bench market 100000     with so many buyers
 //	go run ./bench reports 30000     with so many orders
@@ -53,6 +56,9 @@ var parts = []part{
 	{"pool", pool},
 	{"load", load},
 	{"merge", merging},
+	{"merge-behind", mergeBehind},
+	{"merge-large", mergeLarge},
+	{"resolve", resolving},
 	{"copying", copying},
 	{"import", importing},
 	{"memory", memory},
