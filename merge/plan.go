@@ -132,11 +132,13 @@ func (p *Planner) Decide(s *sqlcontract.Session, part objectstore.Hash, outcomes
 		d.Findings = p.unmetDemands(outcomes)
 	}
 
+	if len(d.Findings) == 0 && !p.terms.UnitChoices {
+		return p.decideByLaws(s, outcomes, listed)
+	}
+
 	switch {
 	case p.terms.UnitChoices:
 		d.Ways = []Way{Restate}
-	case len(d.Findings) == 0:
-		d.Ways = []Way{Replay}
 	case p.canOnlyReplay(s):
 	case p.judge.restatesFile:
 		d.Ways = []Way{Restate}
@@ -146,6 +148,22 @@ func (p *Planner) Decide(s *sqlcontract.Session, part objectstore.Hash, outcomes
 		d.Ways = p.waysWithoutLoss()
 	}
 	return d, err
+}
+
+// decideByLaws decides about a replay without findings. If it breaks a law, restating gives a right result or a conflict.
+func (p *Planner) decideByLaws(s *sqlcontract.Session, outcomes []Outcome, listed []Finding) (Decision, error) {
+	violations, err := p.accountFor(s, outcomes, listed, Restating{})
+	if err != nil {
+		return Decision{}, err
+	}
+	d := Decision{Findings: violations, Listed: listed}
+	switch {
+	case len(violations) == 0:
+		d.Ways = []Way{Replay}
+	case !p.canOnlyReplay(s):
+		d.Ways = []Way{Restate}
+	}
+	return d, nil
 }
 
 // canOnlyReplay tells whether the way is fixed, or the ledger has engine 1, which has no other.

@@ -1,0 +1,286 @@
+package merge
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/engine/rowmigration"
+	"github.com/aergo-git/aergo-git/merge/internal/account"
+	"github.com/aergo-git/aergo-git/merge/internal/facts"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// An accountLedger is the account.Ledger of a session. Of the judge, it uses only the readers of history and their caches.
+type accountLedger struct {
+	judge    *judge
+	session  *sqlcontract.Session
+	isByCell bool
+
+	states  []*prolly.Map // by account.State, without the result; nil until they are read
+	tables  map[[2]string]*account.Table
+	settled map[string]bool // nil until it is read
+}
+
+func newAccountLedger(j *judge, s *sqlcontract.Session) *accountLedger {
+	return &accountLedger{judge: j, session: s, tables: map[[2]string]*account.Table{}}
+}
+
+func (l *accountLedger) readStates() error {
+	if l.states != nil {
+		return nil
+	}
+	j := l.judge
+	base, target, err := j.target.states(j.target.source)
+	if err != nil {
+		return err
+	}
+	source, err := j.History.Read(j.target.source)
+	if err != nil {
+		return err
+	}
+	l.states = []*prolly.Map{account.Base: base, account.Target: target, account.Source: prolly.Load(prolly.Shared(j.Engine), source.State)}
+	return nil
+}
+
+func (l *accountLedger) Row(at account.State, key []byte) ([]byte, error) {
+	if at == account.Result {
+		return l.session.Row(key)
+	}
+	if err := l.readStates(); err != nil {
+		return nil, err
+	}
+	value, _, err := l.states[at].Get(key)
+	return value, err
+}
+
+func (l *accountLedger) Table(contract, name string) (*account.Table, error) {
+	if table, isKnown := l.tables[[2]string{contract, name}]; isKnown || sqlcontract.IsSystem(contract) {
+		return table, nil
+	}
+	table, err := l.readTable(contract, name)
+	if err != nil {
+		return nil, err
+	}
+	l.tables[[2]string{contract, name}] = table
+	return table, nil
+}
+
+func (l *accountLedger) readTable(contract, name string) (*account.Table, error) {
+	c, err := contractIn(l.session, contract)
+	if c == nil {
+		return nil, err
+	}
+	t := c.TableStoredAs(name)
+	if t == nil || t.Internal || strings.HasPrefix(name, "sqlite_") {
+		return nil, nil
+	}
+	if isMigrated, err := l.isMigrated(contract, t); err != nil || isMigrated {
+		return nil, err
+	}
+
+	table := &account.Table{Table: t, Program: l.judge.guard.facts.programs.Of(c, "")}
+	if l.isByCell {
+		table.Ruled, err = l.ruledCells(contract, name)
+	}
+	return table, err
+}
+
+// ruledCells returns account.Table.Ruled by the rules of the target.
+func (l *accountLedger) ruledCells(contract, name string) (map[int]bool, error) {
+	t, err := l.judge.target.tableAtHead(contract, name)
+	if err != nil {
+		return nil, err
+	}
+	ruled := map[int]bool{}
+	for cell := WholeRow; cell < len(t.Values); cell++ {
+		column := columnOf(Row{Table: t}, Conflict{Column: cell})
+		_, hasRule, err := sqlcontract.MergeRuleIn(l.states[account.Target].Get, contract, t.Name, column)
+		if err != nil {
+			return nil, err
+		}
+		ruled[cell] = hasRule || ruled[WholeRow]
+	}
+	return ruled, nil
+}
+
+// isMigrated tells whether one side has changed the columns of a table of the result, or has converted its values with a MIGRATION block.
+func (l *accountLedger) isMigrated(contract string, t *sqlcontract.Table) (bool, error) {
+	if err := l.readStates(); err != nil {
+		return false, err
+	}
+	for _, state := range l.states {
+		other, err := l.judge.tableIn(state.Root(), contract, t.StoredAs())
+		if err != nil || !account.SameColumns(t, other) {
+			return true, err
+		}
+		if isAlike, err := storeAlike(t, other); err != nil || !isAlike {
+			return true, err
+		}
+		rewrites, err := rowmigration.Rewrites(l.judge.Engine, l.states[account.Base].Root(), state.Root(), contract, t.StoredAs())
+		if err != nil || rewrites {
+			return true, err
+		}
+	}
+	return false, nil
+}
+
+// storeAlike tells whether two tables with the same columns give them the same places in a row. A dropped column keeps its place.
+func storeAlike(a, b *sqlcontract.Table) (bool, error) {
+	cells := slices.Repeat([]any{"no default"}, len(a.Values))
+	first, err := a.AppendRow(nil, cells)
+	if err != nil {
+		return false, err
+	}
+	second, err := b.AppendRow(nil, cells)
+	return slices.Equal(first, second), err
+}
+
+func (l *accountLedger) Settled() (map[string]bool, error) {
+	if l.settled != nil {
+		return l.settled, nil
+	}
+	rows, err := l.judge.target.settledOnSource()
+	if err != nil {
+		return nil, err
+	}
+	l.settled = make(map[string]bool, len(rows))
+	for key := range rows {
+		l.settled[key] = true
+	}
+	return l.settled, nil
+}
+
+func (l *accountLedger) TargetWrites(key []byte) (list []*account.Transaction, err error) {
+	writes, err := l.judge.target.writesBeside(l.judge.target.source, key)
+	if err != nil {
+		return nil, err
+	}
+	for _, w := range slices.Backward(writes) {
+		t := l.storedTransaction(location{w.block, w.position}, w.raw, w.header)
+		if w.isKnown {
+			t.Fate = account.Shared
+		}
+		list = append(list, t)
+	}
+	return list, nil
+}
+
+// candidates returns the source of a merge by cell, which has no steps and no outcomes.
+func (l *accountLedger) candidates() (list []*account.Transaction, err error) {
+	j := l.judge
+	offered, err := Candidates(j.History, j.terms.Source, j.Target)
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range offered {
+		h, err := sqlcontract.DecodeHeader(c.Transaction.Data)
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, l.storedTransaction(location{c.Block, c.Position}, c.Transaction, h))
+	}
+	return list, nil
+}
+
+// storedTransaction is transactionOf for a transaction that is no step of the plan.
+func (l *accountLedger) storedTransaction(at location, raw sqlcontract.Transaction, h sqlcontract.Header) *account.Transaction {
+	e := &step{Pick: Pick{Block: at.block}, id: raw.ID(), header: h, position: at.position, unit: &unit{}}
+	switch {
+	case h.HasRowChanges(), MayBeImport(h):
+		e.class = signedRows
+	case sqlcontract.IsTyped(h.Action):
+		e.class = adHoc
+	}
+	return l.transactionOf(e, raw)
+}
+
+func (l *accountLedger) transactionOf(e *step, raw sqlcontract.Transaction) *account.Transaction {
+	j := l.judge
+	t := &account.Transaction{Record: &accountRecord{judge: j, step: e, raw: raw}, ID: e.id, Original: e.id}
+	if original, restates := e.header.Restates(); restates {
+		t.Original = original.Transaction
+	}
+	if e.class == adHoc {
+		t.Reads = j.textOf(e).DerivesFrom
+	}
+
+	switch {
+	case e.header.Kind == sqlcontract.KindPatch, len(e.header.TakenBack()) > 0:
+		t.Kind = account.Patch
+	case e.header.Kind == sqlcontract.KindDeploy, e.unit.migrates(), j.sweeps(e):
+		t.Kind = account.Backfill
+	case e.class == action, e.class == adHoc && j.textOf(e).Calls:
+		t.Kind = account.Call
+	case e.class == adHoc:
+		t.Kind = account.Statements
+	}
+	return t
+}
+
+// An accountRecord is the account.Record of a stored transaction.
+type accountRecord struct {
+	judge *judge
+	step  *step
+	raw   sqlcontract.Transaction
+
+	program *facts.Program // nil until it is read
+	hasCopy *bool          // nil until it is known
+}
+
+func (r *accountRecord) List() ([]sqlcontract.RowChange, error) {
+	return r.judge.changesOnSource(r.step)
+}
+
+func (r *accountRecord) Change() (*facts.Change, error) {
+	if err := r.judge.locate(r.step); err != nil {
+		return nil, err
+	}
+	return r.judge.guard.facts.of(location{r.step.Block, r.step.position}, r.raw)
+}
+
+func (r *accountRecord) Program() (_ *facts.Program, err error) {
+	if r.program != nil {
+		return r.program, nil
+	}
+	if err := r.judge.locate(r.step); err != nil {
+		return nil, err
+	}
+	r.program, err = r.judge.guard.facts.programAt(location{r.step.Block, r.step.position}, r.step.header)
+	return r.program, err
+}
+
+func (r *accountRecord) HasCopy() (bool, error) {
+	if r.hasCopy == nil {
+		hasCopy, err := r.findCopy()
+		if err != nil {
+			return false, err
+		}
+		r.hasCopy = &hasCopy
+	}
+	return *r.hasCopy, nil
+}
+
+// findCopy tells whether the transaction restates another one, or a block of the target has a verdict on it.
+func (r *accountRecord) findCopy() (bool, error) {
+	j, e := r.judge, r.step
+	if _, restates := e.header.Restates(); restates {
+		return true, nil
+	}
+	places, err := j.Places(e.id)
+	if err != nil {
+		return false, err
+	}
+	for _, place := range places {
+		if place == e.Block {
+			continue
+		}
+		if isOnTarget, err := j.History.IsAncestor(place, j.Target); err != nil || isOnTarget {
+			return isOnTarget, err
+		}
+	}
+	if j.steps[e.id] != e {
+		return false, nil
+	}
+	return j.repeatsUnrecorded(e.Pick)
+}
