@@ -96,6 +96,9 @@ func (p *Planner) DecidePatched(s *sqlcontract.Session, plan Plan) ([]Finding, e
 	if p.terms.AllowChanged {
 		return nil, nil
 	}
+	if violations, err := p.accountForPatch(s, plan); err != nil || len(violations) > 0 {
+		return violations, err
+	}
 	_, patch := s.Last()
 	return judgeFilesByCell(plan, func(plan Plan, name string) ([]string, error) {
 		m := plan.plain[name]

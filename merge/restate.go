@@ -117,6 +117,11 @@ func (p *Planner) Restate(ctx context.Context, s *sqlcontract.Session, in Restat
 			findings, listed = listed, nil
 		}
 	}
+	if len(findings) == 0 {
+		if findings, err = p.accountFor(s, r.script.Outcomes, listed, in); err != nil {
+			return Script{}, err
+		}
+	}
 	script := r.script
 	if script.Findings, script.Listed = findings, listed; len(findings) > 0 {
 		return script, r.markIndependent(findings)
