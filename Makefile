@@ -248,9 +248,9 @@ torture: ## kills, power cuts, bad disks, bit rot, wrong clocks, limits and part
 	  ./internal/bft/simplex ./internal/server/peers/gossip ./internal/server/hook ./internal/server/web/httpapi ./internal/server/web/gitbridge ./internal/cli 2>&1 | tee bin/torture.log | grep --line-buffered -E '^(--- |ok|FAIL|panic)|counted:'
 	@! grep -q '^FAIL' bin/torture.log
 
-sabotage: ## breaks each promise of that page on purpose, and wants its tests to fail
+sabotage: ## breaks each promise of that page on purpose, and wants its tests to fail; also plants faults in sync and in the planner of merges
 	AERGO_SABOTAGE=1 go test -count=1 -timeout 0 -v -run TestSabotage ./internal/testing/archtest
-	AERGO_SOAK=1s go test -count=1 -timeout 0 -v -run TestPlantedBugs ./sync
+	AERGO_SOAK=1s go test -count=1 -timeout 0 -v -run TestPlantedBugs ./sync ./merge
 
 .PHONY: gas
 gas: ## measures the time that a unit of gas buys, for each kind of statement
