@@ -96,6 +96,8 @@ func TestMerges(t *testing.T) {
 		"counter":             {base: counted, ours: writes("ben"), theirs: writes("cat"), query: "SELECT n FROM total", want: "3"},
 		"reused key":          {base: "INSERT INTO tag VALUES (1, 'a');", ours: "DELETE FROM tag\n\nINSERT INTO tag VALUES (1, 'b')", theirs: "INSERT INTO label VALUES ('x', 1)", stops: "deleted or replaced"},
 		"broken trigger":      {ours: "ALTER TABLE author DROP mail", theirs: "CREATE TRIGGER greet AFTER INSERT ON author BEGIN SELECT new.mail; END", stops: "a trigger of author does not work"},
+		"dropped parent":      {base: prices, ours: "DROP TABLE price", theirs: "CREATE TABLE fee (price REFERENCES price)", stops: "the table price, which is missing"},
+		"dropped parent key":  {base: prices + "CREATE UNIQUE INDEX i ON price (n)", ours: "DROP INDEX i", theirs: "CREATE TABLE fee (n REFERENCES price (n))", stops: "a foreign key of fee does not work"},
 		"broken view":         {ours: "ALTER TABLE author DROP mail", theirs: "CREATE VIEW mails AS SELECT mail FROM author", stops: "the view mails does not work"},
 		"beside fts4":         {base: "CREATE VIRTUAL TABLE g USING fts4; CREATE TABLE g_log (a PRIMARY KEY)", ours: "INSERT INTO g_log VALUES (1)", theirs: "INSERT INTO g_log VALUES (2)", query: "SELECT a FROM g_log", want: "1, 2"},
 	} {

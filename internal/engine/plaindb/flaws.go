@@ -64,7 +64,7 @@ func (v Version) flaws() (found flaws, err error) {
 		return found, found.note(Flaw{Text: "the rows do not fit the schema"}, err)
 	}
 
-	for _, check := range []func(*sqlite.Conn, flaws) error{v.checkForeignKeys, v.checkIndexes, v.checkViews, v.checkTriggers} {
+	for _, check := range []func(*sqlite.Conn, flaws) error{v.checkParentTables, v.checkForeignKeys, v.checkIndexes, v.checkViews, v.checkTriggers} {
 		if err := check(conn, found); err != nil {
 			return nil, err
 		}
@@ -99,6 +99,28 @@ func (f flaws) note(flaw Flaw, err error) error {
 		return err
 	}
 	f[flaw.Text] = flaw
+	return nil
+}
+
+// checkParentTables finds the foreign keys whose table, columns or UNIQUE index are missing.
+func (v Version) checkParentTables(conn *sqlite.Conn, found flaws) error {
+	for _, t := range v.Tables {
+		err := conn.Each("PRAGMA foreign_key_list("+quote(t.Name)+")", func(row *sqlite.Stmt) error {
+			if parent := row.ColumnText(2); v.Table(parent) == nil {
+				text := fmt.Sprintf("a foreign key of %s refers to the table %s, which is missing", t.Name, parent)
+				found["missing table "+parent] = Flaw{Text: text, InSchema: true}
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+
+		err = compile(conn, "PRAGMA foreign_key_check("+quote(t.Name)+")")
+		if err := found.note(Flaw{"a foreign key of " + t.Name + " does not work", true}, err); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
