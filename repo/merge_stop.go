@@ -93,6 +93,10 @@ func (d *draft) addFindings(script merge.Script, res *MergeResult, isOwnWork boo
 			if err != nil {
 				return err
 			}
+			isNewRow := f.Collision && row.Base == nil && row.Merged != nil
+			if isNewRow && row.Conflicts[0].Kind == merge.KindRow { // a choice can give it another parent
+				res.touched = append(res.touched, row)
+			}
 			rows, owners = append(rows, conflicts...), append(owners, slices.Repeat([]objectstore.Hash{unit}, len(conflicts))...)
 			edits = append(edits, slices.Repeat([]*merge.Finding{&f}, len(conflicts))...)
 		}
