@@ -138,6 +138,9 @@ func (c Conflict) choices(want request.Choice) (list []merge.Choice, err error) 
 		}
 		return []merge.Choice{x}, err
 	}
+	if narrowed := c.narrowed[want.Take]; len(narrowed) > 0 {
+		return narrowed, nil
+	}
 	for _, key := range c.involved {
 		list = append(list, merge.Choice{Key: key, Take: want.Take.Forced()})
 	}
