@@ -26,6 +26,7 @@ type file struct {
 	ours    plaindb.Version     // at the head of the target
 	present plaindb.Version     // after the steps that were merged so far
 	picked  []plainmerge.Commit // the changes that lead from ours to it
+	learned plainmerge.Memory   // by the merges of these steps
 	written map[string][][]byte // the values that these steps have given the present rows, by state key
 	asked   map[string]askedRow // by state key, the last conflict to which the choice for that key has applied
 
@@ -182,7 +183,7 @@ func (j *judge) pickInput(f *file, e *step) (in plainmerge.Input, err error) {
 
 	target := j.historyOf(j.Target, block)
 	target.commits = sync.OnceValues(func() ([]plainmerge.Commit, error) { return j.commitsOfTarget(f, block) })
-	in.Ours.Version = f.present
+	in.Ours.Version, in.Earlier, in.Careful = f.present, f.learned, j.terms.Careful
 	in.Ours.History = pickHistory{target, j.historyOf(block, j.Target), f.written}
 	in.Compile = j.Engine.CompilePlain
 	return in, nil
@@ -228,7 +229,7 @@ func (j *judge) mergeInput(f *file, base, source objectstore.Hash) (in plainmerg
 	if in.LaterNumbers, err = j.laterNumbers(f); err != nil {
 		return in, err
 	}
-	in.Ours.Version, in.Compile = f.ours, j.Engine.CompilePlain
+	in.Ours.Version, in.Compile, in.Careful = f.ours, j.Engine.CompilePlain, j.terms.Careful
 	err = j.addHistories(&in, f, base, source)
 	return in, err
 }

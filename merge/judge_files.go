@@ -159,6 +159,7 @@ func (j *judge) mergeAllSteps(f *file) (merged plainmerge.Result, origins []plai
 			return merged, nil, err
 		}
 		merged.Add(next)
+		f.learned.Add(next.Learned)
 		f.advanceTo(next.Version)
 		origins = append(origins[:1], in.Theirs.Version)
 	}

@@ -200,6 +200,7 @@ func (r *restater) pickCommit(f *file, e *step) error {
 	if err != nil {
 		return err
 	}
+	f.learned.Add(merged.Learned)
 	return r.concludeFile(f, e, merged, in)
 }
 
@@ -357,6 +358,9 @@ func fileConflict(contract *sqlcontract.Contract, c plainmerge.Conflict) (Row, C
 	case c.TwoRows:
 		return row, Conflict{Kind: KindKey, Column: WholeRow}
 	case c.Column == plainmerge.WholeRow:
+		if c.Base == nil { // only one side has the row, and a choice may set its cells
+			row.Merged = slices.Concat(c.Ours, c.Theirs)
+		}
 		return row, Conflict{Kind: KindRow, Column: WholeRow}
 	}
 	return row, Conflict{Kind: KindCell, Column: c.Column}

@@ -199,7 +199,6 @@ func TestACounterOfKeptChildren(t *testing.T) {
 CREATE TRIGGER counts AFTER DELETE ON note BEGIN UPDATE total SET notes = notes - 1; END;`)
 	s.diverge("PRAGMA foreign_keys = ON; DELETE FROM company WHERE id = 2", "UPDATE company SET rating = 5 WHERE id = 2")
 	s.refuses("CONFLICT (row)", "merge", "other")
-	s.refuses("notes", "resolve", "--theirs")
 	s.aergo("resolve", "--theirs")
 	s.has("SELECT count(*) FROM note; SELECT notes FROM total", "3, 3")
 }

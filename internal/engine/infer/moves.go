@@ -88,24 +88,24 @@ func pairUp(changes []rowset.Change, addsToKey bool) (map[string][]byte, error) 
 }
 
 func movesByValues(changes []rowset.Change) map[string][]byte {
-	deleted, inserted := map[string][][]byte{}, map[string][][]byte{} // by their values
+	var deleted, inserted []rowset.Change
 	for _, c := range changes {
-		values := string(c.Old) + string(c.New)
-		if isOneRow := len(changes) == 2; isOneRow {
-			values = ""
-		}
 		switch {
 		case len(c.New) == 0:
-			deleted[values] = append(deleted[values], c.Key)
+			deleted = append(deleted, c)
 		case len(c.Old) == 0:
-			inserted[values] = append(inserted[values], c.Key)
+			inserted = append(inserted, c)
 		}
+	}
+	if len(changes) == 2 && len(deleted) == 1 && len(inserted) == 1 {
+		return map[string][]byte{string(deleted[0].Key): inserted[0].Key}
 	}
 
 	moves := map[string][]byte{}
-	for values, old := range deleted {
-		if len(old) == 1 && len(inserted[values]) == 1 {
-			moves[string(old[0])] = inserted[values][0]
+	values := func(c rowset.Change) string { return string(c.Old) + string(c.New) }
+	for _, g := range groupsOf(deleted, inserted, values) {
+		if g.isPair() {
+			moves[string(g.old[0].Key)] = g.new[0].Key
 		}
 	}
 	return moves

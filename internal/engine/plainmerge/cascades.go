@@ -1,9 +1,12 @@
 package plainmerge
 
 import (
+	"maps"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/infer"
 )
 
 // A commit does not say that ON DELETE CASCADE has deleted a row. But if a choice keeps a row that one side has deleted, nobody wants to lose
@@ -146,15 +149,10 @@ func (c *cascade) removedBy(commit *Commit) (map[string]bool, error) {
 		return nil, err
 	}
 
+	before, after := slices.Collect(maps.Values(old)), slices.Collect(maps.Values(new))
 	removed := map[string]bool{}
-	written := map[string]bool{}
-	for _, r := range new {
-		written[c.table.valuesID(r)] = true
-	}
-	for _, r := range old {
-		if id := c.table.valuesID(r); id != "" && written[id] && c.table.HasRowidValue() { // it only has another key
-			continue
-		}
+	for _, i := range infer.Gone(slicesx.Map(before, c.table.evidence), slicesx.Map(after, c.table.evidence)) {
+		r := before[i]
 		removed[c.table.ownValues(r)] = true
 		removed[c.table.keyID(r)] = true
 	}

@@ -51,6 +51,7 @@ func (m *merger) writeTable(t *table) error {
 		if err != nil {
 			return err
 		}
+		merged = e.withChosenCells(merged)
 		key, err := t.stateKey(merged)
 		if err != nil {
 			return err
@@ -116,7 +117,7 @@ func (m *merger) mergeRow(t *table, e *entry) (row, error) {
 	switch textSide := m.textSide(t, e); {
 	case o == nil, th != nil && textSide == theirs:
 		return th, nil
-	case th == nil, textSide == ours:
+	case th == nil, textSide == ours, e.awaitsKey:
 		return o, nil
 	case b == nil:
 		return m.mergeInserts(t, e, o, th)
@@ -137,27 +138,39 @@ func (m *merger) mergeRow(t *table, e *entry) (row, error) {
 	}
 	merged := slices.Clone(o)
 	for i := len(t.Key); i < t.width(); i++ {
-		rows := [3]row{b, o, th}
-		isEditOfOldKey := e.keyFrom != base && !sameCell(b[i], rows[opposite(e.keyFrom)][i]) && !sameCell(o[i], th[i]) && !t.backfilled[i]
-		if isEditOfOldKey || m.isMiscounted(t, rows, i) || t.mayBeClearedBeforeConversion(rows, i) {
-			m.FollowsRows = true
-			merged[i] = m.chooseCell(e, t.cellConflict(key, i, rows))
-			continue
+		if len(t.counters[i]) == 0 {
+			merged[i] = m.mergeCell(t, e, key, i, [3]row{b, o, th})
 		}
-		if sameCell(b[i], th[i]) {
-			continue
-		}
-		if sameCell(b[i], o[i]) {
-			merged[i] = th[i]
-			continue
-		}
-		value, isCombined := m.combine(t, i, b[i], o[i], th[i])
-		if !isCombined {
-			value = m.chooseCell(e, t.cellConflict(key, i, rows))
-		}
-		merged[i] = value
 	}
+	e.awaitsCounters = true
 	return merged, nil
+}
+
+// mergeCell returns the merged value of a slot in a row that all three versions have.
+func (m *merger) mergeCell(t *table, e *entry, key []byte, i int, rows [3]row) any {
+	b, o, th := rows[base][i], rows[ours][i], rows[theirs][i]
+	switch {
+	case t.isEditOfOldKey(e, rows, i), t.mayBeClearedBeforeConversion(rows, i):
+		m.FollowsRows = true
+	case slices.Contains(e.doubtedLinks, i) && !sameCell(o, th):
+	case sameCell(b, th):
+		return o
+	case sameCell(b, o):
+		return th
+	default:
+		if value, isCombined := m.combine(t, i, b, o, th); isCombined {
+			return value
+		}
+	}
+	return m.chooseCell(e, t.cellConflict(key, i, rows))
+}
+
+// isEditOfOldKey tells whether one side has written a cell of a row whose key only the other one has changed.
+func (t *table) isEditOfOldKey(e *entry, rows [3]row, i int) bool {
+	if e.keyFrom == base || e.hasTwoKeys || t.backfilled[i] {
+		return false
+	}
+	return !sameCell(rows[base][i], rows[opposite(e.keyFrom)][i]) && !sameCell(rows[ours][i], rows[theirs][i])
 }
 
 // areOtherRows tells whether both sides have changed old columns of a row. Without a key, such a change may be a replacement.

@@ -1,69 +1,228 @@
 package plainmerge
 
 import (
+	"errors"
+	"maps"
 	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/infer"
 )
 
-// An UPDATE of a primary key looks like a deletion and an insertion. But the row keeps its values, and also its rowid if that is not its key.
+// Package infer tells which rows have probably changed their keys. This file makes one entry of such a row, if the other side has used it.
+// After a reload, another row can have the same values and rowid, so the merge asks before an edit or a new child follows to the new key.
 
-// findChangedKeys finds the rows of the base that one side has under another key, and that the other side has deleted or has given a
-// third key. The new row then counts as an edit of the old one, which is a conflict.
-func (m *merger) findChangedKeys(t *table) {
-	if t.KeyIsRowid() || t.Derived {
-		return
+// joinChangedKeys gives the rows of the base the rows that the sides have under other keys.
+func (m *merger) joinChangedKeys(t *table) error {
+	if t.hasNoKey() || t.KeyIsRowid() && t.isReference(0) {
+		return nil
 	}
-	isDeletedByBoth := func(e *entry) bool { return e.isDeletedBy(ours) && e.isDeletedBy(theirs) }
-	deleted := t.byValues(filter(t.entries, isDeletedByBoth), base)
+	var successors [3]map[*entry]*entry
+	for _, side := range sides {
+		t.separateReusedKeys(side)
+		var err error
+		if successors[side], err = m.findSuccessors(t, side); err != nil {
+			return err
+		}
+	}
+
+	absorbed := map[*entry]bool{}
+	for _, e := range t.entries {
+		next := [3]*entry{ours: successors[ours][e], theirs: successors[theirs][e]}
+		keyFrom, err := m.chooseKey(t, e, next)
+		if err != nil {
+			return err
+		}
+		if keyFrom == base {
+			continue
+		}
+
+		other := opposite(keyFrom)
+		m.FollowsRows = m.FollowsRows || e.isDeletedBy(other) || t.isEditedBy(e, other)
+		e.keyFrom, m.hasChangedKeys = keyFrom, true
+		for _, side := range sides {
+			if next[side] != nil {
+				e.rows[side], absorbed[next[side]] = next[side].rows[side], true
+			}
+		}
+	}
+	t.entries = slices.DeleteFunc(t.entries, func(e *entry) bool { return absorbed[e] })
+	return nil
+}
+
+// chooseKey returns the side whose new key a row gets, or base. If both have given it one, each key is a conflict. Choices that keep both
+// keys, or none, treat them as two rows.
+func (m *merger) chooseKey(t *table, e *entry, next [3]*entry) (int, error) {
+	switch {
+	case next[ours] == nil && next[theirs] == nil:
+		return base, nil
+	case next[theirs] == nil:
+		return ours, nil
+	case next[ours] == nil:
+		return theirs, nil
+	}
+
+	asked := sides
+	if _, wasChosen := m.Earlier.keys[t.nameOf(e.rows[base])]; wasChosen { // the choice for our key was about another rival
+		asked = []int{theirs}
+	}
+	open := len(m.Conflicts)
+	var chosen []int
+	for _, side := range asked {
+		rival := next[side]
+		rival.rows[base], rival.baseFrom = e.rows[base], e.baseFrom
+		rival.number, _ = numberIn(rival.rows[side], max(t.numberSlot(), 0))
+		conflict, err := t.conflictAbout(rival, rival)
+		if err != nil {
+			return base, err
+		}
+		chosen = append(chosen, m.sideFor(conflict))
+	}
+
+	m.FollowsRows = true
+	e.awaitsKey = len(m.Conflicts) > open
+	if !e.awaitsKey && len(slices.Compact(chosen)) > 1 {
+		return base, nil
+	}
+	e.isChosen, e.hasTwoKeys = true, true
+	return chosen[0], nil
+}
+
+// findSuccessors returns the entries that a side seems to have inserted, by the entries of the same rows under their old keys.
+func (m *merger) findSuccessors(t *table, side int) (map[*entry]*entry, error) {
+	old := t.byKeyID(filter(t.entries, func(e *entry) bool { return e.isDeletedBy(side) }), base)
+	new := t.byKeyID(filter(t.entries, func(e *entry) bool { return e.isInsertedBy(side) && e.rows[side] != nil }), side)
+	if len(old) == 0 || len(new) == 0 {
+		return nil, nil
+	}
+	used, err := m.keysUsedBy(t, opposite(side), old)
+	if err != nil || len(used) == 0 {
+		return nil, err
+	}
+
+	changes := infer.KeyChanges(t.evidenceOf(old, base), t.evidenceOf(new, side))
+	if t.KeyIsRowid() { // applications often save a row by inserting it again, so this alone is no reason to dispute a deletion
+		used = filter(used, func(key string) bool { return !old[key].isDeletedBy(opposite(side)) })
+	}
+	newKeys, err := m.newKeys(t, side, used, changes)
+	if err != nil {
+		return nil, err
+	}
+
+	successors := map[*entry]*entry{}
+	for _, key := range used {
+		if next := new[newKeys[key]]; next != nil && newKeys[key] != key {
+			successors[old[key]] = next
+			delete(old, key)
+			delete(new, newKeys[key])
+		}
+	}
+	for _, change := range changes {
+		if t.KeyIsRowid() && change.Evidence != infer.Equal { // a similar row under a new number is what an ordinary insertion gives
+			continue
+		}
+		m.doubtNewRows(t, side, entriesOf(change.From, old), entriesOf(change.To, new))
+	}
+	return successors, nil
+}
+
+// doubtNewRows marks the new rows of a side that may be old rows which the other side has deleted.
+func (m *merger) doubtNewRows(t *table, side int, old, new []*entry) {
+	deleted := filter(old, func(e *entry) bool { return e.isDeletedBy(opposite(side)) })
 	if len(deleted) == 0 {
 		return
 	}
-
-	for _, side := range sides {
-		for _, e := range t.entries {
-			if !e.isInsertedBy(side) || e.rows[side] == nil {
-				continue
-			}
-			if same := deleted[t.valuesID(e.rows[side])]; len(same) == 1 {
-				e.rows[base], e.baseFrom = same[0].rows[base], same[0].baseFrom
-				m.FollowsRows = true
-			}
+	for _, e := range new {
+		isOnlyCopy := len(deleted) == 1 && !t.KeyIsRowid() && t.evidence(e.rows[side]).IsCopyOf(t.evidence(deleted[0].rows[base]))
+		if m.Careful || isOnlyCopy {
+			e.needsChoice, m.FollowsRows = true, true
 		}
 	}
 }
 
-// joinChangedKeys finds the rows of the base that a side has under another key, and that the other side has edited. Each becomes one entry
-// with the new key. After a reload, another row can have the same values and rowid, so mergeRow asks about each edited cell.
-func (m *merger) joinChangedKeys(t *table, side int) error {
-	if t.KeyIsRowid() || t.Derived {
-		return nil
-	}
-	t.separateReusedKeys(side)
-
-	var edited []*entry
-	deleted := filter(t.entries, func(e *entry) bool { return e.isDeletedBy(side) })
-	for _, e := range deleted {
+// keysUsedBy returns the keys of those rows that a side has changed, or whose children it has changed.
+func (m *merger) keysUsedBy(t *table, side int, entries map[string]*entry) (keys []string, err error) {
+	isParent := m.parentsOfChanges(t, side)
+	for _, key := range slices.Sorted(maps.Keys(entries)) {
+		e := entries[key]
 		if err := m.noteBackfills(t, e); err != nil {
-			return err
+			return nil, err
 		}
-		if t.isEditedBy(e, opposite(side)) {
-			edited = append(edited, e)
+		if e.isDeletedBy(side) || t.isEditedBy(e, side) || isParent[e] {
+			keys = append(keys, key)
 		}
 	}
-	if len(edited) == 0 {
-		return nil
+	return keys, nil
+}
+
+// newKeys returns the keys that some rows of the base have on a side. changes compares that side with the base. Its commits tell more,
+// because a row may have been edited before or after the change of its key.
+func (m *merger) newKeys(t *table, side int, keys []string, changes []infer.KeyChange) (map[string]string, error) {
+	newKeys, isCertain := map[string]string{}, map[string]bool{}
+	for _, change := range changes {
+		if change.Evidence != infer.Unknown {
+			newKeys[change.From[0]] = change.To[0]
+			isCertain[change.From[0]] = change.Evidence == infer.Equal && !t.KeyIsRowid()
+		}
+	}
+	for _, key := range keys {
+		if chosen, isKnown := m.Earlier.keys[baseRow{t.Name, key}]; isKnown && side == ours {
+			newKeys[key], isCertain[key] = chosen, true
+		}
+	}
+	keys = filter(keys, func(key string) bool { return !isCertain[key] })
+	if len(keys) == 0 {
+		return newKeys, nil
 	}
 
-	inserted := filter(t.entries, func(e *entry) bool { return e.isInsertedBy(side) && e.rows[side] != nil })
-	old, new := t.byValues(deleted, base), t.byValues(inserted, side)
-	isJoined := map[*entry]bool{}
-	for _, e := range edited {
-		if id := t.valuesID(e.rows[base]); len(old[id]) == 1 && len(new[id]) == 1 {
-			e.rows[side], e.keyFrom = new[id][0].rows[side], side
-			isJoined[new[id][0]], m.FollowsRows = true, true
+	commits, err := m.histories[side].Commits()
+	if err != nil {
+		return nil, err
+	}
+	origins := map[string]string{} // by the key that each row has so far
+	for _, key := range keys {
+		origins[key] = key
+	}
+	for i := range commits {
+		removed, err := t.keysRemovedBy(side, &commits[i])
+		if err != nil && !errors.Is(err, wire.ErrErased) { // nobody can compare an erased row
+			return nil, err
+		}
+		for from, to := range removed {
+			if origin, isFollowed := origins[from]; isFollowed {
+				delete(origins, from)
+				origins[to], newKeys[origin] = origin, to
+			}
 		}
 	}
-	t.entries = slices.DeleteFunc(t.entries, func(e *entry) bool { return isJoined[e] })
-	return nil
+	return newKeys, nil
+}
+
+// keysRemovedBy returns the new key for each one that a commit has removed. A deleted row keeps its key, under which it may come back.
+func (t *table) keysRemovedBy(side int, c *Commit) (map[string]string, error) {
+	old, new, err := t.rowsChangedBy(side, c)
+	if err != nil {
+		return nil, err
+	}
+	onlyIn := func(rows, others map[string]row) (list []infer.Row) {
+		for _, end := range slices.Sorted(maps.Keys(rows)) {
+			if others[end] == nil {
+				list = append(list, t.evidence(rows[end]))
+			}
+		}
+		return list
+	}
+
+	removed, keys := onlyIn(old, new), map[string]string{}
+	for _, r := range removed {
+		keys[r.Key] = r.Key
+	}
+	for _, change := range infer.KeyChanges(removed, onlyIn(new, old)) {
+		if change.Evidence != infer.Unknown {
+			keys[change.From[0]] = change.To[0]
+		}
+	}
+	return keys, nil
 }
 
 // separateReusedKeys finds the rows that the other side has edited, if a side has changed their key and has given the old one to another
@@ -89,14 +248,13 @@ func (t *table) separateReusedKeys(side int) {
 	isChanged := func(e *entry) bool {
 		return e.rows[side] != nil && (e.isInsertedBy(side) || e.keyFrom == base && t.isEditedBy(e, side))
 	}
-	places := t.byValues(filter(t.entries, isChanged), side)
-	for _, e := range contested {
-		moved := places[t.valuesID(e.rows[base])]
-		if len(moved) != 1 {
-			continue
+	old, new := t.byKeyID(contested, base), t.byKeyID(filter(t.entries, isChanged), side)
+	for _, change := range infer.KeyChanges(t.evidenceOf(old, base), t.evidenceOf(new, side)) {
+		if change.Evidence == infer.Equal {
+			t.separate(old[change.From[0]], side)
+			t.separate(new[change.To[0]], side)
+			t.reusesKeys = true
 		}
-		t.separate(e, side)
-		t.separate(moved[0], side)
 	}
 }
 
@@ -110,30 +268,43 @@ func (t *table) separate(e *entry, side int) {
 	t.entries = append(t.entries, inserted)
 }
 
-// byValues groups entries by the valuesID of their rows in a version. It leaves out those without one.
-func (t *table) byValues(entries []*entry, version int) map[string][]*entry {
-	groups := map[string][]*entry{}
+func (t *table) byKeyID(entries []*entry, version int) map[string]*entry {
+	byKey := map[string]*entry{}
 	for _, e := range entries {
-		if id := t.valuesID(e.rows[version]); id != "" {
-			groups[id] = append(groups[id], e)
-		}
+		byKey[t.keyID(e.rows[version])] = e
 	}
-	return groups
+	return byKey
 }
 
-// valuesID returns the fingerprint of the rowid and the values of a row. It is empty if the values are too usual to identify it.
-func (t *table) valuesID(r row) string {
-	var values []any
-	for i := len(t.Key); i < t.width(); i++ {
-		if i != t.numberSlot() && !t.slots[i].isAdded {
-			values = append(values, r[i])
+func entriesOf(keys []string, byKey map[string]*entry) (entries []*entry) {
+	for _, key := range keys {
+		if e := byKey[key]; e != nil {
+			entries = append(entries, e)
 		}
 	}
-	if !slices.ContainsFunc(values, func(cell any) bool { return !isUsual(cell) }) {
-		return ""
+	return entries
+}
+
+func (t *table) evidenceOf(byKey map[string]*entry, version int) (rows []infer.Row) {
+	for _, key := range slices.Sorted(maps.Keys(byKey)) {
+		rows = append(rows, t.evidence(byKey[key].rows[version]))
 	}
-	if t.HasRowidValue() {
-		values = append(values, r[t.numberSlot()])
+	return rows
+}
+
+// evidence returns a row as package infer compares it, without the columns that the base lacks.
+func (t *table) evidence(r row) infer.Row {
+	result := infer.Row{Key: t.keyID(r)}
+	for i := len(t.Key); i < t.width(); i++ {
+		switch {
+		case i == t.numberSlot():
+			result.Rowid = r[i]
+		case t.slots[i].isAdded:
+		case len(t.counters[i]) > 0:
+			result.Counters = append(result.Counters, r[i])
+		default:
+			result.Values = append(result.Values, r[i])
+		}
 	}
-	return fingerprint(values)
+	return result
 }

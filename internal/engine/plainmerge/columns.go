@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/infer"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 )
 
@@ -38,6 +39,7 @@ type table struct {
 	foreignKeys []foreignKey
 	counters    [][]trigger      // for each stored slot, the triggers that add to it
 	referred    bool             // a cell of another table may have the number of a row
+	reusesKeys  bool             // a side has given the old key of a row to another one
 	isResolving bool             // entryOf is following its key, so that a cycle of keys ends
 	index       *plaindb.Virtual // the full-text index whose texts it has, or nil
 
@@ -196,7 +198,7 @@ func (t *table) commonValue(side, i int) (common any, err error) {
 		values[id] = r[i]
 	})
 	for id, n := range counts {
-		if 2*n > all && (n > 1 || isUsual(values[id])) {
+		if 2*n > all && (n > 1 || infer.IsUsual(values[id])) {
 			common = values[id]
 		}
 	}

@@ -7,8 +7,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 )
 
-// No trigger runs in a merge, so a counter gets the sum of what the two sides have added. That is wrong if a side has counted a change that
-// does not arrive, or if both have counted the same one. This file finds such cells, and the merge asks for their values.
+// A counter usually gets the sum of what the two sides have added. That is wrong if a side has counted a change that
+// does not arrive, or if both have counted the same one. This file finds such cells, and recount.go finds their values.
 
 // A changeFate is what a merge does with a side's change of a row.
 type changeFate int
@@ -32,7 +32,7 @@ func (t *table) changeBy(e *entry, side int) (fate changeFate, event string) {
 	case e.rows[base] == nil:
 		event, isShared, isLost = "insert", e.rows[other] != nil, !e.stays
 	case t.isEditedBy(e, side):
-		event, isShared, isLost = "update", t.isEditedBy(e, other), !e.stays
+		event, isShared, isLost = "update", t.isEditedBy(e, other), !e.stays || e.isRecounted || len(e.doubtedLinks) > 0
 	default:
 		return noChange, ""
 	}
@@ -59,6 +59,12 @@ func (t *table) collides(e *entry) bool {
 		}
 	}
 	return false
+}
+
+// isCounted tells whether a trigger of a table adds to a counter.
+func (m *merger) isCounted(t *table) bool {
+	isOwn := func(x trigger) bool { return sameName(x.Table, t.Name) }
+	return slices.ContainsFunc(m.tables, func(into *table) bool { return slices.ContainsFunc(slices.Concat(into.counters...), isOwn) })
 }
 
 // countedRows selects some changes of a table whose triggers add to a counter of another one.
@@ -95,11 +101,20 @@ func (m *merger) isMiscounted(t *table, rows [3]row, slot int) bool {
 	return isTwice || hasCounted(ours, lostChange) || hasCounted(theirs, lostChange)
 }
 
+// isMiscountedByKeeper tells whether a counter of a row that only one side has kept may not fit the merged rows.
+func (m *merger) isMiscountedByKeeper(t *table, keeper int, r row, slot int) bool {
+	countsItself := slices.ContainsFunc(t.counters[slot], func(x trigger) bool { return sameName(x.Table, t.Name) })
+	if m.mayKeepBoth || countsItself {
+		return false
+	}
+	return m.hasCounted(countedRows{t, slot, opposite(keeper), ownChange}, r) || m.hasCounted(countedRows{t, slot, keeper, lostChange}, r)
+}
+
 // hasCounted tells whether the counter of a row may have counted one of the selected changes.
 func (m *merger) hasCounted(selected countedRows, r row) bool {
 	triggers := selected.into.counters[selected.slot]
 	if len(triggers) > 0 && m.counted[selected] == nil {
-		m.counted[selected] = slicesx.Map(triggers, func(x trigger) func(row) bool { return selected.parents(m.tableNamed(x.table), x) })
+		m.counted[selected] = slicesx.Map(triggers, func(x trigger) func(row) bool { return selected.parents(m.tableNamed(x.Table), x) })
 	}
 	return slices.ContainsFunc(m.counted[selected], func(isParent func(row) bool) bool { return isParent(r) })
 }
@@ -110,7 +125,7 @@ func (c countedRows) parents(of *table, x trigger) func(row) bool {
 	if of == nil {
 		return func(row) bool { return false }
 	}
-	rows, keys := c.rows(of, x), x.keysUsed(of, c.into)
+	rows, keys := c.rows(of, x), keysUsed(x, of, c.into)
 	if len(keys) == 0 {
 		return func(row) bool { return len(rows) > 0 }
 	}
@@ -128,16 +143,16 @@ func (c countedRows) parents(of *table, x trigger) func(row) bool {
 }
 
 // keysUsed returns the foreign keys by which a trigger may find its counter.
-func (x trigger) keysUsed(of, into *table) []foreignKey {
+func keysUsed(x trigger, of, into *table) []foreignKey {
 	return filter(of.foreignKeysTo(into), func(key foreignKey) bool {
-		return slices.ContainsFunc(key.from, func(slot int) bool { return x.mentions(of.slots[slot].Name) })
+		return slices.ContainsFunc(key.from, func(slot int) bool { return x.Mentions(of.slots[slot].Name) })
 	})
 }
 
 // rows returns the rows before and after the selected changes that fire a trigger, with the numbers of the result. A missing one is nil.
 func (c countedRows) rows(of *table, x trigger) (rows []row) {
 	for _, e := range of.entries {
-		if fate, event := of.changeBy(e, c.side); fate == c.fate && slices.Contains(x.head, event) {
+		if fate, event := of.changeBy(e, c.side); fate == c.fate && slices.Contains(x.Head, event) {
 			rows = append(rows, of.placed(e, base), of.placed(e, c.side))
 		}
 	}
@@ -148,7 +163,7 @@ func (c countedRows) rows(of *table, x trigger) (rows []row) {
 // unchanged on both sides, and wrong for the result.
 func (m *merger) includeCounters(t *table) error {
 	for _, x := range slices.Concat(t.counters...) {
-		of := m.tableNamed(x.table)
+		of := m.tableNamed(x.Table)
 		if of == nil {
 			continue
 		}
@@ -157,7 +172,7 @@ func (m *merger) includeCounters(t *table) error {
 		if !of.changed[ours] || !of.changed[theirs] {
 			continue
 		}
-		for _, key := range x.keysUsed(of, t) {
+		for _, key := range keysUsed(x, of, t) {
 			if err := t.includeParents(of, key); err != nil {
 				return err
 			}

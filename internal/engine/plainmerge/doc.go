@@ -24,12 +24,15 @@
 //	equal_inserts.go   decides whether equal new rows of the two sides are one row
 //	cascades.go        keeps the rows that were deleted with one that stays
 //	parents.go         keeps the deleted parents of a row that a choice keeps
+//	children.go        lets children follow the key of their parent, and asks about new ones
+//	picks.go           remembers what the earlier commits of a cherry-pick have done
 //	backfill.go        tells the values that a migration has computed from edits
 //	references.go      finds and translates the cells that have the number of another row
 //	foreign_keys.go    matches children with their parents
 //	cells.go           merges the cells of a row, and writes it
 //	triggers.go        reads what triggers maintain
 //	counters.go        finds the counters that do not fit the merged rows
+//	recount.go         merges the counters
 //	owners.go          lets the entries of an index follow their rows
 //	indexes.go         brings full-text and R-tree indexes up to date
 package plainmerge

@@ -12,6 +12,8 @@ type foreignKey struct {
 	parent   *table
 	from, to []int // slots of the two tables
 	cascades bool
+
+	moved [3]map[string]row // the parents that get another key, by their linkID in each version; see redirectChildren
 }
 
 // findForeignKeys sets the foreign keys of a table, without those on columns that are not stored.
@@ -69,4 +71,16 @@ func (t *table) dependsOn(other *table, visited map[*table]bool) bool {
 		return true
 	}
 	return slices.ContainsFunc(t.foreignKeys, func(key foreignKey) bool { return key.parent.dependsOn(other, visited) })
+}
+
+// linkedValues returns the positions of the value cells that have a key of another row which is no number.
+func (t *table) linkedValues() (positions []int) {
+	for _, key := range t.foreignKeys {
+		for _, slot := range key.from {
+			if slot >= len(t.Key) && !t.isReference(slot) {
+				positions = append(positions, slot-len(t.Key))
+			}
+		}
+	}
+	return positions
 }

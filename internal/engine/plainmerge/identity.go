@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/infer"
 )
 
 // An entry is one row in all three versions, whatever keys it has there.
@@ -13,15 +14,22 @@ type entry struct {
 	baseFrom int // the version whose numbers the references of its base have; a side if the row comes from a shared commit
 	keyFrom  int // the side that has changed its key, or base; see joinChangedKeys
 
-	merged        row // nil until it is written
-	stays         bool
-	isEditedLater bool  // one side has deleted it, and the other one has written it apart from a migration
-	isUnmatched   bool  // one side lacks it, although it has the commit that has inserted it
-	mayHaveMoved  bool  // it has no key, and its rowid may mean another row on one side
-	isChosen      bool  // a conflict was about it
-	mayBeDeleted  bool  // the conflict about its deletion is open
-	followsParent bool  // it stays because the row does with which a side has deleted it
-	number        int64 // in the result, if its table has numbers
+	merged         row // nil until it is written
+	stays          bool
+	isEditedLater  bool  // one side has deleted it, and the other one has written it apart from a migration
+	isUnmatched    bool  // one side lacks it, although it has the commit that has inserted it
+	mayHaveMoved   bool  // it has no key, and its rowid may mean another row on one side
+	isChosen       bool  // a conflict was about it
+	mayBeDeleted   bool  // the conflict about its deletion is open
+	followsParent  bool  // it stays because the row does with which a side has deleted it
+	isDisputed     bool  // one side lacks it, and a conflict was about whether it stays
+	hasTwoKeys     bool  // each side has given it another key
+	awaitsKey      bool  // the conflict about these keys is open
+	awaitsCounters bool  // its other cells are merged three-way, see mergeCounters
+	isRecounted    bool  // one of its counters has a value that no side's triggers have seen
+	number         int64 // in the result, if its table has numbers
+
+	doubts
 }
 
 // isInsertedBy tells whether only one side has ever had the row.
@@ -81,12 +89,10 @@ func (m *merger) identifyRows(t *table) error {
 	if err := m.questionDeletedCopies(t); err != nil {
 		return err
 	}
-	for _, side := range sides {
-		if err := m.joinChangedKeys(t, side); err != nil {
-			return err
-		}
+	if err := m.joinChangedKeys(t); err != nil {
+		return err
 	}
-	m.findChangedKeys(t)
+	m.redirectChildren(t)
 
 	if i := t.numberSlot(); i >= 0 {
 		for _, v := range versions {
@@ -117,7 +123,7 @@ func (t *table) identifyByKey() {
 				continue
 			}
 			id := t.keyIdentity(v, r)
-			if byKey[id] == nil {
+			if byKey[id] == nil || byKey[id].rows[v] != nil { // an orphan may have the new key of a parent
 				byKey[id] = &entry{}
 				t.entries = append(t.entries, byKey[id])
 			}
@@ -358,7 +364,7 @@ func (t *table) areUnrelated(a, b row) bool {
 
 	others := t.content(b)
 	for i, cell := range t.content(a) {
-		if !isUsual(cell) && sameCell(cell, others[i]) {
+		if !infer.IsUsual(cell) && sameCell(cell, others[i]) {
 			return false
 		}
 	}

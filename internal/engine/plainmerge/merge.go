@@ -23,6 +23,10 @@ type Input struct {
 
 	// IsPick tells that ours need not descend from the base.
 	IsPick bool
+	// Earlier has what the merges of the commits before a picked one have learned.
+	Earlier Memory
+	// Careful asks about a new row if it is unknown whether that is a deleted one under another key.
+	Careful bool
 
 	// Choose returns the choice for a conflict. It may be nil.
 	Choose func(Conflict) Choice
@@ -109,11 +113,21 @@ type Conflict struct {
 	ColumnName         string // empty for WholeRow
 	TwoRows            bool   // the sides have different rows under the key
 	CanKeepBoth        bool   // the two rows have only a number in common, so TakeBoth settles the conflict
+
+	links []int // the value cells that a cascade may change
 }
 
 // Continues tells whether the conflict is about a further change of the row that they have had in an earlier one.
 func (c Conflict) Continues(earlier Conflict) bool {
-	return c.Base != nil && sameCells(c.Base, earlier.Theirs)
+	if c.Base == nil || len(c.Base) != len(earlier.Theirs) {
+		return false
+	}
+	for i, cell := range c.Base {
+		if !sameCell(cell, earlier.Theirs[i]) && !slices.Contains(c.links, i) {
+			return false
+		}
+	}
+	return true
 }
 
 // Lossless returns the choice that gives up no row. It is zero if there is none.
@@ -155,6 +169,8 @@ type Result struct {
 	Counts bool
 	// Renumbered has the tables in which rows of theirs have got other numbers.
 	Renumbered []string
+	// Learned is for Input.Earlier.
+	Learned Memory
 
 	gone      []prolly.Edit // the rows of ours that are no longer under their numbers, in the order of their keys
 	reusesKey bool          // another row has one of these numbers
@@ -223,10 +239,12 @@ type merger struct {
 	triggers []trigger
 	counted  map[countedRows][]func(row) bool // cache of countedRows.parents
 
-	keptParents map[baseRow]bool     // see keepParents
-	mayKeepBoth bool                 // a conflict between two rows with one number is open
-	lost        map[int64]lostNumber // see noteLostNumber
-	edits       map[string][]byte    // of ours, by state key
+	keptParents    map[baseRow]bool     // see keepParents
+	mayKeepBoth    bool                 // a conflict between two rows with one number is open
+	hasChangedKeys bool                 // an entry has a keyFrom
+	hasDisputes    bool                 // an entry isDisputed
+	lost           map[int64]lostNumber // see noteLostNumber
+	edits          map[string][]byte    // of ours, by state key
 }
 
 // Merge applies the changes from the base to theirs to ours.
@@ -249,6 +267,7 @@ func Merge(in Input) (Result, error) {
 func mergeKeeping(in Input, keptParents map[baseRow]bool) (Result, error) {
 	m := &merger{Input: in, byName: map[string]*table{}, counted: map[countedRows][]func(row) bool{}, edits: map[string][]byte{}}
 	m.lost, m.keptParents = map[int64]lostNumber{}, keptParents
+	m.Learned = newMemory()
 	m.versions = [3]plaindb.Version{in.Base, in.Ours.Version, in.Theirs.Version}
 	m.histories = [3]History{nil, in.Ours.History, in.Theirs.History}
 
@@ -257,12 +276,13 @@ func mergeKeeping(in Input, keptParents map[baseRow]bool) (Result, error) {
 		if err != nil {
 			return Result{}, err
 		}
-		if isUnchanged && !in.SharesCommits { // otherwise it may have undone a shared commit
+		mayUndo := in.SharesCommits || len(in.Earlier.deleted) > 0 // a change that both sides have had
+		if isUnchanged && !mayUndo {
 			return Result{Version: m.versions[opposite(side)]}, nil
 		}
 	}
 
-	for _, step := range []func() error{m.mergeSchemas, m.matchTables, m.decideRows, m.writeRows, m.mergeIndexes, m.applyEdits} {
+	for _, step := range []func() error{m.mergeSchemas, m.matchTables, m.decideRows, m.writeRows, m.mergeCounters, m.mergeIndexes, m.applyEdits} {
 		if err := step(); err != nil {
 			return Result{}, err
 		}
@@ -273,6 +293,9 @@ func mergeKeeping(in Input, keptParents map[baseRow]bool) (Result, error) {
 	if m.keepParents() {
 		return mergeKeeping(in, keptParents)
 	}
+
+	// A merge by cell would apply the choices neither to the counters, nor to a row under its other key.
+	m.Combines = m.Combines || m.Counts && m.hasDisputes || m.hasChangedKeys && len(m.Conflicts) > 0
 	return m.Result, nil
 }
 
@@ -292,6 +315,9 @@ func (m *merger) decideRows() error {
 		}
 		if err := m.decideFates(t); err != nil {
 			return err
+		}
+		if m.IsPick {
+			m.learnFrom(t)
 		}
 	}
 	m.mayKeepBoth = slices.ContainsFunc(m.Conflicts, func(c Conflict) bool { return c.CanKeepBoth })

@@ -33,6 +33,7 @@ func (m *merger) decideFates(t *table) error {
 			m.Combines = m.Combines || e.number != was
 		}
 	}
+	m.recallDeletions(t)
 	if t.numberSlot() == 0 {
 		if err := m.joinEqualInserts(t); err != nil {
 			return err
@@ -49,7 +50,7 @@ func (m *merger) decideFates(t *table) error {
 			return err
 		}
 	}
-	return nil
+	return m.questionChildren(t)
 }
 
 func (m *merger) decideDeletions(t *table) error {
@@ -120,11 +121,17 @@ func (m *merger) decideDeletion(t *table, e *entry) error {
 	if err != nil {
 		return err
 	}
+	m.dispute(e, conflict)
+	return nil
+}
+
+// dispute lets a conflict decide whether a row stays that one side lacks.
+func (m *merger) dispute(e *entry, conflict Conflict) {
 	open := len(m.Conflicts)
-	e.isChosen = true
+	e.isChosen, e.isDisputed = true, true
+	m.hasDisputes = true
 	e.stays = e.rows[m.sideFor(conflict)] != nil
 	e.mayBeDeleted = len(m.Conflicts) > open
-	return nil
 }
 
 // sideFor returns the side that a choice takes. Without a choice, it notes the conflict and returns ours.
@@ -147,6 +154,7 @@ func (t *table) conflictAbout(here, there *entry) (c Conflict, err error) {
 	}
 	c = Conflict{Table: t.Name, Column: WholeRow, TwoRows: here != there || rows[base] == nil}
 	c.Base, c.Ours, c.Theirs = t.values(rows[base]), t.values(rows[ours]), t.values(rows[theirs])
+	c.links = t.linkedValues()
 
 	named := rows[theirs]
 	if named == nil {

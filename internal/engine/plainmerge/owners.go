@@ -64,12 +64,12 @@ func (m *merger) indexedSide(v *plaindb.Virtual, t *table, e *entry) int {
 // slotsIndexedBy returns the slots that the triggers of a table read when they write a virtual table.
 func (m *merger) slotsIndexedBy(v *plaindb.Virtual, t *table) (slots []int) {
 	for _, x := range m.triggers {
-		if !sameName(x.table, t.Name) || !x.mentions(v.Name) {
+		if !sameName(x.Table, t.Name) || !x.Mentions(v.Name) {
 			continue
 		}
-		for i := 2; i < len(x.body); i++ {
-			if x.body[i-2] == "new" && x.body[i-1] == "." && t.slotNamed(x.body[i]) != noSlot {
-				slots = append(slots, t.slotNamed(x.body[i]))
+		for i := 2; i < len(x.Body); i++ {
+			if x.Body[i-2] == "new" && x.Body[i-1] == "." && t.slotNamed(x.Body[i]) != noSlot {
+				slots = append(slots, t.slotNamed(x.Body[i]))
 			}
 		}
 	}

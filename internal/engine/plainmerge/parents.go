@@ -9,8 +9,10 @@ import (
 // A baseRow names a row of the base by its table and its keyID.
 type baseRow struct{ table, key string }
 
+func (t *table) nameOf(r row) baseRow { return baseRow{t.Name, t.keyID(r)} }
+
 func (m *merger) isKeptParent(t *table, e *entry) bool {
-	return len(m.keptParents) > 0 && e.rows[base] != nil && m.keptParents[baseRow{t.Name, t.keyID(e.rows[base])}]
+	return len(m.keptParents) > 0 && e.rows[base] != nil && m.keptParents[t.nameOf(e.rows[base])]
 }
 
 // keepParents adds the deleted parents of kept rows to keptParents. It tells whether it has found new ones.
@@ -39,7 +41,7 @@ func (m *merger) keepParentsOf(t *table, deleter int) {
 		for _, e := range kept {
 			parent := parents[linkID(e.rows[keeper], key.from)]
 			if parent != nil && !parent.stays && !parent.isChosen && parent.isDeletedBy(deleter) {
-				m.keptParents[baseRow{key.parent.Name, key.parent.keyID(parent.rows[base])}] = true
+				m.keptParents[key.parent.nameOf(parent.rows[base])] = true
 			}
 		}
 	}

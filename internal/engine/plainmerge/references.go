@@ -78,9 +78,9 @@ func (r reference) target(version int, child row) *entry {
 	return r.parent.entryOf(version, n)
 }
 
-// translated returns a row of a version with the numbers that the rows to which it refers have in the result.
+// translated returns a row of a version with the numbers and keys that the rows to which it refers have in the result.
 func (t *table) translated(version int, r row) row {
-	if r == nil || len(t.references) == 0 {
+	if r == nil || len(t.references)+len(t.foreignKeys) == 0 {
 		return r
 	}
 	result := slices.Clone(r)
@@ -88,6 +88,9 @@ func (t *table) translated(version int, r row) row {
 		if parent := ref.target(version, r); parent != nil {
 			result[ref.slot] = parent.number
 		}
+	}
+	for _, key := range t.foreignKeys {
+		key.redirect(version, r, result)
 	}
 	return result
 }
@@ -98,7 +101,7 @@ func (t *table) placed(e *entry, version int) row {
 	if i := t.numberSlot(); i >= 0 && r != nil {
 		r[i] = e.number
 	}
-	if e.keyFrom != base && r != nil {
+	if e.keyFrom != base && r != nil && !t.KeyIsRowid() {
 		copy(r[:len(t.Key)], t.translated(e.keyFrom, e.rows[e.keyFrom]))
 	}
 	return r

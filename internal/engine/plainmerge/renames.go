@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/infer"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 )
 
@@ -203,7 +204,7 @@ func isKept(old, new []any, places []int) bool {
 		if !isEqual {
 			differing++
 		}
-		if isUsual(old[from]) {
+		if infer.IsUsual(old[from]) {
 			continue
 		}
 		telling++
@@ -286,7 +287,7 @@ func hasValuesOf(p tablePair, from, to int) (bool, error) {
 		if !isEqual {
 			differing++
 		}
-		if isUsual(old[from]) {
+		if infer.IsUsual(old[from]) {
 			usual[old[from]] = true
 		} else if !sameCell(old[from], fallback) {
 			telling++
@@ -304,19 +305,4 @@ func (p tablePair) isInMiddlePlace(from, to int) bool {
 	was, is := p.was.Values[from], p.is.Values[to]
 	hasStayed := func(c plaindb.Column) bool { return !c.Hidden && !lacksColumn(p.was, c.Name) }
 	return was == is && p.was.Columns[was].Declared == p.is.Columns[is].Declared && slices.ContainsFunc(p.is.Columns[is+1:], hasStayed)
-}
-
-// isUsual tells whether a value says little about the column that has it.
-func isUsual(cell any) bool {
-	switch cell := cell.(type) {
-	case nil:
-		return true
-	case int64:
-		return cell == 0 || cell == 1
-	case float64:
-		return cell == 0
-	case string:
-		return cell == ""
-	}
-	return false
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/infer"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 )
 
@@ -117,7 +118,7 @@ func (m *merger) finalName(table, column string) string {
 
 // matchTables finds each merged table in the three versions, and removes the rows of the tables that the result lacks.
 func (m *merger) matchTables() error {
-	m.triggers = triggersOf(m.Schema)
+	m.triggers = infer.TriggersOf(m.Schema)
 	origins := map[string]*plaindb.Table{}
 	for _, was := range m.Base.Tables {
 		name := m.finalName(was.Name, "")
@@ -214,7 +215,7 @@ func parentsFirst(all []*table) (ordered []*table) {
 			visit(r.parent)
 		}
 		for _, key := range t.foreignKeys { // in a cycle, the order of the references is the one that matters
-			if t.hasCascade() && !key.parent.dependsOn(t, map[*table]bool{}) {
+			if !key.parent.dependsOn(t, map[*table]bool{}) {
 				visit(key.parent)
 			}
 		}
