@@ -26,7 +26,7 @@ func (j *judge) judgeFiles(s *sqlcontract.Session, outcomes []Outcome) error {
 
 func (j *judge) judgeFile(s *sqlcontract.Session, f *file, outcomes []Outcome) error {
 	outcomes = slices.DeleteFunc(slices.Clone(outcomes), func(o Outcome) bool { return !f.isChangedBy(o) })
-	isRefused := func(o Outcome) bool { return o.excluded() && !o.Conflicting() }
+	isRefused := func(o Outcome) bool { return o.excluded() && !doesNotFit(o) }
 	if len(outcomes) == 0 || f.ours.Source == "" || slices.ContainsFunc(outcomes, isRefused) {
 		return nil
 	}
@@ -36,7 +36,7 @@ func (j *judge) judgeFile(s *sqlcontract.Session, f *file, outcomes []Outcome) e
 	}
 	last := f.steps[len(f.steps)-1]
 
-	if slices.ContainsFunc(outcomes, Outcome.Conflicting) {
+	if slices.ContainsFunc(outcomes, doesNotFit) {
 		restates, err := needsRestating(merged, origins)
 		skipsCalls := j.terms.Careful && j.needsReplay // a merge by cell would not run the source's other steps on the target's rows
 		spoilsEdits := j.reusesKey || j.recomputes
@@ -74,6 +74,11 @@ func (j *judge) judgeFile(s *sqlcontract.Session, f *file, outcomes []Outcome) e
 	}
 	j.restatesFile = true
 	return nil
+}
+
+// doesNotFit tells whether a commit or a revert is excluded because the target has other rows, and not for lack of a right.
+func doesNotFit(o Outcome) bool {
+	return o.Conflicting() || o.excluded() && o.Receipt.Code == StaleCode
 }
 
 // needsRestating tells whether a merge by cell is no good for commits that do not fit. Rows that break a constraint together are left to it,

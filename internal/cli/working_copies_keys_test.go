@@ -65,3 +65,15 @@ func TestAParentIsNotKeptUnderBothKeys(t *testing.T) {
 		s.mergesBack("SELECT * FROM mill; SELECT * FROM sack", "7|North, 7|5")
 	}
 }
+
+func TestATotalAddsUpBesideARevertThatDoesNotFit(t *testing.T) {
+	s := tracked(t, customersWithTotals)
+	s.diverge("UPDATE customer SET city = 'Oslo'; DELETE FROM sale WHERE id = 1", "INSERT INTO sale VALUES (3, 'A', 9)")
+	s.aergo("switch", "other")
+	s.aergo("revert", "HEAD")
+	s.commit("UPDATE customer SET city = 'Bern'; INSERT INTO sale VALUES (4, 'A', 40)")
+	s.aergo("switch", "main")
+	s.refuses("CONFLICT", "merge", "other", "--careful")
+	s.aergo("resolve", "--ours")
+	s.has("SELECT city, total FROM customer", "Oslo|43")
+}
