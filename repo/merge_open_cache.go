@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/compatmode"
 	"github.com/aergo-git/aergo-git/internal/engine/mergechoice"
 	"github.com/aergo-git/aergo-git/merge"
@@ -127,7 +126,7 @@ func (c conflictCache) read(ctx context.Context, p resumedPlan) (res MergeResult
 		}
 	}
 	stored.addTo(&res)
-	if res.Kind == branch.Consistent.String() {
+	if stored.HasTouched {
 		res.findTouched = sync.OnceValues(func() ([]merge.Row, error) {
 			planned, _, err := r.planOpenMerge(context.WithoutCancel(ctx), c.by, p)
 			return planned.touched, err

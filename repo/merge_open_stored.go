@@ -16,7 +16,7 @@ type storedConflicts struct {
 
 	Kind, ByCellBecause          string
 	Source, Target, Unacceptable objectstore.Hash
-	IsPlanned                    bool
+	IsPlanned, HasTouched        bool
 	Conflicts                    []storedConflict
 	SideEffects                  []SideEffect
 	EffectCauses                 []effectCause
@@ -35,13 +35,15 @@ type storedConflict struct {
 	Type         string
 	Place        int
 	Involved     [][]byte
+	Narrowed     map[merge.Side][]merge.Choice
 	Independence independence
 }
 
 func newStoredConflicts(res MergeResult) storedConflicts {
 	return storedConflicts{
 		Kind: res.Kind, ByCellBecause: res.ByCellBecause, Source: res.Source, Target: res.Target, Unacceptable: res.unacceptable,
-		IsPlanned: res.planned, Conflicts: toStored(res.Conflicts), SideEffects: res.SideEffects, EffectCauses: res.effectCauses,
+		IsPlanned: res.planned, HasTouched: len(res.touched) > 0,
+		Conflicts: toStored(res.Conflicts), SideEffects: res.SideEffects, EffectCauses: res.effectCauses,
 	}
 }
 
@@ -58,7 +60,7 @@ func toStored(conflicts []Conflict) (list []storedConflict) {
 		c.Rows = nil
 		list = append(list, storedConflict{
 			Exported: c, Rows: rows, Numbered: c.numbered, Swapped: c.swapped,
-			Key: c.key, Type: c.typ, Place: c.place, Involved: c.involved, Independence: c.independence,
+			Key: c.key, Type: c.typ, Place: c.place, Involved: c.involved, Narrowed: c.narrowed, Independence: c.independence,
 		})
 	}
 	return list
@@ -73,7 +75,7 @@ func fromStored(list []storedConflict) []Conflict {
 		c := s.Exported
 		c.Rows, c.numbered, c.swapped = fromStored(s.Rows), s.Numbered, s.Swapped
 		c.key, c.typ, c.place = s.Key, s.Type, s.Place
-		c.involved, c.independence = s.Involved, s.Independence
+		c.involved, c.narrowed, c.independence = s.Involved, s.Narrowed, s.Independence
 		conflicts[i] = c
 	}
 	return conflicts
