@@ -33,6 +33,14 @@
 //	converted.go  gives the rows of an edit the values that the target's migrations would have given them
 //	identity.go   tells whether a key means one row on both sides
 //	restate*.go   turns edits with findings into new transactions, or into conflicts
+//	account*.go   has the result checked before it is signed
+//
+// It builds on these packages below internal:
+//
+//	facts    tells which row a write concerns, and whether a statement or a trigger has made it
+//	lineage  follows rows through changes of their keys
+//	apply    makes direct writes again, so that triggers and foreign-key actions run once
+//	account  checks a result against the laws of merging
 //
 // # The guard
 //
