@@ -146,8 +146,10 @@ func (k rekeying) peek(key, value []byte) (rowStates, error) {
 
 // canMove tells whether the target has a row under its old key, and the new key is free or becomes free without a loss.
 func (k rekeying) canMove(row *facts.Row, old, new rowStates) (bool, error) {
-	predecessor := k.change.Before(row.To)
-	isFree := new.c == nil || predecessor != nil && (predecessor.To != nil || sameRow(new.a, new.c))
+	isFree := new.c == nil
+	if predecessor := k.change.Before(row.To); predecessor != nil {
+		isFree = predecessor.To != nil || sameRow(new.a, new.c)
+	}
 	if old.c == nil || old.isMoved || new.isMoved || !isFree || k.kept[string(old.key)] {
 		return false, nil
 	}

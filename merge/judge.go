@@ -224,6 +224,10 @@ func (j *judge) judgeIncluded(s *sqlcontract.Session, e *step, here []sqlcontrac
 		return j.arrive(s, e, &effect{here: here})
 	}
 
+	if isDependent, err := j.judgeHandedOver(e); err != nil || isDependent {
+		return err
+	}
+
 	x, err := j.compare(s, e, here)
 	if err != nil {
 		return err

@@ -15,13 +15,14 @@ import (
 
 // missedWork is what the steps that are missing on the target did on the source.
 type missedWork struct {
-	rows     map[string]bool           // the state keys of all rows that they changed
-	changed  map[string]*step          // those of them that they updated
-	updates  map[string][]declinedCell // the cells of these rows, in the order of the steps
-	inserted map[string]*step          // by state key
-	keys     map[any][]missedKey       // the primary keys of the inserted rows that have one column, by their value
-	written  map[columnName]*step      // the columns in which they changed cells
-	readers  map[string]reader         // the steps that copied values, by their text or their table
+	rows       map[string]bool           // the state keys of all rows that they changed
+	changed    map[string]*step          // those of them that they updated
+	updates    map[string][]declinedCell // the cells of these rows, in the order of the steps
+	inserted   map[string]*step          // by state key
+	handedOver map[string]*step          // the state keys that they took from one row and gave to another
+	keys       map[any][]missedKey       // the primary keys of the inserted rows that have one column, by their value
+	written    map[columnName]*step      // the columns in which they changed cells
+	readers    map[string]reader         // the steps that copied values, by their text or their table
 }
 
 // columnName has names of the source, in small letters.
@@ -43,7 +44,7 @@ type reader struct {
 func newMissedWork() missedWork {
 	return missedWork{
 		rows: map[string]bool{}, changed: map[string]*step{}, inserted: map[string]*step{}, keys: map[any][]missedKey{},
-		written: map[columnName]*step{}, readers: map[string]reader{}, updates: map[string][]declinedCell{},
+		written: map[columnName]*step{}, readers: map[string]reader{}, updates: map[string][]declinedCell{}, handedOver: map[string]*step{},
 	}
 }
 
@@ -59,11 +60,52 @@ func (j *judge) miss(s *sqlcontract.Session, e *step, receipt sqlcontract.Receip
 	if e.class == adHoc && j.textOf(e).CopiesValues() {
 		j.missed.readers[e.contract()+" "+e.header.Action] = reader{by: e, text: j.textOf(e)}
 	}
+	if err := j.missMoves(e); err != nil {
+		return err
+	}
 	return j.eachChangeOnSource(s, e, func(c sourceChange) error {
 		j.missed.add(e, c)
 		j.missed.updates[string(c.key)] = append(j.missed.updates[string(c.key)], c.updatedCells()...)
 		return nil
 	})
+}
+
+// missMoves notes the keys that mean another row on the source than here, because an edit is missing.
+func (j *judge) missMoves(e *step) error {
+	if !e.editsRows() || e.args == nil {
+		return nil
+	}
+	change, err := j.factsOf(e)
+	if err != nil {
+		return err
+	}
+	for _, row := range change.Moved() {
+		if change.Before(row.To) != nil {
+			j.missed.handedOver[string(row.To)] = e
+		}
+		if change.After(row.From) != nil {
+			j.missed.handedOver[string(row.From)] = e
+		}
+	}
+	return nil
+}
+
+// judgeHandedOver adds a finding if an edit names a row by one of those keys, and tells whether it does.
+func (j *judge) judgeHandedOver(e *step) (bool, error) {
+	if len(j.missed.handedOver) == 0 || !e.editsRows() || j.sweeps(e) {
+		return false, nil
+	}
+	changes, err := j.changesOnSource(e)
+	if err != nil {
+		return false, err
+	}
+	for _, c := range changes {
+		if needed := j.missed.handedOver[string(c.Key)]; needed != nil && needed.unit != e.unit {
+			j.addDependent(e, needed, "changes a row under its new key")
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 // A sourceChange is the change of a row on the source.

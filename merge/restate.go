@@ -281,6 +281,14 @@ func (r *restater) bring(e *step) error {
 	if r.corrected[e] != nil {
 		return r.bringCorrection(e)
 	}
+	isDependent, err := r.judgeHandedOver(e)
+	if err != nil {
+		return err
+	}
+	if isDependent {
+		delete(r.accepts, e.unit) // accepting it would change another row
+		return r.miss(r.s, e, r.exclude(e))
+	}
 
 	outcome, held, err := r.try(e)
 	switch {
