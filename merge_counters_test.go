@@ -1,13 +1,13 @@
 package aergo_test
 
 import (
-	"slices"
+	"strconv"
 	"testing"
 
 	aergo "github.com/aergo-git/aergo-git"
 )
 
-func TestACounterIsRightOrAConflict(t *testing.T) {
+func TestACounterFollowsTheRowsThatArrive(t *testing.T) {
 	const (
 		schema = `CREATE TABLE shelf (id INTEGER PRIMARY KEY, books DEFAULT 0);
 			CREATE TABLE book (title TEXT PRIMARY KEY, shelf REFERENCES shelf);
@@ -35,20 +35,16 @@ func TestACounterIsRightOrAConflict(t *testing.T) {
 			must(must(db.Branch(ctx, "other")).Database("library").Exec(c.theirs))
 			must(db.Database("library").Exec(c.ours))
 
-			var asked []any
 			must(db.Merge(ctx, "other", func(conflict aergo.Conflict) aergo.Choice {
-				if conflict.Column != "books" {
-					return conflict.TakeTheirs()
+				if conflict.Column == "books" {
+					t.Errorf("the merge has asked about the counter of shelf %v", conflict.Key["id"])
 				}
-				asked = append(asked, conflict.Key["id"])
-				if conflict.Key["id"] == int64(2) {
-					return conflict.TakeTheirs()
+				if conflict.Theirs == nil { // the new books may be the deleted one under two titles
+					return conflict.TakeOurs()
 				}
-				return conflict.Set(c.onFirstShelf)
+				return conflict.TakeTheirs()
 			}))
-			if !slices.Contains(asked, any(int64(1))) {
-				t.Errorf("the merge has asked about the shelves %v, and not about the first one", asked)
-			}
+			wantValue(t, db.Database("library"), strconv.Itoa(c.onFirstShelf), "SELECT books FROM shelf WHERE id = 1")
 			wantValue(t, db.Database("library"), "0", "SELECT count(*) FROM shelf WHERE books <> (SELECT count(*) FROM book WHERE book.shelf = shelf.id)")
 		})
 	}

@@ -246,6 +246,7 @@ func TestRaceInALink(t *testing.T) {
 	r.expect(r.pushWork(r.to), "conflict", "salt=7 tea=10")
 }
 
+// TestRaceAtValidators: validators make a push plan again, as a single producer does.
 func TestRaceAtValidators(t *testing.T) {
 	tier.Slow(t)
 	virtually(t, func(t *testing.T) {
@@ -260,8 +261,10 @@ func TestRaceAtValidators(t *testing.T) {
 			r.queue(sql)
 			time.Sleep(time.Millisecond) // their times order them, and the virtual clock stands still
 		}
-		r.expect(r.pushWork(r.racing(addOtherSalt)), "ok ok conflict", "rice=6 salt=7 tea=10")
-		r.expect(r.pushWork(r.to), "conflict", "rice=6 salt=7 tea=10")
+		r.expect(r.pushWork(r.racing(addOtherSalt)), "conflict", "salt=7 tea=10")
+		if kept := r.kept(); len(kept) != 4 {
+			t.Errorf("the clone keeps %d of 4 edits", len(kept))
+		}
 	})
 }
 

@@ -197,7 +197,8 @@ func hasUnknownIdentity(d *departure) (bool, error) {
 	holder := d.lives.Holder(d.keys[Target])
 	sharesKey := d.life != nil && d.life.SharesKey || holder != nil && holder != d.life
 	isInferred := d.involves(func(t *Transaction) bool { return d.inferred[t] })
-	if d.isUnknown || sharesKey || isInferred {
+	leavesTakenKey := d.cells[Base] == nil && d.cells[Target] != nil && d.isMovedBy(Source) // both sides have inserted that key
+	if d.isUnknown || sharesKey || isInferred || leavesTakenKey {
 		return true, nil
 	}
 	if d.isInFile() {
