@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/engine/plainmerge"
 	"github.com/aergo-git/aergo-git/internal/engine/rowmigration"
 	"github.com/aergo-git/aergo-git/merge/internal/account"
 	"github.com/aergo-git/aergo-git/merge/internal/facts"
@@ -73,6 +74,9 @@ func (l *accountLedger) readTable(contract, name string) (*account.Table, error)
 	}
 	t := c.TableStoredAs(name)
 	if t == nil || t.Internal || strings.HasPrefix(name, "sqlite_") {
+		return nil, nil
+	}
+	if file := c.Plain(); file != nil && plainmerge.IsDerived(file, t.Name) {
 		return nil, nil
 	}
 	if isMigrated, err := l.isMigrated(contract, t); err != nil || isMigrated {

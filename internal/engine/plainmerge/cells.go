@@ -266,7 +266,7 @@ func (m *merger) isOneChange(t *table, slot int, value any) bool {
 	}
 	_, isInteger := value.(int64)
 	_, isReal := value.(float64)
-	return !isInteger && !isReal || t.isReference(slot) || t.Name == "gpkg_contents"
+	return !isInteger && !isReal || t.isReference(slot) || t.Name == geoPackageContents
 }
 
 // isMigratedByBoth tells whether both sides have given the table the same new column.
@@ -280,10 +280,12 @@ func (t *table) isMigratedByBoth() bool {
 	return slices.ContainsFunc(t.in[ours].slots, isAddedByBoth)
 }
 
+const geoPackageContents = "gpkg_contents"
+
 // geoPackageSummary joins two values of the table in which a GeoPackage notes the extent and the last change of each layer. Every program
 // that edits a layer updates them.
 func geoPackageSummary(table, column string, a, b any) (value any, ok bool) {
-	if table != "gpkg_contents" {
+	if table != geoPackageContents {
 		return nil, false
 	}
 	switch {

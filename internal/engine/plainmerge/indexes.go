@@ -275,3 +275,14 @@ func (m *merger) mergeBoxes(v *plaindb.Virtual, all [3]boxes, owner *table) boxe
 	}
 	return merged
 }
+
+// IsDerived tells whether a table stores an index or a summary, whose merged rows may differ from those of both sides.
+func IsDerived(s *plaindb.Schema, table string) bool {
+	for _, v := range s.Virtual {
+		isStorage := slices.ContainsFunc(v.Index, func(t *plaindb.Table) bool { return t.Name == table })
+		if isStorage || table == v.Name+"_content" {
+			return true
+		}
+	}
+	return table == geoPackageContents
+}
