@@ -406,7 +406,11 @@ func (r *restater) try(e *step) (o Outcome, held []sqlcontract.RowChange, err er
 		return o, nil, err
 	}
 	isDecided := e.missesConversion || r.redirects(e, there) || r.concerns(there) || e.mayBringBack(there)
-	mayDiffer := e.class == adHoc && !r.terms.Careful
+	isRevoked, err := r.hasRevokedDeletion(r.s, e)
+	if err != nil {
+		return o, nil, err
+	}
+	mayDiffer := e.class == adHoc && !r.terms.Careful && !isRevoked
 
 	o, err = r.run(e, func(written []sqlcontract.RowChange) string {
 		if held = onlyChanged(written); !isDecided && (mayDiffer || sameChanges(there, held)) {

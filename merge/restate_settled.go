@@ -231,6 +231,20 @@ func (w *ownWork) revokesDeletion(row Row, c Conflict) (bool, error) {
 	return chosen != nil, ignoreUnreadable(err)
 }
 
+// hasRevokedDeletion tells whether a step makes such a deletion. Its cascades would take rows along that the choice has kept.
+func (j *judge) hasRevokedDeletion(s *sqlcontract.Session, e *step) (hasOne bool, err error) {
+	if isSettled, err := j.changesSettledRow(e); err != nil || !isSettled {
+		return false, err
+	}
+	err = j.eachChangeOnSource(s, e, func(c sourceChange) error {
+		row := Row{Key: c.key, Contract: c.contract, Table: c.table, Ours: c.old, Theirs: c.new}
+		isRevoked, err := j.target.revokesDeletion(row, Conflict{KindRow, WholeRow})
+		hasOne = hasOne || isRevoked
+		return err
+	})
+	return hasOne, err
+}
+
 // seenAndPresent returns a row of the target as the source last saw it and as the head has it, in the columns of row.Table.
 func (w *ownWork) seenAndPresent(row Row) (seen, present []any, err error) {
 	base, head, err := w.states(w.source)

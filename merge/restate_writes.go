@@ -235,7 +235,7 @@ func (r *restater) holds(e *step, row Row, i int) bool {
 	case row.comesBack():
 		return !r.countsChildren[countingCell{string(row.Key), i}]
 	}
-	return e.restores && row.Ours != nil && !equalCell(row.Ours[i], row.Merged[i])
+	return e.restores && (row.Ours == nil || !equalCell(row.Ours[i], row.Merged[i]))
 }
 
 // correctionsFor returns the statements that give the held cells their values, and delete the children that no cascade has reached.

@@ -77,3 +77,30 @@ func TestATotalAddsUpBesideARevertThatDoesNotFit(t *testing.T) {
 	s.aergo("resolve", "--ours")
 	s.has("SELECT city, total FROM customer", "Oslo|43")
 }
+
+const ordersOfProducts = `CREATE TABLE product (sku TEXT PRIMARY KEY, name);
+	CREATE TABLE cart (id INTEGER PRIMARY KEY, state, total DEFAULT 0);
+	CREATE TABLE line (cart REFERENCES cart ON DELETE CASCADE, sku REFERENCES product ON UPDATE CASCADE, qty, PRIMARY KEY (cart, sku));
+	CREATE TRIGGER more AFTER INSERT ON line BEGIN UPDATE cart SET total = total + new.qty WHERE id = new.cart; END;
+	CREATE TRIGGER fewer AFTER DELETE ON line BEGIN UPDATE cart SET total = total - old.qty WHERE id = old.cart; END;
+	INSERT INTO product VALUES ('tea', 'Tea'), ('rice', 'Rice');
+	INSERT INTO cart VALUES (1, 'new', 0);
+	INSERT INTO line VALUES (1, 'tea', 5)`
+
+const renamesTea = "PRAGMA foreign_keys = ON; UPDATE product SET sku = 'chai' WHERE sku = 'tea'"
+
+func TestAKeptChildFollowsItsOtherParent(t *testing.T) {
+	s := tracked(t, ordersOfProducts)
+	s.diverge("UPDATE cart SET state = 'paid'", "PRAGMA foreign_keys = ON; DELETE FROM cart\n\n"+renamesTea)
+	s.refuses("CONFLICT (row)", "merge", "other")
+	s.aergo("resolve", "--ours")
+	s.has("SELECT * FROM cart; SELECT * FROM line", "1|paid|5, 1|chai|5")
+}
+
+func TestANewRowDoesNotCountAChildThatIsGivenUp(t *testing.T) {
+	s := tracked(t, ordersOfProducts)
+	s.diverge("INSERT INTO cart VALUES (2, 'new', 0); INSERT INTO line VALUES (2, 'tea', 3), (2, 'rice', 4)", renamesTea)
+	s.refuses("CONFLICT (row)", "merge", "other")
+	s.aergo("resolve", "--theirs")
+	s.has("SELECT * FROM cart; SELECT * FROM line ORDER BY 1", "1|new|5, 2|new|4, 1|chai|5, 2|rice|4")
+}

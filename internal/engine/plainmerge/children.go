@@ -21,8 +21,10 @@ func (m *merger) parentsOfChanges(t *table, side int) map[*entry]bool {
 				continue
 			}
 			parents := key.parentsOn(side)
+			hasOtherOwner := slices.ContainsFunc(child.foreignKeys, func(other foreignKey) bool { return other.cascades && other.parent != t })
 			for _, all := range child.stored {
-				if child.isChangedBy(side, all) {
+				mayBeKept := hasOtherOwner && all[opposite(side)] == nil // see keepChildren
+				if mayBeKept || child.isChangedBy(side, all) {
 					isParent[parents[linkID(all[base], key.from)]] = true
 					isParent[parents[linkID(all[side], key.from)]] = true
 				}
