@@ -199,7 +199,11 @@ func readBlock(history *branch.History, b branch.Block) ([]Candidate, error) {
 		if err != nil {
 			return nil, err
 		}
-		entries[i] = Candidate{Transaction: t, status: r.Status, changed: r.Changed, kind: h.Kind, account: h.Account, by: h.By, once: h.Once(), contract: h.Contract, ofMerge: h.OfMerge(), keyed: h.Keyed, edits: MayBeEdit(h)}
+		entries[i] = Candidate{
+			Transaction: t, status: r.Status, changed: r.Changed,
+			kind: h.Kind, account: h.Account, by: h.By, once: h.Once(), contract: h.Contract,
+			ofMerge: h.OfMerge(), keyed: h.Keyed, edits: MayBeEdit(h),
+		}
 	}
 	return entries, nil
 }

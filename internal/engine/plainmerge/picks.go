@@ -21,7 +21,7 @@ func (m *Memory) Add(later Memory) {
 	maps.Copy(m.deleted, later.deleted)
 }
 
-// recallDeletions keeps our deletion of a row in force if theirs only undoes its own. If the row comes back with other values, that is
+// recallDeletions keeps our deletion of a row if theirs only undoes its own. If the row comes back with other values, that is
 // an edit, unless only a number identifies it.
 func (m *merger) recallDeletions(t *table) {
 	if len(m.Earlier.deleted) == 0 {

@@ -135,7 +135,8 @@ func isConverted(d *departure) (bool, error) {
 	return len(edits) > 0 && !slices.ContainsFunc(edits, isEdit), err
 }
 
-// wasMergedBefore applies if an earlier merge, cherry-pick or revert has decided about the cell, so the source's transactions are not its whole history.
+// wasMergedBefore applies if an earlier merge, cherry-pick or revert has decided about the cell.
+// The source's transactions are then not its whole history.
 func wasMergedBefore(d *departure) (bool, error) {
 	if d.law == ChangeCountsOnce { // an earlier merge is the very cause
 		return d.by.Fate == Shared, nil
