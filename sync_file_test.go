@@ -11,6 +11,9 @@ import (
 
 	aergo "github.com/aergo-git/aergo-git"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
+	"github.com/aergo-git/aergo-git/internal/tool/workingcopy"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/workcopy"
 )
 
@@ -79,4 +82,26 @@ func TestAnOvertakenCommitOfAFileStaysCommitted(t *testing.T) {
 			wantNotes(t, n.DB, "van", 0)
 		})
 	}
+}
+
+// The commit meets a row with its rowid. When it looks for the cause, that row is deleted, and the database is as before.
+func TestACommitIsRepeatedAfterAWriteThatHasLeftNoTrace(t *testing.T) {
+	tier.Slow(t)
+	db, path := open(t, t.TempDir(), aergo.Options{Key: must(keys.New(nil))}), filepath.Join(t.TempDir(), "app.db")
+	must(db.Database("app").Exec("CREATE TABLE note (id TEXT PRIMARY KEY)"))
+	must(workcopy.Checkout(ctx, db, "app", path, workcopy.CheckoutOptions{}))
+	writeSQLiteFile(path, "INSERT INTO note VALUES ('file')")
+
+	attempts := 0
+	submit := func(call repo.Call) (repo.Result, error) {
+		if attempts++; attempts > 1 {
+			return db.Repository().Call(ctx, db.Key(), call)
+		}
+		must(db.Database("app").Exec("INSERT INTO note VALUES ('brief')"))
+		res, err := db.Repository().Call(ctx, db.Key(), call)
+		must(db.Database("app").Exec("DELETE FROM note WHERE id = 'brief'"))
+		return res, err
+	}
+	check(workingcopy.With(ctx, db.Repository(), "main", nil, nil, func(s *workingcopy.Set) error { return s.Named("app").Commit(submit, 0) }))
+	wantValue(t, db.Database("app"), "file", "SELECT group_concat(id) FROM note")
 }

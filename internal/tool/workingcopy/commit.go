@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -122,7 +123,27 @@ func (c *Copy) wasOvertaken(before target) (bool, error) {
 		return false, err
 	}
 	isSame, err := before.Equal(now.Version)
-	return !isSame, err
+	if err != nil || !isSame {
+		return !isSame, err
+	}
+	return c.wasWrittenBetween(before.block, now.block) // the row that the commit has met may be deleted again
+}
+
+// wasWrittenBetween reports whether a transaction after one block, and up to another, has changed the database.
+func (c *Copy) wasWrittenBetween(earlier, later string) (bool, error) {
+	from, err := objectstore.ParseHash(earlier)
+	if err != nil {
+		return false, err
+	}
+	to, err := objectstore.ParseHash(later)
+	if err != nil {
+		return false, err
+	}
+	landed, err := merge.Candidates(c.set.r.Ledger().History(), to, from)
+	if err != nil {
+		return false, err
+	}
+	return slices.ContainsFunc(landed, func(t merge.Candidate) bool { return changesContract(t.Transaction, c.Name) }), nil
 }
 
 func (c *Copy) commitOnto(head target, current bool, submit Submit, take Take) error {
