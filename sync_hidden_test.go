@@ -1,7 +1,9 @@
 package aergo_test
 
 import (
+	"fmt"
 	"net/http"
+	"strings"
 	"testing"
 
 	aergo "github.com/aergo-git/aergo-git"
@@ -51,6 +53,90 @@ func TestAWriteThatCollidesWithAHiddenOneIsAConflict(t *testing.T) {
 				t.Fatal(err)
 			}
 			wantValue(t, o.Database("crm"), c.want, "SELECT n FROM total")
+			o.wantSame(van)
+		})
+	}
+}
+
+// An undecided conflict about its number hides a to-do, so the deletion of its visit does not cascade.
+func TestADeletionDoesNotLeaveAHiddenChildBehind(t *testing.T) {
+	for name, c := range map[string]struct{ before, meanwhile string }{
+		"of a delivered parent": {"SELECT 1", "SELECT 1"},
+		"of a waiting parent":   {"DELETE FROM visit WHERE id = 'b'; INSERT INTO visit VALUES ('b', 'again')", "SELECT 1"},
+		"with a newer conflict": {"SELECT 1", "INSERT INTO todo (visit) VALUES ('a')"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o, resolve := newOffice(t), decideNothing
+			office := o.Database("crm", "foreign_keys = ON")
+			must(office.Exec(`CREATE TABLE visit (id TEXT PRIMARY KEY, note); INSERT INTO visit VALUES ('a', ''), ('b', '');
+				CREATE TABLE todo (id INTEGER PRIMARY KEY, visit REFERENCES visit (id) ON DELETE CASCADE)`))
+			van := o.editor(func(c aergo.Conflict) aergo.Choice { return resolve(c) })
+			crm := van.Database("crm", "foreign_keys = ON")
+			must(office.Exec("INSERT INTO todo (visit) VALUES ('a')"))
+			must(crm.Exec(c.before))
+			must(crm.Exec("INSERT INTO todo (visit) VALUES ('b')"))
+			wantError(t, errorOf(van.Sync(ctx)), aergo.ErrConflict)
+			must(crm.Exec("DELETE FROM visit WHERE id = 'b'"))
+			must(crm.Exec("UPDATE visit SET note = 'later' WHERE id = 'a'"))
+			must(office.Exec(c.meanwhile))
+
+			resolve = aergo.Conflict.KeepBoth
+			synced, err := van.Sync(ctx)
+			wantError(t, err, aergo.ErrConflict)
+			if got := fmt.Sprint(synced.Conflicts); !strings.Contains(got, "a row of todo breaks its foreign key") {
+				t.Fatalf("the conflicts are %s", got)
+			}
+
+			resolve = keepBothOr(aergo.Conflict.TakeTheirs)
+			if leftOut := must(van.Sync(ctx)).LeftOut; len(leftOut) != 1 || !strings.Contains(leftOut[0], "deleted (id='b'") {
+				t.Errorf("left out: %q", leftOut)
+			}
+			wantValue(t, office, "1", "SELECT count(*) FROM todo JOIN visit ON visit.id = visit WHERE visit = 'b'")
+			wantValue(t, office, "later", "SELECT note FROM visit WHERE id = 'a'")
+			o.wantSame(van)
+		})
+	}
+}
+
+func keepBothOr(other func(aergo.Conflict) aergo.Choice) func(aergo.Conflict) aergo.Choice {
+	return func(c aergo.Conflict) aergo.Choice {
+		if c.CanKeepBoth {
+			return c.KeepBoth()
+		}
+		return other(c)
+	}
+}
+
+// A conflict hides the van's status. Its next write changes the status of the office and a waiting visit, and no block has both.
+func TestAWriteOnAVersionThatNoBlockHasIsAConflict(t *testing.T) {
+	for want, side := range map[string]func(aergo.Conflict) aergo.Choice{
+		"later,done,Ulm": aergo.Conflict.TakeOurs,
+		"van,new,Ulm":    aergo.Conflict.TakeTheirs,
+	} {
+		t.Run(want, func(t *testing.T) {
+			o, resolve := newOffice(t), decideNothing
+			must(o.Database("crm").Exec(`CREATE TABLE visit (id INTEGER PRIMARY KEY, note, place);
+				CREATE TABLE tour (id INTEGER PRIMARY KEY, status); INSERT INTO tour VALUES (1, 'old')`))
+			van := o.editor(func(c aergo.Conflict) aergo.Choice { return resolve(c) })
+			crm := van.Database("crm")
+			must(o.Database("crm").Exec("UPDATE tour SET status = 'office'"))
+			must(crm.Exec("UPDATE tour SET status = 'van'"))
+			must(crm.Exec("INSERT INTO visit (note) VALUES ('new')"))
+			wantError(t, errorOf(van.Sync(ctx)), aergo.ErrConflict)
+			must(crm.Exec("BEGIN; UPDATE tour SET status = 'later'; UPDATE visit SET note = 'done'; COMMIT"))
+			must(crm.Exec("UPDATE visit SET place = 'Ulm'"))
+
+			resolve = func(c aergo.Conflict) aergo.Choice {
+				if len(c.Writes) == 1 && strings.Contains(c.Writes[0], "later") {
+					return side(c)
+				}
+				return c.TakeOurs()
+			}
+			if synced, err := van.Sync(ctx); err == nil || synced.Waiting == 0 {
+				t.Fatalf("the colliding write does not stay: %+v, %v", synced, err)
+			}
+			must(van.Sync(ctx))
+			wantValue(t, o.Database("crm"), want, "SELECT status || ',' || note || ',' || place FROM tour, visit")
 			o.wantSame(van)
 		})
 	}

@@ -82,14 +82,36 @@ func (r *Repository) planPush(ctx context.Context, by signer, o MergeOptions) (t
 
 	for done := 0; ; {
 		work, found, err := r.nextStage(ctx, by, total.Target, done)
-		if err != nil || !found {
+		if err != nil {
 			return total, err
 		}
 		stage := o
 		if work.base != open.Source { // the choices were made for another stage
 			stage.resolved = resolutions{}
 		}
-		res, script, err := r.planAccepted(ctx, by, work, stage)
+
+		stuck, err := r.findStuckCommit(ctx, by.record, work, total.Verdicts)
+		if err != nil {
+			return total, err
+		}
+		if choice, isChosen := stuck.choiceAmong(stage.resolved.units); isChosen && !o.DryRun {
+			if err := r.settleStuckCommit(by, work.base, stuck, choice); err != nil {
+				return total, err
+			}
+			done, total.restates = min(done, stuck.position), true
+			continue
+		}
+
+		var res MergeResult
+		var script merge.Script
+		switch {
+		case stuck != nil:
+			res, err = r.stopAtStuckCommit(by.record, work.base, stuck)
+		case found:
+			res, script, err = r.planAccepted(ctx, by, work, stage)
+		default:
+			return total, nil
+		}
 		if err != nil || len(res.Conflicts) > 0 {
 			res.Source, res.Target = work.base, total.Target
 			work.noteEarlierStage(res)
@@ -276,6 +298,7 @@ func (m *MergeResult) addStage(next MergeResult) {
 }
 
 // nextDraftedWork returns the signer's waiting work up to the next steps, from the index from on, that were made before the head.
+// If there are none, it returns all of the work on the head.
 func (r *Repository) nextDraftedWork(by signer, head objectstore.Hash, from int) (work draftedWork, found bool, err error) {
 	steps, err := r.unsentSteps(by)
 	if err != nil {
@@ -291,7 +314,7 @@ func (r *Repository) nextDraftedWork(by signer, head objectstore.Hash, from int)
 		first++
 	}
 	if first >= len(steps) {
-		return work, false, nil
+		return draftedWork{base: head, onto: head, steps: steps}, false, nil
 	}
 	end := first + 1
 	for end < len(steps) && bases[end] == bases[first] {

@@ -134,13 +134,11 @@ func (w draftedWork) withoutSplitUnits(script merge.Script) draftedWork {
 
 // signScript returns the transactions that do on work.onto what a script does, in one list for each request of the work that has any.
 func (r *Repository) signScript(ctx context.Context, by signer, work draftedWork, script merge.Script) (lists [][]sqlcontract.Transaction, err error) {
-	d, err := r.beginTrial(by.record, work.onto)
+	trial, err := r.beginSigningTrial(by, work.onto)
 	if err != nil {
 		return nil, err
 	}
-	defer d.Abort()
-	by.state = d.state
-	trial := &group{draft: &draft{signer: by, Builder: d.Builder}, isTrial: true, queues: true}
+	defer trial.Abort()
 
 	continuesUnit := map[objectstore.Hash]bool{} // by the members that are not the last of their unit
 	for _, step := range work.steps {
@@ -364,6 +362,16 @@ func (r *Repository) beginTrial(rec branch.Record, parent objectstore.Hash) (*dr
 	d.Session().LiftLimits()
 	d.Session().Observe(nil)
 	return d, nil
+}
+
+// beginSigningTrial is beginTrial for new waiting transactions of a signer.
+func (r *Repository) beginSigningTrial(by signer, parent objectstore.Hash) (*group, error) {
+	d, err := r.beginTrial(by.record, parent)
+	if err != nil {
+		return nil, err
+	}
+	by.state = d.state
+	return &group{draft: &draft{signer: by, Builder: d.Builder}, isTrial: true, queues: true}, nil
 }
 
 // replacesActive reports whether a deploy was signed for the first of some versions, or for no version if there is none.

@@ -234,6 +234,8 @@ func (d *Device) syncByLibrary() error {
 func (d *Device) resolve(c aergo.Conflict) aergo.Choice {
 	log.Printf("conflict: %s %q", c, c.Writes)
 	switch {
+	case d.leavesOut(c.Reason):
+		return c.TakeTheirs()
 	case c.CanKeepBoth:
 		return c.KeepBoth()
 	case d.Storage == inPlain && c.Table == "app.counter":
@@ -247,6 +249,17 @@ func (d *Device) resolve(c aergo.Conflict) aergo.Choice {
 	}
 	return c.TakeTheirs()
 }
+
+// leavesOut gives up a write that cannot be merged because it was made while a conflict hid an earlier one. It records that in the log.
+func (d *Device) leavesOut(reason string) bool {
+	isStuck := d.Storage == inPlain && strings.Contains(reason, "while a conflict hid")
+	if isStuck {
+		log.Print(d.leftOutLine())
+	}
+	return isStuck
+}
+
+func (s Setup) leftOutLine() string { return "chooses to leave out a write of " + s.Name }
 
 // keepsOwnValue chooses between two values of the contested cell.
 func (d *Device) keepsOwnValue(own, other any) bool {

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"testing/fstest"
@@ -129,7 +130,7 @@ func (f *fleet) play() {
 	f.check(err)
 	givenUp := tokensIn(choicePattern.FindAllString(string(log), -1))
 	for _, p := range f.all {
-		f.check(p.writer.check(lines, givenUp))
+		f.check(p.writer.check(lines, givenUp, strings.Count(string(log), p.leftOutLine())))
 	}
 	for _, p := range f.devices {
 		f.wantSame(p.Name, f.readReplica(p, head), lines)

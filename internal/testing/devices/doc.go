@@ -9,5 +9,5 @@
 //
 // A writer changes only the rows that it has inserted, so their final values do not depend on the order of delivery. The exceptions are a
 // counter, in which each writer has its own digits, and a contested cell, to which each write appends a token. Only such a token can be
-// given up, and the device records that choice before it makes it.
+// given up, or a write that was made while a conflict hid an earlier one. The device records such a choice before it makes it.
 package devices

@@ -107,6 +107,8 @@ type share struct {
 	rows   map[string]string // the values, by tag
 	count  int
 	tokens []string // in the contested cell
+
+	leftOut int // the acknowledged writes that it lacks
 }
 
 // A Write is one transaction.
@@ -227,16 +229,21 @@ func (t table) delete(tag string) Write {
 	return single(apply, "DELETE FROM %s WHERE tag = '%s'", t.name, tag)
 }
 
-// possibleShares returns the results of the writes. Each one that is in doubt has happened either wholly or not at all.
-func (w *writer) possibleShares() []share {
+// possibleShares returns the results of the writes. Each one that is in doubt has happened either wholly or not at all. So
+// have as many others as choices have left out.
+func (w *writer) possibleShares(leftOut int) []share {
 	shares := []share{{rows: map[string]string{}}}
 	for _, write := range w.writes {
 		if write.findsNoRow {
 			continue
 		}
 		for i, s := range shares {
-			if write.isInDoubt {
-				shares = append(shares, share{rows: maps.Clone(s.rows), count: s.count, tokens: slices.Clone(s.tokens)})
+			lacking := share{rows: maps.Clone(s.rows), count: s.count, tokens: slices.Clone(s.tokens), leftOut: s.leftOut}
+			if !write.isInDoubt {
+				lacking.leftOut++
+			}
+			if lacking.leftOut <= leftOut {
+				shares = append(shares, lacking)
 			}
 			write.apply(&shares[i])
 		}
@@ -269,14 +276,14 @@ func (w *writer) shareIn(lines []string) (share, error) {
 	return s, nil
 }
 
-// check fails unless each acknowledged write is there once. Only the tokens that a choice has given up may be missing.
-func (w *writer) check(lines, givenUp []string) error {
+// check fails unless each acknowledged write is there once. Only the tokens and the number of writes that choices have given up may be missing.
+func (w *writer) check(lines, givenUp []string, leftOut int) error {
 	got, err := w.shareIn(lines)
 	if err != nil {
 		return err
 	}
 	gone := without(givenUp, got.tokens)
-	possible := w.possibleShares()
+	possible := w.possibleShares(leftOut)
 	for _, want := range possible {
 		if maps.Equal(got.rows, want.rows) && got.count == want.count && slices.Equal(got.tokens, without(want.tokens, gone)) {
 			return nil
