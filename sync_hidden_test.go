@@ -142,6 +142,45 @@ func TestAWriteOnAVersionThatNoBlockHasIsAConflict(t *testing.T) {
 	}
 }
 
+// The second visit is counted while a conflict hides the first count, and the third one after the choice. The next conflict joins all
+// commits but the second one, which must not overtake them.
+func TestAWriteThatMissedAHiddenOneStaysBehindJoinedCommits(t *testing.T) {
+	const count = "UPDATE total SET n = n + 1"
+	o, resolve := newOffice(t), decideNothing
+	office := o.Database("crm")
+	must(office.Exec(`CREATE TABLE visit (id INTEGER PRIMARY KEY, note); CREATE TABLE log (line TEXT PRIMARY KEY);
+		CREATE TABLE total (id INTEGER PRIMARY KEY, n INTEGER); INSERT INTO total VALUES (1, 0)`))
+	van := o.editor(func(c aergo.Conflict) aergo.Choice { return resolve(c) })
+	crm := van.Database("crm")
+	must(office.Exec("INSERT INTO visit (note) VALUES ('office')"))
+	for _, statement := range []string{"INSERT INTO log VALUES ('start')", "INSERT INTO visit (note) VALUES ('van')", count} {
+		must(crm.Exec(statement))
+	}
+	wantError(t, errorOf(van.Sync(ctx)), aergo.ErrConflict)
+	must(crm.Exec(count))
+
+	resolve = func(c aergo.Conflict) aergo.Choice {
+		o.isDown.Store(true)
+		return c.KeepBoth()
+	}
+	wantError(t, errorOf(van.Sync(ctx)), aergo.ErrNetwork)
+	must(crm.Exec(count))
+	must(office.Exec("INSERT INTO visit (note) VALUES ('office')"))
+
+	resolve = func(c aergo.Conflict) aergo.Choice {
+		if c.CanKeepBoth {
+			return c.KeepBoth()
+		}
+		return c.Set(c.Theirs["n"].(int64) + c.Ours["n"].(int64) - c.Base["n"].(int64))
+	}
+	o.isDown.Store(false)
+	if synced, err := van.Sync(ctx); err == nil || synced.Waiting != 1 {
+		t.Fatalf("only the colliding write should stay: %+v, %v", synced, err)
+	}
+	must(van.Sync(ctx))
+	wantValue(t, office, "3", "SELECT n FROM total")
+}
+
 // A fetch alone leaves the clone as a crash in the middle of a Sync does.
 func TestAnOfflineSyncMergesWritesThatAnEarlierFetchHasHidden(t *testing.T) {
 	o := newOffice(t)

@@ -19,7 +19,7 @@ import (
 type joinedCommits map[string][]sqlcontract.Header
 
 // beforeStep notes a step if it is such a commit. Before the step that brings them, it adds an empty transaction with the salt of each to the
-// same request.
+// same request. These keep their times, so the request stays before a later commit that needs one of them.
 func (joined joinedCommits) beforeStep(g *group, step merge.ScriptStep) error {
 	h := step.Transaction.Header()
 	if !step.IsSettled() || !mayBeCommit(h) || h.Keyed {
@@ -41,7 +41,7 @@ func (joined joinedCommits) beforeStep(g *group, step merge.ScriptStep) error {
 
 	for _, commit := range commits {
 		q := rowsCall(h.Contract, []byte{}).request()
-		q.Salt, q.Created, q.Expiry = commit.Salt, time.UnixMilli(h.Created), time.UnixMilli(h.Expiry)
+		q.Salt, q.Created, q.Expiry = commit.Salt, time.UnixMilli(commit.Created), time.UnixMilli(commit.Expiry)
 		if err := g.addSigned(q); err != nil {
 			return err
 		}
