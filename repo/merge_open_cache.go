@@ -58,7 +58,7 @@ func (r *Repository) digestOfRefs() (string, error) {
 func (r *Repository) discardConflictsFor(ref string) {
 	isOutdated := isOpenMergeRef(ref) || !strings.HasPrefix(ref, openMergeRefs)
 	if isOutdated && r.conflictFiles != nil {
-		r.conflictFiles.Clear()
+		_ = r.conflictFiles.Clear() // nobody reads an outdated file, and an erasure reports the failure
 	}
 }
 
@@ -146,7 +146,7 @@ func (c conflictCache) write(ctx context.Context, p resumedPlan, res MergeResult
 	stored.Input, stored.Time = c.inputOf(ctx, p), r.ledger.Now().UnixMilli()
 	stored.Choices, stored.Details = p.cells, details
 	if err := r.conflictFiles.Write(c.fileName(), stored); err != nil {
-		r.conflictFiles.Clear()
+		_ = r.conflictFiles.Clear() // the checksum reveals an incomplete file
 	}
 	r.discardOutdatedConflicts() // a ref may have changed during the plan
 }

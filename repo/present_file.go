@@ -39,11 +39,16 @@ func (r *Repository) readPresentFile() (*presentfile.File, error) {
 }
 
 // discardPresentFile deletes the file, because it may have values that were dropped or erased. Only Close writes it, so once is enough.
-// After a failure, Close tries again.
+// After a failure, Close tries again, and an erasure reports it.
 func (r *Repository) discardPresentFile() {
-	if !r.presents.isFileDiscarded.Swap(true) {
-		_ = os.RemoveAll(r.presentPath())
+	if !r.presents.isFileDiscarded.Load() {
+		_ = r.removePresentFile()
 	}
+}
+
+func (r *Repository) removePresentFile() error {
+	r.presents.isFileDiscarded.Store(true)
+	return os.RemoveAll(r.presentPath())
 }
 
 // updatePresentFile writes the blocks in memory to the file. If there are no new ones, it deletes a file that is damaged or outdated, as

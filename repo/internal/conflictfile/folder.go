@@ -86,12 +86,16 @@ func (f *Folder) Write(name string, value any) error {
 }
 
 // Clear deletes all files. It is cheap to repeat. After a failure, the next call tries again.
-func (f *Folder) Clear() {
+func (f *Folder) Clear() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if !f.isEmpty {
-		f.isEmpty = f.isLinked() || os.RemoveAll(f.path) == nil
+	if !f.isEmpty && !f.isLinked() {
+		if err := os.RemoveAll(f.path); err != nil {
+			return err
+		}
 	}
+	f.isEmpty = true
+	return nil
 }
 
 // KeepOnly deletes the files whose names do not begin with a prefix. It asks for the prefix only if there are files.

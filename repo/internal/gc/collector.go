@@ -18,6 +18,8 @@ type Config struct {
 	Ledger   *ledger.Ledger
 	Files    *files.Store
 	Pipeline *commit.Pipeline
+	// DropCaches deletes the files that cache rows outside the store. An erasure is not complete until it has succeeded.
+	DropCaches func() error
 
 	// The following paths are empty for a repository in memory.
 	FailureFile string // keeps the errors of background work for the next process
@@ -30,6 +32,7 @@ type Collector struct {
 	files      *files.Store
 	pipeline   *commit.Pipeline
 	derivedDir string
+	dropCaches func() error
 
 	failures   func() *health.Board // reads Config.FailureFile when it is first needed
 	background sync.WaitGroup
@@ -55,7 +58,7 @@ func New(c Config) *Collector {
 		}
 		return health.InFile(c.FailureFile)
 	})
-	return &Collector{ledger: c.Ledger, files: c.Files, pipeline: c.Pipeline, derivedDir: c.DerivedDir, failures: failures}
+	return &Collector{ledger: c.Ledger, files: c.Files, pipeline: c.Pipeline, derivedDir: c.DerivedDir, dropCaches: c.DropCaches, failures: failures}
 }
 
 // AfterBlock starts the background work that a new block makes due. It does not block. A server may never call Close, so this is

@@ -163,6 +163,10 @@ func (c *Collector) erase() error {
 			}
 		}
 	}
+	if err := c.dropCaches(); err != nil {
+		return err
+	}
+
 	batch := c.ledger.Store().NewBatch()
 	defer batch.Close()
 	if err := request.Drop(c.ledger, batch, ids...); err != nil {
