@@ -35,9 +35,10 @@ type conflict struct {
 	Chosen              jsonview.Choice // by a request that waits; Take is "null" for NULL
 
 	// Only for a conflict about a whole transaction or import:
-	By        *author
-	MayAccept bool       // it can be merged with its loss
-	Rows      []conflict // some of the rows concerned
+	By         *author
+	MayAccept  bool       // it can be merged with its loss
+	IfAccepted string     // what that would do, if it is more than to accept a loss
+	Rows       []conflict // some of the rows concerned
 }
 
 // A side is what one branch has in a cell or row.
@@ -93,7 +94,7 @@ func (v *visit) conflictsOf(c Change, list []repo.Conflict, sides conflictSides)
 
 func (v *visit) unitConflict(c Change, open repo.Conflict, sides conflictSides) (shown conflict, err error) {
 	kind := merge.FindingKind(open.Kind)
-	shown = conflict{Problem: unitProblems[kind], Technical: open.Text, MayAccept: kind.MayAccept()}
+	shown = conflict{Problem: unitProblems[kind], Technical: open.Text, MayAccept: open.MayAccept(), IfAccepted: open.IfAccepted}
 	if shown.Problem == "" {
 		shown.Problem = "Not all of it can be merged."
 	}

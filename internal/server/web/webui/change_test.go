@@ -112,6 +112,17 @@ func TestOpenConflictsHideNoLoss(t *testing.T) {
 	s.expect("/shop/compare/main...work", ">1 conflict<", "<b>Nice</b>", "✗ 1 change would be left out", "<del>2</del> → <ins>42</ins>")
 }
 
+func TestAConflictOffersToFollowAChangedKey(t *testing.T) {
+	tier.Slow(t)
+	s, ctx, alice := openForReview(t), t.Context(), keyOf("alice")
+	s.replacesList("main", "id,town,n\n1,Lyon,1\n")
+	sure(s.CreateBranch("work", "main", alice, false))
+	sure(s.Exec(ctx, alice, "work", "UPDATE list.list SET n = n + 1 WHERE id = 1"))
+	sure(s.Exec(ctx, alice, "", "UPDATE list.list SET id = 7 WHERE id = 1"))
+
+	s.expect("/shop/compare/main...work", "Leave this change out", "Merge it and change its rows under their new keys")
+}
+
 func TestAMergeWithANewColumnIsShownAndRevertedAsAWhole(t *testing.T) {
 	tier.Slow(t)
 	s, alice := openForReview(t), keyOf("alice")
