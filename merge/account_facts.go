@@ -108,14 +108,15 @@ func (l *accountLedger) ruledCells(contract, name string) (map[int]bool, error) 
 	return ruled, nil
 }
 
-// isMigrated tells whether one side has changed the columns of a table of the result, or has converted its values with a MIGRATION block.
+// isMigrated tells whether one side has dropped or changed a column of a table of the result, or has converted its values with a MIGRATION
+// block. So it is if both sides have added other columns, because these then have other places in the result.
 func (l *accountLedger) isMigrated(contract string, t *sqlcontract.Table) (bool, error) {
 	if err := l.readStates(); err != nil {
 		return false, err
 	}
 	for _, state := range l.states {
 		other, err := l.judge.tableIn(state.Root(), contract, t.StoredAs())
-		if err != nil || !account.SameColumns(t, other) {
+		if err != nil || !account.Extends(t, other) {
 			return true, err
 		}
 		if isAlike, err := storeAlike(t, other); err != nil || !isAlike {
@@ -129,14 +130,14 @@ func (l *accountLedger) isMigrated(contract string, t *sqlcontract.Table) (bool,
 	return false, nil
 }
 
-// storeAlike tells whether two tables with the same columns give them the same places in a row. A dropped column keeps its place.
-func storeAlike(a, b *sqlcontract.Table) (bool, error) {
-	cells := slices.Repeat([]any{"no default"}, len(a.Values))
-	first, err := a.AppendRow(nil, cells)
+// storeAlike tells whether a table gives the columns of one that it extends the same places in a row. A dropped column keeps its place.
+func storeAlike(later, earlier *sqlcontract.Table) (bool, error) {
+	cells := slices.Repeat([]any{"no default"}, len(earlier.Values))
+	first, err := later.AppendRow(nil, cells)
 	if err != nil {
 		return false, err
 	}
-	second, err := b.AppendRow(nil, cells)
+	second, err := earlier.AppendRow(nil, cells)
 	return slices.Equal(first, second), err
 }
 

@@ -21,6 +21,7 @@ type lineCommit struct {
 	original objectstore.Hash // the transaction that it restates, or itself
 
 	isCopy, isShared bool // see plainmerge.Commit
+	header           sqlcontract.Header
 }
 
 // addHistories gives the input of a merge the histories of the target and of a source since a merge base.
@@ -145,7 +146,8 @@ func (j *judge) commitsOn(f *file, line []branch.Block, base, other objectstore.
 				continue
 			}
 
-			c := lineCommit{block: b.ID, position: position, original: by.originalID(), isCopy: by.restores() && !by.header.IsRevert()}
+			c := lineCommit{block: b.ID, position: position, original: by.originalID(), header: by.header}
+			c.isCopy = by.restores() && !by.header.IsRevert()
 			if by.header.Contract == f.name {
 				if c.isShared, err = hasOnlyFirstRun(inOther, inBase, c.original); err != nil {
 					return nil, err
@@ -178,6 +180,9 @@ func (j *judge) withVersions(f *file, commits []lineCommit) (list []plainmerge.C
 			return nil, err
 		}
 
+		if commit.Moves, err = j.recordedMoves(c); err != nil {
+			return nil, err
+		}
 		if c.isCopy {
 			if commit.Original, err = j.firstVersions(f, c.original); err != nil {
 				return nil, err
@@ -192,6 +197,19 @@ func (j *judge) withVersions(f *file, commits []lineCommit) (list []plainmerge.C
 		list = append(list, commit)
 	}
 	return list, nil
+}
+
+// recordedMoves returns plainmerge.Commit.Moves.
+func (j *judge) recordedMoves(c lineCommit) (map[string][]byte, error) {
+	change, err := j.guard.facts.claimed(location{c.block, c.position}, c.header)
+	if change == nil {
+		return nil, err
+	}
+	moves := map[string][]byte{}
+	for _, row := range change.Moved() {
+		moves[string(row.From)] = row.To
+	}
+	return moves, nil
 }
 
 // firstVersions returns a commit as its author has made it, or nil if this replica lacks that block.

@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/rowtrace"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -182,6 +183,11 @@ func (p Plain) Call(c *plaindb.Comparison, owner *txlock.Owner, signed func(id o
 		return call, false, err
 	}
 	call = p.callOf(step)
+	if fits {
+		if call.claims.Rows, err = rowtrace.ClaimOfPlain(p.key.Contract, c.Moves(), step.Rows); err != nil {
+			return call, false, err
+		}
+	}
 	isNewTeamTable, err := p.makesTeamTable(c.Old, call)
 	if err != nil {
 		return call, false, err

@@ -9,13 +9,14 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
 
-// Written notes where statements have written, so that a Comparison need not read the rest. It has no values, so a rollback does not concern it.
+// Written notes where statements have written, so that a Comparison need not read the rest. It has no values, so a rollback concerns only its log.
 type Written struct {
 	of      *Schema
 	schema  bool
 	removes bool                    // a row was updated or deleted
 	whole   map[string]bool         // by folded name: tables in which any row may have changed
 	rows    map[string]*writtenRows // by name
+	log     writeLog
 }
 
 type writtenRows struct {
@@ -38,6 +39,7 @@ func (w *Written) Table(name string) { w.schema, w.whole[aergosql.Fold(name)] = 
 // Row notes the change that the preupdate hook reports.
 func (w *Written) Row(ch *sqlite.Change) {
 	if w.removes = w.removes || ch.Op != sqlite.Insert; len(w.whole) > 0 && w.whole[aergosql.Fold(ch.Table)] {
+		w.log.lose()
 		return
 	}
 	rows := w.rows[ch.Table]
@@ -45,6 +47,7 @@ func (w *Written) Row(ch *sqlite.Change) {
 		rows = &writtenRows{rowReader: rowReader{Table: w.of.Table(ch.Table)}}
 		w.rows[ch.Table] = rows
 	}
+	w.log.add(&rows.rowReader, ch)
 	if rows.Table == nil || ch.Op != sqlite.Insert && !rows.add(ch.OldRowid, ch.Old) || ch.Op != sqlite.Delete && !rows.add(ch.NewRowid, ch.New) {
 		w.whole[aergosql.Fold(ch.Table)] = true
 	}

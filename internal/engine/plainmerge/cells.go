@@ -165,9 +165,9 @@ func (m *merger) mergeCell(t *table, e *entry, key []byte, i int, rows [3]row) a
 	return m.chooseCell(e, t.cellConflict(key, i, rows))
 }
 
-// isEditOfOldKey tells whether one side has written a cell of a row whose key only the other one has changed.
+// isEditOfOldKey tells whether one side has written a cell of a row whose key only the other one seems to have changed.
 func (t *table) isEditOfOldKey(e *entry, rows [3]row, i int) bool {
-	if e.keyFrom == base || e.hasTwoKeys || t.backfilled[i] {
+	if e.keyFrom == base || e.hasTwoKeys || e.isMoveRecorded || t.backfilled[i] {
 		return false
 	}
 	return !sameCell(rows[base][i], rows[opposite(e.keyFrom)][i]) && !sameCell(rows[ours][i], rows[theirs][i])

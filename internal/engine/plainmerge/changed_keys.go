@@ -1,6 +1,7 @@
 package plainmerge
 
 import (
+	"bytes"
 	"errors"
 	"maps"
 	"slices"
@@ -11,6 +12,7 @@ import (
 
 // Package infer tells which rows have probably changed their keys. This file makes one entry of such a row, if the other side has used it.
 // After a reload, another row can have the same values and rowid, so the merge asks before an edit or a new child follows to the new key.
+// An edit follows without a question if the signer of the commit has recorded the change.
 
 // joinChangedKeys gives the rows of the base the rows that the sides have under other keys.
 func (m *merger) joinChangedKeys(t *table) error {
@@ -101,18 +103,18 @@ func (m *merger) findSuccessors(t *table, side int) (map[*entry]*entry, error) {
 	}
 
 	changes := infer.KeyChanges(t.evidenceOf(old, base), t.evidenceOf(new, side))
-	if t.KeyIsRowid() { // applications often save a row by inserting it again, so this alone is no reason to dispute a deletion
-		used = filter(used, func(key string) bool { return !old[key].isDeletedBy(opposite(side)) })
-	}
-	newKeys, err := m.newKeys(t, side, used, changes)
+	newKeys, isRecorded, err := m.newKeys(t, side, used, changes)
 	if err != nil {
 		return nil, err
+	}
+	if t.KeyIsRowid() { // applications often save a row by inserting it again, so a guess is no reason to dispute a deletion
+		used = filter(used, func(key string) bool { return isRecorded[key] || !old[key].isDeletedBy(opposite(side)) })
 	}
 
 	successors := map[*entry]*entry{}
 	for _, key := range used {
 		if next := new[newKeys[key]]; next != nil && newKeys[key] != key {
-			successors[old[key]] = next
+			successors[old[key]], old[key].isMoveRecorded = next, isRecorded[key]
 			delete(old, key)
 			delete(new, newKeys[key])
 		}
@@ -156,46 +158,63 @@ func (m *merger) keysUsedBy(t *table, side int, entries map[string]*entry) (keys
 }
 
 // newKeys returns the keys that some rows of the base have on a side. changes compares that side with the base. Its commits tell more,
-// because a row may have been edited before or after the change of its key.
-func (m *merger) newKeys(t *table, side int, keys []string, changes []infer.KeyChange) (map[string]string, error) {
-	newKeys, isCertain := map[string]string{}, map[string]bool{}
+// because a row may have been edited before or after the change of its key. isRecorded has the old keys whose new ones are no guess.
+func (m *merger) newKeys(
+	t *table, side int, keys []string, changes []infer.KeyChange,
+) (newKeys map[string]string, isRecorded map[string]bool, err error) {
+	followed, isRecorded, err := m.followKeys(t, side, keys)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	newKeys = maps.Clone(followed)
 	for _, change := range changes {
-		if change.Evidence != infer.Unknown {
-			newKeys[change.From[0]] = change.To[0]
-			isCertain[change.From[0]] = change.Evidence == infer.Equal && !t.KeyIsRowid()
+		from := change.From[0]
+		_, isFollowed := followed[from]
+		isCertain := change.Evidence == infer.Equal && !t.KeyIsRowid() && !isRecorded[from]
+		if isCertain || change.Evidence != infer.Unknown && !isFollowed {
+			newKeys[from] = change.To[0]
 		}
 	}
 	for _, key := range keys {
 		if chosen, isKnown := m.Earlier.keys[baseRow{t.Name, key}]; isKnown && side == ours {
-			newKeys[key], isCertain[key] = chosen, true
+			newKeys[key], isRecorded[key] = chosen, false
 		}
 	}
-	keys = filter(keys, func(key string) bool { return !isCertain[key] })
-	if len(keys) == 0 {
-		return newKeys, nil
-	}
+	return newKeys, isRecorded, nil
+}
 
+// followKeys follows some keys of the base through the commits of a side. It returns the last key of each row that one of them has removed.
+func (m *merger) followKeys(t *table, side int, keys []string) (last map[string]string, isRecorded map[string]bool, err error) {
 	commits, err := m.histories[side].Commits()
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	origins := map[string]string{} // by the key that each row has so far
 	for _, key := range keys {
 		origins[key] = key
 	}
+
+	last, isRecorded = map[string]string{}, map[string]bool{}
 	for i := range commits {
 		removed, err := t.keysRemovedBy(side, &commits[i])
 		if err != nil && !errors.Is(err, wire.ErrErased) { // nobody can compare an erased row
-			return nil, err
+			return nil, nil, err
 		}
+		arrived := map[string]string{} // a row may take the key that another one leaves
 		for from, to := range removed {
-			if origin, isFollowed := origins[from]; isFollowed {
-				delete(origins, from)
-				origins[to], newKeys[origin] = origin, to
+			origin, isFollowed := origins[from]
+			if !isFollowed {
+				continue
 			}
+			_, hasMovedBefore := last[origin]
+			isRecorded[origin] = commits[i].Moves != nil && to != from && (!hasMovedBefore || isRecorded[origin])
+			delete(origins, from)
+			arrived[to], last[origin] = origin, to
 		}
+		maps.Copy(origins, arrived)
 	}
-	return newKeys, nil
+	return last, isRecorded, nil
 }
 
 // keysRemovedBy returns the new key for each one that a commit has removed. A deleted row keeps its key, under which it may come back.
@@ -217,6 +236,17 @@ func (t *table) keysRemovedBy(side int, c *Commit) (map[string]string, error) {
 	for _, r := range removed {
 		keys[r.Key] = r.Key
 	}
+	if c.Moves != nil && len(new) > 0 {
+		prefix := t.formIn(side, c.After).Prefix
+		for end, r := range old {
+			newEnd, hasMoved := bytes.CutPrefix(c.Moves[string(prefix)+end], prefix)
+			if moved := new[string(newEnd)]; hasMoved && moved != nil {
+				keys[t.keyID(r)] = t.keyID(moved)
+			}
+		}
+		return keys, nil
+	}
+
 	for _, change := range infer.KeyChanges(removed, onlyIn(new, old)) {
 		if change.Evidence != infer.Unknown {
 			keys[change.From[0]] = change.To[0]

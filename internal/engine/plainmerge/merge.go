@@ -68,6 +68,9 @@ type Commit struct {
 	IsShared bool // the other side has it too
 
 	Original *Commit // of a copy; nil if this replica lacks it
+
+	// Moves has the new state keys of all rows whose keys it has changed, by their old ones. It is nil unless its signer has recorded them.
+	Moves map[string][]byte
 }
 
 func (c *Commit) isMigration() bool { return c.Before.Source != c.After.Source }

@@ -195,6 +195,9 @@ func followsRelative(d *departure) (bool, error) {
 
 // hasUnknownIdentity applies if no fact tells which row of the target or the result is that of the source.
 func hasUnknownIdentity(d *departure) (bool, error) {
+	if isShifted, err := d.isShiftedInFile(); err != nil || isShifted {
+		return false, err
+	}
 	holder := d.lives.Holder(d.keys[Target])
 	sharesKey := d.life != nil && d.life.SharesKey || holder != nil && holder != d.life
 	isInferred := d.involves(func(t *Transaction) bool { return d.inferred[t] })

@@ -124,3 +124,26 @@ func (r *row) mayHaveMovedInFile() (bool, error) {
 	}
 	return len(changing(r.session, wholeRow)) > 0, nil
 }
+
+// isShiftedInFile tells whether a commit is known to have given the key of the row to another one, and none inserts or deletes the row.
+// A merge of files takes such a move for an update.
+func (r *row) isShiftedInFile() (bool, error) {
+	if !r.isInFile() || r.life == nil || r.isUnknown {
+		return false, nil
+	}
+	isShifted := false
+	for _, s := range slices.Concat(r.life.Steps, r.target) {
+		if s.From == nil || s.To == nil {
+			return false, nil
+		}
+		if !s.Moves() {
+			continue
+		}
+		change, err := s.By.Change()
+		if err != nil {
+			return false, err
+		}
+		isShifted = isShifted || change.After(s.From) != nil
+	}
+	return isShifted, nil
+}

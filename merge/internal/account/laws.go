@@ -162,6 +162,9 @@ func (r *row) checkUnchanged(cell int) *departure {
 		return nil
 	}
 	by := lastAuthor(changing(r.session, cell))
+	if by == nil { // the cell has stayed under a key that the row has left
+		by = lastAuthor(changing(r.source, wholeRow))
+	}
 	if same(result[cell], cellOf(r.cells[Base], cell)) {
 		return r.overwrite(cell, by)
 	}
@@ -266,8 +269,11 @@ func (r *row) mayBeOnTarget(t *Transaction, cell int) (bool, error) {
 // manner returns the ways in which the statements of a transaction assign a cell.
 func (r *row) manner(t *Transaction, cell int) (sqltype.Manner, error) {
 	program, table, err := r.tableFor(t)
-	if err != nil || !SameColumns(table, r.table.Table) {
+	if err != nil || !Extends(r.table.Table, table) {
 		return sqltype.Computes, err
+	}
+	if cell >= len(table.Values) { // the column is newer than the statements
+		return 0, nil
 	}
 	return program.Manner(table.Name, table.Columns[table.Values[cell]].Name), nil
 }

@@ -18,7 +18,7 @@ type Merge struct {
 type Ledger interface {
 	// Row returns the value under a state key, or nil.
 	Row(at State, key []byte) ([]byte, error)
-	// Table returns a table by its stored name. It is nil if the states have other columns, or a migration lies between them.
+	// Table returns a table by its stored name. It is nil if a migration lies between the states, unless that has only added or renamed columns.
 	Table(contract, table string) (*Table, error)
 	// TargetWrites returns the transactions that have written under a key on the target since the base, oldest first.
 	TargetWrites(key []byte) ([]*Transaction, error)
@@ -36,7 +36,7 @@ const (
 	Result
 )
 
-// A Table has the same columns in all states.
+// A Table is that of the result, and can read the rows of all states.
 type Table struct {
 	*sqlcontract.Table
 	Program *facts.Program // has its contract and the triggers

@@ -200,7 +200,7 @@ func (r *row) readSource() (isComparable bool, err error) {
 	for _, s := range r.life.Steps {
 		if s.By.isOwed() {
 			_, table, err := r.tableFor(s.By)
-			if err != nil || !SameColumns(table, r.table.Table) {
+			if err != nil || !Extends(r.table.Table, table) {
 				return false, err
 			}
 		}
@@ -226,15 +226,16 @@ func (r *row) tableFor(t *Transaction) (*facts.Program, *sqlcontract.Table, erro
 	return program, program.Contract.TableStoredAs(r.table.StoredAs()), nil
 }
 
-// SameColumns tells whether two versions of a table store their rows alike. It is false if one of them is nil.
-func SameColumns(a, b *sqlcontract.Table) bool {
-	if a == nil || b == nil {
+// Extends tells whether a version of a table has the columns of an earlier one, and perhaps more after them. It is false if one of them is nil.
+func Extends(later, earlier *sqlcontract.Table) bool {
+	if later == nil || earlier == nil || len(later.Values) < len(earlier.Values) {
 		return false
 	}
-	isSame := func(x, y sqlcontract.Column) bool {
+	isSame := func(i, j int) bool {
+		x, y := later.Columns[i], earlier.Columns[j]
 		return x.StoredAs() == y.StoredAs() && x.Type == y.Type && same(x.StoredDefault(), y.StoredDefault())
 	}
-	return a == b || slices.Equal(a.Key, b.Key) && slices.Equal(a.Values, b.Values) && slices.EqualFunc(a.Columns, b.Columns, isSame)
+	return slices.EqualFunc(later.Key, earlier.Key, isSame) && slices.EqualFunc(later.Values[:len(earlier.Values)], earlier.Values, isSame)
 }
 
 // isMovedBy tells whether a side has the row under another key than its first one.

@@ -38,16 +38,20 @@ func (f *follower) addChanges(from, to rowset.Log) error {
 		if err != nil {
 			return err
 		}
-		var w sqlcontract.RowWrite
-		if len(c.Old) > 0 {
-			w.OldKey = c.Key
-		}
-		if len(c.New) > 0 {
-			w.NewKey = c.Key
-		}
-		f.add(w, false)
+		f.addChange(c)
 	}
 	return nil
+}
+
+func (f *follower) addChange(c rowset.Change) {
+	var w sqlcontract.RowWrite
+	if len(c.Old) > 0 {
+		w.OldKey = c.Key
+	}
+	if len(c.New) > 0 {
+		w.NewKey = c.Key
+	}
+	f.add(w, false)
 }
 
 func (f *follower) addStatement(writes []sqlcontract.RowWrite) {

@@ -208,6 +208,9 @@ func (c *Conn) run(t Target, s *statement) (res Result, err error) {
 	if c.refusedRows != nil {
 		res, err = Result{}, errors.Join(c.refusedRows, s.Reset())
 	}
+	if err != nil && c.written != nil {
+		c.written.Undone()
+	}
 	if fault.IsOverBudget(err) { // the statement may have left a part of its changes
 		err = errors.Join(err, c.conn.Rollback())
 	}

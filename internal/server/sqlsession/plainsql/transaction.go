@@ -234,6 +234,9 @@ func (c *Conn) control(t Target, s *statement) (res Result, err error) {
 		c.savepoints = c.savepoints[:at]
 	case "SAVEPOINT ROLLBACK":
 		c.savepoints = c.savepoints[:at+1]
+		if c.written != nil {
+			c.written.Undone()
+		}
 	}
 	return res, nil
 }
