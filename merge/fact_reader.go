@@ -27,6 +27,8 @@ type factReader struct {
 	programs facts.Programs
 	known    map[location]*facts.Change
 	reached  location // the transaction that the session's Rerun would run next
+
+	needsOrder bool // of the writes, which only a second run tells
 }
 
 func newFactReader(g *Guard) *factReader {
@@ -83,6 +85,13 @@ func (f *factReader) derive(at location, t sqlcontract.Transaction) (*facts.Chan
 	list = slices.DeleteFunc(onlyData(list), isFee)
 	if needsLog, err := program.NeedsLog(list); err != nil || !needsLog {
 		return nil, err
+	}
+
+	if !f.needsOrder {
+		change, err := facts.Derive(program, list)
+		if err != nil || change != nil {
+			return change, err
+		}
 	}
 
 	log, err := f.runAgain(at, t)

@@ -65,6 +65,7 @@ func (s ScriptStep) IsSettled() bool {
 func (p *Planner) Restate(ctx context.Context, s *sqlcontract.Session, in Restating) (Script, error) {
 	s.LiftLimits()
 	p.watch(s)
+	p.judge.guard.facts.needsOrder = true // restated writes keep it
 	steps, err := p.judge.prepare(in.Picks, nil)
 	if err != nil {
 		return Script{}, err
@@ -93,6 +94,10 @@ func (p *Planner) Restate(ctx context.Context, s *sqlcontract.Session, in Restat
 		if err := r.endSparing(e); err != nil {
 			return Script{}, err
 		}
+	}
+
+	if err := r.listClearedReferences(); err != nil {
+		return Script{}, err
 	}
 
 	isMerge := !p.terms.Source.IsZero()

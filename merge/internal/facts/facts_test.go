@@ -87,6 +87,23 @@ func TestOnlyAmbiguousListsNeedASecondRun(t *testing.T) {
 	}
 }
 
+func TestAProgramTellsTheWritersIfEachTableHasOneKind(t *testing.T) {
+	sale := sqlcontract.RowChange{Key: key("sale", 1), New: row("sale", 1, 40)}
+	total := sqlcontract.RowChange{Key: key("customer", 1), Old: row("customer", 0, 0, 0), New: row("customer", 0, 40, 40)}
+	list := []sqlcontract.RowChange{total, sale}
+
+	const sells = "INSERT INTO sale VALUES (1, 1, 40);"
+	change := must(facts.Derive(facts.Programs{}.Of(shop, sells), list))
+	if change == nil || change.IsInferred || !change.After(total.Key).IsIndirect() || change.After(sale.Key).IsIndirect() {
+		t.Errorf("the change is %+v", change)
+	}
+	for _, doubt := range []string{"UPDATE customer SET credit = 0;", "UPDATE sale SET id = 1;", "CALL recount();"} {
+		if change := must(facts.Derive(facts.Programs{}.Of(shop, sells+doubt), list)); change != nil {
+			t.Errorf("%s leaves no doubt", doubt)
+		}
+	}
+}
+
 func TestALogTellsRowsApartInASwap(t *testing.T) {
 	move := func(from, to, size int64) sqlcontract.RowWrite {
 		return sqlcontract.RowWrite{OldKey: key("shelf", from), Old: row("shelf", size), NewKey: key("shelf", to), New: row("shelf", size)}

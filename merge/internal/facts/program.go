@@ -5,6 +5,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
+	"github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -15,7 +16,8 @@ const anyManner = sqltype.Sets | sqltype.Derives | sqltype.Adds | sqltype.Comput
 type Program struct {
 	Contract *sqlcontract.Contract
 
-	own, triggers sqltype.Writes // nil if they are unknown
+	own, triggers   sqltype.Writes // nil if they are unknown
+	hasUnboundCalls bool           // its ad-hoc statements call actions, whose writes own lacks
 }
 
 // Programs is a cache of programs.
@@ -38,6 +40,7 @@ func (cache Programs) Of(c *sqlcontract.Contract, action string) *Program {
 	} else {
 		p.triggers = cache.Of(c, "").triggers
 		p.own = bind(c, statementsOf(c, action, map[string]bool{}))
+		p.hasUnboundCalls = sqlcontract.IsTyped(action) && statement.Parse(action).Calls
 	}
 	cache[name] = p
 	return p
