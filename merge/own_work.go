@@ -36,6 +36,7 @@ type ownWork struct {
 	otherCopies map[copiedTable]rowCounts                  // cache of lastCopies
 	declined    *bool                                      // the result of hasDeclined; nil until it is known
 	settled     settledRows                                // nil until it is read
+	restated    map[objectstore.Hash]bool                  // cache of restatedOnSource
 
 	formerValues map[referredColumns]formerValues // cache of formerValuesOf
 }

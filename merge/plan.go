@@ -63,6 +63,9 @@ type Decision struct {
 	Findings []Finding
 	// Listed has the losses that only a careful merge minds.
 	Listed []Finding
+	// IsSettled tells that the source has seen all work of the target, and has left none out. Its rows are then the right result, so a
+	// merge by cell is better than a question.
+	IsSettled bool
 }
 
 // Replays tells whether the replay can be signed as it is.
@@ -84,6 +87,7 @@ type Planner struct {
 
 	hasRestored bool // restating has kept the choices of the source
 	hasRetry    bool // see judge.isRetry
+	isSettled   bool // see Decision.IsSettled
 }
 
 // NewPlanner returns a planner that watches the next call of Automatic, Picks or Consistent with past. It reads the source through
@@ -124,7 +128,7 @@ func (p *Planner) Decide(s *sqlcontract.Session, part objectstore.Hash, outcomes
 		return p.decideAdoption(s, *adoption), nil
 	}
 
-	d := Decision{Findings: losses, Listed: listed}
+	d := Decision{Findings: losses, Listed: listed, IsSettled: p.isSettled && !p.terms.Restart}
 	if departure != nil {
 		d.Findings = slices.Insert(losses, 0, *departure)
 	}

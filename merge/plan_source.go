@@ -78,6 +78,7 @@ func (p *Planner) compareRows(s *sqlcontract.Session, source branch.Block, outco
 		}
 		all = !leftOut
 	}
+	p.isSettled = all
 	if all && !sameOrder && source.ID != p.terms.Source {
 		return &Finding{Kind: Differs, Text: "the source has merged " + p.terms.Target + ", and is too large to check that a replay gives its rows"}, nil
 	}

@@ -36,7 +36,7 @@ func TestPlantedBugs(t *testing.T) {
 	}
 
 	testscript.Run(t, testscript.Params{Dir: "testdata/planted", Setup: func(e *testscript.Env) error {
-		e.Setenv("PATH", bin)
+		e.Setenv("PATH", bin+string(os.PathListSeparator)+os.Getenv("PATH"))
 		e.Setenv("AERGO_KEYS", filepath.Join(e.WorkDir, "keys"))
 		return nil
 	}})

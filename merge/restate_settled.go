@@ -66,7 +66,25 @@ func (w *ownWork) settledOnSource() (settledRows, error) {
 		settled[key] = settledBy{}
 	}
 	w.settled = settled
+	if err := w.followMoves(settled); err != nil {
+		return nil, err
+	}
 	return settled, w.followRebuilds(settled)
+}
+
+// followMoves adds the keys to which the source has moved settled rows. A choice belongs to its row, whatever key that gets.
+func (w *ownWork) followMoves(settled settledRows) error {
+	onSource := newOwnWork(w.past.seenFrom(w.source), w.guard, w.past.Target, false)
+	for key, by := range maps.Clone(settled) {
+		moved, err := onSource.movedTo([]byte(key))
+		if err != nil {
+			return err
+		}
+		if _, isSettled := settled[string(moved)]; moved != nil && !isSettled {
+			settled[string(moved)] = by
+		}
+	}
+	return nil
 }
 
 // keepLeftOut removes the rows of the edits that the source has left out, because the target keeps these. A row stays settled if the choice
@@ -252,6 +270,9 @@ func (w *ownWork) seenAndPresent(row Row) (seen, present []any, err error) {
 		return nil, nil, err
 	}
 	if seen, err = w.rowIn(base, row); err != nil {
+		return nil, nil, err
+	}
+	if seen, err = w.withPickedWrites(seen, row); err != nil {
 		return nil, nil, err
 	}
 	present, err = w.rowIn(head, row)

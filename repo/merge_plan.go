@@ -148,6 +148,12 @@ func (r *Repository) mergePlanned(ctx context.Context, by signer, from objectsto
 	}
 
 	o.contained = res.contained
+	ways, err := r.waysWithoutQuestion(ctx, by, res, at, o, other)
+	if err != nil {
+		return res, err
+	}
+	other.Ways = ways
+
 	var refusal error // of the merge by cell
 	for _, way := range other.Ways {
 		switch way {
@@ -169,6 +175,19 @@ func (r *Repository) mergePlanned(ctx context.Context, by signer, from objectsto
 		}
 	}
 	return res, r.stopError(other, by, res.Source, refusal)
+}
+
+// waysWithoutQuestion puts a merge by cell before restating, if that would ask about work which the source has settled.
+func (r *Repository) waysWithoutQuestion(ctx context.Context, by signer, first MergeResult, at time.Time, o MergeOptions, d *detour) ([]merge.Way, error) {
+	if !d.IsSettled || o.resumes || !slices.Equal(d.Ways, []merge.Way{merge.Restate}) {
+		return d.Ways, nil
+	}
+	o.DryRun = true
+	restated, _, err := r.planRestating(ctx, by, first, nil, at, o)
+	if err != nil || len(restated.Conflicts) == 0 {
+		return d.Ways, err
+	}
+	return []merge.Way{merge.ByCell, merge.Restate}, nil
 }
 
 // triesNextWay tells whether the result of a merge by cell leaves the merge to another way, or to a stop.

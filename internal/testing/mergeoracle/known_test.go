@@ -24,9 +24,7 @@ var knownShopFailures = map[uint64]string{
 	101: "merge",
 	103: "merge plain",
 	132: "reverse",
-	155: "merge",
-	167: "merge",
-	182: "merge merge-source rebase rebase-source push push-source",
+	190: "merge",
 	212: "reverse reverse-source",
 }
 

@@ -143,11 +143,14 @@ func (j *join) count(result repo.MergeResult, err error) error {
 		return nil
 	}
 	j.counts[needlessStops]++
-	if os.Getenv("AERGO_NEEDLESS") != "" {
+	if os.Getenv("AERGO_NEEDLESS") != "" || slices.ContainsFunc(result.Conflicts, isFoundByCheck) {
 		return failf(needlessStop, "%s (%v)", describeAll(result.Conflicts), err)
 	}
 	return nil
 }
+
+// isFoundByCheck reports whether the check of the laws has made the conflict. Without a collision, either the check or the planner is wrong.
+func isFoundByCheck(c repo.Conflict) bool { return strings.Contains(c.Text, "would break law") }
 
 func (j *join) checkHead(before objectstore.Hash) error {
 	if err := j.fetch(j.operation.into); err != nil {
@@ -264,7 +267,45 @@ func (j *join) checkRepetition(joined shop) error {
 	if err := j.switchToNew(back.into, again.revision); err != nil {
 		return err
 	}
-	return j.checkQuiet(back, joined)
+	if err := j.checkQuiet(back, joined); err != nil {
+		return err
+	}
+	return j.checkChoicesHold(again, joined)
+}
+
+// checkChoicesHold merges back without the option careful, into a branch that has got unrelated work. That may stop, but not undo a choice.
+func (j *join) checkChoicesHold(forth operation, joined shop) error {
+	if j.counts[choices] == 0 {
+		return nil
+	}
+	back := operation{command: mergeCommand, revision: forth.into, into: forth.into + "-later"}
+	if err := j.switchToNew(back.into, forth.revision); err != nil {
+		return err
+	}
+	if err := j.runSQL(back.into, []string{"CREATE TABLE aside.note (id INTEGER PRIMARY KEY)"}); err != nil {
+		return err
+	}
+
+	j.note("%s", back)
+	result, err := j.run(back)
+	if isStop(result, err) || len(result.Conflicts) > 0 {
+		return nil
+	}
+	if err != nil {
+		return failf(refused, "%v", err)
+	}
+
+	got, err := j.readShop(back.into)
+	if err != nil {
+		return err
+	}
+	for f := range j.asked {
+		isUndone := got[f] != joined[f] || f.column == "tag" && got[field{f.row, "id"}] != joined[field{f.row, "id"}]
+		if isUndone {
+			return failf(wrongChoice, "%s is no longer as chosen. The join gave:\n%sThe last command gives:\n%s", f, joined, got)
+		}
+	}
+	return j.expectation().checkTotals(got)
 }
 
 // checkQuiet fails unless an operation gives the joined rows without a question.
