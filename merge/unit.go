@@ -325,7 +325,7 @@ func (j *judge) continuesUnit(last, e *step) (bool, error) {
 	}
 	lastAccount, lastCreated := last.origin()
 	account, created := e.origin()
-	followsMigration := e.asWritten().class == imported && last.class == deployment && len(last.unit.steps) > 1
+	followsMigration := e.asWritten().class == imported && last.class == deployment && last.unit != nil && len(last.unit.steps) > 1
 	switch {
 	case account != lastAccount && !isOneAdmin(last, e):
 		return false, nil
