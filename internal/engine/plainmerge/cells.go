@@ -158,7 +158,7 @@ func (m *merger) mergeCell(t *table, e *entry, key []byte, i int, rows [3]row) a
 	case sameCell(b, o):
 		return th
 	default:
-		if value, isCombined := m.combine(t, i, b, o, th); isCombined {
+		if value, isCombined := m.combine(t, e, i, b, o, th); isCombined {
 			return value
 		}
 	}
@@ -238,7 +238,7 @@ func (m *merger) chooseCell(e *entry, c Conflict) any {
 }
 
 // combine returns the value of a cell that both sides have changed, if that needs no choice.
-func (m *merger) combine(t *table, slot int, b, o, th any) (value any, ok bool) {
+func (m *merger) combine(t *table, e *entry, slot int, b, o, th any) (value any, ok bool) {
 	if isCounter := len(t.counters[slot]) > 0; isCounter {
 		isExact := !m.SharesCommits
 		was, isNumber := b.(int64)
@@ -250,7 +250,7 @@ func (m *merger) combine(t *table, slot int, b, o, th any) (value any, ok bool) 
 		}
 	}
 	if sameCell(o, th) {
-		return o, m.isOneChange(t, slot, o)
+		return o, m.isOneChange(t, e, slot, o)
 	}
 
 	value, ok = geoPackageSummary(t.Name, t.slots[slot].Name, o, th)
@@ -259,8 +259,9 @@ func (m *merger) combine(t *table, slot int, b, o, th any) (value any, ok bool) 
 }
 
 // isOneChange tells whether a value that both sides have written is the same change. Equal numbers may be two changes, like two sales.
-func (m *merger) isOneChange(t *table, slot int, value any) bool {
-	if m.SharesCommits || t.isMigratedByBoth() || t.isConvertedByBoth(slot) {
+func (m *merger) isOneChange(t *table, e *entry, slot int, value any) bool {
+	mayBeShared := m.SharesCommits && !slices.Contains(e.ownEdits, slot)
+	if mayBeShared || t.isMigratedByBoth() || t.isConvertedByBoth(slot) {
 		m.Combines = true
 		return true
 	}

@@ -109,7 +109,7 @@ func (m *merger) mayBeTwoCounts(t *table, e *entry, slot int) (bool, error) {
 	isZero := value == any(int64(0)) || value == any(0.0)
 	isChosen := t.numberSlot() == 0 && !t.forbidsTwinOf(e, ours)
 	isOwnData := !t.Derived && !t.slots[slot].IsUnique() && len(t.counters[slot]) == 0
-	if isZero || isChosen || !isOwnData || m.isOneChange(t, slot, value) {
+	if isZero || isChosen || !isOwnData || m.isOneChange(t, e, slot, value) {
 		return false, nil
 	}
 	isOne, err := m.isOneInsertion(t, e.rows[ours], e.rows[theirs])

@@ -21,6 +21,9 @@ func (m *merger) advanceSharedCells(t *table, lives [3][]*life, present [3]map[s
 
 		advanced := slices.Clone(e.rows[base])
 		for i := len(t.Key); i < t.width(); i++ {
+			if here.hasOnlyOwnEdits(i) || there.hasOnlyOwnEdits(i) {
+				e.ownEdits = append(e.ownEdits, i)
+			}
 			if i == t.numberSlot() || sameCell(e.rows[ours][i], e.rows[theirs][i]) {
 				continue
 			}
@@ -30,6 +33,19 @@ func (m *merger) advanceSharedCells(t *table, lives [3][]*life, present [3]map[s
 		}
 		e.rows[base] = advanced
 	}
+}
+
+// hasOnlyOwnEdits tells whether a slot has changed, and no shared commit or copy has changed it.
+func (l *life) hasOnlyOwnEdits(slot int) bool {
+	previous, hasChanged := l.before, false
+	for _, v := range l.values {
+		changes := !sameCell(previous[slot], v.row[slot])
+		if changes && (v.by.IsShared || v.by.IsCopy) {
+			return false
+		}
+		previous, hasChanged = v.row, hasChanged || changes
+	}
+	return hasChanged
 }
 
 // sharedEdits returns the values of a life in which a shared commit or a copy has changed a slot. For a counter it stops at the side's first
