@@ -9,7 +9,7 @@ import (
 // A cherry-pick does not move the merge base. So the source may have seen later values of the target than the base has.
 
 // withPickedWrites takes a row of the merge base for which somebody has chosen on the source. It adds those changes of the target that have
-// arrived there.
+// arrived there. A change that the target has itself merged or picked does not count, because that was a decision of its own.
 func (w *ownWork) withPickedWrites(seen []any, row Row) ([]any, error) {
 	if w.settled[string(row.Key)].transaction.IsZero() {
 		return seen, nil
@@ -24,7 +24,12 @@ func (w *ownWork) withPickedWrites(seen []any, row Row) ([]any, error) {
 	}
 
 	for _, write := range slices.Backward(writes) {
-		if !write.isKnown && !isRestated[write.id] {
+		b, err := w.past.History.Read(write.block)
+		if err != nil {
+			return nil, err
+		}
+		hasArrived := write.isKnown || isRestated[write.id]
+		if !hasArrived || !b.MergeRecord.IsZero() {
 			continue
 		}
 		before, err := decodeCells(row.Table, write.Old)
