@@ -130,7 +130,7 @@ func (d *Device) resolveByCommand() error {
 // choiceFor returns the arguments of aergo resolve, to which the device's own changes are "theirs".
 func (d *Device) choiceFor(c jsonview.Conflict) []string {
 	switch {
-	case d.leavesOut(c.Text, len(c.Unit)):
+	case d.leavesOut(c.Text):
 		return []string{"--leave-out", c.Path}
 	case c.Table == "contested" && d.keepsOwnValue(c.Theirs["v"], c.Ours["v"]):
 		return []string{c.Path, "--theirs"}

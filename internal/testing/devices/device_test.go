@@ -234,7 +234,7 @@ func (d *Device) syncByLibrary() error {
 func (d *Device) resolve(c aergo.Conflict) aergo.Choice {
 	log.Printf("conflict: %s %q", c, c.Writes)
 	switch {
-	case d.leavesOut(c.Reason, len(c.Writes)):
+	case d.leavesOut(c.Reason):
 		return c.TakeTheirs()
 	case c.CanKeepBoth:
 		return c.KeepBoth()
@@ -250,18 +250,13 @@ func (d *Device) resolve(c aergo.Conflict) aergo.Choice {
 	return c.TakeTheirs()
 }
 
-// leavesOut gives up some writes if their conflict offers no other choice, and records that in the log. They were made while a conflict hid
-// an earlier one, or their parent row has arrived only after the block onto which they are merged.
-func (d *Device) leavesOut(reason string, writes int) bool {
-	missesParent := strings.Contains(reason, fault.ForeignKeyViolation) && strings.Contains(reason, "That holds at block")
-	isStuck := missesParent || strings.Contains(reason, "while a conflict hid")
-	if d.Storage != inPlain || !isStuck {
-		return false
-	}
-	for range writes {
+// leavesOut gives up a write that cannot be merged because it was made while a conflict hid an earlier one. It records that in the log.
+func (d *Device) leavesOut(reason string) bool {
+	isStuck := d.Storage == inPlain && strings.Contains(reason, "while a conflict hid")
+	if isStuck {
 		log.Print(d.leftOutLine())
 	}
-	return true
+	return isStuck
 }
 
 func (s Setup) leftOutLine() string { return "chooses to leave out a write of " + s.Name }
