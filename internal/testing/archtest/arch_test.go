@@ -174,7 +174,7 @@ var allowed = map[string]string{
 	"internal/base/txlock":                "",
 	"internal/base/filestamp":             "",
 	"internal/engine/sqlitepage":          "internal/engine/sqlite",
-	"internal/engine/plaindb":             "internal/engine/sqlitepage internal/base/prolly internal/base/wire internal/engine/aergosql internal/engine/rowset internal/engine/sqlite internal/engine/affinity",
+	"internal/engine/plaindb":             "internal/engine/sqlitepage internal/base/prolly internal/base/wire internal/engine/aergosql internal/engine/rowset internal/engine/sqlite internal/engine/affinity internal/engine/claims",
 	"internal/engine/claims":              "internal/base/wire internal/engine/rowset objectstore/object",
 	"internal/engine/rowset":              "internal/base/wire",
 	"internal/server/sqlsession/plainsql": "internal/base/txlock internal/engine/aergosql internal/engine/plaindb internal/engine/sqlite objectstore repo sqlcontract",
