@@ -212,3 +212,40 @@ func TestBackgroundWorkWaitsForAnOpenTransaction(t *testing.T) {
 		})
 	}
 }
+
+// The van writes a visit, its status and a to-do of the visit, fetches, and writes again. Only the visit arrives, because the office changes
+// the status after the plan. The block that the van has fetched lacks the visit, but the to-do must not fail for that.
+func TestAChildArrivesAfterItsParentHasOvertakenIt(t *testing.T) {
+	n := &racingNetwork{office: newOffice(t), ignoresCondition: true}
+	office := n.Database("crm", "foreign_keys = ON")
+	must(office.Exec(`CREATE TABLE visit (id TEXT PRIMARY KEY); CREATE TABLE todo (id TEXT PRIMARY KEY, visit REFERENCES visit (id));
+		CREATE TABLE tour (id INTEGER PRIMARY KEY, status); INSERT INTO tour VALUES (1, 'old'), (2, 'old')`))
+	isOffline := false
+	options := n.options(n.hire(aergo.Editor))
+	options.Resolve = aergo.Conflict.TakeOurs
+	options.HTTPClient.Transport = roundTripper(func(r *http.Request) (*http.Response, error) {
+		if isOffline && strings.HasSuffix(r.URL.Path, "/push") {
+			return nil, errors.New("the connection breaks")
+		}
+		return n.RoundTrip(r)
+	})
+	van := open(t, "", options)
+	crm := van.Database("crm", "foreign_keys = ON")
+
+	must(crm.Exec("INSERT INTO visit VALUES ('a')"))
+	must(crm.Exec("UPDATE tour SET status = 'van' WHERE id = 1"))
+	must(crm.Exec("INSERT INTO todo VALUES ('call', 'a')"))
+	must(office.Exec("UPDATE tour SET status = 'office' WHERE id = 2"))
+	isOffline = true
+	wantError(t, errorOf(van.Sync(ctx)), aergo.ErrNetwork)
+	must(crm.Exec("INSERT INTO todo SELECT 'write', visit FROM todo"))
+
+	isOffline, n.races = false, 1
+	n.write = func() { must(office.Exec("UPDATE tour SET status = 'office' WHERE id = 1")) }
+	if synced := must(van.Sync(ctx)); synced.Waiting != 0 || len(synced.LeftOut) != 0 {
+		t.Errorf("the sync reports %+v", synced)
+	}
+	wantValue(t, office, "2", "SELECT count(*) FROM todo JOIN visit ON visit.id = visit")
+	wantValue(t, office, "van", "SELECT status FROM tour WHERE id = 1")
+	n.wantSame(van)
+}

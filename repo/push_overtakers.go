@@ -77,14 +77,47 @@ type datedStep struct {
 	created int64
 }
 
+func stepsOf(dated []datedStep) []request.Step {
+	return slicesx.Map(dated, func(s datedStep) request.Step { return s.Step })
+}
+
+// olderWorkLandedLater returns draftedWork.landedLater for a stage. It returns nothing unless all of that work runs on the stage's target.
+func (r *Repository) olderWorkLandedLater(ctx context.Context, rec branch.Record, work draftedWork, head objectstore.Hash) ([]datedStep, error) {
+	if work.onto == head {
+		return nil, nil
+	}
+	landed, err := r.overtakersOf(rec.ID, draftedWork{base: work.onto, onto: head})
+	if err != nil {
+		return nil, err
+	}
+	last, err := sqlcontract.DecodeHeader(work.steps[len(work.steps)-1].Transactions[0].Data)
+	if err != nil {
+		return nil, err
+	}
+
+	older := slices.DeleteFunc(landed, func(s datedStep) bool { return s.created > last.Created })
+	if len(older) == 0 {
+		return nil, nil
+	}
+	_, runs, err := r.changesAfter(ctx, rec, work.onto, nil, stepsOf(older))
+	if err != nil || !runs {
+		return nil, err
+	}
+	return older, nil
+}
+
 // withOvertakers returns the steps of some work, and in their order the transactions that have reached a block without them.
 func (r *Repository) withOvertakers(ctx context.Context, rec branch.Record, work draftedWork) ([]request.Step, error) {
 	if len(work.steps) == 0 {
 		return nil, nil
 	}
 	overtakers, err := r.overtakersOf(rec.ID, work)
-	if err != nil || len(overtakers) == 0 {
-		return work.steps, err
+	if err != nil {
+		return nil, err
+	}
+	overtakers = append(overtakers, work.landedLater...)
+	if len(overtakers) == 0 {
+		return work.steps, nil
 	}
 	steps, err := inOrderOfCreation(overtakers, work.steps)
 	if err != nil {
@@ -149,7 +182,7 @@ func inOrderOfCreation(landed []datedStep, waiting []request.Step) ([]request.St
 		all = append(all, datedStep{step, h.Created})
 	}
 	slices.SortStableFunc(all, func(a, b datedStep) int { return cmp.Compare(a.created, b.created) })
-	return slicesx.Map(all, func(s datedStep) request.Step { return s.Step }), nil
+	return stepsOf(all), nil
 }
 
 // overtakersOf returns the transactions that have waited here, and that the blocks after the base of some work have.

@@ -29,6 +29,9 @@ type draftedWork struct {
 	onto  objectstore.Hash // the head on which the next step was made, or else the present one
 	steps []request.Step
 	later []sqlcontract.Transaction // of the steps that follow
+
+	// landedLater has older work that has reached a block only after onto. The author saw it on top of onto, so the plan does too.
+	landedLater []datedStep
 }
 
 // judgedWork is stored for a branch after its waiting work was planned again.
@@ -82,6 +85,10 @@ func (r *Repository) planPush(ctx context.Context, by signer, o MergeOptions) (t
 
 	for done := 0; ; {
 		work, found, err := r.nextStage(ctx, by, total.Target, done)
+		if err != nil {
+			return total, err
+		}
+		work.landedLater, err = r.olderWorkLandedLater(ctx, by.record, work, total.Target)
 		if err != nil {
 			return total, err
 		}
@@ -396,16 +403,20 @@ func (r *Repository) planDraftedWork(ctx context.Context, by signer, work drafte
 	if err != nil || source.ID == work.base {
 		return MergeResult{}, merge.Script{}, err
 	}
+	target, err := blocks.run(ctx, by.record, work.onto, stepsOf(work.landedLater))
+	if err != nil {
+		return MergeResult{}, merge.Script{}, err
+	}
 
 	view := blocks.r
 	ask := view.provisionalSigner(by.record)
-	ask.choosers, ask.onto = []objectstore.Account{by.account}, work.onto
+	ask.choosers, ask.onto = []objectstore.Account{by.account}, target.ID
 	first := MergeResult{Merged: ledger.Merged{Kind: branch.Automatic.String(), Source: source.ID, Bases: []objectstore.Hash{work.base}}}
 	o.DryRun, o.pushes, o.laterWork = true, true, work.later
 
 	res, replay, err := view.planReplay(ctx, ask, first, o)
 	if err == nil {
-		res.restates, err = r.needsSigningAgain(ctx, by.record, work.onto, replay)
+		res.restates, err = view.needsSigningAgain(ctx, by.record, target.ID, replay)
 		return res, replay, err
 	}
 

@@ -139,6 +139,9 @@ func (r *Repository) signScript(ctx context.Context, by signer, work draftedWork
 		return nil, err
 	}
 	defer trial.Abort()
+	if err := trial.runLanded(work.landedLater); err != nil {
+		return nil, err
+	}
 
 	continuesUnit := map[objectstore.Hash]bool{} // by the members that are not the last of their unit
 	for _, step := range work.steps {
@@ -164,6 +167,23 @@ func (r *Repository) signScript(ctx context.Context, by signer, work draftedWork
 		}
 	}
 	return lists, nil
+}
+
+// runLanded runs in a trial the transactions that a later block has. They are not signed again.
+func (g *group) runLanded(steps []datedStep) error {
+	g.ignoresNeeds = true
+	defer func() { g.ignoresNeeds = false }()
+
+	for _, step := range steps {
+		t, err := g.r.ledger.Verifier().Verify(step.Transactions[0])
+		if err != nil {
+			return err
+		}
+		if _, err := g.runSigned(t); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // withRequestsAtOriginals moves the requests for other contracts to the steps that they restate. A script adds the merged version of a plain

@@ -34,11 +34,12 @@ func (r *Repository) undoingSteps(
 		return nil, nil
 	}
 
-	meant, err := r.rowsEditedInReads(ctx, rec, work.onto, slices.Concat(work.steps, later))
+	landed := stepsOf(work.landedLater)
+	meant, err := r.rowsEditedInReads(ctx, rec, work.onto, slices.Concat(landed, work.steps, later))
 	if err != nil {
 		return nil, err
 	}
-	made, err := r.rowsEditedOn(ctx, rec, work.onto, upcoming)
+	made, err := r.rowsEditedOn(ctx, rec, work.onto, slices.Concat(landed, upcoming))
 	if err != nil {
 		return nil, err
 	}

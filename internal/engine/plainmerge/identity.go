@@ -24,7 +24,7 @@ type entry struct {
 	followsParent  bool  // it stays because the row does with which a side has deleted it
 	isDisputed     bool  // one side lacks it, and a conflict was about whether it stays
 	hasTwoKeys     bool  // each side has given it another key
-	ownEdits       []int // the slots that one side has written only with commits that the other one lacks
+	ownEdits       []int // the slots that a side has last written with a commit that the other one lacks
 	isMoveRecorded bool  // the signer has recorded the change of its key, so that is no guess
 	awaitsKey      bool  // the conflict about these keys is open
 	awaitsCounters bool  // its other cells are merged three-way, see mergeCounters

@@ -50,6 +50,7 @@ func (m *merger) joinSharedRows(t *table) error {
 		return err
 	}
 
+	t.noteOwnEdits(lives, present)
 	m.advanceSharedCells(t, lives, present)
 	m.questionReturnedRows(lives, present)
 	if !t.mayHaveNewRows() {
@@ -157,6 +158,7 @@ func (t *table) joinShared(here, there *entry, common [3]pastValue) *entry {
 	}
 	if there != nil {
 		e.rows[theirs] = there.rows[theirs]
+		e.ownEdits = slices.Concat(e.ownEdits, there.ownEdits)
 	}
 	e.rows[base], e.baseFrom = t.commonBase(side, common), side
 	return e

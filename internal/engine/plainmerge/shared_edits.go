@@ -21,10 +21,8 @@ func (m *merger) advanceSharedCells(t *table, lives [3][]*life, present [3]map[s
 
 		advanced := slices.Clone(e.rows[base])
 		for i := len(t.Key); i < t.width(); i++ {
-			if here.hasOnlyOwnEdits(i) || there.hasOnlyOwnEdits(i) {
-				e.ownEdits = append(e.ownEdits, i)
-			}
-			if i == t.numberSlot() || sameCell(e.rows[ours][i], e.rows[theirs][i]) {
+			isSettled := sameCell(e.rows[ours][i], e.rows[theirs][i]) && !slices.Contains(e.ownEdits, i)
+			if i == t.numberSlot() || isSettled {
 				continue
 			}
 			if value, isShared := lastSharedEdit(t.sharedEdits(here, i), t.sharedEdits(there, i), i); isShared {
@@ -35,17 +33,33 @@ func (m *merger) advanceSharedCells(t *table, lives [3][]*life, present [3]map[s
 	}
 }
 
-// hasOnlyOwnEdits tells whether a slot has changed, and no shared commit or copy has changed it.
-func (l *life) hasOnlyOwnEdits(slot int) bool {
-	previous, hasChanged := l.before, false
-	for _, v := range l.values {
-		changes := !sameCell(previous[slot], v.row[slot])
-		if changes && (v.by.IsShared || v.by.IsCopy) {
-			return false
+// noteOwnEdits sets entry.ownEdits.
+func (t *table) noteOwnEdits(lives [3][]*life, present [3]map[string]*entry) {
+	for _, side := range sides {
+		for _, l := range lives[side] {
+			e := present[side][l.end]
+			if e == nil {
+				continue
+			}
+			for i := len(t.Key); i < t.width(); i++ {
+				if by := l.lastWriter(i); by != nil && !by.IsShared && !by.IsCopy {
+					e.ownEdits = append(e.ownEdits, i)
+				}
+			}
 		}
-		previous, hasChanged = v.row, hasChanged || changes
 	}
-	return hasChanged
+}
+
+// lastWriter returns the last commit that has changed a slot or has inserted the row, or nil.
+func (l *life) lastWriter(slot int) (last *Commit) {
+	previous := l.before
+	for _, v := range l.values {
+		if previous == nil || !sameCell(previous[slot], v.row[slot]) {
+			last = v.by
+		}
+		previous = v.row
+	}
+	return last
 }
 
 // sharedEdits returns the values of a life in which a shared commit or a copy has changed a slot. For a counter it stops at the side's first
