@@ -329,16 +329,14 @@ func (r *Replica) moveHead(in *receiver, h sync.Head, is *FetchedBranch) error {
 	if len(given) > 0 {
 		since = given[len(given)-1].Parents[0]
 	}
-	if err := in.db.Update(func(batch objectstore.Batch) error {
-		return validatorset.SetCertificate(l, batch, rec.ID, h.Certificate)
-	}); err != nil {
+	b, err := l.History().Read(h.Block)
+	if err != nil {
+		return err
+	}
+	if err := in.storeCertificate(rec.ID, is.Before, b, h.Certificate); err != nil {
 		return err
 	}
 	if err := in.audit.Head(rec, since, h.Block); err != nil {
-		return err
-	}
-	b, err := l.History().Read(h.Block)
-	if err != nil {
 		return err
 	}
 	was := is.Before
@@ -364,6 +362,18 @@ func (r *Replica) moveHead(in *receiver, h sync.Head, is *FetchedBranch) error {
 		}
 	}
 	return in.releaseState(was)
+}
+
+// storeCertificate stores the certificate of a fetched head. If the head is the same as before, a valid certificate stays. A validator
+// of this replica may have moved on since then, and the fetched one would not fit its new head.
+func (in *receiver) storeCertificate(id branch.ID, before objectstore.Hash, head branch.Block, certificate []byte) error {
+	if before == head.ID && head.Together(id) {
+		_, problem := validatorset.HeadSigners(in.ledger, head)
+		if problem == nil {
+			return nil
+		}
+	}
+	return in.db.Update(func(batch objectstore.Batch) error { return validatorset.SetCertificate(in.ledger, batch, id, certificate) })
 }
 
 // receiveStatement takes the head statement of a branch. contested is an error if the producer published
