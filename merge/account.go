@@ -2,10 +2,11 @@ package merge
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 
 	"github.com/aergo-git/aergo-git/merge/internal/account"
+	"github.com/aergo-git/aergo-git/merge/internal/finding"
+	"github.com/aergo-git/aergo-git/merge/internal/history"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -19,56 +20,57 @@ func (p *Planner) checksLaws(s *sqlcontract.Session) bool {
 }
 
 // accountFor returns a finding for each transaction that breaks a law in a replay or a script. in has the choices.
-func (p *Planner) accountFor(s *sqlcontract.Session, outcomes []Outcome, listed []Finding, in Restating) ([]Finding, error) {
-	j := &p.judge
-	if !p.checksLaws(s) || len(j.steps) == 0 {
+func (p *Planner) accountFor(s *sqlcontract.Session, outcomes []Outcome, listed []finding.Finding, in Restating) ([]finding.Finding, error) {
+	j := p.sides
+	if !p.checksLaws(s) || len(j.Source.Steps) == 0 {
 		return nil, nil
 	}
-	steps := slices.SortedFunc(maps.Values(j.steps), func(a, b *step) int { return a.index - b.index })
+	steps := j.Source.InOrder
 
-	fates := j.fates(outcomes, listed, in.Units)
+	fates := p.fates(outcomes, listed, in.Units)
 	ledger := newAccountLedger(j, s)
 	source := make([]*account.Transaction, len(steps))
 	for i, e := range steps {
 		source[i] = ledger.transactionOf(e, e.Transaction.Raw())
-		source[i].Fate = fates[e.id]
+		source[i].Fate = fates[e.ID]
 	}
 	violations, err := ledger.check(source, in.Choices)
 	if err != nil {
 		return nil, err
 	}
 
-	var findings []Finding
+	var findings []finding.Finding
 	for _, v := range violations {
 		if v.By == nil { // the script repeats a choice of an earlier merge
 			continue
 		}
-		e, f := j.steps[v.By.ID], findingOf(v)
-		f.Transaction, f.Unit, f.OfImport = e.Transaction, e.unit.picks(), e.unit.imports()
+		f := findingOf(v)
+		f.Step = j.Source.Steps[v.By.ID]
 		findings = append(findings, f)
 	}
 	return findings, nil
 }
 
 // fates returns what the result of the merge says about each step.
-func (j *judge) fates(outcomes []Outcome, listed []Finding, units []UnitChoice) map[objectstore.Hash]account.Fate {
-	fates := make(map[objectstore.Hash]account.Fate, len(j.steps))
-	for id := range j.steps {
+func (p *Planner) fates(outcomes []Outcome, listed []finding.Finding, units []UnitChoice) map[objectstore.Hash]account.Fate {
+	j := p.sides
+	fates := make(map[objectstore.Hash]account.Fate, len(j.Source.Steps))
+	for id := range j.Source.Steps {
 		fates[id] = account.Shared
 	}
 	for _, o := range outcomes {
 		fates[o.Transaction.ID()] = account.Arrives
-		if o.excluded() {
+		if o.IsExcluded() {
 			fates[o.Transaction.ID()] = account.Listed
 		}
 	}
 	for _, f := range listed {
-		fates[f.Transaction.ID()] = account.Listed
+		fates[f.Step.ID] = account.Listed
 	}
 	for _, choice := range units {
-		if chosen := j.steps[choice.Transaction]; chosen != nil {
-			for _, e := range chosen.unit.steps {
-				fates[e.id] = account.Decided
+		if chosen := j.Source.Steps[choice.Transaction]; chosen != nil {
+			for _, e := range chosen.Unit.Steps {
+				fates[e.ID] = account.Decided
 			}
 		}
 	}
@@ -76,11 +78,11 @@ func (j *judge) fates(outcomes []Outcome, listed []Finding, units []UnitChoice) 
 }
 
 // accountForPatch is accountFor after the patch of a merge by cell that stands in for a replay. A finding leaves the merge to restating.
-func (p *Planner) accountForPatch(s *sqlcontract.Session, plan Plan) ([]Finding, error) {
+func (p *Planner) accountForPatch(s *sqlcontract.Session, plan Plan) ([]finding.Finding, error) {
 	if !p.checksLaws(s) || !p.terms.CanRestate {
 		return nil, nil
 	}
-	ledger := newAccountLedger(&p.judge, s)
+	ledger := newAccountLedger(p.sides, s)
 	ledger.isByCell = true
 	source, err := ledger.candidates()
 	if err != nil {
@@ -92,15 +94,15 @@ func (p *Planner) accountForPatch(s *sqlcontract.Session, plan Plan) ([]Finding,
 	}
 	f := findingOf(violations[0])
 	f.Text = "a merge by cell " + f.Text
-	return []Finding{f}, nil
+	return []finding.Finding{f}, nil
 }
 
-func findingOf(v account.Violation) Finding {
+func findingOf(v account.Violation) finding.Finding {
 	text := fmt.Sprintf("would break law %d of merging (%s)", v.Law, v.Law)
 	if v.Column != "" {
 		text += " in column " + v.Column
 	}
-	return Finding{Kind: Invalid, Text: text, Rows: []Row{{Key: v.Key, Contract: v.Table.Program.Contract.Name, Table: v.Table.Table}}}
+	return finding.Finding{Kind: Invalid, Text: text, Rows: []tablerow.Row{{Key: v.Key, Contract: v.Table.Program.Contract.Name, Table: v.Table.Table}}}
 }
 
 // check checks the session. It finds nothing if this replica lacks the history for that.
@@ -112,11 +114,11 @@ func (l *accountLedger) check(source []*account.Transaction, choices []Choice) (
 	m := account.Merge{Ledger: l, Source: source, Session: runs}
 	takes := map[Side]account.State{Ours: account.Target, Theirs: account.Source, Value: account.Result, Both: account.Result}
 	for _, c := range choices {
-		m.Choices = append(m.Choices, account.Choice{Key: c.Key, Column: c.Column, Take: takes[c.Take.plain()], Value: c.Value})
+		m.Choices = append(m.Choices, account.Choice{Key: c.Key, Column: c.Column, Take: takes[c.Take.Unforced()], Value: c.Value})
 	}
 
 	violations, err := account.Check(m)
-	if isUnavailable(err) {
+	if history.IsUnavailable(err) {
 		return nil, nil
 	}
 	return violations, err

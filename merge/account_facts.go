@@ -9,12 +9,15 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/rowmigration"
 	"github.com/aergo-git/aergo-git/merge/internal/account"
 	"github.com/aergo-git/aergo-git/merge/internal/facts"
+	"github.com/aergo-git/aergo-git/merge/internal/history"
+	"github.com/aergo-git/aergo-git/merge/internal/incoming"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// An accountLedger is the account.Ledger of a session. Of the judge, it uses only the readers of history and their caches.
+// An accountLedger is the account.Ledger of a session. It uses only the readers of the history, and no decision of the plan.
 type accountLedger struct {
-	judge    *judge
+	judge    incoming.Sides
 	session  *sqlcontract.Session
 	isByCell bool
 
@@ -23,7 +26,7 @@ type accountLedger struct {
 	settled map[string]bool // nil until it is read
 }
 
-func newAccountLedger(j *judge, s *sqlcontract.Session) *accountLedger {
+func newAccountLedger(j incoming.Sides, s *sqlcontract.Session) *accountLedger {
 	return &accountLedger{judge: j, session: s, tables: map[[2]string]*account.Table{}}
 }
 
@@ -32,15 +35,15 @@ func (l *accountLedger) readStates() error {
 		return nil
 	}
 	j := l.judge
-	base, target, err := j.target.states(j.target.source)
+	base, target, err := j.Target.States(j.Target.Source)
 	if err != nil {
 		return err
 	}
-	source, err := j.History.Read(j.target.source)
+	source, err := j.Past.History.Read(j.Target.Source)
 	if err != nil {
 		return err
 	}
-	l.states = []*prolly.Map{account.Base: base, account.Target: target, account.Source: prolly.Load(prolly.Shared(j.Engine), source.State)}
+	l.states = []*prolly.Map{account.Base: base, account.Target: target, account.Source: prolly.Load(prolly.Shared(j.Past.Engine), source.State)}
 	return nil
 }
 
@@ -68,7 +71,7 @@ func (l *accountLedger) Table(contract, name string) (*account.Table, error) {
 }
 
 func (l *accountLedger) readTable(contract, name string) (*account.Table, error) {
-	c, err := contractIn(l.session, contract)
+	c, err := tablerow.ContractIn(l.session, contract)
 	if c == nil {
 		return nil, err
 	}
@@ -83,7 +86,7 @@ func (l *accountLedger) readTable(contract, name string) (*account.Table, error)
 		return nil, err
 	}
 
-	table := &account.Table{Table: t, Program: l.judge.guard.facts.programs.Of(c, "")}
+	table := &account.Table{Table: t, Program: l.judge.Facts.Programs.Of(c, "")}
 	if l.isByCell {
 		table.Ruled, err = l.ruledCells(contract, name)
 	}
@@ -92,13 +95,13 @@ func (l *accountLedger) readTable(contract, name string) (*account.Table, error)
 
 // ruledCells returns account.Table.Ruled by the rules of the target.
 func (l *accountLedger) ruledCells(contract, name string) (map[int]bool, error) {
-	t, err := l.judge.target.tableAtHead(contract, name)
+	t, err := l.judge.Target.TableAtHead(contract, name)
 	if err != nil {
 		return nil, err
 	}
 	ruled := map[int]bool{}
 	for cell := WholeRow; cell < len(t.Values); cell++ {
-		column := columnOf(Row{Table: t}, Conflict{Column: cell})
+		column := tablerow.ColumnOf(tablerow.Row{Table: t}, Conflict{Column: cell})
 		_, hasRule, err := sqlcontract.MergeRuleIn(l.states[account.Target].Get, contract, t.Name, column)
 		if err != nil {
 			return nil, err
@@ -115,14 +118,14 @@ func (l *accountLedger) isMigrated(contract string, t *sqlcontract.Table) (bool,
 		return false, err
 	}
 	for _, state := range l.states {
-		other, err := l.judge.tableIn(state.Root(), contract, t.StoredAs())
+		other, err := l.judge.Past.TableIn(state.Root(), contract, t.StoredAs())
 		if err != nil || !account.Extends(t, other) {
 			return true, err
 		}
 		if isAlike, err := storeAlike(t, other); err != nil || !isAlike {
 			return true, err
 		}
-		rewrites, err := rowmigration.Rewrites(l.judge.Engine, l.states[account.Base].Root(), state.Root(), contract, t.StoredAs())
+		rewrites, err := rowmigration.Rewrites(l.judge.Past.Engine, l.states[account.Base].Root(), state.Root(), contract, t.StoredAs())
 		if err != nil || rewrites {
 			return true, err
 		}
@@ -145,7 +148,7 @@ func (l *accountLedger) Settled() (map[string]bool, error) {
 	if l.settled != nil {
 		return l.settled, nil
 	}
-	rows, err := l.judge.target.settledOnSource()
+	rows, err := l.judge.Target.SettledOnSource()
 	if err != nil {
 		return nil, err
 	}
@@ -157,13 +160,13 @@ func (l *accountLedger) Settled() (map[string]bool, error) {
 }
 
 func (l *accountLedger) TargetWrites(key []byte) (list []*account.Transaction, err error) {
-	writes, err := l.judge.target.writesBeside(l.judge.target.source, key)
+	writes, err := l.judge.Target.WritesBeside(l.judge.Target.Source, key)
 	if err != nil {
 		return nil, err
 	}
 	for _, w := range slices.Backward(writes) {
-		t := l.storedTransaction(location{w.block, w.position}, w.raw, w.header)
-		if w.isKnown {
+		t := l.storedTransaction(facts.Location{Block: w.Block, Position: w.Position}, w.Raw, w.Header)
+		if w.IsKnown {
 			t.Fate = account.Shared
 		}
 		list = append(list, t)
@@ -174,7 +177,7 @@ func (l *accountLedger) TargetWrites(key []byte) (list []*account.Transaction, e
 // candidates returns the source of a merge by cell, which has no steps and no outcomes.
 func (l *accountLedger) candidates() (list []*account.Transaction, err error) {
 	j := l.judge
-	offered, err := Candidates(j.History, j.terms.Source, j.Target)
+	offered, err := history.NewEntries(j.Past.History, j.Terms.Source, j.Past.Target)
 	if err != nil {
 		return nil, err
 	}
@@ -183,41 +186,34 @@ func (l *accountLedger) candidates() (list []*account.Transaction, err error) {
 		if err != nil {
 			return nil, err
 		}
-		list = append(list, l.storedTransaction(location{c.Block, c.Position}, c.Transaction, h))
+		list = append(list, l.storedTransaction(facts.Location{Block: c.Block, Position: c.Position}, c.Transaction, h))
 	}
 	return list, nil
 }
 
 // storedTransaction is transactionOf for a transaction that is no step of the plan.
-func (l *accountLedger) storedTransaction(at location, raw sqlcontract.Transaction, h sqlcontract.Header) *account.Transaction {
-	e := &step{Pick: Pick{Block: at.block}, id: raw.ID(), header: h, position: at.position, unit: &unit{}}
-	switch {
-	case h.HasRowChanges(), MayBeImport(h):
-		e.class = signedRows
-	case sqlcontract.IsTyped(h.Action):
-		e.class = adHoc
-	}
-	return l.transactionOf(e, raw)
+func (l *accountLedger) storedTransaction(at facts.Location, raw sqlcontract.Transaction, h sqlcontract.Header) *account.Transaction {
+	return l.transactionOf(l.judge.Source.StoredStep(at, raw.ID(), h), raw)
 }
 
-func (l *accountLedger) transactionOf(e *step, raw sqlcontract.Transaction) *account.Transaction {
+func (l *accountLedger) transactionOf(e *incoming.Step, raw sqlcontract.Transaction) *account.Transaction {
 	j := l.judge
-	t := &account.Transaction{Record: &accountRecord{judge: j, step: e, raw: raw}, ID: e.id, Original: e.id}
-	if original, restates := e.header.Restates(); restates {
+	t := &account.Transaction{Record: &accountRecord{judge: j, step: e, raw: raw}, ID: e.ID, Original: e.ID}
+	if original, restates := e.Header.Restates(); restates {
 		t.Original = original.Transaction
 	}
-	if e.class == adHoc {
-		t.Reads = j.textOf(e).DerivesFrom
+	if e.Class == incoming.AdHoc {
+		t.Reads = e.SQL().DerivesFrom
 	}
 
 	switch {
-	case e.header.Kind == sqlcontract.KindPatch, len(e.header.TakenBack()) > 0:
+	case e.Header.Kind == sqlcontract.KindPatch, len(e.Header.TakenBack()) > 0:
 		t.Kind = account.Patch
-	case e.header.Kind == sqlcontract.KindDeploy, e.unit.migrates(), j.sweeps(e):
+	case e.Header.Kind == sqlcontract.KindDeploy, e.Unit.Migrates(), e.Sweeps():
 		t.Kind = account.Backfill
-	case e.class == action, e.class == adHoc && j.textOf(e).Calls:
+	case e.Class == incoming.Action, e.Class == incoming.AdHoc && e.SQL().Calls:
 		t.Kind = account.Call
-	case e.class == adHoc:
+	case e.Class == incoming.AdHoc:
 		t.Kind = account.Statements
 	}
 	return t
@@ -225,8 +221,8 @@ func (l *accountLedger) transactionOf(e *step, raw sqlcontract.Transaction) *acc
 
 // An accountRecord is the account.Record of a stored transaction.
 type accountRecord struct {
-	judge *judge
-	step  *step
+	judge incoming.Sides
+	step  *incoming.Step
 	raw   sqlcontract.Transaction
 
 	program *facts.Program // nil until it is read
@@ -234,24 +230,24 @@ type accountRecord struct {
 }
 
 func (r *accountRecord) List() ([]sqlcontract.RowChange, error) {
-	return r.judge.changesOnSource(r.step)
+	return r.step.Changes()
 }
 
 func (r *accountRecord) Change() (*facts.Change, error) {
-	if err := r.judge.locate(r.step); err != nil {
+	if err := r.step.Locate(); err != nil {
 		return nil, err
 	}
-	return r.judge.guard.facts.of(location{r.step.Block, r.step.position}, r.raw)
+	return r.judge.Facts.Of(facts.Location{Block: r.step.Block, Position: r.step.Position}, r.raw)
 }
 
 func (r *accountRecord) Program() (_ *facts.Program, err error) {
 	if r.program != nil {
 		return r.program, nil
 	}
-	if err := r.judge.locate(r.step); err != nil {
+	if err := r.step.Locate(); err != nil {
 		return nil, err
 	}
-	r.program, err = r.judge.guard.facts.programAt(location{r.step.Block, r.step.position}, r.step.header)
+	r.program, err = r.judge.Facts.ProgramAt(facts.Location{Block: r.step.Block, Position: r.step.Position}, r.step.Header)
 	return r.program, err
 }
 
@@ -269,10 +265,10 @@ func (r *accountRecord) HasCopy() (bool, error) {
 // findCopy tells whether the transaction restates another one, or a block of the target has a verdict on it.
 func (r *accountRecord) findCopy() (bool, error) {
 	j, e := r.judge, r.step
-	if _, restates := e.header.Restates(); restates {
+	if _, restates := e.Header.Restates(); restates {
 		return true, nil
 	}
-	places, err := j.Places(e.id)
+	places, err := j.Past.Places(e.ID)
 	if err != nil {
 		return false, err
 	}
@@ -280,12 +276,12 @@ func (r *accountRecord) findCopy() (bool, error) {
 		if place == e.Block {
 			continue
 		}
-		if isOnTarget, err := j.History.IsAncestor(place, j.Target); err != nil || isOnTarget {
+		if isOnTarget, err := j.Past.History.IsAncestor(place, j.Past.Target); err != nil || isOnTarget {
 			return isOnTarget, err
 		}
 	}
-	if j.steps[e.id] != e {
+	if j.Source.Steps[e.ID] != e {
 		return false, nil
 	}
-	return j.repeatsUnrecorded(e.Pick)
+	return j.Past.RepeatsUnrecorded(e.Pick)
 }

@@ -11,6 +11,10 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/merge/internal/history"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
+	"github.com/aergo-git/aergo-git/merge/internal/verdict"
+	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -25,32 +29,11 @@ type Options struct {
 }
 
 // Outcome is the verdict about one candidate and the rows that it changed on the target.
-type Outcome struct {
-	branch.Verdict
-	Transaction sqlcontract.VerifiedTransaction
-	Receipt     sqlcontract.Receipt
-	Changes     []sqlcontract.RowChange // empty if excluded
-	Restated    bool                    // Changes are those of the transactions that Planner.Restate has put in its place
-	InPart      bool                    // it is restated, but some or all of its values were given up by choice
-	IsNeedless  bool                    // it counts as restated, because the target has its change already, or because a revert cancels it
-	Adopted     bool                    // it is restated only because of its signer, so Changes are those of a replay
-	Converts    bool                    // it is a step of a migration, and the plan has found that it loses no value of the target
-	Loses       bool                    // the plan has found that it overwrites a value or omits a change, and the merge only lists that
-	Doubles     int                     // the number of its new rows that a finding of the kind Doubled is about
-	Compared
-}
-
-// HasOtherEffect tells whether the transaction does something else on the target than its author saw. Equal values can hide that from
-// the comparison, but not from the plan.
-func (o Outcome) HasOtherEffect() bool { return o.Different || o.Loses }
+type Outcome = model.Outcome
 
 // Compared says how a transaction's effect on the target compares with that on the source. It is filled
 // in with Options.Compare, for included transactions.
-type Compared struct {
-	Unlike    Unlike
-	Different bool // it had another effect here
-	NoEffect  bool // it changed rows on the source, and changes none here
-}
+type Compared = model.Compared
 
 // Automatic runs the candidates in s, a session for a merge block on the target's head.
 // The caller seals the session or rolls it back. A candidate that fails is excluded; an
@@ -58,17 +41,22 @@ type Compared struct {
 // and the caller must then roll back.
 func Automatic(ctx context.Context, past *Past, s *sqlcontract.Session,
 	verifier *sqlcontract.Verifier, candidates []Candidate, o Options) ([]Outcome, error) {
+	return replayAll(ctx, past, s, verifier, entriesOf(candidates), o)
+}
 
-	raw := slicesx.Map(candidates, func(c Candidate) sqlcontract.Transaction { return c.Transaction })
+// replayAll is Automatic for the entries of candidates.
+func replayAll(ctx context.Context, past *Past, s *sqlcontract.Session,
+	verifier *sqlcontract.Verifier, candidates []history.Entry, o Options) ([]Outcome, error) {
+	raw := slicesx.Map(candidates, func(c history.Entry) sqlcontract.Transaction { return c.Transaction })
 	verified, errs := verifier.VerifyAll(raw)
 	for i, err := range errs {
 		if err != nil {
 			return nil, fmt.Errorf("block %s of the source: %w", candidates[i].Block.Short(), err)
 		}
 	}
-	rows := sourceRows{Past: past, schemas: s.MergesSchemas(), comparesNumbers: !o.Strict}
+	rows := sourceRows{Past: past, ChangeLists: history.NewChangeLists(past.History), schemas: s.MergesSchemas(), comparesNumbers: !o.Strict}
 	if past.Guard != nil {
-		rows.blocks = past.Guard.rows.blocks // both read the same blocks
+		rows.ChangeLists = past.Guard.blocks.Lists // both read the same blocks
 	}
 	if len(candidates) > 0 {
 		past.Guard.expect(candidates[len(candidates)-1].Block)
@@ -83,7 +71,7 @@ func Automatic(ctx context.Context, past *Past, s *sqlcontract.Session,
 			return nil, err
 		}
 		if i > 0 && candidates[i-1].Block != c.Block {
-			rows.blocks.dropIfLarge(candidates[i-1].Block)
+			rows.DropIfLarge(candidates[i-1].Block)
 		}
 		t := verified[i]
 		status, err := past.Status(s, t)
@@ -99,14 +87,14 @@ func Automatic(ctx context.Context, past *Past, s *sqlcontract.Session,
 			}
 			continue // it has run on the target already
 		}
-		if t, err = past.bare(t); err != nil {
+		if t, err = past.reader().Bare(t); err != nil {
 			return nil, err
 		}
 		v := branch.Verdict{Transaction: t.ID(), Code: branch.Included, Block: c.Block}
-		if revertible, err := past.revertible(s, t); err != nil {
+		if revertible, err := past.reader().Revertible(s, t); err != nil {
 			return nil, err
 		} else if !revertible {
-			c.stale = true
+			c.Stale = true
 		}
 		compared, err := runOne(s, t, c, &rows, o)
 		if errors.Is(err, sqlcontract.ErrDeclined) {
@@ -135,7 +123,7 @@ func Automatic(ctx context.Context, past *Past, s *sqlcontract.Session,
 }
 
 // runOne runs a candidate or excludes it. Both leave a receipt in the session.
-func runOne(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction, c Candidate, rows *sourceRows, o Options) (Compared, error) {
+func runOne(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction, c history.Entry, rows *sourceRows, o Options) (Compared, error) {
 	compared, err := tryOne(s, t, c, rows, o)
 	if errors.Is(err, sqlcontract.ErrFull) && !o.Parted {
 		return Compared{}, s.Exclude(t, sqlcontract.FullCode)
@@ -143,18 +131,18 @@ func runOne(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction, c Candida
 	return compared, err
 }
 
-func tryOne(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction, c Candidate, rows *sourceRows, o Options) (result Compared, err error) {
+func tryOne(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction, c history.Entry, rows *sourceRows, o Options) (result Compared, err error) {
 	if t.Header().Stays {
 		return result, s.Exclude(t, StaysCode)
 	}
-	if c.stale {
+	if c.Stale {
 		return result, s.Exclude(t, StaleCode)
 	}
 	var x *comparison
 	var accept func(written []sqlcontract.RowChange) string
 	var failed error
-	if (o.Strict || o.Compare) && c.kind != sqlcontract.KindDeploy { // a deploy brings the same change or is excluded
-		if x, err = rows.comparison(c.Block, c.contracts, c.Position, s.Time(), tableOf(s)); err != nil {
+	if (o.Strict || o.Compare) && c.Kind != sqlcontract.KindDeploy { // a deploy brings the same change or is excluded
+		if x, err = rows.comparison(c.Block, c.Contracts, c.Position, s.Time(), tablerow.TablesOf(s)); err != nil {
 			return result, err
 		}
 		accept = func(written []sqlcontract.RowChange) string {
@@ -183,25 +171,11 @@ func excludes(err error) bool {
 	return sqlcontract.NotAdmitted(err) && !fault.Is(err, fault.RowKeyChanged)
 }
 
-// tableOf gives the tables in force in a session; nil for a table that it does not have.
-func tableOf(s *sqlcontract.Session) func(contract, table string) (*sqlcontract.Table, error) {
-	return func(contract, table string) (*sqlcontract.Table, error) {
-		c, _, _, err := s.Contract(contract)
-		if fault.Is(err, fault.NotDeployed) {
-			return nil, nil
-		}
-		if err != nil {
-			return nil, err
-		}
-		return c.TableStoredAs(table), nil
-	}
-}
-
 // Codes of transactions that the merge itself excludes.
 const (
-	StaleCode  = fault.PatchNotApplicable  // a revert of something that the target does not have
-	StrictCode = fault.StrictMergeExcluded // Strict: it would change values in another way than on the source
-	StaysCode  = fault.ScratchOnly         // made on a scratch branch, and bound to it
+	StaleCode  = verdict.StaleCode  // a revert of something that the target does not have
+	StrictCode = verdict.StrictCode // Strict: it would change values in another way than on the source
+	StaysCode  = verdict.StaysCode  // made on a scratch branch, and bound to it
 )
 
 // reason gives the number in a code. A merge record keeps the number.

@@ -1,7 +1,6 @@
 package merge
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"maps"
@@ -9,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/merge/internal/history"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -42,7 +42,7 @@ func (b base) row(key, stored []byte, l *layout) (baseRow, error) {
 	} else if erased {
 		return baseRow{cells: make([]any, len(l.Values)), unknown: slices.Repeat([]bool{true}, len(l.Values))}, nil
 	}
-	cells, err := l.rowIn(b.Map, stored)
+	cells, err := l.RowIn(b.Map, stored)
 	return baseRow{cells: cells}, err
 }
 
@@ -109,24 +109,9 @@ func (j *joiner) join(ids []objectstore.Hash) (base, error) {
 	return joined, nil
 }
 
-// commonBases gives the merge bases of one block and each of some others, ascending.
-func commonBases(of func(a, b objectstore.Hash) ([]objectstore.Hash, error), members []objectstore.Hash, id objectstore.Hash) ([]objectstore.Hash, error) {
-	common := map[objectstore.Hash]bool{}
-	for _, m := range members {
-		ids, err := of(m, id)
-		if err != nil {
-			return nil, err
-		}
-		for _, x := range ids {
-			common[x] = true
-		}
-	}
-	return slices.SortedFunc(maps.Keys(common), func(a, b objectstore.Hash) int { return bytes.Compare(a[:], b[:]) }), nil
-}
-
 // add joins one more merge base to the join of members.
 func (j *joiner) add(joined base, members []objectstore.Hash, id objectstore.Hash) (base, error) {
-	ids, err := commonBases(j.bases, members, id)
+	ids, err := history.CommonBases(j.bases, members, id)
 	if err != nil {
 		return base{}, err
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -40,7 +41,7 @@ func insertedRows(changes []sqlcontract.RowChange) (list []sqlcontract.NewRow, e
 		if len(r.Old) > 0 || len(r.New) == 0 || r.Derived() {
 			continue
 		}
-		table, key, err := tableOfRow(r.Key)
+		table, key, err := tablerow.SplitKey(r.Key)
 		if err != nil {
 			return nil, err
 		}
@@ -115,7 +116,7 @@ func (g *Guard) newRows(versions []sqlcontract.ContractVersion, h sqlcontract.He
 
 // namedBy tells whether an argument equals a cell of a state key.
 func namedBy(args map[string]any, key []byte) bool {
-	_, cells, err := tableOfRow(key)
+	_, cells, err := tablerow.SplitKey(key)
 	return err == nil && slices.ContainsFunc(cells, func(cell any) bool { return hasValue(args, cell) })
 }
 
@@ -201,11 +202,14 @@ func (g *Guard) index(s *sqlcontract.Session) error {
 // BasisIn gives the basis of the call at a position of a block, and a state that has the versions of the basis. The basis has
 // the rows that were inserted since the first-parent histories of the block and of the target have diverged.
 func (g *Guard) BasisIn(block objectstore.Hash, position int, h sqlcontract.Header, args map[string]any) (b sqlcontract.Basis, state objectstore.Hash, err error) {
-	if b.Versions, state, err = g.versionsIn(block, position, h.Contract); err != nil {
+	if b.Versions, state, err = g.blocks.VersionsIn(block, position, h.Contract); err != nil {
 		return b, state, err
 	}
-	o := g.origins[block]
-	written, err := g.rows.of(block, position)
+	o, err := g.origin(block)
+	if err != nil {
+		return b, state, err
+	}
+	written, err := g.blocks.Changes(block, position)
 	if err != nil {
 		return b, state, err
 	}
@@ -225,53 +229,14 @@ func (g *Guard) BasisIn(block objectstore.Hash, position int, h sqlcontract.Head
 		}
 		return list[i], true, err
 	})
-	return b, o.contracts, err
-}
-
-// versionsIn gives the versions of a contract and of those that it USEs after the transaction at a position of a block, and a
-// state that has them.
-func (g *Guard) versionsIn(block objectstore.Hash, position int, contract string) (list []sqlcontract.ContractVersion, state objectstore.Hash, err error) {
-	o, err := g.origin(block)
-	if err != nil {
-		return nil, state, err
-	}
-	if o.contracts.IsZero() {
-		if o.contracts, err = g.sources.Contracts(block); err != nil {
-			return nil, state, err
-		}
-	}
-	key, earlier := versionsKey{state: o.contracts, contract: contract}, map[string]int{}
-	for _, d := range slices.Backward(o.deploys) { // a later deploy in the same block has replaced the version of the call
-		if d.position > position {
-			key.block, key.position, earlier[d.Contract] = block, d.position, d.Before
-		}
-	}
-	if list = g.versions[key]; list == nil {
-		list, err = g.past.Engine.VersionsAt(o.contracts, contract, earlier)
-		g.versions[key] = list
-	}
-	return list, o.contracts, err
-}
-
-// versionsKey identifies the versions that a call of a contract met. block and position name the next deploy in the call's block, if any.
-type versionsKey struct {
-	state, block objectstore.Hash
-	contract     string
-	position     int
+	return b, state, err
 }
 
 // origin is what a Guard keeps of a block of the source.
 type origin struct {
-	number    branch.Number
-	contracts objectstore.Hash // a state with the contracts after the block; zero until it is needed
-	deploys   []deployAt
-	inserted  map[string][]insertion // by state key, newest first
-	missing   map[string]bool        // tells of a row that the block changed whether it was missing before
-}
-
-type deployAt struct {
-	sqlcontract.Deployment
-	position int
+	number   branch.Number
+	inserted map[string][]insertion // by state key, newest first
+	missing  map[string]bool        // tells of a row that the block changed whether it was missing before
 }
 
 func (g *Guard) origin(block objectstore.Hash) (*origin, error) {
@@ -288,14 +253,9 @@ func (g *Guard) origin(block objectstore.Hash) (*origin, error) {
 	}
 	o := &origin{number: b.Number, inserted: map[string][]insertion{}, missing: map[string]bool{}}
 	for i, leaf := range leaves {
-		rows, err := g.rows.of(block, i)
+		rows, err := g.blocks.Changes(block, i)
 		if err != nil {
 			return nil, err
-		}
-		if d, ok, err := sqlcontract.DeploymentIn(rows); err != nil {
-			return nil, err
-		} else if ok {
-			o.deploys = append(o.deploys, deployAt{d, i})
 		}
 		t, err := sqlcontract.FromLeaf(leaf)
 		if err != nil {
@@ -336,7 +296,7 @@ func (g *Guard) insertionsUpTo(block objectstore.Hash, key string) ([]insertion,
 	if may, err := g.sourceMayHave(block, key); !may || err != nil {
 		return nil, err
 	}
-	if _, cells, err := tableOfRow([]byte(key)); err != nil || !numbered(cells) {
+	if _, cells, err := tablerow.SplitKey([]byte(key)); err != nil || !numbered(cells) {
 		return nil, err
 	}
 	history := g.past.History
@@ -353,7 +313,7 @@ func (g *Guard) insertionsUpTo(block objectstore.Hash, key string) ([]insertion,
 			found.head = g.last
 		}
 	}
-	err := history.Changed(g.sources.Scan, found.head, []byte(key), false, func(b branch.Block) (bool, error) {
+	err := history.Changed(g.blocks.Scan, found.head, []byte(key), false, func(b branch.Block) (bool, error) {
 		if shared, err := history.OnLine(b.ID, g.past.Target); shared || err != nil {
 			return false, err
 		}

@@ -3,6 +3,7 @@ package merge
 import (
 	"slices"
 
+	"github.com/aergo-git/aergo-git/merge/internal/incoming"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -26,9 +27,6 @@ func (p *Past) Recorded(receipts []sqlcontract.Receipt) *Past {
 	return p
 }
 
-// unknownPosition is the position of a picked transaction in its source block.
-const unknownPosition = -1
-
 // replay is Session.RunIf for a transaction that ran at a position of a block before.
 func (p *Past) replay(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction, block objectstore.Hash, position int, accept func([]sqlcontract.RowChange) string) (none sqlcontract.Receipt, err error) {
 	g, kind := p.Guard, t.Header().Kind
@@ -36,7 +34,7 @@ func (p *Past) replay(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction,
 	switch recorded = recorded && s.MergesSchemas(); {
 	case t.Arguments() == nil:
 		return s.RunIf(t, accept)
-	case recorded && position == unknownPosition:
+	case recorded && position == incoming.UnknownPosition:
 		// The source of a pick may be gone, as after a rebase. The verdict gives its producer no power, because a producer is
 		// free to leave a transaction out of a pick.
 		return s.ExcludeChanged(t, cause)
@@ -45,12 +43,12 @@ func (p *Past) replay(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction,
 	case g == nil, kind == sqlcontract.KindCall && g.Allow, kind != sqlcontract.KindCall && !s.MergesSchemas():
 		return s.RunIf(t, accept)
 	}
-	if position == unknownPosition {
-		e, err := p.find(block, t.ID())
+	if position == incoming.UnknownPosition {
+		e, err := p.reader().Find(block, t.ID())
 		if err != nil {
 			return none, err
 		}
-		position = e.position
+		position = e.Position
 	}
 	if !recorded && kind == sqlcontract.KindCall {
 		b, state, err := g.BasisIn(block, position, t.Header(), t.Arguments())
@@ -87,7 +85,7 @@ func (g *Guard) changed(s *sqlcontract.Session, t sqlcontract.VerifiedTransactio
 		}
 	}
 	for _, name := range slices.Compact(contracts) {
-		versions, state, err := g.versionsIn(block, position, name)
+		versions, state, err := g.blocks.VersionsIn(block, position, name)
 		if err == nil {
 			cause, err = g.meanings.Changed(s, t, versions, state)
 		}

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/gcpace"
+	"github.com/aergo-git/aergo-git/merge/internal/judge"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -30,7 +32,7 @@ type patchRows struct {
 // walk merges the rows, with the present choices.
 func (p *Plan) walk(mayCompact bool) (err error) {
 	p.Rows, p.Touched, p.Open, p.compact, p.touches = nil, 0, 0, nil, map[string]touch{}
-	p.mixed, p.shortened = mixedRows{}, nil
+	p.mixed, p.shortened = judge.MixedRows{}, nil
 	for _, plain := range p.plain {
 		clear(plain.rowids)
 	}
@@ -76,7 +78,7 @@ func (r Row) contested() bool { return len(r.Conflicts)+len(r.settled) > 0 }
 
 // mayOverwrite reports whether the merge may replace a value that the target has written since the merge base.
 func (r Row) mayOverwrite() bool {
-	return (r.Unknown != nil || !equalRow(r.Base, r.Ours)) && !equalRow(r.Ours, r.Merged) && len(r.Unlike()) > 0
+	return (r.Unknown != nil || !tablerow.Same(r.Base, r.Ours)) && !tablerow.Same(r.Ours, r.Merged) && len(r.Unlike()) > 0
 }
 
 // needsCheck reports whether the constraints of the row must be checked. plain is nil for the row of a contract.

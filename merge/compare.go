@@ -9,7 +9,10 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
-	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/internal/engine/cellmerge"
+	"github.com/aergo-git/aergo-git/merge/internal/history"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
+	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -24,18 +27,28 @@ import (
 //
 // Times are alike if they are equally far from the times of the two blocks, and if both replace a time
 // or none.
-type Unlike map[string][]string
+type Unlike = model.Unlike
 
 // own is the set of cells that a transaction changed on the source but not in the merge. The target set these values itself,
 // even if they equal the source's. So a later call that changes such a cell overwrites a value of the target.
 type own map[string][]string // columns, by the state key of the row
+
+// sourceRows compares the change lists of the source's blocks with replays.
+type sourceRows struct {
+	*Past
+	*history.ChangeLists      // only comparison needs it
+	schemas              bool // a comparison matches columns by their storage names
+	// comparesNumbers compares numbers of different types by their values. The verdicts of a strict merge must not depend on it.
+	comparesNumbers bool
+	own             own // cells with the target's own value, after the last comparison
+}
 
 // A comparison compares the two executions of one transaction, on the source and on the target.
 type comparison struct {
 	there []sqlcontract.RowChange // on the source, in key order
 	later int64                   // ms from the source's block to the block on the target
 	// tables gives the table of a row on the source, if the target has its columns, otherwise nil.
-	tables map[[2]string]*version
+	tables map[[2]string]*tablerow.Version
 
 	own     own
 	changed []changedCell
@@ -50,7 +63,7 @@ type changedCell struct {
 // comparison prepares to compare a transaction that stands at a position of a source block. contracts is a state with the
 // contracts of the block (zero: its own). table gives a table of the target.
 func (s *sourceRows) comparison(block, contracts objectstore.Hash, position int, at int64, table func(contract, table string) (*sqlcontract.Table, error)) (*comparison, error) {
-	there, err := s.of(block, position)
+	there, err := s.Of(block, position)
 	if err != nil {
 		return nil, err
 	}
@@ -61,15 +74,7 @@ func (s *sourceRows) comparison(block, contracts objectstore.Hash, position int,
 	if contracts.IsZero() {
 		contracts = b.State
 	}
-	return s.comparisonWith(withoutDerived(there), contracts, at-b.Time, table)
-}
-
-// withoutDerived is sqlcontract.WithoutDerived, but makes no needless copy.
-func withoutDerived(rows []sqlcontract.RowChange) []sqlcontract.RowChange {
-	if slices.ContainsFunc(rows, sqlcontract.RowChange.Derived) {
-		return sqlcontract.WithoutDerived(rows)
-	}
-	return rows
+	return s.comparisonWith(tablerow.WithoutDerived(there), contracts, at-b.Time, table)
 }
 
 // comparisonWith prepares to compare rows with there, which were written later ms earlier under the contracts of a state.
@@ -77,7 +82,7 @@ func (s *sourceRows) comparisonWith(there []sqlcontract.RowChange, contracts obj
 	if s.own == nil {
 		s.own = own{}
 	}
-	x := &comparison{there: there, later: later, tables: map[[2]string]*version{}, own: s.own}
+	x := &comparison{there: there, later: later, tables: map[[2]string]*tablerow.Version{}, own: s.own}
 	for _, r := range there {
 		contract, name, _, err := sqlcontract.RowKey(r.Key)
 		if err != nil {
@@ -98,21 +103,21 @@ func (s *sourceRows) comparisonWith(there []sqlcontract.RowChange, contracts obj
 }
 
 // sameTable gives a table in a state of the source, if the table here on the target has the same columns.
-func (s *sourceRows) sameTable(here *sqlcontract.Table, state objectstore.Hash, contract, table string) (*version, error) {
+func (s *sourceRows) sameTable(here *sqlcontract.Table, state objectstore.Hash, contract, table string) (*tablerow.Version, error) {
 	if here == nil {
 		return nil, nil
 	}
-	switch there, err := s.tableIn(state, contract, table); {
+	switch there, err := s.reader().TableIn(state, contract, table); {
 	case there == nil:
 		return nil, err
 	case sqlcontract.SameLayout(here, there):
-		return &version{Table: here, target: here}, nil
-	case s.schemas && s.comparesNumbers && matches(here, withNumberTypesOf(here, there)):
-		v := newVersion(there, here)
-		v.convertsNumbers = true
+		return &tablerow.Version{Table: here, Target: here}, nil
+	case s.schemas && s.comparesNumbers && matches(here, tablerow.WithNumberTypesOf(here, there)):
+		v := tablerow.NewVersion(there, here)
+		v.ConvertsNumbers = true
 		return v, nil
 	case s.schemas && matches(here, there):
-		return newVersion(there, here), nil
+		return tablerow.NewVersion(there, here), nil
 	}
 	return nil, nil
 }
@@ -121,7 +126,7 @@ func (s *sourceRows) sameTable(here *sqlcontract.Table, state objectstore.Hash, 
 // whose values stay the same. different reports whether the effect differs from that on the source. with returns wire.ErrErased
 // if it needs an erased value.
 func (x *comparison) with(here []sqlcontract.RowChange) (unlike Unlike, different bool, err error) {
-	unlike, here = Unlike{}, withoutDerived(here)
+	unlike, here = Unlike{}, tablerow.WithoutDerived(here)
 	there := x.there
 	x.changed = nil
 	for len(here) > 0 || len(there) > 0 {
@@ -181,14 +186,14 @@ func (x *comparison) row(there, here sqlcontract.RowChange) (columns []string, d
 		return []string{""}, true, nil
 	}
 	var rows [4][]any // nil: no row
-	t := source.target
+	t := source.Target
 	for i, value := range [][]byte{there.Old, there.New, here.Old, here.New} {
 		if len(value) == 0 {
 			continue
 		}
 		decode := t.DecodeRow
 		if i < 2 {
-			decode = source.row
+			decode = source.Row
 		}
 		if rows[i], err = decode(value); errors.Is(err, sqlcontract.ErrColumns) {
 			return []string{""}, true, nil // written by another version of the contract
@@ -199,21 +204,21 @@ func (x *comparison) row(there, here sqlcontract.RowChange) (columns []string, d
 	for i, at := range t.Values {
 		var c [4]any
 		for side, row := range rows {
-			if c[side] = any(absent{}); row != nil {
+			if c[side] = any(cellmerge.Absent{}); row != nil {
 				c[side] = row[i]
 			}
 		}
-		name, changes := t.Columns[at].Name, !equal(c[2], c[3])
-		if !equal(c[0], c[1]) {
+		name, changes := t.Columns[at].Name, !cellmerge.Same(c[2], c[3])
+		if !cellmerge.Same(c[0], c[1]) {
 			x.changed = append(x.changed, changedCell{key, name, !changes})
 		}
-		if x.alike(c[0], c[1], c[2], c[3]) && !(changes && slices.Contains(x.own[key], name) && equal(c[0], c[2])) {
+		if cellmerge.Alike(c[0], c[1], c[2], c[3], x.later) && !(changes && slices.Contains(x.own[key], name) && cellmerge.Same(c[0], c[2])) {
 			continue
 		}
 		if changes {
 			columns = append(columns, name)
 		}
-		different = different || changes || !equal(c[1], c[3])
+		different = different || changes || !cellmerge.Same(c[1], c[3])
 	}
 	return columns, different, nil
 }
@@ -234,7 +239,7 @@ func (x *comparison) done(included bool) {
 // Compare fills in Outcome.Compared for re-executed transactions. at is the time of their block; table returns a table as it was
 // before the transaction at a position. Erased values are not compared.
 func (p *Past) Compare(outcomes []Outcome, at int64, table func(contract, table string, position int) (*sqlcontract.Table, error)) error {
-	rows := sourceRows{Past: p, schemas: true, comparesNumbers: true}
+	rows := sourceRows{Past: p, ChangeLists: history.NewChangeLists(p.History), schemas: true, comparesNumbers: true}
 	for i, o := range outcomes {
 		if _, deploy, err := sqlcontract.DeploymentIn(o.Changes); o.Code == branch.Excluded || deploy || err != nil {
 			if err != nil {
@@ -242,11 +247,11 @@ func (p *Past) Compare(outcomes []Outcome, at int64, table func(contract, table 
 			}
 			continue
 		}
-		e, err := p.find(o.Block, o.Verdict.Transaction)
+		e, err := p.reader().Find(o.Block, o.Verdict.Transaction)
 		if err != nil {
 			return err
 		}
-		x, err := rows.comparison(o.Block, objectstore.Hash{}, e.position, at, func(contract, name string) (*sqlcontract.Table, error) { return table(contract, name, i) })
+		x, err := rows.comparison(o.Block, objectstore.Hash{}, e.Position, at, func(contract, name string) (*sqlcontract.Table, error) { return table(contract, name, i) })
 		if err != nil {
 			return err
 		}
@@ -268,67 +273,15 @@ func (r Row) Unlike() []string {
 	}
 	var columns []string
 	for i, at := range r.Table.Values {
-		base := any(absent{})
+		base := any(cellmerge.Absent{})
 		if r.Base != nil {
 			base = r.Base[i]
 		}
-		if r.Unknown != nil && r.Unknown[i] || !new(comparison).alike(base, r.Theirs[i], r.Ours[i], r.Merged[i]) {
+		if r.Unknown != nil && r.Unknown[i] || !cellmerge.Alike(base, r.Theirs[i], r.Ours[i], r.Merged[i], 0) {
 			columns = append(columns, r.Table.Columns[at].Name)
 		}
 	}
 	return columns
-}
-
-// absent is the cell of a row that does not exist.
-type absent struct{}
-
-// alike tells whether a cell that went from a to b on the source, and from c to d on the target,
-// changed in the same way.
-func (x *comparison) alike(a, b, c, d any) bool {
-	if equal(a, b) && equal(c, d) || equal(a, c) && equal(b, d) {
-		return true
-	}
-	if equal(b, d) { // same result from different old values: the value was set, not added to
-		return false
-	}
-	if same, _ := sqlvalue.SameDifference(orZero(a), orZero(b), orZero(c), orZero(d)); same {
-		return true
-	}
-	was, ok1 := number(a)
-	is, ok2 := number(b)
-	had, ok3 := number(c)
-	has, ok4 := number(d)
-	if ok1 && ok2 && ok3 && ok4 && is-was == has-had { // also if the differences wrap around
-		return true
-	}
-	return ok2 && ok4 && x.later != 0 && has-is == x.later && !equal(a, b) && !equal(c, d) && none(a) == none(c)
-}
-
-// equal compares two cells, of which either may be absent.
-func equal(a, b any) bool {
-	_, x := a.(absent)
-	_, y := b.(absent)
-	return x == y && (x || equalCell(a, b))
-}
-
-// none reports whether a cell has no value. Setting a first time, such as that of a payment, differs from replacing a time.
-func none(v any) bool {
-	_, absent := v.(absent)
-	return absent || v == nil
-}
-
-// orZero returns 0 for the cell of a row that does not exist, because adding 5 to a missing row inserts 5.
-func orZero(v any) any {
-	if _, no := v.(absent); no {
-		return int64(0)
-	}
-	return v
-}
-
-// number returns the value of an INTEGER cell, see orZero.
-func number(v any) (n int64, ok bool) {
-	n, ok = orZero(v).(int64)
-	return n, ok
 }
 
 // errCompare is the error of a strict merge that needs an erased value. The merge must not exclude

@@ -13,6 +13,9 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/blockrows"
+	"github.com/aergo-git/aergo-git/merge/internal/history"
+	"github.com/aergo-git/aergo-git/merge/internal/judge"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -86,7 +89,7 @@ func (in Input) sameMeaning(base, ours, theirs *prolly.Map) error {
 				continue
 			}
 			if !in.schemas {
-				return fault.New(fault.NotMergeableByCell, joinNext, "each branch deployed a different contract called %s, so its rows cannot be merged by cell", name)
+				return fault.New(fault.NotMergeableByCell, tablerow.JoinNext, "each branch deployed a different contract called %s, so its rows cannot be merged by cell", name)
 			}
 		}
 		migratedSince := in.Engine.Migrated
@@ -133,11 +136,11 @@ func (in Input) sameColumns(s *sqlcontract.Session, theirs *prolly.Map) error {
 		for _, was := range source.Tables {
 			for _, c := range was.Columns {
 				if a, b := units.Scale(was.Name, c.Name), sourceUnits.Scale(was.Name, c.Name); in.schemas && a > 0 && b > 0 && a != b {
-					return fault.New(fault.NotMergeableByCell, joinNext, "column %s.%s.%s has different units on the two branches, so its cells cannot be compared", name, was.Name, c.Name)
+					return fault.New(fault.NotMergeableByCell, tablerow.JoinNext, "column %s.%s.%s has different units on the two branches, so its cells cannot be compared", name, was.Name, c.Name)
 				}
 			}
 			if is := merged.TableStoredAs(was.StoredAs()); is != nil && !(in.schemas && matches(is, was) || begins(is, was)) {
-				return fault.New(fault.NotMergeableByCell, joinNext,
+				return fault.New(fault.NotMergeableByCell, tablerow.JoinNext,
 					"table %s.%s has different columns on the two branches, so its rows cannot be merged by cell", name, was.Name)
 			}
 		}
@@ -148,16 +151,13 @@ func (in Input) sameColumns(s *sqlcontract.Session, theirs *prolly.Map) error {
 const migratedNext = "Merge automatically, which cannot squash: aergo merge SRC --automatic. " +
 	"If only the target has run a MIGRATION, a consistent merge works again after a rebase of the source."
 
-// joinNext tells people how to reconcile two versions of a contract.
-const joinNext = "aergo merge SRC --automatic keeps the target's version, and writes a version with both changes to a file. Deploy that version on the target. After a rebase of the source, consistent merges work again."
-
 // begins reports whether the columns of was are a prefix of the columns of is. Then the layout is can read the rows of was.
 func begins(is, was *sqlcontract.Table) bool {
 	stored := func(t *sqlcontract.Table, columns []int) []sqlcontract.Column {
 		return slicesx.Map(columns, func(c int) sqlcontract.Column { return t.Columns[c] })
 	}
 	same := func(a, b sqlcontract.Column) bool {
-		return a.Name == b.Name && a.Type == b.Type && equalCell(a.Default, b.Default)
+		return a.Name == b.Name && a.Type == b.Type && sqlcontract.SameCell(a.Default, b.Default)
 	}
 	return len(is.Values) >= len(was.Values) && slices.EqualFunc(stored(is, is.Key), stored(was, was.Key), same) &&
 		slices.EqualFunc(stored(is, is.Values[:len(was.Values)]), stored(was, was.Values), same)
@@ -179,9 +179,9 @@ type Plan struct {
 	wanted  map[string]bool                                              // keys of more rows that a compact plan keeps in Rows
 	compact *patchRows                                                   // nil if Rows has all rows
 	touches map[string]touch                                             // by contract
-	mixed   mixedRows
+	mixed   judge.MixedRows
 
-	shortened []storedColumn // the tables without a key from which it deletes rows
+	shortened []tablerow.StoredColumn // the tables without a key from which it deletes rows
 
 	choices []Choice
 	plain   map[string]*plainMerge
@@ -196,22 +196,22 @@ type Plan struct {
 // them, in s, and merges all other rows by cell. choices settle conflicts.
 func Consistent(ctx context.Context, in Input, s *sqlcontract.Session, choices []Choice) (Plan, error) {
 	in.nodes, in.schemas = prolly.Shared(in.Engine), s.MergesSchemas()
-	history, source, target := in.History, in.Source, in.Target
+	graph, source, target := in.History, in.Source, in.Target
 
 	p := Plan{choices: choices}
 	var err error
-	if p.Bases, err = history.MergeBases(source, target); err != nil {
+	if p.Bases, err = graph.MergeBases(source, target); err != nil {
 		return p, err
 	}
-	there, err := readLine(history, source, target)
+	there, err := history.ReadLine(graph, source, target)
 	if err != nil {
 		return p, err
 	}
-	offered, err := candidates(history, there)
+	offered, err := history.Candidates(graph, there)
 	if err != nil {
 		return p, err
 	}
-	system := System(offered)
+	system := slices.DeleteFunc(slices.Clone(offered), isMergedByCell)
 	ours, err := in.state(target)
 	if err != nil {
 		return p, err
@@ -236,7 +236,7 @@ func Consistent(ctx context.Context, in Input, s *sqlcontract.Session, choices [
 			return p, err
 		}
 	}
-	if p.Outcomes, err = Automatic(ctx, in.Past, s, in.Verifier, system, Options{Parted: true}); err != nil {
+	if p.Outcomes, err = replayAll(ctx, in.Past, s, in.Verifier, system, Options{Parted: true}); err != nil {
 		return p, err
 	}
 	if err := in.sameColumns(s, theirs); err != nil {
@@ -249,7 +249,7 @@ func Consistent(ctx context.Context, in Input, s *sqlcontract.Session, choices [
 		Plain:  p.plain,
 		Erased: in.Erased,
 		Bases:  p.Bases, Ours: ours, Theirs: theirs, Choices: choices,
-		State: baseState, BasesOf: history.MergeBases,
+		State: baseState, BasesOf: graph.MergeBases,
 		Contract: func(name string) (*sqlcontract.Contract, error) {
 			c, _, _, err := s.Contract(name)
 			return c, err
@@ -261,10 +261,10 @@ func Consistent(ctx context.Context, in Input, s *sqlcontract.Session, choices [
 		Action: s.Settle,
 	}
 	if in.schemas {
-		m.TableIn = in.tableIn
+		m.TableIn = in.reader().TableIn
 	}
 	if len(p.Bases) > 0 {
-		if m.Listed, err = blockrows.SidesSince(history, p.Bases[0], target, source); err != nil {
+		if m.Listed, err = blockrows.SidesSince(graph, p.Bases[0], target, source); err != nil {
 			return p, err
 		}
 	}
@@ -315,15 +315,15 @@ func (p *Plan) Write(in Input, s *sqlcontract.Session, patch sqlcontract.Verifie
 	}
 	for _, r := range p.seen {
 		if !r.Overrules.IsZero() {
-			call, err := in.call(r.Overrules)
+			call, err := in.reader().Call(r.Overrules)
 			if err != nil {
 				return nil, err
 			}
-			e, err := call.merged(in.Target, in.Source, p.Bases, p.choices, p.table)
+			e, err := call.Merged(in.Target, in.Source, p.Bases, p.choices, withoutRules(p.table))
 			if err != nil {
 				return nil, err
 			}
-			if e.block.IsZero() {
+			if e.Block.IsZero() {
 				continue // the transaction has no effect after the merge either
 			}
 		}
@@ -343,7 +343,11 @@ func (p *Plan) Write(in Input, s *sqlcontract.Session, patch sqlcontract.Verifie
 // System keeps the candidates on system contracts, deploys among them. A consistent merge
 // replays them.
 func System(all []Candidate) []Candidate {
-	return slices.DeleteFunc(slices.Clone(all), func(c Candidate) bool {
-		return c.kind != sqlcontract.KindDeploy && !(sqlcontract.IsSystem(c.contract) && c.kind == sqlcontract.KindCall)
-	})
+	return slices.DeleteFunc(slices.Clone(all), func(c Candidate) bool { return isMergedByCell(c.entry) })
+}
+
+// isMergedByCell tells whether a consistent merge takes the rows of a transaction, instead of replaying it.
+func isMergedByCell(e history.Entry) bool {
+	isSystemCall := e.Kind == sqlcontract.KindCall && sqlcontract.IsSystem(e.Contract)
+	return e.Kind != sqlcontract.KindDeploy && !isSystemCall
 }

@@ -8,7 +8,10 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/merge/internal/history"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -18,27 +21,7 @@ import (
 // producer makes.
 
 // Net returns the rows of contracts that outcomes have changed together, in key order.
-func Net(outcomes []Outcome) []sqlcontract.RowChange {
-	rows := map[string]sqlcontract.RowChange{}
-	for _, o := range outcomes {
-		for _, c := range o.Changes {
-			if first, ok := rows[string(c.Key)]; ok {
-				c.Old = first.Old
-			}
-			if isData(c.Key) {
-				rows[string(c.Key)] = c
-			}
-		}
-	}
-	list := slices.SortedFunc(maps.Values(rows), func(a, b sqlcontract.RowChange) int { return bytes.Compare(a.Key, b.Key) })
-	return slices.DeleteFunc(list, func(c sqlcontract.RowChange) bool { return bytes.Equal(c.Old, c.New) })
-}
-
-// isData tells whether a state key is that of a row which calls write, unlike fees, totals and the rows of system contracts.
-func isData(key []byte) bool {
-	contract, _, _, err := sqlcontract.RowKey(key)
-	return err == nil && !sqlcontract.IsSystem(contract) && !(sqlcontract.RowChange{Key: key}).Derived()
-}
+func Net(outcomes []Outcome) []sqlcontract.RowChange { return tablerow.NetOf(outcomes) }
 
 // An Effect is what a merge changes on one head of its target.
 type Effect struct {
@@ -49,7 +32,7 @@ type Effect struct {
 
 // SameEffect tells whether rows, the changes of the merge in s, make the same change to each cell as another merge, see Unlike.
 func (p *Past) SameEffect(s *sqlcontract.Session, rows []sqlcontract.RowChange, other Effect) (bool, error) {
-	x, err := (&sourceRows{Past: p, schemas: true}).comparisonWith(other.Rows, other.State, s.Time()-other.Time, tableOf(s))
+	x, err := (&sourceRows{Past: p, schemas: true}).comparisonWith(other.Rows, other.State, s.Time()-other.Time, tablerow.TablesOf(s))
 	if err != nil {
 		return false, err
 	}
@@ -77,7 +60,7 @@ func (p *Past) Differences(s *sqlcontract.Session, source branch.Block, outcomes
 	rows := map[string]sqlcontract.RowChange{} // Old is the merged value, and New that of the source
 	nodes := prolly.Shared(p.Engine)
 	err = prolly.Diff(prolly.Load(nodes, target.State), prolly.Load(nodes, source.State), nil, nil, func(key, ours, theirs []byte) error {
-		if isData(key) {
+		if tablerow.IsData(key) {
 			rows[string(key)] = sqlcontract.RowChange{Old: bytes.Clone(ours), New: bytes.Clone(theirs)}
 		}
 		return nil
@@ -105,13 +88,13 @@ func (p *Past) Differences(s *sqlcontract.Session, source branch.Block, outcomes
 	for _, key := range slices.Sorted(maps.Keys(rows)) {
 		changes = append(changes, sqlcontract.RowChange{Key: []byte(key), Old: rows[key].Old, New: rows[key].New})
 	}
-	x, err := (&sourceRows{Past: p, schemas: true}).comparisonWith(changes, source.State, 0, tableOf(s))
+	x, err := (&sourceRows{Past: p, schemas: true}).comparisonWith(changes, source.State, 0, tablerow.TablesOf(s))
 	if err != nil {
 		return nil, err
 	}
 	var list []Difference
 	for _, c := range changes {
-		contract, table, _, _ := sqlcontract.RowKey(c.Key) // isData has read it
+		contract, table, _, _ := sqlcontract.RowKey(c.Key) // IsData has read it
 		if d, differs := differenceOf(c, x.tables[[2]string{contract, table}], shifts[string(c.Key)]); differs {
 			list = append(list, d)
 		}
@@ -120,16 +103,16 @@ func (p *Past) Differences(s *sqlcontract.Session, source branch.Block, outcomes
 }
 
 // differenceOf compares c.Old, a merged row, with c.New, a row of the source's version v. v may be nil.
-func differenceOf(c sqlcontract.RowChange, v *version, shifts []int64) (d Difference, differs bool) {
+func differenceOf(c sqlcontract.RowChange, v *tablerow.Version, shifts []int64) (d Difference, differs bool) {
 	if d.Key = c.Key; v == nil {
 		return d, true
 	}
 	var err1, err2 error
-	if d.Table = v.target; len(c.Old) > 0 {
-		d.Merged, err1 = v.target.DecodeRow(c.Old)
+	if d.Table = v.Target; len(c.Old) > 0 {
+		d.Merged, err1 = v.Target.DecodeRow(c.Old)
 	}
 	if len(c.New) > 0 {
-		d.Source, err2 = v.row(c.New)
+		d.Source, err2 = v.Row(c.New)
 	}
 	if err1 != nil || err2 != nil { // an erased value
 		return Difference{Key: c.Key}, true
@@ -140,9 +123,9 @@ func differenceOf(c sqlcontract.RowChange, v *version, shifts []int64) (d Differ
 	d.OnlyTimes = slices.EqualFunc(d.Merged, d.Source, func(merged, source any) bool {
 		a, ok1 := merged.(int64)
 		b, ok2 := source.(int64)
-		return equalCell(merged, source) || ok1 && ok2 && slices.Contains(shifts, a-b)
+		return sqlcontract.SameCell(merged, source) || ok1 && ok2 && slices.Contains(shifts, a-b)
 	})
-	return d, !equalRow(d.Merged, d.Source)
+	return d, !tablerow.Same(d.Merged, d.Source)
 }
 
 // timeShifts returns for each state key how much later than on the source a call has written the row here. It covers the calls of the
@@ -161,10 +144,10 @@ func (p *Past) timeShifts(s *sqlcontract.Session, source objectstore.Hash, outco
 			return nil, err
 		}
 	}
-	rows := sourceRows{Past: p}
-	return shifts, p.eachMerge(source, p.Target, func(b branch.Block, record branch.MergeRecord) error {
+	rows := history.NewChangeLists(p.History)
+	return shifts, p.reader().EachMerge(source, p.Target, func(b branch.Block, record branch.MergeRecord) error {
 		for i, v := range record.Verdicts {
-			changes, err := rows.of(b.ID, i)
+			changes, err := rows.Of(b.ID, i)
 			if err == nil && record.Kind != branch.Picked {
 				err = add(changes, v.Block, func(here int64) int64 { return here - b.Time })
 			}
@@ -176,72 +159,24 @@ func (p *Past) timeShifts(s *sqlcontract.Session, source objectstore.Hash, outco
 	})
 }
 
-// eachMerge calls fn for each merge and cherry-pick that head has and other lacks.
-func (p *Past) eachMerge(head, other objectstore.Hash, fn func(branch.Block, branch.MergeRecord) error) error {
-	ids, err := p.History.Only(head, other)
-	for i := 0; i < len(ids) && err == nil; i++ {
-		var b branch.Block
-		if b, err = p.History.Read(ids[i]); err != nil || b.MergeRecord.IsZero() {
-			continue
-		}
-		var record branch.MergeRecord
-		if record, err = branch.ReadMergeRecord(p.Store, b.MergeRecord); err == nil {
-			err = fn(b, record)
-		}
-	}
-	return err
-}
-
-// Settled returns the state keys of the rows for which a person has chosen in a merge that the source has and the target lacks. If
-// those choices were erased, it returns the rows that the merge has changed.
-func (p *Past) Settled(source objectstore.Hash) (map[string]bool, error) {
-	keys, rows := map[string]bool{}, sourceRows{Past: p}
-	return keys, p.eachMerge(source, p.Target, func(b branch.Block, record branch.MergeRecord) error {
-		if record.Kind != branch.Consistent {
-			return nil
-		}
-		entries, err := readBlock(p.History, b)
-		if err != nil {
-			return err
-		}
-		patch := entries[len(entries)-1].Transaction
-		if patch.Erased() {
-			changes, err := rows.of(b.ID, len(entries)-1)
-			for _, c := range changes {
-				keys[string(c.Key)] = true
-			}
-			return err
-		}
-		_, args, err := patch.Read()
-		if err != nil {
-			return err
-		}
-		choices, err := ChoicesOf(args)
-		for _, c := range choices {
-			keys[string(c.Key)] = true
-		}
-		return err
-	})
-}
-
 // LostToErasure returns the state keys of the rows that the calls among the outcomes would have brought, had their arguments not been
 // erased. Erased values are not among them.
 func (p *Past) LostToErasure(outcomes []Outcome) (map[string]bool, error) {
-	keys, rows := map[string]bool{}, sourceRows{Past: p}
+	keys, rows := map[string]bool{}, history.NewChangeLists(p.History)
 	for _, o := range outcomes {
 		if o.Transaction.Arguments() != nil || o.Transaction.Header().OfMerge() {
 			continue
 		}
-		e, err := p.find(o.Block, o.Transaction.ID())
+		e, err := p.reader().Find(o.Block, o.Transaction.ID())
 		if err != nil {
 			return nil, err
 		}
-		changes, err := rows.of(o.Block, e.position)
+		changes, err := rows.Of(o.Block, e.Position)
 		if err != nil {
 			return nil, err
 		}
 		for _, c := range changes {
-			erased, err := p.erased(sqlcontract.ValueID(c.Key, c.New))
+			erased, err := p.reader().IsErased(sqlcontract.ValueID(c.Key, c.New))
 			if err != nil {
 				return nil, err
 			}
@@ -251,4 +186,8 @@ func (p *Past) LostToErasure(outcomes []Outcome) (map[string]bool, error) {
 		}
 	}
 	return keys, nil
+}
+
+func stateKeysOf(rows []Difference) [][]byte {
+	return slicesx.Map(rows, func(d Difference) []byte { return d.Key })
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -30,7 +31,7 @@ func generatedRows(versions []sqlcontract.ContractVersion, reserved sqlcontract.
 		if len(c.Old) > 0 || len(c.New) == 0 || c.Derived() {
 			continue
 		}
-		table, _, err := tableOfRow(c.Key)
+		table, _, err := tablerow.SplitKey(c.Key)
 		if err != nil {
 			return nil, err
 		}
@@ -92,7 +93,7 @@ func shiftedKey(c *checkedCall, written []sqlcontract.RowChange) (string, error)
 	}
 	byKey, byValue := map[string]sqlcontract.NewRow{}, map[content][]any{}
 	for _, row := range now {
-		table, key, err := tableOfRow(row.Key)
+		table, key, err := tablerow.SplitKey(row.Key)
 		if err != nil {
 			return "", err
 		}
@@ -103,15 +104,15 @@ func shiftedKey(c *checkedCall, written []sqlcontract.RowChange) (string, error)
 		if !was.By.IsZero() || inserted && is.Value == was.Value {
 			continue
 		}
-		table, key, err := tableOfRow(was.Key)
+		table, key, err := tablerow.SplitKey(was.Key)
 		if err != nil {
 			return "", err
 		}
 		if other, moved := byValue[content{table, was.Value}]; moved {
-			return fmt.Sprintf("it gave a row of %s the key %s, but here it would give that row the key %s", table, keyText(key), keyText(other)), nil
+			return fmt.Sprintf("it gave a row of %s the key %s, but here it would give that row the key %s", table, tablerow.KeyText(key), tablerow.KeyText(other)), nil
 		}
 		if inserted && is.Count != was.Count {
-			return fmt.Sprintf("it inserts another number of rows into %s here, and would give the key %s to another row", table, keyText(key)), nil
+			return fmt.Sprintf("it inserts another number of rows into %s here, and would give the key %s to another row", table, tablerow.KeyText(key)), nil
 		}
 	}
 	return "", nil
@@ -144,13 +145,13 @@ func (p *Plan) checkCollisions(s *sqlcontract.Session) error {
 		}
 		for _, r := range settled[contract] {
 			byOurs, byTheirs := ours[string(r.Key)], theirs[string(r.Key)]
-			if byOurs && byTheirs || byOurs && !equalRow(r.Merged, r.Ours) || byTheirs && !equalRow(r.Merged, r.Theirs) {
-				_, key, err := tableOfRow(r.Key)
+			if byOurs && byTheirs || byOurs && !tablerow.Same(r.Merged, r.Ours) || byTheirs && !tablerow.Same(r.Merged, r.Theirs) {
+				_, key, err := tablerow.SplitKey(r.Key)
 				if err != nil {
 					return err
 				}
 				return fault.New(fault.KeyCollision, collisionAdvice(r),
-					"each branch has its own row of %s.%s with the key %s, and other rows refer to the one that would be dropped", contract, r.Table.Name, keyText(key))
+					"each branch has its own row of %s.%s with the key %s, and other rows refer to the one that would be dropped", contract, r.Table.Name, tablerow.KeyText(key))
 			}
 		}
 	}
@@ -174,10 +175,10 @@ func (p *Plan) referredBy(s *sqlcontract.Session, contract string, side func(Row
 	keys := map[string]bool{}
 	var refs sqlcontract.References
 	for _, r := range p.Rows {
-		if r.Contract != contract || r.Merged == nil || side(r) == nil || equalRow(side(r), r.Base) || r.collided && !equalRow(side(r), r.Merged) {
+		if r.Contract != contract || r.Merged == nil || side(r) == nil || tablerow.Same(side(r), r.Base) || r.collided && !tablerow.Same(side(r), r.Merged) {
 			continue
 		}
-		value, err := (&layout{Table: r.Table}).value(side(r))
+		value, err := (&tablerow.Layout{Table: r.Table}).Value(side(r))
 		if err != nil {
 			return nil, err
 		}

@@ -6,11 +6,14 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/merge/internal/facts"
+	"github.com/aergo-git/aergo-git/merge/internal/history"
+	"github.com/aergo-git/aergo-git/merge/internal/lineage"
+	"github.com/aergo-git/aergo-git/merge/internal/restate"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -38,9 +41,8 @@ type Guard struct {
 	NoInserts map[objectstore.Hash]bool
 
 	past     *Past
-	sources  Sources
-	rows     sourceRows
-	facts    *factReader
+	blocks   *history.Blocks
+	facts    *facts.Reader
 	refs     sqlcontract.References
 	meanings sqlcontract.Meanings
 
@@ -56,16 +58,14 @@ type Guard struct {
 
 	importChecks
 
-	// isReused, which a plan sets, tells whether the target has given the key of a deleted row to another one, although it did not generate it.
-	isReused     func(h sqlcontract.Header, block objectstore.Hash, key []byte) (bool, error)
-	rowReader    *ownWork                  // see rowHistory
-	restatedRows map[string]bool           // the state keys of the rows that restated edits of the session have inserted
-	cancelled    map[objectstore.Hash]bool // the edits and reverts that a plan leaves out together, so that their rows stay as they are
+	// IsReused, which a plan sets, tells whether the target has given the key of a deleted row to another one, although it did not generate it.
+	isReused  func(h sqlcontract.Header, block objectstore.Hash, key []byte) (bool, error)
+	rowReader *lineage.Side     // see rowHistory
+	restater  *restate.Restater // nil unless a plan restates edits in the session
 
 	// About the blocks from which calls come:
 	last       objectstore.Hash // see expect
 	origins    map[objectstore.Hash]*origin
-	versions   map[versionsKey][]sqlcontract.ContractVersion
 	insertions map[string]rowHistory
 
 	histories map[string]targetHistory // see targetChanges
@@ -91,18 +91,18 @@ type Stop struct {
 	Cause       string
 	Overwrites  bool // it belongs to an import, and would lose the work of others or its own
 
-	byPlan bool // only Guard.isReused has found the cause
+	byPlan bool // only Guard.IsReused has found the cause
 }
 
 // NewGuard returns a guard for a block on past.Target.
 func NewGuard(past *Past, sources Sources) *Guard {
 	g := &Guard{
-		past: past, sources: sources, rows: sourceRows{Past: past, blocks: &changeLists{}},
+		past: past, blocks: history.NewBlocks(past.History, past.Engine, history.Sources(sources)),
 		positions: map[objectstore.Hash]int{}, inserted: map[string]insertion{}, effects: map[objectstore.Hash]map[string]tableEffect{},
-		origins: map[objectstore.Hash]*origin{}, versions: map[versionsKey][]sqlcontract.ContractVersion{}, insertions: map[string]rowHistory{},
+		origins: map[objectstore.Hash]*origin{}, insertions: map[string]rowHistory{},
 		missing: map[string]bool{}, histories: map[string]targetHistory{}, importChecks: newImportChecks(),
 	}
-	g.facts = newFactReader(g)
+	g.facts = facts.NewReader(past.History, g.blocks)
 	return g
 }
 
@@ -152,7 +152,7 @@ type checkedCall struct {
 	versions []sqlcontract.ContractVersion // on the target
 	moved    []movedRow
 
-	reusesChosenKey bool // see Guard.isReused
+	reusesChosenKey bool // see Guard.IsReused
 }
 
 // run runs a call unless its basis does not hold.
@@ -169,7 +169,7 @@ func (g *Guard) run(s *sqlcontract.Session, c *checkedCall, accept func([]sqlcon
 		return s.ExcludeChanged(t, stop.Cause)
 	}
 	if stop.Cause == "" {
-		if len(c.basis.Rows) == 0 && !slices.ContainsFunc(slices.Collect(maps.Values(t.Arguments())), isNumber) {
+		if len(c.basis.Rows) == 0 && !slices.ContainsFunc(slices.Collect(maps.Values(t.Arguments())), tablerow.IsNumber) {
 			return s.RunIf(t, accept)
 		}
 		stop.Code = sqlcontract.CodeKeyChanged
@@ -224,9 +224,9 @@ func (g *Guard) moved(s *sqlcontract.Session, c *checkedCall) (list []movedRow, 
 		if err != nil {
 			return nil, err
 		}
-		arrived := g.restatedRows[string(row.Key)] || g.cancelled[row.By]
+		arrived := g.restater.HasBroughtRow(string(row.Key)) || g.restater.HasCancelled(row.By)
 		if !arrived && len(effect.changed) == 0 {
-			if arrived, err = g.past.hasRestatedWhole(row.By); err != nil {
+			if arrived, err = g.past.reader().HasRestatedWhole(row.By); err != nil {
 				return nil, err
 			}
 		}
@@ -270,7 +270,7 @@ func ownMoved(rows []sqlcontract.NewRow, written []sqlcontract.RowChange) (list 
 				return nil, err
 			}
 		}
-		table, _, err := tableOfRow(row.Key)
+		table, _, err := tablerow.SplitKey(row.Key)
 		if err != nil {
 			return nil, err
 		}
@@ -289,7 +289,7 @@ type tableEffect struct {
 
 // effectOf tells what the call that inserted a row did to the row's table on the target, in this block or before.
 func (g *Guard) effectOf(s *sqlcontract.Session, row sqlcontract.NewRow) (tableEffect, error) {
-	table, _, err := tableOfRow(row.Key)
+	table, _, err := tablerow.SplitKey(row.Key)
 	if err != nil {
 		return tableEffect{}, err
 	}
@@ -308,7 +308,7 @@ func (g *Guard) effectOf(s *sqlcontract.Session, row sqlcontract.NewRow) (tableE
 func effectsOf(changes []sqlcontract.RowChange) (map[string]tableEffect, error) {
 	effects := map[string]tableEffect{}
 	for _, c := range changes {
-		name, _, err := tableOfRow(c.Key)
+		name, _, err := tablerow.SplitKey(c.Key)
 		if err != nil {
 			return nil, err
 		}
@@ -329,19 +329,19 @@ func (g *Guard) changesOf(s *sqlcontract.Session, tx objectstore.Hash) ([]sqlcon
 	if i, ok := g.positions[tx]; ok {
 		return s.Changes(i), nil
 	}
-	if g.sources.Stored != nil {
-		if err := g.sources.Stored(); err != nil {
+	if g.blocks.Stored != nil {
+		if err := g.blocks.Stored(); err != nil {
 			return nil, err
 		}
 	}
-	block, position, err := g.past.executionByRules(tx, g.past.Target)
+	block, position, err := g.past.reader().ExecutionByRules(tx, g.past.Target)
 	if fault.Is(err, fault.HistoryMissing) { // this replica has only the header of the block, so the guard cannot confirm the key
 		return nil, nil
 	}
 	if err != nil || block.IsZero() {
 		return nil, err
 	}
-	return g.rows.of(block, position)
+	return g.blocks.Changes(block, position)
 }
 
 // wrongRow names a moved row whose old key a call has used, or returns "". A call that has found the row under its new
@@ -359,7 +359,7 @@ func (g *Guard) wrongRow(c *checkedCall, written []sqlcontract.RowChange) (strin
 		return "", err
 	}
 	for _, row := range slices.Concat(own, c.moved) {
-		table, old, err := tableOfRow(row.Key)
+		table, old, err := tablerow.SplitKey(row.Key)
 		if err != nil {
 			return "", err
 		}
@@ -367,11 +367,11 @@ func (g *Guard) wrongRow(c *checkedCall, written []sqlcontract.RowChange) (strin
 		if row.By.IsZero() {
 			by = "it has"
 		}
-		cause := fmt.Sprintf("it refers to the row of %s that %s inserted with the key %s", table, by, keyText(old))
+		cause := fmt.Sprintf("it refers to the row of %s that %s inserted with the key %s", table, by, tablerow.KeyText(old))
 		if row.now == nil {
 			return cause + ", but that call has not inserted this row here", nil
 		}
-		_, key, err := tableOfRow(row.now)
+		_, key, err := tablerow.SplitKey(row.now)
 		if err != nil {
 			return "", err
 		}
@@ -379,16 +379,10 @@ func (g *Guard) wrongRow(c *checkedCall, written []sqlcontract.RowChange) (strin
 		_, usesOld := refers[string(row.Key)]
 		_, usesNew := refers[string(row.now)]
 		if named && usesOld || !usesNew && (named || usesOld) {
-			return cause + ", but here that row has the key " + keyText(key), nil
+			return cause + ", but here that row has the key " + tablerow.KeyText(key), nil
 		}
 	}
 	return g.reusedKey(c, refers)
-}
-
-// tableOfRow splits a state key into "contract.table" and the primary key.
-func tableOfRow(key []byte) (string, []any, error) {
-	contract, table, primary, err := sqlcontract.RowKey(key)
-	return contract + "." + table, primary, err
 }
 
 func sameAs(cell any) func(any) bool {
@@ -397,20 +391,4 @@ func sameAs(cell any) func(any) bool {
 
 func hasValue(args map[string]any, cell any) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(args)), sameAs(cell))
-}
-
-func keyText(key []any) string {
-	text := strings.Join(slicesx.Map(key, func(cell any) string {
-		switch cell.(type) {
-		case string:
-			return fmt.Sprintf("%q", cell)
-		case []byte:
-			return fmt.Sprintf("x'%x'", cell)
-		}
-		return fmt.Sprint(cell)
-	}), ", ")
-	if len(key) > 1 {
-		return "(" + text + ")"
-	}
-	return text
 }

@@ -87,8 +87,8 @@ func (g *Guard) sourceMayHave(block objectstore.Hash, key string) (bool, error) 
 // targetMayHave reports whether the target may have inserted a row in a block that the block of a replayed call does not include.
 func (g *Guard) targetMayHave(block objectstore.Hash, key string) (bool, error) {
 	if g.onTarget == nil {
-		if g.sources.Stored != nil {
-			if err := g.sources.Stored(); err != nil {
+		if g.blocks.Stored != nil {
+			if err := g.blocks.Stored(); err != nil {
 				return false, err
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -29,7 +30,7 @@ func (p *Plan) Involved(v sqlcontract.Violation) [][]byte {
 	switch v.Code {
 	case fault.ForeignKeyViolation:
 		for _, k := range sqlcontract.ForeignKeys(row.Table) {
-			values := row.valuesOf(row.Merged, k.From)
+			values := row.planned().TextOf(row.Merged, k.From)
 			if len(p.having(row.Contract, k.Parent, k.To, values, Value)) == 0 { // this reference is the broken one
 				others = slices.Concat(others, p.having(row.Contract, k.Parent, k.To, values, Ours), p.having(row.Contract, k.Parent, k.To, values, Theirs))
 			}
@@ -43,9 +44,6 @@ func (p *Plan) Involved(v sqlcontract.Violation) [][]byte {
 	return append([][]byte{v.Key}, others...)
 }
 
-// cascadeAction is the ForeignKey.OnDelete of ON DELETE CASCADE.
-const cascadeAction = "CASCADE"
-
 // Cascades returns the choices that bring back the rows which ON DELETE CASCADE has deleted together with a row that one of the given
 // choices keeps.
 func (p *Plan) Cascades(choices []Choice) (more []Choice) {
@@ -57,7 +55,7 @@ func (p *Plan) Cascades(choices []Choice) (more []Choice) {
 	}
 	seen := map[string]bool{}
 	for todo := slices.Clone(choices); len(todo) > 0; todo = todo[1:] {
-		parent, side := p.Row(todo[0].Key), todo[0].Take.plain()
+		parent, side := p.Row(todo[0].Key), todo[0].Take.Unforced()
 		if parent == nil || todo[0].Column != "" || parent.Base == nil || parent.Ours != nil && parent.Theirs != nil {
 			continue
 		}
@@ -77,12 +75,12 @@ func (p *Plan) Cascades(choices []Choice) (more []Choice) {
 // children returns the keys of the rows in the table of t that a deletion of parent deletes on a side.
 func (p *Plan) children(t, parent *Row, side Side) (keys [][]byte) {
 	for i, k := range sqlcontract.ForeignKeys(t.Table) {
-		cascades := k.OnDelete == cascadeAction
+		cascades := k.OnDelete == tablerow.CascadeAction
 		if m := p.plain[t.Contract]; m != nil { // the engine runs no action of a plain database, so only its schema has them
 			cascades = m.merged.Table(t.Table.Name).Parents[i].Cascades
 		}
 		if cascades && t.Contract == parent.Contract && strings.EqualFold(k.Parent, parent.Table.Name) {
-			keys = append(keys, p.having(t.Contract, t.Table.Name, k.From, parent.valuesOf(parent.of(side), k.To), side)...)
+			keys = append(keys, p.having(t.Contract, t.Table.Name, k.From, parent.planned().TextOf(parent.of(side), k.To), side)...)
 		}
 	}
 	return keys
@@ -95,7 +93,7 @@ func (p *Plan) having(contract, table string, columns []string, values string, s
 		index := map[string][][]byte{}
 		for i := range p.Rows {
 			if r := &p.Rows[i]; r.Contract == contract && strings.EqualFold(r.Table.Name, table) {
-				text := r.valuesOf(r.of(side), columns)
+				text := r.planned().TextOf(r.of(side), columns)
 				index[text] = append(index[text], r.Key)
 			}
 		}
@@ -117,31 +115,4 @@ func (r *Row) of(side Side) []any {
 		return r.Theirs
 	}
 	return r.Merged
-}
-
-// valuesOf returns a text for some columns of one version of the row, or "" if that does not exist or lacks a column.
-func (r *Row) valuesOf(cells []any, columns []string) string {
-	values := r.cellsOf(cells, columns)
-	if values == nil {
-		return ""
-	}
-	return keyText(values)
-}
-
-// cellsOf returns some columns of one version of the row, or nil if that does not exist or lacks a column.
-func (r *Row) cellsOf(cells []any, columns []string) []any {
-	_, _, key, err := sqlcontract.RowKey(r.Key)
-	if err != nil || cells == nil {
-		return nil
-	}
-	names, all := slices.Concat(r.Table.KeyNames(), r.Table.Names(r.Table.Values)), slices.Concat(key, cells)
-	var values []any
-	for _, column := range columns {
-		i := slices.IndexFunc(names, func(name string) bool { return strings.EqualFold(name, column) })
-		if i < 0 {
-			return nil
-		}
-		values = append(values, all[i])
-	}
-	return values
 }

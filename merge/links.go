@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -38,8 +39,8 @@ type touch struct {
 }
 
 func (t touch) with(r Row) touch {
-	return touch{t.brings || !equalRow(r.Ours, r.Merged), t.appends || r.Table.AppendOnly, t.decides || len(r.Conflicts) > 0,
-		t.ours || r.Unknown != nil || !equalRow(r.Base, r.Ours), t.theirs || r.Unknown != nil || !equalRow(r.Base, r.Theirs)}
+	return touch{t.brings || !tablerow.Same(r.Ours, r.Merged), t.appends || r.Table.AppendOnly, t.decides || len(r.Conflicts) > 0,
+		t.ours || r.Unknown != nil || !tablerow.Same(r.Base, r.Ours), t.theirs || r.Unknown != nil || !tablerow.Same(r.Base, r.Theirs)}
 }
 
 // keepsPromises protects the contracts that say OWNER MAY NOT (WRITE) and have APPEND ONLY tables. Another ledger takes such a row

@@ -7,8 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/prolly"
-	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/merge/internal/history"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -21,16 +20,16 @@ import (
 //
 // there lists the blocks that the source has and the target lacks. overruled lists the transactions that are in effect on the
 // source, but failed or were excluded on the target.
-func (m *threeWay) mark(in Input, there []lineBlock, overruled []objectstore.Hash) error {
+func (m *threeWay) mark(in Input, there []history.LineBlock, overruled []objectstore.Hash) error {
 	m.Twice, m.Denied = Cells{}, Cells{}
-	rows := &sourceRows{Past: in.Past}
+	rows := history.NewChangeLists(in.History)
 	if err := m.markTwice(in, rows); err != nil {
 		return err
 	}
 	return m.markDenied(in, rows, there, overruled)
 }
 
-func (m *threeWay) markTwice(in Input, rows *sourceRows) error {
+func (m *threeWay) markTwice(in Input, rows *history.ChangeLists) error {
 	calls, err := in.shared(m.Bases)
 	if err != nil {
 		return err
@@ -43,7 +42,7 @@ func (m *threeWay) markTwice(in Input, rows *sourceRows) error {
 		}
 		story := func(head objectstore.Hash) (all string, err error) {
 			for _, c := range twins {
-				one, err := c.story(head)
+				one, err := c.Story(head)
 				if err != nil {
 					return "", err
 				}
@@ -51,7 +50,7 @@ func (m *threeWay) markTwice(in Input, rows *sourceRows) error {
 			}
 			return all, nil
 		}
-		base, err1 := in.join(m.Bases, story)
+		base, err1 := in.reader().Join(m.Bases, story)
 		ours, err2 := story(in.Target)
 		theirs, err3 := story(in.Source)
 		if err := errors.Join(err1, err2, err3); err != nil {
@@ -62,9 +61,9 @@ func (m *threeWay) markTwice(in Input, rows *sourceRows) error {
 		}
 		for _, c := range twins {
 			for _, head := range heads {
-				e, err := c.at(head)
+				e, err := c.At(head)
 				if err == nil {
-					err = rows.wrote(m.Twice, e, m.table)
+					err = in.reader().Wrote(rows, m.Twice, e, withoutRules(m.table))
 				}
 				if err != nil {
 					return err
@@ -75,21 +74,21 @@ func (m *threeWay) markTwice(in Input, rows *sourceRows) error {
 	return nil
 }
 
-func (m *threeWay) markDenied(in Input, rows *sourceRows, there []lineBlock, overruled []objectstore.Hash) error {
+func (m *threeWay) markDenied(in Input, rows *history.ChangeLists, there []history.LineBlock, overruled []objectstore.Hash) error {
 	answers := map[string]error{} // results of in.May, by account and keys
-	check := func(e execution) error {
-		keys, err := in.Verifier.SignedBy(e.account, e.by, e.seal)
+	check := func(e history.Execution) error {
+		keys, err := in.Verifier.SignedBy(e.Account, e.By, e.Seal)
 		if err != nil {
-			return fmt.Errorf("block %s of the source: %w", e.block.Short(), err)
+			return fmt.Errorf("block %s of the source: %w", e.Block.Short(), err)
 		}
-		who := string(e.account) + string(keys)
+		who := string(e.Account) + string(keys)
 		answer, known := answers[who]
 		if !known {
-			answer = in.May(e.account, keys)
+			answer = in.May(e.Account, keys)
 			answers[who] = answer
 		}
 		if answer != nil && in.MayCall != nil {
-			h, err := sqlcontract.DecodeHeader(e.header)
+			h, err := sqlcontract.DecodeHeader(e.Header)
 			if err != nil {
 				return err
 			}
@@ -101,14 +100,14 @@ func (m *threeWay) markDenied(in Input, rows *sourceRows, there []lineBlock, ove
 		if counts, err := in.countsInSource(e, m.Bases); err != nil || !counts {
 			return err
 		}
-		return rows.wrote(m.Denied, e, m.table)
+		return in.reader().Wrote(rows, m.Denied, e, withoutRules(m.table))
 	}
 	for _, b := range there {
-		for i, c := range b.entries {
+		for i, c := range b.Entries {
 			if !c.OK() {
 				continue
 			}
-			e, err := executed(b.ID, i, c)
+			e, err := history.Executed(b.ID, i, c)
 			if err == nil {
 				err = check(e)
 			}
@@ -118,12 +117,12 @@ func (m *threeWay) markDenied(in Input, rows *sourceRows, there []lineBlock, ove
 		}
 	}
 	for _, id := range overruled {
-		c, err := in.call(id)
+		c, err := in.reader().Call(id)
 		if err != nil {
 			return err
 		}
-		e, err := c.at(in.Source)
-		if err == nil && !e.block.IsZero() {
+		e, err := c.At(in.Source)
+		if err == nil && !e.Block.IsZero() {
 			err = check(e)
 		}
 		if err != nil {
@@ -135,38 +134,38 @@ func (m *threeWay) markDenied(in Input, rows *sourceRows, there []lineBlock, ove
 
 // countsInSource reports whether an execution is in effect and not reverted on the source, and differs from the execution that
 // is in effect in the merge bases.
-func (in Input) countsInSource(e execution, bases []objectstore.Hash) (bool, error) {
-	c, err := in.call(e.transaction)
+func (in Input) countsInSource(e history.Execution, bases []objectstore.Hash) (bool, error) {
+	c, err := in.reader().Call(e.Transaction)
 	if err != nil {
 		return false, err
 	}
-	is, err1 := c.at(in.Source)
-	base, err2 := in.join(bases, c.run)
-	back, err3 := in.revertedBy(e.transaction, in.Source, nil)
-	return is.block == e.block && text(is) != base && back.IsZero(), errors.Join(err1, err2, err3)
+	is, err1 := c.At(in.Source)
+	base, err2 := in.reader().Join(bases, c.Run)
+	back, err3 := in.reader().RevertedBy(e.Transaction, in.Source, nil)
+	return is.Block == e.Block && history.Text(is) != base && back.IsZero(), errors.Join(err1, err2, err3)
 }
 
 // twins returns a transaction and all transactions with the same idempotency key in the states of heads. Each line may have run
 // a different transaction under that key.
-func (in Input) twins(id objectstore.Hash, heads []objectstore.Hash) ([]*pastCall, error) {
-	c, err := in.call(id)
-	if err != nil || !c.is.keyed {
-		return []*pastCall{c}, err
+func (in Input) twins(id objectstore.Hash, heads []objectstore.Hash) ([]*history.PastCall, error) {
+	c, err := in.reader().Call(id)
+	if err != nil || !c.Is.Keyed {
+		return []*history.PastCall{c}, err
 	}
-	list := []*pastCall{c}
+	list := []*history.PastCall{c}
 	for _, head := range heads {
 		state, err := in.state(head)
 		if err != nil {
 			return nil, err
 		}
-		twin, err := sqlcontract.CountsIn(state.Get, c.is.once)
+		twin, err := sqlcontract.CountsIn(state.Get, c.Is.Once)
 		if err != nil {
 			return nil, err
 		}
-		if twin.IsZero() || slices.ContainsFunc(list, func(c *pastCall) bool { return c.is.transaction == twin }) {
+		if twin.IsZero() || slices.ContainsFunc(list, func(c *history.PastCall) bool { return c.Is.Transaction == twin }) {
 			continue
 		}
-		if c, err = in.call(twin); err != nil {
+		if c, err = in.reader().Call(twin); err != nil {
 			return nil, err
 		}
 		list = append(list, c)
@@ -181,7 +180,7 @@ func (in Input) shared(bases []objectstore.Hash) ([]objectstore.Hash, error) {
 	a, err1 := in.apart(near, bases)
 	b, err2 := in.apart(far, bases)
 	if err := errors.Join(err1, err2); err != nil {
-		return nil, lacking(err)
+		return nil, history.Lacking(err)
 	}
 	if b < a {
 		near, far = far, near
@@ -200,7 +199,7 @@ func (in Input) shared(bases []objectstore.Hash) ([]objectstore.Hash, error) {
 			is, known := behind[id]
 			if !known {
 				if is, err = in.History.IsAncestor(id, far); err != nil {
-					return false, lacking(err)
+					return false, history.Lacking(err)
 				}
 				behind[id] = is
 			}
@@ -214,8 +213,8 @@ func (in Input) shared(bases []objectstore.Hash) ([]objectstore.Hash, error) {
 	done := map[objectstore.Hash]bool{}
 	read := map[[2]objectstore.Hash]bool{}
 	for _, base := range bases {
-		err := in.changed(near, base, read, func(c Candidate) error {
-			of, err := revertOf(c)
+		err := in.changed(near, base, read, func(c history.Entry) error {
+			of, err := history.RevertOf(c)
 			if err != nil {
 				return err
 			}
@@ -225,9 +224,9 @@ func (in Input) shared(bases []objectstore.Hash) ([]objectstore.Hash, error) {
 				}
 				done[id] = true
 				is, err := met(id)
-				if err == nil && !is && c.keyed {
+				if err == nil && !is && c.Keyed {
 					var twin objectstore.Hash
-					twin, err = sqlcontract.CountsIn(state.Get, c.once)
+					twin, err = sqlcontract.CountsIn(state.Get, c.Once)
 					is = !twin.IsZero()
 				}
 				if err != nil {
@@ -274,7 +273,7 @@ func (p *Past) apart(head objectstore.Hash, bases []objectstore.Hash) (n branch.
 // changed calls fn for each transaction that makes the states of two blocks differ: each one that succeeded on either line since
 // the fork. For a merge by cell it also visits the transactions between the merge's source and its bases, and, if the merge has
 // choices, those between its target and its bases.
-func (p *Past) changed(a, b objectstore.Hash, done map[[2]objectstore.Hash]bool, fn func(Candidate) error) error {
+func (p *Past) changed(a, b objectstore.Hash, done map[[2]objectstore.Hash]bool, fn func(history.Entry) error) error {
 	pair := [2]objectstore.Hash{a, b}
 	if a == b || done[pair] {
 		return nil
@@ -282,17 +281,17 @@ func (p *Past) changed(a, b objectstore.Hash, done map[[2]objectstore.Hash]bool,
 	done[pair] = true
 	fork, err := p.History.Fork(a, b)
 	if err != nil {
-		return lacking(err)
+		return history.Lacking(err)
 	}
 	for _, id := range pair {
 		for id != fork {
 			b, err := p.History.Read(id)
 			if err != nil {
-				return lacking(err)
+				return history.Lacking(err)
 			}
-			entries, err := readBlock(p.History, b)
+			entries, err := history.ReadBlock(p.History, b)
 			if err != nil {
-				return lacking(err)
+				return history.Lacking(err)
 			}
 			for _, e := range entries {
 				if !e.OK() {
@@ -308,12 +307,12 @@ func (p *Past) changed(a, b objectstore.Hash, done map[[2]objectstore.Hash]bool,
 			if len(b.Parents) == 2 {
 				record, err := branch.ReadMergeRecord(p.Store, b.MergeRecord)
 				if err != nil {
-					return lacking(err)
+					return history.Lacking(err)
 				}
 				sides := b.Parents
 				if record.Kind != branch.Consistent {
 					sides = nil
-				} else if choices, err := p.choices(b); err != nil {
+				} else if choices, err := p.reader().Choices(b); err != nil {
 					return err
 				} else if len(choices) == 0 {
 					sides = sides[1:]
@@ -330,61 +329,6 @@ func (p *Past) changed(a, b objectstore.Hash, done map[[2]objectstore.Hash]bool,
 		}
 	}
 	return nil
-}
-
-// wrote adds the cells that an execution changed. table gives the layout of a row's table, or nil if its cells
-// do not matter.
-func (s *sourceRows) wrote(into Cells, e execution, table func(key []byte) (*layout, error)) error {
-	if e.block.IsZero() {
-		return nil
-	}
-	changes, err := s.of(e.block, e.position)
-	if err != nil {
-		return err
-	}
-	b, err := s.History.Read(e.block)
-	if err != nil {
-		return err
-	}
-	state := prolly.Load(prolly.Shared(s.Engine), b.State)
-	for _, c := range changes {
-		l, err := table(c.Key)
-		if err != nil {
-			return err
-		}
-		if l == nil {
-			continue
-		}
-		if erased, err := s.erasedChange(c, l); err != nil {
-			return err
-		} else if erased { // any cell may have changed
-			into.Add(c.Key, nil, make([]any, len(l.Values)))
-			continue
-		}
-		old, err1 := l.rowIn(state, c.Old)
-		new, err2 := l.rowIn(state, c.New)
-		if err := errors.Join(err1, err2); err != nil {
-			return err
-		}
-		into.Add(c.Key, old, new)
-	}
-	return nil
-}
-
-// erasedChange tells whether the directory erases a value of a change. Engine 1 cannot go on without it, so there the answer is no.
-func (s *sourceRows) erasedChange(c sqlcontract.RowChange, l *layout) (bool, error) {
-	for _, value := range [][]byte{c.Old, c.New} {
-		if _, missing := wire.ErasedHash(value); missing && s.Erased == nil { // the result is only for a report
-			return true, nil
-		}
-		if len(value) == 0 || l.tableIn == nil {
-			continue
-		}
-		if erased, err := s.erased(sqlcontract.ValueID(c.Key, value)); erased || err != nil {
-			return erased, err
-		}
-	}
-	return false, nil
 }
 
 // denied tells whether an error means that a right is missing.

@@ -6,11 +6,14 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/statement"
+	"github.com/aergo-git/aergo-git/merge/internal/incoming"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
+	"github.com/aergo-git/aergo-git/merge/internal/verdict"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A plan finds the steps that depend on a missing one, see judge_dependence.go. But a waiting transaction can also fail after the plan of its
+// A plan finds the steps that depend on a missing one, see package judge. But a waiting transaction can also fail after the plan of its
 // push. So each new edit names the waiting transactions on which it would depend if they were missing. These are its needs.
 
 // Prepare records in a new call or deploy what it relies on, if it will wait behind the transactions of a session. A call gets its basis. An
@@ -27,14 +30,14 @@ func (g *Guard) Prepare(s *sqlcontract.Session, q *sqlcontract.Request, earlier 
 
 	const withRowChanges = 2 // the version of a header from which it can have them
 	h := sqlcontract.Header{Version: withRowChanges, Kind: q.Kind, Account: q.Account, Contract: q.Contract, Action: q.Action, GasLimit: q.GasLimit, Price: q.Price}
-	if earlier == 0 && g.backlog == nil || !MayBeEdit(h) {
+	if earlier == 0 && g.backlog == nil || !verdict.MayBeEdit(h) {
 		return nil
 	}
 	if err := g.readWaiting(s, q.Account, earlier); err != nil {
 		return err
 	}
 
-	contract, err := contractIn(s, q.Contract)
+	contract, err := tablerow.ContractIn(s, q.Contract)
 	if err != nil {
 		return err
 	}
@@ -46,7 +49,7 @@ func (g *Guard) Prepare(s *sqlcontract.Session, q *sqlcontract.Request, earlier 
 	case q.Kind == sqlcontract.KindDeploy:
 		g.waiting.addNeedsOfDeploy(needed, q.Contract)
 	default:
-		if err := g.addNeedsOfCall(needed, s, g.waiting.stepOf(h), *q, try); err != nil {
+		if err := g.addNeedsOfCall(needed, s, g.waiting.texts.StepOf(h), *q, try); err != nil {
 			return err
 		}
 	}
@@ -66,10 +69,10 @@ func (g *Guard) readWaiting(s *sqlcontract.Session, account objectstore.Account,
 	return g.waiting.readUpTo(s, earlier)
 }
 
-type stepSet map[*step]bool
+type stepSet map[*incoming.Step]bool
 
 // add adds steps, of which some may be nil.
-func (set stepSet) add(steps ...*step) {
+func (set stepSet) add(steps ...*incoming.Step) {
 	for _, e := range steps {
 		if e != nil {
 			set[e] = true
@@ -79,9 +82,9 @@ func (set stepSet) add(steps ...*step) {
 
 // newest returns at most so many steps as needs, in their order.
 func (set stepSet) newest(most int) (needs []sqlcontract.Once) {
-	steps := slices.SortedFunc(maps.Keys(set), func(a, b *step) int { return a.index - b.index })
+	steps := slices.SortedFunc(maps.Keys(set), func(a, b *incoming.Step) int { return a.Index - b.Index })
 	for _, e := range steps[max(0, len(steps)-most):] {
-		needs = append(needs, e.header.Once())
+		needs = append(needs, e.Header.Once())
 	}
 	return needs
 }
@@ -89,22 +92,22 @@ func (set stepSet) newest(most int) (needs []sqlcontract.Once) {
 // waitingWork is what the transactions of one account in a session have done.
 type waitingWork struct {
 	account objectstore.Account
-	read    int        // transactions of the session
-	missed  missedWork // as if all of them were missing
+	read    int                // transactions of the session
+	missed  incoming.Footprint // as if all of them were missing
 
-	lastSteps map[string]*step // by contract
+	lastSteps map[string]*incoming.Step // by contract
 
-	cellWriters   map[editedCell][]*step // since the last edit whose value does not depend on the ones before it, or that needs them
-	columnWriters map[columnName][]*step
-	copiers       map[reader][]*step // the readers that copy the same values, under the first of them
-	firstCopier   map[copied]reader
-	texts         map[string]*statement.Text
+	cellWriters   map[editedCell][]*incoming.Step // since the last edit whose value does not depend on the ones before it, or that needs them
+	columnWriters map[incoming.ColumnName][]*incoming.Step
+	copiers       map[incoming.Reader][]*incoming.Step // the readers that copy the same values, under the first of them
+	firstCopier   map[copied]incoming.Reader
+	texts         incoming.Texts
 }
 
 // editedCell has the state key of a row, and a column.
 type editedCell struct {
 	key    string
-	column columnName
+	column incoming.ColumnName
 }
 
 // copied says from where a reader takes its values.
@@ -115,27 +118,10 @@ type copied struct {
 
 func newWaitingWork(account objectstore.Account) *waitingWork {
 	return &waitingWork{
-		account: account, missed: newMissedWork(), texts: map[string]*statement.Text{},
-		lastSteps: map[string]*step{}, cellWriters: map[editedCell][]*step{}, columnWriters: map[columnName][]*step{},
-		copiers: map[reader][]*step{}, firstCopier: map[copied]reader{},
+		account: account, missed: incoming.NewFootprint(), texts: incoming.Texts{},
+		lastSteps: map[string]*incoming.Step{}, cellWriters: map[editedCell][]*incoming.Step{}, columnWriters: map[incoming.ColumnName][]*incoming.Step{},
+		copiers: map[incoming.Reader][]*incoming.Step{}, firstCopier: map[copied]incoming.Reader{},
 	}
-}
-
-// stepOf returns the step of a transaction. Only that of SQL statements has a text.
-func (w *waitingWork) stepOf(h sqlcontract.Header) *step {
-	e := &step{header: h}
-	switch {
-	case h.Kind == sqlcontract.KindDeploy:
-		e.class = deployment
-	case h.HasRowChanges():
-		e.class = signedRows
-	case sqlcontract.IsTyped(h.Action):
-		if w.texts[h.Action] == nil {
-			w.texts[h.Action] = statement.Parse(h.Action)
-		}
-		e.class, e.text = adHoc, w.texts[h.Action]
-	}
-	return e
 }
 
 // readUpTo adds the transactions of a session before a position.
@@ -160,35 +146,35 @@ func (w *waitingWork) readNext(s *sqlcontract.Session, t ranTransaction) error {
 		return nil
 	}
 
-	e := w.stepOf(t.header)
-	e.index, w.lastSteps[t.header.Contract] = index, e
+	e := w.texts.StepOf(t.header)
+	e.Index, w.lastSteps[t.header.Contract] = index, e
 	if t.header.Kind == sqlcontract.KindDeploy { // the basis of a call names the versions that it needs
 		return nil
 	}
-	return eachEditedRow(s, t.changes, func(c sourceChange) { w.add(e, c) })
+	return eachEditedRow(s, t.changes, func(c tablerow.Change) { w.add(e, c) })
 }
 
-func (w *waitingWork) add(e *step, c sourceChange) {
-	w.missed.add(e, c)
-	if e.class == adHoc && e.text.CopiesValues() {
-		w.addCopier(reader{by: e, text: e.text})
+func (w *waitingWork) add(e *incoming.Step, c tablerow.Change) {
+	w.missed.Add(e, c)
+	if e.Class == incoming.AdHoc && e.SQL().CopiesValues() {
+		w.addCopier(incoming.Reader{By: e, Text: e.SQL()})
 	}
-	if e.class == signedRows && c.old != nil {
-		w.addCopier(reader{by: e, table: aergosql.Fold(c.table.Name)})
+	if e.Class == incoming.SignedRows && c.Old != nil {
+		w.addCopier(incoming.Reader{By: e, Table: aergosql.Fold(c.Table.Name)})
 	}
 
-	for i := range c.table.Values {
-		if !c.sets(i) {
+	for i := range c.Table.Values {
+		if !c.Sets(i) {
 			continue
 		}
-		column := c.columnName(i)
+		column := incoming.ColumnNameOf(c, i)
 		w.columnWriters[column] = appendOnce(w.columnWriters[column], e)
-		if c.old == nil { // missed.inserted has it
+		if c.Old == nil { // missed.inserted has it
 			continue
 		}
 
-		cell := editedCell{string(c.key), column}
-		supersedes := e.class == adHoc && (e.text.Assigns(column.column) || e.text.DerivesFrom(column.column))
+		cell := editedCell{string(c.Key), column}
+		supersedes := e.Class == incoming.AdHoc && (e.SQL().Assigns(column.Column) || e.SQL().DerivesFrom(column.Column))
 		if supersedes {
 			delete(w.cellWriters, cell)
 		}
@@ -196,17 +182,17 @@ func (w *waitingWork) add(e *step, c sourceChange) {
 	}
 }
 
-func (w *waitingWork) addCopier(r reader) {
-	from := copied{r.by.contract(), r.table, r.text}
+func (w *waitingWork) addCopier(r incoming.Reader) {
+	from := copied{r.By.Contract(), r.Table, r.Text}
 	first, isKnown := w.firstCopier[from]
 	if !isKnown {
 		first, w.firstCopier[from] = r, r
 	}
-	w.copiers[first] = appendOnce(w.copiers[first], r.by)
+	w.copiers[first] = appendOnce(w.copiers[first], r.By)
 }
 
 // appendOnce appends a step unless it is the last one already.
-func appendOnce(steps []*step, e *step) []*step {
+func appendOnce(steps []*incoming.Step, e *incoming.Step) []*incoming.Step {
 	if len(steps) > 0 && steps[len(steps)-1] == e {
 		return steps
 	}
@@ -214,31 +200,31 @@ func appendOnce(steps []*step, e *step) []*step {
 }
 
 // addNeedsOfCall adds the waiting steps on which the step of a new call depends.
-func (g *Guard) addNeedsOfCall(needed stepSet, s *sqlcontract.Session, e *step, q sqlcontract.Request, try trial) error {
+func (g *Guard) addNeedsOfCall(needed stepSet, s *sqlcontract.Session, e *incoming.Step, q sqlcontract.Request, try trial) error {
 	w := g.waiting
 	written, err := try()
 	if err != nil {
 		return err
 	}
 
-	referred, err := g.refs.Of(q.Basis.Versions, e.header, q.Args, written)
+	referred, err := g.refs.Of(q.Basis.Versions, e.Header, q.Args, written)
 	if err != nil {
 		return err
 	}
 	for key, isOfOthers := range referred {
 		if isOfOthers {
-			needed.add(w.missed.inserted[key])
+			needed.add(w.missed.Inserted[key])
 		}
 	}
 
-	destroyed := map[drop]bool{}
-	err = eachEditedRow(s, written, func(c sourceChange) {
-		needed.add(w.missed.insertOfKeyIn(c))
-		for _, d := range w.missed.destroyedBy(c, nil) {
+	destroyed := map[incoming.Drop]bool{}
+	err = eachEditedRow(s, written, func(c tablerow.Change) {
+		needed.add(w.missed.InsertOfKeyIn(c))
+		for _, d := range w.missed.DestroyedBy(c, nil) {
 			destroyed[d] = true
 		}
-		if e.class == adHoc && c.old != nil {
-			w.addWritersOfRow(needed, c, e.text)
+		if e.Class == incoming.AdHoc && c.Old != nil {
+			w.addWritersOfRow(needed, c, e)
 		}
 	})
 	if err != nil {
@@ -248,17 +234,17 @@ func (g *Guard) addNeedsOfCall(needed stepSet, s *sqlcontract.Session, e *step, 
 	for d := range destroyed {
 		w.addCopiersOf(needed, d)
 	}
-	if e.class == adHoc && e.text.HasSource() && len(written) > 0 {
-		w.addWritersOfSource(needed, e.contract(), e.text)
+	if e.Class == incoming.AdHoc && e.SQL().HasSource() && len(written) > 0 {
+		w.addWritersOfSource(needed, e.Contract(), e.SQL())
 	}
 	return nil
 }
 
 // addWritersOfRow adds the steps that have written the cells of a changed row from which statements or their client may compute.
-func (w *waitingWork) addWritersOfRow(needed stepSet, c sourceChange, text *statement.Text) {
-	for i := range c.table.Values {
-		if column := c.columnName(i); text.Queries || text.DerivesFrom(column.column) {
-			needed.add(w.cellWriters[editedCell{string(c.key), column}]...)
+func (w *waitingWork) addWritersOfRow(needed stepSet, c tablerow.Change, e *incoming.Step) {
+	for i := range c.Table.Values {
+		if column := incoming.ColumnNameOf(c, i); e.SQL().Queries || e.SQL().DerivesFrom(column.Column) {
+			needed.add(w.cellWriters[editedCell{string(c.Key), column}]...)
 		}
 	}
 }
@@ -266,16 +252,16 @@ func (w *waitingWork) addWritersOfRow(needed stepSet, c sourceChange, text *stat
 // addWritersOfSource adds the steps that have written, in any row, the columns from which statements compute.
 func (w *waitingWork) addWritersOfSource(needed stepSet, contract string, text *statement.Text) {
 	for name, steps := range w.columnWriters {
-		if name.contract == contract && text.Mentions(name.table) && text.DerivesFrom(name.column) {
+		if name.Contract == contract && text.Mentions(name.Table) && text.DerivesFrom(name.Column) {
 			needed.add(steps...)
 		}
 	}
 }
 
 // addCopiersOf adds the steps that have copied what a drop removes.
-func (w *waitingWork) addCopiersOf(needed stepSet, d drop) {
+func (w *waitingWork) addCopiersOf(needed stepSet, d incoming.Drop) {
 	for first, steps := range w.copiers {
-		if first.copies(d) {
+		if first.Copies(d) {
 			needed.add(steps...)
 		}
 	}
@@ -284,7 +270,7 @@ func (w *waitingWork) addCopiersOf(needed stepSet, d drop) {
 // addNeedsOfDeploy adds the statements that have copied values of a contract, because its next version may drop them.
 func (w *waitingWork) addNeedsOfDeploy(needed stepSet, contract string) {
 	for first, steps := range w.copiers {
-		if first.text != nil && first.by.contract() == contract {
+		if first.Text != nil && first.By.Contract() == contract {
 			needed.add(steps...)
 		}
 	}
@@ -292,16 +278,16 @@ func (w *waitingWork) addNeedsOfDeploy(needed stepSet, contract string) {
 
 // eachEditedRow calls fn with the changes of data among some changes in a session. It leaves out those of plain databases, which merge by their
 // rows, and those whose values a later deploy or an erasure has made unreadable. An insertion counts even then, but without its values.
-func eachEditedRow(s *sqlcontract.Session, changes []sqlcontract.RowChange, fn func(sourceChange)) error {
+func eachEditedRow(s *sqlcontract.Session, changes []sqlcontract.RowChange, fn func(tablerow.Change)) error {
 	for _, change := range changes {
-		if !isData(change.Key) {
+		if !tablerow.IsData(change.Key) {
 			continue
 		}
 		name, stored, _, err := sqlcontract.RowKey(change.Key)
 		if err != nil {
 			return err
 		}
-		contract, err := contractIn(s, name)
+		contract, err := tablerow.ContractIn(s, name)
 		if err != nil {
 			return err
 		}
@@ -309,8 +295,8 @@ func eachEditedRow(s *sqlcontract.Session, changes []sqlcontract.RowChange, fn f
 			continue
 		}
 
-		c, err := decodeSourceChange(&tablePair{contract: name, there: contract.TableStoredAs(stored)}, change)
-		if ignoreUnreadable(err) != nil {
+		c, err := tablerow.ReadChange(contract.TableStoredAs(stored), change)
+		if tablerow.IgnoreUnreadable(err) != nil {
 			return err
 		}
 		if err == nil || len(change.Old) == 0 {
@@ -322,16 +308,5 @@ func eachEditedRow(s *sqlcontract.Session, changes []sqlcontract.RowChange, fn f
 
 // NeedsOf returns the transactions that some others name as their needs.
 func NeedsOf(list []sqlcontract.Transaction) (all []sqlcontract.Once, err error) {
-	for _, t := range list {
-		h, err := sqlcontract.DecodeHeader(t.Data)
-		if err != nil {
-			return nil, err
-		}
-		needs, err := h.Needs()
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, needs...)
-	}
-	return all, nil
+	return incoming.NeedsOf(list)
 }

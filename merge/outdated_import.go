@@ -7,6 +7,10 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/merge/internal/history"
+	"github.com/aergo-git/aergo-git/merge/internal/incoming"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
+	"github.com/aergo-git/aergo-git/merge/internal/verdict"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -31,18 +35,18 @@ type waitingImport struct {
 // waitingImportOf returns nil unless the guard must check a transaction as the call of an import.
 func (g *Guard) waitingImportOf(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction, seen uint64) (*waitingImport, error) {
 	h := t.Header()
-	if !g.ChecksImports || seen == 0 || !MayBeImport(h) {
+	if !g.ChecksImports || seen == 0 || !verdict.MayBeImport(h) {
 		return nil, nil
 	}
-	contract, err := contractIn(s, h.Contract)
+	contract, err := tablerow.ContractIn(s, h.Contract)
 	if err != nil || contract == nil {
 		return nil, err
 	}
-	table := contract.Table(g.imported.of(contract, h.Action))
+	table := contract.Table(g.imported.Of(contract, h.Action))
 	if table == nil {
 		return nil, nil
 	}
-	prefix, err := tablePrefix(contract.Name, table)
+	prefix, err := tablerow.Prefix(contract.Name, table)
 	if err != nil {
 		return nil, err
 	}
@@ -60,7 +64,7 @@ func (g *Guard) waitingImportOf(s *sqlcontract.Session, t sqlcontract.VerifiedTr
 // who calls the action with the usual gas limit may mean it to skip some.
 func addedRows(t sqlcontract.VerifiedTransaction) int {
 	update, _ := t.Arguments()["update"].(int64)
-	if update != 0 || !hasImportGas(t.Header()) {
+	if update != 0 || !verdict.HasImportGas(t.Header()) {
 		return 0
 	}
 	text, _ := t.Arguments()["rows"].(string)
@@ -93,8 +97,8 @@ func (w *waitingImport) collision(written []sqlcontract.RowChange) (string, erro
 			return "", err
 		}
 		if isChanged {
-			_, key, err := tableOfRow(c.Key)
-			return fmt.Sprintf("somebody has changed the row %s of %s since the import was made", keyText(key), w.table), err
+			_, key, err := tablerow.SplitKey(c.Key)
+			return fmt.Sprintf("somebody has changed the row %s of %s since the import was made", tablerow.KeyText(key), w.table), err
 		}
 	}
 	if stored >= w.adds {
@@ -119,8 +123,8 @@ func (w *waitingImport) isChangedByOthers(key string) (isChanged bool, err error
 	if err != nil || branch.Number(top) <= w.seen {
 		return false, err
 	}
-	if g.sources.Stored != nil {
-		if err := g.sources.Stored(); err != nil {
+	if g.blocks.Stored != nil {
+		if err := g.blocks.Stored(); err != nil {
 			return false, err
 		}
 	}
@@ -137,9 +141,9 @@ func (w *waitingImport) isChangedByOthers(key string) (isChanged bool, err error
 		return !isChanged, nil
 	}
 	if isTable {
-		err = history.Changed(g.sources.Scan, g.past.Target, []byte(key), true, visit)
+		err = history.Changed(g.blocks.Scan, g.past.Target, []byte(key), true, visit)
 	} else {
-		err = history.ChangedAfter(g.sources.Scan, g.past.Target, []byte(key), w.seen, visit)
+		err = history.ChangedAfter(g.blocks.Scan, g.past.Target, []byte(key), w.seen, visit)
 	}
 	return isChanged, err
 }
@@ -198,14 +202,14 @@ func hasKeyWithPrefix(rows map[string]bool, prefix string) bool {
 
 // importChecks is what a Guard keeps for the calls of imports.
 type importChecks struct {
-	imported       importedTables
+	imported       incoming.ImportedTables
 	authorsRead    int // transactions of the session
 	sessionAuthors rowAuthors
 	blockAuthors   map[objectstore.Hash]rowAuthors
 }
 
 func newImportChecks() importChecks {
-	return importChecks{imported: importedTables{}, sessionAuthors: rowAuthors{}, blockAuthors: map[objectstore.Hash]rowAuthors{}}
+	return importChecks{imported: incoming.ImportedTables{}, sessionAuthors: rowAuthors{}, blockAuthors: map[objectstore.Hash]rowAuthors{}}
 }
 
 // readSessionAuthors reads the transactions that the session has recorded since the last call.
@@ -226,7 +230,7 @@ func (g *Guard) authorsIn(b branch.Block) (rowAuthors, error) {
 	if authors, isKnown := g.blockAuthors[b.ID]; isKnown {
 		return authors, nil
 	}
-	entries, err := readBlock(g.past.History, b)
+	entries, err := history.ReadBlock(g.past.History, b)
 	if err != nil {
 		return nil, err
 	}
@@ -237,7 +241,7 @@ func (g *Guard) authorsIn(b branch.Block) (rowAuthors, error) {
 		if err != nil {
 			return nil, err
 		}
-		changes, err := g.rows.of(b.ID, position)
+		changes, err := g.blocks.Changes(b.ID, position)
 		if err != nil {
 			return nil, err
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/affinity"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -128,7 +129,7 @@ func (m *plainMerge) prepare(r *Row) (collides bool, err error) {
 	switch {
 	case r.Theirs == nil:
 	case !t.HasRowidValue():
-		return t.KeyIsRowid() && r.Base == nil && r.Unknown == nil && r.Ours != nil && !equalRow(r.Ours, r.Theirs), nil
+		return t.KeyIsRowid() && r.Base == nil && r.Unknown == nil && r.Ours != nil && !tablerow.Same(r.Ours, r.Theirs), nil
 	case r.Base != nil && r.Theirs[0] == r.Base[0]:
 	case r.Ours != nil && (r.Base == nil || r.Ours[0] != r.Base[0]):
 		r.Renumbered, r.Theirs[0] = r.Theirs[0] != r.Ours[0], r.Ours[0]
@@ -170,7 +171,7 @@ func (m *plainMerge) renumber(t *plaindb.Table, r *Row) (err error) {
 
 // wasOrphan reports whether the merged row lacked a parent on a side from which it has cells.
 func (m *plainMerge) wasOrphan(r Row) (bool, error) {
-	ours, theirs := equalRow(r.Merged, r.Ours), equalRow(r.Merged, r.Theirs)
+	ours, theirs := tablerow.Same(r.Merged, r.Ours), tablerow.Same(r.Merged, r.Theirs)
 	if ours || !theirs {
 		if orphan, err := m.ourOrphans.Has(r.Table.Name, r.Key); orphan || err != nil || ours && !theirs {
 			return orphan, err
@@ -236,7 +237,7 @@ func (p *Plan) plainChanges(s *sqlcontract.Session) (rows []sqlcontract.RowChang
 	}
 	for _, r := range p.Rows {
 		if edited = edited || r.Renumbered; p.plain[r.Contract] != nil && p.compact == nil && err == nil {
-			values[string(r.Key)], err = (&layout{Table: r.Table}).value(r.Merged)
+			values[string(r.Key)], err = (&tablerow.Layout{Table: r.Table}).Value(r.Merged)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.plain)) {
@@ -262,13 +263,6 @@ func (r Row) HasOneNumber() bool {
 	key := r.Table.Columns[r.Table.Key[0]]
 	refersByKey := func(k sqlcontract.ForeignKey) bool { return len(k.From) == 1 && strings.EqualFold(k.From[0], key.Name) }
 	return key.Type == string(affinity.Rowid) && !slices.ContainsFunc(sqlcontract.ForeignKeys(r.Table), refersByKey)
-}
-
-// Conflicting reports whether the transaction has row changes that do not fit the target. A merge by cell can show their conflicts.
-func (o Outcome) Conflicting() bool {
-	code := o.Receipt.Code
-	return o.Code == branch.Excluded && o.Transaction.Arguments()[sqlcontract.RowsArg] != nil && fault.ClassOf(code) != fault.ClassDenied &&
-		!slices.Contains([]string{StaysCode, fault.CallerNotAllowed, fault.RowChangesForbidden, fault.ContractOwnerChanged, sqlcontract.CodeMeaningChanged}, code)
 }
 
 // Unindexed names a full-text index over another table that only one of two states has, or returns "". A replay of the outcomes would leave the rows of

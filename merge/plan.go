@@ -4,6 +4,13 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/merge/internal/effects"
+	"github.com/aergo-git/aergo-git/merge/internal/filemerge"
+	"github.com/aergo-git/aergo-git/merge/internal/finding"
+	"github.com/aergo-git/aergo-git/merge/internal/incoming"
+	"github.com/aergo-git/aergo-git/merge/internal/judge"
+	"github.com/aergo-git/aergo-git/merge/internal/tablepair"
+	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -14,37 +21,10 @@ import (
 // No verifier needs the plan. It decides only which of several valid blocks a producer makes.
 
 // Terms are the demands on one merge or cherry-pick.
-type Terms struct {
-	Target    string           // name of the branch, for the texts of findings
-	Source    objectstore.Hash // head of the source; zero for a cherry-pick
-	Contained objectstore.Hash // the head of the target, if the source has that block
+type Terms = model.Terms
 
-	Careful      bool // mind also the losses that the result would list
-	AllowChanged bool // mind no loss at all
-	AllOrNothing bool // mind every excluded transaction
-	OnlyReplay   bool // a request or an option has fixed the kind of merge
-	Restart      bool // the source is the branch itself, which begins again at its upstream
-	Update       bool // the restart is that of a pull, which can merge the upstream instead
-	UnitChoices  bool // somebody has made a UnitChoice or has chosen Both, which only restating can follow
-	CanRestate   bool // a merge by cell is tried in the place of a replay, and restating comes next
-	IsWaiting    bool // the source is the waiting work of a clone, so its transactions follow one another
-	IsBeside     bool // the cherry-pick is made on a side branch, which is then merged into the branch
-	FirstRelease bool // the caller expects the verdicts of release 1.0, and no stop before them
-
-	// SecondRelease only lists the losses of imports and of reverted edits, with which release 1.1 completed a merge.
-	SecondRelease bool
-
-	// LaterWork has the waiting transactions that follow the source, and were made on the target or on a later block.
-	LaterWork []sqlcontract.Transaction
-
-	// Orphan returns the signer of a transaction that is to be adopted, or nil. Without it, the merge adopts nothing.
-	Orphan func(sqlcontract.VerifiedTransaction) (*Orphan, error)
-	// Admits tells whether the target admits the signer of a transaction. Without it, no work follows an adopted contract.
-	Admits func(sqlcontract.VerifiedTransaction) (bool, error)
-}
-
-// isPick tells whether somebody has selected the transactions, so that earlier ones may be missing.
-func (t Terms) isPick() bool { return t.Source.IsZero() && !t.Restart }
+// An Orphan is the signer of a transaction that the target does not admit.
+type Orphan = model.Orphan
 
 // A Way is a method to bring the work of the source.
 type Way int
@@ -83,35 +63,51 @@ func (d Decision) Adopts() bool {
 type Planner struct {
 	terms Terms
 	past  *Past
-	judge judge
+	guard *Guard
+
+	// The stages:
+	sides     incoming.Sides
+	pairs     *tablepair.Matcher
+	decided   *effects.Decisions
+	comparer  *effects.Comparer
+	files     *filemerge.Merger
+	judge     *judge.Judge
+	contracts *incoming.AdoptedContracts
 
 	hasRestored bool // restating has kept the choices of the source
-	hasRetry    bool // see judge.isRetry
+	hasRetry    bool // see incoming.Work.IsRetry
 	isSettled   bool // see Decision.IsSettled
 }
 
 // NewPlanner returns a planner that watches the next call of Automatic, Picks or Consistent with past. It reads the source through
 // guard, which must be past.Guard unless that is nil.
 func NewPlanner(past *Past, guard *Guard, terms Terms) *Planner {
-	past.planner = &Planner{terms: terms, past: past, judge: newJudge(past, guard, terms)}
-	if past.planner.judgesEdits() {
-		guard.isReused = past.planner.judge.refersToReusedKey
+	p := &Planner{terms: terms, past: past, guard: guard, sides: guard.sides(terms), decided: effects.NewDecisions()}
+	p.pairs = tablepair.NewMatcher(p.sides)
+	p.comparer = effects.NewComparer(p.sides, p.pairs, p.decided)
+	p.files = filemerge.NewMerger(p.sides)
+	p.judge = judge.New(p.sides, p.pairs, p.comparer, p.files)
+	p.contracts = incoming.NewAdoptedContracts(p.sides)
+
+	past.planner = p
+	if p.judgesEdits() {
+		guard.isReused = p.refersToReusedKey
 	}
-	return past.planner
+	return p
 }
 
 // Decide decides about the outcomes of a replay in s. part is the last block of the source that was replayed, or zero for a cherry-pick.
 func (p *Planner) Decide(s *sqlcontract.Session, part objectstore.Hash, outcomes []Outcome) (Decision, error) {
-	if err := p.judge.judgeFiles(s, outcomes); err != nil {
+	if err := p.judge.Files(s, outcomes); err != nil {
 		return Decision{}, err
 	}
 	replaysUndone := p.terms.FirstRelease || p.terms.SecondRelease
-	if s.MergesSchemas() && !replaysUndone && !p.judge.guard.Skip {
-		if err := p.judge.judgeUndone(); err != nil {
+	if s.MergesSchemas() && !replaysUndone && !p.guard.Skip {
+		if err := p.judge.Undone(); err != nil {
 			return Decision{}, err
 		}
 	}
-	losses, listed, err := p.judge.conclude(s, outcomes)
+	losses, listed, err := p.judge.Conclude(s, outcomes)
 	if err != nil {
 		return Decision{}, err
 	}
@@ -128,9 +124,9 @@ func (p *Planner) Decide(s *sqlcontract.Session, part objectstore.Hash, outcomes
 		return p.decideAdoption(s, *adoption), nil
 	}
 
-	d := Decision{Findings: losses, Listed: listed, IsSettled: p.isSettled && !p.terms.Restart}
+	d := Decision{Findings: publish(losses), Listed: publish(listed), IsSettled: p.isSettled && !p.terms.Restart}
 	if departure != nil {
-		d.Findings = slices.Insert(losses, 0, *departure)
+		d.Findings = slices.Insert(d.Findings, 0, *departure)
 	}
 	if len(d.Findings) == 0 {
 		d.Findings = p.unmetDemands(outcomes)
@@ -144,7 +140,7 @@ func (p *Planner) Decide(s *sqlcontract.Session, part objectstore.Hash, outcomes
 	case p.terms.UnitChoices:
 		d.Ways = []Way{Restate}
 	case p.canOnlyReplay(s):
-	case p.judge.restatesFile:
+	case p.judge.Traits().RestatesFile:
 		d.Ways = []Way{Restate}
 	case departure != nil:
 		d.Ways, err = p.waysToRowsOfSource(*departure, len(losses) > 0)
@@ -155,12 +151,12 @@ func (p *Planner) Decide(s *sqlcontract.Session, part objectstore.Hash, outcomes
 }
 
 // decideByLaws decides about a replay without findings. If it breaks a law, restating gives a right result or a conflict.
-func (p *Planner) decideByLaws(s *sqlcontract.Session, outcomes []Outcome, listed []Finding) (Decision, error) {
+func (p *Planner) decideByLaws(s *sqlcontract.Session, outcomes []Outcome, listed []finding.Finding) (Decision, error) {
 	violations, err := p.accountFor(s, outcomes, listed, Restating{})
 	if err != nil {
 		return Decision{}, err
 	}
-	d := Decision{Findings: violations, Listed: listed}
+	d := Decision{Findings: publish(violations), Listed: publish(listed)}
 	switch {
 	case len(violations) == 0:
 		d.Ways = []Way{Replay}
@@ -172,7 +168,7 @@ func (p *Planner) decideByLaws(s *sqlcontract.Session, outcomes []Outcome, liste
 
 // canOnlyReplay tells whether the way is fixed, or the ledger has engine 1, which has no other.
 func (p *Planner) canOnlyReplay(s *sqlcontract.Session) bool {
-	return p.terms.OnlyReplay || p.judge.guard.Skip || !s.MergesSchemas()
+	return p.terms.OnlyReplay || p.guard.Skip || !s.MergesSchemas()
 }
 
 // decideAdoption returns the decision for a finding of findAdoption.
@@ -199,7 +195,7 @@ func (p *Planner) observeError(tx objectstore.Hash, err error) error {
 	if p == nil || p.terms.OnlyReplay || !errors.Is(err, sqlcontract.ErrUndecided) {
 		return err
 	}
-	if e := p.judge.steps[tx]; e == nil || e.class != adHoc && e.class != deployment {
+	if e := p.sides.Source.Steps[tx]; e == nil || e.Class != incoming.AdHoc && e.Class != incoming.Deployment {
 		return err
 	}
 	return &Unfinished{Decision{Ways: []Way{Restate}}, err}
@@ -209,7 +205,7 @@ func (p *Planner) observeError(tx objectstore.Hash, err error) error {
 // and needs no right to write the tables.
 func (p *Planner) waysWithoutLoss() []Way {
 	isMerge := !p.terms.Source.IsZero() && !p.terms.Restart
-	if isMerge && p.judge.suitsMergeByCell() {
+	if isMerge && p.judge.SuitsMergeByCell() {
 		return []Way{ByCell, Restate}
 	}
 	return []Way{Restate}
@@ -217,27 +213,27 @@ func (p *Planner) waysWithoutLoss() []Way {
 
 // waysToRowsOfSource returns the ways to go on if a replay does not give rows that the source shows. A merge by cell brings exactly these rows.
 func (p *Planner) waysToRowsOfSource(departure Finding, hasLosses bool) ([]Way, error) {
-	j := &p.judge
+	j, seen := p.sides, p.judge.Traits()
 	isPick := p.terms.Source.IsZero()
 	canRestate := hasLosses || departure.Kind == Unfit
-	keepsReleasedWay := !p.terms.Careful && !j.hasRestated
-	needsReplay := hasLosses || j.backfills || (j.needsReplay || j.reusesKey) && !keepsReleasedWay
+	keepsReleasedWay := !p.terms.Careful && !j.Source.HasRestated
+	needsReplay := hasLosses || seen.Backfills || (seen.NeedsReplay || seen.ReusesKey) && !keepsReleasedWay
 	restating := []Way{Restate}
 	if !p.terms.Contained.IsZero() { // the target has no row that the source has not seen
 		restating = []Way{ByCell, Restate}
 	}
 
-	if departure.Kind == Undone && !j.hasTracked {
-		follows, err := j.target.followsChoices()
+	if departure.Kind == Undone && !j.Source.HasClass[incoming.Tracked] {
+		follows, err := j.Target.FollowsChoices()
 		if err != nil {
 			return nil, err
 		}
-		if j.backfills || follows && (needsReplay && len(j.steps) > 0 || j.target.settled.byRestating()) {
+		if seen.Backfills || follows && (needsReplay && len(j.Source.Steps) > 0 || j.Target.Settled.ByRestating()) {
 			return restating, nil
 		}
 	}
-	if departure.Kind == Differs && !j.hasTracked {
-		if isLeftOut, err := j.differsByLeftOut(departure.Differences); err != nil || isLeftOut {
+	if departure.Kind == Differs && !j.Source.HasClass[incoming.Tracked] {
+		if isLeftOut, err := p.judge.DiffersByLeftOut(stateKeysOf(departure.Differences)); err != nil || isLeftOut {
 			return []Way{Restate}, err
 		}
 	}
@@ -247,28 +243,32 @@ func (p *Planner) waysToRowsOfSource(departure Finding, hasLosses bool) ([]Way, 
 		return nil, nil
 	case isPick && !canRestate:
 		return nil, nil
-	case isPick, j.reusesKey && hasLosses && !j.hasTracked, departure.Kind == Unfit && needsReplay && !j.hasTracked:
+	case isPick, seen.ReusesKey && hasLosses && !j.Source.HasClass[incoming.Tracked], departure.Kind == Unfit && needsReplay && !j.Source.HasClass[incoming.Tracked]:
 		return restating, nil
 	case canRestate:
 		return []Way{ByCell, Restate}, nil
 	case departure.onlyTimes():
 		return []Way{ByCell, Replay}, nil
-	case departure.Kind == Differs && len(j.steps) > 0 && !j.hasTracked: // the engine may refuse a merge by cell, as after a rebuild
+	case departure.Kind == Differs && len(j.Source.Steps) > 0 && !j.Source.HasClass[incoming.Tracked]: // the engine may refuse a merge by cell, as after a rebuild
 		return []Way{ByCell, Restate}, nil
-	case j.areAllInFiles(departure.Differences):
+	case p.files.AreAllInFiles(stateKeysOf(departure.Differences)):
 		return []Way{ByCell, Restate}, nil
 	}
 	return []Way{ByCell}, nil
 }
 
-// DecideByCell returns the findings that forbid a merge by cell, after Consistent has computed it in s.
-func (p *Planner) DecideByCell(s *sqlcontract.Session, plan Plan) ([]Finding, error) {
-	losses, err := p.judge.concludeByCell(s, plan)
-	if err != nil || len(losses) > 0 {
-		return losses, err
+// CutUnit tells whether the replay of a part of the source has ended inside a unit, and returns the block in which that unit begins.
+func (p *Planner) CutUnit() (first objectstore.Hash, isCut bool, err error) {
+	j := p.sides
+	if len(j.Source.Units) == 0 {
+		return first, false, nil
 	}
-	if p.terms.CanRestate && (plan.mayHaveMovedChildren(Ours, Theirs) || plan.mayHaveMovedChildren(Theirs, Ours)) {
-		return []Finding{{Kind: Misplaced, Text: "a merge by cell could double the rows that have moved to another parent"}}, nil
+	steps := j.Source.Units[len(j.Source.Units)-1].Steps
+	last := steps[len(steps)-1]
+	next, err := j.Source.Neighbour(last, 1)
+	if next == nil || err != nil {
+		return first, false, err
 	}
-	return p.unmetDemands(plan.Outcomes), p.judge.markIndependentByCell(s, plan.Rows)
+	isCut, err = j.Source.ContinuesUnit(last, next)
+	return steps[0].Block, isCut, err
 }

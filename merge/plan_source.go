@@ -5,6 +5,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/merge/internal/verdict"
+	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -20,7 +22,7 @@ import (
 func (p *Planner) compareWithSource(s *sqlcontract.Session, part objectstore.Hash, outcomes []Outcome) (*Finding, error) {
 	isPick := part.IsZero()
 	switch {
-	case p.terms.AllowChanged && !isPick, p.judge.guard.Skip:
+	case p.terms.AllowChanged && !isPick, p.guard.Skip:
 		return nil, nil
 	case slices.ContainsFunc(outcomes, Outcome.Conflicting):
 		return &Finding{Kind: Unfit, Text: "row changes of the source do not fit the rows of " + p.terms.Target}, nil
@@ -70,9 +72,9 @@ func (p *Planner) compareRows(s *sqlcontract.Session, source branch.Block, outco
 	}
 
 	// The same calls in the same order on the same rows differ only by what they read of their block, such as its time.
-	all := !p.terms.Contained.IsZero() && (!sameOrder || slices.ContainsFunc(outcomes, Outcome.excluded))
+	all := !p.terms.Contained.IsZero() && (!sameOrder || slices.ContainsFunc(outcomes, model.Outcome.IsExcluded))
 	if all { // a choice to leave something out was about the source, so the target keeps it
-		leftOut, err := p.past.excludesWorkOfTarget(source.ID, isLeftOut)
+		leftOut, err := p.past.reader().ExcludesWorkOfTarget(source.ID, verdict.IsLeftOut)
 		if err != nil {
 			return nil, err
 		}
@@ -116,7 +118,7 @@ func (p *Planner) settledKeys(part objectstore.Hash) (map[string]bool, error) {
 	if part != p.terms.Source {
 		return p.past.Settled(part)
 	}
-	settled, err := p.judge.target.settledOnSource()
+	settled, err := p.sides.Target.SettledOnSource()
 	keys := make(map[string]bool, len(settled))
 	for key := range settled {
 		keys[key] = true
@@ -139,19 +141,19 @@ func (p *Planner) tolerates(s *sqlcontract.Session, departure Finding, outcomes 
 	if departure.onlyTimes() && !hasOtherWay {
 		return true
 	}
-	listsTheCause := departure.Kind != Undone && departure.Kind != Erased && len(departure.Differences) > 0 && slices.ContainsFunc(outcomes, Outcome.excluded)
+	listsTheCause := departure.Kind != Undone && departure.Kind != Erased && len(departure.Differences) > 0 && slices.ContainsFunc(outcomes, model.Outcome.IsExcluded)
 	return p.terms.FirstRelease && listsTheCause
 }
 
 // unmetDemands returns a finding if the terms forbid one of the exclusions.
 func (p *Planner) unmetDemands(outcomes []Outcome) []Finding {
 	for _, o := range outcomes {
-		if p.terms.Update && o.excluded() && isAvoidable(o) {
+		if p.terms.Update && o.IsExcluded() && isAvoidable(o) {
 			return []Finding{{Kind: Avoidable, Text: "a call of the branch would be excluded, although it fits the rows"}}
 		}
 	}
 	for _, o := range outcomes {
-		if p.terms.AllOrNothing && o.excluded() && !o.Transaction.Header().OfMerge() {
+		if p.terms.AllOrNothing && o.IsExcluded() && !o.Transaction.Header().OfMerge() {
 			return []Finding{{Kind: Excluded, Text: "transactions would be excluded"}}
 		}
 	}
@@ -162,23 +164,13 @@ func (p *Planner) unmetDemands(outcomes []Outcome) []Finding {
 func isAvoidable(o Outcome) bool {
 	code := o.Receipt.Code
 	if code == fault.CallerNotAllowed { // for an action, this is the verdict of its contract
-		return MayBeEdit(o.Transaction.Header())
+		return verdict.MayBeEdit(o.Transaction.Header())
 	}
 	codes := []string{fault.Expired, fault.MergeBlockFull, fault.DeployOutdated, StaysCode}
 	return slices.Contains(codes, code) || fault.ClassOf(code) == fault.ClassDenied
 }
 
-func (o Outcome) excluded() bool { return o.Code == branch.Excluded }
-
 // among selects the rows with some state keys.
 func among(rows []Difference, keys map[string]bool) []Difference {
 	return slices.DeleteFunc(slices.Clone(rows), func(d Difference) bool { return !keys[string(d.Key)] })
-}
-
-func keysOf(changes []sqlcontract.RowChange) map[string]bool {
-	keys := make(map[string]bool, len(changes))
-	for _, c := range changes {
-		keys[string(c.Key)] = true
-	}
-	return keys
 }

@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
@@ -14,14 +15,18 @@ import (
 
 // plantedBugs has functions that return at once, if the variable PLANTED has their names.
 var plantedBugs = []struct{ file, function, returns string }{
-	{"effect_statement.go", "judgeCell", "cellRight, nil"},
-	{"restate_writes.go", "logsOf", "nil, nil"},
-	{"effect_moved.go", "followMove", "nil"},
-	{"restated.go", "hasChangeOf", "false, nil"},
-	{"restate_choices.go", "applyChoice", ""},
+	{"internal/effects/statement.go", "judgeCell", "cellmerge.Recomputed, nil"},
+	{"internal/restate/writes.go", "logsOf", "nil, nil"},
+	{"internal/effects/moved.go", "followMove", "nil"},
+	{"internal/history/restated.go", "HasChangeOf", "false, nil"},
+	{"internal/tablerow/conflict.go", "ApplyChoice", ""},
 	{"compact.go", "change", "nil"},
 	{"account.go", "checksLaws", "false"},
 }
+
+const plantedHelper = `
+import ("os"; "slices"; "strings")
+func isPlanted(name string) bool { return slices.Contains(strings.Split(os.Getenv("PLANTED"), ","), name) }`
 
 // TestPlantedBugs builds the command with faults in its planner. Each story shows that the check of the laws stops one of them, and that
 // the result is wrong without the check.
@@ -48,16 +53,14 @@ func TestPlantedBugsFitTheCode(t *testing.T) { plantedOverlay(t) }
 func plantedOverlay(t *testing.T) string {
 	dir := t.TempDir()
 	write := func(name, text string) string {
-		path := filepath.Join(dir, name)
+		path := filepath.Join(dir, strings.ReplaceAll(filepath.ToSlash(name), "/", "_"))
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		return path
 	}
 
-	replace := map[string]string{"planted.go": write("planted.go", `package merge
-		import ("os"; "slices"; "strings")
-		func isPlanted(name string) bool { return slices.Contains(strings.Split(os.Getenv("PLANTED"), ","), name) }`)}
+	replace := map[string]string{}
 	for _, bug := range plantedBugs {
 		source, err := os.ReadFile(bug.file)
 		if err != nil {
@@ -68,6 +71,9 @@ func plantedOverlay(t *testing.T) string {
 			t.Fatalf("%s does not have exactly one function %s", bug.file, bug.function)
 		}
 		planted := fmt.Sprintf("$0 if isPlanted(%q) { return %s }", bug.function, bug.returns)
+		folder := filepath.Dir(bug.file)
+		helper := filepath.Join(folder, "planted.go")
+		replace[helper] = write(helper, "package "+filepath.Base(filepath.Join("merge", folder))+plantedHelper)
 		replace[bug.file] = write(bug.file, head.ReplaceAllString(string(source), planted))
 	}
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -38,7 +39,7 @@ func (g *Guard) runDeploy(s *sqlcontract.Session, t sqlcontract.VerifiedTransact
 			if err != nil {
 				return receipt, err
 			}
-			there, err := g.rows.of(block, position)
+			there, err := g.blocks.Changes(block, position)
 			if err != nil {
 				return receipt, err
 			}
@@ -61,7 +62,7 @@ func (g *Guard) runDeploy(s *sqlcontract.Session, t sqlcontract.VerifiedTransact
 
 // signedTable returns a table as the deploy at a position of a block has left it, or nil.
 func (g *Guard) signedTable(block objectstore.Hash, position int, contract, table string) (*sqlcontract.Table, error) {
-	versions, _, err := g.versionsIn(block, position, contract)
+	versions, _, err := g.blocks.VersionsIn(block, position, contract)
 	return sqlcontract.TableIn(versions, contract, table), err
 }
 
@@ -88,14 +89,14 @@ func ownersOf(changes []sqlcontract.RowChange, contract string, t *sqlcontract.T
 		switch {
 		case name != contract || table != t.StoredAs() || len(c.New) == 0:
 		case o.byContent:
-			o.rows[keyText(key[inKey:inKey+1])] = fmt.Sprint(key[:inKey], key[inKey+1:], crc32.ChecksumIEEE(c.New))
+			o.rows[tablerow.KeyText(key[inKey:inKey+1])] = fmt.Sprint(key[:inKey], key[inKey+1:], crc32.ChecksumIEEE(c.New))
 		case inValue >= 0:
 			cells, err := t.DecodeRow(c.New)
 			if err != nil {
 				return o, err
 			}
 			if cells[inValue] != nil {
-				o.rows[keyText(cells[inValue:inValue+1])] = string(c.Key)
+				o.rows[tablerow.KeyText(cells[inValue:inValue+1])] = string(c.Key)
 			}
 		}
 	}

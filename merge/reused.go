@@ -7,6 +7,9 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/merge/internal/history"
+	"github.com/aergo-git/aergo-git/merge/internal/lineage"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -113,13 +116,13 @@ func (g *Guard) targetChanges(from viewpoint, key string) ([]blockChange, error)
 			return known.changes, err
 		}
 	}
-	if g.sources.Stored != nil {
-		if err := g.sources.Stored(); err != nil {
+	if g.blocks.Stored != nil {
+		if err := g.blocks.Stored(); err != nil {
 			return nil, err
 		}
 	}
 	var changes []blockChange
-	err := g.past.History.ChangedAfter(g.sources.Scan, g.past.Target, []byte(key), from.number, func(b branch.Block) (bool, error) {
+	err := g.past.History.ChangedAfter(g.blocks.Scan, g.past.Target, []byte(key), from.number, func(b branch.Block) (bool, error) {
 		at := blockAt{b.ID, b.Number}
 		if seen, err := g.hasSeen(from, at); seen || err != nil {
 			return false, err
@@ -162,14 +165,14 @@ func (g *Guard) changeIn(b blockAt, key string) (blockChange, error) {
 // sender is deleted and the number was generated again. It returns "" if there is none. The calls of basis are the sender's own.
 func (g *Guard) reusedKey(c *checkedCall, refers map[string]bool) (string, error) {
 	for _, key := range slices.Sorted(maps.Keys(refers)) {
-		table, cells, err := tableOfRow([]byte(key))
+		table, cells, err := tablerow.SplitKey([]byte(key))
 		if err != nil {
 			return "", err
 		}
-		if !refers[key] || !slices.ContainsFunc(cells, func(cell any) bool { return isNumber(cell) && hasValue(c.Arguments(), cell) }) {
+		if !refers[key] || !slices.ContainsFunc(cells, func(cell any) bool { return tablerow.IsNumber(cell) && hasValue(c.Arguments(), cell) }) {
 			continue
 		}
-		if g.restatedRows[key] { // it is the sender's own row, which a choice has kept
+		if g.restater.HasBroughtRow(key) { // it is the sender's own row, which a choice has kept
 			continue
 		}
 		u, err := g.unseen(c.from, key)
@@ -191,7 +194,7 @@ func (g *Guard) reusedKey(c *checkedCall, refers map[string]bool) (string, error
 		}
 		if generated || c.reusesChosenKey {
 			return fmt.Sprintf("it refers to the row of %s with the key %s, but here that row was deleted, and call %s has given the key to a new row",
-				table, keyText(cells), u.inserted.row.By.Short()), nil
+				table, tablerow.KeyText(cells), u.inserted.row.By.Short()), nil
 		}
 	}
 	return "", nil
@@ -212,16 +215,16 @@ func (g *Guard) generatesAgain(c *checkedCall, in insertion) (bool, error) {
 	changes, err := g.targetChanges(c.from, string(in.row.Key))
 	insertsAnother := func(b blockChange) bool { return b.inserted != nil && b.inserted.row.By != in.row.By }
 	if err != nil || slices.ContainsFunc(changes, insertsAnother) {
-		return true, lacking(err)
+		return true, history.Lacking(err)
 	}
-	deletion, err := g.rowHistory().lastWrite(g.past.Target, in.row.Key, func(w rowWrite) bool { return len(w.New) == 0 })
+	deletion, err := g.rowHistory().LastWrite(g.past.Target, in.row.Key, func(w lineage.Write) bool { return len(w.New) == 0 })
 	if deletion == nil || err != nil {
 		return true, err
 	}
 	if crc32.ChecksumIEEE(deletion.Old) == in.row.Value {
 		return false, nil
 	}
-	deleted, err := g.past.rewrittenAt(g.past.Target, in.row.Key, deletion.Old)
+	deleted, err := g.past.reader().RewrittenAt(g.past.Target, in.row.Key, deletion.Old)
 	return crc32.ChecksumIEEE(deleted) != in.row.Value, err
 }
 
@@ -232,9 +235,4 @@ func (g *Guard) senderInserted(c *checkedCall, table, key string) bool {
 		inserted := g.effects[r.By][table].inserted
 		return string(r.Key) == key && len(inserted) == r.Count && string(inserted[r.Index]) == key
 	})
-}
-
-func isNumber(cell any) bool {
-	_, ok := cell.(int64)
-	return ok
 }

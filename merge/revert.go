@@ -7,7 +7,9 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/cellmerge"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -60,12 +62,12 @@ func Revert(changes []sqlcontract.RowChange, get func(key []byte) ([]byte, bool,
 
 // RevertRow is Revert for one row, whose present value is now. delta tells whether a value cell has the rule DELTA.
 func RevertRow(contract string, t *sqlcontract.Table, c sqlcontract.RowChange, now []byte, delta func(cell int) (bool, error)) (Reverted, error) {
-	l, r := &layout{contract: contract, Table: t}, Reverted{Row: Row{Key: c.Key, Contract: contract, Table: t}}
+	l, r := &tablerow.Layout{Contract: contract, Table: t}, Reverted{Row: Row{Key: c.Key, Contract: contract, Table: t}}
 	var errs [3]error
-	r.Theirs, errs[0] = l.row(c.Old)
-	r.Base, errs[1] = l.row(c.New)
+	r.Theirs, errs[0] = l.Row(c.Old)
+	r.Base, errs[1] = l.Row(c.New)
 	if r.Ours = r.Base; !bytes.Equal(now, c.New) {
-		r.Ours, errs[2] = l.row(now)
+		r.Ours, errs[2] = l.Row(now)
 	}
 	err := cmp.Or(errs[:]...)
 	if err == nil {
@@ -75,12 +77,12 @@ func RevertRow(contract string, t *sqlcontract.Table, c sqlcontract.RowChange, n
 }
 
 // compute sets the patch, or the conflicts.
-func (r *Reverted) compute(l *layout, delta func(column int) (bool, error)) error {
+func (r *Reverted) compute(l *tablerow.Layout, delta func(column int) (bool, error)) error {
 	r.Patch = sqlcontract.PatchRow{Key: r.Key, Op: sqlcontract.RowUpdate}
-	conflict := func(kind Kind, column int) { r.Conflicts = append(r.Conflicts, Conflict{kind, column}) }
+	conflict := func(kind Kind, column int) { r.Conflicts = append(r.Conflicts, Conflict{Kind: kind, Column: column}) }
 	switch {
 	case r.Base == nil || r.Theirs == nil:
-		if !equalRow(r.Base, r.Ours) {
+		if !tablerow.Same(r.Base, r.Ours) {
 			conflict(KindRow, WholeRow)
 			break
 		}
@@ -101,10 +103,11 @@ func (r *Reverted) compute(l *layout, delta func(column int) (bool, error)) erro
 	default:
 		r.Merged = slices.Clone(r.Ours)
 		for i, was := range r.Base {
-			if equalCell(was, r.Theirs[i]) {
+			// Even an equal value of the target is a change of its own, which the revert must not take for its result.
+			switch cellmerge.Decide(cellmerge.Cell{Base: was, Theirs: r.Theirs[i], Ours: r.Ours[i], IsComputed: true}) {
+			case cellmerge.Untouched:
 				continue
-			}
-			if equalCell(was, r.Ours[i]) {
+			case cellmerge.Arrives:
 				r.Merged[i] = r.Theirs[i]
 				r.set(l, i, r.Ours[i], r.Theirs[i])
 				continue
@@ -113,7 +116,7 @@ func (r *Reverted) compute(l *layout, delta func(column int) (bool, error)) erro
 			if err != nil {
 				return err
 			}
-			sum, kind := shift(sqlvalue.Of(l.Columns[l.Values[i]].Type), r.Ours[i], was, r.Theirs[i])
+			sum, kind := tablerow.Shift(sqlvalue.Of(l.Columns[l.Values[i]].Type), r.Ours[i], was, r.Theirs[i])
 			if !by || was == nil {
 				kind = KindCell
 			}
@@ -133,6 +136,6 @@ func (r *Reverted) compute(l *layout, delta func(column int) (bool, error)) erro
 	return nil
 }
 
-func (r *Reverted) set(l *layout, column int, old, new any) {
+func (r *Reverted) set(l *tablerow.Layout, column int, old, new any) {
 	r.Patch.Cells = append(r.Patch.Cells, sqlcontract.PatchCell{Column: l.Columns[l.Values[column]].Name, Old: old, New: new})
 }

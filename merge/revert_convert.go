@@ -7,6 +7,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/rowmigration"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -44,16 +45,16 @@ func Convert(e *sqlcontract.Engine, changes []sqlcontract.RowChange, from, to ob
 type earlierTable struct {
 	contract string
 	was      *sqlcontract.Table
-	widened  *version // was, with the later types of the numbers that have got other digits
+	widened  *tablerow.Version // was, with the later types of the numbers that have got other digits
 }
 
 // newEarlierTable returns nil if the changes need no conversion.
 func newEarlierTable(e *sqlcontract.Engine, from, to objectstore.Hash, contract, table string) (*earlierTable, error) {
-	was, err := tableIn(e, from, contract, table)
+	was, err := tablerow.TableIn(e, from, contract, table)
 	if err != nil {
 		return nil, err
 	}
-	is, err := tableIn(e, to, contract, table)
+	is, err := tablerow.TableIn(e, to, contract, table)
 	if err != nil || was == nil || is == nil || was == is {
 		return nil, err
 	}
@@ -61,7 +62,7 @@ func newEarlierTable(e *sqlcontract.Engine, from, to objectstore.Hash, contract,
 	if !matches(widened, is) {
 		return nil, fault.New(fault.RevertSchemaChanged, correctByCall, "table %s.%s has other columns now, so the changes of its rows cannot be reverted", contract, is.Name)
 	}
-	return &earlierTable{contract: contract, was: was, widened: newVersion(widened, is)}, nil
+	return &earlierTable{contract: contract, was: was, widened: tablerow.NewVersion(widened, is)}, nil
 }
 
 // withDecimalsOf returns a table in which exact numbers have the DECIMAL columns of a later version. An import widens them by itself.
@@ -69,7 +70,7 @@ func withDecimalsOf(t, later *sqlcontract.Table) *sqlcontract.Table {
 	widened := *t
 	widened.Columns = slices.Clone(t.Columns)
 	for _, at := range t.Values {
-		cell := cellOf(later, t.Columns[at])
+		cell := tablerow.CellOf(later, t.Columns[at])
 		if cell < 0 {
 			continue
 		}
@@ -92,7 +93,7 @@ func (t *earlierTable) convert(c sqlcontract.RowChange) (sqlcontract.RowChange, 
 	if err != nil {
 		return c, err
 	}
-	if column := t.widened.lost(new, old); column != "" && new != nil {
+	if column := t.widened.Lost(new, old); column != "" && new != nil {
 		return c, t.noPlaceFor(column)
 	}
 
@@ -126,9 +127,9 @@ func (t *earlierTable) encode(cells []any) ([]byte, error) {
 	if cells == nil {
 		return nil, nil
 	}
-	return t.widened.target.AppendRow(nil, t.widened.inTarget(cells))
+	return t.widened.Target.AppendRow(nil, t.widened.InTarget(cells))
 }
 
 func (t *earlierTable) noPlaceFor(column string) error {
-	return fault.New(fault.RevertSchemaChanged, correctByCall, "table %s.%s no longer has a place for the old value of column %s", t.contract, t.widened.target.Name, column)
+	return fault.New(fault.RevertSchemaChanged, correctByCall, "table %s.%s no longer has a place for the old value of column %s", t.contract, t.widened.Target.Name, column)
 }

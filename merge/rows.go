@@ -3,6 +3,10 @@ package merge
 import (
 	"cmp"
 	"slices"
+
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
+	"github.com/aergo-git/aergo-git/merge/model"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // A baseRow is a row of the merge base. With several merge bases (criss-cross) a part of it
@@ -22,9 +26,9 @@ func (b baseRow) sure() bool { return !b.lost && !slices.Contains(b.unknown, tru
 // A cell that both changed is unknown.
 func joinBases(base, a, b baseRow) baseRow {
 	switch {
-	case base.sure() && a.sure() && equalRow(base.cells, a.cells):
+	case base.sure() && a.sure() && tablerow.Same(base.cells, a.cells):
 		return b
-	case base.sure() && b.sure() && equalRow(base.cells, b.cells):
+	case base.sure() && b.sure() && tablerow.Same(base.cells, b.cells):
 		return a
 	case base.lost || a.lost || b.lost, (a.cells == nil) != (b.cells == nil), a.cells == nil:
 		return baseRow{lost: true}
@@ -34,9 +38,9 @@ func joinBases(base, a, b baseRow) baseRow {
 		switch {
 		case base.cells == nil || !base.known(i) || !a.known(i) || !b.known(i):
 			j.unknown[i] = true
-		case equalCell(base.cells[i], a.cells[i]):
+		case sqlcontract.SameCell(base.cells[i], a.cells[i]):
 			j.cells[i] = b.cells[i]
-		case equalCell(base.cells[i], b.cells[i]):
+		case sqlcontract.SameCell(base.cells[i], b.cells[i]):
 			j.cells[i] = a.cells[i]
 		default:
 			j.unknown[i] = true
@@ -45,19 +49,11 @@ func joinBases(base, a, b baseRow) baseRow {
 	return j
 }
 
-// equalRow compares two rows, either of which may be nil.
-func equalRow(a, b []any) bool {
-	return (a == nil) == (b == nil) && slices.EqualFunc(a, b, equalCell)
-}
-
 // WholeRow is the column number of a conflict about the whole row.
-const WholeRow = -1
+const WholeRow = model.WholeRow
 
 // A Conflict is a cell or a row that neither a rule nor a choice settles.
-type Conflict struct {
-	Kind   Kind
-	Column int // index into the row's cells, or WholeRow
-}
+type Conflict = model.Conflict
 
 type rowRules struct {
 	whole  Rule   // for the table
@@ -76,9 +72,9 @@ func mergeRow(base baseRow, ours, theirs []any, rules rowRules, special func(col
 	mark := rowMark(theirs, special)
 	switch {
 	case !base.sure():
-	case equalRow(base.cells, theirs) && (mark == "" || cameOrWent && special(WholeRow) == ""):
+	case tablerow.Same(base.cells, theirs) && (mark == "" || cameOrWent && special(WholeRow) == ""):
 		return ours, nil, nil
-	case equalRow(base.cells, ours) && mark == "":
+	case tablerow.Same(base.cells, ours) && mark == "":
 		return theirs, nil, nil
 	}
 	if ours == nil || theirs == nil {
@@ -97,10 +93,10 @@ func mergeRow(base baseRow, ours, theirs []any, rules rowRules, special func(col
 		}
 		var kind Kind
 		switch changed := !c.BaseAbsent && s != KindCrissCross; {
-		case s == "" && changed && equalCell(c.Base, c.Theirs):
+		case s == "" && changed && sqlcontract.SameCell(c.Base, c.Theirs):
 			merged[i] = c.Ours
 			continue
-		case s == "" && changed && equalCell(c.Base, c.Ours):
+		case s == "" && changed && sqlcontract.SameCell(c.Base, c.Ours):
 			merged[i] = c.Theirs
 			continue
 		}
@@ -112,7 +108,7 @@ func mergeRow(base baseRow, ours, theirs []any, rules rowRules, special func(col
 		}
 		if kind != "" {
 			merged[i] = c.Ours
-			conflicts = append(conflicts, Conflict{kind, i})
+			conflicts = append(conflicts, Conflict{Kind: kind, Column: i})
 		}
 	}
 	return merged, conflicts, nil
@@ -142,11 +138,11 @@ func wholeRow(base baseRow, ours, theirs []any, rule Rule, special Kind) ([]any,
 	}
 	if kind != KindDenied {
 		switch {
-		case rule.By == "OURS", rule.By == "SAME" && equalRow(ours, theirs):
+		case rule.By == "OURS", rule.By == "SAME" && tablerow.Same(ours, theirs):
 			return ours, nil, nil
 		case rule.By == "THEIRS":
 			return theirs, nil, nil
 		}
 	}
-	return ours, []Conflict{{kind, WholeRow}}, nil
+	return ours, []Conflict{{Kind: kind, Column: WholeRow}}, nil
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
+	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -20,17 +22,17 @@ type Rule struct {
 }
 
 // Kind says why a cell or a row is in conflict.
-type Kind string
+type Kind = model.Kind
 
 // The kinds of conflicts.
 const (
-	KindCell       Kind = "cell"          // both sides changed the cell, and no rule settles it
-	KindRow        Kind = "row"           // one side deleted the row, the other changed or deleted it
-	KindKey        Kind = "key"           // each side inserted a row of its own under the same key of an identity column
-	KindOverflow   Kind = "overflow"      // the result of DELTA does not fit the column
-	KindTwice      Kind = "twice"         // the same transaction wrote the cell on both sides
-	KindCrissCross Kind = "criss-cross"   // the merge bases have different values, or the value was erased
-	KindDenied     Kind = "not permitted" // the signer on the source has no right to write on the target
+	KindCell       = model.KindCell       // both sides changed the cell, and no rule settles it
+	KindRow        = model.KindRow        // one side deleted the row, the other changed or deleted it
+	KindKey        = model.KindKey        // each side inserted a row of its own under the same key of an identity column
+	KindOverflow   = model.KindOverflow   // the result of DELTA does not fit the column
+	KindTwice      = model.KindTwice      // the same transaction wrote the cell on both sides
+	KindCrissCross = model.KindCrissCross // the merge bases have different values, or the value was erased
+	KindDenied     = model.KindDenied     // the signer on the source has no right to write on the target
 )
 
 // Cell is a cell in the base, on our side and on their side. Absent says on which sides
@@ -53,7 +55,7 @@ func (r Rule) settle(c Cell, s Kind, run runAction) (any, Kind, error) {
 	}
 	switch r.By {
 	case "SAME":
-		if equalCell(c.Ours, c.Theirs) {
+		if sqlcontract.SameCell(c.Ours, c.Theirs) {
 			return c.Ours, "", nil
 		}
 	case "OURS":
@@ -71,7 +73,7 @@ func (r Rule) settle(c Cell, s Kind, run runAction) (any, Kind, error) {
 		if !c.BaseAbsent && c.Base == nil {
 			return nil, KindCell, nil // the column allowed NULL once
 		}
-		v, kind := shift(r.typ, c.Ours, c.Base, c.Theirs)
+		v, kind := tablerow.Shift(r.typ, c.Ours, c.Base, c.Theirs)
 		return v, kind, nil
 	case "ACTION":
 		if s != "" {
@@ -96,22 +98,8 @@ func pick(c Cell, ours bool) any {
 // compare orders two cells by their values. Equal values in different forms, such as 1 day and 24 hours, are ordered by their texts,
 // so that MAX and MIN do not depend on the direction of the merge.
 func (r Rule) compare(a, b any) int {
-	if order := r.typ.Kind.Compare(a, b); order != 0 || equalCell(a, b) {
+	if order := r.typ.Kind.Compare(a, b); order != 0 || sqlcontract.SameCell(a, b) {
 		return order
 	}
 	return strings.Compare(fmt.Sprint(a), fmt.Sprint(b))
 }
-
-// shift returns v + (to - from) for the rule DELTA, or the kind of conflict.
-func shift(t sqlvalue.Type, v, from, to any) (any, Kind) {
-	switch sum, ok := t.Shift(v, from, to); {
-	case !ok:
-		return nil, KindCell
-	case sum == nil:
-		return nil, KindOverflow
-	default:
-		return sum, ""
-	}
-}
-
-func equalCell(a, b any) bool { return sqlcontract.SameCell(a, b) }

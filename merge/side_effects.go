@@ -7,6 +7,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/merge/internal/history"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -86,18 +88,18 @@ type writer struct {
 // writersOf returns the calls of both sides that have changed one of some rows.
 func (in Input) writersOf(keys map[string]bool) (list []writer, err error) {
 	for side, heads := range [][2]objectstore.Hash{{in.Target, in.Source}, {in.Source, in.Target}} {
-		blocks, err := readLine(in.History, heads[0], heads[1])
+		blocks, err := history.ReadLine(in.History, heads[0], heads[1])
 		if err != nil {
 			return nil, err
 		}
-		own := chain(blocks)
+		own := history.Chain(blocks)
 		for _, b := range blocks {
-			changes := sourceRows{Past: in.Past}
-			for position, call := range b.entries {
-				if !own[b.ID] || call.ofMerge {
+			changes := history.NewChangeLists(in.Past.History)
+			for position, call := range b.Entries {
+				if !own[b.ID] || call.OfMerge {
 					continue
 				}
-				written, err := changes.of(b.ID, position)
+				written, err := changes.Of(b.ID, position)
 				if err != nil {
 					return nil, err
 				}
@@ -122,8 +124,8 @@ func (p *Plan) cellsOf(written []sqlcontract.RowChange, state *prolly.Map) (cell
 		if err != nil {
 			return nil, err
 		}
-		old, err1 := l.rowIn(state, c.Old)
-		new, err2 := l.rowIn(state, c.New)
+		old, err1 := l.RowIn(state, c.Old)
+		new, err2 := l.RowIn(state, c.New)
 		if err := errors.Join(err1, err2); errors.Is(err, wire.ErrErased) {
 			continue
 		} else if err != nil {
@@ -136,7 +138,7 @@ func (p *Plan) cellsOf(written []sqlcontract.RowChange, state *prolly.Map) (cell
 			cells = append(cells, CellChange{Row: row, Column: WholeRow, New: new})
 		}
 		for i := range min(len(old), len(new)) {
-			if !equalCell(old[i], new[i]) {
+			if !sqlcontract.SameCell(old[i], new[i]) {
 				cells = append(cells, CellChange{row, i, old[i], new[i], l.rules.column[i].By == "DELTA"})
 			}
 		}
@@ -166,15 +168,15 @@ func sideEffectOf(side Side, cells []CellChange, violating map[string]bool) Side
 			e.Conflicting = append(e.Conflicting, c)
 		case len(taken) > 0:
 			isLost := slices.ContainsFunc(taken, func(take Side) bool { return take != side })
-			isEqual := equalRow(c.Row.Ours, c.Row.Theirs) && !slices.Contains(taken, Value)
+			isEqual := tablerow.Same(c.Row.Ours, c.Row.Theirs) && !slices.Contains(taken, Value)
 			e.Lost = e.Lost || isLost
 			losesValue = losesValue || isLost && !isEqual
 			isTaken = isTaken || slices.Contains(taken, side)
 			whole = whole && !slices.Contains(taken, side) && !slices.Contains(taken, Value)
 		case c.delta && c.Row.Merged != nil:
 			e.Cells = append(e.Cells, c)
-		case c.Column == WholeRow && equalRow(c.Row.Merged, other):
-		case c.Column != WholeRow && (c.Row.Merged == nil || other != nil && equalCell(c.Row.Merged[c.Column], other[c.Column])):
+		case c.Column == WholeRow && tablerow.Same(c.Row.Merged, other):
+		case c.Column != WholeRow && (c.Row.Merged == nil || other != nil && sqlcontract.SameCell(c.Row.Merged[c.Column], other[c.Column])):
 		default:
 			e.Cells, whole = append(e.Cells, c), false
 		}
@@ -189,7 +191,7 @@ func sideEffectOf(side Side, cells []CellChange, violating map[string]bool) Side
 // Withdrawals returns the choices that remove from the merged sums the differences of the calls that are discarded as a whole. It
 // returns none if a column cannot hold the result.
 func (p *Plan) Withdrawals(effects []SideEffect) ([]Choice, error) {
-	choices := map[cellName]Choice{}
+	choices := map[tablerow.CellName]Choice{}
 	for _, e := range effects {
 		for i := 0; e.Whole && i < len(e.Cells); i++ {
 			c := e.Cells[i]
@@ -198,17 +200,17 @@ func (p *Plan) Withdrawals(effects []SideEffect) ([]Choice, error) {
 				return nil, err
 			}
 			choice := Choice{Key: c.Row.Key, Column: l.Columns[l.Values[c.Column]].Name, Take: ForceValue, Value: c.Row.Merged[c.Column]}
-			if earlier, ok := choices[choice.name()]; ok {
+			if earlier, ok := choices[tablerow.CellNameOf(choice)]; ok {
 				choice = earlier
 			}
 			var conflict Kind
-			if choice.Value, conflict = shift(l.rules.column[c.Column].typ, choice.Value, c.New, c.Old); conflict != "" {
+			if choice.Value, conflict = tablerow.Shift(l.rules.column[c.Column].typ, choice.Value, c.New, c.Old); conflict != "" {
 				return nil, nil
 			}
-			choices[choice.name()] = choice
+			choices[tablerow.CellNameOf(choice)] = choice
 		}
 	}
-	return slices.SortedFunc(maps.Values(choices), compareChoices), nil
+	return slices.SortedFunc(maps.Values(choices), tablerow.CompareChoices), nil
 }
 
 // Add applies more choices to the plan, as if Consistent had been given them.

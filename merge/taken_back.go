@@ -2,10 +2,10 @@ package merge
 
 import (
 	"bytes"
-	"fmt"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/merge/internal/history"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -17,36 +17,36 @@ import (
 // ascending, the transactions that the block brought to its first-parent line and did not exclude. For the patch of a merge the
 // list is the patch and all transactions that the merge brought, and the block of that patch has the same list, because
 // reverting either has the same effect. For any other transaction the list is just the transaction.
-func TakesBack(history *branch.History, b branch.Block, position int) ([]objectstore.Hash, error) {
-	entries, err := readBlock(history, b)
+func TakesBack(graph *branch.History, b branch.Block, position int) ([]objectstore.Hash, error) {
+	entries, err := history.ReadBlock(graph, b)
 	if err != nil {
 		return nil, err
 	}
-	if last := len(entries) - 1; position < 0 && last >= 0 && entries[last].ofMerge && entries[last].OK() {
+	if last := len(entries) - 1; position < 0 && last >= 0 && entries[last].OfMerge && entries[last].OK() {
 		position = last
 	}
 	named := b.ID
 	if position >= 0 {
 		named = entries[position].Transaction.ID()
-		if !entries[position].ofMerge {
+		if !entries[position].OfMerge {
 			return []objectstore.Hash{named}, nil
 		}
 	}
-	return takenBackSince(history, b.ID, b.Parents[0], named)
+	return takenBackSince(graph, b.ID, b.Parents[0], named)
 }
 
 // TakesBackRange is TakesBack for all blocks after since, up to and including last.
-func TakesBackRange(history *branch.History, since, last objectstore.Hash) ([]objectstore.Hash, error) {
-	return takenBackSince(history, last, since, last)
+func TakesBackRange(graph *branch.History, since, last objectstore.Hash) ([]objectstore.Hash, error) {
+	return takenBackSince(graph, last, since, last)
 }
 
 // takenBackSince returns named and then, ascending, the other transactions that are in effect at last and came after since.
-func takenBackSince(history *branch.History, last, since, named objectstore.Hash) ([]objectstore.Hash, error) {
-	blocks, err := readLine(history, last, since)
+func takenBackSince(graph *branch.History, last, since, named objectstore.Hash) ([]objectstore.Hash, error) {
+	blocks, err := history.ReadLine(graph, last, since)
 	if err != nil {
 		return nil, err
 	}
-	list, err := candidates(history, blocks)
+	list, err := history.Candidates(graph, blocks)
 	if err != nil {
 		return nil, err
 	}
@@ -65,18 +65,6 @@ func NamedBy(l objectstore.Leaf) ([]objectstore.Hash, error) {
 	h, err := sqlcontract.DecodeHeader(l.Data)
 	if err != nil {
 		return nil, err
-	}
-	return h.TakenBack(), nil
-}
-
-// revertOf returns the transactions that a revert names, or nil if c is not a revert.
-func revertOf(c Candidate) ([]objectstore.Hash, error) {
-	if c.kind != sqlcontract.KindPatch || c.ofMerge {
-		return nil, nil
-	}
-	h, err := sqlcontract.DecodeHeader(c.Transaction.Data)
-	if err != nil {
-		return nil, fmt.Errorf("revert %s: %w", c.Transaction.ID().Short(), err)
 	}
 	return h.TakenBack(), nil
 }

@@ -12,6 +12,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/engine/blockrows"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
+	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -48,24 +50,7 @@ type threeWay struct {
 
 // Cells is a set of cells by state key and column. The column is an index into the value cells,
 // or WholeRow for an inserted or deleted row.
-type Cells map[string]map[int]bool
-
-// Add adds the cells in which two versions of a row differ. nil is a missing row.
-func (c Cells) Add(key []byte, old, new []any) {
-	columns := c[string(key)]
-	if columns == nil {
-		columns = map[int]bool{}
-		c[string(key)] = columns
-	}
-	if old == nil || new == nil {
-		columns[WholeRow] = true
-	}
-	for i := range max(len(old), len(new)) {
-		if i >= len(old) || i >= len(new) || !equalCell(old[i], new[i]) {
-			columns[i] = true
-		}
-	}
-}
+type Cells = model.Cells
 
 // A Row is a row that a consistent merge touches: a side changed it since the merge base, or
 // it is in conflict.
@@ -78,15 +63,26 @@ type Row struct {
 	Conflicts                  []Conflict
 	Renumbered                 bool // Theirs has a new rowid, which is not its key, because ours has taken the old one
 
-	keyThere    []byte       // the state key on the source, in the row of a step
 	stored      []byte       // Ours in the state map, if encoding Ours gives other bytes
 	isPlain     bool         // it is in a plain database
-	isRekeyed   bool         // the target lacks Key, and Base and Ours are the row under its old key
 	canKeepBoth bool         // see plainmerge.Conflict
 	collided    bool         // it had a conflict of KindKey
 	settled     map[int]Side // the choices for its conflicts, by column
 
-	independence independence // see IsIndependent
+	independence tablerow.Independence // see IsIndependent
+}
+
+// planned returns the row as the stages of a plan take it.
+func (r *Row) planned() tablerow.Row {
+	return tablerow.Row{Key: r.Key, Contract: r.Contract, Table: r.Table, Base: r.Base, Ours: r.Ours, Theirs: r.Theirs, Merged: r.Merged, Conflicts: r.Conflicts}
+}
+
+// rowOf returns a row of a plan for the callers of this package.
+func rowOf(r tablerow.Row) Row {
+	return Row{
+		Key: r.Key, Contract: r.Contract, Table: r.Table, Base: r.Base, Ours: r.Ours, Theirs: r.Theirs, Merged: r.Merged, Conflicts: r.Conflicts,
+		stored: r.Stored, isPlain: r.IsPlain, canKeepBoth: r.CanKeepBoth, independence: r.Independence,
+	}
 }
 
 // each computes the merge and calls fn for each touched row, in key order. It skips system
@@ -169,12 +165,12 @@ func (m *threeWay) walk(base *prolly.Map, fn func(key, base, ours, theirs []byte
 
 // Change gives the change of the row on our side. ok is false if the row stays as it is.
 func (r Row) Change() (c sqlcontract.RowChange, ok bool, err error) {
-	if equalRow(r.Ours, r.Merged) {
+	if tablerow.Same(r.Ours, r.Merged) {
 		return c, false, nil
 	}
-	l := layout{Table: r.Table}
-	old, err1 := l.value(r.Ours)
-	new, err2 := l.value(r.Merged)
+	l := tablerow.Layout{Table: r.Table}
+	old, err1 := l.Value(r.Ours)
+	new, err2 := l.Value(r.Merged)
 	if r.stored != nil {
 		old = r.stored
 	}
@@ -204,12 +200,12 @@ func (m *threeWay) table(key []byte) (*layout, error) {
 	}
 	t := c.TableStoredAs(table)
 	if t == nil {
-		return nil, fault.New(fault.NotMergeableByCell, joinNext,
+		return nil, fault.New(fault.NotMergeableByCell, tablerow.JoinNext,
 			"the source has rows in table %[2]s of contract %[1]s, but the target's version has no such table", contract, table)
 	}
-	l := &layout{contract: contract, Table: t, tableIn: m.TableIn, plain: m.Plain[contract] != nil}
+	l := &layout{Layout: &tablerow.Layout{Contract: contract, Table: t, TableIn: m.TableIn}, plain: m.Plain[contract] != nil}
 	l.rules.fits = func(cell int, v any) bool { return t.Columns[t.Values[cell]].Takes(v) }
-	ours, err := l.in(m.Ours.Root())
+	ours, err := l.In(m.Ours.Root())
 	if err != nil {
 		return nil, err
 	}
@@ -219,7 +215,7 @@ func (m *threeWay) table(key []byte) (*layout, error) {
 	}
 	l.rules.whole = whole
 	for cell, i := range t.Values {
-		rule, ok, err := m.Rules(contract, ours.Name, ours.nameOf(cell, t.Columns[i].Name))
+		rule, ok, err := m.Rules(contract, ours.Name, ours.NameOf(cell, t.Columns[i].Name))
 		if err != nil {
 			return nil, err
 		}
@@ -237,21 +233,21 @@ func (m *threeWay) table(key []byte) (*layout, error) {
 }
 
 func (m *threeWay) row(l *layout, joined base, key, base, ours, theirs []byte) (Row, error) {
-	r := Row{Key: bytes.Clone(key), Contract: l.contract, Table: l.Table}
+	r := Row{Key: bytes.Clone(key), Contract: l.Contract, Table: l.Table}
 	var err, err2 error
-	plain := m.Plain[l.contract]
-	if r.Ours, err = l.row(ours); plain != nil { // the merged table may have other columns than ours
-		r.Ours, err = l.rowIn(m.Ours, ours)
+	plain := m.Plain[l.Contract]
+	if r.Ours, err = l.Row(ours); plain != nil { // the merged table may have other columns than ours
+		r.Ours, err = l.RowIn(m.Ours, ours)
 		err = cmp.Or(err, l.keepsValues(joined.Map, m.Ours, base, ours))
 	}
-	r.Theirs, err2 = l.rowIn(m.Theirs, theirs)
+	r.Theirs, err2 = l.RowIn(m.Theirs, theirs)
 	if err := errors.Join(err, err2); err != nil {
 		return r, err
 	}
 	was, err := joined.row(key, base, l)
 	if err == nil && m.TableIn != nil {
 		err = l.keepsValues(joined.Map, m.Theirs, base, theirs)
-		if again, _ := l.value(r.Ours); !bytes.Equal(again, ours) && plain == nil { // a dropped column has left its value
+		if again, _ := l.Value(r.Ours); !bytes.Equal(again, ours) && plain == nil { // a dropped column has left its value
 			r.stored = bytes.Clone(ours)
 		}
 	}
@@ -279,11 +275,11 @@ func (m *threeWay) row(l *layout, joined base, key, base, ours, theirs []byte) (
 		r.collided = r.collided && m.special(key) == nil
 	}
 	if r.collided {
-		r.Merged, r.Conflicts = r.Ours, []Conflict{{KindKey, WholeRow}}
+		r.Merged, r.Conflicts = r.Ours, []Conflict{{Kind: KindKey, Column: WholeRow}}
 		return r, nil
 	}
 	run := func(action string, c Cell) (any, bool, error) {
-		return m.Action(l.contract, action, c.Base, c.Ours, c.Theirs)
+		return m.Action(l.Contract, action, c.Base, c.Ours, c.Theirs)
 	}
 	r.Merged, r.Conflicts, err = mergeRow(was, r.Ours, r.Theirs, l.rules, m.special(key), run)
 	return r, err
@@ -293,7 +289,7 @@ func (m *threeWay) row(l *layout, joined base, key, base, ours, theirs []byte) (
 // that it touches.
 func share(row, like []any) {
 	for i := range min(len(row), len(like)) {
-		if equalCell(row[i], like[i]) {
+		if sqlcontract.SameCell(row[i], like[i]) {
 			row[i] = like[i]
 		}
 	}
@@ -314,4 +310,13 @@ func (m *threeWay) special(key []byte) func(column int) Kind {
 		}
 		return ""
 	}
+}
+
+// IsIndependent tells whether the planner knows that a choice of this kind for a conflict of the row ends only that conflict, and opens no
+// other one. That holds while another conflict of the contract stays open, and only for a value that fits the type of its column.
+func (r Row) IsIndependent(take Side) bool {
+	if take == Value {
+		return r.independence.OfValues
+	}
+	return r.independence.OfSides && (take == Ours || take == Theirs)
 }

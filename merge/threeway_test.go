@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -61,7 +62,7 @@ func newWorld(t *testing.T) *world {
 		t.Fatal(err)
 	}
 	return &world{t: t, cache: prolly.NewCache(nothing{}, 1<<20), states: map[objectstore.Hash]*prolly.Map{},
-		bases: map[[2]objectstore.Hash][]objectstore.Hash{}, stock: c, layout: &layout{contract: "stock", Table: c.Table("item")}}
+		bases: map[[2]objectstore.Hash][]objectstore.Hash{}, stock: c, layout: &layout{Layout: &tablerow.Layout{Contract: "stock", Table: c.Table("item")}}}
 }
 
 // rows is a state of the model: cells by sku.
@@ -87,7 +88,7 @@ func (w *world) state(name byte, r rows) objectstore.Hash {
 	w.t.Helper()
 	var edits []prolly.Edit
 	for sku, cells := range r {
-		value, err := w.layout.value(cells)
+		value, err := w.layout.Value(cells)
 		if err != nil {
 			w.t.Fatal(err)
 		}
@@ -368,5 +369,5 @@ func newWorldLike(t *testing.T) *world {
 		oneWorld = newWorld(t).stock
 	}
 	return &world{t: t, cache: prolly.NewCache(nothing{}, 1<<20), states: map[objectstore.Hash]*prolly.Map{},
-		bases: map[[2]objectstore.Hash][]objectstore.Hash{}, stock: oneWorld, layout: &layout{contract: "stock", Table: oneWorld.Table("item")}}
+		bases: map[[2]objectstore.Hash][]objectstore.Hash{}, stock: oneWorld, layout: &layout{Layout: &tablerow.Layout{Contract: "stock", Table: oneWorld.Table("item")}}}
 }

@@ -2,6 +2,8 @@ package merge
 
 import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/merge/internal/incoming"
+	"github.com/aergo-git/aergo-git/merge/internal/lineage"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -15,9 +17,43 @@ type Write struct {
 
 // WritesSince returns a function that lists the changes of a row which the target has and a block lacks, the newest first. The past needs its Guard.
 func (p *Past) WritesSince(block objectstore.Hash) func(key []byte) ([]Write, error) {
-	line := newOwnWork(p, p.Guard, block, false)
+	line := lineage.NewSide(p.reader(), p.Guard.blocks, p.Guard.facts, block, false)
 	return func(key []byte) ([]Write, error) {
-		writes, err := line.writesBeside(block, key)
-		return slicesx.Map(writes, func(w rowWrite) Write { return Write{w.id, w.inserts(), w.New, w.isKnown} }), err
+		writes, err := line.WritesBeside(block, key)
+		return slicesx.Map(writes, func(w lineage.Write) Write { return Write{w.Id, w.Inserts(), w.New, w.IsKnown} }), err
 	}
+}
+
+// MovesSince returns a function that tells whether statements of the target have given a row of an earlier block another key.
+func (g *Guard) MovesSince(block objectstore.Hash) func(key []byte) (bool, error) {
+	return g.targetSince(block).HasMoved
+}
+
+// targetSince returns a reader of what the target has done that a block lacks.
+func (g *Guard) targetSince(block objectstore.Hash) *lineage.Side {
+	return lineage.NewSide(g.past.reader(), g.blocks, g.facts, block, false)
+}
+
+// HasRowOf tells whether the target is known to have the same row under a state key as an earlier block, as when a merge has kept the row
+// against its deletion.
+func (g *Guard) HasRowOf(block objectstore.Hash, key []byte) (bool, error) {
+	first, err := g.rowHistory().Origin(block, key)
+	if err != nil || first.IsZero() {
+		return false, err
+	}
+	second, err := g.rowHistory().Origin(g.past.Target, key)
+	return first == second, err
+}
+
+// rowHistory returns a reader for the changes of single rows, which knows no source.
+func (g *Guard) rowHistory() *lineage.Side {
+	if g.rowReader == nil {
+		g.rowReader = g.targetSince(objectstore.Hash{})
+	}
+	return g.rowReader
+}
+
+// sides returns the readers for a merge into the guard's target.
+func (g *Guard) sides(terms Terms) incoming.Sides {
+	return incoming.NewSides(terms, g.past.reader(), g.blocks, g.facts)
 }

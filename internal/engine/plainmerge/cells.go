@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/engine/cellmerge"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
@@ -149,13 +150,14 @@ func (m *merger) mergeRow(t *table, e *entry) (row, error) {
 // mergeCell returns the merged value of a slot in a row that all three versions have.
 func (m *merger) mergeCell(t *table, e *entry, key []byte, i int, rows [3]row) any {
 	b, o, th := rows[base][i], rows[ours][i], rows[theirs][i]
+	verdict := cellmerge.Decide(cellmerge.Cell{Base: b, Theirs: th, Ours: o, IsComputed: true}) // nobody has watched the application
 	switch {
 	case t.isEditOfOldKey(e, rows, i), t.mayBeClearedBeforeConversion(rows, i):
 		m.FollowsRows = true
 	case slices.Contains(e.doubtedLinks, i) && !sameCell(o, th):
-	case sameCell(b, th):
+	case verdict == cellmerge.Untouched:
 		return o
-	case sameCell(b, o):
+	case verdict == cellmerge.Arrives:
 		return th
 	default:
 		if value, isCombined := m.combine(t, e, i, b, o, th); isCombined {

@@ -1,0 +1,68 @@
+package effects
+
+import (
+	"slices"
+
+	"github.com/aergo-git/aergo-git/merge/internal/incoming"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
+	"github.com/aergo-git/aergo-git/merge/model"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// HasRevokedDeletion tells whether a step makes such a deletion. Its cascades would take rows along that the choice has kept.
+func (comp *Comparer) HasRevokedDeletion(s *sqlcontract.Session, e *incoming.Step) (hasOne bool, err error) {
+	if isSettled, err := comp.ChangesSettledRow(e); err != nil || !isSettled {
+		return false, err
+	}
+	err = comp.pairs.EachChangeOnSource(s, e, func(c tablerow.Change) error {
+		row := tablerow.Row{Key: c.Key, Contract: c.Contract, Table: c.Table, Ours: c.Old, Theirs: c.New}
+		isRevoked, err := comp.Target.RevokesDeletion(row, model.Conflict{Kind: model.KindRow, Column: model.WholeRow})
+		hasOne = hasOne || isRevoked
+		return err
+	})
+	return hasOne, err
+}
+
+// withoutSettled takes the source's side in the conflicts of a row that somebody has settled there.
+func (comp *Comparer) withoutSettled(row tablerow.Row) (tablerow.Row, error) {
+	var open []model.Conflict
+	for _, c := range row.Conflicts {
+		isRevoked, err := comp.Target.RevokesDeletion(row, c)
+		if err != nil {
+			return row, err
+		}
+		if isRevoked {
+			continue
+		}
+		settled, err := comp.Target.IsSettled(row, c)
+		if err != nil {
+			return row, err
+		}
+		if !settled {
+			open = append(open, c)
+			continue
+		}
+		chosen, err := comp.Target.RowOnSource(row)
+		if tablerow.IgnoreUnreadable(err) != nil {
+			return row, err
+		}
+		if staysDeleted := row.Ours == nil && chosen == nil; !staysDeleted {
+			tablerow.ApplyChoice(&row, c, model.Choice{Take: model.Theirs})
+		}
+	}
+	row.Conflicts = open
+	return row, nil
+}
+
+// ChangesSettledRow tells whether a step has changed a row on the source for which somebody has chosen there.
+func (comp *Comparer) ChangesSettledRow(e *incoming.Step) (bool, error) {
+	settled, err := comp.Target.SettledOnSource()
+	if err != nil || len(settled) == 0 {
+		return false, err
+	}
+	changes, err := e.Changes()
+	return slices.ContainsFunc(changes, func(c sqlcontract.RowChange) bool {
+		_, ok := settled[string(c.Key)]
+		return ok
+	}), err
+}

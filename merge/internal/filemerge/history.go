@@ -1,0 +1,285 @@
+package filemerge
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/plainmerge"
+	"github.com/aergo-git/aergo-git/merge/internal/history"
+	"github.com/aergo-git/aergo-git/merge/internal/lineage"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A lineHistory is the plainmerge.History of the first-parent line of a block.
+type lineHistory struct {
+	Line     *lineage.Side
+	base     objectstore.Hash
+	inBase   *history.Past
+	replaced map[objectstore.Hash]earlierValues   // cache of valuesReplacedBy
+	deleted  map[objectstore.Hash]map[string]bool // cache of isRename
+	inserts  map[string]tableInserts              // cache of mayHaveInserted, by the prefix of a table
+	isOnLine bool                                 // the base is known to be on the line
+	commits  func() ([]plainmerge.Commit, error)  // nil if nobody needs them
+}
+
+// HistoryOf returns what a head has done since it has left another block.
+func (m *Merger) HistoryOf(head, base objectstore.Hash) lineHistory {
+	if m.lines[head] == nil {
+		m.lines[head] = m.Target.Against(head, base)
+	}
+	return lineHistory{
+		Line: m.lines[head], base: base, inBase: m.Past.SeenFrom(base),
+		replaced: map[objectstore.Hash]earlierValues{}, deleted: map[objectstore.Hash]map[string]bool{},
+		inserts: map[string]tableInserts{},
+	}
+}
+
+func (h lineHistory) HasInserted(key []byte) (bool, error) {
+	insert, err := h.lastInsert(key)
+	switch {
+	case err != nil:
+		return false, err
+	case insert == nil:
+		return h.hasDeclined(key)
+	}
+
+	if isRename, err := h.isRename(*insert); err != nil || isRename {
+		return false, err
+	}
+	if !insert.Restores() {
+		return true, nil
+	}
+	return h.Line.HaveOtherOrigins(h.base, insert.Block, key)
+}
+
+// isRename tells whether an insertion only brings a row from the old name of its table: its deploy has deleted a row with the same primary key.
+func (h lineHistory) isRename(insert lineage.Write) (bool, error) {
+	if insert.Header.Kind != sqlcontract.KindDeploy {
+		return false, nil
+	}
+	if h.deleted[insert.Id] == nil {
+		changes, err := h.Line.Blocks.Changes(insert.Block, insert.Position)
+		if err != nil {
+			return false, err
+		}
+		h.deleted[insert.Id] = map[string]bool{}
+		for _, c := range changes {
+			if len(c.New) == 0 {
+				h.deleted[insert.Id][tablerow.PrimaryKeyText(c.Key)] = true
+			}
+		}
+	}
+	return h.deleted[insert.Id][tablerow.PrimaryKeyText(insert.Key)], nil
+}
+
+// hasDeclined tells whether the line has kept its own row under a key when it merged the row that the base has there.
+func (h lineHistory) hasDeclined(key []byte) (bool, error) {
+	if h.isOnLine {
+		return false, nil
+	}
+	var inserts [2]objectstore.Hash
+	for i, block := range []objectstore.Hash{h.Line.Past.Target, h.base} {
+		last, err := h.Line.LastWrite(block, key, func(write lineage.Write) bool { return write.Inserts() || write.Header.OfMerge() })
+		if last == nil || last.Restores() {
+			return false, err
+		}
+		inserts[i] = last.Id
+	}
+	return inserts[0] != inserts[1], nil
+}
+
+// lastInsert returns the newest insertion under a key that the base has not seen, or nil.
+func (h lineHistory) lastInsert(key []byte) (*lineage.Write, error) {
+	if isPossible, err := h.mayHaveInserted(key); err != nil || !isPossible {
+		return nil, err
+	}
+	writes, err := h.Line.UnseenWrites(h.base, key)
+	if i := slices.IndexFunc(writes, lineage.Write.Inserts); err == nil && i >= 0 {
+		return &writes[i], nil
+	}
+	return nil, err
+}
+
+func (h lineHistory) HasReceived(key []byte) (hasReceived bool, err error) {
+	graph := h.Line.Past.History
+	err = graph.Changed(h.Line.Blocks.Scan, h.Line.Past.Target, key, false, func(b branch.Block) (bool, error) {
+		if isSeen, err := graph.IsAncestor(b.ID, h.base); err != nil || isSeen {
+			return false, err
+		}
+		inBlock, err := h.Line.WritesIn(b)
+		if err != nil {
+			return false, err
+		}
+		for _, write := range slices.Backward(inBlock[string(key)]) {
+			if write.Inserts() {
+				isRename, err := h.isRename(write)
+				hasReceived = isRename || write.Restores()
+				return false, err
+			}
+			if write.Header.Kind != sqlcontract.KindPatch || len(b.Parents) < 2 {
+				continue
+			}
+			// A patch puts a chosen row in the place of another one without deleting that.
+			if hasReceived, err = h.Line.HaveOtherOrigins(h.base, b.Parents[1], key); err != nil || hasReceived {
+				return false, err
+			}
+		}
+		return true, nil
+	})
+	return hasReceived, history.Lacking(err)
+}
+
+func (h lineHistory) HasEdited(key []byte) (bool, error) {
+	writes, err := h.Line.UnseenWrites(h.base, key)
+	return slices.ContainsFunc(writes, func(write lineage.Write) bool { return write.Header.Kind == sqlcontract.KindCall && !write.Restores() }), err
+}
+
+func (h lineHistory) Restated(key []byte) (values [][]byte, err error) {
+	writes, err := h.writesOfRow(h.Line.Past.Target, key)
+	if err != nil {
+		return nil, err
+	}
+	for _, write := range writes {
+		copied, err := h.copiedValues(write)
+		if err != nil {
+			return nil, err
+		}
+		values = append(values, copied...)
+	}
+	return values, nil
+}
+
+// copiedValues returns the value of a write if it is a copy, or if the base has a copy of it. A copy that has moved an edited row to another
+// key also stands for the values before the edits.
+func (h lineHistory) copiedValues(write lineage.Write) ([][]byte, error) {
+	if !write.Restores() {
+		isCopied, err := h.inBase.HasRestated(write.Id)
+		if err != nil || !isCopied {
+			return nil, err
+		}
+		return [][]byte{write.New}, nil
+	}
+	if !write.Inserts() {
+		return [][]byte{write.New}, nil
+	}
+
+	replaced, err := h.valuesReplacedBy(write)
+	if err != nil {
+		return nil, err
+	}
+	return append([][]byte{write.New}, replaced[string(write.New)]...), nil
+}
+
+// valuesReplacedBy returns the old values of the rows that the originals of a copy have edited, by their new values. It returns none if
+// this replica lacks the originals.
+func (h lineHistory) valuesReplacedBy(copied lineage.Write) (earlierValues, error) {
+	if replaced, isKnown := h.replaced[copied.Id]; isKnown {
+		return replaced, nil
+	}
+	originals, err := h.Line.WritesOfOriginals(copied)
+	if err != nil {
+		return nil, err
+	}
+
+	replaced := earlierValues{}
+	for _, writes := range originals {
+		replaced.add(writes)
+	}
+	h.replaced[copied.Id] = replaced
+	return replaced, nil
+}
+
+// earlierValues has the values that rows had before some edits, by their last values.
+type earlierValues map[string][][]byte
+
+// add notes the writes under one key, since its last insertion. A value that several rows have reached in different ways tells nothing.
+func (v earlierValues) add(writes []lineage.Write) {
+	var earlier [][]byte
+	for _, write := range slices.Backward(writes) {
+		if write.Inserts() {
+			break
+		}
+		earlier = append(earlier, write.Old)
+	}
+	if len(earlier) == 0 {
+		return
+	}
+
+	last := string(writes[len(writes)-1].New)
+	if other, isKnown := v[last]; isKnown && !slices.EqualFunc(other, earlier, bytes.Equal) {
+		earlier = nil
+	}
+	v[last] = earlier
+}
+
+func (h lineHistory) Values(key []byte) ([][]byte, error) { return h.valuesAt(h.Line.Past.Target, key) }
+
+func (h lineHistory) ValuesInBase(key []byte) ([][]byte, error) { return h.valuesAt(h.base, key) }
+
+func (h lineHistory) valuesAt(block objectstore.Hash, key []byte) ([][]byte, error) {
+	writes, err := h.writesOfRow(block, key)
+	return slicesx.Map(writes, func(write lineage.Write) []byte { return write.New }), err
+}
+
+// writesOfRow returns the writes that have given the row under a key of a block its values, since it was inserted.
+func (h lineHistory) writesOfRow(block objectstore.Hash, key []byte) (writes []lineage.Write, err error) {
+	_, err = h.Line.LastWrite(block, key, func(write lineage.Write) bool {
+		if len(write.New) > 0 {
+			writes = append(writes, write)
+		}
+		return write.Inserts()
+	})
+	return writes, err
+}
+
+func (h lineHistory) Commits() ([]plainmerge.Commit, error) {
+	if h.commits == nil {
+		return nil, nil
+	}
+	return h.commits()
+}
+
+// A pickHistory is the plainmerge.History of the target of a cherry-pick. The base is on the source, so it has rows of its own as well.
+type pickHistory struct {
+	lineHistory
+	source  lineHistory
+	written map[string][][]byte // by the earlier commits of the cherry-pick
+}
+
+func (h pickHistory) HasInserted(key []byte) (bool, error) {
+	insert, err := h.lastInsert(key)
+	switch {
+	case err != nil:
+		return false, err
+	case insert != nil || len(h.written[string(key)]) > 0:
+		return h.lineHistory.HasInserted(key)
+	}
+
+	there, err := h.source.lastInsert(key)
+	switch {
+	case err != nil:
+		return false, err
+	case there == nil:
+		return h.source.HasInserted(key)
+	case there.Header.Kind == sqlcontract.KindDeploy: // a rename inserts all rows again
+		return false, nil
+	}
+
+	isCopied, err := h.Line.Past.HasRestated(there.OriginalID())
+	if err != nil {
+		return false, err
+	}
+	if isCopied {
+		return h.Line.HaveOtherOrigins(h.base, h.Line.Past.Target, key)
+	}
+	return h.source.HasInserted(key)
+}
+
+func (h pickHistory) Restated(key []byte) ([][]byte, error) {
+	values, err := h.lineHistory.Restated(key)
+	return slices.Concat(h.written[string(key)], values), err
+}

@@ -1,0 +1,88 @@
+package incoming
+
+import (
+	"errors"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/merge/internal/history"
+	"github.com/aergo-git/aergo-git/merge/internal/verdict"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A contract that an adopted deploy creates belongs to the account that has adopted it. But a transaction signs the owner of its contract, so
+// the work of colleagues on that contract no longer fits it. A merge adopts their work too.
+
+// An ownedContract names a contract as a transaction does.
+type ownedContract struct {
+	name  string
+	owner objectstore.Account
+}
+
+// OwnedContractOf returns the contract that a header names.
+func OwnedContractOf(h sqlcontract.Header) ownedContract { return ownedContract{h.Contract, h.Owner()} }
+
+// AdoptedContracts tells which contracts have another owner on the target because they were adopted.
+type AdoptedContracts struct {
+	Sides
+	IsAdopted map[ownedContract]bool
+}
+
+// NewAdoptedContracts returns the adopted contracts of a merge. It reads the target when it is asked.
+func NewAdoptedContracts(s Sides) *AdoptedContracts {
+	return &AdoptedContracts{Sides: s, IsAdopted: map[ownedContract]bool{}}
+}
+
+// FollowsAdoptedContract tells whether a transaction is for a contract that has another owner in s only because it was adopted. The
+// target must admit its signer, because Terms.Orphan decides about all others.
+func (a *AdoptedContracts) FollowsAdoptedContract(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction) (bool, error) {
+	h := t.Header()
+	meant := OwnedContractOf(h)
+	if meant.owner == "" || h.OfMerge() || h.Stays || !s.MergesSchemas() || a.Terms.Admits == nil {
+		return false, nil
+	}
+	_, owner, _, err := s.Contract(meant.name)
+	if fault.Is(err, fault.NotDeployed) {
+		return false, nil
+	}
+	if err != nil || owner == meant.owner {
+		return false, err
+	}
+
+	if _, isKnown := a.IsAdopted[meant]; !isKnown {
+		if a.IsAdopted[meant], err = a.Source.hasAdoptedDeploy(meant); err != nil {
+			return false, err
+		}
+	}
+	if !a.IsAdopted[meant] {
+		return false, nil
+	}
+	return a.Terms.Admits(t)
+}
+
+// hasAdoptedDeploy tells whether a block of the target has adopted a deploy of a contract.
+func (w *Work) hasAdoptedDeploy(contract ownedContract) (found bool, err error) {
+	err = w.past.EachMerge(w.past.Target, objectstore.Hash{}, func(b branch.Block, record branch.MergeRecord) error {
+		adoptions := history.AdoptionsOf(record)
+		for position, v := range record.Verdicts {
+			if found || adoptions[v.Transaction] != verdict.RestatedText && adoptions[v.Transaction] != verdict.NeedlessText {
+				continue
+			}
+			entry, err := w.entryAt(b, position)
+			if err != nil {
+				return err
+			}
+			h, err := sqlcontract.DecodeHeader(entry.Transaction.Data)
+			if err != nil {
+				return err
+			}
+			found = h.Kind == sqlcontract.KindDeploy && OwnedContractOf(h) == contract
+		}
+		return nil
+	})
+	if errors.Is(err, objectstore.ErrNotFound) { // the older blocks are archived, or were never cloned
+		return found, nil
+	}
+	return found, err
+}

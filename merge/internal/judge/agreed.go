@@ -1,0 +1,112 @@
+package judge
+
+import (
+	"github.com/aergo-git/aergo-git/merge/internal/finding"
+	"github.com/aergo-git/aergo-git/merge/internal/incoming"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
+	"github.com/aergo-git/aergo-git/merge/model"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A statement may give a cell the value that the target happens to have too. A later assignment then seems to do the same on both sides, but it
+// overwrites a change that its author never saw.
+
+// judgeAgreedCells adds a finding if a step assigns another value to such a cell.
+func (j *Judge) judgeAgreedCells(e *incoming.Step, changes []sqlcontract.RowChange) error {
+	if len(j.comparer.Agreed) == 0 || e.Class != incoming.AdHoc || !j.Terms.Contained.IsZero() {
+		return nil
+	}
+	var rows []tablerow.Row
+	for _, c := range changes {
+		for _, row := range j.comparer.Agreed[string(c.Key)] {
+			cells, err := j.overwritingCells(e, row, c)
+			if tablerow.IgnoreUnreadable(err) != nil {
+				return err
+			}
+			if cells != nil {
+				row.Theirs = cells
+				rows = append(rows, row)
+				break
+			}
+		}
+	}
+	if len(rows) > 0 {
+		text := "would overwrite a value that " + j.Terms.Target + " has set too"
+		j.Add(e, finding.Finding{Kind: model.Dropped, Cause: finding.AgreedCell, Text: text, Rows: rows})
+	}
+	return nil
+}
+
+// overwritingCells returns the row after a change that overwrites its agreed cell. For any other change it returns nil.
+func (j *Judge) overwritingCells(e *incoming.Step, agreed tablerow.Row, c sqlcontract.RowChange) ([]any, error) {
+	old, err := tablerow.Decode(agreed.Table, c.Old)
+	if old == nil {
+		return nil, err
+	}
+	new, err := tablerow.Decode(agreed.Table, c.New)
+	if new == nil {
+		return nil, err
+	}
+
+	i := agreed.Conflicts[0].Column
+	column := agreed.Table.Columns[agreed.Table.Values[i]]
+	if !e.SQL().Assigns(column.Name) || !sqlcontract.SameCell(old[i], agreed.Ours[i]) || sqlcontract.SameCell(old[i], new[i]) {
+		return nil, nil
+	}
+	writes, err := j.Target.UnseenWrites(e.Block, c.Key)
+	if err != nil {
+		return nil, err
+	}
+	for _, write := range writes {
+		if write.Header.Kind == sqlcontract.KindDeploy {
+			continue
+		}
+		name, err := j.ColumnChangedBy(write, agreed.Contract, agreed.Table, column)
+		if err != nil {
+			return nil, err
+		}
+		if name != "" {
+			return new, nil
+		}
+	}
+	return nil, nil
+}
+
+// If both sides have inserted equal rows under one key, a merge keeps that of the target. A later DELETE of the source then seems to do the
+// same on both sides, but it removes a row that its author never saw.
+
+// judgeTwins adds a finding if a step deletes such a row.
+func (j *Judge) judgeTwins(e *incoming.Step, changes []sqlcontract.RowChange) error {
+	if len(j.comparer.Twins) == 0 || !e.EditsRows() {
+		return nil
+	}
+	var rows []tablerow.Row
+	for _, c := range changes {
+		row, isTwin := j.comparer.Twins[string(c.Key)]
+		if !isTwin || len(c.New) > 0 {
+			continue
+		}
+		isUnseen, err := j.Target.IsEdited(e.Block, false, c.Key)
+		if err != nil {
+			return err
+		}
+		if isUnseen {
+			row.Theirs = nil
+			rows = append(rows, tablerow.InConflict(row, model.KindRow))
+		}
+	}
+	if len(rows) == 0 {
+		return nil
+	}
+
+	hasRun, err := j.Target.HasRun(e.Header.Action)
+	if err != nil {
+		return err
+	}
+	if hasRun && j.comparer.MovesRows(e) { // both sides have converted the keys
+		j.progressOfUnit(e.Unit).repeatedBy, j.progressOfUnit(e.Unit).repeated = e, rows
+		return nil
+	}
+	j.Add(e, finding.Finding{Kind: model.Dropped, Cause: finding.DeletedTwin, Text: "would delete a row that " + j.Terms.Target + " has inserted too", Rows: rows})
+	return nil
+}

@@ -1,0 +1,64 @@
+package judge
+
+import (
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/engine/statement"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
+	"github.com/aergo-git/aergo-git/merge/model"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A replay overwrites a contested value, so later statements that read it only seem to do the same as on the source. A choice may keep
+// the target's value, and then they must run again. This file finds such statements, which rule out a merge by cell.
+
+// contestedValues has what the replay has left otherwise than a merged change would.
+type contestedValues struct {
+	rows    map[string]bool // by state key
+	columns map[tablerow.StoredColumn]bool
+}
+
+func newContestedValues() contestedValues {
+	return contestedValues{rows: map[string]bool{}, columns: map[tablerow.StoredColumn]bool{}}
+}
+
+// add notes a row, and the columns of its conflicts.
+func (v contestedValues) add(row tablerow.Row) {
+	v.rows[string(row.Key)] = true
+	for i, at := range row.Table.Values {
+		concerns := func(c model.Conflict) bool { return c.Column == i || c.Column == model.WholeRow }
+		if slices.ContainsFunc(row.Conflicts, concerns) {
+			v.columns[tablerow.StoredColumn{Contract: row.Contract, Table: row.Table.StoredAs(), Column: row.Table.Columns[at].StoredAs()}] = true
+		}
+	}
+}
+
+// areReadBy tells whether statements that have made some changes may depend on one of the values.
+func (v contestedValues) areReadBy(s *sqlcontract.Session, text *statement.Text, changes []sqlcontract.RowChange) (bool, error) {
+	isContested := func(c sqlcontract.RowChange) bool { return v.rows[string(c.Key)] }
+	inserts := func(c sqlcontract.RowChange) bool { return len(c.Old) == 0 && tablerow.IsData(c.Key) }
+	changesKey := text.Mentions("update") && slices.ContainsFunc(changes, inserts) // the row takes its values along
+	if (text.ComputesAny() || changesKey) && slices.ContainsFunc(changes, isContested) {
+		return true, nil
+	}
+
+	for stored := range v.columns {
+		contract, err := tablerow.ContractIn(s, stored.Contract)
+		if err != nil {
+			return false, err
+		}
+		if contract == nil {
+			continue
+		}
+		table, at := tablerow.FindStored(contract, stored)
+		if table == nil {
+			continue
+		}
+		name := table.Columns[at].Name
+		usesColumn := text.Mentions(table.Name) && (text.DerivesFrom(name) || text.SelectsBy(name))
+		if usesColumn || text.Mentions("select") { // a query can reach the column through a view, or count the rows
+			return true, nil
+		}
+	}
+	return false, nil
+}

@@ -1,0 +1,58 @@
+package judge
+
+import (
+	"errors"
+
+	"github.com/aergo-git/aergo-git/merge/internal/history"
+	"github.com/aergo-git/aergo-git/merge/internal/lineage"
+	"github.com/aergo-git/aergo-git/merge/internal/verdict"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A merge can keep a transaction out of one side, while the other side keeps it. Their rows then differ even if one side contains the
+// other. This file finds such transactions.
+
+// DisputedWrite returns a change of a row by a transaction that one side has, and that an earlier merge has kept out of the other side. It
+// returns nil if there is none.
+func (j *Judge) DisputedWrite(onSource *history.Past, key []byte) (*lineage.Write, error) {
+	write, err := j.writeMissingIn(j.Past, j.Terms.Source, key)
+	if write != nil || err != nil {
+		return write, err
+	}
+	return j.writeMissingIn(onSource, j.Past.Target, key)
+}
+
+// writeMissingIn returns the last change of a row up to the block head whose transaction the other side lacks and does not get now, or nil.
+func (j *Judge) writeMissingIn(other *history.Past, head objectstore.Hash, key []byte) (*lineage.Write, error) {
+	var failure error
+	write, err := j.Target.LastWrite(head, key, func(write lineage.Write) bool {
+		e := j.Source.Steps[write.Id]
+		if arrives := e != nil && !j.IsKnown(e); arrives || write.Header.Kind != sqlcontract.KindCall || failure != nil {
+			return false
+		}
+		var has bool
+		has, failure = other.HasRun(write.Id)
+		return !has
+	})
+	return write, errors.Join(failure, err)
+}
+
+// DiffersByLeftOut tells whether one of the rows differs because somebody has chosen to keep an edit of the source out of the target.
+func (j *Judge) DiffersByLeftOut(keys [][]byte) (bool, error) {
+	checked := map[objectstore.Hash]bool{}
+	for _, key := range keys {
+		write, err := j.writeMissingIn(j.Past, j.Terms.Source, key)
+		if err != nil {
+			return false, err
+		}
+		if write == nil || checked[write.Id] {
+			continue
+		}
+		checked[write.Id] = true
+		if leftOut, err := j.Past.HasPickExcluded(write.Id, verdict.IsLeftOut); err != nil || leftOut {
+			return leftOut, err
+		}
+	}
+	return false, nil
+}

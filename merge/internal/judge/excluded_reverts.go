@@ -1,0 +1,76 @@
+package judge
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/merge/internal/finding"
+	"github.com/aergo-git/aergo-git/merge/internal/incoming"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
+	"github.com/aergo-git/aergo-git/merge/internal/verdict"
+	"github.com/aergo-git/aergo-git/merge/model"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A revert or a restore applies whole, and only to the values that it expects. So one changed cell excludes it, and the mistake stays in all
+// other rows. That is the loss of a person's correction. A careful merge brings its rows like those of an edit, or stops.
+
+// LostContracts returns the contracts whose rows a step would have restored, if it is a revert that no longer fits. It leaves out plain
+// databases, which merge by their rows in any case.
+func (j *Judge) LostContracts(s *sqlcontract.Session, e *incoming.Step, receipt sqlcontract.Receipt) ([]string, error) {
+	doesNotFit := receipt.Code == fault.PatchNotApplicable || receipt.Code == sqlcontract.CodeMeaningChanged
+	if j.Terms.IsWaiting { // it would stay in its clone, whichever row or constraint is in its way
+		doesNotFit = doesNotFit || !verdict.IsRefusal(receipt.Code)
+	}
+	if !j.Source.IsRevert(e.Header) || e.Args == nil || !doesNotFit {
+		return nil, nil
+	}
+	edits, isComplete := j.Source.RevertedSteps(e)
+	hasArrived := func(edit *incoming.Step) bool { return j.progressOfUnit(edit.Unit).missed == nil }
+	if isComplete && !slices.ContainsFunc(edits, hasArrived) { // so there is nothing to correct
+		return nil, nil
+	}
+	if repeats, err := j.Past.HasChangeOf(e.Pick); err != nil || repeats {
+		return nil, err
+	}
+	changes, err := e.Changes()
+	if err != nil {
+		return nil, err
+	}
+	byContract, err := tablerow.ByContract(tablerow.OnlyData(changes))
+	if err != nil {
+		return nil, err
+	}
+
+	var names []string
+	for _, name := range slices.Sorted(maps.Keys(byContract)) {
+		c, err := tablerow.ContractIn(s, name)
+		if err != nil {
+			return nil, err
+		}
+		if c != nil && c.Plain() == nil {
+			names = append(names, name)
+		}
+	}
+	return names, nil
+}
+
+// ExcludedCall judges a call or a revert that has failed.
+func (j *Judge) ExcludedCall(s *sqlcontract.Session, e *incoming.Step, receipt sqlcontract.Receipt) error {
+	contracts, err := j.LostContracts(s, e, receipt)
+	if err != nil {
+		return err
+	}
+	isSecond, err := j.Source.IsSecondRevert(e)
+	if err != nil {
+		return err
+	}
+
+	if isSecond {
+		j.Add(e, finding.Finding{Kind: model.Omitted, Cause: finding.LostRevert, Text: "reverts a change that " + j.Terms.Target + " has reverted already"})
+	} else if len(contracts) > 0 {
+		j.Add(e, finding.Finding{Kind: model.Omitted, Cause: finding.LostRevert, Text: "would be excluded", Receipt: receipt})
+	}
+	return j.Miss(s, e, receipt)
+}

@@ -1,0 +1,124 @@
+package restate
+
+import (
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/merge/internal/effects"
+	"github.com/aergo-git/aergo-git/merge/internal/finding"
+	"github.com/aergo-git/aergo-git/merge/internal/incoming"
+	"github.com/aergo-git/aergo-git/merge/internal/tablepair"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
+	"github.com/aergo-git/aergo-git/merge/internal/verdict"
+	"github.com/aergo-git/aergo-git/merge/model"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A statement such as stock = stock - 7 means a difference. If the target refuses it, or its condition no longer holds, neither side's value
+// is right: the source's value undoes the target's sale, and the target's value brings the rest of the transaction without its price. So the
+// conflict is about the whole unit. Only somebody who has accepted the unit gets to choose a value.
+
+// findLostDifference returns a finding if a step computes a number from its old value, and that cell collides. ok is false otherwise.
+func (r *Restater) findLostDifference(e *incoming.Step, x *effects.Effect) (f finding.Finding, ok bool, err error) {
+	if e.Class != incoming.AdHoc || r.accepts[e.Unit] {
+		return f, false, nil
+	}
+	var rows []tablerow.Row
+	for _, row := range x.Rows {
+		loses, err := r.collidesInComputedNumber(e, row)
+		if err != nil {
+			return f, false, err
+		}
+		if loses {
+			rows = append(rows, row)
+		}
+	}
+
+	if len(rows) == 0 {
+		return f, false, nil
+	}
+
+	if x.Failure.Code == "" {
+		f = finding.Finding{Kind: model.Omitted, Text: "would not make the change that it computes", Rows: rows}
+		if x.MissesMoved {
+			f.IfAccepted = "change its rows under their new keys"
+		}
+		return f, true, nil
+	}
+	cause, err := r.causeOf(e, x.Failure)
+	return finding.Finding{Kind: model.Omitted, Text: "would be excluded", Receipt: cause, Rows: rows}, true, err
+}
+
+// causeOf returns the failure of the statements of a step, such as a broken CHECK. The receipt of a SQL transaction only says that its
+// statements have other results.
+func (r *Restater) causeOf(e *incoming.Step, receipt sqlcontract.Receipt) (sqlcontract.Receipt, error) {
+	if !verdict.IsStale(receipt.Code) {
+		return receipt, nil
+	}
+	q, ok, err := r.statementsAgain(e, receipt)
+	if !ok {
+		return receipt, err
+	}
+
+	q.Preconditions = nil
+	_, failure, err := r.tryUnsigned(q)
+	if failure.Code == "" || verdict.IsRefusal(failure.Code) { // the signer may lack a right that the author has
+		return receipt, err
+	}
+	return failure, err
+}
+
+// collidesInComputedNumber tells whether a row has a conflict in a number that a step computes from its old value.
+func (r *Restater) collidesInComputedNumber(e *incoming.Step, row tablerow.Row) (bool, error) {
+	if len(row.Conflicts) == 0 {
+		return false, nil
+	}
+	if row.Base == nil {
+		return row.Conflicts[0].Kind == model.KindKey && e.AddsOnConflict(), nil
+	}
+	pair, err := r.Pairs.Of(r.s, e, row.Key)
+	if pair == nil || pair.Here != row.Table {
+		return false, err
+	}
+
+	text := e.SQL()
+	return slices.ContainsFunc(row.Conflicts, func(c model.Conflict) bool {
+		if c.Kind != model.KindCell || r.isOpen(row, c) { // the step may fit once somebody has chosen about an earlier one
+			return false
+		}
+		name := pair.NameOnSource(c.Column)
+		_, isExact := sqlvalue.Exact(row.Base[c.Column])
+		_, isReal := row.Base[c.Column].(float64)
+		mayComputeItsInput := name == "" && pair.IsConverted(c.Column) && text.ComputesAny() // a migration has filled it from another column
+		return (isExact || isReal) && (pair.Manner(e, c.Column)&tablepair.Computing != 0 && text.Reads(name) && !text.OnlyChooses(name) || mayComputeItsInput)
+	}), nil
+}
+
+// runAdditions ends the conflicts of the cells to which a step only adds, by adding to the target's values. That needs a step whose
+// conditions hold here as on the source, and whose own run has not been refused for its values.
+func (r *Restater) runAdditions(e *incoming.Step, x *effects.Effect) error {
+	if e.Class != incoming.AdHoc || x.ReadsChanged || e.SQL().Queries || !e.SQL().ComputesAny() {
+		return nil
+	}
+	cause, err := r.causeOf(e, x.Failure)
+	if err != nil {
+		return err
+	}
+	isAboutOtherThings := verdict.IsStale(cause.Code) || slices.Contains([]string{"", sqlcontract.CodeMeaningChanged, fault.ForeignKeyViolation}, cause.Code)
+	if !isAboutOtherThings {
+		return nil
+	}
+
+	for i := range x.Rows {
+		row := &x.Rows[i]
+		pair, err := r.Pairs.Of(r.s, e, row.KeyThere)
+		if err != nil {
+			return err
+		}
+		row.Conflicts = slices.DeleteFunc(slices.Clone(row.Conflicts), func(c model.Conflict) bool {
+			return c.Kind == model.KindCell && pair.AddsBlindly(e, c.Column) && row.AddDifference(c.Column)
+		})
+	}
+	return nil
+}

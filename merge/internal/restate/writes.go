@@ -1,0 +1,330 @@
+package restate
+
+import (
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
+	"github.com/aergo-git/aergo-git/merge/internal/apply"
+	"github.com/aergo-git/aergo-git/merge/internal/effects"
+	"github.com/aergo-git/aergo-git/merge/internal/facts"
+	"github.com/aergo-git/aergo-git/merge/internal/incoming"
+	"github.com/aergo-git/aergo-git/merge/internal/tablepair"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
+	"github.com/aergo-git/aergo-git/merge/model"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// This file makes the merged change of a step in the session. Signed row changes do that unless it needs statements:
+//
+//   - Triggers and cascades must run on the rows of the target.
+//   - A later merge must see that a row has moved, or that n = n - 1 was no value that collides with the next sale.
+//   - A table with a trigger or a FILE column takes no row changes.
+
+// An attempt has the requests that make a merged change and the rows that they have changed, or the receipt of the one that has failed.
+type attempt struct {
+	requests []sqlcontract.Request
+	made     []sqlcontract.RowChange
+	failure  sqlcontract.Receipt
+}
+
+func failedAttempt(code, text string) attempt {
+	return attempt{failure: sqlcontract.Receipt{Code: code, Said: sqlcontract.Output{Text: text}}}
+}
+
+func (r *Restater) attempt(requests []sqlcontract.Request) (attempt, error) {
+	made, failure, err := r.runAll(requests)
+	return attempt{requests, made, failure}, err
+}
+
+// runChanges makes the merged changes of an effect.
+func (r *Restater) runChanges(e *incoming.Step, x *effects.Effect, changes []sqlcontract.RowChange) (attempt, error) {
+	if len(changes) == 0 {
+		return attempt{}, nil
+	}
+	if e.Class == incoming.AdHoc && e.SQL().Calls {
+		return failedAttempt(fault.RowChangesForbidden, "it has a CALL or an EMIT"), nil
+	}
+	needsStatements, err := r.needsStatements(e, x)
+	if err != nil {
+		return attempt{}, err
+	}
+	if needsStatements {
+		return r.runStatements(e, x, changes)
+	}
+
+	requests, err := r.plainRequests(e, x, changes)
+	if err != nil {
+		return attempt{}, err
+	}
+	result, err := r.attempt(requests)
+	if err != nil || result.failure.Code != fault.RowChangesForbidden {
+		return result, err
+	}
+	return r.runStatements(e, x, changes)
+}
+
+// needsStatements tells whether a step moves a row, or has indirect writes other than the deletions of a cascade. The merged change
+// has those already.
+func (r *Restater) needsStatements(e *incoming.Step, x *effects.Effect) (bool, error) {
+	logs, err := r.logsOf(e, x)
+	if err != nil {
+		return false, err
+	}
+	for _, log := range logs {
+		for _, w := range log.Writes {
+			isCascadedDeletion := w.NewKey == nil && tablerow.DeletesByCascade(log.Tables[w.Row])
+			if w.Moves() || w.Depth > 0 && !isCascadedDeletion {
+				return true, nil
+			}
+		}
+	}
+	return false, nil
+}
+
+// plainRequests returns requests that make exactly some changes.
+func (r *Restater) plainRequests(e *incoming.Step, x *effects.Effect, changes []sqlcontract.RowChange) ([]sqlcontract.Request, error) {
+	if requests, err := r.addingRequests(e, x, changes); err != nil || requests != nil {
+		return requests, err
+	}
+	if requests, err := r.replacingRequests(e, x.Rows, changes); err != nil || requests != nil {
+		return requests, err
+	}
+	return r.rowRequests(e, changes)
+}
+
+// addingRequests returns one request that keeps the additions of a step, or nil.
+func (r *Restater) addingRequests(e *incoming.Step, x *effects.Effect, changes []sqlcontract.RowChange) ([]sqlcontract.Request, error) {
+	mayAdd := e.Class == incoming.AdHoc && e.SQL().ComputesAny()
+	if !mayAdd || len(changes) > apply.ValuesInCall {
+		return nil, nil
+	}
+	statements, err := r.statementsFor(e, x, changes)
+	if !slices.ContainsFunc(statements, apply.Statement.Adds) {
+		return nil, tablerow.IgnoreUnreadable(err)
+	}
+	requests, err := r.statementRequests(e, statements)
+	if err != nil {
+		return nil, err
+	}
+	if ok, err := r.makeExactly(requests, changes); err != nil || !ok {
+		return nil, err
+	}
+	return requests, nil
+}
+
+// makeExactly tells whether the requests are a single one, which would make these changes and no others.
+func (r *Restater) makeExactly(requests []sqlcontract.Request, changes []sqlcontract.RowChange) (bool, error) {
+	if len(requests) != 1 {
+		return false, nil
+	}
+	made, failure, err := r.tryUnsigned(requests[0])
+	if err != nil {
+		return false, err
+	}
+	return failure.Code == "" && tablerow.SameChanges(tablerow.OnlyData(made), changes), nil
+}
+
+// runStatements makes the direct writes among some changes, and then restores the chosen values that their triggers have overwritten.
+func (r *Restater) runStatements(e *incoming.Step, x *effects.Effect, changes []sqlcontract.RowChange) (total attempt, err error) {
+	statements, err := r.statementsFor(e, x, changes)
+	if err != nil {
+		return attempt{}, err
+	}
+
+	const rounds = 2 // the writes, and their corrections
+	for range rounds {
+		requests, err := r.statementRequests(e, statements)
+		if err != nil {
+			return attempt{}, err
+		}
+		next, err := r.attempt(requests)
+		total.requests, total.failure = append(total.requests, requests...), next.failure
+		if err != nil || next.failure.Code != "" {
+			return total, err
+		}
+		total.made = tablerow.Net(total.made, next.made)
+
+		if statements, err = r.correctionsFor(e, x, changes); err != nil || len(statements) == 0 {
+			return total, err
+		}
+	}
+	return failedAttempt(fault.RowChangesForbidden, "a trigger of table "+statements[0].Table.Name+" overwrites a chosen value"), nil
+}
+
+func (r *Restater) statementRequests(e *incoming.Step, statements []apply.Statement) ([]sqlcontract.Request, error) {
+	calls, err := apply.Calls(statements)
+	if err != nil {
+		return nil, err
+	}
+	requests := make([]sqlcontract.Request, len(calls))
+	for i, call := range calls {
+		if requests[i], err = r.request(e, sqlcontract.KindCall, call.SQL(), call.Args); err != nil {
+			return nil, err
+		}
+	}
+	return requests, nil
+}
+
+// statementsFor returns the direct writes among some changes.
+func (r *Restater) statementsFor(e *incoming.Step, x *effects.Effect, changes []sqlcontract.RowChange) ([]apply.Statement, error) {
+	contract, _, _, err := r.s.Contract(e.Contract())
+	if err != nil {
+		return nil, err
+	}
+	merged := map[string]tablerow.Row{}
+	for _, row := range x.Rows {
+		merged[string(row.Key)] = row
+	}
+
+	edits := make([]apply.Edit, len(changes))
+	for i, change := range changes {
+		row := merged[string(change.Key)]
+		row.Key = change.Key
+		var old []any
+		if row.Table, old, row.Merged, err = tablerow.DecodeChange(r.s, change); err != nil {
+			return nil, err
+		}
+		if edits[i], err = r.editOf(e, row); err != nil {
+			return nil, err
+		}
+		edits[i].Old = old
+	}
+
+	logs, err := r.logsOf(e, x)
+	if err != nil {
+		return nil, err
+	}
+	statements, err := apply.Statements(contract, edits, logs...)
+	return statements, tablerow.AsUnreadable(err)
+}
+
+// editOf returns the edit that gives a row its merged cells.
+func (r *Restater) editOf(e *incoming.Step, row tablerow.Row) (edit apply.Edit, err error) {
+	edit = apply.Edit{Key: row.Key, Table: row.Table, Old: row.Ours, New: row.Merged, Roles: make([]apply.Role, len(row.Table.Values))}
+	if row.Merged == nil {
+		return edit, nil
+	}
+	var pair *tablepair.Pair
+	if e.Class == incoming.AdHoc {
+		if pair, err = r.Pairs.Of(r.s, e, row.Key); err != nil {
+			return edit, err
+		}
+	}
+
+	isChosenWhole := slices.ContainsFunc(row.Conflicts, func(c model.Conflict) bool { return c.Column == model.WholeRow })
+	for i := range edit.Roles {
+		if pair != nil && pair.Here == row.Table && !isChosenWhole && pair.Manner(e, i) == sqltype.Adds {
+			edit.Roles[i] |= apply.Added
+		}
+		if r.holds(e, row, i) {
+			edit.Roles[i] |= apply.Held
+		}
+	}
+	return edit, nil
+}
+
+// holds tells whether a cell must end with its merged value, whatever triggers do.
+func (r *Restater) holds(e *incoming.Step, row tablerow.Row, i int) bool {
+	cell := model.Conflict{Kind: model.KindCell, Column: i}
+	choice, _ := r.choiceFor(row.Key, tablerow.ColumnOf(row, cell))
+	switch {
+	case choice.Take == model.ForceValue, slices.Contains(row.Conflicts, cell):
+		return true
+	case row.ComesBack():
+		return !r.countsChildren[countingCell{string(row.Key), i}]
+	}
+	return e.Restores && (row.Ours == nil || !sqlcontract.SameCell(row.Ours[i], row.Merged[i]))
+}
+
+// correctionsFor returns the statements that give the held cells their values, and delete the children that no cascade has reached.
+func (r *Restater) correctionsFor(e *incoming.Step, x *effects.Effect, changes []sqlcontract.RowChange) (statements []apply.Statement, err error) {
+	deleted, err := r.deletedBy(changes)
+	if err != nil {
+		return nil, err
+	}
+	if deleted, err = r.withPresent(deleted); err != nil {
+		return nil, err
+	}
+	for _, row := range deleted {
+		if row.Ours != nil && tablerow.DeletesByCascade(row.Table) && !facts.OnlyFollows(x.Replay, row.Key) {
+			statements = append(statements, apply.Statement{Table: row.Table, From: row.Key})
+		}
+	}
+
+	for _, row := range x.Rows {
+		present, err := r.withPresent([]tablerow.Row{row})
+		if err != nil {
+			return nil, err
+		}
+		if len(present) == 0 || present[0].Ours == nil {
+			continue
+		}
+		edit, err := r.editOf(e, row)
+		if err != nil {
+			return nil, err
+		}
+		if s, isNeeded := edit.Correction(present[0].Ours); isNeeded {
+			statements = append(statements, s)
+		}
+	}
+	return statements, nil
+}
+
+// logsOf returns the writes of a step in its replay and on the source, as far as the change lists hide them. The more complete run comes first.
+func (r *Restater) logsOf(e *incoming.Step, x *effects.Effect) (logs []apply.Log, err error) {
+	if x.Replay != nil {
+		log, err := r.logOfReplay(x.Replay)
+		if err != nil {
+			return nil, err
+		}
+		logs = append(logs, log)
+	}
+
+	change, err := e.Facts()
+	if change == nil {
+		return logs, err
+	}
+	log, err := r.logOfSource(e, x, change)
+	if x.SkipsRows {
+		return slices.Insert(logs, 0, log), err
+	}
+	return append(logs, log), err
+}
+
+func (r *Restater) logOfReplay(change *facts.Change) (apply.Log, error) {
+	log := apply.Log{Change: change, Tables: map[*facts.Row]*sqlcontract.Table{}}
+	for _, row := range change.Rows {
+		contract, table, _, err := sqlcontract.RowKey(row.Key())
+		if err != nil {
+			return log, err
+		}
+		if log.Tables[row], err = tablerow.TablesOf(r.s)(contract, table); err != nil {
+			return log, err
+		}
+	}
+	return log, nil
+}
+
+func (r *Restater) logOfSource(e *incoming.Step, x *effects.Effect, change *facts.Change) (apply.Log, error) {
+	log := apply.Log{Change: change, Tables: map[*facts.Row]*sqlcontract.Table{}, Keys: map[string][]byte{}}
+	for _, row := range change.Rows {
+		pair, err := r.Pairs.Of(r.s, e, row.Key())
+		if err != nil {
+			return log, err
+		}
+		if pair != nil && pair.Here != nil {
+			log.Tables[row] = pair.There
+		}
+	}
+	for _, row := range x.Rows {
+		key := row.KeyThere
+		if row.IsRekeyed {
+			key = r.Comparer.NewKeyOf(e, key)
+		}
+		if key != nil {
+			log.Keys[string(key)] = row.Key
+		}
+	}
+	return log, nil
+}

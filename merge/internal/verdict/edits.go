@@ -1,0 +1,33 @@
+package verdict
+
+import (
+	"strings"
+
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// MayBeEdit tells from a header alone whether a transaction may be an edit.
+func MayBeEdit(h sqlcontract.Header) bool {
+	if h.Kind != sqlcontract.KindCall {
+		return h.Kind == sqlcontract.KindDeploy
+	}
+	if h.Undoes() != nil { // like a patch, it fails if its sums have changed: a merge by cell could subtract twice
+		return false
+	}
+	return h.HasRowChanges() || sqlcontract.IsTyped(h.Action) || HasImportName(h)
+}
+
+// MayBeImport tells from a header alone whether an import may have made a call.
+func MayBeImport(h sqlcontract.Header) bool {
+	return h.Kind == sqlcontract.KindCall && !h.HasRowChanges() && HasImportName(h)
+}
+
+// HasImportName tells whether a call has the name and the gas limit that an import gives it. People call add_T and remove_T too, with
+// the usual gas limit. On a branch with a price, an import does the same.
+func HasImportName(h sqlcontract.Header) bool {
+	verb, _, _ := strings.Cut(h.Action, "_")
+	return verb == "load" || (verb == "remove" || verb == "add") && HasImportGas(h)
+}
+
+// HasImportGas tells whether a call has the gas limit that an import gives it.
+func HasImportGas(h sqlcontract.Header) bool { return h.GasLimit == sqlcontract.MaxGas || h.Price > 0 }

@@ -1,0 +1,111 @@
+package merge
+
+import (
+	"slices"
+
+	"github.com/aergo-git/aergo-git/merge/internal/finding"
+	"github.com/aergo-git/aergo-git/merge/internal/history"
+	"github.com/aergo-git/aergo-git/merge/internal/incoming"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// This file passes the events of a replay on to the stages of a plan. A verifier replays without a planner, so the methods take a nil one.
+
+// watch prepares the session of a replay.
+func (p *Planner) watch(s *sqlcontract.Session) {
+	if p != nil {
+		p.sides.Facts.Watch(s)
+	}
+}
+
+// judgesEdits tells whether the planner has to watch the single transactions.
+func (p *Planner) judgesEdits() bool { return p != nil && !p.terms.AllowChanged }
+
+// expectPicks tells the planner the transactions of a replay. positions has their places in their blocks, and may be nil.
+func (p *Planner) expectPicks(picks []Pick, positions []int) error {
+	isEdit := func(pick Pick) bool { return p.sides.Source.IsEdit(pick.Transaction.Header()) }
+	if !p.judgesEdits() || !slices.ContainsFunc(picks, isEdit) {
+		return nil
+	}
+	return p.offer(picks, positions)
+}
+
+// expectCandidates is expectPicks for a merge.
+func (p *Planner) expectCandidates(candidates []history.Entry, verified []sqlcontract.VerifiedTransaction) error {
+	if !p.judgesEdits() {
+		return nil
+	}
+	picks, positions := make([]Pick, len(candidates)), make([]int, len(candidates))
+	for i, c := range candidates {
+		picks[i], positions[i] = Pick{Transaction: verified[i], Block: c.Block}, c.Position
+	}
+	return p.expectPicks(picks, positions)
+}
+
+// offer gives the stages the transactions of the source.
+func (p *Planner) offer(picks []Pick, positions []int) error {
+	if err := p.sides.Offer(picks, positions); err != nil {
+		return err
+	}
+	return p.files.AddCommits()
+}
+
+// refersToReusedKey tells whether a transaction of a block knew another row under a key than the target has. Only a careful merge asks
+// that of the call of an action.
+func (p *Planner) refersToReusedKey(h sqlcontract.Header, block objectstore.Hash, key []byte) (bool, error) {
+	if block.IsZero() || !p.terms.Careful && !MayBeEdit(h) {
+		return false, nil
+	}
+	return p.sides.Target.IsReused(block, key)
+}
+
+// observe judges the outcome of the last transaction in s.
+func (p *Planner) observe(s *sqlcontract.Session, o Outcome) error {
+	if p == nil {
+		return nil
+	}
+	e := p.sides.Source.Steps[o.Transaction.ID()]
+	if e == nil || o.Transaction.Arguments() == nil {
+		return nil
+	}
+	if o.IsExcluded() {
+		return p.judge.Excluded(s, e, o.Receipt)
+	}
+	return p.judge.Included(s, e, o.Changes)
+}
+
+// observeKnown judges a transaction of the source that the target has had already.
+func (p *Planner) observeKnown(s *sqlcontract.Session, tx objectstore.Hash) error {
+	if p == nil {
+		return nil
+	}
+	return p.judge.Known(s, p.sides.Source.Steps[tx])
+}
+
+// observeStop judges a transaction that the guard has stopped.
+func (p *Planner) observeStop(s *sqlcontract.Session, tx objectstore.Hash) error {
+	if p == nil || p.sides.Source.Steps[tx] == nil {
+		return nil
+	}
+	e := p.sides.Source.Steps[tx]
+	stop := p.guard.Stopped[len(p.guard.Stopped)-1]
+	if e.Class != incoming.Action && !p.guard.Skip {
+		f := finding.Finding{Kind: Misplaced, Text: "would have another meaning: " + stop.Cause}
+		if !stop.byPlan {
+			f.Cause = finding.OtherMeaning
+		}
+		p.judge.Add(e, f)
+	}
+	return p.judge.Stopped(s, e, stop.Code)
+}
+
+// observeStatus notes whether a transaction of the source is a retry.
+func (p *Planner) observeStatus(s *sqlcontract.Session, pick Pick, status sqlcontract.Status) error {
+	if p == nil || p.hasRetry {
+		return nil
+	}
+	var err error
+	p.hasRetry, err = p.sides.Source.IsRetry(s, pick, status)
+	return err
+}
