@@ -54,7 +54,7 @@ type Finding struct {
 	Rows []Row
 	// Collision tells that a Choice for the only conflict in Rows settles the finding. Any other finding needs a UnitChoice.
 	Collision bool
-	// IfAccepted says what a UnitChoice would do to bring the unit whole, if Kind offers no such choice: "refer to the new key".
+	// IfAccepted says what a UnitChoice would do to bring the unit whole, if Kind offers no such choice: "overwrite the cells that it sets".
 	IfAccepted string
 
 	Differences []Difference // for Differs, Refused, Undone and Erased

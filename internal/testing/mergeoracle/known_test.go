@@ -24,7 +24,6 @@ var knownShopFailures = map[uint64]string{
 	101: "merge",
 	103: "merge plain",
 	132: "reverse",
-	190: "merge",
 	212: "reverse reverse-source",
 }
 

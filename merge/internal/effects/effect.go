@@ -31,21 +31,21 @@ type Effect struct {
 	Repeated  []tablerow.Row // rows in which the replay finds its own result, and changes it again
 	Stranger  []tablerow.Row // the first row that the replay takes for a deleted one with the same key
 
-	Overwrites   bool     // a troubled row would lose a value of the target
-	Computes     bool     // the replay computes from rows of the target, or reaches more of them
-	Unlike       bool     // it computes another change than on the source, and not just the same difference
-	SkipsRows    bool     // it does not change a row that it changed on the source
-	OtherRows    bool     // it changes a row that it did not change on the source
-	OtherParent  bool     // it gives a row no parent, or another one than its author has inserted
-	OtherKeys    bool     // it inserts a row under another key than on the source
-	SkipsUnfit   bool     // it does not change a row whose cells on the source cannot be converted
-	ReadsChanged bool     // it selects a row by a cell that the target has changed, or computes from that cell
-	IsTangled    bool     // its rows take one another's keys, and cannot all move as on the source
-	MissesMoved  bool     // it does not find a row, because the target has changed its key
-	MovedParent  []byte   // the new state key of a row to which it refers by the old one, or nil
-	Unfit        string   // why the rows of the source have no place on the target, or ""
-	EmptyLookup  string   // a column for which a subquery finds no value any more, or ""
-	LostColumns  []string // columns that the edit sets and the target lacks
+	Overwrites    bool     // a troubled row would lose a value of the target
+	Computes      bool     // the replay computes from rows of the target, or reaches more of them
+	Unlike        bool     // it computes another change than on the source, and not just the same difference
+	SkipsRows     bool     // it does not change a row that it changed on the source
+	OtherRows     bool     // it changes a row that it did not change on the source
+	OtherParent   bool     // it gives a row no parent, or another one than its author has inserted
+	OtherKeys     bool     // it inserts a row under another key than on the source
+	SkipsUnfit    bool     // it does not change a row whose cells on the source cannot be converted
+	ReadsChanged  bool     // it selects a row by a cell that the target has changed, or computes from that cell
+	IsTangled     bool     // its rows take one another's keys, and cannot all move as on the source
+	ReachesUnseen bool     // it changes a row that it did not change on the source, other than by an upsert that has missed its row
+	MissesMoved   bool     // it does not find a row, because the target has changed its key
+	Unfit         string   // why the rows of the source have no place on the target, or ""
+	EmptyLookup   string   // a column for which a subquery finds no value any more, or ""
+	LostColumns   []string // columns that the edit sets and the target lacks
 }
 
 // ChangesRows tells whether the replay changes a row of data.
@@ -219,7 +219,7 @@ func (comp *Comparer) statesOf(s *sqlcontract.Session, e *incoming.Step, x *Effe
 	if err := comp.followMove(s, e, x, &r, replayed); err != nil {
 		return r, err
 	}
-	if err := comp.followParents(s, x, &r); err != nil {
+	if err := comp.followParents(s, e, x, &r); err != nil {
 		return r, err
 	}
 	if err := r.readTarget(s, replayed); err != nil {

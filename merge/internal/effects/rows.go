@@ -29,6 +29,7 @@ func (comp *Comparer) MergeRows(s *sqlcontract.Session, e *incoming.Step, here [
 			return nil
 		}
 		x.ReadsChanged = x.ReadsChanged || comp.readsChangedCell(e, r)
+		x.MissesMoved = x.MissesMoved || r.isMoved && !r.replayed
 		row := r.Row()
 		if r.Base != nil && r.Theirs == nil && (r.Ours == nil || r.isMoved) {
 			gone = append(gone, r.keyThere)

@@ -66,3 +66,28 @@ func (comp *Comparer) ChangesSettledRow(e *incoming.Step) (bool, error) {
 		return ok
 	}), err
 }
+
+// RefersToSettledRow tells whether a step has given a child to a row for which somebody has chosen on the source.
+func (comp *Comparer) RefersToSettledRow(s *sqlcontract.Session, e *incoming.Step) (bool, error) {
+	settled, err := comp.Target.SettledOnSource()
+	if err != nil || len(settled) == 0 {
+		return false, err
+	}
+	changes, err := e.Changes()
+	if err != nil {
+		return false, err
+	}
+
+	for _, change := range changes {
+		_, parents, err := tablerow.NewParentsOf(s, change)
+		if err != nil {
+			return false, err
+		}
+		for _, parent := range parents {
+			if _, isSettled := settled[parent]; isSettled {
+				return true, nil
+			}
+		}
+	}
+	return false, nil
+}

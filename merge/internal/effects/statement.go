@@ -149,6 +149,7 @@ func (c *statementComparer) compareRow(r RowStates) error {
 	}
 	if !r.onSource {
 		c.Computes, c.Unlike, c.OtherRows, row.Theirs = true, true, true, r.Result
+		c.ReachesUnseen = c.ReachesUnseen || r.Ours != nil || !c.text.Upserts
 	}
 	c.noteEmptyLookup(r)
 	c.noteAgreedCells(c.step, r)

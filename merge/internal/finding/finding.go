@@ -19,7 +19,7 @@ type Finding struct {
 
 	// Collision tells that a choice for the only conflict in Rows settles the finding. Any other finding needs a choice about the unit of Step.
 	Collision bool
-	// IfAccepted says what accepting the unit would do, if Kind offers no such choice: "refer to the new key".
+	// IfAccepted says what accepting the unit would do, if Kind offers no such choice: "overwrite the cells that it sets".
 	IfAccepted string
 }
 

@@ -1,6 +1,8 @@
 package incoming
 
 import (
+	"cmp"
+
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/merge/internal/facts"
 	"github.com/aergo-git/aergo-git/merge/internal/history"
@@ -33,8 +35,11 @@ func NewSides(terms model.Terms, past *history.Past, blocks *history.Blocks, rea
 
 // Offer makes the steps of the source. positions has their places in their blocks, and may be nil.
 func (s Sides) Offer(picks []model.Pick, positions []int) error {
-	if len(picks) > 0 && s.Target.Source.IsZero() {
-		s.Target.Source = picks[len(picks)-1].Block
+	if len(picks) > 0 {
+		s.Target.Source = cmp.Or(s.Target.Source, picks[len(picks)-1].Block)
+	}
+	if len(picks) > 0 && s.Terms.Contained.IsZero() { // otherwise the merge must give the rows of the source, which has followed all moves
+		s.Target.Oldest = cmp.Or(s.Target.Oldest, picks[0].Block)
 	}
 	return s.Source.addSteps(picks, positions)
 }

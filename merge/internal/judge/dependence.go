@@ -47,7 +47,7 @@ func (j *Judge) missMoves(e *incoming.Step) error {
 		return err
 	}
 	for _, row := range change.Moved() {
-		if change.Before(row.To) != nil {
+		if change.Before(row.To) != nil || j.Terms.Careful { // a choice could bring the row a second time
 			j.Missed.HandedOver[string(row.To)] = e
 		}
 		if change.After(row.From) != nil {

@@ -115,7 +115,7 @@ func (j *Judge) Included(s *sqlcontract.Session, e *incoming.Step, here []sqlcon
 		return err
 	}
 	findsWorkDone := tablerow.CountChanged(here) < tablerow.CountChanged(there) // so its revert would undo what the target has done
-	j.progressOf(e).hasOtherEffect = j.progressOf(e).hasOtherEffect || x.Computes || len(x.Troubled) > 0 || findsWorkDone
+	j.progressOf(e).hasOtherEffect = j.progressOf(e).hasOtherEffect || x.Computes || len(x.Troubled) > 0 || findsWorkDone || deletesOtherValues(there, here)
 	mayRunAgain := e.Class == incoming.AdHoc && (e.SQL().ComputesAny() || len(x.Troubled) > 0) // the next merge may find rows for it
 	missesConversion, err := j.pairs.MissesConversion(s, e)
 	if err != nil {
@@ -142,11 +142,23 @@ func (j *Judge) Included(s *sqlcontract.Session, e *incoming.Step, here []sqlcon
 	case x.OtherParent:
 		j.Add(e, finding.Finding{Kind: model.Misplaced, Cause: finding.OtherParent, Text: "would not give a row the parent that its author did"})
 	case len(x.Troubled) > 0:
-		j.Add(e, x.Finding())
+		f := x.Finding()
+		if x.MissesMoved && e.Class == incoming.AdHoc && e.SQL().Upserts { // the row would exist twice
+			f.Cause = 0
+		}
+		j.Add(e, f)
 	case x.SkipsUnfit && e.Class == incoming.AdHoc && !e.Sweeps():
 		j.AddSkipped(e, x)
 	}
 	return j.Arrive(s, e, x)
+}
+
+// deletesOtherValues tells whether a replay deletes a row with other values than on the source. A revert would bring back those of the source.
+func deletesOtherValues(there, here []sqlcontract.RowChange) bool {
+	return slices.ContainsFunc(here, func(c sqlcontract.RowChange) bool {
+		original := tablerow.ChangeOf(there, c.Key)
+		return len(c.New) == 0 && tablerow.IsData(c.Key) && (original == nil || !original.Same(c))
+	})
 }
 
 // AddSkipped records that a step arrives without one of its rows, which has no form on the target.

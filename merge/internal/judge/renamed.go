@@ -35,7 +35,7 @@ func (j *Judge) FindRenamed(s *sqlcontract.Session, e *incoming.Step, here []sql
 	}
 
 	for _, key := range reached {
-		moved, err := j.Target.FormerHolder(e.Block, []byte(key))
+		moved, err := j.Target.FormerHolderOfName(e.Block, []byte(key))
 		if err != nil {
 			return f, false, err
 		}
@@ -46,7 +46,11 @@ func (j *Judge) FindRenamed(s *sqlcontract.Session, e *incoming.Step, here []sql
 		if err != nil {
 			return f, false, err
 		}
-		findsItsOwn := slices.Contains(reached, string(moved)) && !slices.Contains(meant, string(moved))
+		byOldKey, err := rowsMeantAlike(s, e, here)
+		if err != nil {
+			return f, false, err
+		}
+		findsItsOwn := slices.Contains(reached, string(moved)) && !slices.Contains(meant, string(moved)) && !slices.Contains(byOldKey, key)
 		if slices.Contains(meant, key) && !findsItsOwn {
 			f, err = j.renamedFinding([]byte(key), moved)
 			return f, err == nil, err
@@ -71,7 +75,7 @@ func (j *Judge) noteRenamed(s *sqlcontract.Session, e *incoming.Step) error {
 	}
 
 	for _, key := range meant {
-		moved, err := j.Target.FormerHolder(e.Block, []byte(key))
+		moved, err := j.Target.FormerHolderOfName(e.Block, []byte(key))
 		if err != nil {
 			return err
 		}
@@ -103,6 +107,19 @@ func (j *Judge) rowsMeantOnSource(s *sqlcontract.Session, e *incoming.Step) ([]s
 		return nil, err
 	}
 	return rowsMeantBy(s, there)
+}
+
+// rowsMeantAlike is rowsMeantBy for the changes of a replay that are the same as on the source.
+func rowsMeantAlike(s *sqlcontract.Session, e *incoming.Step, here []sqlcontract.RowChange) ([]string, error) {
+	there, err := e.Changes()
+	if err != nil {
+		return nil, err
+	}
+	differs := func(c sqlcontract.RowChange) bool {
+		original := tablerow.ChangeOf(there, c.Key)
+		return original == nil || !original.Same(c)
+	}
+	return rowsMeantBy(s, slices.DeleteFunc(slices.Clone(here), differs))
 }
 
 // rowsMeantBy returns the sorted state keys of the rows that some changes update, delete or begin to refer to.

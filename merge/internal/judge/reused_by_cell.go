@@ -50,7 +50,7 @@ func (j *Judge) reusedOn(side, other objectstore.Hash, keys [][]byte) ([]finding
 			return nil, err
 		}
 		work := j.files.HistoryOf(side, other).Line
-		moved, err := work.FormerHolder(other, key)
+		moved, err := work.FormerHolderOfName(other, key)
 		if err != nil {
 			return nil, err
 		}

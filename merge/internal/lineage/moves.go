@@ -2,6 +2,7 @@ package lineage
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -28,15 +29,19 @@ func (w *Side) readMoves() error {
 	if w.moves != nil {
 		return nil
 	}
-	if err := w.readStatements(); err != nil {
-		return err
+	own, err := history.NewEntries(w.Past.History, w.Past.Target, cmp.Or(w.Oldest, w.Source))
+	if err != nil {
+		return history.Lacking(err)
 	}
 
 	w.moves = &movedRows{
 		keys: NewKeys(), shifts: map[string]Place{}, untraced: map[string]bool{},
 		byTransaction: map[objectstore.Hash][]Move{},
 	}
-	for _, c := range w.severalRows {
+	for _, c := range own {
+		if c.Changed < 2 { // a move deletes one key and inserts another
+			continue
+		}
 		if err := w.addMovesOf(c); err != nil {
 			return err
 		}
@@ -183,6 +188,20 @@ func (w *Side) MovedTo(key []byte) ([]byte, error) {
 	return m.Key, nil
 }
 
+// MovedUnseen is MovedTo, but returns nil if the author of a block has seen the move. The old key then means another row to them.
+func (w *Side) MovedUnseen(block objectstore.Hash, key []byte) ([]byte, error) {
+	moved, err := w.MovedTo(key)
+	if moved == nil {
+		return nil, err
+	}
+	place, _ := w.moves.keys.Of(key)
+	isSeen, err := w.Past.CountsAt(place.By, block)
+	if err != nil || isSeen {
+		return nil, history.Lacking(err)
+	}
+	return moved, nil
+}
+
 // isBack tells whether the last insertion under the key of a moved row has values that this row has had, as after a revert of its deletion.
 func (w *Side) isBack(m Place) (bool, error) {
 	writes, err := w.WritesBeside(w.Source, m.Key)
@@ -233,18 +252,14 @@ func (w *Side) HasMoved(key []byte) (bool, error) {
 	return isThatRow, history.Lacking(err)
 }
 
-// FormerHolder returns the present key of the row that the author of a block knew by a name, if the target has given that name to
-// another row. Otherwise it returns nil.
+// FormerHolder returns the present key of the row that the author of a block knew by a key, if the target has given that key to
+// another row. Otherwise it returns nil. If that row is deleted, the result is the key itself.
 func (w *Side) FormerHolder(block objectstore.Hash, key []byte) ([]byte, error) {
 	if mayHaveMoved, err := w.mayHaveMoved(block, key); err != nil || !mayHaveMoved {
 		return nil, err
 	}
 	if shifted, err := w.shiftedTo(block, key); err != nil || shifted != nil {
 		return shifted, err
-	}
-	_, cells, err := tablerow.SplitKey(key)
-	if err != nil || slices.ContainsFunc(cells, tablerow.IsNumber) {
-		return nil, err
 	}
 	moved, err := w.MovedTo(key)
 	if moved == nil || bytes.Equal(moved, key) {
@@ -283,4 +298,17 @@ func (w *Side) mayHaveMoved(block objectstore.Hash, key []byte) (bool, error) {
 		return false, err
 	})
 	return !isSeen, history.Lacking(err)
+}
+
+// FormerHolderOfName is FormerHolder, but leaves it to the guard to find a number that a new row has got.
+func (w *Side) FormerHolderOfName(block objectstore.Hash, key []byte) ([]byte, error) {
+	moved, err := w.FormerHolder(block, key)
+	if moved == nil {
+		return nil, err
+	}
+	_, cells, err := tablerow.SplitKey(key)
+	if err != nil || !slices.ContainsFunc(cells, tablerow.IsNumber) {
+		return moved, err
+	}
+	return w.shiftedTo(block, key)
 }

@@ -22,12 +22,13 @@ type Side struct {
 	Blocks *history.Blocks
 	facts  *facts.Reader
 	Source objectstore.Hash
+	// Oldest is the first block of the source that brings an edit, or zero. Its author may have seen less of the target than Source has.
+	Oldest objectstore.Hash
 	isPick bool
 
 	statements  map[string]bool                         // the texts of its ad-hoc statements; nil until they are read
 	copies      columnLinks                             // the columns into which it has copied a column
 	origins     columnLinks                             // cache of originsOnSource
-	severalRows []history.Entry                         // its transactions that have changed more than one row
 	moves       *movedRows                              // nil until they are read
 	probes      int                                     // the number of rows about which mayHaveMoved has asked the index
 	bases       map[objectstore.Hash][2]*prolly.Map     // the last result of states
@@ -103,9 +104,6 @@ func (w *Side) readStatements() error {
 		h, err := sqlcontract.DecodeHeader(c.Transaction.Data)
 		if err != nil {
 			return err
-		}
-		if c.Changed > 1 {
-			w.severalRows = append(w.severalRows, c)
 		}
 		if h.Kind != sqlcontract.KindCall || !sqlcontract.IsTyped(h.Action) {
 			continue

@@ -176,7 +176,7 @@ func (r *Restater) returnChildren(e *incoming.Step, x *effects.Effect) error {
 	}
 }
 
-// noteDeletedWith adds the rows to r.casualties that the target has deleted in one transaction with a row, and that the source still has.
+// noteDeletedWith adds the rows to r.casualties that the target has deleted in one transaction with a row, and that the source has not deleted.
 func (r *Restater) noteDeletedWith(parent tablerow.Row) error {
 	if isParent, err := r.mayHaveChildren(parent); err != nil || !isParent {
 		return err
@@ -207,7 +207,14 @@ func (r *Restater) noteDeletedWith(parent tablerow.Row) error {
 		if tablerow.IgnoreUnreadable(err) != nil {
 			return err
 		}
-		if err == nil && row.Theirs != nil && !moved.Has(row, row.Merged) {
+		if err != nil || row.Table == nil || moved.Has(row, row.Merged) {
+			continue
+		}
+		seen, err := r.Target.SeenRow(r.Target.Source, row)
+		if err != nil {
+			return err
+		}
+		if isDeletedOnSource := row.Theirs == nil && seen != nil; !isDeletedOnSource {
 			r.casualties = append(r.casualties, row)
 		}
 	}

@@ -3,6 +3,7 @@ package restate
 import (
 	"slices"
 
+	"github.com/aergo-git/aergo-git/merge/internal/effects"
 	"github.com/aergo-git/aergo-git/merge/internal/facts"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
@@ -76,4 +77,22 @@ func (r *Restater) joinChosenMoves(e *incoming.Step, rows []tablerow.Row) {
 		}
 		row.Base, row.Ours, row.KeyThere, row.IsRekeyed = old.Base, old.Ours, old.KeyThere, true
 	}
+}
+
+// followsMoves tells whether a statement that misses moved rows is restated by its changes on the source, under the new keys. That needs no
+// choice if it would do the same with these keys: it reaches no other row, and reads no value that the target has changed.
+func (r *Restater) followsMoves(e *incoming.Step, replay *effects.Effect) (bool, error) {
+	if !replay.MissesMoved || r.accepts[e.Unit] {
+		return replay.MissesMoved, nil
+	}
+	text := e.SQL()
+	if replay.ReachesUnseen || replay.IsTangled || text.Queries || text.Calls || text.HasSource() || e.Unit.Migrates() {
+		return false, nil
+	}
+
+	merged, err := r.Comparer.MergeRows(r.s, e, nil)
+	if err != nil {
+		return false, err
+	}
+	return !merged.ReadsChanged && merged.Unfit == "", nil
 }

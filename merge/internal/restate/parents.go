@@ -6,7 +6,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/merge/internal/effects"
-	"github.com/aergo-git/aergo-git/merge/internal/finding"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
 	"github.com/aergo-git/aergo-git/merge/internal/lineage"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
@@ -117,18 +116,4 @@ func (r *Restater) asDeleted(e *incoming.Step, deletion lineage.Write) (tablerow
 	}
 	row.Base = row.Merged
 	return row, nil
-}
-
-// askAboutMovedParent adds a finding if a step refers to a row by a key that the target has changed.
-func (r *Restater) askAboutMovedParent(e *incoming.Step, x *effects.Effect) error {
-	if x.MovedParent == nil {
-		return nil
-	}
-	table, key, err := tablerow.SplitKey(x.MovedParent)
-	if err != nil {
-		return err
-	}
-	text := "refers to the row of " + table + " whose key " + r.Terms.Target + " has changed to " + tablerow.KeyText(key)
-	r.Judge.Add(e, finding.Finding{Kind: model.Omitted, Text: text, Receipt: x.Failure, IfAccepted: "refer to the new key"})
-	return nil
 }

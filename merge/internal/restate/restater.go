@@ -278,7 +278,8 @@ func (r *Restater) bringKnown(e *incoming.Step) error {
 	if err := r.noteDeclined(e); err != nil {
 		return err
 	}
-	if !r.Terms.Careful && !e.IsGenerated() {
+	mayBeUndone := len(r.Script.Steps) > 0
+	if !mayBeUndone || !r.Terms.Careful && !e.IsGenerated() {
 		return nil
 	}
 	rows, err := r.Comparer.UndoneRows(r.s, e)
@@ -343,6 +344,13 @@ func (r *Restater) try(e *incoming.Step) (o model.Outcome, held []sqlcontract.Ro
 		return o, nil, err
 	}
 	mayDiffer := e.Class == incoming.AdHoc && !r.Terms.Careful && !isRevoked
+	if mayDiffer {
+		doublesRow, err := r.Comparer.UpsertsMovedRow(r.s, e)
+		if err != nil {
+			return o, nil, err
+		}
+		mayDiffer = !doublesRow
+	}
 
 	o, err = r.run(e, func(written []sqlcontract.RowChange) string {
 		if held = tablerow.OnlyChanged(written); !isDecided && (mayDiffer || tablerow.SameChanges(there, held)) {
@@ -562,7 +570,11 @@ func (r *Restater) bringChanged(e *incoming.Step, held []sqlcontract.RowChange) 
 		r.Judge.AddDependent(e, needed, "would change other rows in the place of its own")
 		return r.Judge.Miss(r.s, e, r.exclude(e))
 	}
-	if x.Stranger == nil && (x.OtherParent || r.takesSkippedRow(e, x, there) || x.MissesMoved && r.accepts[e.Unit]) {
+	followsMoves, err := r.followsMoves(e, x)
+	if err != nil {
+		return err
+	}
+	if x.Stranger == nil && (x.OtherParent || r.takesSkippedRow(e, x, there) || followsMoves) {
 		return r.restateFromSource(e, nil)
 	}
 	if x.Stranger != nil || x.IsTangled || len(x.Troubled) == 0 && !r.concerns(there) {
@@ -632,8 +644,12 @@ func (r *Restater) bringExcluded(e *incoming.Step, o model.Outcome) error {
 	if err != nil {
 		return err
 	}
+	needsKeptParent, err := r.Comparer.RefersToSettledRow(r.s, e)
+	if err != nil {
+		return err
+	}
 	accepted := r.accepts[e.Unit]
-	isMinded := r.Terms.Careful || accepted || wasSettled || e.IsGenerated() || o.Conflicting() || len(e.Unit.Steps) > 1
+	isMinded := r.Terms.Careful || accepted || wasSettled || needsKeptParent || e.IsGenerated() || o.Conflicting() || len(e.Unit.Steps) > 1
 	needsItsSQL := e.Class == incoming.AdHoc && (e.SQL().Calls || e.Unit.Migrates() && !accepted)
 	hasNothingToRestate := e.Class == incoming.AdHoc && isIdle && !r.Terms.IsWaiting
 	if !isMinded || needsItsSQL || hasNothingToRestate {
@@ -671,9 +687,6 @@ func (r *Restater) restateFromSource(e *incoming.Step, failed *model.Outcome) er
 		return r.Judge.Miss(r.s, e, r.exclude(e))
 	}
 	if err := r.runAdditions(e, x); err != nil {
-		return err
-	}
-	if err := r.askAboutMovedParent(e, x); err != nil {
 		return err
 	}
 	if len(x.LostColumns) > 0 {

@@ -230,6 +230,13 @@ func (r *Restater) signAgain(e *incoming.Step, receipt sqlcontract.Receipt) (don
 	if err != nil {
 		return false, err
 	}
+	followsMoves, err := r.followsMoves(e, x)
+	if err != nil {
+		return false, err
+	}
+	if followsMoves && x.Stranger == nil && r.Terms.Careful {
+		return true, r.restateFromSource(e, nil)
+	}
 	if x.Unfit != "" || x.Stranger != nil || x.OtherKeys || onlyCounts && x.SkipsRows {
 		return false, nil
 	}

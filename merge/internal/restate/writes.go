@@ -138,6 +138,11 @@ func (r *Restater) runStatements(e *incoming.Step, x *effects.Effect, changes []
 		if err != nil {
 			return attempt{}, err
 		}
+		if len(total.requests) == 0 && len(requests) > 0 {
+			if requests[0].Reservation, err = keysOfTriggers(e, statements); err != nil {
+				return attempt{}, err
+			}
+		}
 		next, err := r.attempt(requests)
 		total.requests, total.failure = append(total.requests, requests...), next.failure
 		if err != nil || next.failure.Code != "" {
@@ -150,6 +155,22 @@ func (r *Restater) runStatements(e *incoming.Step, x *effects.Effect, changes []
 		}
 	}
 	return failedAttempt(fault.RowChangesForbidden, "a trigger of table "+statements[0].Table.Name+" overwrites a chosen value"), nil
+}
+
+// keysOfTriggers returns the reservation of a step for the statements that replace it, so that their triggers generate the same keys in the
+// plan, in the signed block and on the source. The statements name the keys of their own tables, so those are no longer reserved.
+func keysOfTriggers(e *incoming.Step, statements []apply.Statement) (sqlcontract.Reservation, error) {
+	if !e.Header.HasReservation() {
+		return sqlcontract.Reservation{}, nil
+	}
+	reservation, err := e.Header.Reservation()
+	if err != nil {
+		return sqlcontract.Reservation{}, err
+	}
+	reservation.Spans = slices.DeleteFunc(reservation.Spans, func(span sqlcontract.KeySpan) bool {
+		return slices.ContainsFunc(statements, func(s apply.Statement) bool { return s.Table.StoredAs() == span.Table })
+	})
+	return reservation, nil
 }
 
 func (r *Restater) statementRequests(e *incoming.Step, statements []apply.Statement) ([]sqlcontract.Request, error) {
