@@ -8,7 +8,7 @@ import (
 )
 
 // The model of merging by cell: whole states in maps, ancestry in sets, and the
-// rules of docs/explanation/merging.md written down as directly as they are
+// rules of docs/reference/merge-edits.md written down as directly as they are
 // said. It imports nothing of the ledger. A row is a list whose first entry says
 // whether it is there (true or false), its cells after it.
 
