@@ -373,7 +373,9 @@ func (in *receiver) storeCertificate(id branch.ID, before objectstore.Hash, head
 			return nil
 		}
 	}
-	return in.db.Update(func(batch objectstore.Batch) error { return validatorset.SetCertificate(in.ledger, batch, id, certificate) })
+	return in.db.Update(func(batch objectstore.Batch) error {
+		return validatorset.SetCertificate(in.ledger, batch, id, certificate)
+	})
 }
 
 // receiveStatement takes the head statement of a branch. contested is an error if the producer published
