@@ -29,7 +29,8 @@ type patchRows struct {
 	touched [][]byte
 }
 
-// walk merges the rows, with the present choices.
+// walk computes the rows of the plan again, with the present choices. A compact plan packs their changes, and keeps only the rows that
+// a question, a report or a cascade may need.
 func (p *Plan) walk(mayCompact bool) (err error) {
 	p.Rows, p.Touched, p.Open, p.compact, p.touches = nil, 0, 0, nil, map[string]touch{}
 	p.mixed, p.shortened = judge.MixedRows{}, nil
@@ -53,14 +54,20 @@ func (p *Plan) walk(mayCompact bool) (err error) {
 			gcpace.Bulk()
 		}
 		for _, r := range p.Rows[kept:] {
-			touched, err1 := r.needsCheck(p.plain[r.Contract])
-			c, _, err2 := r.Change()
-			if err := errors.Join(err1, err2); err != nil {
+			needsCheck, err := r.needsCheck(p.plain[r.Contract])
+			if err != nil {
+				return err
+			}
+			c, _, err := r.Change()
+			if err != nil {
 				return err
 			}
 			c.Key = r.Key
-			packed.add(c, touched)
-			if r.contested() || r.Renumbered || r.mayOverwrite() || p.wanted[string(r.Key)] || cascades && r.Merged == nil {
+			packed.add(c, needsCheck)
+
+			isReported := r.contested() || r.Renumbered || r.mayOverwrite()
+			mayReturnWithParent := cascades && r.Merged == nil
+			if isReported || mayReturnWithParent || p.wanted[string(r.Key)] {
 				p.Rows[kept], kept = r, kept+1
 			}
 		}

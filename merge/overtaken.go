@@ -84,7 +84,7 @@ func (p *Past) hasRevertedEdit(candidates []history.Entry) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		revert, err := p.reader().RevertOnlyHere(c.Transaction.ID(), h, candidates[len(candidates)-1].Block)
+		revert, err := p.reader().RevertedOnlyOnTarget(c.Transaction.ID(), h, candidates[len(candidates)-1].Block)
 		if err != nil {
 			return false, err
 		}

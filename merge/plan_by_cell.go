@@ -105,7 +105,7 @@ func (p *Planner) markIndependentByCell(s *sqlcontract.Session, rows []Row) (err
 		}
 		contract, isKnown := contracts[row.Contract]
 		if !isKnown {
-			contract, err = p.sides.OrdinaryContract(s, row.Contract)
+			contract, err = p.sides.UnchangedWritableContract(s, row.Contract)
 			if err != nil {
 				return err
 			}

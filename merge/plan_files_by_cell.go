@@ -40,7 +40,7 @@ func judgeFilesByCell(plan Plan, check func(plan Plan, name string) ([]string, e
 // problemsBeforeChoices is the first check.
 func (p *Planner) problemsBeforeChoices(plan Plan, name string) ([]string, error) {
 	m := plan.plain[name]
-	f, err := p.files.Named(name)
+	f, err := p.files.FileNamed(name)
 	if f == nil {
 		return nil, err
 	}

@@ -35,7 +35,7 @@ type File struct {
 	Asked   map[string]AskedRow // by state key, the last conflict to which the choice for that key has applied
 
 	IsPicked     bool // its commits are merged one by one, as in a cherry-pick
-	HasLeftOut   bool // see lacksCommitsOfTarget
+	HasLeftOut   bool // an earlier merge on the source has left out a commit of the target, so its commits are merged one by one too
 	AwaitsChoice bool // an earlier commit of a cherry-pick has a conflict
 	IsRefused    bool // the target does not take one of the commits
 	cursor       fileCursor
@@ -51,8 +51,8 @@ type fileCursor struct {
 	done  int // number of the block's transactions that it has
 }
 
-// Named returns nil if the target has a contract with the name.
-func (m *Merger) Named(name string) (*File, error) {
+// FileNamed returns the state of a file in this merge, and creates it on first use. It returns nil if the name belongs to a contract.
+func (m *Merger) FileNamed(name string) (*File, error) {
 	if f := m.Files[name]; f != nil {
 		return f, nil
 	}
@@ -291,7 +291,7 @@ func (m *Merger) AddCommits() error {
 		if e.Class != incoming.Tracked {
 			continue
 		}
-		f, err := m.Named(e.Contract())
+		f, err := m.FileNamed(e.Contract())
 		if err != nil {
 			return err
 		}

@@ -5,9 +5,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// RevertOnlyHere returns the block in which the target has reverted a transaction, its original, or a restatement of that. It is zero if
-// there is none, or if the source has reverted one of them too.
-func (p *Past) RevertOnlyHere(id objectstore.Hash, h sqlcontract.Header, source objectstore.Hash) (block objectstore.Hash, err error) {
+// RevertedOnlyOnTarget returns the block in which the target has reverted a transaction, its original, or any restatement of the original.
+// It is zero if there is none, or if the source has reverted one of them too.
+func (p *Past) RevertedOnlyOnTarget(id objectstore.Hash, h sqlcontract.Header, source objectstore.Hash) (block objectstore.Hash, err error) {
 	forms := []objectstore.Hash{id}
 	if original, restates := h.Restates(); restates {
 		forms = append(forms, original.Transaction)

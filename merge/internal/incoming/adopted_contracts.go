@@ -11,8 +11,8 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A contract that an adopted deploy creates belongs to the account that has adopted it. But a transaction signs the owner of its contract, so
-// the work of colleagues on that contract no longer fits it. A merge adopts their work too.
+// To adopt a transaction is to sign its change again with the merging account. Adopting a deploy makes that account the owner of the new
+// contract. The transactions of colleagues still name the first owner in their signed headers, so a merge must adopt them too.
 
 // An ownedContract names a contract as a transaction does.
 type ownedContract struct {
@@ -34,8 +34,8 @@ func NewAdoptedContracts(s Sides) *AdoptedContracts {
 	return &AdoptedContracts{Sides: s, IsAdopted: map[ownedContract]bool{}}
 }
 
-// FollowsAdoptedContract tells whether a transaction is for a contract that has another owner in s only because it was adopted. The
-// target must admit its signer, because Terms.Orphan decides about all others.
+// FollowsAdoptedContract tells whether a transaction is for a contract that has another owner in s only because it was adopted. It is
+// false if the target does not admit the signer, because Terms.Orphan decides about such transactions.
 func (a *AdoptedContracts) FollowsAdoptedContract(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction) (bool, error) {
 	h := t.Header()
 	meant := OwnedContractOf(h)

@@ -33,12 +33,14 @@ func NewSides(terms model.Terms, past *history.Past, blocks *history.Blocks, rea
 	return Sides{Terms: terms, Past: past, Blocks: blocks, Facts: reader, Source: source, Target: target}
 }
 
-// Offer makes the steps of the source. positions has their places in their blocks, and may be nil.
+// Offer makes the steps of the source, and tells the target's reader from which blocks they come. positions has their places in their
+// blocks, and may be nil.
 func (s Sides) Offer(picks []model.Pick, positions []int) error {
 	if len(picks) > 0 {
 		s.Target.Source = cmp.Or(s.Target.Source, picks[len(picks)-1].Block)
 	}
-	if len(picks) > 0 && s.Terms.Contained.IsZero() { // otherwise the merge must give the rows of the source, which has followed all moves
+	// A source that contains the target's head has seen all its changes of keys, and the merge must give the source's rows.
+	if len(picks) > 0 && s.Terms.Contained.IsZero() {
 		s.Target.Oldest = cmp.Or(s.Target.Oldest, picks[0].Block)
 	}
 	return s.Source.addSteps(picks, positions)
@@ -71,9 +73,9 @@ func (j Sides) ColumnChangedBy(write lineage.Write, contract string, table *sqlc
 	return "", nil
 }
 
-// OrdinaryContract returns a contract if both sides and the merge have the same version of it, and that forbids no choices. Otherwise it
-// returns nil.
-func (j Sides) OrdinaryContract(s *sqlcontract.Session, name string) (*sqlcontract.Contract, error) {
+// UnchangedWritableContract returns a contract if both sides and the merge have the same version of it, and its owner may write rows
+// with SQL, as a choice requires. Otherwise it returns nil.
+func (j Sides) UnchangedWritableContract(s *sqlcontract.Session, name string) (*sqlcontract.Contract, error) {
 	merged, err := tablerow.ContractIn(s, name)
 	if merged == nil || merged.EVM != nil || !merged.OwnerMay("WRITE") {
 		return nil, err
@@ -105,5 +107,5 @@ func (j Sides) RevertOnTarget(e *Step) (block objectstore.Hash, err error) {
 	if j.Terms.IsWaiting || !e.EditsRows() && e.Class != Tracked {
 		return block, nil
 	}
-	return j.Past.RevertOnlyHere(e.ID, e.Header, j.Target.Source)
+	return j.Past.RevertedOnlyOnTarget(e.ID, e.Header, j.Target.Source)
 }

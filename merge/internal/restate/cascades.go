@@ -88,15 +88,15 @@ func (r *Restater) spareRelatives(x *effects.Effect, changes []sqlcontract.RowCh
 	var all, gone tablerow.Family
 	all.Add(kept.Rows...)
 	all.Add(deleted...)
-	causes, candidates := tablerow.Split(deleted, func(row tablerow.Row) bool { return !all.TakesAlong(row) || r.choices[string(row.Key)] != nil })
+	causes, candidates := tablerow.Split(deleted, func(row tablerow.Row) bool { return !all.CascadesTo(row) || r.choices[string(row.Key)] != nil })
 	for len(causes) > 0 {
 		gone.Add(causes...)
-		causes, candidates = tablerow.Split(candidates, gone.TakesAlong)
+		causes, candidates = tablerow.Split(candidates, gone.CascadesTo)
 	}
 
 	for {
 		var children []tablerow.Row
-		if children, candidates = tablerow.Split(candidates, kept.TakesAlong); len(children) == 0 {
+		if children, candidates = tablerow.Split(candidates, kept.CascadesTo); len(children) == 0 {
 			break
 		}
 		kept.Add(children...)
@@ -268,7 +268,7 @@ func (r *Restater) nextChildren() (children []tablerow.Row, err error) {
 		if isChosen && choice.Take != model.Theirs {
 			continue
 		}
-		isReady := r.returned.TakesAlong(row)
+		isReady := r.returned.CascadesTo(row)
 		if isReady {
 			missing, err := tablerow.MissingParents(r.s, row)
 			if err != nil {

@@ -15,8 +15,8 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Two rows that have one number of an identity column are different things. A choice keeps one of them, and the rows that refer to
-// the other one would then refer to it. This file turns that into a conflict. Plan.checkCollisions does so for a merge by cell.
+// Two rows with the same generated id are different records. If a choice keeps one of them, the references to the other one silently
+// point to it. This file turns that into a conflict. Plan.checkCollisions does so for a merge by cell.
 // Any other integer key may have been generated too, as by the SQLite file of an import. There a person can accept the conflict.
 
 // A chosenRow is such a choice.

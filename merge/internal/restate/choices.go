@@ -18,7 +18,7 @@ type resolver struct {
 	choices    map[string][]model.Choice // by state key
 	forced     []model.Choice            // those that set a cell without a collision
 	collisions []*collision
-	read       int                     // the number of collisions that noteReads has seen
+	checked    int                     // the number of collisions that markCopied has seen
 	open       map[string][]*collision // by state key
 }
 
@@ -27,19 +27,20 @@ type collision struct {
 	tablerow.Row // with one conflict
 	column       string
 	step         *incoming.Step
-	void         bool // a later step has set the target's value, or the old one
-	isRead       bool // a later step may have copied the value before that, so the choice still matters
+	isOverruled  bool // a later step has set the target's value, or the old one, so no choice is needed
+	mayBeCopied  bool // a later step may have copied the value before that, so the choice still matters
 
 	isComputed bool // a later step has computed from the row, so equal results may be two changes, like two sales
 
 	spares [][]string // for each step, the state keys of the rows that it would have deleted without the conflict
 }
 
-// needsChoice tells whether the choice still makes a difference. spared is that of the judge.
+// needsChoice tells whether the choice still makes a difference. spared has the state keys of rows that are still there only because
+// a conflict has stopped their deletion.
 func (c *collision) needsChoice(spared map[string]bool) bool {
 	isSpared := func(key string) bool { return spared[key] }
 	hasSpared := func(keys []string) bool { return slices.ContainsFunc(keys, isSpared) }
-	return !c.void || c.isRead || len(spared) > 0 && slices.ContainsFunc(c.spares, hasSpared)
+	return !c.isOverruled || c.mayBeCopied || len(spared) > 0 && slices.ContainsFunc(c.spares, hasSpared)
 }
 
 func newResolver(choices []model.Choice) resolver {
@@ -165,21 +166,21 @@ func (r *Restater) rejoinRows(e *incoming.Step) error {
 	return nil
 }
 
-// noteReads marks the open conflicts of cells if a step copies other values than on the source, as the change of a key does.
-func (r *resolver) noteReads(x *effects.Effect) {
+// markCopied marks the open conflicts of cells if a step copies other values than on the source, as the change of a key does.
+func (r *resolver) markCopied(x *effects.Effect) {
 	if !x.Unlike {
 		return
 	}
-	for _, c := range r.collisions[r.read:] {
-		c.isRead = !c.void && c.column != ""
+	for _, c := range r.collisions[r.checked:] {
+		c.mayBeCopied = !c.isOverruled && c.column != ""
 	}
-	r.read = len(r.collisions)
+	r.checked = len(r.collisions)
 }
 
 // closeCollisions ends the open conflicts of a row, after a later step has made them meaningless.
 func (r *resolver) closeCollisions(key []byte) {
 	for _, c := range r.open[string(key)] {
-		c.void = true
+		c.isOverruled = true
 	}
 	delete(r.open, string(key))
 }
@@ -209,11 +210,11 @@ func (r *Restater) addCollision(e *incoming.Step, row tablerow.Row, conflict mod
 		if conflict.Column == model.WholeRow {
 			c.isComputed = c.isComputed || e.Class == incoming.AdHoc && !e.Sweeps() && e.SQL().ComputesAny()
 			agrees := tablerow.Same(c.Theirs, c.Ours) && (c.Ours == nil || !c.isComputed)
-			c.void = tablerow.Same(c.Theirs, c.Base) || agrees
+			c.isOverruled = tablerow.Same(c.Theirs, c.Base) || agrees
 		} else {
 			i := conflict.Column
 			hasKeptValue := sqlcontract.SameCell(c.Ours[i], row.Ours[i]) // otherwise a step in between has computed from it
-			c.void = hasKeptValue && c.Base != nil && sqlcontract.SameCell(c.Theirs[i], c.Base[i])
+			c.isOverruled = hasKeptValue && c.Base != nil && sqlcontract.SameCell(c.Theirs[i], c.Base[i])
 		}
 		return
 	}

@@ -64,7 +64,7 @@ func (r *Restater) MarkIndependent(findings []finding.Finding) (err error) {
 
 // onlySets tells whether the writers of a row treat one of its cells alike, whatever value that has.
 func (r *Restater) onlySets(writers []*incoming.Step, row tablerow.Row, column string) bool {
-	if slices.ContainsFunc(r.open[string(row.Key)], func(c *collision) bool { return c.column == "" || c.void || len(c.spares) > 0 }) {
+	if slices.ContainsFunc(r.open[string(row.Key)], func(c *collision) bool { return c.column == "" || c.isOverruled || len(c.spares) > 0 }) {
 		return false
 	}
 	for _, e := range writers {
@@ -85,7 +85,7 @@ func (r *Restater) onlySets(writers []*incoming.Step, row tablerow.Row, column s
 
 // useOf returns the use of a column in which a step has a collision.
 func (r *Restater) useOf(e *incoming.Step, row tablerow.Row, column string) (columnUse, error) {
-	contract, err := r.OrdinaryContract(r.s, row.Contract)
+	contract, err := r.UnchangedWritableContract(r.s, row.Contract)
 	if contract == nil || e.Contract() != row.Contract {
 		return columnUse{}, err
 	}

@@ -18,7 +18,7 @@ func (r *Restater) contestNewChildren(e *incoming.Step, x *effects.Effect) error
 	if x.Here != nil {
 		return nil
 	}
-	gone, err := r.goneWith(e, x)
+	gone, err := r.rowsDeletedBy(e, x)
 	if err != nil || len(gone.Rows) == 0 {
 		return err
 	}
@@ -34,7 +34,7 @@ func (r *Restater) contestNewChildren(e *incoming.Step, x *effects.Effect) error
 	candidates = slices.DeleteFunc(candidates, func(row tablerow.Row) bool { return isChanged[string(row.Key)] })
 	for {
 		var children []tablerow.Row
-		if children, candidates = tablerow.Split(candidates, gone.TakesAlong); len(children) == 0 {
+		if children, candidates = tablerow.Split(candidates, gone.CascadesTo); len(children) == 0 {
 			return nil
 		}
 		gone.Add(children...)
@@ -44,8 +44,8 @@ func (r *Restater) contestNewChildren(e *incoming.Step, x *effects.Effect) error
 	}
 }
 
-// goneWith returns the rows that the merged change of a step deletes, also by choice.
-func (r *Restater) goneWith(e *incoming.Step, x *effects.Effect) (tablerow.Family, error) {
+// rowsDeletedBy returns the rows that the merged change of a step deletes, also by choice.
+func (r *Restater) rowsDeletedBy(e *incoming.Step, x *effects.Effect) (tablerow.Family, error) {
 	changes, err := mergedChanges(x)
 	if err != nil {
 		return tablerow.Family{}, err

@@ -246,7 +246,7 @@ func (r *Restater) signAgain(e *incoming.Step, receipt sqlcontract.Receipt) (don
 	if text.Calls && !callsKeepEffect(e, x) {
 		return false, nil
 	}
-	r.noteReads(x)
+	r.markCopied(x)
 	if len(x.Troubled) > 0 || r.concerns(there) && !text.Calls {
 		r.deferOtherRows(e, x, there)
 		x.Here = nil // the step itself cannot run

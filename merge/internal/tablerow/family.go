@@ -36,8 +36,8 @@ func (f *Family) hasParent(child Row, k sqlcontract.ForeignKey) bool {
 	return !slices.Contains(child.CellsOf(child.Merged, k.From), nil) && f.ids[name][child.TextOf(child.Merged, k.From)]
 }
 
-// TakesAlong tells whether the deletion of one of the family would delete a row.
-func (f *Family) TakesAlong(child Row) bool {
+// CascadesTo tells whether a child refers to a row of the family by a foreign key with ON DELETE CASCADE.
+func (f *Family) CascadesTo(child Row) bool {
 	return slices.ContainsFunc(sqlcontract.ForeignKeys(child.Table), func(k sqlcontract.ForeignKey) bool {
 		return k.OnDelete == CascadeAction && f.hasParent(child, k)
 	})

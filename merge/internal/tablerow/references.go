@@ -48,7 +48,7 @@ func ParentKeysOf(s *sqlcontract.Session, child Row) ([][]byte, error) {
 	return slicesx.Map(references, func(r parentReference) []byte { return r.Parent }), err
 }
 
-// MissingParents returns those of ParentKeysOf that the session lacks. The engine checks any other foreign key.
+// MissingParents returns those of ParentKeysOf that the session lacks. It covers references to primary keys, and the engine checks the rest.
 func MissingParents(s *sqlcontract.Session, child Row) (missing [][]byte, err error) {
 	keys, err := ParentKeysOf(s, child)
 	if err != nil {
@@ -100,7 +100,7 @@ func NewParentsOf(s *sqlcontract.Session, change sqlcontract.RowChange) (table *
 	return table, keys, nil
 }
 
-// ReferTo gives some columns in Key and Merged the primary key of another row.
+// ReferTo points the columns of a foreign key at a parent. It changes Merged, and also Key if the columns belong to the primary key.
 func (r *Row) ReferTo(columns []string, parent []byte) error {
 	_, values, err := SplitKey(parent)
 	if err != nil {
