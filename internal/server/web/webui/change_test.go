@@ -117,8 +117,8 @@ func TestAConflictOffersToFollowAChangedKey(t *testing.T) {
 	s, ctx, alice := openForReview(t), t.Context(), keyOf("alice")
 	s.replacesList("main", "id,town,n\n1,Lyon,1\n")
 	sure(s.CreateBranch("work", "main", alice, false))
-	sure(s.Exec(ctx, alice, "work", "UPDATE list.list SET n = n + 1 WHERE id = 1"))
-	sure(s.Exec(ctx, alice, "", "UPDATE list.list SET id = 7 WHERE id = 1"))
+	sure(s.Exec(ctx, alice, "work", "UPDATE list.list SET n = n + 1 WHERE id = 1 AND town = 'Lyon'"))
+	sure(s.Exec(ctx, alice, "", "UPDATE list.list SET id = 7, town = 'Graz' WHERE id = 1"))
 
 	s.expect("/shop/compare/main...work", "Leave this change out", "Merge it and change its rows under their new keys")
 }
