@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/retry"
@@ -51,6 +52,7 @@ func TestDamagedLedgerIsNamedAndCanBeDeleted(t *testing.T) {
 			if err := damage(filepath.Join(h.dir("acme/books"), ".aergo")); err != nil {
 				t.Fatal(err)
 			}
+			time.Sleep(2 * time.Millisecond) // the list of bans is cached for a millisecond
 
 			if list := h.Problems(); len(list) != 1 || list[0].Place != "acme/books" {
 				t.Fatalf("the problems are %v", list)

@@ -57,7 +57,7 @@ func hosted(t *testing.T, q Quota) (*Host, string) {
 	})
 	server := httptest.NewServer(sync.Handler(h.Serve(sync.Options{Failed: func(place string, err error) { t.Logf("%s: %v", place, err) }})))
 	t.Cleanup(server.Close)
-	h.scan(time.Time{}) // the first one may still run
+	<-h.Examined() // until then the first scan may hold the ledger, and another one would skip it
 	return h, server.URL + "/"
 }
 
