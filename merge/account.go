@@ -102,7 +102,8 @@ func findingOf(v account.Violation) finding.Finding {
 	if v.Column != "" {
 		text += " in column " + v.Column
 	}
-	return finding.Finding{Kind: Invalid, Text: text, Rows: []tablerow.Row{{Key: v.Key, Contract: v.Table.Program.Contract.Name, Table: v.Table.Table}}}
+	row := tablerow.Row{Key: v.Key, Contract: v.Table.Program.Contract.Name, Table: v.Table.Table}
+	return finding.Finding{Kind: Invalid, Text: text, Rows: []tablerow.Row{row}}
 }
 
 // check checks the session. It finds nothing if this replica lacks the history for that.

@@ -251,7 +251,8 @@ func (p *Past) Compare(outcomes []Outcome, at int64, table func(contract, table 
 		if err != nil {
 			return err
 		}
-		x, err := rows.comparison(o.Block, objectstore.Hash{}, e.Position, at, func(contract, name string) (*sqlcontract.Table, error) { return table(contract, name, i) })
+		tableOfOutcome := func(contract, name string) (*sqlcontract.Table, error) { return table(contract, name, i) }
+		x, err := rows.comparison(o.Block, objectstore.Hash{}, e.Position, at, tableOfOutcome)
 		if err != nil {
 			return err
 		}

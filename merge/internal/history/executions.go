@@ -190,7 +190,7 @@ func (c *PastCall) Story(head objectstore.Hash) (string, error) {
 }
 
 // Merged returns the execution of the transaction that is in effect after a merge by cell of two blocks. table returns the
-// tables in force after the merge.
+// tables that are deployed after the merge.
 func (c *PastCall) Merged(ours, theirs objectstore.Hash, bases []objectstore.Hash, choices []model.Choice, table func(key []byte) (*tablerow.Layout, error)) (Execution, error) {
 	here, err := c.At(ours)
 	if err != nil {

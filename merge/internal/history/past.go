@@ -187,7 +187,7 @@ func (p *Past) Revertible(s *sqlcontract.Session, t sqlcontract.VerifiedTransact
 	return by.IsZero(), err
 }
 
-// AlreadyReverted returns a revert in force on the target that names the same transaction or block
+// AlreadyReverted returns an active revert on the target that names the same transaction or block
 // as another revert, or zero.
 func (p *Past) AlreadyReverted(of []objectstore.Hash) (objectstore.Hash, error) {
 	for _, id := range of {

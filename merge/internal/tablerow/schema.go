@@ -73,7 +73,7 @@ func ContractIn(s *sqlcontract.Session, name string) (*sqlcontract.Contract, err
 	return c, err
 }
 
-// TablesOf gives the tables in force in a session; nil for a table that it does not have.
+// TablesOf returns a lookup of the deployed tables of a session. It gives nil for a table that the session lacks.
 func TablesOf(s *sqlcontract.Session) func(contract, table string) (*sqlcontract.Table, error) {
 	return func(contract, table string) (*sqlcontract.Table, error) {
 		c, _, _, err := s.Contract(contract)
