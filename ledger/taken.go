@@ -58,9 +58,15 @@ func (r *Ledger) TakenBack(at contracts, source, target objectstore.Hash) (list 
 		if err != nil {
 			return nil, err
 		}
-		if restated, err := r.PastOf(source).HasRestated(x.Transaction); err != nil {
+		isRestated, err := r.PastOf(source).HasRestated(x.Transaction)
+		if err != nil {
 			return nil, err
-		} else if restated { // the source has its change
+		}
+		isCancelled, err := r.PastOf(source).HasCancelled(x.Transaction, f.Header)
+		if err != nil {
+			return nil, err
+		}
+		if isRestated || isCancelled { // the source has its change, or has never had the mistake that it reverts
 			continue
 		}
 		if !ok || why.Status == sqlcontract.StatusOK { // it was excluded on a line that the source has merged

@@ -17,14 +17,7 @@ var knownFailures = map[deployment]map[uint64]string{
 
 // knownShopFailures has the histories of TestShopsKeepTheLaws among the first 220, with the ways in which they fail.
 var knownShopFailures = map[uint64]string{
-	22:  "merge merge-source",
-	26:  "reverse pick",
-	66:  "plain",
-	93:  "merge",
-	101: "merge",
 	103: "merge plain",
-	132: "reverse",
-	212: "reverse reverse-source",
 }
 
 func (s story) isKnownToFail() bool {

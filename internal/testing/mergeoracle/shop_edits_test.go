@@ -246,7 +246,10 @@ func (c clerk) delete(row tag) {
 	c.say("DELETE FROM %s WHERE %s", row.table(), c.condition(row))
 	c.write(field{row, "tag"}, bySetting, "")
 	for _, child := range c.now.childrenOf(row) {
-		if child.goesWithParent() {
+		isNew := slices.ContainsFunc(c.unit.writes, func(w write) bool { return w.field == field{child, "tag"} })
+		if child.goesWithParent() && isNew { // no block has ever had the row, so no choice keeps it
+			c.write(field{child, "tag"}, bySetting, "")
+		} else if child.goesWithParent() {
 			c.write(field{child, "tag"}, indirectly, "")
 		} else {
 			c.write(field{child, "customer"}, indirectly, "")

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -208,15 +209,17 @@ func (j *join) noteUnit(c repo.Conflict, isAccepted bool) {
 	}
 }
 
-// noteAsked notes the cells of a conflict, in each row that has ever had its key.
+// noteAsked notes the rows that a conflict shows. A cell does not show its row, so it is noted in each row that has ever had its key.
 func (j *join) noteAsked(c repo.Conflict) {
 	if len(c.Key) == 0 {
 		return
 	}
 	column := cmp.Or(firstNameOf(c.Column), "tag")
+	shown := slicesx.Map(slices.Concat(c.Ours, c.Theirs), text)
 	for _, version := range slices.Concat(j.branches["a"].versions, j.branches["b"].versions) {
 		for _, row := range version.rowsOf(c.Table) {
-			if version[field{row, "id"}] == text(c.Key[len(c.Key)-1]) {
+			hasKey := version[field{row, "id"}] == text(c.Key[len(c.Key)-1])
+			if column == "tag" && slices.Contains(shown, string(row)) || column != "tag" && hasKey {
 				j.asked[field{row, column}] = true
 			}
 		}

@@ -139,6 +139,9 @@ func (e expectation) checkPresent(row tag, got shop) error {
 func (e expectation) checkCell(f field, got shop) error {
 	target, source := e.target.on(f), e.source.on(f)
 	ofTarget := target.appliedTo(e.base[f])
+	if f.column == "customer" { // SET NULL follows the deletion of the parent that the row has here
+		source = source.where(func(w write) bool { return w.manner != indirectly || w.before == ofTarget || len(target) == 0 })
+	}
 	replayed := source.appliedTo(ofTarget)
 	isAsked := e.asked[f] || e.asked[field{f.row, "tag"}] || e.both().deletes(f.row) && e.isFamilyAsked(f.row)
 	isSet := slices.ContainsFunc(source, func(w write) bool { return w.manner == bySetting })

@@ -24,7 +24,8 @@ func (r *row) trace() error {
 			return err
 		}
 		isExpected := len(r.target) == 0 && r.keys[Base] == nil
-		if written == nil || written.From == nil && !isExpected { // an insertion may bring the row back, or reuse its key
+		mayMoveBack := t.Kind == Patch && r.isMovedBy(Target)
+		if written == nil || mayMoveBack || written.From == nil && !isExpected { // an insertion may bring the row back, or reuse its key
 			r.isUnknown = true
 			return nil
 		}

@@ -2,6 +2,7 @@ package effects
 
 import (
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
+	"github.com/aergo-git/aergo-git/merge/internal/lineage"
 	"github.com/aergo-git/aergo-git/merge/internal/tablepair"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 )
@@ -17,14 +18,15 @@ type Comparer struct {
 	ReusesKey   bool // it would take two rows with one key for the same row
 
 	// What earlier steps have done with rows, by state key:
-	Twins        map[string]tablerow.Row   // see noteTwin
-	Agreed       map[string][]tablerow.Row // see noteAgreedCells
-	converted    map[string]bool           // the rows that have followed a migration of the target
-	rekeyed      map[string]bool           // the new keys of the rows that statements have moved with values of the target
-	cascadedKeys map[string][]byte         // see keyBeforeCascades
+	Twins     map[string]tablerow.Row   // see noteTwin
+	Agreed    map[string][]tablerow.Row // see noteAgreedCells
+	converted map[string]bool           // the rows that have followed a migration of the target
+	rekeyed   map[string]bool           // the new keys of the rows that statements have moved with values of the target
 
 	HasTwin map[*incoming.Step]bool              // the steps that have inserted a twin, whose revert would delete the target's row
 	newKeys map[*incoming.Step]map[string][]byte // see NewKeyOf
+
+	sessionMoves lineage.Moves // of the transactions that have run so far; TrailOf adds to them
 
 	copies
 }
@@ -34,7 +36,7 @@ func NewComparer(s incoming.Sides, pairs *tablepair.Matcher, decided *Decisions)
 	return &Comparer{
 		Sides: s, pairs: pairs, decided: decided,
 		Twins: map[string]tablerow.Row{}, Agreed: map[string][]tablerow.Row{}, converted: map[string]bool{}, rekeyed: map[string]bool{},
-		cascadedKeys: map[string][]byte{}, HasTwin: map[*incoming.Step]bool{}, newKeys: map[*incoming.Step]map[string][]byte{},
+		HasTwin: map[*incoming.Step]bool{}, newKeys: map[*incoming.Step]map[string][]byte{},
 		copies: copies{carriers: map[CarrierName]*carrier{}, copied: map[tablerow.StoredColumn]map[string]tablerow.Row{}},
 	}
 }

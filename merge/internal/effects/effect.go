@@ -1,6 +1,7 @@
 package effects
 
 import (
+	"bytes"
 	"errors"
 	"maps"
 	"slices"
@@ -31,6 +32,7 @@ type Effect struct {
 	Repeated  []tablerow.Row // rows in which the replay finds its own result, and changes it again
 	Stranger  []tablerow.Row // the first row that the replay takes for a deleted one with the same key
 
+	IsTranslated  bool     // Rows come from the changes on the source, and no statement has looked them up here
 	Overwrites    bool     // a troubled row would lose a value of the target
 	Computes      bool     // the replay computes from rows of the target, or reaches more of them
 	Unlike        bool     // it computes another change than on the source, and not just the same difference
@@ -41,11 +43,20 @@ type Effect struct {
 	SkipsUnfit    bool     // it does not change a row whose cells on the source cannot be converted
 	ReadsChanged  bool     // it selects a row by a cell that the target has changed, or computes from that cell
 	IsTangled     bool     // its rows take one another's keys, and cannot all move as on the source
-	ReachesUnseen bool     // it changes a row that it did not change on the source, other than by an upsert that has missed its row
+	ReachesUnseen bool     // its statements change a row that they did not change on the source, other than under the former key of a moved row
 	MissesMoved   bool     // it does not find a row, because the target has changed its key
 	Unfit         string   // why the rows of the source have no place on the target, or ""
 	EmptyLookup   string   // a column for which a subquery finds no value any more, or ""
 	LostColumns   []string // columns that the edit sets and the target lacks
+
+	formerKeys map[string]bool // the keys on the source of those of its rows that the target has moved
+}
+
+func (x *Effect) noteFormerKey(key []byte) {
+	if x.formerKeys == nil {
+		x.formerKeys = map[string]bool{}
+	}
+	x.formerKeys[string(key)] = true
 }
 
 // ChangesRows tells whether the replay changes a row of data.
@@ -72,6 +83,7 @@ type RowStates struct {
 	onSource                   bool // the edit has changed the row on the source
 	replayed                   bool // the replay changes it
 	isMoved                    bool // the target has changed its key
+	keysCollide                bool // the edit gives it this key, and the target has given it another one
 	isRekeyed                  bool // the edit changes its key, and Base and Ours are the row under the old one
 }
 
@@ -132,10 +144,12 @@ func (comp *Comparer) EachRow(s *sqlcontract.Session, e *incoming.Step, x *Effec
 		replayed[string(c.Key)] = &x.Here[i]
 	}
 
+	var compared [][]byte
 	compareDirect := func(r RowStates) error {
 		if isDone, err := comp.setAsideIndirect(s, e, x, &r); isDone || err != nil {
 			return err
 		}
+		compared = append(compared, r.Key)
 		return fn(r)
 	}
 	visit := func(key []byte, onSource *sqlcontract.RowChange) error {
@@ -185,6 +199,10 @@ func (comp *Comparer) EachRow(s *sqlcontract.Session, e *incoming.Step, x *Effec
 			return err
 		}
 	}
+
+	if len(x.formerKeys) > 0 && hasDuplicates(compared) { // a moved row has the key that the step gives to another one
+		x.IsTangled = true
+	}
 	return nil
 }
 
@@ -216,11 +234,11 @@ func (comp *Comparer) statesOf(s *sqlcontract.Session, e *incoming.Step, x *Effe
 			return r, err
 		}
 	}
-	if err := comp.followMove(s, e, x, &r, replayed); err != nil {
+	if err := comp.translate(s, e, x, &r); err != nil {
 		return r, err
 	}
-	if err := comp.followParents(s, e, x, &r); err != nil {
-		return r, err
+	if r.isMoved {
+		x.noteFormerKey(r.keyThere)
 	}
 	if err := r.readTarget(s, replayed); err != nil {
 		return r, err
@@ -346,4 +364,9 @@ func ReplacesValues(s *sqlcontract.Session, changes []sqlcontract.RowChange) (bo
 		}
 	}
 	return false, nil
+}
+
+func hasDuplicates(keys [][]byte) bool {
+	slices.SortFunc(keys, bytes.Compare)
+	return len(slices.CompactFunc(keys, bytes.Equal)) < len(keys)
 }

@@ -2,6 +2,7 @@ package effects
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/engine/cellmerge"
@@ -39,7 +40,7 @@ func (comp *Comparer) setAsideIndirect(s *sqlcontract.Session, e *incoming.Step,
 		return false, nil
 	}
 	if !r.replayed {
-		isLost, err := isDeletedWithMovedParent(s, *r)
+		isLost, err := isDeletedWithMovedParent(s, *r, cmp.Or(there, onSource.After(r.keyThere)))
 		return !isLost, err
 	}
 
@@ -124,18 +125,25 @@ func (comp *Comparer) triggerOverwrites(e *incoming.Step, r RowStates, i int) (b
 }
 
 // isDeletedWithMovedParent tells whether a row has followed its parent to another key on the source, and the target has neither.
-// A choice that keeps the parent must be able to keep this row too.
-func isDeletedWithMovedParent(s *sqlcontract.Session, r RowStates) (bool, error) {
-	if r.Base == nil || r.Theirs == nil || r.Ours != nil {
+// A choice that keeps the parent must be able to keep this row too. written has its writes on the source, and may be nil.
+func isDeletedWithMovedParent(s *sqlcontract.Session, r RowStates, written *facts.Row) (bool, error) {
+	if written == nil || written.From == nil || written.To == nil || r.Ours != nil {
 		return false, nil
 	}
-	row := r.Row()
-	row.Merged = r.Base
-	before, err := tablerow.MissingParents(s, row)
+
+	before, err := missingParents(s, r.pair, written.From, written.Old)
 	if len(before) == 0 {
 		return false, err
 	}
-	row.Merged = r.Theirs
-	after, err := tablerow.MissingParents(s, row)
+	after, err := missingParents(s, r.pair, written.To, written.New)
 	return len(after) > 0 && !slices.EqualFunc(before, after, bytes.Equal), err
+}
+
+// missingParents returns the state keys of the parents of a row of the source that the session lacks.
+func missingParents(s *sqlcontract.Session, pair *tablepair.Pair, key, value []byte) ([][]byte, error) {
+	cells, err := tablerow.Decode(pair.There, value)
+	if err != nil {
+		return nil, tablerow.IgnoreUnreadable(err)
+	}
+	return tablerow.MissingParents(s, tablerow.Row{Key: key, Contract: pair.Contract, Table: pair.There, Merged: cells})
 }

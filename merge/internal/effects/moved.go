@@ -2,73 +2,179 @@ package effects
 
 import (
 	"bytes"
+	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/engine/cellmerge"
 	"github.com/aergo-git/aergo-git/merge/internal/facts"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
+	"github.com/aergo-git/aergo-git/merge/internal/lineage"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// In the state, the change of a row's key is a deletion and an insertion. Taken separately, they would double the row, or bring it back
-// after the other side has deleted it. This file follows the rows that the target has moved.
+// An edit belongs to its row, whatever key the target has given to that row or to its parents. This file translates the keys and the
+// references of a step from the source to the session.
 
-// followMove gives a row the place to which the target has moved it.
-func (comp *Comparer) followMove(s *sqlcontract.Session, e *incoming.Step, x *Effect, r *RowStates, replayed map[string]*sqlcontract.RowChange) error {
-	insertsAgain := e.Class == incoming.AdHoc && replayed[string(r.Key)] != nil && !e.SQL().Upserts
-	if r.Base == nil || insertsAgain {
-		return nil
+// TrailOf returns the trail of the row that a step finds under a key on the source. It also follows the moves of the earlier steps.
+func (comp *Comparer) TrailOf(s *sqlcontract.Session, e *incoming.Step, key []byte) (lineage.Trail, error) {
+	trail, err := comp.Target.TrailOf(e.ID, e.Block, key)
+	if !trail.IsMoved() {
+		return trail, err
 	}
-	isTaken, err := existsBefore(s, r.Key, replayed[string(r.Key)])
+
+	for i := comp.sessionMoves.Len(); i < s.Len(); i++ {
+		id := s.Transaction(i).ID()
+		if id == e.ID { // a replay is compared after it has run
+			break
+		}
+		comp.sessionMoves.Add(id, lineage.MovesIn(facts.FromLog(s.Writes(i))))
+	}
+	trail.Key = comp.sessionMoves.LastKey(trail.Key)
+	if bytes.Equal(trail.Key, key) {
+		return lineage.Trail{}, nil
+	}
+	return trail, nil
+}
+
+// translate gives the source's states of a row the key and the references that they have in the session.
+func (comp *Comparer) translate(s *sqlcontract.Session, e *incoming.Step, x *Effect, r *RowStates) error {
+	before, err := comp.withParents(s, e, r.Row(), r.Base, false)
 	if err != nil {
 		return err
 	}
-	if isTaken { // an update that names such a key has a finding of its own
-		isIndirect, err := isIndirectOnSource(e, r.keyThere)
-		if err != nil || !isIndirect && r.Theirs != nil || replayed[string(r.Key)] != nil {
-			return err
-		}
-	}
-	key, err := comp.placeOnTarget(e, comp.keyBeforeCascades(r.Key), isTaken)
-	if key == nil || isTaken && bytes.Equal(key, r.Key) {
-		return err
-	}
-	if e.Sweeps() && tablerow.ChangeOf(x.Here, key) != nil && !facts.OnlyFollows(x.Replay, key) { // it has found the row by itself
-		return nil
-	}
-	if !isTaken {
-		if isOtherRow, err := comp.isReusedNumber(e, *r); err != nil || isOtherRow {
-			return err
-		}
-	}
-	there, err := e.Changes()
+	after, err := comp.withParents(s, e, r.Row(), r.Theirs, true)
 	if err != nil {
 		return err
 	}
-	if tablerow.ChangeOf(there, key) != nil { // both sides have made this change
-		return nil
-	}
-	if isOwn, err := comp.Source.HasInsertedBefore(e, key); err != nil || isOwn { // an import makes it in two steps
+	r.Base, r.Theirs = before.Merged, after.Merged
+
+	if r.Base == nil {
+		r.Key, r.keysCollide, err = comp.destinationOf(s, e, after)
 		return err
 	}
-	r.Key, r.isMoved = key, true
-	comp.NeedsReplay, comp.ReusesKey = true, true
+
+	key, err := comp.movedKeyOf(s, e, x, *r)
+	if err != nil {
+		return err
+	}
+	switch {
+	case key != nil:
+		r.Key, r.isMoved = key, true
+		comp.NeedsReplay, comp.ReusesKey = true, true
+	case !e.Sweeps(): // a row of the source may have the key of a moved parent in its own
+		r.Key = before.Key
+	}
 	return nil
 }
 
-// isIndirectOnSource tells whether only triggers and cascades of a step have written the row under a key.
-func isIndirectOnSource(e *incoming.Step, key []byte) (bool, error) {
-	change, err := e.Facts()
-	row := change.Before(key)
-	return row != nil && row.IsIndirect(), err
+// movedKeyOf returns the key to which the target has moved a row that a step updates or deletes, or nil.
+func (comp *Comparer) movedKeyOf(s *sqlcontract.Session, e *incoming.Step, x *Effect, r RowStates) ([]byte, error) {
+	trail, err := comp.TrailOf(s, e, r.Key)
+	if !trail.IsMoved() {
+		return nil, err
+	}
+	if e.Sweeps() && tablerow.ChangeOf(x.Here, trail.Key) != nil && !facts.OnlyFollows(x.Replay, trail.Key) { // it finds the row by itself
+		return nil, nil
+	}
+
+	hasMovedToo, err := comp.makesMove(e, r.Key, trail.Key)
+	if err != nil || hasMovedToo {
+		return nil, err
+	}
+	return trail.Key, nil
 }
 
-// existsBefore tells whether a row exists before its change, which is nil if the row does not change.
-func existsBefore(s *sqlcontract.Session, key []byte, change *sqlcontract.RowChange) (bool, error) {
-	if change != nil {
-		return len(change.Old) > 0, nil
+// makesMove tells whether the source has moved a row as the target has. An import does that by an insertion, and then a deletion.
+func (comp *Comparer) makesMove(e *incoming.Step, from, to []byte) (bool, error) {
+	change, err := e.Facts()
+	if err != nil {
+		return false, err
 	}
-	return s.HasRow(key)
+	if arrival := change.After(to); arrival != nil && arrival.Moves() {
+		return bytes.Equal(arrival.From, from), nil
+	}
+	return comp.Source.HasInserted(e, to)
+}
+
+// destinationOf returns the key of a row that is new under its key on the source. If the step has moved a row there that the target has
+// moved too, the columns of the key merge like cells. collides tells that both have changed one column, in which the source then wins.
+func (comp *Comparer) destinationOf(s *sqlcontract.Session, e *incoming.Step, arrival tablerow.Row) (key []byte, collides bool, err error) {
+	change, err := e.Facts()
+	moved := change.After(arrival.KeyThere)
+	if moved == nil || !moved.Moves() {
+		return arrival.Key, false, err
+	}
+	trail, err := comp.TrailOf(s, e, moved.From)
+	if !trail.IsMoved() {
+		return arrival.Key, false, err
+	}
+
+	departure := arrival
+	departure.Key = moved.From
+	departure, err = comp.withParents(s, e, departure, arrival.Merged, false)
+	if err != nil {
+		return nil, false, err
+	}
+	return mergeKeys(departure.Key, arrival.Key, trail.Key)
+}
+
+// mergeKeys merges two changes of a state key, column by column. In a collision it takes the cell of theirs.
+func mergeKeys(base, theirs, ours []byte) (merged []byte, collides bool, err error) {
+	var cells [3][]any
+	for i, key := range [][]byte{base, theirs, ours} {
+		if _, cells[i], err = tablerow.SplitKey(key); err != nil {
+			return nil, false, err
+		}
+	}
+
+	result := slices.Clone(cells[1])
+	for i := range result {
+		cell := cellmerge.Cell{Base: cells[0][i], Theirs: cells[1][i], Ours: cells[2][i]}
+		switch cellmerge.Decide(cell) {
+		case cellmerge.Arrives:
+		case cellmerge.Collides:
+			collides = true
+		default:
+			result[i] = cell.Ours
+		}
+	}
+	merged, err = tablerow.WithPrimaryKey(theirs, result)
+	return merged, collides, err
+}
+
+// withParents returns a row whose Key and Merged have some cells of the source, but refer to the keys that their parents have in the
+// session. isAfter tells that the cells are those after the step.
+func (comp *Comparer) withParents(s *sqlcontract.Session, e *incoming.Step, row tablerow.Row, cells []any, isAfter bool) (tablerow.Row, error) {
+	row.Merged = cells
+	if cells == nil || len(sqlcontract.ForeignKeys(row.Table)) == 0 {
+		return row, nil
+	}
+	references, err := tablerow.ReferencesOf(s, row)
+	if err != nil {
+		return row, err
+	}
+
+	for _, reference := range references {
+		trail, err := comp.TrailOf(s, e, reference.Parent)
+		if err != nil {
+			return row, err
+		}
+		if !trail.IsMoved() {
+			continue
+		}
+		isNewParent, err := e.BringsRow(reference.Parent)
+		if err != nil {
+			return row, err
+		}
+		if isAfter && isNewParent {
+			continue
+		}
+		if err := row.ReferTo(reference.Columns, trail.Key); err != nil {
+			return row, err
+		}
+	}
+	return row, nil
 }
 
 // contestMovedRows gives a conflict to the new key of each row that a step moves, if the target has deleted or moved that row. gone has the
@@ -89,71 +195,6 @@ func (comp *Comparer) contestMovedRows(e *incoming.Step, x *Effect, gone [][]byt
 	}
 }
 
-// followParents lets the source's states of a row refer to the keys that the target has given to its parents.
-func (comp *Comparer) followParents(s *sqlcontract.Session, e *incoming.Step, x *Effect, r *RowStates) error {
-	if len(sqlcontract.ForeignKeys(r.pair.Here)) == 0 {
-		return nil
-	}
-
-	before, after := r.Row(), r.Row()
-	before.Merged, after.Merged = r.Base, r.Theirs
-	if err := comp.redirectToMoved(s, e, &before); err != nil {
-		return err
-	}
-	if err := comp.redirectToMoved(s, e, &after); err != nil {
-		return err
-	}
-	r.Base, r.Theirs = before.Merged, after.Merged
-	if r.Base != nil || bytes.Equal(r.Key, after.Key) {
-		return nil
-	}
-
-	r.Key = after.Key
-	isMovedTwice, err := comp.isMovedByBoth(e, r.keyThere)
-	x.IsTangled = x.IsTangled || isMovedTwice
-	return err
-}
-
-// isMovedByBoth tells whether a step has moved a row to a key, and the target has moved that row too.
-func (comp *Comparer) isMovedByBoth(e *incoming.Step, key []byte) (bool, error) {
-	change, err := e.Facts()
-	row := change.After(key)
-	if row == nil || row.From == nil || row.IsIndirect() {
-		return false, err
-	}
-	moved, err := comp.Target.MovedUnseen(e.Block, row.From)
-	return moved != nil, err
-}
-
-// redirectToMoved changes the references in Key and Merged whose parents the target has moved.
-func (comp *Comparer) redirectToMoved(s *sqlcontract.Session, e *incoming.Step, child *tablerow.Row) error {
-	if child.Merged == nil {
-		return nil
-	}
-	references, err := tablerow.ReferencesOf(s, *child)
-	if err != nil {
-		return err
-	}
-
-	for _, reference := range references {
-		isTaken, err := s.HasRow(reference.Parent)
-		if err != nil {
-			return err
-		}
-		moved, err := comp.placeOnTarget(e, reference.Parent, isTaken)
-		if err != nil {
-			return err
-		}
-		if moved == nil || bytes.Equal(moved, reference.Parent) {
-			continue
-		}
-		if err := child.ReferTo(reference.Columns, moved); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // UpsertsMovedRow tells whether a step is an upsert that has updated a row which the target has moved. Its replay would insert a second one.
 func (comp *Comparer) UpsertsMovedRow(s *sqlcontract.Session, e *incoming.Step) (bool, error) {
 	if e.Class != incoming.AdHoc || !e.SQL().Upserts {
@@ -164,13 +205,4 @@ func (comp *Comparer) UpsertsMovedRow(s *sqlcontract.Session, e *incoming.Step) 
 		return false, err
 	}
 	return x.MissesMoved, nil
-}
-
-// placeOnTarget returns the key to which the target has moved the row that the author of a step knew under a key, or nil. isTaken tells
-// that the session has a row under the old key, which may be that very row.
-func (comp *Comparer) placeOnTarget(e *incoming.Step, key []byte, isTaken bool) ([]byte, error) {
-	if isTaken {
-		return comp.Target.FormerHolder(e.Block, key)
-	}
-	return comp.Target.MovedUnseen(e.Block, key)
 }

@@ -28,9 +28,6 @@ func (comp *Comparer) rekeyedRows(s *sqlcontract.Session, e *incoming.Step, x *E
 	comp.newKeys[e] = map[string][]byte{}
 	for _, row := range moved {
 		comp.newKeys[e][string(row.From)] = row.To
-		if row.IsIndirect() {
-			comp.cascadedKeys[string(row.To)] = comp.keyBeforeCascades(row.From)
-		}
 	}
 
 	k := rekeying{Comparer: comp, s: s, step: e, effect: x, change: change, replayed: replayed}
@@ -46,14 +43,6 @@ func (comp *Comparer) rekeyedRows(s *sqlcontract.Session, e *incoming.Step, x *E
 		}
 	}
 	return states, nil
-}
-
-// keyBeforeCascades returns the state key that a row of the source has had before it followed its parent to another key.
-func (comp *Comparer) keyBeforeCascades(key []byte) []byte {
-	if earlier := comp.cascadedKeys[string(key)]; earlier != nil {
-		return earlier
-	}
-	return key
 }
 
 // A rekeying reads the rows that one step moves.
@@ -83,7 +72,7 @@ func (k rekeying) join(moved []*facts.Row) (map[string]RowStates, error) {
 		case k.change.After(row.From) != nil, k.change.Before(row.To) != nil:
 			maps.Copy(sharing, own)
 			canShare = canShare && own != nil
-		case !tablerow.Same(arrival.Base, arrival.Ours):
+		case arrival.isMoved || !tablerow.Same(arrival.Base, arrival.Ours):
 			maps.Copy(states, own)
 		}
 	}
@@ -112,6 +101,7 @@ func (k rekeying) statesOfMove(row *facts.Row) (map[string]RowStates, error) {
 	}
 
 	new.Base, new.Ours, new.keyThere, new.isRekeyed = old.Base, old.Ours, old.keyThere, true
+	new.isMoved, old.isMoved = old.isMoved, false
 	if k.effect.Here == nil {
 		new.Result = nil
 	} else if !k.converted[string(old.Key)] {
@@ -152,7 +142,9 @@ func (k rekeying) canMove(row *facts.Row, old, new RowStates) (bool, error) {
 	if predecessor := k.change.Before(row.To); predecessor != nil {
 		isFree = predecessor.To != nil || tablerow.Same(new.Base, new.Ours)
 	}
-	if old.Ours == nil || old.isMoved || new.isMoved || !isFree || k.decided.Kept[string(old.Key)] {
+	sharesKeys := k.change.After(row.From) != nil || k.change.Before(row.To) != nil
+	isMovedTwice := new.keysCollide || sharesKeys && (old.isMoved || new.isMoved)
+	if old.Ours == nil || isMovedTwice || !isFree || k.decided.Kept[string(old.Key)] {
 		return false, nil
 	}
 	if isReplayed := k.effect.Here != nil; isReplayed {

@@ -19,7 +19,7 @@ import (
 
 // MergeRows merges the changes that a step made on the source with the rows of the target. here has the changes of its replay, or is nil.
 func (comp *Comparer) MergeRows(s *sqlcontract.Session, e *incoming.Step, here []sqlcontract.RowChange) (*Effect, error) {
-	x := &Effect{Here: here}
+	x := &Effect{Here: here, IsTranslated: here == nil}
 	if here != nil {
 		x.Replay = facts.OfLast(s)
 	}
@@ -140,7 +140,7 @@ func (comp *Comparer) mergeReturn(e *incoming.Step, r RowStates) (tablerow.Row, 
 // isReusedNumber tells whether a key has a number, and means another row on the target. A name that is used again means the same thing.
 func (comp *Comparer) isReusedNumber(e *incoming.Step, r RowStates) (bool, error) {
 	_, cells, err := tablerow.SplitKey(r.Key)
-	if err != nil || !slices.ContainsFunc(cells, tablerow.IsNumber) {
+	if err != nil || r.isMoved || !slices.ContainsFunc(cells, tablerow.IsNumber) {
 		return false, err
 	}
 	keyAtHead, err := comp.Target.KeyAtHead(r.Row())

@@ -1,6 +1,7 @@
 package effects
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
@@ -149,7 +150,9 @@ func (c *statementComparer) compareRow(r RowStates) error {
 	}
 	if !r.onSource {
 		c.Computes, c.Unlike, c.OtherRows, row.Theirs = true, true, true, r.Result
-		c.ReachesUnseen = c.ReachesUnseen || r.Ours != nil || !c.text.Upserts
+		written := cmp.Or(c.Replay.Before(r.Key), c.Replay.After(r.Key))
+		isIndirect := written != nil && written.IsIndirect()
+		c.ReachesUnseen = c.ReachesUnseen || !isIndirect && !c.formerKeys[string(r.Key)]
 	}
 	c.noteEmptyLookup(r)
 	c.noteAgreedCells(c.step, r)
@@ -211,7 +214,7 @@ func (c *statementComparer) skipsReplacedRow(r RowStates) (bool, error) {
 
 // noteStranger notes a row that the statement reaches only because it has the number of a deleted row, or of one that has never arrived.
 func (c *statementComparer) noteStranger(r RowStates) error {
-	if c.Stranger != nil || r.Ours == nil || !r.replayed || tablerow.Same(r.Base, r.Ours) || c.text.Sweeps() {
+	if c.Stranger != nil || r.isMoved || r.Ours == nil || !r.replayed || tablerow.Same(r.Base, r.Ours) || c.text.Sweeps() {
 		return nil
 	}
 	_, key, err := tablerow.SplitKey(r.Key)

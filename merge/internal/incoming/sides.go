@@ -38,9 +38,6 @@ func NewSides(terms model.Terms, past *history.Past, blocks *history.Blocks, rea
 func (s Sides) Offer(picks []model.Pick, positions []int) error {
 	if len(picks) > 0 {
 		s.Target.Source = cmp.Or(s.Target.Source, picks[len(picks)-1].Block)
-	}
-	// A source that contains the target's head has seen all its changes of keys, and the merge must give the source's rows.
-	if len(picks) > 0 && s.Terms.Contained.IsZero() {
 		s.Target.Oldest = cmp.Or(s.Target.Oldest, picks[0].Block)
 	}
 	return s.Source.addSteps(picks, positions)

@@ -1,6 +1,8 @@
 package incoming
 
 import (
+	"bytes"
+
 	"github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/merge/internal/facts"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
@@ -89,4 +91,19 @@ func (e *Step) ContractAfter(name string) (*sqlcontract.Contract, error) {
 		return nil, err
 	}
 	return versions[0].Contract(), nil
+}
+
+// BringsRow tells whether a step inserts a row under a key, or moves one there.
+func (e *Step) BringsRow(key []byte) (bool, error) {
+	change, err := e.Facts()
+	if err != nil {
+		return false, err
+	}
+	if row := change.After(key); row != nil {
+		return !bytes.Equal(row.From, key), nil
+	}
+
+	changes, err := e.Changes()
+	written := tablerow.ChangeOf(changes, key)
+	return written != nil && len(written.Old) == 0, err
 }

@@ -93,23 +93,27 @@ func (w *Work) WritersOf(key []byte) ([]*Step, error) {
 	return w.writers[string(key)], nil
 }
 
-// HasInsertedBefore tells whether the source has a row of its own under a key, from before a step.
-func (w *Work) HasInsertedBefore(e *Step, key []byte) (bool, error) {
+// HasInserted tells whether a key was free on the source, and has a row after a step.
+func (w *Work) HasInserted(e *Step, key []byte) (bool, error) {
 	writers, err := w.WritersOf(key)
 	if err != nil {
 		return false, err
 	}
+
 	has := false
-	for _, earlier := range writers {
-		if earlier.Index >= e.Index {
+	for i, writer := range writers {
+		if writer.Index > e.Index {
 			break
 		}
-		changes, err := earlier.Changes()
+		changes, err := writer.Changes()
 		if err != nil {
 			return false, err
 		}
 		change := tablerow.ChangeOf(changes, key)
-		has = len(change.New) > 0 && (has || len(change.Old) == 0)
+		if i == 0 && len(change.Old) > 0 {
+			break
+		}
+		has = len(change.New) > 0
 	}
 	return has, nil
 }

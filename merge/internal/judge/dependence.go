@@ -57,8 +57,8 @@ func (j *Judge) missMoves(e *incoming.Step) error {
 	return nil
 }
 
-// HandedOver adds a finding if an edit names a row by one of those keys, and tells whether it does.
-func (j *Judge) HandedOver(e *incoming.Step) (bool, error) {
+// HandedOver adds a finding if an edit names a row or a parent by one of those keys, and tells whether it does.
+func (j *Judge) HandedOver(s *sqlcontract.Session, e *incoming.Step) (bool, error) {
 	if len(j.Missed.HandedOver) == 0 || !e.EditsRows() || e.Sweeps() {
 		return false, nil
 	}
@@ -66,8 +66,16 @@ func (j *Judge) HandedOver(e *incoming.Step) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	for _, c := range changes {
-		if needed := j.Missed.HandedOver[string(c.Key)]; needed != nil && needed.Unit != e.Unit {
+	named, err := rowsMeantBy(s, changes)
+	if err != nil {
+		return false, err
+	}
+	for _, c := range changes { // an insertion names a key too
+		named = append(named, string(c.Key))
+	}
+
+	for _, key := range named {
+		if needed := j.Missed.HandedOver[key]; needed != nil && needed.Unit != e.Unit {
 			j.AddDependent(e, needed, "changes a row under its new key")
 			return true, nil
 		}

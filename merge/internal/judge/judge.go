@@ -102,7 +102,7 @@ func (j *Judge) Included(s *sqlcontract.Session, e *incoming.Step, here []sqlcon
 		return j.Arrive(s, e, &effects.Effect{Here: here})
 	}
 
-	if isDependent, err := j.HandedOver(e); err != nil || isDependent {
+	if isDependent, err := j.HandedOver(s, e); err != nil || isDependent {
 		return err
 	}
 
@@ -276,8 +276,10 @@ func (j *Judge) Arrive(s *sqlcontract.Session, e *incoming.Step, x *effects.Effe
 	if err := j.judgeCopies(s, e, x.Here); err != nil {
 		return err
 	}
-	if err := j.judgeRenamed(s, e, x.Here); err != nil {
-		return err
+	if !x.IsTranslated {
+		if err := j.judgeRenamed(s, e, x.Here); err != nil {
+			return err
+		}
 	}
 	if err := j.judgeUniqueParents(s, e, x.Here); err != nil {
 		return err

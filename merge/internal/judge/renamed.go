@@ -1,11 +1,12 @@
 package judge
 
 import (
-	"bytes"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/merge/internal/facts"
 	"github.com/aergo-git/aergo-git/merge/internal/finding"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
+	"github.com/aergo-git/aergo-git/merge/internal/lineage"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -24,89 +25,9 @@ func (j *Judge) judgeRenamed(s *sqlcontract.Session, e *incoming.Step, here []sq
 	return err
 }
 
-// FindRenamed returns a finding if a step changes a row, or gives it a child, only because that row has the former key of another one.
-func (j *Judge) FindRenamed(s *sqlcontract.Session, e *incoming.Step, here []sqlcontract.RowChange) (f finding.Finding, isFound bool, err error) {
-	if !e.EditsRows() || e.Sweeps() {
-		return f, false, nil
-	}
-	reached, err := rowsMeantBy(s, here)
-	if err != nil {
-		return f, false, err
-	}
-
-	for _, key := range reached {
-		moved, err := j.Target.FormerHolderOfName(e.Block, []byte(key))
-		if err != nil {
-			return f, false, err
-		}
-		if moved == nil {
-			continue
-		}
-		meant, err := j.rowsMeantOnSource(s, e)
-		if err != nil {
-			return f, false, err
-		}
-		byOldKey, err := rowsMeantAlike(s, e, here)
-		if err != nil {
-			return f, false, err
-		}
-		findsItsOwn := slices.Contains(reached, string(moved)) && !slices.Contains(meant, string(moved)) && !slices.Contains(byOldKey, key)
-		if slices.Contains(meant, key) && !findsItsOwn {
-			f, err = j.renamedFinding([]byte(key), moved)
-			return f, err == nil, err
-		}
-	}
-	return f, false, nil
-}
-
 // TangledFinding is the finding about a step with effect.IsTangled.
 func (j *Judge) TangledFinding() finding.Finding {
 	return finding.Finding{Kind: model.Misplaced, Text: "gives rows one another's keys, but " + j.Terms.Target + " has changed, moved or deleted one of them"}
-}
-
-// noteRenamed rules out a merge by cell if an excluded step means a row whose former key another row has now. Restating finds the conflict.
-func (j *Judge) noteRenamed(s *sqlcontract.Session, e *incoming.Step) error {
-	if !j.SuitsMergeByCell() || !e.EditsRows() {
-		return nil
-	}
-	meant, err := j.rowsMeantOnSource(s, e)
-	if err != nil {
-		return err
-	}
-
-	for _, key := range meant {
-		moved, err := j.Target.FormerHolderOfName(e.Block, []byte(key))
-		if err != nil {
-			return err
-		}
-		j.traits.ReusesKey = j.traits.ReusesKey || moved != nil
-	}
-	return nil
-}
-
-func (j *Judge) renamedFinding(old, new []byte) (finding.Finding, error) {
-	table, oldCells, err := tablerow.SplitKey(old)
-	if err != nil {
-		return finding.Finding{}, err
-	}
-	_, newCells, err := tablerow.SplitKey(new)
-	if err != nil {
-		return finding.Finding{}, err
-	}
-	text := "means the row of " + table + " whose key " + j.Terms.Target + " has changed to " + tablerow.KeyText(newCells) +
-		", but would reach the new row with the key " + tablerow.KeyText(oldCells)
-	if bytes.Equal(old, new) {
-		text = "means a row of " + table + " that " + j.Terms.Target + " has deleted, but would reach the row that now has the key " + tablerow.KeyText(oldCells)
-	}
-	return finding.Finding{Kind: model.Misplaced, Text: text}, nil
-}
-
-func (j *Judge) rowsMeantOnSource(s *sqlcontract.Session, e *incoming.Step) ([]string, error) {
-	there, err := e.Changes()
-	if err != nil {
-		return nil, err
-	}
-	return rowsMeantBy(s, there)
 }
 
 // rowsMeantAlike is rowsMeantBy for the changes of a replay that are the same as on the source.
@@ -137,4 +58,142 @@ func rowsMeantBy(s *sqlcontract.Session, changes []sqlcontract.RowChange) ([]str
 	}
 	slices.Sort(keys)
 	return slices.Compact(keys), nil
+}
+
+// A displacedRow is a row that a step means by a key which it no longer has in the session.
+type displacedRow struct {
+	key []byte // on the source
+	lineage.Trail
+}
+
+// displacedRows returns the displaced rows that the statements of a step update, delete or give a child.
+func (j *Judge) displacedRows(s *sqlcontract.Session, e *incoming.Step) (rows []displacedRow, err error) {
+	if !e.EditsRows() || e.Sweeps() {
+		return nil, nil
+	}
+	there, err := e.Changes()
+	if err != nil {
+		return nil, err
+	}
+	meant, err := rowsMeantBy(s, there)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, key := range meant {
+		trail, err := j.comparer.TrailOf(s, e, []byte(key))
+		if err != nil {
+			return nil, err
+		}
+		if trail.Key != nil {
+			rows = append(rows, displacedRow{[]byte(key), trail})
+		}
+	}
+	return rows, nil
+}
+
+// UsesTakenKey tells whether a step means a displaced row, whose key another row has now.
+func (j *Judge) UsesTakenKey(s *sqlcontract.Session, e *incoming.Step) (bool, error) {
+	_, isFound, err := j.findTaken(s, e, func(displacedRow) bool { return true })
+	return isFound, err
+}
+
+// FindUnreachable returns a finding if a step means a row whose key another row has now, and cannot follow it. That row is deleted, or its
+// new key is only a guess.
+func (j *Judge) FindUnreachable(s *sqlcontract.Session, e *incoming.Step) (f finding.Finding, isFound bool, err error) {
+	change, err := e.Facts()
+	if err != nil {
+		return f, false, err
+	}
+	isUnreachable := func(row displacedRow) bool {
+		return (row.Deletion != nil || row.IsGuess) && !facts.OnlyFollows(change, row.key)
+	}
+	return j.findTaken(s, e, isUnreachable)
+}
+
+// findTaken returns the finding about the first of some displaced rows whose key another row has.
+func (j *Judge) findTaken(s *sqlcontract.Session, e *incoming.Step, selects func(displacedRow) bool) (f finding.Finding, isFound bool, err error) {
+	displaced, err := j.displacedRows(s, e)
+	if err != nil {
+		return f, false, err
+	}
+	for _, row := range displaced {
+		isTaken, err := s.HasRow(row.key)
+		if err != nil {
+			return f, false, err
+		}
+		if isTaken && selects(row) {
+			f, err = j.renamedFinding(row)
+			return f, err == nil, err
+		}
+	}
+	return f, false, nil
+}
+
+// FindRenamed returns a finding if the replay of a step changes a row, or gives it a child, only because that row has the former key of
+// another one. here has the changes of the replay.
+func (j *Judge) FindRenamed(s *sqlcontract.Session, e *incoming.Step, here []sqlcontract.RowChange) (f finding.Finding, isFound bool, err error) {
+	displaced, err := j.displacedRows(s, e)
+	if len(displaced) == 0 {
+		return f, false, err
+	}
+	there, err := e.Changes()
+	if err != nil {
+		return f, false, err
+	}
+	reached, err := rowsMeantBy(s, here)
+	if err != nil {
+		return f, false, err
+	}
+	meant, err := rowsMeantBy(s, there)
+	if err != nil {
+		return f, false, err
+	}
+	byOldKey, err := rowsMeantAlike(s, e, here)
+	if err != nil {
+		return f, false, err
+	}
+
+	for _, row := range displaced {
+		findsItsOwn := row.IsMoved() && has(reached, row.Key) && !has(meant, row.Key) && !has(byOldKey, row.key)
+		if has(reached, row.key) && !findsItsOwn {
+			f, err = j.renamedFinding(row)
+			return f, err == nil, err
+		}
+	}
+	return f, false, nil
+}
+
+// has tells whether a result of rowsMeantBy has a key.
+func has(sorted []string, key []byte) bool {
+	_, isFound := slices.BinarySearch(sorted, string(key))
+	return isFound
+}
+
+// noteRenamed rules out a merge by cell if an excluded step uses a taken key. Restating follows the row.
+func (j *Judge) noteRenamed(s *sqlcontract.Session, e *incoming.Step) error {
+	if !j.SuitsMergeByCell() {
+		return nil
+	}
+	usesTakenKey, err := j.UsesTakenKey(s, e)
+	j.traits.ReusesKey = j.traits.ReusesKey || usesTakenKey
+	return err
+}
+
+func (j *Judge) renamedFinding(row displacedRow) (finding.Finding, error) {
+	table, oldCells, err := tablerow.SplitKey(row.key)
+	if err != nil {
+		return finding.Finding{}, err
+	}
+	_, newCells, err := tablerow.SplitKey(row.Key)
+	if err != nil {
+		return finding.Finding{}, err
+	}
+
+	text := "means the row of " + table + " whose key " + j.Terms.Target + " has changed to " + tablerow.KeyText(newCells) +
+		", but would reach the new row with the key " + tablerow.KeyText(oldCells)
+	if row.Deletion != nil {
+		text = "means a row of " + table + " that " + j.Terms.Target + " has deleted, but would reach the row that now has the key " + tablerow.KeyText(oldCells)
+	}
+	return finding.Finding{Kind: model.Misplaced, Text: text}, nil
 }

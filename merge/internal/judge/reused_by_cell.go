@@ -50,11 +50,11 @@ func (j *Judge) reusedOn(side, other objectstore.Hash, keys [][]byte) ([]finding
 			return nil, err
 		}
 		work := j.files.HistoryOf(side, other).Line
-		moved, err := work.FormerHolderOfName(other, key)
+		trail, err := work.TrailSince(other, key)
 		if err != nil {
 			return nil, err
 		}
-		if moved == nil && !slices.ContainsFunc(cells, tablerow.IsNumber) {
+		if trail.Key == nil && !slices.ContainsFunc(cells, tablerow.IsNumber) {
 			continue
 		}
 		isReused, err := work.IsReused(other, key)

@@ -93,7 +93,7 @@ func (w *Side) originsOnSource() (columnLinks, error) {
 	if w.origins != nil || w.Source.IsZero() {
 		return w.origins, nil
 	}
-	source := w.Against(w.Source, w.Past.Target)
+	source := w.otherSide()
 	if err := source.readStatements(); err != nil {
 		return nil, err
 	}

@@ -3,6 +3,7 @@ package lineage
 import (
 	"bytes"
 	"maps"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
@@ -76,21 +77,6 @@ func (w *Side) SettledOnSource() (SettledRows, error) {
 		return nil, err
 	}
 	return settled, w.followRebuilds(settled)
-}
-
-// followMoves adds the keys to which the source has moved settled rows. A choice belongs to its row, whatever key that gets.
-func (w *Side) followMoves(settled SettledRows) error {
-	onSource := w.Against(w.Source, w.Past.Target)
-	for key, by := range maps.Clone(settled) {
-		moved, err := onSource.MovedTo([]byte(key))
-		if err != nil {
-			return err
-		}
-		if _, isSettled := settled[string(moved)]; moved != nil && !isSettled {
-			settled[string(moved)] = by
-		}
-	}
-	return nil
 }
 
 // keepLeftOut removes the rows of the edits that the source has left out, because the target keeps these. A row stays settled if the choice
@@ -335,4 +321,30 @@ func (w *Side) HasDeleted(row tablerow.Row, present []any) (bool, error) {
 	}
 	deleted, err := tablerow.Decode(row.Table, writes[0].Old)
 	return tablerow.Same(deleted, row.Theirs), tablerow.IgnoreUnreadable(err)
+}
+
+// followMoves adds the other keys that settled rows have had on both sides. A choice belongs to its row, whatever key that gets.
+func (w *Side) followMoves(settled SettledRows) error {
+	if len(settled) == 0 {
+		return nil
+	}
+	source := w.otherSide()
+	if err := source.readMoves(); err != nil {
+		return err
+	}
+	if err := w.readMoves(); err != nil {
+		return err
+	}
+
+	keys := slices.Sorted(maps.Keys(settled))
+	for i := 0; i < len(keys); i++ { // the new keys join the list
+		key := []byte(keys[i])
+		for _, other := range slices.Concat(source.moves.Neighbours(key), w.moves.Neighbours(key)) {
+			if _, isSettled := settled[string(other)]; !isSettled {
+				settled[string(other)] = settled[keys[i]]
+				keys = append(keys, string(other))
+			}
+		}
+	}
+	return nil
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// An Side is what the target of a merge has done that the source has not seen. It reads the history only when it is asked.
+// A Side is what the target of a merge has done that the source has not seen. It reads the history only when it is asked.
 type Side struct {
 	Past   *history.Past
 	Blocks *history.Blocks
@@ -29,7 +29,9 @@ type Side struct {
 	statements  map[string]bool                         // the texts of its ad-hoc statements; nil until they are read
 	copies      columnLinks                             // the columns into which it has copied a column
 	origins     columnLinks                             // cache of originsOnSource
-	moves       *movedRows                              // nil until they are read
+	moves       *sideMoves                              // nil until they are read
+	seenMoves   map[[2]objectstore.Hash]bool            // by a transaction and a block, whether that block has its change
+	other       *Side                                   // cache of otherSide
 	probes      int                                     // the number of rows about which mayHaveMoved has asked the index
 	bases       map[objectstore.Hash][2]*prolly.Map     // the last result of states
 	writes      map[objectstore.Hash]map[string][]Write // cache of WritesIn
@@ -48,6 +50,7 @@ type Side struct {
 func NewSide(past *history.Past, blocks *history.Blocks, facts *facts.Reader, source objectstore.Hash, isPick bool) *Side {
 	return &Side{
 		Past: past, Blocks: blocks, facts: facts, Source: source, isPick: isPick,
+		seenMoves: map[[2]objectstore.Hash]bool{},
 		notReused: map[string]objectstore.Hash{}, formerValues: map[referredColumns]formerValues{}, hasUnseen: map[seenColumn]bool{},
 	}
 }

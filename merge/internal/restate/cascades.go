@@ -153,7 +153,7 @@ func (r *Restater) returnChildren(e *incoming.Step, x *effects.Effect) error {
 			continue
 		}
 		r.returned.Add(row)
-		if err := r.noteDeletedWith(row); err != nil {
+		if err := r.noteDeletedWith(e, row); err != nil {
 			return err
 		}
 	}
@@ -177,12 +177,59 @@ func (r *Restater) returnChildren(e *incoming.Step, x *effects.Effect) error {
 }
 
 // noteDeletedWith adds the rows to r.casualties that the target has deleted in one transaction with a row, and that the source has not deleted.
-func (r *Restater) noteDeletedWith(parent tablerow.Row) error {
+func (r *Restater) noteDeletedWith(e *incoming.Step, parent tablerow.Row) error {
 	if isParent, err := r.mayHaveChildren(parent); err != nil || !isParent {
 		return err
 	}
-	deletion, err := r.Target.LastWrite(r.Past.Target, parent.Key, func(lineage.Write) bool { return true })
-	if deletion == nil || len(deletion.New) > 0 || r.readDeletions[deletion.Id] {
+	deletion, err := r.deletionOf(e, parent.Key)
+	if deletion == nil {
+		return err
+	}
+	if err := r.readCasualties(*deletion); err != nil {
+		return err
+	}
+	return r.referToReturned(parent, deletion.Key)
+}
+
+// deletionOf returns the write with which the target has deleted the row that a step knows under a key, or nil.
+func (r *Restater) deletionOf(e *incoming.Step, key []byte) (*lineage.Write, error) {
+	trail, err := r.Target.TrailOf(e.ID, e.Block, key)
+	if err != nil || trail.Key != nil {
+		return trail.Deletion, err
+	}
+	last, err := r.Target.LastWrite(r.Past.Target, key, func(lineage.Write) bool { return true })
+	if last == nil || len(last.New) > 0 {
+		return nil, err
+	}
+	return last, nil
+}
+
+// referToReturned points the casualties at a parent that comes back under another key than it had when it was deleted.
+func (r *Restater) referToReturned(parent tablerow.Row, deletedAs []byte) error {
+	if bytes.Equal(parent.Key, deletedAs) {
+		return nil
+	}
+	for i := range r.casualties {
+		child := &r.casualties[i]
+		references, err := tablerow.ReferencesOf(r.s, *child)
+		if err != nil {
+			return err
+		}
+		for _, reference := range references {
+			if !bytes.Equal(reference.Parent, deletedAs) {
+				continue
+			}
+			if err := child.ReferTo(reference.Columns, parent.Key); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// readCasualties is noteDeletedWith for the transaction of a deletion. It reads each transaction once.
+func (r *Restater) readCasualties(deletion lineage.Write) (err error) {
+	if r.readDeletions[deletion.Id] {
 		return err
 	}
 	r.readDeletions[deletion.Id] = true
@@ -257,6 +304,14 @@ func (r *Restater) casualty(state objectstore.Hash, c sqlcontract.RowChange) (ta
 	}
 	r.unconverted[string(c.Key)] = !isConverted
 	row.Theirs, err = r.Target.RowOnSource(row)
+	if err != nil || row.Theirs != nil {
+		return row, err
+	}
+
+	isMoved, err := r.Target.IsMovedOnSource(c.Key)
+	if isMoved {
+		row.Theirs = row.Merged
+	}
 	return row, err
 }
 

@@ -53,20 +53,27 @@ func (r *Restater) movesToChosenKeys(e *incoming.Step) ([]*facts.Row, error) {
 	return change.Moved(), err
 }
 
-// joinChosenMoves lets a row take the target's cells along, if choices delete it under one key and bring it under another.
+// joinChosenMoves treats the two halves of a move alike. If choices delete a row under one key and bring it under another, it takes the
+// target's cells along. If another row keeps the new key, it stays under the old one.
 func (r *Restater) joinChosenMoves(e *incoming.Step, rows []tablerow.Row) {
-	leaving := map[string]tablerow.Row{} // by the new key on the source
-	for _, row := range rows {
+	leaving := map[string]*tablerow.Row{} // by the new key on the source
+	for i, row := range rows {
 		to := r.Comparer.NewKeyOf(e, row.KeyThere)
 		if to != nil && row.Base != nil && row.Ours != nil && row.Merged == nil {
-			leaving[string(to)] = row
+			leaving[string(to)] = &rows[i]
 		}
 	}
 
 	for i := range rows {
 		row := &rows[i]
 		old, arrives := leaving[string(row.KeyThere)]
-		if !arrives || row.Ours != nil || row.Merged == nil {
+		if !arrives || row.Merged == nil {
+			continue
+		}
+		if row.Ours != nil {
+			if isRejected := len(row.Conflicts) > 0 && tablerow.Same(row.Merged, row.Ours); isRejected {
+				old.Merged = old.Ours
+			}
 			continue
 		}
 		row.Merged = slices.Clone(row.Merged)
@@ -82,9 +89,14 @@ func (r *Restater) joinChosenMoves(e *incoming.Step, rows []tablerow.Row) {
 // followsMoves tells whether a statement that misses moved rows is restated by its changes on the source, under the new keys. That needs no
 // choice if it would do the same with these keys: it reaches no other row, and reads no value that the target has changed.
 func (r *Restater) followsMoves(e *incoming.Step, replay *effects.Effect) (bool, error) {
-	if !replay.MissesMoved || r.accepts[e.Unit] {
-		return replay.MissesMoved, nil
+	_, reachesOtherRow, err := r.Judge.FindRenamed(r.s, e, replay.Here)
+	if err != nil || !replay.MissesMoved && !reachesOtherRow {
+		return false, err
 	}
+	if r.accepts[e.Unit] {
+		return true, nil
+	}
+
 	text := e.SQL()
 	if replay.ReachesUnseen || replay.IsTangled || text.Queries || text.Calls || text.HasSource() || e.Unit.Migrates() {
 		return false, nil

@@ -1,6 +1,7 @@
 package restate
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 
@@ -79,8 +80,8 @@ func (r *Restater) deletedParent(e *incoming.Step, key []byte, isAccepted bool) 
 		return tablerow.Row{}, err
 	}
 
-	deletion, err := r.Target.LastWrite(r.Past.Target, key, func(lineage.Write) bool { return true })
-	if deletion == nil || len(deletion.New) > 0 {
+	deletion, err := r.deletionOf(e, key)
+	if deletion == nil || !bytes.Equal(deletion.Key, key) {
 		return tablerow.Row{}, err
 	}
 	row, err := r.asDeleted(e, *deletion)

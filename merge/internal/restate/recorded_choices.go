@@ -14,12 +14,13 @@ import (
 // stepChoices describes the choices about the rows of one step.
 type stepChoices struct {
 	rows        []uint32 // see claims.Choices; nil if one of them is not among the step's changes
+	isMade      bool     // there is a choice
 	hasWholeRow bool     // such a choice also decides about parents and children
 }
 
 // noteChoices notes in a step which of its merged rows have a choice.
 func (r *Restater) noteChoices(e *incoming.Step, rows []tablerow.Row) error {
-	var chosen stepChoices
+	chosen := stepChoices{isMade: true}
 	delete(r.stepChoices, e)
 	isChosen := map[string]bool{}
 	for _, row := range rows {
@@ -52,8 +53,10 @@ func (r *Restater) noteChoices(e *incoming.Step, rows []tablerow.Row) error {
 func RecordChoices(record *branch.MergeRecord, steps []Step) (err error) {
 	choices := claims.Choices{}
 	for i, step := range steps {
-		isComplete := step.Included || step.Exclusion() == verdict.RestatedWithChoicesText && !step.choices.hasWholeRow
-		if isComplete && len(step.choices.rows) > 0 {
+		switch {
+		case step.Included && step.choices.isMade:
+			choices[uint64(i)] = append([]uint32{}, step.choices.rows...)
+		case step.Exclusion() == verdict.RestatedWithChoicesText && !step.choices.hasWholeRow && len(step.choices.rows) > 0:
 			choices[uint64(i)] = step.choices.rows
 		}
 	}

@@ -31,7 +31,11 @@ func (r *Restater) try(e *incoming.Step) (o model.Outcome, held []sqlcontract.Ro
 	if r.unconvertedDefault[e], err = r.Pairs.MissesConversion(r.s, e); err != nil {
 		return o, nil, err
 	}
-	isDecided := r.unconvertedDefault[e] || r.Comparer.Redirects(e, there) || r.concerns(there) || e.MayBringBack(there)
+	usesTakenKey, err := r.Judge.UsesTakenKey(r.s, e)
+	if err != nil {
+		return o, nil, err
+	}
+	isDecided := usesTakenKey || r.unconvertedDefault[e] || r.Comparer.Redirects(e, there) || r.concerns(there) || e.MayBringBack(there)
 	isRevoked, err := r.Comparer.HasRevokedDeletion(r.s, e)
 	if err != nil {
 		return o, nil, err

@@ -204,7 +204,7 @@ func (r *Restater) bring(e *incoming.Step) error {
 	if r.Decided.Corrected[e] != nil {
 		return r.bringCorrection(e)
 	}
-	isDependent, err := r.Judge.HandedOver(e)
+	isDependent, err := r.Judge.HandedOver(r.s, e)
 	if err != nil {
 		return err
 	}

@@ -45,9 +45,11 @@ func (r *Restater) restateRows(e *incoming.Step, x *effects.Effect, text string)
 	if err := r.noteChoices(e, x.Rows); err != nil {
 		return err
 	}
+	ownRows := len(x.Rows)
 	if err := r.returnParents(e, x, r.accepts[e.Unit]); err != nil {
 		return err
 	}
+	settled.chosen = settled.chosen || len(x.Rows) > ownRows // a parent returns only by choice
 	if err := r.resetTotals(e, x.Rows); err != nil {
 		return err
 	}
@@ -98,40 +100,18 @@ func (r *Restater) restateRows(e *incoming.Step, x *effects.Effect, text string)
 	return r.Judge.Miss(r.s, e, result.failure)
 }
 
-// changesUnderOwnKeys returns the changes of a replay. For a step that is restated without one, it returns its updates on the source whose
-// rows have not followed a move.
-func changesUnderOwnKeys(e *incoming.Step, x *effects.Effect) ([]sqlcontract.RowChange, error) {
-	if x.Here != nil || e.Class != incoming.AdHoc {
-		return x.Here, nil
-	}
-	there, err := e.Changes()
-	if err != nil {
-		return nil, err
-	}
-
-	var updates []sqlcontract.RowChange
-	for _, row := range x.Rows {
-		change := tablerow.ChangeOf(there, row.Key)
-		if change != nil && row.Base != nil && row.Theirs != nil && row.Ours != nil {
-			updates = append(updates, *change)
-		}
-	}
-	return updates, nil
-}
-
 // findUnitConflict returns a finding if no choice about single cells or rows can bring a step.
 func (r *Restater) findUnitConflict(e *incoming.Step, x *effects.Effect) (f finding.Finding, isFound bool, err error) {
 	if x.IsTangled {
 		return r.Judge.TangledFinding(), true, nil
 	}
-	if !r.accepts[e.Unit] {
-		reached, err := changesUnderOwnKeys(e, x)
-		if err != nil {
-			return f, false, err
-		}
-		if f, isFound, err = r.Judge.FindRenamed(r.s, e, reached); isFound || err != nil {
-			return f, isFound, err
-		}
+	if x.IsTranslated {
+		f, isFound, err = r.Judge.FindUnreachable(r.s, e)
+	} else if !r.accepts[e.Unit] {
+		f, isFound, err = r.Judge.FindRenamed(r.s, e, x.Here)
+	}
+	if isFound || err != nil {
+		return f, isFound, err
 	}
 	if f, isFound, err = r.findLostDifference(e, x); isFound || err != nil {
 		return f, isFound, err

@@ -249,6 +249,9 @@ func (r *Restater) signAgain(e *incoming.Step, receipt sqlcontract.Receipt) (don
 	r.markCopied(x)
 	if len(x.Troubled) > 0 || r.concerns(there) && !text.Calls {
 		r.deferOtherRows(e, x, there)
+		if _, reachesOtherRow, err := r.Judge.FindRenamed(r.s, e, here); err != nil || reachesOtherRow {
+			return false, err
+		}
 		x.Here = nil // the step itself cannot run
 		return true, r.restateRows(e, x, verdict.RestatedText)
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/merge/internal/apply"
 	"github.com/aergo-git/aergo-git/merge/internal/effects"
@@ -345,6 +346,14 @@ func (r *Restater) logOfSource(e *incoming.Step, x *effects.Effect, change *fact
 		}
 		if key != nil {
 			log.Keys[string(key)] = row.Key
+		}
+	}
+
+	// A row that only triggers have written has no merged change, and must not take that of a row which has its key here.
+	isMerged := slicesx.Set(slicesx.Map(x.Rows, func(row tablerow.Row) string { return string(row.Key) }))
+	for _, row := range change.Rows {
+		if log.Keys[string(row.Key())] == nil && isMerged[string(row.Key())] {
+			delete(log.Tables, row)
 		}
 	}
 	return log, nil

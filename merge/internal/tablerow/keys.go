@@ -87,3 +87,12 @@ func PrimaryKeyText(key []byte) string {
 	_, cells, _ := SplitKey(key)
 	return KeyText(cells)
 }
+
+// WithPrimaryKey returns the state key of another row in the table of a state key.
+func WithPrimaryKey(key []byte, primary []any) ([]byte, error) {
+	contract, table, _, err := sqlcontract.RowKey(key)
+	if err != nil {
+		return nil, err
+	}
+	return wire.AppendKey(nil, append([]any{contract, table}, primary...)...)
+}

@@ -117,12 +117,8 @@ func (r *Row) ReferTo(columns []string, parent []byte) error {
 		}
 	}
 
-	prefix, err := Prefix(r.Contract, r.Table)
-	if err != nil {
-		return err
-	}
 	r.Merged = cells[len(key):]
-	r.Key, err = wire.AppendKey(prefix, cells[:len(key)]...)
+	r.Key, err = WithPrimaryKey(r.Key, cells[:len(key)])
 	return err
 }
 
