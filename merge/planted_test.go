@@ -17,7 +17,7 @@ import (
 var plantedBugs = []struct{ file, function, returns string }{
 	{"internal/effects/statement.go", "judgeCell", "cellmerge.Recomputed, nil"},
 	{"internal/restate/writes.go", "logsOf", "nil, nil"},
-	{"internal/effects/moved.go", "followMove", "nil"},
+	{"internal/effects/moved.go", "translate", "nil"},
 	{"internal/history/restated.go", "HasChangeOf", "false, nil"},
 	{"internal/tablerow/conflict.go", "ApplyChoice", ""},
 	{"compact.go", "change", "nil"},
