@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
-	"github.com/aergo-git/aergo-git/internal/engine/statement"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/merge/internal/verdict"
@@ -113,7 +113,7 @@ type editedCell struct {
 // copied says from where a reader takes its values.
 type copied struct {
 	contract, table string
-	text            *statement.Text
+	text            *sqltype.Usage
 }
 
 func newWaitingWork(account objectstore.Account) *waitingWork {
@@ -234,7 +234,7 @@ func (g *Guard) addNeedsOfCall(needed stepSet, s *sqlcontract.Session, e *incomi
 	for d := range destroyed {
 		w.addCopiersOf(needed, d)
 	}
-	if e.Class == incoming.AdHoc && e.SQL().HasSource() && len(written) > 0 {
+	if e.Class == incoming.AdHoc && e.SQL().HasSource && len(written) > 0 {
 		w.addWritersOfSource(needed, e.Contract(), e.SQL())
 	}
 	return nil
@@ -250,7 +250,7 @@ func (w *waitingWork) addWritersOfRow(needed stepSet, c tablerow.Change, e *inco
 }
 
 // addWritersOfSource adds the steps that have written, in any row, the columns from which statements compute.
-func (w *waitingWork) addWritersOfSource(needed stepSet, contract string, text *statement.Text) {
+func (w *waitingWork) addWritersOfSource(needed stepSet, contract string, text *sqltype.Usage) {
 	for name, steps := range w.columnWriters {
 		if name.Contract == contract && text.Mentions(name.Table) && text.DerivesFrom(name.Column) {
 			needed.add(steps...)

@@ -8,7 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
-	sqlstatement "github.com/aergo-git/aergo-git/internal/engine/statement"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -87,7 +87,7 @@ func (t *Transaction) textWithRowLocks(r *Repository, p part, how attempt) (call
 
 // reliesOnLocks reports whether the client may have computed a value of the call from rows that it had locked. The locks of a clone hold
 // back no other replica.
-func (c Call) reliesOnLocks() bool { return c.lockedReads && sqlstatement.Parse(c.Action).AssignsAny() }
+func (c Call) reliesOnLocks() bool { return c.lockedReads && sqltype.UsageOf(c.Action).AssignsAny() }
 
 // isCheaperAsRows reports whether the statements have done much more work than writing their rows takes. They then run only once.
 func (p part) isCheaperAsRows() bool {

@@ -8,7 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/client"
-	"github.com/aergo-git/aergo-git/internal/engine/statement"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -345,7 +345,7 @@ func (h *lostHistory) leaveOutDependents(verdicts []ledger.Verdict) (found bool)
 		if !isIncomplete[unit{header.Account, header.Created}] && !lacksCopy[header.Contract] {
 			continue
 		}
-		if sqlcontract.IsTyped(header.Action) && statement.Parse(header.Action).CopiesValues() {
+		if sqlcontract.IsTyped(header.Action) && sqltype.UsageOf(header.Action).CopiesValues() {
 			lacksCopy[header.Contract] = true
 		}
 		if v.Included && !h.uncopied[v.Transaction] {

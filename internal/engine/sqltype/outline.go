@@ -95,12 +95,12 @@ func (p *parser) steps() (list []*statement, passed []*expr) {
 			s := &statement{}
 			p.call(s)
 			passed = append(passed, s.target.args...)
-			list = append(list, selecting(s.target.args...))
+			list = append(list, passing(s))
 		case p.seesQuery(), slices.ContainsFunc([]string{"CALL", "INSERT", "REPLACE", "UPDATE", "DELETE"}, func(w string) bool { return p.sees(w) && !p.sees(w, "(") }):
 			s := p.statement()
 			if s.target != nil && s.target.called {
 				passed = append(passed, s.target.args...)
-				s = selecting(s.target.args...)
+				s = passing(s)
 			}
 			list = append(list, s)
 		default:
@@ -205,4 +205,11 @@ func (b *binder) outlineStar(x *item, in *scope) {
 			}
 		}
 	}
+}
+
+// passing returns the query that stands for a CALL or an EMIT.
+func passing(call *statement) *statement {
+	s := selecting(call.target.args...)
+	s.passes = true
+	return s
 }

@@ -17,10 +17,10 @@ func (p *parser) statement() *statement {
 	case p.accept("CALL"):
 		p.call(s)
 	case p.accept("REPLACE"):
-		s.resolvesConflicts = true
+		s.resolvesConflicts, s.replaces = true, true
 		p.insert(s)
 	case p.accept("INSERT"):
-		s.resolvesConflicts = p.sees("OR")
+		s.resolvesConflicts, s.replaces = p.sees("OR"), p.sees("OR", "REPLACE")
 		p.insert(s)
 	case p.accept("UPDATE"):
 		s.resolvesConflicts = p.sees("OR")
@@ -162,7 +162,7 @@ func (p *parser) insert(s *statement) {
 		s.query = p.query()
 	}
 	for p.accept("ON", "CONFLICT") {
-		s.resolvesConflicts = true
+		s.resolvesConflicts, s.upserts = true, true
 		if start := p.offset(); p.accept("(") {
 			s.conflicts = append(s.conflicts, p.ordering()...)
 			p.expect(")")

@@ -164,6 +164,9 @@ type statement struct {
 	returning  []*item
 
 	resolvesConflicts bool // it has REPLACE, OR or ON CONFLICT
+	replaces          bool // it is REPLACE or INSERT OR REPLACE
+	upserts           bool // it has ON CONFLICT
+	passes            bool // it stands for a CALL or an EMIT, and its query has their arguments
 }
 
 // trigger is a CREATE TRIGGER.

@@ -48,7 +48,7 @@ func tableElements(createTable string) [][]string {
 	return append(elements, current)
 }
 
-// HasWord is Text.Mentions for SQL of any kind, such as a declaration.
+// HasWord tells whether a name appears anywhere in a declaration.
 func HasWord(sql, name string) bool {
 	name = aergosql.Fold(name)
 	return slices.ContainsFunc(wordsOf(sql), func(w word) bool { return w.text == name })

@@ -4,13 +4,17 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 )
 
 // A Migration is a MIGRATION block of a contract.
 type Migration struct {
-	*Text
+	*sqltype.Usage
 	From int
 	SQL  string // of its statements
+
+	words words
 }
 
 // Migrations returns the MIGRATION blocks of a contract's source.
@@ -46,7 +50,7 @@ func cutMigrations(source string) (rest []string, list []Migration) {
 			end++
 		}
 		sql := source[s[head-1].end:s[end].start]
-		list = append(list, Migration{Text: Parse(sql), From: from, SQL: sql})
+		list = append(list, Migration{Usage: sqltype.UsageOf(sql), From: from, SQL: sql, words: wordsOf(sql)})
 		s = s[min(end+2, len(s)):]
 	}
 	return rest, list

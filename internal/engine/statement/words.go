@@ -75,23 +75,6 @@ func (s words) column() (name string, ok bool) {
 	return s.at(0), len(s) == 1
 }
 
-// readsOld tells whether the value of an assignment uses the stored value of a column, or the time of the block.
-func (s words) readsOld(column string) bool {
-	for i, w := range s {
-		if w.text == "@time" || w.text == column && s.at(i-2) != "excluded" {
-			return true
-		}
-	}
-	return false
-}
-
-// chooses tells whether an expression has a subquery, or takes one of several values.
-func (s words) chooses() bool {
-	return slices.ContainsFunc(s, func(w word) bool {
-		return !w.quoted && slices.Contains([]string{"select", "case", "coalesce", "ifnull", "iif"}, w.text)
-	})
-}
-
 // insertSelect reads INTO t (columns) SELECT values FROM u. ok is false for any other form, also one with a condition.
 func (s words) insertSelect() (columns []string, values []words, from string, ok bool) {
 	query, source := s.find("select"), s.find("from")
@@ -104,12 +87,4 @@ func (s words) insertSelect() (columns []string, values []words, from string, ok
 	values = s[query+1 : source].split(",")
 	from, ok = s[source+1:].column()
 	return columns, values, from, ok && len(columns) == len(values)
-}
-
-// namesRows tells whether a statement has VALUES, or a condition that compares with = or IN.
-func (s words) namesRows() bool {
-	if s.find("values") < len(s) {
-		return true
-	}
-	return slices.ContainsFunc(s[s.find("where"):], func(w word) bool { return !w.quoted && (w.text == "=" || w.text == "==" || w.text == "in") })
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
-	"github.com/aergo-git/aergo-git/internal/engine/statement"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -17,7 +17,7 @@ type triggerWrite struct {
 	trigger string
 	table   string
 	words   []string // see wordsOf
-	text    *statement.Text
+	text    *sqltype.Usage
 }
 
 // triggerWrites returns those of all triggers of the draft.
@@ -43,7 +43,7 @@ func writesOf(name, createTrigger string) (writes []triggerWrite) {
 
 		sql, words := wordsOf(createTrigger[start:token.Start])
 		start = token.End
-		text := statement.Parse(sql)
+		text := sqltype.UsageOf(sql)
 		for _, table := range text.Targets {
 			writes = append(writes, triggerWrite{name, table, words, text})
 		}

@@ -3,8 +3,8 @@ package effects
 import (
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
-	"github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -27,7 +27,7 @@ type carrier struct {
 // CarrierName names the replays of one statement.
 type CarrierName struct {
 	Contract string
-	Text     *statement.Text
+	Text     *sqltype.Usage
 }
 
 // copiedCells returns the row that a carrier has written, as a change from Base to Ours in the cells that are not as on the source. earlier is

@@ -8,7 +8,7 @@ import "github.com/aergo-git/aergo-git/merge/internal/tablerow"
 // noteEmptyLookup notes a cell that the replay leaves NULL, although the statement has given it a value on the source. A reference can
 // arrive as its author has found it. Any other value may be outdated, so it needs a choice.
 func (c *statementComparer) noteEmptyLookup(r RowStates) {
-	if !r.replayed || r.Theirs == nil || r.Result == nil || !c.text.LooksUp() || c.text.Sweeps() || c.step.Unit.Migrates() {
+	if !r.replayed || r.Theirs == nil || r.Result == nil || !c.text.LooksUp || c.text.Sweeps() || c.step.Unit.Migrates() {
 		return
 	}
 	for i, result := range r.Result {

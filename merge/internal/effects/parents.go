@@ -18,7 +18,7 @@ type link struct {
 
 // givesOtherParent tells whether a row that the author has inserted loses its new children in the replay, and another row gets some instead.
 func (c *statementComparer) givesOtherParent(s *sqlcontract.Session) (bool, error) {
-	if !c.text.HasSource() || c.step.Unit.Migrates() {
+	if !c.text.HasSource || c.step.Unit.Migrates() {
 		return false, nil
 	}
 	changes, err := c.step.Changes()

@@ -6,7 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/cellmerge"
-	"github.com/aergo-git/aergo-git/internal/engine/statement"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/merge/internal/facts"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
 	"github.com/aergo-git/aergo-git/merge/internal/tablepair"
@@ -23,7 +23,7 @@ type statementComparer struct {
 	*Comparer
 	*Effect
 	step *incoming.Step
-	text *statement.Text
+	text *sqltype.Usage
 
 	missing  []tablerow.Row             // rows that it has inserted only on the source
 	inserted map[*sqlcontract.Table]int // number of rows that it inserts only here
@@ -261,7 +261,7 @@ func (c *statementComparer) isMoved(row tablerow.Row, own *carrier) bool {
 	if len(unseen) == 0 {
 		return c.IsCarried(row, model.WholeRow)
 	}
-	namesCopiedColumns := c.text.Mentions("select") && c.newKeys[c.step][string(row.KeyThere)] == nil
+	namesCopiedColumns := c.text.HasSource && c.newKeys[c.step][string(row.KeyThere)] == nil
 	isKept := func(i int) bool {
 		mayCopy := !namesCopiedColumns || c.text.Reads(row.Table.Columns[row.Table.Values[i]].Name)
 		return mayCopy && own.hasValue(row.Ours[i]) || c.IsCarried(row, i) && c.copiesToOtherRows()
@@ -355,7 +355,7 @@ func (c *statementComparer) cellOf(r RowStates, i int) cellmerge.Cell {
 		MayAssign:   cell.IsComputed && !migrates && c.text.MayAssign(name),
 		IsMigration: migrates,
 		ReadsTime:   cell.IsComputed && c.text.Mentions("@time"),
-		FindsItsRow: !c.text.HasSource() && tablerow.Same(r.Theirs, r.Ours),
+		FindsItsRow: !c.text.HasSource && tablerow.Same(r.Theirs, r.Ours),
 	}
 	return cell
 }

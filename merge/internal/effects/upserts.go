@@ -57,7 +57,7 @@ func (c *statementComparer) compareUpserted() error {
 // dropSubstitutes removes the rows that the replay of an upsert inserts because it no longer finds the ones that its author has updated. Those
 // have conflicts, and with either choice a second row would be wrong.
 func (c *statementComparer) dropSubstitutes() {
-	if !c.text.Upserts || c.text.HasSource() {
+	if !c.text.Upserts || c.text.HasSource {
 		return
 	}
 	for _, row := range c.missing { // a new row of the replay may be this one under another key

@@ -5,7 +5,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
-	"github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -40,7 +39,7 @@ func (cache Programs) Of(c *sqlcontract.Contract, action string) *Program {
 	} else {
 		p.triggers = cache.Of(c, "").triggers
 		p.own = bind(c, statementsOf(c, action, map[string]bool{}))
-		p.hasUnboundCalls = sqlcontract.IsTyped(action) && statement.Parse(action).Calls
+		p.hasUnboundCalls = sqlcontract.IsTyped(action) && sqltype.UsageOf(action).Calls
 	}
 	cache[name] = p
 	return p

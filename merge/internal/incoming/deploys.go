@@ -3,6 +3,7 @@ package incoming
 import (
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -22,12 +23,12 @@ func NewMigrations(earlier, later *sqlcontract.Contract) []statement.Migration {
 }
 
 // NewMigration returns the statements of all these blocks.
-func NewMigration(earlier, later *sqlcontract.Contract) *statement.Text {
+func NewMigration(earlier, later *sqlcontract.Contract) *sqltype.Usage {
 	sql := ""
 	for _, m := range NewMigrations(earlier, later) {
 		sql += m.SQL
 	}
-	return statement.Parse(sql)
+	return sqltype.UsageOf(sql)
 }
 
 // VersionsOfDeploy returns nil if the target lacks the contract.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
-	"github.com/aergo-git/aergo-git/internal/engine/statement"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -39,7 +39,7 @@ type missedKey struct {
 // A Reader is a missing step that has read values in order to write others.
 type Reader struct {
 	By    *Step
-	Text  *statement.Text // nil for signed row changes, which may have been computed from any column of table
+	Text  *sqltype.Usage // nil for signed row changes, which may have been computed from any column of table
 	Table string
 }
 
@@ -142,7 +142,7 @@ func (r Reader) Copies(d Drop) bool {
 
 // DestroyedBy returns the table from which a change deletes a row, or the columns that it clears. If a statement of a migration has made the
 // change, the columns that it overwrites count too. Otherwise migration is nil.
-func (m *Footprint) DestroyedBy(c tablerow.Change, migration *statement.Text) []Drop {
+func (m *Footprint) DestroyedBy(c tablerow.Change, migration *sqltype.Usage) []Drop {
 	if isTheCopy := m.Inserted[string(c.Key)] != nil; c.Old == nil || isTheCopy {
 		return nil
 	}
@@ -182,7 +182,7 @@ func (m *Footprint) InsertOfKeyIn(c tablerow.Change) *Step {
 }
 
 // WriterOf returns a missing step that has written a column from which statements compute, or nil.
-func (m *Footprint) WriterOf(contract string, text *statement.Text) *Step {
+func (m *Footprint) WriterOf(contract string, text *sqltype.Usage) *Step {
 	var first *Step
 	for name, by := range m.Written {
 		reads := name.Contract == contract && text.Mentions(name.Table) && text.Reads(name.Column)

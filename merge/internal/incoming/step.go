@@ -8,7 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/engine/claims"
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
-	"github.com/aergo-git/aergo-git/internal/engine/statement"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -45,7 +45,7 @@ type Step struct {
 
 	work  *Work
 	texts Texts
-	text  *statement.Text // nil until SQL is called
+	text  *sqltype.Usage // nil until SQL is called
 }
 
 // UnknownPosition is the position of a picked transaction in its source block.
@@ -110,7 +110,7 @@ func (e *Step) Origin() (objectstore.Account, int64) {
 
 // AddsOnConflict tells whether a step may be an upsert that computes from the row which it finds.
 func (e *Step) AddsOnConflict() bool {
-	return e.Class == AdHoc && e.SQL().Mentions("conflict") && e.SQL().ComputesAny()
+	return e.Class == AdHoc && e.SQL().Upserts && e.SQL().ComputesAny()
 }
 
 // ExcludedOutcome returns an outcome that has only what Outcome.Conflicting and people need.

@@ -3,7 +3,7 @@ package incoming
 import (
 	"bytes"
 
-	"github.com/aergo-git/aergo-git/internal/engine/statement"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/merge/internal/facts"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -12,7 +12,7 @@ import (
 // A step reads what it has done on the source when it is asked.
 
 // SQL returns the statements of an AdHoc step. Steps with the same SQL share the result.
-func (e *Step) SQL() *statement.Text {
+func (e *Step) SQL() *sqltype.Usage {
 	if e.text == nil {
 		e.text = e.texts.parse(e.Header.Action)
 	}
@@ -20,11 +20,11 @@ func (e *Step) SQL() *statement.Text {
 }
 
 // Texts is a cache of parsed statements, by their SQL.
-type Texts map[string]*statement.Text
+type Texts map[string]*sqltype.Usage
 
-func (t Texts) parse(sql string) *statement.Text {
+func (t Texts) parse(sql string) *sqltype.Usage {
 	if t[sql] == nil {
-		t[sql] = statement.Parse(sql)
+		t[sql] = sqltype.UsageOf(sql)
 	}
 	return t[sql]
 }

@@ -3,7 +3,7 @@ package judge
 import (
 	"slices"
 
-	"github.com/aergo-git/aergo-git/internal/engine/statement"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -34,10 +34,10 @@ func (v contestedValues) add(row tablerow.Row) {
 }
 
 // areReadBy tells whether statements that have made some changes may depend on one of the values.
-func (v contestedValues) areReadBy(s *sqlcontract.Session, text *statement.Text, changes []sqlcontract.RowChange) (bool, error) {
+func (v contestedValues) areReadBy(s *sqlcontract.Session, text *sqltype.Usage, changes []sqlcontract.RowChange) (bool, error) {
 	isContested := func(c sqlcontract.RowChange) bool { return v.rows[string(c.Key)] }
 	inserts := func(c sqlcontract.RowChange) bool { return len(c.Old) == 0 && tablerow.IsData(c.Key) }
-	changesKey := text.Mentions("update") && slices.ContainsFunc(changes, inserts) // the row takes its values along
+	changesKey := text.Updates && slices.ContainsFunc(changes, inserts) // the row takes its values along
 	if (text.ComputesAny() || changesKey) && slices.ContainsFunc(changes, isContested) {
 		return true, nil
 	}
@@ -56,7 +56,7 @@ func (v contestedValues) areReadBy(s *sqlcontract.Session, text *statement.Text,
 		}
 		name := table.Columns[at].Name
 		usesColumn := text.Mentions(table.Name) && (text.DerivesFrom(name) || text.SelectsBy(name))
-		if usesColumn || text.Mentions("select") { // a query can reach the column through a view, or count the rows
+		if usesColumn || text.HasSource { // a query can reach the column through a view, or count the rows
 			return true, nil
 		}
 	}

@@ -1,7 +1,7 @@
 package judge
 
 import (
-	"github.com/aergo-git/aergo-git/internal/engine/statement"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/merge/internal/effects"
 	"github.com/aergo-git/aergo-git/merge/internal/finding"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
@@ -98,7 +98,7 @@ func (j *Judge) judgeDependence(s *sqlcontract.Session, e *incoming.Step, x *eff
 	}
 	changedHere := tablerow.KeysOf(x.Here)
 	asked := map[incoming.Drop]bool{}
-	var migration *statement.Text
+	var migration *sqltype.Usage
 	if e.Class == incoming.AdHoc && e.Unit.Migrates() {
 		migration = e.SQL()
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
-	"github.com/aergo-git/aergo-git/internal/engine/statement"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/merge/internal/finding"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
 	"github.com/aergo-git/aergo-git/merge/internal/tablepair"
@@ -111,7 +111,7 @@ func deletedRows(changes []sqlcontract.RowChange) (map[string]map[string]bool, e
 	return deleted, nil
 }
 
-func dropsOf(before, after *sqlcontract.Contract, migration *statement.Text, deleted map[string]map[string]bool) []incoming.Drop {
+func dropsOf(before, after *sqlcontract.Contract, migration *sqltype.Usage, deleted map[string]map[string]bool) []incoming.Drop {
 	var drops []incoming.Drop
 	for _, t := range before.Tables {
 		next := after.TableStoredAs(t.StoredAs())
@@ -130,7 +130,7 @@ func dropsOf(before, after *sqlcontract.Contract, migration *statement.Text, del
 }
 
 // judgeDrop finds the unseen values that a drop loses. deleted has the rows of its table that the deploy deletes.
-func (j *Judge) judgeDrop(s *sqlcontract.Session, e *incoming.Step, d incoming.Drop, migration *statement.Text, deleted map[string]bool) error {
+func (j *Judge) judgeDrop(s *sqlcontract.Session, e *incoming.Step, d incoming.Drop, migration *sqltype.Usage, deleted map[string]bool) error {
 	var lost []tablerow.Row
 	counted := map[string]bool{}
 	check := func(row tablerow.Row, isCopy bool) error {
@@ -269,7 +269,7 @@ func (j *Judge) droppedOnSource(row tablerow.Row) ([]int, error) {
 }
 
 // lossIn tells whether a drop loses an unseen value of a row of the target's head.
-func (j *Judge) lossIn(row tablerow.Row, d incoming.Drop, migration *statement.Text) (conflict model.Conflict, loses bool) {
+func (j *Judge) lossIn(row tablerow.Row, d incoming.Drop, migration *sqltype.Usage) (conflict model.Conflict, loses bool) {
 	isLost := func(i int) bool {
 		name := row.Table.Columns[row.Table.Values[i]].Name
 		migrates := migration.Mentions(row.Table.Name) && (migration.Mentions(name) || migration.Reads(name))

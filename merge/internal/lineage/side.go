@@ -8,7 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/rowmigration"
-	"github.com/aergo-git/aergo-git/internal/engine/statement"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/merge/internal/facts"
 	"github.com/aergo-git/aergo-git/merge/internal/history"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
@@ -102,7 +102,7 @@ func (w *Side) readStatements() error {
 	if err != nil {
 		return history.Lacking(err)
 	}
-	texts := map[string]*statement.Text{}
+	texts := map[string]*sqltype.Usage{}
 	for _, c := range own {
 		h, err := sqlcontract.DecodeHeader(c.Transaction.Data)
 		if err != nil {
@@ -112,7 +112,7 @@ func (w *Side) readStatements() error {
 			continue
 		}
 		if !w.statements[h.Action] {
-			w.statements[h.Action], texts[h.Action] = true, statement.Parse(h.Action)
+			w.statements[h.Action], texts[h.Action] = true, sqltype.UsageOf(h.Action)
 		}
 		if err := w.addCopies(c, texts[h.Action].Copies); err != nil {
 			return err
@@ -122,7 +122,7 @@ func (w *Side) readStatements() error {
 }
 
 // addCopies notes the columns that a transaction of the target has copied.
-func (w *Side) addCopies(by history.Entry, copies []statement.Copy) error {
+func (w *Side) addCopies(by history.Entry, copies []sqltype.Copy) error {
 	if len(copies) == 0 {
 		return nil
 	}

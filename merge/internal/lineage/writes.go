@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/engine/statement"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/merge/internal/facts"
 	"github.com/aergo-git/aergo-git/merge/internal/history"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
@@ -35,7 +35,7 @@ type Writer struct {
 	Position int // in the block
 	Raw      sqlcontract.Transaction
 	Header   sqlcontract.Header
-	text     *statement.Text // nil until it is needed
+	text     *sqltype.Usage // nil until it is needed
 }
 
 // Restores tells whether a merge has made the transaction, so that it only repeats the changes of others.
@@ -228,7 +228,7 @@ func (w *Side) IsEdited(block objectstore.Hash, exceptSweeps bool, keys ...[]byt
 }
 
 // Statements returns the ad-hoc statements of a transaction, which may be none.
-func (by *Writer) Statements() *statement.Text {
+func (by *Writer) Statements() *sqltype.Usage {
 	if by.text != nil {
 		return by.text
 	}
@@ -236,7 +236,7 @@ func (by *Writer) Statements() *statement.Text {
 	if sqlcontract.IsTyped(by.Header.Action) && !by.Header.HasRowChanges() {
 		sql = by.Header.Action
 	}
-	by.text = statement.Parse(sql)
+	by.text = sqltype.UsageOf(sql)
 	return by.text
 }
 

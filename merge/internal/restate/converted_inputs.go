@@ -9,8 +9,7 @@ func (r *Restater) queriesEditedTable(e *incoming.Step) (bool, error) {
 		return false, nil
 	}
 	text := e.SQL()
-	updatesFromJoin := text.Mentions("from") && !text.Mentions("delete")
-	if !text.Mentions("select") && !updatesFromJoin {
+	if !text.HasSource {
 		return false, nil
 	}
 	theirs, err := e.ContractAfter(e.Contract())

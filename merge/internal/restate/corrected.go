@@ -136,7 +136,7 @@ func (r *Restater) mayCorrect(later, e *incoming.Step) bool {
 		return true
 	}
 	text := later.SQL()
-	readsRows := text.Queries || text.ComputesAny() || text.Mentions("select")
+	readsRows := text.Queries || text.ComputesAny() || text.HasSource
 	return !readsRows && !text.Calls && !text.Sweeps()
 }
 

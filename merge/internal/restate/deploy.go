@@ -6,6 +6,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
@@ -215,7 +216,7 @@ func widestDecimal(base, ours, theirs string) (declared string, ok bool) {
 }
 
 // retyping returns the clause that gives a column another type, and that treats empty texts as the original migration does.
-func retyping(column sqlcontract.Column, declared string, original *statement.Text) string {
+func retyping(column sqlcontract.Column, declared string, original *sqltype.Usage) string {
 	name := aergosql.Name(column.Name)
 	clause := " ALTER COLUMN " + name + " TYPE " + declared
 	if column.Type == "TEXT" && original.Mentions("nullif") {

@@ -72,7 +72,7 @@ func (r *Restater) onlySets(writers []*incoming.Step, row tablerow.Row, column s
 		case incoming.Tracked:
 		case incoming.AdHoc:
 			text := e.SQL()
-			mayReplaceRow := len(writers) > 1 && (text.Mentions("insert") || text.Mentions("delete"))
+			mayReplaceRow := len(writers) > 1 && (text.Inserts || text.Deletes)
 			if mayReplaceRow || text.Reads(column) || slices.ContainsFunc(row.Table.KeyNames(), text.MayAssign) {
 				return false
 			}
@@ -119,8 +119,7 @@ func (r *Restater) mayReadColumn(e *incoming.Step, column string) bool {
 		return false
 	}
 	text := e.SQL()
-	readsOtherRows := text.Mentions("select") || text.HasSource() && text.Mentions("update")
-	return readsOtherRows || text.Queries || text.Calls || text.DerivesFrom(column) || text.SelectsBy(column)
+	return text.HasSource || text.Queries || text.Calls || text.DerivesFrom(column) || text.SelectsBy(column)
 }
 
 // independenceInSchema returns what the declarations of a contract allow for a column. The values of both sides have passed its own CHECK.

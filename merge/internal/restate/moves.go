@@ -98,7 +98,7 @@ func (r *Restater) followsMoves(e *incoming.Step, replay *effects.Effect) (bool,
 	}
 
 	text := e.SQL()
-	if replay.ReachesUnseen || replay.IsTangled || text.Queries || text.Calls || text.HasSource() || e.Unit.Migrates() {
+	if replay.ReachesUnseen || replay.IsTangled || text.Queries || text.Calls || text.HasSource || e.Unit.Migrates() {
 		return false, nil
 	}
 

@@ -16,7 +16,7 @@ import (
 // skippedRows returns the troubled rows of the source in whose place a statement selects others.
 func (r *Restater) skippedRows(e *incoming.Step, x *effects.Effect, there []sqlcontract.RowChange) []tablerow.Row {
 	namesOneRow := x.Overwrites && len(tablerow.OnlyData(there)) == 1 && len(tablerow.OnlyData(x.Here)) == 1
-	if !x.SkipsRows || !x.OtherRows || !namesOneRow && !e.SQL().HasSource() {
+	if !x.SkipsRows || !x.OtherRows || !namesOneRow && !e.SQL().HasSource {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(x.Troubled), func(row tablerow.Row) bool { return tablerow.ChangeOf(there, row.Key) == nil })

@@ -307,7 +307,7 @@ func (r *Restater) statementsAgain(e *incoming.Step, receipt sqlcontract.Receipt
 		if !moved {
 			return q, false, err
 		}
-		sql = text.Renamed(names)
+		sql = statement.Renamed(sql, names)
 	case text.Calls, receipt.Code != fault.OutOfGas && !verdict.IsStale(receipt.Code):
 		return q, false, nil
 	}
