@@ -144,7 +144,7 @@ func (ac *acceptor) answerAllRepeated(list []request.Request, answers []Answer) 
 		if list[i].Kind == request.Unit { // the earlier call says nothing about the other members
 			continue
 		}
-		err := ac.answerRepeated(ac.visible, list[i], &answers[i])
+		err := answerRepeated(ac.ledger, ac.visible, list[i], &answers[i])
 		if fault.Of(err) != nil && !fault.IsLocalFailure(err) {
 			answers[i].Err = err
 		} else if err != nil {
@@ -270,7 +270,7 @@ func (ac *acceptor) submitLeading(ctx context.Context, list []request.Request) (
 	if !ac.mayBatch(list[0]) {
 		return nil, nil
 	}
-	txs, on, err := ac.leadingTransactions(list[:min(DefaultBlockSize, len(list))])
+	txs, on, err := leadingTransactions(ac.ledger, list[:min(DefaultBlockSize, len(list))])
 	if err != nil || len(txs) == 0 {
 		return nil, err
 	}
@@ -393,7 +393,7 @@ func (ac *acceptor) checkAndRun(ctx context.Context, q request.Request) (Answer,
 			return a, err
 		}
 	} else if may {
-		if may, err = ac.withinChangeLimit(state, st.Account); err != nil {
+		if may, err = withinChangeLimit(ac.ledger, state, st.Account); err != nil {
 			return a, err
 		}
 	}
@@ -514,14 +514,14 @@ func (r *Repository) runStored(ctx context.Context, producer crypto.Signer) erro
 // withinChangeLimit reports whether a server may run another directory change for an account today. Every replica
 // stores all changes forever, and any account may change its own keys. So changes above maxDailyChanges
 // wait for a person, unless the account is an admin of all branches.
-func (r *Repository) withinChangeLimit(state dd.State, account objectstore.Account) (bool, error) {
+func withinChangeLimit(l *ledger.Ledger, state dd.State, account objectstore.Account) (bool, error) {
 	err := dd.Decide(state, dd.Question{Account: account, Right: dd.RightAdmin, Name: "*"})
 	if fault.Of(err) == nil {
 		return err == nil, err
 	}
-	day := r.ledger.Now().AddDate(0, 0, -1).UnixMilli()
+	day := l.Now().AddDate(0, 0, -1).UnixMilli()
 	n := 0
-	for b, err := range r.ledger.DD().Log() {
+	for b, err := range l.DD().Log() {
 		if err != nil || b.Time < day {
 			return err == nil, err
 		}

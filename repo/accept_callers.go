@@ -139,11 +139,11 @@ func (ac *acceptor) hideChanges(answers []Answer) {
 }
 
 // dropUnreadable removes the changed rows from the answer to a request whose account cannot read the branch.
-func (r *Repository) dropUnreadable(q request.Request, a *Answer) error {
+func dropUnreadable(l *ledger.Ledger, q request.Request, a *Answer) error {
 	if len(a.Changes) == 0 {
 		return nil
 	}
-	_, err := r.ledger.For(q.Account()).Record(a.Branch)
+	_, err := l.For(q.Account()).Record(a.Branch)
 	if err != nil {
 		a.Changes = nil
 	}

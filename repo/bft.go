@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/bft/validator"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -129,12 +130,12 @@ func (r *Repository) validates(id branch.ID) (bool, error) {
 }
 
 // checkHandover refuses a single producer's block on parent while an earlier validator set may still make its first block there.
-func (r *Repository) checkHandover(state dd.State, rec branch.Record, parent branch.Block) error {
+func checkHandover(l *ledger.Ledger, state dd.State, rec branch.Record, parent branch.Block) error {
 	p, err := state.Protection(rec.ID)
 	if err != nil || p == nil || p.From != parent.ID {
 		return err
 	}
-	c, bft, err := validatorset.Next(r.ledger, rec.ID, parent)
+	c, bft, err := validatorset.Next(l, rec.ID, parent)
 	if err == nil && bft {
 		err = fault.New(fault.NotProducer, "The validator set was replaced, and the handover is not complete. Wait until then.", "the previous validators of %s may still make its next block until %s", rec.Name, time.UnixMilli(c.Until).UTC().Format(time.RFC3339))
 	}
@@ -175,7 +176,7 @@ func (r *Repository) finalOutcome(ctx context.Context, t sqlcontract.VerifiedTra
 		}
 	}
 	// Another call may have used the idempotency key first, perhaps elsewhere.
-	if err := r.answerRepeated(r.ledger.For(t.Header().Account), q, &a); err != nil {
+	if err := answerRepeated(r.ledger, r.ledger.For(t.Header().Account), q, &a); err != nil {
 		return outcome{}, errors.Join(err, a.Err)
 	}
 	return outcomeOfAnswer(a), nil
@@ -206,7 +207,7 @@ func (r *Repository) finalAnswers(ctx context.Context, list []request.Request) (
 			}
 		}
 		if q.Kind == request.Transaction { // another call may have used the idempotency key first
-			if err := r.answerRepeated(r.ledger.For(q.Account()), q, &a); err != nil {
+			if err := answerRepeated(r.ledger, r.ledger.For(q.Account()), q, &a); err != nil {
 				return nil, errors.Join(err, a.Err)
 			}
 		}

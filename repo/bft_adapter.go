@@ -168,7 +168,7 @@ func (s bftAdapter) executeIn(ctx context.Context, on branch.ID, blocks []object
 		if skipped, err = audit.Execute(ctx, r.ledger, tree, blocks); err != nil {
 			return err
 		}
-		return r.markExecuted(blocks, skipped)
+		return markExecuted(r.ledger, blocks, skipped)
 	})
 	if err != nil {
 		return nil, err
@@ -177,7 +177,7 @@ func (s bftAdapter) executeIn(ctx context.Context, on branch.ID, blocks []object
 }
 
 func (s bftAdapter) Prepare(ctx context.Context, source, target objectstore.Hash, byCell bool) error {
-	blocks, relied, err := s.r.unexecutedBlocks(source, target, byCell)
+	blocks, relied, err := unexecutedBlocks(s.r.ledger, source, target, byCell)
 	if err != nil {
 		return err
 	}
@@ -202,7 +202,7 @@ func (s bftAdapter) CheckMerge(ctx context.Context, b branch.Block) error {
 		return err
 	}
 	if rec.Kind == branch.Consistent {
-		if err := s.r.checkNoOverwrite(state, b, rec); err != nil {
+		if err := checkNoOverwrite(s.r.ledger, state, b, rec); err != nil {
 			return err
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/bft/directory"
 	"github.com/aergo-git/aergo-git/internal/bft/validator"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/marks"
 	"github.com/aergo-git/aergo-git/request"
@@ -23,7 +24,7 @@ func (r *Repository) startDirectoryValidator(ctx context.Context, running *sync.
 		Account: by.Account, Send: by.Send, Log: by.Log, Now: r.ledger.Now, RoundTime: validator.RoundTime,
 		Directory: r.ledger.DD(), Store: r.ledger.Store(), Accept: r.replica().AcceptDirectory, Changed: r.reconfigured.Next,
 		Place: r.placeOfVote, OwnsVotes: r.ownsVotes,
-		Sign: func(ballot objectstore.Hash) ([]byte, error) { return r.signDirectoryBallot(by, ballot) },
+		Sign: func(ballot objectstore.Hash) ([]byte, error) { return signDirectoryBallot(r.ledger, by, ballot) },
 	})
 	if run == nil {
 		return err
@@ -51,8 +52,8 @@ func (r *Repository) startDirectoryValidator(ctx context.Context, running *sync.
 }
 
 // signDirectoryBallot signs with the present keys of a validator.
-func (r *Repository) signDirectoryBallot(by validator.Config, ballot objectstore.Hash) ([]byte, error) {
-	head, err := r.ledger.DD().Head()
+func signDirectoryBallot(l *ledger.Ledger, by validator.Config, ballot objectstore.Hash) ([]byte, error) {
+	head, err := l.DD().Head()
 	if err != nil {
 		return nil, err
 	}
@@ -60,7 +61,7 @@ func (r *Repository) signDirectoryBallot(by validator.Config, ballot objectstore
 	if err != nil {
 		return nil, err
 	}
-	seal, err := voter.seal(sign.PurposeVote, r.ledger.ID(), ballot)
+	seal, err := voter.seal(sign.PurposeVote, l.ID(), ballot)
 	if err != nil {
 		return nil, err
 	}
@@ -92,7 +93,7 @@ func (r *Repository) submitStoredChange(ctx context.Context, p dd.Proposal) erro
 	} else if err != nil {
 		return err
 	}
-	if within, err := r.withinChangeLimit(head, what.Account); !within {
+	if within, err := withinChangeLimit(r.ledger, head, what.Account); !within {
 		return err
 	}
 

@@ -77,7 +77,7 @@ func (r *Repository) awaitMerge(ctx context.Context, st request.Status, since ob
 		if err != nil {
 			return false, err
 		}
-		blocks, err := r.blocksOfRequest(st, since, head)
+		blocks, err := blocksOfRequest(r.ledger, st, since, head)
 		if err != nil {
 			return false, err
 		}
@@ -112,14 +112,14 @@ func (r *Repository) awaitMerge(ctx context.Context, st request.Status, since ob
 }
 
 // blocksOfRequest returns the blocks in the range (after, last] that were made for a request, oldest first.
-func (r *Repository) blocksOfRequest(st request.Status, after, last objectstore.Hash) (list []branch.Block, err error) {
+func blocksOfRequest(l *ledger.Ledger, st request.Status, after, last objectstore.Hash) (list []branch.Block, err error) {
 	for id := last; id != after; {
-		b, err := r.ledger.History().Read(id)
+		b, err := l.History().Read(id)
 		if err != nil || len(b.Parents) == 0 {
 			return nil, err
 		}
 		if !b.MergeRecord.IsZero() {
-			rec, err := branch.ReadMergeRecord(r.ledger.Store(), b.MergeRecord)
+			rec, err := branch.ReadMergeRecord(l.Store(), b.MergeRecord)
 			if err != nil {
 				return nil, err
 			}
@@ -196,12 +196,12 @@ func (r *Repository) proposeMerge(ctx context.Context, by signer, st request.Sta
 
 // checkNoOverwrite checks what only the requester could allow in a proposed merge by cell, and did not: that a choice replaces a
 // value which the requester has not seen, or that the merge discards a call.
-func (r *Repository) checkNoOverwrite(state dd.State, b branch.Block, rec branch.MergeRecord) error {
+func checkNoOverwrite(l *ledger.Ledger, state dd.State, b branch.Block, rec branch.MergeRecord) error {
 	m, err := request.VerifyMerging(state, rec.Request, rec.RequestSeal)
 	if err != nil {
 		return err
 	}
-	txs, _, err := r.ledger.Bodies(b)
+	txs, _, err := l.Bodies(b)
 	if err != nil || len(txs) == 0 {
 		return cmp.Or(err, errors.New("it has no patch"))
 	}
@@ -209,19 +209,19 @@ func (r *Repository) checkNoOverwrite(state dd.State, b branch.Block, rec branch
 	if err != nil {
 		return err
 	}
-	parent, err := r.ledger.History().Read(b.Parents[0])
+	parent, err := l.History().Read(b.Parents[0])
 	if err != nil {
 		return err
 	}
-	if changed, err := audit.StaleChoices(r.ledger, r.ledger.History(), m.Target, parent.ID, choices); err != nil || len(changed) > 0 {
+	if changed, err := audit.StaleChoices(l, l.History(), m.Target, parent.ID, choices); err != nil || len(changed) > 0 {
 		return cmp.Or(err, errors.New("a cell has changed since the requester made a choice for it"))
 	}
-	tree, err := r.ledger.TreeOf(parent.State)
+	tree, err := l.TreeOf(parent.State)
 	if err != nil {
 		return err
 	}
 	defer tree.Close()
-	if lost, err := r.ledger.TakenBack(tree, rec.Source, parent.ID); err != nil || len(lost) > 0 {
+	if lost, err := l.TakenBack(tree, rec.Source, parent.ID); err != nil || len(lost) > 0 {
 		return cmp.Or(err, errors.New("it undoes calls of the branch"))
 	}
 	return nil
@@ -246,7 +246,7 @@ func (r *Repository) runRequestedPick(ctx context.Context, by signer, m request.
 	for i, id := range m.Picks {
 		ids[i] = id.String()
 	}
-	chosen, err := r.findTransactions(ids, objectstore.Hash{}, true)
+	chosen, err := findTransactions(r.ledger, ids, objectstore.Hash{}, true)
 	if err != nil {
 		return res, err
 	}

@@ -13,7 +13,7 @@ import (
 // RunUnit implements [validator.Repository].
 func (s bftAdapter) RunUnit(ctx context.Context, round *validator.BlockContext, members []sqlcontract.Transaction, limit time.Duration) (ran validator.UnitResult, err error) {
 	began := time.Now()
-	verified, invalid := s.r.verifyMembers(members)
+	verified, invalid := verifyMembers(s.r.ledger, members)
 	if invalid != nil {
 		return validator.UnitResult{OnHead: true, Refused: invalid}, nil //nolint:nilerr // it is a verdict, on whichever block
 	}

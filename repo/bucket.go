@@ -289,7 +289,7 @@ func (s Node) RepairStore(ctx context.Context) error {
 		return err
 	}
 	err := s.files.Send(ctx, true)
-	if b := s.encryption(); b != nil && err == nil {
+	if b := encryption(s.ledger); b != nil && err == nil {
 		return b.Repair(ctx)
 	}
 	return err
@@ -438,5 +438,5 @@ func (s Node) BucketStatus() (*BucketStatus, error) {
 	if err := wire.Unmarshal(status.Grant, &g); err != nil {
 		return nil, err
 	}
-	return &BucketStatus{Address: status.Name, Writer: g.Account, Refused: status.Refused, Behind: status.Behind, Waiting: status.Waiting, Cold: status.Cold, Encrypted: s.encryption() != nil}, nil
+	return &BucketStatus{Address: status.Name, Writer: g.Account, Refused: status.Refused, Behind: status.Behind, Waiting: status.Waiting, Cold: status.Cold, Encrypted: encryption(s.ledger) != nil}, nil
 }

@@ -7,10 +7,10 @@ import (
 	"slices"
 
 	"filippo.io/age"
-
 	"github.com/aergo-git/aergo-git/internal/base/agefile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/encrypted"
 )
@@ -53,8 +53,8 @@ func isEncrypted(address string, o Options) (bool, error) {
 }
 
 // encryption returns the bucket if it is encrypted, and otherwise nil.
-func (r *Repository) encryption() *encrypted.Bucket {
-	b, _ := r.ledger.Store().Bucket().(*encrypted.Bucket)
+func encryption(l *ledger.Ledger) *encrypted.Bucket {
+	b, _ := l.Store().Bucket().(*encrypted.Bucket)
 	return b
 }
 
@@ -77,14 +77,14 @@ func (r *Repository) ownRecipient() (string, error) {
 
 // initEncryption makes the keys of a new bucket, if that is to be encrypted.
 func (r *Repository) initEncryption(recipients []string) error {
-	if r.encryption() == nil {
+	if encryption(r.ledger) == nil {
 		return nil
 	}
 	own, err := r.ownRecipient()
 	if err != nil {
 		return err
 	}
-	return r.encryption().Init(context.Background(), append(slices.Clone(recipients), own))
+	return encryption(r.ledger).Init(context.Background(), append(slices.Clone(recipients), own))
 }
 
 func notEncrypted() error {
@@ -97,10 +97,10 @@ func (s Node) Recipients(ctx context.Context) ([]string, error) {
 		return nil, err
 	}
 
-	if s.encryption() == nil {
+	if encryption(s.ledger) == nil {
 		return nil, notEncrypted()
 	}
-	return s.encryption().Recipients(ctx)
+	return encryption(s.ledger).Recipients(ctx)
 }
 
 // ChangeRecipients adds and removes recipients of an encrypted bucket, in the form of Options.Recipients. This machine must have the
@@ -110,7 +110,7 @@ func (s Node) ChangeRecipients(ctx context.Context, add, remove []string) error 
 		return err
 	}
 
-	if s.encryption() == nil {
+	if encryption(s.ledger) == nil {
 		return notEncrypted()
 	}
 	own, err := s.ownRecipient()
@@ -127,7 +127,7 @@ func (s Node) ChangeRecipients(ctx context.Context, add, remove []string) error 
 	if err := writeEntry(); err != nil {
 		return err
 	}
-	if err := s.encryption().Change(ctx, append(slices.Clone(add), own), remove); err != nil {
+	if err := encryption(s.ledger).Change(ctx, append(slices.Clone(add), own), remove); err != nil {
 		return err
 	}
 	return writeEntry()

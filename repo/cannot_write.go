@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/folderstamp"
 	"github.com/aergo-git/aergo-git/repo/internal/marks"
@@ -25,24 +26,24 @@ func (s Node) CannotStore() error {
 	if err := s.ledger.Store().WriteFailure(); err != nil {
 		return err
 	}
-	return s.readHeads()
+	return readHeads(s.ledger)
 }
 
 // readHeads reads the block at the head of each branch, on which the next write builds.
-func (r *Repository) readHeads() error {
-	records, err := branch.Branches(r.ledger.Store())
+func readHeads(l *ledger.Ledger) error {
+	records, err := branch.Branches(l.Store())
 	if err != nil {
 		return err
 	}
 	for _, rec := range records {
-		head, err := branch.Head(r.ledger.Store(), rec.ID)
+		head, err := branch.Head(l.Store(), rec.ID)
 		if err != nil {
 			return err
 		}
 		if head.IsZero() {
 			continue
 		}
-		if _, err := r.ledger.History().Read(head); err != nil {
+		if _, err := l.History().Read(head); err != nil {
 			return err
 		}
 	}
@@ -90,7 +91,7 @@ func (r *Repository) checkUpToDate(account objectstore.Account) error {
 			return err
 		}
 		if isCopy || isMarked {
-			return r.staleBranchError(branch.Record{ID: known.ID, Name: branch.Name(known.Name)})
+			return staleBranchError(r.ledger, branch.Record{ID: known.ID, Name: branch.Name(known.Name)})
 		}
 	}
 

@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -17,8 +18,8 @@ import (
 // creator plans it again. Only its author can restate it, so it is returned unless a careful merge would replay it as it is.
 
 // isUnregistered reports whether the waiting work of a branch goes to its creator.
-func (r *Repository) isUnregistered(id branch.ID) (bool, error) {
-	state, err := r.ledger.DD().Head()
+func isUnregistered(l *ledger.Ledger, id branch.ID) (bool, error) {
+	state, err := l.DD().Head()
 	if err != nil {
 		return false, err
 	}
@@ -28,12 +29,12 @@ func (r *Repository) isUnregistered(id branch.ID) (bool, error) {
 
 // returnsCollisions reports whether the creator of a branch is known to plan this replica's work again. A push then plans carefully, and signs
 // the work for the head of its plan. Otherwise the creator would return it for the same cause.
-func (r *Repository) returnsCollisions(id branch.ID) (bool, error) {
-	hasReturned, err := request.HasReturnedAny(r.ledger, id)
+func returnsCollisions(l *ledger.Ledger, id branch.ID) (bool, error) {
+	hasReturned, err := request.HasReturnedAny(l, id)
 	if err != nil || !hasReturned {
 		return false, err
 	}
-	return r.isUnregistered(id)
+	return isUnregistered(l, id)
 }
 
 // A contributedWork has consecutive contributions that one account has made on one block of a branch.
@@ -47,12 +48,12 @@ type contributedWork struct {
 // checkingContributions returns a runner that plans the contributions at the beginning of a list, before another one runs them.
 func (r *Repository) checkingContributions(run partRunner) partRunner {
 	return func(ctx context.Context, key crypto.Signer, list []request.Request) ([]Answer, error) {
-		work, err := r.leadingContributions(list)
+		work, err := leadingContributions(r.ledger, list)
 		if err != nil {
 			return nil, err
 		}
 		if len(work.steps) == 0 {
-			others, err := r.beforeNextReceived(list)
+			others, err := beforeNextReceived(r.ledger, list)
 			if err != nil {
 				return nil, err
 			}
@@ -67,9 +68,9 @@ func (r *Repository) checkingContributions(run partRunner) partRunner {
 }
 
 // beforeNextReceived returns the first request of a list, and those between it and the next one that a fetch has brought.
-func (r *Repository) beforeNextReceived(list []request.Request) ([]request.Request, error) {
+func beforeNextReceived(l *ledger.Ledger, list []request.Request) ([]request.Request, error) {
 	for i := 1; i < len(list); i++ {
-		isReceived, err := request.Received(r.ledger, list[i].ID())
+		isReceived, err := request.Received(l, list[i].ID())
 		if err != nil || isReceived {
 			return list[:i], err
 		}
@@ -78,17 +79,17 @@ func (r *Repository) beforeNextReceived(list []request.Request) ([]request.Reque
 }
 
 // leadingContributions returns the work at the beginning of a list. It is empty unless the first request is a received contribution.
-func (r *Repository) leadingContributions(list []request.Request) (work contributedWork, err error) {
+func leadingContributions(l *ledger.Ledger, list []request.Request) (work contributedWork, err error) {
 	for _, q := range list {
-		isReceived, err := request.Received(r.ledger, q.ID())
+		isReceived, err := request.Received(l, q.ID())
 		if err != nil || !isReceived || !q.HasTransactions() {
 			return work, err
 		}
-		st, err := request.Look(r.ledger, q)
+		st, err := request.Look(l, q)
 		if err != nil || !st.Ready {
 			return work, err
 		}
-		belongs, err := r.addContribution(&work, st)
+		belongs, err := addContribution(l, &work, st)
 		if err != nil || !belongs {
 			return work, err
 		}
@@ -97,13 +98,13 @@ func (r *Repository) leadingContributions(list []request.Request) (work contribu
 }
 
 // addContribution adds a request to some work, unless it has another branch, author or base.
-func (r *Repository) addContribution(work *contributedWork, st request.Status) (belongs bool, err error) {
+func addContribution(l *ledger.Ledger, work *contributedWork, st request.Status) (belongs bool, err error) {
 	if len(work.steps) == 0 {
 		work.author = st.Account
-		if work.on, err = r.ledger.Record(st.Branch); err != nil {
+		if work.on, err = l.Record(st.Branch); err != nil {
 			return false, err
 		}
-		if work.onto, err = branch.Head(r.ledger.Store(), work.on.ID); err != nil {
+		if work.onto, err = branch.Head(l.Store(), work.on.ID); err != nil {
 			return false, err
 		}
 	}
@@ -115,7 +116,7 @@ func (r *Repository) addContribution(work *contributedWork, st request.Status) (
 	if !step.IsUnit {
 		step.Transactions = []sqlcontract.Transaction{st.Transaction()}
 	}
-	base, err := blockSeenBy(r.ledger, step, work.onto)
+	base, err := blockSeenBy(l, step, work.onto)
 	if err != nil || len(work.steps) > 0 && base != work.base {
 		return false, err
 	}
@@ -134,7 +135,7 @@ func (r *Repository) refusalsOf(ctx context.Context, work contributedWork) ([]An
 	if fault.Of(why) == nil || fault.IsLocalFailure(why) {
 		return nil, why
 	}
-	return slicesx.Map(work.requests, func(st request.Status) Answer { return Answer{Summary: r.summaryOfRequest(st), Err: why} }), nil
+	return slicesx.Map(work.requests, func(st request.Status) Answer { return Answer{Summary: summaryOfRequest(r.ledger, st), Err: why} }), nil
 }
 
 // checkReplays fails if some work collides with the blocks that its author has not seen.
@@ -145,7 +146,7 @@ func (r *Repository) checkReplays(ctx context.Context, work contributedWork) err
 	}
 
 	isByAuthor := func(h sqlcontract.Header) (bool, error) { return h.Account == work.author, nil }
-	earlier, err := r.landedSteps(work.draftedWork, isByAuthor)
+	earlier, err := landedSteps(r.ledger, work.draftedWork, isByAuthor)
 	if err != nil {
 		return err
 	}

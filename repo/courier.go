@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/request"
@@ -88,7 +89,7 @@ func (r *Repository) hasOwnWaiting(key crypto.Signer) (bool, error) {
 		if err != nil {
 			return err
 		}
-		waits, err := r.waitsForPushOf(account, q)
+		waits, err := waitsForPushOf(r.ledger, account, q)
 		if err != nil || !waits {
 			return err
 		}
@@ -101,18 +102,18 @@ func (r *Repository) hasOwnWaiting(key crypto.Signer) (bool, error) {
 }
 
 // waitsForPushOf reports whether a stored request has transactions of an account that can run, and that no server has.
-func (r *Repository) waitsForPushOf(account objectstore.Account, q request.Request) (bool, error) {
+func waitsForPushOf(l *ledger.Ledger, account objectstore.Account, q request.Request) (bool, error) {
 	if !q.HasTransactions() {
 		return false, nil
 	}
-	if isSent, err := request.Sent(r.ledger, q.ID()); err != nil || isSent {
+	if isSent, err := request.Sent(l, q.ID()); err != nil || isSent {
 		return false, err
 	}
-	st, err := request.Look(r.ledger, q)
+	st, err := request.Look(l, q)
 	if err != nil || !st.Ready {
 		return false, err
 	}
-	return r.ledger.SignsFor(account, st.Account)
+	return l.SignsFor(account, st.Account)
 }
 
 // takeWritersTurn waits until no other change is between its trial and the store. Otherwise two changes could both succeed in their trials, although
@@ -132,7 +133,7 @@ func (c courier) try(ctx context.Context, by signer, isUnit bool, fn func(*draft
 		return err
 	}
 	asSigner := func(d *draft) error {
-		if d.r.isProvisional() {
+		if isProvisional(d.r.ledger) {
 			by.r = by.r.over(d.r.ledger)
 		}
 		return fn(&draft{signer: by, Builder: d.Builder})
@@ -302,7 +303,7 @@ func (c courier) forwardToOrigin(ctx context.Context, branches []string, list []
 		if answers = did.Answers; err != nil {
 			return err
 		}
-		if err := r.registeredError(did.Fetched); err != nil {
+		if err := registeredError(r.ledger, did.Fetched); err != nil {
 			return err
 		}
 		return Pushed{Sent: did.Sent, Answers: answers}.Err()

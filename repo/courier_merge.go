@@ -49,7 +49,7 @@ func (c courier) merge(ctx context.Context, by signer, st request.Status) (Merge
 	if err != nil {
 		return MergeResult{}, err
 	}
-	return r.landedMerge(preview, st)
+	return landedMerge(r.ledger, preview, st)
 }
 
 // withApproval previews a stored merge. It returns its request, after the key's approval if the merge has proposals.
@@ -76,8 +76,8 @@ func (c courier) withApproval(ctx context.Context, st request.Status) (MergeResu
 var errMergeWaits = errors.New("the merge is not made yet")
 
 // landedMerge replaces the preview of a requested merge by what the producer has done.
-func (r *Repository) landedMerge(preview MergeResult, st request.Status) (m MergeResult, err error) {
-	head, err := branch.Head(r.ledger.Store(), st.Merging().Branch)
+func landedMerge(l *ledger.Ledger, preview MergeResult, st request.Status) (m MergeResult, err error) {
+	head, err := branch.Head(l.Store(), st.Merging().Branch)
 	if err != nil {
 		return m, err
 	}
@@ -86,7 +86,7 @@ func (r *Repository) landedMerge(preview MergeResult, st request.Status) (m Merg
 			m.Kind, m.Block, m.Source, m.Target = "fast-forward", id, id, preview.Target
 			return m, nil
 		}
-		block, err := r.ledger.Block(id.String())
+		block, err := l.Block(id.String())
 		if err != nil {
 			return m, err
 		}
@@ -98,17 +98,17 @@ func (r *Repository) landedMerge(preview MergeResult, st request.Status) (m Merg
 		}
 		id = block.Parents[0]
 	}
-	return m, r.waitingMergeError(preview, st)
+	return m, waitingMergeError(l, preview, st)
 }
 
 // waitingMergeError says what a merge that the origin has stored waits for.
-func (r *Repository) waitingMergeError(preview MergeResult, st request.Status) error {
+func waitingMergeError(l *ledger.Ledger, preview MergeResult, st request.Status) error {
 	source, cancel := preview.Source.Short(), " To cancel it: aergo request reject "+st.ID.Short()
 	for _, p := range preview.Proposals {
 		if p.AcceptedBy == "" {
-			next := r.ledger.Approver(p.Owner) + " can review and approve it: aergo approve " + source + " --into " + st.Branch + "."
+			next := l.Approver(p.Owner) + " can review and approve it: aergo approve " + source + " --into " + st.Branch + "."
 			return fault.New(fault.ApprovalsMissing, next+cancel,
-				"%w: it waits on the server for approvals, because %s is a proposal of %s", errMergeWaits, p.Text, r.ledger.Called(p.Account))
+				"%w: it waits on the server for approvals, because %s is a proposal of %s", errMergeWaits, p.Text, l.Called(p.Account))
 		}
 	}
 	next := "To see what it needs: aergo merge " + source + " --into " + st.Branch + " --preview." + cancel +

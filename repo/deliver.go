@@ -270,11 +270,11 @@ func (e *SignaturesMissing) Error() string { return e.why.Error() }
 func (e *SignaturesMissing) Unwrap() error { return e.why }
 
 // checkSigned fails unless a new request has all of its signatures.
-func (r *Repository) checkSigned(st request.Status) error {
+func checkSigned(l *ledger.Ledger, st request.Status) error {
 	if st.Ready {
 		return nil
 	}
-	why := st.Whole(r.ledger)
+	why := st.Whole(l)
 	if why == nil {
 		why = fmt.Errorf("request %s is not ready", st.ID.Short())
 	}

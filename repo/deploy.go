@@ -70,7 +70,7 @@ func (r *Repository) Deploy(ctx context.Context, key crypto.Signer, branch, cont
 	if err != nil {
 		return Result{}, err
 	}
-	unit, err := r.groupIfTeamTable(state, member)
+	unit, err := groupIfTeamTable(r.ledger, state, member)
 	if err != nil {
 		return Result{}, err
 	}
@@ -232,7 +232,7 @@ func (r *Repository) Plan(ctx context.Context, branch, contract, source string) 
 	if err != nil {
 		return sqlcontract.Plan{}, err
 	}
-	tree, err := r.readTree(branch)
+	tree, err := readTree(r.ledger, branch)
 	if err != nil {
 		return sqlcontract.Plan{}, err
 	}

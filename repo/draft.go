@@ -75,7 +75,7 @@ func (r *Repository) beginSpec(by signer, spec commit.Spec) (*draft, error) {
 // spec describes a block of the signer to the pipeline, except for its time and parents.
 func (s signer) spec(kind commit.Kind) commit.Spec {
 	var provisional *ledger.Ledger
-	if s.r.isProvisional() {
+	if isProvisional(s.r.ledger) {
 		provisional = s.r.ledger
 	}
 	return commit.Spec{
@@ -116,7 +116,7 @@ func (s signer) authorize(state dd.State, parent branch.Block, kind commit.Kind)
 	if err := r.ledger.MayContinue(state, rec, parent); err != nil || s.round != nil {
 		return err
 	}
-	return r.checkHandover(state, rec, parent)
+	return checkHandover(r.ledger, state, rec, parent)
 }
 
 // mayDecide checks that the requesting account may merge into a branch whose blocks another key signs.

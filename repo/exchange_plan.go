@@ -50,7 +50,7 @@ func (x *exchange) planOwnWork(ctx context.Context, ready []request.Status) (pus
 			return push, err
 		}
 	}
-	if ready, push.failing, err = r.withoutStranded(r.newNeedLookup(), ready); err != nil {
+	if ready, push.failing, err = r.withoutStranded(newNeedLookup(r.ledger), ready); err != nil {
 		return push, err
 	}
 	expired, err := r.expiredWork(key)
@@ -77,7 +77,7 @@ func (x *exchange) planOwnWork(ctx context.Context, ready []request.Status) (pus
 		isRefused := slicesx.Set(slicesx.Map(push.failing, func(a Answer) objectstore.Hash { return a.Summary.Transaction }))
 		ready = slices.DeleteFunc(ready, func(st request.Status) bool { return isRefused[st.ID] })
 	}
-	if err := r.restoreLostOrder(ready); err != nil {
+	if err := restoreLostOrder(r.ledger, ready); err != nil {
 		return push, err
 	}
 	push.ready, push.edits = ready, map[objectstore.Hash]objectstore.Hash{}
@@ -118,7 +118,7 @@ func (r *Repository) holdBack(ctx context.Context, by signer, p *PlannedWork, pu
 	for i, st := range push.ready {
 		a, fails := failing[st.ID]
 		if fails {
-			a.Summary = r.summaryOfRequest(st)
+			a.Summary = summaryOfRequest(r.ledger, st)
 			push.failing = append(push.failing, a)
 		}
 		if fails || p.Err != nil && wasPlanned[i] {

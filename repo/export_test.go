@@ -185,7 +185,7 @@ func (r *Repository) Submit(ctx context.Context, producer crypto.Signer, branch 
 
 // Inspect says what transactions ask for. Nothing runs.
 func (r *Repository) Inspect(txs []sqlcontract.Transaction) []Answer {
-	answers, _ := r.verifyAll(txs)
+	answers, _ := verifyAll(r.ledger, txs)
 	return answers
 }
 

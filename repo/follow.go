@@ -83,7 +83,7 @@ func (s Node) AwaitForwarded(ctx context.Context, list []request.Request, answer
 			}
 			a, ran, err := priorAnswer(s.ledger, list[i], effects.read)
 			if err == nil {
-				err = s.dropUnreadable(list[i], &a)
+				err = dropUnreadable(s.ledger, list[i], &a)
 			}
 			if err != nil {
 				return err

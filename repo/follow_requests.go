@@ -70,7 +70,7 @@ func (p linkRequests) storingRefusals(retry map[objectstore.Hash]error) refusalH
 			return request.ForgetSent(p.ledger, b, st.ID)
 		}
 
-		mayRun, err := p.storeProducersRefusal(b, a)
+		mayRun, err := storeProducersRefusal(p.ledger, b, a)
 		if mayRun {
 			retry[st.ID] = a.Err
 		}
@@ -148,7 +148,7 @@ func (p linkRequests) ReportCompleted(ctx context.Context) error {
 		if err != nil || !ok {
 			return err
 		}
-		isOvertaken, err := p.isOvertaken(q, a)
+		isOvertaken, err := isOvertaken(p.ledger, q, a)
 		if isOvertaken {
 			hasOvertaken = true
 		} else {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/ledger"
 )
 
 // Every exported method that writes begins with admitWrite or admit. A method that only reads needs no check of its
@@ -48,7 +49,7 @@ func (r *Repository) admitWrite(ctx context.Context, branches ...*string) error 
 	if err := r.admit(ctx, branches...); err != nil {
 		return err
 	}
-	if r.isProvisional() {
+	if isProvisional(r.ledger) {
 		return fault.New(fault.ReadOnlyQuery, "Use the repository on which you have called Present.", "nothing was written, because this operation needs real blocks")
 	}
 	return r.checkNotReadOnlyView()
@@ -75,8 +76,8 @@ func (r *Repository) checkNotReadOnlyView() error {
 }
 
 // checkSameBranch fails if the name with which a transaction began has passed to another branch.
-func (r *Repository) checkSameBranch(name string, began branch.ID) error {
-	now, err := r.ledger.Record(name)
+func checkSameBranch(l *ledger.Ledger, name string, began branch.ID) error {
+	now, err := l.Record(name)
 	if err != nil {
 		return err
 	}

@@ -36,7 +36,7 @@ func (s Node) mayApply(head dd.State, ops []dd.SignedOperation) error {
 		if !slices.Contains([]dd.OperationKind{dd.KindIdentity, dd.KindKeys, dd.KindGrant, dd.KindRevoke, dd.KindThreshold}, op.Kind) {
 			return fault.New(fault.InvalidRequest, "Send it as a request.", "the operation %s cannot be applied together with others", op.Kind)
 		}
-		if within, err := s.withinChangeLimit(head, op.Account); !within {
+		if within, err := withinChangeLimit(s.ledger, head, op.Account); !within {
 			return cmp.Or[error](err, fault.New(fault.TooManyRequests, "Try again tomorrow.", "%s has changed the directory %d times within a day", s.ledger.Called(op.Account), maxDailyChanges))
 		}
 	}

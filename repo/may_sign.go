@@ -38,11 +38,11 @@ func (r *Repository) mayProduce(state dd.State, account objectstore.Account, rec
 	if is, err := r.staleBeforeSigning(rec.ID); !is || err != nil {
 		return err
 	}
-	return r.staleBranchError(rec)
+	return staleBranchError(r.ledger, rec)
 }
 
-func (r *Repository) staleBranchError(rec branch.Record) error {
-	head, err := r.ledger.History().ReadHead(r.ledger.Store(), rec.ID)
+func staleBranchError(l *ledger.Ledger, rec branch.Record) error {
+	head, err := l.History().ReadHead(l.Store(), rec.ID)
 	if err != nil {
 		return err
 	}
@@ -81,7 +81,7 @@ func (s Node) CannotSign(accounts ...objectstore.Account) error {
 	if s.sealer != nil {
 		accounts = append(slices.Clone(accounts), keys.Account(s.sealer))
 	}
-	if err := s.signingObstacle(accounts); err != nil {
+	if err := signingObstacle(s.ledger, accounts); err != nil {
 		return health.Failure("signing blocks", err)
 	}
 	if err := s.checkProducedHistories(accounts); err != nil {
@@ -93,8 +93,8 @@ func (s Node) CannotSign(accounts ...objectstore.Account) error {
 // restoredCause explains a staleError to somebody who has not asked for a block.
 const restoredCause = "this folder was restored from a backup, or copied: %w"
 
-func (r *Repository) signingObstacle(accounts []objectstore.Account) error {
-	l, otherSQLite := r.ledger, sqlcontract.CheckSQLite()
+func signingObstacle(store *ledger.Ledger, accounts []objectstore.Account) error {
+	l, otherSQLite := store, sqlcontract.CheckSQLite()
 	marked, err := marks.AnyRestored(l.Store())
 	if err != nil || !marked && otherSQLite == nil { // the health check asks often
 		return err
@@ -125,7 +125,7 @@ func (r *Repository) signingObstacle(accounts []objectstore.Account) error {
 		if is, err := marks.Restored(l.Store(), rec.ID); err != nil {
 			return err
 		} else if is && produces {
-			return fmt.Errorf(restoredCause, r.staleBranchError(rec))
+			return fmt.Errorf(restoredCause, staleBranchError(store, rec))
 		}
 	}
 	if is, err := marks.Restored(l.Store(), l.ID()); err != nil || !is || !slices.Contains(accounts, state.Producer()) {

@@ -38,10 +38,10 @@ func (r *Repository) review(ctx context.Context, by signer, source objectstore.H
 	if err != nil {
 		return nil, err
 	}
-	if begun, err := r.partlyMerged(source, head); begun || err != nil {
+	if begun, err := partlyMerged(r.ledger, source, head); begun || err != nil {
 		return nil, err
 	}
-	asked, err := r.unusualRequests(by.record, source, o.running)
+	asked, err := unusualRequests(r.ledger, by.record, source, o.running)
 	if err != nil {
 		return nil, err
 	}
@@ -49,7 +49,7 @@ func (r *Repository) review(ctx context.Context, by signer, source objectstore.H
 	for _, a := range approvals {
 		st, found := requestSeen(a.Approval, asked)
 		seen := branch.Review{Request: st.ID}
-		if seen.Target, err = r.headSeen(a.Approval, head); err != nil {
+		if seen.Target, err = headSeen(r.ledger, a.Approval, head); err != nil {
 			return nil, err
 		}
 		if !found || seen.Target.IsZero() {
@@ -66,23 +66,23 @@ func (r *Repository) review(ctx context.Context, by signer, source objectstore.H
 }
 
 // usualMerge returns the options of a preview for which nobody has named a kind.
-func (r *Repository) usualMerge(target branch.Record, source objectstore.Hash) (MergeOptions, error) {
-	b, err := r.ledger.History().Read(source)
+func usualMerge(l *ledger.Ledger, target branch.Record, source objectstore.Hash) (MergeOptions, error) {
+	b, err := l.History().Read(source)
 	if err != nil {
 		return MergeOptions{}, err
 	}
-	o, _, err := r.applyMergePolicy(MergeOptions{DryRun: true, NoFF: true}, string(r.ledger.SignedFor(b.Branch[:]).Name), target)
+	o, _, err := applyMergePolicy(l, MergeOptions{DryRun: true, NoFF: true}, string(l.SignedFor(b.Branch[:]).Name), target)
 	return o, err
 }
 
 // unusualRequests returns the requests that ask for another merge of a source than the usual one, the oldest first. They are the stored
 // ones and running, which may be nil.
-func (r *Repository) unusualRequests(target branch.Record, source objectstore.Hash, running *request.Status) ([]request.Status, error) {
-	usual, err := r.usualMerge(target, source)
+func unusualRequests(l *ledger.Ledger, target branch.Record, source objectstore.Hash, running *request.Status) ([]request.Status, error) {
+	usual, err := usualMerge(l, target, source)
 	if err != nil {
 		return nil, err
 	}
-	list, err := request.Merges(r.ledger, target.ID)
+	list, err := request.Merges(l, target.ID)
 	if running != nil {
 		list = append(list, *running)
 	}
@@ -93,15 +93,15 @@ func (r *Repository) unusualRequests(target branch.Record, source objectstore.Ha
 }
 
 // underReview returns what an approver of a source sees now.
-func (r *Repository) underReview(target branch.Record, source objectstore.Hash) (seen branch.Review, err error) {
-	asked, err := r.unusualRequests(target, source, nil)
+func underReview(l *ledger.Ledger, target branch.Record, source objectstore.Hash) (seen branch.Review, err error) {
+	asked, err := unusualRequests(l, target, source, nil)
 	if err != nil {
 		return seen, err
 	}
 	if len(asked) > 0 {
 		seen.Request = asked[len(asked)-1].ID
 	}
-	seen.Target, err = branch.Head(r.ledger.Store(), target.ID)
+	seen.Target, err = branch.Head(l.Store(), target.ID)
 	return seen, err
 }
 
@@ -111,7 +111,7 @@ func (r *Repository) previewRequested(ctx context.Context, viewer signer, source
 	if err != nil {
 		return MergeResult{}, err
 	}
-	asked, err := r.unusualRequests(viewer.record, from, nil)
+	asked, err := unusualRequests(r.ledger, viewer.record, from, nil)
 	if err != nil {
 		return MergeResult{}, err
 	}
@@ -145,12 +145,12 @@ func requestSeen(a dd.Approval, asked []request.Status) (st request.Status, foun
 }
 
 // partlyMerged tells whether the last merge before a head has brought a part of a source.
-func (r *Repository) partlyMerged(source, head objectstore.Hash) (bool, error) {
-	for b, err := range r.ledger.History().Merges(head) {
+func partlyMerged(l *ledger.Ledger, source, head objectstore.Hash) (bool, error) {
+	for b, err := range l.History().Merges(head) {
 		if err != nil {
 			return false, err
 		}
-		record, err := branch.ReadMergeRecord(r.ledger.Store(), b.MergeRecord)
+		record, err := branch.ReadMergeRecord(l.Store(), b.MergeRecord)
 		return record.Asked == source, err
 	}
 	return false, nil
@@ -158,15 +158,15 @@ func (r *Repository) partlyMerged(source, head objectstore.Hash) (bool, error) {
 
 // headSeen returns the head of the target that an approver saw, or zero if the branch does not have it. An approval of engine 1 does not
 // name it, so its time decides.
-func (r *Repository) headSeen(a dd.Approval, head objectstore.Hash) (objectstore.Hash, error) {
+func headSeen(l *ledger.Ledger, a dd.Approval, head objectstore.Hash) (objectstore.Hash, error) {
 	if a.Target.IsZero() {
-		seen, err := r.ledger.History().AtTime(head, a.Created)
+		seen, err := l.History().AtTime(head, a.Created)
 		if fault.Of(err) != nil && !fault.IsLocalFailure(err) { // the approval is older than the ledger
 			return objectstore.Hash{}, nil
 		}
 		return seen, err
 	}
-	if on, err := ledger.OnLine(r.ledger.History(), a.Target, head); !on {
+	if on, err := ledger.OnLine(l.History(), a.Target, head); !on {
 		return objectstore.Hash{}, err
 	}
 	return a.Target, nil
@@ -181,7 +181,7 @@ func (r *Repository) effectOn(ctx context.Context, by signer, head, source objec
 		return nil, err
 	}
 	viewer.onto, viewer.choosers = head, by.choosers
-	usual, err := r.usualMerge(by.record, source)
+	usual, err := usualMerge(r.ledger, by.record, source)
 	if err != nil {
 		return nil, err
 	}

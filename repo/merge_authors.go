@@ -24,7 +24,7 @@ func (d *draft) addAuthors(conflicts []Conflict, seen, source objectstore.Hash) 
 	}
 
 	oursBy, theirsBy := authorLists{}, authorLists{}
-	err = d.r.eachWriter(conflicts, ours, func(c *Conflict, w rowWriter) { c.OursBy = oursBy.add(c, w, c.Ours) })
+	err = eachWriter(d.r.ledger, conflicts, ours, func(c *Conflict, w rowWriter) { c.OursBy = oursBy.add(c, w, c.Ours) })
 	if err != nil {
 		return err
 	}
@@ -34,7 +34,7 @@ func (d *draft) addAuthors(conflicts []Conflict, seen, source objectstore.Hash) 
 			return err
 		}
 	}
-	return d.r.eachWriter(conflicts, theirs, func(c *Conflict, w rowWriter) { c.TheirsBy = theirsBy.add(c, w, c.Theirs) })
+	return eachWriter(d.r.ledger, conflicts, theirs, func(c *Conflict, w rowWriter) { c.TheirsBy = theirsBy.add(c, w, c.Theirs) })
 }
 
 // onlyArrived leaves out the calls that a target has in its history, but has excluded. A single writer must have arrived.
@@ -129,17 +129,17 @@ func (lists authorLists) add(c *Conflict, w rowWriter, side []any) []ledger.Call
 }
 
 // eachWriter calls fn for each transaction of the blocks that wrote the row of a conflict.
-func (r *Repository) eachWriter(conflicts []Conflict, blocks []objectstore.Hash, fn func(*Conflict, rowWriter)) error {
+func eachWriter(l *ledger.Ledger, conflicts []Conflict, blocks []objectstore.Hash, fn func(*Conflict, rowWriter)) error {
 	byKey := map[string][]*Conflict{}
 	for i, c := range conflicts {
 		byKey[string(c.key)] = append(byKey[string(c.key)], &conflicts[i])
 	}
 	for _, id := range blocks {
-		b, err := r.ledger.History().Read(id)
+		b, err := l.History().Read(id)
 		if err != nil {
 			return err
 		}
-		changes, err := r.ledger.Changes(b)
+		changes, err := l.Changes(b)
 		if err != nil {
 			return err
 		}
@@ -148,7 +148,7 @@ func (r *Repository) eachWriter(conflicts []Conflict, blocks []objectstore.Hash,
 			for _, row := range changes[position] {
 				for _, c := range byKey[string(row.Key)] {
 					if e.Calls == nil {
-						if e, err = r.ledger.Entry(b, ledger.Names{}, -1); err != nil {
+						if e, err = l.Entry(b, ledger.Names{}, -1); err != nil {
 							return err
 						}
 					}

@@ -48,14 +48,14 @@ func (r *Repository) mergeByRequest(ctx context.Context, to courier, by signer, 
 	if err := mayRequestMerge(state, by.account, by.record); err != nil {
 		return MergeResult{}, err
 	}
-	if err := r.checkNoOpenMerge(by.record); err != nil {
+	if err := checkNoOpenMerge(r.ledger, by.record); err != nil {
 		return MergeResult{}, err
 	}
 
 	res, err := r.requestMerge(ctx, to, by, Merge{Source: source, MergeOptions: o, endsWithLastChoice: true})
 	switch {
 	case fault.Is(err, fault.RequestDone):
-		return r.upToDateResult(source, by.record)
+		return upToDateResult(r.ledger, source, by.record)
 	case fault.Is(err, fault.OpenConflicts): // Ask has opened the merge
 		return r.openedByRequest(ctx, by)
 	}
@@ -80,12 +80,12 @@ func mayRequestMerge(state dd.State, account objectstore.Account, rec branch.Rec
 	return err
 }
 
-func (r *Repository) upToDateResult(source string, rec branch.Record) (res MergeResult, err error) {
+func upToDateResult(l *ledger.Ledger, source string, rec branch.Record) (res MergeResult, err error) {
 	res.Kind = upToDate
-	if res.Source, err = r.ledger.Resolve(source); err != nil {
+	if res.Source, err = l.Resolve(source); err != nil {
 		return res, err
 	}
-	res.Target, err = branch.Head(r.ledger.Store(), rec.ID)
+	res.Target, err = branch.Head(l.Store(), rec.ID)
 	return res, err
 }
 
@@ -164,7 +164,7 @@ func (r *Repository) completeByRequest(ctx context.Context, to courier, by signe
 		return res, r.pipeline.Update(func(b objectstore.Batch) error { return r.ledger.CloseMerge(b, by.record.ID) })
 	}
 
-	plan, _, err := r.openPlanOf(by.record.ID)
+	plan, _, err := openPlanOf(r.ledger, by.record.ID)
 	if err != nil {
 		return res, err
 	}
@@ -187,8 +187,8 @@ type askedMerge struct {
 
 func askedMergeRef(id branch.ID) string { return "asked-merge/" + id.String() }
 
-func (r *Repository) askedMergeOf(id branch.ID) (m askedMerge, err error) {
-	data, err := r.ledger.Store().Ref(askedMergeRef(id))
+func askedMergeOf(l *ledger.Ledger, id branch.ID) (m askedMerge, err error) {
+	data, err := l.Store().Ref(askedMergeRef(id))
 	if errors.Is(err, objectstore.ErrNotFound) {
 		return m, nil
 	}
@@ -233,7 +233,7 @@ func (r *Repository) needsOwnRequest(by signer, source objectstore.Hash) (bool, 
 	if err != nil || to == toValidators {
 		return false, err
 	}
-	asked, err := r.askedMergeOf(by.record.ID)
+	asked, err := askedMergeOf(r.ledger, by.record.ID)
 	return asked.Source != source, err
 }
 
@@ -248,6 +248,6 @@ func (r *Repository) SettledMerge(into string) (objectstore.Hash, error) {
 	if err != nil || isOpen {
 		return objectstore.Hash{}, err
 	}
-	asked, err := r.askedMergeOf(rec.ID)
+	asked, err := askedMergeOf(r.ledger, rec.ID)
 	return asked.Block, err
 }

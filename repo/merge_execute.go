@@ -27,7 +27,7 @@ import (
 // executeSource executes the blocks that a merge of source needs and that never ran here. bft reports whether other validators will
 // check the merge.
 func (d *draft) executeSource(ctx context.Context, source objectstore.Hash, byCell, bft bool) error {
-	all, relied, err := d.r.unexecutedBlocks(source, d.Parent().ID, byCell)
+	all, relied, err := unexecutedBlocks(d.r.ledger, source, d.Parent().ID, byCell)
 	if err != nil || len(all) == 0 {
 		return err
 	}
@@ -60,7 +60,7 @@ func (d *draft) executeSource(ctx context.Context, source objectstore.Hash, byCe
 		return fault.New(fault.VerificationFailed, "Merge only the blocks before it, and do not trust the account that made it.", "the source is not merged: %w", err)
 	}
 	if !d.preview && d.r.ledger.Store().Writable() == nil {
-		err = d.r.markExecuted(blocks, skipped)
+		err = markExecuted(d.r.ledger, blocks, skipped)
 	}
 	return cmp.Or(err, checkReliedOn(skipped, relied))
 }
@@ -101,8 +101,8 @@ func checkReliedOn(skipped []objectstore.Hash, relied map[objectstore.Hash]bool)
 }
 
 // markExecuted notes that the transactions of blocks ran here, except those of the skipped blocks.
-func (r *Repository) markExecuted(blocks, skipped []objectstore.Hash) error {
-	batch := r.ledger.Store().NewBatch()
+func markExecuted(l *ledger.Ledger, blocks, skipped []objectstore.Hash) error {
+	batch := l.Store().NewBatch()
 	defer batch.Close()
 	for _, id := range blocks {
 		if len(skipped) > 0 && skipped[0] == id { // both have the same order
@@ -116,21 +116,21 @@ func (r *Repository) markExecuted(blocks, skipped []objectstore.Hash) error {
 
 // unexecutedBlocks returns the blocks that never ran here, of those that a merge brings or relies on. Only a merge by cell relies
 // on blocks.
-func (r *Repository) unexecutedBlocks(source, target objectstore.Hash, byCell bool) (list []objectstore.Hash, relied map[objectstore.Hash]bool, err error) {
-	if some, err := marks.AnyUnexecuted(r.ledger.Store()); err != nil || !some {
+func unexecutedBlocks(l *ledger.Ledger, source, target objectstore.Hash, byCell bool) (list []objectstore.Hash, relied map[objectstore.Hash]bool, err error) {
+	if some, err := marks.AnyUnexecuted(l.Store()); err != nil || !some {
 		return nil, nil, err
 	}
 	var blocks []objectstore.Hash
 	if byCell {
-		blocks, err = r.reliedOn(source, target)
+		blocks, err = reliedOn(l, source, target)
 	}
-	brought, err2 := r.ledger.History().Only(source, target)
+	brought, err2 := l.History().Only(source, target)
 	if err := errors.Join(err, err2); err != nil {
 		return nil, nil, err
 	}
 	relied = map[objectstore.Hash]bool{}
 	for i, id := range slices.Concat(blocks, brought) {
-		if unexecuted, err := marks.Unexecuted(id).IsSet(r.ledger.Store()); err != nil {
+		if unexecuted, err := marks.Unexecuted(id).IsSet(l.Store()); err != nil {
 			return nil, nil, err
 		} else if unexecuted && !relied[id] {
 			list, relied[id] = append(list, id), i < len(blocks)
@@ -142,10 +142,10 @@ func (r *Repository) unexecutedBlocks(source, target objectstore.Hash, byCell bo
 // reliedOn returns the blocks from whose results the states of the source and the merge bases follow, the older ones first. The target
 // may have such a block already, by an automatic merge. Blocks in the first-parent histories of the target and of main are left
 // out: the target's rows come from those.
-func (r *Repository) reliedOn(source, target objectstore.Hash) (list []objectstore.Hash, err error) {
-	history, seen := r.ledger.History(), map[objectstore.Hash]bool{}
+func reliedOn(l *ledger.Ledger, source, target objectstore.Hash) (list []objectstore.Hash, err error) {
+	history, seen := l.History(), map[objectstore.Hash]bool{}
 	main := target // a replica may lack main
-	if b, err := r.ledger.Branch(string(branch.Main)); err == nil {
+	if b, err := l.Branch(string(branch.Main)); err == nil {
 		main = b.Head
 	}
 	todo, err := history.MergeBases(source, target)
@@ -164,7 +164,7 @@ func (r *Repository) reliedOn(source, target objectstore.Hash) (list []objectsto
 		}
 		seen[b.ID], list, todo = true, append(list, b.ID), append(todo, b.Parents[0])
 		if len(b.Parents) == 2 {
-			rec, err := branch.ReadMergeRecord(r.ledger.Store(), b.MergeRecord)
+			rec, err := branch.ReadMergeRecord(l.Store(), b.MergeRecord)
 			if err != nil {
 				return nil, err
 			}

@@ -77,7 +77,7 @@ type conflictCache struct {
 
 func (s signer) conflictCache() conflictCache {
 	cache, r := conflictCache{by: s}, s.r
-	if r.conflictFiles == nil || r.isProvisional() {
+	if r.conflictFiles == nil || isProvisional(r.ledger) {
 		return cache
 	}
 	refs, err := r.digestOfRefs()

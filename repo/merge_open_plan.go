@@ -85,8 +85,8 @@ func (p openPlan) withBoth(choices []merge.Choice) []merge.Choice {
 func openPlanRef(id branch.ID) string { return ledger.OpenRef(id) + ".plan" }
 
 // openPlanOf reads the plan of a branch's open merge. ok is false if no merge is open, or only a merge by cell.
-func (r *Repository) openPlanOf(id branch.ID) (plan openPlan, ok bool, err error) {
-	data, err := r.ledger.Store().Ref(openPlanRef(id))
+func openPlanOf(l *ledger.Ledger, id branch.ID) (plan openPlan, ok bool, err error) {
+	data, err := l.Store().Ref(openPlanRef(id))
 	if errors.Is(err, objectstore.ErrNotFound) {
 		return plan, false, nil
 	}
@@ -101,8 +101,8 @@ func (r *Repository) openPlanOf(id branch.ID) (plan openPlan, ok bool, err error
 }
 
 // isUntouchedPlan tells whether the open merge of a branch is a plan without any choice. The next merge replaces such a one.
-func (r *Repository) isUntouchedPlan(id branch.ID, choices []merge.Choice) (bool, error) {
-	plan, ok, err := r.openPlanOf(id)
+func isUntouchedPlan(l *ledger.Ledger, id branch.ID, choices []merge.Choice) (bool, error) {
+	plan, ok, err := openPlanOf(l, id)
 	return ok && len(choices)+len(plan.Units)+len(plan.Both) == 0, err
 }
 
@@ -150,7 +150,7 @@ func (p resumedPlan) isByCell() bool { return p.Operation == 0 }
 
 // resumed reads the open plan of the signer's branch. ok is false if there is none. settles is that of opened.
 func (r *Repository) resumed(by signer, settles bool) (p resumedPlan, ok bool, err error) {
-	_, ok, err = r.openPlanOf(by.record.ID)
+	_, ok, err = openPlanOf(r.ledger, by.record.ID)
 	if err != nil || !ok {
 		return p, false, err
 	}
@@ -160,7 +160,7 @@ func (r *Repository) resumed(by signer, settles bool) (p resumedPlan, ok bool, e
 
 // resumedMerge is resumed for any open merge. A merge by cell has an empty openPlan.
 func (r *Repository) resumedMerge(by signer, settles bool) (resumedPlan, error) {
-	plan, _, err := r.openPlanOf(by.record.ID)
+	plan, _, err := openPlanOf(r.ledger, by.record.ID)
 	if err != nil {
 		return resumedPlan{}, err
 	}
@@ -214,7 +214,7 @@ func (r *Repository) runPlan(ctx context.Context, by signer, p resumedPlan, dryR
 		res, err := r.rebase(ctx, by, p.Upstream, o)
 		return res.MergeResult, err
 	case opPick:
-		chosen, err := r.storedPicks(p.Picks)
+		chosen, err := storedPicks(r.ledger, p.Picks)
 		if err != nil {
 			return MergeResult{}, err
 		}
@@ -327,7 +327,7 @@ func (r *Repository) unsettlePlan(rec branch.Record, about request.Choice) (int,
 	if !isAboutAll {
 		return 0, nil
 	}
-	plan, isPlan, err := r.openPlanOf(rec.ID)
+	plan, isPlan, err := openPlanOf(r.ledger, rec.ID)
 	if err != nil || !isPlan {
 		return 0, err
 	}
@@ -349,7 +349,7 @@ func (r *Repository) unsettleUnit(rec branch.Record, about request.Choice) (int,
 	if err != nil {
 		return 0, err
 	}
-	plan, _, err := r.openPlanOf(rec.ID)
+	plan, _, err := openPlanOf(r.ledger, rec.ID)
 	if err != nil {
 		return 0, err
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -26,10 +27,10 @@ const _ = uint(branch.MaxVerdicts - sqlcontract.MaxTransactions)
 // which there is no room (AG0423). The planner is nil if a plan has decided already.
 func (d *draft) replayFitting(ctx context.Context, source objectstore.Hash, o MergeOptions) (record branch.MergeRecord, outcomes []merge.Outcome, planner *merge.Planner, err error) {
 	limits := partLimits{transactions: d.maxTransactions(), small: d.inParts}
-	part, steps, err := d.r.largestFittingPart(source, d.Parent().ID, limits)
+	part, steps, err := largestFittingPart(d.r.ledger, source, d.Parent().ID, limits)
 	if err == nil && !limits.small && part.ID != source {
 		limits.small = true
-		part, steps, err = d.r.largestFittingPart(source, d.Parent().ID, limits)
+		part, steps, err = largestFittingPart(d.r.ledger, source, d.Parent().ID, limits)
 	}
 	if err != nil {
 		return record, nil, nil, err
@@ -59,7 +60,7 @@ func (d *draft) replayFitting(ctx context.Context, source objectstore.Hash, o Me
 		}
 
 		steps -= back
-		if part, err = d.r.ancestorAt(part, back); err != nil {
+		if part, err = ancestorAt(d.r.ledger, part, back); err != nil {
 			return record, nil, nil, err
 		}
 		if err := d.Restart(nil); err != nil {
@@ -128,39 +129,39 @@ func (s signer) maxTransactions() int {
 }
 
 // ancestorAt returns the block that is some steps before another one in its first-parent history.
-func (r *Repository) ancestorAt(b branch.Block, steps int) (branch.Block, error) {
-	id, err := r.ledger.History().AtNumber(b.ID, b.Number-branch.Number(steps))
+func ancestorAt(l *ledger.Ledger, b branch.Block, steps int) (branch.Block, error) {
+	id, err := l.History().AtNumber(b.ID, b.Number-branch.Number(steps))
 	if err != nil {
 		return b, err
 	}
-	return r.ledger.History().Read(id)
+	return l.History().Read(id)
 }
 
 // largestFittingPart returns the last block of the source's first-parent history up to which a merge fits one block on the target.
 // steps is the number of these blocks, at least one. It assumes that transactions need the same room as on the source.
-func (r *Repository) largestFittingPart(source, target objectstore.Hash, most partLimits) (last branch.Block, steps int, err error) {
-	head, err := r.ledger.History().Read(source)
+func largestFittingPart(l *ledger.Ledger, source, target objectstore.Hash, most partLimits) (last branch.Block, steps int, err error) {
+	head, err := l.History().Read(source)
 	if err != nil {
 		return head, 0, err
 	}
 	// The ancestors of the target are at the beginning of the first-parent history.
 	first := sort.Search(int(head.Number), func(n int) bool {
-		id, e := r.ledger.History().AtNumber(source, branch.Number(n))
+		id, e := l.History().AtNumber(source, branch.Number(n))
 		known := false
 		if e == nil {
-			known, e = r.ledger.History().IsAncestor(id, target)
+			known, e = l.History().IsAncestor(id, target)
 		}
 		err = errors.Join(err, e)
 		return !known
 	})
-	room, calls, leaves := r.ledger.Engine().Room(most.cells), 0, uint64(0)
+	room, calls, leaves := l.Engine().Room(most.cells), 0, uint64(0)
 	for n := branch.Number(first); err == nil && n <= head.Number; n++ {
 		var id objectstore.Hash
-		if id, err = r.ledger.History().AtNumber(source, n); err != nil {
+		if id, err = l.History().AtNumber(source, n); err != nil {
 			break
 		}
 		var b branch.Block
-		if b, err = r.ledger.History().Read(id); err != nil {
+		if b, err = l.History().Read(id); err != nil {
 			break
 		}
 		calls += max(1, int(b.Transactions.Count))
@@ -169,7 +170,7 @@ func (r *Repository) largestFittingPart(source, target objectstore.Hash, most pa
 			break
 		}
 		var fits bool
-		if fits, err = r.addIfFits(room, b); !fits && steps > 0 {
+		if fits, err = addIfFits(l, room, b); !fits && steps > 0 {
 			break
 		}
 		last, steps = b, steps+1
@@ -179,11 +180,11 @@ func (r *Repository) largestFittingPart(source, target objectstore.Hash, most pa
 
 // addIfFits adds the transactions of a block to room, and reports whether they fit. It assumes that they
 // need the same room as in that block.
-func (r *Repository) addIfFits(room *sqlcontract.Room, b branch.Block) (bool, error) {
+func addIfFits(l *ledger.Ledger, room *sqlcontract.Room, b branch.Block) (bool, error) {
 	var lists [3][]objectstore.Leaf
 	for i, kind := range []objectstore.Kind{objectstore.KindTransactionList, objectstore.KindReceiptList, objectstore.KindChangeList} {
 		var err error
-		if lists[i], err = r.ledger.History().Leaves(b, kind); err != nil {
+		if lists[i], err = l.History().Leaves(b, kind); err != nil {
 			return false, fmt.Errorf("block %s: %w", b.ID.Short(), err)
 		}
 	}
@@ -193,7 +194,7 @@ func (r *Repository) addIfFits(room *sqlcontract.Room, b branch.Block) (bool, er
 // tooLargeError returns the error for a merge by cell that does not fit one block. It names a smaller
 // part if one fits.
 func (d *draft) tooLargeError(source objectstore.Hash) error {
-	part, steps, err := d.r.largestFittingPart(source, d.Parent().ID, partLimits{cells: true})
+	part, steps, err := largestFittingPart(d.r.ledger, source, d.Parent().ID, partLimits{cells: true})
 	if err != nil {
 		return err
 	}

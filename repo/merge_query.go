@@ -67,7 +67,7 @@ func (r *Repository) openConflicts(ctx context.Context, into string) ([]Conflict
 		return nil, err
 	}
 	if !ok {
-		return nil, r.noOpenMerge(by.record.Name)
+		return nil, noOpenMerge(r.ledger, by.record.Name)
 	}
 	by.choosers = []objectstore.Account{open.Account}
 	plan, err := r.resumedMerge(by, false)

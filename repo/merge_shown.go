@@ -26,7 +26,7 @@ func (r *Repository) noteShown(id branch.ID, res MergeResult, isBackground bool)
 	}
 	store := r.ledger.Store()
 	return r.pipeline.Update(func(b objectstore.Batch) error {
-		plan, _, err := r.openPlanOf(id)
+		plan, _, err := openPlanOf(r.ledger, id)
 		if err != nil || plan.Operation != opPush {
 			return err
 		}

@@ -79,7 +79,7 @@ func (d *draft) mergeContractSources(outcomes []merge.Outcome) ([]Joined, error)
 // compares texts only, so the file can come from anywhere. If source changes every line that
 // changed since, the two versions cannot be told apart, and Outdated assumes the newer one.
 func (r *Repository) Outdated(branch, contract, source string) (j Joined, err error) {
-	t, err := r.readTree(branch)
+	t, err := readTree(r.ledger, branch)
 	if err != nil {
 		return j, err
 	}

@@ -5,14 +5,15 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/ledger"
 )
 
 // checkNamedBranch fails if a call names another branch than the one on which a Writer, a unit or a read runs it.
-func (r *Repository) checkNamedBranch(named string, runsOn branch.Record) error {
+func checkNamedBranch(l *ledger.Ledger, named string, runsOn branch.Record) error {
 	if named == "" || named == string(runsOn.Name) {
 		return nil
 	}
-	rec, err := r.ledger.Record(named)
+	rec, err := l.Record(named)
 	if err != nil || rec.ID == runsOn.ID { // it may have been renamed
 		return err
 	}
@@ -21,16 +22,16 @@ func (r *Repository) checkNamedBranch(named string, runsOn branch.Record) error 
 }
 
 // checkNamedRevision is checkNamedBranch for a READONLY call. Either name may be another kind of revision, which contradicts no branch.
-func (r *Repository) checkNamedRevision(named, revision string) error {
+func checkNamedRevision(l *ledger.Ledger, named, revision string) error {
 	if named == "" || named == revision {
 		return nil
 	}
-	if _, err := r.ledger.Record(named); err != nil {
-		_, err = r.ledger.Resolve(named)
+	if _, err := l.Record(named); err != nil {
+		_, err = l.Resolve(named)
 		return err
 	}
-	if runsOn, err := r.ledger.Record(revision); err == nil {
-		return r.checkNamedBranch(named, runsOn)
+	if runsOn, err := l.Record(revision); err == nil {
+		return checkNamedBranch(l, named, runsOn)
 	}
 	return nil // the read resolves the revision, and reports its errors
 }
@@ -40,7 +41,7 @@ func (r *Repository) branchInUnit(named string) (string, error) {
 	if r.unitBranch == nil {
 		return named, nil
 	}
-	if err := r.checkNamedBranch(named, *r.unitBranch); err != nil {
+	if err := checkNamedBranch(r.ledger, named, *r.unitBranch); err != nil {
 		return "", err
 	}
 	return cmp.Or(named, string(r.unitBranch.Name)), nil

@@ -72,7 +72,7 @@ func (r *Repository) expiredWork(key crypto.Signer) (answers []Answer, err error
 			return nil, err
 		}
 		if isOwn {
-			answers = append(answers, Answer{Summary: r.summaryOfRequest(st), Err: st.Problem})
+			answers = append(answers, Answer{Summary: summaryOfRequest(r.ledger, st), Err: st.Problem})
 		}
 	}
 	return answers, nil

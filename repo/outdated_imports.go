@@ -125,12 +125,12 @@ func (d *draft) runsOutdated(t sqlcontract.VerifiedTransaction) (bool, error) {
 // importsOnOlderHeads returns the ids of the calls of imports that no server has, and that were made before the head. The row changes
 // that an earlier plan has put in their place count as such calls.
 func (r *Repository) importsOnOlderHeads(work branchWork, contract string) (map[objectstore.Hash]bool, error) {
-	judged, err := r.judgedWorkOf(work.record.ID)
+	judged, err := judgedWorkOf(r.ledger, work.record.ID)
 	if err != nil {
 		return nil, err
 	}
 	isPlanned := slicesx.Set(judged.Planned)
-	earlierHeads, err := r.earlierHeadsOfWork(work.record.ID, work.Head)
+	earlierHeads, err := earlierHeadsOfWork(r.ledger, work.record.ID, work.Head)
 	if err != nil {
 		return nil, err
 	}
@@ -150,7 +150,7 @@ func (r *Repository) importsOnOlderHeads(work branchWork, contract string) (map[
 		}
 		base := judged.Head
 		if !isPlanned[step.ID] {
-			if base, err = r.recordedBase(step, work.Head, earlierHeads); err != nil {
+			if base, err = recordedBase(r.ledger, step, work.Head, earlierHeads); err != nil {
 				return nil, err
 			}
 		}

@@ -40,16 +40,16 @@ func (r *Repository) admitCurrent(head dd.State, now int64, op dd.SignedOperatio
 		return err
 	}
 	intended := what.Intended()
-	branches, err := r.branchesAtStake(head, len(intended) == 0)
+	branches, err := branchesAtStake(r.ledger, head, len(intended) == 0)
 	if err != nil {
 		return err
 	}
 
 	if erase, ok := planned.(dd.Erase); ok {
-		if err := r.checkKeepsReviewedFiles(head, erase, branches); err != nil {
+		if err := checkKeepsReviewedFiles(r.ledger, head, erase, branches); err != nil {
 			return err
 		}
-		return r.checkErasesAll(head, erase, branches, intended)
+		return checkErasesAll(r.ledger, head, erase, branches, intended)
 	}
 	if revocation, ok := planned.(dd.RevokeKey); ok {
 		if err := change.CheckLastBlocks(r.ledger, head, after, revocation); err != nil {
@@ -60,7 +60,7 @@ func (r *Repository) admitCurrent(head dd.State, now int64, op dd.SignedOperatio
 		if slices.Contains(intended, b.ID) {
 			continue
 		}
-		if err := r.checkStaysValid(head, after, b, planned); err != nil {
+		if err := checkStaysValid(r.ledger, head, after, b, planned); err != nil {
 			return err
 		}
 	}
@@ -76,8 +76,8 @@ type branchAtStake struct {
 // branchesAtStake returns the registered branches and, with drafts, the unregistered ones that came from other replicas. Those that
 // were made here may be hidden from everybody else. Any writer can push a draft, so drafts must not be able to delay the revocation
 // of a stolen key for ever.
-func (r *Repository) branchesAtStake(state dd.State, drafts bool) ([]branchAtStake, error) {
-	records, err := branch.Branches(r.ledger.Store())
+func branchesAtStake(l *ledger.Ledger, state dd.State, drafts bool) ([]branchAtStake, error) {
+	records, err := branch.Branches(l.Store())
 	if err != nil {
 		return nil, err
 	}
@@ -92,7 +92,7 @@ func (r *Repository) branchesAtStake(state dd.State, drafts bool) ([]branchAtSta
 		if err != nil {
 			return nil, err
 		}
-		received, err := marks.MayBeStale(r.ledger.Store(), rec.ID)
+		received, err := marks.MayBeStale(l.Store(), rec.ID)
 		if err != nil {
 			return nil, err
 		}
@@ -100,7 +100,7 @@ func (r *Repository) branchesAtStake(state dd.State, drafts bool) ([]branchAtSta
 			continue
 		}
 
-		head, err := branch.Head(r.ledger.Store(), rec.ID)
+		head, err := branch.Head(l.Store(), rec.ID)
 		if err != nil {
 			return nil, err
 		}
@@ -110,8 +110,8 @@ func (r *Repository) branchesAtStake(state dd.State, drafts bool) ([]branchAtSta
 }
 
 // checkStaysValid fails if a change of the directory makes a block of a branch invalid.
-func (r *Repository) checkStaysValid(before, after dd.State, b branchAtStake, planned dd.Change) error {
-	rejected, err := audit.NewlyRejected(r.ledger, before, after, b.Record, b.head)
+func checkStaysValid(l *ledger.Ledger, before, after dd.State, b branchAtStake, planned dd.Change) error {
+	rejected, err := audit.NewlyRejected(l, before, after, b.Record, b.head)
 	if err != nil || rejected == nil {
 		return err
 	}
@@ -121,27 +121,27 @@ func (r *Repository) checkStaysValid(before, after dd.State, b branchAtStake, pl
 	if !revokes {
 		return fault.New(fault.StaleBranch, repeatAdvice, "the protection was planned on an outdated replica, and would make %s invalid", block)
 	}
-	if err := change.CheckHasLastBlock(r.ledger, revocation, rejected.Invalid); err != nil {
+	if err := change.CheckHasLastBlock(l, revocation, rejected.Invalid); err != nil {
 		return err
 	}
 	next := fmt.Sprintf("%s\nIf the account keeps writing, take its roles first: aergo remove %s\nTo give up its later blocks on purpose, add --last %s=BLOCK, with a program newer than release 1.1.",
-		repeatAdvice, r.ledger.Called(revocation.Account), b.Name)
+		repeatAdvice, l.Called(revocation.Account), b.Name)
 	return fault.New(fault.StaleBranch, next, "the revocation was planned on other blocks than the producer has, and would make %s invalid", block)
 }
 
 // checkErasesAll fails if an erased row has a later value on one of the branches, unless the author has meant single transactions.
-func (r *Repository) checkErasesAll(state dd.State, c dd.Erase, branches []branchAtStake, intended []objectstore.Hash) error {
+func checkErasesAll(l *ledger.Ledger, state dd.State, c dd.Erase, branches []branchAtStake, intended []objectstore.Hash) error {
 	if len(intended) > 0 {
 		return nil
 	}
-	missed, err := change.MissedWrites(r.ledger, state, c)
+	missed, err := change.MissedWrites(l, state, c)
 	if err != nil {
 		return err
 	}
 
 	for _, block := range missed {
 		for _, b := range branches {
-			has, err := ledger.Before(r.ledger.History(), block, b.head)
+			has, err := ledger.Before(l.History(), block, b.head)
 			if err != nil {
 				return err
 			}

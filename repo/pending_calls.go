@@ -56,7 +56,7 @@ func (r *Repository) queueTransaction(ctx context.Context, to courier, what Requ
 	if st, err = r.Ask(ctx, to.key, what, ""); err != nil {
 		return st, res, err
 	}
-	if err := r.checkSigned(st); err != nil {
+	if err := checkSigned(r.ledger, st); err != nil {
 		return st, res, err
 	}
 	t, err := r.ledger.Verifier().Verify(st.Transaction())
@@ -210,7 +210,7 @@ func (r *Repository) answersTo(ctx context.Context, name string, work request.Qu
 	if !fault.Is(why, branch.ShallowCode) {
 		return answers, why
 	}
-	answers, _ = r.verifyAll(work.Transactions())
+	answers, _ = verifyAll(r.ledger, work.Transactions())
 	for i := range answers {
 		answers[i].Err = why
 	}
@@ -280,7 +280,7 @@ func (p pendingRun) once(ctx context.Context, by signer, more func(*draft) error
 }
 
 func (p pendingRun) runStep(ctx context.Context, d *draft, step request.Step) ([]Answer, error) {
-	answers, verified := d.r.verifyAll(step.Transactions)
+	answers, verified := verifyAll(d.r.ledger, step.Transactions)
 	for i, t := range verified {
 		if err := ctx.Err(); err != nil {
 			return nil, err
@@ -343,10 +343,10 @@ func (r *Repository) CallFinal(ctx context.Context, key crypto.Signer, call Call
 }
 
 // finalAnswer returns the answer to a request after a push, which has ended with the error cut. It fails if the request still waits.
-func (r *Repository) finalAnswer(q request.Request, did Pushed, cut error) (Answer, error) {
-	effects := changeReader{l: r.ledger}
+func finalAnswer(l *ledger.Ledger, q request.Request, did Pushed, cut error) (Answer, error) {
+	effects := changeReader{l: l}
 	defer effects.close()
-	a, ran, err := priorAnswer(r.ledger, q, effects.read)
+	a, ran, err := priorAnswer(l, q, effects.read)
 	if err != nil || ran {
 		return a, err
 	}

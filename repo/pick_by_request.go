@@ -54,13 +54,13 @@ func (r *Repository) cherryPickByRequest(ctx context.Context, to courier, by sig
 
 // checkRequestedPick makes the checks that the dry run of a cherry-pick leaves out.
 func (r *Repository) checkRequestedPick(res MergeResult, by signer, o PickOptions) error {
-	if _, err := r.disclosedByPicks(res.picked, by.record, o.Disclose); err != nil {
+	if _, err := disclosedByPicks(r.ledger, res.picked, by.record, o.Disclose); err != nil {
 		return err
 	}
 	if err := checkUncovered(res.Uncovered, o.Disclose); err != nil {
 		return err
 	}
-	if err := r.checkNoOpenMerge(by.record); err != nil {
+	if err := checkNoOpenMerge(r.ledger, by.record); err != nil {
 		return err
 	}
 	state, err := r.ledger.DD().Head()

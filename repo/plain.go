@@ -175,7 +175,7 @@ func (p Plain) Call(c *plaindb.Comparison, owner *txlock.Owner, signed func(id o
 		return call, false, err
 	}
 	if p.isBranch {
-		if err := p.r.checkSameBranch(p.revision, p.key.Branch); err != nil {
+		if err := checkSameBranch(p.r.ledger, p.revision, p.key.Branch); err != nil {
 			return call, false, err
 		}
 	}

@@ -61,7 +61,7 @@ func (r *Repository) PresentForStatement(ctx context.Context, revision string) (
 
 // presentFor is Present for a method that reads. A view of Present stays as it is.
 func (r *Repository) presentFor(ctx context.Context, rev string) (*Repository, error) {
-	if r.isProvisional() {
+	if isProvisional(r.ledger) {
 		return r, nil
 	}
 	return r.Present(ctx, rev)
@@ -76,11 +76,11 @@ func (r *Repository) over(l *ledger.Ledger) *Repository {
 }
 
 // isProvisional reports whether r is a view that Present has made.
-func (r *Repository) isProvisional() bool { return r.ledger.Real() != r.ledger }
+func isProvisional(l *ledger.Ledger) bool { return l.Real() != l }
 
 // live returns the view from which Present has made r, or else r. It has the settings of r.
 func (r *Repository) live() *Repository {
-	if !r.isProvisional() && !r.isForStatement {
+	if !isProvisional(r.ledger) && !r.isForStatement {
 		return r
 	}
 	v := r.view()
@@ -111,7 +111,7 @@ type branchWork struct {
 func (r *Repository) waitingWork(revisions []string) ([]branchWork, error) {
 	var work []branchWork
 	for _, rev := range revisions {
-		rec, isBranch := r.branchMeantBy(rev)
+		rec, isBranch := branchMeantBy(r.ledger, rev)
 		if !isBranch || slices.ContainsFunc(work, func(w branchWork) bool { return w.record.ID == rec.ID }) {
 			continue
 		}
@@ -133,11 +133,11 @@ func (r *Repository) waitingWork(revisions []string) ([]branchWork, error) {
 }
 
 // branchMeantBy returns the branch whose provisional blocks a revision can mean.
-func (r *Repository) branchMeantBy(rev string) (branch.Record, bool) {
+func branchMeantBy(l *ledger.Ledger, rev string) (branch.Record, bool) {
 	if ledger.CountsFromHead(rev) {
 		rev = ""
 	}
-	rec, err := r.ledger.Record(rev) // whoever resolves the revision reports an error
+	rec, err := l.Record(rev) // whoever resolves the revision reports an error
 	return rec, err == nil
 }
 

@@ -127,7 +127,7 @@ func (c *presentCache) resume(r *Repository, work []branchWork) error {
 		return err
 	}
 	saved, err := r.readPresentFile()
-	if err != nil || !r.beginsWith(work[0].Queued, saved.Header) {
+	if err != nil || !beginsWith(r.ledger, work[0].Queued, saved.Header) {
 		return nil //nolint:nilerr // without the cache, the work runs again
 	}
 	if err := c.branches[0].load(saved); err != nil {

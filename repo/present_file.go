@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/folderstamp"
 	"github.com/aergo-git/aergo-git/repo/internal/presentfile"
@@ -75,12 +76,12 @@ func (r *Repository) hasUsablePresentFile() bool {
 		return false
 	}
 	work, err := r.queued(saved.Branch)
-	return err == nil && r.beginsWith(work, saved.Header)
+	return err == nil && beginsWith(r.ledger, work, saved.Header)
 }
 
 // beginsWith reports whether the first steps of some work would make the blocks of a file.
-func (r *Repository) beginsWith(work request.Queued, saved presentfile.Header) bool {
-	hasExpired := r.ledger.Now().UnixMilli() > work.Expiry
+func beginsWith(l *ledger.Ledger, work request.Queued, saved presentfile.Header) bool {
+	hasExpired := l.Now().UnixMilli() > work.Expiry
 	hasGrownLong := len(work.Steps) > saved.FirstSteps+maxAddedSteps
 	if hasExpired || hasGrownLong || len(work.Steps) < saved.Steps {
 		return false
@@ -119,7 +120,7 @@ func (b *provisionalBranch) save(r *Repository, path string) error {
 	header := presentfile.Header{
 		Branch: b.id, Input: digestOfWork(work, b.steps), Steps: b.steps, FirstSteps: b.firstSteps, Last: b.last.ID, Omits: b.omits,
 	}
-	if !r.beginsWith(work, header) {
+	if !beginsWith(r.ledger, work, header) {
 		return errNotReusable
 	}
 	for once, hasFailed := range b.failed {

@@ -167,7 +167,7 @@ func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash, rev stri
 		return word, err
 	}
 	word.Short, word.Link = engine > 1 && !r.fullProofs, r.linkProofs
-	rec, head, err := r.publisher(at, rev, under)
+	rec, head, err := publisher(r.ledger, at, rev, under)
 	if err != nil {
 		return word, err
 	}
@@ -197,7 +197,7 @@ func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash, rev stri
 		return word, fault.New(fault.NotProducer, "Make the proof after the validators have made their first block.", "a validator set makes the next block of %s, and has signed none yet, so there is no signed block to prove", rec.Name)
 	}
 	if key == nil {
-		word.Statement, word.Seal, err = r.published(rec, at, under)
+		word.Statement, word.Seal, err = published(r.ledger, rec, at, under)
 		if fault.Is(err, fault.NotProducer) && word.Short && !word.Link && r.reader == nil && b.Engine > 1 && b.Branch == rec.ID {
 			return proof.HeadWord{Branch: rec, Short: true, Unpublished: head}, nil
 		}
@@ -205,7 +205,7 @@ func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash, rev stri
 		word.Statement, word.Seal, err = r.publishHead(key, rec, replicate.ForReaders)
 	}
 	if fault.Is(err, fault.RestoredFolder) && at != head { // a clone of an archive must not sign, and the past needs no new statement
-		if st, seal, unpublished := r.published(rec, at, under); unpublished == nil {
+		if st, seal, unpublished := published(r.ledger, rec, at, under); unpublished == nil {
 			word.Statement, word.Seal, err = st, seal, nil
 		}
 	}
@@ -213,25 +213,25 @@ func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash, rev stri
 }
 
 // publisher returns the branch under whose head a block is proven, and that head.
-func (r *Repository) publisher(at objectstore.Hash, rev string, under inHistory) (branch.Record, objectstore.Hash, error) {
-	if named, err := r.ledger.Branch(rev); err == nil && named.Registered {
-		if has, err := under(r.ledger.History(), at, named.Head); has && err == nil {
-			rec, err := r.ledger.Record(rev)
+func publisher(l *ledger.Ledger, at objectstore.Hash, rev string, under inHistory) (branch.Record, objectstore.Hash, error) {
+	if named, err := l.Branch(rev); err == nil && named.Registered {
+		if has, err := under(l.History(), at, named.Head); has && err == nil {
+			rec, err := l.Record(rev)
 			return rec, named.Head, err
 		}
 	}
-	return r.ledger.PublishedBy(at, under)
+	return l.PublishedBy(at, under)
 }
 
 // published gives the newest published head of a branch, if it has a block.
-func (r *Repository) published(rec branch.Record, at objectstore.Hash, under inHistory) (dd.Statement, []byte, error) {
-	st, seal, err := r.ledger.DD().LatestStatement(rec.ID)
+func published(l *ledger.Ledger, rec branch.Record, at objectstore.Hash, under inHistory) (dd.Statement, []byte, error) {
+	st, seal, err := l.DD().LatestStatement(rec.ID)
 	has := false
 	if err == nil {
-		has, err = under(r.ledger.History(), at, st.Block)
+		has, err = under(l.History(), at, st.Block)
 	}
 	if has {
-		has, err = r.survivesEpoch(st, at)
+		has, err = survivesEpoch(l, st, at)
 	}
 	if errors.Is(err, objectstore.ErrNotFound) || err == nil && !has {
 		err = fault.New(fault.NotProducer, "Try again after the producer has pushed the branch, or has served it to somebody.", "the producer of branch %s has not published block %s yet, and a proof needs a published block", rec.Name, at.Short())
@@ -240,12 +240,12 @@ func (r *Repository) published(rec branch.Record, at objectstore.Hash, under inH
 }
 
 // survivesEpoch reports whether a block below a statement still counts: a later producer may have gone on from an earlier block.
-func (r *Repository) survivesEpoch(st dd.Statement, at objectstore.Hash) (bool, error) {
-	known, _, err := r.ledger.DD().Branch(st.Branch)
+func survivesEpoch(l *ledger.Ledger, st dd.Statement, at objectstore.Hash) (bool, error) {
+	known, _, err := l.DD().Branch(st.Branch)
 	if err != nil || known.Epoch <= st.Epoch {
 		return err == nil, err
 	}
-	b, err := r.ledger.History().Read(at)
+	b, err := l.History().Read(at)
 	return uint64(b.Number) <= known.Anchor.Number, err
 }
 

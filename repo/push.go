@@ -133,7 +133,7 @@ func (r *Repository) finishPush(ctx context.Context, to Target, o FetchOptions, 
 		return did, err
 	}
 	err = r.deliver(ctx, to, blocks.Ready, o, &did, func(b objectstore.Batch, _ request.Status, a Answer) error {
-		return r.settleRefused(b, a, false)
+		return settleRefused(r.ledger, b, a, false)
 	})
 	if err != nil {
 		return did, err
@@ -145,20 +145,20 @@ func (r *Repository) finishPush(ctx context.Context, to Target, o FetchOptions, 
 type refusalHandler func(objectstore.Batch, request.Status, Answer) error
 
 // settleRefused deletes a request that a push has not got admitted, unless it stays for a decision of its author.
-func (r *Repository) settleRefused(b objectstore.Batch, a Answer, stays bool) error {
+func settleRefused(l *ledger.Ledger, b objectstore.Batch, a Answer, stays bool) error {
 	id := a.Summary.Transaction
 	needsPlan := MeaningChanged(a.Err) || lacksNeeded(a.Err) || request.RefusalOf(a.Err).AsksForPlan()
 	if !stays && !needsPlan {
-		return request.Drop(r.ledger, b, id)
+		return request.Drop(l, b, id)
 	}
-	isRelayed, err := request.Relayed(r.ledger, id)
+	isRelayed, err := request.Relayed(l, id)
 	if err != nil {
 		return err
 	}
 	if !isRelayed { // the next push plans it again
-		return request.ForgetSent(r.ledger, b, id)
+		return request.ForgetSent(l, b, id)
 	}
-	_, err = r.storeProducersRefusal(b, a)
+	_, err = storeProducersRefusal(l, b, a)
 	return err
 }
 
@@ -211,12 +211,12 @@ func (r *Repository) deliver(ctx context.Context, to Target, ready []request.Sta
 	effects := changeReader{l: r.ledger}
 	defer effects.close()
 	for i, v := range verdicts {
-		a, done, err := r.checkVerdict(ready[i], v, &effects)
+		a, done, err := checkVerdict(r.ledger, ready[i], v, &effects)
 		if err != nil {
 			return err
 		}
 		a.refusal = v.Refusal
-		if a.isOvertaken, err = r.isOvertaken(ready[i].Request, a); err != nil {
+		if a.isOvertaken, err = isOvertaken(r.ledger, ready[i].Request, a); err != nil {
 			return err
 		}
 		if did.Answers = append(did.Answers, a); done && !a.isOvertaken {
@@ -253,15 +253,15 @@ func (r *Repository) deliver(ctx context.Context, to Target, ready []request.Sta
 
 // checkVerdict returns the answer to a pushed request. If the server says that the request ran, this replica must have
 // the block with the request, or its header if the replica is shallow. done is false if the request stays stored.
-func (r *Repository) checkVerdict(st request.Status, v sync.Verdict, e *changeReader) (a Answer, done bool, err error) {
-	if a, done, err = priorAnswer(r.ledger, st.Request, e.read); done || err != nil {
+func checkVerdict(l *ledger.Ledger, st request.Status, v sync.Verdict, e *changeReader) (a Answer, done bool, err error) {
+	if a, done, err = priorAnswer(l, st.Request, e.read); done || err != nil {
 		return a, done, err
 	}
-	onlyHeader, err := r.ledger.History().Shallow(v.Block)
+	onlyHeader, err := l.History().Shallow(v.Block)
 	if err != nil {
 		return a, false, err
 	}
-	a = Answer{Summary: ledger.CallSummary{Transaction: st.ID, Account: st.Account, Text: st.Text(r.ledger.Called)}, Operation: st.Change}
+	a = Answer{Summary: ledger.CallSummary{Transaction: st.ID, Account: st.Account, Text: st.Text(l.Called)}, Operation: st.Change}
 	switch {
 	case v.Word == sync.Waiting:
 		a.Waiting = true
@@ -277,7 +277,7 @@ func (r *Repository) checkVerdict(st request.Status, v sync.Verdict, e *changeRe
 	default: // a merge or an approval, whose verdict names no block
 		done = true
 		if a.Receipt.Status = sqlcontract.StatusOK; st.Request.Kind == request.Approval {
-			state, err := r.ledger.DD().Head()
+			state, err := l.DD().Head()
 			if err != nil {
 				return a, false, err
 			}

@@ -24,24 +24,24 @@ func (r *Repository) BaseOf(q request.Request) (objectstore.Hash, error) {
 	if err != nil {
 		return objectstore.Hash{}, err
 	}
-	earlierHeads, err := r.earlierHeadsOfWork(q.BranchID(), head)
+	earlierHeads, err := earlierHeadsOfWork(r.ledger, q.BranchID(), head)
 	if err != nil {
 		return objectstore.Hash{}, err
 	}
-	return r.recordedBase(request.Step{ID: q.ID(), Transactions: q.Transactions()}, head, earlierHeads)
+	return recordedBase(r.ledger, request.Step{ID: q.ID(), Transactions: q.Transactions()}, head, earlierHeads)
 }
 
 // basesOf returns for each step the block on which it was made. A step that does not record that counts as made with the next one.
-func (r *Repository) basesOf(steps []request.Step, id branch.ID, head objectstore.Hash) ([]objectstore.Hash, error) {
+func basesOf(l *ledger.Ledger, steps []request.Step, id branch.ID, head objectstore.Hash) ([]objectstore.Hash, error) {
 	if len(steps) == 0 {
 		return nil, nil
 	}
-	judged, err := r.judgedWorkOf(id)
+	judged, err := judgedWorkOf(l, id)
 	if err != nil {
 		return nil, err
 	}
 	isJudged := slicesx.Set(judged.madeOnHead(steps))
-	earlierHeads, err := r.earlierHeadsOfWork(id, head)
+	earlierHeads, err := earlierHeadsOfWork(l, id, head)
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +50,7 @@ func (r *Repository) basesOf(steps []request.Step, id branch.ID, head objectstor
 	for i, step := range slices.Backward(steps) {
 		base := judged.Head
 		if !isJudged[step.ID] {
-			if base, err = r.recordedBase(step, head, earlierHeads); err != nil {
+			if base, err = recordedBase(l, step, head, earlierHeads); err != nil {
 				return nil, err
 			}
 		}
@@ -61,11 +61,11 @@ func (r *Repository) basesOf(steps []request.Step, id branch.ID, head objectstor
 }
 
 // recordedBase returns the block on which a step was made, or zero. earlierHeads is the result of earlierHeadsOfWork.
-func (r *Repository) recordedBase(
-	step request.Step, head objectstore.Hash, earlierHeads map[objectstore.Hash]objectstore.Hash,
+func recordedBase(
+	l *ledger.Ledger, step request.Step, head objectstore.Hash, earlierHeads map[objectstore.Hash]objectstore.Hash,
 ) (objectstore.Hash, error) {
 	earlier := earlierHeads[step.ID]
-	seen, err := blockSeenBy(r.ledger, step, cmp.Or(earlier, head))
+	seen, err := blockSeenBy(l, step, cmp.Or(earlier, head))
 	return cmp.Or(seen, earlier), err
 }
 

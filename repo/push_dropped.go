@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/marks"
@@ -20,12 +21,12 @@ import (
 // restore of a server, the number means a block that the author has never seen. This file finds the right one.
 
 // earlierHeadsOfWork returns the head below which such steps count as made, by their ids.
-func (r *Repository) earlierHeadsOfWork(id branch.ID, head objectstore.Hash) (map[objectstore.Hash]objectstore.Hash, error) {
-	dropped, err := marks.DroppedHeadOf(r.ledger.Store(), id)
+func earlierHeadsOfWork(l *ledger.Ledger, id branch.ID, head objectstore.Hash) (map[objectstore.Hash]objectstore.Hash, error) {
+	dropped, err := marks.DroppedHeadOf(l.Store(), id)
 	if err != nil || len(dropped.Waiting) == 0 {
 		return nil, err
 	}
-	earlier, err := r.lastKeptBlock(dropped.Head, head)
+	earlier, err := lastKeptBlock(l, dropped.Head, head)
 	if errors.Is(err, objectstore.ErrNotFound) { // none of the steps waits any more, so garbage collection has removed the blocks
 		return nil, nil
 	}
@@ -42,8 +43,8 @@ func (r *Repository) earlierHeadsOfWork(id branch.ID, head objectstore.Hash) (ma
 
 // lastKeptBlock returns a dropped head if the present one has all of its changes again. Otherwise it returns the last block
 // that both have, because a plan must not bring the lost changes with the waiting ones.
-func (r *Repository) lastKeptBlock(dropped, head objectstore.Hash) (objectstore.Hash, error) {
-	bases, err := r.ledger.History().MergeBases(dropped, head)
+func lastKeptBlock(l *ledger.Ledger, dropped, head objectstore.Hash) (objectstore.Hash, error) {
+	bases, err := l.History().MergeBases(dropped, head)
 	if err != nil || len(bases) == 0 {
 		return head, err
 	}
@@ -52,18 +53,18 @@ func (r *Repository) lastKeptBlock(dropped, head objectstore.Hash) (objectstore.
 		return fork, nil
 	}
 
-	err = r.ledger.MayMerge(dropped)
+	err = l.MayMerge(dropped)
 	if fault.Is(err, fault.DirectoryBlockDropped) {
 		return fork, nil
 	}
 	if err != nil {
 		return fork, err
 	}
-	lost, err := merge.Candidates(r.ledger.History(), dropped, head)
+	lost, err := merge.Candidates(l.History(), dropped, head)
 	if err != nil {
 		return fork, err
 	}
-	present := r.ledger.PastOf(head)
+	present := l.PastOf(head)
 	for _, c := range lost {
 		if isBack, err := present.Counts(c.Transaction.ID()); err != nil || !isBack {
 			return fork, err
@@ -88,7 +89,7 @@ func (r *Repository) checkNeedsNoLostChange(ctx context.Context, by signer, head
 	if len(own) == 0 {
 		return nil
 	}
-	kept, err := r.lastKeptBlock(dropped.Head, head)
+	kept, err := lastKeptBlock(r.ledger, dropped.Head, head)
 	if err != nil || kept == dropped.Head {
 		return err
 	}
@@ -105,7 +106,7 @@ func (r *Repository) checkNeedsNoLostChange(ctx context.Context, by signer, head
 	if err := r.checkHasSameEffect(ctx, lost); err != nil {
 		return err
 	}
-	isLost, err := r.lostInserts(dropped.Head, head)
+	isLost, err := lostInserts(r.ledger, dropped.Head, head)
 	if err != nil {
 		return err
 	}
@@ -128,7 +129,7 @@ func (r *Repository) checkNeedsNoLostChange(ctx context.Context, by signer, head
 		return lostChangeError(by.record.Name, missed[0].step)
 	}
 
-	retaken, err := r.retakenKeys(isLost, dropped.Head, head)
+	retaken, err := retakenKeys(r.ledger, isLost, dropped.Head, head)
 	if err != nil {
 		return err
 	}
@@ -151,12 +152,12 @@ func lostChangeError(on branch.Name, step objectstore.Hash) error {
 }
 
 // lostInserts returns the state keys of the rows that were inserted up to a dropped head, by transactions whose change the present one lacks.
-func (r *Repository) lostInserts(dropped, head objectstore.Hash) (map[string]bool, error) {
-	lost, err := merge.Candidates(r.ledger.History(), dropped, head)
+func lostInserts(l *ledger.Ledger, dropped, head objectstore.Hash) (map[string]bool, error) {
+	lost, err := merge.Candidates(l.History(), dropped, head)
 	if err != nil {
 		return nil, err
 	}
-	present := r.ledger.PastOf(head)
+	present := l.PastOf(head)
 	positions := map[objectstore.Hash][]int{} // by block
 	for _, c := range lost {
 		hasRun, err := present.Counts(c.Transaction.ID())
@@ -174,11 +175,11 @@ func (r *Repository) lostInserts(dropped, head objectstore.Hash) (map[string]boo
 
 	isInserted := map[string]bool{}
 	for id, inBlock := range positions {
-		b, err := r.ledger.History().Read(id)
+		b, err := l.History().Read(id)
 		if err != nil {
 			return nil, err
 		}
-		changes, err := r.ledger.Changes(b)
+		changes, err := l.Changes(b)
 		if err != nil {
 			return nil, err
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/marks"
@@ -51,7 +52,7 @@ func (r *Repository) dangersOfLostWork(ctx context.Context, name string) (map[ob
 	if err != nil {
 		return nil, err
 	}
-	work, err := r.lostWork(rec)
+	work, err := lostWork(r.ledger, rec)
 	if err != nil || len(work.steps) == 0 || work.base == work.onto {
 		return nil, err
 	}
@@ -95,16 +96,16 @@ func (r *Repository) overwritingLostEdits(ctx context.Context, rec branch.Record
 }
 
 // lostWork returns the waiting transactions of the blocks that a branch has dropped last, in the order of these blocks.
-func (r *Repository) lostWork(rec branch.Record) (work draftedWork, err error) {
-	dropped, err := marks.DroppedHeadOf(r.ledger.Store(), rec.ID)
+func lostWork(l *ledger.Ledger, rec branch.Record) (work draftedWork, err error) {
+	dropped, err := marks.DroppedHeadOf(l.Store(), rec.ID)
 	if err != nil || dropped.Head.IsZero() {
 		return work, err
 	}
-	history := r.ledger.History()
+	history := l.History()
 	if isStored, err := history.Whole(dropped.Head); err != nil || !isStored { // garbage collection may have removed it
 		return work, err
 	}
-	if work.onto, err = branch.Head(r.ledger.Store(), rec.ID); err != nil {
+	if work.onto, err = branch.Head(l.Store(), rec.ID); err != nil {
 		return work, err
 	}
 	if work.base, err = history.Fork(dropped.Head, work.onto); err != nil {
@@ -119,7 +120,7 @@ func (r *Repository) lostWork(rec branch.Record) (work draftedWork, err error) {
 	for i, c := range lost {
 		places[c.Transaction.ID()] = i + 1
 	}
-	waiting, err := request.WaitingSteps(r.ledger, rec.ID)
+	waiting, err := request.WaitingSteps(l, rec.ID)
 	if err != nil {
 		return work, err
 	}
@@ -130,21 +131,21 @@ func (r *Repository) lostWork(rec branch.Record) (work draftedWork, err error) {
 
 // restoreLostOrder puts the lost transactions among some requests into the order of their blocks. Requests are sorted by their times, but
 // an edit that has waited in a clone may have been restated for a newer migration.
-func (r *Repository) restoreLostOrder(ready []request.Status) error {
+func restoreLostOrder(l *ledger.Ledger, ready []request.Status) error {
 	isSorted := map[string]bool{} // by branch
 	for _, st := range ready {
 		if isSorted[st.Branch] || !st.Request.HasTransactions() {
 			continue
 		}
 		isSorted[st.Branch] = true
-		rec, err := r.ledger.Record(st.Branch)
+		rec, err := l.Record(st.Branch)
 		if fault.Is(err, fault.NoSuchBranch) {
 			continue
 		}
 		if err != nil {
 			return err
 		}
-		work, err := r.lostWork(rec)
+		work, err := lostWork(l, rec)
 		if err != nil && !fault.Is(err, branch.ShallowCode) {
 			return err
 		}

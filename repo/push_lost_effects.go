@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
@@ -24,7 +25,7 @@ type lostBase struct {
 
 // checkHasSameEffect fails if lost changes are still to be merged, and an edit would do something else without them.
 func (r *Repository) checkHasSameEffect(ctx context.Context, lost lostBase) error {
-	awaitsMerge, err := r.awaitsLostChanges(lost)
+	awaitsMerge, err := awaitsLostChanges(r.ledger, lost)
 	if err != nil || !awaitsMerge {
 		return err
 	}
@@ -48,12 +49,12 @@ func (r *Repository) checkHasSameEffect(ctx context.Context, lost lostBase) erro
 }
 
 // awaitsLostChanges reports whether a lost transaction neither waits in this replica, nor has come back with some verdict.
-func (r *Repository) awaitsLostChanges(lost lostBase) (bool, error) {
-	candidates, err := merge.Candidates(r.ledger.History(), lost.dropped, lost.head)
+func awaitsLostChanges(l *ledger.Ledger, lost lostBase) (bool, error) {
+	candidates, err := merge.Candidates(l.History(), lost.dropped, lost.head)
 	if err != nil {
 		return false, err
 	}
-	isBack, err := r.transactionsSince(lost.kept, lost.head)
+	isBack, err := transactionsSince(l, lost.kept, lost.head)
 	if err != nil {
 		return false, err
 	}
@@ -66,18 +67,18 @@ func (r *Repository) awaitsLostChanges(lost lostBase) (bool, error) {
 }
 
 // transactionsSince returns the transactions that the blocks after a base list or restate.
-func (r *Repository) transactionsSince(base, head objectstore.Hash) (map[objectstore.Hash]bool, error) {
-	blocks, err := r.ledger.History().Only(head, base)
+func transactionsSince(l *ledger.Ledger, base, head objectstore.Hash) (map[objectstore.Hash]bool, error) {
+	blocks, err := l.History().Only(head, base)
 	if err != nil {
 		return nil, err
 	}
 	isListed := map[objectstore.Hash]bool{}
 	for _, id := range blocks {
-		b, err := r.ledger.History().Read(id)
+		b, err := l.History().Read(id)
 		if err != nil {
 			return nil, err
 		}
-		bodies, _, err := r.ledger.Bodies(b)
+		bodies, _, err := l.Bodies(b)
 		if err != nil {
 			return nil, err
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -16,16 +17,16 @@ import (
 // attach its own rows to that other one.
 
 // retakenKeys returns those of the lost inserts under whose state keys a head has other rows than the dropped head.
-func (r *Repository) retakenKeys(isLost map[string]bool, dropped, head objectstore.Hash) (map[string]bool, error) {
-	earlier, err := r.ledger.History().Read(dropped)
+func retakenKeys(l *ledger.Ledger, isLost map[string]bool, dropped, head objectstore.Hash) (map[string]bool, error) {
+	earlier, err := l.History().Read(dropped)
 	if err != nil {
 		return nil, err
 	}
-	present, err := r.ledger.History().Read(head)
+	present, err := l.History().Read(head)
 	if err != nil {
 		return nil, err
 	}
-	then, now := prolly.Load(r.ledger.Nodes(), earlier.State), prolly.Load(r.ledger.Nodes(), present.State)
+	then, now := prolly.Load(l.Nodes(), earlier.State), prolly.Load(l.Nodes(), present.State)
 
 	retaken := map[string]bool{}
 	for key, isInserted := range isLost {

@@ -49,8 +49,8 @@ type branchNeed struct {
 	sqlcontract.Once
 }
 
-func (r *Repository) newNeedLookup() *needLookup {
-	return &needLookup{l: r.ledger, known: map[branchNeed]needed{}, replaced: map[branchNeed]needed{}}
+func newNeedLookup(l *ledger.Ledger) *needLookup {
+	return &needLookup{l: l, known: map[branchNeed]needed{}, replaced: map[branchNeed]needed{}}
 }
 
 // note records the fate of the transactions of a stored request.
@@ -191,14 +191,14 @@ func (r *Repository) withoutStranded(lookup *needLookup, ready []request.Status)
 			rest = append(rest, st)
 			continue
 		}
-		answers = append(answers, Answer{Summary: r.summaryOfRequest(st), Err: why})
+		answers = append(answers, Answer{Summary: summaryOfRequest(r.ledger, st), Err: why})
 	}
 	return rest, answers, nil
 }
 
 // refuseStrandedAfter refuses the stranded edits among the sent requests that were not admitted for their needs, and returns the reasons.
 func (r *Repository) refuseStrandedAfter(sent []request.Status, answers []Answer) (map[objectstore.Hash]error, error) {
-	lookup, stranded := r.newNeedLookup(), map[objectstore.Hash]error{}
+	lookup, stranded := newNeedLookup(r.ledger), map[objectstore.Hash]error{}
 	for i, a := range answers {
 		if !lacksNeeded(a.Err) {
 			continue

@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -20,7 +21,7 @@ import (
 // findOrphaningCommit returns a step that breaks a foreign key on the base of some work, together with work that was hidden from its
 // author. It returns nil if there is none.
 func (r *Repository) findOrphaningCommit(ctx context.Context, rec branch.Record, work draftedWork) (*stuckCommit, error) {
-	forks, err := r.firstUnawareCommits(work)
+	forks, err := firstUnawareCommits(r.ledger, work)
 	if err != nil {
 		return nil, err
 	}
@@ -34,7 +35,7 @@ func (r *Repository) findOrphaningCommit(ctx context.Context, rec branch.Record,
 }
 
 // firstUnawareCommits returns for each plain database the position of the first step that does not need the commit before it.
-func (r *Repository) firstUnawareCommits(work draftedWork) (map[string]int, error) {
+func firstUnawareCommits(l *ledger.Ledger, work draftedWork) (map[string]int, error) {
 	forks := map[string]int{}
 	previous := map[string]sqlcontract.Once{} // by contract
 	for i, step := range work.steps {
@@ -59,7 +60,7 @@ func (r *Repository) firstUnawareCommits(work draftedWork) (map[string]int, erro
 	}
 
 	for name := range forks {
-		isPlain, err := r.isPlainAt(work.base, name)
+		isPlain, err := isPlainAt(l, work.base, name)
 		if err != nil {
 			return nil, err
 		}
@@ -70,12 +71,12 @@ func (r *Repository) firstUnawareCommits(work draftedWork) (map[string]int, erro
 	return forks, nil
 }
 
-func (r *Repository) isPlainAt(block objectstore.Hash, name string) (bool, error) {
-	b, err := r.ledger.History().Read(block)
+func isPlainAt(l *ledger.Ledger, block objectstore.Hash, name string) (bool, error) {
+	b, err := l.History().Read(block)
 	if err != nil {
 		return false, err
 	}
-	contract, err := r.ledger.Engine().ContractAt(b.State, name)
+	contract, err := l.Engine().ContractAt(b.State, name)
 	if fault.Is(err, fault.NotDeployed) {
 		return false, nil
 	}

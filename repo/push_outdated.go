@@ -24,7 +24,7 @@ func (r *Repository) withOutdatedSteps(
 	if !deploys || len(later) == 0 {
 		return first, nil
 	}
-	steps, err := r.firstStepsOn(by.record.ID, first.work.onto, later)
+	steps, err := firstStepsOn(r.ledger, by.record.ID, first.work.onto, later)
 	if err != nil {
 		return first, err
 	}
@@ -54,12 +54,12 @@ func (r *Repository) withOutdatedSteps(
 }
 
 // firstStepsOn returns the steps at the beginning of a list that were made on a block.
-func (r *Repository) firstStepsOn(id branch.ID, block objectstore.Hash, steps []request.Step) ([]request.Step, error) {
-	head, err := branch.Head(r.ledger.Store(), id)
+func firstStepsOn(l *ledger.Ledger, id branch.ID, block objectstore.Hash, steps []request.Step) ([]request.Step, error) {
+	head, err := branch.Head(l.Store(), id)
 	if err != nil {
 		return nil, err
 	}
-	bases, err := r.basesOf(steps, id, head)
+	bases, err := basesOf(l, steps, id, head)
 	if err != nil {
 		return nil, err
 	}

@@ -4,6 +4,7 @@ import (
 	"crypto"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -35,15 +36,15 @@ func (r *Repository) noteTried(heads map[objectstore.Hash]objectstore.Hash) erro
 }
 
 // isOvertaken is request.Overtaken for a request with its answer.
-func (r *Repository) isOvertaken(q request.Request, a Answer) (bool, error) {
+func isOvertaken(l *ledger.Ledger, q request.Request, a Answer) (bool, error) {
 	if a.Block.IsZero() || a.Receipt.Status == sqlcontract.StatusOK {
 		return false, nil
 	}
-	st, err := request.Look(r.ledger, q)
+	st, err := request.Look(l, q)
 	if err != nil {
 		return false, err
 	}
-	return request.Overtaken(r.ledger, st)
+	return request.Overtaken(l, st)
 }
 
 // renewOvertaken signs the key's overtaken edits among some stored requests with new salts, and makes the later edits need these instead. It
@@ -58,7 +59,7 @@ func (r *Repository) renewOvertaken(key crypto.Signer, list []request.Status) er
 	again.keepsNeeds = true
 	replacements := map[int]request.Request{}
 	for i, st := range list {
-		overtaken, err := r.overtakenMembers(st)
+		overtaken, err := overtakenMembers(r.ledger, st)
 		if err != nil {
 			return err
 		}
@@ -91,15 +92,15 @@ func (r *Repository) renewOvertaken(key crypto.Signer, list []request.Status) er
 
 // overtakenMembers returns the ids of the edits in a stored request whose salts a failure has used up. That is the edit's own failure, or that
 // of its original, if a plan has replaced it while it was on its way. A returned contribution needs new salts too, because servers keep its rejection.
-func (r *Repository) overtakenMembers(st request.Status) (ids []objectstore.Hash, err error) {
-	isOvertaken, err := request.Overtaken(r.ledger, st)
+func overtakenMembers(l *ledger.Ledger, st request.Status) (ids []objectstore.Hash, err error) {
+	isOvertaken, err := request.Overtaken(l, st)
 	if err != nil {
 		return nil, err
 	}
 	if isOvertaken {
 		return []objectstore.Hash{st.ID}, nil
 	}
-	isReturned, err := request.Returned(r.ledger, st.ID)
+	isReturned, err := request.Returned(l, st.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -110,7 +111,7 @@ func (r *Repository) overtakenMembers(st request.Status) (ids []objectstore.Hash
 		return nil, nil
 	}
 
-	uses, err := r.saltUses(st.Request)
+	uses, err := saltUses(l, st.Request)
 	if err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
@@ -23,14 +24,14 @@ import (
 func waitedRefs(id branch.ID) string { return "waited/" + id.String() + "/" }
 
 // noteWaited notes that the transactions of some steps have waited here.
-func (r *Repository) noteWaited(b objectstore.Batch, id branch.ID, steps []request.Step) error {
+func noteWaited(l *ledger.Ledger, b objectstore.Batch, id branch.ID, steps []request.Step) error {
 	for _, step := range steps {
 		for _, t := range step.Transactions {
 			h, err := sqlcontract.DecodeHeader(t.Data)
 			if err != nil {
 				return err
 			}
-			if err := objectstore.ReplaceRef(b, r.ledger.Store(), waitedRefs(id)+h.Salt.String(), []byte(h.Account)); err != nil {
+			if err := objectstore.ReplaceRef(b, l.Store(), waitedRefs(id)+h.Salt.String(), []byte(h.Account)); err != nil {
 				return err
 			}
 		}
@@ -39,8 +40,8 @@ func (r *Repository) noteWaited(b objectstore.Batch, id branch.ID, steps []reque
 }
 
 // hasWaited reports whether noteWaited has noted a transaction.
-func (r *Repository) hasWaited(id branch.ID, h sqlcontract.Header) (bool, error) {
-	account, err := r.ledger.Store().Ref(waitedRefs(id) + h.Salt.String())
+func hasWaited(l *ledger.Ledger, id branch.ID, h sqlcontract.Header) (bool, error) {
+	account, err := l.Store().Ref(waitedRefs(id) + h.Salt.String())
 	if errors.Is(err, objectstore.ErrNotFound) {
 		return false, nil
 	}
@@ -55,7 +56,7 @@ func (r *Repository) notePredecessor(b objectstore.Batch, id branch.ID) error {
 		return err
 	}
 	if n := len(queued.Steps); n > 0 {
-		return r.noteWaited(b, id, queued.Steps[n-1:])
+		return noteWaited(r.ledger, b, id, queued.Steps[n-1:])
 	}
 	return r.ledger.Store().Refs(waitedRefs(id), func(name string, account []byte) error {
 		return b.SetRef(name, slices.Clone(account), nil)
@@ -68,7 +69,7 @@ func (r *Repository) noteOvertakers(by signer) error {
 	if err != nil || len(steps) < 2 {
 		return err
 	}
-	return r.pipeline.Update(func(b objectstore.Batch) error { return r.noteWaited(b, by.record.ID, steps) })
+	return r.pipeline.Update(func(b objectstore.Batch) error { return noteWaited(r.ledger, b, by.record.ID, steps) })
 }
 
 // A datedStep is a step with the time at which its author has made it.
@@ -86,7 +87,7 @@ func (r *Repository) olderWorkLandedLater(ctx context.Context, rec branch.Record
 	if work.onto == head {
 		return nil, nil
 	}
-	landed, err := r.overtakersOf(rec.ID, draftedWork{base: work.onto, onto: head})
+	landed, err := overtakersOf(r.ledger, rec.ID, draftedWork{base: work.onto, onto: head})
 	if err != nil {
 		return nil, err
 	}
@@ -111,7 +112,7 @@ func (r *Repository) withOvertakers(ctx context.Context, rec branch.Record, work
 	if len(work.steps) == 0 {
 		return nil, nil
 	}
-	overtakers, err := r.overtakersOf(rec.ID, work)
+	overtakers, err := overtakersOf(r.ledger, rec.ID, work)
 	if err != nil {
 		return nil, err
 	}
@@ -186,21 +187,21 @@ func inOrderOfCreation(landed []datedStep, waiting []request.Step) ([]request.St
 }
 
 // overtakersOf returns the transactions that have waited here, and that the blocks after the base of some work have.
-func (r *Repository) overtakersOf(id branch.ID, work draftedWork) (steps []datedStep, err error) {
+func overtakersOf(l *ledger.Ledger, id branch.ID, work draftedWork) (steps []datedStep, err error) {
 	hasNotes := false
-	err = r.ledger.Store().Refs(waitedRefs(id), func(string, []byte) error {
+	err = l.Store().Refs(waitedRefs(id), func(string, []byte) error {
 		hasNotes = true
 		return nil
 	})
 	if err != nil || !hasNotes {
 		return nil, err
 	}
-	return r.landedSteps(work, func(h sqlcontract.Header) (bool, error) { return r.hasWaited(id, h) })
+	return landedSteps(l, work, func(h sqlcontract.Header) (bool, error) { return hasWaited(l, id, h) })
 }
 
 // landedSteps returns the selected transactions of the blocks after the base of some work.
-func (r *Repository) landedSteps(work draftedWork, selects func(sqlcontract.Header) (bool, error)) (steps []datedStep, err error) {
-	landed, err := merge.Candidates(r.ledger.History(), work.onto, work.base)
+func landedSteps(l *ledger.Ledger, work draftedWork, selects func(sqlcontract.Header) (bool, error)) (steps []datedStep, err error) {
+	landed, err := merge.Candidates(l.History(), work.onto, work.base)
 	if err != nil {
 		return nil, err
 	}

@@ -77,7 +77,7 @@ func (r *Repository) planPush(ctx context.Context, by signer, o MergeOptions) (t
 	if err != nil {
 		return total, err
 	}
-	mayBeReturned, err := r.returnsCollisions(by.record.ID)
+	mayBeReturned, err := returnsCollisions(r.ledger, by.record.ID)
 	if err != nil {
 		return total, err
 	}
@@ -203,7 +203,7 @@ func (r *Repository) planWholeUnits(ctx context.Context, by signer, work drafted
 // which it was made. If it needs earlier work there, and this plan replaces that work, the plan is a careful one, so the author decides now.
 // The same holds if the replacement would take along an edit that needs a refused one.
 func (r *Repository) planStage(ctx context.Context, by signer, work draftedWork, o MergeOptions) (MergeResult, merge.Script, error) {
-	mayBeReturned, err := r.returnsCollisions(by.record.ID)
+	mayBeReturned, err := returnsCollisions(r.ledger, by.record.ID)
 	if err != nil {
 		return MergeResult{}, merge.Script{}, err
 	}
@@ -311,7 +311,7 @@ func (r *Repository) nextDraftedWork(by signer, head objectstore.Hash, from int)
 	if err != nil {
 		return work, false, err
 	}
-	bases, err := r.basesOf(steps, by.record.ID, head)
+	bases, err := basesOf(r.ledger, steps, by.record.ID, head)
 	if err != nil {
 		return work, false, err
 	}
@@ -380,8 +380,8 @@ func (r *Repository) isOnlyHere(on branch.ID, id objectstore.Hash) (bool, error)
 	return !isRelayed, err
 }
 
-func (r *Repository) judgedWorkOf(id branch.ID) (judged judgedWork, err error) {
-	data, err := r.ledger.Store().Ref(judgedWorkRef(id))
+func judgedWorkOf(l *ledger.Ledger, id branch.ID) (judged judgedWork, err error) {
+	data, err := l.Store().Ref(judgedWorkRef(id))
 	if errors.Is(err, objectstore.ErrNotFound) {
 		return judged, nil
 	}

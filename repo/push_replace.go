@@ -79,7 +79,7 @@ func (r *Repository) replaceWork(ctx context.Context, by signer, work draftedWor
 		if err := request.Replace(r.ledger, b, slicesx.Map(replaced, sqlcontract.Transaction.ID), successors); err != nil {
 			return err
 		}
-		if err := r.refuseUndoing(b, next.undoing); err != nil {
+		if err := refuseUndoing(r.ledger, b, next.undoing); err != nil {
 			return err
 		}
 		return objectstore.ReplaceRef(b, r.ledger.Store(), judgedWorkRef(by.record.ID), note)
@@ -294,7 +294,7 @@ func (g *group) addPlanned(t sqlcontract.VerifiedTransaction) error {
 // addIncluded runs a transaction that the plan includes, and keeps it. It signs it again if an ordinary block would refuse it. It also
 // signs a contribution again, because the creator of the branch judges that by the block which it has seen.
 func (g *group) addIncluded(planned merge.Outcome) error {
-	isContribution, err := g.r.isUnregistered(g.record.ID)
+	isContribution, err := isUnregistered(g.r.ledger, g.record.ID)
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
@@ -52,10 +53,10 @@ func (joined joinedCommits) beforeStep(g *group, step merge.ScriptStep) error {
 // withoutReplaced removes the stored requests whose replacements have succeeded. The replacement of a commit
 // may have given its rows other numbers, so the commits that were made on the original are stranded.
 func (r *Repository) withoutReplaced(ready []request.Status) (rest []request.Status, stranded []Answer, err error) {
-	lookup := r.newNeedLookup()
+	lookup := newNeedLookup(r.ledger)
 	var replaced []objectstore.Hash
 	for _, st := range ready {
-		isReplaced, err := r.hasArrivedReplaced(st.Request)
+		isReplaced, err := hasArrivedReplaced(r.ledger, st.Request)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -110,8 +111,8 @@ func (n *needLookup) noteReplacedCommits(q request.Request) error {
 }
 
 // hasArrivedReplaced tells whether another transaction has succeeded with the random salt of one of a request's transactions.
-func (r *Repository) hasArrivedReplaced(q request.Request) (bool, error) {
-	uses, err := r.saltUses(q)
+func hasArrivedReplaced(l *ledger.Ledger, q request.Request) (bool, error) {
+	uses, err := saltUses(l, q)
 	if err != nil {
 		return false, err
 	}
@@ -122,7 +123,7 @@ func (r *Repository) hasArrivedReplaced(q request.Request) (bool, error) {
 		if use.status != 0 {
 			continue
 		}
-		if isHandedOver, err := r.hasArrivedHandedOver(q.BranchID(), use.member); err != nil || isHandedOver {
+		if isHandedOver, err := hasArrivedHandedOver(l, q.BranchID(), use.member); err != nil || isHandedOver {
 			return isHandedOver, err
 		}
 	}
@@ -137,11 +138,11 @@ type saltUse struct {
 }
 
 // saltUses returns a saltUse for each transaction of a request, or nothing if this replica cannot tell.
-func (r *Repository) saltUses(q request.Request) (uses []saltUse, err error) {
+func saltUses(l *ledger.Ledger, q request.Request) (uses []saltUse, err error) {
 	if !q.HasTransactions() {
 		return nil, nil
 	}
-	state, err := r.ledger.HeadState(q.BranchID())
+	state, err := l.HeadState(q.BranchID())
 	if f := fault.Of(err); f != nil && !fault.IsLocalFailure(err) { // the push reports a branch that is gone
 		return nil, nil
 	}
@@ -149,7 +150,7 @@ func (r *Repository) saltUses(q request.Request) (uses []saltUse, err error) {
 		return nil, err
 	}
 
-	rows := prolly.Load(r.ledger.Nodes(), state)
+	rows := prolly.Load(l.Nodes(), state)
 	for _, t := range q.Transactions() {
 		h, err := sqlcontract.DecodeHeader(t.Data)
 		if err != nil {
@@ -168,12 +169,12 @@ func (r *Repository) saltUses(q request.Request) (uses []saltUse, err error) {
 }
 
 // hasArrivedHandedOver tells whether a waiting transaction was made again on another branch, and a merge has brought or adopted that copy.
-func (r *Repository) hasArrivedHandedOver(on branch.ID, id objectstore.Hash) (bool, error) {
-	head, err := branch.Head(r.ledger.Store(), on)
+func hasArrivedHandedOver(l *ledger.Ledger, on branch.ID, id objectstore.Hash) (bool, error) {
+	head, err := branch.Head(l.Store(), on)
 	if err != nil {
 		return false, err
 	}
-	past := r.ledger.PastOf(head)
+	past := l.PastOf(head)
 	copies, err := past.Restating(id)
 	if err != nil || len(copies) == 0 {
 		return false, err

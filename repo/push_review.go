@@ -34,7 +34,7 @@ func (r *Repository) withoutUnreviewed(ready []request.Status) (rest []request.S
 // keepAsRefused stores why a request is not sent, and returns the answer to it.
 func (r *Repository) keepAsRefused(st request.Status, why error) (Answer, error) {
 	err := r.pipeline.Update(func(b objectstore.Batch) error { return request.Refuse(r.ledger, b, st.ID, request.RefusalOf(why)) })
-	return Answer{Summary: r.summaryOfRequest(st), Err: why}, err
+	return Answer{Summary: summaryOfRequest(r.ledger, st), Err: why}, err
 }
 
 // waitsUnreviewed tells whether a request needs a review, no server has it, and its author does not await the producer's answer.

@@ -23,7 +23,7 @@ type signingAgain struct {
 
 func (r *Repository) newSigningAgain(by signer) signingAgain {
 	return signingAgain{
-		by: by, lookup: r.newNeedLookup(),
+		by: by, lookup: newNeedLookup(r.ledger),
 		newIDs: map[objectstore.Hash]objectstore.Hash{}, newNeeds: map[sqlcontract.Once]sqlcontract.Once{},
 	}
 }
@@ -34,7 +34,7 @@ func (s signingAgain) request(st request.Status) (q request.Request, isNew bool,
 	if st.Request.Kind == request.Transaction {
 		transactions = []sqlcontract.Transaction{st.Transaction()}
 	}
-	verified, err := s.by.r.verifyMembers(transactions)
+	verified, err := verifyMembers(s.by.r.ledger, transactions)
 	if err != nil {
 		return q, false, err
 	}

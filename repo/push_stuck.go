@@ -60,7 +60,7 @@ func (c *stuckCommit) memberIDs() []objectstore.Hash {
 // stopAtStuckCommit returns the plan that has a commit as its only conflict.
 func (r *Repository) stopAtStuckCommit(rec branch.Record, base objectstore.Hash, c *stuckCommit) (MergeResult, error) {
 	res := MergeResult{Merged: ledger.Merged{Kind: branch.Automatic.String()}, planned: true, restates: true}
-	members, err := r.verifyMembers(c.Transactions)
+	members, err := verifyMembers(r.ledger, c.Transactions)
 	if err != nil {
 		return res, err
 	}

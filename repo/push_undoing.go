@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
@@ -54,7 +55,7 @@ func (r *Repository) undoingSteps(
 		if columns == nil || isUndoing[row.step] {
 			continue
 		}
-		if isUndoing[row.step], err = r.overwritesUnseen(work.onto, seen[row.editedKey], row, columns); err != nil {
+		if isUndoing[row.step], err = overwritesUnseen(r.ledger, work.onto, seen[row.editedKey], row, columns); err != nil {
 			return nil, err
 		}
 	}
@@ -114,7 +115,7 @@ func (r *Repository) rowsEditedInReads(ctx context.Context, rec branch.Record, b
 
 // overwritesUnseen tells whether an edit replaces a value in one of some columns, where its author has seen another one. meant is what the
 // edit did for its author, or zero if it left the row as it was. The column "" stands for the whole row.
-func (r *Repository) overwritesUnseen(block objectstore.Hash, meant, made editedRow, columns []string) (bool, error) {
+func overwritesUnseen(l *ledger.Ledger, block objectstore.Hash, meant, made editedRow, columns []string) (bool, error) {
 	if bytes.Equal(meant.old, made.old) {
 		return false, nil
 	}
@@ -125,7 +126,7 @@ func (r *Repository) overwritesUnseen(block objectstore.Hash, meant, made edited
 		return true, nil
 	}
 
-	table, err := r.tableOfRow(block, []byte(made.key))
+	table, err := tableOfRow(l, block, []byte(made.key))
 	if table == nil {
 		return true, err
 	}
@@ -144,16 +145,16 @@ func (r *Repository) overwritesUnseen(block objectstore.Hash, meant, made edited
 }
 
 // tableOfRow returns the table that a state key has in a block, or nil.
-func (r *Repository) tableOfRow(block objectstore.Hash, key []byte) (*sqlcontract.Table, error) {
+func tableOfRow(l *ledger.Ledger, block objectstore.Hash, key []byte) (*sqlcontract.Table, error) {
 	name, table, _, err := sqlcontract.RowKey(key)
 	if err != nil {
 		return nil, err
 	}
-	b, err := r.ledger.History().Read(block)
+	b, err := l.History().Read(block)
 	if err != nil {
 		return nil, err
 	}
-	contract, err := r.ledger.Engine().ContractAt(b.State, name)
+	contract, err := l.Engine().ContractAt(b.State, name)
 	if err != nil {
 		return nil, err
 	}
@@ -161,11 +162,11 @@ func (r *Repository) tableOfRow(block objectstore.Hash, key []byte) (*sqlcontrac
 }
 
 // refuseUndoing stores the results of undoingSteps as refused.
-func (r *Repository) refuseUndoing(b objectstore.Batch, steps []request.Step) error {
+func refuseUndoing(l *ledger.Ledger, b objectstore.Batch, steps []request.Step) error {
 	for _, step := range steps {
 		for _, t := range step.Transactions {
 			why := strandedError(t.ID(), "rows as they were shown during a conflict, and would now overwrite a chosen value or find other rows")
-			if err := request.Refuse(r.ledger, b, t.ID(), request.RefusalOf(why)); err != nil {
+			if err := request.Refuse(l, b, t.ID(), request.RefusalOf(why)); err != nil {
 				return err
 			}
 		}

@@ -20,7 +20,7 @@ import (
 // findUnfitCommit returns such a step among the work on the head, or nil. It looks only at the first commit of each plain database, because
 // a later one is planned when those before it have arrived.
 func (r *Repository) findUnfitCommit(rec branch.Record, work draftedWork, verdicts []ledger.Verdict) (*stuckCommit, error) {
-	bases, err := r.basesOf(work.steps, rec.ID, work.onto)
+	bases, err := basesOf(r.ledger, work.steps, rec.ID, work.onto)
 	if err != nil {
 		return nil, err
 	}
@@ -60,7 +60,7 @@ func (r *Repository) checkFits(rec branch.Record, head objectstore.Hash, step re
 	if err != nil {
 		return nil, err
 	}
-	isPlain, err := r.isPlainAt(head, t.Header().Contract)
+	isPlain, err := isPlainAt(r.ledger, head, t.Header().Contract)
 	if err != nil || !isPlain {
 		return nil, err
 	}
@@ -70,7 +70,7 @@ func (r *Repository) checkFits(rec branch.Record, head objectstore.Hash, step re
 	}
 
 	stuck := &stuckCommit{Step: step, kind: merge.Overwritten, reason: "was made on other rows than " + string(rec.Name) + " has, as while a conflict hides an earlier write"}
-	stuck.refitted, err = r.refitRows(head, t)
+	stuck.refitted, err = refitRows(r.ledger, head, t)
 	if errors.Is(err, errNoRefit) {
 		stuck.kind, err = merge.Omitted, nil
 	}
@@ -96,12 +96,12 @@ func (r *Repository) findsOtherRows(rec branch.Record, block objectstore.Hash, t
 var errNoRefit = errors.New("the commit cannot be made on the present rows")
 
 // refitRows returns the row changes that make the changes of a commit in the rows of a block.
-func (r *Repository) refitRows(block objectstore.Hash, t sqlcontract.VerifiedTransaction) ([]byte, error) {
-	b, err := r.ledger.History().Read(block)
+func refitRows(l *ledger.Ledger, block objectstore.Hash, t sqlcontract.VerifiedTransaction) ([]byte, error) {
+	b, err := l.History().Read(block)
 	if err != nil {
 		return nil, err
 	}
-	present, err := r.ledger.Engine().Plain(b.State, t.Header().Contract)
+	present, err := l.Engine().Plain(b.State, t.Header().Contract)
 	if err != nil {
 		return nil, err
 	}
@@ -116,7 +116,7 @@ func (r *Repository) refitRows(block objectstore.Hash, t sqlcontract.VerifiedTra
 	for _, table := range tables {
 		layouts[table.Name] = table.Layout
 		for _, change := range table.Rows {
-			refitted, err := r.refitRow(block, present, change)
+			refitted, err := refitRow(l, block, present, change)
 			if err != nil {
 				return nil, err
 			}
@@ -129,11 +129,11 @@ func (r *Repository) refitRows(block objectstore.Hash, t sqlcontract.VerifiedTra
 	if err != nil {
 		return nil, err
 	}
-	return data, r.checkNoNewFlaws(present, data)
+	return data, checkNoNewFlaws(l, present, data)
 }
 
 // refitRow makes a change in the present row. It cannot update a row that is gone, or insert one whose key is taken.
-func (r *Repository) refitRow(block objectstore.Hash, present plaindb.Version, change rowset.Change) (rowset.Change, error) {
+func refitRow(l *ledger.Ledger, block objectstore.Hash, present plaindb.Version, change rowset.Change) (rowset.Change, error) {
 	current, exists, err := present.Rows.Get(change.Key)
 	if err != nil {
 		return change, err
@@ -147,7 +147,7 @@ func (r *Repository) refitRow(block objectstore.Hash, present plaindb.Version, c
 		return refitted, errNoRefit
 	}
 
-	table, err := r.tableOfRow(block, change.Key)
+	table, err := tableOfRow(l, block, change.Key)
 	if err != nil {
 		return refitted, err
 	}
@@ -182,8 +182,8 @@ func withChangedCells(table *sqlcontract.Table, row []byte, update rowset.Change
 }
 
 // checkNoNewFlaws fails with errNoRefit if some row changes would break a constraint of a version.
-func (r *Repository) checkNoNewFlaws(v plaindb.Version, rows []byte) error {
-	next, err := v.After(plaindb.Step{Rows: rows}, r.ledger.Engine().CompilePlain)
+func checkNoNewFlaws(l *ledger.Ledger, v plaindb.Version, rows []byte) error {
+	next, err := v.After(plaindb.Step{Rows: rows}, l.Engine().CompilePlain)
 	if err != nil {
 		return err
 	}

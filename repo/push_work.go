@@ -103,7 +103,7 @@ func (r *Repository) pushWork(ctx context.Context, key crypto.Signer, to Target,
 	}
 	x.refused = func(b objectstore.Batch, st request.Status, a Answer) error {
 		needsBranch := fault.Is(a.Err, fault.ReviewRequired) && !r.outbox.isAwaited(st.ID) // see withoutUnreviewed
-		return r.settleRefused(b, a, needsBranch || r.staysIfRefused(st.Request))
+		return settleRefused(r.ledger, b, a, needsBranch || r.staysIfRefused(st.Request))
 	}
 
 	err = x.run(ctx, blocks.Ready)
@@ -160,8 +160,8 @@ func (r *Repository) PrepareWork(ctx context.Context, key crypto.Signer, name st
 	return x.prepare(ctx, by)
 }
 
-func (r *Repository) summaryOfRequest(st request.Status) ledger.CallSummary {
-	return ledger.CallSummary{Transaction: st.ID, Account: st.Account, Text: st.Text(r.ledger.Called)}
+func summaryOfRequest(l *ledger.Ledger, st request.Status) ledger.CallSummary {
+	return ledger.CallSummary{Transaction: st.ID, Account: st.Account, Text: st.Text(l.Called)}
 }
 
 // signersOfWork returns a signer for each branch on which the key has transactions among some requests.
@@ -244,7 +244,7 @@ func (r *Repository) prepareWork(ctx context.Context, by signer, o PushOptions) 
 
 // openPush returns the open conflicts of a push of the signer's branch, with their choices so far.
 func (r *Repository) openPush(by signer) (resumedPlan, bool, error) {
-	plan, _, err := r.openPlanOf(by.record.ID)
+	plan, _, err := openPlanOf(r.ledger, by.record.ID)
 	if err != nil || plan.Operation != opPush {
 		return resumedPlan{}, false, err
 	}
@@ -258,7 +258,7 @@ func (r *Repository) closeEmptyPushes() error {
 		return err
 	}
 	for _, b := range branches {
-		plan, _, err := r.openPlanOf(b.ID)
+		plan, _, err := openPlanOf(r.ledger, b.ID)
 		if err != nil && !fault.Is(err, fault.OpenMergeDamaged) { // the commands for that merge report its damage
 			return err
 		}
@@ -285,7 +285,7 @@ func (r *Repository) openPushConflicts(ctx context.Context, by signer, res Merge
 	if err != nil {
 		return err
 	}
-	if err := r.checkNoOpenMerge(by.record); err != nil && !isPush {
+	if err := checkNoOpenMerge(r.ledger, by.record); err != nil && !isPush {
 		return err
 	}
 
@@ -346,11 +346,11 @@ func (r *Repository) failingEdits(ctx context.Context, by signer, steps []reques
 	if p.Err != nil || p.Target.IsZero() { // nothing is sent, or this replica lacks the rows
 		return failing, nil
 	}
-	judged, err := r.judgedWorkOf(by.record.ID)
+	judged, err := judgedWorkOf(r.ledger, by.record.ID)
 	if err != nil {
 		return nil, err
 	}
-	bases, err := r.basesOf(steps, by.record.ID, p.Target)
+	bases, err := basesOf(r.ledger, steps, by.record.ID, p.Target)
 	if err != nil {
 		return nil, err
 	}
@@ -443,7 +443,7 @@ func (r *Repository) pushAwaited(ctx context.Context, key crypto.Signer, to Targ
 		}
 	}
 	for i, q := range list {
-		if answers[i], err = r.finalAnswer(q, did, cut); err != nil {
+		if answers[i], err = finalAnswer(r.ledger, q, did, cut); err != nil {
 			return err
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/compatmode"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -15,8 +16,8 @@ import (
 type queryOpener func(context.Context, sqlcontract.Past) (*sqlcontract.Rows, error)
 
 // openQuery opens a query so that those written for release 1.0 keep working on engine 1.
-func (r *Repository) openQuery(ctx context.Context, past sqlcontract.Past, open queryOpener) (*sqlcontract.Rows, error) {
-	firstRelease, err := compatmode.Applies(ctx, r.ledger)
+func openQuery(ctx context.Context, l *ledger.Ledger, past sqlcontract.Past, open queryOpener) (*sqlcontract.Rows, error) {
+	firstRelease, err := compatmode.Applies(ctx, l)
 	if err != nil {
 		return nil, err
 	}
@@ -31,7 +32,7 @@ func (r *Repository) openQuery(ctx context.Context, past sqlcontract.Past, open 
 	if !isAmbiguous(refusal) {
 		return rows, refusal
 	}
-	engine, err := r.ledger.CurrentEngine()
+	engine, err := l.CurrentEngine()
 	if err != nil {
 		return nil, err
 	}

@@ -68,7 +68,7 @@ func (r *Repository) stepAside(by signer, diverged FetchedBranch) (ours, shared 
 	if !fault.Is(diverged.Refused, fault.Diverged) || r.ledger.MayProduce(state, by.account, by.record) != nil {
 		return ours, shared, errors.Join(diverged.Refused, fault.New(fault.NotProducer, "", "branch %s cannot be reconciled here", diverged.Name))
 	}
-	if err := r.checkNoOpenMerge(by.record); err != nil {
+	if err := checkNoOpenMerge(r.ledger, by.record); err != nil {
 		return ours, shared, err
 	}
 	pins, err := r.ledger.Pins(state, by.record.ID)

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/claims"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -84,11 +85,11 @@ func memberToRedo(t sqlcontract.Transaction, of objectstore.Hash) (call Call, er
 }
 
 // keepKeys lets a call that redoes a transaction generate the same keys, also those that came from the salt of that, such as UUIDs.
-func (r *Repository) keepKeys(c *Call) error {
+func keepKeys(l *ledger.Ledger, c *Call) error {
 	if c.redoes == nil {
 		return nil
 	}
-	directory, err := r.ledger.DD().Head()
+	directory, err := l.DD().Head()
 	if err != nil {
 		return err
 	}
@@ -125,15 +126,15 @@ func movedFromKey(to branch.ID) []byte { return append([]byte("moved-from/"), to
 
 // workToMove returns the transactions that still wait for another branch, whose earlier ones were redone on this one. They may follow
 // after a rebase, which therefore must leave their numbers free.
-func (r *Repository) workToMove(to branch.ID) ([]sqlcontract.Transaction, error) {
-	from, err := r.ledger.Store().Index(movedFromKey(to))
+func workToMove(l *ledger.Ledger, to branch.ID) ([]sqlcontract.Transaction, error) {
+	from, err := l.Store().Index(movedFromKey(to))
 	if errors.Is(err, objectstore.ErrNotFound) || bytes.Equal(from, to[:]) {
 		return nil, nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	kept, err := request.Kept(r.ledger)
+	kept, err := request.Kept(l)
 	if err != nil {
 		return nil, err
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -71,27 +72,27 @@ func (r *Repository) refuse(q request.Request) error {
 
 // storeProducersRefusal notes on a stored request the refusal in its answer, from where that reaches its author. mayRun tells that it notes
 // nothing, because the producer has not signed the refusal.
-func (r *Repository) storeProducersRefusal(b objectstore.Batch, a Answer) (mayRun bool, err error) {
-	q, err := request.Stored(r.ledger, a.Summary.Transaction)
+func storeProducersRefusal(l *ledger.Ledger, b objectstore.Batch, a Answer) (mayRun bool, err error) {
+	q, err := request.Stored(l, a.Summary.Transaction)
 	if errors.Is(err, objectstore.ErrNotFound) { // another sender was faster
 		return false, nil
 	}
 	if err != nil {
 		return false, err
 	}
-	state, err := r.ledger.DD().Head()
+	state, err := l.DD().Head()
 	if err != nil {
 		return false, err
 	}
 
 	why, invalid := request.ParseRefusal(a.refusal)
 	if invalid == nil {
-		invalid = why.VerifyIn(r.ledger, state, q)
+		invalid = why.VerifyIn(l, state, q)
 	}
 	if invalid != nil {
 		return true, nil
 	}
-	return false, request.Refuse(r.ledger, b, q.ID(), why)
+	return false, request.Refuse(l, b, q.ID(), why)
 }
 
 // storeRefusal stores the refusal of a stored request if the producer has signed it. It returns the refusal as

@@ -46,7 +46,7 @@ func Renew(ctx context.Context, dir string, key crypto.Signer, from From, o Opti
 	if at, kept, err := readBucketConfig(r.dir); kept || err != nil { // the new ledger would not continue the old one there
 		return nil, did, cmp.Or[error](err, fault.New(fault.StoreInUse, "Run aergo store detach first. Afterwards attach the ledger under another name.", "the ledger is kept in %s, and a ledger with a store (a bucket) cannot be created again", at.Address))
 	}
-	if err := r.renewable(); err != nil {
+	if err := renewable(r.ledger); err != nil {
 		return nil, did, err
 	}
 	if engine, err := r.ledger.CurrentEngine(); err != nil {
@@ -114,15 +114,15 @@ func hasStore(dir string) (bool, error) {
 }
 
 // renewable checks that a private branch has nothing but calls on main.
-func (r *Repository) renewable() error {
-	if len(r.ledger.Parts()) < 2 {
+func renewable(l *ledger.Ledger) error {
+	if len(l.Parts()) < 2 {
 		return fault.New(fault.NotForOrigin, "A private branch is a separate ledger forked from another one. A private branch is made with: aergo init NAME --origin PATH", "this ledger is not a private branch of another ledger")
 	}
-	state, err := r.ledger.DD().Head()
+	state, err := l.DD().Head()
 	if err != nil {
 		return err
 	}
-	branches, err := branch.Branches(r.ledger.Store())
+	branches, err := branch.Branches(l.Store())
 	if err != nil {
 		return err
 	}
@@ -157,7 +157,7 @@ func (r *Repository) replayInto(ctx context.Context, key crypto.Signer, in *Repo
 	if err != nil {
 		return nil, err
 	}
-	given, err := in.contributedSince(r.ledger.Parts()[1].Newest, account)
+	given, err := contributedSince(in.ledger, r.ledger.Parts()[1].Newest, account)
 	if err != nil {
 		return nil, err
 	}
@@ -201,14 +201,14 @@ func (r *Repository) replayInto(ctx context.Context, key crypto.Signer, in *Repo
 
 // contributedSince returns the ids of the private transactions that an account gave to the origin, and that ran there with success
 // after a block. It maps them to their ids in the origin.
-func (r *Repository) contributedSince(old objectstore.Hash, account objectstore.Account) (map[objectstore.Hash]objectstore.Hash, error) {
+func contributedSince(l *ledger.Ledger, old objectstore.Hash, account objectstore.Account) (map[objectstore.Hash]objectstore.Hash, error) {
 	given := map[objectstore.Hash]objectstore.Hash{}
-	for id := r.ledger.Parts()[1].Newest; id != old; {
-		b, err := r.ledger.History().Read(id)
+	for id := l.Parts()[1].Newest; id != old; {
+		b, err := l.History().Read(id)
 		if err != nil || len(b.Parents) == 0 {
 			return given, err
 		}
-		txs, receipts, err := r.ledger.Bodies(b)
+		txs, receipts, err := l.Bodies(b)
 		if err != nil {
 			return nil, err
 		}

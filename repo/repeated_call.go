@@ -66,7 +66,7 @@ func (d *draft) firstCall(once sqlcontract.Once) (first ledger.Found, used bool,
 
 // answerRepeated replaces the refusal of a reused idempotency key with the first answer, if both calls are the same. A client that
 // lost the answer may also have lost the signed call, and signs it anew. visible is the ledger as that client may read it.
-func (r *Repository) answerRepeated(visible *ledger.Ledger, q request.Request, a *Answer) error {
+func answerRepeated(l *ledger.Ledger, visible *ledger.Ledger, q request.Request, a *Answer) error {
 	if !fault.Is(a.Err, fault.IdempotencyKeyReused) {
 		return nil
 	}
@@ -79,7 +79,7 @@ func (r *Repository) answerRepeated(visible *ledger.Ledger, q request.Request, a
 		return nil
 	}
 
-	first, err := r.firstStoredCall(visible, rec.ID, sqlcontract.KeyedOnce(h.Account, h.Salt))
+	first, err := firstStoredCall(l, visible, rec.ID, sqlcontract.KeyedOnce(h.Account, h.Salt))
 	if err != nil {
 		return err
 	}
@@ -93,12 +93,12 @@ func (r *Repository) answerRepeated(visible *ledger.Ledger, q request.Request, a
 }
 
 // firstStoredCall finds the call that has used an idempotency key in the stored blocks of a branch.
-func (r *Repository) firstStoredCall(visible *ledger.Ledger, on branch.ID, once sqlcontract.Once) (ledger.Found, error) {
+func firstStoredCall(l *ledger.Ledger, visible *ledger.Ledger, on branch.ID, once sqlcontract.Once) (ledger.Found, error) {
 	head, err := branch.Head(visible.Store(), on)
 	if err != nil {
 		return ledger.Found{}, err
 	}
-	tree, err := r.readTree(head.String())
+	tree, err := readTree(l, head.String())
 	if err != nil {
 		return ledger.Found{}, err
 	}

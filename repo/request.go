@@ -204,7 +204,7 @@ func (a ApprovePreview) ask(ctx context.Context, r *Repository, s dd.State, as o
 	if err := r.admit(ctx, &a.Into); err != nil {
 		return request.Request{}, err
 	}
-	if err := r.checkUnrestricted(as, "approve a merge"); err != nil {
+	if err := checkUnrestricted(r.ledger, as, "approve a merge"); err != nil {
 		return request.Request{}, err
 	}
 	block, err := r.ledger.Resolve(a.Source)
@@ -226,7 +226,7 @@ func (a ApprovePreview) ask(ctx context.Context, r *Repository, s dd.State, as o
 	if err == nil && engine >= 2 {
 		review := a.Review
 		if review.Target.IsZero() {
-			if review, err = r.underReview(rec, block); err == nil {
+			if review, err = underReview(r.ledger, rec, block); err == nil {
 				review.Effect, err = r.proposedEffect(ctx, a.Into, block)
 			}
 		}

@@ -43,7 +43,7 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 	if err := r.admit(ctx, &m.Into); err != nil {
 		return request.Request{}, err
 	}
-	if err := r.checkUnrestricted(as, "merge"); err != nil {
+	if err := checkUnrestricted(r.ledger, as, "merge"); err != nil {
 		return request.Request{}, err
 	}
 	if m.Source == "" {
@@ -62,7 +62,7 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 	}
 	terms := request.Terms{FastForward: m.FFOnly}
 	if m.FFOnly {
-		if err := r.checkContains(m.Source, by.record); err != nil {
+		if err := checkContains(r.ledger, m.Source, by.record); err != nil {
 			return request.Request{}, err
 		}
 		m.FFOnly = false
@@ -72,7 +72,7 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 		res, o, err = m.restateForReviewers(ctx, r, by, res, o)
 	}
 	if err == nil && res.Kind == upToDate {
-		err = r.nothingToMerge(by.record.Name, res)
+		err = nothingToMerge(r.ledger, by.record.Name, res)
 	}
 	if err == nil {
 		err = r.checkMerge(ctx, res.Source, by)
@@ -123,20 +123,20 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 }
 
 // checkContains fails unless a source has the head of a branch, so that its merge gives the rows of the source.
-func (r *Repository) checkContains(source string, rec branch.Record) error {
-	from, err := r.ledger.Resolve(source)
+func checkContains(l *ledger.Ledger, source string, rec branch.Record) error {
+	from, err := l.Resolve(source)
 	if err != nil {
 		return err
 	}
-	head, err := branch.Head(r.ledger.Store(), rec.ID)
+	head, err := branch.Head(l.Store(), rec.ID)
 	if err != nil {
 		return err
 	}
-	isMerged, err := r.ledger.History().IsAncestor(from, head)
+	isMerged, err := l.History().IsAncestor(from, head)
 	if err != nil || isMerged {
 		return err
 	}
-	contains, err := r.ledger.History().IsAncestor(head, from)
+	contains, err := l.History().IsAncestor(head, from)
 	if err != nil || contains {
 		return err
 	}
@@ -162,7 +162,7 @@ func (m Merge) closeUntouchedPlan(r *Repository, by signer, source objectstore.H
 	if m.Source == "" || m.Choices != nil {
 		return nil
 	}
-	_, isPlan, err := r.openPlanOf(by.record.ID)
+	_, isPlan, err := openPlanOf(r.ledger, by.record.ID)
 	if err != nil || !isPlan {
 		return err
 	}
@@ -171,7 +171,7 @@ func (m Merge) closeUntouchedPlan(r *Repository, by signer, source objectstore.H
 		return err
 	}
 
-	untouched, err := r.isUntouchedPlan(by.record.ID, choices)
+	untouched, err := isUntouchedPlan(r.ledger, by.record.ID, choices)
 	switch {
 	case err != nil:
 		return err
@@ -231,7 +231,7 @@ func (m Merge) preview(ctx context.Context, r *Repository, by signer) (res Merge
 	}
 	switch {
 	case m.Source != "":
-		o, _, err = r.applyMergePolicy(o, source, by.record)
+		o, _, err = applyMergePolicy(r.ledger, o, source, by.record)
 	case err != nil:
 	case isPlan && plan.Operation != opMerge:
 		err = fault.New(fault.InvalidChoice, "aergo merge --continue", "only a merge can be requested, and the open conflicts are those of a rebase or a cherry-pick")
@@ -314,7 +314,7 @@ func (m Merge) openForRequest(ctx context.Context, r *Repository, by signer, res
 		if res.planned {
 			plan = &openPlan{Operation: opMerge, Careful: o.Careful, Disclose: o.Disclose, AllOrNothing: o.AllOrNothing, Adopt: o.Adopt}
 		}
-		if err := r.checkNoOpenMerge(by.record); err != nil {
+		if err := checkNoOpenMerge(r.ledger, by.record); err != nil {
 			return err
 		}
 		var asked askedMerge
@@ -460,7 +460,7 @@ func (r *Repository) mayMergeUnattended(by signer, st request.Status) (bool, err
 	}
 	err = dd.Decide(state, ledger.Question(dd.RightMerge, st.Account, by.record))
 	if err == nil {
-		err = r.checkNoOpenMerge(by.record)
+		err = checkNoOpenMerge(r.ledger, by.record)
 	}
 	if fault.Of(err) != nil && !fault.IsLocalFailure(err) {
 		return false, nil
@@ -540,8 +540,8 @@ func (r *Repository) checkStillWanted(ctx context.Context, by signer, st request
 }
 
 // nothingToMerge returns the error for the request of a merge that would make no block.
-func (r *Repository) nothingToMerge(into branch.Name, res MergeResult) error {
-	hasSource, err := r.ledger.History().IsAncestor(res.Source, res.Target)
+func nothingToMerge(l *ledger.Ledger, into branch.Name, res MergeResult) error {
+	hasSource, err := l.History().IsAncestor(res.Source, res.Target)
 	if err != nil {
 		return err
 	}

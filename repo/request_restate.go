@@ -11,6 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/replicate"
@@ -234,8 +235,8 @@ type sideBranch struct {
 }
 
 // sideBranches lists the side branches of this replica, except one that somebody has switched to or registered.
-func (r *Repository) sideBranches() ([]sideBranch, error) {
-	records, err := branch.Branches(r.ledger.Store())
+func sideBranches(l *ledger.Ledger) ([]sideBranch, error) {
+	records, err := branch.Branches(l.Store())
 	if err != nil {
 		return nil, err
 	}
@@ -246,12 +247,12 @@ func (r *Repository) sideBranches() ([]sideBranch, error) {
 		if !isSide {
 			continue
 		}
-		b, err := r.ledger.Branch(string(rec.Name))
+		b, err := l.Branch(string(rec.Name))
 		if err != nil {
 			return nil, err
 		}
 		isFilled := !b.Head.IsZero() && b.Head != rec.From
-		if isFilled && !b.Registered && b.Name != r.ledger.Current() {
+		if isFilled && !b.Registered && b.Name != l.Current() {
 			list = append(list, sideBranch{rec, b.Head, target})
 		}
 	}
@@ -260,7 +261,7 @@ func (r *Repository) sideBranches() ([]sideBranch, error) {
 
 // dropSideBranch deletes the side branch of an account that has a certain head, if there is one.
 func (r *Repository) dropSideBranch(creator objectstore.Account, head objectstore.Hash) error {
-	list, err := r.sideBranches()
+	list, err := sideBranches(r.ledger)
 	if err != nil {
 		return err
 	}
@@ -274,7 +275,7 @@ func (r *Repository) dropSideBranch(creator objectstore.Account, head objectstor
 
 // dropLandedSideBranches deletes the side branches that their targets have merged.
 func (r *Repository) dropLandedSideBranches() error {
-	list, err := r.sideBranches()
+	list, err := sideBranches(r.ledger)
 	if err != nil {
 		return err
 	}

@@ -58,7 +58,7 @@ func (r *Repository) RestoreRows(ctx context.Context, key crypto.Signer, rev str
 	if err != nil {
 		return res, err
 	}
-	if res.To, err = present.blockOn(o.Into, rev); err != nil {
+	if res.To, err = blockOn(present.ledger, o.Into, rev); err != nil {
 		return res, err
 	}
 	r = r.WithMessage(cmp.Or(r.message, fmt.Sprintf("Restore rows of block #%d %s", res.To.Number, res.To.ID.Short())))
@@ -77,18 +77,18 @@ func (r *Repository) RestoreRows(ctx context.Context, key crypto.Signer, rev str
 }
 
 // blockOn resolves a revision. A time or a number without a name belongs to the given branch.
-func (r *Repository) blockOn(name, rev string) (branch.Block, error) {
-	if _, _, err := r.ledger.Period(rev); err == nil {
+func blockOn(l *ledger.Ledger, name, rev string) (branch.Block, error) {
+	if _, _, err := l.Period(rev); err == nil {
 		rev = "@" + rev
 	}
 	if strings.IndexAny(rev, "@#") == 0 {
 		rev = name + rev
 	}
-	id, err := r.ledger.Resolve(rev)
+	id, err := l.Resolve(rev)
 	if err != nil {
 		return branch.Block{}, err
 	}
-	return r.ledger.History().Read(id)
+	return l.History().Read(id)
 }
 
 func (d *draft) planRestore(ctx context.Context, to branch.Block, o RestoreOptions) (*rewind.Plan, error) {

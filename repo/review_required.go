@@ -52,7 +52,7 @@ func directWriteError(name branch.Name) error {
 }
 
 // checkKeepsReviewedFiles fails if an erasure would destroy a current file of a branch that requires review.
-func (r *Repository) checkKeepsReviewedFiles(state dd.State, c dd.Erase, branches []branchAtStake) error {
+func checkKeepsReviewedFiles(l *ledger.Ledger, state dd.State, c dd.Erase, branches []branchAtStake) error {
 	if len(c.Files) == 0 {
 		return nil
 	}
@@ -64,13 +64,13 @@ func (r *Repository) checkKeepsReviewedFiles(state dd.State, c dd.Erase, branche
 		if !isRequired || b.head.IsZero() {
 			continue
 		}
-		head, err := r.ledger.History().Read(b.head)
+		head, err := l.History().Read(b.head)
 		if err != nil {
 			return err
 		}
 
 		isCurrent := false
-		err = r.ledger.FilesOf(head.State, "", func(name objectstore.Hash) {
+		err = l.FilesOf(head.State, "", func(name objectstore.Hash) {
 			isCurrent = isCurrent || slices.Contains(c.Files, name)
 		})
 		if err != nil {

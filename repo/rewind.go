@@ -45,7 +45,7 @@ func (w *rewinder) writes() bool {
 const requestAttempts = 3
 
 func (w *rewinder) run(ctx context.Context) error {
-	if err := w.r.checkNoOpenMerge(w.record); err != nil && !(w.dryRun && fault.Is(err, fault.OpenConflicts)) {
+	if err := checkNoOpenMerge(w.r.ledger, w.record); err != nil && !(w.dryRun && fault.Is(err, fault.OpenConflicts)) {
 		return err
 	}
 	_, err := deliver(ctx, delivery[struct{}]{

@@ -71,7 +71,7 @@ func runInParts(ctx context.Context, key crypto.Signer, list []request.Request, 
 
 // runLeading runs the transactions at the beginning of a list that can share a block, or else the first request.
 func (r *Repository) runLeading(ctx context.Context, key crypto.Signer, list []request.Request) ([]Answer, error) {
-	txs, on, err := r.leadingTransactions(list[:min(DefaultBlockSize, len(list))])
+	txs, on, err := leadingTransactions(r.ledger, list[:min(DefaultBlockSize, len(list))])
 	if err != nil {
 		return nil, err
 	}
@@ -87,12 +87,12 @@ func (r *Repository) runLeading(ctx context.Context, key crypto.Signer, list []r
 
 // leadingTransactions returns the transactions at the beginning of a list that are for one branch and have all
 // signatures.
-func (r *Repository) leadingTransactions(list []request.Request) (txs []sqlcontract.Transaction, on branch.Record, err error) {
-	state, err := r.ledger.DD().Head()
+func leadingTransactions(l *ledger.Ledger, list []request.Request) (txs []sqlcontract.Transaction, on branch.Record, err error) {
+	state, err := l.DD().Head()
 	if err != nil {
 		return nil, on, err
 	}
-	rejected, err := request.Rejected(r.ledger)
+	rejected, err := request.Rejected(l)
 	if err != nil {
 		return nil, on, err
 	}
@@ -107,7 +107,7 @@ func (r *Repository) leadingTransactions(list []request.Request) (txs []sqlcontr
 			break
 		}
 		if txs == nil {
-			if scope, on = h.Branch, r.ledger.SignedFor(h.Branch); on.Name == "" {
+			if scope, on = h.Branch, l.SignedFor(h.Branch); on.Name == "" {
 				break
 			}
 		}
@@ -303,8 +303,8 @@ func (r *Repository) submitInTurn(ctx context.Context, by signer, b batch, gate 
 	return answers[:stored], err
 }
 
-func (r *Repository) verifyAll(txs []sqlcontract.Transaction) ([]Answer, []sqlcontract.VerifiedTransaction) {
-	verified, errs := r.ledger.Verifier().VerifyAll(txs)
+func verifyAll(l *ledger.Ledger, txs []sqlcontract.Transaction) ([]Answer, []sqlcontract.VerifiedTransaction) {
+	verified, errs := l.Verifier().VerifyAll(txs)
 	answers := make([]Answer, len(txs))
 	for i, t := range verified {
 		answers[i] = initialAnswer(t, errs[i])

@@ -121,11 +121,11 @@ func (r *Repository) unrestrictedSigner(key crypto.Signer, name, operation strin
 	if err != nil {
 		return s, err
 	}
-	return s, r.checkUnrestricted(s.account, operation)
+	return s, checkUnrestricted(r.ledger, s.account, operation)
 }
 
-func (r *Repository) checkUnrestricted(account objectstore.Account, operation string) error {
-	return cmp.Or(r.ledger.CheckUnrestricted(operation), r.ledger.For(account).CheckUnrestricted(operation))
+func checkUnrestricted(l *ledger.Ledger, account objectstore.Account, operation string) error {
+	return cmp.Or(l.CheckUnrestricted(operation), l.For(account).CheckUnrestricted(operation))
 }
 
 // signerOn prepares a key to make the blocks of a branch.

@@ -40,7 +40,7 @@ func (r *Repository) Status() (Status, error) {
 	if s.Merging, _, err = r.ledger.OpenMerge(""); err != nil {
 		return Status{}, err
 	}
-	if _, s.MergingEdits, err = r.openPlanOf(rec.ID); err != nil {
+	if _, s.MergingEdits, err = openPlanOf(r.ledger, rec.ID); err != nil {
 		return Status{}, err
 	}
 	if s.Branch, err = r.ledger.Describe(state, rec, r.ledger.CurrentName(), r.ledger.History().Read); err != nil {

@@ -11,8 +11,8 @@ import (
 // The first deploy of a team table is followed by the grants for the team's editors, in the same unit.
 
 // groupIfTeamTable returns a call as a group, if it makes a team table after a state. Otherwise it returns the call.
-func (r *Repository) groupIfTeamTable(state objectstore.Hash, c Call) (Call, error) {
-	isNew, err := r.ledger.MakesTeamTable(state, c.request())
+func groupIfTeamTable(l *ledger.Ledger, state objectstore.Hash, c Call) (Call, error) {
+	isNew, err := l.MakesTeamTable(state, c.request())
 	if err != nil || !isNew || c.IsGroup() {
 		return c, err
 	}

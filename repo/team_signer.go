@@ -100,9 +100,9 @@ func holdsKeyOf(state dd.State, account objectstore.Account, key crypto.Signer) 
 }
 
 // acceptingOwners returns the held accounts whose approval a person needs besides their own, to accept proposals in a state.
-func (r *Repository) acceptingOwners(state objectstore.Hash, proposals []ledger.Body, person objectstore.Account) (owners []objectstore.Account, err error) {
+func acceptingOwners(l *ledger.Ledger, state objectstore.Hash, proposals []ledger.Body, person objectstore.Account) (owners []objectstore.Account, err error) {
 	for _, t := range proposals {
-		account, err := r.ledger.AcceptingAccount(state, t.Header, person)
+		account, err := l.AcceptingAccount(state, t.Header, person)
 		if err != nil {
 			return nil, err
 		}
@@ -128,7 +128,7 @@ func (r *Repository) WithOwnersApprovals(ctx context.Context, key crypto.Signer,
 	if err := wire.UnmarshalLimit(own.Request.Data, &approval, dd.MaxApproval); err != nil {
 		return nil, err
 	}
-	owners, err := r.ownersBehind(approval)
+	owners, err := ownersBehind(r.ledger, approval)
 	if err != nil {
 		return nil, err
 	}
@@ -150,17 +150,17 @@ func (r *Repository) WithOwnersApprovals(ctx context.Context, key crypto.Signer,
 }
 
 // ownersBehind is acceptingOwners for the proposals that an approval is about.
-func (r *Repository) ownersBehind(a dd.Approval) ([]objectstore.Account, error) {
+func ownersBehind(l *ledger.Ledger, a dd.Approval) ([]objectstore.Account, error) {
 	if a.Effect.IsZero() {
 		return nil, nil
 	}
-	proposals, err := audit.ProposalsAt(r.ledger, a.Source)
+	proposals, err := audit.ProposalsAt(l, a.Source)
 	if err != nil {
 		return nil, err
 	}
-	state, err := r.ledger.HeadState(a.Branch)
+	state, err := l.HeadState(a.Branch)
 	if err != nil {
 		return nil, err
 	}
-	return r.acceptingOwners(state, proposals, a.Account)
+	return acceptingOwners(l, state, proposals, a.Account)
 }

@@ -92,7 +92,7 @@ func (u *teamUpdater) updateKeys(ctx context.Context) error {
 
 // setKeys signs and delivers a change of a held account's keys. It leaves the change to other admins if the key cannot make it alone.
 func (u *teamUpdater) setKeys(ctx context.Context, directory dd.State, c dd.SetKeys) error {
-	isPending, err := u.r.hasPendingKeys(c.Account)
+	isPending, err := hasPendingKeys(u.r.ledger, c.Account)
 	if err != nil || isPending {
 		return err
 	}
@@ -123,8 +123,8 @@ func (u *teamUpdater) setKeys(ctx context.Context, directory dd.State, c dd.SetK
 }
 
 // hasPendingKeys reports whether a change of an account's keys waits here, and can still run.
-func (r *Repository) hasPendingKeys(account objectstore.Account) (bool, error) {
-	kept, err := request.Kept(r.ledger)
+func hasPendingKeys(l *ledger.Ledger, account objectstore.Account) (bool, error) {
+	kept, err := request.Kept(l)
 	return slices.ContainsFunc(kept, func(st request.Status) bool {
 		c, setsKeys := st.Change.Change.(dd.SetKeys)
 		return setsKeys && c.Account == account && st.Ready && st.Problem == nil

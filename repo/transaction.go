@@ -377,8 +377,8 @@ func (t *Transaction) read(ctx context.Context, r *Repository, sql string, args 
 		return nil, err
 	}
 
-	past := sqlcontract.Past{Access: access, Load: func() sqlcontract.Past { return r.pastOf(t.Block, access) }}
-	return r.openQuery(ctx, past, func(ctx context.Context, past sqlcontract.Past) (*sqlcontract.Rows, error) {
+	past := sqlcontract.Past{Access: access, Load: func() sqlcontract.Past { return pastOf(r.ledger, t.Block, access) }}
+	return openQuery(ctx, r.ledger, past, func(ctx context.Context, past sqlcontract.Past) (*sqlcontract.Rows, error) {
 		rows, err := t.lookUp(ctx, r, access, sql, args)
 		if rows != nil || err != nil {
 			return rows, err
@@ -468,7 +468,7 @@ func (t *Transaction) CallReadOnly(ctx context.Context, r *Repository, c Call) (
 		return sqlcontract.Receipt{}, err
 	}
 	defer t.owner.Rest()
-	if err := r.checkNamedRevision(c.Branch, t.Branch); err != nil {
+	if err := checkNamedRevision(r.ledger, c.Branch, t.Branch); err != nil {
 		return sqlcontract.Receipt{}, err
 	}
 	return t.runReadOnly(ctx, r, c)
@@ -493,7 +493,7 @@ func (t *Transaction) callReadOnly(ctx context.Context, r *Repository, c *sqlcon
 	if err := t.lock(ctx, r, txlock.Read, c.Contract); err != nil {
 		return nil, err
 	}
-	call, err := r.callOfStatement(c, t.Block.String(), args, func(sql string, args ...any) (*sqlcontract.Rows, error) { return t.read(ctx, r, sql, args) })
+	call, err := callOfStatement(r.ledger, c, t.Block.String(), args, func(sql string, args ...any) (*sqlcontract.Rows, error) { return t.read(ctx, r, sql, args) })
 	if err != nil {
 		return nil, err
 	}

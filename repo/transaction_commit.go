@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -115,7 +116,7 @@ func (t *Transaction) commitCall(r *Repository, how attempt) (call Call, writes 
 // beginCommit makes the checks that every commit needs, and gives up what others can use meanwhile.
 func (t *Transaction) beginCommit(r *Repository) error {
 	if t.Branch == string(t.target.Name) {
-		if err := r.checkSameBranch(t.Branch, t.target.ID); err != nil {
+		if err := checkSameBranch(r.ledger, t.Branch, t.target.ID); err != nil {
 			return err
 		}
 	}
@@ -163,7 +164,7 @@ func (t *Transaction) partsCommit(r *Repository) (call Call, writes bool, err er
 			return call, false, err
 		}
 	}
-	call, err = r.groupIfTeamTable(t.state, call)
+	call, err = groupIfTeamTable(r.ledger, t.state, call)
 	if call.IsGroup() {
 		call.size, call.ends = size, &t.ended
 	}
@@ -183,7 +184,7 @@ func (t *Transaction) reliedOn() []string {
 
 // unchangedCheck returns a commitOf.unchanged for some contracts.
 func (t *Transaction) unchangedCheck(r *Repository, contracts []string) func(objectstore.Hash) error {
-	return func(head objectstore.Hash) error { return r.checkUnchanged(t.state, head, contracts) }
+	return func(head objectstore.Hash) error { return checkUnchanged(r.ledger, t.state, head, contracts) }
 }
 
 // Check fails (AG0444) if the head of the branch has other rows than the transaction sees, in a contract that it has used. Under
@@ -196,12 +197,12 @@ func (t *Transaction) Check(r *Repository) error {
 	if err != nil {
 		return err
 	}
-	return cmp.Or(r.checkUnchanged(t.state, head, t.reliedOn()), t.checkEarlier(r))
+	return cmp.Or(checkUnchanged(r.ledger, t.state, head, t.reliedOn()), t.checkEarlier(r))
 }
 
-func (r *Repository) checkUnchanged(state, head objectstore.Hash, contracts []string) error {
+func checkUnchanged(l *ledger.Ledger, state, head objectstore.Hash, contracts []string) error {
 	for _, name := range contracts {
-		if same, err := r.ledger.Engine().SameContract(state, head, name); !same {
+		if same, err := l.Engine().SameContract(state, head, name); !same {
 			return cmp.Or(err, changedError(name))
 		}
 	}

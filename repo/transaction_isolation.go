@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/txlock"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/rowkeys"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -107,16 +108,16 @@ func (t *Transaction) checkFollows(r *Repository, to objectstore.Hash) error {
 		return nil
 	}
 	for _, name := range t.joined {
-		if err := r.checkSameRows(t.state, to, name, nil); err != nil {
+		if err := checkSameRows(r.ledger, t.state, to, name, nil); err != nil {
 			return err
 		}
 	}
-	return r.checkUnchanged(t.state, to, t.locked)
+	return checkUnchanged(r.ledger, t.state, to, t.locked)
 }
 
 // checkSameRows fails (AG0444) unless two states have the same version of a contract, and the same rows under some keys.
-func (r *Repository) checkSameRows(from, to objectstore.Hash, contract string, keys []string) error {
-	same, err := r.ledger.Engine().SameRows(from, to, contract, keys)
+func checkSameRows(l *ledger.Ledger, from, to objectstore.Hash, contract string, keys []string) error {
+	same, err := l.Engine().SameRows(from, to, contract, keys)
 	if err == nil && !same {
 		return changedError(contract)
 	}
@@ -196,7 +197,7 @@ func (t *Transaction) lockInstead(ctx context.Context, r *Repository, ranOn obje
 	if err != nil {
 		return false, err
 	}
-	return isUnchanged(r.checkUnchanged(ranOn, head.State, contracts))
+	return isUnchanged(checkUnchanged(r.ledger, ranOn, head.State, contracts))
 }
 
 func (t *Transaction) keysAt(r *Repository, state objectstore.Hash, name string) (rowkeys.Keys, error) {
@@ -223,7 +224,7 @@ func (t *Transaction) isCurrent(r *Repository, since objectstore.Hash, keys rowk
 		return err == nil, err
 	}
 
-	isSame, err := isUnchanged(r.checkSameRows(since, head.State, claims[0].Contract, rows))
+	isSame, err := isUnchanged(checkSameRows(r.ledger, since, head.State, claims[0].Contract, rows))
 	if !isSame || !checksValues {
 		return isSame, err
 	}

@@ -10,7 +10,7 @@ import (
 
 // noteView remembers a view that has the transaction's block, if that may be provisional.
 func (t *Transaction) noteView(r *Repository) {
-	if r.isProvisional() {
+	if isProvisional(r.ledger) {
 		t.provisional = r.ledger
 	}
 }
@@ -69,7 +69,7 @@ func (t *Transaction) FollowPresent(r *Repository) error {
 	if err != nil {
 		return err
 	}
-	if err := r.checkUnchanged(seen, head.State, t.used); err != nil {
+	if err := checkUnchanged(r.ledger, seen, head.State, t.used); err != nil {
 		return err
 	}
 	t.Block, t.stateAt, t.state = head.ID, head.ID, head.State

@@ -34,7 +34,7 @@ func (t *Transaction) checkSelected(r *Repository) error {
 	}
 	head, _, err := t.head(r)
 	for s := t.selected; s != nil && err == nil; s = s.before {
-		err = r.checkSameRows(s.state, head.State, s.contract, s.keys)
+		err = checkSameRows(r.ledger, s.state, head.State, s.contract, s.keys)
 	}
 	return err
 }

@@ -80,11 +80,11 @@ func (t *Transaction) advance(r *Repository) error {
 
 // checkSeenStays fails if another state has other rows than the transaction has seen. After Refresh it leaves that to checkEarlier if it can.
 func (t *Transaction) checkSeenStays(r *Repository, to objectstore.Hash) error {
-	changed := r.checkUnchanged(t.state, to, t.used)
+	changed := checkUnchanged(r.ledger, t.state, to, t.used)
 	if !fault.Is(changed, fault.SerializationFailure) || !t.follows || t.writes() {
 		return changed
 	}
-	if err := r.checkUnchanged(t.state, to, t.locked); err != nil {
+	if err := checkUnchanged(r.ledger, t.state, to, t.locked); err != nil {
 		return err
 	}
 	t.earlier = append(t.earlier, reading{t.Block, t.state, t.open.text, t.unsigned == "", changed})

@@ -5,6 +5,7 @@ import (
 	"crypto"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -40,7 +41,7 @@ func (r *Repository) Typed(ctx context.Context, branch, sql string, args ...any)
 	if err != nil {
 		return call, err
 	}
-	call.isTooLarge, err = r.needsTransactionAtOnce(state, t)
+	call.isTooLarge, err = needsTransactionAtOnce(r.ledger, state, t)
 	return call, err
 }
 
@@ -48,12 +49,12 @@ func (r *Repository) Typed(ctx context.Context, branch, sql string, args ...any)
 // Transaction instead.
 func (c Call) IsTooLarge() bool { return c.isTooLarge }
 
-func (r *Repository) needsTransactionAtOnce(state objectstore.Hash, t sqlcontract.Typed) (bool, error) {
-	exceeds, err := r.ledger.Engine().ExceedsDefaultGas(state, t)
+func needsTransactionAtOnce(l *ledger.Ledger, state objectstore.Hash, t sqlcontract.Typed) (bool, error) {
+	exceeds, err := l.Engine().ExceedsDefaultGas(state, t)
 	if err != nil || !exceeds {
 		return false, err
 	}
-	engine, err := r.ledger.CurrentEngine()
+	engine, err := l.CurrentEngine()
 	return engine > 1, err
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/goarg"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -23,12 +24,12 @@ func (r *Repository) ParsedCall(ctx context.Context, branch string, c *sqlcontra
 	if err != nil {
 		return Call{}, err
 	}
-	return r.callOfStatement(c, branch, args, func(sql string, args ...any) (*sqlcontract.Rows, error) { return r.Query(ctx, branch, sql, args...) })
+	return callOfStatement(r.ledger, c, branch, args, func(sql string, args ...any) (*sqlcontract.Rows, error) { return r.Query(ctx, branch, sql, args...) })
 }
 
 // callOfStatement gives the call of a CALL statement.
-func (r *Repository) callOfStatement(c *sqlcontract.CallStatement, branch string, params []any, query queryFunc) (Call, error) {
-	contract, err := r.ledger.ActiveContract(branch, c.Contract)
+func callOfStatement(l *ledger.Ledger, c *sqlcontract.CallStatement, branch string, params []any, query queryFunc) (Call, error) {
+	contract, err := l.ActiveContract(branch, c.Contract)
 	if err != nil {
 		return Call{}, err
 	}

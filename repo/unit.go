@@ -30,7 +30,7 @@ func (r *Repository) runUnit(ctx context.Context, producer crypto.Signer, st req
 	if err != nil {
 		return a, err
 	}
-	members, err := r.verifyMembers(st.Request.Members())
+	members, err := verifyMembers(r.ledger, st.Request.Members())
 	if err != nil {
 		a.Err = err
 		return a, nil
@@ -50,8 +50,8 @@ func (r *Repository) runUnit(ctx context.Context, producer crypto.Signer, st req
 }
 
 // verifyMembers verifies the members of a unit. Its error is that of the first invalid one.
-func (r *Repository) verifyMembers(members []sqlcontract.Transaction) ([]sqlcontract.VerifiedTransaction, error) {
-	verified, errs := r.ledger.Verifier().VerifyAll(members)
+func verifyMembers(l *ledger.Ledger, members []sqlcontract.Transaction) ([]sqlcontract.VerifiedTransaction, error) {
+	verified, errs := l.Verifier().VerifyAll(members)
 	for _, err := range errs {
 		if err != nil {
 			return nil, err
