@@ -255,9 +255,10 @@ func (r *Repository) runRequestedPick(ctx context.Context, by signer, m request.
 		return res, err
 	}
 	advice := "Pick these calls into a new branch with --skip-changed or --allow-changed, and merge that branch."
-	record, err := d.pick(ctx, picks, &res, MergeOptions{requested: true}, advice)
+	o := runningMerge{mergePurpose: mergePurpose{requested: true}}
+	record, err := d.pick(ctx, picks, &res, o, advice)
 	if other, ok := errors.AsType[*detour](err); ok {
-		err = r.stopError(other, by, objectstore.Hash{}, nil)
+		err = r.stopError(other, by, objectstore.Hash{}, nil, o)
 	}
 	switch {
 	case err != nil || by.preview:

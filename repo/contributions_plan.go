@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/waiting"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -116,7 +117,7 @@ func addContribution(l *ledger.Ledger, work *contributedWork, st request.Status)
 	if !step.IsUnit {
 		step.Transactions = []sqlcontract.Transaction{st.Transaction()}
 	}
-	base, err := blockSeenBy(l, step, work.onto)
+	base, err := waiting.BlockSeenBy(l, step, work.onto)
 	if err != nil || len(work.steps) > 0 && base != work.base {
 		return false, err
 	}
@@ -140,7 +141,7 @@ func (r *Repository) refusalsOf(ctx context.Context, work contributedWork) ([]An
 
 // checkReplays fails if some work collides with the blocks that its author has not seen.
 func (r *Repository) checkReplays(ctx context.Context, work contributedWork) error {
-	hasEdits := slices.ContainsFunc(work.steps, isEditStep)
+	hasEdits := slices.ContainsFunc(work.steps, waiting.IsEditStep)
 	if !hasEdits || r.allowChanged || work.base.IsZero() || work.base == work.onto {
 		return nil
 	}
@@ -150,13 +151,13 @@ func (r *Repository) checkReplays(ctx context.Context, work contributedWork) err
 	if err != nil {
 		return err
 	}
-	if work.steps, err = inOrderOfCreation(earlier, work.steps); err != nil {
+	if work.steps, err = waiting.InOrderOfCreation(earlier, work.steps); err != nil {
 		return err
 	}
 
 	by := r.provisionalSigner(work.on)
 	by.account = work.author
-	res, _, err := r.planDraftedWork(ctx, by, work.draftedWork, MergeOptions{Careful: true})
+	res, _, err := r.planDraftedWork(ctx, by, work.draftedWork, startMerge(MergeOptions{Careful: true}))
 	if err != nil || len(res.Conflicts) == 0 && !res.restates {
 		return err
 	}

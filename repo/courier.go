@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
+	"github.com/aergo-git/aergo-git/repo/internal/waiting"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -190,7 +191,7 @@ func (c courier) send(ctx context.Context, parcels ...*parcel) error {
 	for i, a := range answers {
 		if out := outcomeOfAnswer(a); out.state != txWaiting {
 			parcels[i].outcome = out
-		} else if mayBeSent && hasEdit(list[i]) {
+		} else if mayBeSent && waiting.HasEdit(list[i]) {
 			unanswered[list[i].ID()] = objectstore.Hash{}
 		}
 	}

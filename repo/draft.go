@@ -22,6 +22,7 @@ type draft struct {
 	approvals approvals             // of a merge, see checkProtection
 	authors   []objectstore.Account // of a merge, see checkReviewed
 	effect    *merge.Effect         // of a merge; nil until it is computed
+	reviewed  reviewed              // of a merge: what its approvers saw
 	// ignoresNeeds is set where a clone tries its waiting work. There the plan of the push decides what becomes of a dependent edit.
 	ignoresNeeds bool
 	// findsOutdated is set where such a trial must still refuse an import whose rows have changed, as its producer will.
@@ -48,17 +49,17 @@ func (r *Repository) beginOnto(by signer, at time.Time, kind commit.Kind, parent
 }
 
 // beginMerge starts the block of a merge. Its time is not before the time of the source.
-func (r *Repository) beginMerge(by signer, at time.Time, source objectstore.Hash, byCell bool) (_ *draft, err error) {
+func (r *Repository) beginMerge(by signer, at time.Time, source objectstore.Hash, o runningMerge) (_ *draft, err error) {
 	kind := commit.ReplayMerge
-	if byCell {
+	if o.Consistent {
 		kind = commit.CellMerge
 	}
 	spec := by.spec(kind)
 	if spec.Source, err = r.ledger.History().Read(source); err != nil {
 		return nil, err
 	}
-	spec.Time, spec.Onto = at, by.onto
-	if head := spec.Source; by.restarts { // it is the old head that must have the published blocks
+	spec.Time, spec.Onto = at, o.onto
+	if head := spec.Source; o.restarts { // it is the old head that must have the published blocks
 		spec.Authorize = func(state dd.State, _ branch.Block) error { return by.authorize(state, head, kind) }
 	}
 	return r.beginSpec(by, spec)

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/txlock"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/waiting"
 	"github.com/aergo-git/aergo-git/request"
 )
 
@@ -50,7 +51,7 @@ func (x *exchange) planOwnWork(ctx context.Context, ready []request.Status) (pus
 			return push, err
 		}
 	}
-	if ready, push.failing, err = r.withoutStranded(newNeedLookup(r.ledger), ready); err != nil {
+	if ready, push.failing, err = r.withoutStranded(waiting.NewNeedLookup(r.ledger), ready); err != nil {
 		return push, err
 	}
 	expired, err := r.expiredWork(key)
@@ -127,7 +128,7 @@ func (r *Repository) holdBack(ctx context.Context, by signer, p *PlannedWork, pu
 		}
 
 		ready = append(ready, st)
-		if wasPlanned[i] && !p.Target.IsZero() && hasEdit(st.Request) && !r.outbox.isAwaited(st.ID) {
+		if wasPlanned[i] && !p.Target.IsZero() && waiting.HasEdit(st.Request) && !r.outbox.isAwaited(st.ID) {
 			push.edits[st.ID] = p.Target
 		}
 	}

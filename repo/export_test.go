@@ -343,7 +343,7 @@ func MergeBehindWriters(t testing.TB, r *Repository, key crypto.Signer, source s
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := r.merge(t.Context(), by, source, MergeOptions{Into: "main"}); err != nil {
+	if _, err := r.merge(t.Context(), by, source, startMerge(MergeOptions{Into: "main"})); err != nil {
 		t.Fatal(err)
 	}
 }

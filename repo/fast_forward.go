@@ -18,7 +18,7 @@ import (
 
 // mayFastForward reports whether the draft's branch can move to a source. The head of the branch must
 // be in the source's first-parent history, and the newest directory must allow the new blocks on the branch.
-func (d *draft) mayFastForward(source objectstore.Hash, o MergeOptions) (bool, error) {
+func (d *draft) mayFastForward(source objectstore.Hash, o runningMerge) (bool, error) {
 	r := d.r
 	if ok, err := r.ledger.History().OnLine(d.Parent().ID, source); !ok || err != nil {
 		return false, err

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/waiting"
 	"github.com/aergo-git/aergo-git/request"
 )
 
@@ -36,7 +37,7 @@ func (p linkRequests) workMadeHere(list []request.Status) ([]request.Status, err
 
 // hasWaitingEdits reports whether some requests need a plan.
 func (p linkRequests) hasWaitingEdits(list []request.Status) (bool, error) {
-	edits := slices.DeleteFunc(slices.Clone(list), func(st request.Status) bool { return !isEditRequest(st.Request) })
+	edits := slices.DeleteFunc(slices.Clone(list), func(st request.Status) bool { return !waiting.IsEditRequest(st.Request) })
 	edits, err := p.workMadeHere(edits)
 	if err != nil {
 		return false, err
@@ -106,7 +107,7 @@ func (p linkRequests) planOthersWork(ctx context.Context, push *plannedPush, isC
 		if err != nil {
 			return err
 		}
-		if isPlanned || isOwn || !isEditRequest(st.Request) {
+		if isPlanned || isOwn || !waiting.IsEditRequest(st.Request) {
 			continue
 		}
 		planned = append(planned, st)
@@ -116,7 +117,7 @@ func (p linkRequests) planOthersWork(ctx context.Context, push *plannedPush, isC
 			return err
 		}
 		by.account, by.choosers = st.Account, []objectstore.Account{st.Account}
-		plan, err := p.planWork(ctx, by, MergeOptions{DryRun: true, Careful: isCareful})
+		plan, err := p.planWork(ctx, by, startMerge(MergeOptions{DryRun: true, Careful: isCareful}))
 		if err != nil {
 			return err
 		}

@@ -127,7 +127,7 @@ func (d *draft) checkMergedEditors(record branch.MergeRecord) error {
 }
 
 // checkRestatedEditors fails if a script would sign the work of a former editor again, although nobody has asked to adopt it.
-func (d *draft) checkRestatedEditors(script merge.Script, source objectstore.Hash, o MergeOptions) error {
+func (d *draft) checkRestatedEditors(script merge.Script, source objectstore.Hash, o runningMerge) error {
 	if o.Adopt || d.onlyShows(o) {
 		return nil
 	}

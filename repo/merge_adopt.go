@@ -86,10 +86,10 @@ func (r *Repository) closesRequest(ctx context.Context, source objectstore.Hash,
 
 // orphanCheck returns merge.Terms.Orphan for the draft, or nil if it adopts nothing.
 func (d *draft) orphanCheck(
-	source objectstore.Hash, o MergeOptions, isFirstRelease bool,
+	source objectstore.Hash, o runningMerge, isFirstRelease bool,
 ) (func(sqlcontract.VerifiedTransaction) (*merge.Orphan, error), error) {
 	adoptsAll := o.Adopt || o.isReviewed
-	adoptsOwn := (d.restarts || o.rebases) && d.Session().MergesSchemas() && !isFirstRelease
+	adoptsOwn := (o.restarts || o.rebases) && d.Session().MergesSchemas() && !isFirstRelease
 	if !adoptsAll && !adoptsOwn && len(o.droppedRights) == 0 {
 		return nil, nil
 	}
@@ -252,7 +252,7 @@ func hasRevokedSigner(state dd.State, t sqlcontract.VerifiedTransaction) (bool, 
 }
 
 // checkAdopted fails if a merge would adopt the work of a revoked key, and nobody has asked for that. A preview shows such work.
-func (d *draft) checkAdopted(adopted []AdoptedWork, source objectstore.Hash, o MergeOptions) error {
+func (d *draft) checkAdopted(adopted []AdoptedWork, source objectstore.Hash, o runningMerge) error {
 	i := slices.IndexFunc(adopted, func(w AdoptedWork) bool { return w.IsRevoked })
 	if i < 0 || o.Adopt || d.onlyShows(o) {
 		return nil
@@ -263,7 +263,7 @@ func (d *draft) checkAdopted(adopted []AdoptedWork, source objectstore.Hash, o M
 }
 
 // onlyShows tells whether the draft is a preview that no account is about to sign.
-func (d *draft) onlyShows(o MergeOptions) bool { return len(d.choosers) == 0 || o.forReview }
+func (d *draft) onlyShows(o runningMerge) bool { return len(d.choosers) == 0 || o.forReview }
 
 // hasOutdatedWork tells whether the signer has made transactions between two blocks with keys that the branch no longer admits.
 func (r *Repository) hasOutdatedWork(by signer, head, since objectstore.Hash) (bool, error) {

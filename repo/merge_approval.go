@@ -22,8 +22,8 @@ type reviewed map[objectstore.Account]*merge.Effect
 
 // review computes the effects that the approvers of a source saw. at is the time of the real merge, so that both write the same times.
 // The result is nil if the branch needs no approvals, or if an earlier part of this merge has checked them.
-func (r *Repository) review(ctx context.Context, by signer, source objectstore.Hash, at time.Time, o MergeOptions) (reviewed, error) {
-	if !by.onto.IsZero() {
+func (r *Repository) review(ctx context.Context, by signer, source objectstore.Hash, at time.Time, o runningMerge) (reviewed, error) {
+	if !o.onto.IsZero() {
 		return nil, nil
 	}
 	state, err := r.ledger.DD().Head()
@@ -66,12 +66,12 @@ func (r *Repository) review(ctx context.Context, by signer, source objectstore.H
 }
 
 // usualMerge returns the options of a preview for which nobody has named a kind.
-func usualMerge(l *ledger.Ledger, target branch.Record, source objectstore.Hash) (MergeOptions, error) {
+func usualMerge(l *ledger.Ledger, target branch.Record, source objectstore.Hash) (runningMerge, error) {
 	b, err := l.History().Read(source)
 	if err != nil {
-		return MergeOptions{}, err
+		return runningMerge{}, err
 	}
-	o, _, err := applyMergePolicy(l, MergeOptions{DryRun: true, NoFF: true}, string(l.SignedFor(b.Branch[:]).Name), target)
+	o, _, err := applyMergePolicy(l, startMerge(MergeOptions{DryRun: true, NoFF: true}), string(l.SignedFor(b.Branch[:]).Name), target)
 	return o, err
 }
 
@@ -106,7 +106,7 @@ func underReview(l *ledger.Ledger, target branch.Record, source objectstore.Hash
 }
 
 // previewRequested computes the merge that is under review.
-func (r *Repository) previewRequested(ctx context.Context, viewer signer, source string, o MergeOptions) (MergeResult, error) {
+func (r *Repository) previewRequested(ctx context.Context, viewer signer, source string, o runningMerge) (MergeResult, error) {
 	from, err := r.ledger.Resolve(source)
 	if err != nil {
 		return MergeResult{}, err
@@ -127,7 +127,7 @@ func (r *Repository) previewRequested(ctx context.Context, viewer signer, source
 	return res, err
 }
 
-func previewOf(st request.Status) MergeOptions {
+func previewOf(st request.Status) runningMerge {
 	o := optionsOf(st.Merging())
 	o.DryRun, o.NoFF = true, true
 	return o
@@ -175,26 +175,27 @@ func headSeen(l *ledger.Ledger, a dd.Approval, head objectstore.Hash) (objectsto
 // effectOn computes what the preview of a request, or of the usual merge, showed on an earlier head, or nil. If the usual merge had no
 // result, because of conflicts or for another reason, it computes a merge of the kind that o asks for. Of its choices only those count
 // that take a side in a conflict, because the approver has seen no other values.
-func (r *Repository) effectOn(ctx context.Context, by signer, head, source objectstore.Hash, st request.Status, at time.Time, o MergeOptions) (*merge.Effect, error) {
+func (r *Repository) effectOn(ctx context.Context, by signer, head, source objectstore.Hash, st request.Status, at time.Time, o runningMerge) (*merge.Effect, error) {
 	viewer, err := r.previewSigner(string(by.record.Name))
 	if err != nil {
 		return nil, err
 	}
-	viewer.onto, viewer.choosers = head, by.choosers
+	viewer.choosers, viewer.brief = by.choosers, true
 	usual, err := usualMerge(r.ledger, by.record, source)
 	if err != nil {
 		return nil, err
 	}
 	sides := slices.DeleteFunc(slices.Clone(o.choices), func(c merge.Choice) bool { return c.Take != merge.Ours && c.Take != merge.Theirs })
-	asked := MergeOptions{DryRun: true, NoFF: true, Consistent: o.Consistent, Strict: o.Strict, choices: sides, choicesAt: head}
-	tries := []MergeOptions{usual, asked}
+	asked := startMerge(MergeOptions{DryRun: true, NoFF: true, Consistent: o.Consistent, Strict: o.Strict})
+	asked.choices, asked.choicesAt = sides, head
+	tries := []runningMerge{usual, asked}
 	if st.ID == carefulReview {
 		tries[0].Careful = true
 	} else if !st.ID.IsZero() {
-		tries, viewer.choosers = []MergeOptions{previewOf(st)}, []objectstore.Account{st.Account}
+		tries, viewer.choosers = []runningMerge{previewOf(st)}, []objectstore.Account{st.Account}
 	}
 	for _, try := range tries {
-		try.forReview, try.isReviewed, viewer.brief = true, o.isReviewed, true
+		try.onto, try.forReview, try.isReviewed = head, true, o.isReviewed
 		res, err := r.mergePlanned(ctx, viewer, source, "", at, try)
 		if err == nil && len(res.Conflicts)+len(res.unused) == 0 {
 			return &res.effect, nil

@@ -34,7 +34,7 @@ func (r *Repository) RequestMerge(ctx context.Context, key crypto.Signer, m Merg
 }
 
 // mergeByRequest is Merge for another producer. source is a revision that a fetch does not change.
-func (r *Repository) mergeByRequest(ctx context.Context, to courier, by signer, source string, o MergeOptions) (MergeResult, error) {
+func (r *Repository) mergeByRequest(ctx context.Context, to courier, by signer, source string, o runningMerge) (MergeResult, error) {
 	state, err := r.ledger.DD().Head()
 	if err != nil {
 		return MergeResult{}, err
@@ -52,7 +52,7 @@ func (r *Repository) mergeByRequest(ctx context.Context, to courier, by signer, 
 		return MergeResult{}, err
 	}
 
-	res, err := r.requestMerge(ctx, to, by, Merge{Source: source, MergeOptions: o, endsWithLastChoice: true})
+	res, err := r.requestMerge(ctx, to, by, Merge{Source: source, MergeOptions: o.MergeOptions, endsWithLastChoice: true})
 	switch {
 	case fault.Is(err, fault.RequestDone):
 		return upToDateResult(r.ledger, source, by.record)

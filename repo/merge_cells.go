@@ -18,7 +18,7 @@ import (
 )
 
 // mergeByCell turns the draft into a consistent merge, if no conflict is open.
-func (d *draft) mergeByCell(ctx context.Context, res *MergeResult, o MergeOptions) error {
+func (d *draft) mergeByCell(ctx context.Context, res *MergeResult, o runningMerge) error {
 	before := *res
 	err := d.mergeCells(ctx, res, o, true)
 	if errors.Is(err, merge.ErrCompact) {
@@ -29,7 +29,7 @@ func (d *draft) mergeByCell(ctx context.Context, res *MergeResult, o MergeOption
 	return err
 }
 
-func (d *draft) mergeCells(ctx context.Context, res *MergeResult, o MergeOptions, compact bool) error {
+func (d *draft) mergeCells(ctx context.Context, res *MergeResult, o runningMerge, compact bool) error {
 	directory, err := d.r.ledger.DD().At(d.Directory())
 	if err != nil {
 		return err
@@ -62,7 +62,7 @@ func (d *draft) mergeCells(ctx context.Context, res *MergeResult, o MergeOptions
 		return err
 	}
 	if len(findings) > 0 {
-		return d.r.stopError(d.detour(merge.Decision{Findings: findings}, res), d.signer, res.Source, nil)
+		return d.r.stopError(d.detour(merge.Decision{Findings: findings}, res), d.signer, res.Source, nil, o)
 	}
 	if len(plan.Unused) > 0 {
 		res.unused = plan.Unused
@@ -79,7 +79,7 @@ func (d *draft) mergeCells(ctx context.Context, res *MergeResult, o MergeOptions
 	if err != nil {
 		return err
 	}
-	plan.AllowEmpty = !d.restarts && d.joinsHistories(o)
+	plan.AllowEmpty = !o.restarts && d.joinsHistories(o)
 	violations, err := plan.Write(in, d.Session(), patch)
 	if errors.Is(err, sqlcontract.ErrFull) {
 		return d.tooLargeError(res.Source)
@@ -106,7 +106,7 @@ func (d *draft) mergeCells(ctx context.Context, res *MergeResult, o MergeOptions
 		return err
 	}
 	if len(findings) > 0 {
-		return d.r.stopError(d.detour(merge.Decision{Findings: findings}, res), d.signer, res.Source, nil)
+		return d.r.stopError(d.detour(merge.Decision{Findings: findings}, res), d.signer, res.Source, nil, o)
 	}
 
 	record := branch.MergeRecord{Version: 1, Kind: branch.Consistent, Source: res.Source, Bases: plan.Bases}
@@ -128,7 +128,7 @@ func (d *draft) mergeCells(ctx context.Context, res *MergeResult, o MergeOptions
 }
 
 // describePlan adds to res the row changes that a merge by cell makes on the target.
-func (d *draft) describePlan(plan merge.Plan, res *MergeResult, o MergeOptions) error {
+func (d *draft) describePlan(plan merge.Plan, res *MergeResult, o runningMerge) error {
 	state := prolly.Load(d.r.ledger.Nodes(), d.Parent().State)
 	if res.effect = (merge.Effect{State: d.Parent().State, Time: d.Time()}); d.Session().MergesSchemas() {
 		res.touched = plan.Rows

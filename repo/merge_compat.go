@@ -11,7 +11,7 @@ import (
 
 // mergesLikeSecondRelease tells whether the caller expects the result that release 1.1 gave a merge. That release had no careful merges.
 // A push is exempt too, because its producer would refuse an outdated import.
-func (r *Repository) mergesLikeSecondRelease(ctx context.Context, o MergeOptions) (bool, error) {
+func (r *Repository) mergesLikeSecondRelease(ctx context.Context, o runningMerge) (bool, error) {
 	if o.Careful || o.pushes {
 		return false, nil
 	}
@@ -25,7 +25,7 @@ func (r *Repository) mergesLikeSecondRelease(ctx context.Context, o MergeOptions
 
 // reportStop returns the result of a merge that has stopped at conflicts. Release 1.1 reported the colliding rows of plain databases
 // as a consistent merge does, without an error.
-func (r *Repository) reportStop(ctx context.Context, res MergeResult, o MergeOptions, stop error) (MergeResult, error) {
+func (r *Repository) reportStop(ctx context.Context, res MergeResult, o runningMerge, stop error) (MergeResult, error) {
 	secondRelease, err := r.mergesLikeSecondRelease(ctx, o)
 	if err != nil {
 		return res, errors.Join(stop, err)

@@ -80,7 +80,7 @@ func (r *Repository) ExecuteBranch(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	d, err := r.beginMerge(by, r.ledger.Now(), source, false)
+	d, err := r.beginMerge(by, r.ledger.Now(), source, runningMerge{})
 	if err != nil {
 		return err
 	}

@@ -26,7 +26,7 @@ func (m MergeResult) bringsNothing() bool {
 }
 
 // checkBringsWork fails if a merge would close a merge request without any of its work.
-func (r *Repository) checkBringsWork(res MergeResult, into branch.Name, o MergeOptions) error {
+func (r *Repository) checkBringsWork(res MergeResult, into branch.Name, o runningMerge) error {
 	isChosen := r.allowChanged || len(o.resolved.units)+len(o.resolved.cells) > 0
 	if !o.closesRequest || isChosen || !res.bringsNothing() {
 		return nil
@@ -48,7 +48,7 @@ func (r *Repository) checkBringsWork(res MergeResult, into branch.Name, o MergeO
 
 // checkAsksForWork is checkBringsWork for a preview whose producer will not make that check: validators do not read merge requests, and a side
 // branch hides what was left out. Any other producer decides itself, because it may demand a careful merge, which can bring the work.
-func (r *Repository) checkAsksForWork(ctx context.Context, res MergeResult, into branch.Record, o MergeOptions) error {
+func (r *Repository) checkAsksForWork(ctx context.Context, res MergeResult, into branch.Record, o runningMerge) error {
 	if !res.bringsNothing() {
 		return nil
 	}

@@ -108,7 +108,7 @@ func isUntouchedPlan(l *ledger.Ledger, id branch.ID, choices []merge.Choice) (bo
 
 // concludePlan ends a command that has made or tried a merge. With the conflicts of a plan, it opens the merge and fails. source is the block
 // that the open merge names.
-func (r *Repository) concludePlan(ctx context.Context, by signer, res MergeResult, source objectstore.Hash, plan openPlan, o MergeOptions) error {
+func (r *Repository) concludePlan(ctx context.Context, by signer, res MergeResult, source objectstore.Hash, plan openPlan, o runningMerge) error {
 	switch {
 	case o.DryRun || o.resumes:
 		return nil
@@ -194,12 +194,13 @@ func (r *Repository) withoutStaleChoices(by signer, open ledger.OpenMerge, choic
 }
 
 // options returns the options with which the plan is made again.
-func (p resumedPlan) options(by signer, dryRun bool) MergeOptions {
-	return MergeOptions{
+func (p resumedPlan) options(by signer, dryRun bool) runningMerge {
+	o := startMerge(MergeOptions{
 		Into: string(by.record.Name), DryRun: dryRun, NoFF: true, Automatic: true, Keep: true,
 		Careful: p.Careful, Disclose: p.Disclose, AllOrNothing: p.AllOrNothing, Adopt: p.Adopt, Update: p.Operation == opUpdate,
-		resumes: true, resolved: resolutions{cells: p.cells, units: p.Units},
-	}
+	})
+	o.resumes, o.resolved = true, resolutions{cells: p.cells, units: p.Units}
+	return o
 }
 
 // runPlan runs the command of an open plan again.

@@ -25,8 +25,8 @@ const _ = uint(branch.MaxVerdicts - sqlcontract.MaxTransactions)
 // replayFitting runs as much of the source again as fits the block, and writes the merge record. If a
 // single source block does not fit, it merges it all the same, and excludes the transactions for
 // which there is no room (AG0423). The planner is nil if a plan has decided already.
-func (d *draft) replayFitting(ctx context.Context, source objectstore.Hash, o MergeOptions) (record branch.MergeRecord, outcomes []merge.Outcome, planner *merge.Planner, err error) {
-	limits := partLimits{transactions: d.maxTransactions(), small: d.inParts}
+func (d *draft) replayFitting(ctx context.Context, source objectstore.Hash, o runningMerge) (record branch.MergeRecord, outcomes []merge.Outcome, _ *merge.Planner, err error) {
+	limits := partLimits{transactions: d.maxTransactions(), small: o.inParts}
 	part, steps, err := largestFittingPart(d.r.ledger, source, d.Parent().ID, limits)
 	if err == nil && !limits.small && part.ID != source {
 		limits.small = true
@@ -39,10 +39,7 @@ func (d *draft) replayFitting(ctx context.Context, source objectstore.Hash, o Me
 		if err := d.checkPart(part.ID, source, o); err != nil {
 			return record, nil, nil, err
 		}
-		past, err := d.past()
-		if err == nil && o.planned.IsZero() {
-			past, planner, err = d.plannedPast(ctx, source, o)
-		}
+		past, planner, err := d.plannedPast(ctx, source, o)
 		if err != nil {
 			return record, nil, nil, err
 		}
@@ -70,15 +67,15 @@ func (d *draft) replayFitting(ctx context.Context, source objectstore.Hash, o Me
 }
 
 // checkPart fails if a merge may not simply begin with a part of its source.
-func (d *draft) checkPart(part, source objectstore.Hash, o MergeOptions) error {
+func (d *draft) checkPart(part, source objectstore.Hash, o runningMerge) error {
 	switch {
 	case part == source:
 		return nil
-	case d.restarts:
+	case o.restarts:
 		return fault.New(fault.NotRebasable, "Merge the upstream into the branch instead.", "the calls of the branch do not fit one block")
 	case o.AllOrNothing:
 		return fault.New(fault.MergeTooLarge, "Merge a part first: aergo merge "+part.Short()+" --all-or-nothing", "the merge needs several blocks, so it cannot be all or nothing")
-	case !o.planned.IsZero() || d.inParts || d.round != nil || d.r.allowChanged:
+	case !o.planned.IsZero() || o.inParts || d.round != nil || d.r.allowChanged:
 		return nil
 	}
 	hasEdits, err := merge.HasEdits(d.r.ledger.History(), source, d.Parent().ID)

@@ -41,7 +41,7 @@ func detourOf(err error) (*detour, bool) {
 var errNeedsWholePlan = errors.New("the merge needs several blocks")
 
 // terms returns the demands on a merge of a source in the draft, or with a zero source on a cherry-pick.
-func (d *draft) terms(ctx context.Context, source objectstore.Hash, o MergeOptions) (merge.Terms, error) {
+func (d *draft) terms(ctx context.Context, source objectstore.Hash, o runningMerge) (merge.Terms, error) {
 	firstRelease, err := compatmode.Applies(ctx, d.r.ledger)
 	if err != nil {
 		return merge.Terms{}, err
@@ -60,7 +60,7 @@ func (d *draft) terms(ctx context.Context, source objectstore.Hash, o MergeOptio
 	}
 	isOwn := !o.requested && !o.forReview // the requests and approvals of others must not depend on the mode
 	target := string(d.record.Name)
-	if d.restarts || o.rebases {
+	if o.restarts || o.rebases {
 		target = "the upstream"
 	}
 	return merge.Terms{
@@ -71,8 +71,8 @@ func (d *draft) terms(ctx context.Context, source objectstore.Hash, o MergeOptio
 		AllowChanged:  d.r.allowChanged,
 		AllOrNothing:  o.AllOrNothing,
 		OnlyReplay:    o.Strict || o.requested,
-		Restart:       d.restarts || o.rebases,
-		Update:        o.Update && d.restarts && !o.resumes,
+		Restart:       o.restarts || o.rebases,
+		Update:        o.Update && o.restarts && !o.resumes,
 		UnitChoices:   o.resolved.needRestating(),
 		IsWaiting:     o.pushes,
 		IsBeside:      d.landsOn != nil,
@@ -85,12 +85,17 @@ func (d *draft) terms(ctx context.Context, source objectstore.Hash, o MergeOptio
 	}, nil
 }
 
-// plannedPast returns the history for a replay in the draft, and the planner that watches it.
-func (d *draft) plannedPast(ctx context.Context, source objectstore.Hash, o MergeOptions) (*merge.Past, *merge.Planner, error) {
+// plannedPast returns the history for a replay in the draft, and the planner that watches it. That is nil if a plan has decided already.
+func (d *draft) plannedPast(ctx context.Context, source objectstore.Hash, o runningMerge) (*merge.Past, *merge.Planner, error) {
 	past, err := d.past()
 	if err != nil {
 		return nil, nil, err
 	}
+	past.Guard.NoInserts = o.noInserts
+	if !o.planned.IsZero() {
+		return past, nil, nil
+	}
+
 	terms, err := d.terms(ctx, source, o)
 	if err != nil {
 		return nil, nil, err
@@ -117,15 +122,15 @@ func (d *draft) decide(p *merge.Planner, part objectstore.Hash, outcomes []merge
 }
 
 // decideReplay is decide for a merge block. Without a planner, a plan has accepted the replay already, but without the limits of a block.
-func (d *draft) decideReplay(p *merge.Planner, part objectstore.Hash, outcomes []merge.Outcome, res *MergeResult) error {
+func (d *draft) decideReplay(p *merge.Planner, part objectstore.Hash, outcomes []merge.Outcome, res *MergeResult, o runningMerge) error {
 	advice := d.branchAdvice(res.Source, "merge that branch instead")
 	if p != nil {
 		return d.decide(p, part, outcomes, res, advice)
 	}
-	for _, o := range outcomes {
-		if o.Receipt.Code == sqlcontract.FullCode && d.holdsHead {
+	for _, out := range outcomes {
+		if out.Receipt.Code == sqlcontract.FullCode && o.holdsHead {
 			return fault.New(fault.MergeTooLarge, "Copy its transactions, which takes as many blocks as needed: aergo cherry-pick .."+res.Source.Short(),
-				"nothing was merged: the transactions of block %s do not fit one block here", o.Block.Short())
+				"nothing was merged: the transactions of block %s do not fit one block here", out.Block.Short())
 		}
 	}
 	return d.refuseStopped(advice)
@@ -137,7 +142,7 @@ func (d *draft) detour(decision merge.Decision, res *MergeResult) *detour {
 }
 
 // mergePlanned makes the first block of a merge, or all of its blocks if the source has edits.
-func (r *Repository) mergePlanned(ctx context.Context, by signer, from objectstore.Hash, policy string, at time.Time, o MergeOptions) (MergeResult, error) {
+func (r *Repository) mergePlanned(ctx context.Context, by signer, from objectstore.Hash, policy string, at time.Time, o runningMerge) (MergeResult, error) {
 	res, err := r.mergePart(ctx, by, from, policy, at, o)
 	if errors.Is(err, errNeedsWholePlan) {
 		res, err = r.mergeLarge(ctx, by, res, policy, at, o)
@@ -168,17 +173,17 @@ func (r *Repository) mergePlanned(ctx context.Context, by signer, from objectsto
 			return res, err
 		case merge.ByCell:
 			byCell, err := r.mergeByCellInstead(ctx, by, res, at, o, other)
-			if !triesNextWay(byCell, err, by, other) {
+			if !triesNextWay(byCell, err, o, other) {
 				return byCell, err
 			}
 			refusal = err
 		}
 	}
-	return res, r.stopError(other, by, res.Source, refusal)
+	return res, r.stopError(other, by, res.Source, refusal, o)
 }
 
 // waysWithoutQuestion puts a merge by cell before restating, if that would ask about work which the source has settled.
-func (r *Repository) waysWithoutQuestion(ctx context.Context, by signer, first MergeResult, at time.Time, o MergeOptions, d *detour) ([]merge.Way, error) {
+func (r *Repository) waysWithoutQuestion(ctx context.Context, by signer, first MergeResult, at time.Time, o runningMerge, d *detour) ([]merge.Way, error) {
 	if !d.IsSettled || o.resumes || !slices.Equal(d.Ways, []merge.Way{merge.Restate}) {
 		return d.Ways, nil
 	}
@@ -191,11 +196,11 @@ func (r *Repository) waysWithoutQuestion(ctx context.Context, by signer, first M
 }
 
 // triesNextWay tells whether the result of a merge by cell leaves the merge to another way, or to a stop.
-func triesNextWay(res MergeResult, err error, by signer, d *detour) bool {
+func triesNextWay(res MergeResult, err error, o runningMerge, d *detour) bool {
 	canRestate := slices.Contains(d.Ways, merge.Restate)
 	switch {
 	case err == nil:
-		return by.restarts && canRestate && len(res.Conflicts) > 0 // a restart cannot open the conflicts of a merge by cell
+		return o.restarts && canRestate && len(res.Conflicts) > 0 // a restart cannot open the conflicts of a merge by cell
 	case fault.Of(err) == nil, fault.IsLocalFailure(err), fault.Is(err, fault.ApprovalsMissing), fault.Is(err, fault.ProposalNotAccepted):
 		return false
 	}
@@ -203,7 +208,7 @@ func triesNextWay(res MergeResult, err error, by signer, d *detour) bool {
 }
 
 // mergeByCellInstead merges by cell in the place of a replay, whose result so far is first.
-func (r *Repository) mergeByCellInstead(ctx context.Context, by signer, first MergeResult, at time.Time, o MergeOptions, d *detour) (MergeResult, error) {
+func (r *Repository) mergeByCellInstead(ctx context.Context, by signer, first MergeResult, at time.Time, o runningMerge, d *detour) (MergeResult, error) {
 	cells := o
 	cells.Consistent, cells.Automatic, cells.Keep, cells.NoFF = true, false, true, true
 	cells.canRestate = slices.Contains(d.Ways, merge.Restate)
@@ -266,7 +271,7 @@ func changedMeanwhile(by signer) error {
 }
 
 // mergeLarge merges a source with edits that needs several blocks. It judges the whole source first, and moves the head once.
-func (r *Repository) mergeLarge(ctx context.Context, by signer, first MergeResult, policy string, at time.Time, o MergeOptions) (MergeResult, error) {
+func (r *Repository) mergeLarge(ctx context.Context, by signer, first MergeResult, policy string, at time.Time, o runningMerge) (MergeResult, error) {
 	if !o.DryRun {
 		release, err := by.lockBranch(ctx, nil)
 		if err != nil {
@@ -275,22 +280,22 @@ func (r *Repository) mergeLarge(ctx context.Context, by signer, first MergeResul
 		defer release()
 	}
 	gcpace.Bulk()
-	o.contained, by.noInserts = first.contained, map[objectstore.Hash]bool{}
+	o.contained, o.noInserts = first.contained, map[objectstore.Hash]bool{}
 	whole, err := r.planWhole(ctx, by, first, at, o)
 	if err != nil {
 		return whole, err
 	}
 
-	o.planned, by.holdsHead = whole.head, true
+	o.planned, o.holdsHead = whole.head, true
 	res, err := r.mergePart(ctx, by, first.Source, policy, at, o)
-	by.inParts = true
+	o.inParts = true
 	for err == nil && !res.Part.IsZero() && !o.DryRun {
 		gcpace.Bulk()
 		// The last part is no head, so its state would be dropped for lack of room, and computed again through all earlier parts.
 		if err := r.ledger.States().Save(); err != nil {
 			return whole, err
 		}
-		by.onto = res.Block
+		o.onto = res.Block
 		var next MergeResult
 		if next, err = r.mergePart(ctx, by, first.Source, policy, at, o); err != nil {
 			return whole, err
@@ -302,9 +307,9 @@ func (r *Repository) mergeLarge(ctx context.Context, by signer, first MergeResul
 }
 
 // planWhole replays a whole source in one session that makes no block. Its error is a *detour if the replay must not be signed.
-func (r *Repository) planWhole(ctx context.Context, by signer, res MergeResult, at time.Time, o MergeOptions) (MergeResult, error) {
+func (r *Repository) planWhole(ctx context.Context, by signer, res MergeResult, at time.Time, o runningMerge) (MergeResult, error) {
 	by.preview, by.brief = true, true
-	d, err := r.beginMerge(by, at, res.Source, false)
+	d, err := r.beginMerge(by, at, res.Source, o)
 	if err != nil {
 		return res, err
 	}
@@ -330,18 +335,18 @@ func (r *Repository) planWhole(ctx context.Context, by signer, res MergeResult, 
 			res.Add(ledger.Verdict{CallSummary: d.summary(out.Transaction, out.Receipt), From: out.Block})
 		}
 	}
-	err = d.decideReplay(planner, res.Source, outcomes, &res)
+	err = d.decideReplay(planner, res.Source, outcomes, &res, o)
 	return res, err
 }
 
 // mergeRest makes the further blocks of a merge whose source has only calls of actions. The head moves with each of them.
-func (r *Repository) mergeRest(ctx context.Context, by signer, res MergeResult, policy string, at time.Time, o MergeOptions) (MergeResult, error) {
-	o.contained, by.inParts, by.noInserts = res.contained, true, map[objectstore.Hash]bool{}
+func (r *Repository) mergeRest(ctx context.Context, by signer, res MergeResult, policy string, at time.Time, o runningMerge) (MergeResult, error) {
+	o.contained, o.inParts, o.noInserts = res.contained, true, map[objectstore.Hash]bool{}
 	for !res.Part.IsZero() {
 		gcpace.Bulk()
 		next, err := r.mergePart(ctx, by, res.Source, policy, at, o)
 		if other, ok := errors.AsType[*detour](err); ok {
-			err = r.stopError(other, by, res.Source, nil)
+			err = r.stopError(other, by, res.Source, nil, o)
 		}
 		if err != nil {
 			return res, fmt.Errorf("the merge stopped after a part: %s now has the source up to block %s. To continue, merge again: %w", by.record.Name, res.Part.Short(), err)

@@ -15,7 +15,7 @@ import (
 // upstream's head, as its own block. So its calls run in the order in which they will land, and whoever has the old head can follow.
 
 // update is a merge with MergeOptions.Update. name is the revision of upstream. done is false if the source has to be merged in the usual way.
-func (r *Repository) update(ctx context.Context, by signer, name string, upstream objectstore.Hash, o MergeOptions) (res MergeResult, done bool, err error) {
+func (r *Repository) update(ctx context.Context, by signer, name string, upstream objectstore.Hash, o runningMerge) (res MergeResult, done bool, err error) {
 	head, err := branch.Head(r.ledger.Store(), by.record.ID)
 	if err != nil {
 		return res, false, err
@@ -52,7 +52,7 @@ func (r *Repository) mayRestart(by signer) (bool, error) {
 }
 
 // restart begins a branch again at upstream. The result has the verdicts about the branch's own calls.
-func (r *Repository) restart(ctx context.Context, by signer, upstream objectstore.Hash, o MergeOptions) (MergeResult, error) {
+func (r *Repository) restart(ctx context.Context, by signer, upstream objectstore.Hash, o runningMerge) (MergeResult, error) {
 	head, err := branch.Head(r.ledger.Store(), by.record.ID)
 	if err != nil {
 		return MergeResult{}, err
@@ -61,7 +61,7 @@ func (r *Repository) restart(ctx context.Context, by signer, upstream objectstor
 	if err != nil {
 		return MergeResult{}, err
 	}
-	by.onto, by.restarts = upstream, true
+	o.onto, o.restarts = upstream, true
 	o.NoFF = true
 	res, err := r.mergePlanned(ctx, by, head, "", r.ledger.Now(), o)
 	if res.Restarted, res.Shown = true, shown; err == nil && (len(res.Conflicts) > 0 && !res.restates || res.Kind == upToDate) {
@@ -73,7 +73,7 @@ func (r *Repository) restart(ctx context.Context, by signer, upstream objectstor
 
 // restartAt makes the draft, whose parent is the upstream, the new beginning of its branch. merged tells that the upstream has all blocks
 // of the branch, so that the head only moves.
-func (d *draft) restartAt(ctx context.Context, merged bool, res *MergeResult, o MergeOptions) (err error) {
+func (d *draft) restartAt(ctx context.Context, merged bool, res *MergeResult, o runningMerge) (err error) {
 	if d.Head() != res.Source {
 		return fault.New(fault.BranchChanged, "Run the command again.", "branch %s got another block meanwhile", d.record.Name)
 	}

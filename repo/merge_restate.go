@@ -3,13 +3,10 @@ package repo
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -23,7 +20,7 @@ import (
 // with a merge block that only makes the source an ancestor. The head moves once, after the last block.
 
 // restateMerge brings a source by restating. first is the result of its replay so far.
-func (r *Repository) restateMerge(ctx context.Context, by signer, first MergeResult, at time.Time, o MergeOptions) (MergeResult, error) {
+func (r *Repository) restateMerge(ctx context.Context, by signer, first MergeResult, at time.Time, o runningMerge) (MergeResult, error) {
 	if !o.DryRun {
 		release, err := by.lockBranch(ctx, nil)
 		if err != nil {
@@ -39,7 +36,7 @@ func (r *Repository) restateMerge(ctx context.Context, by signer, first MergeRes
 	if err != nil {
 		return res, err
 	}
-	if !by.restarts && !o.resumes {
+	if !o.restarts && !o.resumes {
 		preview := o
 		preview.DryRun = true
 		if err := r.checkMayRestate(ctx, by, res, preview); err != nil {
@@ -56,11 +53,12 @@ func (r *Repository) restateMerge(ctx context.Context, by signer, first MergeRes
 		return r.restateAndLand(ctx, by, res, o)
 	}
 
-	last, err := r.runScript(ctx, by, script, &res, at, o)
+	series := restatedSeries{signer: by, merge: o, head: res.head, at: at}
+	last, err := series.store(ctx, script, &res)
 	if err != nil {
 		return res, err
 	}
-	by.onto = last // a restarted branch begins here, because verifiers look for its old head only in the next block
+	o.onto = last // a restarted branch begins here, because verifiers look for its old head only in the next block
 	o.planned, o.contained, o.NoFF, o.AllOrNothing = res.head, objectstore.Hash{}, true, false
 	joined, err := r.mergePart(ctx, by, res.Source, "", at, o)
 	res.Block, res.Blocks = joined.Block, res.Blocks+1
@@ -69,10 +67,10 @@ func (r *Repository) restateMerge(ctx context.Context, by signer, first MergeRes
 
 // planRestating decides about each transaction, without signing anything. picks is nil for a merge of first.Source. The result is that of the
 // whole merge, or has its conflicts.
-func (r *Repository) planRestating(ctx context.Context, by signer, first MergeResult, picks []merge.Pick, at time.Time, o MergeOptions) (MergeResult, merge.Script, error) {
+func (r *Repository) planRestating(ctx context.Context, by signer, first MergeResult, picks []merge.Pick, at time.Time, o runningMerge) (MergeResult, merge.Script, error) {
 	res := first.withoutOutcomes()
 	by.preview = true
-	d, err := r.beginOnto(by, at, commit.Pick, by.onto)
+	d, err := r.beginOnto(by, at, commit.Pick, o.onto)
 	if err != nil {
 		return res, merge.Script{}, err
 	}
@@ -158,16 +156,16 @@ func (s signer) completeRestated(q *sqlcontract.Request) error {
 }
 
 // describeScript adds the verdicts of a script to a result, and either its conflicts or its changes.
-func (d *draft) describeScript(script merge.Script, res *MergeResult, o MergeOptions) error {
+func (d *draft) describeScript(script merge.Script, res *MergeResult, o runningMerge) error {
 	l, err := d.addVerdicts(script.Outcomes, res)
 	if err != nil {
 		return err
 	}
 	if len(script.Findings) > 0 && !script.Findings[0].AboutEdit() {
-		return d.r.stopError(d.detour(merge.Decision{Findings: script.Findings}, res), d.signer, res.Source, nil)
+		return d.r.stopError(d.detour(merge.Decision{Findings: script.Findings}, res), d.signer, res.Source, nil, o)
 	}
 	if len(script.Findings) > 0 {
-		return d.addFindings(script, res, d.restarts || o.rebases)
+		return d.addFindings(script, res, o.restarts || o.rebases)
 	}
 
 	replayed := slices.Clone(script.Outcomes)
@@ -188,147 +186,8 @@ func (d *draft) describeScript(script merge.Script, res *MergeResult, o MergeOpt
 	return d.listChanges(res, res.effect.Rows, l.Across(len(script.Outcomes)))
 }
 
-// runScript stores the blocks of a script on res.Target without moving the head, and returns the last one.
-func (r *Repository) runScript(ctx context.Context, by signer, script merge.Script, res *MergeResult, at time.Time, o MergeOptions) (last objectstore.Hash, err error) {
-	last, steps := res.Target, script.Steps
-	for len(steps) > 0 {
-		// A restated edit must be in effect before the next transaction runs.
-		end := slices.IndexFunc(steps, func(s merge.ScriptStep) bool { return len(s.Requests) > 0 })
-		if end < 0 {
-			end = len(steps) - 1
-		}
-		requests := slices.Clone(steps[end].Requests)
-		for end++; end < len(steps) && steps[end].IsExcluded(); end++ {
-			requests = append(requests, steps[end].Requests...)
-		}
-
-		for picks := o.recordable(steps[:end]); len(picks) > 0; res.Blocks++ {
-			var done int
-			if last, done, err = r.storePicks(ctx, by, last, picks, res, at); err != nil {
-				return last, err
-			}
-			picks = picks[done:]
-		}
-		for ; len(requests) > 0; res.Blocks++ {
-			var done int
-			if last, done, err = r.storeRestated(ctx, by, last, requests, res, at); err != nil {
-				return last, err
-			}
-			requests = requests[done:]
-		}
-		steps = steps[end:]
-	}
-	return last, nil
-}
-
-// beginHeld starts a block of a series after parent. head is the head of the branch, which stays until the last block.
-func (r *Repository) beginHeld(by signer, kind commit.Kind, parent, head objectstore.Hash, at time.Time) (*draft, error) {
-	spec := by.spec(kind)
-	spec.Time, spec.Onto = at, parent
-	if by.restarts { // it is the old head that must have the published blocks
-		old, err := r.ledger.History().Read(head)
-		if err != nil {
-			return nil, err
-		}
-		spec.Authorize = func(state dd.State, _ branch.Block) error { return by.authorize(state, old, kind) }
-	}
-	d, err := r.beginSpec(by, spec)
-	if err != nil {
-		return nil, err
-	}
-	if d.Head() != head {
-		d.Abort()
-		return nil, changedMeanwhile(by)
-	}
-	return d, nil
-}
-
-// storePicks stores a picked block with as many steps as fit, and returns their number.
-func (r *Repository) storePicks(ctx context.Context, by signer, parent objectstore.Hash, steps []merge.ScriptStep, res *MergeResult, at time.Time) (block objectstore.Hash, done int, err error) {
-	d, err := r.beginHeld(by, commit.Pick, parent, res.head, at)
-	if err != nil {
-		return block, 0, err
-	}
-	defer d.Abort()
-	directory, err := r.ledger.DD().At(d.Directory())
-	if err != nil {
-		return block, 0, err
-	}
-
-	picks := slicesx.Map(steps, func(s merge.ScriptStep) merge.Pick { return s.Pick })
-	outcomes, err := merge.Picks(ctx, r.ledger.PastFor(directory, parent), d.Session(), by.record.ID, picks)
-	if isFull := errors.Is(err, sqlcontract.ErrFull) && len(outcomes) > 0; err != nil && !isFull {
-		return block, 0, err
-	}
-	record := branch.MergeRecord{Version: 1, Kind: branch.Picked}
-	for i, o := range outcomes {
-		if included := o.Code != branch.Excluded; included != steps[i].Included {
-			return block, 0, unplannedError(d.summary(o.Transaction, o.Receipt))
-		}
-		record.Verdicts = append(record.Verdicts, o.Verdict)
-	}
-
-	if err := merge.RecordChoices(&record, steps[:len(outcomes)]); err != nil {
-		return block, 0, err
-	}
-	if err := merge.RecordAdoptions(&record, steps[:len(outcomes)]); err != nil {
-		return block, 0, err
-	}
-	if err := d.acceptProposals(&record, res, false); err != nil {
-		return block, 0, err
-	}
-	stored, err := d.hold(ctx, &record)
-	return stored.ID, len(outcomes), err
-}
-
-// storeRestated signs as many requests as fit an ordinary block, stores that, and returns their number.
-func (r *Repository) storeRestated(ctx context.Context, by signer, parent objectstore.Hash, requests []sqlcontract.Request, res *MergeResult, at time.Time) (block objectstore.Hash, done int, err error) {
-	d, err := r.beginHeld(by, commit.Ordinary, parent, res.head, at)
-	if err != nil {
-		return block, 0, err
-	}
-	defer d.Abort()
-
-	for _, q := range requests {
-		err := d.runRestated(q)
-		if errors.Is(err, sqlcontract.ErrFull) && done > 0 {
-			break
-		}
-		if err != nil {
-			return block, 0, err
-		}
-		if done++; q.Kind == sqlcontract.KindDeploy { // the next one is completed for the new version
-			break
-		}
-	}
-	stored, err := d.hold(ctx, nil)
-	return stored.ID, done, err
-}
-
-// runRestated signs and runs a restated edit.
-func (d *draft) runRestated(q sqlcontract.Request) error {
-	t, err := d.sign(q)
-	if err != nil {
-		return err
-	}
-	receipt, err := d.runSigned(t)
-	if err == nil && receipt.Status != sqlcontract.StatusOK {
-		return unplannedError(d.summary(t, receipt))
-	}
-	return err
-}
-
-// unplannedError is the error for a transaction that gets another verdict than in the plan, as when a fee or a right has changed since.
-func unplannedError(call ledger.CallSummary) error {
-	outcome := "succeeds"
-	if call.Code != "" {
-		outcome = fmt.Sprintf("fails: %s [%s]", call.Reason, call.Code)
-	}
-	return fault.New(fault.ReplayDiffers, "Run the command again.", "nothing was merged: unlike in the plan, %s %s", call.Text, outcome)
-}
-
 // restatePicks brings the transactions of a cherry-pick or a rebase by restating. moved adds its writes to the batch that moves the head.
-func (r *Repository) restatePicks(ctx context.Context, by signer, first MergeResult, picks []merge.Pick, o MergeOptions, moved func(*draft, objectstore.Batch) error) (MergeResult, error) {
+func (r *Repository) restatePicks(ctx context.Context, by signer, first MergeResult, picks []merge.Pick, o runningMerge, moved func(*draft, objectstore.Batch) error) (MergeResult, error) {
 	if !o.DryRun {
 		release, err := by.lockBranch(ctx, nil)
 		if err != nil {
@@ -343,11 +202,12 @@ func (r *Repository) restatePicks(ctx context.Context, by signer, first MergeRes
 		return res, err
 	}
 
-	last, err := r.runScript(ctx, by, script, &res, at, o)
+	series := restatedSeries{signer: by, merge: o, head: res.head, at: at}
+	last, err := series.store(ctx, script, &res)
 	if err != nil {
 		return res, err
 	}
-	d, err := r.beginHeld(by, commit.Pick, last, res.head, at)
+	d, err := series.begin(commit.Pick, last)
 	if err != nil {
 		return res, err
 	}

@@ -12,6 +12,7 @@ import (
 	sqlstatement "github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/linemerge"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -65,7 +66,7 @@ func (d *draft) mergeContractSources(outcomes []merge.Outcome) ([]Joined, error)
 			return nil, err
 		}
 		j := Joined{Contract: name, Version: version, Ours: ours.Source, Additions: sqlcontract.Additions(name, base, theirs.Source)}
-		j.Source, j.Open = mergeLines(base, ours.Source, theirs.Source, string(d.record.Name), "deployed in "+last[name].Short())
+		j.Source, j.Open = linemerge.Merge(base, ours.Source, theirs.Source, string(d.record.Name), "deployed in "+last[name].Short())
 		if j.Source != j.Ours { // otherwise the target already has the other change
 			list = append(list, j)
 		}
@@ -96,17 +97,17 @@ func (r *Repository) Outdated(branch, contract, source string) (j Joined, err er
 		if err != nil {
 			return j, err
 		}
-		kept, undone := compareLineChanges(v.Source, ours.Source, source)
+		kept, undone := linemerge.CompareChanges(v.Source, ours.Source, source)
 		if kept {
 			break
 		}
 		undone = undone && !lacksOnlyMigrations(v.Source, ours.Source, source, current)
-		if far := lineDistance(v.Source, source); undone && (j.From == 0 || far < nearest) {
+		if far := linemerge.Distance(v.Source, source); undone && (j.From == 0 || far < nearest) {
 			j.From, base, nearest = n, v.Source, far
 		}
 	}
 	if j.From > 0 {
-		j.Source, j.Open = mergeLines(base, ours.Source, source, contract+"@"+strconv.Itoa(current), "the file")
+		j.Source, j.Open = linemerge.Merge(base, ours.Source, source, contract+"@"+strconv.Itoa(current), "the file")
 	}
 	return j, nil
 }
@@ -127,6 +128,6 @@ func lacksOnlyMigrations(older, newer, file string, version int) bool {
 		return strings.TrimSpace(sqltext.WithoutMigrationsFrom(source, past...)) + "\n"
 	}
 	older, newer = bare(older), bare(newer)
-	_, undone := compareLineChanges(older, newer, bare(file))
+	_, undone := linemerge.CompareChanges(older, newer, bare(file))
 	return (older != newer || !lacksStatements) && !undone
 }

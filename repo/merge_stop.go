@@ -172,7 +172,7 @@ func conflictsError(res MergeResult) error {
 }
 
 // stopError words a decision that leaves no way. byCell is the error of the merge by cell, or nil if none was tried.
-func (r *Repository) stopError(d *detour, by signer, source objectstore.Hash, byCell error) error {
+func (r *Repository) stopError(d *detour, by signer, source objectstore.Hash, byCell error, o runningMerge) error {
 	first := d.Findings[0]
 	switch {
 	case first.Kind == merge.Excluded:
@@ -204,7 +204,7 @@ func (r *Repository) stopError(d *detour, by signer, source objectstore.Hash, by
 	if byCell != nil {
 		lines = append(lines, "A consistent merge cannot take its place: "+byCell.Error())
 	}
-	ways, err := r.waysOn(first.Kind, by, source, byCell)
+	ways, err := r.waysOn(first.Kind, by, source, byCell, o)
 	if err != nil {
 		return err
 	}
@@ -246,7 +246,7 @@ func excludedError(verdicts []ledger.Verdict) error {
 }
 
 // waysOn returns the advice for a replay that does not give the rows of its source.
-func (r *Repository) waysOn(kind merge.FindingKind, by signer, source objectstore.Hash, byCell error) (ways []string, err error) {
+func (r *Repository) waysOn(kind merge.FindingKind, by signer, source objectstore.Hash, byCell error, o runningMerge) (ways []string, err error) {
 	if kind == merge.Refused {
 		return []string{"To merge without the excluded calls, add --allow-changed."}, nil
 	}
@@ -262,12 +262,12 @@ func (r *Repository) waysOn(kind merge.FindingKind, by signer, source objectstor
 		return []string{fmt.Sprintf("A requested merge cannot open conflicts. To see and resolve them, fetch and run: aergo merge %s --into %s", source.Short(), by.record.Name),
 			"To merge without these changes, add --allow-changed."}, nil
 	}
-	if (byCell == nil || fault.Is(byCell, fault.ExcludedCallsLost)) && audit.GuardKind(known, branch.Consistent) == nil && !by.restarts {
+	if (byCell == nil || fault.Is(byCell, fault.ExcludedCallsLost)) && audit.GuardKind(known, branch.Consistent) == nil && !o.restarts {
 		ways = append(ways, fmt.Sprintf("To take the rows of the source: aergo merge %s --into %s --consistent", source.Short(), by.record.Name))
 	}
 	rebaseIsRefusedToo := kind == merge.Unfit || (kind == merge.Undone || kind == merge.Erased) && !canRestart
 	switch {
-	case by.restarts, rebaseIsRefusedToo:
+	case o.restarts, rebaseIsRefusedToo:
 	case known.Fixed() || by.record.Name == branch.Main:
 		ways = append(ways, fmt.Sprintf("To put the calls of %[1]s first, run on the source: aergo rebase %[1]s. Then review the source, and merge it.", by.record.Name))
 	default:

@@ -10,7 +10,7 @@ import (
 
 // checkFFOnly applies MergeOptions.FFOnly to a merge that needs a block. A requested merge may make one, because validators and protected
 // branches always do. It only demands that the branch has nothing which the source lacks.
-func (d *draft) checkFFOnly(source objectstore.Hash, o MergeOptions) error {
+func (d *draft) checkFFOnly(source objectstore.Hash, o runningMerge) error {
 	if !o.FFOnly {
 		return nil
 	}

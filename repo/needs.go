@@ -3,6 +3,7 @@ package repo
 import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/waiting"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -29,7 +30,7 @@ func (d *draft) checkNeeds(t sqlcontract.VerifiedTransaction) error {
 		case 0:
 			return ruleError{needWaitsError(t.ID(), "an earlier change that has not run")}
 		default:
-			return ruleError{strandedError(t.ID(), failedChange(id))}
+			return ruleError{strandedError(t.ID(), waiting.FailedChange(id))}
 		}
 	}
 	return nil
@@ -37,11 +38,6 @@ func (d *draft) checkNeeds(t sqlcontract.VerifiedTransaction) error {
 
 // lacksNeeded reports whether an edit was refused because a change that it needs has not taken effect.
 func lacksNeeded(err error) bool { return fault.Is(err, fault.NeededChangeMissing) }
-
-// failedChange describes a needed transaction that a block records as failed.
-func failedChange(id objectstore.Hash) string {
-	return "transaction " + id.Short() + ", which has failed"
-}
 
 // needWaitsError is the error of an edit that needs a change which may still take effect.
 func needWaitsError(edit objectstore.Hash, need string) error {

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/waiting"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -65,7 +66,7 @@ func (r *Repository) MergeWaitingImports(ctx context.Context, key crypto.Signer,
 	if err != nil || hasOpenConflicts {
 		return false, err
 	}
-	plan, err := r.planWork(ctx, by, MergeOptions{DryRun: true, Careful: true})
+	plan, err := r.planWork(ctx, by, startMerge(MergeOptions{DryRun: true, Careful: true}))
 	needsAuthor := plan.Err != nil || plan.Losses > 0
 	if err != nil || needsAuthor || !plan.restates {
 		return false, err
@@ -125,12 +126,12 @@ func (d *draft) runsOutdated(t sqlcontract.VerifiedTransaction) (bool, error) {
 // importsOnOlderHeads returns the ids of the calls of imports that no server has, and that were made before the head. The row changes
 // that an earlier plan has put in their place count as such calls.
 func (r *Repository) importsOnOlderHeads(work branchWork, contract string) (map[objectstore.Hash]bool, error) {
-	judged, err := judgedWorkOf(r.ledger, work.record.ID)
+	judged, err := waiting.JudgedWorkOf(r.ledger, work.record.ID)
 	if err != nil {
 		return nil, err
 	}
 	isPlanned := slicesx.Set(judged.Planned)
-	earlierHeads, err := earlierHeadsOfWork(r.ledger, work.record.ID, work.Head)
+	earlierHeads, err := waiting.EarlierHeadsOfWork(r.ledger, work.record.ID, work.Head)
 	if err != nil {
 		return nil, err
 	}
@@ -150,7 +151,7 @@ func (r *Repository) importsOnOlderHeads(work branchWork, contract string) (map[
 		}
 		base := judged.Head
 		if !isPlanned[step.ID] {
-			if base, err = recordedBase(r.ledger, step, work.Head, earlierHeads); err != nil {
+			if base, err = waiting.RecordedBase(r.ledger, step, work.Head, earlierHeads); err != nil {
 				return nil, err
 			}
 		}

@@ -48,7 +48,7 @@ func (r *Repository) cherryPickByRequest(ctx context.Context, to courier, by sig
 		return r.requestPick(ctx, by, res)
 	}
 	return r.pickBeside(ctx, to, by, res, func(side signer) (MergeResult, error) {
-		return r.pickChosen(ctx, side, res.picked, o.forRevision(rev), MergeOptions{Disclose: true, Careful: o.Careful, Adopt: o.Adopt})
+		return r.pickChosen(ctx, side, res.picked, o.forRevision(rev), startMerge(MergeOptions{Disclose: true, Careful: o.Careful, Adopt: o.Adopt}))
 	})
 }
 
@@ -76,7 +76,7 @@ func (r *Repository) openRequestedPick(ctx context.Context, ask signer, res Merg
 	if err := r.noteAskedMerge(ask.record.ID, askedMerge{Source: source}); err != nil {
 		return err
 	}
-	return r.concludePlan(ctx, ask, res, source, pickPlan(res.picked), MergeOptions{Disclose: o.Disclose, Careful: o.Careful, Adopt: o.Adopt})
+	return r.concludePlan(ctx, ask, res, source, pickPlan(res.picked), startMerge(MergeOptions{Disclose: o.Disclose, Careful: o.Careful, Adopt: o.Adopt}))
 }
 
 // requestPick asks the validators for the cherry-pick of a dry run.
@@ -119,8 +119,8 @@ func (r *Repository) pickBeside(ctx context.Context, to courier, by signer, dry 
 		return res, errors.Join(err, r.pipeline.RemoveBranch(side.record))
 	}
 
-	landing := landingOptions(MergeOptions{Into: string(by.record.Name)})
-	landed, err := r.requestMerge(ctx, to, by, Merge{Source: res.Block.String(), MergeOptions: landing, Choices: []request.Choice{}})
+	landing := landingOptions(startMerge(MergeOptions{Into: string(by.record.Name)}))
+	landed, err := r.requestMerge(ctx, to, by, Merge{Source: res.Block.String(), MergeOptions: landing.MergeOptions, Choices: []request.Choice{}})
 	if fault.Is(err, fault.RequestDone) { // the choices have left nothing to bring
 		res.Block = objectstore.Hash{}
 		return res, r.pipeline.RemoveBranch(side.record)

@@ -41,6 +41,6 @@ func (d *draft) withDroppedRights(picks []merge.Pick) (map[objectstore.Hash]bool
 }
 
 // recordable returns the steps of a script that its picked blocks may have.
-func (o MergeOptions) recordable(steps []merge.ScriptStep) []merge.ScriptStep {
+func (o runningMerge) recordable(steps []merge.ScriptStep) []merge.ScriptStep {
 	return slices.DeleteFunc(slices.Clone(steps), func(s merge.ScriptStep) bool { return o.droppedRights[s.Transaction.ID()] })
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
+	"github.com/aergo-git/aergo-git/repo/internal/waiting"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -59,7 +60,7 @@ func (p Plain) NeedsPlan(ctx context.Context, account objectstore.Account) (bool
 	}
 	by.choosers = []objectstore.Account{account}
 
-	plan, err := r.planWork(ctx, by, MergeOptions{DryRun: true})
+	plan, err := r.planWork(ctx, by, startMerge(MergeOptions{DryRun: true}))
 	return plan.restates || plan.Err != nil, err
 }
 
@@ -108,7 +109,7 @@ func noteSuccessorsByContract(b objectstore.Batch, replaced []sqlcontract.Transa
 		if err != nil {
 			return err
 		}
-		if mayBeCommit(h) {
+		if waiting.MayBeCommit(h) {
 			commits[h.Contract] = append(commits[h.Contract], t)
 		}
 	}
@@ -116,7 +117,7 @@ func noteSuccessorsByContract(b objectstore.Batch, replaced []sqlcontract.Transa
 	var members []sqlcontract.Transaction
 	ends := map[string]int{} // in members, by contract
 	for _, q := range requests {
-		headers, err := headersOf(q)
+		headers, err := waiting.HeadersOf(q)
 		if err != nil {
 			return err
 		}
@@ -146,7 +147,7 @@ func noteSuccessors(b objectstore.Batch, replaced, members []sqlcontract.Transac
 		if err != nil {
 			return err
 		}
-		if mayBeCommit(h) && !isOld[t.ID()] {
+		if waiting.MayBeCommit(h) && !isOld[t.ID()] {
 			restated[h.Contract] = append(restated[h.Contract], t.ID())
 		}
 	}
@@ -156,7 +157,7 @@ func noteSuccessors(b objectstore.Batch, replaced, members []sqlcontract.Transac
 		if err != nil {
 			return err
 		}
-		if !mayBeCommit(h) {
+		if !waiting.MayBeCommit(h) {
 			continue
 		}
 		list := append([]objectstore.Hash{}, restated[h.Contract]...)
@@ -172,8 +173,4 @@ func noteSuccessors(b objectstore.Batch, replaced, members []sqlcontract.Transac
 		}
 	}
 	return nil
-}
-
-func mayBeCommit(h sqlcontract.Header) bool {
-	return h.HasRowChanges() || h.Kind == sqlcontract.KindDeploy
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/marks"
+	"github.com/aergo-git/aergo-git/repo/internal/waiting"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -70,7 +71,7 @@ func (r *Repository) dangersOfLostWork(ctx context.Context, name string) (map[ob
 		for _, id := range slicesx.Map(step.Transactions, sqlcontract.Transaction.ID) {
 			if isMisdirected[step.ID] {
 				dangers[id] = "a row that it needs, whose insertion cannot run again"
-			} else if overwrites[id] && isEditStep(step) {
+			} else if overwrites[id] && waiting.IsEditStep(step) {
 				dangers[id] = "has newer values that it may overwrite"
 			}
 		}
@@ -80,11 +81,11 @@ func (r *Repository) dangersOfLostWork(ctx context.Context, name string) (map[ob
 
 // overwritingLostEdits returns the lost transactions that would have another effect now, if any value would be overwritten.
 func (r *Repository) overwritingLostEdits(ctx context.Context, rec branch.Record, work draftedWork) (map[objectstore.Hash]bool, error) {
-	if !slices.ContainsFunc(work.steps, isEditStep) {
+	if !slices.ContainsFunc(work.steps, waiting.IsEditStep) {
 		return nil, nil
 	}
 	replaying := r.AllowChanged()
-	res, _, err := replaying.planDraftedWork(ctx, r.provisionalSigner(rec), work, MergeOptions{})
+	res, _, err := replaying.planDraftedWork(ctx, r.provisionalSigner(rec), work, startMerge(MergeOptions{}))
 	if err != nil || len(res.Overwritten) == 0 {
 		return nil, err
 	}
@@ -149,27 +150,7 @@ func restoreLostOrder(l *ledger.Ledger, ready []request.Status) error {
 		if err != nil && !fault.Is(err, branch.ShallowCode) {
 			return err
 		}
-		sortLike(work.steps, ready)
+		waiting.SortLike(work.steps, ready)
 	}
 	return nil
-}
-
-// sortLike gives the requests of some steps the order of these steps. The other requests keep their places.
-func sortLike(steps []request.Step, list []request.Status) {
-	positions := map[objectstore.Hash]int{}
-	for i, st := range list {
-		positions[st.ID] = i
-	}
-	var places []int
-	var sorted []request.Status
-	for _, step := range steps {
-		if i, isListed := positions[step.ID]; isListed {
-			places, sorted = append(places, i), append(sorted, list[i])
-		}
-	}
-
-	slices.Sort(places)
-	for i, place := range places {
-		list[place] = sorted[i]
-	}
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -15,38 +14,6 @@ import (
 
 // A restored server may give the key of a lost row to another one. Waiting work that refers to the lost row would then succeed, and
 // attach its own rows to that other one.
-
-// retakenKeys returns those of the lost inserts under whose state keys a head has other rows than the dropped head.
-func retakenKeys(l *ledger.Ledger, isLost map[string]bool, dropped, head objectstore.Hash) (map[string]bool, error) {
-	earlier, err := l.History().Read(dropped)
-	if err != nil {
-		return nil, err
-	}
-	present, err := l.History().Read(head)
-	if err != nil {
-		return nil, err
-	}
-	then, now := prolly.Load(l.Nodes(), earlier.State), prolly.Load(l.Nodes(), present.State)
-
-	retaken := map[string]bool{}
-	for key, isInserted := range isLost {
-		if !isInserted {
-			continue
-		}
-		was, existed, err := then.Hash([]byte(key))
-		if err != nil {
-			return nil, err
-		}
-		is, exists, err := now.Hash([]byte(key))
-		if err != nil {
-			return nil, err
-		}
-		if existed && exists && was != is {
-			retaken[key] = true
-		}
-	}
-	return retaken, nil
-}
 
 // checkRefersToNone runs steps on a dropped head, and fails if one of them refers to a row with a retaken key.
 func (r *Repository) checkRefersToNone(

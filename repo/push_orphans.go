@@ -6,11 +6,10 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/waiting"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -43,7 +42,7 @@ func firstUnawareCommits(l *ledger.Ledger, work draftedWork) (map[string]int, er
 		if err != nil {
 			return nil, err
 		}
-		if !mayBeCommit(h) {
+		if !waiting.MayBeCommit(h) {
 			continue
 		}
 		needs, err := merge.NeedsOf(step.Transactions)
@@ -60,7 +59,7 @@ func firstUnawareCommits(l *ledger.Ledger, work draftedWork) (map[string]int, er
 	}
 
 	for name := range forks {
-		isPlain, err := isPlainAt(l, work.base, name)
+		isPlain, err := waiting.IsPlainAt(l, work.base, name)
 		if err != nil {
 			return nil, err
 		}
@@ -69,21 +68,6 @@ func firstUnawareCommits(l *ledger.Ledger, work draftedWork) (map[string]int, er
 		}
 	}
 	return forks, nil
-}
-
-func isPlainAt(l *ledger.Ledger, block objectstore.Hash, name string) (bool, error) {
-	b, err := l.History().Read(block)
-	if err != nil {
-		return false, err
-	}
-	contract, err := l.Engine().ContractAt(b.State, name)
-	if fault.Is(err, fault.NotDeployed) {
-		return false, nil
-	}
-	if err != nil {
-		return false, err
-	}
-	return contract.Plain() != nil, nil
 }
 
 // searchOrphaningCommit bisects the steps from a position on, because each check writes the whole database.

@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/waiting"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -42,7 +43,7 @@ func (r *Repository) withOutdatedSteps(
 		return first, err
 	}
 
-	upcoming := slices.Concat(unitsOf(both.lists), later[len(steps):])
+	upcoming := slices.Concat(waiting.UnitsOf(both.lists), later[len(steps):])
 	for i, step := range steps { // undoingSteps compares by these ids
 		upcoming[len(first.lists)+i].ID = step.ID
 	}
@@ -59,7 +60,7 @@ func firstStepsOn(l *ledger.Ledger, id branch.ID, block objectstore.Hash, steps 
 	if err != nil {
 		return nil, err
 	}
-	bases, err := basesOf(l, steps, id, head)
+	bases, err := waiting.BasesOf(l, steps, id, head)
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +77,7 @@ func (r *Repository) replayAfter(ctx context.Context, by signer, first replaceme
 	blocks := r.newProvisionalBlocks()
 	defer blocks.release()
 	base := first.work.onto
-	target, err := blocks.run(ctx, by.record, base, unitsOf(first.lists))
+	target, err := blocks.run(ctx, by.record, base, waiting.UnitsOf(first.lists))
 	if err != nil {
 		return replay, false, err
 	}
@@ -87,9 +88,11 @@ func (r *Repository) replayAfter(ctx context.Context, by signer, first replaceme
 
 	view := blocks.r
 	ask := view.provisionalSigner(by.record)
-	ask.choosers, ask.onto = []objectstore.Account{by.account}, target.ID
+	ask.choosers = []objectstore.Account{by.account}
+	o := startMerge(MergeOptions{DryRun: true, Careful: true})
+	o.pushes, o.onto = true, target.ID
 	start := MergeResult{Merged: ledger.Merged{Source: source.ID, Bases: []objectstore.Hash{base}}}
-	res, all, err := view.planReplay(ctx, ask, start, MergeOptions{DryRun: true, Careful: true, pushes: true})
+	res, all, err := view.planReplay(ctx, ask, start, o)
 	if _, isDetour := detourOf(err); isDetour {
 		return replay, false, nil
 	}

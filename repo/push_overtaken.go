@@ -6,6 +6,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/waiting"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -107,17 +108,17 @@ func overtakenMembers(l *ledger.Ledger, st request.Status) (ids []objectstore.Ha
 	if isReturned && st.Ready {
 		return slicesx.Map(st.Request.Transactions(), sqlcontract.Transaction.ID), nil
 	}
-	if !st.Ready || !isEditRequest(st.Request) {
+	if !st.Ready || !waiting.IsEditRequest(st.Request) {
 		return nil, nil
 	}
 
-	uses, err := saltUses(l, st.Request)
+	uses, err := waiting.SaltUses(l, st.Request)
 	if err != nil {
 		return nil, err
 	}
 	for _, use := range uses {
-		if use.isByOther && use.status == sqlcontract.StatusFailed {
-			ids = append(ids, use.member)
+		if use.IsByOther && use.Status == sqlcontract.StatusFailed {
+			ids = append(ids, use.Member)
 		}
 	}
 	return ids, nil

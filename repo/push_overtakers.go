@@ -1,10 +1,8 @@
 package repo
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -12,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/waiting"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -72,18 +71,8 @@ func (r *Repository) noteOvertakers(by signer) error {
 	return r.pipeline.Update(func(b objectstore.Batch) error { return noteWaited(r.ledger, b, by.record.ID, steps) })
 }
 
-// A datedStep is a step with the time at which its author has made it.
-type datedStep struct {
-	request.Step
-	created int64
-}
-
-func stepsOf(dated []datedStep) []request.Step {
-	return slicesx.Map(dated, func(s datedStep) request.Step { return s.Step })
-}
-
 // olderWorkLandedLater returns draftedWork.landedLater for a stage. It returns nothing unless all of that work runs on the stage's target.
-func (r *Repository) olderWorkLandedLater(ctx context.Context, rec branch.Record, work draftedWork, head objectstore.Hash) ([]datedStep, error) {
+func (r *Repository) olderWorkLandedLater(ctx context.Context, rec branch.Record, work draftedWork, head objectstore.Hash) ([]waiting.DatedStep, error) {
 	if work.onto == head {
 		return nil, nil
 	}
@@ -96,11 +85,11 @@ func (r *Repository) olderWorkLandedLater(ctx context.Context, rec branch.Record
 		return nil, err
 	}
 
-	older := slices.DeleteFunc(landed, func(s datedStep) bool { return s.created > last.Created })
+	older := slices.DeleteFunc(landed, func(s waiting.DatedStep) bool { return s.Created > last.Created })
 	if len(older) == 0 {
 		return nil, nil
 	}
-	_, runs, err := r.changesAfter(ctx, rec, work.onto, nil, stepsOf(older))
+	_, runs, err := r.changesAfter(ctx, rec, work.onto, nil, waiting.StepsOf(older))
 	if err != nil || !runs {
 		return nil, err
 	}
@@ -120,7 +109,7 @@ func (r *Repository) withOvertakers(ctx context.Context, rec branch.Record, work
 	if len(overtakers) == 0 {
 		return work.steps, nil
 	}
-	steps, err := inOrderOfCreation(overtakers, work.steps)
+	steps, err := waiting.InOrderOfCreation(overtakers, work.steps)
 	if err != nil {
 		return nil, err
 	}
@@ -128,7 +117,7 @@ func (r *Repository) withOvertakers(ctx context.Context, rec branch.Record, work
 	// A fetch can make older work fail in the clone, until a push restates it. What was made in that time has not seen it.
 	isWaiting := slicesx.Set(slicesx.Map(work.steps, func(s request.Step) objectstore.Hash { return s.ID }))
 	first := slices.IndexFunc(steps, func(s request.Step) bool { return isWaiting[s.ID] })
-	needed, err := neededSteps(steps[:first], work.steps)
+	needed, err := waiting.NeededSteps(steps[:first], work.steps)
 	if err != nil {
 		return nil, err
 	}
@@ -144,50 +133,8 @@ func (r *Repository) withOvertakers(ctx context.Context, rec branch.Record, work
 	return steps, nil
 }
 
-// neededSteps returns those of the landed steps that the waiting ones need, also through one another.
-func neededSteps(landed, waiting []request.Step) (needed []request.Step, err error) {
-	isNeeded := map[sqlcontract.Once]bool{}
-	for i, step := range slices.Backward(slices.Concat(landed, waiting)) {
-		if i < len(landed) {
-			h, err := sqlcontract.DecodeHeader(step.Transactions[0].Data)
-			if err != nil {
-				return nil, err
-			}
-			if !isNeeded[h.Once()] {
-				continue
-			}
-			needed = append(needed, step)
-		}
-
-		needs, err := merge.NeedsOf(step.Transactions)
-		if err != nil {
-			return nil, err
-		}
-		maps.Copy(isNeeded, slicesx.Set(needs))
-	}
-	slices.Reverse(needed)
-	return needed, nil
-}
-
-// inOrderOfCreation joins the steps that have reached a block with those that wait.
-func inOrderOfCreation(landed []datedStep, waiting []request.Step) ([]request.Step, error) {
-	if len(landed) == 0 {
-		return waiting, nil
-	}
-	all := slices.Clone(landed)
-	for _, step := range waiting {
-		h, err := sqlcontract.DecodeHeader(step.Transactions[0].Data)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, datedStep{step, h.Created})
-	}
-	slices.SortStableFunc(all, func(a, b datedStep) int { return cmp.Compare(a.created, b.created) })
-	return stepsOf(all), nil
-}
-
 // overtakersOf returns the transactions that have waited here, and that the blocks after the base of some work have.
-func overtakersOf(l *ledger.Ledger, id branch.ID, work draftedWork) (steps []datedStep, err error) {
+func overtakersOf(l *ledger.Ledger, id branch.ID, work draftedWork) (steps []waiting.DatedStep, err error) {
 	hasNotes := false
 	err = l.Store().Refs(waitedRefs(id), func(string, []byte) error {
 		hasNotes = true
@@ -200,7 +147,7 @@ func overtakersOf(l *ledger.Ledger, id branch.ID, work draftedWork) (steps []dat
 }
 
 // landedSteps returns the selected transactions of the blocks after the base of some work.
-func landedSteps(l *ledger.Ledger, work draftedWork, selects func(sqlcontract.Header) (bool, error)) (steps []datedStep, err error) {
+func landedSteps(l *ledger.Ledger, work draftedWork, selects func(sqlcontract.Header) (bool, error)) (steps []waiting.DatedStep, err error) {
 	landed, err := merge.Candidates(l.History(), work.onto, work.base)
 	if err != nil {
 		return nil, err
@@ -218,7 +165,7 @@ func landedSteps(l *ledger.Ledger, work draftedWork, selects func(sqlcontract.He
 		}
 		if isSelected {
 			alone := request.Step{ID: t.ID(), Transactions: []sqlcontract.Transaction{t}, IsUnit: true} // it shares no block with waiting work
-			steps = append(steps, datedStep{alone, h.Created})
+			steps = append(steps, waiting.DatedStep{Step: alone, Created: h.Created})
 		}
 	}
 	return steps, nil

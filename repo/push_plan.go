@@ -8,10 +8,10 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/waiting"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -31,30 +31,12 @@ type draftedWork struct {
 	later []sqlcontract.Transaction // of the steps that follow
 
 	// landedLater has older work that has reached a block only after onto. The author saw it on top of onto, so the plan does too.
-	landedLater []datedStep
+	landedLater []waiting.DatedStep
 }
-
-// judgedWork is stored for a branch after its waiting work was planned again.
-type judgedWork struct {
-	Head     objectstore.Hash   `cbor:"1,keyasint"`
-	Planned  []objectstore.Hash `cbor:"2,keyasint"` // the requests that have replaced the work
-	Excluded []objectstore.Hash `cbor:"3,keyasint"` // the transactions of the work that would fail, and still wait
-}
-
-// madeOnHead returns the waiting steps that count as made on Head. Once the planned requests have gone, the excluded ones are planned anew.
-func (j judgedWork) madeOnHead(steps []request.Step) []objectstore.Hash {
-	isPlanned := slicesx.Set(j.Planned)
-	if !slices.ContainsFunc(steps, func(s request.Step) bool { return isPlanned[s.ID] }) {
-		return nil
-	}
-	return slices.Concat(j.Planned, j.Excluded)
-}
-
-func judgedWorkRef(id branch.ID) string { return "planned-work/" + id.String() }
 
 // planPush plans the push of the signer's waiting work on its branch. Unless o.DryRun is set, it replaces the edits that must be restated.
 // The result has the findings about all of the work, or the first conflicts. Their Source is the base of their stage.
-func (r *Repository) planPush(ctx context.Context, by signer, o MergeOptions) (total MergeResult, err error) {
+func (r *Repository) planPush(ctx context.Context, by signer, o runningMerge) (total MergeResult, err error) {
 	if total.Target, err = branch.Head(r.ledger.Store(), by.record.ID); err != nil {
 		return total, err
 	}
@@ -150,7 +132,7 @@ func (w draftedWork) noteEarlierStage(res MergeResult) {
 
 // planAccepted is planWholeUnits, but a step that fails although somebody has accepted it is a conflict again. A merge would exclude it
 // for good, while a waiting step stays and would be asked about in each push.
-func (r *Repository) planAccepted(ctx context.Context, by signer, work draftedWork, o MergeOptions) (MergeResult, merge.Script, error) {
+func (r *Repository) planAccepted(ctx context.Context, by signer, work draftedWork, o runningMerge) (MergeResult, merge.Script, error) {
 	res, script, err := r.planWholeUnits(ctx, by, work, o)
 	if err != nil || len(res.Conflicts) > 0 {
 		return res, script, err
@@ -171,7 +153,7 @@ func (r *Repository) planAccepted(ctx context.Context, by signer, work draftedWo
 
 // failingIn returns the transactions of the steps that a script excludes without a choice, in whole or in part.
 func (w draftedWork) failingIn(script merge.Script) map[objectstore.Hash]bool {
-	isDecided := decidedBy(script)
+	isDecided := waiting.DecidedBy(script)
 	isFailing := map[objectstore.Hash]bool{}
 	for _, step := range w.steps {
 		fails := slices.ContainsFunc(step.Transactions, func(t sqlcontract.Transaction) bool { return !isDecided[t.ID()] })
@@ -183,7 +165,7 @@ func (w draftedWork) failingIn(script merge.Script) map[objectstore.Hash]bool {
 }
 
 // planWholeUnits is planStage, but its script never replaces a part of a unit. If a member fails, the whole unit stays as it is.
-func (r *Repository) planWholeUnits(ctx context.Context, by signer, work draftedWork, o MergeOptions) (MergeResult, merge.Script, error) {
+func (r *Repository) planWholeUnits(ctx context.Context, by signer, work draftedWork, o runningMerge) (MergeResult, merge.Script, error) {
 	for {
 		res, script, err := r.planStage(ctx, by, work, o)
 		replacesWork := res.restates && len(res.Conflicts) == 0
@@ -202,7 +184,7 @@ func (r *Repository) planWholeUnits(ctx context.Context, by signer, work drafted
 // planStage is planDraftedWork, but leaves no edit behind that could not be finished later. A refused edit is planned again on the block on
 // which it was made. If it needs earlier work there, and this plan replaces that work, the plan is a careful one, so the author decides now.
 // The same holds if the replacement would take along an edit that needs a refused one.
-func (r *Repository) planStage(ctx context.Context, by signer, work draftedWork, o MergeOptions) (MergeResult, merge.Script, error) {
+func (r *Repository) planStage(ctx context.Context, by signer, work draftedWork, o runningMerge) (MergeResult, merge.Script, error) {
 	mayBeReturned, err := returnsCollisions(r.ledger, by.record.ID)
 	if err != nil {
 		return MergeResult{}, merge.Script{}, err
@@ -221,7 +203,7 @@ func (r *Repository) planStage(ctx context.Context, by signer, work draftedWork,
 	if err != nil {
 		return res, script, err
 	}
-	skipsNeeded, err := excludesNeededEdit(script)
+	skipsNeeded, err := waiting.ExcludesNeededEdit(script)
 	if err != nil || !isStranded && !skipsNeeded {
 		return res, script, err
 	}
@@ -234,7 +216,7 @@ func (r *Repository) excludesDependentEdit(ctx context.Context, rec branch.Recor
 	blocks := r.newProvisionalBlocks()
 	defer blocks.release()
 	for _, step := range script.Steps {
-		if step.Included || step.IsSettled() || !isEditHeader(step.Transaction.Header()) {
+		if step.Included || step.IsSettled() || !waiting.IsEditHeader(step.Transaction.Header()) {
 			continue
 		}
 		alone := request.Step{ID: step.Transaction.ID(), Transactions: []sqlcontract.Transaction{step.Transaction.Raw()}}
@@ -243,30 +225,6 @@ func (r *Repository) excludesDependentEdit(ctx context.Context, rec branch.Recor
 			return false, err
 		}
 		if last.ID == base {
-			return true, nil
-		}
-	}
-	return false, nil
-}
-
-// excludesNeededEdit reports whether a script excludes an edit without a choice, although an included one needs it.
-func excludesNeededEdit(script merge.Script) (bool, error) {
-	isExcluded := map[sqlcontract.Once]bool{}
-	for _, step := range script.Steps {
-		h := step.Transaction.Header()
-		if !step.Included && !step.IsSettled() {
-			isExcluded[h.Once()] = isEditHeader(h)
-			continue
-		}
-		if isLeftOut := !step.Included && len(step.Requests) == 0; isLeftOut {
-			continue
-		}
-
-		needs, err := h.Needs()
-		if err != nil {
-			return false, err
-		}
-		if slices.ContainsFunc(needs, func(need sqlcontract.Once) bool { return isExcluded[need] }) {
 			return true, nil
 		}
 	}
@@ -311,7 +269,7 @@ func (r *Repository) nextDraftedWork(by signer, head objectstore.Hash, from int)
 	if err != nil {
 		return work, false, err
 	}
-	bases, err := basesOf(r.ledger, steps, by.record.ID, head)
+	bases, err := waiting.BasesOf(r.ledger, steps, by.record.ID, head)
 	if err != nil {
 		return work, false, err
 	}
@@ -380,19 +338,8 @@ func (r *Repository) isOnlyHere(on branch.ID, id objectstore.Hash) (bool, error)
 	return !isRelayed, err
 }
 
-func judgedWorkOf(l *ledger.Ledger, id branch.ID) (judged judgedWork, err error) {
-	data, err := l.Store().Ref(judgedWorkRef(id))
-	if errors.Is(err, objectstore.ErrNotFound) {
-		return judged, nil
-	}
-	if err != nil {
-		return judged, err
-	}
-	return judged, wire.Unmarshal(data, &judged)
-}
-
 // planDraftedWork plans the merge of work into work.onto. If the result restates, the work must be replaced by the script.
-func (r *Repository) planDraftedWork(ctx context.Context, by signer, work draftedWork, o MergeOptions) (MergeResult, merge.Script, error) {
+func (r *Repository) planDraftedWork(ctx context.Context, by signer, work draftedWork, o runningMerge) (MergeResult, merge.Script, error) {
 	blocks := r.newProvisionalBlocks()
 	defer blocks.release()
 	steps, err := r.withOvertakers(ctx, by.record, work)
@@ -403,16 +350,17 @@ func (r *Repository) planDraftedWork(ctx context.Context, by signer, work drafte
 	if err != nil || source.ID == work.base {
 		return MergeResult{}, merge.Script{}, err
 	}
-	target, err := blocks.run(ctx, by.record, work.onto, stepsOf(work.landedLater))
+	target, err := blocks.run(ctx, by.record, work.onto, waiting.StepsOf(work.landedLater))
 	if err != nil {
 		return MergeResult{}, merge.Script{}, err
 	}
 
 	view := blocks.r
 	ask := view.provisionalSigner(by.record)
-	ask.choosers, ask.onto = []objectstore.Account{by.account}, target.ID
+	ask.choosers = []objectstore.Account{by.account}
 	first := MergeResult{Merged: ledger.Merged{Kind: branch.Automatic.String(), Source: source.ID, Bases: []objectstore.Hash{work.base}}}
-	o.DryRun, o.pushes, o.laterWork = true, true, work.later
+	o.DryRun, o.pushes = true, true
+	o.onto, o.laterWork = target.ID, work.later
 
 	res, replay, err := view.planReplay(ctx, ask, first, o)
 	if err == nil {
@@ -425,14 +373,14 @@ func (r *Repository) planDraftedWork(ctx context.Context, by signer, work drafte
 		return res, merge.Script{}, err
 	}
 	if len(other.Ways) == 0 {
-		return res, merge.Script{}, view.stopError(other, ask, source.ID, nil)
+		return res, merge.Script{}, view.stopError(other, ask, source.ID, nil, o)
 	}
 	return view.planRestating(ctx, ask, res, nil, r.ledger.Now(), o)
 }
 
 // planReplay replays a provisional source in a session that makes no block. Its error is a *detour if the replay must not be pushed.
-func (r *Repository) planReplay(ctx context.Context, by signer, res MergeResult, o MergeOptions) (_ MergeResult, none merge.Script, err error) {
-	d, err := r.beginMerge(by, r.ledger.Now(), res.Source, false)
+func (r *Repository) planReplay(ctx context.Context, by signer, res MergeResult, o runningMerge) (_ MergeResult, none merge.Script, err error) {
+	d, err := r.beginMerge(by, r.ledger.Now(), res.Source, o)
 	if err != nil {
 		return res, none, err
 	}

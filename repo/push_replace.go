@@ -3,7 +3,6 @@ package repo
 import (
 	"bytes"
 	"context"
-	"maps"
 	"slices"
 	"time"
 
@@ -11,10 +10,10 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
-	"github.com/aergo-git/aergo-git/internal/engine/claims"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
+	"github.com/aergo-git/aergo-git/repo/internal/waiting"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -33,13 +32,6 @@ type replacement struct {
 	undoing []request.Step              // see undoingSteps
 }
 
-// unitsOf returns a step for each list of transactions.
-func unitsOf(lists [][]sqlcontract.Transaction) []request.Step {
-	return slicesx.Map(lists, func(members []sqlcontract.Transaction) request.Step {
-		return request.Step{ID: members[len(members)-1].ID(), Transactions: members, IsUnit: true}
-	})
-}
-
 // replaceWork stores the transactions of a script in place of the requests for which it was made. The requests that the script excludes
 // without a choice stay as they are. It returns the number of steps that wait now instead of the work.
 func (r *Repository) replaceWork(ctx context.Context, by signer, work draftedWork, script merge.Script, choices []merge.Choice) (int, error) {
@@ -54,7 +46,7 @@ func (r *Repository) replaceWork(ctx context.Context, by signer, work draftedWor
 
 	later := before[len(work.steps):]
 	next := replacement{work: work, script: script, lists: lists}
-	next.undoing, err = r.undoingSteps(ctx, by.record, work, later, slices.Concat(unitsOf(lists), later), choices)
+	next.undoing, err = r.undoingSteps(ctx, by.record, work, later, slices.Concat(waiting.UnitsOf(lists), later), choices)
 	if err != nil {
 		return 0, err
 	}
@@ -68,7 +60,7 @@ func (r *Repository) replaceWork(ctx context.Context, by signer, work draftedWor
 	}
 
 	replaced, excluded := next.work.dividedBy(next.script)
-	note, err := wire.Marshal(judgedWork{Head: work.onto, Planned: slicesx.Map(successors, request.Request.ID), Excluded: excluded})
+	note, err := wire.Marshal(waiting.JudgedWork{Head: work.onto, Planned: slicesx.Map(successors, request.Request.ID), Excluded: excluded})
 	if err != nil {
 		return 0, err
 	}
@@ -82,7 +74,7 @@ func (r *Repository) replaceWork(ctx context.Context, by signer, work draftedWor
 		if err := refuseUndoing(r.ledger, b, next.undoing); err != nil {
 			return err
 		}
-		return objectstore.ReplaceRef(b, r.ledger.Store(), judgedWorkRef(by.record.ID), note)
+		return objectstore.ReplaceRef(b, r.ledger.Store(), waiting.JudgedWorkRef(by.record.ID), note)
 	})
 	if err != nil {
 		return 0, err
@@ -96,18 +88,9 @@ func (r *Repository) replaceWork(ctx context.Context, by signer, work draftedWor
 	return len(after) - laterSteps, nil
 }
 
-// decidedBy returns the ids of the transactions that a script includes, restates or leaves out by choice.
-func decidedBy(script merge.Script) map[objectstore.Hash]bool {
-	isDecided := map[objectstore.Hash]bool{}
-	for _, step := range script.Steps {
-		isDecided[step.Transaction.ID()] = step.Included || step.IsSettled()
-	}
-	return isDecided
-}
-
 // dividedBy returns the transactions of the work that a script replaces, and the ids of the others.
 func (w draftedWork) dividedBy(script merge.Script) (replaced []sqlcontract.Transaction, excluded []objectstore.Hash) {
-	isDecided := decidedBy(script)
+	isDecided := waiting.DecidedBy(script)
 	for _, step := range w.steps {
 		for _, t := range step.Transactions {
 			if id := t.ID(); isDecided[id] {
@@ -122,7 +105,7 @@ func (w draftedWork) dividedBy(script merge.Script) (replaced []sqlcontract.Tran
 
 // withoutSplitUnits returns the work without the units of which a script replaces only some members.
 func (w draftedWork) withoutSplitUnits(script merge.Script) draftedWork {
-	isDecided := decidedBy(script)
+	isDecided := waiting.DecidedBy(script)
 	isReplaced := func(t sqlcontract.Transaction) bool { return isDecided[t.ID()] }
 	stays := func(t sqlcontract.Transaction) bool { return !isReplaced(t) }
 
@@ -151,7 +134,7 @@ func (r *Repository) signScript(ctx context.Context, by signer, work draftedWork
 	}
 
 	joined := joinedCommits{}
-	for i, step := range withRequestsAtOriginals(script.Steps) {
+	for i, step := range waiting.WithRequestsAtOriginals(script.Steps) {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
@@ -170,7 +153,7 @@ func (r *Repository) signScript(ctx context.Context, by signer, work draftedWork
 }
 
 // runLanded runs in a trial the transactions that a later block has. They are not signed again.
-func (g *group) runLanded(steps []datedStep) error {
+func (g *group) runLanded(steps []waiting.DatedStep) error {
 	g.ignoresNeeds = true
 	defer func() { g.ignoresNeeds = false }()
 
@@ -184,27 +167,6 @@ func (g *group) runLanded(steps []datedStep) error {
 		}
 	}
 	return nil
-}
-
-// withRequestsAtOriginals moves the requests for other contracts to the steps that they restate. A script adds the merged version of a plain
-// database to its last step, whatever that is, and the two must not share their fate.
-func withRequestsAtOriginals(steps []merge.ScriptStep) []merge.ScriptStep {
-	moved := slices.Clone(steps)
-	positions := map[objectstore.Hash]int{}
-	for i, step := range steps {
-		positions[step.Transaction.ID()] = i
-		moved[i].Requests = nil
-		for _, q := range step.Requests {
-			at := i
-			if q.Restates != nil && q.Contract != step.Transaction.Header().Contract {
-				if original, isKnown := positions[q.Restates.Transaction]; isKnown {
-					at = original
-				}
-			}
-			moved[at].Requests = append(moved[at].Requests, q)
-		}
-	}
-	return moved
 }
 
 // addScriptStep runs the transactions of a step in a trial, and keeps them.
@@ -303,13 +265,13 @@ func (g *group) addIncluded(planned merge.Outcome) error {
 	if t.Header().Kind == sqlcontract.KindDeploy {
 		return g.addIncludedDeploy(planned, isContribution)
 	}
-	if !isContribution || !isEditHeader(t.Header()) {
+	if !isContribution || !waiting.IsEditHeader(t.Header()) {
 		if err := g.addPlanned(t); !MeaningChanged(err) && !lacksNeeded(err) {
 			return err
 		}
 	}
 
-	q, err := requestOf(t)
+	q, err := waiting.RequestOf(t)
 	if err != nil {
 		return err
 	}
@@ -323,7 +285,7 @@ func (g *group) addIncludedDeploy(planned merge.Outcome, isContribution bool) er
 	if err != nil {
 		return err
 	}
-	if replacesActive(t.Header(), versions) && !isContribution {
+	if waiting.ReplacesActive(t.Header(), versions) && !isContribution {
 		if err := g.addPlanned(t); !lacksNeeded(err) {
 			return err
 		}
@@ -332,7 +294,7 @@ func (g *group) addIncludedDeploy(planned merge.Outcome, isContribution bool) er
 		return nil
 	}
 
-	q, err := requestOf(t)
+	q, err := waiting.RequestOf(t)
 	if err != nil {
 		return err
 	}
@@ -394,14 +356,6 @@ func (r *Repository) beginSigningTrial(by signer, parent objectstore.Hash) (*gro
 	return &group{draft: &draft{signer: by, Builder: d.Builder}, isTrial: true, queues: true}, nil
 }
 
-// replacesActive reports whether a deploy was signed for the first of some versions, or for no version if there is none.
-func replacesActive(deploy sqlcontract.Header, versions []sqlcontract.ContractVersion) bool {
-	if deploy.Replaces == nil || len(versions) == 0 {
-		return deploy.Replaces == nil && len(versions) == 0
-	}
-	return deploy.Replaces.Version == versions[0].Number && deploy.Replaces.Code == versions[0].Code
-}
-
 // deployedSource returns the source that a deploy has activated in a plan.
 func (g *group) deployedSource(planned merge.Outcome) (string, error) {
 	afterDeploy := func(key []byte) ([]byte, bool, error) {
@@ -418,21 +372,4 @@ func (g *group) deployedSource(planned merge.Outcome) (string, error) {
 		return "", err
 	}
 	return contract.Source, nil
-}
-
-// requestOf returns what the signer of a call or a deploy has asked for. It keeps the salt, so that only one of the two can ever run.
-func requestOf(t sqlcontract.VerifiedTransaction) (q sqlcontract.Request, err error) {
-	h := t.Header()
-	q = sqlcontract.Request{
-		Kind: h.Kind, Contract: h.Contract, Action: h.Action, Args: maps.Clone(t.Arguments()), Preconditions: h.Preconditions,
-		Salt: h.Salt, Keyed: h.Keyed, Created: time.UnixMilli(h.Created), Expiry: time.UnixMilli(h.Expiry),
-		GasLimit: h.GasLimit, Message: h.Message(), Reverts: h.TakenBack(), Undoes: h.Undoes(), Claims: claims.Of(h.Extensions),
-	}
-	if h.Kind == sqlcontract.KindDeploy { // the merged source may be longer, and its migration may meet more rows
-		q.GasLimit = sqlcontract.MaxGas
-	}
-	if h.HasReservation() {
-		q.Reservation, err = h.Reservation()
-	}
-	return q, err
 }

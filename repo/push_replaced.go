@@ -3,12 +3,9 @@ package repo
 import (
 	"time"
 
-	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/prolly"
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/waiting"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -23,7 +20,7 @@ type joinedCommits map[string][]sqlcontract.Header
 // same request. These keep their times, so the request stays before a later commit that needs one of them.
 func (joined joinedCommits) beforeStep(g *group, step merge.ScriptStep) error {
 	h := step.Transaction.Header()
-	if !step.IsSettled() || !mayBeCommit(h) || h.Keyed {
+	if !step.IsSettled() || !waiting.MayBeCommit(h) || h.Keyed {
 		return nil
 	}
 	if len(step.Requests) == 0 {
@@ -53,10 +50,10 @@ func (joined joinedCommits) beforeStep(g *group, step merge.ScriptStep) error {
 // withoutReplaced removes the stored requests whose replacements have succeeded. The replacement of a commit
 // may have given its rows other numbers, so the commits that were made on the original are stranded.
 func (r *Repository) withoutReplaced(ready []request.Status) (rest []request.Status, stranded []Answer, err error) {
-	lookup := newNeedLookup(r.ledger)
+	lookup := waiting.NewNeedLookup(r.ledger)
 	var replaced []objectstore.Hash
 	for _, st := range ready {
-		isReplaced, err := hasArrivedReplaced(r.ledger, st.Request)
+		isReplaced, err := waiting.HasArrivedReplaced(r.ledger, st.Request)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -65,7 +62,7 @@ func (r *Repository) withoutReplaced(ready []request.Status) (rest []request.Sta
 			continue
 		}
 		replaced = append(replaced, st.ID)
-		if err := lookup.noteReplacedCommits(st.Request); err != nil {
+		if err := lookup.NoteReplacedCommits(st.Request); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -82,107 +79,4 @@ func (r *Repository) withoutReplaced(ready []request.Status) (rest []request.Sta
 		}
 	}
 	return rest, stranded, nil
-}
-
-// noteReplacedCommits notes the commits of plain databases in a request whose replacement has succeeded.
-func (n *needLookup) noteReplacedCommits(q request.Request) error {
-	headers, err := headersOf(q)
-	if err != nil {
-		return err
-	}
-	state, err := n.l.HeadState(q.BranchID())
-	if err != nil {
-		return err
-	}
-	for _, h := range headers {
-		if !mayBeCommit(h) {
-			continue
-		}
-		contract, err := n.l.Engine().ContractAt(state, h.Contract)
-		if err != nil && !fault.Is(err, fault.NotDeployed) {
-			return err
-		}
-		if err == nil && contract.Plain() != nil {
-			text := "request " + q.ID().Short() + ", which an earlier copy of this clone has merged with other changes"
-			n.replaced[branchNeed{q.BranchID(), h.Once()}] = needed{needLost, text}
-		}
-	}
-	return nil
-}
-
-// hasArrivedReplaced tells whether another transaction has succeeded with the random salt of one of a request's transactions.
-func hasArrivedReplaced(l *ledger.Ledger, q request.Request) (bool, error) {
-	uses, err := saltUses(l, q)
-	if err != nil {
-		return false, err
-	}
-	for _, use := range uses {
-		if use.isByOther && use.status == sqlcontract.StatusOK {
-			return true, nil
-		}
-		if use.status != 0 {
-			continue
-		}
-		if isHandedOver, err := hasArrivedHandedOver(l, q.BranchID(), use.member); err != nil || isHandedOver {
-			return isHandedOver, err
-		}
-	}
-	return false, nil
-}
-
-// A saltUse is what the head of a branch records about the salt of a waiting transaction.
-type saltUse struct {
-	member    objectstore.Hash
-	status    sqlcontract.Status // 0 if the salt is unused
-	isByOther bool               // the salt is random, and another transaction has used it
-}
-
-// saltUses returns a saltUse for each transaction of a request, or nothing if this replica cannot tell.
-func saltUses(l *ledger.Ledger, q request.Request) (uses []saltUse, err error) {
-	if !q.HasTransactions() {
-		return nil, nil
-	}
-	state, err := l.HeadState(q.BranchID())
-	if f := fault.Of(err); f != nil && !fault.IsLocalFailure(err) { // the push reports a branch that is gone
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-
-	rows := prolly.Load(l.Nodes(), state)
-	for _, t := range q.Transactions() {
-		h, err := sqlcontract.DecodeHeader(t.Data)
-		if err != nil {
-			return nil, err
-		}
-		id, status, err := sqlcontract.SeenIn(rows.Get, h.Once())
-		if fault.Is(err, branch.ShallowCode) { // only the producer can tell
-			return nil, nil
-		}
-		if err != nil {
-			return nil, err
-		}
-		uses = append(uses, saltUse{member: t.ID(), status: status, isByOther: !h.Keyed && status != 0 && id != t.ID()})
-	}
-	return uses, nil
-}
-
-// hasArrivedHandedOver tells whether a waiting transaction was made again on another branch, and a merge has brought or adopted that copy.
-func hasArrivedHandedOver(l *ledger.Ledger, on branch.ID, id objectstore.Hash) (bool, error) {
-	head, err := branch.Head(l.Store(), on)
-	if err != nil {
-		return false, err
-	}
-	past := l.PastOf(head)
-	copies, err := past.Restating(id)
-	if err != nil || len(copies) == 0 {
-		return false, err
-	}
-	for _, original := range append(copies, id) {
-		if hasArrived, err := past.HasRestatementOf(original); err != nil || hasArrived {
-			return hasArrived, err
-		}
-	}
-	return false, nil
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/waiting"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -13,7 +14,7 @@ import (
 // are signed again too. Each request keeps its kind, which a server of release 1.1 can therefore still read.
 type signingAgain struct {
 	by     signer
-	lookup *needLookup
+	lookup *waiting.NeedLookup
 	newIDs map[objectstore.Hash]objectstore.Hash
 
 	overtaken  []objectstore.Hash                    // the members of the next request that get new salts
@@ -23,7 +24,7 @@ type signingAgain struct {
 
 func (r *Repository) newSigningAgain(by signer) signingAgain {
 	return signingAgain{
-		by: by, lookup: newNeedLookup(r.ledger),
+		by: by, lookup: waiting.NewNeedLookup(r.ledger),
 		newIDs: map[objectstore.Hash]objectstore.Hash{}, newNeeds: map[sqlcontract.Once]sqlcontract.Once{},
 	}
 }
@@ -65,11 +66,11 @@ func (s signingAgain) transaction(t sqlcontract.VerifiedTransaction) (sqlcontrac
 	}
 	var remaining []sqlcontract.Once
 	for _, need := range needs {
-		found, err := s.lookup.find(branchNeed{s.by.record.ID, need})
+		found, err := s.lookup.Find(waiting.BranchNeed{Branch: s.by.record.ID, Once: need})
 		if err != nil {
 			return t, err
 		}
-		if found.fate != needGone || s.keepsNeeds {
+		if found.Fate != waiting.NeedGone || s.keepsNeeds {
 			remaining = append(remaining, cmp.Or(s.newNeeds[need], need))
 		}
 	}

@@ -1,12 +1,12 @@
 package repo
 
 import (
-	"bytes"
 	"context"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/waiting"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -47,7 +47,7 @@ func (r *Repository) nextStage(ctx context.Context, by signer, head objectstore.
 // doesTheSameOn reports whether the steps of some work, from the index first on, make the same changes on another base as on their own.
 func (r *Repository) doesTheSameOn(ctx context.Context, rec branch.Record, other objectstore.Hash, work draftedWork, first int) (bool, error) {
 	older, newer := work.steps[:first], work.steps[first:]
-	hasRows, err := hasSignedRows(newer)
+	hasRows, err := waiting.HasSignedRows(newer)
 	if err != nil || hasRows {
 		return false, err
 	}
@@ -59,29 +59,7 @@ func (r *Repository) doesTheSameOn(ctx context.Context, rec branch.Record, other
 	if err != nil || !succeeds {
 		return false, err
 	}
-	return areSameChanges(own, there), nil
-}
-
-func areSameChanges(first, second []sqlcontract.RowChange) bool {
-	return slices.EqualFunc(first, second, func(a, b sqlcontract.RowChange) bool {
-		return bytes.Equal(a.Key, b.Key) && bytes.Equal(a.Old, b.Old) && bytes.Equal(a.New, b.New)
-	})
-}
-
-// hasSignedRows reports whether some steps have row changes. These are the same on any base, although a number in them may mean another row.
-func hasSignedRows(steps []request.Step) (bool, error) {
-	for _, step := range steps {
-		for _, t := range step.Transactions {
-			_, args, err := t.Read()
-			if err != nil {
-				return false, err
-			}
-			if args[sqlcontract.RowsArg] != nil {
-				return true, nil
-			}
-		}
-	}
-	return false, nil
+	return waiting.AreSameChanges(own, there), nil
 }
 
 // changesAfter returns what the newer steps do to the rows of users, when they follow the older ones on a base. The last block comes first.
@@ -110,7 +88,7 @@ func (p *provisionalBlocks) changesSince(base objectstore.Hash, last branch.Bloc
 	l := p.r.ledger
 	for last.ID != base {
 		err := l.EachChange(last, func(_ int, rows []sqlcontract.RowChange) error {
-			changes = append(changes, slices.DeleteFunc(slices.Clone(rows), isOfSystem)...)
+			changes = append(changes, slices.DeleteFunc(slices.Clone(rows), waiting.IsOfSystem)...)
 			return nil
 		})
 		if err != nil {
@@ -121,9 +99,4 @@ func (p *provisionalBlocks) changesSince(base objectstore.Hash, last branch.Bloc
 		}
 	}
 	return changes, nil
-}
-
-func isOfSystem(c sqlcontract.RowChange) bool {
-	contract, _, _, err := sqlcontract.RowKey(c.Key)
-	return err == nil && sqlcontract.IsSystem(contract)
 }

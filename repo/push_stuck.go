@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/waiting"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -109,7 +110,7 @@ func (r *Repository) signRefitted(by signer, head objectstore.Hash, c *stuckComm
 	if err != nil {
 		return nil, err
 	}
-	q, err := requestOf(original)
+	q, err := waiting.RequestOf(original)
 	if err != nil {
 		return nil, err
 	}

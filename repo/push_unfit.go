@@ -5,11 +5,10 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
-	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/waiting"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -20,7 +19,7 @@ import (
 // findUnfitCommit returns such a step among the work on the head, or nil. It looks only at the first commit of each plain database, because
 // a later one is planned when those before it have arrived.
 func (r *Repository) findUnfitCommit(rec branch.Record, work draftedWork, verdicts []ledger.Verdict) (*stuckCommit, error) {
-	bases, err := basesOf(r.ledger, work.steps, rec.ID, work.onto)
+	bases, err := waiting.BasesOf(r.ledger, work.steps, rec.ID, work.onto)
 	if err != nil {
 		return nil, err
 	}
@@ -60,7 +59,7 @@ func (r *Repository) checkFits(rec branch.Record, head objectstore.Hash, step re
 	if err != nil {
 		return nil, err
 	}
-	isPlain, err := isPlainAt(r.ledger, head, t.Header().Contract)
+	isPlain, err := waiting.IsPlainAt(r.ledger, head, t.Header().Contract)
 	if err != nil || !isPlain {
 		return nil, err
 	}
@@ -70,8 +69,8 @@ func (r *Repository) checkFits(rec branch.Record, head objectstore.Hash, step re
 	}
 
 	stuck := &stuckCommit{Step: step, kind: merge.Overwritten, reason: "was made on other rows than " + string(rec.Name) + " has, as while a conflict hides an earlier write"}
-	stuck.refitted, err = refitRows(r.ledger, head, t)
-	if errors.Is(err, errNoRefit) {
+	stuck.refitted, err = waiting.RefitRows(r.ledger, head, t)
+	if errors.Is(err, waiting.ErrNoRefit) {
 		stuck.kind, err = merge.Omitted, nil
 	}
 	return stuck, err
@@ -91,108 +90,4 @@ func (r *Repository) findsOtherRows(rec branch.Record, block objectstore.Hash, t
 		return false, err
 	}
 	return fault.Is(err, fault.SerializationFailure) || receipt.Code == fault.SerializationFailure, nil
-}
-
-var errNoRefit = errors.New("the commit cannot be made on the present rows")
-
-// refitRows returns the row changes that make the changes of a commit in the rows of a block.
-func refitRows(l *ledger.Ledger, block objectstore.Hash, t sqlcontract.VerifiedTransaction) ([]byte, error) {
-	b, err := l.History().Read(block)
-	if err != nil {
-		return nil, err
-	}
-	present, err := l.Engine().Plain(b.State, t.Header().Contract)
-	if err != nil {
-		return nil, err
-	}
-	data, _ := t.Arguments()[sqlcontract.RowsArg].([]byte)
-	tables, err := rowset.Decode(data)
-	if err != nil {
-		return nil, err
-	}
-
-	var rows []rowset.Change
-	layouts := map[string]rowset.Layout{}
-	for _, table := range tables {
-		layouts[table.Name] = table.Layout
-		for _, change := range table.Rows {
-			refitted, err := refitRow(l, block, present, change)
-			if err != nil {
-				return nil, err
-			}
-			if string(refitted.Old) != string(refitted.New) {
-				rows = append(rows, refitted)
-			}
-		}
-	}
-	data, err = rowset.Encode(rows, func(_, table string) (rowset.Layout, error) { return layouts[table], nil })
-	if err != nil {
-		return nil, err
-	}
-	return data, checkNoNewFlaws(l, present, data)
-}
-
-// refitRow makes a change in the present row. It cannot update a row that is gone, or insert one whose key is taken.
-func refitRow(l *ledger.Ledger, block objectstore.Hash, present plaindb.Version, change rowset.Change) (rowset.Change, error) {
-	current, exists, err := present.Rows.Get(change.Key)
-	if err != nil {
-		return change, err
-	}
-	refitted := rowset.Change{Key: change.Key, Old: current, New: change.New}
-	inserts := len(change.Old) == 0
-	switch {
-	case len(change.New) == 0, inserts && !exists:
-		return refitted, nil
-	case inserts || !exists:
-		return refitted, errNoRefit
-	}
-
-	table, err := tableOfRow(l, block, change.Key)
-	if err != nil {
-		return refitted, err
-	}
-	if table == nil {
-		return refitted, errNoRefit
-	}
-	refitted.New, err = withChangedCells(table, current, change)
-	return refitted, err
-}
-
-// withChangedCells gives a row the cells that an update has changed.
-func withChangedCells(table *sqlcontract.Table, row []byte, update rowset.Change) ([]byte, error) {
-	cells, err := table.DecodeRow(row)
-	if err != nil {
-		return nil, err
-	}
-	before, err := table.DecodeRow(update.Old)
-	if err != nil {
-		return nil, err
-	}
-	after, err := table.DecodeRow(update.New)
-	if err != nil {
-		return nil, err
-	}
-
-	for i := range cells {
-		if !sqlcontract.SameCell(before[i], after[i]) {
-			cells[i] = after[i]
-		}
-	}
-	return table.AppendRow(nil, cells)
-}
-
-// checkNoNewFlaws fails with errNoRefit if some row changes would break a constraint of a version.
-func checkNoNewFlaws(l *ledger.Ledger, v plaindb.Version, rows []byte) error {
-	next, err := v.After(plaindb.Step{Rows: rows}, l.Engine().CompilePlain)
-	if err != nil {
-		return err
-	}
-	flaws, err := next.NewFlaws(v)
-	if err != nil {
-		return err
-	}
-	if len(flaws) > 0 {
-		return errNoRefit
-	}
-	return nil
 }

@@ -10,10 +10,9 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/txlock"
 	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/waiting"
 	"github.com/aergo-git/aergo-git/request"
-	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // PushOptions say how PushWork pushes.
@@ -131,7 +130,7 @@ func (r *Repository) PlanWork(ctx context.Context, key crypto.Signer, careful bo
 
 	var plans []PlannedWork
 	for _, by := range signers {
-		p, err := r.planWork(ctx, by, MergeOptions{DryRun: true, Careful: careful})
+		p, err := r.planWork(ctx, by, startMerge(MergeOptions{DryRun: true, Careful: careful}))
 		if err != nil {
 			return plans, err
 		}
@@ -190,7 +189,7 @@ func (r *Repository) signersOfWork(key crypto.Signer, list []request.Status) ([]
 }
 
 // planWork is planPush, but the result has the reason if the work cannot be sent. It returns only local errors.
-func (r *Repository) planWork(ctx context.Context, by signer, o MergeOptions) (PlannedWork, error) {
+func (r *Repository) planWork(ctx context.Context, by signer, o runningMerge) (PlannedWork, error) {
 	p := PlannedWork{Branch: string(by.record.Name), isCareful: o.Careful}
 	p.MergeResult, p.Err = r.planPush(ctx, by, o)
 	switch {
@@ -211,7 +210,8 @@ func (r *Repository) prepareWork(ctx context.Context, by signer, o PushOptions) 
 	if err != nil {
 		return PlannedWork{}, err
 	}
-	options := MergeOptions{DryRun: true, Careful: o.Careful || open.Careful, resolved: resolutions{cells: open.cells, units: open.Units}}
+	options := startMerge(MergeOptions{DryRun: true, Careful: o.Careful || open.Careful})
+	options.resolved = resolutions{cells: open.cells, units: open.Units}
 	p, err := r.planWork(ctx, by, options)
 	if err != nil {
 		return p, err
@@ -280,7 +280,7 @@ func (r *Repository) closeEmptyPushes() error {
 }
 
 // openPushConflicts stores the conflicts of a push with the choices so far for their stage, unless another merge is open.
-func (r *Repository) openPushConflicts(ctx context.Context, by signer, res MergeResult, o MergeOptions) error {
+func (r *Repository) openPushConflicts(ctx context.Context, by signer, res MergeResult, o runningMerge) error {
 	earlier, isPush, err := r.openPush(by)
 	if err != nil {
 		return err
@@ -330,7 +330,7 @@ func (r *Repository) settlePush(ctx context.Context, by signer, choices []reques
 		r.outbox.hold(nil) // a link plans the work again
 	}
 	if !res.Waits && res.Source != p.open.Source {
-		return res, r.openPushConflicts(ctx, by, res, MergeOptions{Careful: p.Careful})
+		return res, r.openPushConflicts(ctx, by, res, startMerge(MergeOptions{Careful: p.Careful}))
 	}
 	if id := res.unacceptable; !res.Waits && !id.IsZero() {
 		return res, fault.New(fault.ReplayDiffers, "Leave it out, and make the change again if it is still needed: aergo resolve --leave-out "+id.Short(),
@@ -346,11 +346,11 @@ func (r *Repository) failingEdits(ctx context.Context, by signer, steps []reques
 	if p.Err != nil || p.Target.IsZero() { // nothing is sent, or this replica lacks the rows
 		return failing, nil
 	}
-	judged, err := judgedWorkOf(r.ledger, by.record.ID)
+	judged, err := waiting.JudgedWorkOf(r.ledger, by.record.ID)
 	if err != nil {
 		return nil, err
 	}
-	bases, err := basesOf(r.ledger, steps, by.record.ID, p.Target)
+	bases, err := waiting.BasesOf(r.ledger, steps, by.record.ID, p.Target)
 	if err != nil {
 		return nil, err
 	}
@@ -359,13 +359,13 @@ func (r *Repository) failingEdits(ctx context.Context, by signer, steps []reques
 		hasVerdict[v.Transaction] = true
 	}
 
-	wasExcluded := len(judged.Excluded) > 0 && len(judged.madeOnHead(steps)) > 0
+	wasExcluded := len(judged.Excluded) > 0 && len(judged.MadeOnHead(steps)) > 0
 	mayFail := p.Excluded > 0 || wasExcluded
 	isEdit, isUnplanned := map[objectstore.Hash]bool{}, map[objectstore.Hash]bool{}
 	for i, step := range steps {
 		for _, t := range step.Transactions {
 			id := t.ID()
-			isEdit[id] = step.IsUnit || mayBeEdit(t.Data)
+			isEdit[id] = step.IsUnit || waiting.MayBeEdit(t.Data)
 			// The plan does not see an edit that fails even on its base, as when the work before it was dropped.
 			isUnplanned[id] = isEdit[id] && bases[i] != p.Target && !hasVerdict[id]
 			mayFail = mayFail || isUnplanned[id]
@@ -407,31 +407,10 @@ func staysError(why error, id objectstore.Hash, isConflict bool) error {
 	return fault.New(f.ID, next, "%s", f.What)
 }
 
-// isEditHeader reports whether a header may be that of a deploy, of SQL, of an import or of a revert.
-func isEditHeader(h sqlcontract.Header) bool {
-	return merge.MayBeEdit(h) || h.IsRevert() || h.Undoes() != nil
-}
-
-// mayBeEdit is isEditHeader for an encoded header.
-func mayBeEdit(header []byte) bool {
-	h, err := sqlcontract.DecodeHeader(header)
-	return err == nil && isEditHeader(h)
-}
-
-// isEditRequest reports whether a request is a unit, or a transaction that may be an edit.
-func isEditRequest(q request.Request) bool {
-	return q.Kind == request.Unit || q.Kind == request.Transaction && mayBeEdit(q.Data)
-}
-
-// hasEdit reports whether a transaction of a request may be an edit. Unlike isEditRequest, it is false for a unit of calls.
-func hasEdit(q request.Request) bool {
-	return slices.ContainsFunc(q.Transactions(), func(t sqlcontract.Transaction) bool { return mayBeEdit(t.Data) })
-}
-
 // staysIfRefused reports whether a request stays stored when the producer has not admitted it. An author who awaits the answer hears that the
 // change has failed, so no later push may run it.
 func (r *Repository) staysIfRefused(q request.Request) bool {
-	return isEditRequest(q) && !r.outbox.isAwaited(q.ID())
+	return waiting.IsEditRequest(q) && !r.outbox.isAwaited(q.ID())
 }
 
 // pushAwaited pushes all that waits here, and fills in the answers to some of the requests. It fails if one of them still waits.

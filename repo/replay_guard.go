@@ -40,7 +40,7 @@ func (d *draft) past() (*merge.Past, error) {
 	}
 	past := d.r.ledger.PastFor(directory, d.Parent().ID)
 	past.Guard = d.Guard()
-	past.Guard.Allow, past.Guard.NoInserts = d.r.allowChanged, d.noInserts
+	past.Guard.Allow = d.r.allowChanged
 	return past, nil
 }
 

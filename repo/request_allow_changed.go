@@ -27,7 +27,7 @@ func (r *Repository) mayNeedAllowance(ctx context.Context, preview MergeResult) 
 
 // needsAllowance tells whether only AllowChanged or AERGO_COMPAT gives the result of a preview, so that a producer would merge otherwise,
 // or refuse.
-func (r *Repository) needsAllowance(ctx context.Context, by signer, allowed MergeResult, o MergeOptions) (bool, error) {
+func (r *Repository) needsAllowance(ctx context.Context, by signer, allowed MergeResult, o runningMerge) (bool, error) {
 	if !r.mayNeedAllowance(ctx, allowed) || allowed.restates || len(allowed.Conflicts) > 0 {
 		return false, nil
 	}
@@ -68,7 +68,7 @@ func (r *Repository) checkNeedsNoApprovals(by signer) error {
 }
 
 // mergeAllowed makes a previewed merge on a side branch.
-func (r *Repository) mergeAllowed(ctx context.Context, side signer, planned MergeResult, o MergeOptions) (MergeResult, error) {
+func (r *Repository) mergeAllowed(ctx context.Context, side signer, planned MergeResult, o runningMerge) (MergeResult, error) {
 	o.NoFF = true // the target could not take a fast-forward
 	at := r.ledger.Now()
 	res, err := r.mergePlanned(ctx, side, planned.Source, "", at, o)

@@ -34,7 +34,8 @@ type Merge struct {
 	MergeOptions
 	Choices []request.Choice
 
-	shown *MergeResult // receives the plan if this package delivers the request itself; otherwise nil
+	key   crypto.Signer // that signs the request; it may be nil
+	shown *MergeResult  // receives the plan if this package delivers the request itself; otherwise nil
 	// endsWithLastChoice makes Settle send the request as soon as the conflicts are resolved, as it completes a local merge.
 	endsWithLastChoice bool
 }
@@ -144,7 +145,7 @@ func checkContains(l *ledger.Ledger, source string, rec branch.Record) error {
 }
 
 // checkRestates fails if the request cannot restate the edits of its source.
-func (m Merge) checkRestates(ctx context.Context, r *Repository, by signer, res MergeResult, o MergeOptions) error {
+func (m Merge) checkRestates(ctx context.Context, r *Repository, by signer, res MergeResult, o runningMerge) error {
 	if _, err := r.checkRestatable(by, res); err != nil {
 		return err
 	}
@@ -185,7 +186,7 @@ func (m Merge) closeUntouchedPlan(r *Repository, by signer, source objectstore.H
 }
 
 // discloses tells whether a merge shows anything to accounts that cannot read it now. It fails if the options do not allow that.
-func (r *Repository) discloses(res MergeResult, by signer, o MergeOptions) (bool, error) {
+func (r *Repository) discloses(res MergeResult, by signer, o runningMerge) (bool, error) {
 	shown, err := checkNewReaders(r.ledger, res.Source, by.record, o.Disclose)
 	if err != nil {
 		return false, err
@@ -195,7 +196,7 @@ func (r *Repository) discloses(res MergeResult, by signer, o MergeOptions) (bool
 }
 
 // askPreviewed returns the request for a merge that has no conflicts and needs no restating.
-func (r *Repository) askPreviewed(ctx context.Context, s dd.State, by signer, res MergeResult, o MergeOptions) (request.Request, error) {
+func (r *Repository) askPreviewed(ctx context.Context, s dd.State, by signer, res MergeResult, o runningMerge) (request.Request, error) {
 	discloses, err := r.discloses(res, by, o)
 	if err != nil {
 		return request.Request{}, err
@@ -221,8 +222,8 @@ func (r *Repository) askPreviewed(ctx context.Context, s dd.State, by signer, re
 }
 
 // preview computes the merge that the request will ask for, and returns it with its options.
-func (m Merge) preview(ctx context.Context, r *Repository, by signer) (res MergeResult, o MergeOptions, err error) {
-	o = m.MergeOptions
+func (m Merge) preview(ctx context.Context, r *Repository, by signer) (res MergeResult, o runningMerge, err error) {
+	o = startMerge(m.MergeOptions)
 	o.DryRun, o.Keep = true, true
 	plan, isPlan, source := resumedPlan{}, false, m.Source
 	if source == "" {
@@ -299,7 +300,7 @@ func (e unresolvedError) Unwrap() error         { return e.error }
 func (e unresolvedError) Conflicts() []Conflict { return e.conflicts }
 
 // openForRequest opens a merge with conflicts, unless the request has its choices or continues one. It always returns an error.
-func (m Merge) openForRequest(ctx context.Context, r *Repository, by signer, res MergeResult, o MergeOptions) error {
+func (m Merge) openForRequest(ctx context.Context, r *Repository, by signer, res MergeResult, o runningMerge) error {
 	next := "Resolve the conflicts with aergo resolve. Then: aergo request merge --continue"
 	if res.planned {
 		next = "To see the rows and the ways out: aergo conflicts. When they are resolved: aergo request merge --continue"
@@ -401,12 +402,14 @@ func (r *Repository) runMerge(ctx context.Context, producer crypto.Signer, st re
 }
 
 // optionsOf returns the options of a requested merge.
-func optionsOf(m request.Merging) MergeOptions {
-	return MergeOptions{
+func optionsOf(m request.Merging) runningMerge {
+	o := startMerge(MergeOptions{
 		Consistent: m.ByCell, Automatic: !m.ByCell, Strict: m.Strict, NoFF: m.NoFF, Disclose: m.Disclose,
 		Careful: m.Terms.Careful, AllOrNothing: m.Terms.AllOrNothing, FFOnly: m.Terms.FastForward,
-		requested: true, choicesAt: m.Target, choices: m.Choices,
-	}
+	})
+	o.requested = true
+	o.choices, o.choicesAt = m.Choices, m.Target
+	return o
 }
 
 // checkChoicesCurrent returns AG0734 if the choices of a request are not exactly those that its merge needs now.

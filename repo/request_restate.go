@@ -54,8 +54,8 @@ func (r *Repository) checkRestatable(by signer, res MergeResult) (protected bool
 // restateForReviewers turns a planned merge by cell into a restating one, if it has a value of neither side that colleagues must approve.
 // Their clones can fetch a side branch, but not the choices of a request.
 func (m Merge) restateForReviewers(
-	ctx context.Context, r *Repository, by signer, res MergeResult, o MergeOptions,
-) (MergeResult, MergeOptions, error) {
+	ctx context.Context, r *Repository, by signer, res MergeResult, o runningMerge,
+) (MergeResult, runningMerge, error) {
 	setsValue := slices.ContainsFunc(o.resolved.cells, func(c merge.Choice) bool { return c.Take == merge.Value })
 	if !setsValue || res.restates || len(res.Conflicts) > 0 || m.shown == nil {
 		return res, o, nil
@@ -76,7 +76,7 @@ func (m Merge) restateForReviewers(
 
 // checkMayRestate fails if a plan has conflicts only because its account may not write the tables. Leaving these edits out would lose them for
 // no reason.
-func (r *Repository) checkMayRestate(ctx context.Context, by signer, res MergeResult, o MergeOptions) error {
+func (r *Repository) checkMayRestate(ctx context.Context, by signer, res MergeResult, o runningMerge) error {
 	if !slices.ContainsFunc(res.Conflicts, func(c Conflict) bool { return len(c.Unit) > 0 }) {
 		return nil
 	}
@@ -114,7 +114,7 @@ func (r *Repository) checkMayRestate(ctx context.Context, by signer, res MergeRe
 }
 
 // restateAndLand restates a source beside the signer's branch, and merges the result into that branch.
-func (r *Repository) restateAndLand(ctx context.Context, by signer, planned MergeResult, o MergeOptions) (MergeResult, error) {
+func (r *Repository) restateAndLand(ctx context.Context, by signer, planned MergeResult, o runningMerge) (MergeResult, error) {
 	side, err := r.restateBeside(ctx, by.key, planned, o)
 	if err != nil {
 		return planned, err
@@ -134,12 +134,12 @@ func (r *Repository) restateAndLand(ctx context.Context, by signer, planned Merg
 }
 
 // landingOptions returns the options for the merge of a side branch. The plan has checked who may read the source.
-func landingOptions(o MergeOptions) MergeOptions {
-	return MergeOptions{Into: o.Into, Automatic: true, NoFF: true, Disclose: true, Careful: o.Careful, Brief: o.Brief}
+func landingOptions(o runningMerge) runningMerge {
+	return startMerge(MergeOptions{Into: o.Into, Automatic: true, NoFF: true, Disclose: true, Careful: o.Careful, Brief: o.Brief})
 }
 
 // restateForRequest restates a source beside the signer's branch, and returns the preview of the merge that lands it.
-func (r *Repository) restateForRequest(ctx context.Context, key crypto.Signer, by signer, planned MergeResult, o MergeOptions) (MergeResult, MergeOptions, error) {
+func (r *Repository) restateForRequest(ctx context.Context, key crypto.Signer, by signer, planned MergeResult, o runningMerge) (MergeResult, runningMerge, error) {
 	if err := r.checkNotReadOnlyView(); err != nil {
 		return planned, o, err
 	}
@@ -174,7 +174,7 @@ func unlandedError(by signer, planned, landing MergeResult) error {
 }
 
 // restateBeside makes the planned merge on a new side branch of the key, and returns the head of that branch.
-func (r *Repository) restateBeside(ctx context.Context, key crypto.Signer, planned MergeResult, o MergeOptions) (head objectstore.Hash, err error) {
+func (r *Repository) restateBeside(ctx context.Context, key crypto.Signer, planned MergeResult, o runningMerge) (head objectstore.Hash, err error) {
 	creator, err := r.signer(key, o.Into)
 	if err != nil {
 		return head, err

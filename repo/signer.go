@@ -35,17 +35,9 @@ type signer struct {
 	// newOwners has the owners of the team tables that the signer has made after state, in the same unit.
 	newOwners map[string]objectstore.Account
 
-	// The following fields are for a merge.
-	onto         objectstore.Hash          // the first parent, if it is not the head
-	restarts     bool                      // the source is the head of the branch, which begins again at onto
-	skipsChanged bool                      // see PickOptions.SkipChanged
-	holdsHead    bool                      // the head moves only with the last part
-	reviewed     reviewed                  // what the approvers saw
-	brief        bool                      // see MergeOptions.Brief
-	noInserts    map[objectstore.Hash]bool // see merge.Guard
-	inParts      bool                      // the merge has needed more than one block
-	landsOn      *branch.Record            // the target of a side branch
-	onRequest    bool                      // somebody else has asked for it, so the key accepts no proposal
+	brief     bool           // its results list only some of their rows, see MergeOptions.Brief
+	landsOn   *branch.Record // the target, if its branch is the side branch of a request
+	onRequest bool           // somebody else has asked for its block, so the key accepts no proposal
 }
 
 // identity is an account that signs with a key.

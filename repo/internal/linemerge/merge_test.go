@@ -1,4 +1,4 @@
-package repo
+package linemerge
 
 import (
 	"fmt"
@@ -10,10 +10,10 @@ import (
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
-// TestMergeLines merges random texts that consist of parts between lines of their own.
+// TestMerge merges random texts that consist of parts between lines of their own.
 // A part that one side changed, or both alike, comes changed; one that both changed
 // stands there twice, between markers.
-func TestMergeLines(t *testing.T) {
+func TestMerge(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	seed := seed.New(t)
@@ -49,15 +49,15 @@ func TestMergeLines(t *testing.T) {
 			end := fmt.Sprint("-- ", part, "\n")
 			base, ours, theirs, want = base+was+end, ours+mine+end, theirs+yours+end, want+both+end
 		}
-		if got, n := mergeLines(base, ours, theirs, "main", "eu"); got != want || n != open {
+		if got, n := Merge(base, ours, theirs, "main", "eu"); got != want || n != open {
 			t.Fatalf("seed %d, round %d: base\n%s\nours\n%s\ntheirs\n%s\ngives %d\n%s\nwant %d\n%s", seed, round, base, ours, theirs, n, got, open, want)
 		}
 	}
-	if got, n := mergeLines("", "a", "b", "main", "eu"); got != "<<<<<<< main\na\n=======\nb\n>>>>>>> eu\n" || n != 1 {
+	if got, n := Merge("", "a", "b", "main", "eu"); got != "<<<<<<< main\na\n=======\nb\n>>>>>>> eu\n" || n != 1 {
 		t.Errorf("without ends of lines: %q", got)
 	}
 	hostile := strings.Repeat("END;\n", 200_000)
-	if got, n := mergeLines(hostile, hostile+"a\n", "b\n"+hostile, "main", "eu"); got != "b\n"+hostile+"a\n" || n != 0 {
+	if got, n := Merge(hostile, hostile+"a\n", "b\n"+hostile, "main", "eu"); got != "b\n"+hostile+"a\n" || n != 0 {
 		t.Errorf("%d lines that are all one: %d open", 200_000, n)
 	}
 }

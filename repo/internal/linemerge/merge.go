@@ -1,4 +1,5 @@
-package repo
+// Package linemerge compares and merges texts line by line, as diff3 does.
+package linemerge
 
 import (
 	"iter"
@@ -6,11 +7,9 @@ import (
 	"strings"
 )
 
-// This file compares and merges texts line by line, as diff3 does.
-
-// mergeLines merges two texts with the same base, line by line. If both changed the same lines in
+// Merge merges two texts with the same base, line by line. If both changed the same lines in
 // different ways, the result has both forms between markers. open is the number of these conflicts.
-func mergeLines(base, ours, theirs, ourName, theirName string) (text string, open int) {
+func Merge(base, ours, theirs, ourName, theirName string) (text string, open int) {
 	var out strings.Builder
 	write := func(lines []string) {
 		for _, l := range lines {
@@ -41,8 +40,8 @@ func mergeLines(base, ours, theirs, ourName, theirName string) (text string, ope
 	return out.String(), open
 }
 
-// lineDistance returns the number of lines that differ between two texts.
-func lineDistance(a, b string) (n int) {
+// Distance returns the number of lines that differ between two texts.
+func Distance(a, b string) (n int) {
 	for was, now := range diff3(a, b, b) {
 		if !slices.Equal(was, now[0]) {
 			n += len(was) + len(now[0])
@@ -51,8 +50,8 @@ func lineDistance(a, b string) (n int) {
 	return n
 }
 
-// compareLineChanges tells whether text has any of the changes from older to newer, and whether it has the older lines in place of any.
-func compareLineChanges(older, newer, text string) (kept, undone bool) {
+// CompareChanges tells whether text has any of the changes from older to newer, and whether it has the older lines in place of any.
+func CompareChanges(older, newer, text string) (kept, undone bool) {
 	for was, now := range diff3(older, newer, text) {
 		kept = kept || !slices.Equal(was, now[0]) && slices.Equal(now[0], now[1])
 		undone = undone || !slices.Equal(was, now[0]) && slices.Equal(was, now[1])
