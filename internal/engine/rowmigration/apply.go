@@ -11,8 +11,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
-	"github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -56,7 +56,7 @@ func (m *Migration) Apply(rows []Row) error {
 }
 
 // applyStep changes some rows. old has them as they were before the stage.
-func (m *Migration) applyStep(s stage, step statement.RowStep, old, rows []Row) error {
+func (m *Migration) applyStep(s stage, step sqltype.RowStep, old, rows []Row) error {
 	read := rows
 	if step.ReadsOld {
 		read = old
@@ -85,13 +85,13 @@ func (m *Migration) applyStep(s stage, step statement.RowStep, old, rows []Row) 
 }
 
 // queryOf returns the query that evaluates a step for some rows, in their order. That of a REQUIRE has a result only if the REQUIRE fails.
-func queryOf(step statement.RowStep, t *sqlcontract.Table, rows []Row) (sql string, args []any) {
+func queryOf(step sqltype.RowStep, t *sqlcontract.Table, rows []Row) (sql string, args []any) {
 	table, args := tableOf(t, rows)
 	from := " FROM (" + table + ") AS " + aergosql.Name(t.Name)
 	if step.Refuses != "" {
 		return "SELECT 1" + from + " WHERE " + step.Refuses, args
 	}
-	values := slicesx.Map(step.Sets, func(a statement.Assignment) string { return a.SQL })
+	values := slicesx.Map(step.Sets, func(a sqltype.ColumnValue) string { return a.SQL })
 	return "SELECT " + strings.Join(values, ", ") + from + " ORDER BY aergo_place", args
 }
 

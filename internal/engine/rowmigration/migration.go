@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -25,7 +26,7 @@ type Migration struct {
 // A stage is one deploy with a MIGRATION block.
 type stage struct {
 	old, new *sqlcontract.Table
-	steps    []statement.RowStep
+	steps    []sqltype.RowStep
 	collates bool // a column may have a collation, which its cell would lack in a query
 }
 
@@ -201,7 +202,7 @@ func (s stage) keepsKey() bool {
 }
 
 // tableRead returns the version of the table that the expressions of a step read.
-func (s stage) tableRead(step statement.RowStep) *sqlcontract.Table {
+func (s stage) tableRead(step sqltype.RowStep) *sqlcontract.Table {
 	if step.ReadsOld {
 		return s.old
 	}
@@ -222,19 +223,19 @@ func (m *Migration) noteColumns(s stage) bool {
 			if !slices.Contains(s.new.Values, at) || s.collates {
 				return false
 			}
-			m.noteInputs(s.new.Columns[at], s.tableRead(step), a.Names)
+			m.noteInputs(s.new.Columns[at], s.tableRead(step), a.Inputs)
 		}
 	}
 	return true
 }
 
 // omitsColumn tells whether a step fills the new table, and leaves out a column that both versions have.
-func (s stage) omitsColumn(step statement.RowStep) bool {
+func (s stage) omitsColumn(step sqltype.RowStep) bool {
 	if isInsert := step.ReadsOld && len(step.Sets) > 0; !isInsert {
 		return false
 	}
 	return slices.ContainsFunc(columnNames(s.new), func(name string) bool {
-		isSet := slices.ContainsFunc(step.Sets, func(a statement.Assignment) bool { return a.Column == name })
+		isSet := slices.ContainsFunc(step.Sets, func(a sqltype.ColumnValue) bool { return a.Column == name })
 		return !isSet && columnIndex(s.old, name) >= 0
 	})
 }

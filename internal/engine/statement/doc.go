@@ -1,6 +1,6 @@
-// Package statement cuts the source of a contract into the parts that a merge needs: its MIGRATION blocks, their steps for single rows, and the
-// constraints of a column. It also puts new names into SQL.
+// Package statement cuts and edits SQL as text, and keeps it as it was written. It finds the MIGRATION blocks of a contract and the
+// definition of a column, and puts new names into statements.
 //
-// It works on tokens, because it keeps the text as it was written. For what statements read and write, see [sqltype.Usage].
+// What a statement reads and writes comes from the compiler's syntax tree, see [sqltype.Usage] and [sqltype.Migration].
 // No verifier uses this package.
 package statement

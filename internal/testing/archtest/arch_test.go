@@ -102,7 +102,7 @@ var allowed = map[string]string{
 	"internal/engine/cellmerge":           "internal/engine/sqlvalue",
 	"internal/engine/plainmerge":          "internal/engine/cellmerge internal/engine/infer internal/engine/plaindb internal/engine/aergosql internal/engine/sqlite internal/engine/sqlvalue internal/base/prolly internal/base/wire",
 	"internal/engine/infer":               "internal/base/wire internal/engine/rowset internal/engine/aergosql internal/engine/plaindb internal/engine/sqlite",
-	"internal/engine/rowmigration":        "internal/engine/aergosql internal/engine/sqlvalue internal/engine/statement objectstore sqlcontract",
+	"internal/engine/rowmigration":        "internal/engine/aergosql internal/engine/sqltype internal/engine/sqlvalue internal/engine/statement objectstore sqlcontract",
 	"internal/engine/statement":           "internal/engine/aergosql internal/engine/sqltype",
 	"states":                              "sqlcontract branch internal/base/prolly objectstore",
 	"keys":                                "objectstore internal/base/sign",
