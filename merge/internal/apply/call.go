@@ -10,20 +10,20 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// This file writes statements as the SQL of transactions, such as UPDATE goods SET price = :p1 WHERE id = :p2. Values are passed as parameters, and
+// a long list of statements is split into several calls.
+
 // ValuesInCall is the number of values from which Calls begins another call.
 const ValuesInCall = 500
 
-// A Call has ad-hoc statements, with their values as parameters.
+// A Call is the SQL of one transaction, with the values of its parameters.
 type Call struct {
 	Args map[string]any
 
 	statements []string
 }
 
-// SQL returns the text of the call.
-func (c *Call) SQL() string { return strings.Join(c.statements, ";\n") + ";" }
-
-// Calls writes statements as SQL.
+// Calls writes statements as SQL, in their order. It begins a new call once the last one has ValuesInCall parameters.
 func Calls(statements []Statement) (calls []*Call, err error) {
 	for _, s := range statements {
 		if len(calls) == 0 || len(calls[len(calls)-1].Args) >= ValuesInCall {
@@ -35,6 +35,9 @@ func Calls(statements []Statement) (calls []*Call, err error) {
 	}
 	return calls, nil
 }
+
+// SQL returns the text of the call.
+func (c *Call) SQL() string { return strings.Join(c.statements, ";\n") + ";" }
 
 func (c *Call) add(s Statement) error {
 	from, err := primaryKey(s.From)
@@ -57,14 +60,6 @@ func (c *Call) add(s Statement) error {
 	return nil
 }
 
-func primaryKey(stateKey []byte) ([]any, error) {
-	if stateKey == nil {
-		return nil, nil
-	}
-	_, _, cells, err := sqlcontract.RowKey(stateKey)
-	return cells, err
-}
-
 func (c *Call) insert(s Statement, key []any) {
 	t := s.Table
 	values := slicesx.Map(key, c.parameter)
@@ -77,11 +72,6 @@ func (c *Call) insert(s Statement, key []any) {
 		sql += " OVERRIDING SYSTEM VALUE"
 	}
 	c.statements = append(c.statements, sql+" VALUES ("+strings.Join(values, ", ")+")")
-}
-
-// Delete adds the deletion of the rows that have some values in some columns.
-func (c *Call) Delete(t *sqlcontract.Table, columns []string, values []any) {
-	c.statements = append(c.statements, "DELETE FROM "+aergosql.Name(t.Name)+c.where(columns, values))
 }
 
 func (c *Call) update(s Statement, from, to []any) {
@@ -102,6 +92,11 @@ func (c *Call) update(s Statement, from, to []any) {
 	c.statements = append(c.statements, "UPDATE "+aergosql.Name(t.Name)+" SET "+strings.Join(assignments, ", ")+c.where(t.KeyNames(), from))
 }
 
+// Delete adds the deletion of the rows that have some values in some columns.
+func (c *Call) Delete(t *sqlcontract.Table, columns []string, values []any) {
+	c.statements = append(c.statements, "DELETE FROM "+aergosql.Name(t.Name)+c.where(columns, values))
+}
+
 func (c *Call) where(columns []string, values []any) string {
 	var conditions []string
 	for i, name := range columns {
@@ -110,6 +105,7 @@ func (c *Call) where(columns []string, values []any) string {
 	return " WHERE " + strings.Join(conditions, " AND ")
 }
 
+// parameter adds a value to the arguments, and returns the SQL that refers to it.
 func (c *Call) parameter(cell any) string {
 	if cell == nil {
 		return "NULL"
@@ -117,4 +113,13 @@ func (c *Call) parameter(cell any) string {
 	name := "p" + strconv.Itoa(len(c.Args)+1)
 	c.Args[name] = cell
 	return ":" + name
+}
+
+// primaryKey returns the cells of the primary key in a state key, or nil if there is no key.
+func primaryKey(stateKey []byte) ([]any, error) {
+	if stateKey == nil {
+		return nil, nil
+	}
+	_, _, cells, err := sqlcontract.RowKey(stateKey)
+	return cells, err
 }

@@ -8,6 +8,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// Foreign keys demand an order: a customer must be inserted before its orders, and deleted after them. Statements that follow a log have the order
+// of that log. This file orders the others, and finds the new rows that cannot keep their place in a log.
+
 // sortByReferences orders edits whose own order is unknown. Deletions come first, children before their parents, so that a unique value is
 // free before another row takes it. The other edits follow, parents before their children. A parent whose children may move away goes last.
 func sortByReferences(c *sqlcontract.Contract, edits []Edit) {
@@ -22,7 +25,7 @@ func sortByReferences(c *sqlcontract.Contract, edits []Edit) {
 	}
 
 	depths := map[*sqlcontract.Table]int{}
-	rank := func(e Edit) int {
+	rank := func(e Edit) int { // deletions are negative, except those that must follow all other edits
 		depth := depthOf(c, e.Table, depths)
 		switch {
 		case e.New != nil:
@@ -62,8 +65,8 @@ func changesParent(t *sqlcontract.Table, old, new []any) bool {
 	return false
 }
 
-// isInsertedBeforeCascade tells whether a new row has followed its parent to another key, and has no other indirect write. It is inserted
-// after that move, because the parent need not have its old key on the target.
+// isInsertedBeforeCascade tells whether a new row has followed its parent to another key by a cascade, and has no other indirect write. Its
+// statement must come after that move, because the parent need not have its old key on the target.
 func isInsertedBeforeCascade(t *sqlcontract.Table, row *facts.Row) (follows bool, err error) {
 	if row.From != nil || row.To == nil {
 		return false, nil
@@ -73,7 +76,8 @@ func isInsertedBeforeCascade(t *sqlcontract.Table, row *facts.Row) (follows bool
 			continue
 		}
 		old, new, err := facts.Decode(t, w)
-		if old == nil || new == nil || !w.Moves() && !changesParent(t, old, new) {
+		followsParent := old != nil && new != nil && (w.Moves() || changesParent(t, old, new))
+		if !followsParent {
 			return false, err
 		}
 		follows = true

@@ -8,6 +8,45 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// This file repeats the direct writes of one row, with the merged values. A transaction may write a row several times, as when it swaps two UNIQUE
+// names by way of a third one. One statement with the final values would break the constraint, and triggers would run another number of times. So
+// each direct write gets a statement. For each cell, a treatment says whether these statements use the logged values or the merged one.
+
+// retrace returns a statement for each direct write of a row. positions has the position of each of row.Writes among those of all logs.
+func retrace(log Log, row *facts.Row, edit Edit, positions []int) (statements []Statement, err error) {
+	if row.IsIndirect() {
+		return nil, nil
+	}
+	r, err := newTracedRow(log.Tables[row], row, edit)
+	if err != nil {
+		return nil, err
+	}
+
+	isInserted := false
+	for i, w := range row.Writes {
+		isReplaced := w.NewKey == nil && i < len(row.Writes)-1
+		isIndirect := w.Depth > 0
+		if isIndirect || isReplaced {
+			continue
+		}
+		if w.OldKey == nil && i > 0 { // a deletion and the insertion after it become one update, because a DELETE would cascade
+			w.OldKey, w.Old = row.Writes[i-1].OldKey, row.Writes[i-1].Old
+		}
+		s := Statement{Table: edit.Table, From: log.keyOnTarget(w.OldKey), To: log.keyOnTarget(w.NewKey), position: positions[i]}
+		if s.Values, err = r.valuesOf(w); err != nil {
+			return nil, err
+		}
+		isInserted = isInserted || w.OldKey == nil
+		statements = append(statements, s)
+	}
+
+	// An insertion has the merged values already.
+	if last := len(statements) - 1; last >= 0 && !isInserted {
+		statements[last].Values = append(statements[last].Values, r.mergedValues()...)
+	}
+	return slices.DeleteFunc(statements, Statement.isIdle), nil
+}
+
 // treatment says where the statements of a row take the values of a cell from.
 type treatment uint8
 
@@ -25,39 +64,7 @@ type tracedRow struct {
 	treatments []treatment
 }
 
-// retrace returns a statement for each direct write of a row. positions has those of all its writes.
-func retrace(log Log, row *facts.Row, edit Edit, positions []int) (statements []Statement, err error) {
-	if row.IsIndirect() {
-		return nil, nil
-	}
-	r, err := newTracedRow(log.Tables[row], row, edit)
-	if err != nil {
-		return nil, err
-	}
-
-	isInserted := false
-	for i, w := range row.Writes {
-		isReplaced := w.NewKey == nil && i < len(row.Writes)-1
-		if w.Depth > 0 || isReplaced {
-			continue
-		}
-		if w.OldKey == nil && i > 0 { // an update stands for both, because a DELETE would cascade
-			w.OldKey, w.Old = row.Writes[i-1].OldKey, row.Writes[i-1].Old
-		}
-		s := Statement{Table: edit.Table, From: log.keyOnTarget(w.OldKey), To: log.keyOnTarget(w.NewKey), position: positions[i]}
-		if s.Values, err = r.valuesOf(w); err != nil {
-			return nil, err
-		}
-		isInserted = isInserted || w.OldKey == nil
-		statements = append(statements, s)
-	}
-
-	if last := len(statements) - 1; last >= 0 && !isInserted {
-		statements[last].Values = append(statements[last].Values, r.mergedValues()...)
-	}
-	return slices.DeleteFunc(statements, Statement.isIdle), nil
-}
-
+// newTracedRow decides the treatment of each cell, by who has written it in the log: the transaction's SQL, triggers, or both.
 func newTracedRow(logged *sqlcontract.Table, row *facts.Row, edit Edit) (*tracedRow, error) {
 	r := &tracedRow{Edit: edit, logged: logged, columns: matchColumns(edit.Table, logged)}
 	r.treatments = make([]treatment, len(r.columns))
@@ -75,14 +82,14 @@ func newTracedRow(logged *sqlcontract.Table, row *facts.Row, edit Edit) (*traced
 
 	for i, at := range r.columns {
 		switch {
-		case at < 0 && edit.changes(i):
+		case at < 0 && edit.changes(i): // the logged table lacks the column
 			r.treatments[i] = asMerged
-		case at < 0, writers[at] == facts.Indirect:
+		case at < 0, writers[at] == facts.Indirect: // untouched
 		case writers[at] == facts.Direct|facts.Indirect: // the merged value contains what triggers will add again
 			r.treatments[i] = asLogged
-		case !edit.changes(i):
+		case !edit.changes(i): // untouched
 		case writers[at] == facts.Direct && edit.Roles[i]&Added == 0 && sqlcontract.SameCell(result[at], edit.New[i]):
-			r.treatments[i] = asLogged
+			r.treatments[i] = asLogged // the logged writes end with the merged value
 		default:
 			r.treatments[i] = asMerged
 		}
@@ -96,7 +103,8 @@ func matchColumns(t, logged *sqlcontract.Table) []int {
 	return slicesx.Map(t.StoredNames(t.Values), func(name string) int { return slices.Index(names, name) })
 }
 
-// valuesOf returns the assignments of a direct write.
+// valuesOf returns the assignments of a direct write: all cells for an insertion, the changed asLogged cells for an update, and none for a
+// deletion.
 func (r *tracedRow) valuesOf(w sqlcontract.RowWrite) (values []Assignment, err error) {
 	old, new, err := facts.Decode(r.logged, w)
 	if new == nil {
@@ -128,6 +136,7 @@ func (r *tracedRow) arranged(cells []any) []any {
 	return arranged
 }
 
+// mergedValues returns the assignments of the asMerged cells.
 func (r *tracedRow) mergedValues() (values []Assignment) {
 	for i, treatment := range r.treatments {
 		if treatment == asMerged {
