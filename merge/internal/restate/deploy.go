@@ -17,46 +17,49 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// An import that adds or widens a column also generates the table's actions again. So two such imports conflict in SQL that nobody wrote.
-// So do two ALTER TABLE statements on an imported table. This file makes the same change on the target's version, and generates the actions
-// for the result.
+// Main imports a file that adds the column color to a table, and the branch imports one that adds size. Each import deploys a new version of the
+// contract, and generates the table's load and remove actions again. So the two deploys conflict in SQL that nobody wrote, as do two ALTER TABLE
+// statements on an imported table. This file makes the branch's change of columns on the target's version, generates the actions for the result,
+// and deploys that.
+//
+// In this file, a variable named source has the SQL text of a contract.
 
 // restateDeploy restates an excluded deploy that has changed an imported table. Any other deploy stays excluded.
-func (r *Restater) restateDeploy(e *incoming.Step, o model.Outcome) error {
-	source, ok, err := r.sourceAgain(e)
+func (r *Restater) restateDeploy(step *incoming.Step, o model.Outcome) error {
+	source, ok, err := r.mergedContractSource(step)
 	if err != nil {
 		return err
 	}
 	if !ok {
-		return r.keep(e, o)
+		return r.addAndJudge(step, o)
 	}
-	ours, _, _, err := r.s.Contract(e.Contract())
+	ours, _, _, err := r.session.Contract(step.Contract())
 	if err != nil {
 		return err
 	}
 	if source == ours.Source {
-		r.addRestated(e, verdict.RestatedText, nil, nil)
+		r.addRestated(step, verdict.RestatedText, nil, nil)
 		return nil
 	}
 
-	q, err := r.request(e, sqlcontract.KindDeploy, "", map[string]any{"source": source})
+	request, err := r.request(step, sqlcontract.KindDeploy, "", map[string]any{"source": source})
 	if err != nil {
 		return err
 	}
-	made, failure, err := r.runAll([]sqlcontract.Request{q})
+	made, failure, err := r.runAll([]sqlcontract.Request{request})
 	if err != nil {
 		return err
 	}
 	if failure.Code != "" {
-		return r.keep(e, o)
+		return r.addAndJudge(step, o)
 	}
-	r.addRestated(e, verdict.RestatedText, []sqlcontract.Request{q}, made)
-	return r.Judge.Deploy(r.s, e, made)
+	r.addRestated(step, verdict.RestatedText, []sqlcontract.Request{request}, made)
+	return r.Judge.Deploy(r.session, step, made)
 }
 
-// sourceAgain returns the target's contract with the changes that a deploy has made to imported tables. ok is false if these conflict.
-func (r *Restater) sourceAgain(e *incoming.Step) (source string, ok bool, err error) {
-	v, err := r.Source.VersionsOfDeploy(r.s, e)
+// mergedContractSource returns the target's contract with the changes that a deploy has made to imported tables. ok is false if these conflict.
+func (r *Restater) mergedContractSource(step *incoming.Step) (source string, ok bool, err error) {
+	v, err := r.Source.VersionsOfDeploy(r.session, step)
 	if err != nil || v == nil || v.HeaderClash(v.Ours.Contract()) != "" {
 		return "", false, err
 	}
@@ -64,25 +67,25 @@ func (r *Restater) sourceAgain(e *incoming.Step) (source string, ok bool, err er
 	if hasHad, err := r.hasHadVersion(v); err != nil || hasHad {
 		return present.Source, hasHad, err
 	}
-	if e.Unit.Imports() && statement.SameSchema(wanted.Source, present.Source) { // both sides have imported a file with these columns
+	if step.Unit.Imports() && statement.SameSchema(wanted.Source, present.Source) { // both sides have imported a file with these columns
 		return present.Source, true, nil
 	}
 	if !v.MayRepeat() {
 		return "", false, nil
 	}
 
-	// Only an import's deploy is the same if it is made again on the version that it has replaced.
+	// If repeating the changes of columns on the replaced version gives the deployed one, the deploy has done nothing else, as with an import.
 	replaced := v.Before.Contract()
-	block, err := r.Past.History.Read(e.Block)
+	block, err := r.Past.History.Read(step.Block)
 	if err != nil {
 		return "", false, err
 	}
-	again, ok, err := r.withColumns(block.Parents[0], v.Before, replaced, wanted)
+	again, ok, err := r.alteredSource(block.Parents[0], v.Before, replaced, wanted)
 	if err != nil {
 		return "", false, err
 	}
 	if ok && statement.SameSchema(again, wanted.Source) {
-		return r.withColumns(r.Past.Target, v.Ours, replaced, wanted)
+		return r.alteredSource(r.Past.Target, v.Ours, replaced, wanted)
 	}
 	return r.Past.Engine.MergeImported(v.Before, v.Ours, v.After)
 }
@@ -94,7 +97,7 @@ func (r *Restater) hasHadVersion(v *incoming.DeployVersions) (bool, error) {
 		return false, nil
 	}
 	for _, theirs := range []sqlcontract.ContractVersion{v.Before, v.After} {
-		ours, err := r.s.Deployed(theirs.Name, int(theirs.Number))
+		ours, err := r.session.Deployed(theirs.Name, int(theirs.Number))
 		if err != nil || ours.Code != theirs.Code {
 			return false, err
 		}
@@ -102,9 +105,9 @@ func (r *Restater) hasHadVersion(v *incoming.DeployVersions) (bool, error) {
 	return true, nil
 }
 
-// withColumns returns the source of a version with the changes of columns between two other versions, and with actions for them.
+// alteredSource returns the source of a version with the changes of columns between two other versions, and with actions for them.
 // The rows of a block must fit the new types.
-func (r *Restater) withColumns(
+func (r *Restater) alteredSource(
 	block objectstore.Hash, v sqlcontract.ContractVersion, before, after *sqlcontract.Contract,
 ) (source string, ok bool, err error) {
 	statements, tables, ok := columnChanges(v.Contract(), before, after)
@@ -128,16 +131,25 @@ func (r *Restater) withColumns(
 		return "", false, err
 	}
 	source = withCommentsOfNewColumns(altered, v.Contract(), after)
+	source, ok = regenerateActions(source, altered, before, after, tables)
+	return source, ok, nil
+}
+
+// regenerateActions returns source, the text of altered, with new load and remove actions. It generates them for the tables whose stored
+// names it gets, and for those whose actions differ between before and after. ok is false if somebody has edited such an action, or its
+// table is gone.
+func regenerateActions(source string, altered, before, after *sqlcontract.Contract, tables []string) (regenerated string, ok bool) {
 	was, wanted := importactions.In(before.Source), importactions.In(after.Source)
 	for _, t := range after.Tables {
 		table := altered.TableStoredAs(t.StoredAs())
 		generated := importactions.Table{Name: t.Name, Suffix: wanted.Suffix(t.Name)}
 		load, remove := generated.ActionName("load"), generated.ActionName("remove")
-		if was[load].Text == wanted[load].Text && was[remove].Text == wanted[remove].Text && !slices.Contains(tables, t.StoredAs()) {
+		hasSameActions := was[load].Text == wanted[load].Text && was[remove].Text == wanted[remove].Text
+		if hasSameActions && !slices.Contains(tables, t.StoredAs()) {
 			continue
 		}
 		if table == nil {
-			return "", false, nil
+			return "", false
 		}
 
 		generated.Name, generated.Columns = table.Name, actionColumns(table)
@@ -149,13 +161,24 @@ func (r *Restater) withColumns(
 		}
 		var edited bool
 		if source, edited = importactions.In(source).Refresh(source, generated); edited {
-			return "", false, nil
+			return "", false
 		}
 	}
 	if importactions.IsShared(source) { // for the new actions
 		source = importactions.Share(source)
 	}
-	return source, true, nil
+	return source, true
+}
+
+func actionColumns(t *sqlcontract.Table) (columns []importactions.Column) {
+	for i, c := range t.Columns {
+		if !c.Generated {
+			columns = append(columns, importactions.Column{
+				Name: c.Name, Type: c.Type, NotNull: c.NotNull, InKey: slices.Contains(t.Key, i), Default: c.Default,
+			})
+		}
+	}
+	return columns
 }
 
 // columnChanges returns the statements that give a contract the columns that were added or retyped between two other versions, and the
@@ -179,18 +202,18 @@ func columnChanges(c, before, after *sqlcontract.Contract) (statements, tables [
 			alter := "ALTER TABLE " + aergosql.Name(c.Name) + "." + aergosql.Name(table.Name)
 			has, at := tablerow.FindStored(c, name)
 			switch {
-			case has == nil && oldTable == nil:
+			case has == nil && oldTable == nil: // a new column
 				statements = append(statements, alter+" ADD COLUMN "+aergosql.Name(column.Name)+" "+column.Type)
-			case has != nil && has.Columns[at].Type == column.Type:
-			case has != nil && oldTable != nil && has.Columns[at].Type == oldTable.Columns[oldAt].Type:
-				statements = append(statements, alter+retyping(has.Columns[at], column.Type, incoming.NewMigration(before, after)))
-			case has != nil && oldTable != nil:
+			case has != nil && has.Columns[at].Type == column.Type: // both sides have made this change
+			case has != nil && oldTable != nil && has.Columns[at].Type == oldTable.Columns[oldAt].Type: // only after has retyped it
+				statements = append(statements, alter+retypeClause(has.Columns[at], column.Type, incoming.NewMigration(before, after)))
+			case has != nil && oldTable != nil: // both sides have retyped it
 				wide, ok := widestDecimal(oldTable.Columns[oldAt].Type, has.Columns[at].Type, column.Type)
 				if !ok {
 					return nil, nil, false
 				}
 				if wide != has.Columns[at].Type {
-					statements = append(statements, alter+retyping(has.Columns[at], wide, incoming.NewMigration(before, after)))
+					statements = append(statements, alter+retypeClause(has.Columns[at], wide, incoming.NewMigration(before, after)))
 				}
 			default:
 				return nil, nil, false
@@ -215,23 +238,12 @@ func widestDecimal(base, ours, theirs string) (declared string, ok bool) {
 	return wide.String(), wide.Size <= sqlvalue.MaxPrecision
 }
 
-// retyping returns the clause that gives a column another type, and that treats empty texts as the original migration does.
-func retyping(column sqlcontract.Column, declared string, original *sqltype.Usage) string {
+// retypeClause returns the clause that gives a column another type, and that treats empty texts as the original migration does.
+func retypeClause(column sqlcontract.Column, declared string, original *sqltype.Usage) string {
 	name := aergosql.Name(column.Name)
 	clause := " ALTER COLUMN " + name + " TYPE " + declared
 	if column.Type == "TEXT" && original.Mentions("nullif") {
 		clause += " USING nullif(" + name + ", '')"
 	}
 	return clause
-}
-
-func actionColumns(t *sqlcontract.Table) (columns []importactions.Column) {
-	for i, c := range t.Columns {
-		if !c.Generated {
-			columns = append(columns, importactions.Column{
-				Name: c.Name, Type: c.Type, NotNull: c.NotNull, InKey: slices.Contains(t.Key, i), Default: c.Default,
-			})
-		}
-	}
-	return columns
 }

@@ -1,8 +1,6 @@
 package restate
 
 import (
-	"slices"
-
 	"github.com/aergo-git/aergo-git/merge/internal/effects"
 	"github.com/aergo-git/aergo-git/merge/internal/finding"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
@@ -12,215 +10,193 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// This file decides about a step whose replay does not do what it has done on the source: it is stopped, is excluded, or makes other changes.
+// This file decides about a step whose replay does not do what it did on the source. There is one function for each way in which that can happen.
+// Say that the branch runs UPDATE goods SET price = 6 WHERE id = 7:
+//
+//   - If main has deleted row 7 and given its number to a new row, the guard stops the step: bringStopped.
+//   - If main has set another price, the step succeeds with another change, which a careful merge examines: bringChanged.
+//   - If main has renamed the column, the step fails: bringExcluded.
 
 // bringStopped decides about a step that the guard has stopped, because a key means another row here.
-func (r *Restater) bringStopped(e *incoming.Step, cause string) error {
-	there, err := e.Changes()
+func (r *Restater) bringStopped(step *incoming.Step, cause string) error {
+	there, err := step.Changes()
 	if err != nil {
 		return err
 	}
-	wasSettled, err := r.Comparer.ChangesSettledRow(e)
+	wasSettled, err := r.Comparer.ChangesSettledRow(step)
 	if err != nil {
 		return err
 	}
 	switch {
-	case r.accepts[e.Unit]:
-		return r.runUnguarded(e)
-	case e.EditsRows() && (wasSettled || r.Comparer.Redirects(e, there)):
-		return r.restateFromSource(e, nil)
+	case r.accepts[step.Unit]:
+		return r.bringUnguarded(step)
+	case step.EditsRows() && (wasSettled || r.Comparer.Redirects(step, there)):
+		return r.restateFromSource(step, nil)
 	}
-	r.Judge.Add(e, finding.Finding{Kind: model.Misplaced, Text: "would have another meaning: " + cause})
-	return r.Judge.Miss(r.s, e, r.exclude(e))
+	r.Judge.Add(step, finding.Finding{Kind: model.Misplaced, Text: "would have another meaning: " + cause})
+	return r.excludeAsMissing(step)
 }
 
-// bringChanged decides about a step that succeeds with other changes than on the source.
-func (r *Restater) bringChanged(e *incoming.Step, held []sqlcontract.RowChange) error {
-	there, err := e.Changes()
+// bringChanged decides about a step that has succeeded, but whose changes here were undone for a closer look.
+func (r *Restater) bringChanged(step *incoming.Step, here []sqlcontract.RowChange) error {
+	there, err := step.Changes()
 	if err != nil {
 		return err
 	}
-	if r.unconvertedDefault[e] {
-		r.Decided.Converts[e] = true
-		return r.restateFromSource(e, nil)
+
+	// In these cases the replay shows nothing that the changes on the source do not.
+	if r.unconvertedDefault[step] {
+		r.Decided.Converts[step] = true
+		return r.restateFromSource(step, nil)
 	}
-	mayReachOtherRows := e.Class == incoming.AdHoc || e.Removes() // the removal of an import can cascade
-	if r.Comparer.Redirects(e, there) || r.concerns(there) && (!mayReachOtherRows || tablerow.SameChanges(there, held)) {
-		return r.restateFromSource(e, nil)
+	if r.Comparer.Redirects(step, there) { // it means a row for which one choice decides about all later steps
+		return r.restateFromSource(step, nil)
 	}
-	x, err := r.Comparer.Compare(r.s, e, held)
+	mayReachOtherRows := step.Class == incoming.AdHoc || step.Removes() // the removal of an import can cascade
+	if r.concerns(there) && (!mayReachOtherRows || tablerow.SameChanges(there, here)) {
+		return r.restateFromSource(step, nil)
+	}
+
+	effect, err := r.Comparer.Compare(r.session, step, here)
 	if err != nil {
 		return err
 	}
-	r.markCopied(x)
-	hitsOtherRows := x.OtherRows && x.Overwrites && !e.Sweeps()
-	if needed := r.Judge.Missed.InserterOf(there); needed != nil && hitsOtherRows && !r.accepts[e.Unit] {
-		r.Judge.AddDependent(e, needed, "would change other rows in the place of its own")
-		return r.Judge.Miss(r.s, e, r.exclude(e))
+	r.markCopied(effect)
+	return r.bringCompared(step, effect, there)
+}
+
+// bringCompared goes on from bringChanged, with the effect of the replay.
+func (r *Restater) bringCompared(step *incoming.Step, effect *effects.Effect, there []sqlcontract.RowChange) error {
+	hitsOtherRows := effect.OtherRows && effect.Overwrites && !step.Sweeps()
+	missingInserter := r.Judge.Missed.InserterOf(there)
+	if missingInserter != nil && hitsOtherRows && !r.accepts[step.Unit] {
+		r.Judge.AddDependent(step, missingInserter, "would change other rows in the place of its own")
+		return r.excludeAsMissing(step)
 	}
-	followsMoves, err := r.followsMoves(e, x)
+
+	followsMoves, err := r.followsMoves(step, effect)
 	if err != nil {
 		return err
 	}
-	if x.Stranger == nil && (x.OtherParent || r.takesSkippedRow(e, x, there) || followsMoves) {
-		return r.restateFromSource(e, nil)
+	mistakesRow := effect.Stranger != nil // the replay takes a new row for a deleted one with the same key
+	if !mistakesRow && (effect.OtherParent || r.takesSkippedRow(step, effect, there) || followsMoves) {
+		return r.restateFromSource(step, nil)
 	}
-	if x.Stranger != nil || x.IsTangled || len(x.Troubled) == 0 && !r.concerns(there) {
-		return r.runUnguarded(e)
+
+	// If the rows cannot be merged, or need not be, the step runs as it is, and the judge reports what is wrong with that.
+	isHarmless := len(effect.Troubled) == 0 && !r.concerns(there)
+	if mistakesRow || effect.IsTangled || isHarmless {
+		return r.bringUnguarded(step)
 	}
-	r.deferOtherRows(e, x, there)
-	skipsRow := x.SkipsUnfit && !e.Sweeps()
-	dropsRow := x.Unfit != "" && e.Class != incoming.AdHoc // its merged change lacks the row
+
+	r.deferOtherRows(step, effect, there)
+	skipsRow := effect.SkipsUnfit && !step.Sweeps()
+	dropsRow := effect.Unfit != "" && step.Class != incoming.AdHoc // its merged change lacks the row
 	if skipsRow || dropsRow {
-		r.Judge.AddSkipped(e, x)
+		r.Judge.AddSkipped(step, effect)
 	}
-	return r.restateRows(e, x, verdict.RestatedText)
+	return r.restateRows(step, effect, verdict.RestatedText)
 }
 
-// bringExcluded decides about a step that has failed.
-func (r *Restater) bringExcluded(e *incoming.Step, o model.Outcome) error {
-	if r.Source.IsRevert(e.Header) {
-		return r.bringExcludedRevert(e, o)
+// bringExcluded decides about a step that has failed. A call, a commit and a step that was refused for lack of a right stay excluded.
+func (r *Restater) bringExcluded(step *incoming.Step, o model.Outcome) error {
+	switch {
+	case r.Source.IsRevert(step.Header):
+		return r.bringExcludedRevert(step, o)
+	case step.Class == incoming.Action, step.Class == incoming.Tracked, verdict.IsRefusal(o.Receipt.Code):
+		return r.addAndJudge(step, o)
+	case step.Class == incoming.Deployment:
+		return r.restateDeploy(step, o)
 	}
-	if e.Class == incoming.Action || e.Class == incoming.Tracked || verdict.IsRefusal(o.Receipt.Code) {
-		return r.keep(e, o)
-	}
-	if e.Class == incoming.Deployment {
-		return r.restateDeploy(e, o)
-	}
-	allowed, err := r.mayRestate(e, o.Receipt)
+
+	allowed, err := r.mayRestate(step, o.Receipt)
 	if err != nil {
 		return err
 	}
-	isIdle, err := e.HasChangedNothing()
+	isIdle, err := step.HasChangedNothing()
 	if err != nil {
 		return err
 	}
 
-	if r.Terms.IsWaiting && !verdict.IsStale(o.Receipt.Code) && (allowed || isIdle) {
-		arrived, err := r.Judge.HasArrived(r.s, e)
+	mayHaveArrived := r.Terms.IsWaiting && !verdict.IsStale(o.Receipt.Code) && (allowed || isIdle)
+	if mayHaveArrived {
+		arrived, err := r.Judge.HasArrived(r.session, step)
 		if err != nil {
 			return err
 		}
 		if arrived {
-			return r.bringArrived(e, o)
+			return r.bringArrived(step, o)
 		}
-	}
-	if !allowed && r.Decided.Converts[e] {
-		r.Judge.Add(e, finding.Finding{Kind: model.Omitted, Cause: finding.Refusal, Text: "could be converted, but its author lacks the role to write " + e.Contract()})
-	}
-	if !allowed {
-		return r.keep(e, o)
 	}
 
-	isRedirected, err := r.usesRedirected(e)
+	if allowed {
+		return r.restateExcluded(step, o, isIdle)
+	}
+	if r.Decided.Converts[step] {
+		text := "could be converted, but its author lacks the role to write " + step.Contract()
+		r.Judge.Add(step, finding.Finding{Kind: model.Omitted, Cause: finding.Refusal, Text: text})
+	}
+	return r.addAndJudge(step, o)
+}
+
+// restateExcluded tries to bring a failed edit that may be restated: first by its SQL, then by the rows that it changed on the source.
+// isIdle tells that it changed none.
+func (r *Restater) restateExcluded(step *incoming.Step, o model.Outcome, isIdle bool) error {
+	isRedirected, err := r.usesRedirected(step)
 	if err != nil {
 		return err
 	}
-	if e.Class == incoming.AdHoc && !isRedirected {
-		if done, err := r.signAgain(e, o.Receipt); done || err != nil {
+	if step.Class == incoming.AdHoc && !isRedirected {
+		if done, err := r.signAgain(step, o.Receipt); done || err != nil {
 			return err
 		}
-		if done, err := r.signForOtherKey(e, o.Receipt); done || err != nil {
+		if done, err := r.signForOtherKey(step, o.Receipt); done || err != nil {
 			return err
 		}
 	}
-	if r.s.IsUndecided(e.ID) {
-		return r.excludeUndecided(e, o)
+	if r.session.IsUndecided(step.ID) {
+		return r.excludeUndecided(step, o)
 	}
-	wasSettled, err := r.Comparer.ChangesSettledRow(e)
+
+	mustArrive, err := r.mustNotBeLost(step, o)
 	if err != nil {
 		return err
 	}
-	needsKeptParent, err := r.Comparer.RefersToSettledRow(r.s, e)
+	needsItsSQL := step.Class == incoming.AdHoc && (step.SQL().Calls || step.Unit.Migrates() && !r.accepts[step.Unit])
+	hasNothingToRestate := step.Class == incoming.AdHoc && isIdle && !r.Terms.IsWaiting
+	if !mustArrive || needsItsSQL || hasNothingToRestate {
+		return r.addAndJudge(step, o)
+	}
+	return r.restateFromSource(step, &o)
+}
+
+// mustNotBeLost tells whether the merge has to look after a failed edit. Otherwise a plain merge excludes it and lists it.
+func (r *Restater) mustNotBeLost(step *incoming.Step, o model.Outcome) (bool, error) {
+	wasSettled, err := r.Comparer.ChangesSettledRow(step)
 	if err != nil {
-		return err
+		return false, err
 	}
-	accepted := r.accepts[e.Unit]
-	isMinded := r.Terms.Careful || accepted || wasSettled || needsKeptParent || e.IsGenerated() || o.Conflicting() || len(e.Unit.Steps) > 1
-	needsItsSQL := e.Class == incoming.AdHoc && (e.SQL().Calls || e.Unit.Migrates() && !accepted)
-	hasNothingToRestate := e.Class == incoming.AdHoc && isIdle && !r.Terms.IsWaiting
-	if !isMinded || needsItsSQL || hasNothingToRestate {
-		return r.keep(e, o)
+	needsKeptParent, err := r.Comparer.RefersToSettledRow(r.session, step)
+	if err != nil {
+		return false, err
 	}
-	return r.restateFromSource(e, &o)
+
+	isWanted := r.Terms.Careful || r.accepts[step.Unit]
+	followsChoice := wasSettled || needsKeptParent
+	hasOtherParts := len(step.Unit.Steps) > 1
+	return isWanted || followsChoice || step.IsGenerated() || o.Conflicting() || hasOtherParts, nil
 }
 
 // bringArrived decides about a waiting step that fails although the target has all that it would bring. An import is done then. The author
 // of a statement must choose, because two equal rows may be two sales of one seat. That does not hold if it has changed nothing.
-func (r *Restater) bringArrived(e *incoming.Step, o model.Outcome) error {
-	isIdle, err := e.HasChangedNothing()
+func (r *Restater) bringArrived(step *incoming.Step, o model.Outcome) error {
+	isIdle, err := step.HasChangedNothing()
 	if err != nil {
 		return err
 	}
-	if e.Class == incoming.AdHoc && !isIdle && !r.accepts[e.Unit] {
-		return r.keep(e, o)
+	if step.Class == incoming.AdHoc && !isIdle && !r.accepts[step.Unit] {
+		return r.addAndJudge(step, o)
 	}
-	r.addNeedless(e)
+	r.addNeedless(step)
 	return nil
-}
-
-// restateFromSource restates a step by the changes that it made on the source. failed is its outcome if it has failed here.
-func (r *Restater) restateFromSource(e *incoming.Step, failed *model.Outcome) error {
-	x, err := r.Comparer.MergeRows(r.s, e, nil)
-	if err != nil {
-		return err
-	}
-	r.markCopied(x)
-	if failed != nil {
-		x.Failure = failed.Receipt
-	}
-	if x.Unfit != "" {
-		r.Judge.Add(e, finding.Finding{Kind: model.Omitted, Text: "cannot arrive: " + x.Unfit})
-		return r.Judge.Miss(r.s, e, r.exclude(e))
-	}
-	if err := r.runAdditions(e, x); err != nil {
-		return err
-	}
-	if len(x.LostColumns) > 0 {
-		r.Judge.Add(e, finding.Finding{Kind: model.Dropped, Text: "sets " + x.LostColumns[0] + ", a column that " + r.Terms.Target + " does not have"})
-	}
-
-	// Whoever resolves a collision, or merges the target into the source, sees that the rows have changed. Otherwise a stale read needs a choice of its own.
-	wasSettled, err := r.Comparer.ChangesSettledRow(e)
-	if err != nil {
-		return err
-	}
-	isSeen := r.collisionsShowRead(e, x) || wasSettled || !r.Terms.Contained.IsZero()
-	mayReachMore, err := r.mayReachUnseenRows(e)
-	if err != nil {
-		return err
-	}
-	if !mayReachMore && r.Terms.Contained.IsZero() {
-		if mayReachMore, err = r.queriesEditedTable(e); err != nil {
-			return err
-		}
-	}
-	isSeen = isSeen && !mayReachMore
-	hasUncheckedRead := r.Decided.Converts[e] && x.ReadsChanged || mayReachMore // its SQL has not run here
-	if failed != nil && e.Class == incoming.AdHoc && !isSeen && (hasUncheckedRead || r.mayBeStale(e, failed.Receipt)) {
-		text := "has read rows that are different on "
-		if !verdict.IsStale(failed.Receipt.Code) {
-			text = "has read rows that may be different on "
-		}
-		r.Judge.Add(e, finding.Finding{Kind: model.Stale, Text: text + r.Terms.Target, Receipt: failed.Receipt})
-	}
-	return r.restateRows(e, x, verdict.RestatedText)
-}
-
-// collisionsShowRead tells whether the choices about a step's collisions also decide about all that it may have concluded from its reads.
-func (r *Restater) collisionsShowRead(e *incoming.Step, x *effects.Effect) bool {
-	collides := func(row tablerow.Row) bool { return len(row.Conflicts) > 0 }
-	arrivesUnasked := func(row tablerow.Row) bool { return !collides(row) || !tablerow.Same(row.Merged, row.Ours) }
-	reads := e.Class == incoming.AdHoc && (e.SQL().Queries || x.ReadsChanged)
-	if reads && slices.ContainsFunc(x.Rows, arrivesUnasked) {
-		return false
-	}
-	return slices.ContainsFunc(x.Rows, collides)
-}
-
-// mayBeStale tells whether an excluded transaction has read other rows than the target has, or could not check that.
-func (r *Restater) mayBeStale(e *incoming.Step, receipt sqlcontract.Receipt) bool {
-	unchecked := len(e.Header.Preconditions) > 0 && e.SQL().Queries
-	return verdict.IsStale(receipt.Code) || unchecked
 }

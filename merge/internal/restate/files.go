@@ -1,12 +1,10 @@
 package restate
 
 import (
-	"errors"
 	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/plainmerge"
 	"github.com/aergo-git/aergo-git/merge/internal/filemerge"
@@ -18,114 +16,19 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// This file restates the commits of a plain database: it excludes them, and signs the steps that lead to the version which plainmerge gives.
-// A merge gets one such step for the commits of each author, and a cherry-pick one for each commit. So does a push whose commits cannot
-// all arrive.
-
-// chooseFiles decides which files are restated. The commits of any other one find the rows that their authors had, and run as they are.
-func (r *Restater) chooseFiles() error {
-	for _, f := range r.Files.InOrder() {
-		isOwn, err := r.continuesTarget(f)
-		if err != nil && !errors.Is(err, wire.ErrErased) {
-			return err
-		}
-		if isOwn || err != nil {
-			delete(r.Files.Files, f.Name)
-			continue
-		}
-		if f.IsPicked, err = r.needsSingleCommits(f); err != nil {
-			return err
-		}
-		if f.IsPicked {
-			continue
-		}
-
-		if err := r.joinCommits(f); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// joinCommits makes one unit of the commits of a file, because a later commit may need any earlier one. A commit that the target has
-// reverted does not arrive in any case, and keeps a conflict of its own.
-func (r *Restater) joinCommits(f *filemerge.File) error {
-	var joined []*incoming.Step
-	for _, e := range f.Steps {
-		revert, err := r.RevertOnTarget(e)
-		if err != nil {
-			return err
-		}
-		if revert.IsZero() {
-			joined = append(joined, e)
-		}
-	}
-	r.Source.Join(joined)
-	f.Steps = joined
-	if len(f.Steps) == 0 {
-		delete(r.Files.Files, f.Name)
-	}
-	return nil
-}
-
-// needsSingleCommits tells whether the commits of a file are merged one by one. If waiting commits would break the file together, that shows
-// which of them is the cause, and the others can arrive without it. A choice about a commit comes from such a plan, and must keep its meaning.
-func (r *Restater) needsSingleCommits(f *filemerge.File) (bool, error) {
-	if r.Terms.Source.IsZero() || f.HasLeftOut {
-		return true, nil
-	}
-	if !r.Terms.IsWaiting || len(f.Steps) == 1 {
-		return false, nil
-	}
-	isAboutFile := func(c model.UnitChoice) bool { return slices.Contains(f.Steps, r.Source.Steps[c.Transaction]) }
-	if slices.ContainsFunc(r.in.Units, isAboutFile) {
-		return true, nil
-	}
-
-	merged, in, err := r.Files.Merge(f, r.Terms.Source, r.fileChoice)
-	if err != nil || len(merged.Obstacles) > 0 {
-		return true, err
-	}
-	problems, err := problemsOf(f, merged, in)
-	return len(problems) > 0, err
-}
-
-// continuesTarget tells whether the commits of a file lead from the target's version to the merged one, one after the other.
-func (r *Restater) continuesTarget(f *filemerge.File) (bool, error) {
-	if f.Ours.Source == "" {
-		return true, nil
-	}
-	present := f.Ours
-	for _, e := range f.Steps {
-		if isSkipped, err := r.Past.HasRun(e.ID); err != nil || isSkipped {
-			return false, err
-		}
-		in, err := r.Files.PickInput(f, e)
-		if err != nil {
-			return false, err
-		}
-		if follows, err := present.Equal(in.Base); err != nil || !follows {
-			return false, err
-		}
-		present = in.Theirs.Version
-	}
-	if r.Terms.Source.IsZero() {
-		return true, nil
-	}
-
-	merged, _, err := r.Files.Merge(f, r.Terms.Source, nil)
-	if err != nil || len(merged.Conflicts)+len(merged.Obstacles) > 0 {
-		return false, err
-	}
-	return present.Equal(merged.Version)
-}
+// Main and the branch have both committed changes to the plain database shop.db. A commit has only rows, and no SQL that could run again. So the
+// script excludes the branch's commits, package plainmerge merges the three versions of the file, and the signer signs the transactions that lead
+// from the target's version to the merged one.
+//
+// bringCommit runs for each commit. In a merge, the changes are signed whenever the author changes (bringCommitsUpTo), and after the last step
+// (finishFiles). If the commits are merged one by one, each is signed by itself (pickCommit).
 
 // restatedFileOf returns the restated file that a step changes, or nil. A revert may concern several contracts, so its rows tell.
-func (r *Restater) restatedFileOf(e *incoming.Step) (*filemerge.File, error) {
-	if len(r.Files.Files) == 0 || e.Class == incoming.Tracked || !e.Header.IsRevert() || r.Terms.Source.IsZero() {
-		return r.Files.Files[e.Contract()], nil
+func (r *Restater) restatedFileOf(step *incoming.Step) (*filemerge.File, error) {
+	if len(r.Files.Files) == 0 || step.Class == incoming.Tracked || !step.Header.IsRevert() || r.Terms.Source.IsZero() {
+		return r.Files.Files[step.Contract()], nil
 	}
-	changes, err := e.Changes()
+	changes, err := step.Changes()
 	if err != nil {
 		return nil, err
 	}
@@ -134,7 +37,8 @@ func (r *Restater) restatedFileOf(e *incoming.Step) (*filemerge.File, error) {
 		if f.IsPicked { // no merge of the whole file brings the revert, so it runs as in a cherry-pick
 			continue
 		}
-		if len(changes) > 0 && !slices.ContainsFunc(changes, func(c sqlcontract.RowChange) bool { return !f.HasRow(c) }) {
+		isElsewhere := func(c sqlcontract.RowChange) bool { return !f.HasRow(c) }
+		if len(changes) > 0 && !slices.ContainsFunc(changes, isElsewhere) {
 			return f, nil
 		}
 	}
@@ -142,113 +46,114 @@ func (r *Restater) restatedFileOf(e *incoming.Step) (*filemerge.File, error) {
 }
 
 // bringCommit excludes a commit of a restated file. Its change follows with it, or with a later commit.
-func (r *Restater) bringCommit(f *filemerge.File, e *incoming.Step) error {
-	if e.Class != incoming.Tracked && !f.IsPicked { // the merge of the whole file brings it
-		r.addRestated(e, verdict.RestatedText, nil, nil)
+func (r *Restater) bringCommit(f *filemerge.File, step *incoming.Step) error {
+	if step.Class != incoming.Tracked && !f.IsPicked { // the merge of the whole file brings it
+		r.addRestated(step, verdict.RestatedText, nil, nil)
 		return nil
 	}
-	if repeats, err := r.Past.HasChangeOf(e.Pick); err != nil || repeats {
-		r.addNeedless(e)
+	if repeats, err := r.Past.HasChangeOf(step.Pick); err != nil || repeats {
+		r.addNeedless(step)
 		return err
 	}
-	refusal, err := r.refusalOfCommit(e)
+	refusal, err := r.refusalOfCommit(step)
 	if err != nil {
 		return err
 	}
 	if refusal != "" {
-		r.Judge.Add(e, finding.Finding{Kind: model.Omitted, Text: "cannot arrive: " + refusal})
+		r.Judge.Add(step, finding.Finding{Kind: model.Omitted, Text: "cannot arrive: " + refusal})
 		f.IsRefused = true
-		r.exclude(e)
+		r.exclude(step)
 		return nil
 	}
 
-	changes, err := e.Changes()
+	changes, err := step.Changes()
 	if err != nil {
 		return err
 	}
-	r.addRestated(e, verdict.RestatedText, nil, nil)
+	r.addRestated(step, verdict.RestatedText, nil, nil)
 	r.Script.Outcomes[len(r.Script.Outcomes)-1].InPart = r.concerns(changes)
 	if f.IsPicked {
-		return r.pickCommit(f, e)
+		return r.pickCommit(f, step)
 	}
-	return r.bringCommitsUpTo(f, e)
+	return r.bringCommitsUpTo(f, step)
 }
 
 // refusalOfCommit says why the target does not take a commit from its author, or returns "". Restating must not get round that.
-func (r *Restater) refusalOfCommit(e *incoming.Step) (string, error) {
-	if e.Header.Stays {
+func (r *Restater) refusalOfCommit(step *incoming.Step) (string, error) {
+	if step.Header.Stays {
 		return "it was made on a scratch branch", nil
 	}
-	if author, _ := e.Origin(); author != e.Header.Account || r.adoptions[e.ID] != nil {
+	if author, _ := step.Origin(); author != step.Header.Account || r.adoptions[step.ID] != nil {
 		return "", nil
 	}
-	_, owner, _, err := r.s.Contract(e.Contract())
+	_, owner, _, err := r.session.Contract(step.Contract())
 	if err != nil {
 		return "", err
 	}
-	isProposal := e.Header.ProposedTo() == owner // the restated deploy needs the owner's signature or approval
-	if e.Header.Kind == sqlcontract.KindDeploy && owner != e.Header.Account && !isProposal {
-		return "only the owner of " + e.Contract() + " may change its schema", nil
+	isProposal := step.Header.ProposedTo() == owner // the restated deploy needs the owner's signature or approval
+	if step.Header.Kind == sqlcontract.KindDeploy && owner != step.Header.Account && !isProposal {
+		return "only the owner of " + step.Contract() + " may change its schema", nil
 	}
-	if mayWrite, err := r.authorMayWrite(e); err != nil || mayWrite {
+	if mayWrite, err := r.authorMayWrite(step); err != nil || mayWrite {
 		return "", err
 	}
-	return "its author may not write " + e.Contract() + " on " + r.Terms.Target, nil
+	return "its author may not write " + step.Contract() + " on " + r.Terms.Target, nil
 }
 
-func (r *Restater) pickCommit(f *filemerge.File, e *incoming.Step) error {
-	in, err := r.Files.PickInput(f, e)
+// pickCommit merges a single commit into a file.
+func (r *Restater) pickCommit(f *filemerge.File, step *incoming.Step) error {
+	in, err := r.Files.PickInput(f, step)
 	if err != nil {
 		return err
 	}
-	in.Choose = func(c plainmerge.Conflict) plainmerge.Choice { return r.pickChoice(f, e, c) }
+	in.Choose = func(c plainmerge.Conflict) plainmerge.Choice { return r.pickChoice(f, step, c) }
 	merged, err := plainmerge.Merge(in)
 	if err != nil {
 		return err
 	}
 	f.Learned.Add(merged.Learned)
-	return r.concludeFile(f, e, merged, in)
+	return r.concludeFile(f, step, merged, in)
 }
 
 // pickChoice is fileChoice for one step of a cherry-pick. A choice names only a key. If a later step has a conflict about another row there,
 // nobody has seen that row, so it stays in any case.
-func (r *Restater) pickChoice(f *filemerge.File, e *incoming.Step, c plainmerge.Conflict) plainmerge.Choice {
+func (r *Restater) pickChoice(f *filemerge.File, step *incoming.Step, c plainmerge.Conflict) plainmerge.Choice {
 	if c.Column != plainmerge.WholeRow {
 		return r.fileChoice(c)
 	}
 	earlier, wasAsked := f.Asked[string(c.Key)]
-	isOtherRow := wasAsked && earlier.At != e && !c.Continues(earlier.Conflict)
+	isOtherRow := wasAsked && earlier.At != step && !c.Continues(earlier.Conflict)
 	if lossless := c.Lossless(); isOtherRow && lossless.Take != 0 {
 		return lossless
 	}
 
-	f.Asked[string(c.Key)] = filemerge.AskedRow{Conflict: c, At: e}
+	f.Asked[string(c.Key)] = filemerge.AskedRow{Conflict: c, At: step}
 	return r.fileChoice(c)
 }
 
 // bringCommitsUpTo brings the commits up to a step, if the next one has another author, so that each value keeps its author. It also does so if
 // later work was made on that version, which its own plan will need. If the version has a finding, its changes come with the next ones.
-func (r *Restater) bringCommitsUpTo(f *filemerge.File, e *incoming.Step) error {
-	i := slices.Index(f.Steps, e)
+func (r *Restater) bringCommitsUpTo(f *filemerge.File, step *incoming.Step) error {
+	i := slices.Index(f.Steps, step)
 	if f.IsRefused || i == len(f.Steps)-1 {
 		return nil
 	}
-	author, _ := e.Origin()
+	author, _ := step.Origin()
 	next, _ := f.Steps[i+1].Origin()
 	isNeeded, err := r.laterNeeds(f)
 	if err != nil {
 		return err
 	}
-	endsVersion := next != author || isNeeded[e.Header.Once()]
-	if !endsVersion || f.Steps[i+1].Block == e.Block {
+	endsVersion := next != author || isNeeded[step.Header.Once()]
+	if !endsVersion || f.Steps[i+1].Block == step.Block {
 		return nil
 	}
 
-	merged, _, err := r.Files.Merge(f, e.Block, r.fileChoice)
+	merged, _, err := r.Files.Merge(f, step.Block, r.fileChoice)
 	if err != nil || len(merged.Conflicts)+len(merged.Obstacles)+len(merged.Renumbered) > 0 {
 		return err
 	}
-	_, err = r.advanceFile(f, e, merged)
+	_, err = r.advanceFile(f, step, merged)
 	return err
 }
 
@@ -269,8 +174,7 @@ func (r *Restater) laterNeeds(f *filemerge.File) (map[sqlcontract.Once]bool, err
 func (r *Restater) finishFiles() error {
 	for _, f := range r.Files.InOrder() {
 		last := f.Steps[len(f.Steps)-1]
-		accepted, isChosen := r.accepts[last.Unit]
-		if f.IsPicked || f.IsRefused || isChosen && !accepted || len(r.Script.Steps) == 0 {
+		if f.IsPicked || f.IsRefused || r.isLeftOut(last.Unit) || len(r.Script.Steps) == 0 {
 			continue
 		}
 
@@ -285,11 +189,11 @@ func (r *Restater) finishFiles() error {
 	return nil
 }
 
-// concludeFile adds the findings about a merged version to the script, and the steps that lead to it. What makes every resolution useless
-// comes before the conflicts.
-func (r *Restater) concludeFile(f *filemerge.File, e *incoming.Step, merged plainmerge.Result, in plainmerge.Input) error {
+// concludeFile adds the findings about a merged version, and the requests that lead to it. A problem that no choice can solve is reported instead
+// of the conflicts.
+func (r *Restater) concludeFile(f *filemerge.File, step *incoming.Step, merged plainmerge.Result, in plainmerge.Input) error {
 	if len(merged.Obstacles) > 0 {
-		r.addUnacceptable(e, finding.Finding{Kind: model.Omitted, Text: "cannot be merged into " + f.Name + ": " + strings.Join(merged.Obstacles, "; ")})
+		r.addUnacceptable(step, finding.Finding{Kind: model.Omitted, Text: "cannot be merged into " + f.Name + ": " + strings.Join(merged.Obstacles, "; ")})
 		return nil
 	}
 	if f.AwaitsChoice { // a later commit may only lack the row of an open conflict
@@ -301,20 +205,20 @@ func (r *Restater) concludeFile(f *filemerge.File, e *incoming.Step, merged plai
 	if err != nil {
 		return err
 	}
-	if len(problems) > 0 && !r.accepts[e.Unit] {
-		r.Judge.Add(e, filemerge.Broken(f, problems))
+	if len(problems) > 0 && !r.accepts[step.Unit] {
+		r.Judge.Add(step, filemerge.Broken(f, problems))
 		return nil
 	}
 
-	if err := r.addFileConflicts(f, e, merged); err != nil {
+	if err := r.addFileConflicts(f, step, merged); err != nil {
 		return err
 	}
 	for _, table := range merged.Renumbered {
 		r.Script.Renumbered = append(r.Script.Renumbered, f.Name+"."+table)
 	}
-	failure, err := r.advanceFile(f, e, merged)
+	failure, err := r.advanceFile(f, step, merged)
 	if failure.Code != "" && len(merged.Conflicts) == 0 {
-		r.addUnacceptable(e, finding.Finding{Kind: model.Invalid, Text: "cannot be merged with the rows of " + r.Terms.Target, Receipt: failure})
+		r.addUnacceptable(step, finding.Finding{Kind: model.Invalid, Text: "cannot be merged with the rows of " + r.Terms.Target, Receipt: failure})
 	}
 	return err
 }
@@ -329,13 +233,7 @@ func problemsOf(f *filemerge.File, merged plainmerge.Result, in plainmerge.Input
 	return filemerge.FlawsOf(merged, in.Ours.Version, in.Theirs.Version)
 }
 
-// addUnacceptable adds a finding that stays even if somebody accepts the loss, because nothing would arrive.
-func (r *Restater) addUnacceptable(e *incoming.Step, f finding.Finding) {
-	delete(r.accepts, e.Unit)
-	r.Judge.Add(e, f)
-}
-
-func (r *Restater) addFileConflicts(f *filemerge.File, e *incoming.Step, merged plainmerge.Result) error {
+func (r *Restater) addFileConflicts(f *filemerge.File, step *incoming.Step, merged plainmerge.Result) error {
 	if len(merged.Conflicts) == 0 {
 		return nil
 	}
@@ -345,54 +243,57 @@ func (r *Restater) addFileConflicts(f *filemerge.File, e *incoming.Step, merged 
 	}
 	for _, c := range merged.Conflicts {
 		row, conflict := filemerge.ConflictOf(contract, c)
-		r.addCollision(e, row, conflict)
+		r.addCollision(step, row, conflict)
 	}
 	return nil
 }
 
-// fileChoice is plainmerge.Input.Choose.
+// fileChoice returns the choice for a conflict of a file in the form that package plainmerge takes. It is zero if there is none.
 func (r *Restater) fileChoice(c plainmerge.Conflict) plainmerge.Choice {
 	choice, isChosen := r.choiceFor(c.Key, c.ColumnName)
 	if !isChosen {
 		return plainmerge.Choice{}
 	}
 	r.Departs = true
-	takes := map[model.Side]plainmerge.Take{model.Ours: plainmerge.TakeOurs, model.Theirs: plainmerge.TakeTheirs, model.Value: plainmerge.TakeValue, model.Both: plainmerge.TakeBoth}
+	takes := map[model.Side]plainmerge.Take{
+		model.Ours: plainmerge.TakeOurs, model.Theirs: plainmerge.TakeTheirs,
+		model.Value: plainmerge.TakeValue, model.Both: plainmerge.TakeBoth,
+	}
 	return plainmerge.Choice{Take: takes[choice.Take.Unforced()], Value: choice.Value}
 }
 
 // advanceFile brings a file to a merged version. A row that gives its key to another one is deleted first, so that later merges do not take
 // the two for one row.
-func (r *Restater) advanceFile(f *filemerge.File, e *incoming.Step, merged plainmerge.Result) (failure sqlcontract.Receipt, err error) {
+func (r *Restater) advanceFile(f *filemerge.File, step *incoming.Step, merged plainmerge.Result) (failure sqlcontract.Receipt, err error) {
 	cleared, err := merged.WithoutReplaced(f.Present)
 	if err != nil {
 		return failure, err
 	}
 	// The engine refuses this step if rows still refer to the key. The next one then makes the whole change, and reports any other failure.
-	if _, err := r.signVersion(f, e, cleared); err != nil {
+	if _, err := r.signVersion(f, step, cleared); err != nil {
 		return failure, err
 	}
-	return r.signVersion(f, e, merged.Version)
+	return r.signVersion(f, step, merged.Version)
 }
 
-// signVersion makes the transactions that bring a file to a version, and adds them to the last step of the script. They restate the step e.
-func (r *Restater) signVersion(f *filemerge.File, e *incoming.Step, to plaindb.Version) (failure sqlcontract.Receipt, err error) {
-	steps, err := plaindb.StepsBetween(f.Present, to)
+// signVersion makes the requests that bring a file to a version, and adds them to the last step of the script. They name step as their original.
+func (r *Restater) signVersion(f *filemerge.File, step *incoming.Step, to plaindb.Version) (failure sqlcontract.Receipt, err error) {
+	commits, err := plaindb.StepsBetween(f.Present, to)
 	if err != nil {
 		return failure, err
 	}
 	last, outcome := len(r.Script.Steps)-1, r.outcomeFor(f)
-	for _, step := range steps {
-		q, err := r.commitRequest(e, step)
+	for _, commit := range commits {
+		request, err := r.commitRequest(step, commit)
 		if err != nil {
 			return failure, err
 		}
-		made, failure, err := r.runAll([]sqlcontract.Request{q})
+		made, failure, err := r.runAll([]sqlcontract.Request{request})
 		if err != nil || failure.Code != "" {
 			return failure, err
 		}
 
-		r.Script.Steps[last].Requests = append(r.Script.Steps[last].Requests, q)
+		r.Script.Steps[last].Requests = append(r.Script.Steps[last].Requests, request)
 		outcome.Changes = slices.Concat(outcome.Changes, made)
 		for _, c := range made {
 			if len(c.New) > 0 {
@@ -401,7 +302,7 @@ func (r *Restater) signVersion(f *filemerge.File, e *incoming.Step, to plaindb.V
 				delete(f.Written, string(c.Key))
 			}
 		}
-		next, err := f.Present.After(step, r.Past.Engine.CompilePlain)
+		next, err := f.Present.After(commit, r.Past.Engine.CompilePlain)
 		if err != nil {
 			return failure, err
 		}
@@ -422,11 +323,12 @@ func (r *Restater) outcomeFor(f *filemerge.File) *model.Outcome {
 	return &outcomes[len(outcomes)-1]
 }
 
-func (r *Restater) commitRequest(e *incoming.Step, step plaindb.Step) (sqlcontract.Request, error) {
-	args := map[string]any{sqlcontract.RowsArg: append([]byte{}, step.Rows...)}
-	if step.Source == "" {
-		return r.request(e, sqlcontract.KindCall, sqlcontract.RowChanges, args)
+// commitRequest returns one transaction of a file: row changes, or a deploy if it changes the schema.
+func (r *Restater) commitRequest(step *incoming.Step, commit plaindb.Step) (sqlcontract.Request, error) {
+	args := map[string]any{sqlcontract.RowsArg: append([]byte{}, commit.Rows...)}
+	if commit.Source == "" {
+		return r.request(step, sqlcontract.KindCall, sqlcontract.RowChanges, args)
 	}
-	args["source"], args[sqlcontract.BaseArg] = step.Source, step.Base
-	return r.request(e, sqlcontract.KindDeploy, "", args)
+	args["source"], args[sqlcontract.BaseArg] = commit.Source, commit.Base
+	return r.request(step, sqlcontract.KindDeploy, "", args)
 }

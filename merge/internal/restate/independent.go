@@ -14,14 +14,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Most choices end their own conflict and change no other one, so the remaining conflicts are known without a new plan. This file finds
-// such conflicts. In doubt, a conflict is not independent, which only costs time. Nothing that is signed relies on the answer.
-
-// A columnUse says what may depend on the values of a column while the steps are restated.
-type columnUse struct {
-	tablerow.Independence     // as far as the schema decides
-	lastReader            int // the index of the last step that may read it, or -1
-}
+// After each choice, the whole merge would have to be planned again, which is slow with many conflicts. But most choices, such as one between two
+// spellings of a note, end their own conflict and change no other one. This file marks such conflicts as independent, so that a choice only removes
+// them from the list. In doubt, a conflict is not marked, which only costs time. Nothing that is signed relies on the answer.
 
 // MarkIndependent marks the collisions of cells that no constraint, trigger or later step reads. It marks none if a step has another
 // problem, which a choice might end.
@@ -47,7 +42,7 @@ func (r *Restater) MarkIndependent(findings []finding.Finding) (err error) {
 			}
 			uses[name] = use
 		}
-		if !use.OfSides {
+		if !use.OfSides { // even a choice of ours or theirs may affect something else
 			continue
 		}
 
@@ -62,34 +57,19 @@ func (r *Restater) MarkIndependent(findings []finding.Finding) (err error) {
 	return nil
 }
 
-// onlySets tells whether the writers of a row treat one of its cells alike, whatever value that has.
-func (r *Restater) onlySets(writers []*incoming.Step, row tablerow.Row, column string) bool {
-	if slices.ContainsFunc(r.open[string(row.Key)], func(c *collision) bool { return c.column == "" || c.isOverruled || len(c.spares) > 0 }) {
-		return false
-	}
-	for _, e := range writers {
-		switch e.Class {
-		case incoming.Tracked:
-		case incoming.AdHoc:
-			text := e.SQL()
-			mayReplaceRow := len(writers) > 1 && (text.Inserts || text.Deletes)
-			if mayReplaceRow || text.Reads(column) || slices.ContainsFunc(row.Table.KeyNames(), text.MayAssign) {
-				return false
-			}
-		default: // it compares the row with the one that its author saw
-			return len(writers) == 1
-		}
-	}
-	return true
+// A columnUse says what may depend on the values of a column while the steps are restated.
+type columnUse struct {
+	tablerow.Independence     // as far as the schema decides
+	lastReader            int // the index of the last step that may read it, or -1
 }
 
 // useOf returns the use of a column in which a step has a collision.
-func (r *Restater) useOf(e *incoming.Step, row tablerow.Row, column string) (columnUse, error) {
-	contract, err := r.UnchangedWritableContract(r.s, row.Contract)
-	if contract == nil || e.Contract() != row.Contract {
+func (r *Restater) useOf(step *incoming.Step, row tablerow.Row, column string) (columnUse, error) {
+	contract, err := r.UnchangedWritableContract(r.session, row.Contract)
+	if contract == nil || step.Contract() != row.Contract {
 		return columnUse{}, err
 	}
-	probe, err := r.request(e, sqlcontract.KindCall, sqlcontract.RowChanges, map[string]any{sqlcontract.RowsArg: []byte{}})
+	probe, err := r.emptyRequest(step)
 	if isRefused := fault.Of(err) != nil && !fault.IsLocalFailure(err); isRefused {
 		return columnUse{}, nil
 	}
@@ -108,18 +88,6 @@ func (r *Restater) useOf(e *incoming.Step, row tablerow.Row, column string) (col
 		}
 	}
 	return use, nil
-}
-
-// mayReadColumn tells whether the effect of a step on other cells may depend on a column.
-func (r *Restater) mayReadColumn(e *incoming.Step, column string) bool {
-	if e.Class == incoming.Action || e.Header.Kind != sqlcontract.KindCall {
-		return true
-	}
-	if e.Class != incoming.AdHoc {
-		return false
-	}
-	text := e.SQL()
-	return text.HasSource || text.Queries || text.Calls || text.DerivesFrom(column) || text.SelectsBy(column)
 }
 
 // independenceInSchema returns what the declarations of a contract allow for a column. The values of both sides have passed its own CHECK.
@@ -145,4 +113,38 @@ func independenceInSchema(c *sqlcontract.Contract, table *sqlcontract.Table, col
 		}
 	}
 	return allowed
+}
+
+// mayReadColumn tells whether the effect of a step on other cells may depend on a column.
+func (r *Restater) mayReadColumn(step *incoming.Step, column string) bool {
+	if step.Class == incoming.Action || step.Header.Kind != sqlcontract.KindCall {
+		return true
+	}
+	if step.Class != incoming.AdHoc {
+		return false
+	}
+	text := step.SQL()
+	return text.HasSource || text.Queries || text.Calls || text.DerivesFrom(column) || text.SelectsBy(column)
+}
+
+// onlySets tells whether the writers of a row treat one of its cells alike, whatever value that has.
+func (r *Restater) onlySets(writers []*incoming.Step, row tablerow.Row, column string) bool {
+	involvesMore := func(c *collision) bool { return c.column == "" || c.isOverruled || len(c.spares) > 0 }
+	if slices.ContainsFunc(r.open[string(row.Key)], involvesMore) {
+		return false
+	}
+	for _, step := range writers {
+		switch step.Class {
+		case incoming.Tracked: // a commit has only values
+		case incoming.AdHoc:
+			text := step.SQL()
+			mayReplaceRow := len(writers) > 1 && (text.Inserts || text.Deletes)
+			if mayReplaceRow || text.Reads(column) || slices.ContainsFunc(row.Table.KeyNames(), text.MayAssign) {
+				return false
+			}
+		default: // it compares the row with the one that its author saw
+			return len(writers) == 1
+		}
+	}
+	return true
 }

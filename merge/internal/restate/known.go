@@ -11,27 +11,75 @@ import (
 	"github.com/aergo-git/aergo-git/merge/model"
 )
 
-// This file handles the steps that the target has already: it has a verdict on them, or has their change in another transaction.
+// This file handles the steps that must not run again, because a transaction counts once. A known step has a verdict on the target, as after a
+// cherry-pick. A repeated step has none, but the target has its change in another transaction, such as a restatement.
+//
+// Skipping them is not always enough. The branch sets a price to 5 and then to 6, and main has picked only the second edit. If the first one
+// arrives now, a careful merge writes the second again, or the price would end as 5.
+
+// bringKnown skips a step on which the target has a verdict. If earlier steps of this merge have undone its changes, it writes them again.
+func (r *Restater) bringKnown(step *incoming.Step) error {
+	r.Judge.NoteKnown(step)
+	if err := r.noteDeclined(step); err != nil {
+		return err
+	}
+	mayBeUndone := len(r.Script.Steps) > 0
+	if !mayBeUndone || !r.Terms.Careful && !step.IsGenerated() {
+		return nil
+	}
+	rows, err := r.Comparer.UndoneRows(r.session, step)
+	if err != nil {
+		return err
+	}
+	rows = slices.DeleteFunc(rows, func(row tablerow.Row) bool { return row.Merged != nil && r.choices[string(row.Key)] != nil })
+	if len(rows) == 0 {
+		return nil
+	}
+
+	repeated, err := r.restore(step.Contract(), &effects.Effect{Rows: rows}, lineage.SettledBy{Transaction: step.ID})
+	if err == nil && !repeated {
+		r.Judge.Add(step, finding.Finding{Kind: model.Omitted, Text: "was picked before earlier edits, and cannot be repeated after them", Rows: rows})
+	}
+	return err
+}
+
+// noteDeclined notes the rows that a step deletes and the cells that it changes, if the target has left that step out.
+func (r *Restater) noteDeclined(step *incoming.Step) error {
+	if !step.EditsRows() {
+		return nil
+	}
+	if has, err := r.Past.HasRun(step.ID); err != nil || has {
+		return err
+	}
+	return r.Pairs.EachChangeOnSource(r.session, step, func(c tablerow.Change) error {
+		key := string(c.Key)
+		if c.New == nil {
+			r.declinedDeletions[key] = true
+		}
+		r.declinedCells[key] = append(r.declinedCells[key], c.UpdatedCells()...)
+		return nil
+	})
+}
 
 // bringRepeated decides about a step whose change the target has already, in another transaction. Only the choices in it are new.
-func (r *Restater) bringRepeated(e *incoming.Step) error {
-	r.addNeedless(e)
-	if err := r.noteArrivedRows(e); err != nil {
+func (r *Restater) bringRepeated(step *incoming.Step) error {
+	r.addNeedless(step)
+	if err := r.noteArrivedRows(step); err != nil {
 		return err
 	}
-	if err := r.rejoinRows(e); err != nil {
+	if err := r.rejoinRows(step); err != nil {
 		return err
 	}
-	return r.repeatChoices(e)
+	return r.repeatChoices(step)
 }
 
 // noteArrivedRows tells the guard which new rows of a restatement the target has got from its original, or from another restatement of that.
-func (r *Restater) noteArrivedRows(e *incoming.Step) error {
-	original, restates := e.Header.Restates()
+func (r *Restater) noteArrivedRows(step *incoming.Step) error {
+	original, restates := step.Header.Restates()
 	if !restates {
 		return nil
 	}
-	changes, err := e.Changes()
+	changes, err := step.Changes()
 	if err != nil {
 		return err
 	}
@@ -55,46 +103,33 @@ func (r *Restater) noteArrivedRows(e *incoming.Step) error {
 	return nil
 }
 
-// bringKnown decides about a step on which the target has a verdict already. It repeats the changes of Comparer.UndoneRows.
-func (r *Restater) bringKnown(e *incoming.Step) error {
-	r.Judge.NoteKnown(e)
-	if err := r.noteDeclined(e); err != nil {
-		return err
-	}
-	mayBeUndone := len(r.Script.Steps) > 0
-	if !mayBeUndone || !r.Terms.Careful && !e.IsGenerated() {
+// rejoinRows ends the conflicts between two rows with one key, if a step records that the source has chosen the target's row. Later steps mean
+// that row.
+func (r *Restater) rejoinRows(step *incoming.Step) error {
+	original, restates := step.Header.Restates()
+	if !restates || len(r.Decided.Kept) == 0 {
 		return nil
 	}
-	rows, err := r.Comparer.UndoneRows(r.s, e)
+	changes, err := step.Changes()
 	if err != nil {
 		return err
 	}
-	rows = slices.DeleteFunc(rows, func(row tablerow.Row) bool { return row.Merged != nil && r.choices[string(row.Key)] != nil })
-	if len(rows) == 0 {
-		return nil
-	}
-
-	repeated, err := r.restore(e.Contract(), &effects.Effect{Rows: rows}, lineage.SettledBy{Transaction: e.ID})
-	if err == nil && !repeated {
-		r.Judge.Add(e, finding.Finding{Kind: model.Omitted, Text: "was picked before earlier edits, and cannot be repeated after them", Rows: rows})
-	}
-	return err
-}
-
-// noteDeclined notes the rows that a step deletes and the cells that it changes, if the target has left that step out.
-func (r *Restater) noteDeclined(e *incoming.Step) error {
-	if !e.EditsRows() {
-		return nil
-	}
-	if has, err := r.Past.HasRun(e.ID); err != nil || has {
-		return err
-	}
-	return r.Pairs.EachChangeOnSource(r.s, e, func(c tablerow.Change) error {
-		key := string(c.Key)
-		if c.New == nil {
-			r.undeleted[key] = true
+	for _, change := range changes {
+		key := string(change.Key)
+		if !r.Decided.Kept[key] || r.choices[key] != nil {
+			continue
 		}
-		r.declinedCells[key] = append(r.declinedCells[key], c.UpdatedCells()...)
-		return nil
-	})
+		own, err := r.Target.LastWrite(r.Past.Target, change.Key, lineage.Write.Inserts)
+		if err != nil {
+			return err
+		}
+		if own == nil || own.Id != original.Transaction {
+			continue
+		}
+
+		r.closeCollisions(change.Key)
+		delete(r.Decided.Kept, key)
+		r.rejoined[key] = true
+	}
+	return nil
 }

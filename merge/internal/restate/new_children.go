@@ -10,24 +10,26 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A step that has not run here may delete a row that has got a child on the target. This file gives such a child the conflict that the
-// cascade of a replay would give it.
+// The branch deletes customer 7, and main adds an order for that customer. A replay would show that ON DELETE CASCADE deletes the new order. But a
+// step that is restated from its changes on the source has no replay to show it. This file finds such children, and gives each the conflict that a
+// replay would give it.
 
-// contestNewChildren adds the children that the author of a failed step has not seen to its merged change.
-func (r *Restater) contestNewChildren(e *incoming.Step, x *effects.Effect) error {
-	if x.Here != nil {
+// addNewChildConflicts adds each child that the step's author has not seen, and whose parent the step deletes, to the effect as a conflict. It does
+// nothing if the effect comes from a replay.
+func (r *Restater) addNewChildConflicts(step *incoming.Step, effect *effects.Effect) error {
+	if effect.Here != nil {
 		return nil
 	}
-	gone, err := r.rowsDeletedBy(e, x)
+	gone, err := r.rowsDeletedBy(step, effect)
 	if err != nil || len(gone.Rows) == 0 {
 		return err
 	}
 	isChanged := map[string]bool{}
-	for _, row := range x.Rows {
+	for _, row := range effect.Rows {
 		isChanged[string(row.Key)] = true
 	}
 
-	candidates, err := r.unseenChildren(e)
+	candidates, err := r.unseenChildren(step)
 	if err != nil {
 		return err
 	}
@@ -39,23 +41,23 @@ func (r *Restater) contestNewChildren(e *incoming.Step, x *effects.Effect) error
 		}
 		gone.Add(children...)
 		for _, child := range children {
-			x.Rows = append(x.Rows, tablerow.InConflict(child, model.KindRow))
+			effect.Rows = append(effect.Rows, tablerow.InConflict(child, model.KindRow))
 		}
 	}
 }
 
 // rowsDeletedBy returns the rows that the merged change of a step deletes, also by choice.
-func (r *Restater) rowsDeletedBy(e *incoming.Step, x *effects.Effect) (tablerow.Family, error) {
-	changes, err := mergedChanges(x)
+func (r *Restater) rowsDeletedBy(step *incoming.Step, effect *effects.Effect) (tablerow.Family, error) {
+	changes, err := mergedChanges(effect)
 	if err != nil {
 		return tablerow.Family{}, err
 	}
-	changes = slices.DeleteFunc(changes, func(c sqlcontract.RowChange) bool { return r.Comparer.NewKeyOf(e, c.Key) != nil })
+	changes = slices.DeleteFunc(changes, func(c sqlcontract.RowChange) bool { return r.Comparer.NewKeyOf(step, c.Key) != nil })
 	deleted, err := r.deletedForGood(changes)
 
-	for _, row := range x.Rows {
+	for _, row := range effect.Rows {
 		choice, _ := r.choiceFor(row.Key, "")
-		if row.Ours != nil && row.Theirs == nil && choice.Take == model.Theirs && r.Comparer.NewKeyOf(e, row.KeyThere) == nil {
+		if row.Ours != nil && row.Theirs == nil && choice.Take == model.Theirs && r.Comparer.NewKeyOf(step, row.KeyThere) == nil {
 			row.Merged = row.Ours
 			deleted = append(deleted, row)
 		}
@@ -65,8 +67,8 @@ func (r *Restater) rowsDeletedBy(e *incoming.Step, x *effects.Effect) (tablerow.
 
 // unseenChildren returns the rows of the session that the target has written, without the knowledge of a step's author, in tables
 // with ON DELETE CASCADE.
-func (r *Restater) unseenChildren(e *incoming.Step) (children []tablerow.Row, err error) {
-	c, err := tablerow.ContractIn(r.s, e.Contract())
+func (r *Restater) unseenChildren(step *incoming.Step) (children []tablerow.Row, err error) {
+	c, err := tablerow.ContractIn(r.session, step.Contract())
 	if c == nil {
 		return nil, err
 	}
@@ -76,7 +78,7 @@ func (r *Restater) unseenChildren(e *incoming.Step) (children []tablerow.Row, er
 		if !tablerow.DeletesByCascade(t) {
 			continue
 		}
-		err := r.Target.EachUnseenRow(e.Block, c.Name, t.StoredAs(), func(row tablerow.Row) error {
+		err := r.Target.EachUnseenRow(step.Block, c.Name, t.StoredAs(), func(row tablerow.Row) error {
 			written = append(written, tablerow.Row{Key: row.Key, Contract: row.Contract, Table: t})
 			return nil
 		})
@@ -85,7 +87,7 @@ func (r *Restater) unseenChildren(e *incoming.Step) (children []tablerow.Row, er
 		}
 	}
 
-	present, err := r.withPresent(written)
+	present, err := r.withSessionValues(written)
 	if err != nil {
 		return nil, err
 	}

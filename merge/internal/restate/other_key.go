@@ -14,27 +14,28 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// If the target has given a table another primary key, no state key pairs the rows of the two sides. A statement can still arrive, if it
-// makes the same changes there as on the source. The columns of the new key tell which rows it has changed.
+// Main has changed the primary key of a table from (id) to (shop, id), and the branch updates a price by id. The engine excludes that statement,
+// and no state key pairs the rows of the two sides any more. The statement can still arrive, signed again, if it makes the same changes here as on
+// the source. To compare them, this file describes each change by the columns of the new key.
 
 // signForOtherKey restates an excluded AdHoc step by its statements, if a table has another key here and they make the same changes.
-func (r *Restater) signForOtherKey(e *incoming.Step, receipt sqlcontract.Receipt) (done bool, err error) {
-	if !HasOtherKey(receipt.Said.Text) || e.SQL().Calls || r.Decided.Converts[e] || e.Unit.Migrates() {
+func (r *Restater) signForOtherKey(step *incoming.Step, receipt sqlcontract.Receipt) (done bool, err error) {
+	if !HasOtherKey(receipt.Said.Text) || step.SQL().Calls || r.Decided.Converts[step] || step.Unit.Migrates() {
 		return false, nil
 	}
-	q, ok, err := r.requestWithSQL(e, e.Header.Action)
+	request, ok, err := r.requestWithSQL(step, step.Header.Action)
 	if !ok {
 		return false, err
 	}
-	here, failure, err := r.tryUnsigned(q)
+	here, failure, err := r.tryUnsigned(request)
 	if err != nil || failure.Code != "" {
 		return false, err
 	}
-	isSame, err := r.changesSameCells(e, here)
+	isSame, err := r.changesSameCells(step, here)
 	if err != nil || !isSame {
 		return false, tablerow.IgnoreUnreadable(err)
 	}
-	return r.runSignedAgain(e, q, &effects.Effect{Here: here})
+	return r.runSignedAgain(step, request, &effects.Effect{Here: here})
 }
 
 // HasOtherKey tells whether the text of an exclusion says that a table has got another primary key. The text is part of the engine.
@@ -43,16 +44,16 @@ func HasOtherKey(reason string) bool {
 }
 
 // changesSameCells tells whether some changes of the target are those that a step has made on the source.
-func (r *Restater) changesSameCells(e *incoming.Step, here []sqlcontract.RowChange) (bool, error) {
-	there, err := e.Changes()
+func (r *Restater) changesSameCells(step *incoming.Step, here []sqlcontract.RowChange) (bool, error) {
+	there, err := step.Changes()
 	if err != nil || r.concerns(there) {
 		return false, err
 	}
-	theirs, err := e.ContractAfter(e.Contract())
+	theirs, err := step.ContractAfter(step.Contract())
 	if err != nil {
 		return false, err
 	}
-	ours, err := tablerow.ContractIn(r.s, e.Contract())
+	ours, err := tablerow.ContractIn(r.session, step.Contract())
 	if err != nil {
 		return false, err
 	}

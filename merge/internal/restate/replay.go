@@ -7,7 +7,8 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// This file runs a step as its author has signed it.
+// This file runs a step as its author has signed it. Success is not enough: UPDATE goods SET price = 6 WHERE id = 'jam' also succeeds if main has
+// given 'jam' another key, but changes nothing. So a run takes a function, accept, that sees the changes and may undo them.
 
 // A Replayer runs or excludes a transaction in the session of a restater. accept is that of Session.RunIf, and may be nil. If the guard
 // stops the transaction, the error is a *StopError.
@@ -16,73 +17,89 @@ type Replayer func(pick model.Pick, isGuarded bool, accept func([]sqlcontract.Ro
 // A StopError tells that the guard has stopped a step.
 type StopError struct{ Cause string }
 
-func (e *StopError) Error() string { return "the guard has stopped the transaction: " + e.Cause }
+func (step *StopError) Error() string { return "the guard has stopped the transaction: " + step.Cause }
 
-// try runs a step. If its changes need a closer look, it undoes them, and returns them with sqlcontract.ErrDeclined.
-func (r *Restater) try(e *incoming.Step) (o model.Outcome, held []sqlcontract.RowChange, err error) {
-	if !e.EditsRows() {
-		o, err = r.run(e, nil)
+// tryReplay runs a step. If its changes need a closer look, it undoes them, and returns them with sqlcontract.ErrDeclined.
+func (r *Restater) tryReplay(step *incoming.Step) (o model.Outcome, here []sqlcontract.RowChange, err error) {
+	if !step.EditsRows() {
+		o, err = r.run(step, nil)
 		return o, nil, err
 	}
-	there, err := e.Changes()
+	there, err := step.Changes()
 	if err != nil {
 		return o, nil, err
 	}
-	if r.unconvertedDefault[e], err = r.Pairs.MissesConversion(r.s, e); err != nil {
-		return o, nil, err
-	}
-	usesTakenKey, err := r.Judge.UsesTakenKey(r.s, e)
+	mustCompare, err := r.mustCompareRows(step, there)
 	if err != nil {
 		return o, nil, err
 	}
-	isDecided := usesTakenKey || r.unconvertedDefault[e] || r.Comparer.Redirects(e, there) || r.concerns(there) || e.MayBringBack(there)
-	isRevoked, err := r.Comparer.HasRevokedDeletion(r.s, e)
+	mayDiffer, err := r.mayDifferFromSource(step)
 	if err != nil {
 		return o, nil, err
-	}
-	mayDiffer := e.Class == incoming.AdHoc && !r.Terms.Careful && !isRevoked
-	if mayDiffer {
-		doublesRow, err := r.Comparer.UpsertsMovedRow(r.s, e)
-		if err != nil {
-			return o, nil, err
-		}
-		mayDiffer = !doublesRow
 	}
 
-	o, err = r.run(e, func(written []sqlcontract.RowChange) string {
-		if held = tablerow.OnlyChanged(written); !isDecided && (mayDiffer || tablerow.SameChanges(there, held)) {
+	o, err = r.run(step, func(written []sqlcontract.RowChange) string {
+		here = tablerow.OnlyChanged(written)
+		if !mustCompare && (mayDiffer || tablerow.SameChanges(there, here)) {
 			return ""
 		}
 		return sqlcontract.Decline
 	})
-	return o, held, err
+	return o, here, err
 }
 
-// run runs a step, or the transactions that adopt it.
-func (r *Restater) run(e *incoming.Step, accept func([]sqlcontract.RowChange) string) (model.Outcome, error) {
-	if r.adoptions[e.ID] != nil && e.Args != nil {
-		return r.runAdopted(e, accept)
+// mustCompareRows tells whether a step needs a closer look even if it makes the same changes as there, as when one of its rows has a
+// choice. It also sets r.unconvertedDefault for the step.
+func (r *Restater) mustCompareRows(step *incoming.Step, there []sqlcontract.RowChange) (must bool, err error) {
+	if r.unconvertedDefault[step], err = r.Pairs.MissesConversion(r.session, step); err != nil {
+		return false, err
 	}
-	return r.runOriginal(e, accept)
+	usesTakenKey, err := r.Judge.UsesTakenKey(r.session, step)
+	if err != nil {
+		return false, err
+	}
+	return usesTakenKey || r.unconvertedDefault[step] || r.Comparer.Redirects(step, there) || r.concerns(there) || step.MayBringBack(there), nil
 }
 
-// runOriginal runs a step as it was signed.
-func (r *Restater) runOriginal(e *incoming.Step, accept func([]sqlcontract.RowChange) string) (model.Outcome, error) {
-	return r.replay(e.Pick, !r.isUnguarded, accept)
+// mayDifferFromSource tells whether a step may stay with other changes than there. A plain merge lets SQL do so, unless it would delete
+// a row that a choice on the source has kept, or insert a second copy of a row that the target has moved.
+func (r *Restater) mayDifferFromSource(step *incoming.Step) (bool, error) {
+	deletesKeptRow, err := r.Comparer.HasRevokedDeletion(r.session, step)
+	if err != nil {
+		return false, err
+	}
+	if step.Class != incoming.AdHoc || r.Terms.Careful || deletesKeptRow {
+		return false, nil
+	}
+	doublesRow, err := r.Comparer.UpsertsMovedRow(r.session, step)
+	return !doublesRow, err
 }
 
-// runWithoutGuard is run for a step that the guard need not check.
-func (r *Restater) runWithoutGuard(e *incoming.Step) (model.Outcome, error) {
-	r.isUnguarded = true
-	defer func() { r.isUnguarded = false }()
-	return r.run(e, nil)
-}
-
-// runUnguarded runs a step that the guard has checked already, or that a person has accepted, and adds it to the script.
-func (r *Restater) runUnguarded(e *incoming.Step) error {
-	o, err := r.runWithoutGuard(e)
+// bringUnguarded runs a step that the guard has checked already, or that a person has accepted, and adds it to the script.
+func (r *Restater) bringUnguarded(step *incoming.Step) error {
+	o, err := r.runWithoutGuard(step)
 	if err != nil {
 		return err
 	}
-	return r.keep(e, o)
+	return r.addAndJudge(step, o)
+}
+
+// runWithoutGuard is run for a step that the guard need not check.
+func (r *Restater) runWithoutGuard(step *incoming.Step) (model.Outcome, error) {
+	r.isUnguarded = true
+	defer func() { r.isUnguarded = false }()
+	return r.run(step, nil)
+}
+
+// run runs a step, or the transactions that adopt it.
+func (r *Restater) run(step *incoming.Step, accept func([]sqlcontract.RowChange) string) (model.Outcome, error) {
+	if r.adoptions[step.ID] != nil && step.Args != nil {
+		return r.runAdopted(step, accept)
+	}
+	return r.runOriginal(step, accept)
+}
+
+// runOriginal runs a step as it was signed.
+func (r *Restater) runOriginal(step *incoming.Step, accept func([]sqlcontract.RowChange) string) (model.Outcome, error) {
+	return r.replay(step.Pick, !r.isUnguarded, accept)
 }

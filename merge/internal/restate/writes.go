@@ -10,17 +10,64 @@ import (
 	"github.com/aergo-git/aergo-git/merge/internal/effects"
 	"github.com/aergo-git/aergo-git/merge/internal/facts"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
+	"github.com/aergo-git/aergo-git/merge/internal/lineage"
 	"github.com/aergo-git/aergo-git/merge/internal/tablepair"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// This file makes the merged change of a step in the session. Signed row changes do that unless it needs statements:
+// This file writes the merged change of a step to the session, and returns the requests that have done so. The simplest request is a transaction of
+// row changes, which has each row before and afterwards. But some changes need SQL statements, which package apply makes:
 //
-//   - Triggers and cascades must run on the rows of the target.
-//   - A later merge must see that a row has moved, or that n = n - 1 was no value that collides with the next sale.
+//   - The branch inserts a sale, and a trigger counts it. Triggers and cascades must run on the rows of the target.
+//   - A later merge must see that a row has moved, or that stock = stock - 1 is a difference that does not collide with the next sale.
 //   - A table with a trigger or a FILE column takes no row changes.
+
+// runChanges writes the merged changes of an effect: by statements if it needs them or the engine refuses row changes, and else by plainRequests.
+func (r *Restater) runChanges(step *incoming.Step, effect *effects.Effect, changes []sqlcontract.RowChange) (attempt, error) {
+	if len(changes) == 0 {
+		return attempt{}, nil
+	}
+	if step.Class == incoming.AdHoc && step.SQL().Calls {
+		return failedAttempt(fault.RowChangesForbidden, "it has a CALL or an EMIT"), nil
+	}
+	needsStatements, err := r.needsStatements(step, effect)
+	if err != nil {
+		return attempt{}, err
+	}
+	if needsStatements {
+		return r.runStatements(step, effect, changes)
+	}
+
+	requests, err := r.plainRequests(step, effect, changes)
+	if err != nil {
+		return attempt{}, err
+	}
+	result, err := r.runAttempt(requests)
+	if err != nil || result.failure.Code != fault.RowChangesForbidden {
+		return result, err
+	}
+	return r.runStatements(step, effect, changes)
+}
+
+// restore writes further rows of one contract, such as those of earlier choices, and adds the requests to the last step of the script. by names the
+// transaction for which somebody has chosen. The result is false if the requests fail.
+func (r *Restater) restore(contract string, effect *effects.Effect, by lineage.SettledBy) (bool, error) {
+	changes, err := mergedChanges(effect)
+	if err != nil {
+		return false, err
+	}
+	last := len(r.Script.Steps) - 1
+	step := r.Source.RestoringStep(r.Script.Steps[last].Pick, by.Transaction, contract, r.session.Time())
+	result, err := r.runChanges(step, effect, changes)
+	if err != nil || result.failure.Code != "" {
+		return false, err
+	}
+	r.Script.Steps[last].Requests = append(r.Script.Steps[last].Requests, result.requests...)
+	r.Script.Outcomes[last].Changes = slices.Concat(r.Script.Outcomes[last].Changes, result.made)
+	return true, nil
+}
 
 // An attempt has the requests that make a merged change and the rows that they have changed, or the receipt of the one that has failed.
 type attempt struct {
@@ -33,42 +80,15 @@ func failedAttempt(code, text string) attempt {
 	return attempt{failure: sqlcontract.Receipt{Code: code, Said: sqlcontract.Output{Text: text}}}
 }
 
-func (r *Restater) attempt(requests []sqlcontract.Request) (attempt, error) {
+func (r *Restater) runAttempt(requests []sqlcontract.Request) (attempt, error) {
 	made, failure, err := r.runAll(requests)
 	return attempt{requests, made, failure}, err
 }
 
-// runChanges makes the merged changes of an effect.
-func (r *Restater) runChanges(e *incoming.Step, x *effects.Effect, changes []sqlcontract.RowChange) (attempt, error) {
-	if len(changes) == 0 {
-		return attempt{}, nil
-	}
-	if e.Class == incoming.AdHoc && e.SQL().Calls {
-		return failedAttempt(fault.RowChangesForbidden, "it has a CALL or an EMIT"), nil
-	}
-	needsStatements, err := r.needsStatements(e, x)
-	if err != nil {
-		return attempt{}, err
-	}
-	if needsStatements {
-		return r.runStatements(e, x, changes)
-	}
-
-	requests, err := r.plainRequests(e, x, changes)
-	if err != nil {
-		return attempt{}, err
-	}
-	result, err := r.attempt(requests)
-	if err != nil || result.failure.Code != fault.RowChangesForbidden {
-		return result, err
-	}
-	return r.runStatements(e, x, changes)
-}
-
 // needsStatements tells whether a step moves a row, or has indirect writes other than the deletions of a cascade. The merged change
 // has those already.
-func (r *Restater) needsStatements(e *incoming.Step, x *effects.Effect) (bool, error) {
-	logs, err := r.logsOf(e, x)
+func (r *Restater) needsStatements(step *incoming.Step, effect *effects.Effect) (bool, error) {
+	logs, err := r.logsOf(step, effect)
 	if err != nil {
 		return false, err
 	}
@@ -83,39 +103,40 @@ func (r *Restater) needsStatements(e *incoming.Step, x *effects.Effect) (bool, e
 	return false, nil
 }
 
-// plainRequests returns requests that make exactly some changes.
-func (r *Restater) plainRequests(e *incoming.Step, x *effects.Effect, changes []sqlcontract.RowChange) ([]sqlcontract.Request, error) {
-	if requests, err := r.addingRequests(e, x, changes); err != nil || requests != nil {
+// plainRequests returns requests that make exactly some changes. They are row changes, unless additions must stay additions.
+func (r *Restater) plainRequests(step *incoming.Step, effect *effects.Effect, changes []sqlcontract.RowChange) ([]sqlcontract.Request, error) {
+	if requests, err := r.addingRequests(step, effect, changes); err != nil || requests != nil {
 		return requests, err
 	}
-	if requests, err := r.replacingRequests(e, x.Rows, changes); err != nil || requests != nil {
+	if requests, err := r.replacingRequests(step, effect.Rows, changes); err != nil || requests != nil {
 		return requests, err
 	}
-	return r.rowRequests(e, changes)
+	return r.rowRequests(step, changes)
 }
 
-// addingRequests returns one request that keeps the additions of a step, or nil.
-func (r *Restater) addingRequests(e *incoming.Step, x *effects.Effect, changes []sqlcontract.RowChange) ([]sqlcontract.Request, error) {
-	mayAdd := e.Class == incoming.AdHoc && e.SQL().ComputesAny()
+// addingRequests returns one request whose statements add to the cells to which the step has added. It returns nil if there is no such cell, or if
+// these statements would not make exactly the changes.
+func (r *Restater) addingRequests(step *incoming.Step, effect *effects.Effect, changes []sqlcontract.RowChange) ([]sqlcontract.Request, error) {
+	mayAdd := step.Class == incoming.AdHoc && step.SQL().ComputesAny()
 	if !mayAdd || len(changes) > apply.ValuesInCall {
 		return nil, nil
 	}
-	statements, err := r.statementsFor(e, x, changes)
+	statements, err := r.statementsFor(step, effect, changes)
 	if !slices.ContainsFunc(statements, apply.Statement.Adds) {
 		return nil, tablerow.IgnoreUnreadable(err)
 	}
-	requests, err := r.statementRequests(e, statements)
+	requests, err := r.statementRequests(step, statements)
 	if err != nil {
 		return nil, err
 	}
-	if ok, err := r.makeExactly(requests, changes); err != nil || !ok {
+	if ok, err := r.wouldMakeExactly(requests, changes); err != nil || !ok {
 		return nil, err
 	}
 	return requests, nil
 }
 
-// makeExactly tells whether the requests are a single one, which would make these changes and no others.
-func (r *Restater) makeExactly(requests []sqlcontract.Request, changes []sqlcontract.RowChange) (bool, error) {
+// wouldMakeExactly tells whether the requests are a single one, which would make these changes and no others.
+func (r *Restater) wouldMakeExactly(requests []sqlcontract.Request, changes []sqlcontract.RowChange) (bool, error) {
 	if len(requests) != 1 {
 		return false, nil
 	}
@@ -127,31 +148,31 @@ func (r *Restater) makeExactly(requests []sqlcontract.Request, changes []sqlcont
 }
 
 // runStatements makes the direct writes among some changes, and then restores the chosen values that their triggers have overwritten.
-func (r *Restater) runStatements(e *incoming.Step, x *effects.Effect, changes []sqlcontract.RowChange) (total attempt, err error) {
-	statements, err := r.statementsFor(e, x, changes)
+func (r *Restater) runStatements(step *incoming.Step, effect *effects.Effect, changes []sqlcontract.RowChange) (total attempt, err error) {
+	statements, err := r.statementsFor(step, effect, changes)
 	if err != nil {
 		return attempt{}, err
 	}
 
 	const rounds = 2 // the writes, and their corrections
 	for range rounds {
-		requests, err := r.statementRequests(e, statements)
+		requests, err := r.statementRequests(step, statements)
 		if err != nil {
 			return attempt{}, err
 		}
 		if len(total.requests) == 0 && len(requests) > 0 {
-			if requests[0].Reservation, err = keysOfTriggers(e, statements); err != nil {
+			if requests[0].Reservation, err = keysOfTriggers(step, statements); err != nil {
 				return attempt{}, err
 			}
 		}
-		next, err := r.attempt(requests)
+		next, err := r.runAttempt(requests)
 		total.requests, total.failure = append(total.requests, requests...), next.failure
 		if err != nil || next.failure.Code != "" {
 			return total, err
 		}
 		total.made = tablerow.Net(total.made, next.made)
 
-		if statements, err = r.correctionsFor(e, x, changes); err != nil || len(statements) == 0 {
+		if statements, err = r.correctionsFor(step, effect, changes); err != nil || len(statements) == 0 {
 			return total, err
 		}
 	}
@@ -160,11 +181,11 @@ func (r *Restater) runStatements(e *incoming.Step, x *effects.Effect, changes []
 
 // keysOfTriggers returns the reservation of a step for the statements that replace it, so that their triggers generate the same keys in the
 // plan, in the signed block and on the source. The statements name the keys of their own tables, so those are no longer reserved.
-func keysOfTriggers(e *incoming.Step, statements []apply.Statement) (sqlcontract.Reservation, error) {
-	if !e.Header.HasReservation() {
+func keysOfTriggers(step *incoming.Step, statements []apply.Statement) (sqlcontract.Reservation, error) {
+	if !step.Header.HasReservation() {
 		return sqlcontract.Reservation{}, nil
 	}
-	reservation, err := e.Header.Reservation()
+	reservation, err := step.Header.Reservation()
 	if err != nil {
 		return sqlcontract.Reservation{}, err
 	}
@@ -174,28 +195,28 @@ func keysOfTriggers(e *incoming.Step, statements []apply.Statement) (sqlcontract
 	return reservation, nil
 }
 
-func (r *Restater) statementRequests(e *incoming.Step, statements []apply.Statement) ([]sqlcontract.Request, error) {
+func (r *Restater) statementRequests(step *incoming.Step, statements []apply.Statement) ([]sqlcontract.Request, error) {
 	calls, err := apply.Calls(statements)
 	if err != nil {
 		return nil, err
 	}
 	requests := make([]sqlcontract.Request, len(calls))
 	for i, call := range calls {
-		if requests[i], err = r.request(e, sqlcontract.KindCall, call.SQL(), call.Args); err != nil {
+		if requests[i], err = r.request(step, sqlcontract.KindCall, call.SQL(), call.Args); err != nil {
 			return nil, err
 		}
 	}
 	return requests, nil
 }
 
-// statementsFor returns the direct writes among some changes.
-func (r *Restater) statementsFor(e *incoming.Step, x *effects.Effect, changes []sqlcontract.RowChange) ([]apply.Statement, error) {
-	contract, _, _, err := r.s.Contract(e.Contract())
+// statementsFor returns the statements for some changes. It leaves out what their triggers and cascades will write.
+func (r *Restater) statementsFor(step *incoming.Step, effect *effects.Effect, changes []sqlcontract.RowChange) ([]apply.Statement, error) {
+	contract, _, _, err := r.session.Contract(step.Contract())
 	if err != nil {
 		return nil, err
 	}
 	merged := map[string]tablerow.Row{}
-	for _, row := range x.Rows {
+	for _, row := range effect.Rows {
 		merged[string(row.Key)] = row
 	}
 
@@ -204,16 +225,16 @@ func (r *Restater) statementsFor(e *incoming.Step, x *effects.Effect, changes []
 		row := merged[string(change.Key)]
 		row.Key = change.Key
 		var old []any
-		if row.Table, old, row.Merged, err = tablerow.DecodeChange(r.s, change); err != nil {
+		if row.Table, old, row.Merged, err = tablerow.DecodeChange(r.session, change); err != nil {
 			return nil, err
 		}
-		if edits[i], err = r.editOf(e, row); err != nil {
+		if edits[i], err = r.editOf(step, row); err != nil {
 			return nil, err
 		}
 		edits[i].Old = old
 	}
 
-	logs, err := r.logsOf(e, x)
+	logs, err := r.logsOf(step, effect)
 	if err != nil {
 		return nil, err
 	}
@@ -222,32 +243,33 @@ func (r *Restater) statementsFor(e *incoming.Step, x *effects.Effect, changes []
 }
 
 // editOf returns the edit that gives a row its merged cells.
-func (r *Restater) editOf(e *incoming.Step, row tablerow.Row) (edit apply.Edit, err error) {
+func (r *Restater) editOf(step *incoming.Step, row tablerow.Row) (edit apply.Edit, err error) {
 	edit = apply.Edit{Key: row.Key, Table: row.Table, Old: row.Ours, New: row.Merged, Roles: make([]apply.Role, len(row.Table.Values))}
 	if row.Merged == nil {
 		return edit, nil
 	}
 	var pair *tablepair.Pair
-	if e.Class == incoming.AdHoc {
-		if pair, err = r.Pairs.Of(r.s, e, row.Key); err != nil {
+	if step.Class == incoming.AdHoc {
+		if pair, err = r.Pairs.Of(r.session, step, row.Key); err != nil {
 			return edit, err
 		}
 	}
 
 	isChosenWhole := slices.ContainsFunc(row.Conflicts, func(c model.Conflict) bool { return c.Column == model.WholeRow })
 	for i := range edit.Roles {
-		if pair != nil && pair.Here == row.Table && !isChosenWhole && pair.Manner(e, i) == sqltype.Adds {
+		if pair != nil && pair.Here == row.Table && !isChosenWhole && pair.Manner(step, i) == sqltype.Adds {
 			edit.Roles[i] |= apply.Added
 		}
-		if r.holds(e, row, i) {
+		if r.mustKeepValue(step, row, i) {
 			edit.Roles[i] |= apply.Held
 		}
 	}
 	return edit, nil
 }
 
-// holds tells whether a cell must end with its merged value, whatever triggers do.
-func (r *Restater) holds(e *incoming.Step, row tablerow.Row, i int) bool {
+// mustKeepValue tells whether a cell must end with its merged value, whatever triggers do: it has a forced value or a conflict, its row comes back,
+// or it restores an earlier choice.
+func (r *Restater) mustKeepValue(step *incoming.Step, row tablerow.Row, i int) bool {
 	cell := model.Conflict{Kind: model.KindCell, Column: i}
 	choice, _ := r.choiceFor(row.Key, tablerow.ColumnOf(row, cell))
 	switch {
@@ -256,33 +278,35 @@ func (r *Restater) holds(e *incoming.Step, row tablerow.Row, i int) bool {
 	case row.ComesBack():
 		return !r.countsChildren[countingCell{string(row.Key), i}]
 	}
-	return e.Restores && (row.Ours == nil || !sqlcontract.SameCell(row.Ours[i], row.Merged[i]))
+	return step.Restores && (row.Ours == nil || !sqlcontract.SameCell(row.Ours[i], row.Merged[i]))
 }
 
 // correctionsFor returns the statements that give the held cells their values, and delete the children that no cascade has reached.
-func (r *Restater) correctionsFor(e *incoming.Step, x *effects.Effect, changes []sqlcontract.RowChange) (statements []apply.Statement, err error) {
+func (r *Restater) correctionsFor(
+	step *incoming.Step, effect *effects.Effect, changes []sqlcontract.RowChange,
+) (statements []apply.Statement, err error) {
 	deleted, err := r.deletedBy(changes)
 	if err != nil {
 		return nil, err
 	}
-	if deleted, err = r.withPresent(deleted); err != nil {
+	if deleted, err = r.withSessionValues(deleted); err != nil {
 		return nil, err
 	}
 	for _, row := range deleted {
-		if row.Ours != nil && tablerow.DeletesByCascade(row.Table) && !facts.OnlyFollows(x.Replay, row.Key) {
+		if row.Ours != nil && tablerow.DeletesByCascade(row.Table) && !facts.OnlyFollows(effect.Replay, row.Key) {
 			statements = append(statements, apply.Statement{Table: row.Table, From: row.Key})
 		}
 	}
 
-	for _, row := range x.Rows {
-		present, err := r.withPresent([]tablerow.Row{row})
+	for _, row := range effect.Rows {
+		present, err := r.withSessionValues([]tablerow.Row{row})
 		if err != nil {
 			return nil, err
 		}
 		if len(present) == 0 || present[0].Ours == nil {
 			continue
 		}
-		edit, err := r.editOf(e, row)
+		edit, err := r.editOf(step, row)
 		if err != nil {
 			return nil, err
 		}
@@ -293,27 +317,29 @@ func (r *Restater) correctionsFor(e *incoming.Step, x *effects.Effect, changes [
 	return statements, nil
 }
 
-// logsOf returns the writes of a step in its replay and on the source, as far as the change lists hide them. The more complete run comes first.
-func (r *Restater) logsOf(e *incoming.Step, x *effects.Effect) (logs []apply.Log, err error) {
-	if x.Replay != nil {
-		log, err := r.logOfReplay(x.Replay)
+// logsOf returns the single writes of a step, in its replay and on the source, where they tell more than its changed rows do: which were made by
+// triggers, and which have moved a row. The replay comes first, unless it has skipped rows.
+func (r *Restater) logsOf(step *incoming.Step, effect *effects.Effect) (logs []apply.Log, err error) {
+	if effect.Replay != nil {
+		log, err := r.logOfReplay(effect.Replay)
 		if err != nil {
 			return nil, err
 		}
 		logs = append(logs, log)
 	}
 
-	change, err := e.Facts()
+	change, err := step.Facts()
 	if change == nil {
 		return logs, err
 	}
-	log, err := r.logOfSource(e, x, change)
-	if x.SkipsRows {
+	log, err := r.logOfSource(step, effect, change)
+	if effect.SkipsRows {
 		return slices.Insert(logs, 0, log), err
 	}
 	return append(logs, log), err
 }
 
+// logOfReplay returns the writes of a replay with the tables of the session.
 func (r *Restater) logOfReplay(change *facts.Change) (apply.Log, error) {
 	log := apply.Log{Change: change, Tables: map[*facts.Row]*sqlcontract.Table{}}
 	for _, row := range change.Rows {
@@ -321,17 +347,18 @@ func (r *Restater) logOfReplay(change *facts.Change) (apply.Log, error) {
 		if err != nil {
 			return log, err
 		}
-		if log.Tables[row], err = tablerow.TablesOf(r.s)(contract, table); err != nil {
+		if log.Tables[row], err = tablerow.TablesOf(r.session)(contract, table); err != nil {
 			return log, err
 		}
 	}
 	return log, nil
 }
 
-func (r *Restater) logOfSource(e *incoming.Step, x *effects.Effect, change *facts.Change) (apply.Log, error) {
+// logOfSource returns the writes of a step on the source, with their tables there and their keys here.
+func (r *Restater) logOfSource(step *incoming.Step, effect *effects.Effect, change *facts.Change) (apply.Log, error) {
 	log := apply.Log{Change: change, Tables: map[*facts.Row]*sqlcontract.Table{}, Keys: map[string][]byte{}}
 	for _, row := range change.Rows {
-		pair, err := r.Pairs.Of(r.s, e, row.Key())
+		pair, err := r.Pairs.Of(r.session, step, row.Key())
 		if err != nil {
 			return log, err
 		}
@@ -339,10 +366,10 @@ func (r *Restater) logOfSource(e *incoming.Step, x *effects.Effect, change *fact
 			log.Tables[row] = pair.There
 		}
 	}
-	for _, row := range x.Rows {
+	for _, row := range effect.Rows {
 		key := row.KeyThere
 		if row.IsRekeyed {
-			key = r.Comparer.NewKeyOf(e, key)
+			key = r.Comparer.NewKeyOf(step, key)
 		}
 		if key != nil {
 			log.Keys[string(key)] = row.Key
@@ -350,7 +377,7 @@ func (r *Restater) logOfSource(e *incoming.Step, x *effects.Effect, change *fact
 	}
 
 	// A row that only triggers have written has no merged change, and must not take that of a row which has its key here.
-	isMerged := slicesx.Set(slicesx.Map(x.Rows, func(row tablerow.Row) string { return string(row.Key) }))
+	isMerged := slicesx.Set(slicesx.Map(effect.Rows, func(row tablerow.Row) string { return string(row.Key) }))
 	for _, row := range change.Rows {
 		if log.Keys[string(row.Key())] == nil && isMerged[string(row.Key())] {
 			delete(log.Tables, row)

@@ -7,7 +7,8 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A comment keeps the header and the unit of an imported column. ALTER TABLE writes no comments, so a restated deploy adds them itself.
+// An import keeps the header of a column, such as "Margin %", and its unit in a comment of the contract's text. A restated deploy adds its columns
+// with ALTER TABLE, which writes no comments. So this file copies them from the branch's version of the contract.
 
 // withCommentsOfNewColumns returns the source of altered with the headers and units that theirs has for the columns that ours lacks.
 func withCommentsOfNewColumns(altered, ours, theirs *sqlcontract.Contract) string {

@@ -9,11 +9,11 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A choice can take a whole row from the source. That row also has the changes of earlier steps that do not arrive, such as the stock after
-// a refused sale. This file takes them out, so that no transaction arrives in part.
+// The branch sells eight jars of jam, which main refuses, and then changes their price. If somebody chooses the branch's whole row, that row also
+// has the stock after the refused sale. This file takes the changes of such missing steps out of the row, so that no transaction arrives in part.
 
 // withoutMissed removes the changes of missing steps from the source's versions of a row, before and after a step.
-func (r *Restater) withoutMissed(e *incoming.Step, row *tablerow.Row) {
+func (r *Restater) withoutMissed(step *incoming.Step, row *tablerow.Row) {
 	missed := r.Judge.Missed.Updates[string(row.Key)]
 	if len(missed) == 0 || row.Base == nil || row.Theirs == nil {
 		return
@@ -21,6 +21,7 @@ func (r *Restater) withoutMissed(e *incoming.Step, row *tablerow.Row) {
 	hasArrived := r.brought[string(row.Key)] && row.Ours != nil
 	before, after := slices.Clone(row.Base), slices.Clone(row.Theirs)
 	for _, change := range slices.Backward(missed) {
+		// Undo the missing change in the row before the step.
 		i := tablerow.CellOf(row.Table, change.Column)
 		switch {
 		case i < 0:
@@ -31,9 +32,10 @@ func (r *Restater) withoutMissed(e *incoming.Step, row *tablerow.Row) {
 			before[i] = change.Old
 		}
 
+		// Carry that over to the row after the step, unless the step has set the cell itself.
 		if sqlcontract.SameCell(row.Base[i], row.Theirs[i]) {
 			after[i] = before[i]
-		} else if e.Class == incoming.AdHoc && e.SQL().OnlyAddsTo(change.Column.Name) {
+		} else if step.Class == incoming.AdHoc && step.SQL().OnlyAddsTo(change.Column.Name) {
 			typ := sqlvalue.Of(row.Table.Columns[row.Table.Values[i]].Type)
 			if sum, conflict := tablerow.Shift(typ, before[i], row.Base[i], row.Theirs[i]); conflict == "" {
 				after[i] = sum

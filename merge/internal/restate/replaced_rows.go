@@ -9,14 +9,15 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A choice can put the row of one side in the place of another row with the same number. In a merge, the history shows that through the
-// original edit, see package lineage. No block gets the original of waiting work, so there the choice would look like an update, and later
-// edits of the old row would reach the new one. Therefore the old row is deleted in a transaction of its own.
+// A clone inserts Bob as customer 7, the upstream has inserted Ann as customer 7, and somebody chooses Bob. Written as one change, that looks like
+// an update of Ann, and later edits of Ann would reach Bob. In a merge, the original insertion in the history shows that he is another row, see
+// package lineage. But no block gets the original of waiting work. So there the old row is deleted in a transaction of its own, before the new one
+// is inserted.
 
 // replacingRequests returns requests that first delete the replaced rows, and then make the merged changes. It returns nil if there is no
 // such row, or if the deletion would fail or reach other rows.
-func (r *Restater) replacingRequests(e *incoming.Step, rows []tablerow.Row, changes []sqlcontract.RowChange) ([]sqlcontract.Request, error) {
-	if !r.Terms.IsWaiting || e.Class == incoming.AdHoc && e.SQL().Calls {
+func (r *Restater) replacingRequests(step *incoming.Step, rows []tablerow.Row, changes []sqlcontract.RowChange) ([]sqlcontract.Request, error) {
+	if !r.Terms.IsWaiting || step.Class == incoming.AdHoc && step.SQL().Calls {
 		return nil, nil
 	}
 	deletions, rest, err := splitReplacements(rows, changes)
@@ -24,16 +25,16 @@ func (r *Restater) replacingRequests(e *incoming.Step, rows []tablerow.Row, chan
 		return nil, err
 	}
 	for _, trial := range [][]sqlcontract.RowChange{changes, deletions} {
-		if ok, err := r.canMakeExactly(e, trial); err != nil || !ok {
+		if ok, err := r.rowChangesMakeExactly(step, trial); err != nil || !ok {
 			return nil, err
 		}
 	}
 
-	first, err := r.rowRequests(e, deletions)
+	first, err := r.rowRequests(step, deletions)
 	if err != nil {
 		return nil, err
 	}
-	second, err := r.rowRequests(e, rest)
+	second, err := r.rowRequests(step, rest)
 	return append(first, second...), err
 }
 
@@ -61,11 +62,11 @@ func splitReplacements(rows []tablerow.Row, changes []sqlcontract.RowChange) (de
 	return deletions, rest, nil
 }
 
-// canMakeExactly tells whether one transaction of row changes would make these changes and no others.
-func (r *Restater) canMakeExactly(e *incoming.Step, changes []sqlcontract.RowChange) (bool, error) {
-	requests, err := r.rowRequests(e, changes)
+// rowChangesMakeExactly tells whether one transaction of row changes would make these changes and no others.
+func (r *Restater) rowChangesMakeExactly(step *incoming.Step, changes []sqlcontract.RowChange) (bool, error) {
+	requests, err := r.rowRequests(step, changes)
 	if err != nil {
 		return false, err
 	}
-	return r.makeExactly(requests, changes)
+	return r.wouldMakeExactly(requests, changes)
 }

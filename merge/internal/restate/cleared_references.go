@@ -1,16 +1,15 @@
 package restate
 
 import (
-	"slices"
-
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// ON DELETE SET NULL may clear a reference that is new on the target. A replay lists that value as overwritten, and so does a restated edit.
+// The branch deletes employee 7, and main has made that employee the manager of a team. ON DELETE SET NULL then clears main's new value. A replay
+// lists that value as overwritten. This file runs after the last step, and marks such cells so that restated edits list them too.
 
-// listClearedReferences gives the restated outcomes of the script these values as their Unlike.
+// listClearedReferences sets Unlike, the cells that changed otherwise than on the source, to the cleared references in each restated outcome.
 func (r *Restater) listClearedReferences() (err error) {
 	for i, o := range r.Script.Outcomes {
 		if !o.Restated || o.Adopted {
@@ -30,7 +29,7 @@ func (r *Restater) clearedReferences(made []sqlcontract.RowChange) (model.Unlike
 		if len(change.Old) == 0 || len(change.New) == 0 || !tablerow.IsData(change.Key) {
 			continue
 		}
-		table, old, new, err := tablerow.DecodeChange(r.s, change)
+		table, old, new, err := tablerow.DecodeChange(r.session, change)
 		if tablerow.IgnoreUnreadable(err) != nil {
 			return nil, err
 		}
@@ -46,9 +45,4 @@ func (r *Restater) clearedReferences(made []sqlcontract.RowChange) (model.Unlike
 		}
 	}
 	return cleared, nil
-}
-
-// isChosen tells whether somebody has chosen for a cell, or for its whole row.
-func (r *resolver) isChosen(key []byte, column string) bool {
-	return slices.ContainsFunc(r.choices[string(key)], func(c model.Choice) bool { return c.Column == column || c.Column == "" })
 }

@@ -1,0 +1,295 @@
+package restate
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/merge/internal/effects"
+	"github.com/aergo-git/aergo-git/merge/internal/finding"
+	"github.com/aergo-git/aergo-git/merge/internal/incoming"
+	"github.com/aergo-git/aergo-git/merge/internal/lineage"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
+	"github.com/aergo-git/aergo-git/merge/model"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// Main deletes customer 7, and ON DELETE CASCADE deletes the orders. The branch changes the customer's address, and somebody chooses the branch's
+// row, so the customer comes back. This file brings the orders back too, after the step has been restated. It finds them in the transaction that
+// has deleted the customer, and inserts them one generation at a time.
+
+// returnChildren brings back the rows that the target has deleted together with those that a step has just brought back.
+func (r *Restater) returnChildren(step *incoming.Step, effect *effects.Effect) error {
+	for _, row := range effect.Rows {
+		if !row.ComesBack() {
+			continue
+		}
+		r.returned.Add(row)
+		if err := r.noteDeletedWith(step, row); err != nil {
+			return err
+		}
+	}
+
+	for {
+		children, err := r.nextChildren()
+		if err != nil || len(children) == 0 {
+			return err
+		}
+		isBack, err := r.insertChildren(step, children)
+		if err != nil {
+			return err
+		}
+		if !isBack {
+			text := "keeps a deleted row, but the rows that were deleted with it do not fit those of " + r.Terms.Target
+			r.Judge.Add(step, finding.Finding{Kind: model.Omitted, Text: text, Rows: children, IfAccepted: "leave these rows deleted"})
+			return nil
+		}
+		r.returned.Add(children...)
+	}
+}
+
+// noteDeletedWith finds the transaction in which the target has deleted a parent, and notes its other deleted rows as possible children.
+func (r *Restater) noteDeletedWith(step *incoming.Step, parent tablerow.Row) error {
+	if isParent, err := r.mayHaveChildren(parent); err != nil || !isParent {
+		return err
+	}
+	deletion, err := r.deletionOf(step, parent.Key)
+	if deletion == nil {
+		return err
+	}
+	if err := r.readDeletedRelatives(*deletion); err != nil {
+		return err
+	}
+	return r.referToReturned(parent, deletion.Key)
+}
+
+// mayHaveChildren tells whether a foreign key with ON DELETE CASCADE refers to the table of a row.
+func (r *Restater) mayHaveChildren(row tablerow.Row) (bool, error) {
+	c, err := tablerow.ContractIn(r.session, row.Contract)
+	if c == nil {
+		return false, err
+	}
+	cascades := func(k sqlcontract.ForeignKey) bool {
+		return k.OnDelete == tablerow.CascadeAction && strings.EqualFold(k.Parent, row.Table.Name)
+	}
+	return slices.ContainsFunc(c.Tables, func(t *sqlcontract.Table) bool { return slices.ContainsFunc(sqlcontract.ForeignKeys(t), cascades) }), nil
+}
+
+// deletionOf returns the write with which the target has deleted the row that a step knows under a key, or nil.
+func (r *Restater) deletionOf(step *incoming.Step, key []byte) (*lineage.Write, error) {
+	trail, err := r.Target.TrailOf(step.ID, step.Block, key)
+	if err != nil || trail.Key != nil {
+		return trail.Deletion, err
+	}
+	last, err := r.Target.LastWrite(r.Past.Target, key, func(lineage.Write) bool { return true })
+	if last == nil || len(last.New) > 0 {
+		return nil, err
+	}
+	return last, nil
+}
+
+// readDeletedRelatives adds the rows that the transaction of a deletion has deleted to r.deletedRelatives, unless they have only got another key,
+// or the source has deleted them too. It reads each transaction once.
+func (r *Restater) readDeletedRelatives(deletion lineage.Write) error {
+	if r.readDeletions[deletion.Id] {
+		return nil
+	}
+	r.readDeletions[deletion.Id] = true
+	changes, err := r.Blocks.Changes(deletion.Block, deletion.Position)
+	if err != nil {
+		return err
+	}
+	block, err := r.Past.History.Read(deletion.Block)
+	if err != nil {
+		return err
+	}
+	moved, err := r.insertedBy(changes)
+	if err != nil {
+		return err
+	}
+
+	for _, c := range tablerow.OnlyData(changes) {
+		if len(c.New) > 0 {
+			continue
+		}
+		row, err := r.deletedRow(block.State, c)
+		if tablerow.IgnoreUnreadable(err) != nil {
+			return err
+		}
+		if err != nil || row.Table == nil || moved.Has(row, row.Merged) {
+			continue
+		}
+		seen, err := r.Target.SeenRow(r.Target.Source, row)
+		if err != nil {
+			return err
+		}
+		if isDeletedOnSource := row.Theirs == nil && seen != nil; !isDeletedOnSource {
+			r.deletedRelatives = append(r.deletedRelatives, row)
+		}
+	}
+	return nil
+}
+
+// deletedRow returns the row that a change of the target has deleted. state is that of the change's block. Merged has the last values of the row,
+// in the present columns. Theirs is the row on the source, and is nil if the source lacks it or its table is gone.
+func (r *Restater) deletedRow(state objectstore.Hash, c sqlcontract.RowChange) (tablerow.Row, error) {
+	contract, name, _, err := sqlcontract.RowKey(c.Key)
+	if err != nil {
+		return tablerow.Row{}, err
+	}
+	earlier, err := r.Past.TableIn(state, contract, name)
+	if earlier == nil {
+		return tablerow.Row{}, err
+	}
+	row := tablerow.Row{Key: c.Key, Contract: contract}
+	if row.Table, err = tablerow.TablesOf(r.session)(contract, name); row.Table == nil {
+		return tablerow.Row{}, err
+	}
+
+	if row.Merged, err = tablerow.CellsIn(row.Table, earlier, c.Old); err != nil {
+		return tablerow.Row{}, err
+	}
+	isConverted, err := r.followMigrations(&row, state, earlier, c.Old)
+	if err != nil {
+		return tablerow.Row{}, err
+	}
+	r.unconverted[string(c.Key)] = !isConverted
+
+	row.Theirs, err = r.Target.RowOnSource(row)
+	if err != nil || row.Theirs != nil {
+		return row, err
+	}
+
+	isMoved, err := r.Target.IsMovedOnSource(c.Key)
+	if isMoved {
+		row.Theirs = row.Merged
+	}
+	return row, err
+}
+
+// referToReturned points the deleted children at a parent that comes back under another key than it had when it was deleted.
+func (r *Restater) referToReturned(parent tablerow.Row, deletedAs []byte) error {
+	if bytes.Equal(parent.Key, deletedAs) {
+		return nil
+	}
+	for i := range r.deletedRelatives {
+		child := &r.deletedRelatives[i]
+		references, err := tablerow.ReferencesOf(r.session, *child)
+		if err != nil {
+			return err
+		}
+		for _, reference := range references {
+			if !bytes.Equal(reference.Parent, deletedAs) {
+				continue
+			}
+			if err := child.ReferTo(reference.Columns, parent.Key); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// nextChildren takes the rows from r.deletedRelatives that can come back now. A row with another missing parent waits for a later choice.
+func (r *Restater) nextChildren() (children []tablerow.Row, err error) {
+	var waiting []tablerow.Row
+	for _, row := range r.deletedRelatives {
+		choice, isChosen := r.choiceFor(row.Key, "")
+		if isChosen && choice.Take != model.Theirs {
+			continue
+		}
+		isReady := r.returned.CascadesTo(row)
+		if isReady {
+			missing, err := tablerow.MissingParents(r.session, row)
+			if err != nil {
+				return nil, err
+			}
+			isReady = len(missing) == 0
+		}
+		if isReady {
+			children = append(children, row)
+		} else {
+			waiting = append(waiting, row)
+		}
+	}
+	r.deletedRelatives = waiting
+	return children, nil
+}
+
+// insertChildren inserts deleted rows again, as a part of the last step of the script. isBack is false if they break a constraint, if
+// catchUp cannot tell their values, or if another row has one of their keys.
+func (r *Restater) insertChildren(step *incoming.Step, children []tablerow.Row) (isBack bool, err error) {
+	parents, err := r.withSessionValues(r.returned.Rows)
+	if err != nil {
+		return false, err
+	}
+	if children, err = r.withSessionValues(children); err != nil {
+		return false, err
+	}
+
+	isBackByOwnChoice := func(row tablerow.Row) bool { return row.Ours != nil && r.brought[string(row.Key)] }
+	isKeyTaken := func(row tablerow.Row) bool { return row.Ours != nil }
+	children = slices.DeleteFunc(children, isBackByOwnChoice)
+	if slices.ContainsFunc(children, isKeyTaken) {
+		return false, nil
+	}
+
+	for i := range children {
+		if ok, err := r.catchUp(step, &children[i]); err != nil || !ok {
+			return false, err
+		}
+	}
+	if err := r.resetTotals(step, children); err != nil {
+		return false, err
+	}
+
+	isBack, err = r.restore(step.Contract(), &effects.Effect{Rows: children}, lineage.SettledBy{Transaction: step.ID})
+	if err != nil || !isBack {
+		return false, err
+	}
+	for _, child := range children {
+		r.restatedRows[string(child.Key)] = true
+	}
+	return r.undoTriggersOnParents(step, parents)
+}
+
+// undoTriggersOnParents gives parents the values that they had before their children were inserted, which are in Ours. They have counted
+// these children already. Only the cells that resetTotals has reset keep what the triggers have written.
+func (r *Restater) undoTriggersOnParents(step *incoming.Step, before []tablerow.Row) (ok bool, err error) {
+	parents := slicesx.Map(before, func(row tablerow.Row) tablerow.Row {
+		row.Merged = row.Ours
+		return row
+	})
+	if parents, err = r.withSessionValues(parents); err != nil {
+		return false, err
+	}
+
+	for _, parent := range parents {
+		for i := range min(len(parent.Ours), len(parent.Merged)) {
+			if r.countsChildren[countingCell{string(parent.Key), i}] {
+				parent.Merged[i] = parent.Ours[i]
+			}
+		}
+	}
+	return r.restore(step.Contract(), &effects.Effect{Rows: parents}, lineage.SettledBy{Transaction: step.ID})
+}
+
+// withSessionValues returns rows with their values in the session in Ours and Stored. It leaves out those that cannot be decoded.
+func (r *Restater) withSessionValues(rows []tablerow.Row) (present []tablerow.Row, err error) {
+	for _, row := range rows {
+		stored, err := r.session.Row(row.Key)
+		if err != nil {
+			return nil, err
+		}
+		row.Stored = bytes.Clone(stored)
+		if row.Ours, err = tablerow.Decode(row.Table, row.Stored); tablerow.IgnoreUnreadable(err) != nil {
+			return nil, err
+		}
+		if err == nil {
+			present = append(present, row)
+		}
+	}
+	return present, nil
+}

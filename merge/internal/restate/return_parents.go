@@ -1,0 +1,131 @@
+package restate
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/merge/internal/effects"
+	"github.com/aergo-git/aergo-git/merge/internal/incoming"
+	"github.com/aergo-git/aergo-git/merge/internal/lineage"
+	"github.com/aergo-git/aergo-git/merge/internal/tablepair"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
+	"github.com/aergo-git/aergo-git/merge/model"
+)
+
+// Main deletes customer 7 and order 12 of that customer. The branch changes order 12, and somebody chooses the branch's row. The order cannot come
+// back without its customer, so this file adds the deleted parents to the merged rows of the step. It does the same if the branch has added a new
+// order for customer 7, and somebody accepts that step.
+
+// returnParents adds to the merged rows of a step the deleted ancestors of those that come back. Any other row gets back a parent
+// that somebody has chosen to keep, because the step that changes this parent may come later. If the step's unit is accepted, all rows
+// get their parents back.
+func (r *Restater) returnParents(step *incoming.Step, effect *effects.Effect, isAccepted bool) error {
+	if !isAccepted && len(r.choices) == 0 && !slices.ContainsFunc(effect.Rows, tablerow.Row.ComesBack) {
+		return nil
+	}
+	isHandled := slicesx.Set(slicesx.Map(effect.Rows, func(row tablerow.Row) string { return string(row.Key) }))
+
+	for i := 0; i < len(effect.Rows); i++ { // the parents join the list
+		if effect.Rows[i].Merged == nil {
+			continue
+		}
+		keys, err := tablerow.ParentKeysOf(r.session, effect.Rows[i])
+		if err != nil {
+			return err
+		}
+		for _, key := range keys {
+			_, isChosen := r.choiceFor(key, "")
+			isWanted := isAccepted || isChosen || effect.Rows[i].ComesBack()
+			if isHandled[string(key)] || !isWanted {
+				continue
+			}
+			isHandled[string(key)] = true
+			parent, err := r.deletedParent(step, key, isAccepted)
+			if tablerow.IgnoreUnreadable(err) != nil {
+				return err
+			}
+			if err == nil && parent.Theirs != nil {
+				effect.Rows = append(effect.Rows, parent)
+			}
+		}
+	}
+	return nil
+}
+
+// offerParents says which deleted rows would come back if somebody accepted a step, or returns "".
+func (r *Restater) offerParents(step *incoming.Step, effect *effects.Effect) (string, error) {
+	trial := &effects.Effect{Rows: slices.Clone(effect.Rows)}
+	if err := r.returnParents(step, trial, true); err != nil || len(trial.Rows) == len(effect.Rows) {
+		return "", err
+	}
+	parents := trial.Rows[len(effect.Rows):]
+	table, key, err := tablerow.SplitKey(parents[0].Key)
+	offer := "bring back the deleted row of " + table + " with the key " + tablerow.KeyText(key)
+	if len(parents) > 1 {
+		offer += fmt.Sprintf(" and %d more", len(parents)-1)
+	}
+	return offer, err
+}
+
+// deletedParent returns a row that the target has deleted, with the values with which it would come back. If catchUp cannot tell them, an accepted
+// step takes the row from the source. Theirs is nil if the row must not come back.
+func (r *Restater) deletedParent(step *incoming.Step, key []byte, isAccepted bool) (tablerow.Row, error) {
+	choice, isChosen := r.choiceFor(key, "")
+	staysDeleted := isChosen && choice.Take != model.Theirs
+	awaitsChoice := r.open[string(key)] != nil
+	if staysDeleted || awaitsChoice {
+		return tablerow.Row{}, nil
+	}
+	if present, err := r.session.Row(key); err != nil || len(present) > 0 {
+		return tablerow.Row{}, tablerow.AsUnreadable(err)
+	}
+	pair, err := r.Pairs.Of(r.session, step, key)
+	if pair == nil || pair.IsRewritten || pair.Migration != nil { // its old values may mean something else now
+		return tablerow.Row{}, err
+	}
+
+	deletion, err := r.deletionOf(step, key)
+	if deletion == nil || !bytes.Equal(deletion.Key, key) {
+		return tablerow.Row{}, err
+	}
+	row, err := r.asDeleted(step, *deletion)
+	if err != nil || row.Theirs != nil || !isAccepted {
+		return row, err
+	}
+
+	return r.parentFromSource(step, pair, key)
+}
+
+// parentFromSource returns a row as the source has it at the time of a step, without the changes of steps that have not arrived.
+func (r *Restater) parentFromSource(step *incoming.Step, pair *tablepair.Pair, key []byte) (tablerow.Row, error) {
+	_, cells, err := r.sourceHavingRow(step, pair, key)
+	if cells == nil || pair.Here == nil {
+		return tablerow.Row{}, err
+	}
+	if cells, err = pair.Placed(cells, nil, false); err != nil {
+		return tablerow.Row{}, err
+	}
+	row := tablerow.Row{Key: key, Contract: pair.Contract, Table: pair.Here, Base: cells, Theirs: cells}
+	r.withoutMissed(step, &row)
+	row.Merged = row.Theirs
+	return row, nil
+}
+
+// asDeleted returns the row of a deletion with the changes of the source up to a step. Theirs is nil if these are unknown.
+func (r *Restater) asDeleted(step *incoming.Step, deletion lineage.Write) (tablerow.Row, error) {
+	block, err := r.Past.History.Read(deletion.Block)
+	if err != nil {
+		return tablerow.Row{}, err
+	}
+	row, err := r.deletedRow(block.State, deletion.RowChange)
+	if err != nil || row.Theirs == nil {
+		return tablerow.Row{}, err
+	}
+	if ok, err := r.catchUp(step, &row); err != nil || !ok {
+		return tablerow.Row{}, err
+	}
+	row.Base = row.Merged
+	return row, nil
+}
