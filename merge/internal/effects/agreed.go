@@ -7,14 +7,19 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// noteAgreedCells notes the cells of a row that a statement has changed to the values of the target, as conflicts.
+// Both sides may make the same change, such as setting a price to 5 or inserting equal rows. That is no conflict. But a later step that overwrites
+// the cell or deletes the row undoes the target's work too. This file remembers such cells and rows, and judge/agreed.go finds the later step.
+
+// noteAgreedCells remembers each cell that a statement has set to the value which the target has already. It stores the conflict that a
+// later step would cause.
 func (comp *Comparer) noteAgreedCells(e *incoming.Step, r RowStates) {
 	if r.Base == nil || r.Theirs == nil || r.Ours == nil || r.Result == nil || e.Sweeps() {
 		return
 	}
 	for i := range r.Base {
-		isAgreed := !sqlcontract.SameCell(r.Base[i], r.Theirs[i]) && sqlcontract.SameCell(r.Theirs[i], r.Ours[i]) && sqlcontract.SameCell(r.Ours[i], r.Result[i])
-		if isAgreed {
+		isChanged := !sqlcontract.SameCell(r.Base[i], r.Theirs[i])
+		isAgreed := sqlcontract.SameCell(r.Theirs[i], r.Ours[i]) && sqlcontract.SameCell(r.Ours[i], r.Result[i])
+		if isChanged && isAgreed {
 			row := r.Row()
 			row.Conflicts = []model.Conflict{{Kind: model.KindCell, Column: i}}
 			comp.Agreed[string(r.Key)] = append(comp.Agreed[string(r.Key)], row)
@@ -22,7 +27,7 @@ func (comp *Comparer) noteAgreedCells(e *incoming.Step, r RowStates) {
 	}
 }
 
-// noteTwin notes a row that a statement or an import has inserted on the source, if the target has an equal one.
+// noteTwin remembers a twin: a row that a statement or an import has inserted on the source, and that the target has with equal values.
 func (comp *Comparer) noteTwin(e *incoming.Step, r RowStates) {
 	isInsertion := (e.Class == incoming.AdHoc || e.Class == incoming.Imported) && r.Base == nil && r.Theirs != nil
 	if isInsertion && tablerow.Same(r.Theirs, r.Ours) {

@@ -5,6 +5,9 @@ import (
 	"github.com/aergo-git/aergo-git/merge/model"
 )
 
+// While package restate goes through the steps, it applies choices, and these affect later steps. If a user has chosen about a row that the
+// target has deleted, the later edits of that row must not ask again. Package restate writes such decisions here, and the Comparer reads them.
+
 // Decisions has what restating has decided so far. It is empty in a replay.
 type Decisions struct {
 	// Kept has the state keys of the rows for which one choice decides about all later steps, after a conflict of the whole row.
@@ -25,7 +28,8 @@ func NewDecisions() *Decisions {
 	}
 }
 
-// Corrections has the changes of later steps that an earlier step brings: the positions among the values, or WholeRow, by state key.
+// Corrections has the changes of later steps that restating has folded into an earlier step, so that they must not arrive again. For each
+// later step and state key, it has the indexes of the cells, or WholeRow.
 type Corrections map[*incoming.Step]map[string][]int
 
 // Add notes that an earlier step brings the changes of a step to some cells.
@@ -36,7 +40,7 @@ func (c Corrections) Add(e *incoming.Step, key []byte, cells ...int) {
 	c[e][string(key)] = append(c[e][string(key)], cells...)
 }
 
-// skipCorrected removes from the change of a row what an earlier step has brought. isDone tells that this is the whole change.
+// skipCorrected removes the Corrections from the change of a row, by altering r.Base in place. isDone tells that nothing is left.
 func (comp *Comparer) skipCorrected(e *incoming.Step, r RowStates) (isDone bool) {
 	for _, i := range comp.decided.Corrected[e][string(r.Key)] {
 		if i == model.WholeRow {

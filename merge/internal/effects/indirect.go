@@ -13,18 +13,19 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Triggers and cascades follow the changes that arrive, so what they have written is not compared. It matters only where it would take
-// away somebody's work: they delete a row, or assign a cell that a person has set on the target.
+// Both sides insert a sale, and a trigger adds each to goods.sold. The two values of that cell differ, but they do not collide, because the
+// trigger runs again for the sale that arrives. So EachRow sets indirect writes aside before a row is compared. They stay in the comparison
+// only where they would take away somebody's work: they delete a row, or assign a cell that a person has set on the target.
 
-// setAsideIndirect gives the source's states of a row the indirect writes of the target, so that they differ only by direct ones. isDone
-// tells that nothing is left to compare.
+// setAsideIndirect removes the indirect writes from the states of a row, so that these differ only by what statements have written. isDone
+// tells that nothing is left to compare. The replay's change of such a row, if there is one, is accepted as it is.
 func (comp *Comparer) setAsideIndirect(s *sqlcontract.Session, e *incoming.Step, x *Effect, r *RowStates) (isDone bool, err error) {
 	onSource, err := e.Facts()
 	if err != nil || onSource == nil && x.Replay == nil {
 		return false, err
 	}
 	there, here := onSource.Before(r.keyThere), x.Replay.After(r.Key)
-	isOneRow := there == nil || r.isRekeyed || there == onSource.After(r.keyThere)
+	isOneRow := there == nil || r.isRekeyed || there == onSource.After(r.keyThere) // Base and Theirs are versions of the same row
 
 	collides := false
 	if r.Base != nil && r.Theirs != nil && r.Ours != nil && isOneRow {
@@ -32,11 +33,13 @@ func (comp *Comparer) setAsideIndirect(s *sqlcontract.Session, e *incoming.Step,
 			return false, tablerow.IgnoreUnreadable(tablerow.AsUnreadable(err))
 		}
 	}
+
+	// facts.OnlyFollows is false for a row that a statement has written, or that is deleted. Such a row must be compared.
 	if collides || r.replayed && !facts.OnlyFollows(x.Replay, r.Key) {
 		return false, nil
 	}
 	if r.onSource && !facts.OnlyFollows(onSource, r.keyThere) {
-		r.replayed = false // no statement has reached it
+		r.replayed = false // here, at most a trigger or a cascade has reached it
 		return false, nil
 	}
 	if !r.replayed {
@@ -52,7 +55,8 @@ func (comp *Comparer) setAsideIndirect(s *sqlcontract.Session, e *incoming.Step,
 	return true, nil
 }
 
-// setAsideCells is setAsideIndirect for the cells of an updated row. collides tells that one of them must still be compared.
+// setAsideCells gives Base and Theirs the values of Ours and Result in each cell that only indirect writes have changed. there and here have
+// the writes of the row on both sides. collides tells that a trigger overwrites a person's value, so that its cell must still be compared.
 func (comp *Comparer) setAsideCells(e *incoming.Step, x *Effect, r *RowStates, there, here *facts.Row) (collides bool, err error) {
 	result := r.Result
 	if result == nil {
@@ -70,10 +74,11 @@ func (comp *Comparer) setAsideCells(e *incoming.Step, x *Effect, r *RowStates, t
 	r.Base = slices.Clone(r.Base)
 	r.Theirs = slices.Clone(r.Theirs)
 	for i, from := range r.pair.Source {
-		isDirectThere := !sqlcontract.SameCell(r.Base[i], r.Theirs[i]) && (from < 0 || onSource[from] != facts.Indirect)
-		isDirectHere := !sqlcontract.SameCell(r.Ours[i], result[i]) && inReplay[i] != facts.Indirect
-		isWritten := !sqlcontract.SameCell(r.Base[i], r.Theirs[i]) || !sqlcontract.SameCell(r.Ours[i], result[i])
-		if isDirectThere || isDirectHere || !isWritten {
+		changesThere := !sqlcontract.SameCell(r.Base[i], r.Theirs[i])
+		changesHere := !sqlcontract.SameCell(r.Ours[i], result[i])
+		isDirectThere := changesThere && (from < 0 || onSource[from] != facts.Indirect)
+		isDirectHere := changesHere && inReplay[i] != facts.Indirect
+		if isDirectThere || isDirectHere || !changesThere && !changesHere {
 			continue
 		}
 		overwrites, err := comp.triggerOverwrites(e, *r, i)
@@ -94,7 +99,8 @@ func (comp *Comparer) setAsideCells(e *incoming.Step, x *Effect, r *RowStates, t
 	return collides, nil
 }
 
-// triggerOverwrites tells whether triggers assign a cell regardless of its value, which somebody on the target has set.
+// triggerOverwrites tells whether triggers assign the i-th cell regardless of its value, and the target's last unseen write of that cell
+// was a direct one.
 func (comp *Comparer) triggerOverwrites(e *incoming.Step, r RowStates, i int) (bool, error) {
 	manner := r.pair.TriggerManner(i)
 	if manner == 0 || manner&tablepair.Computing != 0 || sqlcontract.SameCell(r.Base[i], r.Ours[i]) {

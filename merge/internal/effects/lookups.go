@@ -2,18 +2,19 @@ package effects
 
 import "github.com/aergo-git/aergo-git/merge/internal/tablerow"
 
-// A subquery that finds no row gives NULL, and its statement succeeds. So a value that its author has looked up by a name is lost if the
-// target has corrected that name.
+// The branch inserts an order with (SELECT id FROM customer WHERE name = 'Jon'), and main has corrected that name to 'John'. The replay
+// succeeds, but its subquery finds no row and gives NULL. This file notices such cells while a statement is compared.
 
 // noteEmptyLookup notes a cell that the replay leaves NULL, although the statement has given it a value on the source. A reference can
 // arrive as its author has found it. Any other value may be outdated, so it needs a choice.
 func (c *statementComparer) noteEmptyLookup(r RowStates) {
-	if !r.replayed || r.Theirs == nil || r.Result == nil || !c.text.LooksUp || c.text.Sweeps() || c.step.Unit.Migrates() {
+	writesOnBothSides := r.replayed && r.Theirs != nil && r.Result != nil
+	if !writesOnBothSides || !c.sql.LooksUp || c.isConversion() {
 		return
 	}
 	for i, result := range r.Result {
-		wasEmptied := r.Ours != nil && r.Ours[i] == nil && r.Base != nil && r.Base[i] != nil // by the target
-		if result != nil || r.Theirs[i] == nil || wasEmptied || r.pair.NameOnSource(i) == "" {
+		isClearedByTarget := r.Ours != nil && r.Ours[i] == nil && r.Base != nil && r.Base[i] != nil
+		if result != nil || r.Theirs[i] == nil || isClearedByTarget || r.pair.NameOnSource(i) == "" {
 			continue
 		}
 		name := r.pair.Column(i).Name

@@ -13,29 +13,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// An edit belongs to its row, whatever key the target has given to that row or to its parents. This file translates the keys and the
-// references of a step from the source to the session.
-
-// TrailOf returns the trail of the row that a step finds under a key on the source. It also follows the moves of the earlier steps.
-func (comp *Comparer) TrailOf(s *sqlcontract.Session, e *incoming.Step, key []byte) (lineage.Trail, error) {
-	trail, err := comp.Target.TrailOf(e.ID, e.Block, key)
-	if !trail.IsMoved() {
-		return trail, err
-	}
-
-	for i := comp.sessionMoves.Len(); i < s.Len(); i++ {
-		id := s.Transaction(i).ID()
-		if id == e.ID { // a replay is compared after it has run
-			break
-		}
-		comp.sessionMoves.Add(id, lineage.MovesIn(facts.FromLog(s.Writes(i))))
-	}
-	trail.Key = comp.sessionMoves.LastKey(trail.Key)
-	if bytes.Equal(trail.Key, key) {
-		return lineage.Trail{}, nil
-	}
-	return trail, nil
-}
+// Main changes the key 'jam' to 'plum jam', and the branch sets the price of 'jam' or inserts a sale of it. An edit belongs to its row, so
+// both must arrive under the new key. This file translates the keys and the references of a step into those of the session; statesOf calls
+// translate for each row. rekeying.go has the opposite case, in which the source changes the key.
 
 // translate gives the source's states of a row the key and the references that they have in the session.
 func (comp *Comparer) translate(s *sqlcontract.Session, e *incoming.Step, x *Effect, r *RowStates) error {
@@ -78,15 +58,16 @@ func (comp *Comparer) movedKeyOf(s *sqlcontract.Session, e *incoming.Step, x *Ef
 		return nil, nil
 	}
 
-	hasMovedToo, err := comp.makesMove(e, r.Key, trail.Key)
+	hasMovedToo, err := comp.sourceMakesSameMove(e, r.Key, trail.Key)
 	if err != nil || hasMovedToo {
 		return nil, err
 	}
 	return trail.Key, nil
 }
 
-// makesMove tells whether the source has moved a row as the target has. An import does that by an insertion, and then a deletion.
-func (comp *Comparer) makesMove(e *incoming.Step, from, to []byte) (bool, error) {
+// sourceMakesSameMove tells whether the source has moved a row between the same two keys as the target. An import does that by an insertion, and then
+// a deletion.
+func (comp *Comparer) sourceMakesSameMove(e *incoming.Step, from, to []byte) (bool, error) {
 	change, err := e.Facts()
 	if err != nil {
 		return false, err
@@ -143,8 +124,9 @@ func mergeKeys(base, theirs, ours []byte) (merged []byte, collides bool, err err
 	return merged, collides, err
 }
 
-// withParents returns a row whose Key and Merged have some cells of the source, but refer to the keys that their parents have in the
-// session. isAfter tells that the cells are those after the step.
+// withParents returns row with some cells of the source as Merged. Where these cells or the key refer to a parent that the target has
+// moved, it puts in the parent's new key. isAfter tells that the cells are those after the step; they may then refer to a new row that the
+// step itself has put under the old key, and such a reference stays.
 func (comp *Comparer) withParents(s *sqlcontract.Session, e *incoming.Step, row tablerow.Row, cells []any, isAfter bool) (tablerow.Row, error) {
 	row.Merged = cells
 	if cells == nil || len(sqlcontract.ForeignKeys(row.Table)) == 0 {
@@ -177,8 +159,30 @@ func (comp *Comparer) withParents(s *sqlcontract.Session, e *incoming.Step, row 
 	return row, nil
 }
 
-// contestMovedRows gives a conflict to the new key of each row that a step moves, if the target has deleted or moved that row. gone has the
-// old keys on the source.
+// TrailOf tells where the target has moved the row that a step finds under a key on the source. It also follows the moves that earlier
+// steps have made in the session. The trail is zero if these have brought the row back to that key.
+func (comp *Comparer) TrailOf(s *sqlcontract.Session, e *incoming.Step, key []byte) (lineage.Trail, error) {
+	trail, err := comp.Target.TrailOf(e.ID, e.Block, key)
+	if !trail.IsMoved() {
+		return trail, err
+	}
+
+	for i := comp.sessionMoves.Len(); i < s.Len(); i++ {
+		id := s.Transaction(i).ID()
+		if id == e.ID { // a replay is compared after it has run
+			break
+		}
+		comp.sessionMoves.Add(id, lineage.MovesIn(facts.FromLog(s.Writes(i))))
+	}
+	trail.Key = comp.sessionMoves.LastKey(trail.Key)
+	if bytes.Equal(trail.Key, key) {
+		return lineage.Trail{}, nil
+	}
+	return trail, nil
+}
+
+// contestMovedRows adds a conflict if a step changes the key of a row that the target has deleted or moved. Without it, the row would seem
+// to be a new one, and would arrive unasked. gone has the old keys on the source.
 func (comp *Comparer) contestMovedRows(e *incoming.Step, x *Effect, gone [][]byte) {
 	if e.Sweeps() {
 		return

@@ -7,18 +7,13 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A statement may find the row that its author has just inserted by max(id). But each branch generates keys in a range of its own, so on the
-// target that can be somebody else's row. This file finds such replays.
-
-// A link is a foreign key of a new row.
-type link struct {
-	child  *sqlcontract.Table
-	parent string // its state key
-}
+// The branch inserts an order, and then its lines with (SELECT max(id) FROM orders). Each branch generates keys in a range of its own, so
+// on the target the highest id can belong to somebody else's order. CompareStatement finds such replays by comparing the parents of the new
+// rows on both sides.
 
 // givesOtherParent tells whether a row that the author has inserted loses its new children in the replay, and another row gets some instead.
 func (c *statementComparer) givesOtherParent(s *sqlcontract.Session) (bool, error) {
-	if !c.text.HasSource || c.step.Unit.Migrates() {
+	if !c.sql.HasSource || c.step.Unit.Migrates() {
 		return false, nil
 	}
 	changes, err := c.step.Changes()
@@ -34,7 +29,7 @@ func (c *statementComparer) givesOtherParent(s *sqlcontract.Session) (bool, erro
 		return false, err
 	}
 
-	gainsParent := map[*sqlcontract.Table]bool{}
+	gainsParent := map[*sqlcontract.Table]bool{} // the tables whose new rows have a parent only in the replay
 	for l := range here {
 		gainsParent[l.child] = gainsParent[l.child] || !there[l]
 	}
@@ -42,15 +37,15 @@ func (c *statementComparer) givesOtherParent(s *sqlcontract.Session) (bool, erro
 		if here[l] || !gainsParent[l.child] {
 			continue
 		}
-		if isOwn, err := c.isBrought(s, []byte(l.parent)); err != nil || isOwn {
+		if isOwn, err := c.isInsertedBySource(s, []byte(l.parent)); err != nil || isOwn {
 			return isOwn, err
 		}
 	}
 	return false, nil
 }
 
-// isBrought tells whether this step or an earlier one inserts a row that the target lacks.
-func (c *statementComparer) isBrought(s *sqlcontract.Session, key []byte) (bool, error) {
+// isInsertedBySource tells whether this step or an earlier one inserts a row that the target lacks.
+func (c *statementComparer) isInsertedBySource(s *sqlcontract.Session, key []byte) (bool, error) {
 	_, head, err := c.Target.States(c.step.Block)
 	if err != nil {
 		return false, err
@@ -63,6 +58,12 @@ func (c *statementComparer) isBrought(s *sqlcontract.Session, key []byte) (bool,
 	}
 	value, err := s.Row(key)
 	return len(value) > 0, tablerow.IgnoreUnreadable(tablerow.AsUnreadable(err))
+}
+
+// A link is a foreign key of a new row.
+type link struct {
+	child  *sqlcontract.Table
+	parent string // its state key
 }
 
 // linksOf returns the foreign keys of the rows that some changes insert.

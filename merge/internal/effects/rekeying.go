@@ -11,11 +11,12 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A statement of the source may change the key of a row that the target has edited. A conflict about the old key would offer only to lose
-// that edit, or to have the row twice. So the target's cells move along, and are compared under the new key. moved.go has the
-// opposite case.
+// The branch changes the key 'jam' to 'plum jam', and main has set the price of 'jam'. In the stored changes, that is a deletion and an
+// insertion. A conflict about the deletion would offer only to lose the price, or to have the row twice. So EachRow first calls rekeyedRows,
+// which joins the two changes: the target's cells move along, and are compared under the new key. moved.go has the opposite case.
 
-// rekeyedRows returns the states of such rows by their old and their new state keys on the source, and removes them from replayed.
+// rekeyedRows returns the joined states of the rows that a step moves, by their old and their new state keys on the source, and removes
+// them from replayed. It also records the moves for NewKeyOf.
 func (comp *Comparer) rekeyedRows(s *sqlcontract.Session, e *incoming.Step, x *Effect, replayed map[string]*sqlcontract.RowChange) (map[string]RowStates, error) {
 	change, err := e.Facts()
 	if change == nil {
@@ -55,34 +56,40 @@ type rekeying struct {
 	replayed map[string]*sqlcontract.RowChange
 }
 
-// join returns the states for rekeyedRows. Rows that take one another's keys are joined all together, or else the step cannot arrive.
+// join returns the states for rekeyedRows. A single move needs joining only if the target has edited or moved the row. Rows that take one
+// another's keys, as in id = id + 1, are joined all together or not at all; in the second case the effect is tangled, unless the step sweeps.
 func (k rekeying) join(moved []*facts.Row) (map[string]RowStates, error) {
-	states, sharing := map[string]RowStates{}, map[string]RowStates{}
-	canShare := true
+	states, chained := map[string]RowStates{}, map[string]RowStates{}
+	canMoveChained := true
 	for _, row := range moved {
 		if row.IsIndirect() {
 			continue
 		}
-		own, err := k.statesOfMove(row)
+		ofRow, err := k.statesOfMove(row)
 		if err != nil {
 			return nil, err
 		}
-		arrival := own[string(row.To)]
+		underNewKey := ofRow[string(row.To)]
 		switch {
-		case k.change.After(row.From) != nil, k.change.Before(row.To) != nil:
-			maps.Copy(sharing, own)
-			canShare = canShare && own != nil
-		case arrival.isMoved || !tablerow.Same(arrival.Base, arrival.Ours):
-			maps.Copy(states, own)
+		case k.sharesKeys(row):
+			maps.Copy(chained, ofRow)
+			canMoveChained = canMoveChained && ofRow != nil
+		case underNewKey.isMoved || !tablerow.Same(underNewKey.Base, underNewKey.Ours):
+			maps.Copy(states, ofRow)
 		}
 	}
 
-	if canShare {
-		maps.Copy(states, sharing)
+	if canMoveChained {
+		maps.Copy(states, chained)
 	} else if !k.step.Sweeps() {
 		k.effect.IsTangled = true
 	}
 	return states, nil
+}
+
+// sharesKeys tells whether the step gives the old key of a moved row to another row, or takes the new key from one.
+func (k rekeying) sharesKeys(row *facts.Row) bool {
+	return k.change.After(row.From) != nil || k.change.Before(row.To) != nil
 }
 
 // statesOfMove returns the states under both keys of a moved row, unless another moved row takes the old one. The result is nil if the
@@ -100,6 +107,7 @@ func (k rekeying) statesOfMove(row *facts.Row) (map[string]RowStates, error) {
 		return nil, err
 	}
 
+	// Under its new key, the row looks like an update of the row under the old key.
 	new.Base, new.Ours, new.keyThere, new.isRekeyed = old.Base, old.Ours, old.keyThere, true
 	new.isMoved, old.isMoved = old.isMoved, false
 	if k.effect.Here == nil {
@@ -107,21 +115,22 @@ func (k rekeying) statesOfMove(row *facts.Row) (map[string]RowStates, error) {
 	} else if !k.converted[string(old.Key)] {
 		new.ignoreConversion()
 	}
+
 	states := map[string]RowStates{string(row.To): new}
 	switch successor := k.change.After(row.From); {
-	case successor == nil:
+	case successor == nil: // the old key stays free
 		old.Base = old.Ours // its deletion loses nothing
-	case successor.From == nil:
+	case successor.From == nil: // a new row takes it, and must not collide with the one that has left
 		old.Base, old.Ours = nil, nil
-	default:
+	default: // another moved row takes it, and has its own states
 		return states, nil
 	}
 	states[string(row.From)] = old
 	return states, nil
 }
 
-// peek is statesOf, but leaves replayed as it is. value is that of the key on the source, for the case that an equal row takes it. The
-// result has no pair if the row cannot be read.
+// peek is statesOf, but leaves replayed as it is. If an equal row takes the key, the source has no change under it, and value stands in for
+// both versions. The result has no pair if the row cannot be read.
 func (k rekeying) peek(key, value []byte) (RowStates, error) {
 	there, err := k.step.Changes()
 	if err != nil {
@@ -142,12 +151,12 @@ func (k rekeying) canMove(row *facts.Row, old, new RowStates) (bool, error) {
 	if predecessor := k.change.Before(row.To); predecessor != nil {
 		isFree = predecessor.To != nil || tablerow.Same(new.Base, new.Ours)
 	}
-	sharesKeys := k.change.After(row.From) != nil || k.change.Before(row.To) != nil
-	isMovedTwice := new.keysCollide || sharesKeys && (old.isMoved || new.isMoved)
+	isMovedTwice := new.keysCollide || k.sharesKeys(row) && (old.isMoved || new.isMoved)
 	if old.Ours == nil || isMovedTwice || !isFree || k.decided.Kept[string(old.Key)] {
 		return false, nil
 	}
-	if isReplayed := k.effect.Here != nil; isReplayed {
+
+	if isReplayed := k.effect.Here != nil; isReplayed { // the replay must make the same move
 		here := k.effect.Replay.Before(old.Key)
 		if here == nil || !bytes.Equal(here.To, new.Key) || (old.Theirs == nil) != (old.Result == nil) {
 			return false, nil

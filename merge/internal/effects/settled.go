@@ -9,21 +9,12 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// HasRevokedDeletion tells whether a step makes such a deletion. Its cascades would take rows along that the choice has kept.
-func (comp *Comparer) HasRevokedDeletion(s *sqlcontract.Session, e *incoming.Step) (hasOne bool, err error) {
-	if isSettled, err := comp.ChangesSettledRow(e); err != nil || !isSettled {
-		return false, err
-	}
-	err = comp.pairs.EachChangeOnSource(s, e, func(c tablerow.Change) error {
-		row := tablerow.Row{Key: c.Key, Contract: c.Contract, Table: c.Table, Ours: c.Old, Theirs: c.New}
-		isRevoked, err := comp.Target.RevokesDeletion(row, model.Conflict{Kind: model.KindRow, Column: model.WholeRow})
-		hasOne = hasOne || isRevoked
-		return err
-	})
-	return hasOne, err
-}
+// A user merges main into the branch and resolves a conflict there. When the branch is later merged into main, the same two edits meet
+// again, and the user must not be asked twice. A row with such a choice on the source is called settled. This file removes its conflicts,
+// and tells package restate which steps concern it.
 
-// withoutSettled takes the source's side in the conflicts of a row that somebody has settled there.
+// withoutSettled removes the conflicts of a row that somebody has settled on the source. It takes the source's side in them, unless the
+// choice has brought back a row that the step deletes, or the row is deleted on both sides now.
 func (comp *Comparer) withoutSettled(row tablerow.Row) (tablerow.Row, error) {
 	var open []model.Conflict
 	for _, c := range row.Conflicts {
@@ -90,4 +81,19 @@ func (comp *Comparer) RefersToSettledRow(s *sqlcontract.Session, e *incoming.Ste
 		}
 	}
 	return false, nil
+}
+
+// HasRevokedDeletion tells whether a step deletes a row that a later choice on the source has brought back. The cascades of its replay
+// would delete rows that the choice has kept.
+func (comp *Comparer) HasRevokedDeletion(s *sqlcontract.Session, e *incoming.Step) (hasOne bool, err error) {
+	if isSettled, err := comp.ChangesSettledRow(e); err != nil || !isSettled {
+		return false, err
+	}
+	err = comp.pairs.EachChangeOnSource(s, e, func(c tablerow.Change) error {
+		row := tablerow.Row{Key: c.Key, Contract: c.Contract, Table: c.Table, Ours: c.Old, Theirs: c.New}
+		isRevoked, err := comp.Target.RevokesDeletion(row, model.Conflict{Kind: model.KindRow, Column: model.WholeRow})
+		hasOne = hasOne || isRevoked
+		return err
+	})
+	return hasOne, err
 }

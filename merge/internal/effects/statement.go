@@ -15,66 +15,51 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A statement means its SQL: n = n - 1 subtracts from the target's value, and a backfill converts the target's rows. So its replay is right,
-// except where it replaces a value that its author never saw, or no longer finds a row. This file finds these cells.
+// A statement means its SQL: stock = stock - 1 subtracts from the target's value, and a backfill converts the target's rows. So its replay
+// is right, with two exceptions, which this file finds row by row and then cell by cell. The replay may overwrite a value that its author
+// never saw, as price = 450 does if main has set 380. Or it may omit a change, as when main has deleted the row.
 
 // statementComparer compares the replay of one AdHoc step with its changes on the source.
 type statementComparer struct {
 	*Comparer
 	*Effect
 	step *incoming.Step
-	text *sqltype.Usage
+	sql  *sqltype.Usage // what its statements read and write
 
-	missing  []tablerow.Row             // rows that it has inserted only on the source
-	inserted map[*sqlcontract.Table]int // number of rows that it inserts only here
-	deleted  []tablerow.Row             // rows that it deletes with values that its author never saw
+	// compareRow defers these rows, because the verdict depends on what the statements have done to other rows.
+	upserted    []RowStates    // written by an upsert on the source, and absent here
+	numberTaken []RowStates    // inserted only on the source, under a number that the target has too
+	notInserted []tablerow.Row // inserted only on the source, under a key that is free here
+	deleted     []tablerow.Row // deleted by the replay, with values that the author never saw
 
-	displaced []RowStates // rows that it has inserted only on the source, and whose numbers the target has too
-	upserted  []RowStates // rows that an upsert has written on the source, and that do not exist here
-
-	missesUpdated map[*sqlcontract.Table]bool // it skips a row that it has updated on the source
+	extraInserts  map[*sqlcontract.Table]int  // the number of rows that only the replay inserts
+	missesUpdated map[*sqlcontract.Table]bool // the replay skips a row that was updated on the source
 }
 
 // CompareStatement is Compare for SQL, even if its changes are the same as on the source.
 func (comp *Comparer) CompareStatement(s *sqlcontract.Session, e *incoming.Step, here []sqlcontract.RowChange) (*Effect, error) {
-	c := &statementComparer{Comparer: comp, Effect: &Effect{Here: here}, step: e, text: e.SQL(), inserted: map[*sqlcontract.Table]int{}}
-	c.missesUpdated, c.Replay = map[*sqlcontract.Table]bool{}, facts.OfLast(s)
+	c := &statementComparer{
+		Comparer: comp, Effect: &Effect{Here: here}, step: e, sql: e.SQL(),
+		extraInserts: map[*sqlcontract.Table]int{}, missesUpdated: map[*sqlcontract.Table]bool{},
+	}
+	c.Replay = facts.OfLast(s)
 	c.Rows, c.Differing = make([]tablerow.Row, 0, len(here)), make([]tablerow.Row, 0, len(here))
 	if err := comp.EachRow(s, e, c.Effect, true, c.compareRow); err != nil {
 		return nil, err
 	}
+
 	if err := c.compareUpserted(); err != nil {
 		return nil, err
 	}
-	if err := c.compareDisplaced(); err != nil {
+	if err := c.compareTakenNumbers(); err != nil {
 		return nil, err
 	}
 	c.dropSubstitutes()
-
-	for _, row := range c.missing {
-		if c.inserted[row.Table] > 0 { // it has another key here, as with max(id) + 1
-			c.inserted[row.Table]--
-			c.OtherKeys = true
-			continue
-		}
-		c.Unlike = true
-		if c.text.Sweeps() { // it copies rows, and the target has deleted this one
-			continue
-		}
-		if err := c.omit(tablerow.InConflict(row, model.KindRow), nil); err != nil {
-			return nil, err
-		}
+	if err := c.compareNotInserted(); err != nil {
+		return nil, err
 	}
-	own := c.ownCarrier()
-	for _, row := range c.deleted {
-		if c.isMoved(row, own) {
-			row.Merged = nil
-			c.Rows = append(c.Rows, row)
-			continue
-		}
-		if err := c.overwriteRow(row); err != nil {
-			return nil, err
-		}
+	if err := c.compareDeleted(); err != nil {
+		return nil, err
 	}
 
 	otherParent, err := c.givesOtherParent(s)
@@ -82,77 +67,12 @@ func (comp *Comparer) CompareStatement(s *sqlcontract.Session, e *incoming.Step,
 	return c.Effect, err
 }
 
-// compareDisplaced compares each displaced row with the one that has its number, unless the replay inserts it under another number.
-func (c *statementComparer) compareDisplaced() error {
-	if len(c.displaced) == 0 {
-		return nil
-	}
-	arrived := tablerow.Counts{}
-	for _, row := range c.Differing {
-		if row.Ours == nil && row.Theirs == nil && row.Merged != nil {
-			arrived[tablerow.Digest(row.Table, row.Merged)]++
-		}
-	}
-
-	for _, r := range c.displaced {
-		row := r.Row()
-		if digest := tablerow.Digest(row.Table, r.Theirs); arrived[digest] > 0 && c.inserted[row.Table] > 0 {
-			arrived[digest]--
-			c.inserted[row.Table]--
-			c.OtherKeys, c.NeedsReplay = true, true
-			continue
-		}
-		if err := c.compareCells(r, row); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// overwriteRow adds a row that the replay would delete, although the author of the statement has not seen all of its values.
-func (c *statementComparer) overwriteRow(row tablerow.Row) error {
-	isShared, err := c.Target.HasArrivedOnSource(c.step.Block, row)
-	if err != nil {
-		return err
-	}
-	if isShared && !c.rekeyed[string(row.Key)] { // both sides keep it, so there is nothing to ask
-		c.NeedsReplay = true
-		return c.overwrite(row, nil)
-	}
-
-	if err := c.noteReplacedRow(row); err != nil {
-		return err
-	}
-	return c.overwrite(tablerow.InConflict(row, model.KindRow), nil)
-}
-
-// ownCarrier returns the rows into which the statement itself may have moved the values of a row that it deletes.
-func (c *statementComparer) ownCarrier() *carrier {
-	rows := c.Differing
-	if len(c.deleted) > 0 && !c.text.CopiesValues() { // a new count can equal a deleted one by chance
-		rows = slices.DeleteFunc(slices.Clone(rows), func(row tablerow.Row) bool { return row.Ours != nil })
-	}
-	return &carrier{rows: [][]tablerow.Row{rows}}
-}
-
+// compareRow judges a row by the states in which it exists, or defers it.
 func (c *statementComparer) compareRow(r RowStates) error {
 	row := r.Row()
-	c.MissesMoved = c.MissesMoved || r.isMoved && !r.replayed
-	if r.replayed {
-		result := row
-		result.Merged = r.Result
-		c.Differing = append(c.Differing, result)
-	} else if r.Ours != nil || !c.text.Sweeps() {
-		c.SkipsRows = true
-	}
-	if r.Base != nil && r.Theirs != nil && !r.replayed {
-		c.missesUpdated[row.Table] = true
-	}
+	c.noteDifference(r, row)
 	if !r.onSource {
-		c.Computes, c.Unlike, c.OtherRows, row.Theirs = true, true, true, r.Result
-		written := cmp.Or(c.Replay.Before(r.Key), c.Replay.After(r.Key))
-		isIndirect := written != nil && written.IsIndirect()
-		c.ReachesUnseen = c.ReachesUnseen || !isIndirect && !c.formerKeys[string(r.Key)]
+		row.Theirs = r.Result // a conflict offers the result of the replay as the source's side
 	}
 	c.noteEmptyLookup(r)
 	c.noteAgreedCells(c.step, r)
@@ -164,19 +84,20 @@ func (c *statementComparer) compareRow(r RowStates) error {
 		return err
 	}
 
+	targetHasRow := r.Ours != nil
 	switch {
 	case isReplaced:
 		c.ReusesKey = true
-		return c.omit(tablerow.InConflict(row, model.KindKey), r.Result)
-	case r.Ours != nil && r.Result == nil:
+		return c.addOmitted(tablerow.InConflict(row, model.KindKey), r.Result)
+	case targetHasRow && r.Result == nil:
 		return c.compareDeletion(r, row)
-	case r.Ours != nil && r.onSource && r.Theirs == nil: // the row stays, although the source has deleted it
-		return c.omit(tablerow.InConflict(row, model.KindRow), r.Result)
-	case r.Ours != nil && r.Base == nil && !r.replayed && tablerow.HasIntegerKey(row.Table):
-		c.displaced = append(c.displaced, r)
-	case r.Ours != nil:
+	case targetHasRow && r.onSource && r.Theirs == nil: // the row stays, although the source has deleted it
+		return c.addOmitted(tablerow.InConflict(row, model.KindRow), r.Result)
+	case targetHasRow && r.Base == nil && !r.replayed && tablerow.HasIntegerKey(row.Table):
+		c.numberTaken = append(c.numberTaken, r)
+	case targetHasRow:
 		return c.compareCells(r, row)
-	case r.Theirs != nil && r.Result == nil && c.text.Upserts:
+	case r.Theirs != nil && r.Result == nil && c.sql.Upserts:
 		c.upserted = append(c.upserted, r)
 	default:
 		return c.compareAbsent(r, row)
@@ -184,91 +105,97 @@ func (c *statementComparer) compareRow(r RowStates) error {
 	return nil
 }
 
+// noteDifference records in the effect whether the replay changes a row differently, skips it, or is alone in changing it.
+func (c *statementComparer) noteDifference(r RowStates, row tablerow.Row) {
+	c.MissesMoved = c.MissesMoved || r.isMoved && !r.replayed
+	if r.replayed {
+		row.Merged = r.Result
+		c.Differing = append(c.Differing, row)
+	} else if r.Ours != nil || !c.sql.Sweeps() {
+		c.SkipsRows = true
+	}
+	if r.Base != nil && r.Theirs != nil && !r.replayed {
+		c.missesUpdated[row.Table] = true
+	}
+
+	if !r.onSource {
+		c.Computes, c.Unlike, c.OtherRows = true, true, true
+		written := cmp.Or(c.Replay.Before(r.Key), c.Replay.After(r.Key))
+		isIndirect := written != nil && written.IsIndirect()
+		c.ReachesUnseen = c.ReachesUnseen || !isIndirect && !c.formerKeys[string(r.Key)]
+	}
+}
+
 // compareAbsent is compareRow for a row that the target lacks.
 func (c *statementComparer) compareAbsent(r RowStates, row tablerow.Row) error {
+	isUpdate := r.Base != nil && r.Theirs != nil
 	switch {
-	case r.Base != nil && r.Theirs != nil && r.Result == nil && c.text.Sweeps(): // it converts the rows that there are
-	case r.Base != nil && r.Theirs != nil: // the target has deleted a row that the source has changed
-		return c.omit(tablerow.InConflict(row, model.KindRow), r.Result)
-	case r.Result != nil:
+	case isUpdate && r.Result == nil && c.sql.Sweeps(): // a backfill skips the rows that the target has deleted
+	case isUpdate: // the target has deleted a row that the source has changed
+		return c.addOmitted(tablerow.InConflict(row, model.KindRow), r.Result)
+	case r.Result != nil: // the replay inserts it
 		if !r.onSource {
-			c.inserted[row.Table]++
+			c.extraInserts[row.Table]++
 		} else if !tablerow.Same(r.Theirs, r.Result) {
 			c.Computes, c.Unlike = true, true
 		}
 		row.Merged = r.Result
 		c.Rows = append(c.Rows, row)
 	case r.Theirs != nil:
-		c.missing = append(c.missing, row)
+		c.notInserted = append(c.notInserted, row)
 	}
 	return nil
 }
 
-// skipsReplacedRow tells whether the statement no longer finds a row that it has updated, because another row has got its number.
-func (c *statementComparer) skipsReplacedRow(r RowStates) (bool, error) {
-	if r.replayed || r.Theirs == nil || !r.differsInUntouchedCell() || c.text.Sweeps() {
-		return false, nil
-	}
-	return c.isReusedNumber(c.step, r)
-}
-
-// noteStranger notes a row that the statement reaches only because it has the number of a deleted row, or of one that has never arrived.
-func (c *statementComparer) noteStranger(r RowStates) error {
-	if c.Stranger != nil || r.isMoved || r.Ours == nil || !r.replayed || tablerow.Same(r.Base, r.Ours) || c.text.Sweeps() {
+// compareTakenNumbers accepts each row whose number the target has taken, if the replay inserts the same values under another number.
+// Otherwise it compares the row with the target's row of that number.
+func (c *statementComparer) compareTakenNumbers() error {
+	if len(c.numberTaken) == 0 {
 		return nil
 	}
-	_, key, err := tablerow.SplitKey(r.Key)
-	if err != nil || !slices.ContainsFunc(key, tablerow.IsNumber) {
-		return err
+	arrived := tablerow.Counts{}
+	for _, row := range c.Differing {
+		if row.Ours == nil && row.Theirs == nil && row.Merged != nil {
+			arrived[tablerow.Digest(row.Table, row.Merged)]++
+		}
 	}
 
-	var isOther bool
-	switch {
-	case !r.onSource:
-		isOther, err = c.Target.WasReused(c.step.ID, c.step.Block, r.Key)
-	case r.differsInUntouchedCell(), c.decided.SignsAgain[c.step] && r.Base != nil: // the guard finds most reused keys, but not in a rebuilt table
-		isOther, err = c.isReusedNumber(c.step, r)
-	default:
-		isOther, err = c.meansOtherRow(c.step, r.Key)
-	}
-	if isOther {
-		c.Stranger = []tablerow.Row{tablerow.InConflict(r.Row(), model.KindKey)}
-	}
-	return err
-}
-
-func (c *statementComparer) compareDeletion(r RowStates, row tablerow.Row) (err error) {
-	c.OtherParent = c.OtherParent || r.isMoved && r.Theirs != nil // the statement has missed it, and a cascade has not
-	row.Theirs = nil
-	isUnseen := !r.onSource || r.Theirs != nil || r.isMoved
-	if !isUnseen && !tablerow.Same(r.Base, r.Ours) {
-		if isUnseen, err = c.contestsDeletion(c.step, r); err != nil {
+	for _, r := range c.numberTaken {
+		row := r.Row()
+		if digest := tablerow.Digest(row.Table, r.Theirs); arrived[digest] > 0 && c.extraInserts[row.Table] > 0 {
+			arrived[digest]--
+			c.extraInserts[row.Table]--
+			c.OtherKeys, c.NeedsReplay = true, true
+			continue
+		}
+		if err := c.compareCells(r, row); err != nil {
 			return err
 		}
 	}
-	if isUnseen {
-		c.deleted = append(c.deleted, row)
-		return nil
-	}
-	row.Merged = nil
-	c.Rows = append(c.Rows, row)
 	return nil
 }
 
-// isMoved tells whether all unseen values of a deleted row have been copied: by an earlier step, or by this one, as when a key changes.
-func (c *statementComparer) isMoved(row tablerow.Row, own *carrier) bool {
-	unseen := tablerow.UnseenCells(row)
-	if len(unseen) == 0 {
-		return c.IsCarried(row, model.WholeRow)
+// compareNotInserted gives a conflict to each row that the replay fails to insert, unless it inserts another row in its place.
+func (c *statementComparer) compareNotInserted() error {
+	for _, row := range c.notInserted {
+		if c.extraInserts[row.Table] > 0 { // it has another key here, as with max(id) + 1
+			c.extraInserts[row.Table]--
+			c.OtherKeys = true
+			continue
+		}
+		c.Unlike = true
+		if c.sql.Sweeps() { // it copies rows, and the target has deleted this one
+			continue
+		}
+		if err := c.addOmitted(tablerow.InConflict(row, model.KindRow), nil); err != nil {
+			return err
+		}
 	}
-	namesCopiedColumns := c.text.HasSource && c.newKeys[c.step][string(row.KeyThere)] == nil
-	isKept := func(i int) bool {
-		mayCopy := !namesCopiedColumns || c.text.Reads(row.Table.Columns[row.Table.Values[i]].Name)
-		return mayCopy && own.hasValue(row.Ours[i]) || c.IsCarried(row, i) && c.copiesToOtherRows()
-	}
-	return !slices.ContainsFunc(unseen, func(i int) bool { return !isKept(i) })
+	return nil
 }
 
+// compareCells judges a row that exists before and after the replay. The merged row has the replay's result, except that it keeps the
+// target's value in each cell that has a conflict or would only be reset.
 func (c *statementComparer) compareCells(r RowStates, row tablerow.Row) error {
 	row.Theirs, row.Merged = slices.Clone(row.Theirs), slices.Clone(r.Result)
 	losesValue := false
@@ -297,19 +224,20 @@ func (c *statementComparer) compareCells(r RowStates, row tablerow.Row) error {
 
 	switch {
 	case losesValue:
-		return c.overwrite(row, r.Result)
+		return c.addOverwritten(row, r.Result)
 	case len(row.Conflicts) > 0:
-		return c.omit(row, r.Result)
+		return c.addOmitted(row, r.Result)
 	case r.replayed:
 		c.Rows = append(c.Rows, row)
 	}
 	return nil
 }
 
-// judgeCell returns the verdict about a cell of a row that exists before and after the replay.
+// judgeCell returns the verdict about the i-th cell. It corrects that of package cellmerge where the overwritten value is no loss: an
+// earlier step has copied it, or nobody on the target has edited the row.
 func (c *statementComparer) judgeCell(r RowStates, i int) (cellmerge.Verdict, error) {
 	if !r.onSource {
-		return c.judgeOtherCell(r, i)
+		return c.judgeCellOfExtraRow(r, i)
 	}
 
 	cell := c.cellOf(r, i)
@@ -352,36 +280,41 @@ func (c *statementComparer) cellOf(r RowStates, i int) cellmerge.Cell {
 		Result:      r.Result[i],
 		ReachesRow:  r.replayed,
 		Assigns:     manner&tablepair.Assigning != 0,
-		MayAssign:   cell.IsComputed && !migrates && c.text.MayAssign(name),
+		MayAssign:   cell.IsComputed && !migrates && c.sql.MayAssign(name),
 		IsMigration: migrates,
-		ReadsTime:   cell.IsComputed && c.text.Mentions("@time"),
-		FindsItsRow: !c.text.HasSource && tablerow.Same(r.Theirs, r.Ours),
+		ReadsTime:   cell.IsComputed && c.sql.Mentions("@time"),
+		FindsItsRow: !c.sql.HasSource && tablerow.Same(r.Theirs, r.Ours),
 	}
 	return cell
 }
 
-// judgeOtherCell is judgeCell for a row that the statement did not change on the source.
-func (c *statementComparer) judgeOtherCell(r RowStates, i int) (cellmerge.Verdict, error) {
+// clearsCopied tells whether the statement belongs to a conversion, and replaces a value that an earlier step has copied.
+func (c *statementComparer) clearsCopied(r RowStates, i int) bool {
+	return c.isConversion() && c.IsCarried(r.Row(), i)
+}
+
+// isConversion tells whether the statement is a backfill or a part of a migration, and so is meant for the target's rows too.
+func (c *statementComparer) isConversion() bool { return c.sql.Sweeps() || c.step.Unit.Migrates() }
+
+// judgeCellOfExtraRow is judgeCell for a row that only the replay changes, such as a new row of the target that matches the WHERE clause.
+// Computing from its value or filling an empty cell loses nothing. Assigning a value, or deleting and inserting the row again, may.
+func (c *statementComparer) judgeCellOfExtraRow(r RowStates, i int) (cellmerge.Verdict, error) {
 	table := r.pair.There.Name
 	manner := r.pair.Manner(c.step, i)
 	computes, assigns := manner&tablepair.Computing != 0, manner&tablepair.Assigning != 0
-	isOwnTable := slices.Contains(c.text.Targets, aergosql.Fold(table)) // a cascade reaches the others
+	isOwnTable := slices.Contains(c.sql.Targets, aergosql.Fold(table)) // a cascade reaches the others
 	if isOwnTable && assigns && computes {
-		return c.judgeRecountedCell(r, i)
+		return c.judgeMixedCell(r, i)
 	}
 
-	reloads := c.text.Reloads(table) && !c.text.DerivesFrom(table)
+	reloads := c.sql.Reloads(table) && !c.sql.DerivesFrom(table)
 	isBlind := !computes && (reloads || isOwnTable && assigns && r.Ours[i] != nil)
-	return c.judgeReachedCell(r, i, isBlind)
+	return c.judgeAssignedCell(r, i, isBlind)
 }
 
-// clearsCopied tells whether the statement belongs to a conversion, and replaces a value that an earlier step has copied.
-func (c *statementComparer) clearsCopied(r RowStates, i int) bool {
-	return (c.text.Sweeps() || c.step.Unit.Migrates()) && c.IsCarried(r.Row(), i)
-}
-
-// judgeReachedCell is judgeOtherCell for a column that the statements either assign or compute. isBlind tells that they disregard its value.
-func (c *statementComparer) judgeReachedCell(r RowStates, i int, isBlind bool) (cellmerge.Verdict, error) {
+// judgeAssignedCell is judgeCellOfExtraRow for a column that the statements do not both assign and compute. isBlind tells that they disregard its
+// present value. Writing back the value that the author has seen is a reset, and any other value collides.
+func (c *statementComparer) judgeAssignedCell(r RowStates, i int, isBlind bool) (cellmerge.Verdict, error) {
 	if !isBlind || sqlcontract.SameCell(r.Ours[i], r.Result[i]) || c.IsCarried(r.Row(), i) {
 		return cellmerge.Recomputed, nil
 	}
@@ -397,9 +330,9 @@ func (c *statementComparer) judgeReachedCell(r RowStates, i int, isBlind bool) (
 	return cellmerge.Collides, err
 }
 
-// judgeRecountedCell is judgeReachedCell for a column that the statements both assign and compute, as in n = 0; n = n + 9. On the source they may
+// judgeMixedCell is judgeAssignedCell for a column that the statements both assign and compute, as in n = 0; n = n + 9. On the source they may
 // have ended at the old value, which leaves no change.
-func (c *statementComparer) judgeRecountedCell(r RowStates, i int) (cellmerge.Verdict, error) {
+func (c *statementComparer) judgeMixedCell(r RowStates, i int) (cellmerge.Verdict, error) {
 	if sqlcontract.SameCell(r.Ours[i], r.Result[i]) || c.IsCarried(r.Row(), i) {
 		return cellmerge.Recomputed, nil
 	}
@@ -407,33 +340,34 @@ func (c *statementComparer) judgeRecountedCell(r RowStates, i int) (cellmerge.Ve
 	if seen == nil || sqlcontract.SameCell(seen[i], r.Ours[i]) {
 		return cellmerge.Recomputed, err
 	}
-	converts := c.text.Sweeps() || c.step.Unit.Migrates()
-	if converts && !sqlcontract.SameCell(seen[i], r.Result[i]) {
+	if c.isConversion() && !sqlcontract.SameCell(seen[i], r.Result[i]) {
 		return cellmerge.Recomputed, nil
 	}
 	return cellmerge.Collides, nil
 }
 
-// overwrite adds a row in which the replay, whose result is replayed, would lose a value of the target.
-func (c *statementComparer) overwrite(row tablerow.Row, replayed []any) error {
+// addOverwritten adds a row in which the replay, whose result is replayed, would lose a value of the target.
+func (c *statementComparer) addOverwritten(row tablerow.Row, replayed []any) error {
 	isTroubled, err := c.addRow(row, replayed)
 	c.Overwrites = c.Overwrites || isTroubled
 	return err
 }
 
-// omit adds a row whose change does not arrive. A merge by cell would bring it in spite of the statement's condition.
-func (c *statementComparer) omit(row tablerow.Row, replayed []any) error {
+// addOmitted adds a row whose change does not arrive. A merge by cell would bring it in spite of the statement's condition.
+func (c *statementComparer) addOmitted(row tablerow.Row, replayed []any) error {
 	c.NeedsReplay = c.NeedsReplay || row.Ours != nil || row.Base == nil
 	_, err := c.addRow(row, replayed)
 	return err
 }
 
+// addRow adds a row to the merged change. It is troubled if a conflict stays open, or if the result of the replay is not the merged row.
 func (c *statementComparer) addRow(row tablerow.Row, replayed []any) (isTroubled bool, err error) {
 	if row, err = c.withoutSettled(row); err != nil {
 		return false, err
 	}
 	c.Rows = append(c.Rows, row)
-	if isTroubled = len(row.Conflicts) > 0 || !tablerow.Same(row.Merged, replayed); isTroubled {
+	isTroubled = len(row.Conflicts) > 0 || !tablerow.Same(row.Merged, replayed)
+	if isTroubled {
 		c.Troubled = append(c.Troubled, row)
 	}
 	return isTroubled, nil

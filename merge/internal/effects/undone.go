@@ -10,7 +10,10 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// UndoneRows returns the rows in which earlier steps have undone a step that the target has picked. Merged has the step's result.
+// The branch sets a price to 5 and then to 6, and main has cherry-picked only the second edit. A merge replays the first edit and skips the second,
+// which main has already, so the price would end at 5. This file finds such rows when a step is skipped, so that its change can be made again.
+
+// UndoneRows returns the rows in which earlier steps of this merge have undone a step that the target has picked. Merged has the step's result.
 func (comp *Comparer) UndoneRows(s *sqlcontract.Session, e *incoming.Step) ([]tablerow.Row, error) {
 	if !e.EditsRows() || e.Args == nil {
 		return nil, nil
@@ -19,11 +22,11 @@ func (comp *Comparer) UndoneRows(s *sqlcontract.Session, e *incoming.Step) ([]ta
 	if err != nil {
 		return nil, err
 	}
-	has, err := comp.Past.HasRun(e.ID)
-	if err == nil && !has {
-		has, err = comp.foundNothingToDelete(e, head)
+	hasResult, err := comp.Past.HasRun(e.ID)
+	if err == nil && !hasResult {
+		hasResult, err = comp.foundNothingToDelete(e, head)
 	}
-	if err != nil || !has {
+	if err != nil || !hasResult {
 		return nil, err
 	}
 
@@ -37,7 +40,8 @@ func (comp *Comparer) UndoneRows(s *sqlcontract.Session, e *incoming.Step) ([]ta
 		if err != nil {
 			return tablerow.IgnoreUnreadable(err)
 		}
-		if row.Merged = comp.redone(e, r, atHead); !tablerow.Same(row.Merged, r.Ours) {
+		row.Merged = comp.redone(e, r, atHead)
+		if !tablerow.Same(row.Merged, r.Ours) {
 			rows = append(rows, row)
 		}
 		return nil
@@ -65,7 +69,8 @@ func (comp *Comparer) foundNothingToDelete(e *incoming.Step, head *prolly.Map) (
 	return comp.Past.HasPickExcluded(e.ID, failedOnRows)
 }
 
-// redone returns the present row with the changes of a step that earlier steps have undone. atHead is the row before the merge.
+// redone returns the present row after making those changes of a step again that earlier steps have undone, or nil if that deletes it.
+// atHead is the row before the merge. A cell that the target has changed since the pick stays, and so does a computed one.
 func (comp *Comparer) redone(e *incoming.Step, r RowStates, atHead []any) []any {
 	if r.Theirs == nil && atHead == nil && tablerow.Same(r.Base, r.Ours) {
 		return nil

@@ -9,9 +9,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// An upsert finds its row by a unique value. If each side has inserted that row with a key of its own, the replay adds to the target's
-// row, and the source's row never arrives. That is no loss, if the target's row has the same other values and grows by the same amounts,
-// or ends with the same values.
+// Both sides count a visit with INSERT ... ON CONFLICT (url) DO UPDATE SET n = n + 1, and each has inserted that row with an id of its own.
+// The replay adds to the target's row, so the source's row never arrives. That is no loss if the target's row has the same other values and
+// grows by the same amounts, or ends with the same values. CompareStatement checks this after it has seen all rows.
 
 // compareUpserted judges the rows that an upsert has written only on the source, unless the replay brings their values to other rows.
 func (c *statementComparer) compareUpserted() error {
@@ -22,6 +22,8 @@ func (c *statementComparer) compareUpserted() error {
 	if len(c.upserted) == 0 {
 		return nil
 	}
+
+	// Count what the replay has done to rows of the target in place of the source's rows: it has added to them, or assigned values.
 	arrived, assigned := map[addition]int{}, tablerow.Counts{}
 	for _, row := range c.Differing {
 		if row.Theirs != nil || row.Ours == nil || row.Merged == nil {
@@ -34,6 +36,7 @@ func (c *statementComparer) compareUpserted() error {
 		}
 	}
 
+	// Each of these changes can stand for one row of the source.
 	for _, r := range c.upserted {
 		row := r.Row()
 		digest, onlyAdds := c.additionDigest(row.Table, r.Base, r.Theirs)
@@ -57,10 +60,10 @@ func (c *statementComparer) compareUpserted() error {
 // dropSubstitutes removes the rows that the replay of an upsert inserts because it no longer finds the ones that its author has updated. Those
 // have conflicts, and with either choice a second row would be wrong.
 func (c *statementComparer) dropSubstitutes() {
-	if !c.text.Upserts || c.text.HasSource {
+	if !c.sql.Upserts || c.sql.HasSource {
 		return
 	}
-	for _, row := range c.missing { // a new row of the replay may be this one under another key
+	for _, row := range c.notInserted { // a new row of the replay may be this one under another key
 		delete(c.missesUpdated, row.Table)
 	}
 	isSubstitute := map[string]bool{}
@@ -81,7 +84,7 @@ func (c *statementComparer) dropSubstitutes() {
 func (c *statementComparer) additionDigest(t *sqlcontract.Table, old, new []any) (digest [sha256.Size]byte, onlyAdds bool) {
 	cells := slices.Clone(new)
 	for i, name := range t.Names(t.Values) {
-		if !c.text.Computes(name) {
+		if !c.sql.Computes(name) {
 			if old != nil && !sqlcontract.SameCell(old[i], new[i]) {
 				return digest, false
 			}

@@ -8,10 +8,11 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A statement may give a cell the value that the target happens to have too. A later assignment then seems to do the same on both sides, but it
-// overwrites a change that its author never saw.
+// Both sides set a price to 5, and a later step of the branch sets it to 6. The replay of that step changes 5 to 6 as on the source, so its
+// effect shows no conflict. Yet it overwrites a change of main that its author never saw. The same holds if both sides insert equal rows,
+// called twins, and the branch later deletes its own. The Comparer remembers such cells and rows, and this file finds the later step.
 
-// judgeAgreedCells adds a finding if a step assigns another value to such a cell.
+// judgeAgreedCells adds a finding if a statement assigns another value to a cell on which both sides had agreed.
 func (j *Judge) judgeAgreedCells(e *incoming.Step, changes []sqlcontract.RowChange) error {
 	if len(j.comparer.Agreed) == 0 || e.Class != incoming.AdHoc || !j.Terms.Contained.IsZero() {
 		return nil
@@ -37,7 +38,8 @@ func (j *Judge) judgeAgreedCells(e *incoming.Step, changes []sqlcontract.RowChan
 	return nil
 }
 
-// overwritingCells returns the row after a change that overwrites its agreed cell. For any other change it returns nil.
+// overwritingCells returns the row after a change, if that assigns another value to the agreed cell, and the target has set that cell by an
+// unseen write other than a deploy. Otherwise it returns nil.
 func (j *Judge) overwritingCells(e *incoming.Step, agreed tablerow.Row, c sqlcontract.RowChange) ([]any, error) {
 	old, err := tablerow.Decode(agreed.Table, c.Old)
 	if old == nil {
@@ -72,10 +74,7 @@ func (j *Judge) overwritingCells(e *incoming.Step, agreed tablerow.Row, c sqlcon
 	return nil, nil
 }
 
-// If both sides have inserted equal rows under one key, a merge keeps that of the target. A later DELETE of the source then seems to do the
-// same on both sides, but it removes a row that its author never saw.
-
-// judgeTwins adds a finding if a step deletes such a row.
+// judgeTwins adds a finding if a step deletes a twin, because the row that it removes here is the target's.
 func (j *Judge) judgeTwins(e *incoming.Step, changes []sqlcontract.RowChange) error {
 	if len(j.comparer.Twins) == 0 || !e.EditsRows() {
 		return nil
@@ -104,7 +103,8 @@ func (j *Judge) judgeTwins(e *incoming.Step, changes []sqlcontract.RowChange) er
 		return err
 	}
 	if hasRun && j.comparer.MovesRows(e) { // both sides have converted the keys
-		j.progressOfUnit(e.Unit).repeatedBy, j.progressOfUnit(e.Unit).repeated = e, rows
+		u := j.progressOfUnit(e.Unit)
+		u.repeatedBy, u.repeated = e, rows
 		return nil
 	}
 	j.Add(e, finding.Finding{Kind: model.Dropped, Cause: finding.DeletedTwin, Text: "would delete a row that " + j.Terms.Target + " has inserted too", Rows: rows})

@@ -9,10 +9,11 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A replay overwrites a contested value, so later statements that read it only seem to do the same as on the source. A choice may keep
-// the target's value, and then they must run again. This file finds such statements, which rule out a merge by cell.
+// Both sides set a price, and a later statement of the branch computes a total from it. The replay has overwritten main's price, so the
+// total comes out as on the source. But a choice may keep main's price, and then the statement must run again, which a merge by cell cannot
+// do. This file remembers the contested values, and finds the statements that read them.
 
-// contestedValues has what the replay has left otherwise than a merged change would.
+// contestedValues has the troubled rows of the steps so far, and the columns of their conflicts.
 type contestedValues struct {
 	rows    map[string]bool // by state key
 	columns map[tablerow.StoredColumn]bool

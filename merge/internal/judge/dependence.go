@@ -11,19 +11,24 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// The branch inserts customer 7, and then an order for that customer. If the first step is excluded, the second must not arrive alone. Miss
+// records in Judge.Missed what each missing step did on the source, and HandedOver and judgeDependence compare each later step with that record.
+//
 // A step depends on an earlier one if it changes a row that the other inserted, stores the key of such a row, computes from what the other
-// wrote, or destroys what the other was to copy or to move out of its reach. If that earlier step is missing on the target, the later one
-// must not run.
+// wrote, or destroys what the other was to copy or to move out of its reach.
 
-// Miss notes that the change of a step does not arrive.
+// Miss records that the change of a step does not arrive, and what the step has read and written on the source.
 func (j *Judge) Miss(s *sqlcontract.Session, e *incoming.Step, receipt sqlcontract.Receipt) error {
 	j.progressOf(e).failure = receipt
-	if e.Class != incoming.Action && j.progressOfUnit(e.Unit).missed == nil && !j.progressOf(e).runsIfAccepted {
-		j.progressOfUnit(e.Unit).missed, j.progressOfUnit(e.Unit).missedBy = e, receipt
+	if e.Class != incoming.Action {
+		if u := j.progressOfUnit(e.Unit); u.missed == nil && !j.progressOf(e).runsIfAccepted {
+			u.missed, u.missedBy = e, receipt
+		}
 	}
 	if e.Class == incoming.Deployment || e.Class == incoming.Tracked {
 		return nil
 	}
+
 	if e.Class == incoming.AdHoc && e.SQL().CopiesValues() {
 		j.Missed.Readers[e.Contract()+" "+e.Header.Action] = incoming.Reader{By: e, Text: e.SQL()}
 	}
@@ -37,7 +42,8 @@ func (j *Judge) Miss(s *sqlcontract.Session, e *incoming.Step, receipt sqlcontra
 	})
 }
 
-// missMoves notes the keys that mean another row on the source than here, because an edit is missing.
+// missMoves records the keys that a missing edit has handed from one row to another, as id = id + 1 does. They now mean another row on the
+// source than here. In a careful merge, it records the new key of every moved row.
 func (j *Judge) missMoves(e *incoming.Step) error {
 	if !e.EditsRows() || e.Args == nil {
 		return nil
@@ -57,7 +63,7 @@ func (j *Judge) missMoves(e *incoming.Step) error {
 	return nil
 }
 
-// HandedOver adds a finding if an edit names a row or a parent by one of those keys, and tells whether it does.
+// HandedOver adds a finding if an edit names a row or a parent by a key that missMoves has recorded for another unit, and tells whether it does.
 func (j *Judge) HandedOver(s *sqlcontract.Session, e *incoming.Step) (bool, error) {
 	if len(j.Missed.HandedOver) == 0 || !e.EditsRows() || e.Sweeps() {
 		return false, nil
@@ -83,7 +89,8 @@ func (j *Judge) HandedOver(s *sqlcontract.Session, e *incoming.Step) (bool, erro
 	return false, nil
 }
 
-// judgeDependence finds a missing step on which a step with an effect depends.
+// judgeDependence adds a finding about the first missing step on which a step depends. A call may depend on another call, because only its
+// action decides what that means.
 func (j *Judge) judgeDependence(s *sqlcontract.Session, e *incoming.Step, x *effects.Effect) error {
 	if len(j.Missed.Written)+len(j.Missed.Inserted) == 0 || e.Class == incoming.Tracked || !x.ChangesRows() {
 		return nil
@@ -91,13 +98,14 @@ func (j *Judge) judgeDependence(s *sqlcontract.Session, e *incoming.Step, x *eff
 
 	var needed *incoming.Step
 	var how string
-	note := func(other *incoming.Step, text string) {
+	dependsOn := func(other *incoming.Step, text string) { // other is nil if no missing step matches
 		if other != nil && needed == nil && (e.Class != incoming.Action || other.Class != incoming.Action) {
 			needed, how = other, text
 		}
 	}
+
 	changedHere := tablerow.KeysOf(x.Here)
-	asked := map[incoming.Drop]bool{}
+	isChecked := map[incoming.Drop]bool{}
 	var migration *sqltype.Usage
 	if e.Class == incoming.AdHoc && e.Unit.Migrates() {
 		migration = e.SQL()
@@ -106,13 +114,13 @@ func (j *Judge) judgeDependence(s *sqlcontract.Session, e *incoming.Step, x *eff
 	err := j.pairs.EachChangeOnSource(s, e, func(c tablerow.Change) error {
 		deletedThere[string(c.Key)] = c.New == nil
 		if c.Old != nil && changedHere[string(c.Key)] {
-			note(j.Missed.Inserted[string(c.Key)], "changes the row "+c.Contract+"."+c.Table.Name+"["+tablerow.KeyText(c.Primary)+"], whose insertion is missing here")
+			dependsOn(j.Missed.Inserted[string(c.Key)], "changes the row "+c.Contract+"."+c.Table.Name+"["+tablerow.KeyText(c.Primary)+"], whose insertion is missing here")
 		}
-		note(j.Missed.InsertOfKeyIn(c), "stores the key of a row that is missing here")
+		dependsOn(j.Missed.InsertOfKeyIn(c), "stores the key of a row that is missing here")
 		for _, d := range j.Missed.DestroyedBy(c, migration) {
-			if !asked[d] {
-				asked[d] = true
-				note(j.Missed.ReaderOf(d), "removes values of "+d.String())
+			if !isChecked[d] {
+				isChecked[d] = true
+				dependsOn(j.Missed.ReaderOf(d), "removes values of "+d.String())
 			}
 		}
 		return nil
@@ -123,11 +131,11 @@ func (j *Judge) judgeDependence(s *sqlcontract.Session, e *incoming.Step, x *eff
 
 	for _, c := range x.Here { // as by a cascade from the parent that the missing step was to replace
 		if len(c.New) == 0 && !deletedThere[string(c.Key)] {
-			note(j.Missed.Changed[string(c.Key)], "deletes a row that it has left alone on its branch")
+			dependsOn(j.Missed.Changed[string(c.Key)], "deletes a row that it has left alone on its branch")
 		}
 	}
 	if e.Class == incoming.AdHoc && x.Unlike {
-		note(j.Missed.WriterOf(e.Contract(), e.SQL()), "computes from values that are missing here")
+		dependsOn(j.Missed.WriterOf(e.Contract(), e.SQL()), "computes from values that are missing here")
 	}
 	if needed != nil {
 		j.AddDependent(e, needed, how)
@@ -141,8 +149,9 @@ func (j *Judge) AddDependent(e, needed *incoming.Step, how string) {
 		return
 	}
 	text := how + ", but depends on transaction " + needed.ID.Short() + ", which would be excluded"
-	if needed.Class == incoming.Action && j.progressOf(needed).failure.Said.Text != "" && !verdict.IsLeftOut(j.progressOf(needed).failure) { // no other finding is about a call
-		text += " (" + needed.Contract() + "." + needed.Header.Action + ": " + sqlcontract.Explain(j.progressOf(needed).failure) + ")"
+	failure := j.progressOf(needed).failure
+	if needed.Class == incoming.Action && failure.Said.Text != "" && !verdict.IsLeftOut(failure) { // no other finding says why a call has failed
+		text += " (" + needed.Contract() + "." + needed.Header.Action + ": " + sqlcontract.Explain(failure) + ")"
 	}
 	j.Add(e, finding.Finding{Kind: model.Dependent, Text: text})
 }

@@ -10,8 +10,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A merge can keep a transaction out of one side, while the other side keeps it. Their rows then differ even if one side contains the
-// other. This file finds such transactions.
+// An earlier merge into main has excluded an edit of the branch, and the branch still has it. The row then differs on the two sides,
+// although no new step changes it. Such a transaction is called disputed. The planner and package restate ask this file about it when they
+// compare the result of a merge with the rows of the source. It adds no finding.
 
 // DisputedWrite returns a change of a row by a transaction that one side has, and that an earlier merge has kept out of the other side. It
 // returns nil if there is none.

@@ -15,8 +15,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A deploy may drop the values that its author has seen, and those that a replayed step has carried to another place. This file finds the
-// others.
+// The branch drops the column phone, and main has entered a new phone number meanwhile. A deploy may drop the values that its author has
+// seen, and those that its migration or an earlier step has copied to another place. This file judges each deploy that has run, and finds
+// the other values that it would drop.
 
 // Deploy judges a deploy that has run and made these changes.
 func (j *Judge) Deploy(s *sqlcontract.Session, e *incoming.Step, here []sqlcontract.RowChange) error {
@@ -27,16 +28,20 @@ func (j *Judge) Deploy(s *sqlcontract.Session, e *incoming.Step, here []sqlcontr
 	if after == nil || before != nil && before.Code == after.Code {
 		return j.noteNeedlessDeploy(e)
 	}
-	if j.progressOfUnit(e.Unit).changesCode = true; j.progressOfUnit(e.Unit).changed == nil {
-		j.progressOfUnit(e.Unit).changed = e
+
+	u := j.progressOfUnit(e.Unit)
+	u.changesCode = true
+	if u.changed == nil {
+		u.changed = e
 	}
-	if before == nil {
+	if before == nil { // a new contract drops nothing
 		return nil
 	}
 
-	j.progressOf(e).isPlain = len(incoming.NewMigrations(before, after)) == 0
-	j.traits.HasMigrated = j.traits.HasMigrated || !j.progressOf(e).isPlain
-	if !j.progressOf(e).isPlain {
+	migrates := len(incoming.NewMigrations(before, after)) > 0
+	j.progressOf(e).hasNoMigration = !migrates
+	if migrates {
+		j.traits.HasMigrated = true
 		if err := j.judgeRetyped(s, e); err != nil {
 			return err
 		}
@@ -44,6 +49,7 @@ func (j *Judge) Deploy(s *sqlcontract.Session, e *incoming.Step, here []sqlcontr
 	if err := j.judgeRedirected(e, keyChange{s, before, after, here}); err != nil {
 		return err
 	}
+
 	migration := incoming.NewMigration(before, after)
 	deleted, err := deletedRows(here)
 	if err != nil {
@@ -61,8 +67,8 @@ func (j *Judge) Deploy(s *sqlcontract.Session, e *incoming.Step, here []sqlcontr
 	return nil
 }
 
-// noteNeedlessDeploy notes whether a deploy that changes nothing here has changed its contract on the source. If not, a merge has
-// brought it there, and somebody has accepted that its migration runs again.
+// noteNeedlessDeploy is for the deploy of a migration that changes nothing here, which suggests that the migration runs a second time. If
+// the deploy has changed nothing on the source either, an earlier merge has brought it there, and somebody has accepted the repetition.
 func (j *Judge) noteNeedlessDeploy(e *incoming.Step) error {
 	if !e.Unit.Migrates() {
 		return nil
@@ -111,6 +117,8 @@ func deletedRows(changes []sqlcontract.RowChange) (map[string]map[string]bool, e
 	return deleted, nil
 }
 
+// dropsOf returns the tables and columns that a deploy removes. A table that stays counts too if the deploy empties it without a migration
+// of its rows.
 func dropsOf(before, after *sqlcontract.Contract, migration *sqltype.Usage, deleted map[string]map[string]bool) []incoming.Drop {
 	var drops []incoming.Drop
 	for _, t := range before.Tables {
@@ -129,10 +137,11 @@ func dropsOf(before, after *sqlcontract.Contract, migration *sqltype.Usage, dele
 	return drops
 }
 
-// judgeDrop finds the unseen values that a drop loses. deleted has the rows of its table that the deploy deletes.
+// judgeDrop adds a finding if a drop loses unseen values. It looks at the rows that the target has written, and then at those into which
+// earlier steps have copied the target's values. deleted has the rows of the table that the deploy deletes.
 func (j *Judge) judgeDrop(s *sqlcontract.Session, e *incoming.Step, d incoming.Drop, migration *sqltype.Usage, deleted map[string]bool) error {
 	var lost []tablerow.Row
-	counted := map[string]bool{}
+	counted := map[string]bool{} // all rows with a loss; lost has only the first of them
 	check := func(row tablerow.Row, isCopy bool) error {
 		conflict, loses := j.lossIn(row, d, migration)
 		if !loses || counted[string(row.Key)] {
@@ -148,7 +157,9 @@ func (j *Judge) judgeDrop(s *sqlcontract.Session, e *incoming.Step, d incoming.D
 		if edited, err := j.Target.IsEdited(e.Block, false, row.Key); err != nil || !edited && !isCopy {
 			return err
 		}
-		if counted[string(row.Key)] = true; len(lost) < finding.MaxRows {
+
+		counted[string(row.Key)] = true
+		if len(lost) < finding.MaxRows {
 			row.Conflicts = []model.Conflict{conflict}
 			lost = append(lost, row)
 		}
@@ -171,6 +182,7 @@ func (j *Judge) judgeDrop(s *sqlcontract.Session, e *incoming.Step, d incoming.D
 	if err := j.judgeRevived(s, e, d, gone); err != nil {
 		return err
 	}
+
 	copies := j.comparer.CopiesIn(d.Contract, d.Table)
 	for _, key := range slices.Sorted(maps.Keys(copies)) {
 		if err := check(copies[key].WithLayout(d.Table), true); err != nil {
@@ -185,7 +197,25 @@ func (j *Judge) judgeDrop(s *sqlcontract.Session, e *incoming.Step, d incoming.D
 	return nil
 }
 
-// judgeRevived finds deleted rows of a dropped table in the table that takes its place. A rebuild brings them back if it was signed as rows.
+// lossIn tells whether a drop loses an unseen value of a row, and returns the conflict to report. A value is safe if an earlier step has
+// copied it, or if the deploy's migration uses its column.
+func (j *Judge) lossIn(row tablerow.Row, d incoming.Drop, migration *sqltype.Usage) (conflict model.Conflict, loses bool) {
+	isLost := func(i int) bool {
+		name := row.Table.Columns[row.Table.Values[i]].Name
+		migrates := migration.Mentions(row.Table.Name) && (migration.Mentions(name) || migration.Reads(name))
+		return !j.comparer.IsCarried(row, i) && !migrates
+	}
+	unseen := tablerow.UnseenCells(row)
+	if d.Column != nil {
+		i := tablerow.CellOf(row.Table, *d.Column)
+		return model.Conflict{Kind: model.KindCell, Column: i}, slices.Contains(unseen, i) && isLost(i)
+	}
+	isLostRow := row.Base == nil && row.Ours != nil && !j.comparer.IsCarried(row, model.WholeRow) && !migration.Mentions(row.Table.Name)
+	return model.Conflict{Kind: model.KindRow, Column: model.WholeRow}, isLostRow || slices.ContainsFunc(unseen, isLost)
+}
+
+// judgeRevived adds a finding if rows that the target has deleted from a dropped table are in the table that takes its name. That happens
+// if the source has rebuilt the table, and has signed the rows instead of the statement that copies them.
 func (j *Judge) judgeRevived(s *sqlcontract.Session, e *incoming.Step, d incoming.Drop, gone []tablerow.Row) error {
 	if len(gone) == 0 {
 		return nil
@@ -219,67 +249,4 @@ func (j *Judge) judgeRevived(s *sqlcontract.Session, e *incoming.Step, d incomin
 		j.Add(e, finding.Finding{Kind: model.Dropped, Text: text, Rows: revived})
 	}
 	return nil
-}
-
-// emptiedByCell finds a cell that a merge by cell would empty because the source has dropped its column, although the target keeps that.
-func (j *Judge) emptiedByCell(rows []tablerow.Row) ([]finding.Finding, error) {
-	dropped := map[*sqlcontract.Table][]int{}
-	for _, row := range rows {
-		cells, known := dropped[row.Table]
-		if !known {
-			var err error
-			if cells, err = j.droppedOnSource(row); err != nil {
-				return nil, err
-			}
-			dropped[row.Table] = cells
-		}
-
-		for _, i := range cells {
-			if row.Ours != nil && row.Merged != nil && !sqlcontract.SameCell(row.Ours[i], row.Merged[i]) {
-				column := incoming.Drop{Contract: row.Contract, Table: row.Table, Column: &row.Table.Columns[row.Table.Values[i]]}
-				return []finding.Finding{{Kind: model.Dropped, Text: "the merge would empty cells of " + column.String() + ", whose drop is excluded", Rows: []tablerow.Row{row}}}, nil
-			}
-		}
-	}
-	return nil, nil
-}
-
-// droppedOnSource returns the cells of a row whose columns the source has seen, and does not have.
-func (j *Judge) droppedOnSource(row tablerow.Row) ([]int, error) {
-	there, err := j.Target.TableOnSource(row)
-	if there == nil {
-		return nil, err
-	}
-	seen, _, err := j.Target.States(j.Target.Source)
-	if err != nil {
-		return nil, err
-	}
-	before, err := j.Past.TableIn(seen.Root(), row.Contract, row.Table.StoredAs())
-	if before == nil {
-		return nil, err
-	}
-
-	var cells []int
-	for i, at := range row.Table.Values {
-		if column := row.Table.Columns[at]; tablerow.CellOf(before, column) >= 0 && tablerow.CellOf(there, column) < 0 {
-			cells = append(cells, i)
-		}
-	}
-	return cells, nil
-}
-
-// lossIn tells whether a drop loses an unseen value of a row of the target's head.
-func (j *Judge) lossIn(row tablerow.Row, d incoming.Drop, migration *sqltype.Usage) (conflict model.Conflict, loses bool) {
-	isLost := func(i int) bool {
-		name := row.Table.Columns[row.Table.Values[i]].Name
-		migrates := migration.Mentions(row.Table.Name) && (migration.Mentions(name) || migration.Reads(name))
-		return !j.comparer.IsCarried(row, i) && !migrates
-	}
-	unseen := tablerow.UnseenCells(row)
-	if d.Column != nil {
-		i := tablerow.CellOf(row.Table, *d.Column)
-		return model.Conflict{Kind: model.KindCell, Column: i}, slices.Contains(unseen, i) && isLost(i)
-	}
-	isLostRow := row.Base == nil && row.Ours != nil && !j.comparer.IsCarried(row, model.WholeRow) && !migration.Mentions(row.Table.Name)
-	return model.Conflict{Kind: model.KindRow, Column: model.WholeRow}, isLostRow || slices.ContainsFunc(unseen, isLost)
 }

@@ -13,8 +13,28 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A revert or a restore applies whole, and only to the values that it expects. So one changed cell excludes it, and the mistake stays in all
-// other rows. That is the loss of a person's correction. A careful merge brings its rows like those of an edit, or stops.
+// The branch reverts a wrong update of a hundred rows, and main has changed one of them since. A revert applies whole, and only to the
+// values that it expects. So it is excluded, and the mistake stays in all other rows. Unlike the failure of an ordinary call, that loses a
+// person's correction. This file reports it, so that a careful merge brings the rows like those of an edit, or stops.
+
+// ExcludedCall judges a call or a revert that has failed.
+func (j *Judge) ExcludedCall(s *sqlcontract.Session, e *incoming.Step, receipt sqlcontract.Receipt) error {
+	contracts, err := j.LostContracts(s, e, receipt)
+	if err != nil {
+		return err
+	}
+	isSecond, err := j.Source.IsSecondRevert(e)
+	if err != nil {
+		return err
+	}
+
+	if isSecond {
+		j.Add(e, finding.Finding{Kind: model.Omitted, Cause: finding.LostRevert, Text: "reverts a change that " + j.Terms.Target + " has reverted already"})
+	} else if len(contracts) > 0 {
+		j.Add(e, finding.Finding{Kind: model.Omitted, Cause: finding.LostRevert, Text: "would be excluded", Receipt: receipt})
+	}
+	return j.Miss(s, e, receipt)
+}
 
 // LostContracts returns the contracts whose rows a step would have restored, if it is a revert that no longer fits. It leaves out plain
 // databases, which merge by their rows in any case.
@@ -54,23 +74,4 @@ func (j *Judge) LostContracts(s *sqlcontract.Session, e *incoming.Step, receipt 
 		}
 	}
 	return names, nil
-}
-
-// ExcludedCall judges a call or a revert that has failed.
-func (j *Judge) ExcludedCall(s *sqlcontract.Session, e *incoming.Step, receipt sqlcontract.Receipt) error {
-	contracts, err := j.LostContracts(s, e, receipt)
-	if err != nil {
-		return err
-	}
-	isSecond, err := j.Source.IsSecondRevert(e)
-	if err != nil {
-		return err
-	}
-
-	if isSecond {
-		j.Add(e, finding.Finding{Kind: model.Omitted, Cause: finding.LostRevert, Text: "reverts a change that " + j.Terms.Target + " has reverted already"})
-	} else if len(contracts) > 0 {
-		j.Add(e, finding.Finding{Kind: model.Omitted, Cause: finding.LostRevert, Text: "would be excluded", Receipt: receipt})
-	}
-	return j.Miss(s, e, receipt)
 }

@@ -15,8 +15,10 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A replay and a merge by cell keep the authors' own commits, and need no right to write the file. So they stay the first choice. This file
-// finds out where they would give another file than plainmerge does, or a broken one.
+// The engine applies the commits of a plain database key by key. If main has renumbered a row, a commit of the branch may then reach the
+// wrong one. Package plainmerge follows the rows instead, but its result must be restated, which needs the right to write the file and
+// replaces the authors' own commits. So a replay or a merge by cell stays the first choice. After the replay, this file sets RestatesFile
+// where these would give a wrong or a broken file.
 
 // Files judges the replay of the commits of each plain database.
 func (j *Judge) Files(s *sqlcontract.Session, outcomes []model.Outcome) error {
@@ -28,6 +30,8 @@ func (j *Judge) Files(s *sqlcontract.Session, outcomes []model.Outcome) error {
 	return nil
 }
 
+// judgeFile compares the replay of one file with the result of plainmerge. It skips a file that is new to the target, and one with a
+// commit that the target has refused.
 func (j *Judge) judgeFile(s *sqlcontract.Session, f *filemerge.File, outcomes []model.Outcome) error {
 	outcomes = slices.DeleteFunc(slices.Clone(outcomes), func(o model.Outcome) bool { return !f.IsChangedBy(o) })
 	isRefused := func(o model.Outcome) bool { return o.IsExcluded() && !doesNotFit(o) }
@@ -40,15 +44,17 @@ func (j *Judge) judgeFile(s *sqlcontract.Session, f *filemerge.File, outcomes []
 	}
 	last := f.Steps[len(f.Steps)-1]
 
+	// If a commit does not fit, the replay is of no use. The only question is whether a merge by cell would do.
 	if slices.ContainsFunc(outcomes, doesNotFit) {
 		restates, err := needsRestating(merged, origins)
-		seen := j.Traits()
-		skipsCalls := j.Terms.Careful && seen.NeedsReplay // a merge by cell would not run the source's other steps on the target's rows
-		spoilsEdits := seen.ReusesKey || seen.recomputes
+		traits := j.Traits()
+		skipsCalls := j.Terms.Careful && traits.NeedsReplay // a merge by cell would not run the source's other steps on the target's rows
+		spoilsEdits := traits.ReusesKey || traits.recomputes
 		j.traits.RestatesFile = j.traits.RestatesFile || restates || skipsCalls || spoilsEdits || f.HasLeftOut
 		return err
 	}
 
+	// All commits have run, so their result must be sound, and the same as that of plainmerge.
 	replayed, err := replayedVersion(s, f, outcomes)
 	if err != nil {
 		return err
@@ -64,15 +70,15 @@ func (j *Judge) judgeFile(s *sqlcontract.Session, f *filemerge.File, outcomes []
 		}
 	}
 
-	departs := !isSame
+	changesOtherRows := !isSame
 	if isOpen := len(merged.Conflicts)+len(merged.Obstacles) > 0; isOpen { // the replay may have combined what the merge would ask about
 		skipsCommit := slices.ContainsFunc(f.Steps, j.IsKnown)
-		departs = merged.FollowsRows || j.Source.HasRestated || skipsCommit && !isSame
+		changesOtherRows = merged.FollowsRows || j.Source.HasRestated || skipsCommit && !isSame
 	}
 	switch {
 	case len(problems) > 0:
 		j.Add(last, filemerge.Broken(f, problems))
-	case departs:
+	case changesOtherRows:
 		j.Add(last, finding.Finding{Kind: model.Misplaced, Text: "would change other rows of " + f.Name + " than its author has changed"})
 	default:
 		return nil
@@ -101,8 +107,10 @@ func needsRestating(merged plainmerge.Result, origins []plaindb.Version) (bool, 
 	if len(merged.Obstacles)+len(merged.Orphans) > 0 || !merged.Combines && !changesSchema(origins) {
 		return false, nil
 	}
+
 	flaws, err := merged.NewFlaws(origins...)
-	return slices.ContainsFunc(flaws, isInSchema) || merged.Combines && (len(flaws) == 0 || len(merged.Conflicts) > 0), err
+	avoidsStop := merged.Combines && (len(flaws) == 0 || len(merged.Conflicts) > 0) // plainmerge combines what would stop a merge by cell
+	return slices.ContainsFunc(flaws, isInSchema) || avoidsStop, err
 }
 
 func isInSchema(flaw plaindb.Flaw) bool { return flaw.InSchema }

@@ -8,7 +8,11 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// judgeHeaders adds a finding if a deploy has a HeaderClash with the head of the target.
+// An import derives the names of its columns from the headers of its file. If main imports "Margin %" and the branch imports "Margin $",
+// both get the same name, and the merged schema would mix their values in one column. This check runs for the deploy of an import, whether
+// it has succeeded or failed.
+
+// judgeHeaders adds a finding if a deploy adds a column that the head of the target has for another header.
 func (j *Judge) judgeHeaders(s *sqlcontract.Session, e *incoming.Step) error {
 	if e.Class != incoming.Deployment || !e.Unit.Imports() || !s.MergesSchemas() {
 		return nil

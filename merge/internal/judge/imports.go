@@ -16,12 +16,31 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// An import numbers the rows of a table without a key, and each branch has numbers of its own. So if both sides import one file, no key
-// collides, and the merge has each row twice. This file finds such rows by their values. An import also replaces an edited line of such a
-// table by a new row, so if both sides edit one line, the merge has both versions.
+// An import numbers the rows of a table without a key, and each branch has numbers of its own. So no key collides in these two cases, which
+// this file finds by the values of the rows:
+//
+//   - Both sides import the same CSV file. The merge would have each row twice.
+//   - Both sides correct the same line and import the file again. Each import deletes the old row and inserts a new one, so the merge would
+//     have both versions.
 
-// judgeDoubles finds the new rows of an import that equal rows which the target has got meanwhile. here has the changes of the step.
+// judgeImport is the part of Arrive for a step of an import.
+func (j *Judge) judgeImport(s *sqlcontract.Session, e *incoming.Step, x *effects.Effect) error {
+	if err := j.judgeDoubles(s, e, x.Here); err != nil {
+		return err
+	}
+	if !x.ChangesRows() && len(x.Troubled) == 0 {
+		if err := j.judgeNeedlessRemoval(s, e); err != nil {
+			return err
+		}
+	}
+	j.judgeContestedRemoval(e, x)
+	return nil
+}
+
+// judgeDoubles finds the new rows of an import that equal unseen rows of the target. It also records in the unit to which tables the
+// import adds rows, for the removals that follow. here has the changes of the step.
 func (j *Judge) judgeDoubles(s *sqlcontract.Session, e *incoming.Step, here []sqlcontract.RowChange) error {
+	p, u := j.progressOf(e), j.progressOfUnit(e.Unit)
 	var unseen tablerow.Counts
 	for _, change := range here {
 		if len(change.Old) > 0 {
@@ -34,65 +53,34 @@ func (j *Judge) judgeDoubles(s *sqlcontract.Session, e *incoming.Step, here []sq
 		if table == nil || !tablerow.IsNumbered(table) { // the call of an import writes one table
 			return nil
 		}
+
 		if unseen == nil {
-			j.progressOfUnit(e.Unit).numberedTables = append(j.progressOfUnit(e.Unit).numberedTables, e.Table)
+			u.numberedTables = append(u.numberedTables, e.Table)
 			if unseen, err = j.unseenInserts(e.Block, e.Contract(), table); err != nil {
 				return err
 			}
 		}
 		if len(unseen) == 0 {
-			j.progressOfUnit(e.Unit).addsBeside(e.Table, unseen)
+			u.noteOwnRow(e.Table, unseen)
 			return nil
 		}
 		if digest := tablerow.Digest(table, cells); unseen[digest] > 0 {
 			unseen[digest]--
-			j.progressOf(e).doubles++
+			p.doubles++
 		} else {
-			j.progressOfUnit(e.Unit).addsBeside(e.Table, unseen)
+			u.noteOwnRow(e.Table, unseen)
 		}
 	}
 
-	if j.progressOf(e).doubles > 0 {
-		text := fmt.Sprintf("would add %s with the same values as rows that %s has got meanwhile", aergosql.Plural(j.progressOf(e).doubles, "row"), j.Terms.Target)
+	if p.doubles > 0 {
+		text := fmt.Sprintf("would add %s with the same values as rows that %s has got meanwhile", aergosql.Plural(p.doubles, "row"), j.Terms.Target)
 		j.Add(e, finding.Finding{Kind: model.Doubled, Cause: finding.DoubledRows, Text: text})
 	}
 	return nil
 }
 
-// doublesByCell is judgeDoubles for a careful merge by cell that has not been compared with a replay.
-func (j *Judge) doublesByCell(s *sqlcontract.Session, changes []sqlcontract.RowChange) ([]finding.Finding, error) {
-	if !j.Terms.Careful || j.Terms.CanRestate {
-		return nil, nil
-	}
-	for _, change := range changes {
-		if len(change.Old) > 0 || !tablerow.IsData(change.Key) {
-			continue
-		}
-		table, _, cells, err := tablerow.DecodeChange(s, change)
-		if tablerow.IgnoreUnreadable(err) != nil {
-			return nil, err
-		}
-		if cells == nil || !tablerow.IsNumbered(table) {
-			continue
-		}
-		contract, _, _, err := sqlcontract.RowKey(change.Key)
-		if err != nil {
-			return nil, err
-		}
-		unseen, err := j.unseenInserts(j.Terms.Source, contract, table)
-		if err != nil {
-			return nil, err
-		}
-		if unseen[tablerow.Digest(table, cells)] > 0 {
-			text := "both sides have added equal rows to " + contract + "." + table.Name + ", and a merge by cell would keep both"
-			return []finding.Finding{{Kind: model.Doubled, Text: text}}, nil
-		}
-	}
-	return nil, nil
-}
-
-// addsBeside notes that an import adds a row that the target lacks to a table without a key. unseen has the target's new rows.
-func (u *unitProgress) addsBeside(table string, unseen tablerow.Counts) {
+// noteOwnRow notes that an import adds a row that the target lacks to a table without a key. unseen has the target's new rows.
+func (u *unitProgress) noteOwnRow(table string, unseen tablerow.Counts) {
 	if u.hasOtherRows[table] != nil {
 		return
 	}
@@ -102,8 +90,8 @@ func (u *unitProgress) addsBeside(table string, unseen tablerow.Counts) {
 	u.hasOtherRows[table] = sync.OnceValue(unseen.HasAny)
 }
 
-// judgeNeedlessRemoval judges a step that changes nothing. If an import removes a row that the target has removed too, a new row of the
-// target may be its corrected version. If the import has added other rows as well, one of these may be such a version too.
+// judgeNeedlessRemoval judges an import's removal of a row that the target has removed too. The step changes nothing, but either side may have
+// meant to replace the row. So it adds a finding if the import, the target or both have new rows in that table that the other side lacks.
 func (j *Judge) judgeNeedlessRemoval(s *sqlcontract.Session, e *incoming.Step) error {
 	if e.Class != incoming.Imported || !e.Removes() {
 		return nil
@@ -137,13 +125,44 @@ func (j *Judge) judgeNeedlessRemoval(s *sqlcontract.Session, e *incoming.Step) e
 	return nil
 }
 
-// judgeContestedRemoval judges the removal of a row that stays because the target has changed it. A new row of the import may be its
-// other version.
+// judgeContestedRemoval judges the removal of a row that stays because the target has changed it. A new row of the import may be its other version.
 func (j *Judge) judgeContestedRemoval(e *incoming.Step, x *effects.Effect) {
 	stays := func(row tablerow.Row) bool { return len(row.Conflicts) > 0 && row.Merged != nil }
 	if e.Removes() && slices.Contains(j.progressOfUnit(e.Unit).numberedTables, e.Table) && slices.ContainsFunc(x.Rows, stays) {
 		j.Add(e, finding.Finding{Kind: model.Doubled, Text: "may replace a row that " + j.Terms.Target + " has changed, so keeping that row would keep both versions"})
 	}
+}
+
+// doublesByCell is judgeDoubles for a careful merge by cell that has not been compared with a replay.
+func (j *Judge) doublesByCell(s *sqlcontract.Session, changes []sqlcontract.RowChange) ([]finding.Finding, error) {
+	if !j.Terms.Careful || j.Terms.CanRestate {
+		return nil, nil
+	}
+	for _, change := range changes {
+		if len(change.Old) > 0 || !tablerow.IsData(change.Key) {
+			continue
+		}
+		table, _, cells, err := tablerow.DecodeChange(s, change)
+		if tablerow.IgnoreUnreadable(err) != nil {
+			return nil, err
+		}
+		if cells == nil || !tablerow.IsNumbered(table) {
+			continue
+		}
+		contract, _, _, err := sqlcontract.RowKey(change.Key)
+		if err != nil {
+			return nil, err
+		}
+		unseen, err := j.unseenInserts(j.Terms.Source, contract, table)
+		if err != nil {
+			return nil, err
+		}
+		if unseen[tablerow.Digest(table, cells)] > 0 {
+			text := "both sides have added equal rows to " + contract + "." + table.Name + ", and a merge by cell would keep both"
+			return []finding.Finding{{Kind: model.Doubled, Text: text}}, nil
+		}
+	}
+	return nil, nil
 }
 
 // unseenInserts counts the rows that the target has inserted into a table, and that the author of a block has not seen. The steps share the

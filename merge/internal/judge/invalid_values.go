@@ -12,118 +12,17 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// The engine checks constraints on every row that a merge writes. The PostgreSQL port has further rules, such as the labels of an enum,
-// see labels. If one side changes such a rule and the other writes a value, only the plan can notice that they do not fit.
+// The branch removes the label 'draft' from an enum, and main inserts a row with that label. The engine accepts both, because only the
+// PostgreSQL port enforces such types; labels.go reads them. So at the end of a merge, this file checks the rows that either side has
+// written against the merged types.
 
-// labelCheck checks rows of one contract against the rules that it has after the merge.
-type labelCheck struct {
-	merged *sqlcontract.Contract
-	rules  labels
-	sides  []*sqlcontract.Contract // the contract at both heads
-	their  []labels                // the rules of sides
-}
-
-// labelChecks returns the checks for the contracts that have such rules, and that the two sides have in different versions.
-func (j *Judge) labelChecks(s *sqlcontract.Session) (map[string]*labelCheck, error) {
-	target, err := j.Past.History.Read(j.Past.Target)
-	if err != nil {
-		return nil, err
-	}
-	source, err := j.Blocks.Contracts(j.Target.Source)
-	if err != nil {
-		return nil, err
-	}
-	ours, err := j.Past.Engine.Contracts(target.State)
-	if err != nil {
-		return nil, err
-	}
-	theirs, err := j.Past.Engine.Contracts(source)
-	if err != nil {
-		return nil, err
-	}
-
-	checks := map[string]*labelCheck{}
-	for name := range ours {
-		if _, both := theirs[name]; !both {
-			continue
-		}
-		check, err := j.newLabelCheck(s, name, target.State, source)
-		if err != nil {
-			return nil, err
-		}
-		if check != nil {
-			checks[name] = check
-		}
-	}
-	return checks, nil
-}
-
-func (j *Judge) newLabelCheck(s *sqlcontract.Session, name string, states ...objectstore.Hash) (*labelCheck, error) {
-	merged, err := tablerow.ContractIn(s, name)
-	if merged == nil {
-		return nil, err
-	}
-	check := &labelCheck{merged: merged}
-	if check.rules, err = labelsOf(merged); err != nil || !slices.ContainsFunc(merged.Tables, check.rules.guards) {
-		return nil, err
-	}
-	for _, state := range states {
-		side, err := j.Past.Engine.ContractAt(state, name)
-		if err != nil {
-			return nil, err
-		}
-		rules, err := labelsOf(side)
-		if err != nil {
-			return nil, err
-		}
-		check.sides, check.their = append(check.sides, side), append(check.their, rules)
-	}
-	if check.sides[0].Code == check.sides[1].Code {
-		return nil, nil
-	}
-	return check, nil
-}
-
-// invalid checks the value of a row. It returns the row with a conflict and the reason, or "". A value that neither side allows was invalid
-// before the merge.
-func (c *labelCheck) invalid(key, value []byte) (tablerow.Row, string, error) {
-	_, name, _, err := sqlcontract.RowKey(key)
-	if err != nil {
-		return tablerow.Row{}, "", err
-	}
-	table := c.merged.TableStoredAs(name)
-	if table == nil || !c.rules.guards(table) {
-		return tablerow.Row{}, "", nil
-	}
-	cells, err := tablerow.Decode(table, value)
-	if err != nil {
-		return tablerow.Row{}, "", tablerow.IgnoreUnreadable(err)
-	}
-	for i, cell := range cells {
-		column := table.Columns[table.Values[i]]
-		if why := c.rules.refusal(table, column, cell); why != "" && c.oneSideAllows(tablerow.StoredColumn{Contract: c.merged.Name, Table: name, Column: column.StoredAs()}, cell) {
-			return tablerow.Row{Key: key, Contract: c.merged.Name, Table: table, Theirs: cells, Conflicts: []model.Conflict{{Kind: model.KindCell, Column: i}}}, why, nil
-		}
-	}
-	return tablerow.Row{}, "", nil
-}
-
-func (c *labelCheck) oneSideAllows(name tablerow.StoredColumn, cell any) bool {
-	for i, side := range c.sides {
-		table, at := tablerow.FindStored(side, name)
-		if table != nil && c.their[i].refusal(table, table.Columns[at], cell) == "" {
-			return true
-		}
-	}
-	return false
-}
-
-// judgeLabels finds the steps after which the session has an invalid value.
-func (j *Judge) judgeLabels(s *sqlcontract.Session, outcomes []model.Outcome) error {
+// judgeInvalidValues adds a finding for each step that leaves an invalid value in the session. It blames the last step that has written the row,
+// or that has deployed the contract without having seen the row.
+func (j *Judge) judgeInvalidValues(s *sqlcontract.Session, outcomes []model.Outcome) error {
 	if len(j.Source.Steps) == 0 {
 		return nil
 	}
-	checks, err := j.labelChecks(s)
+	checks, err := j.typeChecks(s)
 	if err != nil || len(checks) == 0 {
 		return err
 	}
@@ -160,40 +59,9 @@ func (j *Judge) judgeLabels(s *sqlcontract.Session, outcomes []model.Outcome) er
 	return nil
 }
 
-// eachUnseenKey calls fn for the rows with rules that the target has written since the author of a block has seen it.
-func (j *Judge) eachUnseenKey(check *labelCheck, block objectstore.Hash, fn func(key []byte)) error {
-	for _, t := range check.merged.Tables {
-		if !check.rules.guards(t) {
-			continue
-		}
-		err := j.Target.EachUnseenRow(block, check.merged.Name, t.StoredAs(), func(row tablerow.Row) error {
-			if row.Ours != nil {
-				fn(row.Key)
-			}
-			return nil
-		})
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func checkPresentRow(s *sqlcontract.Session, checks map[string]*labelCheck, key []byte) (tablerow.Row, string, error) {
-	contract, _, _, err := sqlcontract.RowKey(key)
-	if err != nil || checks[contract] == nil || !tablerow.IsData(key) {
-		return tablerow.Row{}, "", err
-	}
-	value, err := s.Row(key)
-	if err != nil {
-		return tablerow.Row{}, "", tablerow.IgnoreUnreadable(tablerow.AsUnreadable(err))
-	}
-	return checks[contract].invalid(key, value)
-}
-
 // invalidByCell returns a finding if a merge by cell with these changes would leave an invalid value.
 func (j *Judge) invalidByCell(s *sqlcontract.Session, changes []sqlcontract.RowChange) ([]finding.Finding, error) {
-	checks, err := j.labelChecks(s)
+	checks, err := j.typeChecks(s)
 	if err != nil || len(checks) == 0 {
 		return nil, err
 	}
@@ -227,4 +95,143 @@ func (j *Judge) invalidByCell(s *sqlcontract.Session, changes []sqlcontract.RowC
 		}
 	}
 	return nil, nil
+}
+
+// typeCheck checks rows of one contract against the rules that it has after the merge.
+type typeCheck struct {
+	merged    *sqlcontract.Contract
+	rules     labels
+	sides     []*sqlcontract.Contract // the contract at both heads
+	sideRules []labels                // the rules of sides
+}
+
+// typeChecks returns the checks for the contracts that have such rules, and that the two sides have in different versions.
+func (j *Judge) typeChecks(s *sqlcontract.Session) (map[string]*typeCheck, error) {
+	target, err := j.Past.History.Read(j.Past.Target)
+	if err != nil {
+		return nil, err
+	}
+	source, err := j.Blocks.Contracts(j.Target.Source)
+	if err != nil {
+		return nil, err
+	}
+	ours, err := j.Past.Engine.Contracts(target.State)
+	if err != nil {
+		return nil, err
+	}
+	theirs, err := j.Past.Engine.Contracts(source)
+	if err != nil {
+		return nil, err
+	}
+
+	checks := map[string]*typeCheck{}
+	for name := range ours {
+		if _, both := theirs[name]; !both {
+			continue
+		}
+		check, err := j.newTypeCheck(s, name, target.State, source)
+		if err != nil {
+			return nil, err
+		}
+		if check != nil {
+			checks[name] = check
+		}
+	}
+	return checks, nil
+}
+
+// newTypeCheck returns the check for a contract, or nil if it needs none. states has the states of the two heads.
+func (j *Judge) newTypeCheck(s *sqlcontract.Session, name string, states ...objectstore.Hash) (*typeCheck, error) {
+	merged, err := tablerow.ContractIn(s, name)
+	if merged == nil {
+		return nil, err
+	}
+	check := &typeCheck{merged: merged}
+	if check.rules, err = labelsOf(merged); err != nil || !slices.ContainsFunc(merged.Tables, check.rules.guards) {
+		return nil, err
+	}
+	for _, state := range states {
+		side, err := j.Past.Engine.ContractAt(state, name)
+		if err != nil {
+			return nil, err
+		}
+		rules, err := labelsOf(side)
+		if err != nil {
+			return nil, err
+		}
+		check.sides = append(check.sides, side)
+		check.sideRules = append(check.sideRules, rules)
+	}
+	if check.sides[0].Code == check.sides[1].Code {
+		return nil, nil
+	}
+	return check, nil
+}
+
+// eachUnseenKey calls fn for the rows with rules that the target has written since the author of a block has seen it.
+func (j *Judge) eachUnseenKey(check *typeCheck, block objectstore.Hash, fn func(key []byte)) error {
+	for _, t := range check.merged.Tables {
+		if !check.rules.guards(t) {
+			continue
+		}
+		err := j.Target.EachUnseenRow(block, check.merged.Name, t.StoredAs(), func(row tablerow.Row) error {
+			if row.Ours != nil {
+				fn(row.Key)
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkPresentRow is typeCheck.invalid for the value that a row has in the session.
+func checkPresentRow(s *sqlcontract.Session, checks map[string]*typeCheck, key []byte) (tablerow.Row, string, error) {
+	contract, _, _, err := sqlcontract.RowKey(key)
+	if err != nil || checks[contract] == nil || !tablerow.IsData(key) {
+		return tablerow.Row{}, "", err
+	}
+	value, err := s.Row(key)
+	if err != nil {
+		return tablerow.Row{}, "", tablerow.IgnoreUnreadable(tablerow.AsUnreadable(err))
+	}
+	return checks[contract].invalid(key, value)
+}
+
+// invalid checks the value of a row. It returns the row with a conflict and the reason, or "". A value that neither side allows was invalid
+// before the merge.
+func (c *typeCheck) invalid(key, value []byte) (tablerow.Row, string, error) {
+	_, name, _, err := sqlcontract.RowKey(key)
+	if err != nil {
+		return tablerow.Row{}, "", err
+	}
+	table := c.merged.TableStoredAs(name)
+	if table == nil || !c.rules.guards(table) {
+		return tablerow.Row{}, "", nil
+	}
+	cells, err := tablerow.Decode(table, value)
+	if err != nil {
+		return tablerow.Row{}, "", tablerow.IgnoreUnreadable(err)
+	}
+	for i, cell := range cells {
+		column := table.Columns[table.Values[i]]
+		stored := tablerow.StoredColumn{Contract: c.merged.Name, Table: name, Column: column.StoredAs()}
+		why := c.rules.refusal(table, column, cell)
+		if why != "" && c.oneSideAllows(stored, cell) {
+			return tablerow.Row{Key: key, Contract: c.merged.Name, Table: table, Theirs: cells, Conflicts: []model.Conflict{{Kind: model.KindCell, Column: i}}}, why, nil
+		}
+	}
+	return tablerow.Row{}, "", nil
+}
+
+func (c *typeCheck) oneSideAllows(name tablerow.StoredColumn, cell any) bool {
+	for i, side := range c.sides {
+		table, at := tablerow.FindStored(side, name)
+		if table != nil && c.sideRules[i].refusal(table, table.Columns[at], cell) == "" {
+			return true
+		}
+	}
+	return false
 }

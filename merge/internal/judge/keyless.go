@@ -8,11 +8,11 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A table without a key can have a row twice. If each side removes another one of the two copies, no number collides, and a merge would
-// leave none.
+// A table without a key has the same row twice. Main deletes the first copy, and the branch deletes the second, so each has kept one. The
+// two deletions do not collide, because the copies have different row numbers, and a merge would leave none. This file finds that.
 
-// judgeCopies adds a finding if a step deletes a row of which the merge would leave no copy, although each side has one.
-func (j *Judge) judgeCopies(s *sqlcontract.Session, e *incoming.Step, here []sqlcontract.RowChange) error {
+// judgeLastCopy adds a finding if a step deletes a row of which the merge would leave no copy, although each side has one.
+func (j *Judge) judgeLastCopy(s *sqlcontract.Session, e *incoming.Step, here []sqlcontract.RowChange) error {
 	if !e.EditsRows() {
 		return nil
 	}
@@ -43,8 +43,8 @@ func (j *Judge) lastCopyFinding(deletion string) finding.Finding {
 	return finding.Finding{Kind: model.Dropped, Text: deletion + " of which " + j.Terms.Target + " has deleted another copy, although each side has kept one"}
 }
 
-// copiesByCell is judgeCopies for a merge by cell that deletes rows of some tables.
-func (j *Judge) copiesByCell(tables []tablerow.StoredColumn) ([]finding.Finding, error) {
+// lastCopyByCell is judgeLastCopy for a merge by cell that deletes rows of some tables.
+func (j *Judge) lastCopyByCell(tables []tablerow.StoredColumn) ([]finding.Finding, error) {
 	for _, t := range tables {
 		last, err := j.Target.LastCopies(j.Terms.Source, t.Contract, t.Table)
 		if err != nil {

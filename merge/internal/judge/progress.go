@@ -6,13 +6,16 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// Some findings depend on several steps, such as a unit of which one step has run and another has failed. So the checks record here what
+// has become of each step and each unit, and Conclude, Undone and package restate read it.
+
 // A stepProgress is what a replay has done with a step.
 type stepProgress struct {
 	failure sqlcontract.Receipt // why its change does not arrive, see Judge.Miss
 	doubles int                 // see judgeDoubles
 
 	isKnown        bool // the target has a verdict on it already
-	isPlain        bool // it is a deploy that has run without a MIGRATION block
+	hasNoMigration bool // it is a deploy that has run without a MIGRATION block
 	hasOtherEffect bool // it changes other rows or values than on the source
 	runsIfAccepted bool // it cannot be restated, but its replay succeeds
 }

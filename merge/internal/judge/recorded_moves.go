@@ -2,9 +2,7 @@ package judge
 
 import (
 	"bytes"
-	"slices"
 
-	"github.com/aergo-git/aergo-git/merge/internal/facts"
 	"github.com/aergo-git/aergo-git/merge/internal/finding"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
@@ -12,25 +10,12 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Signed row changes apply key by key, and so does a merge by cell. This file judges those whose signer has recorded that this is not enough.
+// Signed row changes apply key by key. Suppose that the branch has moved row 1 to key 2 and has put another row under key 1, while main has edited
+// row 1. The changes may fit, but main's edit then stays under key 1, in the wrong row. The signer has recorded the moves, so Included can find this.
 
-// noteRecordedWrites rules out a merge by cell if row changes that do not fit move a row, or update one by a cascade.
-func (j *Judge) noteRecordedWrites(e *incoming.Step) error {
-	if e.Class != incoming.SignedRows {
-		return nil
-	}
-	change, err := e.Facts()
-	if change == nil {
-		return err
-	}
-	isCascaded := func(row *facts.Row) bool { return facts.OnlyFollows(change, row.Key()) }
-	j.traits.NeedsReplay = j.traits.NeedsReplay || len(change.Moved()) > 0 || slices.ContainsFunc(change.Rows, isCascaded)
-	return nil
-}
-
-// judgeRecordedShifts adds a finding if row changes give the key of a row that the target has edited to another row. They fit, but the
-// edit stays under the old key. here has the changes of their replay.
-func (j *Judge) judgeRecordedShifts(e *incoming.Step, here []sqlcontract.RowChange) error {
+// judgeReassignedKeys adds a finding if row changes give the key of a row that the target has edited to another row. here has the changes
+// of their replay.
+func (j *Judge) judgeReassignedKeys(e *incoming.Step, here []sqlcontract.RowChange) error {
 	if e.Class != incoming.SignedRows {
 		return nil
 	}

@@ -16,7 +16,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// If one side gives a table another primary key, a reference that the other side has written may name another row afterwards.
+// The branch makes the column number the primary key of customer in place of id, and main adds an order for customer 7. After the deploy,
+// that 7 is read as a number, and may name another customer. Such a reference is called redirected. Deploy calls this check, which accepts
+// it only if the migration writes the referring table, or if the parent has the same values in its old and its new key.
 
 // judgeRedirected adds a finding if a deploy that has run redirects references that its author never saw, and does not convert them.
 func (j *Judge) judgeRedirected(e *incoming.Step, deploy keyChange) error {
@@ -60,7 +62,7 @@ type keyChange struct {
 	changes       []sqlcontract.RowChange
 }
 
-// keepsParents tells whether the rows to which some columns of Ours refer have the same values in their old and their new key.
+// keepsParents tells whether the referring columns of a row of the target still name the same parents after the deploy.
 func (d keyChange) keepsParents(child tablerow.Row, referring []sqlcontract.Column) (bool, error) {
 	isReferring := func(name string) bool {
 		stored, _ := tablerow.StoredName(d.before, child.Table.Name, aergosql.Fold(name))
@@ -79,7 +81,8 @@ func (d keyChange) keepsParents(child tablerow.Row, referring []sqlcontract.Colu
 	return checked == len(referring), nil // otherwise an earlier step has renamed one of them
 }
 
-// keepsKey tells whether the parent with some cells as its old primary key has had these in the columns of its new one, too.
+// keepsKey tells whether the parent whose old primary key is cells had the same values in the columns of its new primary key. It is false
+// whenever that cannot be shown.
 func (d keyChange) keepsKey(k sqlcontract.ForeignKey, cells []any) (bool, error) {
 	was := d.before.Table(k.Parent)
 	if was == nil || !slices.EqualFunc(k.To, was.KeyNames(), strings.EqualFold) || slices.Contains(cells, nil) {
@@ -89,6 +92,7 @@ func (d keyChange) keepsKey(k sqlcontract.ForeignKey, cells []any) (bool, error)
 	if is == nil || slices.Equal(is.StoredNames(is.Key), was.StoredNames(was.Key)) { // the foreign key itself has changed
 		return false, nil
 	}
+
 	prefix, err := tablerow.Prefix(d.before.Name, was)
 	if err != nil {
 		return false, err

@@ -12,8 +12,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A deploy may give a column a type that suits all values which its author has seen, as an import does for a column that was empty. A value
-// of the target may not survive that: the text 0800 would become the number 800.
+// The branch gives an empty column the type INTEGER, as an import does when numbers first appear in it. Meanwhile main has stored the text
+// 0800 there, which would become the number 800. Deploy calls this check for a deploy with a migration, to find the unseen values that the
+// new type would change.
 
 // judgeRetyped adds a finding if a deploy that has run only converts types, and changes values that its author never saw.
 func (j *Judge) judgeRetyped(s *sqlcontract.Session, e *incoming.Step) error {

@@ -13,8 +13,8 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A merge by cell takes two rows with one key for the same row. This file finds a row in which it would mix two rows, because one side
-// has deleted the first and has given its number to the second.
+// Main deletes customer 7 and gives that number to a new customer, while the branch edits the old one. A merge by cell sees only two updates of
+// row 7, and would mix the cells of both customers. ConcludeByCell calls this check, which searches the history of each side for such a new row.
 
 // MixedRows has the state keys of the rows that both sides have changed, in order.
 type MixedRows struct {
@@ -54,7 +54,7 @@ func (j *Judge) reusedOn(side, other objectstore.Hash, keys [][]byte) ([]finding
 		if err != nil {
 			return nil, err
 		}
-		if trail.Key == nil && !slices.ContainsFunc(cells, tablerow.IsNumber) {
+		if trail.Key == nil && !slices.ContainsFunc(cells, tablerow.IsNumber) { // a name that is used again after a deletion means the same thing
 			continue
 		}
 		isReused, err := work.IsReused(other, key)

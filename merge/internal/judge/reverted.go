@@ -8,8 +8,12 @@ import (
 	"github.com/aergo-git/aergo-git/merge/model"
 )
 
-// After a cherry-pick, both sides have an edit. If the target reverts it, a merge does not bring it back, because it runs only once.
-// The source still shows its change, so this file makes that a conflict.
+// This file has two checks for an edit that only one side has reverted. Both run after the last step.
+//
+//   - Main has cherry-picked an edit and reverted it. A merge does not bring it back, because it runs only once, but the source still shows
+//     its change. judgeReverted reports that.
+//   - The branch has made an edit and reverted it. If the edit does something else on main, such as overwriting a price, the revert does
+//     not bring main's price back. Undone reports that.
 
 // judgeReverted adds a finding if only the target has reverted an edit of a unit.
 func (j *Judge) judgeReverted(u *incoming.Unit) error {
@@ -28,8 +32,8 @@ func (j *Judge) judgeReverted(u *incoming.Unit) error {
 	return nil
 }
 
-// Undone adds a finding for each edit that the source has undone, if its replay does something else than on the source. The revert
-// does not undo that.
+// Undone adds a finding for each group of edits that a revert has cancelled on the source, if the replay of one of its steps has lost
+// something or has had another effect than on the source.
 func (j *Judge) Undone() error {
 	isHarmful := map[*incoming.Step]bool{}
 	for _, e := range j.Source.Steps {

@@ -10,8 +10,8 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A foreign key may refer to UNIQUE columns outside the primary key. If the target has given their value to another row, a new reference
-// is valid there, but has the wrong parent. renamed.go has the same case for primary keys.
+// Orders refer to customers by a UNIQUE email address. The branch adds an order for ann@example.com, and main has given that address to another
+// customer. The reference is valid on main, but has the wrong parent. Arrive calls this check; taken_keys.go has the same case for primary keys.
 
 // judgeUniqueParents adds a finding if a step refers to a value that the target has taken from the row which its author has meant.
 func (j *Judge) judgeUniqueParents(s *sqlcontract.Session, e *incoming.Step, here []sqlcontract.RowChange) error {

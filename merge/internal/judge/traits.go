@@ -1,0 +1,77 @@
+package judge
+
+import (
+	"slices"
+
+	"github.com/aergo-git/aergo-git/merge/internal/facts"
+	"github.com/aergo-git/aergo-git/merge/internal/incoming"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// If a replay would lose something, the planner looks for another way to merge. A merge by cell is not always safe: if each side has sold
+// one of ten jars, it sees a stock of nine on both sides and keeps nine. So the checks of this package record in the traits whatever such a
+// merge would get wrong. This file has the traits, and the checks that do nothing else.
+
+// traits has what a replay has shown about the other ways to bring its steps.
+type traits struct {
+	NeedsReplay  bool // a merge by cell would skip a check, a refusal, or a computation on the target's rows
+	ReusesKey    bool // a merge by cell would take two rows with one key for the same row
+	recomputes   bool // a statement computes from values of the target
+	Backfills    bool // a migration reaches rows of the target
+	HasMigrated  bool // a deploy has run a MIGRATION block
+	RestatesFile bool // only restating gives the right version of a file
+}
+
+// Traits returns what the steps that were judged have shown about the other ways to merge.
+func (j *Judge) Traits() traits {
+	callsAction := func(e *incoming.Step) bool { return e.Class == incoming.Action && !sqlcontract.IsSystem(e.Contract()) }
+	t := j.traits
+	t.NeedsReplay = t.NeedsReplay || j.comparer.NeedsReplay || j.Source.HasClass[incoming.Action] && slices.ContainsFunc(j.Source.InOrder, callsAction)
+	t.ReusesKey = t.ReusesKey || j.comparer.ReusesKey
+	return t
+}
+
+// SuitsMergeByCell tells whether a merge by cell would give all that a replay gives, apart from the cells in conflict.
+func (j *Judge) SuitsMergeByCell() bool {
+	t := j.Traits()
+	hasRowChanges := j.Source.HasClass[incoming.SignedRows] || j.Source.HasClass[incoming.Tracked] // their equal values may have been computed
+	return !t.NeedsReplay && !t.ReusesKey && !hasRowChanges
+}
+
+// noteTriggersAndRules rules out a merge by cell if the contract of an edit has triggers, which would not fire, or merge rules, which a replay
+// does not apply.
+func (j *Judge) noteTriggersAndRules(s *sqlcontract.Session, e *incoming.Step) error {
+	if j.traits.NeedsReplay {
+		return nil
+	}
+	c, err := tablerow.ContractIn(s, e.Contract())
+	if c != nil {
+		j.traits.NeedsReplay = len(c.Rules) > 0 || slices.ContainsFunc(c.Schema, func(o sqlcontract.Object) bool { return o.Type == "trigger" })
+	}
+	return err
+}
+
+// noteReusedKeys sets ReusesKey if restated row changes do not fit because a key means another row here.
+func (j *Judge) noteReusedKeys(s *sqlcontract.Session, e *incoming.Step) error {
+	if j.traits.ReusesKey || j.comparer.ReusesKey || !e.IsGenerated() {
+		return nil
+	}
+	_, err := j.comparer.MergeRows(s, e, nil)
+	return err
+}
+
+// noteRecordedWrites rules out a merge by cell if signed row changes that do not fit have moved a row, or have updated one by a cascade or
+// a trigger. That merge goes key by key, and would follow neither.
+func (j *Judge) noteRecordedWrites(e *incoming.Step) error {
+	if e.Class != incoming.SignedRows {
+		return nil
+	}
+	change, err := e.Facts()
+	if change == nil {
+		return err
+	}
+	isCascaded := func(row *facts.Row) bool { return facts.OnlyFollows(change, row.Key()) }
+	j.traits.NeedsReplay = j.traits.NeedsReplay || len(change.Moved()) > 0 || slices.ContainsFunc(change.Rows, isCascaded)
+	return nil
+}
