@@ -14,7 +14,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// This file lists the commits of a plain database on the two sides of a merge, and finds those that both have.
+// Package plainmerge sometimes needs the single commits of a side, and not only its last version. If main has cherry-picked a commit of the
+// branch, for example, both sides have that change, and it must count once. This file lists the commits of each side since the base, and
+// marks those that are shared or copies. It reads their versions only when plainmerge asks.
 
 // A lineCommit is a transaction that may have changed a file.
 type lineCommit struct {
@@ -26,7 +28,8 @@ type lineCommit struct {
 	header           sqlcontract.Header
 }
 
-// addHistories gives the input of a merge the histories of the target and of a source since a merge base.
+// addHistories gives the input of a merge the histories of the target and of a source since a merge base, and tells it whether they have
+// shared commits or copies.
 func (m *Merger) addHistories(in *plainmerge.Input, f *File, base, source objectstore.Hash) (err error) {
 	heads := [2]objectstore.Hash{m.Past.Target, source}
 	var histories [2]lineHistory
@@ -36,12 +39,13 @@ func (m *Merger) addHistories(in *plainmerge.Input, f *File, base, source object
 		if lines[i], err = m.LineSince(base, head); err != nil {
 			return err
 		}
-		histories[i].isOnLine = len(lines[i]) == 0 || lines[i][0].Parents[0] == base
+		histories[i].isBaseOnLine = len(lines[i]) == 0 || lines[i][0].Parents[0] == base
 	}
 	hasMerged := slices.ContainsFunc(slices.Concat(lines[:]...), func(b branch.Block) bool { return !b.MergeRecord.IsZero() })
 
 	for i, line := range lines {
-		list := sync.OnceValues(func() ([]lineCommit, error) { return m.commitsOn(f, line, base, heads[1-i]) })
+		otherHead := heads[1-i]
+		list := sync.OnceValues(func() ([]lineCommit, error) { return m.commitsOn(f, line, base, otherHead) })
 		histories[i].commits = sync.OnceValues(func() ([]plainmerge.Commit, error) {
 			commits, err := list()
 			if err != nil {
@@ -64,37 +68,6 @@ func (m *Merger) addHistories(in *plainmerge.Input, f *File, base, source object
 	}
 	in.Ours.History, in.Theirs.History = histories[0], histories[1]
 	return nil
-}
-
-// mayHavePushed tells whether the source may be the waiting work of a clone. If that has moved to a branch,
-// it restates the old transactions.
-func (m *Merger) mayHavePushed() bool { return m.Terms.IsWaiting || m.Source.HasRestated }
-
-// afterArrivedCommits returns the block of waiting work up to which the target has all commits of a file, or the merge base if it has none.
-// The later commits were made on that version.
-func (m *Merger) afterArrivedCommits(f *File, base, source objectstore.Hash) (objectstore.Hash, error) {
-	line, err := m.LineSince(base, source)
-	if err != nil {
-		return base, err
-	}
-	last := base
-	for _, b := range line {
-		commits, err := m.commitsOn(f, []branch.Block{b}, base, m.Past.Target)
-		if err != nil {
-			return base, err
-		}
-		if slices.ContainsFunc(commits, func(c lineCommit) bool { return !c.isShared }) {
-			break
-		}
-		hasMoved := b.MergeRecord.IsZero() && !slices.ContainsFunc(commits, func(c lineCommit) bool { return !c.isCopy })
-		if !m.Terms.IsWaiting && !hasMoved {
-			break
-		}
-		if len(commits) > 0 {
-			last = b.ID
-		}
-	}
-	return last, nil
 }
 
 // commitsOfTarget returns the commits of a file that the target has and a picked block lacks, followed by those of the cherry-pick so far.
@@ -130,7 +103,8 @@ func (m *Merger) LineSince(base, head objectstore.Hash) (line []branch.Block, er
 	}
 }
 
-// commitsOn returns the commits of a file in some blocks. other is the head of the other side.
+// commitsOn returns the successful transactions in some blocks that may have changed a file: its own commits, and those of merges and
+// reverts. A commit is shared if other, the head of the other side, has it and the base does not.
 func (m *Merger) commitsOn(f *File, line []branch.Block, base, other objectstore.Hash) (commits []lineCommit, err error) {
 	inOther, inBase := m.Past.SeenFrom(other), m.Past.SeenFrom(base)
 	for _, b := range line {
@@ -151,7 +125,7 @@ func (m *Merger) commitsOn(f *File, line []branch.Block, base, other objectstore
 			c := lineCommit{block: b.ID, position: position, original: by.OriginalID(), header: by.Header}
 			c.isCopy = by.Restores() && !by.Header.IsRevert()
 			if by.Header.Contract == f.Name {
-				if c.isShared, err = hasOnlyFirstRun(inOther, inBase, c.original); err != nil {
+				if c.isShared, err = hasRunOnlyIn(inOther, inBase, c.original); err != nil {
 					return nil, err
 				}
 			}
@@ -161,8 +135,8 @@ func (m *Merger) commitsOn(f *File, line []branch.Block, base, other objectstore
 	return commits, nil
 }
 
-// hasOnlyFirstRun tells whether the first of two targets has the effect of a transaction, and the second one has not.
-func hasOnlyFirstRun(first, second *history.Past, tx objectstore.Hash) (bool, error) {
+// hasRunOnlyIn tells whether the first of two histories has the effect of a transaction, and the second one has not.
+func hasRunOnlyIn(first, second *history.Past, tx objectstore.Hash) (bool, error) {
 	isInFirst, err := first.HasRun(tx)
 	if err != nil || !isInFirst {
 		return false, err
@@ -186,7 +160,7 @@ func (m *Merger) withVersions(f *File, commits []lineCommit) (list []plainmerge.
 			return nil, err
 		}
 		if c.isCopy {
-			if commit.Original, err = m.firstVersions(f, c.original); err != nil {
+			if commit.Original, err = m.originalCommit(f, c.original); err != nil {
 				return nil, err
 			}
 		}
@@ -201,7 +175,7 @@ func (m *Merger) withVersions(f *File, commits []lineCommit) (list []plainmerge.
 	return list, nil
 }
 
-// recordedMoves returns plainmerge.Commit.Moves.
+// recordedMoves returns the new keys of the rows that a commit has moved, by their old keys, or nil if its signer has not recorded them.
 func (m *Merger) recordedMoves(c lineCommit) (map[string][]byte, error) {
 	change, err := m.Facts.Claimed(facts.Location{Block: c.block, Position: c.position}, c.header)
 	if change == nil {
@@ -214,8 +188,8 @@ func (m *Merger) recordedMoves(c lineCommit) (map[string][]byte, error) {
 	return moves, nil
 }
 
-// firstVersions returns a commit as its author has made it, or nil if this replica lacks that block.
-func (m *Merger) firstVersions(f *File, tx objectstore.Hash) (*plainmerge.Commit, error) {
+// originalCommit returns a commit as its author has made it, or nil if this replica lacks that block.
+func (m *Merger) originalCommit(f *File, tx objectstore.Hash) (*plainmerge.Commit, error) {
 	block, position, err := m.Past.FirstExecution(tx)
 	if err != nil || block.IsZero() {
 		return nil, err

@@ -13,7 +13,10 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// ConflictOf returns a conflict of plainmerge in the terms of this package. contract is the merged database.
+// Package plainmerge reports conflicts and flaws, such as a broken constraint, in its own types. This file turns them into the rows,
+// conflicts and findings that a merge shows for contracts too.
+
+// ConflictOf converts a conflict of plainmerge into a row and its conflict. contract is the merged database.
 func ConflictOf(contract *sqlcontract.Contract, c plainmerge.Conflict) (tablerow.Row, model.Conflict) {
 	row := tablerow.Row{Key: c.Key, Contract: contract.Name, Table: contract.TableStoredAs(c.Table), Base: c.Base, Ours: c.Ours, Theirs: c.Theirs, IsPlain: true}
 	row.CanKeepBoth = c.CanKeepBoth

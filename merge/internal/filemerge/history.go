@@ -14,16 +14,20 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// Three versions do not tell whether main has edited row 7, or has deleted it and given its number to a new row. Package plainmerge asks a
+// History about that, and this file answers from the writes in the ledger. A lineHistory is for a side of a merge, and a pickHistory for
+// the target of a cherry-pick.
+
 // A lineHistory is the plainmerge.History of the first-parent line of a block.
 type lineHistory struct {
-	Line     *lineage.Side
-	base     objectstore.Hash
-	inBase   *history.Past
-	replaced map[objectstore.Hash]earlierValues   // cache of valuesReplacedBy
-	deleted  map[objectstore.Hash]map[string]bool // cache of isRename
-	inserts  map[string]tableInserts              // cache of mayHaveInserted, by the prefix of a table
-	isOnLine bool                                 // the base is known to be on the line
-	commits  func() ([]plainmerge.Commit, error)  // nil if nobody needs them
+	Line         *lineage.Side // reads the writes; its Past.Target is the head of the line
+	base         objectstore.Hash
+	inBase       *history.Past
+	replaced     map[objectstore.Hash]earlierValues   // cache of valuesReplacedBy
+	deleted      map[objectstore.Hash]map[string]bool // cache of isRename
+	inserts      map[string]tableInserts              // cache of mayHaveInserted, by the prefix of a table
+	isBaseOnLine bool                                 // the base is known to be on the line
+	commits      func() ([]plainmerge.Commit, error)  // nil if nobody needs them
 }
 
 // HistoryOf returns what a head has done since it has left another block.
@@ -38,13 +42,15 @@ func (m *Merger) HistoryOf(head, base objectstore.Hash) lineHistory {
 	}
 }
 
+// HasInserted tells whether the line's row under a key is another one than that of the base. An insertion by a rename does not make it so,
+// and one by a merge only if the two rows have different origins.
 func (h lineHistory) HasInserted(key []byte) (bool, error) {
 	insert, err := h.lastInsert(key)
 	switch {
 	case err != nil:
 		return false, err
 	case insert == nil:
-		return h.hasDeclined(key)
+		return h.hasKeptOwnRow(key)
 	}
 
 	if isRename, err := h.isRename(*insert); err != nil || isRename {
@@ -54,6 +60,18 @@ func (h lineHistory) HasInserted(key []byte) (bool, error) {
 		return true, nil
 	}
 	return h.Line.HaveOtherOrigins(h.base, insert.Block, key)
+}
+
+// lastInsert returns the newest insertion under a key that the base has not seen, or nil.
+func (h lineHistory) lastInsert(key []byte) (*lineage.Write, error) {
+	if isPossible, err := h.mayHaveInserted(key); err != nil || !isPossible {
+		return nil, err
+	}
+	writes, err := h.Line.UnseenWrites(h.base, key)
+	if i := slices.IndexFunc(writes, lineage.Write.Inserts); err == nil && i >= 0 {
+		return &writes[i], nil
+	}
+	return nil, err
 }
 
 // isRename tells whether an insertion only brings a row from the old name of its table: its deploy has deleted a row with the same primary key.
@@ -76,9 +94,9 @@ func (h lineHistory) isRename(insert lineage.Write) (bool, error) {
 	return h.deleted[insert.Id][tablerow.PrimaryKeyText(insert.Key)], nil
 }
 
-// hasDeclined tells whether the line has kept its own row under a key when it merged the row that the base has there.
-func (h lineHistory) hasDeclined(key []byte) (bool, error) {
-	if h.isOnLine {
+// hasKeptOwnRow tells whether the line has kept its own row under a key when it merged the row that the base has there.
+func (h lineHistory) hasKeptOwnRow(key []byte) (bool, error) {
+	if h.isBaseOnLine {
 		return false, nil
 	}
 	var inserts [2]objectstore.Hash
@@ -92,18 +110,7 @@ func (h lineHistory) hasDeclined(key []byte) (bool, error) {
 	return inserts[0] != inserts[1], nil
 }
 
-// lastInsert returns the newest insertion under a key that the base has not seen, or nil.
-func (h lineHistory) lastInsert(key []byte) (*lineage.Write, error) {
-	if isPossible, err := h.mayHaveInserted(key); err != nil || !isPossible {
-		return nil, err
-	}
-	writes, err := h.Line.UnseenWrites(h.base, key)
-	if i := slices.IndexFunc(writes, lineage.Write.Inserts); err == nil && i >= 0 {
-		return &writes[i], nil
-	}
-	return nil, err
-}
-
+// HasReceived tells whether a merge or a rename has brought the line's row under a key. It searches the unseen blocks, newest first.
 func (h lineHistory) HasReceived(key []byte) (hasReceived bool, err error) {
 	graph := h.Line.Past.History
 	err = graph.Changed(h.Line.Blocks.Scan, h.Line.Past.Target, key, false, func(b branch.Block) (bool, error) {
@@ -133,11 +140,13 @@ func (h lineHistory) HasReceived(key []byte) (hasReceived bool, err error) {
 	return hasReceived, history.Lacking(err)
 }
 
+// HasEdited tells whether an unseen commit, other than a deploy or a copy, has written the row under a key.
 func (h lineHistory) HasEdited(key []byte) (bool, error) {
 	writes, err := h.Line.UnseenWrites(h.base, key)
 	return slices.ContainsFunc(writes, func(write lineage.Write) bool { return write.Header.Kind == sqlcontract.KindCall && !write.Restores() }), err
 }
 
+// Restated returns the past values of a row that a merge has copied to or from the line. They let plainmerge recognize a renumbered row.
 func (h lineHistory) Restated(key []byte) (values [][]byte, err error) {
 	writes, err := h.writesOfRow(h.Line.Past.Target, key)
 	if err != nil {
@@ -220,6 +229,7 @@ func (h lineHistory) Values(key []byte) ([][]byte, error) { return h.valuesAt(h.
 
 func (h lineHistory) ValuesInBase(key []byte) ([][]byte, error) { return h.valuesAt(h.base, key) }
 
+// valuesAt returns all values that the row under a key of a block has had, newest first.
 func (h lineHistory) valuesAt(block objectstore.Hash, key []byte) ([][]byte, error) {
 	writes, err := h.writesOfRow(block, key)
 	return slicesx.Map(writes, func(write lineage.Write) []byte { return write.New }), err
@@ -243,13 +253,16 @@ func (h lineHistory) Commits() ([]plainmerge.Commit, error) {
 	return h.commits()
 }
 
-// A pickHistory is the plainmerge.History of the target of a cherry-pick. The base is on the source, so it has rows of its own as well.
+// A pickHistory is the plainmerge.History of the target of a cherry-pick. Its base is the source before the picked commit, and is no
+// ancestor of the target. So the rows under a key can also differ because the source has inserted one.
 type pickHistory struct {
 	lineHistory
 	source  lineHistory
 	written map[string][][]byte // by the earlier commits of the cherry-pick
 }
 
+// HasInserted asks about the target if that has an unseen insertion under the key, or if this cherry-pick has written the row. Otherwise it
+// asks whether the source has inserted a row there of which the target has no copy.
 func (h pickHistory) HasInserted(key []byte) (bool, error) {
 	insert, err := h.lastInsert(key)
 	switch {

@@ -10,8 +10,10 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// A clone has two waiting commits, which insert the rows 8 and 9. The upstream has its own row 8, so the merge of the first commit renumbers that
+// row. It must not choose 9, which the second commit still needs. This file collects the numbers in such later work, so that plainmerge avoids them.
+
 // laterNumbers returns the numbers that Terms.LaterWork has in the keys and rowids of a plain database, by the folded names of its tables.
-// That work was made without the rows that the present merge renumbers, so these must get other numbers.
 func (m *Merger) laterNumbers(f *File) (map[string]plainmerge.UsedNumbers, error) {
 	if f.laterNumbers != nil {
 		return f.laterNumbers, nil
@@ -34,6 +36,7 @@ func (m *Merger) laterNumbers(f *File) (map[string]plainmerge.UsedNumbers, error
 	return used, nil
 }
 
+// noteNumbers adds the numbers in the signed rows of one commit to used.
 func noteNumbers(used map[string]plainmerge.UsedNumbers, schema *plaindb.Schema, signedRows []byte) error {
 	tables, err := rowset.Decode(signedRows)
 	if err != nil {
@@ -53,7 +56,8 @@ func noteNumbers(used map[string]plainmerge.UsedNumbers, schema *plaindb.Schema,
 	return nil
 }
 
-// noteNumbersOfRow notes the numbers that a row has before and after a change. The first use of a number tells whether it was free.
+// noteNumbersOfRow notes the numbers that a row has before and after a change. Only the first use of a number counts. If that is an
+// insertion, the number was free, and used gets the inserted value; otherwise it gets nil.
 func noteNumbersOfRow(used plainmerge.UsedNumbers, t *plaindb.Table, row rowset.Change) error {
 	for _, value := range [][]byte{row.Old, row.New} {
 		number, hasNumber, err := numberOfRow(t, row.Key, value)

@@ -7,8 +7,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A source that has left out commits of the target has them in the merge base, and not in its file. A merge of the three versions would take
-// that for their removal. So the source's commits are merged one by one instead.
+// The branch has merged main, and the user has left out one of main's commits. That commit is now in the merge base, but not in the
+// branch's file. A three-way merge back into main would take this for its removal, and would undo it. FileNamed checks for this case, in
+// which the source's commits are merged one by one instead.
 
 // lacksCommitsOfTarget tells whether a merge on the source has left out a commit of a file that the target has.
 func (m *Merger) lacksCommitsOfTarget(name string) (lacks bool, err error) {
