@@ -12,15 +12,12 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// convertedRows has the rows that one step has changed in one table, after the target's migration.
-type convertedRows struct {
-	step *incoming.Step
-	rows map[storedRow]rowmigration.Row // nil if the migration refuses one of them
-}
+// A migration on main has converted prices to cents, and the branch then sets a price in euros. If the migration treats each row by itself,
+// it can run on the branch's rows too. This file finds such a migration for a pair, and converts the old and the new version of each row
+// that a step changes.
 
-type storedRow struct{ key, value string }
-
-// addMigration gives a pair the migration that has computed other values for its table on the target, if single rows can follow it.
+// addMigration looks at what the target's migrations have done to the table of a pair. It sets Migration if they have computed other values row
+// by row, IsCopied if they have only copied the rows, and IsRewritten if they may have changed values in a way that single rows cannot follow.
 func (m *Matcher) addMigration(p *Pair, e *incoming.Step) error {
 	if p.Here == nil || p.Here == p.There || p.Here.StoredAs() != p.There.StoredAs() {
 		return nil
@@ -60,7 +57,8 @@ func (p *Pair) IsConverted(i int) bool {
 	return p.Migration != nil && p.Migration.Computes(p.Column(i))
 }
 
-// ConvertRows sets the converted rows of a pair to those of a step. Converting them together is much faster.
+// ConvertRows runs the pair's migration on all rows that a step changes in its table, and keeps the result in Converted. That is much
+// faster than converting them one by one.
 func (p *Pair) ConvertRows(e *incoming.Step) error {
 	if p.Migration == nil || p.Converted.step == e {
 		return nil
@@ -78,6 +76,20 @@ func (p *Pair) ConvertRows(e *incoming.Step) error {
 	}
 	p.Converted = convertedRows{e, rows}
 	return err
+}
+
+// convertedRows has the rows that one step has changed in one table, after the target's migration.
+type convertedRows struct {
+	step *incoming.Step
+	rows map[storedRow]rowmigration.Row // nil if the migration refuses one of them
+}
+
+// A storedRow is one version of a row: its state key and its encoded value.
+type storedRow struct{ key, value string }
+
+// Of returns a converted row, or nil.
+func (c convertedRows) Of(key, value []byte) rowmigration.Row {
+	return c.rows[storedRow{string(key), string(value)}]
 }
 
 // rowsIn returns the old and the new rows of the pair's table among some changes.
@@ -105,13 +117,8 @@ func (p *Pair) rowsIn(changes []sqlcontract.RowChange) (map[storedRow]rowmigrati
 	return rows, nil
 }
 
-// Of returns a converted row, or nil.
-func (c convertedRows) Of(key, value []byte) rowmigration.Row {
-	return c.rows[storedRow{string(key), string(value)}]
-}
-
-// MissesConversion tells whether a step has inserted a row with a default that a migration of the target has converted in all rows of
-// its time. The engine lets such a step run, because it does not name the column.
+// MissesConversion tells whether a statement has inserted a row with a value that the target's migration would have converted. A replay of
+// it succeeds if it does not name that column, as when the value is the column's default.
 func (m *Matcher) MissesConversion(s *sqlcontract.Session, e *incoming.Step) (misses bool, err error) {
 	theirs, err := e.ContractAfter(e.Contract())
 	if theirs == nil || e.Class != incoming.AdHoc {

@@ -10,6 +10,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// A table of the source may have another name or other columns on the target, or main may have replaced it by a copy. This file finds its
+// counterpart, and builds one Pair for each two versions of a table.
+
 // A Matcher finds the tables of the target in which the rows of the source belong.
 type Matcher struct {
 	incoming.Sides
@@ -73,7 +76,8 @@ func (m *Matcher) OfTable(s *sqlcontract.Session, e *incoming.Step, name, table 
 	return pair, nil
 }
 
-// newPair matches the columns of two versions of a table, of which one may be nil. ours is the contract on the target.
+// newPair matches the columns of two versions of a table, of which one may be nil. ours is the contract on the target. If a column of the
+// primary key has no counterpart in the target's key, no row can be placed, and the pair has no Here.
 func (m *Matcher) newPair(contract string, ours *sqlcontract.Contract, there, here *sqlcontract.Table) (*Pair, error) {
 	if there == nil {
 		there = here
@@ -82,9 +86,12 @@ func (m *Matcher) newPair(contract string, ours *sqlcontract.Contract, there, he
 	if here != nil {
 		p.Source = slices.Repeat([]int{-1}, len(here.Values))
 	}
+
 	namesake := NamesakeOf(ours, there)
 	for i, at := range slices.Concat(there.Key, there.Values) {
-		table, column, err := m.Target.Follow(ours, tablerow.StoredColumn{Contract: contract, Table: there.StoredAs(), Column: there.Columns[at].StoredAs()})
+		// Find the column by its stored name or through the target's copies, or else by its name in the namesake.
+		stored := tablerow.StoredColumn{Contract: contract, Table: there.StoredAs(), Column: there.Columns[at].StoredAs()}
+		table, column, err := m.Target.Follow(ours, stored)
 		if err != nil {
 			return nil, err
 		}
@@ -97,7 +104,7 @@ func (m *Matcher) newPair(contract string, ours *sqlcontract.Contract, there, he
 		}
 
 		isPlaced := table != nil && table == p.Here
-		if i < len(there.Key) {
+		if isKeyColumn := i < len(there.Key); isKeyColumn {
 			if !isPlaced || !tablerow.SameKeyColumn(there, table, i, column) {
 				return &Pair{Contract: contract, There: there, HasOtherKey: p.Here != nil || namesake != nil}, nil
 			}
@@ -132,7 +139,8 @@ func NamesakeOf(ours *sqlcontract.Contract, there *sqlcontract.Table) *sqlcontra
 	return ours.Table(there.Name)
 }
 
-// DirectTables returns the names that the tables which a step writes by itself have on the target, in small letters.
+// DirectTables returns the tables that a step writes by itself, and not through triggers or cascades. The names are those on the target, in
+// lower case.
 func (m *Matcher) DirectTables(s *sqlcontract.Session, e *incoming.Step) ([]string, error) {
 	names := []string{e.Table}
 	if e.Class == incoming.AdHoc {

@@ -12,27 +12,30 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// The branch writes a row with the columns (name, phone), and main now has (name, email, mobile), where mobile is the renamed phone. A Pair
+// has that mapping, and this file applies it to single rows. matcher.go builds it.
+
 // A Pair reads the rows of a table of the source in the columns that the table has on the target. It follows renames, and the
 // columns and tables that the target has moved by copying them.
 type Pair struct {
 	Contract    string
 	Version     *sqlcontract.Contract // on the source
 	programs    facts.Programs
-	There, Here *sqlcontract.Table // here is nil if the target has no place for the rows
+	There, Here *sqlcontract.Table // Here is nil if the target has no place for the rows
 
-	// HasOtherKey tells that the head of the target has the table with another primary key. If here is not nil,
+	// HasOtherKey tells that the head of the target has the table with another primary key. If Here is not nil,
 	// this merge has changed that key.
 	HasOtherKey bool
 
-	Source []int // for each of here.Values, the index into there.Values, or -1
-	Lost   []int // the indexes into there.Values that have no place here
+	Source []int // for each of Here.Values, the index into There.Values, or -1 if the source lacks the column
+	Lost   []int // the indexes into There.Values that have no place here
 
-	Redirected []sqlcontract.Column // whose values refer to other columns here
+	Redirected []sqlcontract.Column // the foreign key columns that refer to other columns here than on the source
 
 	Migration   *rowmigration.Migration // that has converted the values here; nil if there is none
-	Converted   convertedRows
-	IsCopied    bool // a migration has copied the rows one by one, with their values
-	IsRewritten bool // a migration that single rows cannot follow may have changed the values here
+	Converted   convertedRows           // of the last step that ConvertRows has got
+	IsCopied    bool                    // a migration has copied the rows one by one, with their values
+	IsRewritten bool                    // a migration that single rows cannot follow may have changed the values here
 }
 
 // Name returns the name of the table for people.
@@ -62,7 +65,8 @@ func (c UnfitCell) Error() string {
 
 func (UnfitCell) Unwrap() error { return tablerow.ErrUnreadable }
 
-// Placed returns the cells of a row of the source in the columns of the target. A column that only the target has gets its default.
+// Placed returns the cells of a row of the source in the columns of the target. converted is the row after the pair's migration, if there is one. A
+// column that only the target has gets its default: that for an insertion if isNew, and otherwise that of the rows which are older than the column.
 func (p *Pair) Placed(cells []any, converted rowmigration.Row, isNew bool) ([]any, error) {
 	if cells == nil {
 		return nil, nil
