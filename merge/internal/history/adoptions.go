@@ -6,8 +6,12 @@ import (
 	"github.com/aergo-git/aergo-git/merge/model"
 )
 
-// AdoptionsExtension is the key of these texts in MergeRecord.Extensions, by the position of their verdict. It is odd, so programs that do not
-// know it ignore it.
+// A merge adopts a transaction whose signer the target does not admit: it excludes it, and signs its change again with another account. The
+// receipt can only say that the signer is not admitted, which looks like lost work. So the merge record has the text that the receipt of a
+// restated edit would have, such as "restated". This file reads these texts.
+
+// AdoptionsExtension is the key in MergeRecord.Extensions of a map from the position of a verdict to its text. The key is odd, so programs
+// that do not know it ignore it.
 const AdoptionsExtension = 7
 
 // AdoptionsOf reads the adoptions of a record. They are a claim of its producer and decide no result, so a malformed claim counts as none.

@@ -8,6 +8,10 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// A stored transaction can only be understood with the contract that it ran on. The state of its block may have a later version: a block
+// can have a call, and then a deploy that drops a column. This file finds the versions at any position of a block, by stepping back over
+// the deploys that follow it.
+
 // A Blocks tells what the transactions of stored blocks have changed, and which versions of the contracts they have met. Its answers
 // do not depend on a target.
 type Blocks struct {
@@ -59,10 +63,12 @@ func (r *Blocks) VersionsIn(block objectstore.Hash, position int, contract strin
 		return nil, state, err
 	}
 
-	key, earlier := versionsKey{state: deploys.contracts, contract: contract}, map[string]int{}
+	key := versionsKey{state: deploys.contracts, contract: contract}
+	earlier := map[string]int{}                       // the numbers of the versions to read instead of those in the state
 	for _, d := range slices.Backward(deploys.list) { // a later deploy in the same block has replaced the version of the call
 		if d.position > position {
-			key.block, key.position, earlier[d.Contract] = block, d.position, d.Before
+			key.block, key.position = block, d.position
+			earlier[d.Contract] = d.Before
 		}
 	}
 	if list = r.versions[key]; list == nil {

@@ -9,6 +9,10 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// The change list of a block has the old and new values of all rows that its transactions have changed. A merge asks for one transaction at
+// a time, so this file caches the decoded lists. The list of a large import takes much memory, so the cache has a second, lower limit for
+// large ones.
+
 const (
 	// keptBlocks is the number of decoded blocks in a cache, because the candidates of a merge come from few blocks.
 	keptBlocks = 8
@@ -17,32 +21,6 @@ const (
 	// largeLeaves is the number of full leaves from which a change list is large: some 10,000 small rows.
 	largeLeaves = 20
 )
-
-// A changeList has the rows that a block has changed.
-type changeList struct {
-	block   objectstore.Hash
-	rows    map[uint64][]sqlcontract.RowChange // by position
-	isLarge bool
-}
-
-func hasLargeChanges(b branch.Block) bool { return b.Changes.Count >= b.Transactions.Count+largeLeaves }
-
-func readChangeList(history *branch.History, b branch.Block) (changeList, error) {
-	leaves, err := history.Leaves(b, objectstore.KindChangeList)
-	if err != nil {
-		return changeList{}, err
-	}
-
-	list := changeList{block: b.ID, rows: map[uint64][]sqlcontract.RowChange{}, isLarge: hasLargeChanges(b)}
-	for _, leaf := range leaves {
-		group, err := sqlcontract.DecodeChanges(leaf)
-		if err != nil {
-			return changeList{}, fmt.Errorf("block %s: %w", b.ID.Short(), err)
-		}
-		list.rows[group.Transaction] = append(list.rows[group.Transaction], group.Rows...)
-	}
-	return list, nil
-}
 
 // ChangeLists reads the change lists of blocks, with a cache for the last ones.
 type ChangeLists struct {
@@ -103,4 +81,30 @@ func (c *ChangeLists) makeRoom(isLarge bool) {
 // DropIfLarge frees the memory of a block's list.
 func (c *ChangeLists) DropIfLarge(block objectstore.Hash) {
 	c.recent = slices.DeleteFunc(c.recent, func(list changeList) bool { return list.isLarge && list.block == block })
+}
+
+// A changeList has the rows that a block has changed.
+type changeList struct {
+	block   objectstore.Hash
+	rows    map[uint64][]sqlcontract.RowChange // by position
+	isLarge bool
+}
+
+func hasLargeChanges(b branch.Block) bool { return b.Changes.Count >= b.Transactions.Count+largeLeaves }
+
+func readChangeList(history *branch.History, b branch.Block) (changeList, error) {
+	leaves, err := history.Leaves(b, objectstore.KindChangeList)
+	if err != nil {
+		return changeList{}, err
+	}
+
+	list := changeList{block: b.ID, rows: map[uint64][]sqlcontract.RowChange{}, isLarge: hasLargeChanges(b)}
+	for _, leaf := range leaves {
+		group, err := sqlcontract.DecodeChanges(leaf)
+		if err != nil {
+			return changeList{}, fmt.Errorf("block %s: %w", b.ID.Short(), err)
+		}
+		list.rows[group.Transaction] = append(list.rows[group.Transaction], group.Rows...)
+	}
+	return list, nil
 }

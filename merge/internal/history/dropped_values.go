@@ -8,7 +8,19 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// RewrittenAt is rewritten for the table that a row has in a block.
+// Dropping a column does not rewrite the stored rows, so an old row keeps the dropped value until it is written again. A row that is
+// deleted, and brought back by a revert after the drop, therefore has other bytes but the same cells. This file compares such rows.
+
+// HasValuesOf tells whether a written row equals an older one, in the columns that its table has in a block.
+func (p *Past) HasValuesOf(block objectstore.Hash, key, written, older []byte) (bool, error) {
+	if bytes.Equal(written, older) {
+		return true, nil
+	}
+	older, err := p.RewrittenAt(block, key, older)
+	return bytes.Equal(written, older), err
+}
+
+// RewrittenAt returns a stored row as it would be written in a block, that is, without the values of the columns that are dropped there.
 func (p *Past) RewrittenAt(block objectstore.Hash, key, value []byte) ([]byte, error) {
 	b, err := p.History.Read(block)
 	if err != nil {
@@ -23,13 +35,4 @@ func (p *Past) RewrittenAt(block objectstore.Hash, key, value []byte) ([]byte, e
 		return value, err
 	}
 	return tablerow.Rewritten(t, value)
-}
-
-// HasValuesOf tells whether a written row equals an older one, in the columns that its table has in a block.
-func (p *Past) HasValuesOf(block objectstore.Hash, key, written, older []byte) (bool, error) {
-	if bytes.Equal(written, older) {
-		return true, nil
-	}
-	older, err := p.RewrittenAt(block, key, older)
-	return bytes.Equal(written, older), err
 }

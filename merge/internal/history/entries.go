@@ -10,6 +10,10 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// A merge begins with the list of transactions that the source has and the target lacks. This file makes that list, starting at NewEntries.
+// The difficulty is that the source may have merged other branches, so that one transaction appears in several of its blocks, perhaps with
+// different results.
+
 // An Entry is a transaction of a block, with what its header and its receipt say.
 type Entry struct {
 	Transaction sqlcontract.Transaction
@@ -25,7 +29,7 @@ type Entry struct {
 	by       objectstore.Account // sqlcontract.Header.By
 	Contract string
 	OfMerge  bool // it is the patch of a merge
-	Edits    bool // see MayBeEdit
+	Edits    bool // see verdict.MayBeEdit
 	Keyed    bool // its salt was made from an idempotency key
 	Stale    bool // it reverts something that is not in the target's state
 
@@ -47,59 +51,79 @@ func NewEntries(history *branch.History, source, target objectstore.Hash) ([]Ent
 	return Candidates(history, blocks)
 }
 
-// Candidates selects the candidates from blocks, which are in the order of replay with the head
-// last.
+// Candidates is NewEntries for blocks that ReadLine has read.
 func Candidates(history *branch.History, blocks []LineBlock) ([]Entry, error) {
 	line := Chain(blocks)
+	all, err := lastExecutions(history, blocks, line)
+	if err != nil {
+		return nil, err
+	}
+	contracts := contractStates(blocks, line)
+
+	succeeded := all[:0]
+	for _, entry := range all {
+		entry.Contracts = contracts[entry.Block]
+		if entry.OK() {
+			succeeded = append(succeeded, entry)
+		}
+	}
+	return succeeded, nil
+}
+
+// lastExecutions lists each transaction once, where it first appears, but with the block and the result of its last execution. The
+// last execution on the line counts. If only other lines have run the transaction, the one in the latest block counts.
+func lastExecutions(history *branch.History, blocks []LineBlock, line map[objectstore.Hash]bool) ([]Entry, error) {
 	var all []Entry
-	place := map[objectstore.Hash]int{} // transaction id -> index in all
+	indexOf := map[objectstore.Hash]int{} // in all, by transaction
 	for _, b := range blocks {
-		for i, e := range b.Entries {
-			txid := e.Transaction.ID()
-			if at, known := place[txid]; known {
-				// A merge or cherry-pick executed the transaction again. The last execution on this
-				// line counts. If only other lines executed it, the one in the latest block counts.
-				later := line[b.ID]
-				if !later && !line[all[at].Block] {
+		for position, entry := range b.Entries {
+			id := entry.Transaction.ID()
+			if at, isListed := indexOf[id]; isListed {
+				listed := &all[at]
+				isLater := line[b.ID]
+				if !isLater && !line[listed.Block] {
 					var err error
-					if later, err = history.IsAncestor(all[at].Block, b.ID); err != nil {
+					if isLater, err = history.IsAncestor(listed.Block, b.ID); err != nil {
 						return nil, err
 					}
 				}
-				if later {
-					all[at].Block, all[at].Position, all[at].Status = b.ID, i, e.Status
-					all[at].Changed = e.Changed
+				if isLater {
+					listed.Block, listed.Position = b.ID, position
+					listed.Status, listed.Changed = entry.Status, entry.Changed
 				}
 				continue
 			}
-			if len(b.Parents) == 2 && !e.OfMerge {
+
+			if len(b.Parents) == 2 && !entry.OfMerge {
 				continue // excluded there, or the target has the block that executed the transaction first
 			}
-			place[txid] = len(all)
-			e.Block, e.Position = b.ID, i
-			all = append(all, e)
+			indexOf[id] = len(all)
+			entry.Block, entry.Position = b.ID, position
+			all = append(all, entry)
 		}
 	}
-	contracts, state := map[objectstore.Hash]objectstore.Hash{}, objectstore.Hash{}
+	return all, nil
+}
+
+// contractStates returns Entry.Contracts for each block of the line.
+func contractStates(blocks []LineBlock, line map[objectstore.Hash]bool) map[objectstore.Hash]objectstore.Hash {
+	states := map[objectstore.Hash]objectstore.Hash{}
+	var newest objectstore.Hash
 	for _, b := range slices.Backward(blocks) {
 		if !line[b.ID] {
 			continue
 		}
-		if state.IsZero() {
-			state = b.State
+		if newest.IsZero() {
+			newest = b.State
 		}
-		contracts[b.ID] = state
-		if slices.ContainsFunc(b.Entries, func(e Entry) bool { return e.Kind != sqlcontract.KindCall }) {
-			state = objectstore.Hash{} // the block may contain a deploy
-		}
-	}
-	offered := all[:0]
-	for _, c := range all {
-		if c.Contracts = contracts[c.Block]; c.Status == sqlcontract.StatusOK {
-			offered = append(offered, c)
+		states[b.ID] = newest
+
+		mayDeploy := slices.ContainsFunc(b.Entries, func(e Entry) bool { return e.Kind != sqlcontract.KindCall })
+		if mayDeploy { // earlier blocks may have other contracts
+			newest = objectstore.Hash{}
 		}
 	}
-	return offered, nil
+	return states
 }
 
 // Chain returns the blocks that are on the first-parent chain of the head, which is the last block.

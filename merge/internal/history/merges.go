@@ -1,25 +1,41 @@
 package history
 
 import (
+	"fmt"
+
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
+	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
+
+// This file walks through the merges of a branch, and reads the choices with which people have resolved the conflicts of a merge by cell.
+// These are the arguments of its patch, the last transaction of the block, so an erasure can have removed them.
 
 // EachMerge calls fn for each merge and cherry-pick that head has and other lacks.
 func (p *Past) EachMerge(head, other objectstore.Hash, fn func(branch.Block, branch.MergeRecord) error) error {
 	ids, err := p.History.Only(head, other)
-	for i := 0; i < len(ids) && err == nil; i++ {
-		var b branch.Block
-		if b, err = p.History.Read(ids[i]); err != nil || b.MergeRecord.IsZero() {
+	if err != nil {
+		return err
+	}
+	for _, id := range ids {
+		b, err := p.History.Read(id)
+		if err != nil {
+			return err
+		}
+		if b.MergeRecord.IsZero() {
 			continue
 		}
-		var record branch.MergeRecord
-		if record, err = branch.ReadMergeRecord(p.Store, b.MergeRecord); err == nil {
-			err = fn(b, record)
+		record, err := branch.ReadMergeRecord(p.Store, b.MergeRecord)
+		if err != nil {
+			return err
+		}
+		if err := fn(b, record); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }
 
 // Settled returns the state keys of the rows for which a person has chosen in a merge that the source has and the target lacks. If
@@ -52,4 +68,34 @@ func (p *Past) Settled(source objectstore.Hash) (map[string]bool, error) {
 		}
 		return err
 	})
+}
+
+// Choices returns the choices of a merge by cell. Erased choices are treated as no choices.
+func (p *Past) Choices(b branch.Block) ([]model.Choice, error) {
+	if list, ok := p.chosen[b.ID]; ok {
+		return list, nil
+	}
+	entries, err := ReadBlock(p.History, b)
+	if err != nil || len(entries) == 0 {
+		return nil, err
+	}
+	patch := entries[len(entries)-1].Transaction
+	_, args, err := patch.Read()
+	if err != nil {
+		return nil, err
+	}
+	switch erased, err := p.IsErased(patch.ID()); {
+	case err != nil:
+		return nil, err
+	case erased:
+		args = nil
+	case args == nil && p.Erased != nil:
+		return nil, fmt.Errorf("the choices of block %s: %w", b.ID.Short(), wire.ErrErased)
+	}
+	list, err := tablerow.ChoicesOf(args)
+	if p.chosen == nil {
+		p.chosen = map[objectstore.Hash][]model.Choice{}
+	}
+	p.chosen[b.ID] = list
+	return list, err
 }

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -16,6 +15,10 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
+
+// This file defines the Past, and its questions about whether the target has run a transaction. A merge asks them so that no transaction
+// counts twice. The target's state lists only the calls that have not expired, so the other answers come from the blocks, see
+// executions.go.
 
 // A Ledger has the functions with which a Past reads the store. merge.Past describes them.
 type Ledger struct {
@@ -36,10 +39,10 @@ type Past struct {
 	Ledger
 	Target objectstore.Hash
 
-	read    map[objectstore.Hash]map[objectstore.Hash]Execution // cache of find, by block and transaction
-	calls   map[objectstore.Hash]*PastCall                      // cache of call
-	inForce map[[2]objectstore.Hash]bool                        // cache of RevertedBy: whether a revert counts at a head and was not reverted
-	chosen  map[objectstore.Hash][]model.Choice                 // cache of choices, by block
+	read          map[objectstore.Hash]map[objectstore.Hash]Execution // cache of Find, by block and transaction
+	calls         map[objectstore.Hash]*PastCall                      // cache of Call
+	activeReverts map[[2]objectstore.Hash]bool                        // cache of isActive, by revert and head
+	chosen        map[objectstore.Hash][]model.Choice                 // cache of Choices, by block
 
 	restated map[objectstore.Hash]map[objectstore.Hash]string // cache of restatedBy
 	authored map[authorship]bool                              // cache of hasReplacementOf
@@ -71,29 +74,6 @@ func (p *Past) Status(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction)
 	return sqlcontract.StatusOK, nil
 }
 
-// Bare returns a transaction in the form in which a merge or cherry-pick must use it: without
-// arguments if they are erased. If the arguments are missing but were not erased yet at that
-// directory block, the error is wire.ErrErased.
-func (p *Past) Bare(t sqlcontract.VerifiedTransaction) (sqlcontract.VerifiedTransaction, error) {
-	if erased, err := p.IsErased(t.ID()); err != nil {
-		return t, err
-	} else if erased {
-		return t.Bare(), nil
-	}
-	if t.Arguments() == nil {
-		return t, fmt.Errorf("transaction %s: %w", t.ID().Short(), wire.ErrErased)
-	}
-	return t, nil
-}
-
-// IsErased tells whether the directory erases a transaction or the value of a row.
-func (p *Past) IsErased(id objectstore.Hash) (bool, error) {
-	if p.Erased == nil {
-		return false, nil
-	}
-	return p.Erased(id)
-}
-
 // Counts tells whether the target's state contains the effect of a transaction, however old
 // the transaction is.
 func (p *Past) Counts(tx objectstore.Hash) (bool, error) {
@@ -105,6 +85,14 @@ func (p *Past) Counts(tx objectstore.Hash) (bool, error) {
 func (p *Past) CountsAt(tx, block objectstore.Hash) (bool, error) {
 	ran, _, err := p.ExecutionAt(tx, block)
 	return !ran.IsZero(), err
+}
+
+// HasRun tells whether the target has the effect of a transaction, by an execution or by a restatement.
+func (p *Past) HasRun(tx objectstore.Hash) (bool, error) {
+	if counts, err := p.Counts(tx); err != nil || counts {
+		return counts, err
+	}
+	return p.HasRestated(tx)
 }
 
 // Execution returns the block and position of the execution of a transaction that is in effect in the target's state. The block
@@ -125,7 +113,8 @@ func (p *Past) ExecutionAt(tx, head objectstore.Hash) (block objectstore.Hash, p
 	return block, position, err
 }
 
-// ExecutionByRules is ExecutionAt for what decides a verdict.
+// ExecutionByRules is ExecutionAt without the exception for dropped columns. Whatever decides a verdict must use it, so that all verifiers
+// agree.
 func (p *Past) ExecutionByRules(tx, head objectstore.Hash) (block objectstore.Hash, position int, err error) {
 	call, err := p.Call(tx)
 	if err != nil {
@@ -162,101 +151,27 @@ func (p *Past) newestExecution(tx, head objectstore.Hash) (block objectstore.Has
 	return newest.ID, position, nil
 }
 
-// Revertible tells whether a revert still has something to revert: each transaction that it names
-// must have an effect on the target that was not reverted there. Comparing rows is not enough,
-// because another call may have set the same values. Reverts on other branches do not count,
-// because another machine may not have them.
-func (p *Past) Revertible(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction) (bool, error) {
-	if !t.Header().IsRevert() {
-		return true, nil
+// Bare returns a transaction in the form in which a merge or cherry-pick must use it: without
+// arguments if they are erased. If the arguments are missing but were not erased yet at that
+// directory block, the error is wire.ErrErased.
+func (p *Past) Bare(t sqlcontract.VerifiedTransaction) (sqlcontract.VerifiedTransaction, error) {
+	if erased, err := p.IsErased(t.ID()); err != nil {
+		return t, err
+	} else if erased {
+		return t.Bare(), nil
 	}
-	of := t.Header().TakenBack()
-	if len(of) > 1 {
-		of = of[1:] // the first id is a block, the patch of a merge or a revert; its effect follows from the others
+	if t.Arguments() == nil {
+		return t, fmt.Errorf("transaction %s: %w", t.ID().Short(), wire.ErrErased)
 	}
-	for _, tx := range of {
-		call, err := p.Call(tx)
-		if err != nil {
-			return false, err
-		}
-		if counts, err := call.counts(s); !counts || err != nil {
-			return false, err
-		}
-	}
-	by, err := p.AlreadyReverted(of)
-	return by.IsZero(), err
+	return t, nil
 }
 
-// AlreadyReverted returns an active revert on the target that names the same transaction or block
-// as another revert, or zero.
-func (p *Past) AlreadyReverted(of []objectstore.Hash) (objectstore.Hash, error) {
-	for _, id := range of {
-		if by, err := p.RevertedBy(id, p.Target, of); !by.IsZero() || err != nil {
-			return by, err
-		}
+// IsErased tells whether the directory erases a transaction or the value of a row.
+func (p *Past) IsErased(id objectstore.Hash) (bool, error) {
+	if p.Erased == nil {
+		return false, nil
 	}
-	return objectstore.Hash{}, nil
-}
-
-// RevertedBy gives a revert that names id, counts in the state of block head and was not reverted there
-// itself; zero if there is none. It does not look at the reverts in except.
-func (p *Past) RevertedBy(id, head objectstore.Hash, except []objectstore.Hash) (by objectstore.Hash, err error) {
-	reverts, err := p.revertsOf(id)
-	if err != nil {
-		return by, err
-	}
-	for _, r := range reverts {
-		by := r.Is.Transaction
-		if slices.Contains(except, by) {
-			continue
-		}
-		at := [2]objectstore.Hash{by, head}
-		in, ok := p.inForce[at]
-		if !ok {
-			e, err := r.At(head)
-			if err != nil {
-				return objectstore.Hash{}, err
-			}
-			if in = !e.Block.IsZero(); in {
-				undone, err := p.RevertedBy(by, head, nil)
-				if err != nil {
-					return objectstore.Hash{}, err
-				}
-				in = undone.IsZero()
-			}
-			if p.inForce == nil {
-				p.inForce = map[[2]objectstore.Hash]bool{}
-			}
-			p.inForce[at] = in
-		}
-		if in {
-			return by, nil
-		}
-	}
-	return objectstore.Hash{}, nil
-}
-
-// revertsOf gives the reverts that name a transaction or block.
-func (p *Past) revertsOf(id objectstore.Hash) ([]*PastCall, error) {
-	ids, err := p.Reverts(id)
-	if err != nil {
-		return nil, err
-	}
-	var list []*PastCall
-	for _, r := range ids {
-		c, err := p.Call(r)
-		if err != nil {
-			return nil, err
-		}
-		if len(c.Places) == 0 {
-			continue // its block was removed
-		}
-		if !slices.Contains(c.Is.reverts, id) {
-			return nil, fmt.Errorf("revert %s should name %s, but does not", r.Short(), id.Short())
-		}
-		list = append(list, c)
-	}
-	return list, nil
+	return p.Erased(id)
 }
 
 // Lacking turns the error of a missing block into an error that says why the block is needed.
@@ -268,47 +183,9 @@ func Lacking(err error) error {
 		"this replica does not have the older blocks that show which calls have run already: %w", err)
 }
 
-// Find gives the execution of a transaction in a block.
-func (p *Past) Find(block, tx objectstore.Hash) (Execution, error) {
-	held, ok := p.read[block]
-	if !ok {
-		b, err := p.History.Read(block)
-		if err != nil {
-			return Execution{}, err
-		}
-		entries, err := ReadBlock(p.History, b)
-		if err != nil {
-			return Execution{}, err
-		}
-		held = make(map[objectstore.Hash]Execution, len(entries))
-		for i, e := range entries {
-			if held[e.Transaction.ID()], err = Executed(block, i, e); err != nil {
-				return Execution{}, err
-			}
-		}
-		if p.read == nil || len(p.read) == keptBlocks {
-			p.read = map[objectstore.Hash]map[objectstore.Hash]Execution{}
-		}
-		p.read[block] = held
-	}
-	e, ok := held[tx]
-	if !ok {
-		return Execution{}, fmt.Errorf("block %s should list transaction %s, but does not", block.Short(), tx.Short())
-	}
-	return e, nil
-}
-
 // TableIn gives a table of a state by its storage name, or nil.
 func (p *Past) TableIn(state objectstore.Hash, contract, table string) (*sqlcontract.Table, error) {
 	return tablerow.TableIn(p.Engine, state, contract, table)
-}
-
-// HasRun tells whether the target has the effect of a transaction.
-func (p *Past) HasRun(tx objectstore.Hash) (bool, error) {
-	if counts, err := p.Counts(tx); err != nil || counts {
-		return counts, err
-	}
-	return p.HasRestated(tx)
 }
 
 // IsUnavailable tells whether an error means that this replica lacks an earlier state.

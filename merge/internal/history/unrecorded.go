@@ -8,35 +8,10 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A restatement usually follows a picked block that excludes its original, and that verdict keeps the change from arriving twice. No block can
-// have a verdict on a transaction whose block relies on dropped rights. Then only the restating transactions name their original.
-
-// HasRestatementOf tells whether a transaction that restates another one is in effect on the target, with or without a verdict.
-func (p *Past) HasRestatementOf(original objectstore.Hash) (bool, error) {
-	list, err := p.restatingTransactions(original)
-	return len(list) > 0, err
-}
-
-// restatingTransactions returns the transactions that restate an original, and are in effect on the target.
-func (p *Past) restatingTransactions(original objectstore.Hash) (list []objectstore.Hash, err error) {
-	if p.Restating == nil {
-		return nil, nil
-	}
-	all, err := p.Restating(original)
-	if err != nil {
-		return nil, err
-	}
-	for _, tx := range all {
-		counts, err := p.Counts(tx)
-		if err != nil {
-			return nil, Lacking(err)
-		}
-		if counts {
-			list = append(list, tx)
-		}
-	}
-	return list, nil
-}
+// A restatement usually follows a picked block that excludes its original, and that verdict keeps the change from arriving twice, see
+// restated.go. This file finds the restatements that have no such verdict. One cause is that the original's block relies on rights which
+// the directory has dropped, as after the restore of a host, so that no block may name it. The other is that the original was still waiting
+// in a clone, and is in no block at all.
 
 // RepeatsUnrecorded tells whether the target has the change of a pick through a restatement without a verdict, which the source has not seen.
 func (p *Past) RepeatsUnrecorded(pick model.Pick) (bool, error) {
@@ -74,6 +49,33 @@ func (p *Past) hasUnseenRestatement(original objectstore.Hash, pick model.Pick) 
 	return false, nil
 }
 
+// HasRestatementOf tells whether a transaction that restates another one is in effect on the target, with or without a verdict.
+func (p *Past) HasRestatementOf(original objectstore.Hash) (bool, error) {
+	list, err := p.restatingTransactions(original)
+	return len(list) > 0, err
+}
+
+// restatingTransactions returns the transactions that restate an original, and are in effect on the target.
+func (p *Past) restatingTransactions(original objectstore.Hash) (list []objectstore.Hash, err error) {
+	if p.Restating == nil {
+		return nil, nil
+	}
+	all, err := p.Restating(original)
+	if err != nil {
+		return nil, err
+	}
+	for _, tx := range all {
+		counts, err := p.Counts(tx)
+		if err != nil {
+			return nil, Lacking(err)
+		}
+		if counts {
+			list = append(list, tx)
+		}
+	}
+	return list, nil
+}
+
 // authorship is what a waiting transaction has in common with those that the plan of a push puts in its place.
 type authorship struct {
 	account  objectstore.Account
@@ -81,7 +83,9 @@ type authorship struct {
 	contract string
 }
 
-// hasReplacementOf tells whether a pick makes a waiting transaction again, whose replacement another copy of that clone has pushed.
+// hasReplacementOf tells whether a pick restates a waiting transaction that has reached the target in another form already. That happens if
+// a clone was copied, and both copies push the same waiting work. The replacement may not name its original, so it is recognised by its
+// authorship.
 func (p *Past) hasReplacementOf(original sqlcontract.Original, pick model.Pick) (bool, error) {
 	h := pick.Transaction.Header()
 	if original.Account != h.Account || p.Restating == nil {
@@ -98,7 +102,8 @@ func (p *Past) hasReplacementOf(original sqlcontract.Original, pick model.Pick) 
 	return p.authored[authorship{original.Account, original.Created, h.Contract}], nil
 }
 
-// readAuthored notes the transactions of the target that a block lacks, without those that name their original.
+// readAuthored sets p.authored to the authorship of those transactions that the target has and a block lacks. It skips restatements and
+// their originals, which are matched by their ids.
 func (p *Past) readAuthored(block objectstore.Hash) error {
 	own, err := NewEntries(p.History, p.Target, block)
 	if err != nil {
