@@ -9,49 +9,67 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-func (w *Work) classify(e *Step) error {
-	h := e.Header
-	if e.Args != nil && w.IsRevert(h) && !sqlcontract.IsSystem(h.Contract) {
-		return w.classifyRevert(e)
+// The later stages treat a statement, an import and the call of an action differently, but a header does not always tell them apart. A call
+// of load_item is an import only if an import has generated that action. This file gives each step its class when the step is made, from
+// its header and from the contract that it ran on.
+
+// Class says what a transaction is to the plan. All classes but Action are edits.
+type Class uint8
+
+const (
+	Action     Class = iota // a call of a hand-written action, a revert, or a transaction whose arguments were erased
+	AdHoc                   // SQL statements
+	Imported                // a call that an import has made
+	SignedRows              // row changes of a contract
+	Tracked                 // a commit of a plain database
+	Deployment
+)
+
+// classify sets the class of a step, and its Table or Original where it has one. A step that matches no case keeps the zero class, Action.
+func (w *Work) classify(step *Step) error {
+	h := step.Header
+	if step.Args != nil && w.IsRevert(h) && !sqlcontract.IsSystem(h.Contract) {
+		return w.classifyRevert(step)
 	}
-	if e.Args == nil || !verdict.MayBeEdit(h) {
+	if step.Args == nil || !verdict.MayBeEdit(h) {
 		return nil
 	}
 	if sqlcontract.IsTyped(h.Action) && !h.HasRowChanges() {
-		e.Class = AdHoc
+		step.Class = AdHoc
 		return nil
 	}
 
-	c, err := e.ContractAfter(h.Contract)
+	c, err := step.ContractAfter(h.Contract)
 	switch {
 	case c == nil:
 		return err
 	case c.Plain() != nil:
-		e.Class = Tracked
+		step.Class = Tracked
 	case h.Kind == sqlcontract.KindDeploy:
-		e.Class = Deployment
+		step.Class = Deployment
 	case h.HasRowChanges():
-		e.Class = SignedRows
-		e.Original, err = w.restatedImport(h)
+		step.Class = SignedRows
+		step.Original, err = w.restatedImport(h)
 		return err
 	default:
-		if e.Table = w.generated.Of(c, h.Action); e.Table != "" {
-			e.Class = Imported
+		if step.Table = w.generated.Of(c, h.Action); step.Table != "" {
+			step.Class = Imported
 		}
 	}
 	return nil
 }
 
 // classifyRevert treats a revert in a plain database like any other commit of it.
-func (w *Work) classifyRevert(e *Step) error {
-	c, err := e.ContractAfter(e.Contract())
+func (w *Work) classifyRevert(step *Step) error {
+	c, err := step.ContractAfter(step.Contract())
 	if c != nil && c.Plain() != nil {
-		e.Class = Tracked
+		step.Class = Tracked
 	}
 	return err
 }
 
-// restatedImport returns the call of an import that a transaction restates. It is nil if there is none, or if this replica lacks it.
+// restatedImport returns the call of an import that a transaction restates, so that the restated part stays in the unit of its import. The
+// result is nil if the original is no such call, or if this replica lacks it.
 func (w *Work) restatedImport(h sqlcontract.Header) (*Step, error) {
 	original, restates := h.Restates()
 	if !restates {
@@ -109,7 +127,7 @@ type generatedAction struct {
 	name string
 }
 
-// IsEdit tells whether the loss of a transaction would be that of a person's work on rows.
+// IsEdit tells from a header whether a plan must watch a transaction: it may be an edit, or is a revert.
 func (w *Work) IsEdit(h sqlcontract.Header) bool { return verdict.MayBeEdit(h) || w.IsRevert(h) }
 
 // IsRevert tells whether a transaction is a patch that reverts, or a waiting revert that an editor has signed as row changes.

@@ -8,10 +8,43 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// To merge a deploy, the later stages compare three versions of its contract: those before and after the deploy on the source, and the
+// present one on the target. This file reads them, and finds the MIGRATION blocks that the deploy has added.
+
 // DeployVersions has the versions of a contract that the merge of a deploy compares.
 type DeployVersions struct {
 	Ours          sqlcontract.ContractVersion // on the target
-	Before, After sqlcontract.ContractVersion // on the source; before is zero for a first deploy
+	Before, After sqlcontract.ContractVersion // on the source; Before is zero for a first deploy
+}
+
+// VersionsOfDeploy returns nil if the target lacks the contract.
+func (w *Work) VersionsOfDeploy(s *sqlcontract.Session, step *Step) (*DeployVersions, error) {
+	ours, err := s.Versions(step.Contract())
+	if err != nil || len(ours) == 0 {
+		return nil, err
+	}
+	after, state, err := w.blocks.VersionsIn(step.Block, step.Position, step.Contract())
+	if err != nil {
+		return nil, err
+	}
+	v := &DeployVersions{Ours: ours[0], After: after[0]}
+	if v.After.Number == 1 {
+		return v, nil
+	}
+
+	before, err := w.past.Engine.VersionsAt(state, step.Contract(), map[string]int{step.Contract(): int(v.After.Number) - 1})
+	if err != nil {
+		return nil, err
+	}
+	v.Before = before[0]
+	return v, nil
+}
+
+// MayRepeat tells whether the deploy can safely be made again on the target's rows: it replaces an earlier version, and none of its new
+// migrations changes a value.
+func (v *DeployVersions) MayRepeat() bool {
+	changesValues := func(m statement.Migration) bool { return !m.KeepsValues() }
+	return v.Before.Number > 0 && !slices.ContainsFunc(NewMigrations(v.Before.Contract(), v.After.Contract()), changesValues)
 }
 
 // NewMigrations returns the MIGRATION blocks that only the later of two versions has.
@@ -22,40 +55,11 @@ func NewMigrations(earlier, later *sqlcontract.Contract) []statement.Migration {
 	})
 }
 
-// NewMigration returns the statements of all these blocks.
+// NewMigration returns the statements of all blocks of NewMigrations, analysed as one text.
 func NewMigration(earlier, later *sqlcontract.Contract) *sqltype.Usage {
 	sql := ""
 	for _, m := range NewMigrations(earlier, later) {
 		sql += m.SQL
 	}
 	return sqltype.UsageOf(sql)
-}
-
-// VersionsOfDeploy returns nil if the target lacks the contract.
-func (w *Work) VersionsOfDeploy(s *sqlcontract.Session, e *Step) (*DeployVersions, error) {
-	ours, err := s.Versions(e.Contract())
-	if err != nil || len(ours) == 0 {
-		return nil, err
-	}
-	after, state, err := w.blocks.VersionsIn(e.Block, e.Position, e.Contract())
-	if err != nil {
-		return nil, err
-	}
-	v := &DeployVersions{Ours: ours[0], After: after[0]}
-	if v.After.Number == 1 {
-		return v, nil
-	}
-
-	before, err := w.past.Engine.VersionsAt(state, e.Contract(), map[string]int{e.Contract(): int(v.After.Number) - 1})
-	if err != nil {
-		return nil, err
-	}
-	v.Before = before[0]
-	return v, nil
-}
-
-// MayRepeat tells whether the deploy has changed an earlier version, and its migrations only copy the rows.
-func (v *DeployVersions) MayRepeat() bool {
-	changesValues := func(m statement.Migration) bool { return !m.KeepsValues() }
-	return v.Before.Number > 0 && !slices.ContainsFunc(NewMigrations(v.Before.Contract(), v.After.Contract()), changesValues)
 }

@@ -10,16 +10,21 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// If a step does not arrive on the target, later steps that rely on it can do harm. The branch inserts customer 7 and then an order for
+// that customer: if the first step is excluded, the order must not arrive silently. A Footprint collects what the missing steps did on the
+// source, and its methods name the missing step on which a later change depends. There are three kinds of dependence: on an inserted row,
+// on a written column, and on a copy of values that the later change destroys.
+
 // Footprint is what the steps that are missing on the target did on the source.
 type Footprint struct {
 	Rows       map[string]bool                  // the state keys of all rows that they changed
 	Changed    map[string]*Step                 // those of them that they updated
-	Updates    map[string][]tablerow.CellChange // the cells of these rows, in the order of the steps
+	Updates    map[string][]tablerow.CellChange // the changed cells of the updated rows, in the order of the steps; the caller fills it
 	Inserted   map[string]*Step                 // by state key
-	HandedOver map[string]*Step                 // the state keys that they took from one row and gave to another
-	keys       map[any][]missedKey              // the primary keys of the inserted rows that have one column, by their value
+	HandedOver map[string]*Step                 // the state keys that they took from one row and gave to another; the caller fills it
+	keys       map[any][]insertedKey            // the primary keys of the inserted rows that have one column, by their value
 	Written    map[ColumnName]*Step             // the columns in which they changed cells
-	Readers    map[string]Reader                // the steps that copied values, by their text or their table
+	Readers    map[string]Reader                // the steps that copied values, by their SQL or their table; Add notes only row changes
 }
 
 // A ColumnName has names of the source, in small letters.
@@ -30,28 +35,95 @@ func ColumnNameOf(c tablerow.Change, i int) ColumnName {
 	return ColumnName{c.Contract, aergosql.Fold(c.Table.Name), aergosql.Fold(c.Table.Columns[c.Table.Values[i]].Name)}
 }
 
-type missedKey struct {
+// An insertedKey is the primary key of a row that a missing step has inserted.
+type insertedKey struct {
 	by        *Step
 	table     string
 	generated bool // it is too large or too random to be in a later row by chance
 }
 
-// A Reader is a missing step that has read values in order to write others.
-type Reader struct {
-	By    *Step
-	Text  *sqltype.Usage // nil for signed row changes, which may have been computed from any column of table
-	Table string
-}
-
 // NewFootprint returns the footprint of no step.
 func NewFootprint() Footprint {
 	return Footprint{
-		Rows: map[string]bool{}, Changed: map[string]*Step{}, Inserted: map[string]*Step{}, keys: map[any][]missedKey{},
+		Rows: map[string]bool{}, Changed: map[string]*Step{}, Inserted: map[string]*Step{}, keys: map[any][]insertedKey{},
 		Written: map[ColumnName]*Step{}, Readers: map[string]Reader{}, Updates: map[string][]tablerow.CellChange{}, HandedOver: map[string]*Step{},
 	}
 }
 
-// Keys from these sizes on come from the range of a branch, or are UUIDs.
+// Add adds the change of a row by a step.
+func (f *Footprint) Add(step *Step, c tablerow.Change) {
+	table := aergosql.Fold(c.Table.Name)
+	f.Rows[string(c.Key)] = true
+	if c.Old != nil && c.New != nil {
+		f.Changed[string(c.Key)] = step
+	}
+	for i := range c.Table.Values {
+		if c.Sets(i) {
+			f.Written[ColumnNameOf(c, i)] = step
+		}
+	}
+	if step.Class == SignedRows && c.Old != nil {
+		f.Readers[c.Contract+"."+table] = Reader{By: step, Table: table}
+	}
+	if c.Old == nil {
+		f.addInsertion(step, c, table)
+	}
+}
+
+// addInsertion notes a new row, and its key if another row could store that in a single cell.
+func (f *Footprint) addInsertion(step *Step, c tablerow.Change, table string) {
+	f.Inserted[string(c.Key)] = step
+	if len(c.Primary) != 1 {
+		return
+	}
+	key := insertedKey{by: step, table: table}
+	switch value := c.Primary[0].(type) {
+	case int64:
+		key.generated = value >= largeNumber
+	case string:
+		key.generated = len(value) >= longKey
+	default:
+		return
+	}
+	f.keys[c.Primary[0]] = append(f.keys[c.Primary[0]], key)
+}
+
+// InserterOf returns a missing step that has inserted a row which one of some changes updates or deletes, or nil.
+func (f *Footprint) InserterOf(changes []sqlcontract.RowChange) *Step {
+	for _, c := range changes {
+		if by := f.Inserted[string(c.Key)]; by != nil && len(c.Old) > 0 {
+			return by
+		}
+	}
+	return nil
+}
+
+// InsertOfKeyIn returns a missing step that has inserted a row whose key a change stores in one of its cells, or nil. This finds references
+// without a foreign key. A short key such as 7 may be there by chance, so it counts only in a column that is named after its table, such as
+// board_id.
+func (f *Footprint) InsertOfKeyIn(c tablerow.Change) *Step {
+	if c.New == nil || len(f.keys) == 0 {
+		return nil
+	}
+	cells := slices.Concat(c.New, c.Primary)
+	for i, at := range slices.Concat(c.Table.Values, c.Table.Key) {
+		isKey := i >= len(c.New)
+		_, isBlob := cells[i].([]byte) // a slice cannot be the key of a map
+		isUnchanged := isKey && c.Old != nil || !isKey && !c.Sets(i)
+		if isBlob || isUnchanged {
+			continue
+		}
+		for _, key := range f.keys[cells[i]] {
+			isOwnKey := isKey && key.table == aergosql.Fold(c.Table.Name)
+			if !isOwnKey && (key.generated || namesTable(c.Table.Columns[at].Name, key.table)) {
+				return key.by
+			}
+		}
+	}
+	return nil
+}
+
+// A number or a text of at least this size is taken for a generated key: it comes from the range of a branch, or is a UUID.
 const (
 	largeNumber = 1 << 20
 	longKey     = 16
@@ -64,62 +136,63 @@ func namesTable(column, table string) bool {
 	return isID && stem != "" && (strings.HasSuffix(table, stem) || strings.HasSuffix(table, stem+"s"))
 }
 
-// A Drop is a table or a column that a deploy removes.
+// WriterOf returns the first missing step that has written a column which some statements read, or nil.
+func (f *Footprint) WriterOf(contract string, text *sqltype.Usage) *Step {
+	var first *Step
+	for name, by := range f.Written {
+		reads := name.Contract == contract && text.Mentions(name.Table) && text.Reads(name.Column)
+		if reads && (first == nil || by.Index < first.Index) {
+			first = by
+		}
+	}
+	return first
+}
+
+// A Drop is a table or a column whose values a step destroys, by a deploy, a deletion or an update.
 type Drop struct {
 	Contract string
 	Table    *sqlcontract.Table  // as it was before
 	Column   *sqlcontract.Column // nil for the whole table
 }
 
-// Add adds the change of a row by a step.
-func (m *Footprint) Add(e *Step, c tablerow.Change) {
-	table := aergosql.Fold(c.Table.Name)
-	m.Rows[string(c.Key)] = true
-	if c.Old != nil && c.New != nil {
-		m.Changed[string(c.Key)] = e
+func (d Drop) String() string {
+	if d.Column == nil {
+		return "the table " + d.Contract + "." + d.Table.Name
 	}
-	for i := range c.Table.Values {
-		if c.Sets(i) {
-			m.Written[ColumnNameOf(c, i)] = e
-		}
-	}
-	if e.Class == SignedRows && c.Old != nil {
-		m.Readers[c.Contract+"."+table] = Reader{By: e, Table: table}
-	}
-	if c.Old != nil {
-		return
-	}
-
-	m.Inserted[string(c.Key)] = e
-	if len(c.Primary) != 1 {
-		return
-	}
-	key := missedKey{by: e, table: table}
-	switch value := c.Primary[0].(type) {
-	case int64:
-		key.generated = value >= largeNumber
-	case string:
-		key.generated = len(value) >= longKey
-	default:
-		return
-	}
-	m.keys[c.Primary[0]] = append(m.keys[c.Primary[0]], key)
+	return "the column " + d.Contract + "." + d.Table.Name + "." + d.Column.Name
 }
 
-// InserterOf returns a missing step that has inserted one of the rows of some changes, or nil.
-func (m *Footprint) InserterOf(changes []sqlcontract.RowChange) *Step {
-	for _, c := range changes {
-		if by := m.Inserted[string(c.Key)]; by != nil && len(c.Old) > 0 {
-			return by
+// DestroyedBy returns what a change destroys: the table from which it deletes a row, or the columns that it sets to NULL. migration has the
+// statements if a migration has made the change, and is nil otherwise. The columns that it overwrites then count too. Changing a row that a
+// missing step has inserted destroys nothing, because that row is the copy and not the original.
+func (f *Footprint) DestroyedBy(c tablerow.Change, migration *sqltype.Usage) []Drop {
+	if isInsertedByMissingStep := f.Inserted[string(c.Key)] != nil; c.Old == nil || isInsertedByMissingStep {
+		return nil
+	}
+	if c.New == nil {
+		return []Drop{{Contract: c.Contract, Table: c.Table}}
+	}
+	var drops []Drop
+	for i, at := range c.Table.Values {
+		isCleared := c.New[i] == nil || migration != nil && migration.Assigns(c.Table.Columns[at].Name)
+		if c.Sets(i) && isCleared {
+			drops = append(drops, Drop{c.Contract, c.Table, &c.Table.Columns[at]})
 		}
 	}
-	return nil
+	return drops
 }
 
-// ReaderOf returns a missing step that was to copy what a drop removes, or nil.
-func (m *Footprint) ReaderOf(d Drop) *Step {
+// A Reader is a missing step that has read values in order to write others.
+type Reader struct {
+	By    *Step
+	Text  *sqltype.Usage // nil for signed row changes, which may have been computed from any column of Table
+	Table string
+}
+
+// ReaderOf returns the first missing step that would have copied the values of a drop, or nil. Without that copy, the drop loses them.
+func (f *Footprint) ReaderOf(d Drop) *Step {
 	var first *Step
-	for _, r := range m.Readers {
+	for _, r := range f.Readers {
 		if r.Copies(d) && (first == nil || r.By.Index < first.Index) {
 			first = r.By
 		}
@@ -140,62 +213,19 @@ func (r Reader) Copies(d Drop) bool {
 	return r.Text.Mentions(d.Table.Name) && r.Text.Reads(d.Column.Name) && !r.Text.Computes(d.Column.Name)
 }
 
-// DestroyedBy returns the table from which a change deletes a row, or the columns that it clears. If a statement of a migration has made the
-// change, the columns that it overwrites count too. Otherwise migration is nil.
-func (m *Footprint) DestroyedBy(c tablerow.Change, migration *sqltype.Usage) []Drop {
-	if isTheCopy := m.Inserted[string(c.Key)] != nil; c.Old == nil || isTheCopy {
-		return nil
-	}
-	if c.New == nil {
-		return []Drop{{Contract: c.Contract, Table: c.Table}}
-	}
-	var drops []Drop
-	for i, at := range c.Table.Values {
-		isCleared := c.New[i] == nil || migration != nil && migration.Assigns(c.Table.Columns[at].Name)
-		if c.Sets(i) && isCleared {
-			drops = append(drops, Drop{c.Contract, c.Table, &c.Table.Columns[at]})
+// NeedsOf returns the needs that some transactions name in their headers. These are the dependences that a clone has found with a Footprint
+// when it signed them.
+func NeedsOf(list []sqlcontract.Transaction) (all []sqlcontract.Once, err error) {
+	for _, t := range list {
+		h, err := sqlcontract.DecodeHeader(t.Data)
+		if err != nil {
+			return nil, err
 		}
-	}
-	return drops
-}
-
-// InsertOfKeyIn returns a missing step whose new key a change stores, or nil. A key that may be there by chance counts only in a column that is
-// named after its table, such as board_id.
-func (m *Footprint) InsertOfKeyIn(c tablerow.Change) *Step {
-	if c.New == nil || len(m.keys) == 0 {
-		return nil
-	}
-	cells := slices.Concat(c.New, c.Primary)
-	for i, at := range slices.Concat(c.Table.Values, c.Table.Key) {
-		isKey := i >= len(c.New)
-		if _, isBlob := cells[i].([]byte); isBlob || isKey && c.Old != nil || !isKey && !c.Sets(i) {
-			continue
+		needs, err := h.Needs()
+		if err != nil {
+			return nil, err
 		}
-		for _, key := range m.keys[cells[i]] {
-			isOwnKey := isKey && key.table == aergosql.Fold(c.Table.Name)
-			if !isOwnKey && (key.generated || namesTable(c.Table.Columns[at].Name, key.table)) {
-				return key.by
-			}
-		}
+		all = append(all, needs...)
 	}
-	return nil
-}
-
-// WriterOf returns a missing step that has written a column from which statements compute, or nil.
-func (m *Footprint) WriterOf(contract string, text *sqltype.Usage) *Step {
-	var first *Step
-	for name, by := range m.Written {
-		reads := name.Contract == contract && text.Mentions(name.Table) && text.Reads(name.Column)
-		if reads && (first == nil || by.Index < first.Index) {
-			first = by
-		}
-	}
-	return first
-}
-
-func (d Drop) String() string {
-	if d.Column == nil {
-		return "the table " + d.Contract + "." + d.Table.Name
-	}
-	return "the column " + d.Contract + "." + d.Table.Name + "." + d.Column.Name
+	return all, nil
 }

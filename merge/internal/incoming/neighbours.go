@@ -4,18 +4,20 @@ import (
 	"errors"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/merge/internal/history"
 	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
+// The steps of a plan can have only a part of a unit, as when somebody cherry-picks the deploy of an import without its rows. This file
+// looks at the transactions directly before and after a step in the history of the source, to find the parts that are not among the steps.
+
 // MissingPartBeside returns the transaction before or after a step if that belongs to its unit, and neither the steps nor the target have it.
-func (w *Work) MissingPartBeside(e *Step) (*Step, error) {
-	if err := e.Locate(); err != nil {
+func (w *Work) MissingPartBeside(step *Step) (*Step, error) {
+	if err := step.Locate(); err != nil {
 		return nil, err
 	}
 	for _, offset := range []int{-1, 1} {
-		other, err := w.Neighbour(e, offset)
+		other, err := w.Neighbour(step, offset)
 		if errors.Is(err, objectstore.ErrNotFound) { // this replica lacks the block
 			continue
 		}
@@ -26,9 +28,9 @@ func (w *Work) MissingPartBeside(e *Step) (*Step, error) {
 			continue
 		}
 
-		first, second := other, e
+		first, second := other, step
 		if offset > 0 {
-			first, second = e, other
+			first, second = step, other
 		}
 		isPart, err := w.ContinuesUnit(first, second)
 		if err != nil {
@@ -44,46 +46,36 @@ func (w *Work) MissingPartBeside(e *Step) (*Step, error) {
 	return nil, nil
 }
 
-// Neighbour returns the edit before or after a step on the source, unless it is a step itself.
-func (w *Work) Neighbour(e *Step, offset int) (*Step, error) {
-	block, err := w.past.History.Read(e.Block)
+// Neighbour returns the transaction directly before (offset -1) or after (offset 1) a step on the source, as a step that is not part of the
+// Work. It returns nil if there is none, or if that has failed, is no edit, or is among the steps already.
+func (w *Work) Neighbour(step *Step, offset int) (*Step, error) {
+	block, err := w.past.History.Read(step.Block)
 	if err != nil {
 		return nil, err
 	}
-	position := e.Position + offset
+	position := step.Position + offset
 	if position < 0 || position >= int(block.Transactions.Count) {
 		if block, err = w.blockBeside(block, offset); err != nil || block.Transactions.Count == 0 {
 			return nil, err
 		}
-		if position = 0; offset < 0 {
+		position = 0
+		if offset < 0 {
 			position = int(block.Transactions.Count) - 1
 		}
 	}
 
-	c, err := w.entryAt(block, position)
+	entry, err := w.entryAt(block, position)
 	if err != nil {
 		return nil, err
 	}
-	if !c.OK() || !c.Edits || w.Steps[c.Transaction.ID()] != nil {
+	if !entry.OK() || !entry.Edits || w.Steps[entry.Transaction.ID()] != nil {
 		return nil, nil
 	}
-	other := &Step{work: w, texts: w.texts, Pick: model.Pick{Block: block.ID}, ID: c.Transaction.ID(), Position: position}
-	if other.Header, other.Args, err = c.Transaction.Read(); err != nil {
+	other := &Step{work: w, texts: w.texts, Pick: model.Pick{Block: block.ID}, ID: entry.Transaction.ID(), Position: position}
+	if other.Header, other.Args, err = entry.Transaction.Read(); err != nil {
 		return nil, err
 	}
 	return other, w.classify(other)
-}
-
-// entryAt returns a transaction of a block with its result.
-func (w *Work) entryAt(block branch.Block, position int) (history.Entry, error) {
-	if w.lastRead.ID != block.ID {
-		entries, err := history.ReadBlock(w.past.History, block)
-		if err != nil {
-			return history.Entry{}, err
-		}
-		w.lastRead = history.LineBlock{Block: block, Entries: entries}
-	}
-	return w.lastRead.Entries[position], nil
 }
 
 // blockBeside returns the parent of a block, or its child on the source. The result is empty if there is none.

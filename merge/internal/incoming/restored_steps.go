@@ -11,21 +11,13 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A restore names only a block. Older restores name nothing, and neither do older reverts that were signed as row changes. This file finds
-// the edits that they undo by their rows.
+// This file helps CancellingGroups where a step does not list the transactions that it undoes. For example, a branch runs a wrong DELETE,
+// and then restores the table to an earlier block. A restore claims only that block, see stepsSinceRestored. Restores and reverts of older
+// releases may claim nothing, and inferUndoneSteps then finds the undone edits by comparing rows.
 
-// mostRestoreParts is the number of earlier restores that can undo one mistake together with the last one, as table by table.
-const mostRestoreParts = 8
-
-// mayUndo tells whether a step is a revert or a restore, or has row changes, as those of a clone do.
-func (e *Step) mayUndo() bool {
-	_, restates := e.Header.Restates()
-	hasRows := e.Class == SignedRows || e.Class == Action && e.Header.HasRowChanges() && e.Claims.Undoes()
-	return e.Header.IsRevert() || hasRows && !restates
-}
-
-// stepsSinceRestored returns the steps after the block that a restore names, as far as shared rows connect them with it. The others are
-// outside its tables.
+// stepsSinceRestored returns the steps that a restore undoes according to its claim. They come after the restored block, and share a row
+// with the restore, directly or through one another. isComplete is false if there are none, or if one of them must run in any case, as a
+// call or a deploy must.
 func (w *Work) stepsSinceRestored(restore *Step, earlier []*Step) (undone []*Step, isComplete bool, err error) {
 	later, err := w.stepsAfter(restore.Claims.Restores, earlier)
 	if err != nil {
@@ -36,12 +28,12 @@ func (w *Work) stepsSinceRestored(restore *Step, earlier []*Step) (undone []*Ste
 			return nil, false, err
 		}
 		isFound := slicesx.Set(found)
-		later = slices.DeleteFunc(later, func(e *Step) bool { return isFound[e] })
+		later = slices.DeleteFunc(later, func(step *Step) bool { return isFound[step] })
 		undone = append(undone, found...)
 	}
 
 	slices.SortFunc(undone, func(a, b *Step) int { return a.Index - b.Index })
-	mustRun := func(e *Step) bool { return !e.canBeCancelled() && !e.mayUndo() }
+	mustRun := func(step *Step) bool { return !step.canBeCancelled() && !step.mayUndo() }
 	return undone, len(undone) > 0 && !slices.ContainsFunc(undone, mustRun), nil
 }
 
@@ -55,22 +47,28 @@ func (w *Work) stepsAfter(block objectstore.Hash, steps []*Step) (later []*Step,
 		return nil, err
 	}
 
-	for _, e := range steps {
-		isBefore, err := w.past.History.IsAncestor(e.Block, block)
+	for _, step := range steps {
+		isBefore, err := w.past.History.IsAncestor(step.Block, block)
 		if err != nil {
 			return nil, history.Lacking(err)
 		}
 		if !isBefore {
-			later = append(later, e)
+			later = append(later, step)
 		}
 	}
 	return later, nil
 }
 
-// restoredSteps is RevertedSteps for a restore. It returns the earlier steps that have changed its rows since they had the restored values,
-// and the restores of the other rows of these steps. Row changes without a claim may be ordinary work, so they count only as the revert of
-// statements and imports. For a single row, such as a lock, they must follow these at once.
-func (w *Work) restoredSteps(restore *Step, earlier []*Step) (edits []*Step, isComplete bool, err error) {
+// mostRestoreParts limits how many earlier steps can be parts of one restore, as when somebody restores one table after the other.
+const mostRestoreParts = 8
+
+// inferUndoneSteps finds the steps that a restore undoes without a list of them. It walks backwards until each restored row has been seen
+// with its restored value. The steps that changed these rows on the way are the result, together with the earlier restores of their other
+// rows. isComplete is false if the walk does not explain all rows.
+//
+// Row changes that claim to undo nothing may be ordinary work, such as setting a lock and clearing it later. So they can undo only
+// statements and imports, and a change of a single row must follow these directly.
+func (w *Work) inferUndoneSteps(restore *Step, earlier []*Step) (edits []*Step, isComplete bool, err error) {
 	if len(restore.Header.TakenBack()) > 0 || restore.Args == nil {
 		return nil, false, nil
 	}
@@ -84,24 +82,27 @@ func (w *Work) restoredSteps(restore *Step, earlier []*Step) (edits []*Step, isC
 	}
 
 	mayBeWork := !restore.Header.IsRevert() && !restore.Claims.Undoes()
-	mustFollow := len(open) == 1
-	var parts []*Step
+	isSingleRow := len(open) == 1
+	var parts []*Step // they may be earlier parts of the same restore
 	for i := len(earlier) - 1; i >= 0 && len(open) > 0; i-- {
-		e := earlier[i]
-		if changes, err = e.Changes(); err != nil {
+		step := earlier[i]
+		if changes, err = step.Changes(); err != nil {
 			return nil, false, err
 		}
-		isUndone, err := w.goBack(restore, open, changes)
+		isUndone, err := w.closeRestoredRows(restore, open, changes)
 		if err != nil {
 			return nil, false, err
 		}
+
+		liesBetween := isSingleRow && !isUndone
+		looksLikeWork := mayBeWork && (liesBetween || step.Class == SignedRows)
 		switch {
-		case !isUndone && e.mayUndo() && len(parts) < mostRestoreParts:
-			parts = append(parts, e)
-		case mayBeWork && (mustFollow && !isUndone || e.Class == SignedRows), isUndone && !e.canBeCancelled():
+		case !isUndone && step.mayUndo() && len(parts) < mostRestoreParts:
+			parts = append(parts, step)
+		case looksLikeWork, isUndone && !step.canBeCancelled():
 			return nil, false, nil
 		case isUndone:
-			edits = append(edits, e)
+			edits = append(edits, step)
 		}
 	}
 	if len(edits) == 0 || len(open) > 0 {
@@ -117,11 +118,12 @@ func (w *Work) restoredSteps(restore *Step, earlier []*Step) (edits []*Step, isC
 	return edits, true, nil
 }
 
-// restoredRows has the values that a restore has written, by state key.
+// restoredRows has the values that a restore has written, by state key. A row stays in it until a step is found that began with that value.
 type restoredRows map[string][]byte
 
-// goBack removes the rows that had their values before some changes, and tells whether these concern any of the rows.
-func (w *Work) goBack(restore *Step, rows restoredRows, changes []sqlcontract.RowChange) (concerns bool, err error) {
+// closeRestoredRows removes the rows that had their restored values before the changes of an earlier step. concerns tells whether that step
+// has changed any of the rows.
+func (w *Work) closeRestoredRows(restore *Step, rows restoredRows, changes []sqlcontract.RowChange) (concerns bool, err error) {
 	for _, c := range changes {
 		value, isOpen := rows[string(c.Key)]
 		if !isOpen {
@@ -145,21 +147,21 @@ func (w *Work) sharingRows(steps, edits []*Step) (sharing []*Step, err error) {
 		return nil, nil
 	}
 	isEdited := map[string]bool{}
-	for _, e := range edits {
-		changes, err := e.Changes()
+	for _, step := range edits {
+		changes, err := step.Changes()
 		if err != nil {
 			return nil, err
 		}
 		maps.Copy(isEdited, tablerow.KeysOf(tablerow.OnlyData(changes)))
 	}
 
-	for _, e := range steps {
-		changes, err := e.Changes()
+	for _, step := range steps {
+		changes, err := step.Changes()
 		if err != nil {
 			return nil, err
 		}
 		if slices.ContainsFunc(changes, func(c sqlcontract.RowChange) bool { return isEdited[string(c.Key)] }) {
-			sharing = append(sharing, e)
+			sharing = append(sharing, step)
 		}
 	}
 	return sharing, nil

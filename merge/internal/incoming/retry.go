@@ -6,10 +6,12 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A cherry-pick can run a transaction that its branch has excluded before, but a merge block cannot: it skips every transaction on which
-// the target has a verdict. If the retry has to pass through a merge, the plan adopts it, so that it arrives with another id.
+// A retry is a transaction that the target has excluded once, and that somebody has run again on purpose. For example, main excludes a sale
+// for lack of stock. After a delivery, the sale is cherry-picked onto a new branch of main, which is then merged. A merge block skips every
+// transaction on which the target has a verdict, so the sale would be lost. The plan therefore adopts a retry, which gives it a new id.
 
-// IsRetry tells whether a transaction with a status on the target is such a retry.
+// IsRetry tells whether a transaction is a retry. status is the one that it has on the target. In a cherry-pick, only one that goes through
+// a side branch needs the adoption, because a picked block can run an excluded transaction itself.
 func (w *Work) IsRetry(s *sqlcontract.Session, pick model.Pick, status sqlcontract.Status) (bool, error) {
 	if status != sqlcontract.StatusExcluded || !s.MergesSchemas() || w.terms.FirstRelease || pick.Transaction.Header().OfMerge() {
 		return false, nil
@@ -32,8 +34,8 @@ func (w *Work) hasSeenExclusion(pick model.Pick) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	for block, e := range call.Places {
-		if e.Status != sqlcontract.StatusExcluded {
+	for block, execution := range call.Places {
+		if execution.Status != sqlcontract.StatusExcluded {
 			continue
 		}
 		isOnTarget, err := w.past.History.IsAncestor(block, w.past.Target)

@@ -11,48 +11,28 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// IsSecondRevert tells whether a step is a waiting revert of something that the target has reverted meanwhile. A merge of its rows could
-// subtract a difference twice.
-func (w *Work) IsSecondRevert(e *Step) (bool, error) {
-	isNamed := slicesx.Set(slices.Concat(e.Header.TakenBack(), e.Header.Undoes()))
-	if !w.terms.IsWaiting || len(isNamed) == 0 {
-		return false, nil
-	}
-	unseen, err := history.NewEntries(w.past.History, w.past.Target, e.Block)
-	if err != nil {
-		return false, err
-	}
+// A branch sets all prices to 0 by mistake, and then reverts that. If both steps ran on the target, the statement would also hit the
+// target's new rows, which the revert does not know. So the plan can leave out both. This file finds such groups of steps that cancel out,
+// beginning at CancellingGroups. Its last two functions tell whether the target has made a revert that concerns a step.
 
-	for _, c := range unseen {
-		h, err := sqlcontract.DecodeHeader(c.Transaction.Data)
-		if err != nil {
-			return false, err
-		}
-		for _, id := range slices.Concat(h.TakenBack(), h.Undoes()) {
-			if isNamed[id] {
-				return true, nil
-			}
-		}
-	}
-	return false, nil
-}
-
-// CancellingGroups returns each revert among some steps together with its edits, if that has undone them completely.
+// CancellingGroups returns the groups of steps that together have changed nothing on the source. Each ends with a revert or a restore, and
+// has the edits that it has undone before that. The search goes from the newest step backwards, so that a revert which was itself reverted
+// cancels nothing.
 func (w *Work) CancellingGroups(steps []*Step) (groups [][]*Step, err error) {
 	isReverted, isGrouped := map[objectstore.Hash]bool{}, map[*Step]bool{}
-	for i, e := range slices.Backward(steps) {
-		if !e.mayUndo() || isGrouped[e] {
+	for i, step := range slices.Backward(steps) {
+		if !step.mayUndo() || isGrouped[step] {
 			continue
 		}
-		isInForce := !isReverted[e.ID] && !isReverted[e.Block]
-		for _, id := range e.Header.TakenBack() {
+		isInForce := !isReverted[step.ID] && !isReverted[step.Block]
+		for _, id := range step.Header.TakenBack() {
 			isReverted[id] = true
 		}
 		if !isInForce {
 			continue
 		}
 
-		group, err := w.cancellingGroup(e, steps[:i], isGrouped)
+		group, err := w.cancellingGroup(step, steps[:i], isGrouped)
 		if err != nil {
 			return nil, err
 		}
@@ -66,11 +46,25 @@ func (w *Work) CancellingGroups(steps []*Step) (groups [][]*Step, err error) {
 	return groups, nil
 }
 
-// cancellingGroup returns the earlier steps that a step has undone completely, followed by itself, or nil. What its signer has recorded
-// comes first, but only the change lists decide.
-func (w *Work) cancellingGroup(e *Step, earlier []*Step, isGrouped map[*Step]bool) ([]*Step, error) {
-	for _, find := range []func(*Step, []*Step) ([]*Step, bool, error){w.recordedSteps, w.restoredSteps} {
-		edits, isComplete, err := find(e, earlier)
+// mayUndo tells whether a step could be a revert or a restore. Any row changes could, because a clone signs its reverts in that form,
+// unless a merge has made them.
+func (step *Step) mayUndo() bool {
+	_, restates := step.Header.Restates()
+	hasRows := step.Class == SignedRows || step.Class == Action && step.Header.HasRowChanges() && step.Claims.Undoes()
+	return step.Header.IsRevert() || hasRows && !restates
+}
+
+// canBeCancelled tells whether a step may be left out together with its revert: it is an edit or a commit that changes only rows.
+func (step *Step) canBeCancelled() bool {
+	return step.EditsRows() || step.Class == Tracked && step.Header.Kind == sqlcontract.KindCall
+}
+
+// cancellingGroup returns the earlier steps that a step has undone completely, followed by the step itself, or nil. It tries the steps that
+// the signer has declared, and then those that the rows suggest. A signer can declare anything, so cancelsOut checks either group against
+// the changed rows.
+func (w *Work) cancellingGroup(step *Step, earlier []*Step, isGrouped map[*Step]bool) ([]*Step, error) {
+	for _, find := range []func(*Step, []*Step) ([]*Step, bool, error){w.declaredUndoneSteps, w.inferUndoneSteps} {
+		edits, isComplete, err := find(step, earlier)
 		if err != nil {
 			return nil, err
 		}
@@ -79,7 +73,7 @@ func (w *Work) cancellingGroup(e *Step, earlier []*Step, isGrouped map[*Step]boo
 			continue
 		}
 
-		group := append(edits, e)
+		group := append(edits, step)
 		if cancels, err := w.cancelsOut(group); err != nil || cancels {
 			return group, err
 		}
@@ -87,46 +81,48 @@ func (w *Work) cancellingGroup(e *Step, earlier []*Step, isGrouped map[*Step]boo
 	return nil, nil
 }
 
-// recordedSteps returns the steps that a revert or a restore says it undoes, with its own earlier parts, in their order.
-func (w *Work) recordedSteps(e *Step, earlier []*Step) (steps []*Step, isComplete bool, err error) {
+// declaredUndoneSteps returns the steps that a revert or a restore says it undoes, in its header or in a claim. If it was signed in several
+// parts, its earlier parts follow them. isComplete is false if some of these cannot be cancelled, or are not among the steps.
+func (w *Work) declaredUndoneSteps(step *Step, earlier []*Step) (steps []*Step, isComplete bool, err error) {
 	switch {
-	case len(e.Header.TakenBack()) > 0:
-		steps, isComplete = w.RevertedSteps(e)
-	case !e.Claims.Restores.IsZero():
-		return w.stepsSinceRestored(e, earlier)
+	case len(step.Header.TakenBack()) > 0:
+		steps, isComplete = w.RevertedSteps(step)
+	case !step.Claims.Restores.IsZero():
+		return w.stepsSinceRestored(step, earlier)
 	default:
-		steps, isComplete = w.namedSteps(e.Claims.Reverts)
-		isComplete = isComplete && steps[len(steps)-1].Index < e.Index
+		steps, isComplete = w.namedSteps(step.Claims.Reverts)
+		isComplete = isComplete && steps[len(steps)-1].Index < step.Index
 	}
-	if !isComplete || !e.Claims.Unit.IsKnown() {
+	if !isComplete || !step.Claims.Unit.IsKnown() {
 		return steps, isComplete, nil
 	}
 
 	for _, part := range earlier {
-		if part.Claims.Unit == e.Claims.Unit && part.Index > steps[len(steps)-1].Index && part.mayUndo() {
+		if part.Claims.Unit == step.Claims.Unit && part.Index > steps[len(steps)-1].Index && part.mayUndo() {
 			steps = append(steps, part)
 		}
 	}
 	return steps, true, nil
 }
 
-// isCopiedFrom tells whether a statement after the first of some edits takes values from one of their tables, and so needs them.
+// isCopiedFrom tells whether another statement, after the first of some edits, reads one of the tables that these write. The edits must
+// then run, even though they were undone later.
 func (w *Work) isCopiedFrom(edits, steps []*Step) bool {
 	var tables []string
-	for _, e := range edits {
-		switch e.Class {
+	for _, step := range edits {
+		switch step.Class {
 		case AdHoc:
-			tables = append(tables, e.SQL().Targets...)
+			tables = append(tables, step.SQL().Targets...)
 		case Imported:
-			tables = append(tables, e.Table)
+			tables = append(tables, step.Table)
 		}
 	}
 
-	for _, e := range slices.Backward(steps) {
-		if e.Index <= edits[0].Index {
+	for _, step := range slices.Backward(steps) {
+		if step.Index <= edits[0].Index {
 			break
 		}
-		if e.Class == AdHoc && !slices.Contains(edits, e) && slices.ContainsFunc(tables, e.SQL().Reads) {
+		if step.Class == AdHoc && !slices.Contains(edits, step) && slices.ContainsFunc(tables, step.SQL().Reads) {
 			return true
 		}
 	}
@@ -144,8 +140,8 @@ func (w *Work) namedSteps(named []objectstore.Hash) (edits []*Step, isComplete b
 		named = named[1:]
 	}
 	for _, id := range named {
-		if e := w.Steps[id]; e != nil && e.canBeCancelled() {
-			edits = append(edits, e)
+		if step := w.Steps[id]; step != nil && step.canBeCancelled() {
+			edits = append(edits, step)
 		}
 	}
 	slices.SortFunc(edits, func(a, b *Step) int { return a.Index - b.Index })
@@ -156,11 +152,11 @@ func (w *Work) namedSteps(named []objectstore.Hash) (edits []*Step, isComplete b
 // rows between them.
 func (w *Work) cancelsOut(group []*Step) (bool, error) {
 	net := map[string]sqlcontract.RowChange{}
-	for _, e := range group {
-		if e.Args == nil {
+	for _, step := range group {
+		if step.Args == nil {
 			return false, nil
 		}
-		changes, err := e.Changes()
+		changes, err := step.Changes()
 		if err != nil {
 			return false, err
 		}
@@ -181,4 +177,39 @@ func (w *Work) cancelsOut(group []*Step) (bool, error) {
 		}
 	}
 	return true, nil
+}
+
+// IsSecondRevert tells whether a step is a waiting revert of something that the target has reverted meanwhile. A merge of its rows could
+// subtract a difference twice.
+func (w *Work) IsSecondRevert(step *Step) (bool, error) {
+	isNamed := slicesx.Set(slices.Concat(step.Header.TakenBack(), step.Header.Undoes()))
+	if !w.terms.IsWaiting || len(isNamed) == 0 {
+		return false, nil
+	}
+	unseen, err := history.NewEntries(w.past.History, w.past.Target, step.Block)
+	if err != nil {
+		return false, err
+	}
+
+	for _, entry := range unseen {
+		h, err := sqlcontract.DecodeHeader(entry.Transaction.Data)
+		if err != nil {
+			return false, err
+		}
+		for _, id := range slices.Concat(h.TakenBack(), h.Undoes()) {
+			if isNamed[id] {
+				return true, nil
+			}
+		}
+	}
+	return false, nil
+}
+
+// RevertOnTarget returns the block in which the target has reverted an edit, its original, or a restatement of that. It is zero if there is
+// none, or if the source has reverted one of them too.
+func (sides Sides) RevertOnTarget(step *Step) (block objectstore.Hash, err error) {
+	if sides.Terms.IsWaiting || !step.EditsRows() && step.Class != Tracked {
+		return block, nil
+	}
+	return sides.Past.RevertedOnlyOnTarget(step.ID, step.Header, sides.Target.Source)
 }

@@ -13,6 +13,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// Sides is the one value that every stage of a plan receives. This file builds it, fills it with the steps of the source, and has two
+// questions about the target that several stages ask.
+
 // Sides has the terms of a merge and the readers of its two sides. The stages of a plan share it. They change nothing in it but caches.
 type Sides struct {
 	Terms  model.Terms
@@ -33,19 +36,19 @@ func NewSides(terms model.Terms, past *history.Past, blocks *history.Blocks, rea
 	return Sides{Terms: terms, Past: past, Blocks: blocks, Facts: reader, Source: source, Target: target}
 }
 
-// Offer makes the steps of the source, and tells the target's reader from which blocks they come. positions has their places in their
-// blocks, and may be nil.
-func (s Sides) Offer(picks []model.Pick, positions []int) error {
+// Offer makes the steps for the transactions of the source, and tells the reader of the target from which blocks they come. positions has
+// their places in these blocks, and may be nil.
+func (sides Sides) Offer(picks []model.Pick, positions []int) error {
 	if len(picks) > 0 {
-		s.Target.Source = cmp.Or(s.Target.Source, picks[len(picks)-1].Block)
-		s.Target.Oldest = cmp.Or(s.Target.Oldest, picks[0].Block)
+		sides.Target.Source = cmp.Or(sides.Target.Source, picks[len(picks)-1].Block)
+		sides.Target.Oldest = cmp.Or(sides.Target.Oldest, picks[0].Block)
 	}
-	return s.Source.addSteps(picks, positions)
+	return sides.Source.addSteps(picks, positions)
 }
 
 // ColumnChangedBy returns the name of one of some columns that an update of the target has changed, or "".
-func (j Sides) ColumnChangedBy(write lineage.Write, contract string, table *sqlcontract.Table, columns ...sqlcontract.Column) (string, error) {
-	versions, _, err := j.Blocks.VersionsIn(write.Block, write.Position, contract)
+func (sides Sides) ColumnChangedBy(write lineage.Write, contract string, table *sqlcontract.Table, columns ...sqlcontract.Column) (string, error) {
+	versions, _, err := sides.Blocks.VersionsIn(write.Block, write.Position, contract)
 	if err != nil || len(versions) == 0 {
 		return "", err
 	}
@@ -72,22 +75,22 @@ func (j Sides) ColumnChangedBy(write lineage.Write, contract string, table *sqlc
 
 // UnchangedWritableContract returns a contract if both sides and the merge have the same version of it, and its owner may write rows
 // with SQL, as a choice requires. Otherwise it returns nil.
-func (j Sides) UnchangedWritableContract(s *sqlcontract.Session, name string) (*sqlcontract.Contract, error) {
+func (sides Sides) UnchangedWritableContract(s *sqlcontract.Session, name string) (*sqlcontract.Contract, error) {
 	merged, err := tablerow.ContractIn(s, name)
 	if merged == nil || merged.EVM != nil || !merged.OwnerMay("WRITE") {
 		return nil, err
 	}
-	target, err := j.Past.History.Read(j.Past.Target)
+	target, err := sides.Past.History.Read(sides.Past.Target)
 	if err != nil {
 		return nil, err
 	}
-	source, err := j.Blocks.Contracts(j.Target.Source)
+	source, err := sides.Blocks.Contracts(sides.Target.Source)
 	if err != nil {
 		return nil, history.Lacking(err)
 	}
 
 	for _, state := range []objectstore.Hash{target.State, source} {
-		side, err := j.Past.Engine.ContractAt(state, name)
+		side, err := sides.Past.Engine.ContractAt(state, name)
 		if fault.Is(err, fault.NotDeployed) {
 			return nil, nil
 		}
@@ -96,13 +99,4 @@ func (j Sides) UnchangedWritableContract(s *sqlcontract.Session, name string) (*
 		}
 	}
 	return merged, nil
-}
-
-// RevertOnTarget returns the block in which the target has reverted an edit, its original, or a restatement of that. It is zero if there is
-// none, or if the source has reverted one of them too.
-func (j Sides) RevertOnTarget(e *Step) (block objectstore.Hash, err error) {
-	if j.Terms.IsWaiting || !e.EditsRows() && e.Class != Tracked {
-		return block, nil
-	}
-	return j.Past.RevertedOnlyOnTarget(e.ID, e.Header, j.Target.Source)
 }

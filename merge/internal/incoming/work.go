@@ -1,6 +1,8 @@
 package incoming
 
 import (
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/engine/claims"
 	"github.com/aergo-git/aergo-git/merge/internal/facts"
 	"github.com/aergo-git/aergo-git/merge/internal/history"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
@@ -9,6 +11,9 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
+
+// A Work is the source of a merge as the stages see it: all steps, by id and in order. This file builds it, and finds the steps that have
+// written a row. It also makes the few steps that stand for something else than a transaction of the source.
 
 // A Work has the transactions that the source of a merge brings.
 type Work struct {
@@ -30,49 +35,74 @@ type Work struct {
 	lastRead  history.LineBlock  // cache of entryAt
 }
 
+// addSteps appends the steps of some transactions, and updates the summaries of the Work.
 func (w *Work) addSteps(picks []model.Pick, positions []int) error {
 	steps, err := w.stepsOf(picks, positions)
 	if err != nil {
 		return err
 	}
 	w.InOrder = append(w.InOrder, steps...)
-	for _, e := range steps {
-		w.Steps[e.ID] = e
-		w.HasClass[e.Class] = true
-		if e.Class != Action && e == e.Unit.Steps[0] {
-			w.Units = append(w.Units, e.Unit)
+	for _, step := range steps {
+		w.Steps[step.ID] = step
+		w.HasClass[step.Class] = true
+		if step.Class != Action && step == step.Unit.Steps[0] {
+			w.Units = append(w.Units, step.Unit)
 		}
-		_, restates := e.Header.Restates()
+		_, restates := step.Header.Restates()
 		w.HasRestated = w.HasRestated || restates
 	}
 	return nil
 }
 
-// Join makes one unit of some steps.
+// stepsOf returns the steps of the source, with their classes and units. positions may be nil.
+func (w *Work) stepsOf(picks []model.Pick, positions []int) ([]*Step, error) {
+	steps := make([]*Step, len(picks))
+	for i, pick := range picks {
+		t := pick.Transaction
+		steps[i] = &Step{
+			work: w, texts: w.texts, Pick: pick, ID: t.ID(), Header: t.Header(), Args: t.Arguments(),
+			Claims: claims.Of(t.Header().Extensions), Index: i, Position: UnknownPosition,
+		}
+		if positions != nil {
+			steps[i].Position = positions[i]
+		}
+		if err := w.classify(steps[i]); err != nil {
+			return nil, err
+		}
+	}
+
+	if err := w.assignUnits(steps); err != nil {
+		return nil, err
+	}
+	return steps, nil
+}
+
+// Join puts some steps into one new unit, so that a choice about one applies to all. That unit has no Classes, and is not added to Units.
 func (w *Work) Join(steps []*Step) {
 	whole := &Unit{Steps: steps}
-	for _, e := range steps {
-		e.Unit = whole
+	for _, step := range steps {
+		step.Unit = whole
 	}
 }
 
 // StoredStep returns a step for a transaction of a block, which need not be among the steps. Its class is only that of its header.
 func (w *Work) StoredStep(at facts.Location, id objectstore.Hash, h sqlcontract.Header) *Step {
-	e := &Step{work: w, texts: w.texts, Pick: model.Pick{Block: at.Block}, ID: id, Header: h, Position: at.Position, Unit: &Unit{}}
+	step := &Step{work: w, texts: w.texts, Pick: model.Pick{Block: at.Block}, ID: id, Header: h, Position: at.Position, Unit: &Unit{}}
 	switch {
 	case h.HasRowChanges(), verdict.MayBeImport(h):
-		e.Class = SignedRows
+		step.Class = SignedRows
 	case sqlcontract.IsTyped(h.Action):
-		e.Class = AdHoc
+		step.Class = AdHoc
 	}
-	return e
+	return step
 }
 
-// RestoringStep returns a step that follows a pick, and gives rows of a contract the values that somebody has chosen for a transaction.
+// RestoringStep returns a step that is no transaction of the source. It stands for the rows that the merge writes after its last pick, to
+// repeat the choices that somebody has made on the source for the transaction chosenFor.
 func (w *Work) RestoringStep(after model.Pick, chosenFor objectstore.Hash, contract string, now int64) *Step {
-	e := &Step{work: w, texts: w.texts, Pick: after, ID: chosenFor, Class: SignedRows, Position: UnknownPosition, Restores: true}
-	e.Header.Contract, e.Header.Created = contract, now
-	return e
+	step := &Step{work: w, texts: w.texts, Pick: after, ID: chosenFor, Class: SignedRows, Position: UnknownPosition, Restores: true}
+	step.Header.Contract, step.Header.Created = contract, now
+	return step
 }
 
 // WritersOf returns the steps that change a row on the source, in their order.
@@ -81,20 +111,21 @@ func (w *Work) WritersOf(key []byte) ([]*Step, error) {
 		return w.writers[string(key)], nil
 	}
 	w.writers = map[string][]*Step{}
-	for _, e := range w.InOrder {
-		changes, err := e.Changes()
+	for _, step := range w.InOrder {
+		changes, err := step.Changes()
 		if err != nil {
 			return nil, err
 		}
 		for _, c := range changes {
-			w.writers[string(c.Key)] = append(w.writers[string(c.Key)], e)
+			w.writers[string(c.Key)] = append(w.writers[string(c.Key)], step)
 		}
 	}
 	return w.writers[string(key)], nil
 }
 
-// HasInserted tells whether a key was free on the source, and has a row after a step.
-func (w *Work) HasInserted(e *Step, key []byte) (bool, error) {
+// HasInserted tells whether the source has created the row under a key: the key was free before the first step that wrote it, and has a row
+// after the given step.
+func (w *Work) HasInserted(step *Step, key []byte) (bool, error) {
 	writers, err := w.WritersOf(key)
 	if err != nil {
 		return false, err
@@ -102,7 +133,7 @@ func (w *Work) HasInserted(e *Step, key []byte) (bool, error) {
 
 	has := false
 	for i, writer := range writers {
-		if writer.Index > e.Index {
+		if writer.Index > step.Index {
 			break
 		}
 		changes, err := writer.Changes()
@@ -116,4 +147,16 @@ func (w *Work) HasInserted(e *Step, key []byte) (bool, error) {
 		has = len(change.New) > 0
 	}
 	return has, nil
+}
+
+// entryAt returns a transaction of a block with its result.
+func (w *Work) entryAt(block branch.Block, position int) (history.Entry, error) {
+	if w.lastRead.ID != block.ID {
+		entries, err := history.ReadBlock(w.past.History, block)
+		if err != nil {
+			return history.Entry{}, err
+		}
+		w.lastRead = history.LineBlock{Block: block, Entries: entries}
+	}
+	return w.lastRead.Entries[position], nil
 }

@@ -7,12 +7,24 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/merge/internal/history"
 	"github.com/aergo-git/aergo-git/merge/internal/verdict"
+	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// To adopt a transaction is to sign its change again with the merging account. Adopting a deploy makes that account the owner of the new
-// contract. The transactions of colleagues still name the first owner in their signed headers, so a merge must adopt them too.
+// This file tells which transactions a merge must adopt, that is, sign again with the merging account. The simple case is a signer whom the
+// target does not admit. The other case follows from it. Ann deploys a new contract on a branch, and Bob calls it. If Carol's merge adopts
+// Ann's deploy, Carol owns the contract on the target. Bob's signed header still names Ann as the owner, so his call would be excluded
+// unless it is adopted too.
+
+// OrphanOf returns the signer of a transaction if the terms ask to adopt it, or nil. The patch of a merge and a transaction that is bound
+// to a scratch branch are never adopted.
+func OrphanOf(t model.Terms, tx sqlcontract.VerifiedTransaction) (*model.Orphan, error) {
+	if t.Orphan == nil || tx.Header().OfMerge() || tx.Header().Stays {
+		return nil, nil
+	}
+	return t.Orphan(tx)
+}
 
 // An ownedContract names a contract as a transaction does.
 type ownedContract struct {
@@ -66,7 +78,9 @@ func (w *Work) hasAdoptedDeploy(contract ownedContract) (found bool, err error) 
 	err = w.past.EachMerge(w.past.Target, objectstore.Hash{}, func(b branch.Block, record branch.MergeRecord) error {
 		adoptions := history.AdoptionsOf(record)
 		for position, v := range record.Verdicts {
-			if found || adoptions[v.Transaction] != verdict.RestatedText && adoptions[v.Transaction] != verdict.NeedlessText {
+			text := adoptions[v.Transaction]
+			hasArrived := text == verdict.RestatedText || text == verdict.NeedlessText
+			if found || !hasArrived {
 				continue
 			}
 			entry, err := w.entryAt(b, position)
