@@ -7,30 +7,31 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// A merge restates several commits of a plain database as one copy, which names only the last of them. The block before the copy has
-// excluded them all, so this file finds the others there.
+// A merge can restate several commits of a plain database as a single new commit, here called a copy. The copy names only the last of them
+// as its original. To trace a row back through the copy, all of them are needed. This file finds them in the block before the copy, which
+// has excluded them all as restated.
 
-// WritesOfOriginals returns what the commits for which a copy stands have changed when they first ran, by state key and in their order.
-// It lacks the commits whose blocks this replica does not have.
-func (w *Side) WritesOfOriginals(copied Write) (map[string][]Write, error) {
-	if writes, isKnown := w.originals[copied.Id]; isKnown {
+// WritesOfOriginals returns what the originals of a copy have changed when they first ran, by state key and in their order. copied is any
+// write of the copy. The result lacks the commits whose blocks this replica does not have.
+func (s *Side) WritesOfOriginals(copied Write) (map[string][]Write, error) {
+	if writes, isKnown := s.originals[copied.Id]; isKnown {
 		return writes, nil
 	}
-	originals, err := w.originalsOf(copied)
+	originals, err := s.originalsOf(copied)
 	if err != nil {
 		return nil, err
 	}
 
 	writes := map[string][]Write{}
 	for _, tx := range originals {
-		block, position, err := w.Past.FirstExecution(tx)
+		block, position, err := s.Past.FirstExecution(tx)
 		if err != nil {
 			return nil, err
 		}
 		if block.IsZero() {
 			continue
 		}
-		changes, err := w.Blocks.Changes(block, position)
+		changes, err := s.Blocks.Changes(block, position)
 		if err != nil {
 			return nil, err
 		}
@@ -40,21 +41,21 @@ func (w *Side) WritesOfOriginals(copied Write) (map[string][]Write, error) {
 		}
 	}
 
-	if w.originals == nil {
-		w.originals = map[objectstore.Hash]map[string][]Write{}
+	if s.originals == nil {
+		s.originals = map[objectstore.Hash]map[string][]Write{}
 	}
-	w.originals[copied.Id] = writes
+	s.originals[copied.Id] = writes
 	return writes, nil
 }
 
 // originalsOf returns the commits for which a copy stands, in their order.
-func (w *Side) originalsOf(copied Write) ([]objectstore.Hash, error) {
+func (s *Side) originalsOf(copied Write) ([]objectstore.Hash, error) {
 	named := copied.OriginalID()
-	block, err := w.Past.History.Read(copied.Block)
+	block, err := s.Past.History.Read(copied.Block)
 	if err != nil {
 		return nil, err
 	}
-	restated, err := w.Past.RestatedInOrder(block.Parents[0])
+	restated, err := s.Past.RestatedInOrder(block.Parents[0])
 	if err != nil {
 		return nil, history.Lacking(err)
 	}
@@ -65,8 +66,8 @@ func (w *Side) originalsOf(copied Write) ([]objectstore.Hash, error) {
 }
 
 // blockOfOriginalRow returns the last block in which an original of a copy has written the row that the copy inserts, or zero.
-func (w *Side) blockOfOriginalRow(insert Write) (objectstore.Hash, error) {
-	original, err := w.originalWrite(insert.Header, insert.Key)
+func (s *Side) blockOfOriginalRow(insert Write) (objectstore.Hash, error) {
+	original, err := s.originalWrite(insert.Header, insert.Key)
 	if err != nil {
 		return objectstore.Hash{}, err
 	}
@@ -74,7 +75,7 @@ func (w *Side) blockOfOriginalRow(insert Write) (objectstore.Hash, error) {
 		return original.Block, nil
 	}
 
-	all, err := w.WritesOfOriginals(insert)
+	all, err := s.WritesOfOriginals(insert)
 	if err != nil {
 		return objectstore.Hash{}, err
 	}

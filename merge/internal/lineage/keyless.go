@@ -6,6 +6,42 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
+// A table that was imported without a key can have equal rows, here called copies, which differ only in their row number. Suppose that a
+// row is there twice, and each side removes the duplicate: main deletes the first copy, and the branch the second. The merge would delete
+// both, although each side meant to keep one. This file finds such rows for the judge.
+
+// LastCopies finds the rows that would lose their last copy. The target has deleted a copy that the source still has, and the source has
+// deleted all copies that the target still has. The result counts the latter, by the digest of their values. block is that of the deleting
+// step, or the head of the source.
+func (s *Side) LastCopies(block objectstore.Hash, contract, table string) (tablerow.Counts, error) {
+	seen, _, err := s.States(block)
+	if err != nil {
+		return nil, err
+	}
+	name := copiedTable{NumberedTable{contract, table, seen.Root()}, s.Source}
+	if s.isPick {
+		name.source = block
+	}
+	if counts, isKnown := s.lastCopies[name]; isKnown {
+		return counts, nil
+	}
+
+	counts, err := s.deletedCopies(block, name)
+	if err != nil {
+		return nil, err
+	}
+	if len(counts) > 0 {
+		if counts, err = s.copiesUnlessShared(block, name, counts); err != nil {
+			return nil, err
+		}
+	}
+	if s.lastCopies == nil {
+		s.lastCopies = map[copiedTable]tablerow.Counts{}
+	}
+	s.lastCopies[name] = counts
+	return counts, nil
+}
+
 // A NumberedTable is a table without a key, together with the last state of the target that the author of a step has seen.
 type NumberedTable struct {
 	Contract, Table string
@@ -18,49 +54,18 @@ type copiedTable struct {
 	source objectstore.Hash
 }
 
-// LastCopies counts the rows of the target of which the source has deleted all copies, and has kept one that the target has deleted
-// since the author of a block has seen it.
-func (w *Side) LastCopies(block objectstore.Hash, contract, table string) (tablerow.Counts, error) {
-	seen, _, err := w.States(block)
-	if err != nil {
-		return nil, err
-	}
-	name := copiedTable{NumberedTable{contract, table, seen.Root()}, w.Source}
-	if w.isPick {
-		name.source = block
-	}
-	if counts, isKnown := w.otherCopies[name]; isKnown {
-		return counts, nil
-	}
-
-	counts, err := w.deletedCopies(block, name)
-	if err != nil {
-		return nil, err
-	}
-	if len(counts) > 0 {
-		if counts, err = w.withoutSurvivor(block, name, counts); err != nil {
-			return nil, err
-		}
-	}
-	if w.otherCopies == nil {
-		w.otherCopies = map[copiedTable]tablerow.Counts{}
-	}
-	w.otherCopies[name] = counts
-	return counts, nil
-}
-
 // deletedCopies counts the rows that the target has deleted since the author of a block has seen them, and that the source still has.
 // It omits those of which the target has got a new copy.
-func (w *Side) deletedCopies(block objectstore.Hash, name copiedTable) (tablerow.Counts, error) {
+func (s *Side) deletedCopies(block objectstore.Hash, name copiedTable) (tablerow.Counts, error) {
 	deleted, inserted := tablerow.Counts{}, tablerow.Counts{}
-	err := w.EachUnseenRow(block, name.Contract, name.Table, func(row tablerow.Row) error {
+	err := s.EachUnseenRow(block, name.Contract, name.Table, func(row tablerow.Row) error {
 		if row.Base == nil && row.Ours != nil {
 			inserted[tablerow.Digest(row.Table, row.Ours)]++
 		}
 		if row.Base == nil || row.Ours != nil {
 			return nil
 		}
-		kept, err := w.rowAt(name.source, row)
+		kept, err := s.rowAt(name.source, row)
 		if kept != nil {
 			deleted[tablerow.Digest(row.Table, row.Base)]++
 		}
@@ -72,13 +77,14 @@ func (w *Side) deletedCopies(block objectstore.Hash, name copiedTable) (tablerow
 	return deleted, err
 }
 
-// withoutSurvivor counts the target's copies of some rows, unless the source has one of these copies too. It reads the whole table.
-func (w *Side) withoutSurvivor(block objectstore.Hash, name copiedTable, rows tablerow.Counts) (tablerow.Counts, error) {
-	_, head, err := w.States(block)
+// copiesUnlessShared counts the target's copies of some rows. It omits a row if both sides have kept the same copy, because that one
+// survives the merge. It reads the whole table.
+func (s *Side) copiesUnlessShared(block objectstore.Hash, name copiedTable, rows tablerow.Counts) (tablerow.Counts, error) {
+	_, head, err := s.States(block)
 	if err != nil {
 		return nil, err
 	}
-	table, err := w.TableAtHead(name.Contract, name.Table)
+	table, err := s.TableAtHead(name.Contract, name.Table)
 	if err != nil {
 		return nil, err
 	}
@@ -97,7 +103,7 @@ func (w *Side) withoutSurvivor(block objectstore.Hash, name copiedTable, rows ta
 		if rows[digest] == 0 || survivors[digest] > 0 {
 			return nil
 		}
-		kept, err := w.rowAt(name.source, tablerow.Row{Key: key, Contract: name.Contract, Table: table})
+		kept, err := s.rowAt(name.source, tablerow.Row{Key: key, Contract: name.Contract, Table: table})
 		if err != nil {
 			return tablerow.IgnoreUnreadable(err)
 		}

@@ -7,6 +7,10 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
+// A change list shows the change of a key as one deletion and one insertion. Moves keeps such changes as pairs, so that a row can be
+// followed forwards and backwards through a series of transactions. If one renames jam to plum jam, and a later one renames that to plum,
+// the path of jam ends at plum. read_moves.go fills it from the history of a side.
+
 // A Move is the change of a row's state key.
 type Move struct {
 	From, To []byte
@@ -52,12 +56,12 @@ func (m *Moves) Concerns(key []byte) bool {
 	return len(m.from[string(key)])+len(m.to[string(key)]) > 0
 }
 
-// Path returns the moves of the row that has a key at the beginning. It ignores the moves that counts rejects.
-func (m *Moves) Path(key []byte, counts func(Move) bool) (path []Move) {
+// Path returns the moves of the row that has a key at the beginning of the series. It skips the moves for which accepts is false.
+func (m *Moves) Path(key []byte, accepts func(Move) bool) (path []Move) {
 	reached := 0
 	for {
 		candidates := m.from[string(key)]
-		i := slices.IndexFunc(candidates, func(move Move) bool { return move.Order > reached && counts(move) })
+		i := slices.IndexFunc(candidates, func(move Move) bool { return move.Order > reached && accepts(move) })
 		if i < 0 {
 			return path
 		}
@@ -74,8 +78,9 @@ func (m *Moves) LastKey(key []byte) []byte {
 	return key
 }
 
-// FirstKey goes back along the moves of the row that has a key before the transaction with some order. It ends at a move that counts rejects.
-func (m *Moves) FirstKey(key []byte, order int, counts func(Move) bool) []byte {
+// FirstKey returns the earliest key of the row that has a key just before the transaction with some order. It stops going back at a move
+// for which accepts is false.
+func (m *Moves) FirstKey(key []byte, order int, accepts func(Move) bool) []byte {
 	for {
 		var last Move
 		for _, move := range m.to[string(key)] {
@@ -83,7 +88,7 @@ func (m *Moves) FirstKey(key []byte, order int, counts func(Move) bool) []byte {
 				last = move
 			}
 		}
-		if last.From == nil || !counts(last) {
+		if last.From == nil || !accepts(last) {
 			return key
 		}
 		key, order = last.From, last.Order
@@ -106,7 +111,7 @@ func (m *Moves) arrives(by objectstore.Hash, key []byte) bool {
 	return slices.ContainsFunc(m.to[string(key)], func(move Move) bool { return move.By == by })
 }
 
-// inverseOf returns the moves that undo those of some transactions, as one revert does.
+// inverseOf returns the moves of a revert of some transactions: each row goes in one move from its last key to its first.
 func (m *Moves) inverseOf(reverted []objectstore.Hash) (inverse []Move) {
 	var undone []Move
 	for _, id := range reverted {
@@ -116,8 +121,8 @@ func (m *Moves) inverseOf(reverted []objectstore.Hash) (inverse []Move) {
 	isUndone := func(move Move) bool { return slices.Contains(reverted, move.By) }
 	for _, move := range undone {
 		first := m.FirstKey(move.To, move.Order+1, isUndone)
-		goesOn := slices.ContainsFunc(m.from[string(move.To)], func(next Move) bool { return next.Order > move.Order && isUndone(next) })
-		if !goesOn && !slices.Equal(first, move.To) {
+		movesAgain := slices.ContainsFunc(m.from[string(move.To)], func(next Move) bool { return next.Order > move.Order && isUndone(next) })
+		if !movesAgain && !slices.Equal(first, move.To) {
 			inverse = append(inverse, Move{From: move.To, To: first})
 		}
 	}

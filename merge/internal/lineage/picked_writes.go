@@ -9,25 +9,28 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// A cherry-pick does not move the merge base. So the source may have seen later values of the target than the base has.
+// A cherry-pick does not move the merge base. Main changes a price from 4 to 5, the branch picks that change, and somebody resolves a
+// conflict there. They have seen the 5, although the merge base still has the 4. This file corrects the row of the merge base for such
+// picks, so that SeenAndPresent does not take the 5 for news.
 
-// withPickedWrites takes a row of the merge base for which somebody has chosen on the source. It adds those changes of the target that have
-// arrived there. A change that the target has itself merged or picked does not count, because that was a decision of its own.
-func (w *Side) withPickedWrites(seen []any, row tablerow.Row) ([]any, error) {
-	if w.Settled[string(row.Key)].Transaction.IsZero() {
+// withPickedWrites takes a row of the merge base, and applies those writes of the target that have reached the source by a cherry-pick or a
+// restatement. It does so only for a row that was settled by restating. A write that the target has itself merged or picked does not count,
+// because that was a decision of its own.
+func (s *Side) withPickedWrites(seen []any, row tablerow.Row) ([]any, error) {
+	if s.Settled[string(row.Key)].Transaction.IsZero() {
 		return seen, nil
 	}
-	writes, err := w.WritesBeside(w.Source, row.Key)
+	writes, err := s.WritesBeside(s.Source, row.Key)
 	if err != nil {
 		return nil, err
 	}
-	isRestated, err := w.restatedOnSource()
+	isRestated, err := s.restatedOnSource()
 	if err != nil {
 		return nil, err
 	}
 
 	for _, write := range slices.Backward(writes) {
-		b, err := w.Past.History.Read(write.Block)
+		b, err := s.Past.History.Read(write.Block)
 		if err != nil {
 			return nil, err
 		}
@@ -49,14 +52,14 @@ func (w *Side) withPickedWrites(seen []any, row tablerow.Row) ([]any, error) {
 }
 
 // restatedOnSource returns the ids of the target's edits that the source has restated.
-func (w *Side) restatedOnSource() (_ map[objectstore.Hash]bool, err error) {
-	if w.restated == nil {
-		_, w.restated, err = w.rowsOfExcluded(verdict.Restated)
+func (s *Side) restatedOnSource() (_ map[objectstore.Hash]bool, err error) {
+	if s.restated == nil {
+		_, s.restated, err = s.rowsOfExcluded(verdict.Restated)
 	}
-	return w.restated, err
+	return s.restated, err
 }
 
-// withChange returns a row with a change in each cell that has its old value.
+// withChange applies a change to those cells of a row that still have their values from before it.
 func withChange(cells, before, after []any) []any {
 	if tablerow.Same(cells, before) {
 		return after

@@ -15,6 +15,10 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// This file reads, once for each side, which keys its transactions have changed. trail.go then follows single rows along these moves. The
+// moves of a call come from package facts, those of a revert are the inverse of what it reverts, and those of a migration are inferred from
+// the values that it has left.
+
 // sideMoves has the changes of keys in the transactions that only one side has.
 type sideMoves struct {
 	Moves
@@ -23,31 +27,31 @@ type sideMoves struct {
 	untraced  map[string]bool                       // the old keys of the rows whose new keys are unknown
 }
 
-// readMoves sets w.moves.
-func (w *Side) readMoves() error {
-	if w.moves != nil {
+// readMoves sets s.moves.
+func (s *Side) readMoves() error {
+	if s.moves != nil {
 		return nil
 	}
-	own, err := history.NewEntries(w.Past.History, w.Past.Target, cmp.Or(w.Oldest, w.Source))
+	own, err := history.NewEntries(s.Past.History, s.Past.Target, cmp.Or(s.Oldest, s.Source))
 	if err != nil {
 		return history.Lacking(err)
 	}
 
-	w.moves = &sideMoves{orders: map[objectstore.Hash]int{}, originals: map[objectstore.Hash]objectstore.Hash{}, untraced: map[string]bool{}}
+	s.moves = &sideMoves{orders: map[objectstore.Hash]int{}, originals: map[objectstore.Hash]objectstore.Hash{}, untraced: map[string]bool{}}
 	for _, entry := range own {
-		moves, err := w.movesOf(entry)
+		moves, err := s.movesOf(entry)
 		if err != nil {
 			return err
 		}
 		id := entry.Transaction.ID()
-		w.moves.Add(id, moves)
-		w.moves.orders[id] = w.moves.Len()
+		s.moves.Add(id, moves)
+		s.moves.orders[id] = s.moves.Len()
 	}
 	return nil
 }
 
 // movesOf returns the moves of the side's next transaction.
-func (w *Side) movesOf(entry history.Entry) ([]Move, error) {
+func (s *Side) movesOf(entry history.Entry) ([]Move, error) {
 	if entry.Changed < 2 { // a move deletes one key and inserts another
 		return nil, nil
 	}
@@ -56,39 +60,39 @@ func (w *Side) movesOf(entry history.Entry) ([]Move, error) {
 		return nil, err
 	}
 	if original, restates := h.Restates(); restates {
-		w.moves.originals[entry.Transaction.ID()] = original.Transaction
+		s.moves.originals[entry.Transaction.ID()] = original.Transaction
 	}
 
 	switch {
 	case h.Kind == sqlcontract.KindDeploy:
-		return w.shiftsOfMigration(entry)
+		return s.shiftsOfMigration(entry)
 	case h.IsRevert():
-		return w.moves.inverseOf(h.TakenBack()), nil
+		return s.moves.inverseOf(h.TakenBack()), nil
 	}
-	return w.movesOfCall(entry, h)
+	return s.movesOfCall(entry, h)
 }
 
 // movesOfCall returns the moves of a call, and notes the rows that it cannot trace.
-func (w *Side) movesOfCall(entry history.Entry, h sqlcontract.Header) ([]Move, error) {
+func (s *Side) movesOfCall(entry history.Entry, h sqlcontract.Header) ([]Move, error) {
 	at := facts.Location{Block: entry.Block, Position: entry.Position}
-	mayMove, err := w.facts.MayMoveRows(at, h)
+	mayMove, err := s.facts.MayMoveRows(at, h)
 	if err != nil || !mayMove {
 		return nil, err
 	}
-	change, err := w.facts.Of(at, entry.Transaction)
+	change, err := s.facts.Of(at, entry.Transaction)
 	if change == nil {
 		return nil, err
 	}
 
 	for _, key := range change.Untraced {
-		w.moves.untraced[string(key)] = true
+		s.moves.untraced[string(key)] = true
 	}
 	return MovesIn(change), nil
 }
 
 // shiftsOfMigration infers which rows a deploy has moved onto each other's keys. A MIGRATION inserts new rows, so the engine does not know.
-func (w *Side) shiftsOfMigration(deploy history.Entry) (moves []Move, err error) {
-	versions, _, err := w.Blocks.VersionsIn(deploy.Block, deploy.Position, deploy.Contract)
+func (s *Side) shiftsOfMigration(deploy history.Entry) (moves []Move, err error) {
+	versions, _, err := s.Blocks.VersionsIn(deploy.Block, deploy.Position, deploy.Contract)
 	if err != nil || len(versions) == 0 {
 		return nil, history.Lacking(err)
 	}
@@ -98,7 +102,7 @@ func (w *Side) shiftsOfMigration(deploy history.Entry) (moves []Move, err error)
 		return nil, nil
 	}
 
-	changes, err := w.Blocks.Changes(deploy.Block, deploy.Position)
+	changes, err := s.Blocks.Changes(deploy.Block, deploy.Position)
 	if err != nil {
 		return nil, err
 	}

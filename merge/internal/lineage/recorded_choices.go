@@ -13,15 +13,19 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// When somebody resolves a conflict, the record of the picked block claims the rows that the choice was about, see claims.Choices. An edit
+// may have changed a thousand rows, of which only one had a conflict. This file reads these claims for SettledOnSource, which otherwise has
+// to take all rows of the edit for chosen.
+
 // recordedChoices returns the target's edits whose choices the merges on the source have recorded, and the chosen rows.
-func (w *Side) recordedChoices() (found SettledRows, edits map[objectstore.Hash]bool, err error) {
+func (s *Side) recordedChoices() (found SettledRows, edits map[objectstore.Hash]bool, err error) {
 	found, edits = SettledRows{}, map[objectstore.Hash]bool{}
-	err = w.Past.EachMerge(w.Source, w.Past.Target, func(b branch.Block, record branch.MergeRecord) error {
+	err = s.Past.EachMerge(s.Source, s.Past.Target, func(b branch.Block, record branch.MergeRecord) error {
 		choices := claims.ChoicesOf(record.Extensions)
 		if len(choices) == 0 || record.Kind != branch.Picked {
 			return nil
 		}
-		restated, err := w.Past.ExclusionsIn(b, record, verdict.IsRestatedWithChoices)
+		restated, err := s.Past.ExclusionsIn(b, record, verdict.IsRestatedWithChoices)
 		if err != nil {
 			return err
 		}
@@ -32,7 +36,7 @@ func (w *Side) recordedChoices() (found SettledRows, edits map[objectstore.Hash]
 			if !hasArrived || !hasChoices {
 				continue
 			}
-			keys, err := w.chosenKeys(b.ID, v, rows)
+			keys, err := s.chosenKeys(b.ID, v, rows)
 			if err != nil && !history.IsUnavailable(err) {
 				return err
 			}
@@ -46,22 +50,23 @@ func (w *Side) recordedChoices() (found SettledRows, edits map[objectstore.Hash]
 	return found, edits, err
 }
 
-// chosenKeys returns the state keys that the record of a picked block claims for a verdict, see claims.Choices. It returns none if that is an edit of another branch than
-// the target, or has no such changes.
-func (w *Side) chosenKeys(picked objectstore.Hash, v branch.Verdict, rows []uint32) (keys [][]byte, err error) {
-	onTarget, _, err := w.Past.Execution(v.Transaction)
+// chosenKeys turns the row indexes that a picked block claims for a verdict into state keys. An empty list stands for all rows that the
+// transaction has edited in that block. It returns none if the transaction is not in effect on the target, or if the indexes do not fit its
+// changes.
+func (s *Side) chosenKeys(picked objectstore.Hash, v branch.Verdict, rows []uint32) (keys [][]byte, err error) {
+	onTarget, _, err := s.Past.Execution(v.Transaction)
 	if err != nil || onTarget.IsZero() {
 		return nil, err
 	}
 	if len(rows) == 0 {
-		return w.keysChangedIn(picked, v.Transaction)
+		return s.keysChangedIn(picked, v.Transaction)
 	}
 
-	ran, err := w.Past.Find(v.Block, v.Transaction)
+	ran, err := s.Past.Find(v.Block, v.Transaction)
 	if err != nil {
 		return nil, err
 	}
-	changes, err := w.Blocks.Changes(v.Block, ran.Position)
+	changes, err := s.Blocks.Changes(v.Block, ran.Position)
 	if err != nil || slices.Max(rows) >= uint32(len(changes)) {
 		return nil, err
 	}
@@ -76,11 +81,11 @@ func (w *Side) chosenKeys(picked objectstore.Hash, v branch.Verdict, rows []uint
 }
 
 // keysChangedIn returns the state keys of the rows that a transaction has edited in a block.
-func (w *Side) keysChangedIn(block, tx objectstore.Hash) ([][]byte, error) {
-	ran, err := w.Past.Find(block, tx)
+func (s *Side) keysChangedIn(block, tx objectstore.Hash) ([][]byte, error) {
+	ran, err := s.Past.Find(block, tx)
 	if err != nil {
 		return nil, err
 	}
-	changes, err := w.editedRows(block, ran.Position)
+	changes, err := s.editedRows(block, ran.Position)
 	return slicesx.Map(changes, func(c sqlcontract.RowChange) []byte { return c.Key }), err
 }

@@ -1,22 +1,20 @@
 package lineage
 
 import (
-	"bytes"
 	"maps"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/merge/internal/history"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/merge/internal/verdict"
-	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// If the source has merged the target, somebody may have resolved conflicts there. A replay knows nothing of these choices. So the plan
-// does not ask again, as long as the target has not changed such a cell since, and in the end it gives the cell the source's value.
+// Suppose that main was merged into the branch, and somebody resolved a conflict about the price of tea there. When the branch is merged
+// back, a replay meets the same conflict, and knows nothing of that choice. This file finds the rows for which somebody has chosen on the
+// source, which are called settled. settled_conflicts.go tells whether such a choice still holds.
 
 // SettledRows has the rows for which somebody on the source has chosen, by state key.
 type SettledRows map[string]SettledBy
@@ -36,58 +34,62 @@ func (rows SettledRows) ByRestating() bool {
 	return false
 }
 
-// SettledOnSource reads the choices of the merges that the source has and the target lacks. A cherry-pick leaves them behind.
-func (w *Side) SettledOnSource() (SettledRows, error) {
-	if w.Settled != nil || w.isPick {
-		return w.Settled, nil
+// SettledOnSource returns the rows for which somebody has chosen in the merges that the source has and the target lacks. They come from
+// merges by cell, from recorded choices, and from the edits that were restated with choices but have no record. A cherry-pick has none,
+// because it does not bring the merges of its source.
+func (s *Side) SettledOnSource() (SettledRows, error) {
+	if s.Settled != nil || s.isPick {
+		return s.Settled, nil
 	}
-	byCell, err := w.Past.Settled(w.Source)
+	byCell, err := s.Past.Settled(s.Source)
 	if err != nil {
 		return nil, err
 	}
-	recorded, isRecorded, err := w.recordedChoices()
+	recorded, isRecorded, err := s.recordedChoices()
 	if err != nil {
 		return nil, err
 	}
 
 	// Without a record, any row of such an edit may have had the choice.
-	settled, edits, err := w.rowsOfExcluded(func(r sqlcontract.Receipt) bool {
+	settled, edits, err := s.rowsOfExcluded(func(r sqlcontract.Receipt) bool {
 		return verdict.IsRestatedWithChoices(r) && !isRecorded[r.Transaction]
 	})
 	if err != nil {
 		return nil, err
 	}
-	if err := w.addRowsOfRestatements(settled, edits); err != nil {
+	if err := s.addRowsOfRestatements(settled, edits); err != nil {
 		return nil, err
 	}
 	maps.Copy(settled, recorded)
 
-	leftOut, _, err := w.rowsOfExcluded(verdict.IsLeftOut)
+	leftOut, _, err := s.rowsOfExcluded(verdict.IsLeftOut)
 	if err != nil {
 		return nil, err
 	}
-	if err := w.keepLeftOut(settled, leftOut); err != nil {
+	if err := s.unsettleLeftOut(settled, leftOut); err != nil {
 		return nil, err
 	}
+
 	for key := range byCell {
 		settled[key] = SettledBy{}
 	}
-	w.Settled = settled
-	if err := w.followMoves(settled); err != nil {
+	s.Settled = settled
+	if err := s.followMoves(settled); err != nil {
 		return nil, err
 	}
-	return settled, w.followRebuilds(settled)
+	return settled, s.followRebuilds(settled)
 }
 
-// keepLeftOut removes the rows of the edits that the source has left out, because the target keeps these. A row stays settled if the choice
-// was about its very insertion.
-func (w *Side) keepLeftOut(settled, leftOut SettledRows) error {
+// unsettleLeftOut removes the rows of those edits of the target that somebody has left out on the source. That choice was only about the
+// source, so the target keeps its edits. A row stays settled if the edit with the choice has inserted it after the one that was left out.
+func (s *Side) unsettleLeftOut(settled, leftOut SettledRows) error {
 	for key := range leftOut {
 		choice, isSettled := settled[key]
 		if !isSettled {
 			continue
 		}
-		last, err := w.LastWrite(w.Past.Target, []byte(key), func(write Write) bool { return write.Inserts() || write.Id == leftOut[key].Transaction })
+		insertsOrIsLeftOut := func(write Write) bool { return write.Inserts() || write.Id == leftOut[key].Transaction }
+		last, err := s.LastWrite(s.Past.Target, []byte(key), insertsOrIsLeftOut)
 		if err != nil {
 			return err
 		}
@@ -100,17 +102,17 @@ func (w *Side) keepLeftOut(settled, leftOut SettledRows) error {
 
 // addRowsOfRestatements adds the rows that the source has changed in place of some edits. A statement can have reached more rows
 // there than on the target.
-func (w *Side) addRowsOfRestatements(settled SettledRows, edits map[objectstore.Hash]bool) error {
+func (s *Side) addRowsOfRestatements(settled SettledRows, edits map[objectstore.Hash]bool) error {
 	if len(edits) == 0 {
 		return nil
 	}
-	onSource, err := history.NewEntries(w.Past.History, w.Source, w.Past.Target)
+	onSource, err := history.NewEntries(s.Past.History, s.Source, s.Past.Target)
 	if err != nil {
 		return history.Lacking(err)
 	}
 
-	for _, c := range onSource {
-		h, err := sqlcontract.DecodeHeader(c.Transaction.Data)
+	for _, entry := range onSource {
+		h, err := sqlcontract.DecodeHeader(entry.Transaction.Data)
 		if err != nil {
 			return err
 		}
@@ -118,7 +120,7 @@ func (w *Side) addRowsOfRestatements(settled SettledRows, edits map[objectstore.
 		if !restates || !edits[original.Transaction] {
 			continue
 		}
-		changes, err := w.editedRows(c.Block, c.Position)
+		changes, err := s.editedRows(entry.Block, entry.Position)
 		if err != nil {
 			return err
 		}
@@ -129,40 +131,12 @@ func (w *Side) addRowsOfRestatements(settled SettledRows, edits map[objectstore.
 	return nil
 }
 
-// followRebuilds adds the keys that settled rows have in the tables that the source has rebuilt since.
-func (w *Side) followRebuilds(settled SettledRows) error {
-	source, err := w.Past.History.Read(w.Source)
-	if err != nil {
-		return err
-	}
-	for key, by := range maps.Clone(settled) {
-		contract, name, _, err := sqlcontract.RowKey([]byte(key))
-		if err != nil {
-			return err
-		}
-		table, err := w.TableAtHead(contract, name)
-		if err != nil {
-			return err
-		}
-		if table == nil {
-			continue
-		}
-		rebuilt, keyThere, err := w.placeIn(source.State, tablerow.Row{Key: []byte(key), Contract: contract, Table: table})
-		if err != nil {
-			return err
-		}
-		if rebuilt != nil {
-			settled[string(keyThere)] = by
-		}
-	}
-	return nil
-}
-
-// rowsOfExcluded returns the target's edits that merges on the source have excluded with one of some receipts, and their rows.
-func (w *Side) rowsOfExcluded(selects func(sqlcontract.Receipt) bool) (found SettledRows, edits map[objectstore.Hash]bool, err error) {
+// rowsOfExcluded returns the target's edits that merges on the source have excluded with a receipt that selects accepts, and the rows that
+// they have edited on the target.
+func (s *Side) rowsOfExcluded(selects func(sqlcontract.Receipt) bool) (found SettledRows, edits map[objectstore.Hash]bool, err error) {
 	found, edits = SettledRows{}, map[objectstore.Hash]bool{}
-	err = w.Past.EachMerge(w.Source, w.Past.Target, func(b branch.Block, record branch.MergeRecord) error {
-		texts, err := w.Past.ExclusionsIn(b, record, selects)
+	err = s.Past.EachMerge(s.Source, s.Past.Target, func(b branch.Block, record branch.MergeRecord) error {
+		texts, err := s.Past.ExclusionsIn(b, record, selects)
 		if err != nil {
 			return err
 		}
@@ -170,14 +144,14 @@ func (w *Side) rowsOfExcluded(selects func(sqlcontract.Receipt) bool) (found Set
 			if _, isSelected := texts[v.Transaction]; !isSelected {
 				continue
 			}
-			block, position, err := w.Past.Execution(v.Transaction)
+			block, position, err := s.Past.Execution(v.Transaction)
 			if err != nil {
 				return err
 			}
 			if block.IsZero() { // it is an edit of another branch
 				continue
 			}
-			changes, err := w.editedRows(block, position)
+			changes, err := s.editedRows(block, position)
 			if err != nil {
 				return err
 			}
@@ -191,159 +165,56 @@ func (w *Side) rowsOfExcluded(selects func(sqlcontract.Receipt) bool) (found Set
 	return found, edits, err
 }
 
-// IsSettled tells whether somebody on the source has chosen for a conflict, and the target still has the value that they saw.
-func (w *Side) IsSettled(row tablerow.Row, c model.Conflict) (bool, error) {
-	settled, err := w.SettledOnSource()
-	if _, ok := settled[string(row.Key)]; !ok {
-		return false, err
-	}
-	seen, present, err := w.SeenAndPresent(row)
-	if err != nil {
-		return false, tablerow.IgnoreUnreadable(err)
-	}
-	if seen == nil && present == nil {
-		isDeleted, err := w.HasDeletedAgain(w.Source, row.Key)
-		return !isDeleted, err
-	}
-	if c.Column == model.WholeRow || seen == nil || present == nil {
-		return tablerow.Same(seen, present), nil
-	}
-	mayBeCopy, err := w.MayHaveCopiedEdit(row, c.Column)
-	return !mayBeCopy && sqlcontract.SameCell(seen[c.Column], present[c.Column]), err
-}
-
-// MayHaveCopiedEdit tells whether a cell is in a column that the target's head lacks, and the target has changed the row since the source
-// saw it. The source may then fill the cell from a value that it has not seen.
-func (w *Side) MayHaveCopiedEdit(row tablerow.Row, cell int) (bool, error) {
-	head, err := w.Past.History.Read(w.Past.Target)
-	if err != nil {
-		return false, err
-	}
-	atHead, err := w.formerPlaceIn(head.State, row)
-	if atHead.table == nil || err != nil || atHead.cells[cell] >= 0 {
-		return false, err
-	}
-	row.Table, row.Key = atHead.table, atHead.key
-	seen, present, err := w.SeenAndPresent(row)
-	return !tablerow.Same(seen, present), tablerow.IgnoreUnreadable(err)
-}
-
-// RevokesDeletion tells whether a conflict is about the deletion of a row that a choice on the source has brought back.
-func (w *Side) RevokesDeletion(row tablerow.Row, c model.Conflict) (bool, error) {
-	if c.Kind != model.KindRow || row.Theirs != nil || row.Ours == nil {
-		return false, nil
-	}
-	settled, err := w.SettledOnSource()
-	if _, ok := settled[string(row.Key)]; !ok {
-		return false, err
-	}
-	chosen, err := w.RowOnSource(row)
-	return chosen != nil, tablerow.IgnoreUnreadable(err)
-}
-
-// SeenAndPresent returns a row of the target as the source last saw it and as the head has it, in the columns of row.Table.
-func (w *Side) SeenAndPresent(row tablerow.Row) (seen, present []any, err error) {
-	base, head, err := w.States(w.Source)
-	if err != nil {
-		return nil, nil, err
-	}
-	if seen, err = w.RowIn(base, row); err != nil {
-		return nil, nil, err
-	}
-	if seen, err = w.withPickedWrites(seen, row); err != nil {
-		return nil, nil, err
-	}
-	present, err = w.RowIn(head, row)
-	return seen, present, err
-}
-
-// RowOnSource returns a row of the source's head in the columns of row.Table, or nil.
-func (w *Side) RowOnSource(row tablerow.Row) ([]any, error) { return w.rowAt(w.Source, row) }
-
-// rowAt is RowOnSource for any block.
-func (w *Side) rowAt(block objectstore.Hash, row tablerow.Row) ([]any, error) {
-	source, err := w.Past.History.Read(block)
-	if err != nil {
-		return nil, err
-	}
-	table, key, err := w.placeIn(source.State, row)
-	if table == nil {
-		return nil, err
-	}
-	value, _, err := prolly.Load(prolly.Shared(w.Past.Engine), source.State).Get(key)
-	if err != nil {
-		return nil, tablerow.AsUnreadable(err)
-	}
-
-	cells, err := tablerow.CellsIn(row.Table, table, value)
-	if err != nil {
-		return nil, err
-	}
-	return cells, w.addMovedCells(cells, row, table, value)
-}
-
-// FollowsChoices tells whether restating can keep all choices of the source. It cannot where the target has changed a row again that a merge by
-// cell has settled, because the chosen value may be in no transaction.
-func (w *Side) FollowsChoices() (bool, error) {
-	settled, err := w.SettledOnSource()
-	if err != nil || len(settled) == 0 {
-		return false, err
-	}
-	base, head, err := w.States(w.Source)
-	if err != nil {
-		return false, err
-	}
-	for key, by := range settled {
-		seen, _, err := base.Get([]byte(key))
-		if err != nil {
-			return false, tablerow.IgnoreUnreadable(tablerow.AsUnreadable(err))
-		}
-		present, _, err := head.Get([]byte(key))
-		if err != nil {
-			return false, tablerow.IgnoreUnreadable(tablerow.AsUnreadable(err))
-		}
-		if by.Transaction.IsZero() && !bytes.Equal(seen, present) {
-			return false, nil
-		}
-	}
-	return true, nil
-}
-
-// HasDeleted tells whether the target has deleted the very row that the source has in row.Theirs, after the source had picked it. present is
-// the row at the target's head.
-func (w *Side) HasDeleted(row tablerow.Row, present []any) (bool, error) {
-	if present != nil || row.Theirs == nil {
-		return false, nil
-	}
-	writes, err := w.UnseenWrites(w.Source, row.Key)
-	if err != nil || len(writes) == 0 {
-		return false, err
-	}
-	deleted, err := tablerow.Decode(row.Table, writes[0].Old)
-	return tablerow.Same(deleted, row.Theirs), tablerow.IgnoreUnreadable(err)
-}
-
 // followMoves adds the other keys that settled rows have had on both sides. A choice belongs to its row, whatever key that gets.
-func (w *Side) followMoves(settled SettledRows) error {
+func (s *Side) followMoves(settled SettledRows) error {
 	if len(settled) == 0 {
 		return nil
 	}
-	source := w.otherSide()
+	source := s.otherSide()
 	if err := source.readMoves(); err != nil {
 		return err
 	}
-	if err := w.readMoves(); err != nil {
+	if err := s.readMoves(); err != nil {
 		return err
 	}
 
 	keys := slices.Sorted(maps.Keys(settled))
 	for i := 0; i < len(keys); i++ { // the new keys join the list
 		key := []byte(keys[i])
-		for _, other := range slices.Concat(source.moves.Neighbours(key), w.moves.Neighbours(key)) {
+		for _, other := range slices.Concat(source.moves.Neighbours(key), s.moves.Neighbours(key)) {
 			if _, isSettled := settled[string(other)]; !isSettled {
 				settled[string(other)] = settled[keys[i]]
 				keys = append(keys, string(other))
 			}
+		}
+	}
+	return nil
+}
+
+// followRebuilds adds the keys that settled rows have in the tables that the source has rebuilt since.
+func (s *Side) followRebuilds(settled SettledRows) error {
+	source, err := s.Past.History.Read(s.Source)
+	if err != nil {
+		return err
+	}
+	for key, by := range maps.Clone(settled) {
+		contract, name, _, err := sqlcontract.RowKey([]byte(key))
+		if err != nil {
+			return err
+		}
+		table, err := s.TableAtHead(contract, name)
+		if err != nil {
+			return err
+		}
+		if table == nil {
+			continue
+		}
+		rebuilt, keyThere, err := s.placeIn(source.State, tablerow.Row{Key: []byte(key), Contract: contract, Table: table})
+		if err != nil {
+			return err
+		}
+		if rebuilt != nil {
+			settled[string(keyThere)] = by
 		}
 	}
 	return nil

@@ -11,6 +11,10 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
+// Main renames the key jam to plum jam, while the branch changes the price of jam. The edit must follow its row. This file finds where the
+// target has taken a row, starting at TrailOf. It follows the moves of read_moves.go, and checks under each key that the row was not
+// deleted there.
+
 // A Trail says where a side has taken a row. It is zero if that side has neither moved the row, nor moved another one into its place.
 type Trail struct {
 	Key      []byte // the last key of the row
@@ -21,26 +25,26 @@ type Trail struct {
 // IsMoved tells whether the row exists, and has had another key.
 func (t Trail) IsMoved() bool { return t.Key != nil && t.Deletion == nil }
 
-// TrailOf returns the target's trail of the row that the source has under a key before a transaction of a block. The source may have
-// moved that row too.
-func (w *Side) TrailOf(tx, block objectstore.Hash, key []byte) (Trail, error) {
-	source := w.otherSide()
+// TrailOf returns the target's trail of the row that the transaction tx of a source block means by a key. The source may have moved that
+// row too. So it first goes back along the source's moves to the key that both sides knew, and then forwards along those of the target.
+func (s *Side) TrailOf(tx, block objectstore.Hash, key []byte) (Trail, error) {
+	source := s.otherSide()
 	if err := source.readMoves(); err != nil {
 		return Trail{}, err
 	}
 	order := source.moves.orders[tx]
-	unshared := source.unseenBy(w.Past.Target)
+	unshared := source.unseenBy(s.Past.Target)
 	firstKey := source.moves.FirstKey(key, order, unshared.has)
 	if unshared.err != nil {
 		return Trail{}, unshared.err
 	}
 
-	trail, err := w.TrailSince(block, firstKey)
+	trail, err := s.TrailSince(block, firstKey)
 	if trail.Key == nil {
 		return Trail{}, err
 	}
 
-	onSource, err := source.walk(w.Past.Target, firstKey, order)
+	onSource, err := source.followRow(s.Past.Target, firstKey, order)
 	isThatRow := bytes.Equal(onSource.Key, key) && onSource.Deletion == nil // otherwise the source has inserted its row
 	if !isThatRow {
 		return Trail{}, err
@@ -49,19 +53,19 @@ func (w *Side) TrailOf(tx, block objectstore.Hash, key []byte) (Trail, error) {
 }
 
 // TrailSince returns the trail of the row that had a key when the author of a block last saw this side.
-func (w *Side) TrailSince(block objectstore.Hash, key []byte) (Trail, error) {
-	mayHaveMoved, err := w.mayHaveMoved(block, key)
+func (s *Side) TrailSince(block objectstore.Hash, key []byte) (Trail, error) {
+	mayHaveMoved, err := s.mayHaveMoved(block, key)
 	if err != nil || !mayHaveMoved {
 		return Trail{}, err
 	}
-	if err := w.readMoves(); err != nil {
+	if err := s.readMoves(); err != nil {
 		return Trail{}, err
 	}
-	if !w.moves.Concerns(key) {
+	if !s.moves.Concerns(key) {
 		return Trail{}, nil
 	}
 
-	trail, err := w.walk(block, key, math.MaxInt)
+	trail, err := s.followRow(block, key, math.MaxInt)
 	isReplacedByMove := trail.Deletion != nil && len(trail.Deletion.New) > 0
 	if bytes.Equal(trail.Key, key) && !isReplacedByMove {
 		return Trail{}, err
@@ -69,10 +73,11 @@ func (w *Side) TrailSince(block objectstore.Hash, key []byte) (Trail, error) {
 	return trail, err
 }
 
-// walk follows a row up to the transaction with some order. The result always has a key, unless the side has never had that row.
-func (w *Side) walk(block objectstore.Hash, key []byte, end int) (Trail, error) {
-	unseen := w.unseenBy(block)
-	path := w.moves.Path(key, func(move Move) bool { return move.Order < end && unseen.has(move) })
+// followRow follows the row that the author of a block knew under a key, through the unseen moves before the order end. The result is zero
+// if this side never had that row, which shows in that its first write under the key is an insertion.
+func (s *Side) followRow(block objectstore.Hash, key []byte, end int) (Trail, error) {
+	unseen := s.unseenBy(block)
+	path := s.moves.Path(key, func(move Move) bool { return move.Order < end && unseen.has(move) })
 	if unseen.err != nil {
 		return Trail{}, unseen.err
 	}
@@ -81,7 +86,7 @@ func (w *Side) walk(block objectstore.Hash, key []byte, end int) (Trail, error) 
 	path = append(path, Move{Order: end}) // the row stays under its last key until the end
 	for arrival := 0; ; path = path[1:] {
 		departure := path[0]
-		writes, err := w.writesBetween(block, key, arrival, departure.Order)
+		writes, err := s.writesBetween(block, key, arrival, departure.Order)
 		if err != nil {
 			return Trail{}, err
 		}
@@ -89,7 +94,7 @@ func (w *Side) walk(block objectstore.Hash, key []byte, end int) (Trail, error) 
 			return Trail{}, nil
 		}
 
-		deletion, err := w.deletionAmong(writes)
+		deletion, err := s.deletionAmong(writes)
 		if err != nil {
 			return Trail{}, err
 		}
@@ -101,27 +106,27 @@ func (w *Side) walk(block objectstore.Hash, key []byte, end int) (Trail, error) 
 }
 
 // writesBetween returns the writes under a key that lie between two orders, and that the author of a block has not seen, oldest first.
-func (w *Side) writesBetween(block objectstore.Hash, key []byte, after, before int) ([]Write, error) {
-	writes, err := w.UnseenWrites(block, key)
+func (s *Side) writesBetween(block objectstore.Hash, key []byte, after, before int) ([]Write, error) {
+	writes, err := s.UnseenWrites(block, key)
 	slices.Reverse(writes)
 	return slices.DeleteFunc(writes, func(write Write) bool {
-		order := w.moves.orders[write.Id]
+		order := s.moves.orders[write.Id]
 		return order <= after || order >= before
 	}), err
 }
 
 // deletionAmong returns the write that deletes the row with which some writes under one key begin, or puts a moved row in its place.
 // It returns nil if there is none, or if a later write brings the row back with its values, as a revert does.
-func (w *Side) deletionAmong(writes []Write) (deletion *Write, err error) {
+func (s *Side) deletionAmong(writes []Write) (deletion *Write, err error) {
 	for _, write := range writes {
 		if deletion == nil {
-			if len(write.New) == 0 || w.moves.arrives(write.Id, write.Key) {
+			if len(write.New) == 0 || s.moves.arrives(write.Id, write.Key) {
 				deletion = &write
 			}
 			continue
 		}
 
-		isBack, err := w.Past.HasValuesOf(write.Block, write.Key, write.New, deletion.Old)
+		isBack, err := s.Past.HasValuesOf(write.Block, write.Key, write.New, deletion.Old)
 		if err != nil {
 			return nil, err
 		}
@@ -139,67 +144,61 @@ type unseenMoves struct {
 	err   error // the first failure of has
 }
 
-func (w *Side) unseenBy(block objectstore.Hash) *unseenMoves {
-	return &unseenMoves{side: w, block: block}
+func (s *Side) unseenBy(block objectstore.Hash) *unseenMoves {
+	return &unseenMoves{side: s, block: block}
 }
 
+// has tells whether a move is unseen. It serves as a predicate, so it keeps a failure in u.err, which the caller must check.
 func (u *unseenMoves) has(move Move) bool {
-	w := u.side
+	s := u.side
 	name := [2]objectstore.Hash{move.By, u.block}
-	if isSeen, isKnown := w.seenMoves[name]; isKnown {
+	if isSeen, isKnown := s.seenMoves[name]; isKnown {
 		return !isSeen
 	}
 
-	there := w.Past.SeenFrom(u.block)
+	there := s.Past.SeenFrom(u.block)
 	isSeen, err := there.HasRun(move.By)
-	if original, restates := w.moves.originals[move.By]; restates && err == nil && !isSeen {
+	if original, restates := s.moves.originals[move.By]; restates && err == nil && !isSeen {
 		isSeen, err = there.HasRun(original)
 	}
 	u.err = errors.Join(u.err, history.Lacking(err))
-	w.seenMoves[name] = isSeen
+	s.seenMoves[name] = isSeen
 	return !isSeen
 }
 
-// mostProbes is the number of rows up to which asking the index about each is cheaper than reading all statements of the target.
-const mostProbes = 100
+// maxIndexSearches is the number of rows up to which searching the index for each is cheaper than reading all moves of the target.
+const maxIndexSearches = 100
 
-// mayHaveMoved is false only if the author of a block has seen the last change of a row on the target.
-func (w *Side) mayHaveMoved(block objectstore.Hash, key []byte) (bool, error) {
-	if w.moves != nil || w.probes == mostProbes {
+// mayHaveMoved is a cheap test that can save reading the moves. It is false only if the author of a block has seen the last change of a row
+// on the target.
+func (s *Side) mayHaveMoved(block objectstore.Hash, key []byte) (bool, error) {
+	if s.moves != nil || s.indexSearches == maxIndexSearches {
 		return true, nil
 	}
 
-	w.probes++
+	s.indexSearches++
 	isSeen := true
-	err := w.Past.History.Changed(w.Blocks.Scan, w.Past.Target, key, false, func(last branch.Block) (more bool, err error) {
-		isSeen, err = w.Past.History.IsAncestor(last.ID, block)
+	err := s.Past.History.Changed(s.Blocks.Scan, s.Past.Target, key, false, func(last branch.Block) (more bool, err error) {
+		isSeen, err = s.Past.History.IsAncestor(last.ID, block)
 		return false, err
 	})
 	return !isSeen, history.Lacking(err)
 }
 
 // HasMoved tells whether statements have given another key to the row that the source has under a key. That new key may be unknown.
-func (w *Side) HasMoved(key []byte) (bool, error) {
-	if err := w.readMoves(); err != nil {
+func (s *Side) HasMoved(key []byte) (bool, error) {
+	if err := s.readMoves(); err != nil {
 		return false, err
 	}
-	if w.moves.untraced[string(key)] {
-		trail, err := w.walk(w.Source, key, math.MaxInt)
+	if s.moves.untraced[string(key)] {
+		trail, err := s.followRow(s.Source, key, math.MaxInt)
 		return trail.Key != nil, err
 	}
-	trail, err := w.TrailSince(w.Source, key)
+	trail, err := s.TrailSince(s.Source, key)
 	return trail.IsMoved(), err
 }
 
 // IsMovedOnSource tells whether the source has a row of the target under another key.
-func (w *Side) IsMovedOnSource(key []byte) (bool, error) {
-	return w.otherSide().HasMoved(key)
-}
-
-// otherSide returns the reader of what the source has done that the target lacks.
-func (w *Side) otherSide() *Side {
-	if w.other == nil {
-		w.other = w.Against(w.Source, w.Past.Target)
-	}
-	return w.other
+func (s *Side) IsMovedOnSource(key []byte) (bool, error) {
+	return s.otherSide().HasMoved(key)
 }

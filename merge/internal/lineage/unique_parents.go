@@ -13,25 +13,23 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// A foreign key can refer to a UNIQUE column instead of the primary key. Main changes Ann's email address and gives the old one to Bob,
+// while the branch adds an order that refers to Ann by that address. The order would silently become Bob's. For the judge, this file finds
+// the new references of a step, and the row that had the referred value before.
+
+// A UniqueReference is the value by which a child refers to UNIQUE columns of its parent, as tablerow.KeyText gives it.
+type UniqueReference struct {
+	referredColumns
+	Value string
+}
+
 // referredColumns are the UNIQUE columns of a parent, by their storage names.
 type referredColumns struct {
 	contract, table string
 	columns         string // joined by NUL
 }
 
-// A UniqueReference is a value of such columns, as KeyText gives it.
-type UniqueReference struct {
-	referredColumns
-	Value string
-}
-
-// formerValues has the state keys of the rows whose referred value the target has changed since a state, by their old values.
-type formerValues struct {
-	since objectstore.Hash
-	rows  map[string][]byte
-}
-
-// NewUniqueReferences returns the references to UNIQUE columns that some changes of a contract begin to make.
+// NewUniqueReferences returns the references to UNIQUE columns that some changes add, by inserting a child or by changing its foreign key.
 func NewUniqueReferences(c *sqlcontract.Contract, changes []sqlcontract.RowChange) (references []UniqueReference, err error) {
 	for _, change := range changes {
 		contract, stored, _, err := sqlcontract.RowKey(change.Key)
@@ -77,6 +75,80 @@ func referredBy(c *sqlcontract.Contract, k sqlcontract.ForeignKey) (referredColu
 	return referredColumns{c.Name, parent.StoredAs(), strings.Join(stored, "\x00")}, true
 }
 
+// FormerParent returns the state key of the row that has a referred value in a block of the source, if the target has changed that value.
+func (s *Side) FormerParent(block objectstore.Hash, ref UniqueReference) ([]byte, error) {
+	former, err := s.formerValuesOf(block, ref.referredColumns)
+	key := former[ref.Value]
+	if key == nil {
+		return nil, err
+	}
+
+	b, err := s.Past.History.Read(block)
+	if err != nil {
+		return nil, err
+	}
+	source, err := s.parentReaderAt(b.State, ref.referredColumns)
+	if source.table == nil {
+		return nil, err
+	}
+	stored, _, err := prolly.Load(prolly.Shared(s.Past.Engine), b.State).Get(key)
+	if err != nil {
+		return nil, tablerow.IgnoreUnreadable(tablerow.AsUnreadable(err))
+	}
+	value, err := source.value(key, stored)
+	if value != ref.Value {
+		return nil, err
+	}
+	return key, nil
+}
+
+// formerValues has the state keys of the rows whose referred value the target has changed since a state, by their old values.
+type formerValues struct {
+	since objectstore.Hash
+	rows  map[string][]byte
+}
+
+// formerValuesOf returns formerValues.rows for the last state of the target that the author of a block has seen.
+func (s *Side) formerValuesOf(block objectstore.Hash, of referredColumns) (map[string][]byte, error) {
+	seen, head, err := s.States(block)
+	if err != nil || seen == nil {
+		return nil, err
+	}
+	if known := s.formerValues[of]; known.since == seen.Root() {
+		return known.rows, nil
+	}
+	before, err := s.parentReaderAt(seen.Root(), of)
+	if before.table == nil {
+		return nil, err
+	}
+	after, err := s.parentReaderAt(head.Root(), of)
+	if after.table == nil {
+		return nil, err
+	}
+	prefix, err := tablerow.Prefix(of.contract, before.table)
+	if err != nil {
+		return nil, err
+	}
+
+	rows := map[string][]byte{}
+	err = prolly.Diff(seen, head, prefix, wire.KeyPrefixEnd(prefix), func(key, old, new []byte) error {
+		oldValue, err := before.value(key, old)
+		if err != nil || oldValue == "" || len(new) == 0 {
+			return err
+		}
+		newValue, err := after.value(key, new)
+		if newValue != oldValue {
+			rows[oldValue] = slices.Clone(key)
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	s.formerValues[of] = formerValues{seen.Root(), rows}
+	return rows, nil
+}
+
 // valueOf returns the text of some columns of a stored row. It is empty if the row is missing or unreadable, or if a cell is NULL.
 func valueOf(t *sqlcontract.Table, columns []string, key, stored []byte) (string, error) {
 	all, err := tablerow.Decode(t, stored)
@@ -97,8 +169,8 @@ type parentReader struct {
 	columns []string
 }
 
-func (w *Side) parentReaderAt(state objectstore.Hash, of referredColumns) (r parentReader, err error) {
-	contract, err := w.Past.Engine.ContractAt(state, of.contract)
+func (s *Side) parentReaderAt(state objectstore.Hash, of referredColumns) (r parentReader, err error) {
+	contract, err := s.Past.Engine.ContractAt(state, of.contract)
 	if fault.Is(err, fault.NotDeployed) {
 		return r, nil
 	}
@@ -117,72 +189,4 @@ func (w *Side) parentReaderAt(state objectstore.Hash, of referredColumns) (r par
 
 func (r parentReader) value(key, stored []byte) (string, error) {
 	return valueOf(r.table, r.columns, key, stored)
-}
-
-// FormerParent returns the state key of the row that has a referred value in a block of the source, if the target has changed that value.
-func (w *Side) FormerParent(block objectstore.Hash, ref UniqueReference) ([]byte, error) {
-	former, err := w.formerValuesOf(block, ref.referredColumns)
-	key := former[ref.Value]
-	if key == nil {
-		return nil, err
-	}
-
-	b, err := w.Past.History.Read(block)
-	if err != nil {
-		return nil, err
-	}
-	source, err := w.parentReaderAt(b.State, ref.referredColumns)
-	if source.table == nil {
-		return nil, err
-	}
-	stored, _, err := prolly.Load(prolly.Shared(w.Past.Engine), b.State).Get(key)
-	if err != nil {
-		return nil, tablerow.IgnoreUnreadable(tablerow.AsUnreadable(err))
-	}
-	value, err := source.value(key, stored)
-	if value != ref.Value {
-		return nil, err
-	}
-	return key, nil
-}
-
-// formerValuesOf returns formerValues.rows for the last state of the target that the author of a block has seen.
-func (w *Side) formerValuesOf(block objectstore.Hash, of referredColumns) (map[string][]byte, error) {
-	seen, head, err := w.States(block)
-	if err != nil || seen == nil {
-		return nil, err
-	}
-	if known := w.formerValues[of]; known.since == seen.Root() {
-		return known.rows, nil
-	}
-	before, err := w.parentReaderAt(seen.Root(), of)
-	if before.table == nil {
-		return nil, err
-	}
-	after, err := w.parentReaderAt(head.Root(), of)
-	if after.table == nil {
-		return nil, err
-	}
-	prefix, err := tablerow.Prefix(of.contract, before.table)
-	if err != nil {
-		return nil, err
-	}
-
-	rows := map[string][]byte{}
-	err = prolly.Diff(seen, head, prefix, wire.KeyPrefixEnd(prefix), func(key, old, new []byte) error {
-		was, err := before.value(key, old)
-		if err != nil || was == "" || len(new) == 0 {
-			return err
-		}
-		is, err := after.value(key, new)
-		if is != was {
-			rows[was] = slices.Clone(key)
-		}
-		return err
-	})
-	if err != nil {
-		return nil, err
-	}
-	w.formerValues[of] = formerValues{seen.Root(), rows}
-	return rows, nil
 }

@@ -2,6 +2,9 @@ package lineage
 
 import "github.com/aergo-git/aergo-git/merge/internal/facts"
 
+// This file sorts the writes of a series of transactions by the row that they belong to, and not by key. If row 7 moves to key 8 and a new
+// row takes key 7, there are two lives, which share a key. Package account checks the laws of merging for each life.
+
 // A Step is what one transaction has done to a row.
 type Step[T any] struct {
 	*facts.Row
