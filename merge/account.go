@@ -11,8 +11,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A plan without findings is checked once more, by package account. This file gives it the session and all that people have chosen or will
-// be told, and turns its violations into findings. account_facts.go reads the ledger for it.
+// This file runs the last check of a plan. When the other stages have found nothing that stops a merge, package account checks its result
+// against the laws of merging, for example that no edit has vanished without being listed. That catches faults of the planner itself. This
+// file passes on the session, the choices and the fate of each step, and turns violations into findings.
 
 // checksLaws tells whether the result in a session is checked. Engine 1 and the modes of earlier releases keep their results.
 func (p *Planner) checksLaws(s *sqlcontract.Session) bool {
@@ -21,18 +22,18 @@ func (p *Planner) checksLaws(s *sqlcontract.Session) bool {
 
 // accountFor returns a finding for each transaction that breaks a law in a replay or a script. in has the choices.
 func (p *Planner) accountFor(s *sqlcontract.Session, outcomes []Outcome, listed []finding.Finding, in Restating) ([]finding.Finding, error) {
-	j := p.sides
-	if !p.checksLaws(s) || len(j.Source.Steps) == 0 {
+	sides := p.sides
+	if !p.checksLaws(s) || len(sides.Source.Steps) == 0 {
 		return nil, nil
 	}
-	steps := j.Source.InOrder
+	steps := sides.Source.InOrder
 
 	fates := p.fates(outcomes, listed, in.Units)
-	ledger := newAccountLedger(j, s)
+	ledger := newAccountLedger(sides, s)
 	source := make([]*account.Transaction, len(steps))
-	for i, e := range steps {
-		source[i] = ledger.transactionOf(e, e.Transaction.Raw())
-		source[i].Fate = fates[e.ID]
+	for i, step := range steps {
+		source[i] = ledger.transactionOf(step, step.Transaction.Raw())
+		source[i].Fate = fates[step.ID]
 	}
 	violations, err := ledger.check(source, in.Choices)
 	if err != nil {
@@ -45,7 +46,7 @@ func (p *Planner) accountFor(s *sqlcontract.Session, outcomes []Outcome, listed 
 			continue
 		}
 		f := findingOf(v)
-		f.Step = j.Source.Steps[v.By.ID]
+		f.Step = sides.Source.Steps[v.By.ID]
 		findings = append(findings, f)
 	}
 	return findings, nil
@@ -53,9 +54,9 @@ func (p *Planner) accountFor(s *sqlcontract.Session, outcomes []Outcome, listed 
 
 // fates returns what the result of the merge says about each step.
 func (p *Planner) fates(outcomes []Outcome, listed []finding.Finding, units []UnitChoice) map[objectstore.Hash]account.Fate {
-	j := p.sides
-	fates := make(map[objectstore.Hash]account.Fate, len(j.Source.Steps))
-	for id := range j.Source.Steps {
+	sides := p.sides
+	fates := make(map[objectstore.Hash]account.Fate, len(sides.Source.Steps))
+	for id := range sides.Source.Steps {
 		fates[id] = account.Shared
 	}
 	for _, o := range outcomes {
@@ -68,9 +69,9 @@ func (p *Planner) fates(outcomes []Outcome, listed []finding.Finding, units []Un
 		fates[f.Step.ID] = account.Listed
 	}
 	for _, choice := range units {
-		if chosen := j.Source.Steps[choice.Transaction]; chosen != nil {
-			for _, e := range chosen.Unit.Steps {
-				fates[e.ID] = account.Decided
+		if chosen := sides.Source.Steps[choice.Transaction]; chosen != nil {
+			for _, step := range chosen.Unit.Steps {
+				fates[step.ID] = account.Decided
 			}
 		}
 	}

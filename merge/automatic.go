@@ -18,6 +18,10 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// This file is the replay, the default kind of merge. Each transaction of the source runs again on the target, and is included or excluded.
+// If both sides have sold eight of ten jars, the source's sale breaks a CHECK and is excluded. A verifier runs the same code, and must
+// reach the same verdicts. It has neither a planner nor a guard, so the calls of these do nothing there.
+
 // Options are the choices of a merge. The merge record keeps them.
 type Options struct {
 	Strict  bool // exclude a transaction that would change values in another way than on the source, see Unlike
@@ -54,6 +58,7 @@ func replayAll(ctx context.Context, past *Past, s *sqlcontract.Session,
 			return nil, fmt.Errorf("block %s of the source: %w", candidates[i].Block.Short(), err)
 		}
 	}
+
 	rows := sourceRows{Past: past, ChangeLists: history.NewChangeLists(past.History), schemas: s.MergesSchemas(), comparesNumbers: !o.Strict}
 	if past.Guard != nil {
 		rows.ChangeLists = past.Guard.blocks.Lists // both read the same blocks
@@ -65,6 +70,7 @@ func replayAll(ctx context.Context, past *Past, s *sqlcontract.Session,
 	if err := past.planner.expectCandidates(candidates, verified); err != nil {
 		return nil, err
 	}
+
 	var outcomes []Outcome
 	for i, c := range candidates {
 		if err := ctx.Err(); err != nil {
@@ -87,6 +93,7 @@ func replayAll(ctx context.Context, past *Past, s *sqlcontract.Session,
 			}
 			continue // it has run on the target already
 		}
+
 		if t, err = past.reader().Bare(t); err != nil {
 			return nil, err
 		}
@@ -106,6 +113,7 @@ func replayAll(ctx context.Context, past *Past, s *sqlcontract.Session,
 		if err != nil {
 			return nil, fmt.Errorf("replaying %s: %w", t.ID().Short(), past.planner.observeError(t.ID(), err))
 		}
+
 		receipt, changes := s.Last()
 		if receipt.Status == sqlcontract.StatusExcluded {
 			v.Code, changes, compared = branch.Excluded, nil, Compared{}
@@ -122,7 +130,8 @@ func replayAll(ctx context.Context, past *Past, s *sqlcontract.Session,
 	return outcomes, nil
 }
 
-// runOne runs a candidate or excludes it. Both leave a receipt in the session.
+// runOne is tryOne, but excludes a candidate that does not fit the block, unless the merge may go on in another block. Running and
+// excluding both leave a receipt in the session.
 func runOne(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction, c history.Entry, rows *sourceRows, o Options) (Compared, error) {
 	compared, err := tryOne(s, t, c, rows, o)
 	if errors.Is(err, sqlcontract.ErrFull) && !o.Parted {
@@ -131,6 +140,8 @@ func runOne(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction, c history
 	return compared, err
 }
 
+// tryOne runs a candidate, or excludes it for a reason that the merge itself finds. If the options ask for it, it compares the written rows
+// with those on the source before the session keeps them.
 func tryOne(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction, c history.Entry, rows *sourceRows, o Options) (result Compared, err error) {
 	if t.Header().Stays {
 		return result, s.Exclude(t, StaysCode)
@@ -138,24 +149,24 @@ func tryOne(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction, c history
 	if c.Stale {
 		return result, s.Exclude(t, StaleCode)
 	}
-	var x *comparison
+	var comparer *comparison
 	var accept func(written []sqlcontract.RowChange) string
 	var failed error
 	if (o.Strict || o.Compare) && c.Kind != sqlcontract.KindDeploy { // a deploy brings the same change or is excluded
-		if x, err = rows.comparison(c.Block, c.Contracts, c.Position, s.Time(), tablerow.TablesOf(s)); err != nil {
+		if comparer, err = rows.comparison(c.Block, c.Contracts, c.Position, s.Time(), tablerow.TablesOf(s)); err != nil {
 			return result, err
 		}
 		accept = func(written []sqlcontract.RowChange) string {
-			result.NoEffect = x.lostEffect(written)
-			if result.Unlike, result.Different, failed = x.with(written); o.Strict && result.Different {
+			result.NoEffect = comparer.lostEffect(written)
+			if result.Unlike, result.Different, failed = comparer.compareWith(written); o.Strict && result.Different {
 				return StrictCode
 			}
 			return ""
 		}
 	}
 	receipt, err := rows.replay(s, t, c.Block, c.Position, accept)
-	if err == nil && x != nil {
-		x.done(receipt.Status == sqlcontract.StatusOK)
+	if err == nil && comparer != nil {
+		comparer.done(receipt.Status == sqlcontract.StatusOK)
 	}
 	if failed != nil && (o.Strict || !errors.Is(failed, wire.ErrErased)) {
 		return result, errCompare(t.ID(), failed)

@@ -5,6 +5,10 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// A clone shows its waiting transactions, which the producer has not accepted yet, in provisional blocks on top of the last real one. A new
+// transaction must name what it relies on among them, such as the customer that an earlier one has inserted, see Guard.Prepare. This file
+// keeps what that needs, so that the waiting transactions do not have to run again for each new one.
+
 // A Backlog has what waiting transactions have done in provisional blocks. With it, a Guard on the last of these blocks prepares a new
 // transaction as if all of them had run in its own session. It is not safe for concurrent use.
 type Backlog struct {

@@ -1,14 +1,15 @@
 package merge
 
 import (
-	"slices"
-
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/merge/internal/history"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
+
+// Every replay begins with the list of transactions that the source has and the target lacks. This file is the public form of that list,
+// which package history computes.
 
 // Candidate is a transaction of the source's line that may be new to the target.
 type Candidate struct {
@@ -51,27 +52,4 @@ func entriesOf(candidates []Candidate) []history.Entry {
 		c.entry.Transaction, c.entry.Block, c.entry.Position = c.Transaction, c.Block, c.Position
 		return c.entry
 	})
-}
-
-// HasEdits tells whether a block that the source has and the target lacks may have a deploy, ad-hoc SQL, row changes or the call of an
-// import. A plan has findings only about these.
-func HasEdits(graph *branch.History, source, target objectstore.Hash) (bool, error) {
-	ids, err := graph.Only(source, target)
-	if err != nil {
-		return false, err
-	}
-	for _, id := range ids {
-		b, err := graph.Read(id)
-		if err != nil {
-			return false, err
-		}
-		entries, err := history.ReadBlock(graph, b)
-		if err != nil {
-			return false, err
-		}
-		if slices.ContainsFunc(entries, func(c history.Entry) bool { return c.Edits }) {
-			return true, nil
-		}
-	}
-	return false, nil
 }

@@ -8,6 +8,9 @@ import (
 	"github.com/aergo-git/aergo-git/merge/model"
 )
 
+// A choice is a person's answer to a conflict, such as "take the target's price of tea". This file has its public types and encoding, and
+// applies choices to the rows of a merge by cell. They are stored in the patch of the merge, so that a verifier can apply them too.
+
 // Side says which value a Choice takes.
 type Side = model.Side
 
@@ -96,6 +99,7 @@ func (c *choices) settle(r *Row, l *layout) error {
 	return nil
 }
 
+// settle notes which side a choice has taken for a column, which SideEffects needs later.
 func (r *Row) settle(column int, c Choice) {
 	if r.settled == nil {
 		r.settled = map[int]Side{}

@@ -11,8 +11,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A Row has four decoded versions. They serve to explain and settle conflicts, so a large plan keeps of most rows only what its patch
-// needs. If it needs more of them later, it merges the rows again.
+// This file collects the rows of a merge by cell into its Plan, and turns them into the changes of its patch. A Row has four decoded
+// versions, which serve to explain and settle conflicts, and would take too much memory for a million rows. So a large plan becomes
+// compact: it keeps of most rows only the bytes that its patch needs. If it needs more of them later, it merges the rows again.
 
 // compactFrom is the number of rows from which a plan becomes compact.
 const compactFrom = 10_000
@@ -29,15 +30,15 @@ type patchRows struct {
 	touched [][]byte
 }
 
-// walk computes the rows of the plan again, with the present choices. A compact plan packs their changes, and keeps only the rows that
-// a question, a report or a cascade may need.
-func (p *Plan) walk(mayCompact bool) (err error) {
+// mergeRows computes the rows of the plan, with the present choices, and replaces any earlier result. If mayCompact is set and there are
+// many, it packs their changes, and keeps only the rows that a conflict, a report or a cascade may need.
+func (p *Plan) mergeRows(mayCompact bool) (err error) {
 	p.Rows, p.Touched, p.Open, p.compact, p.touches = nil, 0, 0, nil, map[string]touch{}
 	p.mixed, p.shortened = judge.MixedRows{}, nil
 	for _, plain := range p.plain {
 		clear(plain.rowids)
 	}
-	cascades := slices.ContainsFunc(p.choices, func(c Choice) bool { return c.Column == "" })
+	hasRowChoices := slices.ContainsFunc(p.choices, func(c Choice) bool { return c.Column == "" })
 	var packed packedRows
 	kept := 0 // the rows of a compact plan before this one are in its patch
 	p.Unused, err = p.each(p.choices, func(r Row) error {
@@ -66,7 +67,7 @@ func (p *Plan) walk(mayCompact bool) (err error) {
 			packed.add(c, needsCheck)
 
 			isReported := r.contested() || r.Renumbered || r.mayOverwrite()
-			mayReturnWithParent := cascades && r.Merged == nil
+			mayReturnWithParent := hasRowChoices && r.Merged == nil
 			if isReported || mayReturnWithParent || p.wanted[string(r.Key)] {
 				p.Rows[kept], kept = r, kept+1
 			}

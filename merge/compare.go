@@ -17,6 +17,10 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// A replayed transaction can succeed, and yet do something else than on its branch: it changed a price from 10 to 7 there, but overwrites a
+// 9 here. This file compares the two executions cell by cell. A merge reports the differences, and a strict merge excludes the transaction.
+// "There" always means the source, and "here" the target. Read comparison.compareWith first.
+
 // Unlike lists the cells of the target that a transaction overwrites although its author did not see their values. It maps the
 // state key of a row to column names. The name "" stands for the whole row.
 //
@@ -122,10 +126,10 @@ func (s *sourceRows) sameTable(here *sqlcontract.Table, state objectstore.Hash, 
 	return nil, nil
 }
 
-// with compares the source's changes with here: the rows that the transaction writes on the target, in key order, including rows
-// whose values stay the same. different reports whether the effect differs from that on the source. with returns wire.ErrErased
-// if it needs an erased value.
-func (x *comparison) with(here []sqlcontract.RowChange) (unlike Unlike, different bool, err error) {
+// compareWith compares the source's changes with here: the rows that the transaction writes on the target, in key order, including rows
+// whose values stay the same. different reports whether the effect differs from that on the source. The error is wire.ErrErased if it needs
+// an erased value.
+func (x *comparison) compareWith(here []sqlcontract.RowChange) (unlike Unlike, different bool, err error) {
 	unlike, here = Unlike{}, tablerow.WithoutDerived(here)
 	there := x.there
 	x.changed = nil
@@ -140,12 +144,12 @@ func (x *comparison) with(here []sqlcontract.RowChange) (unlike Unlike, differen
 			order = bytes.Compare(here[0].Key, there[0].Key)
 		}
 		switch {
-		case order < 0:
+		case order < 0: // only the replay writes this row
 			if r := here[0]; !bytes.Equal(r.Old, r.New) {
 				unlike[string(r.Key)], different = []string{""}, true
 			}
 			here = here[1:]
-		case order > 0: // the target keeps its row
+		case order > 0: // only the source has changed this row, so the target keeps its own
 			r := there[0]
 			if _, _, err := x.row(r, sqlcontract.RowChange{Key: r.Key, Old: r.New, New: r.New}); err != nil {
 				return nil, false, err
@@ -171,7 +175,7 @@ func (x *comparison) lostEffect(here []sqlcontract.RowChange) bool {
 	return len(x.there) > 0 && !slices.ContainsFunc(here, func(c sqlcontract.RowChange) bool { return !c.Derived() && !bytes.Equal(c.Old, c.New) })
 }
 
-// row compares the changes of a row on the two sides.
+// row compares the changes of one row on the two sides. It returns the columns for Unlike, where "" stands for the whole row.
 func (x *comparison) row(there, here sqlcontract.RowChange) (columns []string, different bool, err error) {
 	key := string(here.Key)
 	if there.Same(here) && len(x.own[key]) == 0 {
@@ -185,7 +189,7 @@ func (x *comparison) row(there, here sqlcontract.RowChange) (columns []string, d
 	if source == nil || (len(there.New) == 0) != (len(here.New) == 0) {
 		return []string{""}, true, nil
 	}
-	var rows [4][]any // nil: no row
+	var rows [4][]any // before and after on the source, then before and after on the target; nil if there is no row
 	t := source.Target
 	for i, value := range [][]byte{there.Old, there.New, here.Old, here.New} {
 		if len(value) == 0 {
@@ -202,28 +206,29 @@ func (x *comparison) row(there, here sqlcontract.RowChange) (columns []string, d
 		}
 	}
 	for i, at := range t.Values {
-		var c [4]any
+		var cell [4]any // in the order of rows
 		for side, row := range rows {
-			if c[side] = any(cellmerge.Absent{}); row != nil {
-				c[side] = row[i]
+			if cell[side] = any(cellmerge.Absent{}); row != nil {
+				cell[side] = row[i]
 			}
 		}
-		name, changes := t.Columns[at].Name, !cellmerge.Same(c[2], c[3])
-		if !cellmerge.Same(c[0], c[1]) {
+		name, changes := t.Columns[at].Name, !cellmerge.Same(cell[2], cell[3])
+		if !cellmerge.Same(cell[0], cell[1]) {
 			x.changed = append(x.changed, changedCell{key, name, !changes})
 		}
-		if cellmerge.Alike(c[0], c[1], c[2], c[3], x.later) && !(changes && slices.Contains(x.own[key], name) && cellmerge.Same(c[0], c[2])) {
+		if cellmerge.Alike(cell[0], cell[1], cell[2], cell[3], x.later) && !(changes && slices.Contains(x.own[key], name) && cellmerge.Same(cell[0], cell[2])) {
 			continue
 		}
 		if changes {
 			columns = append(columns, name)
 		}
-		different = different || changes || !cellmerge.Same(c[1], c[3])
+		different = different || changes || !cellmerge.Same(cell[1], cell[3])
 	}
 	return columns, different, nil
 }
 
-// done updates x.own for the next comparisons with the cells that this transaction changed.
+// done notes, for later comparisons, which cells now have a value of the target's own: those that the transaction changed on the source,
+// but not here.
 func (x *comparison) done(included bool) {
 	for _, c := range x.changed {
 		columns := slices.DeleteFunc(x.own[c.row], func(column string) bool { return column == c.column })
@@ -256,7 +261,7 @@ func (p *Past) Compare(outcomes []Outcome, at int64, table func(contract, table 
 		if err != nil {
 			return err
 		}
-		outcomes[i].Unlike, outcomes[i].Different, err = x.with(o.Changes)
+		outcomes[i].Unlike, outcomes[i].Different, err = x.compareWith(o.Changes)
 		if err != nil && !errors.Is(err, wire.ErrErased) {
 			return err
 		}

@@ -3,15 +3,10 @@ package merge
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/blockrows"
 	"github.com/aergo-git/aergo-git/merge/internal/history"
 	"github.com/aergo-git/aergo-git/merge/internal/judge"
@@ -19,6 +14,11 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
+
+// This file is the outline of the consistent merge, or merge by cell, which compares rows and does not replay calls. If main changes the
+// price of tea and the branch its stock, the merged row has both. Consistent checks that the two sides can be compared, replays the deploys
+// and other transactions on system contracts, and merges the remaining rows with threeWay. When all conflicts have choices, Plan.Write
+// writes the rows as one patch. A verifier repeats both.
 
 // Input is the input of a consistent merge.
 type Input struct {
@@ -49,120 +49,6 @@ func (in Input) state(block objectstore.Hash) (*prolly.Map, error) {
 	return prolly.Load(in.nodes, root), err
 }
 
-// sameMeaning refuses a merge by cell if the rows of a contract changed their meaning since
-// a merge base: the name has two owners, a MIGRATION ran, or each side deployed a contract
-// of its own.
-func (in Input) sameMeaning(base, ours, theirs *prolly.Map) error {
-	known, err := in.Engine.Contracts(base.Root())
-	if err != nil {
-		return err
-	}
-	names, err := in.Engine.Contracts(ours.Root())
-	if err != nil {
-		return err
-	}
-	there, err := in.Engine.Contracts(theirs.Root())
-	if err != nil {
-		return err
-	}
-	for _, name := range slices.Sorted(maps.Keys(names)) {
-		other, both := there[name]
-		if !both {
-			continue
-		}
-		if names[name].Owner != other.Owner {
-			return fault.New(fault.ContractOwnerChanged, "Merge automatically: aergo merge SRC --automatic. It excludes the calls of the source's contract.",
-				"contract %s has one owner on the target and another one on the source branch, so its rows cannot be merged by cell", name)
-		}
-		if plain, err := in.bothPlain(name, ours, theirs); err != nil {
-			return err
-		} else if plain {
-			continue
-		}
-		if _, ok := known[name]; !ok {
-			a, err1 := in.Engine.ContractIn(ours.Get, name)
-			b, err2 := in.Engine.ContractIn(theirs.Get, name)
-			if err := errors.Join(err1, err2); err != nil {
-				return err
-			}
-			if a.Code == b.Code {
-				continue
-			}
-			if !in.schemas {
-				return fault.New(fault.NotMergeableByCell, tablerow.JoinNext, "each branch deployed a different contract called %s, so its rows cannot be merged by cell", name)
-			}
-		}
-		migratedSince := in.Engine.Migrated
-		if in.schemas {
-			migratedSince = in.Engine.MigratedApart
-		}
-		for _, side := range []*prolly.Map{ours, theirs} {
-			migrated, err := migratedSince(base.Get, side.Get, name, "")
-			if err != nil {
-				return err
-			}
-			if migrated {
-				return fault.New(fault.NotMergeableByCell, migratedNext,
-					"contract %s ran a MIGRATION since the merge base, so its cells cannot be compared", name)
-			}
-		}
-	}
-	return nil
-}
-
-// sameColumns refuses a merge if a table of the source has a column layout that the target
-// cannot read after replaying the source's deploys.
-func (in Input) sameColumns(s *sqlcontract.Session, theirs *prolly.Map) error {
-	there, err := in.Engine.Contracts(theirs.Root())
-	if err != nil {
-		return err
-	}
-	for _, name := range slices.Sorted(maps.Keys(there)) {
-		merged, _, _, err := s.Contract(name)
-		if f := fault.Of(err); f != nil && f.ID == fault.NotDeployed {
-			continue // the target lacks the contract; threeWay.table refuses its rows, if there are any
-		}
-		if err != nil {
-			return err
-		}
-		source, err := in.Engine.ContractIn(theirs.Get, name)
-		if err != nil {
-			return err
-		}
-		if source.Code == merged.Code || merged.Plain() != nil {
-			continue
-		}
-		units, sourceUnits := aergosql.UnitsOf(merged.Source), aergosql.UnitsOf(source.Source)
-		for _, was := range source.Tables {
-			for _, c := range was.Columns {
-				if a, b := units.Scale(was.Name, c.Name), sourceUnits.Scale(was.Name, c.Name); in.schemas && a > 0 && b > 0 && a != b {
-					return fault.New(fault.NotMergeableByCell, tablerow.JoinNext, "column %s.%s.%s has different units on the two branches, so its cells cannot be compared", name, was.Name, c.Name)
-				}
-			}
-			if is := merged.TableStoredAs(was.StoredAs()); is != nil && !(in.schemas && matches(is, was) || begins(is, was)) {
-				return fault.New(fault.NotMergeableByCell, tablerow.JoinNext,
-					"table %s.%s has different columns on the two branches, so its rows cannot be merged by cell", name, was.Name)
-			}
-		}
-	}
-	return nil
-}
-
-const migratedNext = "Merge automatically, which cannot squash: aergo merge SRC --automatic. " +
-	"If only the target has run a MIGRATION, a consistent merge works again after a rebase of the source."
-
-// begins reports whether the columns of was are a prefix of the columns of is. Then the layout is can read the rows of was.
-func begins(is, was *sqlcontract.Table) bool {
-	stored := func(t *sqlcontract.Table, columns []int) []sqlcontract.Column {
-		return slicesx.Map(columns, func(c int) sqlcontract.Column { return t.Columns[c] })
-	}
-	same := func(a, b sqlcontract.Column) bool {
-		return a.Name == b.Name && a.Type == b.Type && sqlcontract.SameCell(a.Default, b.Default)
-	}
-	return len(is.Values) >= len(was.Values) && slices.EqualFunc(stored(is, is.Key), stored(was, was.Key), same) &&
-		slices.EqualFunc(stored(is, is.Values[:len(was.Values)]), stored(was, was.Values), same)
-}
-
 // A Plan is a computed consistent merge. Write writes it.
 type Plan struct {
 	Bases    []objectstore.Hash
@@ -186,7 +72,7 @@ type Plan struct {
 	choices []Choice
 	plain   map[string]*plainMerge
 	table   func(key []byte) (*layout, error)
-	seen    []sqlcontract.SeenRow          // of the source
+	seen    []sqlcontract.SeenRow          // the source's records of the transactions that have run, which the target lacks
 	indexes map[string]map[string][][]byte // cache of having
 	fees    [][]byte                       // keys of fees: the rows stay as they are, but the merged coins must still cover them
 }
@@ -203,15 +89,15 @@ func Consistent(ctx context.Context, in Input, s *sqlcontract.Session, choices [
 	if p.Bases, err = graph.MergeBases(source, target); err != nil {
 		return p, err
 	}
-	there, err := history.ReadLine(graph, source, target)
+	sourceBlocks, err := history.ReadLine(graph, source, target)
 	if err != nil {
 		return p, err
 	}
-	offered, err := history.Candidates(graph, there)
+	candidates, err := history.Candidates(graph, sourceBlocks)
 	if err != nil {
 		return p, err
 	}
-	system := slices.DeleteFunc(slices.Clone(offered), isMergedByCell)
+	system := slices.DeleteFunc(slices.Clone(candidates), isMergedByCell)
 	ours, err := in.state(target)
 	if err != nil {
 		return p, err
@@ -225,26 +111,28 @@ func Consistent(ctx context.Context, in Input, s *sqlcontract.Session, choices [
 		if err != nil {
 			return nil, err
 		}
-		return base, in.sameMeaning(base, ours, theirs)
+		return base, in.checkSameMeaning(base, ours, theirs)
 	}
 	for _, id := range p.Bases { // check the contracts before anything runs
 		base, err := baseState(id)
 		if err == nil {
-			err = in.sameTaken(base, theirs)
+			err = in.checkTakenRows(base, theirs)
 		}
 		if err != nil {
 			return p, err
 		}
 	}
+
 	if p.Outcomes, err = replayAll(ctx, in.Past, s, in.Verifier, system, Options{Parted: true}); err != nil {
 		return p, err
 	}
-	if err := in.sameColumns(s, theirs); err != nil {
+	if err := in.checkSameColumns(s, theirs); err != nil {
 		return p, err
 	}
 	if p.plain, err = in.plainMerges(s, p, ours, theirs); err != nil {
 		return p, err
 	}
+
 	m := &threeWay{
 		Plain:  p.plain,
 		Erased: in.Erased,
@@ -268,6 +156,7 @@ func Consistent(ctx context.Context, in Input, s *sqlcontract.Session, choices [
 			return p, err
 		}
 	}
+
 	if p.seen, err = s.Unseen(theirs.Root()); err != nil {
 		return p, err
 	}
@@ -277,24 +166,25 @@ func Consistent(ctx context.Context, in Input, s *sqlcontract.Session, choices [
 			overruled = append(overruled, r.Overrules)
 		}
 	}
-	if err := m.mark(in, there, overruled); err != nil {
+	if err := m.mark(in, sourceBlocks, overruled); err != nil {
 		return p, err
 	}
+
 	p.table = m.table
 	p.each = func(choices []Choice, fn func(Row) error) ([]Choice, error) {
 		m.Choices, m.fees = choices, nil
 		return m.each(ctx, fn)
 	}
-	err = p.walk(in.Compact && (len(p.plain) == 0 || len(p.Outcomes) == 0)) // a replayed deploy converts the rows of a plain database
+	err = p.mergeRows(in.Compact && (len(p.plain) == 0 || len(p.Outcomes) == 0)) // a replayed deploy converts the rows of a plain database
 	if err == nil && p.compact != nil && slices.ContainsFunc(p.Rows, func(r Row) bool { return r.collided && len(r.Conflicts) == 0 }) {
-		err = p.walk(false) // any row may refer to such a one
+		err = p.mergeRows(false) // any row may refer to such a one
 	}
 	p.fees = m.fees
 	if err == nil {
 		err = p.checkCollisions(s)
 	}
 	if err == nil {
-		err = in.keepsPromises(s, p, theirs)
+		err = in.checkPromises(s, p, theirs)
 	}
 	return p, err
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/merge/internal/history"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
@@ -16,9 +15,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A replay runs the source's calls after those of the target, and knows nothing of choices or of erased arguments. This file finds the
-// rows in which its result departs from what the source shows. No verifier needs these functions: they decide only which block a
-// producer makes.
+// A replay runs the source's calls after those of the target, and knows nothing of choices or of erased arguments. So it can end with other
+// rows than the source has, even if the source has merged the target before. This file finds those rows, and plan_source.go decides which
+// of them matter. It also tells whether a merge has the same effect on two heads of its target. No verifier needs these functions.
 
 // Net returns the rows of contracts that outcomes have changed together, in key order.
 func Net(outcomes []Outcome) []sqlcontract.RowChange { return tablerow.NetOf(outcomes) }
@@ -36,7 +35,7 @@ func (p *Past) SameEffect(s *sqlcontract.Session, rows []sqlcontract.RowChange, 
 	if err != nil {
 		return false, err
 	}
-	_, different, err := x.with(rows)
+	_, different, err := x.compareWith(rows)
 	if errors.Is(err, wire.ErrErased) {
 		return false, nil
 	}
@@ -186,8 +185,4 @@ func (p *Past) LostToErasure(outcomes []Outcome) (map[string]bool, error) {
 		}
 	}
 	return keys, nil
-}
-
-func stateKeysOf(rows []Difference) [][]byte {
-	return slicesx.Map(rows, func(d Difference) []byte { return d.Key })
 }

@@ -3,6 +3,10 @@
 // It is for tools that study a merge without making it, and it defines the conflicts. To merge a branch, most programs use package
 // aergo, at github.com/aergo-git/aergo-git.
 //
+// The source is the branch that is merged ("theirs"), and the target receives it ("ours"). The caller passes a session, which is the block
+// that is being built on the target. A producer makes that block, and a verifier later computes it again. Read [Automatic] first, and
+// then [Planner.Decide].
+//
 // # What a verifier repeats
 //
 // [Candidates] lists the transactions that the source has and the target lacks. [Automatic] runs them in that order on the target's head,
@@ -16,7 +20,10 @@
 //
 // A replay is right for the calls of actions, but it can lose edits: SQL, imports, commits and deploys. So a [Planner] watches each replay
 // before anything is signed. [Planner.Decide] then keeps the replay, or names other ways: a merge by cell, or [Planner.Restate], which
-// returns a script or the conflicts. The plan is a pipeline of packages below internal. Each stage uses only those before it.
+// returns a script or the conflicts. To restate an edit is to sign its merged change in its place.
+//
+// The plan is a pipeline of packages below internal. Each stage uses only those before it. A step is one transaction of the source, a unit
+// is the steps that arrive together or not at all, a finding is a reason not to keep the replay, and a choice resolves a conflict.
 //
 //	incoming   turns the transactions of the source into steps and units
 //	tablepair  finds the columns of the source on the target, and converts values by the target's migrations
@@ -38,7 +45,7 @@
 //
 // A call may succeed on the target and yet mean something else there, because its contract has changed or because a row to which
 // it refers has another key. No verdict can say this. So the producer of a new block runs calls through a [Guard], and makes no
-// block with a call that the guard stops.
+// block with a call that the guard stops. The guard also checks waiting calls, which a clone has signed and sends to the producer later.
 //
 // A verdict's reason is the number in an error code: 411 is AG0411, a broken CHECK.
 package merge

@@ -11,6 +11,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// A finding is the reason why a plan does not accept a replay as it is, such as an UPDATE that would overwrite a price which its author
+// never saw. The stages make findings in the internal form of package finding. This file has the public form, and converts to it.
+
 // FindingKind says what is wrong with a replay.
 type FindingKind = model.FindingKind
 

@@ -1,9 +1,7 @@
 package merge
 
 import (
-	"bytes"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 
@@ -18,6 +16,10 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// This file has the Guard, and its check of one call in Guard.run. For example, a branch adds a customer, who gets the number 7, and then
+// an order for customer 7. On main the new customer gets the number 8, so the replayed order would succeed for somebody else. The guard
+// compares each call with its basis, which says what the call relied on when it was made (guard_basis.go).
+
 // A Guard keeps a call out of a new block if it would succeed with another meaning than it had when it was made:
 //
 //   - The call depends on a part of a contract that has changed, see sqlcontract.Meanings.
@@ -25,10 +27,10 @@ import (
 //     it, and the call would still use the old key.
 //   - The call refers to a row by its number. Here that row was deleted, and the number was generated again for a new row.
 //   - The call inserts other rows here, so that its generated keys would belong to other rows.
-//   - The call belongs to a waiting import, and others have changed its rows meanwhile, see outdated_import.go.
+//   - The call belongs to a waiting import, and others have changed its rows meanwhile, see guard_imports.go.
 //
-// On engine 2, a replayed transaction of the first kind is excluded with a verdict, see changed.go. In all other cases the guard
-// gives no verdict, and a call that fails gets its usual receipt. A Guard serves one session, in one goroutine.
+// On engine 2, a replayed transaction of the first kind is excluded with a verdict, see guard_changed_meaning.go. In all other cases
+// the guard gives no verdict, and a call that fails gets its usual receipt. A Guard serves one session, in one goroutine.
 type Guard struct {
 	Stopped []Stop // the calls that the guard has kept out, in order
 	// Skip stops the calls that would be excluded for their changed meaning, so that they get no verdict. Allow lets all calls
@@ -46,7 +48,7 @@ type Guard struct {
 	refs     sqlcontract.References
 	meanings sqlcontract.Meanings
 
-	// About the session: its first indexed transactions are in positions and inserted.
+	// About the session. Guard.index has read so many of its transactions into the maps below:
 	indexed   int
 	positions map[objectstore.Hash]int
 	inserted  map[string]insertion
@@ -58,15 +60,15 @@ type Guard struct {
 
 	importChecks
 
-	// IsReused, which a plan sets, tells whether the target has given the key of a deleted row to another one, although it did not generate it.
+	// isReused, which a plan sets, tells whether the target has given the key of a deleted row to another one, although it did not generate it.
 	isReused  func(h sqlcontract.Header, block objectstore.Hash, key []byte) (bool, error)
 	rowReader *lineage.Side     // see rowHistory
 	restater  *restate.Restater // nil unless a plan restates edits in the session
 
 	// About the blocks from which calls come:
-	last       objectstore.Hash // see expect
-	origins    map[objectstore.Hash]*origin
-	insertions map[string]rowHistory
+	last              objectstore.Hash // see expect
+	insertionsByBlock map[objectstore.Hash]*blockInsertions
+	insertions        map[string]rowHistory
 
 	histories map[string]targetHistory // see targetChanges
 
@@ -91,7 +93,7 @@ type Stop struct {
 	Cause       string
 	Overwrites  bool // it belongs to an import, and would lose the work of others or its own
 
-	byPlan bool // only Guard.IsReused has found the cause
+	byPlan bool // only Guard.isReused has found the cause
 }
 
 // NewGuard returns a guard for a block on past.Target.
@@ -99,7 +101,7 @@ func NewGuard(past *Past, sources Sources) *Guard {
 	g := &Guard{
 		past: past, blocks: history.NewBlocks(past.History, past.Engine, history.Sources(sources)),
 		positions: map[objectstore.Hash]int{}, inserted: map[string]insertion{}, effects: map[objectstore.Hash]map[string]tableEffect{},
-		origins: map[objectstore.Hash]*origin{}, insertions: map[string]rowHistory{},
+		insertionsByBlock: map[objectstore.Hash]*blockInsertions{}, insertions: map[string]rowHistory{},
 		missing: map[string]bool{}, histories: map[string]targetHistory{}, importChecks: newImportChecks(),
 	}
 	g.facts = facts.NewReader(past.History, g.blocks)
@@ -152,10 +154,12 @@ type checkedCall struct {
 	versions []sqlcontract.ContractVersion // on the target
 	moved    []movedRow
 
-	reusesChosenKey bool // see Guard.IsReused
+	reusesChosenKey bool // see Guard.isReused
 }
 
-// run runs a call unless its basis does not hold.
+// run runs a call unless its basis does not hold. It first checks the contracts, and then the keys. Whether a call uses a wrong key shows
+// only in its writes, so the call runs, and is declined before the session keeps them. accept is the caller's own check of these writes,
+// and may be nil.
 func (g *Guard) run(s *sqlcontract.Session, c *checkedCall, accept func([]sqlcontract.RowChange) string) (receipt sqlcontract.Receipt, err error) {
 	t := c.VerifiedTransaction
 	if c.versions, err = s.Versions(t.Header().Contract); err != nil {
@@ -177,6 +181,7 @@ func (g *Guard) run(s *sqlcontract.Session, c *checkedCall, accept func([]sqlcon
 			return receipt, err
 		}
 	}
+
 	var failed error
 	receipt, err = s.RunIf(t, func(written []sqlcontract.RowChange) string {
 		code := ""
@@ -201,194 +206,4 @@ func (g *Guard) run(s *sqlcontract.Session, c *checkedCall, accept func([]sqlcon
 		g.Stopped = append(g.Stopped, stop)
 	}
 	return receipt, err
-}
-
-// movedRow is a row of a basis that does not have its key here.
-type movedRow struct {
-	sqlcontract.NewRow
-	now []byte // its state key here; nil if the earlier call did not insert it
-}
-
-// moved selects the rows of a call's basis that have another key here, or none. If the earlier call has not inserted a row, a
-// generated key matters if another row has it, or, for a waiting call, if the earlier call may still arrive. A key that the
-// sender chose matters if the target has inserted a different row with it.
-func (g *Guard) moved(s *sqlcontract.Session, c *checkedCall) (list []movedRow, err error) {
-	if err := g.index(s); err != nil {
-		return nil, err
-	}
-	for _, row := range c.basis.Rows {
-		if row.By.IsZero() { // known only after the call has run, see ownMoved
-			continue
-		}
-		effect, err := g.effectOf(s, row)
-		if err != nil {
-			return nil, err
-		}
-		arrived := g.restater.HasBroughtRow(string(row.Key)) || g.restater.HasCancelled(row.By)
-		if !arrived && len(effect.changed) == 0 {
-			if arrived, err = g.past.reader().HasRestatedWhole(row.By); err != nil {
-				return nil, err
-			}
-		}
-		switch {
-		case arrived:
-		case len(effect.inserted) == row.Count:
-			if now := effect.inserted[row.Index]; !bytes.Equal(now, row.Key) {
-				list = append(list, movedRow{row, now})
-			}
-		case effect.changed[string(row.Key)]:
-		case row.Generated:
-			taken, err := s.HasRow(row.Key)
-			if err != nil {
-				return nil, err
-			}
-			if taken || c.state.IsZero() || len(effect.inserted) > 0 {
-				list = append(list, movedRow{NewRow: row})
-			}
-		case namedBy(c.Arguments(), row.Key):
-			u, err := g.unseen(c.from, string(row.Key))
-			if err != nil {
-				return nil, err
-			}
-			if u.inserted != nil && u.inserted.row.Value != row.Value {
-				list = append(list, movedRow{NewRow: row})
-			}
-		}
-	}
-	return list, nil
-}
-
-// ownMoved selects the rows that a call has inserted itself, and to which it has given other keys than when it was made.
-func ownMoved(rows []sqlcontract.NewRow, written []sqlcontract.RowChange) (list []movedRow, err error) {
-	var effects map[string]tableEffect
-	for _, row := range rows {
-		if !row.By.IsZero() {
-			continue
-		}
-		if effects == nil {
-			if effects, err = effectsOf(written); err != nil {
-				return nil, err
-			}
-		}
-		table, _, err := tablerow.SplitKey(row.Key)
-		if err != nil {
-			return nil, err
-		}
-		if now := effects[table].inserted; len(now) == row.Count && !bytes.Equal(now[row.Index], row.Key) {
-			list = append(list, movedRow{row, now[row.Index]})
-		}
-	}
-	return list, nil
-}
-
-// tableEffect is what a transaction did to one table on the target.
-type tableEffect struct {
-	inserted [][]byte // state keys, in order
-	changed  map[string]bool
-}
-
-// effectOf tells what the call that inserted a row did to the row's table on the target, in this block or before.
-func (g *Guard) effectOf(s *sqlcontract.Session, row sqlcontract.NewRow) (tableEffect, error) {
-	table, _, err := tablerow.SplitKey(row.Key)
-	if err != nil {
-		return tableEffect{}, err
-	}
-	if effects, known := g.effects[row.By]; known {
-		return effects[table], nil
-	}
-	changes, err := g.changesOf(s, row.By)
-	if err != nil || len(changes) == 0 { // the call may still run in this block
-		return tableEffect{}, err
-	}
-	g.effects[row.By], err = effectsOf(changes)
-	return g.effects[row.By][table], err
-}
-
-// effectsOf groups the changes of a transaction by table.
-func effectsOf(changes []sqlcontract.RowChange) (map[string]tableEffect, error) {
-	effects := map[string]tableEffect{}
-	for _, c := range changes {
-		name, _, err := tablerow.SplitKey(c.Key)
-		if err != nil {
-			return nil, err
-		}
-		e := effects[name]
-		if e.changed == nil {
-			e.changed = map[string]bool{}
-		}
-		if e.changed[string(c.Key)] = true; len(c.Old) == 0 && len(c.New) > 0 {
-			e.inserted = append(e.inserted, c.Key)
-		}
-		effects[name] = e
-	}
-	return effects, nil
-}
-
-// changesOf gives the rows that a transaction changed on the target, or none if it has no effect there.
-func (g *Guard) changesOf(s *sqlcontract.Session, tx objectstore.Hash) ([]sqlcontract.RowChange, error) {
-	if i, ok := g.positions[tx]; ok {
-		return s.Changes(i), nil
-	}
-	if g.blocks.Stored != nil {
-		if err := g.blocks.Stored(); err != nil {
-			return nil, err
-		}
-	}
-	block, position, err := g.past.reader().ExecutionByRules(tx, g.past.Target)
-	if fault.Is(err, fault.HistoryMissing) { // this replica has only the header of the block, so the guard cannot confirm the key
-		return nil, nil
-	}
-	if err != nil || block.IsZero() {
-		return nil, err
-	}
-	return g.blocks.Changes(block, position)
-}
-
-// wrongRow names a moved row whose old key a call has used, or returns "". A call that has found the row under its new
-// key, for example by a name, is right, unless an argument also leads it to the old key.
-func (g *Guard) wrongRow(c *checkedCall, written []sqlcontract.RowChange) (string, error) {
-	if cause, err := shiftedKey(c, written); cause != "" || err != nil {
-		return cause, err
-	}
-	refers, err := g.refs.Of(c.versions, c.Header(), c.Arguments(), written)
-	if err != nil {
-		return "", err
-	}
-	own, err := ownMoved(c.basis.Rows, written)
-	if err != nil {
-		return "", err
-	}
-	for _, row := range slices.Concat(own, c.moved) {
-		table, old, err := tablerow.SplitKey(row.Key)
-		if err != nil {
-			return "", err
-		}
-		by := "the earlier call " + row.By.Short()
-		if row.By.IsZero() {
-			by = "it has"
-		}
-		cause := fmt.Sprintf("it refers to the row of %s that %s inserted with the key %s", table, by, tablerow.KeyText(old))
-		if row.now == nil {
-			return cause + ", but that call has not inserted this row here", nil
-		}
-		_, key, err := tablerow.SplitKey(row.now)
-		if err != nil {
-			return "", err
-		}
-		named := slices.ContainsFunc(old, func(cell any) bool { return hasValue(c.Arguments(), cell) && !slices.ContainsFunc(key, sameAs(cell)) })
-		_, usesOld := refers[string(row.Key)]
-		_, usesNew := refers[string(row.now)]
-		if named && usesOld || !usesNew && (named || usesOld) {
-			return cause + ", but here that row has the key " + tablerow.KeyText(key), nil
-		}
-	}
-	return g.reusedKey(c, refers)
-}
-
-func sameAs(cell any) func(any) bool {
-	return func(v any) bool { return sqlcontract.SameCell(v, cell) }
-}
-
-func hasValue(args map[string]any, cell any) bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(args)), sameAs(cell))
 }

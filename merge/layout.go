@@ -1,18 +1,81 @@
 package merge
 
 import (
-	"slices"
-	"strings"
-
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// keepsValues fails if the source has changed a cell of a row to a value for which the table has no place.
-func (l *layout) keepsValues(base, theirs *prolly.Map, was, is []byte) error {
+// A merge by cell needs to know of each table its merged columns, and the merge rule of each. This file reads that once for each table. It
+// also refuses a row whose value would be lost, as when the source has written to a column that the target has dropped.
+
+// A layout is a table of a merge by cell, with its rules.
+type layout struct {
+	*tablerow.Layout
+	rules rowRules
+	plain bool
+}
+
+// table gives the layout of a key's table, or nil if the table is not merged by cell.
+func (m *threeWay) table(key []byte) (*layout, error) {
+	contract, table, _, err := sqlcontract.RowKey(key)
+	if err != nil || sqlcontract.IsSystem(contract) || sqlcontract.IsFeeTable(table) {
+		return nil, err
+	}
+	if plain := m.Plain[contract]; plain != nil && !plain.byCell(table) {
+		return nil, nil
+	}
+	name := contract + "." + table
+	if l, ok := m.layouts[name]; ok {
+		return l, nil
+	}
+	c, err := m.Contract(contract)
+	if f := fault.Of(err); f != nil && f.ID == fault.NotDeployed {
+		return nil, fault.New(fault.NotMergeableByCell, "Merge automatically: aergo merge SRC --automatic",
+			"the source has rows of contract %s, but the target lacks the contract: its deploy is not permitted here, or was excluded", contract)
+	}
+	if err != nil {
+		return nil, err
+	}
+	t := c.TableStoredAs(table)
+	if t == nil {
+		return nil, fault.New(fault.NotMergeableByCell, tablerow.JoinNext,
+			"the source has rows in table %[2]s of contract %[1]s, but the target's version has no such table", contract, table)
+	}
+	l := &layout{Layout: &tablerow.Layout{Contract: contract, Table: t, TableIn: m.TableIn}, plain: m.Plain[contract] != nil}
+	l.rules.fits = func(cell int, v any) bool { return t.Columns[t.Values[cell]].Takes(v) }
+	ours, err := l.In(m.Ours.Root())
+	if err != nil {
+		return nil, err
+	}
+	whole, _, err := m.Rules(contract, ours.Name, "")
+	if err != nil {
+		return nil, err
+	}
+	l.rules.whole = whole
+	for cell, i := range t.Values {
+		rule, ok, err := m.Rules(contract, ours.Name, ours.NameOf(cell, t.Columns[i].Name))
+		if err != nil {
+			return nil, err
+		}
+		if !ok {
+			rule = whole
+		}
+		rule.typ = sqlvalue.Of(t.Columns[i].Type)
+		l.rules.column = append(l.rules.column, rule)
+	}
+	if m.layouts == nil {
+		m.layouts = map[string]*layout{}
+	}
+	m.layouts[name] = l
+	return l, nil
+}
+
+// checkValuesFit fails if the source has changed a cell of a row to a value for which the table has no place.
+func (l *layout) checkValuesFit(base, theirs *prolly.Map, was, is []byte) error {
 	source, err := l.In(theirs.Root())
 	if err != nil || is == nil || len(source.Unlike) == 0 || sqlcontract.SameValue(was, is) {
 		return err
@@ -36,31 +99,6 @@ func (l *layout) keepsValues(base, theirs *prolly.Map, was, is []byte) error {
 			"the source has written a value to column %s.%s.%s, but the target's version of the contract has no place for it", l.Contract, source.Name, column)
 	}
 	return err
-}
-
-// matches reports whether two versions of a table have the same key, and whether the columns that both have mean the same. Their
-// types may differ in length or precision.
-func matches(a, b *sqlcontract.Table) bool {
-	kind := func(c sqlcontract.Column) string { name, _, _ := strings.Cut(c.Type, "("); return name }
-	if !slices.EqualFunc(a.Key, b.Key, func(i, j int) bool {
-		return a.Columns[i].StoredAs() == b.Columns[j].StoredAs() && kind(a.Columns[i]) == kind(b.Columns[j])
-	}) {
-		return false
-	}
-	mine, yours := tablerow.StoredDefaults(a), tablerow.StoredDefaults(b)
-	for i, at := range a.Values {
-		if j := tablerow.CellOf(b, a.Columns[at]); j >= 0 && (kind(a.Columns[at]) != kind(b.Columns[b.Values[j]]) || !sqlcontract.SameCell(mine[i], yours[j])) {
-			return false
-		}
-	}
-	return true
-}
-
-// A layout is a table of a merge by cell, with its rules.
-type layout struct {
-	*tablerow.Layout
-	rules rowRules
-	plain bool
 }
 
 // withoutRules returns the layouts that a function gives, for readers of the history.

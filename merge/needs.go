@@ -13,11 +13,14 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A plan finds the steps that depend on a missing one, see package judge. But a waiting transaction can also fail after the plan of its
-// push. So each new edit names the waiting transactions on which it would depend if they were missing. These are its needs.
+// A clone copies a column with one statement, and clears it with the next. Both wait for the producer. If the first fails there, the second
+// must not run. A plan finds such dependences (package judge), but a waiting transaction can also fail after the plan of its push. So each
+// new edit names in its header the waiting transactions on which it depends, which are called its needs. This file computes them, starting
+// at Guard.Prepare.
 
-// Prepare records in a new call or deploy what it relies on, if it will wait behind the transactions of a session. A call gets its basis. An
-// edit gets its needs among the first so many transactions, a number that must not decrease. q must have been completed by Engine.Complete.
+// Prepare records in a new call or deploy what it relies on, because it will wait behind the transactions of a session. A call gets its
+// basis, and an edit gets its needs. earlier is the number of transactions at the start of the session that can be needs, and must not
+// decrease from one call to the next. q must have been completed by Engine.Complete.
 func (g *Guard) Prepare(s *sqlcontract.Session, q *sqlcontract.Request, earlier int) (err error) {
 	try := trialOf(s, *q)
 	if q.Kind == sqlcontract.KindCall {
@@ -73,9 +76,9 @@ type stepSet map[*incoming.Step]bool
 
 // add adds steps, of which some may be nil.
 func (set stepSet) add(steps ...*incoming.Step) {
-	for _, e := range steps {
-		if e != nil {
-			set[e] = true
+	for _, step := range steps {
+		if step != nil {
+			set[step] = true
 		}
 	}
 }
@@ -83,8 +86,8 @@ func (set stepSet) add(steps ...*incoming.Step) {
 // newest returns at most so many steps as needs, in their order.
 func (set stepSet) newest(most int) (needs []sqlcontract.Once) {
 	steps := slices.SortedFunc(maps.Keys(set), func(a, b *incoming.Step) int { return a.Index - b.Index })
-	for _, e := range steps[max(0, len(steps)-most):] {
-		needs = append(needs, e.Header.Once())
+	for _, step := range steps[max(0, len(steps)-most):] {
+		needs = append(needs, step.Header.Once())
 	}
 	return needs
 }
@@ -146,21 +149,21 @@ func (w *waitingWork) readNext(s *sqlcontract.Session, t ranTransaction) error {
 		return nil
 	}
 
-	e := w.texts.StepOf(t.header)
-	e.Index, w.lastSteps[t.header.Contract] = index, e
+	step := w.texts.StepOf(t.header)
+	step.Index, w.lastSteps[t.header.Contract] = index, step
 	if t.header.Kind == sqlcontract.KindDeploy { // the basis of a call names the versions that it needs
 		return nil
 	}
-	return eachEditedRow(s, t.changes, func(c tablerow.Change) { w.add(e, c) })
+	return eachEditedRow(s, t.changes, func(c tablerow.Change) { w.add(step, c) })
 }
 
-func (w *waitingWork) add(e *incoming.Step, c tablerow.Change) {
-	w.missed.Add(e, c)
-	if e.Class == incoming.AdHoc && e.SQL().CopiesValues() {
-		w.addCopier(incoming.Reader{By: e, Text: e.SQL()})
+func (w *waitingWork) add(step *incoming.Step, c tablerow.Change) {
+	w.missed.Add(step, c)
+	if step.Class == incoming.AdHoc && step.SQL().CopiesValues() {
+		w.addCopier(incoming.Reader{By: step, Text: step.SQL()})
 	}
-	if e.Class == incoming.SignedRows && c.Old != nil {
-		w.addCopier(incoming.Reader{By: e, Table: aergosql.Fold(c.Table.Name)})
+	if step.Class == incoming.SignedRows && c.Old != nil {
+		w.addCopier(incoming.Reader{By: step, Table: aergosql.Fold(c.Table.Name)})
 	}
 
 	for i := range c.Table.Values {
@@ -168,17 +171,17 @@ func (w *waitingWork) add(e *incoming.Step, c tablerow.Change) {
 			continue
 		}
 		column := incoming.ColumnNameOf(c, i)
-		w.columnWriters[column] = appendOnce(w.columnWriters[column], e)
-		if c.Old == nil { // missed.inserted has it
+		w.columnWriters[column] = appendOnce(w.columnWriters[column], step)
+		if c.Old == nil { // missed.Inserted has it
 			continue
 		}
 
 		cell := editedCell{string(c.Key), column}
-		supersedes := e.Class == incoming.AdHoc && (e.SQL().Assigns(column.Column) || e.SQL().DerivesFrom(column.Column))
+		supersedes := step.Class == incoming.AdHoc && (step.SQL().Assigns(column.Column) || step.SQL().DerivesFrom(column.Column))
 		if supersedes {
 			delete(w.cellWriters, cell)
 		}
-		w.cellWriters[cell] = append(w.cellWriters[cell], e)
+		w.cellWriters[cell] = append(w.cellWriters[cell], step)
 	}
 }
 
@@ -192,22 +195,22 @@ func (w *waitingWork) addCopier(r incoming.Reader) {
 }
 
 // appendOnce appends a step unless it is the last one already.
-func appendOnce(steps []*incoming.Step, e *incoming.Step) []*incoming.Step {
-	if len(steps) > 0 && steps[len(steps)-1] == e {
+func appendOnce(steps []*incoming.Step, step *incoming.Step) []*incoming.Step {
+	if len(steps) > 0 && steps[len(steps)-1] == step {
 		return steps
 	}
-	return append(steps, e)
+	return append(steps, step)
 }
 
 // addNeedsOfCall adds the waiting steps on which the step of a new call depends.
-func (g *Guard) addNeedsOfCall(needed stepSet, s *sqlcontract.Session, e *incoming.Step, q sqlcontract.Request, try trial) error {
+func (g *Guard) addNeedsOfCall(needed stepSet, s *sqlcontract.Session, step *incoming.Step, q sqlcontract.Request, try trial) error {
 	w := g.waiting
 	written, err := try()
 	if err != nil {
 		return err
 	}
 
-	referred, err := g.refs.Of(q.Basis.Versions, e.Header, q.Args, written)
+	referred, err := g.refs.Of(q.Basis.Versions, step.Header, q.Args, written)
 	if err != nil {
 		return err
 	}
@@ -223,8 +226,8 @@ func (g *Guard) addNeedsOfCall(needed stepSet, s *sqlcontract.Session, e *incomi
 		for _, d := range w.missed.DestroyedBy(c, nil) {
 			destroyed[d] = true
 		}
-		if e.Class == incoming.AdHoc && c.Old != nil {
-			w.addWritersOfRow(needed, c, e)
+		if step.Class == incoming.AdHoc && c.Old != nil {
+			w.addWritersOfRow(needed, c, step)
 		}
 	})
 	if err != nil {
@@ -234,16 +237,16 @@ func (g *Guard) addNeedsOfCall(needed stepSet, s *sqlcontract.Session, e *incomi
 	for d := range destroyed {
 		w.addCopiersOf(needed, d)
 	}
-	if e.Class == incoming.AdHoc && e.SQL().HasSource && len(written) > 0 {
-		w.addWritersOfSource(needed, e.Contract(), e.SQL())
+	if step.Class == incoming.AdHoc && step.SQL().HasSource && len(written) > 0 {
+		w.addWritersOfSource(needed, step.Contract(), step.SQL())
 	}
 	return nil
 }
 
 // addWritersOfRow adds the steps that have written the cells of a changed row from which statements or their client may compute.
-func (w *waitingWork) addWritersOfRow(needed stepSet, c tablerow.Change, e *incoming.Step) {
+func (w *waitingWork) addWritersOfRow(needed stepSet, c tablerow.Change, step *incoming.Step) {
 	for i := range c.Table.Values {
-		if column := incoming.ColumnNameOf(c, i); e.SQL().Queries || e.SQL().DerivesFrom(column.Column) {
+		if column := incoming.ColumnNameOf(c, i); step.SQL().Queries || step.SQL().DerivesFrom(column.Column) {
 			needed.add(w.cellWriters[editedCell{string(c.Key), column}]...)
 		}
 	}

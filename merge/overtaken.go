@@ -9,6 +9,10 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// A rebase picks only those transactions of a branch that its upstream lacks. Suppose that the branch set a price to 5 and then to 6, and
+// the upstream has cherry-picked only the second edit. That edit has overtaken the first, and a rebase would end with the price 5. This
+// file detects that case before a rebase.
+
 // HasOvertaken tells whether the target has an edit among the candidates that changes a row of an earlier one, which is among the picks.
 // Only a merge keeps the order of the two. It is also true if the target has reverted such an edit, which only a merge reports.
 func (p *Past) HasOvertaken(offered []Candidate, picks []Pick) (bool, error) {

@@ -6,6 +6,8 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// This file is the storage of a compact plan, see compact.go. It changes no result.
+
 // packedRows collects very many rows of a patch in chunks of bytes. Growing slices would be held twice whenever they move, and
 // millions of small values would fragment the heap and keep the garbage collector busy. The zero value is empty.
 type packedRows struct {

@@ -1,7 +1,6 @@
 package merge
 
 import (
-	"errors"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/merge/internal/effects"
@@ -16,7 +15,8 @@ import (
 )
 
 // This file has the decision of every merge, pull, rebase and cherry-pick. The caller replays the source without signing anything, and a
-// Planner compares each edit with what it did on the source. Then Decide says which block the caller may make.
+// Planner compares each edit with what it did on the source (plan_watch.go). Then Decide says which block the caller may make. If an UPDATE
+// finds no row because the target has changed its key, a careful merge does not keep the replay, but restates the edit.
 //
 // No verifier needs the plan. It decides only which of several valid blocks a producer makes.
 
@@ -97,6 +97,9 @@ func NewPlanner(past *Past, guard *Guard, terms Terms) *Planner {
 }
 
 // Decide decides about the outcomes of a replay in s. part is the last block of the source that was replayed, or zero for a cherry-pick.
+//
+// It collects the losses of single edits, and compares the result with the rows of the source. A need for adoption comes before both. A
+// replay without findings must still keep the laws of merging. Otherwise the kind of the findings selects the ways to try.
 func (p *Planner) Decide(s *sqlcontract.Session, part objectstore.Hash, outcomes []Outcome) (Decision, error) {
 	if err := p.judge.Files(s, outcomes); err != nil {
 		return Decision{}, err
@@ -139,7 +142,7 @@ func (p *Planner) Decide(s *sqlcontract.Session, part objectstore.Hash, outcomes
 	switch {
 	case p.terms.UnitChoices:
 		d.Ways = []Way{Restate}
-	case p.canOnlyReplay(s):
+	case p.canOnlyReplay(s): // no way is left, so the merge stops
 	case p.judge.Traits().RestatesFile:
 		d.Ways = []Way{Restate}
 	case departure != nil:
@@ -180,27 +183,6 @@ func (p *Planner) decideAdoption(s *sqlcontract.Session, f Finding) Decision {
 	return d
 }
 
-// Unfinished is the error of a replay that has ended early, because a statement or a migration fails on the target's rows in a way that
-// no block can record. For example, it needs more gas than it was signed with, or cannot convert a value.
-type Unfinished struct {
-	Decision
-	cause error
-}
-
-func (u *Unfinished) Error() string { return u.cause.Error() }
-func (u *Unfinished) Unwrap() error { return u.cause }
-
-// observeError returns the error of a transaction's replay, as an *Unfinished if restating may help. The planner may be nil.
-func (p *Planner) observeError(tx objectstore.Hash, err error) error {
-	if p == nil || p.terms.OnlyReplay || !errors.Is(err, sqlcontract.ErrUndecided) {
-		return err
-	}
-	if e := p.sides.Source.Steps[tx]; e == nil || e.Class != incoming.AdHoc && e.Class != incoming.Deployment {
-		return err
-	}
-	return &Unfinished{Decision{Ways: []Way{Restate}}, err}
-}
-
 // waysWithoutLoss returns the ways to bring edits whose replay would lose data. A merge by cell comes first, because it makes one block
 // and needs no right to write the tables.
 func (p *Planner) waysWithoutLoss() []Way {
@@ -211,28 +193,30 @@ func (p *Planner) waysWithoutLoss() []Way {
 	return []Way{Restate}
 }
 
-// waysToRowsOfSource returns the ways to go on if a replay does not give rows that the source shows. A merge by cell brings exactly these rows.
+// waysToRowsOfSource returns the ways to try if a replay does not give the rows that the source shows, or none if the merge must stop. A
+// merge by cell usually comes first, because it brings exactly these rows. Restating takes its place where the transactions have to run, as
+// a backfill must in order to reach the target's new rows.
 func (p *Planner) waysToRowsOfSource(departure Finding, hasLosses bool) ([]Way, error) {
-	j, seen := p.sides, p.judge.Traits()
+	sides, traits := p.sides, p.judge.Traits()
 	isPick := p.terms.Source.IsZero()
 	canRestate := hasLosses || departure.Kind == Unfit
-	keepsReleasedWay := !p.terms.Careful && !j.Source.HasRestated
-	needsReplay := hasLosses || seen.Backfills || (seen.NeedsReplay || seen.ReusesKey) && !keepsReleasedWay
+	keepsReleasedWay := !p.terms.Careful && !sides.Source.HasRestated
+	needsReplay := hasLosses || traits.Backfills || (traits.NeedsReplay || traits.ReusesKey) && !keepsReleasedWay
 	restating := []Way{Restate}
 	if !p.terms.Contained.IsZero() { // the target has no row that the source has not seen
 		restating = []Way{ByCell, Restate}
 	}
 
-	if departure.Kind == Undone && !j.Source.HasClass[incoming.Tracked] {
-		follows, err := j.Target.FollowsChoices()
+	if departure.Kind == Undone && !sides.Source.HasClass[incoming.Tracked] {
+		follows, err := sides.Target.FollowsChoices()
 		if err != nil {
 			return nil, err
 		}
-		if seen.Backfills || follows && (needsReplay && len(j.Source.Steps) > 0 || j.Target.Settled.ByRestating()) {
+		if traits.Backfills || follows && (needsReplay && len(sides.Source.Steps) > 0 || sides.Target.Settled.ByRestating()) {
 			return restating, nil
 		}
 	}
-	if departure.Kind == Differs && !j.Source.HasClass[incoming.Tracked] {
+	if departure.Kind == Differs && !sides.Source.HasClass[incoming.Tracked] {
 		if isLeftOut, err := p.judge.DiffersByLeftOut(stateKeysOf(departure.Differences)); err != nil || isLeftOut {
 			return []Way{Restate}, err
 		}
@@ -243,13 +227,13 @@ func (p *Planner) waysToRowsOfSource(departure Finding, hasLosses bool) ([]Way, 
 		return nil, nil
 	case isPick && !canRestate:
 		return nil, nil
-	case isPick, seen.ReusesKey && hasLosses && !j.Source.HasClass[incoming.Tracked], departure.Kind == Unfit && needsReplay && !j.Source.HasClass[incoming.Tracked]:
+	case isPick, traits.ReusesKey && hasLosses && !sides.Source.HasClass[incoming.Tracked], departure.Kind == Unfit && needsReplay && !sides.Source.HasClass[incoming.Tracked]:
 		return restating, nil
 	case canRestate:
 		return []Way{ByCell, Restate}, nil
 	case departure.onlyTimes():
 		return []Way{ByCell, Replay}, nil
-	case departure.Kind == Differs && len(j.Source.Steps) > 0 && !j.Source.HasClass[incoming.Tracked]: // the engine may refuse a merge by cell, as after a rebuild
+	case departure.Kind == Differs && len(sides.Source.Steps) > 0 && !sides.Source.HasClass[incoming.Tracked]: // the engine may refuse a merge by cell, as after a rebuild
 		return []Way{ByCell, Restate}, nil
 	case p.files.AreAllInFiles(stateKeysOf(departure.Differences)):
 		return []Way{ByCell, Restate}, nil
@@ -259,16 +243,21 @@ func (p *Planner) waysToRowsOfSource(departure Finding, hasLosses bool) ([]Way, 
 
 // CutUnit tells whether the replay of a part of the source has ended inside a unit, and returns the block in which that unit begins.
 func (p *Planner) CutUnit() (first objectstore.Hash, isCut bool, err error) {
-	j := p.sides
-	if len(j.Source.Units) == 0 {
+	sides := p.sides
+	if len(sides.Source.Units) == 0 {
 		return first, false, nil
 	}
-	steps := j.Source.Units[len(j.Source.Units)-1].Steps
+	steps := sides.Source.Units[len(sides.Source.Units)-1].Steps
 	last := steps[len(steps)-1]
-	next, err := j.Source.Neighbour(last, 1)
+	next, err := sides.Source.Neighbour(last, 1)
 	if next == nil || err != nil {
 		return first, false, err
 	}
-	isCut, err = j.Source.ContinuesUnit(last, next)
+	isCut, err = sides.Source.ContinuesUnit(last, next)
 	return steps[0].Block, isCut, err
+}
+
+// sides returns the readers for a merge into the guard's target.
+func (g *Guard) sides(terms Terms) incoming.Sides {
+	return incoming.NewSides(terms, g.past.reader(), g.blocks, g.facts)
 }

@@ -7,6 +7,11 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// Some transactions can arrive only if the merging account signs their change again, which is called adoption. For example, the author of a
+// branch has left the team, and the target no longer admits their signature. This file tells Decide whether a replay needs that. It also
+// finds the opposite case: the target has a change already under another signature, so that the replay has repeated it. Restating handles
+// both.
+
 // findAdoption returns a finding if a replay has a transaction to adopt, a retry, or a call that the target has got through an adoption.
 // Otherwise it returns nil.
 func (p *Planner) findAdoption(s *sqlcontract.Session, outcomes []Outcome) (*Finding, error) {

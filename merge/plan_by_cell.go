@@ -4,11 +4,17 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/merge/internal/filemerge"
 	"github.com/aergo-git/aergo-git/merge/internal/finding"
 	"github.com/aergo-git/aergo-git/merge/internal/judge"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
+
+// Consistent computes a valid merge by cell, but it sees only rows, and can lose what their authors meant. For example, it can exclude the
+// deploy of an import, and still bring the rows. This file lets the producer veto such a merge: DecideByCell runs before people resolve
+// conflicts, and DecidePatched after the patch is written. No verifier runs either.
 
 // DecideByCell returns the findings that forbid a merge by cell, after Consistent has computed it in s.
 func (p *Planner) DecideByCell(s *sqlcontract.Session, plan Plan) ([]Finding, error) {
@@ -20,6 +26,32 @@ func (p *Planner) DecideByCell(s *sqlcontract.Session, plan Plan) ([]Finding, er
 		return []Finding{{Kind: Misplaced, Text: "a merge by cell could double the rows that have moved to another parent"}}, nil
 	}
 	return p.unmetDemands(plan.Outcomes), p.markIndependentByCell(s, plan.Rows)
+}
+
+// DecidePatched returns the findings that forbid a merge by cell, after Plan.Write has written its patch in s. Where the schemas are equal,
+// the engine has checked all that the merge can break.
+func (p *Planner) DecidePatched(s *sqlcontract.Session, plan Plan) ([]Finding, error) {
+	if p.terms.AllowChanged {
+		return nil, nil
+	}
+	if violations, err := p.accountForPatch(s, plan); err != nil || len(violations) > 0 {
+		return publish(violations), err
+	}
+	_, patch := s.Last()
+	broken, err := judgeFilesByCell(plan, func(plan Plan, name string) ([]string, error) {
+		m := plan.plain[name]
+		if m.ours.Source == m.theirs.Source {
+			return nil, nil
+		}
+		changes := Net(append(slices.Clip(plan.Outcomes), Outcome{Changes: patch}))
+		merged, err := filemerge.WithChanges(plaindb.Version{Schema: m.merged, Rows: m.ours.Rows}, changes)
+		if err != nil {
+			return nil, err
+		}
+		flaws, err := merged.NewFlaws(m.ours, m.theirs)
+		return flawTexts(flaws), err
+	})
+	return publish(broken), err
 }
 
 // lossesByCell returns what a merge by cell would lose in plain databases and in contracts.

@@ -15,8 +15,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A merge by cell of a plain database is judged twice. What no choice can fix stops it before anybody resolves a conflict. The file
-// itself is checked when the patch is written.
+// A merge by cell matches the rows of a plain database, here called a file, only by key and column name. If one side has renamed a column
+// or changed a key, the result can be valid and still wrong. This file compares the plan with the merge of package filemerge, which follows
+// such changes. What no choice can fix stops the merge before anybody resolves a conflict.
 
 // judgeFilesByCell returns a finding for each file of a plan in which a check finds problems.
 func judgeFilesByCell(plan Plan, check func(plan Plan, name string) ([]string, error)) (findings []finding.Finding, err error) {
@@ -90,32 +91,6 @@ func (p Plan) asksWorseThan(name string, merged plainmerge.Result) bool {
 	hasRunTwice := slices.ContainsFunc(p.seen, func(r sqlcontract.SeenRow) bool { return !r.Overrules.IsZero() })
 	needsChoice := conflicts > 0 || len(merged.Orphans) > 0
 	return conflicts > len(merged.Conflicts) || needsChoice && hasRunTwice
-}
-
-// DecidePatched returns the findings that forbid a merge by cell, after Plan.Write has written its patch in s. Where the schemas are equal,
-// the engine has checked all that the merge can break.
-func (p *Planner) DecidePatched(s *sqlcontract.Session, plan Plan) ([]Finding, error) {
-	if p.terms.AllowChanged {
-		return nil, nil
-	}
-	if violations, err := p.accountForPatch(s, plan); err != nil || len(violations) > 0 {
-		return publish(violations), err
-	}
-	_, patch := s.Last()
-	broken, err := judgeFilesByCell(plan, func(plan Plan, name string) ([]string, error) {
-		m := plan.plain[name]
-		if m.ours.Source == m.theirs.Source {
-			return nil, nil
-		}
-		changes := Net(append(slices.Clip(plan.Outcomes), Outcome{Changes: patch}))
-		merged, err := filemerge.WithChanges(plaindb.Version{Schema: m.merged, Rows: m.ours.Rows}, changes)
-		if err != nil {
-			return nil, err
-		}
-		flaws, err := merged.NewFlaws(m.ours, m.theirs)
-		return flawTexts(flaws), err
-	})
-	return publish(broken), err
 }
 
 func flawTexts(flaws []plaindb.Flaw) []string {

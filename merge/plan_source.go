@@ -1,17 +1,21 @@
 package merge
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/merge/internal/verdict"
 	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// What was reviewed is what lands. So a replay must give the rows of its source in four cases:
+// People review the rows of a branch, and expect these rows after the merge. This file tells Decide whether a replay departs from them, as
+// when it undoes a choice that was made when main was merged into the branch. A replay must give the rows of its source in four cases:
 //
 //   - signed row changes, which are a conflict where they do not fit
 //   - the rows of calls that cannot run, because another row of theirs was erased
@@ -72,19 +76,19 @@ func (p *Planner) compareRows(s *sqlcontract.Session, source branch.Block, outco
 	}
 
 	// The same calls in the same order on the same rows differ only by what they read of their block, such as its time.
-	all := !p.terms.Contained.IsZero() && (!sameOrder || slices.ContainsFunc(outcomes, model.Outcome.IsExcluded))
-	if all { // a choice to leave something out was about the source, so the target keeps it
+	mustEqualSource := !p.terms.Contained.IsZero() && (!sameOrder || slices.ContainsFunc(outcomes, model.Outcome.IsExcluded))
+	if mustEqualSource { // a choice to leave something out was about the source, so the target keeps it
 		leftOut, err := p.past.reader().ExcludesWorkOfTarget(source.ID, verdict.IsLeftOut)
 		if err != nil {
 			return nil, err
 		}
-		all = !leftOut
+		mustEqualSource = !leftOut
 	}
-	p.isSettled = all
-	if all && !sameOrder && source.ID != p.terms.Source {
+	p.isSettled = mustEqualSource
+	if mustEqualSource && !sameOrder && source.ID != p.terms.Source {
 		return &Finding{Kind: Differs, Text: "the source has merged " + p.terms.Target + ", and is too large to check that a replay gives its rows"}, nil
 	}
-	if !all && len(settled)+len(erased) == 0 {
+	if !mustEqualSource && len(settled)+len(erased) == 0 {
 		return nil, nil
 	}
 
@@ -98,7 +102,7 @@ func (p *Planner) compareRows(s *sqlcontract.Session, source branch.Block, outco
 	if undone := among(rows, settled); len(undone) > 0 {
 		return &Finding{Kind: Undone, Text: "conflicts were settled on the source, and a replay would undo that", Differences: undone}, nil
 	}
-	if !all || len(rows) == 0 {
+	if !mustEqualSource || len(rows) == 0 {
 		return nil, nil
 	}
 
@@ -173,4 +177,34 @@ func isAvoidable(o Outcome) bool {
 // among selects the rows with some state keys.
 func among(rows []Difference, keys map[string]bool) []Difference {
 	return slices.DeleteFunc(slices.Clone(rows), func(d Difference) bool { return !keys[string(d.Key)] })
+}
+
+// Unindexed names a full-text index over another table that only one of two states has, or returns "". A replay of the outcomes would leave the rows of
+// the other side out of it.
+func Unindexed(e *sqlcontract.Engine, ours, theirs objectstore.Hash, outcomes []Outcome) (string, error) {
+	names := map[string]bool{}
+	for _, o := range outcomes {
+		if o.Code != branch.Excluded && o.Transaction.Arguments()[sqlcontract.RowsArg] != nil {
+			names[o.Transaction.Header().Contract] = true
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(names)) {
+		a, err1 := e.Plain(ours, name)
+		b, err2 := e.Plain(theirs, name)
+		if err := cmp.Or(err1, err2); err != nil && !fault.Is(err, fault.UnsupportedDatabase) { // a contract has no such index
+			return "", err
+		} else if a.Source == "" || b.Source == "" {
+			continue
+		}
+		for _, v := range slices.Concat(a.Virtual, b.Virtual) {
+			if v.External && v.Root != nil && (a.Table(v.Index[0].Name) == nil || b.Table(v.Index[0].Name) == nil) {
+				return name + "." + v.Name, nil
+			}
+		}
+	}
+	return "", nil
+}
+
+func stateKeysOf(rows []Difference) [][]byte {
+	return slicesx.Map(rows, func(d Difference) []byte { return d.Key })
 }

@@ -1,6 +1,7 @@
 package merge
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/merge/internal/finding"
@@ -10,7 +11,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// This file passes the events of a replay on to the stages of a plan. A verifier replays without a planner, so the methods take a nil one.
+// Automatic and Picks report to the planner while they replay. They first announce all transactions (expect...), and then the result of
+// each (observe...). This file passes these events on to the stages of the plan, which collect the findings for Decide. A verifier replays
+// without a planner, so the methods accept a nil receiver.
 
 // watch prepares the session of a replay.
 func (p *Planner) watch(s *sqlcontract.Session) {
@@ -65,14 +68,14 @@ func (p *Planner) observe(s *sqlcontract.Session, o Outcome) error {
 	if p == nil {
 		return nil
 	}
-	e := p.sides.Source.Steps[o.Transaction.ID()]
-	if e == nil || o.Transaction.Arguments() == nil {
+	step := p.sides.Source.Steps[o.Transaction.ID()]
+	if step == nil || o.Transaction.Arguments() == nil {
 		return nil
 	}
 	if o.IsExcluded() {
-		return p.judge.Excluded(s, e, o.Receipt)
+		return p.judge.Excluded(s, step, o.Receipt)
 	}
-	return p.judge.Included(s, e, o.Changes)
+	return p.judge.Included(s, step, o.Changes)
 }
 
 // observeKnown judges a transaction of the source that the target has had already.
@@ -88,16 +91,16 @@ func (p *Planner) observeStop(s *sqlcontract.Session, tx objectstore.Hash) error
 	if p == nil || p.sides.Source.Steps[tx] == nil {
 		return nil
 	}
-	e := p.sides.Source.Steps[tx]
+	step := p.sides.Source.Steps[tx]
 	stop := p.guard.Stopped[len(p.guard.Stopped)-1]
-	if e.Class != incoming.Action && !p.guard.Skip {
+	if step.Class != incoming.Action && !p.guard.Skip {
 		f := finding.Finding{Kind: Misplaced, Text: "would have another meaning: " + stop.Cause}
 		if !stop.byPlan {
 			f.Cause = finding.OtherMeaning
 		}
-		p.judge.Add(e, f)
+		p.judge.Add(step, f)
 	}
-	return p.judge.Stopped(s, e, stop.Code)
+	return p.judge.Stopped(s, step, stop.Code)
 }
 
 // observeStatus notes whether a transaction of the source is a retry.
@@ -108,4 +111,25 @@ func (p *Planner) observeStatus(s *sqlcontract.Session, pick Pick, status sqlcon
 	var err error
 	p.hasRetry, err = p.sides.Source.IsRetry(s, pick, status)
 	return err
+}
+
+// Unfinished is the error of a replay that has ended early, because a statement or a migration fails on the target's rows in a way that
+// no block can record. For example, it needs more gas than it was signed with, or cannot convert a value.
+type Unfinished struct {
+	Decision
+	cause error
+}
+
+func (u *Unfinished) Error() string { return u.cause.Error() }
+func (u *Unfinished) Unwrap() error { return u.cause }
+
+// observeError returns the error of a transaction's replay, as an *Unfinished if restating may help. The planner may be nil.
+func (p *Planner) observeError(tx objectstore.Hash, err error) error {
+	if p == nil || p.terms.OnlyReplay || !errors.Is(err, sqlcontract.ErrUndecided) {
+		return err
+	}
+	if step := p.sides.Source.Steps[tx]; step == nil || step.Class != incoming.AdHoc && step.Class != incoming.Deployment {
+		return err
+	}
+	return &Unfinished{Decision{Ways: []Way{Restate}}, err}
 }

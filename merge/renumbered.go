@@ -12,8 +12,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A deploy that adds a column with generated values gives the first value to the first row, and so on. Replayed on other rows, it
-// gives the same values to other rows.
+// A deploy that adds a column with generated values gives the first value to the first row, and so on. On the branch, Bob gets the member
+// number 2. If main has a new row before his, the replayed deploy gives that number to somebody else, and later calls for member 2 reach
+// the wrong person. This file is the guard's check for that.
 
 // runDeploy runs a deploy from a position of a block. It fails if a generated value would pass to another row.
 func (g *Guard) runDeploy(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction, block objectstore.Hash, position int) (sqlcontract.Receipt, error) {

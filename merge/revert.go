@@ -13,6 +13,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// This file computes a revert, which must keep the work that was done since. If a sale took the stock from 10 to 7, and it is still 7, the
+// revert writes 10. If it is 5 by now, that is a conflict, unless the column has the rule DELTA, which gives 8.
+
 // A Reverted row is a row that a revert restores, or its conflicts.
 type Reverted struct {
 	Row                        // Base: after the reverted change; Theirs: before it

@@ -12,6 +12,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// The changes of an old block have the columns that their tables had then. If a deploy has since added a column or widened a DECIMAL,
+// Revert cannot compare them with the present rows. This file converts them first, and refuses if an old value has no place any more.
+
 const correctByCall = "Correct the rows with a new call."
 
 // Convert returns changes of rows that were made in one state as changes for the tables of another, for [Revert]. It fails with

@@ -9,6 +9,10 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// The commit of a plain database is reverted by merging versions of its file, because it can also have changed the schema. Package
+// filemerge does that, and this file is its public entry. It also recognises a commit that has reached the target only inside a commit that
+// a merge has made.
+
 // RevertFile reverts the changes of a plain database in the blocks after since up to last, on the guard's target. If position is not -1, it
 // reverts only that transaction of last. It returns a row for each conflict.
 //

@@ -11,6 +11,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// A contract can say how a merge by cell settles a cell that both sides have changed. With the rule DELTA, a stock that went from 10 to 7
+// on one side and to 8 on the other becomes 5. This file applies one rule to one cell. Without a rule, the cell is a conflict.
+
 // Rule says how to settle a cell that both sides changed. It is a row of the system
 // contract aergo_merge.
 type Rule struct {
@@ -45,12 +48,12 @@ type Cell struct {
 // runAction runs the PRIVATE READONLY action of a USING ACTION rule.
 type runAction func(action string, c Cell) (v any, ok bool, err error)
 
-// settle decides a cell that both sides changed. s is KindTwice, KindCrissCross or
+// settle decides a cell that both sides changed. mark is KindTwice, KindCrissCross or
 // KindDenied if one applies. settle gives the merged value or the kind of conflict. An
 // error means that the merge could not be computed.
-func (r Rule) settle(c Cell, s Kind, run runAction) (any, Kind, error) {
-	conflict := cmp.Or(s, KindCell)
-	if s == KindDenied {
+func (r Rule) settle(c Cell, mark Kind, run runAction) (any, Kind, error) {
+	conflict := cmp.Or(mark, KindCell)
+	if mark == KindDenied {
 		return nil, conflict, nil
 	}
 	switch r.By {
@@ -67,7 +70,7 @@ func (r Rule) settle(c Cell, s Kind, run runAction) (any, Kind, error) {
 	case "MIN":
 		return pick(c, r.compare(c.Ours, c.Theirs) <= 0), "", nil
 	case "DELTA":
-		if s != "" || c.BaseAbsent && !r.FromZero {
+		if mark != "" || c.BaseAbsent && !r.FromZero {
 			return nil, conflict, nil
 		}
 		if !c.BaseAbsent && c.Base == nil {
@@ -76,7 +79,7 @@ func (r Rule) settle(c Cell, s Kind, run runAction) (any, Kind, error) {
 		v, kind := tablerow.Shift(r.typ, c.Ours, c.Base, c.Theirs)
 		return v, kind, nil
 	case "ACTION":
-		if s != "" {
+		if mark != "" {
 			return nil, conflict, nil
 		}
 		v, ok, err := run(r.Action, c)

@@ -11,13 +11,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Row returns the row of the plan with a state key, or nil.
-func (p *Plan) Row(key []byte) *Row {
-	if i, ok := slices.BinarySearchFunc(p.Rows, key, func(r Row, key []byte) int { return bytes.Compare(r.Key, key) }); ok {
-		return &p.Rows[i]
-	}
-	return nil
-}
+// A choice about one row often concerns others. Main deletes customer 7, and the branch adds an order for that customer: neither row is in
+// conflict, but together they break a foreign key. Involved finds the rows that such a violation is about. Cascades finds the children that
+// must come back if a choice keeps a deleted parent. Both search only the rows of the plan.
 
 // Involved returns the state keys of the rows that break a declaration together: the violating row, and the rows of the plan that it
 // refers to or that have its unique values. Taking all of them from one side ends the violation.
@@ -106,13 +102,10 @@ func (p *Plan) having(contract, table string, columns []string, values string, s
 	return p.indexes[name][values]
 }
 
-// of returns the cells of the row on a side, or for Value the merged ones.
-func (r *Row) of(side Side) []any {
-	switch side {
-	case Ours:
-		return r.Ours
-	case Theirs:
-		return r.Theirs
+// Row returns the row of the plan with a state key, or nil.
+func (p *Plan) Row(key []byte) *Row {
+	if i, ok := slices.BinarySearchFunc(p.Rows, key, func(r Row, key []byte) int { return bytes.Compare(r.Key, key) }); ok {
+		return &p.Rows[i]
 	}
-	return r.Merged
+	return nil
 }

@@ -10,8 +10,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Two sides can revert the same transaction by different reverts. So each revert names the transactions that it reverts. The
-// list is in the revert itself, because a node may lack the block for which the revert was made.
+// Two sides can revert the same transaction by different reverts, and a merge must not undo it twice. So each revert names the transactions
+// that it reverts. This file computes and reads that list. The list is in the revert itself, because a node may lack the block for which
+// the revert was made.
 
 // TakesBack gives the list that a revert names. position -1 stands for a revert of the whole block: the block id, then,
 // ascending, the transactions that the block brought to its first-parent line and did not exclude. For the patch of a merge the

@@ -9,20 +9,25 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/merge/internal/history"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
+
+// A three-way merge needs one common ancestor, but two branches that have each merged the other can have several merge bases. This file
+// joins them into one, as Git's recursive merge does. A cell that two of the bases have both changed is unknown in the result, and so is an
+// erased value. Such a cell needs a rule or a choice. Read joiner.join first.
 
 // A base is the common ancestor of a three-way merge: the state of the first merge base,
 // and the rows in which the join of all merge bases differs from it.
 type base struct {
 	*prolly.Map
-	over   map[string]baseRow
+	over   map[string]baseRow                      // the rows that replace those of the Map, by state key
 	erased func(id objectstore.Hash) (bool, error) // see Past.Erased
 }
 
-// lacks tells whether the directory erases the value of a row.
-func (b base) lacks(key, value []byte) (bool, error) {
+// isErased tells whether the directory erases the value of a row.
+func (b base) isErased(key, value []byte) (bool, error) {
 	if b.erased == nil || len(value) == 0 {
 		return false, nil
 	}
@@ -37,7 +42,7 @@ func (b base) row(key, stored []byte, l *layout) (baseRow, error) {
 	if r, ok := b.over[string(key)]; ok {
 		return r, nil
 	}
-	if erased, err := b.lacks(key, stored); err != nil {
+	if erased, err := b.isErased(key, stored); err != nil {
 		return baseRow{}, err
 	} else if erased {
 		return baseRow{cells: make([]any, len(l.Values)), unknown: slices.Repeat([]bool{true}, len(l.Values))}, nil
@@ -115,7 +120,7 @@ func (j *joiner) add(joined base, members []objectstore.Hash, id objectstore.Has
 	if err != nil {
 		return base{}, err
 	}
-	under, err := j.join(ids)
+	olderBase, err := j.join(ids)
 	if err != nil {
 		return base{}, err
 	}
@@ -125,12 +130,13 @@ func (j *joiner) add(joined base, members []objectstore.Hash, id objectstore.Has
 	}
 	keys := map[string]bool{}
 	note := func(key, _, _ []byte) error { keys[string(key)] = true; return nil }
-	if err := errors.Join(prolly.Diff(under.Map, joined.Map, nil, nil, note), prolly.Diff(under.Map, next, nil, nil, note)); err != nil {
+	if err := errors.Join(prolly.Diff(olderBase.Map, joined.Map, nil, nil, note), prolly.Diff(olderBase.Map, next, nil, nil, note)); err != nil {
 		return base{}, err
 	}
-	for key := range under.over {
+	for key := range olderBase.over {
 		keys[key] = true
 	}
+
 	over := maps.Clone(joined.over)
 	if over == nil {
 		over = map[string]baseRow{}
@@ -143,19 +149,59 @@ func (j *joiner) add(joined base, members []objectstore.Hash, id objectstore.Has
 		if l == nil {
 			continue
 		}
-		was, err := under.get([]byte(key), l)
+		olderRow, err := olderBase.get([]byte(key), l)
 		if err != nil {
 			return base{}, err
 		}
-		a, err := joined.get([]byte(key), l)
+		joinedRow, err := joined.get([]byte(key), l)
 		if err != nil {
 			return base{}, err
 		}
-		b, err := base{Map: next, erased: j.erased}.get([]byte(key), l)
+		nextRow, err := base{Map: next, erased: j.erased}.get([]byte(key), l)
 		if err != nil {
 			return base{}, err
 		}
-		over[key] = joinBases(was, a, b)
+		over[key] = joinBases(olderRow, joinedRow, nextRow)
 	}
 	return base{joined.Map, over, j.erased}, nil
+}
+
+// A baseRow is a row of the merge base. With several merge bases (criss-cross) a part of it
+// may be unknown.
+type baseRow struct {
+	cells   []any  // nil: the row does not exist
+	unknown []bool // by cell; nil: all are known
+	lost    bool   // not even known whether the row existed
+}
+
+func (b baseRow) known(i int) bool { return !b.lost && (b.unknown == nil || !b.unknown[i]) }
+
+// sure tells whether the whole row is known.
+func (b baseRow) sure() bool { return !b.lost && !slices.Contains(b.unknown, true) }
+
+// joinBases merges a row of two merge bases over their own base. It takes a change of one of them.
+// A cell that both changed is unknown.
+func joinBases(base, a, b baseRow) baseRow {
+	switch {
+	case base.sure() && a.sure() && tablerow.Same(base.cells, a.cells):
+		return b
+	case base.sure() && b.sure() && tablerow.Same(base.cells, b.cells):
+		return a
+	case base.lost || a.lost || b.lost, (a.cells == nil) != (b.cells == nil), a.cells == nil:
+		return baseRow{lost: true}
+	}
+	j := baseRow{cells: make([]any, len(a.cells)), unknown: make([]bool, len(a.cells))}
+	for i := range a.cells {
+		switch {
+		case base.cells == nil || !base.known(i) || !a.known(i) || !b.known(i):
+			j.unknown[i] = true
+		case sqlcontract.SameCell(base.cells[i], a.cells[i]):
+			j.cells[i] = b.cells[i]
+		case sqlcontract.SameCell(base.cells[i], b.cells[i]):
+			j.cells[i] = a.cells[i]
+		default:
+			j.unknown[i] = true
+		}
+	}
+	return j
 }

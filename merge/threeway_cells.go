@@ -2,52 +2,15 @@ package merge
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A baseRow is a row of the merge base. With several merge bases (criss-cross) a part of it
-// may be unknown.
-type baseRow struct {
-	cells   []any  // nil: the row does not exist
-	unknown []bool // by cell; nil: all are known
-	lost    bool   // not even known whether the row existed
-}
-
-func (b baseRow) known(i int) bool { return !b.lost && (b.unknown == nil || !b.unknown[i]) }
-
-// sure tells whether the whole row is known.
-func (b baseRow) sure() bool { return !b.lost && !slices.Contains(b.unknown, true) }
-
-// joinBases merges a row of two merge bases over their own base. It takes a change of one of them.
-// A cell that both changed is unknown.
-func joinBases(base, a, b baseRow) baseRow {
-	switch {
-	case base.sure() && a.sure() && tablerow.Same(base.cells, a.cells):
-		return b
-	case base.sure() && b.sure() && tablerow.Same(base.cells, b.cells):
-		return a
-	case base.lost || a.lost || b.lost, (a.cells == nil) != (b.cells == nil), a.cells == nil:
-		return baseRow{lost: true}
-	}
-	j := baseRow{cells: make([]any, len(a.cells)), unknown: make([]bool, len(a.cells))}
-	for i := range a.cells {
-		switch {
-		case base.cells == nil || !base.known(i) || !a.known(i) || !b.known(i):
-			j.unknown[i] = true
-		case sqlcontract.SameCell(base.cells[i], a.cells[i]):
-			j.cells[i] = b.cells[i]
-		case sqlcontract.SameCell(base.cells[i], b.cells[i]):
-			j.cells[i] = a.cells[i]
-		default:
-			j.unknown[i] = true
-		}
-	}
-	return j
-}
+// This file merges the three versions of one row. A cell that only one side has changed takes that side's value. A cell that both have
+// changed goes to its rule (rules.go), even if the values are equal: two sales that each take the stock from 10 to 9 are still two sales.
+// If one side has deleted the row and the other has changed it, the conflict is about the whole row.
 
 // WholeRow is the column number of a conflict about the whole row.
 const WholeRow = model.WholeRow
@@ -68,11 +31,11 @@ func mergeRow(base baseRow, ours, theirs []any, rules rowRules, special func(col
 	if special == nil {
 		special = func(int) Kind { return "" }
 	}
-	cameOrWent := ours == nil || theirs == nil || base.cells == nil
+	isInsertedOrDeleted := ours == nil || theirs == nil || base.cells == nil
 	mark := rowMark(theirs, special)
 	switch {
 	case !base.sure():
-	case tablerow.Same(base.cells, theirs) && (mark == "" || cameOrWent && special(WholeRow) == ""):
+	case tablerow.Same(base.cells, theirs) && (mark == "" || isInsertedOrDeleted && special(WholeRow) == ""):
 		return ours, nil, nil
 	case tablerow.Same(base.cells, ours) && mark == "":
 		return theirs, nil, nil
@@ -83,24 +46,24 @@ func mergeRow(base baseRow, ours, theirs []any, rules rowRules, special func(col
 	merged = make([]any, len(ours))
 	for i := range merged {
 		c := Cell{Ours: ours[i], Theirs: theirs[i], BaseAbsent: base.cells == nil && !base.lost}
-		s := special(i)
+		cellMark := special(i)
 		switch {
 		case c.BaseAbsent:
 		case !base.known(i):
-			s = cmp.Or(s, KindCrissCross)
+			cellMark = cmp.Or(cellMark, KindCrissCross)
 		default:
 			c.Base = base.cells[i]
 		}
 		var kind Kind
-		switch changed := !c.BaseAbsent && s != KindCrissCross; {
-		case s == "" && changed && sqlcontract.SameCell(c.Base, c.Theirs):
+		switch hasBase := !c.BaseAbsent && cellMark != KindCrissCross; {
+		case cellMark == "" && hasBase && sqlcontract.SameCell(c.Base, c.Theirs):
 			merged[i] = c.Ours
 			continue
-		case s == "" && changed && sqlcontract.SameCell(c.Base, c.Ours):
+		case cellMark == "" && hasBase && sqlcontract.SameCell(c.Base, c.Ours):
 			merged[i] = c.Theirs
 			continue
 		}
-		if merged[i], kind, err = rules.column[i].settle(c, s, run); err != nil {
+		if merged[i], kind, err = rules.column[i].settle(c, cellMark, run); err != nil {
 			return nil, nil, err
 		}
 		if kind == "" && rules.column[i].By == "ACTION" && !rules.fits(i, merged[i]) {

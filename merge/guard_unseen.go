@@ -1,21 +1,13 @@
 package merge
 
 import (
-	"fmt"
-	"hash/crc32"
-	"maps"
-	"slices"
-
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/merge/internal/history"
-	"github.com/aergo-git/aergo-git/merge/internal/lineage"
-	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A key can name another row on the target than it did for the sender of a call, because the target has inserted a row with
-// this key which the sender has not seen. This file finds such rows.
+// This file tells the guard whether the target has inserted a row that the sender of a call has not seen, and whether the key had a row
+// before. If so, customer 7 may be somebody else here than for the sender. Guard.unseen looks at the session, and then at the backlog or
+// the stored blocks.
 
 // A viewpoint says which blocks of the target the sender of a call had seen.
 type viewpoint struct {
@@ -151,7 +143,7 @@ func (g *Guard) includes(later, earlier viewpoint) (bool, error) {
 
 func (g *Guard) changeIn(b blockAt, key string) (blockChange, error) {
 	c := blockChange{block: b}
-	o, err := g.origin(b.id)
+	o, err := g.blockInsertions(b.id)
 	if err != nil {
 		return c, err
 	}
@@ -159,80 +151,4 @@ func (g *Guard) changeIn(b blockAt, key string) (blockChange, error) {
 		c.inserted = &o.inserted[key][0]
 	}
 	return c, nil
-}
-
-// reusedKey names a row that a call has found by a number among its arguments, although the row that had this number for the
-// sender is deleted and the number was generated again. It returns "" if there is none. The calls of basis are the sender's own.
-func (g *Guard) reusedKey(c *checkedCall, refers map[string]bool) (string, error) {
-	for _, key := range slices.Sorted(maps.Keys(refers)) {
-		table, cells, err := tablerow.SplitKey([]byte(key))
-		if err != nil {
-			return "", err
-		}
-		if !refers[key] || !slices.ContainsFunc(cells, func(cell any) bool { return tablerow.IsNumber(cell) && hasValue(c.Arguments(), cell) }) {
-			continue
-		}
-		if g.restater.HasBroughtRow(key) { // it is the sender's own row, which a choice has kept
-			continue
-		}
-		u, err := g.unseen(c.from, key)
-		if err != nil {
-			return "", err
-		}
-		if u.inserted == nil || slices.ContainsFunc(c.basis.Rows, func(r sqlcontract.NewRow) bool { return r.By == u.inserted.row.By }) {
-			continue
-		}
-		if !u.existed && !g.senderInserted(c, table, key) {
-			continue
-		}
-		generated, err := g.generatesAgain(c, *u.inserted)
-		if err == nil && !generated && g.isReused != nil {
-			c.reusesChosenKey, err = g.isReused(c.Header(), c.from.block, []byte(key))
-		}
-		if err != nil {
-			return "", err
-		}
-		if generated || c.reusesChosenKey {
-			return fmt.Sprintf("it refers to the row of %s with the key %s, but here that row was deleted, and call %s has given the key to a new row",
-				table, tablerow.KeyText(cells), u.inserted.row.By.Short()), nil
-		}
-	}
-	return "", nil
-}
-
-// generatesAgain is generatedNumber, but false for row changes that only bring back the row which the sender of a call knew. An editor's revert
-// or restore is signed in that way.
-func (g *Guard) generatesAgain(c *checkedCall, in insertion) (bool, error) {
-	generated, err := generatedNumber(c.versions, in, c.Arguments())
-	if err != nil || !generated {
-		return false, err
-	}
-	h, err := sqlcontract.DecodeHeader(in.call.Data)
-	if err != nil || !h.HasRowChanges() {
-		return true, err
-	}
-
-	changes, err := g.targetChanges(c.from, string(in.row.Key))
-	insertsAnother := func(b blockChange) bool { return b.inserted != nil && b.inserted.row.By != in.row.By }
-	if err != nil || slices.ContainsFunc(changes, insertsAnother) {
-		return true, history.Lacking(err)
-	}
-	deletion, err := g.rowHistory().LastWrite(g.past.Target, in.row.Key, func(w lineage.Write) bool { return len(w.New) == 0 })
-	if deletion == nil || err != nil {
-		return true, err
-	}
-	if crc32.ChecksumIEEE(deletion.Old) == in.row.Value {
-		return false, nil
-	}
-	deleted, err := g.past.reader().RewrittenAt(g.past.Target, in.row.Key, deletion.Old)
-	return crc32.ChecksumIEEE(deleted) != in.row.Value, err
-}
-
-// senderInserted tells whether an earlier call of a basis has inserted a row on the target with the key that the sender knows.
-// Guard.moved has read the effects of these calls.
-func (g *Guard) senderInserted(c *checkedCall, table, key string) bool {
-	return slices.ContainsFunc(c.basis.Rows, func(r sqlcontract.NewRow) bool {
-		inserted := g.effects[r.By][table].inserted
-		return string(r.Key) == key && len(inserted) == r.Count && string(inserted[r.Index]) == key
-	})
 }

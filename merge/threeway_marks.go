@@ -12,6 +12,10 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// Values alone can mislead a merge by cell. If a payment of 5 was cherry-picked, both sides show it, and the rule DELTA would add up 10.
+// And a row does not show that its writer has no right to write on the target. Before the rows are merged, this file reads the transactions
+// of both sides, and marks such cells, so that mergeRow does not take them for ordinary changes.
+
 // mark finds the cells that need a decision because of the transactions that wrote them.
 //
 // Twice gets the cells of each transaction that both sides have run, excluded or reverted since the merge bases: DELTA would
@@ -29,8 +33,10 @@ func (m *threeWay) mark(in Input, there []history.LineBlock, overruled []objects
 	return m.markDenied(in, rows, there, overruled)
 }
 
+// markTwice fills m.Twice. It takes each transaction that both sides have met, and marks its cells if its fate differs from that in the
+// merge bases on both sides.
 func (m *threeWay) markTwice(in Input, rows *history.ChangeLists) error {
-	calls, err := in.shared(m.Bases)
+	calls, err := in.metOnBothSides(m.Bases)
 	if err != nil {
 		return err
 	}
@@ -74,6 +80,7 @@ func (m *threeWay) markTwice(in Input, rows *history.ChangeLists) error {
 	return nil
 }
 
+// markDenied fills m.Denied. It asks of each successful transaction of the source whether its signer may write on the target.
 func (m *threeWay) markDenied(in Input, rows *history.ChangeLists, there []history.LineBlock, overruled []objectstore.Hash) error {
 	answers := map[string]error{} // results of in.May, by account and keys
 	check := func(e history.Execution) error {
@@ -139,10 +146,10 @@ func (in Input) countsInSource(e history.Execution, bases []objectstore.Hash) (b
 	if err != nil {
 		return false, err
 	}
-	is, err1 := c.At(in.Source)
+	onSource, err1 := c.At(in.Source)
 	base, err2 := in.reader().Join(bases, c.Run)
-	back, err3 := in.reader().RevertedBy(e.Transaction, in.Source, nil)
-	return is.Block == e.Block && history.Text(is) != base && back.IsZero(), errors.Join(err1, err2, err3)
+	revert, err3 := in.reader().RevertedBy(e.Transaction, in.Source, nil)
+	return onSource.Block == e.Block && history.Text(onSource) != base && revert.IsZero(), errors.Join(err1, err2, err3)
 }
 
 // twins returns a transaction and all transactions with the same idempotency key in the states of heads. Each line may have run
@@ -173,12 +180,12 @@ func (in Input) twins(id objectstore.Hash, heads []objectstore.Hash) ([]*history
 	return list, nil
 }
 
-// shared gives the transactions that both sides may have run, excluded or reverted since the merge bases. It
+// metOnBothSides gives the transactions that both sides may have run, excluded or reverted since the merge bases. It
 // reads the blocks of the side that is nearer to the bases.
-func (in Input) shared(bases []objectstore.Hash) ([]objectstore.Hash, error) {
+func (in Input) metOnBothSides(bases []objectstore.Hash) ([]objectstore.Hash, error) {
 	near, far := in.Target, in.Source
-	a, err1 := in.apart(near, bases)
-	b, err2 := in.apart(far, bases)
+	a, err1 := in.distanceToBases(near, bases)
+	b, err2 := in.distanceToBases(far, bases)
 	if err := errors.Join(err1, err2); err != nil {
 		return nil, history.Lacking(err)
 	}
@@ -189,19 +196,19 @@ func (in Input) shared(bases []objectstore.Hash) ([]objectstore.Hash, error) {
 	if err != nil {
 		return nil, err
 	}
-	behind := map[objectstore.Hash]bool{} // whether a block is in the history of far
-	met := func(tx objectstore.Hash) (bool, error) {
+	isInFarHistory := map[objectstore.Hash]bool{} // whether a block is in the history of far
+	isListedOnFarSide := func(tx objectstore.Hash) (bool, error) {
 		blocks, err := in.Places(tx)
 		if err != nil {
 			return false, err
 		}
 		for _, id := range blocks {
-			is, known := behind[id]
+			is, known := isInFarHistory[id]
 			if !known {
 				if is, err = in.History.IsAncestor(id, far); err != nil {
 					return false, history.Lacking(err)
 				}
-				behind[id] = is
+				isInFarHistory[id] = is
 			}
 			if is {
 				return true, nil
@@ -209,21 +216,22 @@ func (in Input) shared(bases []objectstore.Hash) ([]objectstore.Hash, error) {
 		}
 		return false, nil
 	}
+
 	var list []objectstore.Hash
 	done := map[objectstore.Hash]bool{}
 	read := map[[2]objectstore.Hash]bool{}
 	for _, base := range bases {
-		err := in.changed(near, base, read, func(c history.Entry) error {
-			of, err := history.RevertOf(c)
+		err := in.eachDifferingEntry(near, base, read, func(c history.Entry) error {
+			reverted, err := history.RevertOf(c)
 			if err != nil {
 				return err
 			}
-			for _, id := range append(of, c.Transaction.ID()) {
+			for _, id := range append(reverted, c.Transaction.ID()) {
 				if done[id] {
 					continue
 				}
 				done[id] = true
-				is, err := met(id)
+				is, err := isListedOnFarSide(id)
 				if err == nil && !is && c.Keyed {
 					var twin objectstore.Hash
 					twin, err = sqlcontract.CountsIn(state.Get, c.Once)
@@ -245,8 +253,8 @@ func (in Input) shared(bases []objectstore.Hash) ([]objectstore.Hash, error) {
 	return list, nil
 }
 
-// apart counts the blocks between a head and the merge bases, along the lines of both.
-func (p *Past) apart(head objectstore.Hash, bases []objectstore.Hash) (n branch.Number, err error) {
+// distanceToBases counts the blocks between a head and the merge bases, along the lines of both.
+func (p *Past) distanceToBases(head objectstore.Hash, bases []objectstore.Hash) (n branch.Number, err error) {
 	for _, base := range bases {
 		fork, err := p.History.Fork(head, base)
 		if err != nil {
@@ -270,10 +278,10 @@ func (p *Past) apart(head objectstore.Hash, bases []objectstore.Hash) (n branch.
 	return n, nil
 }
 
-// changed calls fn for each transaction that makes the states of two blocks differ: each one that succeeded on either line since
+// eachDifferingEntry calls fn for each transaction that makes the states of two blocks differ: each one that succeeded on either line since
 // the fork. For a merge by cell it also visits the transactions between the merge's source and its bases, and, if the merge has
 // choices, those between its target and its bases.
-func (p *Past) changed(a, b objectstore.Hash, done map[[2]objectstore.Hash]bool, fn func(history.Entry) error) error {
+func (p *Past) eachDifferingEntry(a, b objectstore.Hash, done map[[2]objectstore.Hash]bool, fn func(history.Entry) error) error {
 	pair := [2]objectstore.Hash{a, b}
 	if a == b || done[pair] {
 		return nil
@@ -319,7 +327,7 @@ func (p *Past) changed(a, b objectstore.Hash, done map[[2]objectstore.Hash]bool,
 				}
 				for _, side := range sides {
 					for _, base := range record.Bases {
-						if err := p.changed(side, base, done, fn); err != nil {
+						if err := p.eachDifferingEntry(side, base, done, fn); err != nil {
 							return err
 						}
 					}

@@ -13,8 +13,10 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A call that wrote a conflicting cell has often written others too, by itself or through a trigger. These merge without a conflict,
-// whichever side is chosen.
+// A choice settles one cell, but the call that wrote it has often written others too. Both sides book the same seat, and each booking also
+// adds to a total that has the rule DELTA. Whichever booking is chosen, the total merges without a conflict. This file finds these other
+// cells, so that the person can be told, and computes the choices that subtract a discarded call from such sums. A verifier sees only the
+// resulting choices.
 
 // A SideEffect lists the other cells of a call that has written a conflicting cell.
 type SideEffect struct {
@@ -59,7 +61,7 @@ func (p *Plan) SideEffects(in Input, violating map[string]bool) (list []SideEffe
 				p.wanted[string(c.Key)] = true
 			}
 		}
-		err = p.walk(true)
+		err = p.mergeRows(true)
 	}
 	if err != nil {
 		return nil, err
@@ -216,7 +218,7 @@ func (p *Plan) Withdrawals(effects []SideEffect) ([]Choice, error) {
 // Add applies more choices to the plan, as if Consistent had been given them.
 func (p *Plan) Add(more []Choice) error {
 	if p.choices, p.indexes = slices.Concat(p.choices, more), nil; p.compact != nil {
-		return p.walk(true)
+		return p.mergeRows(true)
 	}
 	chosen := indexChoices(more)
 	chosen.forces = true

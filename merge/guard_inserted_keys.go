@@ -6,8 +6,43 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// For each row to which a call refers, the guard asks whether one of the branches has inserted it since they diverged. The index
-// of the store answers that for one row, but a search costs more than the call. For many calls it is cheaper to read the blocks.
+// For each row to which a call refers, the guard asks whether one of the branches has inserted it since they diverged. The index of the
+// store answers that for one row, but a search costs more than the call. For many calls it is cheaper to read the blocks once. This file is
+// that shortcut, and changes no result: false means that the search can be skipped, and true that it is needed.
+
+// sourceMayHave reports whether the first-parent history of a source block may have inserted a row since it left the target's.
+func (g *Guard) sourceMayHave(block objectstore.Hash, key string) (bool, error) {
+	if g.last.IsZero() {
+		return true, nil
+	}
+	if g.onSource == nil {
+		g.onSource = &insertedKeys{next: g.last, keys: map[string]bool{},
+			shared: func(b branch.Block) (bool, error) { return g.past.History.OnLine(b.ID, g.past.Target) }}
+	}
+	if may, err := g.mayHave(g.onSource, key); may || err != nil {
+		return may, err
+	}
+	on, err := g.past.History.OnLine(block, g.last)
+	return !on, err
+}
+
+// targetMayHave reports whether the target may have inserted a row in a block that the block of a replayed call does not include.
+func (g *Guard) targetMayHave(block objectstore.Hash, key string) (bool, error) {
+	if g.onTarget == nil {
+		if g.blocks.Stored != nil {
+			if err := g.blocks.Stored(); err != nil {
+				return false, err
+			}
+		}
+		g.first, g.onTarget = block, &insertedKeys{next: g.past.Target, keys: map[string]bool{},
+			shared: func(b branch.Block) (bool, error) { return g.past.History.IsAncestor(b.ID, block) }}
+	}
+	if may, err := g.mayHave(g.onTarget, key); may || err != nil {
+		return may, err
+	}
+	later, err := g.past.History.IsAncestor(g.first, block)
+	return !later, err
+}
 
 // insertedKeys collects the numbered rows that the last blocks of a first-parent history have inserted. It reads the blocks newest
 // first, and only as fast as it is asked. So a few calls do not pay for a long history.
@@ -15,8 +50,8 @@ type insertedKeys struct {
 	next   objectstore.Hash                 // the block to read next; zero when all are read
 	shared func(branch.Block) (bool, error) // tells whether a block is the first one not to read
 	keys   map[string]bool
-	credit int  // how many transactions may be read now
-	price  int  // of the block next, if it is known
+	credit int  // how many transactions may be read now; each question adds readsPerSearch
+	price  int  // the cost of reading the block next, in transactions; 0 if it is not known yet
 	failed bool // this replica lacks a block
 }
 
@@ -57,7 +92,7 @@ func (g *Guard) readNext(in *insertedKeys) error {
 	if in.price = readsPerSearch + int(b.Transactions.Count) + readsPerLeaf*max(int(b.Changes.Count)-int(b.Transactions.Count), 0); in.price > in.credit {
 		return nil
 	}
-	o, err := g.origin(b.ID)
+	o, err := g.blockInsertions(b.ID)
 	if err != nil {
 		return err
 	}
@@ -66,38 +101,4 @@ func (g *Guard) readNext(in *insertedKeys) error {
 	}
 	in.next, in.credit, in.price = b.Parents[0], in.credit-in.price, 0
 	return nil
-}
-
-// sourceMayHave reports whether the first-parent history of a source block may have inserted a row since it left the target's.
-func (g *Guard) sourceMayHave(block objectstore.Hash, key string) (bool, error) {
-	if g.last.IsZero() {
-		return true, nil
-	}
-	if g.onSource == nil {
-		g.onSource = &insertedKeys{next: g.last, keys: map[string]bool{},
-			shared: func(b branch.Block) (bool, error) { return g.past.History.OnLine(b.ID, g.past.Target) }}
-	}
-	if may, err := g.mayHave(g.onSource, key); may || err != nil {
-		return may, err
-	}
-	on, err := g.past.History.OnLine(block, g.last)
-	return !on, err
-}
-
-// targetMayHave reports whether the target may have inserted a row in a block that the block of a replayed call does not include.
-func (g *Guard) targetMayHave(block objectstore.Hash, key string) (bool, error) {
-	if g.onTarget == nil {
-		if g.blocks.Stored != nil {
-			if err := g.blocks.Stored(); err != nil {
-				return false, err
-			}
-		}
-		g.first, g.onTarget = block, &insertedKeys{next: g.past.Target, keys: map[string]bool{},
-			shared: func(b branch.Block) (bool, error) { return g.past.History.IsAncestor(b.ID, block) }}
-	}
-	if may, err := g.mayHave(g.onTarget, key); may || err != nil {
-		return may, err
-	}
-	later, err := g.past.History.IsAncestor(g.first, block)
-	return !later, err
 }

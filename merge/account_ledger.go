@@ -15,9 +15,13 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// Package account reads nothing by itself. This file implements its two interfaces on the real history: accountLedger gives it the rows and
+// tables of the merge base, the target, the source and the result, and accountRecord gives it what one transaction has done. The file also
+// decides which tables cannot be checked, because a migration has changed them.
+
 // An accountLedger is the account.Ledger of a session. It uses only the readers of the history, and no decision of the plan.
 type accountLedger struct {
-	judge    incoming.Sides
+	sides    incoming.Sides
 	session  *sqlcontract.Session
 	isByCell bool
 
@@ -26,24 +30,24 @@ type accountLedger struct {
 	settled map[string]bool // nil until it is read
 }
 
-func newAccountLedger(j incoming.Sides, s *sqlcontract.Session) *accountLedger {
-	return &accountLedger{judge: j, session: s, tables: map[[2]string]*account.Table{}}
+func newAccountLedger(sides incoming.Sides, s *sqlcontract.Session) *accountLedger {
+	return &accountLedger{sides: sides, session: s, tables: map[[2]string]*account.Table{}}
 }
 
 func (l *accountLedger) readStates() error {
 	if l.states != nil {
 		return nil
 	}
-	j := l.judge
-	base, target, err := j.Target.States(j.Target.Source)
+	sides := l.sides
+	base, target, err := sides.Target.States(sides.Target.Source)
 	if err != nil {
 		return err
 	}
-	source, err := j.Past.History.Read(j.Target.Source)
+	source, err := sides.Past.History.Read(sides.Target.Source)
 	if err != nil {
 		return err
 	}
-	l.states = []*prolly.Map{account.Base: base, account.Target: target, account.Source: prolly.Load(prolly.Shared(j.Past.Engine), source.State)}
+	l.states = []*prolly.Map{account.Base: base, account.Target: target, account.Source: prolly.Load(prolly.Shared(sides.Past.Engine), source.State)}
 	return nil
 }
 
@@ -86,7 +90,7 @@ func (l *accountLedger) readTable(contract, name string) (*account.Table, error)
 		return nil, err
 	}
 
-	table := &account.Table{Table: t, Program: l.judge.Facts.Programs.Of(c, "")}
+	table := &account.Table{Table: t, Program: l.sides.Facts.Programs.Of(c, "")}
 	if l.isByCell {
 		table.Ruled, err = l.ruledCells(contract, name)
 	}
@@ -95,7 +99,7 @@ func (l *accountLedger) readTable(contract, name string) (*account.Table, error)
 
 // ruledCells returns account.Table.Ruled by the rules of the target.
 func (l *accountLedger) ruledCells(contract, name string) (map[int]bool, error) {
-	t, err := l.judge.Target.TableAtHead(contract, name)
+	t, err := l.sides.Target.TableAtHead(contract, name)
 	if err != nil {
 		return nil, err
 	}
@@ -118,14 +122,14 @@ func (l *accountLedger) isMigrated(contract string, t *sqlcontract.Table) (bool,
 		return false, err
 	}
 	for _, state := range l.states {
-		other, err := l.judge.Past.TableIn(state.Root(), contract, t.StoredAs())
+		other, err := l.sides.Past.TableIn(state.Root(), contract, t.StoredAs())
 		if err != nil || !account.Extends(t, other) {
 			return true, err
 		}
 		if isAlike, err := storeAlike(t, other); err != nil || !isAlike {
 			return true, err
 		}
-		rewrites, err := rowmigration.Rewrites(l.judge.Past.Engine, l.states[account.Base].Root(), state.Root(), contract, t.StoredAs())
+		rewrites, err := rowmigration.Rewrites(l.sides.Past.Engine, l.states[account.Base].Root(), state.Root(), contract, t.StoredAs())
 		if err != nil || rewrites {
 			return true, err
 		}
@@ -148,7 +152,7 @@ func (l *accountLedger) Settled() (map[string]bool, error) {
 	if l.settled != nil {
 		return l.settled, nil
 	}
-	rows, err := l.judge.Target.SettledOnSource()
+	rows, err := l.sides.Target.SettledOnSource()
 	if err != nil {
 		return nil, err
 	}
@@ -160,7 +164,7 @@ func (l *accountLedger) Settled() (map[string]bool, error) {
 }
 
 func (l *accountLedger) TargetWrites(key []byte) (list []*account.Transaction, err error) {
-	writes, err := l.judge.Target.WritesBeside(l.judge.Target.Source, key)
+	writes, err := l.sides.Target.WritesBeside(l.sides.Target.Source, key)
 	if err != nil {
 		return nil, err
 	}
@@ -176,8 +180,8 @@ func (l *accountLedger) TargetWrites(key []byte) (list []*account.Transaction, e
 
 // candidates returns the source of a merge by cell, which has no steps and no outcomes.
 func (l *accountLedger) candidates() (list []*account.Transaction, err error) {
-	j := l.judge
-	offered, err := history.NewEntries(j.Past.History, j.Terms.Source, j.Past.Target)
+	sides := l.sides
+	offered, err := history.NewEntries(sides.Past.History, sides.Terms.Source, sides.Past.Target)
 	if err != nil {
 		return nil, err
 	}
@@ -193,27 +197,27 @@ func (l *accountLedger) candidates() (list []*account.Transaction, err error) {
 
 // storedTransaction is transactionOf for a transaction that is no step of the plan.
 func (l *accountLedger) storedTransaction(at facts.Location, raw sqlcontract.Transaction, h sqlcontract.Header) *account.Transaction {
-	return l.transactionOf(l.judge.Source.StoredStep(at, raw.ID(), h), raw)
+	return l.transactionOf(l.sides.Source.StoredStep(at, raw.ID(), h), raw)
 }
 
-func (l *accountLedger) transactionOf(e *incoming.Step, raw sqlcontract.Transaction) *account.Transaction {
-	j := l.judge
-	t := &account.Transaction{Record: &accountRecord{judge: j, step: e, raw: raw}, ID: e.ID, Original: e.ID}
-	if original, restates := e.Header.Restates(); restates {
+func (l *accountLedger) transactionOf(step *incoming.Step, raw sqlcontract.Transaction) *account.Transaction {
+	sides := l.sides
+	t := &account.Transaction{Record: &accountRecord{sides: sides, step: step, raw: raw}, ID: step.ID, Original: step.ID}
+	if original, restates := step.Header.Restates(); restates {
 		t.Original = original.Transaction
 	}
-	if e.Class == incoming.AdHoc {
-		t.Reads = e.SQL().DerivesFrom
+	if step.Class == incoming.AdHoc {
+		t.Reads = step.SQL().DerivesFrom
 	}
 
 	switch {
-	case e.Header.Kind == sqlcontract.KindPatch, len(e.Header.TakenBack()) > 0:
+	case step.Header.Kind == sqlcontract.KindPatch, len(step.Header.TakenBack()) > 0:
 		t.Kind = account.Patch
-	case e.Header.Kind == sqlcontract.KindDeploy, e.Unit.Migrates(), e.Sweeps():
+	case step.Header.Kind == sqlcontract.KindDeploy, step.Unit.Migrates(), step.Sweeps():
 		t.Kind = account.Backfill
-	case e.Class == incoming.Action, e.Class == incoming.AdHoc && e.SQL().Calls:
+	case step.Class == incoming.Action, step.Class == incoming.AdHoc && step.SQL().Calls:
 		t.Kind = account.Call
-	case e.Class == incoming.AdHoc:
+	case step.Class == incoming.AdHoc:
 		t.Kind = account.Statements
 	}
 	return t
@@ -221,7 +225,7 @@ func (l *accountLedger) transactionOf(e *incoming.Step, raw sqlcontract.Transact
 
 // An accountRecord is the account.Record of a stored transaction.
 type accountRecord struct {
-	judge incoming.Sides
+	sides incoming.Sides
 	step  *incoming.Step
 	raw   sqlcontract.Transaction
 
@@ -237,7 +241,7 @@ func (r *accountRecord) Change() (*facts.Change, error) {
 	if err := r.step.Locate(); err != nil {
 		return nil, err
 	}
-	return r.judge.Facts.Of(facts.Location{Block: r.step.Block, Position: r.step.Position}, r.raw)
+	return r.sides.Facts.Of(facts.Location{Block: r.step.Block, Position: r.step.Position}, r.raw)
 }
 
 func (r *accountRecord) Program() (_ *facts.Program, err error) {
@@ -247,7 +251,7 @@ func (r *accountRecord) Program() (_ *facts.Program, err error) {
 	if err := r.step.Locate(); err != nil {
 		return nil, err
 	}
-	r.program, err = r.judge.Facts.ProgramAt(facts.Location{Block: r.step.Block, Position: r.step.Position}, r.step.Header)
+	r.program, err = r.sides.Facts.ProgramAt(facts.Location{Block: r.step.Block, Position: r.step.Position}, r.step.Header)
 	return r.program, err
 }
 
@@ -264,24 +268,24 @@ func (r *accountRecord) HasCopy() (bool, error) {
 
 // findCopy tells whether the transaction restates another one, or a block of the target has a verdict on it.
 func (r *accountRecord) findCopy() (bool, error) {
-	j, e := r.judge, r.step
-	if _, restates := e.Header.Restates(); restates {
+	sides, step := r.sides, r.step
+	if _, restates := step.Header.Restates(); restates {
 		return true, nil
 	}
-	places, err := j.Past.Places(e.ID)
+	places, err := sides.Past.Places(step.ID)
 	if err != nil {
 		return false, err
 	}
 	for _, place := range places {
-		if place == e.Block {
+		if place == step.Block {
 			continue
 		}
-		if isOnTarget, err := j.Past.History.IsAncestor(place, j.Past.Target); err != nil || isOnTarget {
+		if isOnTarget, err := sides.Past.History.IsAncestor(place, sides.Past.Target); err != nil || isOnTarget {
 			return isOnTarget, err
 		}
 	}
-	if j.Source.Steps[e.ID] != e {
+	if sides.Source.Steps[step.ID] != step {
 		return false, nil
 	}
-	return j.Past.RepeatsUnrecorded(e.Pick)
+	return sides.Past.RepeatsUnrecorded(step.Pick)
 }

@@ -8,8 +8,11 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// From engine 2 on, a replayed transaction whose meaning has changed is excluded, and its receipt names the change. The producer
-// may still run such a call, if a person has checked it. So a verifier confirms each of these verdicts, but does not look for
+// A branch calls pay(5) while amounts are euros, and a MIGRATION on main then converts them to cents. The replayed call would succeed with
+// another meaning. From engine 2 on, such a transaction is excluded, and its receipt names the change. This file has Past.replay, through
+// which every merge and cherry-pick runs a transaction, and which selects the check for it.
+//
+// The producer may still run such a call, if a person has checked it. So a verifier confirms each of these verdicts, but does not look for
 // missing ones.
 
 // Recorded prepares p to repeat a block with these receipts. It returns p.
@@ -27,18 +30,20 @@ func (p *Past) Recorded(receipts []sqlcontract.Receipt) *Past {
 	return p
 }
 
-// replay is Session.RunIf for a transaction that ran at a position of a block before.
+// replay is Session.RunIf for a transaction that ran at a position of a block before, with the checks of the guard. A producer checks a
+// call against its basis, and a deploy or a revert for a changed meaning. A verifier has no guard, and checks only the transactions that
+// the block has excluded for that reason, see Recorded.
 func (p *Past) replay(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction, block objectstore.Hash, position int, accept func([]sqlcontract.RowChange) string) (none sqlcontract.Receipt, err error) {
 	g, kind := p.Guard, t.Header().Kind
 	cause, recorded := p.excluded[t.ID()]
 	switch recorded = recorded && s.MergesSchemas(); {
-	case t.Arguments() == nil:
+	case t.Arguments() == nil: // they are erased, so there is nothing to check
 		return s.RunIf(t, accept)
 	case recorded && position == incoming.UnknownPosition:
 		// The source of a pick may be gone, as after a rebase. The verdict gives its producer no power, because a producer is
 		// free to leave a transaction out of a pick.
 		return s.ExcludeChanged(t, cause)
-	case recorded:
+	case recorded: // a verifier confirms the verdict
 		g = p.checker
 	case g == nil, kind == sqlcontract.KindCall && g.Allow, kind != sqlcontract.KindCall && !s.MergesSchemas():
 		return s.RunIf(t, accept)
@@ -57,7 +62,7 @@ func (p *Past) replay(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction,
 		}
 		return g.run(s, &checkedCall{VerifiedTransaction: t, basis: b, state: state, from: viewpoint{block: block}}, accept)
 	}
-	switch cause, err := g.changed(s, t, block, position); {
+	switch cause, err := g.changedMeaning(s, t, block, position); {
 	case err != nil:
 		return none, err
 	case cause != "":
@@ -68,8 +73,8 @@ func (p *Past) replay(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction,
 	return s.RunIf(t, accept)
 }
 
-// changed names a change of the contracts that gives a transaction another meaning than it had at a position of a block, or returns "".
-func (g *Guard) changed(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction, block objectstore.Hash, position int) (cause string, err error) {
+// changedMeaning names a change of the contracts that gives a transaction another meaning than it had at a position of a block, or returns "".
+func (g *Guard) changedMeaning(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction, block objectstore.Hash, position int) (cause string, err error) {
 	contracts := []string{t.Header().Contract}
 	if t.Header().IsRevert() {
 		rows, err := sqlcontract.PatchOf(t.Arguments())

@@ -15,9 +15,10 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// The call of an import sets all columns of its rows, although its author has changed only some cells. The plan of a push merges these cells.
-// But a request can reach its producer without a plan, as in a file, or long after one. Only its author can sign the merged change, so this
-// file lets the producer refuse a call whose rows others have changed meanwhile.
+// The call of an import sets all columns of its rows, although its author has changed only some cells. If somebody corrects a price while
+// the import waits for its producer, the import would write the old price back. The plan of a push merges these cells, but a request can
+// reach its producer without a plan, as in a file, or long after one. Only its author can sign the merged change, so this file lets the
+// producer refuse such a call.
 
 // A waitingImport is a call of an import that has waited for its producer.
 type waitingImport struct {

@@ -2,10 +2,12 @@ package merge
 
 import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/merge/internal/incoming"
 	"github.com/aergo-git/aergo-git/merge/internal/lineage"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
+
+// Some operations outside a merge need the history of a single row. A restore of customer 7 must know whether that row has got another key
+// since, or whether the number belongs to a new customer. This file gives them the answers of package lineage.
 
 // A Write is a change of a row.
 type Write struct {
@@ -51,9 +53,4 @@ func (g *Guard) rowHistory() *lineage.Side {
 		g.rowReader = g.targetSince(objectstore.Hash{})
 	}
 	return g.rowReader
-}
-
-// sides returns the readers for a merge into the guard's target.
-func (g *Guard) sides(terms Terms) incoming.Sides {
-	return incoming.NewSides(terms, g.past.reader(), g.blocks, g.facts)
 }

@@ -15,16 +15,18 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/affinity"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
-	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A plain database merges by cell like a contract, except for what SQLite itself maintains:
+// A plain database is a SQLite file that an application writes. It merges by cell like a contract, and this file handles the exceptions,
+// which come from what SQLite itself maintains. For example, both sides add a note, and SQLite gives each the rowid 7.
 //
-//   - Its schema merges by object, and each side's rows are read by the names of their columns.
-//   - Two different rows under one rowid are a conflict. If the rowid is not the key, nothing can refer to it, and theirs gets a new one.
-//   - The index of a virtual table comes from the side that has changed it. If both have, it becomes stale, see package plaindb.
-//   - A row that had no parent on its own side needs none.
+//   - The schema merges by object, and each side's rows are read by the names of their columns (plainMerges).
+//   - Two different rows under one rowid are a conflict. If the rowid is not the key, nothing can refer to it, and the source's row gets a
+//     new one (prepare).
+//   - The index of a virtual table comes from the side that has changed it. If both have, it becomes stale, see package plaindb
+//     (addWholeTables).
+//   - A row that had no parent on its own side needs none (wasOrphan).
 
 // plainMerge has the versions of one plain database.
 type plainMerge struct {
@@ -122,16 +124,17 @@ func (m *plainMerge) byCell(name string) bool {
 	return t != nil && !t.Derived && (ours == nil || theirs == nil || ours.Layout.SameKey(theirs.Layout))
 }
 
-// prepare readies a row for its merge. It reports whether each side has its own row under one rowid.
+// prepare adjusts the rowid of the source's row before the row is merged. It reports whether the key is a rowid under which each side has
+// inserted a different row.
 func (m *plainMerge) prepare(r *Row) (collides bool, err error) {
 	t := m.merged.Table(r.Table.Name)
 	r.isPlain = true
 	switch {
 	case r.Theirs == nil:
-	case !t.HasRowidValue():
+	case !t.HasRowidValue(): // otherwise cell 0 is the rowid, which is not the key
 		return t.KeyIsRowid() && r.Base == nil && r.Unknown == nil && r.Ours != nil && !tablerow.Same(r.Ours, r.Theirs), nil
-	case r.Base != nil && r.Theirs[0] == r.Base[0]:
-	case r.Ours != nil && (r.Base == nil || r.Ours[0] != r.Base[0]):
+	case r.Base != nil && r.Theirs[0] == r.Base[0]: // theirs has kept the rowid
+	case r.Ours != nil && (r.Base == nil || r.Ours[0] != r.Base[0]): // both have given the row a new rowid, and ours wins
 		r.Renumbered, r.Theirs[0] = r.Theirs[0] != r.Ours[0], r.Ours[0]
 	default:
 		err = m.renumber(t, r)
@@ -180,6 +183,7 @@ func (m *plainMerge) wasOrphan(r Row) (bool, error) {
 	return m.theirOrphans.Has(r.Table.Name, r.Key)
 }
 
+// changed tells whether a side has changed a row of one of some tables since the merge base.
 func (m *plainMerge) changed(side plaindb.Version, tables ...*plaindb.Table) (bool, error) {
 	for _, t := range tables {
 		if same, err := prolly.Same(m.base.Rows, side.Rows, t.Prefix, wire.KeyPrefixEnd(t.Prefix)); !same {
@@ -189,8 +193,9 @@ func (m *plainMerge) changed(side plaindb.Version, tables ...*plaindb.Table) (bo
 	return false, nil
 }
 
-// whole adds the values of the tables that are not merged by cell. edited tells that the merge has rows that neither side has indexed.
-func (m *plainMerge) whole(values map[string][]byte, edited bool) error {
+// addWholeTables adds to values the rows of the tables that are not merged by cell, where they come from the source. It marks a full-text
+// index as stale by deleting its root row. edited tells that the merge has rows that neither side has indexed.
+func (m *plainMerge) addWholeTables(values map[string][]byte, edited bool) error {
 	indexOf := map[*plaindb.Table]*plaindb.Virtual{}
 	for _, v := range m.merged.Virtual {
 		for _, t := range v.Index {
@@ -241,7 +246,7 @@ func (p *Plan) plainChanges(s *sqlcontract.Session) (rows []sqlcontract.RowChang
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.plain)) {
-		err = cmp.Or(err, p.plain[name].whole(values, edited))
+		err = cmp.Or(err, p.plain[name].addWholeTables(values, edited))
 	}
 	for key, value := range values {
 		present, failed := s.Row([]byte(key))
@@ -263,30 +268,4 @@ func (r Row) HasOneNumber() bool {
 	key := r.Table.Columns[r.Table.Key[0]]
 	refersByKey := func(k sqlcontract.ForeignKey) bool { return len(k.From) == 1 && strings.EqualFold(k.From[0], key.Name) }
 	return key.Type == string(affinity.Rowid) && !slices.ContainsFunc(sqlcontract.ForeignKeys(r.Table), refersByKey)
-}
-
-// Unindexed names a full-text index over another table that only one of two states has, or returns "". A replay of the outcomes would leave the rows of
-// the other side out of it.
-func Unindexed(e *sqlcontract.Engine, ours, theirs objectstore.Hash, outcomes []Outcome) (string, error) {
-	names := map[string]bool{}
-	for _, o := range outcomes {
-		if o.Code != branch.Excluded && o.Transaction.Arguments()[sqlcontract.RowsArg] != nil {
-			names[o.Transaction.Header().Contract] = true
-		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(names)) {
-		a, err1 := e.Plain(ours, name)
-		b, err2 := e.Plain(theirs, name)
-		if err := cmp.Or(err1, err2); err != nil && !fault.Is(err, fault.UnsupportedDatabase) { // a contract has no such index
-			return "", err
-		} else if a.Source == "" || b.Source == "" {
-			continue
-		}
-		for _, v := range slices.Concat(a.Virtual, b.Virtual) {
-			if v.External && v.Root != nil && (a.Table(v.Index[0].Name) == nil || b.Table(v.Index[0].Name) == nil) {
-				return name + "." + v.Name, nil
-			}
-		}
-	}
-	return "", nil
 }

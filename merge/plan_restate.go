@@ -11,6 +11,10 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// Restating is the way to merge edits whose replay would lose data. If main has changed the key jam to plum jam, the branch's UPDATE of jam
+// is excluded, and a new transaction makes its change to plum jam. Package restate works that out. This file runs it in a trial session,
+// checks the result, and returns a Script: the steps that the caller must then run and sign.
+
 // A Script says how to bring the source without a loss.
 type Script struct {
 	Steps    []ScriptStep
@@ -152,9 +156,4 @@ func (s ScriptStep) internal() restate.Step {
 // RecordChoices notes in the record of a picked block in which rows somebody has resolved conflicts. steps has one step for each verdict.
 func RecordChoices(record *branch.MergeRecord, steps []ScriptStep) (err error) {
 	return restate.RecordChoices(record, slicesx.Map(steps, ScriptStep.internal))
-}
-
-// RecordAdoptions notes in the record of a picked block what has become of its adopted transactions. steps has one step for each verdict.
-func RecordAdoptions(record *branch.MergeRecord, steps []ScriptStep) (err error) {
-	return restate.RecordAdoptions(record, slicesx.Map(steps, ScriptStep.internal))
 }
