@@ -15,7 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// This file decides whose work a merge adopts, and merge/adopt.go how:
+// This file decides whose work a merge adopts, and merge/internal/restate/adopt.go how:
 //
 //   - With MergeOptions.Adopt, it adopts all work whose signer the target does not admit, or lacks a role of the contract.
 //   - A reviewed merge adopts the work of the former, but refuses the work of a revoked key.

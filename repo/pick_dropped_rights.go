@@ -10,7 +10,7 @@ import (
 
 // A picked block names the source block of each transaction that was signed for another branch, and verifiers check the rights of that block.
 // They cannot if the directory has dropped these rights, as after the restore of a host. So a cherry-pick adopts such a transaction, and
-// leaves the original out of its blocks. merge/unrecorded.go keeps the change from arriving twice.
+// leaves the original out of its blocks. merge/internal/history/unrecorded.go keeps the change from arriving twice.
 
 const droppedRightsReason = "its block relies on rights that were dropped"
 
