@@ -14,7 +14,8 @@ import (
 
 var shop = must(sqlcontract.Compile("shop", `DIALECT 2;
 CREATE TABLE client (id INTEGER PRIMARY KEY, credit INTEGER, total INTEGER);
-CREATE TABLE bill (id INTEGER PRIMARY KEY, client INTEGER REFERENCES client ON UPDATE CASCADE, qty INTEGER);`))
+CREATE TABLE bill (id INTEGER PRIMARY KEY, client INTEGER REFERENCES client ON UPDATE CASCADE, qty INTEGER);
+CREATE TRIGGER counts AFTER INSERT ON bill BEGIN UPDATE client SET total = total + NEW.qty WHERE id = NEW.client; END;`))
 
 func must[T any](v T, err error) T {
 	if err != nil {
@@ -92,6 +93,11 @@ func TestStatements(t *testing.T) {
 			writes{write(0, "bill", row{7, 1, 4}, row{7, 1, 40})},
 			[]apply.Edit{newBill, edit("client", nil, row{1, 0, 0})},
 			"INSERT INTO client (1, 0, 0); INSERT INTO bill (7, 1, 40);",
+		},
+		"a temporary row runs its triggers": {
+			append(sale, write(0, "bill", row{7, 1, 40}, nil)),
+			[]apply.Edit{edit("client", row{1, 0, 3}, row{1, 0, 43})},
+			"INSERT INTO bill (7, 1, 40); DELETE FROM bill WHERE id = 7;",
 		},
 		"a child leaves before its parent is deleted": {
 			nil,

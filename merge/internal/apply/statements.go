@@ -17,28 +17,30 @@ import (
 
 // Statements returns the statements that make some edits in a contract. A row follows the first log that explains its edit.
 func Statements(c *sqlcontract.Contract, edits []Edit, logs ...Log) ([]Statement, error) {
-	p := newPlan(edits)
+	p := newPlan(c, edits)
 	for _, log := range logs {
 		if err := p.follow(log); err != nil {
 			return nil, err
 		}
 	}
 
-	statements := append(p.remaining(c, edits), p.statements...)
+	statements := append(p.remaining(edits), p.statements...)
 	slices.SortStableFunc(statements, func(a, b Statement) int { return a.position - b.position })
 	return statements, nil
 }
 
 // A plan collects statements while it matches edits with the rows of logs. Its maps are by state key.
 type plan struct {
+	contract          *sqlcontract.Contract
 	leaving, arriving map[string]*Edit // the halves that no row has explained yet
 	earliest          map[string]int   // by state key, the position for the statement of an edit that no log explains
+	temporary         map[string]bool  // the first keys of the temporary rows that have statements
 	positions         int              // the number of writes so far
 	statements        []Statement
 }
 
-func newPlan(edits []Edit) *plan {
-	p := &plan{leaving: map[string]*Edit{}, arriving: map[string]*Edit{}, earliest: map[string]int{}}
+func newPlan(c *sqlcontract.Contract, edits []Edit) *plan {
+	p := &plan{contract: c, leaving: map[string]*Edit{}, arriving: map[string]*Edit{}, earliest: map[string]int{}, temporary: map[string]bool{}}
 	for i, edit := range edits {
 		key := string(edit.Key)
 		if edit.Old != nil {
@@ -61,6 +63,12 @@ func (p *plan) follow(log Log) error {
 
 	for _, row := range log.Rows {
 		if log.Tables[row] == nil {
+			continue
+		}
+		if isTemporary(row) {
+			if err := p.repeatTemporary(log.Tables[row], row, positions[row]); err != nil {
+				return err
+			}
 			continue
 		}
 		isLate, err := isInsertedBeforeCascade(log.Tables[row], row)
@@ -139,7 +147,7 @@ func (p *plan) notePosition(log Log, row *facts.Row, positions []int) error {
 }
 
 // remaining returns one statement for each edit that no log explains.
-func (p *plan) remaining(c *sqlcontract.Contract, edits []Edit) []Statement {
+func (p *plan) remaining(edits []Edit) []Statement {
 	var rest []Edit
 	for _, edit := range edits {
 		leaving, arriving := p.leaving[string(edit.Key)], p.arriving[string(edit.Key)]
@@ -147,7 +155,7 @@ func (p *plan) remaining(c *sqlcontract.Contract, edits []Edit) []Statement {
 			rest = append(rest, joinHalves(leaving, arriving))
 		}
 	}
-	sortByReferences(c, rest)
+	sortByReferences(p.contract, rest)
 
 	var statements []Statement
 	for _, edit := range rest {

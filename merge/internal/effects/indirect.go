@@ -90,6 +90,7 @@ func (comp *Comparer) setAsideCells(e *incoming.Step, x *Effect, r *RowStates, t
 			continue
 		}
 
+		x.ReplacesOther = x.ReplacesOther || !sqlcontract.SameCell(r.Base[i], r.Ours[i])
 		if r.replayed && !sqlcontract.SameCell(r.Theirs[i], result[i]) {
 			x.Computes = true
 			x.Unlike = x.Unlike || !cellmerge.Alike(r.Base[i], r.Theirs[i], r.Ours[i], result[i], 0)

@@ -39,7 +39,8 @@ func (comp *Comparer) rekeyedRows(s *sqlcontract.Session, e *incoming.Step, x *E
 	for _, r := range states {
 		delete(replayed, string(r.Key))
 		if r.isRekeyed && !tablerow.Same(r.Base, r.Ours) {
-			x.Unlike, x.Computes = true, r.replayed
+			x.Unlike = true
+			x.Computes = x.Computes || r.replayed
 			comp.rekeyed[string(r.Key)] = true
 		}
 	}
@@ -151,7 +152,12 @@ func (k rekeying) canMove(row *facts.Row, old, new RowStates) (bool, error) {
 	if predecessor := k.change.Before(row.To); predecessor != nil {
 		isFree = predecessor.To != nil || tablerow.Same(new.Base, new.Ours)
 	}
-	isMovedTwice := new.keysCollide || k.sharesKeys(row) && (old.isMoved || new.isMoved)
+	trail, err := k.TrailOf(k.s, k.step, row.From)
+	if err != nil {
+		return false, err
+	}
+	// Even the same swap on both sides counts, because its replay would swap the rows back.
+	isMovedTwice := new.keysCollide || k.sharesKeys(row) && (trail.IsMoved() || new.isMoved)
 	if old.Ours == nil || isMovedTwice || !isFree || k.decided.Kept[string(old.Key)] {
 		return false, nil
 	}

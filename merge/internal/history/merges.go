@@ -47,7 +47,7 @@ func (p *Past) Settled(source objectstore.Hash) (map[string]bool, error) {
 			return nil
 		}
 		entries, err := ReadBlock(p.History, b)
-		if err != nil {
+		if err != nil || len(entries) == 0 {
 			return err
 		}
 		patch := entries[len(entries)-1].Transaction

@@ -6,6 +6,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/merge/internal/facts"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
+	"github.com/aergo-git/aergo-git/merge/internal/verdict"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -74,10 +75,10 @@ func (step *Step) BringsRow(key []byte) (bool, error) {
 	return written != nil && len(written.Old) == 0, err
 }
 
-// SQL returns the statements of an AdHoc step. Steps with the same SQL share the result.
+// SQL returns the statements of an AdHoc step. Any other step has none. Steps with the same SQL share the result.
 func (step *Step) SQL() *sqltype.Usage {
 	if step.text == nil {
-		step.text = step.texts.parse(step.Header.Action)
+		step.text = step.texts.parse(verdict.SQLOf(step.Header))
 	}
 	return step.text
 }

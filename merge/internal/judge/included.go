@@ -53,11 +53,12 @@ func (j *Judge) noteOtherEffect(e *incoming.Step, x *effects.Effect) error {
 	}
 	findsWorkDone := tablerow.CountChanged(x.Here) < tablerow.CountChanged(there) // so its revert would undo what the target has done
 	p := j.progressOf(e)
-	p.hasOtherEffect = p.hasOtherEffect || x.Computes || len(x.Troubled) > 0 || findsWorkDone || deletesOtherValues(there, x.Here)
+	meetsOtherValues := x.ReplacesOther || deletesOtherValues(there, x.Here) // its revert would bring back those of the source
+	p.hasOtherEffect = p.hasOtherEffect || x.Computes || len(x.Troubled) > 0 || findsWorkDone || meetsOtherValues
 	return nil
 }
 
-// deletesOtherValues tells whether a replay deletes a row with other values than on the source. A revert would bring back those of the source.
+// deletesOtherValues tells whether a replay deletes a row with other values than on the source.
 func deletesOtherValues(there, here []sqlcontract.RowChange) bool {
 	return slices.ContainsFunc(here, func(c sqlcontract.RowChange) bool {
 		original := tablerow.ChangeOf(there, c.Key)

@@ -15,8 +15,11 @@ import (
 // IsSettled tells whether somebody on the source has chosen for a conflict, and the target still has the value that they saw.
 func (s *Side) IsSettled(row tablerow.Row, c model.Conflict) (bool, error) {
 	settled, err := s.SettledOnSource()
-	if _, ok := settled[string(row.Key)]; !ok {
+	if err != nil {
 		return false, err
+	}
+	if _, ok := settled[string(row.Key)]; !ok {
+		return false, nil
 	}
 	seen, present, err := s.SeenAndPresent(row)
 	if err != nil {
@@ -71,8 +74,11 @@ func (s *Side) RevokesDeletion(row tablerow.Row, c model.Conflict) (bool, error)
 		return false, nil
 	}
 	settled, err := s.SettledOnSource()
-	if _, ok := settled[string(row.Key)]; !ok {
+	if err != nil {
 		return false, err
+	}
+	if _, ok := settled[string(row.Key)]; !ok {
+		return false, nil
 	}
 	chosen, err := s.RowOnSource(row)
 	return chosen != nil, tablerow.IgnoreUnreadable(err)

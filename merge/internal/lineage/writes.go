@@ -6,6 +6,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/merge/internal/history"
+	"github.com/aergo-git/aergo-git/merge/internal/verdict"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -52,14 +53,9 @@ func (by *Writer) OriginalID() objectstore.Hash {
 
 // Statements returns the ad-hoc statements of a transaction, which may be none.
 func (by *Writer) Statements() *sqltype.Usage {
-	if by.text != nil {
-		return by.text
+	if by.text == nil {
+		by.text = sqltype.UsageOf(verdict.SQLOf(by.Header))
 	}
-	sql := ""
-	if sqlcontract.IsTyped(by.Header.Action) && !by.Header.HasRowChanges() {
-		sql = by.Header.Action
-	}
-	by.text = sqltype.UsageOf(sql)
 	return by.text
 }
 

@@ -19,7 +19,7 @@ CREATE TABLE item (id INTEGER PRIMARY KEY, price INTEGER);
 		want                       bool
 	}{
 		{"no migration", "", "", "", true},
-		{"a migration that only checks", "", migration("REQUIRE (SELECT count(*) FROM item) >= 0, 'never';"), afterMigration, true},
+		{"a migration that only checks", "", migration("REQUIRE (SELECT count(*) FROM item) >= 0 ELSE 'never';"), afterMigration, true},
 		{"a migration to another unit", "", cents, afterMigration, false},
 		{"a migration that the author has seen", cents, cents, "", true},
 		{"a migration whose text is gone", "", "", afterMigration, false},

@@ -116,3 +116,28 @@ func (r *Restater) followsMoves(step *incoming.Step, replay *effects.Effect) (bo
 	}
 	return !merged.ReadsChanged && merged.Unfit == "", nil
 }
+
+// isKeptUnderNewKey tells whether a choice keeps a row that a step moves, although the session does not have it under its old key.
+func isKeptUnderNewKey(row tablerow.Row) bool {
+	isAsked := slices.Contains(row.Conflicts, model.Conflict{Kind: model.KindRow, Column: model.WholeRow})
+	return isAsked && row.Base == nil && row.Ours == nil && row.Merged != nil
+}
+
+// noteReturnedByMove notes the key under which the target has deleted a row that is back under a new one. So the row does not come back
+// once more with its parent.
+func (r *Restater) noteReturnedByMove(step *incoming.Step, row tablerow.Row) error {
+	change, err := step.Facts()
+	if err != nil {
+		return err
+	}
+	moved := change.After(row.KeyThere)
+	if moved == nil || !moved.Moves() {
+		return nil
+	}
+
+	deletion, err := r.deletionOf(step, moved.From)
+	if deletion != nil {
+		r.returnedByMove[string(deletion.Key)] = true
+	}
+	return err
+}

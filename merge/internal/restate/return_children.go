@@ -23,6 +23,11 @@ import (
 // returnChildren brings back the rows that the target has deleted together with those that a step has just brought back.
 func (r *Restater) returnChildren(step *incoming.Step, effect *effects.Effect) error {
 	for _, row := range effect.Rows {
+		if isKeptUnderNewKey(row) {
+			if err := r.noteReturnedByMove(step, row); err != nil {
+				return err
+			}
+		}
 		if !row.ComesBack() {
 			continue
 		}
@@ -197,7 +202,8 @@ func (r *Restater) nextChildren() (children []tablerow.Row, err error) {
 	var waiting []tablerow.Row
 	for _, row := range r.deletedRelatives {
 		choice, isChosen := r.choiceFor(row.Key, "")
-		if isChosen && choice.Take != model.Theirs {
+		staysDeleted := isChosen && choice.Take != model.Theirs
+		if staysDeleted || r.returnedByMove[string(row.Key)] {
 			continue
 		}
 		isReady := r.returned.CascadesTo(row)

@@ -37,7 +37,7 @@ func (r *Restater) returnParents(step *incoming.Step, effect *effects.Effect, is
 		}
 		for _, key := range keys {
 			_, isChosen := r.choiceFor(key, "")
-			isWanted := isAccepted || isChosen || effect.Rows[i].ComesBack()
+			isWanted := isAccepted || isChosen || effect.Rows[i].ComesBack() || isKeptUnderNewKey(effect.Rows[i])
 			if isHandled[string(key)] || !isWanted {
 				continue
 			}

@@ -31,3 +31,11 @@ func HasImportName(h sqlcontract.Header) bool {
 
 // HasImportGas tells whether a call has the gas limit that an import gives it.
 func HasImportGas(h sqlcontract.Header) bool { return h.GasLimit == sqlcontract.MaxGas || h.Price > 0 }
+
+// SQLOf returns the ad-hoc statements of a transaction. It is empty for the call of an action, for row changes and for a deploy.
+func SQLOf(h sqlcontract.Header) string {
+	if !sqlcontract.IsTyped(h.Action) || h.HasRowChanges() {
+		return ""
+	}
+	return h.Action
+}
