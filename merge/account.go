@@ -52,7 +52,8 @@ func (p *Planner) accountFor(s *sqlcontract.Session, outcomes []Outcome, listed 
 	return findings, nil
 }
 
-// fates returns what the result of the merge says about each step.
+// fates returns what the result of the merge says about each step. A step without an outcome was on the target before. A choice about its unit
+// overrides a finding, and that overrides its verdict.
 func (p *Planner) fates(outcomes []Outcome, listed []finding.Finding, units []UnitChoice) map[objectstore.Hash]account.Fate {
 	sides := p.sides
 	fates := make(map[objectstore.Hash]account.Fate, len(sides.Source.Steps))
@@ -78,7 +79,8 @@ func (p *Planner) fates(outcomes []Outcome, listed []finding.Finding, units []Un
 	return fates
 }
 
-// accountForPatch is accountFor after the patch of a merge by cell that stands in for a replay. A finding leaves the merge to restating.
+// accountForPatch is accountFor after the patch of a merge by cell that stands in for a replay. After a finding,
+// the planner restates the edits instead.
 func (p *Planner) accountForPatch(s *sqlcontract.Session, plan Plan) ([]finding.Finding, error) {
 	if !p.checksLaws(s) || !p.terms.CanRestate {
 		return nil, nil

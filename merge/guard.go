@@ -158,8 +158,12 @@ type checkedCall struct {
 }
 
 // run runs a call unless its basis does not hold. It first checks the contracts, and then the keys. Whether a call uses a wrong key shows
-// only in its writes, so the call runs, and is declined before the session keeps them. accept is the caller's own check of these writes,
-// and may be nil.
+// only in its writes, so the call runs, and is declined before the session keeps them.
+//
+// A call whose contract has changed runs too, unless engine 2 excludes it: if it fails anyway, its usual receipt is right, and nothing is stopped.
+//
+// accept is the caller's own check of the writes, and may be nil. It returns "" to keep them, sqlcontract.Decline to take the call out of the
+// block, or the code of an error with which the call fails.
 func (g *Guard) run(s *sqlcontract.Session, c *checkedCall, accept func([]sqlcontract.RowChange) string) (receipt sqlcontract.Receipt, err error) {
 	t := c.VerifiedTransaction
 	if c.versions, err = s.Versions(t.Header().Contract); err != nil {
@@ -188,15 +192,17 @@ func (g *Guard) run(s *sqlcontract.Session, c *checkedCall, accept func([]sqlcon
 		if accept != nil {
 			code = accept(written)
 		}
-		if code != "" && code != sqlcontract.Decline {
+		if callFails := code != "" && code != sqlcontract.Decline; callFails {
 			return code
 		}
+
 		if stop.Cause == "" {
-			if stop.Cause, failed = g.wrongRow(c, written); stop.Cause == "" && failed == nil {
-				return code
-			}
+			stop.Cause, failed = g.wrongRow(c, written)
 		}
-		return sqlcontract.Decline
+		if stop.Cause != "" || failed != nil {
+			return sqlcontract.Decline
+		}
+		return code
 	})
 	if failed != nil {
 		return receipt, failed

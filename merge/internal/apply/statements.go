@@ -65,7 +65,7 @@ func (p *plan) follow(log Log) error {
 		if log.Tables[row] == nil {
 			continue
 		}
-		if isTemporary(row) {
+		if isTemporary(row) { // it is inserted and deleted again, so it has no edit
 			if err := p.repeatTemporary(log.Tables[row], row, positions[row]); err != nil {
 				return err
 			}
@@ -77,7 +77,7 @@ func (p *plan) follow(log Log) error {
 		}
 
 		edit, isExplained := Edit{}, false
-		if !isLate {
+		if !isLate { // otherwise one statement inserts it after its parent has moved
 			edit, isExplained = p.claim(log, row)
 		}
 		if !isExplained {

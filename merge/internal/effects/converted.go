@@ -82,14 +82,15 @@ func (comp *Comparer) whyNotFollowed(e *incoming.Step, r RowStates) (string, err
 	switch {
 	case !isMissing, e.Sweeps():
 		return "", nil
-	case r.pair.HasOtherKey:
+	case r.pair.HasOtherKey: // an earlier step has given the table another primary key
 		return comp.Terms.Target + " has deleted that row of " + r.pair.Name() + ", or has changed a cell of its new primary key", nil
-	case r.pair.IsRewritten && r.Theirs != nil: // a choice would bring the row back with its old values
+	case r.pair.IsRewritten && r.Theirs != nil: // the row cannot follow the migration, so a choice would bring back its old values
 		return comp.Terms.Target + " has deleted that row of " + r.pair.Name() + ", and has migrated the others", nil
 	case !r.pair.IsRewritten:
 		return "", nil
 	}
 
+	// The step deletes the row too. That is right if a statement of the target has deleted it, but a migration may only have changed its key.
 	last, err := comp.Target.LastWrite(comp.Past.Target, r.Key, func(w lineage.Write) bool { return len(w.New) == 0 })
 	if last == nil || last.Header.Kind != sqlcontract.KindDeploy {
 		return "", err
@@ -118,9 +119,9 @@ func (r *RowStates) ignoreConversion() {
 	for i := range r.Theirs {
 		switch {
 		case !r.pair.IsConverted(i):
-		case r.Base != nil:
+		case r.Base != nil: // an update leaves the cell alone
 			r.Theirs[i] = r.Base[i]
-		case r.Result != nil:
+		case r.Result != nil: // an insertion has the value that its replay gives
 			r.Theirs[i] = r.Result[i]
 		}
 	}

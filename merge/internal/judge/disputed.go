@@ -29,7 +29,9 @@ func (j *Judge) writeMissingIn(other *history.Past, head objectstore.Hash, key [
 	var failure error
 	write, err := j.Target.LastWrite(head, key, func(write lineage.Write) bool {
 		e := j.Source.Steps[write.Id]
-		if arrives := e != nil && !j.IsKnown(e); arrives || write.Header.Kind != sqlcontract.KindCall || failure != nil {
+		arrives := e != nil && !j.IsKnown(e)
+		isDeployOrPatch := write.Header.Kind != sqlcontract.KindCall // SQL and row changes are calls too
+		if arrives || isDeployOrPatch || failure != nil {
 			return false
 		}
 		var has bool

@@ -14,6 +14,7 @@
 //   - The source is the branch that is merged, and the target is the branch that receives it.
 //   - A state key is the key of a row in a state: its contract, table and primary key.
 //   - A write is the change of one row by one transaction. A move is the change of a row's key.
+//   - The order of a transaction is its position among those that only one side has, from 1.
 //   - Many functions take the block of a source transaction. Its author has seen the target up to the merge base of that block and the
 //     target's head. Later work of the target is unseen, unless a cherry-pick has brought it to the source.
 //   - A rebuild copies all rows of a table into a new one, and drops the old table. The rows stay the same, but get new state keys.

@@ -18,7 +18,7 @@ import (
 // A Trail says where a side has taken a row. It is zero if that side has neither moved the row, nor moved another one into its place.
 type Trail struct {
 	Key      []byte // the last key of the row
-	Deletion *Write // the write that has deleted the row under that key, or nil
+	Deletion *Write // the write that has deleted the row under that key, or has moved another row onto it; otherwise nil
 	IsGuess  bool   // see Move
 }
 
@@ -40,16 +40,25 @@ func (s *Side) TrailOf(tx, block objectstore.Hash, key []byte) (Trail, error) {
 	}
 
 	trail, err := s.TrailSince(block, firstKey)
-	if trail.Key == nil {
+	if err != nil || trail.Key == nil {
 		return Trail{}, err
 	}
 
-	onSource, err := source.followRow(s.Past.Target, firstKey, order)
-	isThatRow := bytes.Equal(onSource.Key, key) && onSource.Deletion == nil // otherwise the source has inserted its row
-	if !isThatRow {
+	isSharedRow, err := source.keepsRow(s.Past.Target, firstKey, key, order)
+	if err != nil || !isSharedRow {
 		return Trail{}, err
 	}
 	return trail, nil
+}
+
+// keepsRow tells whether the row that the other side's head knows under firstKey is the one that this side has under key, before an order.
+// It is another row if this side has inserted its own, perhaps after deleting the shared one.
+func (s *Side) keepsRow(otherHead objectstore.Hash, firstKey, key []byte, order int) (bool, error) {
+	trail, err := s.followRow(otherHead, firstKey, order)
+	if err != nil {
+		return false, err
+	}
+	return bytes.Equal(trail.Key, key) && trail.Deletion == nil, nil
 }
 
 // TrailSince returns the trail of the row that had a key when the author of a block last saw this side.
@@ -83,9 +92,11 @@ func (s *Side) followRow(block objectstore.Hash, key []byte, end int) (Trail, er
 	}
 
 	isGuess := slices.ContainsFunc(path, func(move Move) bool { return move.IsGuess })
-	path = append(path, Move{Order: end}) // the row stays under its last key until the end
-	for arrival := 0; ; path = path[1:] {
-		departure := path[0]
+
+	// Under each of its keys, the row stays from the order arrival until its next move. Under the last one, it stays until the end.
+	departures := append(path, Move{Order: end})
+	arrival := 0
+	for _, departure := range departures {
 		writes, err := s.writesBetween(block, key, arrival, departure.Order)
 		if err != nil {
 			return Trail{}, err
@@ -98,11 +109,14 @@ func (s *Side) followRow(block objectstore.Hash, key []byte, end int) (Trail, er
 		if err != nil {
 			return Trail{}, err
 		}
-		if deletion != nil || departure.To == nil {
+		if deletion != nil {
 			return Trail{Key: key, Deletion: deletion, IsGuess: isGuess}, nil
 		}
-		key, arrival = departure.To, departure.Order
+		if departure.To != nil {
+			key, arrival = departure.To, departure.Order
+		}
 	}
+	return Trail{Key: key, IsGuess: isGuess}, nil
 }
 
 // writesBetween returns the writes under a key that lie between two orders, and that the author of a block has not seen, oldest first.
