@@ -40,8 +40,7 @@ func (comp *Comparer) MergeRows(s *sqlcontract.Session, e *incoming.Step, here [
 	if err != nil {
 		return nil, err
 	}
-	comp.contestMovedRows(e, x, gone)
-	return x, nil
+	return x, comp.contestMovedRows(e, x, gone)
 }
 
 // addMergedRow merges a row, and adds it to x.Rows if there is something to write or to ask. It is troubled too if it has a conflict, or

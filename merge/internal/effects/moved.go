@@ -183,20 +183,24 @@ func (comp *Comparer) TrailOf(s *sqlcontract.Session, e *incoming.Step, key []by
 
 // contestMovedRows adds a conflict if a step changes the key of a row that the target has deleted or moved. Without it, the row would seem
 // to be a new one, and would arrive unasked. gone has the old keys on the source.
-func (comp *Comparer) contestMovedRows(e *incoming.Step, x *Effect, gone [][]byte) {
+func (comp *Comparer) contestMovedRows(e *incoming.Step, x *Effect, gone [][]byte) (err error) {
 	if e.Sweeps() {
-		return
+		return nil
 	}
 	isNewKey := map[string]bool{}
 	for _, key := range gone {
 		isNewKey[string(comp.newKeys[e][string(key)])] = true
 	}
 	for i, row := range x.Rows {
-		if row.Base == nil && row.Ours == nil && isNewKey[string(row.KeyThere)] {
-			row.Merged = nil
-			x.Rows[i] = tablerow.InConflict(row, model.KindRow)
+		if row.Base != nil || row.Ours != nil || !isNewKey[string(row.KeyThere)] {
+			continue
+		}
+		row.Merged = nil
+		if x.Rows[i], err = comp.withoutSettled(tablerow.InConflict(row, model.KindRow)); err != nil {
+			return err
 		}
 	}
+	return nil
 }
 
 // UpsertsMovedRow tells whether a step is an upsert that has updated a row which the target has moved. Its replay would insert a second one.

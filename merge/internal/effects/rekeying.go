@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"maps"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/merge/internal/facts"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
@@ -72,7 +73,7 @@ func (k rekeying) join(moved []*facts.Row) (map[string]RowStates, error) {
 		}
 		underNewKey := ofRow[string(row.To)]
 		switch {
-		case k.sharesKeys(row):
+		case k.isEntangled(row):
 			maps.Copy(chained, ofRow)
 			canMoveChained = canMoveChained && ofRow != nil
 		case underNewKey.isMoved || !tablerow.Same(underNewKey.Base, underNewKey.Ours):
@@ -88,9 +89,10 @@ func (k rekeying) join(moved []*facts.Row) (map[string]RowStates, error) {
 	return states, nil
 }
 
-// sharesKeys tells whether the step gives the old key of a moved row to another row, or takes the new key from one.
-func (k rekeying) sharesKeys(row *facts.Row) bool {
-	return k.change.After(row.From) != nil || k.change.Before(row.To) != nil
+// isEntangled tells whether the move of a row depends on other moves of its step: it shares a key with another row, or it also follows its parent.
+func (k rekeying) isEntangled(row *facts.Row) bool {
+	followsParent := func(w sqlcontract.RowWrite) bool { return w.Depth > 0 && w.Moves() }
+	return k.change.SharesKeys(row) || slices.ContainsFunc(row.Writes, followsParent)
 }
 
 // statesOfMove returns the states under both keys of a moved row, unless another moved row takes the old one. The result is nil if the
@@ -157,7 +159,7 @@ func (k rekeying) canMove(row *facts.Row, old, new RowStates) (bool, error) {
 		return false, err
 	}
 	// Even the same swap on both sides counts, because its replay would swap the rows back.
-	isMovedTwice := new.keysCollide || k.sharesKeys(row) && (trail.IsMoved() || new.isMoved)
+	isMovedTwice := new.keysCollide || k.isEntangled(row) && (trail.IsMoved() || new.isMoved)
 	if old.Ours == nil || isMovedTwice || !isFree || k.decided.Kept[string(old.Key)] {
 		return false, nil
 	}

@@ -125,6 +125,11 @@ func (c *Change) Moved() []*Row {
 	return slices.DeleteFunc(slices.Clone(c.Rows), func(r *Row) bool { return !r.Moves() })
 }
 
+// SharesKeys tells whether the transaction gives the old key of a moved row to another row, or takes the new key from one.
+func (c *Change) SharesKeys(moved *Row) bool {
+	return c.After(moved.From) != nil || c.Before(moved.To) != nil
+}
+
 // Explains tells whether the writes lead to all rows of a change list.
 func (c *Change) Explains(list []sqlcontract.RowChange) bool {
 	for _, change := range list {

@@ -75,3 +75,16 @@ func (j *Judge) noteRecordedWrites(e *incoming.Step) error {
 	j.traits.NeedsReplay = j.traits.NeedsReplay || len(change.Moved()) > 0 || slices.ContainsFunc(change.Rows, isCascaded)
 	return nil
 }
+
+// noteSwappedKeys sets ReusesKey if the statements of a step give rows one another's keys.
+func (j *Judge) noteSwappedKeys(e *incoming.Step) error {
+	if e.Class != incoming.AdHoc || !j.SuitsMergeByCell() {
+		return nil
+	}
+	change, err := e.Facts()
+	if err != nil {
+		return err
+	}
+	j.traits.ReusesKey = slices.ContainsFunc(change.Moved(), change.SharesKeys)
+	return nil
+}
