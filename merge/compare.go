@@ -216,7 +216,9 @@ func (x *comparison) row(there, here sqlcontract.RowChange) (columns []string, d
 		if !cellmerge.Same(cell[0], cell[1]) {
 			x.changed = append(x.changed, changedCell{key, name, !changes})
 		}
-		if cellmerge.Alike(cell[0], cell[1], cell[2], cell[3], x.later) && !(changes && slices.Contains(x.own[key], name) && cellmerge.Same(cell[0], cell[2])) {
+		isAlike := cellmerge.Alike(cell[0], cell[1], cell[2], cell[3], x.later)
+		startsFromOwnValue := changes && slices.Contains(x.own[key], name) && cellmerge.Same(cell[0], cell[2]) // it equals the source's only by chance
+		if isAlike && !startsFromOwnValue {
 			continue
 		}
 		if changes {

@@ -70,10 +70,17 @@ func (p *Plan) referredBy(s *sqlcontract.Session, contract string, side func(Row
 	keys := map[string]bool{}
 	var refs sqlcontract.References
 	for _, r := range p.Rows {
-		if r.Contract != contract || r.Merged == nil || side(r) == nil || tablerow.Same(side(r), r.Base) || r.collided && !tablerow.Same(side(r), r.Merged) {
+		if r.Contract != contract || r.Merged == nil {
 			continue
 		}
-		value, err := (&tablerow.Layout{Table: r.Table}).Value(side(r))
+		cells := side(r)
+		isWritten := cells != nil && !tablerow.Same(cells, r.Base)
+		isDropped := r.collided && !tablerow.Same(cells, r.Merged) // the other side's row has kept the key
+		if !isWritten || isDropped {
+			continue
+		}
+
+		value, err := (&tablerow.Layout{Table: r.Table}).Value(cells)
 		if err != nil {
 			return nil, err
 		}

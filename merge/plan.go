@@ -222,12 +222,15 @@ func (p *Planner) waysToRowsOfSource(departure Finding, hasLosses bool) ([]Way, 
 		}
 	}
 
+	confusesRows := traits.ReusesKey && hasLosses
+	needsRunAgain := departure.Kind == Unfit && needsReplay
+	rulesOutByCell := (confusesRows || needsRunAgain) && !sides.Source.HasClass[incoming.Tracked]
 	switch {
 	case departure.Kind == Refused: // no other way may get round the refusal
 		return nil, nil
 	case isPick && !canRestate:
 		return nil, nil
-	case isPick, traits.ReusesKey && hasLosses && !sides.Source.HasClass[incoming.Tracked], departure.Kind == Unfit && needsReplay && !sides.Source.HasClass[incoming.Tracked]:
+	case isPick, rulesOutByCell:
 		return restating, nil
 	case canRestate:
 		return []Way{ByCell, Restate}, nil

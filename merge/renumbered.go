@@ -13,7 +13,7 @@ import (
 )
 
 // A deploy that adds a column with generated values gives the first value to the first row, and so on. On the branch, Bob gets the member
-// number 2. If main has a new row before his, the replayed deploy gives that number to somebody else, and later calls for member 2 reach
+// number 2. If main has a new row before that one, the replayed deploy gives that number to somebody else, and later calls for member 2 reach
 // the wrong person. This file is the guard's check for that.
 
 // runDeploy runs a deploy from a position of a block. It fails if a generated value would pass to another row.

@@ -81,7 +81,10 @@ func (m *Migration) requireStep(required *expr, table string) (step RowStep, ok 
 		return step, false
 	}
 	scan := scanOf(required.args[0].query)
-	if scan == nil || scan.where == nil || !scansOld(scan, table) || !readsOneRow(scan.items[0].expr, scan.where) {
+	if scan == nil || scan.where == nil {
+		return step, false
+	}
+	if !scansOld(scan, table) || !readsOneRow(scan.items[0].expr, scan.where) {
 		return step, false
 	}
 	return RowStep{ReadsOld: true, Refuses: m.inQuery(scan.where)}, true

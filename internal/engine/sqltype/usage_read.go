@@ -79,7 +79,10 @@ func (u *Usage) addStatement(s *statement) {
 
 	isBookkeeping := s.insert && sqltext.IsMigrationTable(table)
 	updatesByKey := s.upserts && s.set != nil && len(conditions) > 0
-	u.namesRows = u.namesRows || !isBookkeeping && (hasValues || updatesByKey || containsExpr(testsEquality, conditions...))
+	namesRows := hasValues || updatesByKey || containsExpr(testsEquality, conditions...)
+	if namesRows && !isBookkeeping {
+		u.namesRows = true
+	}
 
 	switch {
 	case s.insert:

@@ -159,7 +159,8 @@ func (k rekeying) canMove(row *facts.Row, old, new RowStates) (bool, error) {
 		return false, err
 	}
 	// Even the same swap on both sides counts, because its replay would swap the rows back.
-	isMovedTwice := new.keysCollide || k.isEntangled(row) && (trail.IsMoved() || new.isMoved)
+	isMovedOnTarget := trail.IsMoved() || new.isMoved
+	isMovedTwice := new.keysCollide || isMovedOnTarget && k.isEntangled(row)
 	if old.Ours == nil || isMovedTwice || !isFree || k.decided.Kept[string(old.Key)] {
 		return false, nil
 	}

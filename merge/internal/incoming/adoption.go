@@ -14,7 +14,7 @@ import (
 
 // This file tells which transactions a merge must adopt, that is, sign again with the merging account. The simple case is a signer whom the
 // target does not admit. The other case follows from it. Ann deploys a new contract on a branch, and Bob calls it. If Carol's merge adopts
-// Ann's deploy, Carol owns the contract on the target. Bob's signed header still names Ann as the owner, so his call would be excluded
+// Ann's deploy, Carol owns the contract on the target. Bob's signed header still names Ann as the owner, so that call would be excluded
 // unless it is adopted too.
 
 // OrphanOf returns the signer of a transaction if the terms ask to adopt it, or nil. The patch of a merge and a transaction that is bound

@@ -17,7 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A branch admits only the present keys of accounts that may write there. So if Bob has left the team, a replay excludes the work on his branch.
+// A branch admits only the present keys of accounts that may write there. So if Bob has left the team, a replay excludes the work on their branch.
 // The same happens to somebody who has removed a device, or who writes only their own branches. A merge can adopt such work: the signer signs a
 // transaction that makes exactly the changes that the author's would.
 //

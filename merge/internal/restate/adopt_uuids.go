@@ -10,7 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Bob's call inserts an order with a generated UUID, and his next call refers to that order. A generated UUID depends on the signing account, so
+// A call inserts an order with a generated UUID, and the next call refers to that order. A generated UUID depends on the signing account, so
 // the first call would give the order another one if the signer ran it. When a step is adopted and cannot run as its author, this file puts the
 // author's UUIDs back into its changes.
 

@@ -10,7 +10,7 @@ import (
 )
 
 // A clone inserts Bob as customer 7, the upstream has inserted Ann as customer 7, and somebody chooses Bob. Written as one change, that looks like
-// an update of Ann, and later edits of Ann would reach Bob. In a merge, the original insertion in the history shows that he is another row, see
+// an update of Ann, and later edits of Ann would reach Bob. In a merge, the original insertion in the history shows that Bob is another row, see
 // package lineage. But no block gets the original of waiting work. So there the old row is deleted in a transaction of its own, before the new one
 // is inserted.
 
