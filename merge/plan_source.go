@@ -62,7 +62,7 @@ func (p *Planner) compareWithSource(s *sqlcontract.Session, part objectstore.Has
 
 // compareRows compares the rows after a replay with those of the source, as far as they must be equal.
 func (p *Planner) compareRows(s *sqlcontract.Session, source branch.Block, outcomes []Outcome) (*Finding, error) {
-	settled, err := p.settledKeys(source.ID)
+	settled, err := p.settledKeys(s, source.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -115,7 +115,7 @@ func (p *Planner) compareRows(s *sqlcontract.Session, source branch.Block, outco
 }
 
 // settledKeys returns the state keys of the rows for which somebody has chosen on the source, up to the block part.
-func (p *Planner) settledKeys(part objectstore.Hash) (map[string]bool, error) {
+func (p *Planner) settledKeys(s *sqlcontract.Session, part objectstore.Hash) (map[string]bool, error) {
 	if p.hasRestored {
 		return nil, nil
 	}
@@ -124,7 +124,7 @@ func (p *Planner) settledKeys(part objectstore.Hash) (map[string]bool, error) {
 	}
 	settled, err := p.sides.Target.SettledOnSource()
 	keys := make(map[string]bool, len(settled))
-	for key := range settled {
+	for key := range settled.InSession(s) {
 		keys[key] = true
 	}
 	return keys, err

@@ -55,8 +55,9 @@ type join struct {
 	operation operation
 	counts    tally
 
-	leftOut map[*shopUnit]bool
-	asked   map[field]bool // the cells that conflicts have shown; the tag stands for a whole row
+	leftOut  map[*shopUnit]bool
+	asked    map[field]bool // the cells that conflicts have shown; the tag stands for a whole row
+	replaced map[tag]tag    // by the rows that have lost a choice between two rows with one key, those that have won
 
 	// leavesDeleted tells that a person has accepted a parent without the rows that were deleted with it.
 	leavesDeleted bool
@@ -184,6 +185,7 @@ func (j *join) choose(conflicts []repo.Conflict) (_ request.Choice, isOffered bo
 		j.note("aergo resolve '%s' --%s", choice, side)
 		for _, shown := range conflicts { // one choice may settle several
 			j.noteAsked(shown)
+			j.noteReplaced(shown, side)
 		}
 		return choice, true
 	}
@@ -224,6 +226,27 @@ func (j *join) noteAsked(c repo.Conflict) {
 			}
 		}
 	}
+}
+
+// noteReplaced notes the row that a choice gives up, if its conflict shows two different rows.
+func (j *join) noteReplaced(c repo.Conflict, chosen merge.Side) {
+	winner, loser := tagIn(c.Table, c.Ours), tagIn(c.Table, c.Theirs)
+	if chosen == merge.Theirs {
+		winner, loser = loser, winner
+	}
+	if winner != "" && loser != "" && winner != loser {
+		j.replaced[loser] = winner
+	}
+}
+
+// tagIn returns the tag among the cells of a row, or "".
+func tagIn(table string, cells []any) tag {
+	for _, cell := range cells {
+		if value := text(cell); strings.HasPrefix(value, table+"-") {
+			return tag(value)
+		}
+	}
+	return ""
 }
 
 func (j *join) checkResult(result repo.MergeResult) error {

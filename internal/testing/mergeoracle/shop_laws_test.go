@@ -16,6 +16,7 @@ type expectation struct {
 	winner, loser  work // the same two, by the side that the choices take
 	sourceWins     bool
 	asked          map[field]bool
+	replaced       map[tag]tag
 	leavesDeleted  bool
 	overwritten    []ledger.RowDiff // as the result lists them
 }
@@ -23,6 +24,7 @@ type expectation struct {
 func (j *join) expectation() expectation {
 	main, target, source := j.branches["main"], j.branches[j.target], j.branches[j.source]
 	e := expectation{base: main.now, triggers: main.triggers, sourceWins: j.sourceWins, asked: j.asked, leavesDeleted: j.leavesDeleted}
+	e.replaced = j.replaced
 	e.versions = slices.Concat(target.versions, source.versions)
 	e.target, e.source = target.workWithout(nil), source.workWithout(j.leftOut)
 	e.winner, e.loser = e.target, e.source
@@ -64,6 +66,11 @@ func (e expectation) isFamilyAsked(row tag) bool {
 	return false
 }
 
+// isNearChoice is isFamilyAsked for a row or for one of its present children.
+func (e expectation) isNearChoice(row tag, got shop) bool {
+	return e.isFamilyAsked(row) || slices.ContainsFunc(got.childrenOf(row), e.isFamilyAsked)
+}
+
 func (e expectation) check(got shop) error {
 	for _, migration := range slices.Sorted(maps.Keys(shopMigrations)) {
 		if err := e.checkCell(field{schemaTag, string(migration)}, got); err != nil {
@@ -102,7 +109,7 @@ func (e expectation) checkAbsent(row tag, got shop) error {
 	}
 	isAsked := e.isFamilyAsked(row)
 	hasLostParent := row.goesWithParent() && slices.ContainsFunc(familyIn(row, e.versions)[1:], func(parent tag) bool { return !got.has(parent) })
-	isRejected := e.asked[field{row, "tag"}] && !e.base.has(row)
+	isRejected := e.asked[field{row, "tag"}] && !e.base.has(row) || e.replaced[row] != ""
 	staysDeleted := isAsked && e.leavesDeleted && e.target.deletes(row)
 	isEdited := e.target.edits(row) || e.source.edits(row)
 
@@ -159,8 +166,12 @@ func (e expectation) checkCell(f field, got shop) error {
 	case !source.isChange():
 		allowed = append(allowed, ofTarget)
 	}
-	if !e.asked[f] && e.isFamilyAsked(f.row) || e.isListedReference(f, got) {
+	if !e.asked[f] && e.isNearChoice(f.row, got) || e.isListedReference(f, got) {
 		allowed = append(allowed, e.indirectValues(f, got)...)
+	}
+
+	if winner := e.replaced[tag(replayed)]; f.column == "customer" && winner != "" { // a second question is about such children
+		allowed = append(allowed, string(winner))
 	}
 
 	if !slices.Contains(allowed, got[f]) {
@@ -177,8 +188,8 @@ func (e expectation) isListedReference(f field, got shop) bool {
 	})
 }
 
-// chosenValues returns what a cell may hold after a choice. The source's additions run on the chosen value, but one that the source
-// has overwritten itself may go with that setting.
+// chosenValues returns what a cell may hold after a choice. The source's additions and triggers run on the chosen value, but
+// one that the source has overwritten itself may go with that setting.
 func (e expectation) chosenValues(f field) []string {
 	if e.sourceWins {
 		return []string{e.source.on(f).appliedTo(e.base[f])}
@@ -187,7 +198,8 @@ func (e expectation) chosenValues(f field) []string {
 	chosen := e.target.on(f).appliedTo(e.base[f])
 	var all, latest work
 	for _, w := range e.source.on(f) {
-		if w.manner == byAdding {
+		isLaterTrigger := w.manner == indirectly && f.column == "latest"
+		if w.manner == byAdding || isLaterTrigger {
 			all, latest = append(all, w), append(latest, w)
 		} else {
 			latest = nil
@@ -205,15 +217,31 @@ func (e expectation) indirectValues(f field, got shop) []string {
 			values = append(values, writes[:i].appliedTo(e.base[f]))
 		}
 	}
-	for _, child := range got.childrenOf(f.row) {
-		if f.column == "latest" && child.table() == "sale" && e.target.deletes(child) { // it returns by an INSERT
-			values = append(values, got[field{child, "qty"}])
-		}
+	if f.column == "latest" {
+		values = append(values, e.reinsertedQuantities(f.row, got)...)
 	}
 	if f.column == "customer" && !got.has(tag(writes.appliedTo(e.base[f]))) {
 		values = append(values, "")
 	}
 	return values
+}
+
+// reinsertedQuantities returns what the sales of a customer have had as their quantity, if a choice has made the merge sign their INSERT.
+// That is so for a sale that the target has deleted, and for one that the source has first given to a deleted customer.
+func (e expectation) reinsertedQuantities(customer tag, got shop) (quantities []string) {
+	for _, sale := range got.rowsOf("sale") {
+		family := familyIn(sale, e.versions)
+		for _, w := range e.source.on(field{sale, "customer"}) {
+			family = append(family, tag(w.after))
+		}
+		if !slices.Contains(family, customer) || !slices.ContainsFunc(family, e.target.deletes) {
+			continue
+		}
+		for _, version := range e.versions {
+			quantities = append(quantities, version[field{sale, "qty"}])
+		}
+	}
+	return slices.DeleteFunc(quantities, func(quantity string) bool { return quantity == "" })
 }
 
 // checkAudit fails unless each new note of a sale has one audit row. A note that may not have arrived can lack it.

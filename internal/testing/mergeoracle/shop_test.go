@@ -106,7 +106,7 @@ func (o *oracle) withShop(s shopStory, where deployment, use func(*shopHistory) 
 }
 
 func (h *shopHistory) join(w way) outcome {
-	j := &join{shopHistory: h, way: w, counts: tally{}, leftOut: map[*shopUnit]bool{}, asked: map[field]bool{}}
+	j := &join{shopHistory: h, way: w, counts: tally{}, leftOut: map[*shopUnit]bool{}, asked: map[field]bool{}, replaced: map[tag]tag{}}
 	err := j.play()
 	return outcome{commands: h.commands, counts: j.counts, err: err}
 }

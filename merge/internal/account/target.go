@@ -24,7 +24,7 @@ func (r *row) trace() error {
 			return err
 		}
 		isExpected := len(r.target) == 0 && r.keys[Base] == nil
-		mayMoveBack := t.Kind == Patch && r.isMovedBy(Target)
+		mayMoveBack := t.Kind == Patch && slices.ContainsFunc(r.target, step.Moves)
 		if written == nil || mayMoveBack || written.From == nil && !isExpected { // an insertion may bring the row back, or reuse its key
 			r.isUnknown = true
 			return nil

@@ -130,6 +130,29 @@ func (c *Change) SharesKeys(moved *Row) bool {
 	return c.After(moved.From) != nil || c.Before(moved.To) != nil
 }
 
+// HiddenDeletions returns the deletions of the rows whose keys the transaction gives to moved ones. The change list has them as updates.
+func (c *Change) HiddenDeletions() (deletions []sqlcontract.RowChange) {
+	for _, moved := range c.Moved() {
+		if predecessor := c.Before(moved.To); predecessor != nil && predecessor.To == nil {
+			deletions = append(deletions, sqlcontract.RowChange{Key: predecessor.From, Old: predecessor.Old})
+		}
+	}
+	return deletions
+}
+
+// HiddenEdits returns the rows that a statement has written, and that end as they began because a cascade or a trigger has written them too.
+// The change list lacks them. For example, a row gets another parent, which takes the key of its first one.
+func (c *Change) HiddenEdits() []*Row {
+	if c == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(c.Rows), func(r *Row) bool {
+		isUnchanged := r.From != nil && bytes.Equal(r.From, r.To) && bytes.Equal(r.Old, r.New)
+		isFollowed := slices.ContainsFunc(r.Writes, func(w sqlcontract.RowWrite) bool { return w.Depth > 0 })
+		return !isUnchanged || !isFollowed || r.IsIndirect()
+	})
+}
+
 // Explains tells whether the writes lead to all rows of a change list.
 func (c *Change) Explains(list []sqlcontract.RowChange) bool {
 	for _, change := range list {

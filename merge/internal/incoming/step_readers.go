@@ -48,6 +48,22 @@ func (step *Step) Facts() (*facts.Change, error) {
 	return step.work.facts.Of(facts.Location{Block: step.Block, Position: step.Position}, step.Transaction.Raw())
 }
 
+// FactsOfMoves is Facts, but is nil if the step moves no row. It runs no step again whose statements cannot change a key.
+func (step *Step) FactsOfMoves() (*facts.Change, error) {
+	if err := step.Locate(); err != nil {
+		return nil, err
+	}
+	mayMove, err := step.work.facts.MayMoveRows(facts.Location{Block: step.Block, Position: step.Position}, step.Header)
+	if err != nil || !mayMove {
+		return nil, err
+	}
+	change, err := step.Facts()
+	if len(change.Moved()) == 0 {
+		return nil, err
+	}
+	return change, nil
+}
+
 // ContractAfter returns a contract as the source had it after a step, or nil.
 func (step *Step) ContractAfter(name string) (*sqlcontract.Contract, error) {
 	if err := step.Locate(); err != nil {

@@ -84,9 +84,7 @@ func (j *Judge) judgeEffect(s *sqlcontract.Session, e *incoming.Step, x *effects
 	case x.Stranger != nil:
 		j.Add(e, finding.Finding{Kind: model.Misplaced, Text: "would change another row that has the same key", Rows: x.Stranger})
 	case x.IsTangled:
-		f := j.TangledFinding()
-		f.Cause = finding.TangledKeys
-		j.Add(e, f)
+		j.addTangled(e)
 	case missesConversion:
 		f := finding.Finding{Kind: model.Omitted, Text: "would insert a default that " + j.Terms.Target + " has converted in the other rows"}
 		if !s.MergesSchemas() {
@@ -105,11 +103,6 @@ func (j *Judge) judgeEffect(s *sqlcontract.Session, e *incoming.Step, x *effects
 		j.AddSkipped(e, x)
 	}
 	return nil
-}
-
-// TangledFinding returns the finding about a step whose effect has IsTangled.
-func (j *Judge) TangledFinding() finding.Finding {
-	return finding.Finding{Kind: model.Misplaced, Text: "gives rows one another's keys, but " + j.Terms.Target + " has changed, moved or deleted one of them"}
 }
 
 // AddSkipped records that a step arrives without one of its rows, which has no form on the target.
@@ -168,6 +161,9 @@ func (j *Judge) judgeHiddenCollisions(s *sqlcontract.Session, e *incoming.Step, 
 		if err := j.judgeTakenKey(s, e, x.Here); err != nil {
 			return err
 		}
+	}
+	if err := j.judgeHiddenEdits(s, e); err != nil {
+		return err
 	}
 	if err := j.judgeUniqueParents(s, e, x.Here); err != nil {
 		return err

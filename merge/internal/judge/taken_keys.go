@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/merge/internal/facts"
@@ -71,7 +72,8 @@ func (j *Judge) FindUnreachable(s *sqlcontract.Session, e *incoming.Step) (f fin
 		return f, false, err
 	}
 	isUnreachable := func(row displacedRow) bool {
-		return (row.Deletion != nil || row.IsGuess) && !facts.OnlyFollows(change, row.key)
+		isMeant := row.getsChild || !facts.OnlyFollows(change, row.key)
+		return isMeant && (row.Deletion != nil || row.IsGuess)
 	}
 	return j.findTaken(s, e, isUnreachable)
 }
@@ -113,7 +115,8 @@ func (j *Judge) findTaken(s *sqlcontract.Session, e *incoming.Step, selects func
 
 // A displacedRow is a row that a step means by a key which it no longer has in the session.
 type displacedRow struct {
-	key []byte // on the source
+	key       []byte // on the source
+	getsChild bool   // the step gives it one
 	lineage.Trail
 }
 
@@ -131,13 +134,18 @@ func (j *Judge) displacedRows(s *sqlcontract.Session, e *incoming.Step) (rows []
 		return nil, err
 	}
 
+	parents, err := newParentsIn(s, there)
+	if err != nil {
+		return nil, err
+	}
+
 	for _, key := range meant {
 		trail, err := j.comparer.TrailOf(s, e, []byte(key))
 		if err != nil {
 			return nil, err
 		}
 		if trail.Key != nil {
-			rows = append(rows, displacedRow{[]byte(key), trail})
+			rows = append(rows, displacedRow{key: []byte(key), getsChild: parents[key], Trail: trail})
 		}
 	}
 	return rows, nil
@@ -145,19 +153,31 @@ func (j *Judge) displacedRows(s *sqlcontract.Session, e *incoming.Step) (rows []
 
 // rowsMeantBy returns the sorted state keys of the rows that some changes update, delete or begin to refer to.
 func rowsMeantBy(s *sqlcontract.Session, changes []sqlcontract.RowChange) ([]string, error) {
-	var keys []string
+	keys, err := newParentsIn(s, changes)
+	if err != nil {
+		return nil, err
+	}
 	for _, change := range changes {
 		if len(change.Old) > 0 && tablerow.IsData(change.Key) {
-			keys = append(keys, string(change.Key))
+			keys[string(change.Key)] = true
 		}
+	}
+	return slices.Sorted(maps.Keys(keys)), nil
+}
+
+// newParentsIn returns the state keys of the rows to which some changes begin to refer.
+func newParentsIn(s *sqlcontract.Session, changes []sqlcontract.RowChange) (map[string]bool, error) {
+	keys := map[string]bool{}
+	for _, change := range changes {
 		_, parents, err := tablerow.NewParentsOf(s, change)
 		if err != nil {
 			return nil, err
 		}
-		keys = append(keys, parents...)
+		for _, parent := range parents {
+			keys[parent] = true
+		}
 	}
-	slices.Sort(keys)
-	return slices.Compact(keys), nil
+	return keys, nil
 }
 
 // rowsMeantAlike is rowsMeantBy for the changes of a replay that are the same as on the source.

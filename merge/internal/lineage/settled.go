@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/merge/internal/facts"
 	"github.com/aergo-git/aergo-git/merge/internal/history"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/merge/internal/verdict"
@@ -32,6 +33,22 @@ func (rows SettledRows) ByRestating() bool {
 		}
 	}
 	return false
+}
+
+// InSession returns the rows, also under the keys to which the transactions of a session have moved them.
+func (rows SettledRows) InSession(s *sqlcontract.Session) SettledRows {
+	if len(rows) == 0 {
+		return rows
+	}
+	all := maps.Clone(rows)
+	for i := range s.Len() {
+		for _, move := range MovesIn(facts.FromLog(s.Writes(i))) {
+			if by, isSettled := all[string(move.From)]; isSettled {
+				all[string(move.To)] = by
+			}
+		}
+	}
+	return all
 }
 
 // SettledOnSource returns the rows for which somebody has chosen in the merges that the source has and the target lacks. They come from

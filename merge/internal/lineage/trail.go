@@ -51,6 +51,21 @@ func (s *Side) TrailOf(tx, block objectstore.Hash, key []byte) (Trail, error) {
 	return trail, nil
 }
 
+// IsTakenAfterMove tells whether the target has another row under a key, and has deleted the one of TrailOf. It complements IsReused, which
+// sees no moves.
+func (s *Side) IsTakenAfterMove(tx, block objectstore.Hash, key []byte) (bool, error) {
+	trail, err := s.TrailOf(tx, block, key)
+	if trail.Deletion == nil {
+		return false, err
+	}
+	_, head, err := s.States(block)
+	if err != nil {
+		return false, err
+	}
+	_, exists, err := head.Hash(key)
+	return exists, err
+}
+
 // keepsRow tells whether the row that the other side's head knows under firstKey is the one that this side has under key, before an order.
 // It is another row if this side has inserted its own, perhaps after deleting the shared one.
 func (s *Side) keepsRow(otherHead objectstore.Hash, firstKey, key []byte, order int) (bool, error) {

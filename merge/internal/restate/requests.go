@@ -80,12 +80,12 @@ func (r *Restater) emptyRequest(step *incoming.Step) (sqlcontract.Request, error
 	return r.request(step, sqlcontract.KindCall, sqlcontract.RowChanges, map[string]any{sqlcontract.RowsArg: []byte{}})
 }
 
-// runAll runs requests until one fails. It returns their changes, or the receipt of the failure.
+// runAll runs requests until one fails. It returns the changes of those that have succeeded, and the receipt of the failure.
 func (r *Restater) runAll(requests []sqlcontract.Request) (made []sqlcontract.RowChange, failure sqlcontract.Receipt, err error) {
 	for _, request := range requests {
 		receipt, err := r.runUnsigned(request, nil)
 		if err != nil || receipt.Status != sqlcontract.StatusOK {
-			return nil, receipt, err
+			return made, receipt, err
 		}
 		_, changes := r.session.Last()
 		made = append(made, changes...)

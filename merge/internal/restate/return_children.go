@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/merge/internal/effects"
+	"github.com/aergo-git/aergo-git/merge/internal/facts"
 	"github.com/aergo-git/aergo-git/merge/internal/finding"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
 	"github.com/aergo-git/aergo-git/merge/internal/lineage"
@@ -115,7 +116,12 @@ func (r *Restater) readDeletedRelatives(deletion lineage.Write) error {
 		return err
 	}
 
-	for _, c := range tablerow.OnlyData(changes) {
+	written, err := r.Facts.Of(facts.Location{Block: deletion.Block, Position: deletion.Position}, deletion.Raw)
+	if err != nil {
+		return err
+	}
+
+	for _, c := range append(tablerow.OnlyData(changes), written.HiddenDeletions()...) {
 		if len(c.New) > 0 {
 			continue
 		}
@@ -220,6 +226,12 @@ func (r *Restater) nextChildren() (children []tablerow.Row, err error) {
 			waiting = append(waiting, row)
 		}
 	}
+
+	// undoTriggersOnParents treats the children that the source knows otherwise than the rest, so they come back first.
+	known, unknown := tablerow.Split(children, func(row tablerow.Row) bool { return row.Theirs != nil })
+	if len(known) > 0 {
+		children, waiting = known, append(waiting, unknown...)
+	}
 	r.deletedRelatives = waiting
 	return children, nil
 }
@@ -242,6 +254,7 @@ func (r *Restater) insertChildren(step *incoming.Step, children []tablerow.Row) 
 		return false, nil
 	}
 
+	areUnknown := len(children) > 0 && children[0].Theirs == nil
 	for i := range children {
 		if ok, err := r.catchUp(step, &children[i]); err != nil || !ok {
 			return false, err
@@ -258,12 +271,12 @@ func (r *Restater) insertChildren(step *incoming.Step, children []tablerow.Row) 
 	for _, child := range children {
 		r.restatedRows[string(child.Key)] = true
 	}
-	return r.undoTriggersOnParents(step, parents)
+	return r.undoTriggersOnParents(step, parents, areUnknown)
 }
 
 // undoTriggersOnParents gives parents the values that they had before their children were inserted, which are in Ours. They have counted
-// these children already. Only the cells that resetTotals has reset keep what the triggers have written.
-func (r *Restater) undoTriggersOnParents(step *incoming.Step, before []tablerow.Row) (ok bool, err error) {
+// these children already. Only the cells for which countsChild holds keep what the triggers have written.
+func (r *Restater) undoTriggersOnParents(step *incoming.Step, before []tablerow.Row, areUnknown bool) (ok bool, err error) {
 	parents := slicesx.Map(before, func(row tablerow.Row) tablerow.Row {
 		row.Merged = row.Ours
 		return row
@@ -273,8 +286,12 @@ func (r *Restater) undoTriggersOnParents(step *incoming.Step, before []tablerow.
 	}
 
 	for _, parent := range parents {
+		pair, err := r.Pairs.Of(r.session, step, parent.Key)
+		if err != nil {
+			return false, err
+		}
 		for i := range min(len(parent.Ours), len(parent.Merged)) {
-			if r.countsChildren[countingCell{string(parent.Key), i}] {
+			if r.countsChild(pair, parent, i, areUnknown) {
 				parent.Merged[i] = parent.Ours[i]
 			}
 		}

@@ -90,6 +90,16 @@ func (r *Restater) resetTotalsOf(step *incoming.Step, pair *tablepair.Pair, row 
 	return nil
 }
 
+// countsChild tells whether the i-th cell of a parent that has returned still has to count a child. It has if resetTotals has reset it. A
+// total from the source also has to count a child that is unknown there.
+func (r *Restater) countsChild(pair *tablepair.Pair, parent tablerow.Row, i int, isUnknown bool) bool {
+	if r.countsChildren[countingCell{string(parent.Key), i}] {
+		return true
+	}
+	isFromSource := parent.KeyThere != nil && pair != nil && pair.Here == parent.Table
+	return isUnknown && isFromSource && pair.TriggerManner(i)&tablepair.Computing != 0
+}
+
 // withoutChildren returns what the deletion of its children would do to a row on the source, at the time of a step. It may be nil.
 func (r *Restater) withoutChildren(step *incoming.Step, pair *tablepair.Pair, key []byte) (*facts.Row, error) {
 	rerun, cells, err := r.sourceHavingRow(step, pair, key)

@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/merge/internal/effects"
 	"github.com/aergo-git/aergo-git/merge/internal/finding"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
+	"github.com/aergo-git/aergo-git/merge/internal/judge"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/merge/internal/verdict"
 	"github.com/aergo-git/aergo-git/merge/model"
@@ -61,6 +62,11 @@ func (r *Restater) restateRows(step *incoming.Step, effect *effects.Effect, text
 
 // findUnitConflict returns a finding if no choice about single cells or rows can bring a step.
 func (r *Restater) findUnitConflict(step *incoming.Step, effect *effects.Effect) (f finding.Finding, isFound bool, err error) {
+	cannotSpare, err := judge.CannotSpareRows(step, effect)
+	if err != nil {
+		return f, false, err
+	}
+	effect.IsTangled = effect.IsTangled || cannotSpare
 	if effect.IsTangled {
 		return r.Judge.TangledFinding(), true, nil
 	}
@@ -134,11 +140,15 @@ func (r *Restater) writeMergedChange(
 // bringFailedChange decides about a step whose merged change fails. If somebody has accepted it and its replay succeeds, it runs as it
 // was signed. Otherwise it is excluded with a finding, unless its author's later corrections help.
 func (r *Restater) bringFailedChange(step *incoming.Step, effect *effects.Effect, result attempt, text string, resolved resolution) error {
-	replaySucceeds := effect.Here != nil
+	hasWritten := len(result.made) > 0 // the session cannot take that back, so the step must be left out
+	if hasWritten {
+		delete(r.accepts, step.Unit)
+	}
+	replaySucceeds := effect.Here != nil && !hasWritten
 	if r.accepts[step.Unit] && replaySucceeds {
 		return r.bringUnguarded(step)
 	}
-	if verdict.BreaksConstraint(result.failure) && len(result.requests) == 1 { // of several requests, the first ones have taken effect
+	if verdict.BreaksConstraint(result.failure) && !hasWritten {
 		if done, err := r.restateCorrected(step, effect, text); done || err != nil {
 			return err
 		}

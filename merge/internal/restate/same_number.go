@@ -20,7 +20,8 @@ import (
 // lost. Plan.checkCollisions does the same for a consistent merge.
 //
 // Two rows with one value of an identity column are surely different records. Any other integer key may have been generated too, as by the SQLite
-// file of an import, but both sides may also mean one thing by it. There a person can accept the conflict.
+// file of an import, but both sides may also mean one thing by it. There a person can accept the conflict, unless the source's row would
+// have totals that lack the target's children.
 
 // A numberChoice is a choice between two new rows with one number.
 type numberChoice struct {
@@ -123,7 +124,11 @@ func (r *Restater) addWrongParent(step *incoming.Step, child []byte, parent stri
 	if err != nil {
 		return err
 	}
-	if r.numberChoices[parent].mayBeOneRow {
+	mayAccept, err := r.mayShareChildren(parent)
+	if err != nil {
+		return err
+	}
+	if mayAccept {
 		text := fmt.Sprintf("would let a row of %s refer to the other side's row of %s with the key %s, which is right only if both mean one thing",
 			childTable, parentTable, tablerow.KeyText(key))
 		r.Judge.Add(step, finding.Finding{Kind: model.Stale, Text: text})
@@ -133,6 +138,19 @@ func (r *Restater) addWrongParent(step *incoming.Step, child []byte, parent stri
 		childTable, parentTable, tablerow.KeyText(key))
 	r.Judge.Add(step, finding.Finding{Kind: model.Misplaced, Text: text})
 	return nil
+}
+
+// mayShareChildren tells whether a person may accept that the row which has won a choice gets the children of the other one.
+func (r *Restater) mayShareChildren(parent string) (bool, error) {
+	chosen := r.numberChoices[parent]
+	if !chosen.mayBeOneRow || chosen.take != model.Theirs {
+		return chosen.mayBeOneRow, nil
+	}
+	pair, err := r.Pairs.Of(r.session, chosen.step, []byte(parent))
+	if err != nil {
+		return false, err
+	}
+	return pair == nil || !pair.IsWrittenByTriggers(), nil
 }
 
 // findTakenNumber finds a waiting import whose new row in a table without a key has the number of another new row. A choice between

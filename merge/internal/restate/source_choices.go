@@ -88,7 +88,14 @@ func (r *Restater) restoreChoices() (kept bool, err error) {
 	if err != nil || len(settled) == 0 {
 		return true, err
 	}
-	return r.restoreRows(settled)
+	settled = settled.InSession(r.session)
+
+	transactions := r.session.Len()
+	kept, err = r.restoreRows(settled)
+	if err != nil || !kept || r.session.Len() == transactions {
+		return kept, err
+	}
+	return r.restoreRows(settled) // the triggers of the restored rows may have written those that were right before
 }
 
 // RestoreSource gives rows the values of a source that contains the target, as a merge by cell would. That must neither bring nor undo a

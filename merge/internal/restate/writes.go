@@ -30,7 +30,7 @@ func (r *Restater) runChanges(step *incoming.Step, effect *effects.Effect, chang
 		return attempt{}, nil
 	}
 	if step.Class == incoming.AdHoc && step.SQL().Calls {
-		return failedAttempt(fault.RowChangesForbidden, "it has a CALL or an EMIT"), nil
+		return attempt{failure: cannotWrite("it has a CALL or an EMIT")}, nil
 	}
 	needsStatements, err := r.needsStatements(step, effect)
 	if err != nil {
@@ -69,15 +69,16 @@ func (r *Restater) restore(contract string, effect *effects.Effect, by lineage.S
 	return true, nil
 }
 
-// An attempt has the requests that make a merged change and the rows that they have changed, or the receipt of the one that has failed.
+// An attempt has the requests that make a merged change, and the rows that they have changed. That may be some even after a failure.
 type attempt struct {
 	requests []sqlcontract.Request
 	made     []sqlcontract.RowChange
 	failure  sqlcontract.Receipt
 }
 
-func failedAttempt(code, text string) attempt {
-	return attempt{failure: sqlcontract.Receipt{Code: code, Said: sqlcontract.Output{Text: text}}}
+// cannotWrite returns the failure of a merged change that no request can make.
+func cannotWrite(why string) sqlcontract.Receipt {
+	return sqlcontract.Receipt{Code: fault.RowChangesForbidden, Said: sqlcontract.Output{Text: why}}
 }
 
 func (r *Restater) runAttempt(requests []sqlcontract.Request) (attempt, error) {
@@ -167,16 +168,40 @@ func (r *Restater) runStatements(step *incoming.Step, effect *effects.Effect, ch
 		}
 		next, err := r.runAttempt(requests)
 		total.requests, total.failure = append(total.requests, requests...), next.failure
+		total.made = tablerow.Net(total.made, next.made)
 		if err != nil || next.failure.Code != "" {
 			return total, err
 		}
-		total.made = tablerow.Net(total.made, next.made)
+		if total.failure, err = r.failureOfMissingRow(changes); err != nil || total.failure.Code != "" {
+			return total, err
+		}
 
 		if statements, err = r.correctionsFor(step, effect, changes); err != nil || len(statements) == 0 {
 			return total, err
 		}
 	}
-	return failedAttempt(fault.RowChangesForbidden, "a trigger of table "+statements[0].Table.Name+" overwrites a chosen value"), nil
+	total.failure = cannotWrite("a trigger of table " + statements[0].Table.Name + " overwrites a chosen value")
+	return total, nil
+}
+
+// failureOfMissingRow returns a failure if the session lacks a row that some changes should have left there. A cascade or a trigger has
+// then deleted it, as when the target has moved the row to a parent that the changes delete.
+func (r *Restater) failureOfMissingRow(changes []sqlcontract.RowChange) (failure sqlcontract.Receipt, err error) {
+	for _, change := range changes {
+		if len(change.New) == 0 {
+			continue
+		}
+		exists, err := r.session.HasRow(change.Key)
+		if err != nil {
+			return failure, err
+		}
+		if exists {
+			continue
+		}
+		table, key, err := tablerow.SplitKey(change.Key)
+		return cannotWrite("a cascade or a trigger would delete the row of " + table + " with the key " + tablerow.KeyText(key)), err
+	}
+	return failure, nil
 }
 
 // keysOfTriggers returns the reservation of a step for the statements that replace it, so that their triggers generate the same keys in the
