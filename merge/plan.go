@@ -68,7 +68,6 @@ type Planner struct {
 	// The stages:
 	sides     incoming.Sides
 	pairs     *tablepair.Matcher
-	decided   *effects.Decisions
 	comparer  *effects.Comparer
 	files     *filemerge.Merger
 	judge     *judge.Judge
@@ -82,9 +81,9 @@ type Planner struct {
 // NewPlanner returns a planner that watches the next call of Automatic, Picks or Consistent with past. It reads the source through
 // guard, which must be past.Guard unless that is nil.
 func NewPlanner(past *Past, guard *Guard, terms Terms) *Planner {
-	p := &Planner{terms: terms, past: past, guard: guard, sides: guard.sides(terms), decided: effects.NewDecisions()}
+	p := &Planner{terms: terms, past: past, guard: guard, sides: guard.sides(terms)}
 	p.pairs = tablepair.NewMatcher(p.sides)
-	p.comparer = effects.NewComparer(p.sides, p.pairs, p.decided)
+	p.comparer = effects.NewComparer(p.sides, p.pairs)
 	p.files = filemerge.NewMerger(p.sides)
 	p.judge = judge.New(p.sides, p.pairs, p.comparer, p.files)
 	p.contracts = incoming.NewAdoptedContracts(p.sides)
@@ -212,7 +211,12 @@ func (p *Planner) waysToRowsOfSource(departure Finding, hasLosses bool) ([]Way, 
 		if err != nil {
 			return nil, err
 		}
-		if traits.Backfills || follows && (needsReplay && len(sides.Source.Steps) > 0 || sides.Target.Settled.ByRestating()) {
+		settled, err := sides.Target.SettledOnSource()
+		if err != nil {
+			return nil, err
+		}
+		prefersRestating := needsReplay && len(sides.Source.Steps) > 0 || settled.ByRestating()
+		if traits.Backfills || follows && prefersRestating {
 			return restating, nil
 		}
 	}
@@ -238,7 +242,13 @@ func (p *Planner) waysToRowsOfSource(departure Finding, hasLosses bool) ([]Way, 
 		return []Way{ByCell, Replay}, nil
 	case departure.Kind == Differs && len(sides.Source.Steps) > 0 && !sides.Source.HasClass[incoming.Tracked]: // the engine may refuse a merge by cell, as after a rebuild
 		return []Way{ByCell, Restate}, nil
-	case p.files.AreAllInFiles(stateKeysOf(departure.Differences)):
+	}
+
+	areInFiles, err := p.files.AreAllInFiles(stateKeysOf(departure.Differences))
+	if err != nil {
+		return nil, err
+	}
+	if areInFiles {
 		return []Way{ByCell, Restate}, nil
 	}
 	return []Way{ByCell}, nil

@@ -41,7 +41,7 @@ func judgeFilesByCell(plan Plan, check func(plan Plan, name string) ([]string, e
 // problemsBeforeChoices is the first check.
 func (p *Planner) problemsBeforeChoices(plan Plan, name string) ([]string, error) {
 	m := plan.plain[name]
-	f, err := p.files.FileNamed(name)
+	f, err := p.files.NewFile(name)
 	if f == nil {
 		return nil, err
 	}

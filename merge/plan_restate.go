@@ -32,15 +32,15 @@ type Script struct {
 func (p *Planner) Restate(ctx context.Context, s *sqlcontract.Session, in Restating) (Script, error) {
 	s.LiftLimits()
 	p.watch(s)
-	p.sides.Facts.NeedsOrder = true // restated writes keep it
-	if err := p.offer(in.Picks, nil); err != nil {
+	p.sides.Facts.RequireOrder() // restated writes keep it
+	if err := p.sides.Offer(in.Picks, nil); err != nil {
 		return Script{}, err
 	}
 	if len(in.Picks) > 0 {
 		p.guard.expect(in.Picks[len(in.Picks)-1].Block)
 	}
 
-	earlier := restate.Stages{Sides: p.sides, Pairs: p.pairs, Comparer: p.comparer, Files: p.files, Judge: p.judge, Decided: p.decided, Contracts: p.contracts}
+	earlier := restate.Stages{Sides: p.sides, Pairs: p.pairs, Comparer: p.comparer, Files: p.files, Judge: p.judge, Contracts: p.contracts}
 	r, err := restate.New(earlier, s, in, p.replayerFor(s, in.Branch))
 	if err != nil {
 		return Script{}, err

@@ -31,7 +31,7 @@ func (p *Planner) expectPicks(picks []Pick, positions []int) error {
 	if !p.judgesEdits() || !slices.ContainsFunc(picks, isEdit) {
 		return nil
 	}
-	return p.offer(picks, positions)
+	return p.sides.Offer(picks, positions)
 }
 
 // expectCandidates is expectPicks for a merge.
@@ -44,14 +44,6 @@ func (p *Planner) expectCandidates(candidates []history.Entry, verified []sqlcon
 		picks[i], positions[i] = Pick{Transaction: verified[i], Block: c.Block}, c.Position
 	}
 	return p.expectPicks(picks, positions)
-}
-
-// offer gives the stages the transactions of the source.
-func (p *Planner) offer(picks []Pick, positions []int) error {
-	if err := p.sides.Offer(picks, positions); err != nil {
-		return err
-	}
-	return p.files.AddCommits()
 }
 
 // refersToReusedKey tells whether a transaction of a block knew another row under a key than the target has. Only a careful merge asks

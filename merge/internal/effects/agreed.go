@@ -22,7 +22,7 @@ func (comp *Comparer) noteAgreedCells(e *incoming.Step, r RowStates) {
 		if isChanged && isAgreed {
 			row := r.Row()
 			row.Conflicts = []model.Conflict{{Kind: model.KindCell, Column: i}}
-			comp.Agreed[string(r.Key)] = append(comp.Agreed[string(r.Key)], row)
+			comp.agreed[string(r.Key)] = append(comp.agreed[string(r.Key)], row)
 		}
 	}
 }
@@ -31,7 +31,19 @@ func (comp *Comparer) noteAgreedCells(e *incoming.Step, r RowStates) {
 func (comp *Comparer) noteTwin(e *incoming.Step, r RowStates) {
 	isInsertion := (e.Class == incoming.AdHoc || e.Class == incoming.Imported) && r.Base == nil && r.Theirs != nil
 	if isInsertion && tablerow.Same(r.Theirs, r.Ours) {
-		comp.HasTwin[e] = true
-		comp.Twins[string(r.Key)] = r.Row()
+		comp.hasTwin[e] = true
+		comp.twins[string(r.Key)] = r.Row()
 	}
 }
+
+// AgreedCells returns a row with a conflict for each of its cells on which an earlier step has agreed with the target.
+func (comp *Comparer) AgreedCells(key []byte) []tablerow.Row { return comp.agreed[string(key)] }
+
+// TwinAt returns the twin that an earlier step has inserted under a key.
+func (comp *Comparer) TwinAt(key []byte) (row tablerow.Row, isTwin bool) {
+	row, isTwin = comp.twins[string(key)]
+	return row, isTwin
+}
+
+// HasTwin tells whether a step has inserted a twin. Its revert would then delete the target's row.
+func (comp *Comparer) HasTwin(e *incoming.Step) bool { return comp.hasTwin[e] }

@@ -16,33 +16,37 @@ import (
 // remembers what earlier ones have done.
 type Comparer struct {
 	incoming.Sides
-	pairs   *tablepair.Matcher
-	decided *Decisions
+	pairs *tablepair.Matcher
 
-	// Each of these flags rules out a merge by cell in place of the replay.
-	NeedsReplay bool // such a merge would skip a check, a refusal, or a computation on the target's rows
-	ReusesKey   bool // it would take two rows with one key for the same row
+	hazards Hazards
 
 	// What earlier steps have done with rows, by state key:
-	Twins     map[string]tablerow.Row   // the rows that both sides have inserted with equal values
-	Agreed    map[string][]tablerow.Row // the cells that both sides have set to the same value
+	twins     map[string]tablerow.Row   // the rows that both sides have inserted with equal values
+	agreed    map[string][]tablerow.Row // the cells that both sides have set to the same value
 	converted map[string]bool           // the rows that have followed a migration of the target
 	rekeyed   map[string]bool           // the new keys of the rows that statements have moved with values of the target
 
-	HasTwin map[*incoming.Step]bool              // the steps that have inserted a twin, whose revert would delete the target's row
+	hasTwin map[*incoming.Step]bool              // the steps that have inserted a twin, whose revert would delete the target's row
 	newKeys map[*incoming.Step]map[string][]byte // the keys that each step gives to rows, by their old keys
 
 	sessionMoves lineage.Moves // of the transactions that have run so far; TrailOf adds to them
 
 	copies
+	decisions
 }
 
-// NewComparer returns the comparer for one run through the steps. It only reads decided.
-func NewComparer(s incoming.Sides, pairs *tablepair.Matcher, decided *Decisions) *Comparer {
+// Hazards has the reasons why a merge by cell cannot take the place of a replay.
+type Hazards struct {
+	NeedsReplay bool // it would skip a check, a refusal, or a computation on the target's rows
+	ReusesKey   bool // it would take two rows with one key for the same row
+}
+
+// NewComparer returns the comparer for one run through the steps.
+func NewComparer(s incoming.Sides, pairs *tablepair.Matcher) *Comparer {
 	return &Comparer{
-		Sides: s, pairs: pairs, decided: decided,
-		Twins: map[string]tablerow.Row{}, Agreed: map[string][]tablerow.Row{}, converted: map[string]bool{}, rekeyed: map[string]bool{},
-		HasTwin: map[*incoming.Step]bool{}, newKeys: map[*incoming.Step]map[string][]byte{},
+		Sides: s, pairs: pairs, decisions: newDecisions(),
+		twins: map[string]tablerow.Row{}, agreed: map[string][]tablerow.Row{}, converted: map[string]bool{}, rekeyed: map[string]bool{},
+		hasTwin: map[*incoming.Step]bool{}, newKeys: map[*incoming.Step]map[string][]byte{},
 		copies: copies{carriers: map[CarrierName]*carrier{}, copied: map[tablerow.StoredColumn]map[string]tablerow.Row{}},
 	}
 }
@@ -64,13 +68,13 @@ func (comp *Comparer) Compare(s *sqlcontract.Session, e *incoming.Step, here []s
 	return comp.CompareStatement(s, e, here)
 }
 
-// Redirects tells whether a step changes a row in Decisions.Kept, so that the earlier choice for that row applies to the step too. That
+// Redirects tells whether a step changes a row for which Keep holds, so that the earlier choice for that row applies to the step too. That
 // does not hold for a sweeping statement, which is meant for the target's row as well.
 func (comp *Comparer) Redirects(e *incoming.Step, changes []sqlcontract.RowChange) bool {
-	if len(comp.decided.Kept) == 0 || e.Sweeps() {
+	if len(comp.kept) == 0 || e.Sweeps() {
 		return false
 	}
-	return slices.ContainsFunc(changes, func(c sqlcontract.RowChange) bool { return comp.decided.Kept[string(c.Key)] })
+	return slices.ContainsFunc(changes, func(c sqlcontract.RowChange) bool { return comp.kept[string(c.Key)] })
 }
 
 // NewKeyOf returns the state key that a compared step gives to a row, or nil.
@@ -80,3 +84,6 @@ func (comp *Comparer) NewKeyOf(e *incoming.Step, key []byte) []byte {
 
 // MovesRows tells whether a compared step changes the key of a row.
 func (comp *Comparer) MovesRows(e *incoming.Step) bool { return len(comp.newKeys[e]) > 0 }
+
+// Hazards returns what the comparisons so far have found.
+func (comp *Comparer) Hazards() Hazards { return comp.hazards }

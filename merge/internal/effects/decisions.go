@@ -6,27 +6,75 @@ import (
 )
 
 // While package restate goes through the steps, it applies choices, and these affect later steps. If a user has chosen about a row that the
-// target has deleted, the later edits of that row must not ask again. Package restate writes such decisions here, and the Comparer reads them.
+// target has deleted, the later edits of that row must not ask again. Package restate tells the Comparer of such
+// decisions with the methods of this file.
 
-// Decisions has what restating has decided so far. It is empty in a replay.
-type Decisions struct {
-	// Kept has the state keys of the rows for which one choice decides about all later steps, after a conflict of the whole row.
-	Kept map[string]bool
-	// Spared has the state keys of the rows that the source lacks, and that stay with a kept row.
-	Spared map[string]bool
-	// Corrected has the changes that earlier steps have brought.
-	Corrected Corrections
-
-	Converts   map[*incoming.Step]bool // a migration of the target converts the step's rows, so its SQL must not run there
-	SignsAgain map[*incoming.Step]bool // the step's statements run as those of the signer, which the guard does not check
+// decisions has what restating has decided so far. It is empty in a replay.
+type decisions struct {
+	kept, spared         map[string]bool // by state key
+	corrected            Corrections
+	converts, signsAgain map[*incoming.Step]bool
 }
 
-// NewDecisions returns an empty set of decisions.
-func NewDecisions() *Decisions {
-	return &Decisions{
-		Kept: map[string]bool{}, Spared: map[string]bool{}, Corrected: Corrections{}, Converts: map[*incoming.Step]bool{}, SignsAgain: map[*incoming.Step]bool{},
+func newDecisions() decisions {
+	return decisions{
+		kept: map[string]bool{}, spared: map[string]bool{}, corrected: Corrections{},
+		converts: map[*incoming.Step]bool{}, signsAgain: map[*incoming.Step]bool{},
 	}
 }
+
+// Keep notes that one choice decides about all later steps that change a row, after a conflict of the whole row.
+func (d decisions) Keep(key []byte) { d.kept[string(key)] = true }
+
+// Release undoes Keep.
+func (d decisions) Release(key []byte) { delete(d.kept, string(key)) }
+
+// IsKept tells whether Keep holds for a row.
+func (d decisions) IsKept(key []byte) bool { return d.kept[string(key)] }
+
+// KeepsRows tells whether Keep holds for any row.
+func (d decisions) KeepsRows() bool { return len(d.kept) > 0 }
+
+// Spare notes that a row which the source lacks stays with a kept row.
+func (d decisions) Spare(key string) { d.spared[key] = true }
+
+// IsSpared tells whether Spare holds for a row.
+func (d decisions) IsSpared(key string) bool { return d.spared[key] }
+
+// ForgetReinserted undoes Spare for the rows that a step has inserted again on the source.
+func (d decisions) ForgetReinserted(e *incoming.Step) error {
+	if len(d.spared) == 0 {
+		return nil
+	}
+	changes, err := e.Changes()
+	for _, c := range changes {
+		if len(c.Old) == 0 {
+			delete(d.spared, string(c.Key))
+		}
+	}
+	return err
+}
+
+// Convert notes that a migration of the target converts the rows of a step, so that its SQL must not run there.
+func (d decisions) Convert(e *incoming.Step) { d.converts[e] = true }
+
+// IsConverted tells whether Convert holds for a step.
+func (d decisions) IsConverted(e *incoming.Step) bool { return d.converts[e] }
+
+// SignAgain notes that the statements of a step run as those of the signer, which the guard does not check.
+func (d decisions) SignAgain(e *incoming.Step) { d.signsAgain[e] = true }
+
+// Correct notes the changes of later steps that an earlier step has brought.
+func (d decisions) Correct(found Corrections) {
+	for later, rows := range found {
+		for key, cells := range rows {
+			d.corrected.Add(later, []byte(key), cells...)
+		}
+	}
+}
+
+// IsCorrected tells whether an earlier step has brought some changes of a step.
+func (d decisions) IsCorrected(e *incoming.Step) bool { return d.corrected[e] != nil }
 
 // Corrections has the changes of later steps that restating has folded into an earlier step, so that they must not arrive again. For each
 // later step and state key, it has the indexes of the cells, or WholeRow.
@@ -42,7 +90,7 @@ func (c Corrections) Add(e *incoming.Step, key []byte, cells ...int) {
 
 // skipCorrected removes the Corrections from the change of a row, by altering r.Base in place. isDone tells that nothing is left.
 func (comp *Comparer) skipCorrected(e *incoming.Step, r RowStates) (isDone bool) {
-	for _, i := range comp.decided.Corrected[e][string(r.Key)] {
+	for _, i := range comp.corrected[e][string(r.Key)] {
 		if i == model.WholeRow {
 			return true
 		}

@@ -84,7 +84,7 @@ func (c *statementComparer) addLossyDeletion(row tablerow.Row) error {
 		return err
 	}
 	if isShared && !c.rekeyed[string(row.Key)] { // both sides keep it, so there is nothing to ask
-		c.NeedsReplay = true
+		c.hazards.NeedsReplay = true
 		return c.addOverwritten(row, nil)
 	}
 
@@ -161,7 +161,7 @@ func (comp *Comparer) hasUnseenEdit(e *incoming.Step, r RowStates, exceptSweeps 
 // noteReplacedRow rules out a merge by cell if the source has given the key of a deleted row to another one.
 func (comp *Comparer) noteReplacedRow(row tablerow.Row) error {
 	later, err := comp.Target.RowOnSource(row)
-	comp.ReusesKey = comp.ReusesKey || later != nil
+	comp.hazards.ReusesKey = comp.hazards.ReusesKey || later != nil
 	return tablerow.IgnoreUnreadable(err)
 }
 

@@ -131,7 +131,7 @@ func (c *statementComparer) noteStranger(r RowStates) error {
 	switch {
 	case !r.onSource:
 		isOther, err = c.Target.WasReused(c.step.ID, c.step.Block, r.Key)
-	case r.differsInUntouchedCell(), c.decided.SignsAgain[c.step] && r.Base != nil: // the guard finds most reused keys, but not in a rebuilt table
+	case r.differsInUntouchedCell(), c.signsAgain[c.step] && r.Base != nil: // the guard finds most reused keys, but not in a rebuilt table
 		isOther, err = c.isReusedNumber(c.step, r)
 	default:
 		isOther, err = c.meansOtherRow(c.step, r.Key)

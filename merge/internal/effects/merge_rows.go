@@ -76,7 +76,7 @@ func (comp *Comparer) addMergedRow(s *sqlcontract.Session, e *incoming.Step, x *
 func (comp *Comparer) mergeRow(e *incoming.Step, r RowStates) (tablerow.Row, error) {
 	row := r.Row()
 	switch {
-	case comp.decided.Kept[string(r.Key)], r.isMoved && r.Theirs == nil && r.Ours != nil: // an earlier choice decides, or it deletes a moved row
+	case comp.kept[string(r.Key)], r.isMoved && r.Theirs == nil && r.Ours != nil: // an earlier choice decides, or it deletes a moved row
 		return tablerow.InConflict(row, model.KindRow), nil
 	case r.Theirs == nil && r.Ours == nil: // both sides have deleted it
 		comp.noteAgreement(e)
@@ -99,7 +99,7 @@ func (comp *Comparer) mergeRow(e *incoming.Step, r RowStates) (tablerow.Row, err
 	case err != nil, reused && r.Theirs == nil: // both sides have deleted the row that had this key
 		return row, err
 	case reused:
-		comp.ReusesKey = true
+		comp.hazards.ReusesKey = true
 		return tablerow.InConflict(row, model.KindKey), nil
 	case r.Theirs == nil:
 		return comp.mergeDeletion(e, r)
@@ -200,13 +200,13 @@ func (comp *Comparer) readsChangedCell(e *incoming.Step, r RowStates) bool {
 
 // noteAgreement notes that the target has a change of a step already. A merge by cell would ask about that if the step restates an import.
 func (comp *Comparer) noteAgreement(e *incoming.Step) {
-	comp.NeedsReplay = comp.NeedsReplay || e.Original != nil
+	comp.hazards.NeedsReplay = comp.hazards.NeedsReplay || e.Original != nil
 }
 
 // noteSharedNumber rules out a merge by cell if both sides have inserted a row under one number, and a foreign key refers to its table.
 // That merge would not check to which of the two rows the children belong.
 func (comp *Comparer) noteSharedNumber(s *sqlcontract.Session, row tablerow.Row) error {
-	if comp.ReusesKey || !row.SharesNumber() {
+	if comp.hazards.ReusesKey || !row.SharesNumber() {
 		return nil
 	}
 	contract, err := tablerow.ContractIn(s, row.Contract)
@@ -214,7 +214,7 @@ func (comp *Comparer) noteSharedNumber(s *sqlcontract.Session, row tablerow.Row)
 		return err
 	}
 	refersToIt := func(k sqlcontract.ForeignKey) bool { return strings.EqualFold(k.Parent, row.Table.Name) }
-	comp.ReusesKey = slices.ContainsFunc(contract.Tables, func(t *sqlcontract.Table) bool {
+	comp.hazards.ReusesKey = slices.ContainsFunc(contract.Tables, func(t *sqlcontract.Table) bool {
 		return slices.ContainsFunc(sqlcontract.ForeignKeys(t), refersToIt)
 	})
 	return nil

@@ -41,7 +41,7 @@ func (comp *Comparer) translate(s *sqlcontract.Session, e *incoming.Step, x *Eff
 	switch {
 	case key != nil:
 		r.Key, r.isMoved = key, true
-		comp.NeedsReplay, comp.ReusesKey = true, true
+		comp.hazards.NeedsReplay, comp.hazards.ReusesKey = true, true
 	case !e.Sweeps(): // a row of the source may have the key of a moved parent in its own
 		r.Key = before.Key
 	}

@@ -25,7 +25,7 @@ func (comp *Comparer) rekeyedRows(s *sqlcontract.Session, e *incoming.Step, x *E
 	}
 	moved := change.Moved()
 	if len(moved)+len(change.Untraced) > 0 { // by cell, a row that the target has deleted would come back under its new key
-		comp.NeedsReplay = true
+		comp.hazards.NeedsReplay = true
 	}
 	comp.newKeys[e] = map[string][]byte{}
 	for _, row := range moved {
@@ -161,7 +161,7 @@ func (k rekeying) canMove(row *facts.Row, old, new RowStates) (bool, error) {
 	// Even the same swap on both sides counts, because its replay would swap the rows back.
 	isMovedOnTarget := trail.IsMoved() || new.isMoved
 	isMovedTwice := new.keysCollide || isMovedOnTarget && k.isEntangled(row)
-	if old.Ours == nil || isMovedTwice || !isFree || k.decided.Kept[string(old.Key)] {
+	if old.Ours == nil || isMovedTwice || !isFree || k.kept[string(old.Key)] {
 		return false, nil
 	}
 

@@ -156,14 +156,14 @@ func (comp *Comparer) statesOf(s *sqlcontract.Session, e *incoming.Step, x *Effe
 		return r, err
 	}
 
-	if comp.decided.Converts[e] {
+	if comp.converts[e] {
 		comp.converted[string(r.Key)] = true
 	}
 	if r.replayed && !comp.converted[string(r.Key)] {
 		r.ignoreConversion()
 	}
 	insertsSameRow := r.Base == nil && r.Theirs != nil && tablerow.Same(r.Theirs, r.Ours)
-	if insertsSameRow && comp.decided.Spared[string(r.Key)] { // the source has it again, and it has never left the target
+	if insertsSameRow && comp.spared[string(r.Key)] { // the source has it again, and it has never left the target
 		r.Base = r.Theirs
 	}
 	comp.noteTwin(e, r)

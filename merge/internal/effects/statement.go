@@ -87,7 +87,7 @@ func (c *statementComparer) compareRow(r RowStates) error {
 	targetHasRow := r.Ours != nil
 	switch {
 	case isReplaced:
-		c.ReusesKey = true
+		c.hazards.ReusesKey = true
 		return c.addOmitted(tablerow.InConflict(row, model.KindKey), r.Result)
 	case targetHasRow && r.Result == nil:
 		return c.compareDeletion(r, row)
@@ -165,7 +165,7 @@ func (c *statementComparer) compareTakenNumbers() error {
 		if digest := tablerow.Digest(row.Table, r.Theirs); arrived[digest] > 0 && c.extraInserts[row.Table] > 0 {
 			arrived[digest]--
 			c.extraInserts[row.Table]--
-			c.OtherKeys, c.NeedsReplay = true, true
+			c.OtherKeys, c.hazards.NeedsReplay = true, true
 			continue
 		}
 		if err := c.compareCells(r, row); err != nil {
@@ -219,7 +219,7 @@ func (c *statementComparer) compareCells(r RowStates, row tablerow.Row) error {
 			row.Theirs[i] = r.Result[i]
 		}
 		losesValue = losesValue || overwrites(verdict)
-		c.NeedsReplay = c.NeedsReplay || verdict == cellmerge.Omitted
+		c.hazards.NeedsReplay = c.hazards.NeedsReplay || verdict == cellmerge.Omitted
 	}
 
 	switch {
@@ -355,7 +355,7 @@ func (c *statementComparer) addOverwritten(row tablerow.Row, replayed []any) err
 
 // addOmitted adds a row whose change does not arrive. A merge by cell would bring it in spite of the statement's condition.
 func (c *statementComparer) addOmitted(row tablerow.Row, replayed []any) error {
-	c.NeedsReplay = c.NeedsReplay || row.Ours != nil || row.Base == nil
+	c.hazards.NeedsReplay = c.hazards.NeedsReplay || row.Ours != nil || row.Base == nil
 	_, err := c.addRow(row, replayed)
 	return err
 }

@@ -42,12 +42,12 @@ func (c *statementComparer) compareUpserted() error {
 		digest, onlyAdds := c.additionDigest(row.Table, r.Base, r.Theirs)
 		if made := (addition{row.Table.Name, digest}); onlyAdds && arrived[made] > 0 {
 			arrived[made]--
-			c.OtherKeys, c.NeedsReplay = true, true
+			c.OtherKeys, c.hazards.NeedsReplay = true, true
 			continue
 		}
 		if values := tablerow.Digest(row.Table, r.Theirs); r.Base == nil && assigned[values] > 0 { // the cells of that row have their own conflicts
 			assigned[values]--
-			c.OtherKeys, c.NeedsReplay = true, true
+			c.OtherKeys, c.hazards.NeedsReplay = true, true
 			continue
 		}
 		if err := c.compareAbsent(r, row); err != nil {

@@ -20,14 +20,13 @@ type Location struct {
 
 // A Reader gets the facts about stored transactions, when it is asked. It runs a call again only if the change list may hide something.
 type Reader struct {
-	history  *branch.History
-	blocks   *history.Blocks
-	session  *sqlcontract.Session // without one, facts are inferred
-	Programs Programs
-	known    map[Location]*Change
-	reached  Location // the transaction that the session's Rerun would run next
-
-	NeedsOrder bool // of the writes, which only a second run tells
+	history    *branch.History
+	blocks     *history.Blocks
+	session    *sqlcontract.Session // without one, facts are inferred
+	Programs   Programs
+	known      map[Location]*Change
+	reached    Location // the transaction that the session's Rerun would run next
+	needsOrder bool
 }
 
 // NewReader returns a reader without a session, see Watch.
@@ -40,6 +39,9 @@ func (f *Reader) Watch(s *sqlcontract.Session) {
 	s.LogWrites()
 	f.session, f.reached = s, Location{}
 }
+
+// RequireOrder makes the later results of Of have their writes in order, which only a second run tells.
+func (f *Reader) RequireOrder() { f.needsOrder = true }
 
 // ProgramAt returns the program of a call, or nil if the transaction is no call of a deployed contract.
 func (f *Reader) ProgramAt(at Location, h sqlcontract.Header) (*Program, error) {
@@ -87,7 +89,7 @@ func (f *Reader) derive(at Location, t sqlcontract.Transaction) (*Change, error)
 		return nil, err
 	}
 
-	if !f.NeedsOrder {
+	if !f.needsOrder {
 		change, err := Derive(program, list)
 		if err != nil || change != nil {
 			return change, err

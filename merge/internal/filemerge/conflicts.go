@@ -7,7 +7,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/plainmerge"
 	"github.com/aergo-git/aergo-git/merge/internal/finding"
-	"github.com/aergo-git/aergo-git/merge/internal/incoming"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -30,12 +29,6 @@ func ConflictOf(contract *sqlcontract.Contract, c plainmerge.Conflict) (tablerow
 		return row, model.Conflict{Kind: model.KindRow, Column: model.WholeRow}
 	}
 	return row, model.Conflict{Kind: model.KindCell, Column: c.Column}
-}
-
-// An AskedRow is a conflict about a whole row, in one step of a cherry-pick.
-type AskedRow struct {
-	plainmerge.Conflict
-	At *incoming.Step
 }
 
 // FlawsOf returns what is wrong with a merged file and with none of its origins. While it has conflicts, only its schema can be judged.

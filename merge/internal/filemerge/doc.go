@@ -2,7 +2,7 @@
 // Its commits have rows and no statements, so a replay cannot tell whether a key still means the same row. Package plainmerge can, if it
 // gets the versions of the file and their history. This package reads both from the ledger. It signs nothing.
 //
-// Read [Merger.MergeAllSteps] first. [Merger.AddCommits] has sorted the source's commits by [File] before. A merge then goes in one of two ways:
+// Read [Merger.MergeAllSteps] first. [Merger.ChangedFiles] has sorted the source's commits by [File] before. A merge then goes in one of two ways:
 //
 //   - [Merger.Merge] merges all commits at once, three-way from the merge base.
 //   - A cherry-pick merges them one by one. [Merger.PickInput] gives the input for each, and [File.AdvanceTo] keeps its result.

@@ -168,7 +168,7 @@ func (m *Merger) PickInput(f *File, e *incoming.Step) (in plainmerge.Input, err 
 	target := m.HistoryOf(m.Past.Target, block)
 	target.commits = sync.OnceValues(func() ([]plainmerge.Commit, error) { return m.commitsOfTarget(f, block) })
 	in.Ours.Version, in.Earlier, in.Careful = f.Present, f.Learned, m.Terms.Careful
-	in.Ours.History = pickHistory{target, m.HistoryOf(block, m.Past.Target), f.Written}
+	in.Ours.History = pickHistory{target, m.HistoryOf(block, m.Past.Target), f.written}
 	in.Compile = m.Past.Engine.CompilePlain
 	return in, nil
 }

@@ -13,43 +13,44 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// One merge can concern several plain databases, and packages judge and restate both work on them. This file has the state that they share:
-// a Merger for the merge, and a File for each database.
+// One merge can concern several plain databases. A Merger reads their versions, and a File follows one of them through the commits of the
+// source. Packages judge and restate each get files of their own.
 
 // A Merger merges the plain databases that the source has changed.
 type Merger struct {
 	incoming.Sides
-	Files map[string]*File                   // by name
 	lines map[objectstore.Hash]*lineage.Side // cache of HistoryOf
 }
 
-// NewMerger returns a merger that has no files yet.
+// NewMerger returns the merger for the sides of a merge.
 func NewMerger(s incoming.Sides) *Merger {
-	return &Merger{Sides: s, Files: map[string]*File{}, lines: map[objectstore.Hash]*lineage.Side{}}
+	return &Merger{Sides: s, lines: map[objectstore.Hash]*lineage.Side{}}
 }
 
-// AddCommits gives each commit of the source to its file.
-func (m *Merger) AddCommits() error {
+// ChangedFiles returns a new File for each plain database to which the source has committed, in the order of their names.
+func (m *Merger) ChangedFiles() (files []*File, err error) {
+	commits := map[string][]*incoming.Step{}
 	for _, e := range m.Source.InOrder {
-		if e.Class != incoming.Tracked {
-			continue
+		if e.Class == incoming.Tracked {
+			commits[e.Contract()] = append(commits[e.Contract()], e)
 		}
-		f, err := m.FileNamed(e.Contract())
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(commits)) {
+		f, err := m.NewFile(name)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if f != nil {
-			f.Steps = append(f.Steps, e)
+			f.Steps = commits[name]
+			files = append(files, f)
 		}
 	}
-	return nil
+	return files, nil
 }
 
-// FileNamed returns the state of a file in this merge, and creates it on first use. It returns nil if the name belongs to a contract.
-func (m *Merger) FileNamed(name string) (*File, error) {
-	if f := m.Files[name]; f != nil {
-		return f, nil
-	}
+// NewFile returns a file as the target has it, without steps. It returns nil if the name belongs to a contract.
+func (m *Merger) NewFile(name string) (*File, error) {
 	head, err := m.Past.History.Read(m.Past.Target)
 	if err != nil {
 		return nil, err
@@ -61,29 +62,23 @@ func (m *Merger) FileNamed(name string) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &File{Name: name, Ours: ours, Present: ours, Written: map[string][][]byte{}, Asked: map[string]AskedRow{}}
+	f := &File{Name: name, Ours: ours, Present: ours, written: map[string][][]byte{}}
 	if f.HasLeftOut, err = m.lacksCommitsOfTarget(name); err != nil {
 		return nil, err
 	}
-	m.Files[name] = f
 	return f, nil
 }
 
-// InOrder returns the files in the order of their names.
-func (m *Merger) InOrder() (list []*File) {
-	for _, name := range slices.Sorted(maps.Keys(m.Files)) {
-		list = append(list, m.Files[name])
-	}
-	return list
-}
-
 // AreAllInFiles tells whether there are state keys, and all of them are those of rows in the files that the source has changed.
-func (m *Merger) AreAllInFiles(keys [][]byte) bool {
-	isElsewhere := func(key []byte) bool {
-		contract, _, _, err := sqlcontract.RowKey(key)
-		return err != nil || m.Files[contract] == nil
+func (m *Merger) AreAllInFiles(keys [][]byte) (bool, error) {
+	files, err := m.ChangedFiles()
+	if err != nil {
+		return false, err
 	}
-	return len(keys) > 0 && !slices.ContainsFunc(keys, isElsewhere)
+	isElsewhere := func(key []byte) bool {
+		return !slices.ContainsFunc(files, func(f *File) bool { return f.HasRow(sqlcontract.RowChange{Key: key}) })
+	}
+	return len(keys) > 0 && !slices.ContainsFunc(keys, isElsewhere), nil
 }
 
 // A File is a plain database that the source has changed.
@@ -95,17 +90,12 @@ type File struct {
 	Present plaindb.Version     // after the steps that were merged so far
 	picked  []plainmerge.Commit // the changes that lead from Ours to Present
 	Learned plainmerge.Memory   // by the merges of these steps
-	Written map[string][][]byte // the values that these steps have given the present rows, by state key
-	Asked   map[string]AskedRow // by state key, the last conflict to which the choice for that key has applied
+	written map[string][][]byte // the values that these steps have given the present rows, by state key
 
-	IsPicked     bool // its commits are merged one by one, as in a cherry-pick
-	HasLeftOut   bool // an earlier merge on the source has left out a commit of the target, so its commits are merged one by one too
-	AwaitsChoice bool // an earlier commit of a cherry-pick has a conflict
-	IsRefused    bool // the target does not take one of the commits
+	HasLeftOut bool // an earlier merge on the source has left out a commit of the target, so its commits are merged one by one
 
 	cursor       fileCursor                        // cache of Merger.versionIn
 	laterNumbers map[string]plainmerge.UsedNumbers // cache of Merger.laterNumbers
-	LaterNeeds   map[sqlcontract.Once]bool         // the transactions that later waiting work needs; nil until it is read
 }
 
 // IsChangedBy tells whether an outcome is that of a commit of the file, or has changed its rows, as a revert does.
@@ -123,4 +113,15 @@ func (f *File) HasRow(c sqlcontract.RowChange) bool {
 func (f *File) AdvanceTo(v plaindb.Version) {
 	f.picked = append(f.picked, plainmerge.Commit{Before: f.Present, After: v, IsCopy: true})
 	f.Present = v
+}
+
+// NoteWritten notes the changes that the merge has signed for the file.
+func (f *File) NoteWritten(changes []sqlcontract.RowChange) {
+	for _, c := range changes {
+		if len(c.New) > 0 {
+			f.written[string(c.Key)] = append(f.written[string(c.Key)], c.New)
+		} else {
+			delete(f.written, string(c.Key))
+		}
+	}
 }

@@ -32,25 +32,27 @@ type ownedContract struct {
 	owner objectstore.Account
 }
 
-// OwnedContractOf returns the contract that a header names.
-func OwnedContractOf(h sqlcontract.Header) ownedContract { return ownedContract{h.Contract, h.Owner()} }
+func ownedContractOf(h sqlcontract.Header) ownedContract { return ownedContract{h.Contract, h.Owner()} }
 
 // AdoptedContracts tells which contracts have another owner on the target because they were adopted.
 type AdoptedContracts struct {
 	Sides
-	IsAdopted map[ownedContract]bool
+	isAdopted map[ownedContract]bool
 }
 
 // NewAdoptedContracts returns the adopted contracts of a merge. It reads the target when it is asked.
 func NewAdoptedContracts(s Sides) *AdoptedContracts {
-	return &AdoptedContracts{Sides: s, IsAdopted: map[ownedContract]bool{}}
+	return &AdoptedContracts{Sides: s, isAdopted: map[ownedContract]bool{}}
 }
+
+// NoteAdopted notes that this merge adopts the deploy with a header.
+func (a *AdoptedContracts) NoteAdopted(h sqlcontract.Header) { a.isAdopted[ownedContractOf(h)] = true }
 
 // FollowsAdoptedContract tells whether a transaction is for a contract that has another owner in s only because it was adopted. It is
 // false if the target does not admit the signer, because Terms.Orphan decides about such transactions.
 func (a *AdoptedContracts) FollowsAdoptedContract(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction) (bool, error) {
 	h := t.Header()
-	meant := OwnedContractOf(h)
+	meant := ownedContractOf(h)
 	if meant.owner == "" || h.OfMerge() || h.Stays || !s.MergesSchemas() || a.Terms.Admits == nil {
 		return false, nil
 	}
@@ -62,12 +64,12 @@ func (a *AdoptedContracts) FollowsAdoptedContract(s *sqlcontract.Session, t sqlc
 		return false, err
 	}
 
-	if _, isKnown := a.IsAdopted[meant]; !isKnown {
-		if a.IsAdopted[meant], err = a.Source.hasAdoptedDeploy(meant); err != nil {
+	if _, isKnown := a.isAdopted[meant]; !isKnown {
+		if a.isAdopted[meant], err = a.Source.hasAdoptedDeploy(meant); err != nil {
 			return false, err
 		}
 	}
-	if !a.IsAdopted[meant] {
+	if !a.isAdopted[meant] {
 		return false, nil
 	}
 	return a.Terms.Admits(t)
@@ -91,7 +93,7 @@ func (w *Work) hasAdoptedDeploy(contract ownedContract) (found bool, err error) 
 			if err != nil {
 				return err
 			}
-			found = h.Kind == sqlcontract.KindDeploy && OwnedContractOf(h) == contract
+			found = h.Kind == sqlcontract.KindDeploy && ownedContractOf(h) == contract
 		}
 		return nil
 	})

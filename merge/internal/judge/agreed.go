@@ -14,12 +14,12 @@ import (
 
 // judgeAgreedCells adds a finding if a statement assigns another value to a cell on which both sides had agreed.
 func (j *Judge) judgeAgreedCells(e *incoming.Step, changes []sqlcontract.RowChange) error {
-	if len(j.comparer.Agreed) == 0 || e.Class != incoming.AdHoc || !j.Terms.Contained.IsZero() {
+	if e.Class != incoming.AdHoc || !j.Terms.Contained.IsZero() {
 		return nil
 	}
 	var rows []tablerow.Row
 	for _, c := range changes {
-		for _, row := range j.comparer.Agreed[string(c.Key)] {
+		for _, row := range j.comparer.AgreedCells(c.Key) {
 			cells, err := j.overwritingCells(e, row, c)
 			if tablerow.IgnoreUnreadable(err) != nil {
 				return err
@@ -76,12 +76,12 @@ func (j *Judge) overwritingCells(e *incoming.Step, agreed tablerow.Row, c sqlcon
 
 // judgeTwins adds a finding if a step deletes a twin, because the row that it removes here is the target's.
 func (j *Judge) judgeTwins(e *incoming.Step, changes []sqlcontract.RowChange) error {
-	if len(j.comparer.Twins) == 0 || !e.EditsRows() {
+	if !e.EditsRows() {
 		return nil
 	}
 	var rows []tablerow.Row
 	for _, c := range changes {
-		row, isTwin := j.comparer.Twins[string(c.Key)]
+		row, isTwin := j.comparer.TwinAt(c.Key)
 		if !isTwin || len(c.New) > 0 {
 			continue
 		}

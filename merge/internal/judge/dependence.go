@@ -12,7 +12,7 @@ import (
 )
 
 // The branch inserts customer 7, and then an order for that customer. If the first step is excluded, the second must not arrive alone. Miss
-// records in Judge.Missed what each missing step did on the source, and HandedOver and judgeDependence compare each later step with that record.
+// records what each missing step did on the source, and HandedOver and judgeDependence compare each later step with that record.
 //
 // A step depends on an earlier one if it changes a row that the other inserted, stores the key of such a row, computes from what the other
 // wrote, or destroys what the other was to copy or to move out of its reach.
@@ -30,16 +30,27 @@ func (j *Judge) Miss(s *sqlcontract.Session, e *incoming.Step, receipt sqlcontra
 	}
 
 	if e.Class == incoming.AdHoc && e.SQL().CopiesValues() {
-		j.Missed.Readers[e.Contract()+" "+e.Header.Action] = incoming.Reader{By: e, Text: e.SQL()}
+		j.missed.Readers[e.Contract()+" "+e.Header.Action] = incoming.Reader{By: e, Text: e.SQL()}
 	}
 	if err := j.missMoves(e); err != nil {
 		return err
 	}
 	return j.pairs.EachChangeOnSource(s, e, func(c tablerow.Change) error {
-		j.Missed.Add(e, c)
-		j.Missed.Updates[string(c.Key)] = append(j.Missed.Updates[string(c.Key)], c.UpdatedCells()...)
+		j.missed.Add(e, c)
+		j.missed.Updates[string(c.Key)] = append(j.missed.Updates[string(c.Key)], c.UpdatedCells()...)
 		return nil
 	})
+}
+
+// MissedUpdates returns the cells of a row that the missing steps have changed, in their order.
+func (j *Judge) MissedUpdates(key []byte) []tablerow.CellChange { return j.missed.Updates[string(key)] }
+
+// HasMissedRow tells whether a missing step has changed a row.
+func (j *Judge) HasMissedRow(key []byte) bool { return j.missed.Rows[string(key)] }
+
+// MissingInserterOf returns a missing step that has inserted a row which one of some changes updates or deletes, or nil.
+func (j *Judge) MissingInserterOf(changes []sqlcontract.RowChange) *incoming.Step {
+	return j.missed.InserterOf(changes)
 }
 
 // missMoves records the keys that a missing edit has handed from one row to another, as id = id + 1 does. They now mean another row on the
@@ -54,10 +65,10 @@ func (j *Judge) missMoves(e *incoming.Step) error {
 	}
 	for _, row := range change.Moved() {
 		if change.Before(row.To) != nil || j.Terms.Careful { // a choice could bring the row a second time
-			j.Missed.HandedOver[string(row.To)] = e
+			j.missed.HandedOver[string(row.To)] = e
 		}
 		if change.After(row.From) != nil {
-			j.Missed.HandedOver[string(row.From)] = e
+			j.missed.HandedOver[string(row.From)] = e
 		}
 	}
 	return nil
@@ -65,7 +76,7 @@ func (j *Judge) missMoves(e *incoming.Step) error {
 
 // HandedOver adds a finding if an edit names a row or a parent by a key that missMoves has recorded for another unit, and tells whether it does.
 func (j *Judge) HandedOver(s *sqlcontract.Session, e *incoming.Step) (bool, error) {
-	if len(j.Missed.HandedOver) == 0 || !e.EditsRows() || e.Sweeps() {
+	if len(j.missed.HandedOver) == 0 || !e.EditsRows() || e.Sweeps() {
 		return false, nil
 	}
 	changes, err := e.Changes()
@@ -81,7 +92,7 @@ func (j *Judge) HandedOver(s *sqlcontract.Session, e *incoming.Step) (bool, erro
 	}
 
 	for _, key := range named {
-		if needed := j.Missed.HandedOver[key]; needed != nil && needed.Unit != e.Unit {
+		if needed := j.missed.HandedOver[key]; needed != nil && needed.Unit != e.Unit {
 			j.AddDependent(e, needed, "changes a row under its new key")
 			return true, nil
 		}
@@ -92,7 +103,7 @@ func (j *Judge) HandedOver(s *sqlcontract.Session, e *incoming.Step) (bool, erro
 // judgeDependence adds a finding about the first missing step on which a step depends. A call may depend on another call, because only its
 // action decides what that means.
 func (j *Judge) judgeDependence(s *sqlcontract.Session, e *incoming.Step, x *effects.Effect) error {
-	if len(j.Missed.Written)+len(j.Missed.Inserted) == 0 || e.Class == incoming.Tracked || !x.ChangesRows() {
+	if len(j.missed.Written)+len(j.missed.Inserted) == 0 || e.Class == incoming.Tracked || !x.ChangesRows() {
 		return nil
 	}
 
@@ -114,13 +125,13 @@ func (j *Judge) judgeDependence(s *sqlcontract.Session, e *incoming.Step, x *eff
 	err := j.pairs.EachChangeOnSource(s, e, func(c tablerow.Change) error {
 		deletedThere[string(c.Key)] = c.New == nil
 		if c.Old != nil && changedHere[string(c.Key)] {
-			dependsOn(j.Missed.Inserted[string(c.Key)], "changes the row "+c.Contract+"."+c.Table.Name+"["+tablerow.KeyText(c.Primary)+"], whose insertion is missing here")
+			dependsOn(j.missed.Inserted[string(c.Key)], "changes the row "+c.Contract+"."+c.Table.Name+"["+tablerow.KeyText(c.Primary)+"], whose insertion is missing here")
 		}
-		dependsOn(j.Missed.InsertOfKeyIn(c), "stores the key of a row that is missing here")
-		for _, d := range j.Missed.DestroyedBy(c, migration) {
+		dependsOn(j.missed.InsertOfKeyIn(c), "stores the key of a row that is missing here")
+		for _, d := range j.missed.DestroyedBy(c, migration) {
 			if !isChecked[d] {
 				isChecked[d] = true
-				dependsOn(j.Missed.ReaderOf(d), "removes values of "+d.String())
+				dependsOn(j.missed.ReaderOf(d), "removes values of "+d.String())
 			}
 		}
 		return nil
@@ -131,11 +142,11 @@ func (j *Judge) judgeDependence(s *sqlcontract.Session, e *incoming.Step, x *eff
 
 	for _, c := range x.Here { // as by a cascade from the parent that the missing step was to replace
 		if len(c.New) == 0 && !deletedThere[string(c.Key)] {
-			dependsOn(j.Missed.Changed[string(c.Key)], "deletes a row that it has left alone on its branch")
+			dependsOn(j.missed.Changed[string(c.Key)], "deletes a row that it has left alone on its branch")
 		}
 	}
 	if e.Class == incoming.AdHoc && x.Unlike {
-		dependsOn(j.Missed.WriterOf(e.Contract(), e.SQL()), "computes from values that are missing here")
+		dependsOn(j.missed.WriterOf(e.Contract(), e.SQL()), "computes from values that are missing here")
 	}
 	if needed != nil {
 		j.AddDependent(e, needed, how)

@@ -56,7 +56,7 @@ func (j *Judge) Deploy(s *sqlcontract.Session, e *incoming.Step, here []sqlcontr
 		return err
 	}
 	for _, d := range dropsOf(before, after, migration, deleted) {
-		if reader := j.Missed.ReaderOf(d); reader != nil {
+		if reader := j.missed.ReaderOf(d); reader != nil {
 			j.AddDependent(e, reader, "drops "+d.String())
 			continue
 		}

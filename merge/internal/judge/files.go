@@ -22,7 +22,11 @@ import (
 
 // Files judges the replay of the commits of each plain database.
 func (j *Judge) Files(s *sqlcontract.Session, outcomes []model.Outcome) error {
-	for _, f := range j.files.InOrder() {
+	files, err := j.files.ChangedFiles()
+	if err != nil {
+		return err
+	}
+	for _, f := range files {
 		if err := j.judgeFile(s, f, outcomes); err != nil && !errors.Is(err, wire.ErrErased) { // nobody can compare an erased row
 			return err
 		}

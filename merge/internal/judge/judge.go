@@ -28,7 +28,7 @@ type Judge struct {
 	unitProgress map[*incoming.Unit]*unitProgress
 	traits       traits
 
-	Missed    incoming.Footprint // what the missing steps did on the source
+	missed    incoming.Footprint // what the missing steps did on the source
 	contested contestedValues
 	numbered  map[lineage.NumberedTable]tablerow.Counts // cache of unseenInserts
 }
@@ -38,7 +38,7 @@ func New(s incoming.Sides, pairs *tablepair.Matcher, comp *effects.Comparer, fil
 	return &Judge{
 		Sides: s, pairs: pairs, comparer: comp, files: files,
 		stepProgress: map[*incoming.Step]*stepProgress{}, unitProgress: map[*incoming.Unit]*unitProgress{},
-		Missed: incoming.NewFootprint(), contested: newContestedValues(), numbered: map[lineage.NumberedTable]tablerow.Counts{},
+		missed: incoming.NewFootprint(), contested: newContestedValues(), numbered: map[lineage.NumberedTable]tablerow.Counts{},
 	}
 }
 

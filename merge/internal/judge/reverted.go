@@ -37,7 +37,7 @@ func (j *Judge) judgeReverted(u *incoming.Unit) error {
 func (j *Judge) Undone() error {
 	isHarmful := map[*incoming.Step]bool{}
 	for _, e := range j.Source.Steps {
-		if j.progressOf(e).hasOtherEffect || j.comparer.HasTwin[e] {
+		if j.progressOf(e).hasOtherEffect || j.comparer.HasTwin(e) {
 			isHarmful[e] = true
 		}
 	}

@@ -27,8 +27,8 @@ type traits struct {
 func (j *Judge) Traits() traits {
 	callsAction := func(e *incoming.Step) bool { return e.Class == incoming.Action && !sqlcontract.IsSystem(e.Contract()) }
 	t := j.traits
-	t.NeedsReplay = t.NeedsReplay || j.comparer.NeedsReplay || j.Source.HasClass[incoming.Action] && slices.ContainsFunc(j.Source.InOrder, callsAction)
-	t.ReusesKey = t.ReusesKey || j.comparer.ReusesKey
+	t.NeedsReplay = t.NeedsReplay || j.comparer.Hazards().NeedsReplay || j.Source.HasClass[incoming.Action] && slices.ContainsFunc(j.Source.InOrder, callsAction)
+	t.ReusesKey = t.ReusesKey || j.comparer.Hazards().ReusesKey
 	return t
 }
 
@@ -54,7 +54,7 @@ func (j *Judge) noteTriggersAndRules(s *sqlcontract.Session, e *incoming.Step) e
 
 // noteReusedKeys sets ReusesKey if restated row changes do not fit because a key means another row here.
 func (j *Judge) noteReusedKeys(s *sqlcontract.Session, e *incoming.Step) error {
-	if j.traits.ReusesKey || j.comparer.ReusesKey || !e.IsGenerated() {
+	if j.traits.ReusesKey || j.comparer.Hazards().ReusesKey || !e.IsGenerated() {
 		return nil
 	}
 	_, err := j.comparer.MergeRows(s, e, nil)

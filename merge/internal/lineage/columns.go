@@ -53,11 +53,13 @@ func (s *Side) HasRun(sql string) (bool, error) {
 	return s.statements[sql], err
 }
 
+// readStatements sets s.statements and s.copies.
 func (s *Side) readStatements() error {
 	if s.statements != nil {
 		return nil
 	}
-	s.statements, s.copies = map[string]bool{}, columnLinks{}
+	statements := map[string]bool{}
+	s.copies = columnLinks{}
 	entries, err := history.NewEntries(s.Past.History, s.Past.Target, s.Source)
 	if err != nil {
 		return history.Lacking(err)
@@ -71,13 +73,14 @@ func (s *Side) readStatements() error {
 		if h.Kind != sqlcontract.KindCall || !sqlcontract.IsTyped(h.Action) {
 			continue
 		}
-		if !s.statements[h.Action] {
-			s.statements[h.Action], texts[h.Action] = true, sqltype.UsageOf(h.Action)
+		if !statements[h.Action] {
+			statements[h.Action], texts[h.Action] = true, sqltype.UsageOf(h.Action)
 		}
 		if err := s.addCopies(entry, texts[h.Action].Copies); err != nil {
 			return err
 		}
 	}
+	s.statements = statements
 	return nil
 }
 

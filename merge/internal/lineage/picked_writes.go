@@ -17,7 +17,7 @@ import (
 // restatement. It does so only for a row that was settled by restating. A write that the target has itself merged or picked does not count,
 // because that was a decision of its own.
 func (s *Side) withPickedWrites(seen []any, row tablerow.Row) ([]any, error) {
-	if s.Settled[string(row.Key)].Transaction.IsZero() {
+	if s.settled[string(row.Key)].Transaction.IsZero() {
 		return seen, nil
 	}
 	writes, err := s.WritesBeside(s.Source, row.Key)
@@ -52,11 +52,16 @@ func (s *Side) withPickedWrites(seen []any, row tablerow.Row) ([]any, error) {
 }
 
 // restatedOnSource returns the ids of the target's edits that the source has restated.
-func (s *Side) restatedOnSource() (_ map[objectstore.Hash]bool, err error) {
-	if s.restated == nil {
-		_, s.restated, err = s.rowsOfExcluded(verdict.Restated)
+func (s *Side) restatedOnSource() (map[objectstore.Hash]bool, error) {
+	if s.restated != nil {
+		return s.restated, nil
 	}
-	return s.restated, err
+	_, restated, err := s.rowsOfExcluded(verdict.Restated)
+	if err != nil {
+		return nil, err
+	}
+	s.restated = restated
+	return restated, nil
 }
 
 // withChange applies a change to those cells of a row that still have their values from before it.

@@ -41,6 +41,7 @@ func (s *Side) readMoves() error {
 	for _, entry := range own {
 		moves, err := s.movesOf(entry)
 		if err != nil {
+			s.moves = nil // the next caller must not take a part for the whole
 			return err
 		}
 		id := entry.Transaction.ID()

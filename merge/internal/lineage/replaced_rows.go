@@ -126,6 +126,9 @@ func (s *Side) HasDeclined() (bool, error) {
 		declined = declined || len(texts) > 0
 		return err
 	})
+	if err != nil {
+		return false, err
+	}
 	s.declined = &declined
-	return declined, err
+	return declined, nil
 }

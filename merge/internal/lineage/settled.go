@@ -55,8 +55,8 @@ func (rows SettledRows) InSession(s *sqlcontract.Session) SettledRows {
 // merges by cell, from recorded choices, and from the edits that were restated with choices but have no record. A cherry-pick has none,
 // because it does not bring the merges of its source.
 func (s *Side) SettledOnSource() (SettledRows, error) {
-	if s.Settled != nil || s.isPick {
-		return s.Settled, nil
+	if s.settled != nil || s.isPick {
+		return s.settled, nil
 	}
 	byCell, err := s.Past.Settled(s.Source)
 	if err != nil {
@@ -90,11 +90,14 @@ func (s *Side) SettledOnSource() (SettledRows, error) {
 	for key := range byCell {
 		settled[key] = SettledBy{}
 	}
-	s.Settled = settled
 	if err := s.followMoves(settled); err != nil {
 		return nil, err
 	}
-	return settled, s.followRebuilds(settled)
+	if err := s.followRebuilds(settled); err != nil {
+		return nil, err
+	}
+	s.settled = settled
+	return settled, nil
 }
 
 // unsettleLeftOut removes the rows of those edits of the target that somebody has left out on the source. That choice was only about the

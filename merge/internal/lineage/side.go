@@ -36,7 +36,7 @@ type Side struct {
 	hasUnseen     map[seenColumn]bool                     // cache of HasUnseenValues, and of HasEditedTable for an empty column
 	lastCopies    map[copiedTable]tablerow.Counts         // cache of LastCopies
 	declined      *bool                                   // the result of HasDeclined; nil until it is known
-	Settled       SettledRows                             // nil until it is read
+	settled       SettledRows                             // nil until it is read
 	restated      map[objectstore.Hash]bool               // cache of restatedOnSource
 
 	formerValues map[referredColumns]formerValues // cache of formerValuesOf

@@ -273,7 +273,7 @@ func (r *Restater) adoptDeploy(step *incoming.Step) (model.Outcome, error) {
 		return o, err
 	}
 	if o.Adopted {
-		r.Contracts.IsAdopted[incoming.OwnedContractOf(step.Header)] = true
+		r.Contracts.NoteAdopted(step.Header)
 	}
 	return o, nil
 }

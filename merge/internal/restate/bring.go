@@ -74,7 +74,7 @@ func (r *Restater) bringNew(step *incoming.Step) error {
 			return r.bringRepeated(step)
 		}
 	}
-	if r.Decided.Corrected[step] != nil {
+	if r.Comparer.IsCorrected(step) {
 		return r.bringCorrection(step)
 	}
 

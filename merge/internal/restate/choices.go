@@ -79,7 +79,7 @@ func (r *Restater) resolveConflict(step *incoming.Step, row *tablerow.Row, confl
 
 	decidesLaterSteps := conflict.Kind == model.KindKey || isWholeRow && (choice.Take != model.Theirs || row.Ours == nil)
 	if decidesLaterSteps {
-		r.Decided.Kept[string(row.Key)] = true
+		r.Comparer.Keep(row.Key)
 	}
 	return isChosen
 }

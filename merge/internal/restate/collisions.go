@@ -59,12 +59,11 @@ func (c *collision) update(step *incoming.Step, row tablerow.Row, conflict model
 	c.isOverruled = hasKeptValue && c.Base != nil && sqlcontract.SameCell(c.Theirs[i], c.Base[i])
 }
 
-// needsChoice tells whether the choice still makes a difference. spared has the state keys of rows that are still there only because
-// a conflict has stopped their deletion.
-func (c *collision) needsChoice(spared map[string]bool) bool {
-	isSpared := func(key string) bool { return spared[key] }
+// needsChoice tells whether the choice still makes a difference. isSpared tells whether a row is still there only because a conflict
+// has stopped its deletion.
+func (c *collision) needsChoice(isSpared func(key string) bool) bool {
 	hasSpared := func(keys []string) bool { return slices.ContainsFunc(keys, isSpared) }
-	return !c.isOverruled || c.mayBeCopied || len(spared) > 0 && slices.ContainsFunc(c.spares, hasSpared)
+	return !c.isOverruled || c.mayBeCopied || slices.ContainsFunc(c.spares, hasSpared)
 }
 
 // isOpen tells whether an earlier step has left the same cell or row in conflict.
@@ -108,10 +107,10 @@ func (r *Restater) addSeenBases() (err error) {
 }
 
 // openCollisions returns the conflicts of cells and rows that need a choice.
-func (r *resolver) openCollisions(spared map[string]bool) []finding.Finding {
+func (r *Restater) openCollisions() []finding.Finding {
 	var findings []finding.Finding
 	for _, c := range r.collisions {
-		if !c.needsChoice(spared) {
+		if !c.needsChoice(r.Comparer.IsSpared) {
 			continue
 		}
 		f := finding.Finding{Kind: model.Overwritten, Text: "collides with a change of the target", Collision: true}

@@ -35,11 +35,7 @@ func (r *Restater) restateCorrected(step *incoming.Step, effect *effects.Effect,
 		return false, err
 	}
 
-	for later, rows := range found {
-		for key, cells := range rows {
-			r.Decided.Corrected.Add(later, []byte(key), cells...)
-		}
-	}
+	r.Comparer.Correct(found)
 	requests, err := r.withPlaceholder(step, result.requests)
 	if err != nil {
 		return false, err

@@ -46,7 +46,7 @@ func (r *Restater) bringChanged(step *incoming.Step, here []sqlcontract.RowChang
 
 	// In these cases the replay shows nothing that the changes on the source do not.
 	if r.unconvertedDefault[step] {
-		r.Decided.Converts[step] = true
+		r.Comparer.Convert(step)
 		return r.restateFromSource(step, nil)
 	}
 	if r.Comparer.Redirects(step, there) { // it means a row for which one choice decides about all later steps
@@ -68,7 +68,7 @@ func (r *Restater) bringChanged(step *incoming.Step, here []sqlcontract.RowChang
 // bringCompared goes on from bringChanged, with the effect of the replay.
 func (r *Restater) bringCompared(step *incoming.Step, effect *effects.Effect, there []sqlcontract.RowChange) error {
 	hitsOtherRows := effect.OtherRows && effect.Overwrites && !step.Sweeps()
-	missingInserter := r.Judge.Missed.InserterOf(there)
+	missingInserter := r.Judge.MissingInserterOf(there)
 	if missingInserter != nil && hitsOtherRows && !r.accepts[step.Unit] {
 		r.Judge.AddDependent(step, missingInserter, "would change other rows in the place of its own")
 		return r.excludeAsMissing(step)
@@ -132,7 +132,7 @@ func (r *Restater) bringExcluded(step *incoming.Step, o model.Outcome) error {
 	if allowed {
 		return r.restateExcluded(step, o, isIdle)
 	}
-	if r.Decided.Converts[step] {
+	if r.Comparer.IsConverted(step) {
 		text := "could be converted, but its author lacks the role to write " + step.Contract()
 		r.Judge.Add(step, finding.Finding{Kind: model.Omitted, Cause: finding.Refusal, Text: text})
 	}

@@ -24,17 +24,17 @@ import (
 // (finishFiles). If the commits are merged one by one, each is signed by itself (pickCommit).
 
 // restatedFileOf returns the restated file that a step changes, or nil. A revert may concern several contracts, so its rows tell.
-func (r *Restater) restatedFileOf(step *incoming.Step) (*filemerge.File, error) {
-	if len(r.Files.Files) == 0 || step.Class == incoming.Tracked || !step.Header.IsRevert() || r.Terms.Source.IsZero() {
-		return r.Files.Files[step.Contract()], nil
+func (r *Restater) restatedFileOf(step *incoming.Step) (*restatedFile, error) {
+	if len(r.files) == 0 || step.Class == incoming.Tracked || !step.Header.IsRevert() || r.Terms.Source.IsZero() {
+		return r.fileNamed(step.Contract()), nil
 	}
 	changes, err := step.Changes()
 	if err != nil {
 		return nil, err
 	}
 	changes = tablerow.OnlyData(changes)
-	for _, f := range r.Files.InOrder() {
-		if f.IsPicked { // no merge of the whole file brings the revert, so it runs as in a cherry-pick
+	for _, f := range r.files {
+		if f.isPicked { // no merge of the whole file brings the revert, so it runs as in a cherry-pick
 			continue
 		}
 		isElsewhere := func(c sqlcontract.RowChange) bool { return !f.HasRow(c) }
@@ -46,8 +46,8 @@ func (r *Restater) restatedFileOf(step *incoming.Step) (*filemerge.File, error) 
 }
 
 // bringCommit excludes a commit of a restated file. Its change follows with it, or with a later commit.
-func (r *Restater) bringCommit(f *filemerge.File, step *incoming.Step) error {
-	if step.Class != incoming.Tracked && !f.IsPicked { // the merge of the whole file brings it
+func (r *Restater) bringCommit(f *restatedFile, step *incoming.Step) error {
+	if step.Class != incoming.Tracked && !f.isPicked { // the merge of the whole file brings it
 		r.addRestated(step, verdict.RestatedText, nil, nil)
 		return nil
 	}
@@ -61,7 +61,7 @@ func (r *Restater) bringCommit(f *filemerge.File, step *incoming.Step) error {
 	}
 	if refusal != "" {
 		r.Judge.Add(step, finding.Finding{Kind: model.Omitted, Text: "cannot arrive: " + refusal})
-		f.IsRefused = true
+		f.isRefused = true
 		r.exclude(step)
 		return nil
 	}
@@ -72,7 +72,7 @@ func (r *Restater) bringCommit(f *filemerge.File, step *incoming.Step) error {
 	}
 	r.addRestated(step, verdict.RestatedText, nil, nil)
 	r.Script.Outcomes[len(r.Script.Outcomes)-1].InPart = r.concerns(changes)
-	if f.IsPicked {
+	if f.isPicked {
 		return r.pickCommit(f, step)
 	}
 	return r.bringCommitsUpTo(f, step)
@@ -101,8 +101,8 @@ func (r *Restater) refusalOfCommit(step *incoming.Step) (string, error) {
 }
 
 // pickCommit merges a single commit into a file.
-func (r *Restater) pickCommit(f *filemerge.File, step *incoming.Step) error {
-	in, err := r.Files.PickInput(f, step)
+func (r *Restater) pickCommit(f *restatedFile, step *incoming.Step) error {
+	in, err := r.Files.PickInput(f.File, step)
 	if err != nil {
 		return err
 	}
@@ -117,25 +117,25 @@ func (r *Restater) pickCommit(f *filemerge.File, step *incoming.Step) error {
 
 // pickChoice is fileChoice for one step of a cherry-pick. A choice names only a key. If a later step has a conflict about another row there,
 // nobody has seen that row, so it stays in any case.
-func (r *Restater) pickChoice(f *filemerge.File, step *incoming.Step, c plainmerge.Conflict) plainmerge.Choice {
+func (r *Restater) pickChoice(f *restatedFile, step *incoming.Step, c plainmerge.Conflict) plainmerge.Choice {
 	if c.Column != plainmerge.WholeRow {
 		return r.fileChoice(c)
 	}
-	earlier, wasAsked := f.Asked[string(c.Key)]
-	isOtherRow := wasAsked && earlier.At != step && !c.Continues(earlier.Conflict)
+	earlier, wasAsked := f.asked[string(c.Key)]
+	isOtherRow := wasAsked && earlier.at != step && !c.Continues(earlier.Conflict)
 	if lossless := c.Lossless(); isOtherRow && lossless.Take != 0 {
 		return lossless
 	}
 
-	f.Asked[string(c.Key)] = filemerge.AskedRow{Conflict: c, At: step}
+	f.asked[string(c.Key)] = askedRow{Conflict: c, at: step}
 	return r.fileChoice(c)
 }
 
 // bringCommitsUpTo brings the commits up to a step, if the next one has another author, so that each value keeps its author. It also does so if
 // later work was made on that version, which its own plan will need. If the version has a finding, its changes come with the next ones.
-func (r *Restater) bringCommitsUpTo(f *filemerge.File, step *incoming.Step) error {
+func (r *Restater) bringCommitsUpTo(f *restatedFile, step *incoming.Step) error {
 	i := slices.Index(f.Steps, step)
-	if f.IsRefused || i == len(f.Steps)-1 {
+	if f.isRefused || i == len(f.Steps)-1 {
 		return nil
 	}
 	author, _ := step.Origin()
@@ -149,7 +149,7 @@ func (r *Restater) bringCommitsUpTo(f *filemerge.File, step *incoming.Step) erro
 		return nil
 	}
 
-	merged, _, err := r.Files.Merge(f, step.Block, r.fileChoice)
+	merged, _, err := r.Files.Merge(f.File, step.Block, r.fileChoice)
 	if err != nil || len(merged.Conflicts)+len(merged.Obstacles)+len(merged.Renumbered) > 0 {
 		return err
 	}
@@ -158,27 +158,27 @@ func (r *Restater) bringCommitsUpTo(f *filemerge.File, step *incoming.Step) erro
 }
 
 // laterNeeds returns the transactions that Terms.LaterWork needs.
-func (r *Restater) laterNeeds(f *filemerge.File) (map[sqlcontract.Once]bool, error) {
-	if f.LaterNeeds != nil {
-		return f.LaterNeeds, nil
+func (r *Restater) laterNeeds(f *restatedFile) (map[sqlcontract.Once]bool, error) {
+	if f.laterNeeds != nil {
+		return f.laterNeeds, nil
 	}
 	needs, err := incoming.NeedsOf(r.Terms.LaterWork)
 	if err != nil {
 		return nil, err
 	}
-	f.LaterNeeds = slicesx.Set(needs)
-	return f.LaterNeeds, nil
+	f.laterNeeds = slicesx.Set(needs)
+	return f.laterNeeds, nil
 }
 
 // finishFiles brings each file of a merge to its merged version, after the last step.
 func (r *Restater) finishFiles() error {
-	for _, f := range r.Files.InOrder() {
+	for _, f := range r.files {
 		last := f.Steps[len(f.Steps)-1]
-		if f.IsPicked || f.IsRefused || r.isLeftOut(last.Unit) || len(r.Script.Steps) == 0 {
+		if f.isPicked || f.isRefused || r.isLeftOut(last.Unit) || len(r.Script.Steps) == 0 {
 			continue
 		}
 
-		merged, in, err := r.Files.Merge(f, r.Terms.Source, r.fileChoice)
+		merged, in, err := r.Files.Merge(f.File, r.Terms.Source, r.fileChoice)
 		if err != nil {
 			return err
 		}
@@ -191,22 +191,22 @@ func (r *Restater) finishFiles() error {
 
 // concludeFile adds the findings about a merged version, and the requests that lead to it. A problem that no choice can solve is reported instead
 // of the conflicts.
-func (r *Restater) concludeFile(f *filemerge.File, step *incoming.Step, merged plainmerge.Result, in plainmerge.Input) error {
+func (r *Restater) concludeFile(f *restatedFile, step *incoming.Step, merged plainmerge.Result, in plainmerge.Input) error {
 	if len(merged.Obstacles) > 0 {
 		r.addUnacceptable(step, finding.Finding{Kind: model.Omitted, Text: "cannot be merged into " + f.Name + ": " + strings.Join(merged.Obstacles, "; ")})
 		return nil
 	}
-	if f.AwaitsChoice { // a later commit may only lack the row of an open conflict
+	if f.awaitsChoice { // a later commit may only lack the row of an open conflict
 		return nil
 	}
-	f.AwaitsChoice = len(merged.Conflicts) > 0
+	f.awaitsChoice = len(merged.Conflicts) > 0
 
 	problems, err := problemsOf(f, merged, in)
 	if err != nil {
 		return err
 	}
 	if len(problems) > 0 && !r.accepts[step.Unit] {
-		r.Judge.Add(step, filemerge.Broken(f, problems))
+		r.Judge.Add(step, filemerge.Broken(f.File, problems))
 		return nil
 	}
 
@@ -224,7 +224,7 @@ func (r *Restater) concludeFile(f *filemerge.File, step *incoming.Step, merged p
 }
 
 // problemsOf returns what is wrong with a merged version, as far as its open conflicts allow a judgement.
-func problemsOf(f *filemerge.File, merged plainmerge.Result, in plainmerge.Input) ([]string, error) {
+func problemsOf(f *restatedFile, merged plainmerge.Result, in plainmerge.Input) ([]string, error) {
 	problems := slices.Concat(merged.Problems, merged.Orphans)
 	awaitsChoices := len(merged.Conflicts) > 0 && f.Ours.Source == in.Theirs.Source
 	if len(problems) > 0 || awaitsChoices {
@@ -233,7 +233,7 @@ func problemsOf(f *filemerge.File, merged plainmerge.Result, in plainmerge.Input
 	return filemerge.FlawsOf(merged, in.Ours.Version, in.Theirs.Version)
 }
 
-func (r *Restater) addFileConflicts(f *filemerge.File, step *incoming.Step, merged plainmerge.Result) error {
+func (r *Restater) addFileConflicts(f *restatedFile, step *incoming.Step, merged plainmerge.Result) error {
 	if len(merged.Conflicts) == 0 {
 		return nil
 	}
@@ -264,7 +264,7 @@ func (r *Restater) fileChoice(c plainmerge.Conflict) plainmerge.Choice {
 
 // advanceFile brings a file to a merged version. A row that gives its key to another one is deleted first, so that later merges do not take
 // the two for one row.
-func (r *Restater) advanceFile(f *filemerge.File, step *incoming.Step, merged plainmerge.Result) (failure sqlcontract.Receipt, err error) {
+func (r *Restater) advanceFile(f *restatedFile, step *incoming.Step, merged plainmerge.Result) (failure sqlcontract.Receipt, err error) {
 	cleared, err := merged.WithoutReplaced(f.Present)
 	if err != nil {
 		return failure, err
@@ -277,7 +277,7 @@ func (r *Restater) advanceFile(f *filemerge.File, step *incoming.Step, merged pl
 }
 
 // signVersion makes the requests that bring a file to a version, and adds them to the last step of the script. They name step as their original.
-func (r *Restater) signVersion(f *filemerge.File, step *incoming.Step, to plaindb.Version) (failure sqlcontract.Receipt, err error) {
+func (r *Restater) signVersion(f *restatedFile, step *incoming.Step, to plaindb.Version) (failure sqlcontract.Receipt, err error) {
 	commits, err := plaindb.StepsBetween(f.Present, to)
 	if err != nil {
 		return failure, err
@@ -295,13 +295,7 @@ func (r *Restater) signVersion(f *filemerge.File, step *incoming.Step, to plaind
 
 		r.Script.Steps[last].Requests = append(r.Script.Steps[last].Requests, request)
 		outcome.Changes = slices.Concat(outcome.Changes, made)
-		for _, c := range made {
-			if len(c.New) > 0 {
-				f.Written[string(c.Key)] = append(f.Written[string(c.Key)], c.New)
-			} else {
-				delete(f.Written, string(c.Key))
-			}
-		}
+		f.NoteWritten(made)
 		next, err := f.Present.After(commit, r.Past.Engine.CompilePlain)
 		if err != nil {
 			return failure, err
@@ -313,7 +307,7 @@ func (r *Restater) signVersion(f *filemerge.File, step *incoming.Step, to plaind
 
 // outcomeFor returns the outcome that gets the next changes of a file. If possible, that is a restated one. The changes of a replayed
 // transaction are compared with those on the source, so it would seem to overwrite the file's rows.
-func (r *Restater) outcomeFor(f *filemerge.File) *model.Outcome {
+func (r *Restater) outcomeFor(f *restatedFile) *model.Outcome {
 	outcomes := r.Script.Outcomes
 	for i, o := range slices.Backward(outcomes) {
 		if o.Restated && !o.Adopted || slices.ContainsFunc(o.Changes, f.HasRow) {

@@ -4,43 +4,74 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/plainmerge"
 	"github.com/aergo-git/aergo-git/merge/internal/filemerge"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
 	"github.com/aergo-git/aergo-git/merge/model"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // Before the first step, this file decides how the commits of each plain database arrive. If only the branch has committed to it, they find the
 // rows that their authors had, and run as they are. If main has committed too, files.go restates them. It merges them together, as one unit, unless
-// each commit needs a result of its own (File.IsPicked), as in a cherry-pick.
+// each commit needs a result of its own (isPicked), as in a cherry-pick.
 
-// chooseFiles leaves only the files that must be restated in r.Files, and decides for each whether its commits are merged one by one.
+// A restatedFile is a plain database whose commits are restated.
+type restatedFile struct {
+	*filemerge.File
+	isPicked     bool // its commits are merged one by one, as in a cherry-pick
+	awaitsChoice bool // an earlier commit of a cherry-pick has a conflict
+	isRefused    bool // the target does not take one of the commits
+
+	asked      map[string]askedRow       // by state key, the last conflict to which the choice for that key has applied
+	laterNeeds map[sqlcontract.Once]bool // the transactions that later waiting work needs; nil until it is read
+}
+
+// An askedRow is a conflict about a whole row, in one step of a cherry-pick.
+type askedRow struct {
+	plainmerge.Conflict
+	at *incoming.Step
+}
+
+// chooseFiles sets r.files, and decides for each file whether its commits are merged one by one.
 func (r *Restater) chooseFiles() error {
-	for _, f := range r.Files.InOrder() {
+	changed, err := r.Files.ChangedFiles()
+	if err != nil {
+		return err
+	}
+	for _, file := range changed {
+		f := &restatedFile{File: file, asked: map[string]askedRow{}}
 		runsAsSigned, err := r.continuesTarget(f)
 		if err != nil && !errors.Is(err, wire.ErrErased) {
 			return err
 		}
 		if isErased := err != nil; runsAsSigned || isErased {
-			delete(r.Files.Files, f.Name)
-			continue
-		}
-		if f.IsPicked, err = r.needsSingleCommits(f); err != nil {
-			return err
-		}
-		if f.IsPicked {
 			continue
 		}
 
-		if err := r.joinCommits(f); err != nil {
+		if f.isPicked, err = r.needsSingleCommits(f); err != nil {
 			return err
+		}
+		if !f.isPicked {
+			if err := r.joinCommits(f); err != nil {
+				return err
+			}
+		}
+		if len(f.Steps) > 0 {
+			r.files = append(r.files, f)
 		}
 	}
 	return nil
 }
 
+// fileNamed returns a restated file, or nil.
+func (r *Restater) fileNamed(name string) *restatedFile {
+	return slicesx.Find(r.files, func(f *restatedFile) bool { return f.Name == name })
+}
+
 // continuesTarget tells whether the commits of a file lead from the target's version to the merged one, one after the other.
-func (r *Restater) continuesTarget(f *filemerge.File) (bool, error) {
+func (r *Restater) continuesTarget(f *restatedFile) (bool, error) {
 	if f.Ours.Source == "" {
 		return true, nil
 	}
@@ -49,7 +80,7 @@ func (r *Restater) continuesTarget(f *filemerge.File) (bool, error) {
 		if isSkipped, err := r.Past.HasRun(step.ID); err != nil || isSkipped {
 			return false, err
 		}
-		in, err := r.Files.PickInput(f, step)
+		in, err := r.Files.PickInput(f.File, step)
 		if err != nil {
 			return false, err
 		}
@@ -62,7 +93,7 @@ func (r *Restater) continuesTarget(f *filemerge.File) (bool, error) {
 		return true, nil
 	}
 
-	merged, _, err := r.Files.Merge(f, r.Terms.Source, nil)
+	merged, _, err := r.Files.Merge(f.File, r.Terms.Source, nil)
 	if err != nil || len(merged.Conflicts)+len(merged.Obstacles) > 0 {
 		return false, err
 	}
@@ -71,7 +102,7 @@ func (r *Restater) continuesTarget(f *filemerge.File) (bool, error) {
 
 // needsSingleCommits tells whether the commits of a file are merged one by one. If waiting commits would break the file together, that shows
 // which of them is the cause, and the others can arrive without it. A choice about a commit comes from such a plan, and must keep its meaning.
-func (r *Restater) needsSingleCommits(f *filemerge.File) (bool, error) {
+func (r *Restater) needsSingleCommits(f *restatedFile) (bool, error) {
 	if r.Terms.Source.IsZero() || f.HasLeftOut {
 		return true, nil
 	}
@@ -83,7 +114,7 @@ func (r *Restater) needsSingleCommits(f *filemerge.File) (bool, error) {
 		return true, nil
 	}
 
-	merged, in, err := r.Files.Merge(f, r.Terms.Source, r.fileChoice)
+	merged, in, err := r.Files.Merge(f.File, r.Terms.Source, r.fileChoice)
 	if err != nil || len(merged.Obstacles) > 0 {
 		return true, err
 	}
@@ -93,7 +124,7 @@ func (r *Restater) needsSingleCommits(f *filemerge.File) (bool, error) {
 
 // joinCommits makes one unit of the commits of a file, because a later commit may need any earlier one. A commit that the target has
 // reverted does not arrive in any case, and keeps a conflict of its own.
-func (r *Restater) joinCommits(f *filemerge.File) error {
+func (r *Restater) joinCommits(f *restatedFile) error {
 	var joined []*incoming.Step
 	for _, step := range f.Steps {
 		revert, err := r.RevertOnTarget(step)
@@ -106,8 +137,5 @@ func (r *Restater) joinCommits(f *filemerge.File) error {
 	}
 	r.Source.Join(joined)
 	f.Steps = joined
-	if len(f.Steps) == 0 {
-		delete(r.Files.Files, f.Name)
-	}
 	return nil
 }

@@ -69,7 +69,7 @@ func (r *Restater) checkStaleReads(step *incoming.Step, effect *effects.Effect, 
 	if !isFailedSQL || isReviewed && !mayReachMore {
 		return nil
 	}
-	hasUncheckedRead := r.Decided.Converts[step] && effect.ReadsChanged || mayReachMore // its SQL has not run here
+	hasUncheckedRead := r.Comparer.IsConverted(step) && effect.ReadsChanged || mayReachMore // its SQL has not run here
 	if !hasUncheckedRead && !r.mayBeStale(step, failed.Receipt) {
 		return nil
 	}
@@ -102,7 +102,7 @@ func (r *Restater) mayBeStale(step *incoming.Step, receipt sqlcontract.Receipt) 
 // mayReachUnseenRows tells whether a step might compute values in more rows here than on the source: the target has new rows, or other values in
 // the columns of its WHERE. It asks only about a step whose rows a migration of the target converts, because that SQL cannot run here.
 func (r *Restater) mayReachUnseenRows(step *incoming.Step) (bool, error) {
-	if !r.Decided.Converts[step] || step.Class != incoming.AdHoc || !step.SQL().ComputesAny() {
+	if !r.Comparer.IsConverted(step) || step.Class != incoming.AdHoc || !step.SQL().ComputesAny() {
 		return false, nil
 	}
 	theirs, err := step.ContractAfter(step.Contract())
@@ -129,7 +129,7 @@ func (r *Restater) mayReachUnseenRows(step *incoming.Step) (bool, error) {
 // queriesEditedTable tells whether a converted step has a subquery or a join, and the target has edited one of its tables. Its SQL
 // cannot run here, so nothing shows whether it would read other values.
 func (r *Restater) queriesEditedTable(step *incoming.Step) (bool, error) {
-	if !r.Decided.Converts[step] || step.Class != incoming.AdHoc {
+	if !r.Comparer.IsConverted(step) || step.Class != incoming.AdHoc {
 		return false, nil
 	}
 	text := step.SQL()

@@ -107,7 +107,7 @@ func (r *Restater) noteArrivedRows(step *incoming.Step) error {
 // that row.
 func (r *Restater) rejoinRows(step *incoming.Step) error {
 	original, restates := step.Header.Restates()
-	if !restates || len(r.Decided.Kept) == 0 {
+	if !restates || !r.Comparer.KeepsRows() {
 		return nil
 	}
 	changes, err := step.Changes()
@@ -116,7 +116,7 @@ func (r *Restater) rejoinRows(step *incoming.Step) error {
 	}
 	for _, change := range changes {
 		key := string(change.Key)
-		if !r.Decided.Kept[key] || r.choices[key] != nil {
+		if !r.Comparer.IsKept(change.Key) || r.choices[key] != nil {
 			continue
 		}
 		own, err := r.Target.LastWrite(r.Past.Target, change.Key, lineage.Write.Inserts)
@@ -128,7 +128,7 @@ func (r *Restater) rejoinRows(step *incoming.Step) error {
 		}
 
 		r.closeCollisions(change.Key)
-		delete(r.Decided.Kept, key)
+		r.Comparer.Release(change.Key)
 		r.rejoined[key] = true
 	}
 	return nil

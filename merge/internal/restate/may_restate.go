@@ -24,7 +24,7 @@ import (
 // In this file, theirs and ours are the versions of the step's contract on the source and here. A cause is the text with which the engine has
 // excluded the step for a change of meaning, AG0750.
 
-// mayRestate tells whether a failed step may be restated. If its values need converting, it notes that in Decided.Converts.
+// mayRestate tells whether a failed step may be restated. If its values need converting, it tells the comparer.
 func (r *Restater) mayRestate(step *incoming.Step, receipt sqlcontract.Receipt) (bool, error) {
 	if receipt.Code != sqlcontract.CodeMeaningChanged { // the engine has checked both the meaning and the author's rights
 		return receipt.Code != fault.NotDeployed, nil
@@ -57,10 +57,11 @@ func (r *Restater) mayRestate(step *incoming.Step, receipt sqlcontract.Receipt) 
 	}
 	hidesMigration := lacksOnlyColumn && len(incoming.NewMigrations(theirs, ours)) > 0 // the receipt names only the first cause
 	if !meansTheSame || hidesMigration {
-		r.Decided.Converts[step], err = r.canConvert(step, theirs, ours)
-		if err != nil || !r.Decided.Converts[step] {
+		converts, err := r.canConvert(step, theirs, ours)
+		if err != nil || !converts {
 			return false, err
 		}
+		r.Comparer.Convert(step)
 	}
 	return r.authorMayWrite(step)
 }

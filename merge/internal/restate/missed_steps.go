@@ -14,7 +14,7 @@ import (
 
 // withoutMissed removes the changes of missing steps from the source's versions of a row, before and after a step.
 func (r *Restater) withoutMissed(step *incoming.Step, row *tablerow.Row) {
-	missed := r.Judge.Missed.Updates[string(row.Key)]
+	missed := r.Judge.MissedUpdates(row.Key)
 	if len(missed) == 0 || row.Base == nil || row.Theirs == nil {
 		return
 	}

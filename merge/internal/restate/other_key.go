@@ -20,7 +20,7 @@ import (
 
 // signForOtherKey restates an excluded AdHoc step by its statements, if a table has another key here and they make the same changes.
 func (r *Restater) signForOtherKey(step *incoming.Step, receipt sqlcontract.Receipt) (done bool, err error) {
-	if !HasOtherKey(receipt.Said.Text) || step.SQL().Calls || r.Decided.Converts[step] || step.Unit.Migrates() {
+	if !HasOtherKey(receipt.Said.Text) || step.SQL().Calls || r.Comparer.IsConverted(step) || step.Unit.Migrates() {
 		return false, nil
 	}
 	request, ok, err := r.requestWithSQL(step, step.Header.Action)

@@ -26,7 +26,6 @@ type Stages struct {
 	Comparer  *effects.Comparer
 	Files     *filemerge.Merger
 	Judge     *judge.Judge
-	Decided   *effects.Decisions // the restater writes them, and the comparer reads them
 	Contracts *incoming.AdoptedContracts
 }
 
@@ -49,6 +48,7 @@ type Restater struct {
 	adoptions          map[objectstore.Hash]*adoption
 	stepChoices        map[*incoming.Step]stepChoices
 	unconvertedDefault map[*incoming.Step]bool // the step inserts a default that the target has converted since
+	files              []*restatedFile         // in the order of their names
 	deferred           []failedStep            // they have failed beside an open conflict, whose choice may let them succeed
 
 	// What is known about rows, by state key:
@@ -113,7 +113,7 @@ func (r *Restater) BringAll(ctx context.Context) (hasRestored bool, err error) {
 		if err := r.bring(step); err != nil {
 			return false, fmt.Errorf("planning for %s: %w", step.ID.Short(), err)
 		}
-		if err := r.forgetReinserted(step); err != nil {
+		if err := r.Comparer.ForgetReinserted(step); err != nil {
 			return false, err
 		}
 	}
@@ -135,7 +135,7 @@ func (r *Restater) Conclude() (conflicts, listed []finding.Finding, err error) {
 	if err := r.judgeChildren(); err != nil {
 		return nil, nil, err
 	}
-	if len(r.openCollisions(r.Decided.Spared)) == 0 { // later steps have ended those conflicts
+	if len(r.openCollisions()) == 0 { // later steps have ended those conflicts
 		for _, failed := range r.deferred {
 			r.addFailure(failed)
 		}
@@ -153,7 +153,7 @@ func (r *Restater) Conclude() (conflicts, listed []finding.Finding, err error) {
 	if err := r.addSeenBases(); err != nil {
 		return nil, nil, err
 	}
-	return append(r.openCollisions(r.Decided.Spared), stopping...), listed, nil
+	return append(r.openCollisions(), stopping...), listed, nil
 }
 
 // HasBroughtRow tells whether a restated edit has inserted the row under a state key. The restater may be nil.

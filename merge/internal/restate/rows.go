@@ -125,7 +125,7 @@ func (r *Restater) writeMergedChange(
 	if err != nil {
 		return err
 	}
-	if r.Decided.Corrected[step] != nil || resolved.open { // a later step may end an open conflict
+	if r.Comparer.IsCorrected(step) || resolved.open { // a later step may end an open conflict
 		if result.requests, err = r.withPlaceholder(step, result.requests); err != nil {
 			return err
 		}

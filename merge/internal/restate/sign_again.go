@@ -48,7 +48,7 @@ func (r *Restater) bringSignedAgain(
 	if err != nil || r.Comparer.Redirects(step, there) {
 		return false, err
 	}
-	r.Decided.SignsAgain[step] = true
+	r.Comparer.SignAgain(step)
 	effect, err := r.Comparer.CompareStatement(r.session, step, here)
 	if err != nil {
 		return false, err
@@ -117,7 +117,7 @@ func (r *Restater) runSignedAgain(step *incoming.Step, request sqlcontract.Reque
 func (r *Restater) statementsAgain(step *incoming.Step, receipt sqlcontract.Receipt) (request sqlcontract.Request, ok bool, err error) {
 	text, sql := step.SQL(), step.Header.Action
 	switch {
-	case r.Decided.Converts[step]:
+	case r.Comparer.IsConverted(step):
 		return request, false, nil
 	case receipt.Code == sqlcontract.CodeMeaningChanged:
 		names, moved, err := r.newNames(step)

@@ -37,7 +37,7 @@ func (r *Restater) repeatChoices(step *incoming.Step) error {
 	var rows []tablerow.Row
 	err = r.Comparer.EachRow(r.session, step, &effects.Effect{}, false, func(states effects.RowStates) error {
 		_, isSettled := settled[string(states.Key)]
-		if !isSettled || r.Decided.Kept[string(states.Key)] || !r.brought[string(states.Key)] {
+		if !isSettled || r.Comparer.IsKept(states.Key) || !r.brought[string(states.Key)] {
 			return nil
 		}
 		row, err := r.withEarlierChoice(states)
@@ -153,7 +153,7 @@ func (r *Restater) restoreRows(settled lineage.SettledRows) (restored bool, err 
 		if err != nil {
 			return false, tablerow.IgnoreUnreadable(err)
 		}
-		if row.Table == nil || r.Files.Files[row.Contract] != nil {
+		if row.Table == nil || r.fileNamed(row.Contract) != nil {
 			continue
 		}
 		if len(row.Conflicts) > 0 {
@@ -165,7 +165,7 @@ func (r *Restater) restoreRows(settled lineage.SettledRows) (restored bool, err 
 
 		switch {
 		case tablerow.Same(row.Merged, row.Ours), row.Merged == nil && r.declinedDeletions[key]: // nothing to write
-		case r.Judge.Missed.Rows[key], len(r.Script.Steps) == 0: // the source's value contains a change that has not arrived
+		case r.Judge.HasMissedRow(row.Key), len(r.Script.Steps) == 0: // the source's value contains a change that has not arrived
 			isComplete = false
 		default:
 			rows = append(rows, row)

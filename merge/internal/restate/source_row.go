@@ -103,7 +103,7 @@ func (r *Restater) replacesWithLoss(row tablerow.Row) (bool, error) {
 
 // keepsOtherRow tells whether the source has kept a deleted row whose key the target has used again, and no step has had that conflict.
 func (r *Restater) keepsOtherRow(row tablerow.Row) bool {
-	isOpen := len(r.Script.Steps) > 0 && !r.Decided.Kept[string(row.Key)] && !r.rejoined[string(row.Key)]
+	isOpen := len(r.Script.Steps) > 0 && !r.Comparer.IsKept(row.Key) && !r.rejoined[string(row.Key)]
 	return isOpen && row.Theirs != nil && row.Ours != nil && !tablerow.Same(row.Theirs, row.Ours)
 }
 

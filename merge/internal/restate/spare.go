@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/merge/internal/effects"
-	"github.com/aergo-git/aergo-git/merge/internal/incoming"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -90,27 +89,13 @@ func (r *Restater) withoutOtherCause(kept, deleted []tablerow.Row) []tablerow.Ro
 // noteSpared notes the state keys of spared rows, also in the open conflicts of the rows for whose sake they stay.
 func (r *Restater) noteSpared(rows []tablerow.Row, keys []string) {
 	for _, key := range keys {
-		r.Decided.Spared[key] = true
+		r.Comparer.Spare(key)
 	}
 	for _, row := range rows {
 		for _, c := range r.open[string(row.Key)] {
 			c.spares = append(c.spares, keys)
 		}
 	}
-}
-
-// forgetReinserted forgets the spared rows that a step has inserted again on the source.
-func (r *Restater) forgetReinserted(step *incoming.Step) error {
-	if len(r.Decided.Spared) == 0 {
-		return nil
-	}
-	changes, err := step.Changes()
-	for _, c := range changes {
-		if len(c.Old) == 0 {
-			delete(r.Decided.Spared, string(c.Key))
-		}
-	}
-	return err
 }
 
 // deletedForGood is deletedBy without the rows that only get another key.
