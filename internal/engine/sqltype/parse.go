@@ -23,11 +23,20 @@ type parser struct {
 	numbers map[string]int
 	highest int // number of a parameter
 
+	// isLenient lets it accept what only the schema of a SQLite file may have. Invariant: it is false for SQL that decides a hash.
+	isLenient bool
+
 	outline   *outline
 	cancelled func() bool // see Env
 }
 
 func newParser(sql string) *parser { return &parser{sql: sql, tokens: aergosql.Split(sql)} }
+
+func newLenientParser(sql string) *parser {
+	p := newParser(sql)
+	p.isLenient = true
+	return p
+}
 
 func (p *parser) fail() {
 	if _, text := p.peek(0); text != "" {

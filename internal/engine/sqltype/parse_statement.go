@@ -60,7 +60,7 @@ func (p *parser) index() *index {
 	p.expect("CREATE")
 	p.accept("UNIQUE")
 	p.expect("INDEX")
-	p.name()
+	p.createdName()
 	p.expect("ON")
 	x := &index{table: p.qualified()}
 	p.expect("(")
@@ -73,11 +73,18 @@ func (p *parser) index() *index {
 // trigger reads a CREATE TRIGGER statement.
 func (p *parser) trigger() *trigger {
 	t := &trigger{}
-	p.expect("CREATE", "TRIGGER")
-	p.name()
+	if p.isLenient {
+		p.expect("CREATE")
+		p.acceptAny("TEMP", "TEMPORARY")
+		p.expect("TRIGGER")
+	} else {
+		p.expect("CREATE", "TRIGGER")
+	}
+	p.createdName()
 	if !p.acceptAny("BEFORE", "AFTER") {
 		p.accept("INSTEAD", "OF")
 	}
+	_, t.event = p.peek(0)
 	if !p.acceptAny("INSERT", "DELETE") {
 		if p.expect("UPDATE"); p.accept("OF") {
 			p.list(func() { t.columns = append(t.columns, p.name()) })
@@ -91,6 +98,16 @@ func (p *parser) trigger() *trigger {
 		t.body = append(t.body, p.statement())
 	}
 	return t
+}
+
+// createdName reads the name of a new index or trigger.
+func (p *parser) createdName() {
+	if !p.isLenient {
+		p.name()
+		return
+	}
+	p.accept("IF", "NOT", "EXISTS")
+	p.qualified()
 }
 
 // qualified reads [schema.]name.

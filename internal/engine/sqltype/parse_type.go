@@ -56,7 +56,7 @@ func (p *parser) typeName() sqlvalue.Type {
 		}
 	}
 	t, err := sqlvalue.Declare(words, numbers...)
-	if err != nil {
+	if err != nil && !p.isLenient { // SQLite ignores the numbers
 		p.refuse(start, UnknownType, err.Error(), "")
 	}
 	return t

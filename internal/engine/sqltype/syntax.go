@@ -171,6 +171,7 @@ type statement struct {
 
 // trigger is a CREATE TRIGGER.
 type trigger struct {
+	event   string // INSERT, UPDATE or DELETE, as written
 	table   *source
 	columns []name // after UPDATE OF
 	when    *expr

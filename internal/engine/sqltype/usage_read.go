@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 )
 
@@ -13,9 +14,16 @@ func UsageOf(sql string) *Usage {
 	p := newOutlineParser(sql)
 	list, _ := p.steps()
 	if p.failed {
-		return &Usage{isUnknown: true, Inserts: true, Updates: true, Deletes: true, Calls: true, Queries: true, HasSource: true}
+		return unknownUsage()
 	}
+	return usageOf(list...)
+}
 
+func unknownUsage() *Usage {
+	return &Usage{isUnknown: true, Inserts: true, Updates: true, Deletes: true, Calls: true, Queries: true, HasSource: true}
+}
+
+func usageOf(list ...*statement) *Usage {
 	u := &Usage{
 		names: map[string]bool{}, tables: map[string]bool{}, values: map[string]bool{}, filters: map[string]bool{},
 		sets: map[string]setting{},
@@ -32,7 +40,7 @@ func (u *Usage) addMentions(s *statement) {
 	noteExpr := func(e *expr) {
 		switch e.kind {
 		case columnExpr, callExpr, paramExpr:
-			u.names[strings.ToLower(e.text)] = true
+			u.names[aergosql.Fold(e.text)] = true
 		case operatorExpr:
 			u.hasPattern = u.hasPattern || e.text == "LIKE" || e.text == "GLOB"
 		}
@@ -205,8 +213,7 @@ func settingOf(s *statement, column string, value *expr) setting {
 
 // summandOf returns what a value adds to the old value of a column, or subtracts from it. It returns nil if the value has another form.
 func summandOf(s *statement, column string, value *expr) *expr {
-	isSum := value.kind == operatorExpr && len(value.args) == 2 && (value.text == "+" || value.text == "-")
-	if !isSum {
+	if !isSum(value) {
 		return nil
 	}
 	old, summand := value.args[0], value.args[1]
@@ -215,6 +222,10 @@ func summandOf(s *statement, column string, value *expr) *expr {
 		return nil
 	}
 	return summand
+}
+
+func isSum(e *expr) bool {
+	return e.kind == operatorExpr && len(e.args) == 2 && (e.text == "+" || e.text == "-")
 }
 
 // namesStored tells whether an expression is a column with some name, other than in the proposed row of an upsert.

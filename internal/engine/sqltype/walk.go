@@ -6,6 +6,7 @@ import "slices"
 type visitor struct {
 	onExpr   func(*expr)
 	onSource func(*source)
+	onArm    func(*arm)
 	onStar   func()
 
 	skipsConditions bool // it leaves out what only selects or orders rows
@@ -54,6 +55,9 @@ func (v visitor) commonTables(list []*commonTable) {
 }
 
 func (v visitor) arm(a *arm) {
+	if v.onArm != nil {
+		v.onArm(a)
+	}
 	v.items(a.items)
 	v.sources(a.from)
 	v.exprs(a.groups...)

@@ -103,8 +103,7 @@ func (c assignedCell) isSummandOf(e *expr) bool {
 	if e.kind == columnExpr {
 		return c.isReadBy(e) && e.reads[0].table.source == c.target
 	}
-	isSum := e.kind == operatorExpr && len(e.args) == 2 && (e.text == "+" || e.text == "-")
-	if !isSum {
+	if !isSum(e) {
 		return false
 	}
 	left, right := e.args[0], e.args[1]
