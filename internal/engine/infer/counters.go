@@ -52,7 +52,7 @@ func (c Counter) After(rows [][]any, edits []Edit) (values []any, err error) {
 }
 
 func (c Counter) needsOtherRows(x Trigger) bool {
-	return x.Table == aergosql.Fold(c.Table.Name) || slices.Contains(x.Head, "from") || x.Mentions("from")
+	return x.Table == aergosql.Fold(c.Table.Name) || x.NeedsOtherRows
 }
 
 func (c Counter) count(conn *sqlite.Conn, rows [][]any, edits []Edit) (values []any, err error) {
@@ -90,11 +90,12 @@ func (c Counter) load(conn *sqlite.Conn, rows [][]any, edits []Edit) error {
 		}
 	}
 
-	for _, x := range TriggersOf(c.Database.Schema) {
-		if slices.ContainsFunc(c.Triggers, func(own Trigger) bool { return own.Name == x.Name }) {
+	for _, o := range c.Database.Objects {
+		isOwn := func(x Trigger) bool { return x.Name == o.Name }
+		if o.Type != "trigger" || slices.ContainsFunc(c.Triggers, isOwn) {
 			continue
 		}
-		if err := conn.Exec("DROP TRIGGER " + aergosql.Name(x.Name)); err != nil {
+		if err := conn.Exec("DROP TRIGGER " + aergosql.Name(o.Name)); err != nil {
 			return err
 		}
 	}

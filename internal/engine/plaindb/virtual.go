@@ -20,6 +20,7 @@ type Virtual struct {
 	Index        []*Table // the tables that only the module understands
 	Root         []byte   // the state key of the index's root; nil if the index cannot be rebuilt
 	External     bool     // it indexes the rows of another table
+	Content      string   // the name of that table, in small letters
 
 	opaque bool // the ledger lacks its content or its tokenizer
 }
@@ -43,6 +44,9 @@ func virtualOf(o sqlite.SchemaRow) *Virtual {
 		case "content=":
 			v.External = !strings.Contains(",)", words[i])
 			v.opaque = v.opaque || !v.External
+			if v.External {
+				v.Content = words[i]
+			}
 		case "tokenize=":
 			v.opaque = v.opaque || !builtinTokenizer().MatchString(words[i])
 		}

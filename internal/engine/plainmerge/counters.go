@@ -152,7 +152,7 @@ func keysUsed(x trigger, of, into *table) []foreignKey {
 // rows returns the rows before and after the selected changes that fire a trigger, with the numbers of the result. A missing one is nil.
 func (c countedRows) rows(of *table, x trigger) (rows []row) {
 	for _, e := range of.entries {
-		if fate, event := of.changeBy(e, c.side); fate == c.fate && slices.Contains(x.Head, event) {
+		if fate, event := of.changeBy(e, c.side); fate == c.fate && event == x.Event {
 			rows = append(rows, of.placed(e, base), of.placed(e, c.side))
 		}
 	}

@@ -160,9 +160,7 @@ func (m *merger) markStale(v *plaindb.Virtual) error {
 
 // indexesSomeRows tells whether a trigger that inserts into a virtual table has a condition.
 func (m *merger) indexesSomeRows(v *plaindb.Virtual) bool {
-	return slices.ContainsFunc(m.triggers, func(x trigger) bool {
-		return x.Mentions(v.Name) && (slices.Contains(x.Head, "when") || slices.Contains(x.Body, "select") && slices.Contains(x.Body, "where"))
-	})
+	return slices.ContainsFunc(m.triggers, func(x trigger) bool { return x.Mentions(v.Name) && x.IsConditional })
 }
 
 // boxes has the entries of an R-tree by their ids, each without its id.

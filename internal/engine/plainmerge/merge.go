@@ -309,6 +309,8 @@ func (m *merger) decideRows() error {
 			return err
 		}
 	}
+	m.checkUnknownTriggers()
+
 	for _, t := range m.tables {
 		if err := m.includeCounters(t); err != nil {
 			return err

@@ -67,9 +67,9 @@ func (m *merger) slotsIndexedBy(v *plaindb.Virtual, t *table) (slots []int) {
 		if !sameName(x.Table, t.Name) || !x.Mentions(v.Name) {
 			continue
 		}
-		for i := 2; i < len(x.Body); i++ {
-			if x.Body[i-2] == "new" && x.Body[i-1] == "." && t.slotNamed(x.Body[i]) != noSlot {
-				slots = append(slots, t.slotNamed(x.Body[i]))
+		for _, column := range x.NewColumns {
+			if slot := t.slotNamed(column); slot != noSlot {
+				slots = append(slots, slot)
 			}
 		}
 	}

@@ -4,14 +4,26 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/infer"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 )
 
 // Triggers do not run in a merge, because each side has signed what they wrote there. But their text shows which cells depend on others.
 
 type trigger = infer.Trigger
+
+// checkUnknownTriggers notes a problem if a trigger that the parser cannot read may have fired on a side. It may keep a counter, or have
+// copied the number of a row.
+func (m *merger) checkUnknownTriggers() {
+	for _, x := range m.triggers {
+		t := m.tableNamed(x.Table) // nil for a view
+		mayHaveFired := t == nil || t.changed[ours] || t.changed[theirs]
+		if x.IsUnknown && mayHaveFired {
+			m.addProblem("the merge cannot read the trigger %s, so it cannot tell which cells depend on the rows of %s", x.Name, x.Table)
+		}
+	}
+}
 
 // findCounters sets the counters of a table.
 func (m *merger) findCounters(t *table) {
@@ -37,17 +49,12 @@ func (m *merger) referenceSourceOf(target, name string, place int) *table {
 // sourceOf returns the table that numbered gives for all the cells of their rows that triggers insert into a column, or nil.
 func (m *merger) sourceOf(target, name string, place int, numbered func(t *table, column string) *table) (source *table) {
 	for _, x := range m.triggers {
-		for _, statement := range x.Statements() {
-			value, inserts := infer.InsertedValue(statement, aergosql.Fold(target), aergosql.Fold(name), place)
-			if !inserts || slices.Equal(value, []string{"null"}) {
-				continue
-			}
+		for _, cell := range x.InsertedCells(target, name, place) {
 			t := m.tableNamed(x.Table)
-			isCellOfRow := len(value) == 3 && (value[0] == "new" || value[0] == "old") && value[1] == "."
-			if t == nil || !isCellOfRow {
+			if t == nil || cell == "" {
 				return nil
 			}
-			found := numbered(t, value[2])
+			found := numbered(t, cell)
 			if found == nil || source != nil && source != found {
 				return nil
 			}
@@ -59,27 +66,23 @@ func (m *merger) sourceOf(target, name string, place int, numbered func(t *table
 
 // ifNumberedBy returns the table if a column has its rowid, and otherwise nil.
 func (t *table) ifNumberedBy(column string) *table {
-	if isRowidName(column) || t.KeyIsRowid() && sameName(column, t.slots[0].Name) {
+	if slices.Contains(rowidNames, column) || t.KeyIsRowid() && sameName(column, t.slots[0].Name) {
 		return t
 	}
 	return nil
 }
 
-func isRowidName(word string) bool { return word == "rowid" || word == "_rowid_" || word == "oid" }
+var rowidNames = []string{"rowid", "_rowid_", "oid"}
 
 // triggersUseRowidOf tells whether a trigger of a table writes its rowid anywhere but into a full-text index that is rebuilt from the table.
 func (m *merger) triggersUseRowidOf(t *table) bool {
-	for _, x := range m.triggers {
-		for _, statement := range x.Statements() {
-			isRebuilt := func(v *plaindb.Virtual) bool {
-				return v.External && v.Root != nil && slices.Contains(statement, aergosql.Fold(v.Name))
-			}
-			if sameName(x.Table, t.Name) && slices.ContainsFunc(statement, isRowidName) && !slices.ContainsFunc(m.Virtual, isRebuilt) {
-				return true
-			}
-		}
+	usesRowid := func(statement *sqltype.Usage) bool {
+		isRebuilt := func(v *plaindb.Virtual) bool { return v.External && v.Root != nil && statement.Mentions(v.Name) }
+		return slices.ContainsFunc(rowidNames, statement.Mentions) && !slices.ContainsFunc(m.Virtual, isRebuilt)
 	}
-	return false
+	return slices.ContainsFunc(m.triggers, func(x trigger) bool {
+		return sameName(x.Table, t.Name) && slices.ContainsFunc(x.Statements, usesRowid)
+	})
 }
 
 // feedersOf returns the tables from whose rows a virtual table is filled.
@@ -97,16 +100,8 @@ func (m *merger) feedersOf(v *plaindb.Virtual) (list []*table) {
 
 // contentOf returns the table that a full-text index with external content names, or nil.
 func (m *merger) contentOf(v *plaindb.Virtual) *table {
-	for _, o := range m.Objects {
-		if o.Type != "table" || o.Name != v.Name || !v.External {
-			continue
-		}
-		words := plaindb.Words(o.SQL)
-		for i := 2; i < len(words); i++ {
-			if words[i-2] == "content" && words[i-1] == "=" {
-				return m.tableNamed(words[i])
-			}
-		}
+	if !v.External {
+		return nil
 	}
-	return nil
+	return m.tableNamed(v.Content)
 }

@@ -1,0 +1,25 @@
+package plainmerge
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+)
+
+func TestAnUnreadableTriggerIsAProblemIfItHasFired(t *testing.T) {
+	// SQLite allows a CAST without a type, and the parser does not.
+	const schema = shop + "CREATE TRIGGER odd AFTER INSERT ON seen BEGIN UPDATE log SET n = n + CAST(new.times AS); END;"
+	for theirs, hasFired := range map[string]bool{counts("tea", 1): true, joins("cat"): false} {
+		merged := must(Merge(Input{
+			Base:    versionOf(t, schema),
+			Ours:    Side{versionOf(t, schema+"UPDATE customer SET active = 1"), NoHistory{}},
+			Theirs:  Side{versionOf(t, schema+theirs), NoHistory{}},
+			Compile: plaindb.Parse,
+		}))
+		problems := strings.Join(merged.Problems, "; ")
+		if strings.Contains(problems, "cannot read the trigger odd") != hasFired {
+			t.Errorf("%s: the problems are %q", theirs, problems)
+		}
+	}
+}
