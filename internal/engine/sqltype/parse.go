@@ -27,6 +27,7 @@ type parser struct {
 	isLenient bool
 
 	outline   *outline
+	onName    func(name)  // it gets each name of a table, a column or an alias, and may be nil
 	cancelled func() bool // see Env
 }
 
@@ -168,10 +169,18 @@ func (p *parser) name() name {
 	return name{p.since(start), text}
 }
 
+// noted passes the name of a table, a column or an alias to onName, and returns it.
+func (p *parser) noted(n name) name {
+	if p.onName != nil {
+		p.onName(n)
+	}
+	return n
+}
+
 // names reads a list of names in parentheses, if one comes next.
 func (p *parser) names() (names []name) {
 	if p.accept("(") {
-		p.list(func() { names = append(names, p.name()) })
+		p.list(func() { names = append(names, p.noted(p.name())) })
 		p.expect(")")
 	}
 	return names
@@ -183,14 +192,23 @@ var joinWords = []string{"NATURAL", "LEFT", "RIGHT", "FULL", "INNER", "CROSS", "
 // alias reads an alias as it is written, if one comes next.
 func (p *parser) alias() string {
 	if p.accept("AS") {
-		return p.outline.alias(p.written())
+		return p.aliasName()
 	}
 	_, second := p.peek(2)
 	if !p.seesName(0) || p.sees("INDEXED") || p.sees("WINDOW") && strings.EqualFold(second, "AS") ||
 		slices.ContainsFunc(joinWords, func(word string) bool { return p.sees(word) }) {
 		return ""
 	}
-	return p.outline.alias(p.written())
+	return p.aliasName()
+}
+
+func (p *parser) aliasName() string {
+	start := p.offset()
+	written := p.written()
+	if p.onName != nil {
+		p.onName(name{p.since(start), aergosql.Fold(written)})
+	}
+	return p.outline.alias(written)
 }
 
 // paramNumber returns the number of the parameter ?N, or 0 for any other token.

@@ -168,6 +168,8 @@ func (p *parser) operand() *expr {
 		e.schema, e.table, column = e.table, column, p.name()
 	}
 	p.outline.schema(e.schema)
+	p.noted(e.table)
+	p.noted(column)
 	e.text, e.head = column.text, column.span
 	return e
 }

@@ -12,7 +12,7 @@ func (p *parser) with() (tables []*commonTable) {
 	}
 	p.accept("RECURSIVE")
 	p.list(func() {
-		t := &commonTable{name: p.name().text, columns: p.names()}
+		t := &commonTable{name: p.noted(p.name()).text, columns: p.names()}
 		if p.outline != nil {
 			p.outline.defined = append(p.outline.defined, t.name)
 		}
@@ -106,7 +106,7 @@ func (p *parser) items() (items []*item) {
 		switch {
 		case p.accept("*"):
 		case second == "." && third == "*":
-			x.table = p.name()
+			x.table = p.noted(p.name())
 			p.expect(".", "*")
 		default:
 			x.expr = p.expr()
@@ -193,6 +193,9 @@ func (p *parser) table() *source {
 	} else if s.called = p.accept("("); s.called && !p.accept(")") {
 		s.args = p.exprs()
 		p.expect(")")
+	}
+	if !s.called {
+		p.noted(s.name)
 	}
 	return s
 }

@@ -58,11 +58,11 @@ func (p *parser) view() *commonTable {
 // index reads a CREATE INDEX statement.
 func (p *parser) index() *index {
 	p.expect("CREATE")
-	p.accept("UNIQUE")
+	isUnique := p.accept("UNIQUE")
 	p.expect("INDEX")
 	p.createdName()
 	p.expect("ON")
-	x := &index{table: p.qualified()}
+	x := &index{table: p.qualified(), isUnique: isUnique}
 	p.expect("(")
 	x.keys = p.ordering()
 	p.expect(")")
@@ -149,11 +149,12 @@ func (p *parser) target() *source {
 	}
 	p.accept("INTO")
 	s := p.qualified()
+	p.noted(s.name)
 	if p.outline != nil {
 		p.outline.written = append(p.outline.written, s)
 	}
 	if s.aliased = p.accept("AS"); s.aliased {
-		s.alias = p.name().text
+		s.alias = p.noted(p.name()).text
 	}
 	p.indexed(s)
 	return s
@@ -201,7 +202,7 @@ func (p *parser) assignments(s *statement) {
 	p.list(func() {
 		columns := p.names()
 		if columns == nil {
-			columns = []name{p.name()}
+			columns = []name{p.noted(p.name())}
 		}
 		if !p.acceptAny("=", "==") {
 			p.fail()

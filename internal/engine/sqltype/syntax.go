@@ -180,7 +180,8 @@ type trigger struct {
 
 // index is a CREATE INDEX.
 type index struct {
-	table *source
-	keys  []*expr
-	where *expr
+	table    *source
+	keys     []*expr
+	where    *expr
+	isUnique bool
 }

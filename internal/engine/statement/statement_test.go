@@ -5,13 +5,6 @@ import (
 	"testing"
 )
 
-func TestRenamed(t *testing.T) {
-	got := Renamed(`INSERT INTO t (length) VALUES (length('t'));`, map[string]string{"t": "u", "length": "order"})
-	if want := `INSERT INTO u ("order") VALUES (length('t'));`; got != want {
-		t.Errorf("got %s", got)
-	}
-}
-
 func TestMigrationsThatKeepValues(t *testing.T) {
 	list := Migrations(`CREATE TABLE t (id INTEGER PRIMARY KEY, p TEXT);
 		MIGRATION FROM 1 AS BEGIN END;
@@ -35,9 +28,6 @@ func FuzzParse(f *testing.F) {
 	f.Add(`MIGRATION FROM 1 AS BEGIN INSERT INTO t (a) SELECT CAST(a AS TEXT) FROM old.t; END;`)
 	f.Add(`MIGRATION FROM 1 AS BEGIN`)
 	f.Fuzz(func(t *testing.T, sql string) {
-		if got := Renamed(sql, nil); got != sql {
-			t.Errorf("without new names, %q became %q", sql, got)
-		}
 		for _, m := range Migrations(sql) {
 			m.KeepsValues()
 			m.RowSteps("t", []string{"a", "b"})

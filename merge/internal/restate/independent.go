@@ -5,8 +5,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/internal/engine/statement"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/merge/internal/finding"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
@@ -96,23 +95,26 @@ func independenceInSchema(c *sqlcontract.Contract, table *sqlcontract.Table, col
 		return tablerow.Independence{}
 	}
 	hasViews := slices.ContainsFunc(c.Schema, func(o sqlcontract.Object) bool { return o.Type == "view" })
-	columns := slicesx.Map(table.Columns, func(c sqlcontract.Column) string { return c.Name })
 
 	var allowed tablerow.Independence
 	for _, o := range c.Schema {
-		mentions := func(name string) bool { return statement.HasWord(o.Statement(), name) }
 		isOnTable := strings.EqualFold(o.Table, table.Name)
 		switch {
-		case o.Type == "trigger" && (hasViews || isOnTable || mentions(table.Name)):
+		case o.Type == "trigger" && (hasViews || isOnTable || triggerMentions(o, table.Name)):
 			return tablerow.Independence{}
-		case o.Type == "index" && isOnTable && mentions("unique") && mentions(column):
+		case o.Type == "index" && isOnTable && sqltype.IndexTies(o.Statement(), column):
 			return tablerow.Independence{}
 		case o.Type == "table" && isOnTable:
-			constraints := statement.ConstraintsOn(o.Statement(), column, columns)
+			constraints := sqltype.ConstraintsOn(o.Statement(), column)
 			allowed = tablerow.Independence{OfSides: !constraints.Ties, OfValues: !constraints.Ties && !constraints.Checks}
 		}
 	}
 	return allowed
+}
+
+func triggerMentions(o sqlcontract.Object, name string) bool {
+	trigger := sqltype.TriggerOf(o.Statement())
+	return trigger.Mentions(name) || trigger.When.Mentions(name)
 }
 
 // mayReadColumn tells whether the effect of a step on other cells may depend on a column.

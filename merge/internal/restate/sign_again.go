@@ -5,7 +5,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
-	"github.com/aergo-git/aergo-git/internal/engine/statement"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/merge/internal/effects"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
@@ -124,7 +124,10 @@ func (r *Restater) statementsAgain(step *incoming.Step, receipt sqlcontract.Rece
 		if !moved {
 			return request, false, err
 		}
-		sql = statement.Renamed(sql, names)
+		sql, ok = sqltype.Renamed(sql, names)
+		if !ok {
+			return request, false, nil
+		}
 	case text.Calls, receipt.Code != fault.OutOfGas && !verdict.IsStale(receipt.Code):
 		return request, false, nil
 	}
