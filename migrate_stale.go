@@ -6,7 +6,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
-	"github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/ledger"
 )
 
@@ -15,7 +14,7 @@ import (
 
 // findStale sets f.stale to the numbers of the migrations that the contract had by the version which they name.
 func (f *contractFile) findStale(l *ledger.Ledger, branch string) error {
-	written := statement.Migrations(f.source)
+	written := sqltext.MigrationBlocks(f.source)
 	highest := 0
 	for _, m := range written {
 		highest = max(highest, m.From)
@@ -26,8 +25,8 @@ func (f *contractFile) findStale(l *ledger.Ledger, branch string) error {
 		if err != nil {
 			return err
 		}
-		for _, known := range statement.Migrations(earlier.Source) {
-			isSame := func(m statement.Migration) bool { return m.From == known.From && m.HasStatementsOf(known) }
+		for _, known := range sqltext.MigrationBlocks(earlier.Source) {
+			isSame := func(m sqltext.MigrationBlock) bool { return m.From == known.From && m.HasStatementsOf(known) }
 			if known.From >= version && slices.ContainsFunc(written, isSame) {
 				f.stale = append(f.stale, int64(known.From))
 			}
@@ -48,8 +47,8 @@ func (f *contractFile) checkEditsNoMigration(l *ledger.Ledger, branch string) er
 	if err != nil {
 		return err
 	}
-	known := statement.Migrations(deployed.Source)
-	for _, m := range statement.Migrations(f.source) {
+	known := sqltext.MigrationBlocks(deployed.Source)
+	for _, m := range sqltext.MigrationBlocks(f.source) {
 		if !slices.ContainsFunc(known, m.HasStatementsOf) {
 			next := fmt.Sprintf("Write the new statements as MIGRATION FROM %d. If only older ledgers need them, give that one the statement REQUIRE true.", f.replaces)
 			return fault.New(fault.InvalidValue, next, "MIGRATION FROM %d has new statements, but does not run, because this deploy replaces version %d", m.From, f.replaces)

@@ -9,7 +9,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
-	sqlstatement "github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/linemerge"
@@ -115,8 +114,8 @@ func (r *Repository) Outdated(branch, contract, source string) (j Joined, err er
 // lacksOnlyMigrations tells whether a file undoes nothing but the text of MIGRATION blocks. One that has run may be deleted, and a merge may
 // have renumbered it. If the contract has changed in nothing else, only their statements show that the file is not older.
 func lacksOnlyMigrations(older, newer, file string, version int) bool {
-	written := sqlstatement.Migrations(file)
-	lacksStatements := slices.ContainsFunc(sqlstatement.Migrations(newer), func(m sqlstatement.Migration) bool {
+	written := sqltext.MigrationBlocks(file)
+	lacksStatements := slices.ContainsFunc(sqltext.MigrationBlocks(newer), func(m sqltext.MigrationBlock) bool {
 		return !slices.ContainsFunc(written, m.HasStatementsOf)
 	})
 

@@ -11,7 +11,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
-	"github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -158,12 +157,12 @@ func rewritesOf(versions []sqlcontract.ContractVersion, table string) []string {
 }
 
 // migrationOf returns the MIGRATION from one version to the next, if both have a table and the MIGRATION mentions it.
-func migrationOf(from, to sqlcontract.ContractVersion, table string) (block statement.Migration, ok bool) {
+func migrationOf(from, to sqlcontract.ContractVersion, table string) (block *sqltype.Migration, ok bool) {
 	old, new := from.Contract().TableStoredAs(table), to.Contract().TableStoredAs(table)
 	if old == nil || new == nil {
 		return block, false
 	}
-	for _, m := range statement.Migrations(to.Contract().Source) {
+	for _, m := range sqltype.Migrations(to.Contract().Source) {
 		if int64(m.From) == from.Number {
 			return m, m.MentionsTable(old.Name) || m.MentionsTable(new.Name)
 		}

@@ -15,7 +15,7 @@
 //   - [Describe] is for clients of PostgreSQL, whose statement then goes to Bind. It gives the basic types PostgreSQL's meaning, too
 //     (coerce.go): SQLite would treat '5' as a text, and it sorts every number before every text.
 //   - [OutlineOf] finds the tables, literals and stars of statements that are about to be signed.
-//   - [UsageOf], [MigrationOf] and [TriggerOf] tell a merge what statements read and write, and [ConstraintsOn] and [IndexTies] what a
+//   - [UsageOf], [Migrations] and [TriggerOf] tell a merge what statements read and write, and [ConstraintsOn] and [IndexTies] what a
 //     schema demands of a column. [Renamed] puts the target's names into statements. No verifier uses them.
 //   - A [Planner] rewrites the result of Bind for a query that is not signed, where SQLite would miss an index or read a table again
 //     for each row of another one (plan*.go).

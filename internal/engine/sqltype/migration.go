@@ -4,14 +4,16 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
 
-// A Migration is the parsed body of a MIGRATION block. A merge asks it whether the rows of another branch can follow the migration.
+// A Migration is a parsed MIGRATION block. A merge asks it whether the rows of another branch can follow the migration.
 type Migration struct {
+	sqltext.MigrationBlock
 	*Usage
 
-	sql      string
 	steps    []migrationStep
 	isOpaque bool // it has more than writes and REQUIREs, such as a condition, a loop or a variable
 }
@@ -22,10 +24,14 @@ type migrationStep struct {
 	required   *expr // the condition of a REQUIRE, or nil
 }
 
-// MigrationOf reads the statements of a MIGRATION block that the engine has compiled before.
-func MigrationOf(sql string) *Migration {
-	m := &Migration{Usage: UsageOf(sql), sql: sql}
-	p := newOutlineParser(sql)
+// Migrations reads the MIGRATION blocks of a source that the engine has compiled before.
+func Migrations(source string) []*Migration {
+	return slicesx.Map(sqltext.MigrationBlocks(source), migrationOf)
+}
+
+func migrationOf(block sqltext.MigrationBlock) *Migration {
+	m := &Migration{MigrationBlock: block, Usage: UsageOf(block.SQL)}
+	p := newOutlineParser(block.SQL)
 	for p.at < len(p.tokens) {
 		switch {
 		case p.accept(";"):

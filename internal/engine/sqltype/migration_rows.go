@@ -193,7 +193,7 @@ func (m *Migration) inQuery(e *expr) string {
 	var sql strings.Builder
 	for at := e.start; at < e.end; at++ {
 		sql.WriteString(prefixes[at])
-		sql.WriteByte(m.sql[at])
+		sql.WriteByte(m.SQL[at])
 		sql.WriteString(suffixes[at+1])
 	}
 	return sql.String()

@@ -1,6 +1,16 @@
-// Package statement cuts and edits SQL as text, and keeps it as it was written. It finds the MIGRATION blocks of a contract and the
-// definition of a column, and puts new names into statements.
-//
-// What a statement reads and writes comes from the compiler's syntax tree, see [sqltype.Usage] and [sqltype.Migration].
-// No verifier uses this package.
+// Package statement has the names under which package merge finds the MIGRATION blocks of a contract.
 package statement
+
+import (
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
+)
+
+// A Migration is a MIGRATION block of a contract.
+type Migration = *sqltype.Migration
+
+// Migrations is [sqltype.Migrations].
+func Migrations(source string) []Migration { return sqltype.Migrations(source) }
+
+// SameSchema is [sqltext.SameSchema].
+func SameSchema(a, b string) bool { return sqltext.SameSchema(a, b) }

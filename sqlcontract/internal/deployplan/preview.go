@@ -8,7 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
-	"github.com/aergo-git/aergo-git/internal/engine/statement"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
@@ -111,8 +111,8 @@ func skippedMigration(old, next *ir.Contract, p Plan) string {
 // isRenumbered tells whether the old version has a MIGRATION of the next one under a higher number.
 // A merge has then run it after other deploys.
 func isRenumbered(old, next *ir.Contract, from int) bool {
-	written := slicesx.Find(statement.Migrations(next.Source), func(m statement.Migration) bool { return m.From == from })
-	return slices.ContainsFunc(statement.Migrations(old.Source), func(m statement.Migration) bool {
+	written := slicesx.Find(sqltext.MigrationBlocks(next.Source), func(m sqltext.MigrationBlock) bool { return m.From == from })
+	return slices.ContainsFunc(sqltext.MigrationBlocks(old.Source), func(m sqltext.MigrationBlock) bool {
 		return m.From > from && m.HasStatementsOf(written)
 	})
 }
