@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
-	"github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -43,15 +42,15 @@ func (w *Work) VersionsOfDeploy(s *sqlcontract.Session, step *Step) (*DeployVers
 // MayRepeat tells whether the deploy can safely be made again on the target's rows: it replaces an earlier version, and none of its new
 // migrations changes a value.
 func (v *DeployVersions) MayRepeat() bool {
-	changesValues := func(m statement.Migration) bool { return !m.KeepsValues() }
+	changesValues := func(m *sqltype.Migration) bool { return !m.KeepsValues() }
 	return v.Before.Number > 0 && !slices.ContainsFunc(NewMigrations(v.Before.Contract(), v.After.Contract()), changesValues)
 }
 
 // NewMigrations returns the MIGRATION blocks that only the later of two versions has.
-func NewMigrations(earlier, later *sqlcontract.Contract) []statement.Migration {
-	known := statement.Migrations(earlier.Source)
-	return slices.DeleteFunc(statement.Migrations(later.Source), func(m statement.Migration) bool {
-		return slices.ContainsFunc(known, func(k statement.Migration) bool { return k.From == m.From && k.SQL == m.SQL })
+func NewMigrations(earlier, later *sqlcontract.Contract) []*sqltype.Migration {
+	known := sqltype.Migrations(earlier.Source)
+	return slices.DeleteFunc(sqltype.Migrations(later.Source), func(m *sqltype.Migration) bool {
+		return slices.ContainsFunc(known, func(k *sqltype.Migration) bool { return k.From == m.From && k.SQL == m.SQL })
 	})
 }
 

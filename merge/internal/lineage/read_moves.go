@@ -7,7 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/engine/infer"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
-	"github.com/aergo-git/aergo-git/internal/engine/statement"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/merge/internal/facts"
 	"github.com/aergo-git/aergo-git/merge/internal/history"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
@@ -97,8 +97,8 @@ func (s *Side) shiftsOfMigration(deploy history.Entry) (moves []Move, err error)
 		return nil, history.Lacking(err)
 	}
 	c := versions[0].Contract()
-	computes := func(m statement.Migration) bool { return !m.KeepsValues() }
-	if !slices.ContainsFunc(statement.Migrations(c.Source), computes) {
+	computes := func(m *sqltype.Migration) bool { return !m.KeepsValues() }
+	if !slices.ContainsFunc(sqltype.Migrations(c.Source), computes) {
 		return nil, nil
 	}
 

@@ -6,9 +6,9 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
-	"github.com/aergo-git/aergo-git/internal/engine/statement"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/merge/internal/verdict"
@@ -67,7 +67,7 @@ func (r *Restater) mergedContractSource(step *incoming.Step) (source string, ok 
 	if hasHad, err := r.hasHadVersion(v); err != nil || hasHad {
 		return present.Source, hasHad, err
 	}
-	if step.Unit.Imports() && statement.SameSchema(wanted.Source, present.Source) { // both sides have imported a file with these columns
+	if step.Unit.Imports() && sqltext.SameSchema(wanted.Source, present.Source) { // both sides have imported a file with these columns
 		return present.Source, true, nil
 	}
 	if !v.MayRepeat() {
@@ -84,7 +84,7 @@ func (r *Restater) mergedContractSource(step *incoming.Step) (source string, ok 
 	if err != nil {
 		return "", false, err
 	}
-	if ok && statement.SameSchema(again, wanted.Source) {
+	if ok && sqltext.SameSchema(again, wanted.Source) {
 		return r.alteredSource(r.Past.Target, v.Ours, replaced, wanted)
 	}
 	return r.Past.Engine.MergeImported(v.Before, v.Ours, v.After)

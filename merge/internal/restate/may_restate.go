@@ -9,7 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
-	"github.com/aergo-git/aergo-git/internal/engine/statement"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/merge/internal/verdict"
@@ -111,7 +111,7 @@ func keepsValues(theirs, ours *sqlcontract.Contract, tables []string, cause stri
 
 // hasMigrationOf is false if a cause names a migration that the target's source text no longer has.
 func hasMigrationOf(theirs, ours *sqlcontract.Contract, cause string) bool {
-	isNamed := func(m statement.Migration) bool {
+	isNamed := func(m *sqltype.Migration) bool {
 		return strings.Contains(cause, "MIGRATION FROM "+strconv.Itoa(m.From)+" ")
 	}
 	return !namesMigration(cause) || slices.ContainsFunc(incoming.NewMigrations(theirs, ours), isNamed)
