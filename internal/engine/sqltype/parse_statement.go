@@ -58,11 +58,11 @@ func (p *parser) view() *commonTable {
 // index reads a CREATE INDEX statement.
 func (p *parser) index() *index {
 	p.expect("CREATE")
-	p.accept("UNIQUE")
+	isUnique := p.accept("UNIQUE")
 	p.expect("INDEX")
-	p.name()
+	p.createdName()
 	p.expect("ON")
-	x := &index{table: p.qualified()}
+	x := &index{table: p.qualified(), isUnique: isUnique}
 	p.expect("(")
 	x.keys = p.ordering()
 	p.expect(")")
@@ -73,11 +73,18 @@ func (p *parser) index() *index {
 // trigger reads a CREATE TRIGGER statement.
 func (p *parser) trigger() *trigger {
 	t := &trigger{}
-	p.expect("CREATE", "TRIGGER")
-	p.name()
+	if p.isLenient {
+		p.expect("CREATE")
+		p.acceptAny("TEMP", "TEMPORARY")
+		p.expect("TRIGGER")
+	} else {
+		p.expect("CREATE", "TRIGGER")
+	}
+	p.createdName()
 	if !p.acceptAny("BEFORE", "AFTER") {
 		p.accept("INSTEAD", "OF")
 	}
+	_, t.event = p.peek(0)
 	if !p.acceptAny("INSERT", "DELETE") {
 		if p.expect("UPDATE"); p.accept("OF") {
 			p.list(func() { t.columns = append(t.columns, p.name()) })
@@ -91,6 +98,16 @@ func (p *parser) trigger() *trigger {
 		t.body = append(t.body, p.statement())
 	}
 	return t
+}
+
+// createdName reads the name of a new index or trigger.
+func (p *parser) createdName() {
+	if !p.isLenient {
+		p.name()
+		return
+	}
+	p.accept("IF", "NOT", "EXISTS")
+	p.qualified()
 }
 
 // qualified reads [schema.]name.
@@ -132,11 +149,12 @@ func (p *parser) target() *source {
 	}
 	p.accept("INTO")
 	s := p.qualified()
+	p.noted(s.name)
 	if p.outline != nil {
 		p.outline.written = append(p.outline.written, s)
 	}
 	if s.aliased = p.accept("AS"); s.aliased {
-		s.alias = p.name().text
+		s.alias = p.noted(p.name()).text
 	}
 	p.indexed(s)
 	return s
@@ -184,7 +202,7 @@ func (p *parser) assignments(s *statement) {
 	p.list(func() {
 		columns := p.names()
 		if columns == nil {
-			columns = []name{p.name()}
+			columns = []name{p.noted(p.name())}
 		}
 		if !p.acceptAny("=", "==") {
 			p.fail()

@@ -171,6 +171,7 @@ type statement struct {
 
 // trigger is a CREATE TRIGGER.
 type trigger struct {
+	event   string // INSERT, UPDATE or DELETE, as written
 	table   *source
 	columns []name // after UPDATE OF
 	when    *expr
@@ -179,7 +180,8 @@ type trigger struct {
 
 // index is a CREATE INDEX.
 type index struct {
-	table *source
-	keys  []*expr
-	where *expr
+	table    *source
+	keys     []*expr
+	where    *expr
+	isUnique bool
 }
