@@ -2,6 +2,7 @@ package merge
 
 import (
 	"context"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
@@ -77,7 +78,11 @@ func (p *Planner) concludeScript(s *sqlcontract.Session, r *restate.Restater, in
 	}
 
 	mustArriveAtSource := !p.terms.Source.IsZero() && !r.Departs
-	if len(conflicts) == 0 && mustArriveAtSource {
+	if len(conflicts) > 0 && mustArriveAtSource {
+		if conflicts, err = p.withoutSettledCollisions(s, r, conflicts); err != nil {
+			return Script{}, err
+		}
+	} else if mustArriveAtSource {
 		departure, err := p.arriveAtSource(s, r)
 		if err != nil {
 			return Script{}, err
@@ -102,6 +107,23 @@ func (p *Planner) concludeScript(s *sqlcontract.Session, r *restate.Restater, in
 		return Script{}, err
 	}
 	return scriptOf(r.Script, publish(conflicts), listed), nil
+}
+
+// withoutSettledCollisions returns no conflicts if all of them are collisions that the source has settled. If it has all work of the target,
+// its rows are the answer to each of them, so the script only has to arrive at these rows.
+func (p *Planner) withoutSettledCollisions(s *sqlcontract.Session, r *restate.Restater, conflicts []finding.Finding) ([]finding.Finding, error) {
+	isAboutUnit := func(f finding.Finding) bool { return !f.Collision }
+	if p.terms.Contained.IsZero() || p.terms.Restart || slices.ContainsFunc(conflicts, isAboutUnit) {
+		return conflicts, nil
+	}
+	if _, err := p.arriveAtSource(s, r); err != nil {
+		return nil, err
+	}
+	departure, err := p.compareWithSource(s, p.terms.Source, r.Script.Outcomes)
+	if err != nil || departure != nil || !p.isSettled {
+		return conflicts, err
+	}
+	return nil, nil
 }
 
 func scriptOf(draft restate.Script, findings []Finding, listed []finding.Finding) Script {

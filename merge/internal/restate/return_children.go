@@ -144,7 +144,8 @@ func (r *Restater) readDeletedRelatives(deletion lineage.Write) error {
 }
 
 // deletedRow returns the row that a change of the target has deleted. state is that of the change's block. Merged has the last values of the row,
-// in the present columns. Theirs is the row on the source, and is nil if the source lacks it or its table is gone.
+// in the present columns. Theirs is the row on the source. It is nil if its table is gone, or if the source lacks it, unless somebody
+// has left out the step that deletes it there.
 func (r *Restater) deletedRow(state objectstore.Hash, c sqlcontract.RowChange) (tablerow.Row, error) {
 	contract, name, _, err := sqlcontract.RowKey(c.Key)
 	if err != nil {
@@ -174,7 +175,11 @@ func (r *Restater) deletedRow(state objectstore.Hash, c sqlcontract.RowChange) (
 	}
 
 	isMoved, err := r.Target.IsMovedOnSource(c.Key)
-	if isMoved {
+	if err != nil {
+		return row, err
+	}
+	writers, err := r.Source.WritersOf(c.Key)
+	if isMoved || len(writers) > 0 && r.isLeftOut(writers[len(writers)-1].Unit) {
 		row.Theirs = row.Merged
 	}
 	return row, err
@@ -247,7 +252,7 @@ func (r *Restater) insertChildren(step *incoming.Step, children []tablerow.Row) 
 		return false, err
 	}
 
-	isBackByOwnChoice := func(row tablerow.Row) bool { return row.Ours != nil && r.brought[string(row.Key)] }
+	isBackByOwnChoice := func(row tablerow.Row) bool { return row.Ours != nil && r.restatedRows[string(row.Key)] }
 	isKeyTaken := func(row tablerow.Row) bool { return row.Ours != nil }
 	children = slices.DeleteFunc(children, isBackByOwnChoice)
 	if slices.ContainsFunc(children, isKeyTaken) {
