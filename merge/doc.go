@@ -22,8 +22,9 @@
 // before anything is signed. [Planner.Decide] then keeps the replay, or names other ways: a merge by cell, or [Planner.Restate], which
 // returns a script or the conflicts. To restate an edit is to sign its merged change in its place.
 //
-// The plan is a pipeline of packages below internal. Each stage uses only those before it. A step is one transaction of the source, a unit
-// is the steps that arrive together or not at all, a finding is a reason not to keep the replay, and a choice resolves a conflict.
+// The plan is a pipeline of packages below internal. Each stage has its own state, and calls only the stages before it. A step
+// is one transaction of the source, a unit is the steps that arrive together or not at all, a finding is a reason not to keep the replay,
+// and a choice resolves a conflict.
 //
 //	incoming   turns the transactions of the source into steps and units
 //	tablepair  finds the columns of the source on the target, and converts values by the target's migrations

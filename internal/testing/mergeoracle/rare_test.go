@@ -100,6 +100,32 @@ func TestRarePushes(t *testing.T) {
 	})
 }
 
+// TestRareShops is TestRareHistories for the shop.
+func TestRareShops(t *testing.T) {
+	tier.Slow(t)
+	for name, seed := range map[string]uint64{
+		"a plain merge back restores a sale, whose trigger counts":        258308531391505,
+		"a swap and a deletion hide a sale that a choice should keep":     258308531392061,
+		"an edit of a deleted row, whose key an equal row has taken":      108045676306158,
+		"a chosen deletion of a row whose key follows its parent":         258308531391192,
+		"the target has reverted a swap":                                  241992558241004,
+		"a row with a total replaces one that has children":               108045676305553,
+		"a merge back after a migration, with a deleted row":              241992558241052,
+		"a parent returns whose key another row has had meanwhile":        85757723299087,
+		"a kept row whose parent's key is that of another row":            85757723299192,
+		"a moved row returns, and then its parent":                        85757723299211,
+		"an edit of a swapped row that a cascade deletes":                 85757723299555,
+		"a deletion of a row in which both sides have set the same value": 85757723300024,
+		"only the trigger of a temporary row is left of a transaction":    85757723300447,
+		"an accepted parent whose children cannot return":                 85757723301078,
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := &oracle{t: t, counts: tally{}, failures: map[failureKind]int{}}
+			o.judgeShop(seed)
+		})
+	}
+}
+
 func playAll(t *testing.T, draw func(seed uint64) story, seeds map[string]uint64) {
 	o := &oracle{t: t}
 	for name, seed := range seeds {

@@ -119,7 +119,7 @@ func (c clerk) revertible(number int) *shopUnit {
 		if u.reverts != nil || u.writes[0].row == schemaTag {
 			return nil
 		}
-		if u.number == number && !overlap(used, u.uses) {
+		if u.number == number && !overlap(used, u.uses) && work(u.writes).hasEffect() {
 			return u
 		}
 		used = append(used, u.uses...)

@@ -161,8 +161,13 @@ func (e expectation) checkCell(f field, got shop) error {
 		return failf(lostWork, "the sides have given %s the values %q and %q, and nobody was asked", f, ofTarget, replayed)
 	case collides || e.asked[f] && len(target) > 0 && len(source) > 0:
 		allowed, kind = e.chosenValues(f), wrongChoice
-	case isAsked: // A choice of a whole row may take it as the chosen side has it.
+	case isAsked: // A choice of a whole row takes it as the conflict shows it. On the target, it has the source's earlier changes by then.
 		allowed = append(allowed, e.winner.on(f).appliedTo(e.base[f]))
+		for i := range source {
+			if !e.sourceWins {
+				allowed = append(allowed, source[:i].appliedTo(ofTarget))
+			}
+		}
 	case !source.isChange():
 		allowed = append(allowed, ofTarget)
 	}
@@ -188,18 +193,20 @@ func (e expectation) isListedReference(f field, got shop) bool {
 	})
 }
 
-// chosenValues returns what a cell may hold after a choice. The source's additions and triggers run on the chosen value, but
-// one that the source has overwritten itself may go with that setting.
+// chosenValues returns what a cell may hold after a choice. The source's additions run on the chosen value, but one that the source
+// has overwritten itself may go with that setting. A later trigger replaces a chosen value that a trigger has written.
 func (e expectation) chosenValues(f field) []string {
 	if e.sourceWins {
 		return []string{e.source.on(f).appliedTo(e.base[f])}
 	}
 
 	chosen := e.target.on(f).appliedTo(e.base[f])
+	if f.column == "latest" && e.target.on(f).endsIndirectly() && e.source.on(f).endsIndirectly() {
+		return []string{e.source.on(f).appliedTo(chosen)}
+	}
 	var all, latest work
 	for _, w := range e.source.on(f) {
-		isLaterTrigger := w.manner == indirectly && f.column == "latest"
-		if w.manner == byAdding || isLaterTrigger {
+		if w.manner == byAdding {
 			all, latest = append(all, w), append(latest, w)
 		} else {
 			latest = nil

@@ -146,6 +146,20 @@ func (w work) isChange() bool {
 	return len(w) > 0 && w[0].before != w[len(w)-1].after
 }
 
+// endsIndirectly reports whether a trigger or a cascade has made the last of the writes.
+func (w work) endsIndirectly() bool {
+	return len(w) > 0 && w[len(w)-1].manner == indirectly
+}
+
+// hasEffect reports whether the writes leave another shop than they have found.
+func (w work) hasEffect() bool {
+	return slices.ContainsFunc(w, func(one write) bool {
+		existence := w.on(field{one.row, "tag"})
+		isTemporary := len(existence) > 0 && !existence.isChange()
+		return !isTemporary && w.on(one.field).isChange()
+	})
+}
+
 // appliedTo returns what the writes of one cell make of a value.
 func (w work) appliedTo(value string) string {
 	for _, one := range w {

@@ -28,8 +28,8 @@ func (comp *Comparer) isReusedNumber(e *incoming.Step, r RowStates) (bool, error
 	if reused, err := comp.Target.IsReused(e.Block, keyAtHead); err != nil || reused {
 		return reused, err
 	}
-	if isTaken, err := comp.Target.IsTakenAfterMove(e.ID, e.Block, keyAtHead); err != nil || isTaken {
-		return isTaken, err
+	if replaced, err := comp.Target.IsReplaced(e.ID, e.Block, keyAtHead); err != nil || replaced {
+		return replaced, err
 	}
 	if replaces, err := comp.Target.ReplacesRow(e.Header, r.Key); err != nil || replaces {
 		return replaces, err

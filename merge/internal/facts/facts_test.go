@@ -117,6 +117,31 @@ func TestALogTellsRowsApartInASwap(t *testing.T) {
 	}
 }
 
+func TestALogShowsWhatTheChangeListHides(t *testing.T) {
+	write := func(table string, from, to, old, new int64, depth int) sqlcontract.RowWrite {
+		w := sqlcontract.RowWrite{OldKey: key(table, from), Old: row(table, old), Depth: depth}
+		if to != 0 {
+			w.NewKey, w.New = key(table, to), row(table, new)
+		}
+		return w
+	}
+	for name, c := range map[string]struct {
+		log              []sqlcontract.RowWrite
+		deletions, edits int
+	}{
+		"a move":                           {[]sqlcontract.RowWrite{write("shelf", 1, 9, 5, 5, 0)}, 0, 0},
+		"a move onto a deleted row":        {[]sqlcontract.RowWrite{write("shelf", 2, 0, 6, 0, 0), write("shelf", 1, 2, 5, 5, 0)}, 1, 0},
+		"a statement undoes a cascade":     {[]sqlcontract.RowWrite{write("box", 1, 1, 1, 2, 1), write("box", 1, 1, 2, 1, 0)}, 0, 1},
+		"a statement undoes a statement":   {[]sqlcontract.RowWrite{write("box", 1, 1, 1, 2, 0), write("box", 1, 1, 2, 1, 0)}, 0, 0},
+		"a cascade undoes another cascade": {[]sqlcontract.RowWrite{write("box", 1, 1, 1, 2, 1), write("box", 1, 1, 2, 1, 1)}, 0, 0},
+	} {
+		change := facts.FromLog(c.log)
+		if len(change.HiddenDeletions()) != c.deletions || len(change.HiddenEdits()) != c.edits {
+			t.Errorf("%s hides the deletions %v and the edits %v", name, change.HiddenDeletions(), change.HiddenEdits())
+		}
+	}
+}
+
 func TestALogTellsWhoHasWrittenEachCell(t *testing.T) {
 	k := key("customer", 1)
 	change := facts.FromLog([]sqlcontract.RowWrite{

@@ -12,7 +12,7 @@ import (
 // effect shows no conflict. Yet it overwrites a change of main that its author never saw. The same holds if both sides insert equal rows,
 // called twins, and the branch later deletes its own. The Comparer remembers such cells and rows, and this file finds the later step.
 
-// judgeAgreedCells adds a finding if a statement assigns another value to a cell on which both sides had agreed.
+// judgeAgreedCells adds a finding if a statement assigns another value to a cell on which both sides had agreed, or deletes its row.
 func (j *Judge) judgeAgreedCells(e *incoming.Step, changes []sqlcontract.RowChange) error {
 	if e.Class != incoming.AdHoc || !j.Terms.Contained.IsZero() {
 		return nil
@@ -20,17 +20,18 @@ func (j *Judge) judgeAgreedCells(e *incoming.Step, changes []sqlcontract.RowChan
 	var rows []tablerow.Row
 	for _, c := range changes {
 		for _, row := range j.comparer.AgreedCells(c.Key) {
-			cells, err := j.overwritingCells(e, row, c)
+			cells, isUndone, err := j.undoesAgreement(e, row, c)
 			if tablerow.IgnoreUnreadable(err) != nil {
 				return err
 			}
-			if cells != nil {
+			if isUndone {
 				row.Theirs = cells
 				rows = append(rows, row)
 				break
 			}
 		}
 	}
+
 	if len(rows) > 0 {
 		text := "would overwrite a value that " + j.Terms.Target + " has set too"
 		j.Add(e, finding.Finding{Kind: model.Dropped, Cause: finding.AgreedCell, Text: text, Rows: rows})
@@ -38,40 +39,44 @@ func (j *Judge) judgeAgreedCells(e *incoming.Step, changes []sqlcontract.RowChan
 	return nil
 }
 
-// overwritingCells returns the row after a change, if that assigns another value to the agreed cell, and the target has set that cell by an
-// unseen write other than a deploy. Otherwise it returns nil.
-func (j *Judge) overwritingCells(e *incoming.Step, agreed tablerow.Row, c sqlcontract.RowChange) ([]any, error) {
-	old, err := tablerow.Decode(agreed.Table, c.Old)
-	if old == nil {
-		return nil, err
+// undoesAgreement tells whether a change replaces the agreed cell or deletes its row, and returns the row after it.
+func (j *Judge) undoesAgreement(e *incoming.Step, agreed tablerow.Row, c sqlcontract.RowChange) (cells []any, undoes bool, err error) {
+	change, err := tablerow.ReadChange(agreed.Table, c)
+	if err != nil || change.Old == nil {
+		return nil, false, err
 	}
-	new, err := tablerow.Decode(agreed.Table, c.New)
-	if new == nil {
-		return nil, err
-	}
-
 	i := agreed.Conflicts[0].Column
 	column := agreed.Table.Columns[agreed.Table.Values[i]]
-	if !e.SQL().Assigns(column.Name) || !sqlcontract.SameCell(old[i], agreed.Ours[i]) || sqlcontract.SameCell(old[i], new[i]) {
-		return nil, nil
-	}
-	writes, err := j.Target.UnseenWrites(e.Block, c.Key)
+	moves, err := e.FactsOfMoves()
 	if err != nil {
-		return nil, err
+		return nil, false, err
+	}
+	written := moves.Before(agreed.KeyThere)
+	isDeleted := change.New == nil && (written == nil || written.To == nil)
+	isAssigned := change.New != nil && change.Sets(i) && e.SQL().Assigns(column.Name)
+	if !isDeleted && !isAssigned || !sqlcontract.SameCell(change.Old[i], agreed.Ours[i]) {
+		return nil, false, nil
+	}
+	isSet, err := j.targetHasSet(e, agreed, column)
+	return change.New, isSet, err
+}
+
+// targetHasSet tells whether the target has changed a cell of a row by an unseen write other than a deploy.
+func (j *Judge) targetHasSet(e *incoming.Step, agreed tablerow.Row, column sqlcontract.Column) (bool, error) {
+	writes, err := j.Target.UnseenWrites(e.Block, agreed.Key)
+	if err != nil {
+		return false, err
 	}
 	for _, write := range writes {
 		if write.Header.Kind == sqlcontract.KindDeploy {
 			continue
 		}
 		name, err := j.ColumnChangedBy(write, agreed.Contract, agreed.Table, column)
-		if err != nil {
-			return nil, err
-		}
-		if name != "" {
-			return new, nil
+		if err != nil || name != "" {
+			return name != "", err
 		}
 	}
-	return nil, nil
+	return false, nil
 }
 
 // judgeTwins adds a finding if a step deletes a twin, because the row that it removes here is the target's.

@@ -158,7 +158,7 @@ func (j *Judge) judgeHiddenCollisions(s *sqlcontract.Session, e *incoming.Step, 
 		return err
 	}
 	if !x.IsTranslated {
-		if err := j.judgeTakenKey(s, e, x.Here); err != nil {
+		if err := j.judgeTakenKey(s, e, x); err != nil {
 			return err
 		}
 	}

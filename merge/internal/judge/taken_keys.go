@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/merge/internal/effects"
 	"github.com/aergo-git/aergo-git/merge/internal/facts"
 	"github.com/aergo-git/aergo-git/merge/internal/finding"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
@@ -20,8 +21,8 @@ import (
 // A name that is used again after a mere deletion is no such case, because it is taken to mean the same thing.
 
 // judgeTakenKey adds the finding of FindRenamed, and rules out a merge by cell, which would confuse the two rows too.
-func (j *Judge) judgeTakenKey(s *sqlcontract.Session, e *incoming.Step, here []sqlcontract.RowChange) error {
-	f, isFound, err := j.FindRenamed(s, e, here)
+func (j *Judge) judgeTakenKey(s *sqlcontract.Session, e *incoming.Step, x *effects.Effect) error {
+	f, isFound, err := j.FindRenamed(s, e, x)
 	if isFound {
 		j.traits.NeedsReplay, j.traits.ReusesKey = true, true
 		j.Add(e, f)
@@ -30,8 +31,8 @@ func (j *Judge) judgeTakenKey(s *sqlcontract.Session, e *incoming.Step, here []s
 }
 
 // FindRenamed returns a finding if the replay of a step changes a row, or gives it a child, only because that row has the former key of
-// another one. here has the changes of the replay.
-func (j *Judge) FindRenamed(s *sqlcontract.Session, e *incoming.Step, here []sqlcontract.RowChange) (f finding.Finding, isFound bool, err error) {
+// another one.
+func (j *Judge) FindRenamed(s *sqlcontract.Session, e *incoming.Step, x *effects.Effect) (f finding.Finding, isFound bool, err error) {
 	displaced, err := j.displacedRows(s, e)
 	if len(displaced) == 0 {
 		return f, false, err
@@ -40,7 +41,7 @@ func (j *Judge) FindRenamed(s *sqlcontract.Session, e *incoming.Step, here []sql
 	if err != nil {
 		return f, false, err
 	}
-	reached, err := rowsMeantBy(s, here)
+	reached, err := rowsMeantBy(s, x.Here)
 	if err != nil {
 		return f, false, err
 	}
@@ -48,14 +49,17 @@ func (j *Judge) FindRenamed(s *sqlcontract.Session, e *incoming.Step, here []sql
 	if err != nil {
 		return f, false, err
 	}
-	byOldKey, err := rowsMeantAlike(s, e, here)
+	byOldKey, err := rowsMeantAlike(s, e, x.Here)
 	if err != nil {
 		return f, false, err
 	}
 
 	for _, row := range displaced {
 		// A statement may find the moved row by another column. It then changes the new key only here, and the old one not as on the source.
-		findsItsOwn := row.IsMoved() && has(reached, row.Key) && !has(meant, row.Key) && !has(byOldKey, row.key)
+		written := x.Replay.Before(row.Key)
+		isCascaded := written != nil && written.To == nil && written.IsIndirect()
+		reachesNewKey := row.IsMoved() && has(reached, row.Key) && !isCascaded
+		findsItsOwn := reachesNewKey && !has(meant, row.Key) && !has(byOldKey, row.key)
 		if has(reached, row.key) && !findsItsOwn {
 			f, err = j.takenKeyFinding(row)
 			return f, err == nil, err

@@ -2,6 +2,7 @@ package lineage
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"math"
 	"slices"
@@ -51,19 +52,53 @@ func (s *Side) TrailOf(tx, block objectstore.Hash, key []byte) (Trail, error) {
 	return trail, nil
 }
 
-// IsTakenAfterMove tells whether the target has another row under a key, and has deleted the one of TrailOf. It complements IsReused, which
-// sees no moves.
-func (s *Side) IsTakenAfterMove(tx, block objectstore.Hash, key []byte) (bool, error) {
+// DeletionOf returns the write with which the target has deleted the row that TrailOf follows, or nil. Other rows may have had its key since.
+func (s *Side) DeletionOf(tx, block objectstore.Hash, key []byte) (*Write, error) {
 	trail, err := s.TrailOf(tx, block, key)
-	if trail.Deletion == nil {
+	if err != nil || trail.Key != nil {
+		return trail.Deletion, err
+	}
+	last, err := s.LastWrite(s.Past.Target, key, func(Write) bool { return true })
+	if last == nil || len(last.New) > 0 {
+		return nil, err
+	}
+
+	writes, err := s.UnseenWrites(block, key)
+	if err != nil {
+		return nil, err
+	}
+	slices.Reverse(writes)
+	first, err := s.deletionAmong(writes)
+	return cmp.Or(first, last), err
+}
+
+// FirstKey returns the key under which the source knows the row that a transaction of the target finds under a key.
+func (s *Side) FirstKey(tx objectstore.Hash, key []byte) ([]byte, error) {
+	if err := s.readMoves(); err != nil {
+		return nil, err
+	}
+	unseen := s.unseenBy(s.Source)
+	first := s.moves.FirstKey(key, s.moves.orders[tx], unseen.has)
+	return first, unseen.err
+}
+
+// IsReplaced tells whether the target has deleted the row that TrailOf follows, and has another row under its key.
+func (s *Side) IsReplaced(tx, block objectstore.Hash, key []byte) (bool, error) {
+	trail, err := s.TrailOf(tx, block, key)
+	if err != nil || trail.IsMoved() {
 		return false, err
 	}
 	_, head, err := s.States(block)
 	if err != nil {
 		return false, err
 	}
-	_, exists, err := head.Hash(key)
-	return exists, err
+	if _, exists, err := head.Hash(key); err != nil || !exists {
+		return false, err
+	}
+	if trail.Deletion != nil {
+		return true, nil
+	}
+	return s.IsReused(block, key)
 }
 
 // keepsRow tells whether the row that the other side's head knows under firstKey is the one that this side has under key, before an order.

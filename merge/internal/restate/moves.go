@@ -96,7 +96,7 @@ func (r *Restater) joinChosenMoves(step *incoming.Step, rows []tablerow.Row) {
 // followsMoves tells whether a statement that misses moved rows is restated by its changes on the source, under the new keys. That needs no
 // choice if it would do the same with these keys: it reaches no other row, and reads no value that the target has changed.
 func (r *Restater) followsMoves(step *incoming.Step, replay *effects.Effect) (bool, error) {
-	_, reachesOtherRow, err := r.Judge.FindRenamed(r.session, step, replay.Here)
+	_, reachesOtherRow, err := r.Judge.FindRenamed(r.session, step, replay)
 	if err != nil || !replay.MissesMoved && !reachesOtherRow {
 		return false, err
 	}
@@ -135,7 +135,7 @@ func (r *Restater) noteReturnedByMove(step *incoming.Step, row tablerow.Row) err
 		return nil
 	}
 
-	deletion, err := r.deletionOf(step, moved.From)
+	deletion, err := r.Target.DeletionOf(step.ID, step.Block, moved.From)
 	if deletion != nil {
 		r.returnedByMove[string(deletion.Key)] = true
 	}

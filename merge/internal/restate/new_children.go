@@ -56,8 +56,8 @@ func (r *Restater) rowsDeletedBy(step *incoming.Step, effect *effects.Effect) (t
 	deleted, err := r.deletedForGood(changes)
 
 	for _, row := range effect.Rows {
-		choice, _ := r.choiceFor(row.Key, "")
-		if row.Ours != nil && row.Theirs == nil && choice.Take == model.Theirs && r.Comparer.NewKeyOf(step, row.KeyThere) == nil {
+		isDeletedByChoice := row.Ours != nil && row.Theirs == nil && r.takesSourceRow(row.Key)
+		if isDeletedByChoice && r.Comparer.NewKeyOf(step, row.KeyThere) == nil {
 			row.Merged = row.Ours
 			deleted = append(deleted, row)
 		}

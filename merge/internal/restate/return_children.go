@@ -48,12 +48,26 @@ func (r *Restater) returnChildren(step *incoming.Step, effect *effects.Effect) e
 			return err
 		}
 		if !isBack {
-			text := "keeps a deleted row, but the rows that were deleted with it do not fit those of " + r.Terms.Target
-			r.Judge.Add(step, finding.Finding{Kind: model.Omitted, Text: text, Rows: children, IfAccepted: "leave these rows deleted"})
+			r.addChildrenMissing(step, effect, children)
 			return nil
 		}
 		r.returned.Add(children...)
 	}
+}
+
+// addChildrenMissing adds the finding that some children cannot come back. A person can accept that, unless they have accepted the step
+// before in order to bring back their parent. That answer was to another question.
+func (r *Restater) addChildrenMissing(step *incoming.Step, effect *effects.Effect, children []tablerow.Row) {
+	text := "keeps a deleted row, but the rows that were deleted with it do not fit those of " + r.Terms.Target
+	f := finding.Finding{Kind: model.Omitted, Text: text, Rows: children}
+
+	hasChoice := func(row tablerow.Row) bool { return r.choices[string(row.Key)] != nil }
+	if r.accepts[step.Unit] && !slices.ContainsFunc(effect.Rows, hasChoice) {
+		r.addUnacceptable(step, f)
+		return
+	}
+	f.IfAccepted = "leave these rows deleted"
+	r.Judge.Add(step, f)
 }
 
 // noteDeletedWith finds the transaction in which the target has deleted a parent, and notes its other deleted rows as possible children.
@@ -61,7 +75,7 @@ func (r *Restater) noteDeletedWith(step *incoming.Step, parent tablerow.Row) err
 	if isParent, err := r.mayHaveChildren(parent); err != nil || !isParent {
 		return err
 	}
-	deletion, err := r.deletionOf(step, parent.Key)
+	deletion, err := r.Target.DeletionOf(step.ID, step.Block, parent.Key)
 	if deletion == nil {
 		return err
 	}
@@ -81,19 +95,6 @@ func (r *Restater) mayHaveChildren(row tablerow.Row) (bool, error) {
 		return k.OnDelete == tablerow.CascadeAction && strings.EqualFold(k.Parent, row.Table.Name)
 	}
 	return slices.ContainsFunc(c.Tables, func(t *sqlcontract.Table) bool { return slices.ContainsFunc(sqlcontract.ForeignKeys(t), cascades) }), nil
-}
-
-// deletionOf returns the write with which the target has deleted the row that a step knows under a key, or nil.
-func (r *Restater) deletionOf(step *incoming.Step, key []byte) (*lineage.Write, error) {
-	trail, err := r.Target.TrailOf(step.ID, step.Block, key)
-	if err != nil || trail.Key != nil {
-		return trail.Deletion, err
-	}
-	last, err := r.Target.LastWrite(r.Past.Target, key, func(lineage.Write) bool { return true })
-	if last == nil || len(last.New) > 0 {
-		return nil, err
-	}
-	return last, nil
 }
 
 // readDeletedRelatives adds the rows that the transaction of a deletion has deleted to r.deletedRelatives, unless they have only got another key,
@@ -130,6 +131,13 @@ func (r *Restater) readDeletedRelatives(deletion lineage.Write) error {
 			return err
 		}
 		if err != nil || row.Table == nil || moved.Has(row, row.Merged) {
+			continue
+		}
+		firstKey, err := r.Target.FirstKey(deletion.Id, c.Key)
+		if err != nil {
+			return err
+		}
+		if _, isChosen := r.choiceFor(firstKey, ""); isChosen && !bytes.Equal(firstKey, c.Key) { // its own choice knows it by that key
 			continue
 		}
 		seen, err := r.Target.SeenRow(r.Target.Source, row)

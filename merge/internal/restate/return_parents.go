@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/merge/internal/effects"
+	"github.com/aergo-git/aergo-git/merge/internal/finding"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
 	"github.com/aergo-git/aergo-git/merge/internal/lineage"
 	"github.com/aergo-git/aergo-git/merge/internal/tablepair"
@@ -54,6 +55,58 @@ func (r *Restater) returnParents(step *incoming.Step, effect *effects.Effect, is
 	return nil
 }
 
+// findReplacedParent returns a finding if a choice brings back a row whose parent the target has deleted, and another row has the key of
+// that parent. The row would become the child of that one.
+func (r *Restater) findReplacedParent(step *incoming.Step, effect *effects.Effect) (f finding.Finding, isFound bool, err error) {
+	for _, row := range effect.Rows {
+		if row.Ours != nil || !r.takesSourceRow(row.Key) {
+			continue
+		}
+		parents, err := r.parentsOnSource(step, row)
+		if err != nil {
+			return f, false, err
+		}
+		for _, parent := range parents {
+			isReplaced, err := r.Target.IsReplaced(step.ID, step.Block, parent)
+			if err != nil {
+				return f, false, err
+			}
+			if isReplaced && !r.takesSourceRow(parent) {
+				text := "keeps a deleted row, but " + r.Terms.Target + " has given the key of its parent to another row"
+				return finding.Finding{Kind: model.Misplaced, Text: text, Rows: []tablerow.Row{row}}, true, nil
+			}
+		}
+	}
+	return f, false, nil
+}
+
+// takesSourceRow tells whether somebody has chosen the source's version of a whole row.
+func (r *Restater) takesSourceRow(key []byte) bool {
+	choice, _ := r.choiceFor(key, "")
+	return choice.Take == model.Theirs
+}
+
+// parentsOnSource returns the state keys of the rows to which a row refers on the source, after a step has changed it.
+func (r *Restater) parentsOnSource(step *incoming.Step, row tablerow.Row) ([][]byte, error) {
+	changes, err := step.Changes()
+	if err != nil {
+		return nil, err
+	}
+	change := tablerow.ChangeOf(changes, row.KeyThere)
+	if change == nil || len(change.New) == 0 {
+		return nil, nil
+	}
+	pair, err := r.Pairs.Of(r.session, step, change.Key)
+	if pair == nil {
+		return nil, err
+	}
+	cells, err := tablerow.Decode(pair.There, change.New)
+	if err != nil {
+		return nil, tablerow.IgnoreUnreadable(err)
+	}
+	return tablerow.ParentKeysOf(r.session, tablerow.Row{Key: change.Key, Contract: pair.Contract, Table: pair.There, Merged: cells})
+}
+
 // offerParents says which deleted rows would come back if somebody accepted a step, or returns "".
 func (r *Restater) offerParents(step *incoming.Step, effect *effects.Effect) (string, error) {
 	trial := &effects.Effect{Rows: slices.Clone(effect.Rows)}
@@ -86,7 +139,7 @@ func (r *Restater) deletedParent(step *incoming.Step, key []byte, isAccepted boo
 		return tablerow.Row{}, err
 	}
 
-	deletion, err := r.deletionOf(step, key)
+	deletion, err := r.Target.DeletionOf(step.ID, step.Block, key)
 	if deletion == nil || !bytes.Equal(deletion.Key, key) {
 		return tablerow.Row{}, err
 	}

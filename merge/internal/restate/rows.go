@@ -73,9 +73,12 @@ func (r *Restater) findUnitConflict(step *incoming.Step, effect *effects.Effect)
 	if effect.IsTranslated {
 		f, isFound, err = r.Judge.FindUnreachable(r.session, step)
 	} else if !r.accepts[step.Unit] {
-		f, isFound, err = r.Judge.FindRenamed(r.session, step, effect.Here)
+		f, isFound, err = r.Judge.FindRenamed(r.session, step, effect)
 	}
 	if isFound || err != nil {
+		return f, isFound, err
+	}
+	if f, isFound, err = r.findReplacedParent(step, effect); isFound || err != nil {
 		return f, isFound, err
 	}
 	if f, isFound, err = r.findLostDifference(step, effect); isFound || err != nil {

@@ -78,7 +78,7 @@ func (r *Restater) bringSignedAgain(
 		return r.runSignedAgain(step, request, effect)
 	}
 	r.deferOtherRows(step, effect, there)
-	if _, reachesOtherRow, err := r.Judge.FindRenamed(r.session, step, here); err != nil || reachesOtherRow {
+	if _, reachesOtherRow, err := r.Judge.FindRenamed(r.session, step, effect); err != nil || reachesOtherRow {
 		return false, err
 	}
 	effect.Here = nil // the step itself cannot run

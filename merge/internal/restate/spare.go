@@ -6,7 +6,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/merge/internal/effects"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
-	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -58,10 +57,7 @@ func (r *Restater) spareRelatives(effect *effects.Effect, changes []sqlcontract.
 // keepAncestors adds the parents of the kept rows to them, and their parents in turn, unless somebody has chosen their deletion. It returns these
 // ancestors, and the other deleted rows.
 func (r *Restater) keepAncestors(kept *tablerow.Family, deleted []tablerow.Row) (ancestors, others []tablerow.Row) {
-	chosen, candidates := tablerow.Split(deleted, func(row tablerow.Row) bool {
-		choice, isChosen := r.choiceFor(row.Key, "")
-		return isChosen && choice.Take == model.Theirs
-	})
+	chosen, candidates := tablerow.Split(deleted, func(row tablerow.Row) bool { return r.takesSourceRow(row.Key) })
 	for parents := kept.Rows; len(parents) > 0; {
 		parents, candidates = tablerow.ParentsAmong(candidates, parents)
 		ancestors = append(ancestors, parents...)

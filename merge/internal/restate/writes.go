@@ -26,10 +26,12 @@ import (
 
 // runChanges writes the merged changes of an effect: by statements if it needs them or the engine refuses row changes, and else by plainRequests.
 func (r *Restater) runChanges(step *incoming.Step, effect *effects.Effect, changes []sqlcontract.RowChange) (attempt, error) {
-	if len(changes) == 0 {
+	hasCalls := step.Class == incoming.AdHoc && step.SQL().Calls
+	mayHaveTemporaryRow := step.Class == incoming.AdHoc && !hasCalls && step.SQL().Inserts && step.SQL().Deletes // its triggers run in any case
+	if len(changes) == 0 && !mayHaveTemporaryRow {
 		return attempt{}, nil
 	}
-	if step.Class == incoming.AdHoc && step.SQL().Calls {
+	if hasCalls {
 		return attempt{failure: cannotWrite("it has a CALL or an EMIT")}, nil
 	}
 	needsStatements, err := r.needsStatements(step, effect)
@@ -38,6 +40,9 @@ func (r *Restater) runChanges(step *incoming.Step, effect *effects.Effect, chang
 	}
 	if needsStatements {
 		return r.runStatements(step, effect, changes)
+	}
+	if len(changes) == 0 {
+		return attempt{}, nil
 	}
 
 	requests, err := r.plainRequests(step, effect, changes)
