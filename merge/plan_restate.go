@@ -2,7 +2,6 @@ package merge
 
 import (
 	"context"
-	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
@@ -78,11 +77,7 @@ func (p *Planner) concludeScript(s *sqlcontract.Session, r *restate.Restater, in
 	}
 
 	mustArriveAtSource := !p.terms.Source.IsZero() && !r.Departs
-	if len(conflicts) > 0 && mustArriveAtSource {
-		if conflicts, err = p.withoutSettledCollisions(s, r, conflicts); err != nil {
-			return Script{}, err
-		}
-	} else if mustArriveAtSource {
+	if len(conflicts) == 0 && mustArriveAtSource {
 		departure, err := p.arriveAtSource(s, r)
 		if err != nil {
 			return Script{}, err
@@ -109,23 +104,6 @@ func (p *Planner) concludeScript(s *sqlcontract.Session, r *restate.Restater, in
 	return scriptOf(r.Script, publish(conflicts), listed), nil
 }
 
-// withoutSettledCollisions returns no conflicts if all of them are collisions that the source has settled. If it has all work of the target,
-// its rows are the answer to each of them, so the script only has to arrive at these rows.
-func (p *Planner) withoutSettledCollisions(s *sqlcontract.Session, r *restate.Restater, conflicts []finding.Finding) ([]finding.Finding, error) {
-	isAboutUnit := func(f finding.Finding) bool { return !f.Collision }
-	if p.terms.Contained.IsZero() || p.terms.Restart || slices.ContainsFunc(conflicts, isAboutUnit) {
-		return conflicts, nil
-	}
-	if _, err := p.arriveAtSource(s, r); err != nil {
-		return nil, err
-	}
-	departure, err := p.compareWithSource(s, p.terms.Source, r.Script.Outcomes)
-	if err != nil || departure != nil || !p.isSettled {
-		return conflicts, err
-	}
-	return nil, nil
-}
-
 func scriptOf(draft restate.Script, findings []Finding, listed []finding.Finding) Script {
 	var steps []ScriptStep
 	for _, s := range draft.Steps {
@@ -139,16 +117,25 @@ func scriptOf(draft restate.Script, findings []Finding, listed []finding.Finding
 
 // arriveAtSource makes sure that a script gives the rows of the source, as far as they must be equal. It returns a finding if that is impossible.
 func (p *Planner) arriveAtSource(s *sqlcontract.Session, r *restate.Restater) (*Finding, error) {
-	departure, err := p.compareWithSource(s, p.terms.Source, r.Script.Outcomes)
-	if err != nil || departure == nil || departure.Kind == Unfit || departure.onlyTimes() {
-		return nil, err
-	}
-	if departure.Kind == Differs && len(departure.Differences) > 0 {
-		if restored, err := r.RestoreSource(stateKeysOf(departure.Differences)); err != nil || restored {
+	const rounds = 3 // the triggers of restored rows may write others, which the next round restores
+	for round := 1; ; round++ {
+		departure, err := p.compareWithSource(s, p.terms.Source, r.Script.Outcomes)
+		if err != nil || departure == nil || departure.Kind == Unfit || departure.onlyTimes() {
 			return nil, err
 		}
+		if departure.Kind != Differs || len(departure.Differences) == 0 || round > rounds {
+			return departure, nil
+		}
+
+		transactions := s.Len()
+		restored, err := r.RestoreSource(stateKeysOf(departure.Differences))
+		if err != nil || !restored {
+			return departure, err
+		}
+		if s.Len() == transactions { // the remaining rows differ with good reason
+			return nil, nil
+		}
 	}
-	return departure, nil
 }
 
 // Restating is the input of Planner.Restate.

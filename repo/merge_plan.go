@@ -153,11 +153,16 @@ func (r *Repository) mergePlanned(ctx context.Context, by signer, from objectsto
 	}
 
 	o.contained = res.contained
-	ways, err := r.waysWithoutQuestion(ctx, by, res, at, o, other)
-	if err != nil {
-		return res, err
+	mayAskAgain := other.IsSettled && !o.resumes
+	if mayAskAgain && slices.Equal(other.Ways, []merge.Way{merge.Restate}) {
+		asks, err := r.restatingAsks(ctx, by, res, at, o)
+		if err != nil {
+			return res, err
+		}
+		if asks { // about work that the source has settled
+			other.Ways = []merge.Way{merge.ByCell, merge.Restate}
+		}
 	}
-	other.Ways = ways
 
 	var refusal error // of the merge by cell
 	for _, way := range other.Ways {
@@ -166,6 +171,11 @@ func (r *Repository) mergePlanned(ctx context.Context, by signer, from objectsto
 			o.planned = res.head
 			return r.mergePart(ctx, by, from, policy, at, o)
 		case merge.Restate:
+			if mayAskAgain && refusal != nil {
+				if o.followsSource, err = r.shouldFollowSource(ctx, by, res, at, o); err != nil {
+					return res, err
+				}
+			}
 			res, err = r.restateMerge(ctx, by, res, at, o)
 			if refusal != nil && other.AboutEdits() { // a choice may make the merge by cell possible
 				res.forgetIndependence()
@@ -182,17 +192,25 @@ func (r *Repository) mergePlanned(ctx context.Context, by signer, from objectsto
 	return res, r.stopError(other, by, res.Source, refusal, o)
 }
 
-// waysWithoutQuestion puts a merge by cell before restating, if that would ask about work which the source has settled.
-func (r *Repository) waysWithoutQuestion(ctx context.Context, by signer, first MergeResult, at time.Time, o runningMerge, d *detour) ([]merge.Way, error) {
-	if !d.IsSettled || o.resumes || !slices.Equal(d.Ways, []merge.Way{merge.Restate}) {
-		return d.Ways, nil
-	}
+// restatingAsks tells whether restating would have conflicts. It signs nothing.
+func (r *Repository) restatingAsks(ctx context.Context, by signer, first MergeResult, at time.Time, o runningMerge) (bool, error) {
 	o.DryRun = true
 	restated, _, err := r.planRestating(ctx, by, first, nil, at, o)
-	if err != nil || len(restated.Conflicts) == 0 {
-		return d.Ways, err
+	return len(restated.Conflicts) > 0, err
+}
+
+// shouldFollowSource tells whether restating succeeds without a question only if it takes the rows of the source.
+func (r *Repository) shouldFollowSource(ctx context.Context, by signer, first MergeResult, at time.Time, o runningMerge) (bool, error) {
+	asks, err := r.restatingAsks(ctx, by, first, at, o)
+	if err != nil || !asks {
+		return false, err
 	}
-	return []merge.Way{merge.ByCell, merge.Restate}, nil
+	o.followsSource = true
+	asks, err = r.restatingAsks(ctx, by, first, at, o)
+	if fault.Of(err) != nil && !fault.IsLocalFailure(err) { // these rows cannot be written, so the questions remain
+		return false, nil
+	}
+	return !asks, err
 }
 
 // triesNextWay tells whether the result of a merge by cell leaves the merge to another way, or to a stop.

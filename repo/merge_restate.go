@@ -88,6 +88,7 @@ func (r *Repository) planRestating(ctx context.Context, by signer, first MergeRe
 		return res, merge.Script{}, err
 	}
 	in := merge.Restating{Picks: picks, Branch: by.record.ID, Ledger: r.ledger.ID(), Choices: o.resolved.cells, Units: o.resolved.units}
+	in.FollowsSource = o.followsSource
 	if len(by.choosers) > 0 {
 		d.account, d.state = by.choosers[0], cmp.Or(d.state, d.Parent().State)
 		d.newOwners = map[string]objectstore.Account{} // completeRestated fills it

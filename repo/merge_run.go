@@ -49,6 +49,8 @@ type mergeReview struct {
 
 // mergeProgress has what the earlier steps of a merge have decided or made.
 type mergeProgress struct {
+	followsSource bool // see merge.Restating.FollowsSource
+
 	onto      objectstore.Hash // the first parent of the next block, if that is not the head
 	contained objectstore.Hash // the head of the target before the merge, if the source has it
 	planned   objectstore.Hash // the head for which a plan has decided already, so that no planner watches the replay

@@ -58,4 +58,8 @@ type Restating struct {
 
 	Choices []Choice
 	Units   []UnitChoice
+
+	// FollowsSource is for a source that has all work of the target, see Decision.IsSettled. An edit that does something else here is
+	// then not merged. The script ends by giving its rows the values of the source.
+	FollowsSource bool
 }

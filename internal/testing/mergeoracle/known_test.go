@@ -15,9 +15,9 @@ var knownFailures = map[deployment]map[uint64]string{
 	onServer: {48538066751681: "a push refuses a migration that was made after a fetch"},
 }
 
-// knownShopFailures has the histories of TestShopsKeepTheLaws among the first 220, with the ways in which they fail.
+// knownShopFailures has the histories of TestShopsKeepTheLaws, with the ways in which they fail.
 var knownShopFailures = map[uint64]string{
-	103: "merge plain",
+	258308531391717: "merge plain", // a merge back asks again, after a migration and two changes of one key
 }
 
 func (s story) isKnownToFail() bool {

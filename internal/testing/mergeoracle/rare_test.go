@@ -100,8 +100,8 @@ func TestRarePushes(t *testing.T) {
 	})
 }
 
-// TestRareShops is TestRareHistories for the shop.
-func TestRareShops(t *testing.T) {
+// TestRareShopHistories is TestRareHistories for the shop.
+func TestRareShopHistories(t *testing.T) {
 	tier.Slow(t)
 	for name, seed := range map[string]uint64{
 		"a plain merge back restores a sale, whose trigger counts":        258308531391505,
@@ -118,6 +118,13 @@ func TestRareShops(t *testing.T) {
 		"a deletion of a row in which both sides have set the same value": 85757723300024,
 		"only the trigger of a temporary row is left of a transaction":    85757723300447,
 		"an accepted parent whose children cannot return":                 85757723301078,
+		"a swap of parents, and a child that gets the old key of its own": 85757723302455,
+		"a change of the key of a row whose insertion is left out":        85757723302491,
+		"a kept parent whose child's key is that of another row":          85757723302869,
+		"a merge back restores a sale, and then the total":                85757723301693,
+		"a merge back deletes the audit row of a restored value":          85757723299461,
+		"a merge back after a migration, with a renamed column":           103,
+		"a swap of two rows, of which a migration has converted one edit": 85757723302142,
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := &oracle{t: t, counts: tally{}, failures: map[failureKind]int{}}

@@ -114,7 +114,7 @@ func (e expectation) checkAbsent(row tag, got shop) error {
 	isEdited := e.target.edits(row) || e.source.edits(row)
 
 	switch {
-	case isAsked && e.winner.edits(row):
+	case isAsked && e.winner.edits(row) && !e.isMovedToDeletedParent(row):
 		return failf(wrongChoice, "%s is missing, although the side that has edited it was chosen", row)
 	case !isAsked && isEdited:
 		return failf(lostWork, "%s is missing with its edit, and nobody was asked", row)
@@ -122,6 +122,14 @@ func (e expectation) checkAbsent(row tag, got shop) error {
 		return failf(lostWork, "%s is missing, although nobody has deleted it, and its parent is not gone", row)
 	}
 	return nil
+}
+
+// isMovedToDeletedParent reports whether the loser has given a row to a parent that the winner has deleted. The conflict then shows the
+// row as deleted on the side of the winner.
+func (e expectation) isMovedToDeletedParent(row tag) bool {
+	moves := e.loser.on(field{row, "customer"})
+	parent := tag(moves.appliedTo(""))
+	return parent != "" && e.winner.deletes(parent)
 }
 
 func (e expectation) checkPresent(row tag, got shop) error {
@@ -212,7 +220,11 @@ func (e expectation) chosenValues(f field) []string {
 			latest = nil
 		}
 	}
-	return []string{all.appliedTo(chosen), latest.appliedTo(chosen)}
+	values := []string{all.appliedTo(chosen), latest.appliedTo(chosen)}
+	if e.source.deletes(f.row) { // the choice that keeps the row gives up the additions of the deleting transaction
+		values = append(values, chosen)
+	}
+	return values
 }
 
 // indirectValues returns what triggers and cascades may leave in a cell, after a choice has kept or removed a related row.

@@ -27,6 +27,7 @@ func (comp *Comparer) translate(s *sqlcontract.Session, e *incoming.Step, x *Eff
 	if err != nil {
 		return err
 	}
+	r.getsMovedParent = !tablerow.Same(r.Theirs, after.Merged) && !tablerow.Same(before.Merged, after.Merged)
 	r.Base, r.Theirs = before.Merged, after.Merged
 
 	if r.Base == nil {

@@ -71,9 +71,13 @@ func (k rekeying) join(moved []*facts.Row) (map[string]RowStates, error) {
 		if err != nil {
 			return nil, err
 		}
+		isCrossed, err := k.isCrossed(row)
+		if err != nil {
+			return nil, err
+		}
 		underNewKey := ofRow[string(row.To)]
 		switch {
-		case k.isEntangled(row):
+		case k.isEntangled(row), isCrossed && ofRow == nil:
 			maps.Copy(chained, ofRow)
 			canMoveChained = canMoveChained && ofRow != nil
 		case underNewKey.isMoved || !tablerow.Same(underNewKey.Base, underNewKey.Ours):
@@ -93,6 +97,15 @@ func (k rekeying) join(moved []*facts.Row) (map[string]RowStates, error) {
 func (k rekeying) isEntangled(row *facts.Row) bool {
 	followsParent := func(w sqlcontract.RowWrite) bool { return w.Depth > 0 && w.Moves() }
 	return k.change.SharesKeys(row) || slices.ContainsFunc(row.Writes, followsParent)
+}
+
+// isCrossed tells whether the target has moved a row too, and has given its old key to another one.
+func (k rekeying) isCrossed(row *facts.Row) (bool, error) {
+	trail, err := k.TrailOf(k.s, k.step, row.From)
+	if !trail.IsMoved() {
+		return false, err
+	}
+	return k.Target.HasRowAtHead(row.From)
 }
 
 // statesOfMove returns the states under both keys of a moved row, unless another moved row takes the old one. The result is nil if the
@@ -166,6 +179,9 @@ func (k rekeying) canMove(row *facts.Row, old, new RowStates) (bool, error) {
 	}
 
 	if isReplayed := k.effect.Here != nil; isReplayed { // the replay must make the same move
+		if k.isEntangled(row) && k.converted[string(old.Key)] != k.converted[string(new.Key)] { // their cells cannot be compared
+			return false, nil
+		}
 		here := k.effect.Replay.Before(old.Key)
 		if here == nil || !bytes.Equal(here.To, new.Key) || (old.Theirs == nil) != (old.Result == nil) {
 			return false, nil

@@ -107,7 +107,8 @@ func (c *statementComparer) compareRow(r RowStates) error {
 
 // noteDifference records in the effect whether the replay changes a row differently, skips it, or is alone in changing it.
 func (c *statementComparer) noteDifference(r RowStates, row tablerow.Row) {
-	c.MissesMoved = c.MissesMoved || r.isMoved && !r.replayed
+	hasOldKeyOfParent := r.getsMovedParent && r.Ours != nil // so the statement finds nothing to change
+	c.MissesMoved = c.MissesMoved || (r.isMoved || hasOldKeyOfParent) && !r.replayed
 	if r.replayed {
 		row.Merged = r.Result
 		c.Differing = append(c.Differing, row)

@@ -124,7 +124,8 @@ func (j *Judge) judgeDependence(s *sqlcontract.Session, e *incoming.Step, x *eff
 	deletedThere := map[string]bool{}
 	err := j.pairs.EachChangeOnSource(s, e, func(c tablerow.Change) error {
 		deletedThere[string(c.Key)] = c.New == nil
-		if c.Old != nil && changedHere[string(c.Key)] {
+		isChangedHere := changedHere[string(c.Key)] || changedHere[string(j.comparer.NewKeyOf(e, c.Key))]
+		if c.Old != nil && isChangedHere {
 			dependsOn(j.missed.Inserted[string(c.Key)], "changes the row "+c.Contract+"."+c.Table.Name+"["+tablerow.KeyText(c.Primary)+"], whose insertion is missing here")
 		}
 		dependsOn(j.missed.InsertOfKeyIn(c), "stores the key of a row that is missing here")

@@ -76,6 +76,16 @@ func (s *Side) States(block objectstore.Hash) (seen, head *prolly.Map, err error
 	return seen, head, nil
 }
 
+// HasRowAtHead tells whether the head of the target has a row under a state key.
+func (s *Side) HasRowAtHead(key []byte) (bool, error) {
+	target, err := s.Past.History.Read(s.Past.Target)
+	if err != nil {
+		return false, err
+	}
+	_, exists, err := prolly.Load(prolly.Shared(s.Past.Engine), target.State).Hash(key)
+	return exists, err
+}
+
 // TableAtHead returns a table as the head of the target has it, or nil.
 func (s *Side) TableAtHead(contract, table string) (*sqlcontract.Table, error) {
 	target, err := s.Past.History.Read(s.Past.Target)

@@ -88,11 +88,7 @@ func (s *Side) IsReplaced(tx, block objectstore.Hash, key []byte) (bool, error) 
 	if err != nil || trail.IsMoved() {
 		return false, err
 	}
-	_, head, err := s.States(block)
-	if err != nil {
-		return false, err
-	}
-	if _, exists, err := head.Hash(key); err != nil || !exists {
+	if exists, err := s.HasRowAtHead(key); err != nil || !exists {
 		return false, err
 	}
 	if trail.Deletion != nil {

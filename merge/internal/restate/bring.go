@@ -94,17 +94,36 @@ func (r *Restater) bringNew(step *incoming.Step) error {
 func (r *Restater) bringByReplay(step *incoming.Step) error {
 	outcome, here, err := r.tryReplay(step)
 	stop, isStopped := errors.AsType[*StopError](err)
+	isDeclined := errors.Is(err, sqlcontract.ErrDeclined)
+	if err != nil && !isStopped && !isDeclined {
+		return err
+	}
+	if err == nil && !outcome.IsExcluded() {
+		return r.addAndJudge(step, outcome)
+	}
+
+	follows, err := r.followsSource(step, outcome.Receipt)
 	switch {
-	case isStopped:
-		return r.bringStopped(step, stop.Cause)
-	case errors.Is(err, sqlcontract.ErrDeclined):
-		return r.bringChanged(step, here)
 	case err != nil:
 		return err
-	case outcome.IsExcluded():
-		return r.bringExcluded(step, outcome)
+	case follows:
+		r.addRestated(step, verdict.RestatedText, nil, nil)
+		return nil
+	case isStopped:
+		return r.bringStopped(step, stop.Cause)
+	case isDeclined:
+		return r.bringChanged(step, here)
 	}
-	return r.addAndJudge(step, outcome)
+	return r.bringExcluded(step, outcome)
+}
+
+// followsSource tells whether RestoreSource will bring the rows of a step that does not run as it did on the source. That must not get round
+// a refusal, or drop the events of a call.
+func (r *Restater) followsSource(step *incoming.Step, failure sqlcontract.Receipt) (bool, error) {
+	if !r.input.FollowsSource || !step.EditsRows() || step.SQL().Calls || verdict.IsRefusal(failure.Code) {
+		return false, nil
+	}
+	return r.authorMayWrite(step)
 }
 
 // isLeftOut tells whether somebody has chosen to leave a unit out.

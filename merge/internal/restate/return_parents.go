@@ -55,29 +55,51 @@ func (r *Restater) returnParents(step *incoming.Step, effect *effects.Effect, is
 	return nil
 }
 
-// findReplacedParent returns a finding if a choice brings back a row whose parent the target has deleted, and another row has the key of
-// that parent. The row would become the child of that one.
-func (r *Restater) findReplacedParent(step *incoming.Step, effect *effects.Effect) (f finding.Finding, isFound bool, err error) {
-	for _, row := range effect.Rows {
-		if row.Ours != nil || !r.takesSourceRow(row.Key) {
-			continue
-		}
-		parents, err := r.parentsOnSource(step, row)
+// findReplacedRelative returns a finding if a choice brings back a row, but the target has given the key of a deleted relative to another
+// row. The row would become the child of a stranger, or would come back without a child that the step changes with it.
+func (r *Restater) findReplacedRelative(step *incoming.Step, effect *effects.Effect) (f finding.Finding, isFound bool, err error) {
+	kept := slices.DeleteFunc(slices.Clone(effect.Rows), func(row tablerow.Row) bool { return row.Ours != nil || !r.takesSourceRow(row.Key) })
+	if len(kept) == 0 {
+		return f, false, nil
+	}
+	relatives, err := r.relativesOnSource(step, kept)
+	if err != nil {
+		return f, false, err
+	}
+
+	for _, key := range relatives {
+		isReplaced, err := r.Target.IsReplaced(step.ID, step.Block, key)
 		if err != nil {
 			return f, false, err
 		}
-		for _, parent := range parents {
-			isReplaced, err := r.Target.IsReplaced(step.ID, step.Block, parent)
-			if err != nil {
-				return f, false, err
-			}
-			if isReplaced && !r.takesSourceRow(parent) {
-				text := "keeps a deleted row, but " + r.Terms.Target + " has given the key of its parent to another row"
-				return finding.Finding{Kind: model.Misplaced, Text: text, Rows: []tablerow.Row{row}}, true, nil
-			}
+		if isReplaced && !r.takesSourceRow(key) {
+			text := "keeps a deleted row, but " + r.Terms.Target + " has given the key of its parent or child to another row"
+			return finding.Finding{Kind: model.Misplaced, Text: text, Rows: kept}, true, nil
 		}
 	}
 	return f, false, nil
+}
+
+// relativesOnSource returns the state keys of the parents of some rows of a step, and those of the rows that its cascades update.
+func (r *Restater) relativesOnSource(step *incoming.Step, rows []tablerow.Row) (keys [][]byte, err error) {
+	for _, row := range rows {
+		parents, err := r.parentsOnSource(step, row)
+		if err != nil {
+			return nil, err
+		}
+		keys = append(keys, parents...)
+	}
+
+	change, err := step.FactsOfMoves()
+	if change == nil {
+		return keys, err
+	}
+	for _, row := range change.Rows {
+		if row.From != nil && row.To != nil && row.IsIndirect() {
+			keys = append(keys, row.From)
+		}
+	}
+	return keys, nil
 }
 
 // takesSourceRow tells whether somebody has chosen the source's version of a whole row.

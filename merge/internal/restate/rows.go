@@ -78,7 +78,7 @@ func (r *Restater) findUnitConflict(step *incoming.Step, effect *effects.Effect)
 	if isFound || err != nil {
 		return f, isFound, err
 	}
-	if f, isFound, err = r.findReplacedParent(step, effect); isFound || err != nil {
+	if f, isFound, err = r.findReplacedRelative(step, effect); isFound || err != nil {
 		return f, isFound, err
 	}
 	if f, isFound, err = r.findLostDifference(step, effect); isFound || err != nil {

@@ -1,6 +1,8 @@
 package restate
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -14,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/merge/internal/tablepair"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/merge/model"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -166,7 +169,7 @@ func (r *Restater) runStatements(step *incoming.Step, effect *effects.Effect, ch
 		if err != nil {
 			return attempt{}, err
 		}
-		if len(total.requests) == 0 && len(requests) > 0 {
+		if isFirst := len(total.requests) == 0 && len(requests) > 0; isFirst && !step.Restores {
 			if requests[0].Reservation, err = keysOfTriggers(step, statements); err != nil {
 				return attempt{}, err
 			}
@@ -235,8 +238,17 @@ func (r *Restater) statementRequests(step *incoming.Step, statements []apply.Sta
 		if requests[i], err = r.request(step, sqlcontract.KindCall, call.SQL(), call.Args); err != nil {
 			return nil, err
 		}
+		if step.Restores && !r.Terms.Contained.IsZero() {
+			requests[i].Reservation.Seed = r.seedOfRestoring(i)
+		}
 	}
 	return requests, nil
+}
+
+// seedOfRestoring returns the seed for the i-th of the next requests. RestoreSource deletes the rows that their triggers insert, because
+// the source lacks them. So these rows must get the same keys in the plan and in the signed block.
+func (r *Restater) seedOfRestoring(i int) objectstore.Hash {
+	return sha256.Sum256(fmt.Appendf(nil, "%s %s %d", r.Terms.Source, r.Past.Target, r.session.Len()+i))
 }
 
 // statementsFor returns the statements for some changes. It leaves out what their triggers and cascades will write.
