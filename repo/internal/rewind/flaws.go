@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -111,6 +112,6 @@ func (r *restorer) indexesLeftOut(v versions, chosen []*sqlcontract.Table, chang
 func feeds(t *table, index *plaindb.Virtual) bool {
 	return slices.ContainsFunc(t.contract.Schema, func(o sqlcontract.Object) bool {
 		isOwnTrigger := o.Type == "trigger" && aergosql.Fold(o.Table) == aergosql.Fold(t.Name)
-		return isOwnTrigger && slices.Contains(plaindb.Words(o.SQL), aergosql.Fold(index.Name))
+		return isOwnTrigger && sqltype.TriggerOf(o.SQL).Mentions(index.Name)
 	})
 }
