@@ -20,22 +20,29 @@ func (p *Planner) checksLaws(s *sqlcontract.Session) bool {
 	return s.MergesSchemas() && !p.terms.AllowChanged && !p.terms.FirstRelease && !p.terms.SecondRelease
 }
 
-// accountFor returns a finding for each transaction that breaks a law in a replay or a script. in has the choices.
-func (p *Planner) accountFor(s *sqlcontract.Session, outcomes []Outcome, listed []finding.Finding, in Restating) ([]finding.Finding, error) {
+// decisions has what people and rules have decided about the conflicts of a merge.
+type decisions struct {
+	choices []Choice
+	units   []UnitChoice
+	ruled   map[string][]string // see account.Merge
+}
+
+// accountFor returns a finding for each transaction that breaks a law in a replay or a script.
+func (p *Planner) accountFor(s *sqlcontract.Session, outcomes []Outcome, listed []finding.Finding, decided decisions) ([]finding.Finding, error) {
 	sides := p.sides
 	if !p.checksLaws(s) || len(sides.Source.Steps) == 0 {
 		return nil, nil
 	}
 	steps := sides.Source.InOrder
 
-	fates := p.fates(outcomes, listed, in.Units)
+	fates := p.fates(outcomes, listed, decided.units)
 	ledger := newAccountLedger(sides, s)
 	source := make([]*account.Transaction, len(steps))
 	for i, step := range steps {
 		source[i] = ledger.transactionOf(step, step.Transaction.Raw())
 		source[i].Fate = fates[step.ID]
 	}
-	violations, err := ledger.check(source, in.Choices)
+	violations, err := ledger.check(source, decided)
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +98,7 @@ func (p *Planner) accountForPatch(s *sqlcontract.Session, plan Plan) ([]finding.
 	if err != nil {
 		return nil, err
 	}
-	violations, err := ledger.check(source, plan.choices)
+	violations, err := ledger.check(source, decisions{choices: plan.choices})
 	if err != nil || len(violations) == 0 {
 		return nil, err
 	}
@@ -110,14 +117,14 @@ func findingOf(v account.Violation) finding.Finding {
 }
 
 // check checks the session. It finds nothing if this replica lacks the history for that.
-func (l *accountLedger) check(source []*account.Transaction, choices []Choice) ([]account.Violation, error) {
+func (l *accountLedger) check(source []*account.Transaction, decided decisions) ([]account.Violation, error) {
 	runs, err := runsOf(l.session, source)
 	if err != nil {
 		return nil, err
 	}
-	m := account.Merge{Ledger: l, Source: source, Session: runs}
+	m := account.Merge{Ledger: l, Source: source, Session: runs, Ruled: decided.ruled}
 	takes := map[Side]account.State{Ours: account.Target, Theirs: account.Source, Value: account.Result, Both: account.Result}
-	for _, c := range choices {
+	for _, c := range decided.choices {
 		m.Choices = append(m.Choices, account.Choice{Key: c.Key, Column: c.Column, Take: takes[c.Take.Unforced()], Value: c.Value})
 	}
 

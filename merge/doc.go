@@ -40,6 +40,7 @@
 //	facts      which row a write concerns, and whether a statement or a trigger has made it
 //	lineage    what the target has done to a row, under all of its keys
 //	tablerow   the cells, keys and references of a row
+//	rules      what a MERGE RULE makes of a cell
 //	verdict    what a header or a receipt says about an edit
 //
 // # The guard

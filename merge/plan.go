@@ -154,7 +154,7 @@ func (p *Planner) Decide(s *sqlcontract.Session, part objectstore.Hash, outcomes
 
 // decideByLaws decides about a replay without findings. If it breaks a law, restating gives a right result or a conflict.
 func (p *Planner) decideByLaws(s *sqlcontract.Session, outcomes []Outcome, listed []finding.Finding) (Decision, error) {
-	violations, err := p.accountFor(s, outcomes, listed, Restating{})
+	violations, err := p.accountFor(s, outcomes, listed, decisions{})
 	if err != nil {
 		return Decision{}, err
 	}

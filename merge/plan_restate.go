@@ -91,7 +91,8 @@ func (p *Planner) concludeScript(s *sqlcontract.Session, r *restate.Restater, in
 	}
 
 	if len(conflicts) == 0 {
-		if conflicts, err = p.accountFor(s, r.Script.Outcomes, listed, in); err != nil {
+		decided := decisions{choices: in.Choices, units: in.Units, ruled: r.RuledCells()}
+		if conflicts, err = p.accountFor(s, r.Script.Outcomes, listed, decided); err != nil {
 			return Script{}, err
 		}
 	}

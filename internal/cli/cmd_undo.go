@@ -46,8 +46,8 @@ never have been shared, and be in no other branch, tag, merge or cherry-pick. If
 end inside an import, its other rows are undone too. The same holds for a merge or cherry-pick that
 has made several blocks to restate edits.
 
-aergo undo also reverses a fast-forward or a pull's merge block, if you have not published the
-result. For any other block, use aergo revert.`,
+aergo undo also reverses your merge or cherry-pick of other people's work, a fast-forward and a pull,
+if you have not published the result. For any other block, use aergo revert.`,
 	}
 }
 

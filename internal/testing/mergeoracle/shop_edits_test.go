@@ -11,6 +11,7 @@ type editKind string
 
 const (
 	addTrigger editKind = "trigger"
+	addRule    editKind = "rule" // the greater city wins
 	insertRow  editKind = "insert"
 	reuseKey   editKind = "reuse" // inserts a customer under the key that another one has given up
 	setCell    editKind = "set"
@@ -62,7 +63,7 @@ func (b *shopBranch) follow(s shopStory) {
 
 		c.make(e)
 		b.versions = append(b.versions, maps.Clone(b.now))
-		if e.kind != addTrigger && !slices.Contains(b.units, u) {
+		if e.kind != addTrigger && e.kind != addRule && !slices.Contains(b.units, u) {
 			b.units = append(b.units, u)
 		}
 	}
@@ -78,7 +79,7 @@ func (c clerk) canMake(e shopEdit) bool {
 	isCustomer := e.row.table() == "customer"
 	hasBoth := c.now.has(e.row) && c.now.has(e.other)
 	switch e.kind {
-	case addTrigger, renameCity, convertFee, addRemark:
+	case addTrigger, addRule, renameCity, convertFee, addRemark:
 		return true
 	case revertUnit:
 		return c.revertible(e.number) != nil
@@ -136,6 +137,8 @@ func (c clerk) make(e shopEdit) {
 	switch e.kind {
 	case addTrigger:
 		c.triggers = append(c.triggers, e.column)
+	case addRule:
+		c.hasRule = true
 	case insertRow:
 		c.insert(e, value)
 	case reuseKey:

@@ -12,6 +12,7 @@ type expectation struct {
 	base           shop
 	versions       []shop // of both branches
 	triggers       []string
+	hasRule        bool
 	target, source work
 	winner, loser  work // the same two, by the side that the choices take
 	sourceWins     bool
@@ -24,7 +25,7 @@ type expectation struct {
 func (j *join) expectation() expectation {
 	main, target, source := j.branches["main"], j.branches[j.target], j.branches[j.source]
 	e := expectation{base: main.now, triggers: main.triggers, sourceWins: j.sourceWins, asked: j.asked, leavesDeleted: j.leavesDeleted}
-	e.replaced = j.replaced
+	e.replaced, e.hasRule = j.replaced, main.hasRule
 	e.versions = slices.Concat(target.versions, source.versions)
 	e.target, e.source = target.workWithout(nil), source.workWithout(j.leftOut)
 	e.winner, e.loser = e.target, e.source
@@ -36,6 +37,8 @@ func (j *join) expectation() expectation {
 
 func (e expectation) both() work { return slices.Concat(e.target, e.source) }
 
+func (e expectation) isRuled(f field) bool { return e.hasRule && f.column == "city" }
+
 // hasCollision reports whether any two writes of the sides are a reason to ask.
 func (e expectation) hasCollision() bool {
 	removesBasis := func(deletion, edit write) bool {
@@ -45,7 +48,7 @@ func (e expectation) hasCollision() bool {
 	for _, first := range e.target {
 		for _, second := range e.source {
 			isSetting := second.manner == bySetting || second.manner == indirectly && first.manner == bySetting
-			overwrites := first.field == second.field && first.after != second.after && isSetting
+			overwrites := first.field == second.field && first.after != second.after && isSetting && !e.isRuled(first.field)
 			isUnique := first.column == second.column && (first.column == "id" || first.column == "mail")
 			areRivals := isUnique && first.row != second.row && first.after == second.after
 			if overwrites || areRivals || removesBasis(first, second) || removesBasis(second, first) {
@@ -165,6 +168,12 @@ func (e expectation) checkCell(f field, got shop) error {
 
 	allowed, kind := []string{replayed}, misplacedValue
 	switch {
+	case e.isRuled(f) && e.asked[f]:
+		return failf(needlessStop, "somebody was asked about %s, which has a rule", f)
+	case e.isRuled(f) && collides && !isAsked:
+		allowed = []string{max(ofTarget, replayed)}
+	case e.isRuled(f) && collides: // a choice of the whole row may come before or after the rule
+		allowed = append(e.chosenValues(f), max(ofTarget, replayed))
 	case collides && !isAsked:
 		return failf(lostWork, "the sides have given %s the values %q and %q, and nobody was asked", f, ofTarget, replayed)
 	case collides || e.asked[f] && len(target) > 0 && len(source) > 0:

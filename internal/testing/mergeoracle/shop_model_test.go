@@ -99,6 +99,7 @@ type shopBranch struct {
 	now      shop
 	versions []shop // the base, and the shop after each edit
 	triggers []string
+	hasRule  bool // see addRule
 }
 
 func (b *shopBranch) fork(name string) *shopBranch {

@@ -59,6 +59,9 @@ func newShopStory(seed uint64) shopStory {
 			s = s.withUnit(random, name)
 		}
 	}
+	if random.IntN(3) == 0 {
+		s = append(s, shopEdit{branch: "main", kind: addRule})
+	}
 	return s
 }
 
@@ -137,10 +140,14 @@ func (s shopStory) contract() string {
 		}
 	}
 
-	triggers := s.branches()["main"].triggers
+	main := s.branches()["main"]
+	if main.hasRule {
+		source += "MERGE RULE ON customer (city) BY MAX;\n"
+	}
+
 	for _, event := range []string{"INSERT", "UPDATE", "DELETE"} {
 		body := ""
-		for _, name := range triggers {
+		for _, name := range main.triggers {
 			body += shopTriggers[name][event]
 		}
 		if body != "" {

@@ -80,7 +80,8 @@ func isIndirect(d *departure) (bool, error) {
 
 // isRecomputed applies if a call, a statement or a MERGE RULE has computed the cell from the rows of the target.
 func isRecomputed(d *departure) (bool, error) {
-	if d.table.Ruled[d.cell] || d.involves(func(t *Transaction) bool { return t.Kind == Call }) {
+	hasRuling := func(key []byte) bool { return slices.Contains(d.Ruled[string(key)], d.column(d.cell)) }
+	if d.table.Ruled[d.cell] || slices.ContainsFunc(d.places(), hasRuling) || d.involves(func(t *Transaction) bool { return t.Kind == Call }) {
 		return true, nil
 	}
 	for _, w := range d.session {

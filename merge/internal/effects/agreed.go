@@ -19,7 +19,7 @@ func (comp *Comparer) noteAgreedCells(e *incoming.Step, r RowStates) {
 	for i := range r.Base {
 		isChanged := !sqlcontract.SameCell(r.Base[i], r.Theirs[i])
 		isAgreed := sqlcontract.SameCell(r.Theirs[i], r.Ours[i]) && sqlcontract.SameCell(r.Ours[i], r.Result[i])
-		if isChanged && isAgreed {
+		if isChanged && isAgreed && !comp.isSum(r, i) {
 			row := r.Row()
 			row.Conflicts = []model.Conflict{{Kind: model.KindCell, Column: i}}
 			comp.agreed[string(r.Key)] = append(comp.agreed[string(r.Key)], row)

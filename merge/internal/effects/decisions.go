@@ -2,7 +2,9 @@ package effects
 
 import (
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/merge/model"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // While package restate goes through the steps, it applies choices, and these affect later steps. If a user has chosen about a row that the
@@ -11,14 +13,15 @@ import (
 
 // decisions has what restating has decided so far. It is empty in a replay.
 type decisions struct {
-	kept, spared         map[string]bool // by state key
+	kept, spared         map[string]bool            // by state key
+	sums                 map[tablerow.CellName]bool // by state key and stored name
 	corrected            Corrections
 	converts, signsAgain map[*incoming.Step]bool
 }
 
 func newDecisions() decisions {
 	return decisions{
-		kept: map[string]bool{}, spared: map[string]bool{}, corrected: Corrections{},
+		kept: map[string]bool{}, spared: map[string]bool{}, sums: map[tablerow.CellName]bool{}, corrected: Corrections{},
 		converts: map[*incoming.Step]bool{}, signsAgain: map[*incoming.Step]bool{},
 	}
 }
@@ -53,6 +56,17 @@ func (d decisions) ForgetReinserted(e *incoming.Step) error {
 		}
 	}
 	return err
+}
+
+// AddUp notes that a cell has the sum of the differences of both sides. A later step that sets the value which it has is then one more
+// difference, and no agreement.
+func (d decisions) AddUp(key []byte, column sqlcontract.Column) {
+	d.sums[tablerow.CellName{Key: string(key), Column: column.StoredAs()}] = true
+}
+
+// isSum tells whether AddUp holds for the i-th cell of a row.
+func (d decisions) isSum(r RowStates, i int) bool {
+	return len(d.sums) > 0 && d.sums[tablerow.CellName{Key: string(r.Key), Column: r.pair.Column(i).StoredAs()}]
 }
 
 // Convert notes that a migration of the target converts the rows of a step, so that its SQL must not run there.

@@ -106,7 +106,8 @@ func (comp *Comparer) mergeRow(e *incoming.Step, r RowStates) (tablerow.Row, err
 	}
 
 	for i := range r.Ours {
-		switch cellmerge.Decide(cellmerge.Cell{Base: r.Base[i], Theirs: r.Theirs[i], Ours: r.Ours[i], IsComputed: r.pair.MayHaveComputed(e, i)}) {
+		isComputed := r.pair.MayHaveComputed(e, i) || comp.isSum(r, i)
+		switch cellmerge.Decide(cellmerge.Cell{Base: r.Base[i], Theirs: r.Theirs[i], Ours: r.Ours[i], IsComputed: isComputed}) {
 		case cellmerge.Arrives:
 			row.Merged[i] = r.Theirs[i]
 		case cellmerge.Agreed:

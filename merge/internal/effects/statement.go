@@ -243,6 +243,9 @@ func (c *statementComparer) judgeCell(r RowStates, i int) (cellmerge.Verdict, er
 
 	cell := c.cellOf(r, i)
 	verdict := cellmerge.Decide(cell)
+	if verdict == cellmerge.Agreed && c.isSum(r, i) {
+		return cellmerge.Collides, nil
+	}
 	if overwrites(verdict) && c.clearsCopied(r, i) {
 		cell.Replay.OursIsCopied = true
 		verdict = cellmerge.Decide(cell)

@@ -7,6 +7,7 @@ import (
 	"github.com/aergo-git/aergo-git/merge/internal/facts"
 	"github.com/aergo-git/aergo-git/merge/internal/history"
 	"github.com/aergo-git/aergo-git/merge/internal/lineage"
+	"github.com/aergo-git/aergo-git/merge/internal/rules"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -71,6 +72,25 @@ func (sides Sides) ColumnChangedBy(write lineage.Write, contract string, table *
 		}
 	}
 	return "", nil
+}
+
+// RuleOf returns the rule that the head of the target declares for the i-th cell of a row. It is zero if there is none.
+func (sides Sides) RuleOf(row tablerow.Row, i int) (rules.Rule, error) {
+	table, err := sides.Target.TableAtHead(row.Contract, row.Table.StoredAs())
+	if table == nil {
+		return rules.Rule{}, err
+	}
+	column := row.Table.Columns[row.Table.Values[i]]
+	at := tablerow.CellOf(table, column)
+	if at < 0 || table.Columns[table.Values[at]].Type != column.Type { // the source has added it, or has given it another type
+		return rules.Rule{}, nil
+	}
+
+	head, err := sides.Target.Head()
+	if err != nil {
+		return rules.Rule{}, err
+	}
+	return rules.Of(head, row.Contract, table, table.Columns[table.Values[at]])
 }
 
 // UnchangedWritableContract returns a contract if both sides and the merge have the same version of it, and its owner may write rows

@@ -3,6 +3,7 @@ package judge
 import (
 	"github.com/aergo-git/aergo-git/merge/internal/finding"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
+	"github.com/aergo-git/aergo-git/merge/internal/rules"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -57,8 +58,24 @@ func (j *Judge) undoesAgreement(e *incoming.Step, agreed tablerow.Row, c sqlcont
 	if !isDeleted && !isAssigned || !sqlcontract.SameCell(change.Old[i], agreed.Ours[i]) {
 		return nil, false, nil
 	}
+	if isAssigned {
+		if wins, err := j.winsByRule(agreed, i, change.New[i]); err != nil || wins {
+			return nil, false, err
+		}
+	}
 	isSet, err := j.targetHasSet(e, agreed, column)
 	return change.New, isSet, err
+}
+
+// winsByRule tells whether the rule of an agreed cell prefers a new value of the source.
+func (j *Judge) winsByRule(agreed tablerow.Row, i int, value any) (bool, error) {
+	rule, err := j.RuleOf(agreed, i)
+	if err != nil {
+		return false, err
+	}
+	leaveOpen := func(string, rules.Cell) (any, bool, error) { return nil, false, nil }
+	result, conflict, err := rule.Settle(rules.Cell{Base: agreed.Base[i], Ours: agreed.Ours[i], Theirs: value}, "", leaveOpen)
+	return conflict == "" && sqlcontract.SameCell(result, value), err
 }
 
 // targetHasSet tells whether the target has changed a cell of a row by an unseen write other than a deploy.

@@ -76,13 +76,22 @@ func (s *Side) States(block objectstore.Hash) (seen, head *prolly.Map, err error
 	return seen, head, nil
 }
 
+// Head returns the state of the target's head.
+func (s *Side) Head() (*prolly.Map, error) {
+	target, err := s.Past.History.Read(s.Past.Target)
+	if err != nil {
+		return nil, err
+	}
+	return prolly.Load(prolly.Shared(s.Past.Engine), target.State), nil
+}
+
 // HasRowAtHead tells whether the head of the target has a row under a state key.
 func (s *Side) HasRowAtHead(key []byte) (bool, error) {
-	target, err := s.Past.History.Read(s.Past.Target)
+	head, err := s.Head()
 	if err != nil {
 		return false, err
 	}
-	_, exists, err := prolly.Load(prolly.Shared(s.Past.Engine), target.State).Hash(key)
+	_, exists, err := head.Hash(key)
 	return exists, err
 }
 

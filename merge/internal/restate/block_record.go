@@ -57,6 +57,9 @@ func (r *Restater) noteChoices(step *incoming.Step, rows []tablerow.Row) error {
 	delete(r.stepChoices, step)
 	isChosen := map[string]bool{}
 	for _, row := range rows {
+		if len(row.Conflicts) > 0 && r.ruled[string(row.Key)] != nil {
+			isChosen[string(row.Key)] = true
+		}
 		for _, choice := range r.choices[string(row.Key)] {
 			isChosen[string(row.Key)] = true
 			chosen.hasWholeRow = chosen.hasWholeRow || choice.Column == ""

@@ -20,10 +20,11 @@ type resolver struct {
 	collisions []*collision
 	checked    int                     // the number of collisions that markCopied has seen
 	open       map[string][]*collision // by state key
+	ruled      map[string][]string     // by state key, the columns whose conflicts a rule has settled
 }
 
 func newResolver(choices []model.Choice) resolver {
-	r := resolver{choices: map[string][]model.Choice{}, open: map[string][]*collision{}}
+	r := resolver{choices: map[string][]model.Choice{}, open: map[string][]*collision{}, ruled: map[string][]string{}}
 	for _, c := range choices {
 		r.choices[string(c.Key)] = append(r.choices[string(c.Key)], c)
 		if c.Take == model.ForceValue {
@@ -35,17 +36,24 @@ func newResolver(choices []model.Choice) resolver {
 
 // A resolution says what resolve has done with the rows of a step.
 type resolution struct {
-	chosen bool // a choice has changed a row
+	chosen bool // a choice or a rule has changed a row
 	open   bool // a conflict has no choice
 }
 
-// resolve sets Merged in the rows of a step by the choices, and notes the conflicts that remain.
-func (r *Restater) resolve(step *incoming.Step, rows []tablerow.Row) resolution {
+// resolve sets Merged in the rows of a step by the choices and the rules, and notes the conflicts that remain.
+func (r *Restater) resolve(step *incoming.Step, rows []tablerow.Row) (resolution, error) {
 	var result resolution
+	isRuled := false
 	for i := range rows {
 		row := &rows[i]
 		r.splitIntoCellConflicts(row)
-		for _, conflict := range row.Conflicts {
+		conflicts, err := r.applyRules(row)
+		if err != nil {
+			return result, err
+		}
+		isRuled = isRuled || len(conflicts) < len(row.Conflicts)
+
+		for _, conflict := range conflicts {
 			if r.resolveConflict(step, row, conflict) {
 				result.chosen = true
 			} else {
@@ -59,8 +67,9 @@ func (r *Restater) resolve(step *incoming.Step, rows []tablerow.Row) resolution 
 			r.closeCollisions(row.Key)
 		}
 	}
-	r.Departs = r.Departs || result.chosen
-	return result
+	r.Departs = r.Departs || result.chosen // in spite of a rule, a source that has all work of the target must give its rows
+	result.chosen = result.chosen || isRuled
+	return result, nil
 }
 
 // resolveConflict applies the choice for one conflict of a row, or notes a collision if there is none.
@@ -117,14 +126,17 @@ func (r *resolver) setChosenValues(row *tablerow.Row) (changed bool) {
 	return changed
 }
 
-// concerns tells whether one of the rows has a choice or an open conflict.
+// concerns tells whether one of the rows has a choice or an open conflict, or a rule has settled one.
 func (r *resolver) concerns(changes []sqlcontract.RowChange) bool {
-	if len(r.choices)+len(r.open) == 0 {
+	if len(r.choices)+len(r.open)+len(r.ruled) == 0 {
 		return false
 	}
-	return slices.ContainsFunc(changes, func(c sqlcontract.RowChange) bool {
-		return r.choices[string(c.Key)] != nil || r.open[string(c.Key)] != nil
-	})
+	return slices.ContainsFunc(changes, func(c sqlcontract.RowChange) bool { return r.concernsRow(c.Key) || r.ruled[string(c.Key)] != nil })
+}
+
+// concernsRow tells whether a row has a choice or an open conflict.
+func (r *resolver) concernsRow(key []byte) bool {
+	return r.choices[string(key)] != nil || r.open[string(key)] != nil
 }
 
 // choiceFor returns the choice for a cell, or for the whole row if column is "".

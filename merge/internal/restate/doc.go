@@ -14,7 +14,8 @@
 //     as it was signed.
 //  2. Otherwise differing.go decides whether the step stays, is excluded, has its SQL signed again (sign_again.go), or is restated by the rows that
 //     it changed (from_source.go).
-//  3. restateRows (rows.go) applies people's choices to these rows (choices.go), and notes the conflicts without a choice (collisions.go). If a
+//  3. restateRows (rows.go) applies people's choices (choices.go) and the contract's rules (rules.go) to these rows, and notes the
+//     other conflicts (collisions.go). If a
 //     choice keeps a deleted row, spare.go and the files return_*.go keep its parents and children too.
 //  4. runChanges (writes.go) writes the merged rows to the session, and the transactions that do so join the [Script].
 //  5. [Restater.Conclude] returns the conflicts. While there is one, the script must not run. After somebody has chosen, a new Restater starts from

@@ -97,7 +97,10 @@ func (r *Restater) finalizeRows(step *incoming.Step, effect *effects.Effect) (re
 		return resolution{}, err
 	}
 
-	resolved := r.resolve(step, effect.Rows)
+	resolved, err := r.resolve(step, effect.Rows)
+	if err != nil {
+		return resolution{}, err
+	}
 	r.joinChosenMoves(step, effect.Rows)
 	if err := r.noteChoices(step, effect.Rows); err != nil {
 		return resolution{}, err

@@ -157,7 +157,9 @@ func (r *Restater) restoreRows(settled lineage.SettledRows) (restored bool, err 
 			continue
 		}
 		if len(row.Conflicts) > 0 {
-			row = r.resolveLast(row)
+			if row, err = r.resolveLast(row); err != nil {
+				return false, err
+			}
 		} else {
 			r.keepNewChoices(&row)
 			r.keepDeclinedOut(&row)
@@ -177,11 +179,11 @@ func (r *Restater) restoreRows(settled lineage.SettledRows) (restored bool, err 
 }
 
 // resolveLast applies the choice for a conflict that appears only after the last step, or notes that conflict.
-func (r *Restater) resolveLast(row tablerow.Row) tablerow.Row {
+func (r *Restater) resolveLast(row tablerow.Row) (tablerow.Row, error) {
 	last := r.Script.Steps[len(r.Script.Steps)-1]
 	rows := []tablerow.Row{row}
-	r.resolve(r.Source.Steps[last.Transaction.ID()], rows)
-	return rows[0]
+	_, err := r.resolve(r.Source.Steps[last.Transaction.ID()], rows)
+	return rows[0], err
 }
 
 // keepNewChoices keeps the values here wherever somebody has chosen in this merge, because the newer choice wins.

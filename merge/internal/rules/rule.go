@@ -1,18 +1,16 @@
-package merge
+package rules
 
 import (
 	"cmp"
 	"fmt"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
-
-// A contract can say how a merge by cell settles a cell that both sides have changed. With the rule DELTA, a stock that went from 10 to 7
-// on one side and to 8 on the other becomes 5. This file applies one rule to one cell. Without a rule, the cell is a conflict.
 
 // Rule says how to settle a cell that both sides changed. It is a row of the system
 // contract aergo_merge.
@@ -21,22 +19,8 @@ type Rule struct {
 	FromZero bool   // DELTA takes 0 as the base of rows that both sides inserted
 	Action   string // for ACTION
 
-	typ sqlvalue.Type // of the column
+	Type sqlvalue.Type // of the column
 }
-
-// Kind says why a cell or a row is in conflict.
-type Kind = model.Kind
-
-// The kinds of conflicts.
-const (
-	KindCell       = model.KindCell       // both sides changed the cell, and no rule settles it
-	KindRow        = model.KindRow        // one side deleted the row, the other changed or deleted it
-	KindKey        = model.KindKey        // each side inserted a row of its own under the same key of an identity column
-	KindOverflow   = model.KindOverflow   // the result of DELTA does not fit the column
-	KindTwice      = model.KindTwice      // the same transaction wrote the cell on both sides
-	KindCrissCross = model.KindCrissCross // the merge bases have different values, or the value was erased
-	KindDenied     = model.KindDenied     // the signer on the source has no right to write on the target
-)
 
 // Cell is a cell in the base, on our side and on their side. Absent says on which sides
 // the row does not exist; the value is nil there.
@@ -45,15 +29,15 @@ type Cell struct {
 	BaseAbsent         bool
 }
 
-// runAction runs the PRIVATE READONLY action of a USING ACTION rule.
-type runAction func(action string, c Cell) (v any, ok bool, err error)
+// RunAction runs the PRIVATE READONLY action of a USING ACTION rule.
+type RunAction func(action string, c Cell) (v any, ok bool, err error)
 
-// settle decides a cell that both sides changed. mark is KindTwice, KindCrissCross or
-// KindDenied if one applies. settle gives the merged value or the kind of conflict. An
+// Settle decides a cell that both sides changed. mark is KindTwice, KindCrissCross or
+// KindDenied if one applies. Settle gives the merged value or the kind of conflict. An
 // error means that the merge could not be computed.
-func (r Rule) settle(c Cell, mark Kind, run runAction) (any, Kind, error) {
-	conflict := cmp.Or(mark, KindCell)
-	if mark == KindDenied {
+func (r Rule) Settle(c Cell, mark model.Kind, run RunAction) (any, model.Kind, error) {
+	conflict := cmp.Or(mark, model.KindCell)
+	if mark == model.KindDenied {
 		return nil, conflict, nil
 	}
 	switch r.By {
@@ -74,9 +58,9 @@ func (r Rule) settle(c Cell, mark Kind, run runAction) (any, Kind, error) {
 			return nil, conflict, nil
 		}
 		if !c.BaseAbsent && c.Base == nil {
-			return nil, KindCell, nil // the column allowed NULL once
+			return nil, model.KindCell, nil // the column allowed NULL once
 		}
-		v, kind := tablerow.Shift(r.typ, c.Ours, c.Base, c.Theirs)
+		v, kind := tablerow.Shift(r.Type, c.Ours, c.Base, c.Theirs)
 		return v, kind, nil
 	case "ACTION":
 		if mark != "" {
@@ -101,8 +85,19 @@ func pick(c Cell, ours bool) any {
 // compare orders two cells by their values. Equal values in different forms, such as 1 day and 24 hours, are ordered by their texts,
 // so that MAX and MIN do not depend on the direction of the merge.
 func (r Rule) compare(a, b any) int {
-	if order := r.typ.Kind.Compare(a, b); order != 0 || sqlcontract.SameCell(a, b) {
+	if order := r.Type.Kind.Compare(a, b); order != 0 || sqlcontract.SameCell(a, b) {
 		return order
 	}
 	return strings.Compare(fmt.Sprint(a), fmt.Sprint(b))
+}
+
+// Of returns the rule of a column of a table, or else that of the table. state has the rules, and the table is its version of it.
+func Of(state *prolly.Map, contract string, table *sqlcontract.Table, column sqlcontract.Column) (Rule, error) {
+	for _, name := range []string{column.Name, ""} {
+		declared, isDeclared, err := sqlcontract.MergeRuleIn(state.Get, contract, table.Name, name)
+		if err != nil || isDeclared {
+			return Rule{By: declared.By, FromZero: declared.FromZero, Action: declared.Action, Type: sqlvalue.Of(column.Type)}, err
+		}
+	}
+	return Rule{}, nil
 }
