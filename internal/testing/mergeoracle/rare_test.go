@@ -125,6 +125,7 @@ func TestRareShopHistories(t *testing.T) {
 		"a merge back deletes the audit row of a restored value":          85757723299461,
 		"a merge back after a migration, with a renamed column":           103,
 		"a swap of two rows, of which a migration has converted one edit": 85757723302142,
+		"a rule decides a cell, and then its column is renamed":           922501,
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := &oracle{t: t, counts: tally{}, failures: map[failureKind]int{}}

@@ -80,8 +80,7 @@ func isIndirect(d *departure) (bool, error) {
 
 // isRecomputed applies if a call, a statement or a MERGE RULE has computed the cell from the rows of the target.
 func isRecomputed(d *departure) (bool, error) {
-	hasRuling := func(key []byte) bool { return slices.Contains(d.Ruled[string(key)], d.column(d.cell)) }
-	if d.table.Ruled[d.cell] || slices.ContainsFunc(d.places(), hasRuling) || d.involves(func(t *Transaction) bool { return t.Kind == Call }) {
+	if d.isRuled() || d.involves(func(t *Transaction) bool { return t.Kind == Call }) {
 		return true, nil
 	}
 	for _, w := range d.session {
@@ -93,6 +92,15 @@ func isRecomputed(d *departure) (bool, error) {
 		}
 	}
 	return false, nil
+}
+
+// isRuled tells whether a MERGE RULE has decided the cell. A merge by cell applies the rules to all rows.
+func (d *departure) isRuled() bool {
+	if d.table.Ruled[d.cell] || d.cell == wholeRow {
+		return d.table.Ruled[d.cell]
+	}
+	column := d.table.Columns[d.table.Values[d.cell]].StoredAs()
+	return slices.ContainsFunc(d.places(), func(key []byte) bool { return slices.Contains(d.Ruled[string(key)], column) })
 }
 
 // isComputedBy tells whether the statements behind a write of the session can explain the departure.

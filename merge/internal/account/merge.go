@@ -12,7 +12,7 @@ type Merge struct {
 	Source  []*Transaction // in their order
 	Session []Run          // in their order
 	Choices []Choice
-	Ruled   map[string][]string // by state key, the columns in which a MERGE RULE has settled a collision
+	Ruled   map[string][]string // by state key, the stored names of the columns in which a MERGE RULE has settled a collision
 }
 
 // A Ledger reads the facts that are needed only for some rows.

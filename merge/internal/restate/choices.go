@@ -20,7 +20,7 @@ type resolver struct {
 	collisions []*collision
 	checked    int                     // the number of collisions that markCopied has seen
 	open       map[string][]*collision // by state key
-	ruled      map[string][]string     // by state key, the columns whose conflicts a rule has settled
+	ruled      map[string][]string     // by state key, the stored names of the columns whose conflicts a rule has settled
 }
 
 func newResolver(choices []model.Choice) resolver {

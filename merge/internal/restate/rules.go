@@ -20,8 +20,8 @@ func (r *Restater) applyRules(row *tablerow.Row) (open []model.Conflict, err err
 	}
 
 	for _, conflict := range row.Conflicts {
-		column := tablerow.ColumnOf(*row, conflict)
-		if conflict.Kind != model.KindCell || r.isChosen(row.Key, column) || r.isOpen(*row, conflict) {
+		isAsked := r.isChosen(row.Key, tablerow.ColumnOf(*row, conflict)) || r.isOpen(*row, conflict)
+		if conflict.Kind != model.KindCell || isAsked {
 			open = append(open, conflict)
 			continue
 		}
@@ -36,9 +36,10 @@ func (r *Restater) applyRules(row *tablerow.Row) (open []model.Conflict, err err
 
 		row.Merged = slices.Clone(row.Merged)
 		row.Merged[conflict.Column] = ruling.value
-		r.ruled[string(row.Key)] = append(r.ruled[string(row.Key)], column)
+		column := row.Table.Columns[row.Table.Values[conflict.Column]]
+		r.ruled[string(row.Key)] = append(r.ruled[string(row.Key)], column.StoredAs())
 		if ruling.addsUp {
-			r.Comparer.AddUp(row.Key, row.Table.Columns[row.Table.Values[conflict.Column]])
+			r.Comparer.AddUp(row.Key, column)
 		}
 	}
 	return open, nil
@@ -101,5 +102,5 @@ func (r *Restater) rulingOn(row tablerow.Row, i int) (*ruling, error) {
 	return &ruling{value: value, addsUp: rule.By == "DELTA"}, nil
 }
 
-// RuledCells returns the columns in which rules have settled conflicts, by state key.
+// RuledCells returns the stored names of the columns in which rules have settled conflicts, by state key.
 func (r *Restater) RuledCells() map[string][]string { return r.ruled }
