@@ -126,6 +126,9 @@ func TestRareShopHistories(t *testing.T) {
 		"a merge back after a migration, with a renamed column":           103,
 		"a swap of two rows, of which a migration has converted one edit": 85757723302142,
 		"a rule decides a cell, and then its column is renamed":           922501,
+		"a parent returns under a new key, with a child of the target":    80653657212203,
+		"an upsert of a deleted row, and then a change of its key":        80653657213383,
+		"two swapped children return":                                     80653657214579,
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := &oracle{t: t, counts: tally{}, failures: map[failureKind]int{}}

@@ -130,9 +130,14 @@ func (c *statementComparer) noteDifference(r RowStates, row tablerow.Row) {
 // compareAbsent is compareRow for a row that the target lacks.
 func (c *statementComparer) compareAbsent(r RowStates, row tablerow.Row) error {
 	isUpdate := r.Base != nil && r.Theirs != nil
+	isMoved, err := c.insertsInPlaceOfMoved(r)
+	if err != nil {
+		return err
+	}
+
 	switch {
 	case isUpdate && r.Result == nil && c.sql.Sweeps(): // a backfill skips the rows that the target has deleted
-	case isUpdate: // the target has deleted a row that the source has changed
+	case isUpdate, isMoved: // the target has deleted a row that the source has changed
 		return c.addOmitted(tablerow.InConflict(row, model.KindRow), r.Result)
 	case r.Result != nil: // the replay inserts it
 		if !r.onSource {

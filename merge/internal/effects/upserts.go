@@ -57,6 +57,17 @@ func (c *statementComparer) compareUpserted() error {
 	return nil
 }
 
+// insertsInPlaceOfMoved tells whether the step has moved a row to a key, and its replay has a new row there, because an upsert has not found it.
+func (c *statementComparer) insertsInPlaceOfMoved(r RowStates) (bool, error) {
+	here := c.Replay.After(r.Key)
+	if !c.sql.Upserts || here == nil || here.From != nil {
+		return false, nil
+	}
+	change, err := c.step.Facts()
+	there := change.After(r.keyThere)
+	return there != nil && there.Moves(), err
+}
+
 // dropSubstitutes removes the rows that the replay of an upsert inserts because it no longer finds the ones that its author has updated. Those
 // have conflicts, and with either choice a second row would be wrong.
 func (c *statementComparer) dropSubstitutes() {

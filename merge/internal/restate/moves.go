@@ -123,21 +123,14 @@ func isKeptUnderNewKey(row tablerow.Row) bool {
 	return isAsked && row.Base == nil && row.Ours == nil && row.Merged != nil
 }
 
-// noteReturnedByMove notes the key under which the target has deleted a row that is back under a new one. So the row does not come back
-// once more with its parent.
-func (r *Restater) noteReturnedByMove(step *incoming.Step, row tablerow.Row) error {
+// keyBeforeStep returns the old key of a row for which isKeptUnderNewKey holds, and the present key of any other row.
+func keyBeforeStep(step *incoming.Step, row tablerow.Row) ([]byte, error) {
+	if !isKeptUnderNewKey(row) {
+		return row.Key, nil
+	}
 	change, err := step.Facts()
-	if err != nil {
-		return err
+	if moved := change.After(row.KeyThere); moved != nil && moved.Moves() {
+		return moved.From, err
 	}
-	moved := change.After(row.KeyThere)
-	if moved == nil || !moved.Moves() {
-		return nil
-	}
-
-	deletion, err := r.Target.DeletionOf(step.ID, step.Block, moved.From)
-	if deletion != nil {
-		r.returnedByMove[string(deletion.Key)] = true
-	}
-	return err
+	return row.Key, err
 }

@@ -65,6 +65,7 @@ type Restater struct {
 	returned           tablerow.Family           // choices have brought them back
 	deletedRelatives   []tablerow.Row            // deleted together with those, and not back yet
 	returnedByMove     map[string]bool           // the keys of deleted rows that are back under other keys
+	movedAndDeleted    map[string]bool           // the last keys of deleted rows that the source knows by other keys
 	readDeletions      map[objectstore.Hash]bool // the deleting transactions that have been read
 	unconverted        map[string]bool           // has each deleted row that was read; true if it cannot follow the later migrations
 	countsChildren     map[countingCell]bool     // see resetTotals
@@ -80,8 +81,8 @@ func New(earlier Stages, s *sqlcontract.Session, in model.Restating, replay Repl
 		stepChoices: map[*incoming.Step]stepChoices{}, unconvertedDefault: map[*incoming.Step]bool{},
 		accepts: map[*incoming.Unit]bool{}, brought: map[string]bool{}, declinedDeletions: map[string]bool{}, rejoined: map[string]bool{},
 		declinedCells: map[string][]tablerow.CellChange{}, adoptions: map[objectstore.Hash]*adoption{}, readDeletions: map[objectstore.Hash]bool{},
-		returnedByMove: map[string]bool{},
-		numberChoices:  map[string]numberChoice{}, unconverted: map[string]bool{}, countsChildren: map[countingCell]bool{},
+		returnedByMove: map[string]bool{}, movedAndDeleted: map[string]bool{},
+		numberChoices: map[string]numberChoice{}, unconverted: map[string]bool{}, countsChildren: map[countingCell]bool{},
 		mayCatchUpCache: map[stepAndTable]bool{}, mayHaveCopiedCache: map[stepAndTable]bool{},
 	}
 	if err := r.chooseFiles(); err != nil {

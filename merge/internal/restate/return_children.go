@@ -24,16 +24,7 @@ import (
 // returnChildren brings back the rows that the target has deleted together with those that a step has just brought back.
 func (r *Restater) returnChildren(step *incoming.Step, effect *effects.Effect) error {
 	for _, row := range effect.Rows {
-		if isKeptUnderNewKey(row) {
-			if err := r.noteReturnedByMove(step, row); err != nil {
-				return err
-			}
-		}
-		if !row.ComesBack() {
-			continue
-		}
-		r.returned.Add(row)
-		if err := r.noteDeletedWith(step, row); err != nil {
+		if err := r.noteReturned(step, row); err != nil {
 			return err
 		}
 	}
@@ -70,19 +61,37 @@ func (r *Restater) addChildrenMissing(step *incoming.Step, effect *effects.Effec
 	r.Judge.Add(step, f)
 }
 
-// noteDeletedWith finds the transaction in which the target has deleted a parent, and notes its other deleted rows as possible children.
-func (r *Restater) noteDeletedWith(step *incoming.Step, parent tablerow.Row) error {
-	if isParent, err := r.mayHaveChildren(parent); err != nil || !isParent {
+// noteReturned notes a row of a step if it has come back. If it is a parent, the other rows that the target has deleted in the same
+// transaction are noted as possible children.
+func (r *Restater) noteReturned(step *incoming.Step, row tablerow.Row) error {
+	if !row.ComesBack() && !isKeptUnderNewKey(row) {
+		return nil
+	}
+	r.returned.Add(row)
+	formerKey, err := keyBeforeStep(step, row)
+	if err != nil {
 		return err
 	}
-	deletion, err := r.Target.DeletionOf(step.ID, step.Block, parent.Key)
+	isMoved := !bytes.Equal(formerKey, row.Key)
+	isParent, err := r.mayHaveChildren(row)
+	if err != nil || !isParent && !isMoved {
+		return err
+	}
+
+	deletion, err := r.Target.DeletionOf(step.ID, step.Block, formerKey)
 	if deletion == nil {
 		return err
+	}
+	if isMoved { // so it does not come back once more with its own parent
+		r.returnedByMove[string(deletion.Key)] = true
+	}
+	if !isParent {
+		return nil
 	}
 	if err := r.readDeletedRelatives(*deletion); err != nil {
 		return err
 	}
-	return r.referToReturned(parent, deletion.Key)
+	return r.referToReturned(row, deletion.Key)
 }
 
 // mayHaveChildren tells whether a foreign key with ON DELETE CASCADE refers to the table of a row.
@@ -137,8 +146,11 @@ func (r *Restater) readDeletedRelatives(deletion lineage.Write) error {
 		if err != nil {
 			return err
 		}
-		if _, isChosen := r.choiceFor(firstKey, ""); isChosen && !bytes.Equal(firstKey, c.Key) { // its own choice knows it by that key
-			continue
+		if !bytes.Equal(firstKey, c.Key) {
+			if _, isChosen := r.choiceFor(firstKey, ""); isChosen { // its own choice knows it by that key
+				continue
+			}
+			r.movedAndDeleted[string(c.Key)] = true
 		}
 		seen, err := r.Target.SeenRow(r.Target.Source, row)
 		if err != nil {
@@ -260,7 +272,9 @@ func (r *Restater) insertChildren(step *incoming.Step, children []tablerow.Row) 
 		return false, err
 	}
 
-	isBackByOwnChoice := func(row tablerow.Row) bool { return row.Ours != nil && r.restatedRows[string(row.Key)] }
+	isBackByOwnChoice := func(row tablerow.Row) bool {
+		return row.Ours != nil && r.restatedRows[string(row.Key)] && !r.movedAndDeleted[string(row.Key)]
+	}
 	isKeyTaken := func(row tablerow.Row) bool { return row.Ours != nil }
 	children = slices.DeleteFunc(children, isBackByOwnChoice)
 	if slices.ContainsFunc(children, isKeyTaken) {
