@@ -129,6 +129,8 @@ func TestRareShopHistories(t *testing.T) {
 		"a parent returns under a new key, with a child of the target":    80653657212203,
 		"an upsert of a deleted row, and then a change of its key":        80653657213383,
 		"two swapped children return":                                     80653657214579,
+		"a reverted change of a reference, whose old parent has moved":    80653657215521,
+		"a reverted edit that has set the value of the target":            80653657215761,
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := &oracle{t: t, counts: tally{}, failures: map[failureKind]int{}}

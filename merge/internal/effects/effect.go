@@ -40,7 +40,7 @@ type Effect struct {
 	ReadsChanged  bool   // it selects a row by a cell that the target has changed, or computes from that cell
 	MissesMoved   bool   // it does not find a row, because the target has changed its key
 	IsTangled     bool   // its rows take one another's keys, and cannot all move as on the source
-	ReplacesOther bool   // its triggers replace another value than on the source
+	ReplacesOther bool   // it finds another value than on the source in a cell that it writes, which its revert would not restore
 	EmptyLookup   string // a column for which a subquery finds no value any more, or ""
 
 	// What does not fit the schema of the target:

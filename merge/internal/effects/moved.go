@@ -28,6 +28,8 @@ func (comp *Comparer) translate(s *sqlcontract.Session, e *incoming.Step, x *Eff
 		return err
 	}
 	r.getsMovedParent = !tablerow.Same(r.Theirs, after.Merged) && !tablerow.Same(before.Merged, after.Merged)
+	leavesMovedParent := !tablerow.Same(r.Base, before.Merged) && tablerow.Same(r.Theirs, after.Merged)
+	x.ReplacesOther = x.ReplacesOther || leavesMovedParent
 	r.Base, r.Theirs = before.Merged, after.Merged
 
 	if r.Base == nil {

@@ -257,6 +257,8 @@ func (c *statementComparer) judgeCell(r RowStates, i int) (cellmerge.Verdict, er
 	}
 
 	switch verdict {
+	case cellmerge.Agreed:
+		c.ReplacesOther = true
 	case cellmerge.Collides:
 		isEdited, err := c.hasUnseenEdit(c.step, r, false)
 		if err != nil || !isEdited {
