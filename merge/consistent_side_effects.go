@@ -206,7 +206,7 @@ func (p *Plan) Withdrawals(effects []SideEffect) ([]Choice, error) {
 				choice = earlier
 			}
 			var conflict Kind
-			if choice.Value, conflict = tablerow.Shift(l.rules.column[c.Column].Type, choice.Value, c.New, c.Old); conflict != "" {
+			if choice.Value, conflict = tablerow.Shift(l.rules.column[c.Column].typ, choice.Value, c.New, c.Old); conflict != "" {
 				return nil, nil
 			}
 			choices[tablerow.CellNameOf(choice)] = choice

@@ -64,7 +64,7 @@ func (m *threeWay) table(key []byte) (*layout, error) {
 		if !ok {
 			rule = whole
 		}
-		rule.Type = sqlvalue.Of(t.Columns[i].Type)
+		rule.typ = sqlvalue.Of(t.Columns[i].Type)
 		l.rules.column = append(l.rules.column, rule)
 	}
 	if m.layouts == nil {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/engine/blockrows"
+	"github.com/aergo-git/aergo-git/merge/internal/rules"
 	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -177,7 +178,7 @@ func (m *threeWay) row(l *layout, joined base, key, base, ours, theirs []byte) (
 		r.Merged, r.Conflicts = r.Ours, []Conflict{{Kind: KindKey, Column: WholeRow}}
 		return r, nil
 	}
-	run := func(action string, c Cell) (any, bool, error) {
+	run := func(action string, c rules.Cell) (any, bool, error) {
 		return m.Action(l.Contract, action, c.Base, c.Ours, c.Theirs)
 	}
 	r.Merged, r.Conflicts, err = mergeRow(was, r.Ours, r.Theirs, l.rules, m.special(key), run)

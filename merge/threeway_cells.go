@@ -3,35 +3,14 @@ package merge
 import (
 	"cmp"
 
-	"github.com/aergo-git/aergo-git/merge/internal/rules"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // This file merges the three versions of one row. A cell that only one side has changed takes that side's value. A cell that both have
-// changed goes to its rule (package rules), even if the values are equal: two sales that each take the stock from 10 to 9 are still two sales.
+// changed goes to its rule (rules.go), even if the values are equal: two sales that each take the stock from 10 to 9 are still two sales.
 // If one side has deleted the row and the other has changed it, the conflict is about the whole row.
-
-// Rule says how to settle a cell that both sides have changed. By is SAME, OURS, THEIRS, MAX, MIN, DELTA, ACTION or MANUAL.
-type Rule = rules.Rule
-
-// Cell is a cell in the base, on our side and on their side.
-type Cell = rules.Cell
-
-// Kind says why a cell or a row is in conflict.
-type Kind = model.Kind
-
-// The kinds of conflicts.
-const (
-	KindCell       = model.KindCell       // both sides changed the cell, and no rule settles it
-	KindRow        = model.KindRow        // one side deleted the row, the other changed or deleted it
-	KindKey        = model.KindKey        // each side inserted a row of its own under the same key of an identity column
-	KindOverflow   = model.KindOverflow   // the result of DELTA does not fit the column
-	KindTwice      = model.KindTwice      // the same transaction wrote the cell on both sides
-	KindCrissCross = model.KindCrissCross // the merge bases have different values, or the value was erased
-	KindDenied     = model.KindDenied     // the signer on the source has no right to write on the target
-)
 
 // WholeRow is the column number of a conflict about the whole row.
 const WholeRow = model.WholeRow
@@ -48,7 +27,7 @@ type rowRules struct {
 // mergeRow merges one row. special gives KindTwice or KindDenied for a column, or for the
 // insertion or deletion of the row (WholeRow); special may be nil. In a conflict the merged row
 // keeps our value. Cells exclude key columns and generated columns.
-func mergeRow(base baseRow, ours, theirs []any, declared rowRules, special func(column int) Kind, run rules.RunAction) (merged []any, conflicts []Conflict, err error) {
+func mergeRow(base baseRow, ours, theirs []any, rules rowRules, special func(column int) Kind, run runAction) (merged []any, conflicts []Conflict, err error) {
 	if special == nil {
 		special = func(int) Kind { return "" }
 	}
@@ -62,7 +41,7 @@ func mergeRow(base baseRow, ours, theirs []any, declared rowRules, special func(
 		return theirs, nil, nil
 	}
 	if ours == nil || theirs == nil {
-		return wholeRow(base, ours, theirs, declared.whole, mark)
+		return wholeRow(base, ours, theirs, rules.whole, mark)
 	}
 	merged = make([]any, len(ours))
 	for i := range merged {
@@ -84,10 +63,10 @@ func mergeRow(base baseRow, ours, theirs []any, declared rowRules, special func(
 			merged[i] = c.Theirs
 			continue
 		}
-		if merged[i], kind, err = declared.column[i].Settle(c, cellMark, run); err != nil {
+		if merged[i], kind, err = rules.column[i].settle(c, cellMark, run); err != nil {
 			return nil, nil, err
 		}
-		if kind == "" && declared.column[i].By == "ACTION" && !declared.fits(i, merged[i]) {
+		if kind == "" && rules.column[i].By == "ACTION" && !rules.fits(i, merged[i]) {
 			kind = KindCell // the column cannot hold the action's result
 		}
 		if kind != "" {
