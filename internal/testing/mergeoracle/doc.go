@@ -50,8 +50,10 @@
 // # Related tables
 //
 // The files shop_*_test.go play histories of a shop. It has a UNIQUE column, foreign keys with CASCADE, SET NULL and RESTRICT, a foreign key
-// within a primary key, a MERGE RULE, and triggers that keep a total, assign a cell and add audit rows. Two branches edit rows, upsert, change and swap
-// keys, migrate and revert, also in transactions over several tables. Each row stores its identity in a column that nobody edits.
+// within a primary key, a MERGE RULE, and triggers that keep a total, assign a cell and add audit rows.
+//
+// Two branches edit rows, upsert, and change or swap keys. They also migrate and revert. A transaction may write several tables.
+// Each row stores its identity in a column that nobody edits.
 //
 // The branches are joined by a careful merge in each direction, a plain merge, a rebase, a cherry-pick and a push. A join that asks is
 // played twice, so that each side wins all choices once. These laws are checked:

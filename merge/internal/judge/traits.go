@@ -26,9 +26,12 @@ type traits struct {
 // Traits returns what the steps that were judged have shown about the other ways to merge.
 func (j *Judge) Traits() traits {
 	callsAction := func(e *incoming.Step) bool { return e.Class == incoming.Action && !sqlcontract.IsSystem(e.Contract()) }
+	sourceCallsAction := j.Source.HasClass[incoming.Action] && slices.ContainsFunc(j.Source.InOrder, callsAction)
+	hazards := j.comparer.Hazards()
+
 	t := j.traits
-	t.NeedsReplay = t.NeedsReplay || j.comparer.Hazards().NeedsReplay || j.Source.HasClass[incoming.Action] && slices.ContainsFunc(j.Source.InOrder, callsAction)
-	t.ReusesKey = t.ReusesKey || j.comparer.Hazards().ReusesKey
+	t.NeedsReplay = t.NeedsReplay || hazards.NeedsReplay || sourceCallsAction
+	t.ReusesKey = t.ReusesKey || hazards.ReusesKey
 	return t
 }
 
