@@ -87,7 +87,10 @@ func (p *Planner) observeStop(s *sqlcontract.Session, tx objectstore.Hash) error
 	stop := p.guard.Stopped[len(p.guard.Stopped)-1]
 	if step.Class != incoming.Action && !p.guard.Skip {
 		f := finding.Finding{Kind: Misplaced, Text: "would have another meaning: " + stop.Cause}
-		if !stop.byPlan {
+		// With this cause, a plain merge tries no other way, and fails. But if the source has the target's head, the two versions of the
+		// row have met there already, so its rows are the result.
+		sourceHasTarget := !p.terms.Contained.IsZero()
+		if !stop.byPlan && !sourceHasTarget {
 			f.Cause = finding.OtherMeaning
 		}
 		p.judge.Add(step, f)

@@ -124,6 +124,10 @@ func (d *draft) decide(p *merge.Planner, part objectstore.Hash, outcomes []merge
 // decideReplay is decide for a merge block. Without a planner, a plan has accepted the replay already, but without the limits of a block.
 func (d *draft) decideReplay(p *merge.Planner, part objectstore.Hash, outcomes []merge.Outcome, res *MergeResult, o runningMerge) error {
 	advice := d.branchAdvice(res.Source, "merge that branch instead")
+	if d.hasStoppedOnlyEdits() && !o.restarts {
+		byCell := fmt.Sprintf("aergo merge %s --into %s --consistent", res.Source.Short(), d.record.Name)
+		advice += "\nIf the source has given these rows other keys since, merge by cell: " + byCell
+	}
 	if p != nil {
 		return d.decide(p, part, outcomes, res, advice)
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -50,6 +51,12 @@ func (d *draft) stopped() (list []ledger.CallSummary) {
 		list = append(list, d.stopSummary(stop))
 	}
 	return list
+}
+
+// hasStoppedOnlyEdits tells whether the guard has stopped no call of an action, whose checks a merge by cell would skip.
+func (d *draft) hasStoppedOnlyEdits() bool {
+	isCall := func(stop merge.Stop) bool { return !merge.MayBeEdit(stop.Transaction.Header()) }
+	return !slices.ContainsFunc(d.Guard().Stopped, isCall)
 }
 
 func (d *draft) stopSummary(stop merge.Stop) ledger.CallSummary {

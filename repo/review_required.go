@@ -2,7 +2,6 @@ package repo
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -10,7 +9,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -206,100 +204,4 @@ func onlyRestates(l *ledger.Ledger, b branch.Block, source objectstore.Hash) (bo
 		}
 	}
 	return true, nil
-}
-
-// authorsOf returns the accounts that have made the changes which a merge of a source would bring.
-//
-// The blocks of the source may repeat changes that the target has, as when they build on blocks that a restored host has lost. A replay skips
-// these. A merge by cell takes the rows of the source, so there only the target's own former blocks need no second review.
-func (d *draft) authorsOf(kind branch.MergeKind, source objectstore.Hash) ([]objectstore.Account, error) {
-	signed, err := d.signedOnlyIn(source)
-	if err != nil {
-		return nil, err
-	}
-
-	offered := slices.Collect(maps.Keys(signed))
-	replays := kind == branch.Automatic
-	if replays {
-		candidates, err := merge.Candidates(d.r.ledger.History(), source, d.Parent().ID)
-		if err != nil {
-			return nil, err
-		}
-		offered = slicesx.Map(candidates, func(c merge.Candidate) objectstore.Hash { return c.Transaction.ID() })
-	}
-
-	target := d.r.ledger.PastOf(d.Parent().ID)
-	var authors []objectstore.Account
-	isListed := func(account objectstore.Account) bool { return slices.Contains(authors, account) }
-	for _, id := range offered {
-		further := slices.DeleteFunc(accountsBehind(signed, id), isListed)
-		if len(further) == 0 {
-			continue
-		}
-		if replays || !signed[id].isOnOtherBranch {
-			hasArrived, err := target.Counts(id)
-			if err != nil {
-				return nil, err
-			}
-			if hasArrived {
-				continue
-			}
-		}
-		authors = append(authors, further...)
-	}
-	slices.Sort(authors)
-	return slices.Compact(authors), nil
-}
-
-// accountsBehind returns the authors of one transaction of a source.
-//
-// That a transaction restates another one is only a claim of its signer. So the signer is an author too, unless the source has the original.
-func accountsBehind(signed map[objectstore.Hash]authorship, id objectstore.Hash) []objectstore.Account {
-	t := signed[id]
-	if _, hasOriginal := signed[t.original.Transaction]; hasOriginal {
-		return accountsBehind(signed, t.original.Transaction)
-	}
-	accounts := []objectstore.Account{t.account, t.admin, t.original.Account}
-	return slices.DeleteFunc(accounts, func(account objectstore.Account) bool { return account == "" })
-}
-
-// authorship says who stands behind a transaction.
-type authorship struct {
-	account  objectstore.Account  // it is an author in any case, because every account can give itself the keys of a team
-	admin    objectstore.Account  // who has signed it for the team, or ""
-	original sqlcontract.Original // zero if it restates no transaction
-
-	isOnOtherBranch bool // it is in a block that the target has not made
-}
-
-// signedOnlyIn returns the authorship of each transaction in the blocks that a source has and the draft lacks, by its id.
-func (d *draft) signedOnlyIn(source objectstore.Hash) (map[objectstore.Hash]authorship, error) {
-	l := d.r.ledger
-	blocks, err := l.History().Only(source, d.Parent().ID)
-	if err != nil {
-		return nil, err
-	}
-
-	signed := map[objectstore.Hash]authorship{}
-	for _, id := range blocks {
-		b, err := l.History().Read(id)
-		if err != nil {
-			return nil, err
-		}
-		bodies, _, err := l.Bodies(b)
-		if err != nil {
-			return nil, err
-		}
-
-		for _, t := range bodies {
-			admin, err := l.SignedForTeam(b, t)
-			if err != nil {
-				return nil, err
-			}
-			original, _ := t.Header.Restates()
-			isOnOtherBranch := signed[t.Id].isOnOtherBranch || b.Branch != d.record.ID
-			signed[t.Id] = authorship{account: t.Header.Account, admin: admin, original: original, isOnOtherBranch: isOnOtherBranch}
-		}
-	}
-	return signed, nil
 }
