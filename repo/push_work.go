@@ -23,6 +23,9 @@ type PushOptions struct {
 	Careful bool
 	// Confirm gets the plan of a branch before anything of it is sent, if that has Losses. Its error keeps the work here. It may be nil.
 	Confirm func(PlannedWork) error
+	// Interactive tells that a person decides about every value that the push would overwrite. Confirm then also gets a plan in which only
+	// the calls of actions overwrite values. A plan with conflicts becomes a careful one, because Confirm sees nothing that follows a choice.
+	Interactive bool
 	// Policy tells whether the producer demands careful plans. It is asked only if requests wait, and may be nil.
 	Policy func(context.Context) (isCareful bool, err error)
 	// Resolve gets a plan with open conflicts. It resolves all of them by calling Settle with the given context, and the push goes on. Its
@@ -216,8 +219,16 @@ func (r *Repository) prepareWork(ctx context.Context, by signer, o PushOptions) 
 	if err != nil {
 		return p, err
 	}
+	if o.Interactive && len(p.Conflicts) > 0 && !options.Careful {
+		options.Careful = true
+		p, err = r.planWork(ctx, by, options)
+		if err != nil {
+			return p, err
+		}
+	}
 
-	if p.Err == nil && p.Losses > 0 && o.Confirm != nil {
+	needsConsent := p.Losses > 0 || o.Interactive && len(p.Overwritten) > 0
+	if p.Err == nil && needsConsent && o.Confirm != nil {
 		p.Err = o.Confirm(p)
 	}
 	if p.Err == nil && p.restates {

@@ -87,7 +87,7 @@ func runCherryPick(a *app, c *ucli.Context) error {
 		if err != nil {
 			return a.withRetryAdvice(a.branchError(r, rev, err), lastOfRange(rev), into)
 		}
-		if err := a.confirmLosses(tried, into); err != nil {
+		if err := a.confirmLosses(tried, into, "the same command with --dry-run --json"); err != nil {
 			return err
 		}
 	}

@@ -41,7 +41,15 @@ func (a *app) requestOwnMerge(r *repo.Repository, source string, o repo.MergeOpt
 	if err != nil {
 		return err
 	}
+	key, err := a.key()
+	if err != nil {
+		return err
+	}
 	o.NoFF = true // the merge block records who has asked for it
+	o, err = a.confirmMerge(r, key, source, o)
+	if err != nil {
+		return err
+	}
 	m, err := e.Merge(repo.Merge{Source: source, MergeOptions: o})
 	return a.mergedOnRequest(e, m, o.Into, a.branchError(r, source, err))
 }

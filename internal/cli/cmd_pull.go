@@ -51,7 +51,8 @@ func runPull(a *app, c *ucli.Context) error {
 	did, err := a.fetched(c, func(from repo.Source, o repo.FetchOptions, did *repo.Fetched) (err error) {
 		p := client.Pull{Repository: flags.View(c, a.repo), Key: a.key, From: from, Options: o, Fetched: did}
 		if !c.Bool("ff-only") {
-			joined, err = p.Reconcile(a.ctx, a.repo.Ledger().Current(), c.Bool("careful"))
+			isCareful := c.Bool("careful") || a.asksAboutLosses() // this merge has no dry run, so it asks by opening conflicts
+			joined, err = p.Reconcile(a.ctx, a.repo.Ledger().Current(), isCareful)
 		}
 		if err != nil {
 			return err

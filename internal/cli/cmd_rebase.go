@@ -119,8 +119,8 @@ func confirmRebase(a *app, tried repo.RebaseResult, upstream string) error {
 	case tried.Excluded > 0:
 		question := fmt.Sprintf("%s of %s will be undone. Continue?", human.Plural(tried.Excluded, "call"), tried.Branch)
 		return a.confirm(question, "aergo rebase "+human.ShellWord(upstream)+" --into "+human.ShellWord(tried.Branch)+" --yes")
-	case tried.Losses > 0 && a.asksAboutLosses():
-		return a.confirmLossCount(tried.Losses)
+	case hasLosses(tried.MergeResult) && a.asksAboutLosses():
+		return a.confirmLossCount(tried.MergeResult)
 	}
 	return nil
 }

@@ -22,7 +22,7 @@ func (a *app) planExport(r *repo.Repository) error {
 	}
 
 	for _, name := range branches {
-		plan, err := r.PrepareWork(a.ctx, key, name, repo.PushOptions{Confirm: a.confirmPush})
+		plan, err := r.PrepareWork(a.ctx, key, name, repo.PushOptions{Confirm: a.confirmPush, Interactive: a.asksAboutLosses()})
 		if err != nil {
 			return err
 		}

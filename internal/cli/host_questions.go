@@ -40,7 +40,7 @@ func (a *app) hostMergesCarefully(into string) (bool, error) {
 
 // pushOptions returns the options with which the command plans waiting work.
 func (a *app) pushOptions() repo.PushOptions {
-	return repo.PushOptions{Careful: a.cmd.Bool("careful"), Policy: a.hostDemandsCarefulPush, Confirm: a.confirmPush}
+	return repo.PushOptions{Careful: a.cmd.Bool("careful"), Policy: a.hostDemandsCarefulPush, Confirm: a.confirmPush, Interactive: a.asksAboutLosses()}
 }
 
 func (a *app) hostDemandsCarefulPush(ctx context.Context) (bool, error) {

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"crypto"
 	"fmt"
 	"slices"
 
@@ -63,10 +62,9 @@ func (a *app) mergeFrom(r *repo.Repository, source string, o repo.MergeOptions) 
 	}
 	r = a.sending(r)
 	o.Keep, o.Brief = true, !a.JSON
-	if a.asksAboutLosses() {
-		if err := a.confirmLosses(a.tryMerge(r, key, source, o), into); err != nil {
-			return err
-		}
+	o, err = a.confirmMerge(r, key, source, o)
+	if err != nil {
+		return err
 	}
 	earlier, wasOpen, err := r.Ledger().OpenMerge(into)
 	if err != nil {
@@ -126,16 +124,6 @@ func hasUnmergedSince(l *ledger.Ledger, revision string, seen objectstore.Hash, 
 	}
 	isMerged, err := ledger.Before(l.History(), now, head)
 	return !isMerged, err
-}
-
-// tryMerge returns the dry run of a merge. The result is empty if that fails, because the merge itself then reports the error.
-func (a *app) tryMerge(r *repo.Repository, key crypto.Signer, source string, o repo.MergeOptions) repo.MergeResult {
-	o.DryRun = true
-	tried, err := r.Merge(a.ctx, key, source, o)
-	if err != nil {
-		return repo.MergeResult{}
-	}
-	return tried
 }
 
 // merged prints the result of a merge.

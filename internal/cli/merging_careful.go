@@ -2,8 +2,10 @@ package cli
 
 import (
 	"cmp"
+	"crypto"
 	"fmt"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/client"
@@ -25,20 +27,61 @@ func (a *app) asksAboutLosses() bool {
 	return a.inTerminal && !a.JSON && !isDecided
 }
 
-// confirmLosses shows what the dry run of a merge, pull or cherry-pick would overwrite or omit, and asks whether to go on.
-func (a *app) confirmLosses(tried repo.MergeResult, into string) error {
-	if tried.Losses == 0 || len(tried.Conflicts) > 0 {
+// hasLosses tells whether a merge without conflicts omits an edit, or overwrites a value that no MERGE RULE has decided.
+func hasLosses(m repo.MergeResult) bool {
+	replayOverwrites := len(m.Overwritten) > 0 && m.Kind != branch.Consistent.String()
+	return len(m.Conflicts) == 0 && (m.Losses > 0 || replayOverwrites)
+}
+
+// asksByConflicts tells whether a merge must become a careful one to ask about its losses. They depend on the choices for its conflicts,
+// and the last choice completes it.
+func (a *app) asksByConflicts(tried repo.MergeResult) bool {
+	return a.asksAboutLosses() && len(tried.Conflicts) > 0
+}
+
+// confirmMerge asks on a terminal before a merge or a pull overwrites or omits anything. It returns the options with which to go on.
+func (a *app) confirmMerge(r *repo.Repository, key crypto.Signer, source string, o repo.MergeOptions) (repo.MergeOptions, error) {
+	if !a.asksAboutLosses() {
+		return o, nil
+	}
+	dry := o
+	dry.DryRun = true
+	tried, err := r.Merge(a.ctx, key, source, dry)
+	if err != nil {
+		return o, nil //nolint:nilerr // the merge itself reports this error, or asks its own question about it
+	}
+	if a.asksByConflicts(tried) {
+		o.Careful = true
+		return o, nil
+	}
+
+	if tried.Restarted {
+		return o, a.confirmLosses(tried, source, "aergo rebase "+human.ShellWord(source)+" --dry-run --json")
+	}
+	preview := fmt.Sprintf("aergo merge %s --into %s --dry-run --json", human.ShellWord(source), human.ShellWord(o.Into))
+	return o, a.confirmLosses(tried, o.Into, preview)
+}
+
+// confirmLosses shows what a dry run would overwrite or omit, and asks whether to go on. older is the branch that has the overwritten
+// values, and all is the command that lists all of them.
+func (a *app) confirmLosses(tried repo.MergeResult, older, all string) error {
+	if !hasLosses(tried) {
 		return nil
 	}
 	a.merges().ShortVerdicts(tried)
-	if err := a.merges().Overwritten(tried, "This would overwrite", into, "the same command with --dry-run --json"); err != nil {
+	if err := a.merges().Overwritten(tried, "This would overwrite", older, all); err != nil {
 		return err
 	}
-	return a.confirmLossCount(tried.Losses)
+	return a.confirmLossCount(tried)
 }
 
-func (a *app) confirmLossCount(edits int) error {
-	question := fmt.Sprintf("%s would overwrite a value or not arrive. Continue?", human.Plural(edits, "edit"))
+// confirmLossCount asks the question of confirmLosses.
+func (a *app) confirmLossCount(tried repo.MergeResult) error {
+	if tried.Losses == 0 { // a careful merge would not stop for these
+		return a.confirm(fmt.Sprintf("%s would be overwritten. Continue?", human.Plural(len(tried.Overwritten), "change")), "")
+	}
+
+	question := fmt.Sprintf("%s would overwrite a value or not arrive. Continue?", human.Plural(tried.Losses, "edit"))
 	err := a.confirm(question, "")
 	if fault.Is(err, fault.Declined) {
 		return fault.New(fault.Declined, "To decide about each of them, run the command again with --careful.", "you did not confirm, so nothing was changed")

@@ -18,7 +18,7 @@ func (a *app) confirmPush(plan repo.PlannedWork) error {
 	if !a.asksAboutLosses() {
 		return nil
 	}
-	return a.confirmLosses(plan.MergeResult, plan.Branch)
+	return a.confirmLosses(plan.MergeResult, plan.Branch, "aergo push --dry-run --json")
 }
 
 // sayPlans prints what the waiting work overwrites, and its conflicts. It returns the reasons why work stays here.

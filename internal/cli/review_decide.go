@@ -76,11 +76,30 @@ func (e reviewer) reviewsCarefully(into string, isAsked bool) (bool, error) {
 	return isCareful, nil
 }
 
+// showChanges prints what a request changes.
+func (e reviewer) showChanges(q currentRequest, v mergerequest.Review) {
+	e.Adopted(v.Preview, true)
+	e.Changes(v.Preview, q.showCommand())
+	e.UndecidedRows(v.Preview)
+}
+
+// showCommand returns the command that lists all changes of a request.
+func (q currentRequest) showCommand() string {
+	return fmt.Sprintf("aergo request show %d --json", q.Number)
+}
+
+// confirmMerge is confirm for a merge. If that overwrites or omits anything, the question is about those losses.
+func (e reviewer) confirmMerge(q currentRequest, v mergerequest.Review) error {
+	if !e.app.asksAboutLosses() || !hasLosses(v.Preview) {
+		return e.confirm(q, v, "Accept")
+	}
+	e.showChanges(q, v)
+	return e.app.confirmLosses(v.Preview, q.Into, q.showCommand())
+}
+
 // confirm shows what a request changes, and asks whether to go on.
 func (e reviewer) confirm(q currentRequest, v mergerequest.Review, verb string) error {
-	e.Adopted(v.Preview, true)
-	e.Changes(v.Preview, fmt.Sprintf("aergo request show %d --json", q.Number))
-	e.UndecidedRows(v.Preview)
+	e.showChanges(q, v)
 	return e.app.confirmOnTerminal(fmt.Sprintf("%s merge request %d (%s)?", verb, q.Number, mergeview.WouldBe(v.Preview)))
 }
 
@@ -139,6 +158,9 @@ func (e reviewer) Find(source, into string) (int64, error) {
 // Accept merges a merge request, and returns the merge and its target. The options give the kind of merge.
 func (e reviewer) Accept(number int64, o repo.MergeOptions) (m repo.MergeResult, into string, err error) {
 	q, v, err := e.reviewed(number, mergerequest.Merged, o.Careful)
+	if err == nil && !q.book.Careful && e.app.asksByConflicts(v.Preview) {
+		q, v, err = e.reviewed(number, mergerequest.Merged, true)
+	}
 	if err != nil {
 		return m, "", err
 	}
@@ -162,7 +184,7 @@ func (e reviewer) Accept(number int64, o repo.MergeOptions) (m repo.MergeResult,
 		err = nil
 	}
 	if err == nil && len(v.Preview.Conflicts) == 0 { // conflicts have their own questions
-		err = e.confirm(q, v, "Accept")
+		err = e.confirmMerge(q, v)
 	}
 	if err != nil {
 		return m, "", err
