@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/marks"
 	"github.com/aergo-git/aergo-git/repo/internal/rowtrace"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -142,12 +143,42 @@ func (p Plain) noteCounters(c *plaindb.Comparison) error {
 
 // ranges returns where this replica counts the AUTOINCREMENT keys of the branch.
 func (p Plain) ranges() (plaindb.Ranges, error) {
-	ranges := plaindb.Ranges{}
 	data, err := p.r.ledger.Store().Index(p.rangesKey())
 	if errors.Is(err, objectstore.ErrNotFound) {
-		return ranges, nil
+		return p.firstRanges()
 	}
-	return ranges, cmp.Or(err, json.Unmarshal(data, &ranges))
+	if err != nil {
+		return nil, err
+	}
+
+	ranges := plaindb.Ranges{}
+	return ranges, json.Unmarshal(data, &ranges)
+}
+
+// firstRanges returns the ranges of a branch that has stored none. A table that main creates in the original replica counts from 1.
+// Other branches and clones may create the same table, so they draw a range for it.
+func (p Plain) firstRanges() (plaindb.Ranges, error) {
+	isClone, err := marks.MayBeStale(p.r.ledger.Store(), p.key.Branch)
+	if err != nil {
+		return nil, err
+	}
+	if isClone || p.revision != string(branch.Main) {
+		return plaindb.DrawnRanges(), nil
+	}
+	return plaindb.Ranges{}, nil
+}
+
+// KeepOwnKeys lets the branch continue after the keys of a file that becomes the database, unless it has a range for one of its tables.
+func (p Plain) KeepOwnKeys() error {
+	if err := p.r.checkOpen(); err != nil {
+		return err
+	}
+
+	own, err := p.ranges()
+	if err != nil || !maps.Equal(own, plaindb.DrawnRanges()) {
+		return err
+	}
+	return p.setRanges(plaindb.Ranges{})
 }
 
 // setRanges stores them, unless the revision takes no writes. It need not follow each key.

@@ -97,7 +97,7 @@
 //     follows many that have only read. Its first write then fails with AG0444 if the database has changed. Options.Immediate prevents this.
 //   - A merge does not wait. If it changes the database, an open write transaction fails with AG0444.
 //   - A failed COMMIT ends the transaction. After OR ROLLBACK or an interrupted write, its statements fail until the program ends it.
-//   - On another branch or clone, AUTOINCREMENT continues in a range of its own.
+//   - On another branch or clone, AUTOINCREMENT continues in a range of its own, also in a new table.
 //   - ATTACH, VACUUM INTO and PRAGMAs that could damage the file are refused. VACUUM and setting journal_mode do nothing.
 //   - A DB that only reads cannot write temporary tables either. A program cannot add functions or collations.
 //

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"math/rand/v2"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
@@ -11,23 +12,55 @@ import (
 
 // Each writer of a database counts its AUTOINCREMENT keys in a range of its own, so that branches and clones do not give out the same key. The ranges
 // are local. The state has a row (name, seq) of sqlite_sequence only if the highest key that was given out is deleted, so that it never comes again.
+//
+// SQLite always continues above the highest key of a table. So a writer that gets a higher key from another one must jump to a new range,
+// and each change of writer uses up keys. The longest jump is 2.1 million, which lets 1,000 of them fit the 32 bits of many applications.
 
 const sequenceTable = "sqlite_sequence"
 
 const (
-	rangeSize = 1_000_000
-	// rangeStart is where counting begins in a range. A sequence that stands there has given out nothing.
-	rangeStart = 100_000
-	// rangeChoices is the number of ranges from which a new one is drawn. The first draw stays below 2^31.
+	// lowKeys is the size of the first range, in which the first writer counts from 1. No drawn range begins below it.
+	lowKeys = 1_000_000
+	// rangeSize is the size of all other ranges. A writer that has used up its range continues in the next one.
+	rangeSize = 1000
+	// headroom is the number of keys that a jump leaves to the writer who has the highest key.
+	headroom = 100_000
+	// rangeChoices is the number of ranges from which a new one is drawn.
 	rangeChoices = 2000
+	// wideSpacing is the distance between those ranges in a table whose keys have outgrown 32 bits already.
+	wideSpacing = 1_000_000
 )
 
-// Ranges has the last key that one writer has given out, by the name of each table with AUTOINCREMENT.
+// rangeOf returns the number after which the keys of a range begin.
+func rangeOf(key int64) int64 {
+	if key < lowKeys {
+		return 0
+	}
+	return key - key%rangeSize
+}
+
+// SameRange reports whether two keys are in one range.
+func SameRange(a, b int64) bool { return rangeOf(a) == rangeOf(b) }
+
+// rangeAbove returns one of the rangeChoices ranges above the highest key of a table. ok is false if 64 bits have no room for it.
+func rangeAbove(top, choice int64) (start int64, ok bool) {
+	spacing := int64(rangeSize)
+	if top > math.MaxInt32 {
+		spacing = wideSpacing
+	}
+	jump := headroom + (choice+1)*spacing
+	return rangeOf(max(top, lowKeys)) + jump, top < math.MaxInt64-jump-spacing
+}
+
+// Ranges has a key of the range in which one writer counts, by the name of each table with AUTOINCREMENT.
 type Ranges map[string]int64
 
-// drawnMark is a key of the Ranges of a writer who has drawn a range. The writer who has tracked the file counts on from its own keys
-// until then. No table with AUTOINCREMENT can have this name.
+// drawnMark is a key of the Ranges of every writer but the first. That one counts on from its own keys, and from 1 in a new table, until it
+// has to draw a range. No table with AUTOINCREMENT can have this name.
 const drawnMark = sequenceTable
+
+// DrawnRanges returns the Ranges of a new writer that draws a range for every table, also for one that it creates.
+func DrawnRanges() Ranges { return Ranges{drawnMark: 1} }
 
 func (own Ranges) areDrawn() bool { return own[drawnMark] != 0 }
 
@@ -76,8 +109,35 @@ func RangesOf(conn *sqlite.Conn, s *Schema) (Ranges, error) {
 	})
 }
 
-// SameRange reports whether two keys are in one range.
-func SameRange(a, b int64) bool { return a/rangeSize == b/rangeSize }
+// UpdateForWriter is Update for a database in which somebody gives out keys. It resets the counters that the new rows have raised, so that
+// Assign can tell the keys of that writer from those that have arrived.
+func (w *Writer) UpdateForWriter(from, to Version) error {
+	counters, err := RangesOf(w.conn, from.Schema)
+	if err != nil {
+		return err
+	}
+	if err := w.Update(from, to); err != nil {
+		return err
+	}
+
+	for name, counter := range counters {
+		if t := to.Table(name); t == nil || !t.autoincrement {
+			continue
+		}
+		if err := setCounter(w.conn, name, counter); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// ClearCounters prepares the copy of a database for a writer, who has not given out its keys there.
+func ClearCounters(conn *sqlite.Conn, s *Schema) error {
+	if !s.HasSequences() {
+		return nil
+	}
+	return conn.Exec("DELETE FROM main." + sequenceTable)
+}
 
 // highest returns the highest key that a table has in a database, or has had by a stored version. records has the state keys that say so.
 func highest(conn *sqlite.Conn, v Version, t *Table) (top int64, records [][]byte, err error) {
@@ -96,51 +156,118 @@ func highest(conn *sqlite.Conn, v Version, t *Table) (top int64, records [][]byt
 }
 
 // Assign lets a database of a version count on in the ranges of a writer, and returns them. A table gets a new range if the writer has none, or if
-// it has keys of a higher one, because SQLite always continues above the highest key.
+// another writer has given out a higher key.
 func (own Ranges) Assign(conn *sqlite.Conn, v Version) (Ranges, error) {
-	assigned, draw := Ranges{}, 1+rand.Int64N(rangeChoices)
-	if own.areDrawn() {
-		assigned[drawnMark] = 1
+	return own.assign(conn, v, rand.Int64N(rangeChoices))
+}
+
+// assign is Assign with the choice for all new ranges.
+func (own Ranges) assign(conn *sqlite.Conn, v Version, choice int64) (Ranges, error) {
+	counters, err := RangesOf(conn, v.Schema)
+	if err != nil {
+		return nil, err
 	}
-	for _, t := range v.Tables {
-		if !t.autoincrement {
-			continue
+
+	assigned := Ranges{}
+	if own.areDrawn() {
+		assigned = DrawnRanges()
+	}
+	for name, counter := range counters {
+		top, _, err := highest(conn, v, v.Table(name))
+		if err != nil {
+			return nil, err
 		}
-		top, _, err := highest(conn, v, t)
-		seq, has := own[t.Name]
-		if (!has || top > seq && !SameRange(top, seq)) && top/rangeSize+draw < math.MaxInt64/rangeSize {
-			seq = (top/rangeSize+draw)*rangeSize + rangeStart
-			assigned[drawnMark] = 1
+
+		seq := own[name]
+		if start, ok := rangeAbove(top, choice); ok && own.needsRange(name, counter, top) {
+			seq, assigned[drawnMark] = start, 1
 		}
-		assigned[t.Name] = max(seq, top)
-		if err := cmp.Or(err, conn.Each("DELETE FROM main."+sequenceTable+" WHERE name = ?1", nil, t.Name),
-			conn.Each("INSERT INTO main."+sequenceTable+" SELECT ?1, ?2 WHERE ?2 > 0", nil, t.Name, assigned[t.Name])); err != nil {
+		if seq >= lowKeys { // a key that this version lacks would look like a deleted one
+			seq = rangeOf(seq)
+		}
+		assigned[name] = max(seq, top)
+		if err := setCounter(conn, name, assigned[name]); err != nil {
 			return nil, err
 		}
 	}
 	return assigned, nil
 }
 
+// needsRange reports whether a writer must draw a range for a table that has a counter and a highest key.
+func (own Ranges) needsRange(table string, counter, top int64) bool {
+	seq, has := own[table]
+	if !has {
+		return true
+	}
+	if !SameRange(top, seq) {
+		return top > seq
+	}
+
+	// If two writers have drawn one range, they would go on giving out the same keys.
+	countsInRange := own.areDrawn() && SameRange(counter, seq)
+	return countsInRange && top > counter
+}
+
+func setCounter(conn *sqlite.Conn, table string, seq int64) error {
+	if err := conn.Each("DELETE FROM main."+sequenceTable+" WHERE name = ?1", nil, table); err != nil {
+		return err
+	}
+	return conn.Each("INSERT INTO main."+sequenceTable+" SELECT ?1, ?2 WHERE ?2 > 0", nil, table, seq)
+}
+
 // compareSequences records the keys that were given out, and that no row has any more.
 func (c *Comparison) compareSequences(sequences *Table, emit func(key, old, new []byte) error) error {
-	ranges, err := RangesOf(c.conn, c.New)
-	noCells, _ := wire.AppendRow(nil, nil)
-	for _, t := range c.New.Tables {
-		seq := ranges[t.Name]
-		if err != nil || seq == 0 || seq > rangeSize && seq%rangeSize == rangeStart || !c.readsAll(t) && c.written.rows[t.Name] == nil {
-			continue
-		}
-		top, records, failed := highest(c.conn, c.Old, t)
-		if err = failed; err != nil || seq <= top {
-			continue
-		}
-		for _, key := range records {
-			err = cmp.Or(err, emit(key, noCells, nil))
-		}
-		key, failed := wire.AppendKey(sequences.Prefix, t.Name, seq)
-		err = cmp.Or(err, failed, emit(key, nil, noCells))
+	counters, err := RangesOf(c.conn, c.New)
+	if err != nil {
+		return err
 	}
-	return err
+	for _, t := range c.New.Tables {
+		mayHaveChanged := c.readsAll(t) || c.written.rows[t.Name] != nil
+		if counters[t.Name] == 0 || !mayHaveChanged {
+			continue
+		}
+		if err := c.compareSequence(sequences, t, counters[t.Name], emit); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// compareSequence is compareSequences for one table with its counter.
+func (c *Comparison) compareSequence(sequences, t *Table, seq int64, emit func(key, old, new []byte) error) error {
+	top, records, err := highest(c.conn, c.Old, t)
+	if err != nil || seq <= top {
+		return err
+	}
+	isGivenOut, err := c.isGivenOut(t, seq)
+	if err != nil || !isGivenOut {
+		return err
+	}
+
+	noCells, err := wire.AppendRow(nil, nil)
+	if err != nil {
+		return err
+	}
+	for _, key := range records {
+		if err := emit(key, noCells, nil); err != nil {
+			return err
+		}
+	}
+	key, err := wire.AppendKey(sequences.Prefix, t.Name, seq)
+	if err != nil {
+		return err
+	}
+	return emit(key, nil, noCells)
+}
+
+// isGivenOut reports whether the counter of a table is a key. At the start of a range it is one only if a row has had it, because Assign puts
+// a counter there.
+func (c *Comparison) isGivenOut(t *Table, seq int64) (bool, error) {
+	if seq != rangeOf(seq) {
+		return true, nil
+	}
+	row, err := c.Old.value(wire.AppendKeyInt(slices.Clip(t.Prefix), seq))
+	return row != nil, err
 }
 
 // HasSequences reports whether a table has AUTOINCREMENT.

@@ -95,7 +95,7 @@ func (c *Copy) writeRows(conn *sqlite.Conn, from plaindb.Version, to target, for
 			return nil, err
 		}
 	}
-	if err := w.Update(from, to.Version); err != nil {
+	if err := w.UpdateForWriter(from, to.Version); err != nil {
 		return nil, err
 	}
 	if err := conn.Exec(usualCache); err != nil {

@@ -257,6 +257,9 @@ func (s *Set) Track(name, path string, force bool, submit Submit) error {
 	if c.setBase(head); head.Source == "" || force {
 		c.Branch = head.branch // the file goes on counting where it is
 		err = checkOpens(path)
+		if err == nil {
+			err = head.KeepOwnKeys()
+		}
 	} else if err = c.readChanges(c.checkClean); fault.Is(err, fault.UncommittedChanges) {
 		err = fault.New(fault.AlreadyExists, "Choose another name with --as. To make the database equal to the file, add --force.", "the ledger has a plain database %s already, with other content", name)
 	}

@@ -29,6 +29,8 @@ type file struct {
 	version plaindb.Version // what SQLite has committed
 	unpin   func()          // of the state of version; it may be nil
 	writer  *Conn           // is in a write transaction, or nil
+
+	hasMigrated bool // a transaction has changed the schema, and no one has checked the ranges of keys since
 }
 
 // connect opens the file. It is a cache, so it never waits for the disk.
@@ -73,7 +75,11 @@ func (d database) file() (*file, error) {
 		}
 		if f.conn, err = f.connect(sqlite.Options{NoPreupdate: true}); err != nil {
 			return nil, err
-		} else if err := f.update(d, head); err != nil {
+		}
+		if err := plaindb.ClearCounters(f.conn, f.version.Schema); err != nil {
+			return nil, errors.Join(err, f.Close())
+		}
+		if err := f.update(d, head); err != nil {
 			return nil, errors.Join(err, f.Close())
 		}
 		return f, nil
@@ -113,9 +119,19 @@ func (f *file) setVersion(d database, v plaindb.Version) {
 // follow brings the file to the head of its branch, unless a transaction writes it. The caller holds mu.
 func (f *file) follow(d database) error {
 	block, err := d.PresentHead()
-	if err != nil || f.writer != nil || f.conn == nil || block.State == f.version.Rows.Root() {
+	if err != nil || f.writer != nil || f.conn == nil {
 		return err
 	}
+	if f.hasMigrated {
+		if err := f.restoreRanges(d); err != nil {
+			return err
+		}
+		f.hasMigrated = false
+	}
+	if block.State == f.version.Rows.Root() {
+		return nil
+	}
+
 	head, err := d.engine.Plain(block.State, d.name)
 	if err != nil {
 		return err
@@ -131,6 +147,19 @@ func (f *file) follow(d database) error {
 	return nil
 }
 
+// restoreRanges gives a range of keys to the tables that a migration has created or rebuilt.
+func (f *file) restoreRanges(d database) error {
+	counters, err := plaindb.RangesOf(f.conn, f.version.Schema)
+	if err != nil {
+		return err
+	}
+	areLost, err := d.HasLostRanges(counters)
+	if err != nil || !areLost {
+		return err
+	}
+	return f.update(d, f.version)
+}
+
 func (f *file) update(d database, to plaindb.Version) error {
 	w, err := plaindb.NewWriter(f.conn)
 	if err != nil {
@@ -140,7 +169,7 @@ func (f *file) update(d database, to plaindb.Version) error {
 		return err
 	}
 	defer w.Release()
-	if err = w.Update(f.version, to); err == nil {
+	if err = w.UpdateForWriter(f.version, to); err == nil {
 		err = d.AssignRanges(f.conn, to)
 	}
 	if err == nil {

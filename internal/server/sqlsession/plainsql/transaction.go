@@ -293,6 +293,7 @@ func (c *Conn) commit(t Target) (submitted bool, err error) {
 	if next, _, err := c.db.After(changes.Old, call.Args, res.Block); err == nil && c.conn.Exec("COMMIT") == nil {
 		c.file.mu.Lock()
 		c.file.setVersion(c.db, next)
+		c.file.hasMigrated = c.file.hasMigrated || next.Source != changes.Old.Source
 		c.file.mu.Unlock()
 	}
 	return true, nil
