@@ -263,7 +263,7 @@ func (m *merger) combine(t *table, e *entry, slot int, b, o, th any) (value any,
 // isOneChange tells whether a value that both sides have written is the same change. Equal numbers may be two changes, like two sales.
 func (m *merger) isOneChange(t *table, e *entry, slot int, value any) bool {
 	mayBeShared := m.SharesCommits && !slices.Contains(e.ownEdits, slot)
-	if mayBeShared || t.isMigratedByBoth() || t.isConvertedByBoth(slot) {
+	if mayBeShared || t.isMigratedByBoth() || t.isConvertedByBoth(slot) || t.migrationSlots() != nil {
 		m.Combines = true
 		return true
 	}

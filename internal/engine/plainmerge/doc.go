@@ -22,6 +22,7 @@
 //	unmatched.go       asks about the new rows that the other side has probably had too
 //	numbers.go         decides which rows stay, and under which numbers
 //	equal_inserts.go   decides whether equal new rows of the two sides are one row
+//	applied.go         lists a migration once in the table of its tool
 //	cascades.go        keeps the rows that were deleted with one that stays
 //	parents.go         keeps the deleted parents of a row that a choice keeps
 //	children.go        lets children follow the key of their parent, and asks about new ones

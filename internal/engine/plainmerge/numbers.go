@@ -38,6 +38,9 @@ func (m *merger) decideFates(t *table) error {
 		if err := m.joinEqualInserts(t); err != nil {
 			return err
 		}
+		if err := m.mergeAppliedMigrations(t); err != nil {
+			return err
+		}
 	}
 
 	// Without a key, a conflict is known by the number of its row, so the numbers come first.
