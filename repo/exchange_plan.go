@@ -30,6 +30,15 @@ type plannedPush struct {
 // planOwnWork plans the key's work among the requests that are about to be sent.
 func (x *exchange) planOwnWork(ctx context.Context, ready []request.Status) (push plannedPush, err error) {
 	r, key := x.r, x.key
+	hasRenewed, err := r.renewTeamSignatures(key)
+	if err != nil {
+		return push, err
+	}
+	if hasRenewed {
+		if ready, err = r.replica().ReadyToPush(key); err != nil {
+			return push, err
+		}
+	}
 	if err := r.renewOvertaken(key, ready); err != nil {
 		return push, err
 	}

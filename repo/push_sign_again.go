@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/waiting"
 	"github.com/aergo-git/aergo-git/request"
@@ -19,6 +20,7 @@ type signingAgain struct {
 
 	overtaken  []objectstore.Hash                    // the members of the next request that get new salts
 	newNeeds   map[sqlcontract.Once]sqlcontract.Once // for the transactions that have got new salts
+	rekeyed    []objectstore.Hash                    // the members of the next request whose account has got other keys
 	keepsNeeds bool                                  // also those that are gone, because no plan has judged that yet
 }
 
@@ -35,6 +37,15 @@ func (s signingAgain) request(st request.Status) (q request.Request, isNew bool,
 	if st.Request.Kind == request.Transaction {
 		transactions = []sqlcontract.Transaction{st.Transaction()}
 	}
+	originals := slicesx.Map(transactions, sqlcontract.Transaction.ID)
+	for i, t := range transactions {
+		if !slices.Contains(s.rekeyed, t.ID()) {
+			continue
+		}
+		if transactions[i], err = s.withPresentKeys(t); err != nil {
+			return q, false, err
+		}
+	}
 	verified, err := verifyMembers(s.by.r.ledger, transactions)
 	if err != nil {
 		return q, false, err
@@ -50,8 +61,8 @@ func (s signingAgain) request(st request.Status) (q request.Request, isNew bool,
 				return q, false, err
 			}
 		}
-		if signed.ID() != t.ID() {
-			transactions[i], s.newIDs[t.ID()], isNew = signed.Raw(), signed.ID(), true
+		if signed.ID() != originals[i] {
+			transactions[i], s.newIDs[originals[i]], isNew = signed.Raw(), signed.ID(), true
 		}
 	}
 	q, err = request.OfUnit(transactions)

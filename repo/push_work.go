@@ -159,6 +159,10 @@ func (r *Repository) PrepareWork(ctx context.Context, key crypto.Signer, name st
 		return PlannedWork{}, err
 	}
 	defer x.end(ctx)
+
+	if _, err := r.renewTeamSignatures(key); err != nil {
+		return PlannedWork{}, err
+	}
 	return x.prepare(ctx, by)
 }
 

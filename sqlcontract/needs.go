@@ -70,6 +70,20 @@ func (v *Verifier) SignAgain(t VerifiedTransaction, basis *Basis, needs []Once, 
 	return v.signWithHeader(t, h, keys, key)
 }
 
+// SignWithKeys signs a transaction again, after its account has got other keys. It keeps all else, so only one of the two can ever run. It
+// does not verify the original. keys is Request.Keys.
+func (v *Verifier) SignWithKeys(t Transaction, keys []byte, key crypto.Signer) (Transaction, error) {
+	h, args, err := t.Read()
+	if err != nil {
+		return Transaction{}, err
+	}
+	if err := v.nameKeys(&h, keys); err != nil {
+		return Transaction{}, err
+	}
+	again, err := v.signWithHeader(VerifiedTransaction{args: args, raw: t}, h, keys, key)
+	return again.raw, err
+}
+
 // signWithHeader signs the arguments of a transaction with another header.
 func (v *Verifier) signWithHeader(t VerifiedTransaction, h Header, keys []byte, key crypto.Signer) (again VerifiedTransaction, err error) {
 	data, err := wire.Marshal(h)
