@@ -1,6 +1,7 @@
 package repo
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -364,6 +366,13 @@ func (r *Repository) planDraftedWork(ctx context.Context, by signer, work drafte
 
 	res, replay, err := view.planReplay(ctx, ask, first, o)
 	if err == nil {
+		mergesSchema, err := mergesPlainSchema(view.ledger, target.State, replay)
+		if err != nil {
+			return res, replay, err
+		}
+		if mergesSchema {
+			return view.planRestating(ctx, ask, res, nil, r.ledger.Now(), o)
+		}
 		res.restates, err = view.needsSigningAgain(ctx, by.record, target.ID, replay)
 		return res, replay, err
 	}
@@ -376,6 +385,29 @@ func (r *Repository) planDraftedWork(ctx context.Context, by signer, work drafte
 		return res, merge.Script{}, view.stopError(other, ask, source.ID, nil, o)
 	}
 	return view.planRestating(ctx, ask, res, nil, r.ledger.Now(), o)
+}
+
+// mergesPlainSchema reports whether a replay onto a state has merged two changes of a plain database's schema. Only a merge block does that,
+// so the commits of a push must be restated.
+func mergesPlainSchema(l *ledger.Ledger, state objectstore.Hash, replay merge.Script) (bool, error) {
+	isChecked := map[string]bool{} // the later changes of a database build on its first one
+	for _, step := range replay.Steps {
+		name := step.Transaction.Header().Contract
+		seen, changesSchema := step.Transaction.Arguments()[sqlcontract.BaseArg].(string)
+		if !step.Included || !changesSchema || isChecked[name] {
+			continue
+		}
+		isChecked[name] = true
+
+		present, err := l.Engine().Plain(state, name)
+		if err != nil {
+			return false, err
+		}
+		if seen != cmp.Or(present.Source, plaindb.Empty) {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 // planReplay replays a provisional source in a session that makes no block. Its error is a *detour if the replay must not be pushed.
