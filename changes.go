@@ -39,29 +39,73 @@ type Event struct {
 // error it returns nothing more.
 //
 // Columns have the names of to, and in a deleted row those of from. If from has another column under such a name, that one is called
-// NAME:1. To see only the work of a branch, pass the block at which it began as from, or run aergo diff main...BRANCH.
+// NAME:1. To see only the work of a branch, call [DB.DiffBranch].
 func (db *DB) Diff(ctx context.Context, from, to string) iter.Seq2[Change, error] {
 	from, to = db.revision(from), db.revision(to)
 	return sequence(func(emit func(Change) error) error {
-		if err := db.admit(ctx); err != nil {
-			return err
-		}
-		present, err := db.repo.Present(ctx, from, to)
+		present, err := db.present(ctx, from, to)
 		if err != nil {
 			return err
 		}
+		return diffRows(ctx, present, from, to, emit)
+	})
+}
 
-		types := newColumnTypes(present.Ledger(), to, from)
-		return present.Ledger().Diff(ctx, from, to, func(d ledger.RowDiff) error {
-			if d.Internal {
-				return nil
-			}
-			change, err := types.change(d)
-			if err != nil {
-				return err
-			}
-			return emit(change)
-		})
+// A BranchDiff is what a branch has changed since its merge base with another one.
+type BranchDiff struct {
+	Base string // the id of the merge base
+	// Schema has one line for each table, column, index or other part that was added (+), removed (-) or changed (~), such as
+	// "shop: + column item.note".
+	Schema []string
+	// Rows returns the changed rows, as DB.Diff does.
+	Rows iter.Seq2[Change, error]
+}
+
+// DiffBranch returns the work of the revision source that the DB's branch has not merged, as git diff main...source does. What the DB's
+// branch has changed meanwhile is not part of it. Use it to review a branch before [DB.Merge].
+func (db *DB) DiffBranch(ctx context.Context, source string) (BranchDiff, error) {
+	source = db.revision(source)
+	present, err := db.present(ctx, db.branch, source)
+	if err != nil {
+		return BranchDiff{}, err
+	}
+	head, err := present.Resolve(source)
+	if err != nil {
+		return BranchDiff{}, err
+	}
+	base, err := present.MergeBase(db.branch, head.String())
+	if err != nil {
+		return BranchDiff{}, err
+	}
+	schema, err := present.DiffSchema(base.String(), head.String())
+	if err != nil {
+		return BranchDiff{}, err
+	}
+
+	diff := BranchDiff{Base: base.String()}
+	for _, change := range schema {
+		diff.Schema = append(diff.Schema, change.Contract+": "+change.Sign+" "+change.What)
+	}
+	diff.Rows = sequence(func(emit func(Change) error) error {
+		if err := db.admit(ctx); err != nil {
+			return err
+		}
+		return diffRows(ctx, present, base.String(), head.String(), emit)
+	})
+	return diff, nil
+}
+
+func diffRows(ctx context.Context, l *ledger.Ledger, from, to string, emit func(Change) error) error {
+	types := newColumnTypes(l, to, from)
+	return l.Diff(ctx, from, to, func(d ledger.RowDiff) error {
+		if d.Internal {
+			return nil
+		}
+		change, err := types.change(d)
+		if err != nil {
+			return err
+		}
+		return emit(change)
 	})
 }
 

@@ -51,7 +51,7 @@ func (db *DB) BranchName() string { return db.branch }
 // Key returns the key that signs, or nil if the DB only reads.
 func (db *DB) Key() crypto.Signer { return db.options.Key }
 
-// Repository returns the ledger with all its operations, such as Verify and Revert, and for package server. Its methods take a key
+// Repository returns the ledger with all its operations, such as Rebase and Undo, and for package server. Its methods take a key
 // and a branch. It is valid until the DB is closed.
 func (db *DB) Repository() *repo.Repository { return db.repo }
 

@@ -81,17 +81,18 @@ var adviceForPrograms = map[string]string{
 	fault.DeltaDiscarded: "The column is a sum, so a side would lose the other one's part. Resolve it with Conflict.Set.",
 	fault.MigrationNeeded: "Add new columns at the end, rename one with STORED AS, and keep an old default with STORED DEFAULT. " +
 		"Any other change needs a MIGRATION: docs/how-to/evolve-a-contract.md",
-	fault.ContractOwnerChanged: "Only the owner of a contract can change its tables. If the owner has done so, a clone gets that from DB.Sync.",
-	fault.NeededChangeMissing:  "This write needs an earlier one that was refused or given up. Remove it with DB.Discard, and write it again.",
-	fault.KeyCollision:         "Another row has got this key first. Write the row again, which generates a new key.",
-	fault.NotNullViolation:     "Give the column a value. A contract generates an INTEGER PRIMARY KEY only with AUTOINCREMENT or an identity.",
-	fault.Expired:              "Remove the write with DB.Discard, and write it again.",
+	fault.ContractOwnerChanged: "Only the owner of a contract can change its tables. If the owner has done so, a clone gets that from DB.Sync. " +
+		"For a plain database of the team, the office can call DB.Grant with your key and aergo.Admin. Then call DB.Sync.",
+	fault.NeededChangeMissing: "This write needs an earlier one that was refused or given up. Remove it with DB.Discard, and write it again.",
+	fault.KeyCollision:        "Another row has got this key first. Write the row again, which generates a new key.",
+	fault.NotNullViolation:    "Give the column a value. A contract generates an INTEGER PRIMARY KEY only with AUTOINCREMENT or an identity.",
+	fault.Expired:             "Remove the write with DB.Discard, and write it again.",
 	fault.MeaningChanged: "The contract or the rows have changed since this write. If it waits in a clone, remove it with DB.Discard. " +
 		"Later writes may have arrived, so check the rows, and write it again if it is still needed.",
 	fault.Unreachable:     "Try again later. Writes that wait in a clone stay there until a DB.Sync succeeds.",
 	fault.Unauthenticated: "Check Options.Remote. The server must pass the host name of that address to DB.Handler.",
 	fault.BranchNameTaken: "Continue under another name: call DB.Branch on the DB of this branch, call DB.Sync on the new one, and delete this one.",
 	fault.RestoredFolder: "In a clone, call DB.Sync. On a server, let the clones sync first, which gives back the newer blocks. " +
-		"Then call RestoreHead of DB.Repository for each branch. If a clone is denied, first see: " + client.RestoreGuide,
+		"Then call DB.Resume. If a clone is denied, first see: " + client.RestoreGuide,
 	fault.BlockWithheld: "Call DB.Sync again.",
 }

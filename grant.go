@@ -28,6 +28,10 @@ const (
 	// decides by itself, as in "ROLE (clerk) MAY WRITE;". A grant or a revocation of this role takes effect on main. An older branch
 	// follows when you merge main into it. Until then a former Editor can write there, but that work cannot be merged into main.
 	Editor Role = "editor"
+	// Admin may also change the tables of the team's plain databases, so that a device can run its migrations: see [Options].Team.
+	// An Admin can grant and revoke every role too, so give it only to devices that you trust. A ledger has room for 14 keys of admins,
+	// including the owner's.
+	Admin Role = "admin"
 )
 
 // Grant gives a role to the holder of a public key, which keys.PublicLine returns. publicKey may also be an account ("ag1…").
@@ -50,47 +54,53 @@ func (db *DB) changeRole(ctx context.Context, publicKey string, role Role, grant
 	}
 	defer end()
 
-	account, err := db.accountOf(publicKey)
+	account, key, err := db.accountOf(publicKey)
 	if err != nil {
 		return err
 	}
 	if contract, name, isOfContract := strings.Cut(string(role), "."); isOfContract {
 		return db.changeContractRole(ctx, contract, strings.ToLower(name), account, grants)
 	}
-	if !slices.Contains([]Role{Reader, Writer, Editor}, role) {
-		return fault.New(fault.InvalidValue, `Pass Reader, Writer, Editor, or a role of a contract, such as "shop.clerk".`, "there is no role %q", role)
+	if !slices.Contains([]Role{Reader, Writer, Editor, Admin}, role) {
+		return fault.New(fault.InvalidValue, `Pass Reader, Writer, Editor, Admin, or a role of a contract, such as "shop.clerk".`, "there is no role %q", role)
 	}
 
 	state, err := db.repo.Ledger().DD().Head()
 	if err != nil {
 		return err
 	}
-	plan := revocations
-	if grants {
-		plan = roles.GrantChanges
+	grant := dd.Grant{Role: dd.Role(role), Pattern: "*", Account: account}
+	var changes []dd.Change
+	switch {
+	case !grants:
+		changes, err = revocations(state, grant)
+	case role == Admin:
+		changes, err = adminGrants(state, grant, key)
+	default:
+		changes, err = roles.GrantChanges(state, grant)
 	}
-	changes, err := plan(state, dd.Grant{Role: dd.Role(role), Pattern: "*", Account: account})
 	if err != nil {
 		return err
 	}
-	for _, change := range changes {
-		if err := db.changeDirectory(ctx, change); err != nil {
-			return err
-		}
+
+	if err := db.changeDirectory(ctx, changes); err != nil {
+		return err
 	}
 	_, err = db.sending().UpdateTeam(ctx, db.Key(), repo.TeamOptions{})
 	return err
 }
 
-func (db *DB) accountOf(publicKey string) (objectstore.Account, error) {
+// accountOf returns the account of a public key, and that key. The key is nil if publicKey is an account.
+func (db *DB) accountOf(publicKey string) (objectstore.Account, []byte, error) {
 	if _, _, err := sign.ParseAccount(publicKey); err == nil {
-		return objectstore.Account(publicKey), nil
+		return objectstore.Account(publicKey), nil, nil
 	}
 	key, _, err := sign.ParsePublicKey(publicKey)
 	if err != nil {
-		return "", fault.New(fault.InvalidValue, "Pass the result of keys.PublicLine.", "this is neither a public key nor an account: %w", err)
+		return "", nil, fault.New(fault.InvalidValue, "Pass the result of keys.PublicLine.", "this is neither a public key nor an account: %w", err)
 	}
-	return db.repo.Ledger().AccountFor(keys.Public(key))
+	account, err := db.repo.Ledger().AccountFor(keys.Public(key))
+	return account, key, err
 }
 
 // revocations returns the changes of the directory after which an account lacks a role, on whichever branches it was granted.
@@ -103,10 +113,13 @@ func revocations(state dd.State, of dd.Grant) ([]dd.Change, error) {
 		return nil, err
 	}
 
-	var editors, others []dd.Change
+	var admins, editors, others []dd.Change
 	for _, record := range held {
 		grant := record.Grant()
 		switch {
+		case grant.Role == dd.Admin:
+			admins = append(admins, dd.Revoke(grant))
+		case of.Role == dd.Admin: // no other role includes it
 		case grant == dd.EditorGrant(of.Account):
 			editors = append(editors, dd.Revoke(grant))
 		case grant.Role == of.Role, grant.Role == dd.Writer && of.Role == dd.Reader:
@@ -116,11 +129,28 @@ func revocations(state dd.State, of dd.Grant) ([]dd.Change, error) {
 				"nothing was revoked, because the key would keep its access by the role %s", grant.Role)
 		}
 	}
-	return append(editors, others...), nil
+	if len(admins) == 0 {
+		return append(editors, others...), nil
+	}
+
+	leaving, err := state.TeamChanges(of.Account) // first, so that no failure leaves a key in the team that is no admin's
+	if err != nil {
+		return nil, err
+	}
+	return slices.Concat(leaving, admins, editors, others), nil
 }
 
-// changeDirectory makes a change that the key can sign alone. It does nothing if the directory has it already.
-func (db *DB) changeDirectory(ctx context.Context, change dd.Change) error {
+// changeDirectory makes changes one by one, each of which the key can sign alone. It skips those that the directory has already.
+func (db *DB) changeDirectory(ctx context.Context, changes []dd.Change) error {
+	for _, change := range changes {
+		if err := db.deliverChange(ctx, change); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (db *DB) deliverChange(ctx context.Context, change dd.Change) error {
 	st, err := db.repo.Ask(ctx, db.Key(), repo.Change{Change: change}, "")
 	if fault.Is(err, fault.NoChange) {
 		return nil

@@ -90,7 +90,7 @@ func (db *DB) checkSigners(ctx context.Context, source string, o repo.MergeOptio
 		return err
 	}
 	return fault.New(fault.PermissionDenied,
-		"Review that work with DB.Diff. To bring it under your own signature, call Merge of DB.Repository with the options Adopt and Careful.",
+		"Review that work with DB.DiffBranch. To bring it under your own signature, call Merge of DB.Repository with the options Adopt and Careful.",
 		"nothing was merged, because the source has %s", preview.Adopted[0].Text(db.repo.Ledger().Called))
 }
 

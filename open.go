@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/lockmode"
+	"github.com/aergo-git/aergo-git/internal/base/timeformat"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
@@ -30,6 +31,13 @@ type Options struct {
 	// Locking says what the transactions of [DB.SQL] lock. With "contracts" they run one after another. With "rows" they run side by
 	// side, and have PostgreSQL's isolation levels: see package sqldriver. The default is AERGO_LOCKING in the environment, or else "contracts".
 	Locking string
+	// TimeFormat says how [DB.Database] writes a time.Time. The default, "sqlite", is the format of github.com/mattn/go-sqlite3.
+	// If your rows come from modernc.org/sqlite, set "modernc", or the value of _time_format in your data source.
+	TimeFormat string
+	// Team makes the team the owner of the plain databases that you create from now on, so that each [Admin] can change their tables.
+	// Otherwise a database belongs to your key for ever, unless you have granted Editor or Admin before. Set it from the first start if
+	// devices are to run migrations. A clone follows its remote, so Team cannot be combined with Remote.
+	Team bool
 
 	// Remote is the address of the replica to clone and to sync with, such as "https://office.example/ledger". The default is the
 	// address from which the folder was cloned. Add "#" and the [DB.ID] of the ledger, so that no other one is accepted.
@@ -75,6 +83,12 @@ func Open(ctx context.Context, dir string, o Options) (*DB, error) {
 		return nil, errors.Join(err, db.Close())
 	}
 	s.repo = s.repo.Offline().Via(repo.Origin{MayShareKey: s.remote != nil, IsAbsent: s.remote == nil})
+
+	if o.Team {
+		if err := db.addTeam(ctx); err != nil {
+			return nil, errors.Join(err, db.Close())
+		}
+	}
 	return db, nil
 }
 
@@ -82,6 +96,13 @@ func newShared(dir string, o Options) (*shared, error) {
 	if _, err := lockmode.LocksRows(o.Locking, os.Getenv); err != nil {
 		return nil, err
 	}
+	if err := timeformat.Check(o.TimeFormat); err != nil {
+		return nil, err
+	}
+	if o.Team && o.Remote != "" {
+		return nil, fault.New(fault.InvalidValue, "Set Options.Team at the remote.", "a clone cannot set Options.Team")
+	}
+
 	if o.Key == nil && dir == "" && o.Remote == "" {
 		key, err := keys.New(o.Repo.Random)
 		if err != nil {

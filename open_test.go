@@ -156,3 +156,13 @@ func TestProofs(t *testing.T) {
 		t.Errorf("proven: %+v", absent)
 	}
 }
+
+func TestTheTimeFormatOfModernc(t *testing.T) {
+	db := open(t, "", aergo.Options{TimeFormat: "modernc"})
+	writeApp(db, "CREATE TABLE event (at DATETIME)")
+	must(db.Database("app").Exec("INSERT INTO event VALUES (?)", time.Date(2027, 1, 3, 10, 0, 0, 0, time.UTC)))
+	wantValue(t, db.Database("app"), "2027-01-03 10:00:00 +0000 UTC", "SELECT at || '' FROM event")
+	exec(db, "CREATE TABLE shop.item (sku TEXT PRIMARY KEY)") // contracts have no time format
+
+	wantError(t, errorOf(aergo.Open(ctx, "", aergo.Options{TimeFormat: "iso"})), aergo.ErrInvalid)
+}

@@ -53,14 +53,6 @@ func (o *backedUpOffice) restore() {
 	o.serve(aergo.Options{Key: o.Key()})
 }
 
-// confirm lets the restored office make blocks again.
-func (o *backedUpOffice) confirm() {
-	for _, name := range must(o.Branches(ctx)) {
-		_, _, err := o.Repository().RestoreHead(name)
-		check(err)
-	}
-}
-
 func wantHint(t *testing.T, err error, want string) {
 	t.Helper()
 	if hint := aergo.Hint(err); !strings.Contains(hint, want) {
@@ -78,14 +70,14 @@ func TestAVanGivesARestoredOfficeItsBlocksBack(t *testing.T) {
 	o.restore()
 	wantCounts(t, must(van.Sync(ctx)), "0 delivered, 0 refused, 0 waiting, 0 conflicts")
 	wantTea(t, o.DB, "stock", "9")
-	wantHint(t, errorOf(o.SQL().Exec("CALL shop.sell('tea', 1)")), "RestoreHead")
+	wantHint(t, errorOf(o.SQL().Exec("CALL shop.sell('tea', 1)")), "DB.Resume")
 
 	exec(van, "CALL shop.sell('tea', 2)")
 	synced, err := van.Sync(ctx)
 	wantHint(t, err, "The remote was restored")
 	wantCounts(t, synced, "0 delivered, 0 refused, 1 waiting, 0 conflicts")
 
-	o.confirm()
+	check(o.Resume(ctx))
 	must(van.Sync(ctx))
 	wantTea(t, o.DB, "stock", "7")
 	o.wantSame(van)
@@ -105,7 +97,7 @@ func TestLostBlocksGoBackBeforeNewWrites(t *testing.T) {
 	must(van.Sync(ctx))
 
 	o.restore()
-	o.confirm()
+	check(o.Resume(ctx))
 	exec(van, "CALL shop.sell('tea', 3)")
 	wantCounts(t, must(van.Sync(ctx)), "1 delivered, 0 refused, 0 waiting, 0 conflicts")
 	sell()
@@ -123,7 +115,7 @@ func TestNothingIsDeliveredToAnotherHistory(t *testing.T) {
 	must(van.Sync(ctx))
 
 	o.restore()
-	o.confirm()
+	check(o.Resume(ctx))
 	exec(o.DB, "CALL shop.sell('tea', 2)")
 	exec(van, "CALL shop.sell('tea', 4)")
 	synced, err := van.Sync(ctx)
@@ -147,7 +139,7 @@ func TestAVanFollowsAnOfficeThatHasGrantedTheRoleAgain(t *testing.T) {
 	exec(van, "CALL shop.sell('tea', 2)")
 
 	o.restore()
-	o.confirm()
+	check(o.Resume(ctx))
 	o.hire(aergo.Reader)
 	check(o.Grant(ctx, keys.PublicLine(van.Key(), ""), aergo.Writer))
 	exec(o.DB, "CALL shop.sell('tea', 4)")
@@ -176,7 +168,7 @@ func TestALostHistoryUndoesNeitherARevocationNorANewerValue(t *testing.T) {
 	must(van.Sync(ctx))
 
 	o.restore()
-	o.confirm()
+	check(o.Resume(ctx))
 	check(o.Revoke(ctx, keys.PublicLine(leaver.Key(), ""), aergo.Reader))
 	exec(o.DB, "UPDATE shop.item SET stock = 2")
 	for range 2 {
@@ -207,7 +199,7 @@ func TestAVanGivesBranchesBackThatNobodyHadFetchedAtTheBackup(t *testing.T) {
 
 	o.restore()
 	must(van.Sync(ctx))
-	o.confirm()
+	check(o.Resume(ctx))
 	wantTea(t, must(o.Branch(ctx, "older")), "stock", "7")
 	exec(must(o.Branch(ctx, "newer")), "CALL shop.sell('tea', 1)")
 	must(van.Sync(ctx))
@@ -222,7 +214,7 @@ func TestAVanSavesABranchThatTheOfficeHasLost(t *testing.T) {
 	must(van.Sync(ctx))
 
 	o.restore()
-	o.confirm()
+	check(o.Resume(ctx))
 	if unsent := must(van.Sync(ctx)).Unsent; fmt.Sprint(unsent) != "[season]" {
 		t.Errorf("unsent: %q", unsent)
 	}
@@ -369,7 +361,7 @@ func TestAMigrationWaitsForTheVersionsThatARestoredOfficeLacks(t *testing.T) {
 	wantError(t, err, aergo.ErrDenied)
 	wantHint(t, err, "let the clones sync first")
 	must(van.Sync(ctx))
-	o.confirm()
+	check(o.Resume(ctx))
 	check(o.Migrate(ctx, newest))
 }
 
@@ -391,7 +383,7 @@ func TestLostWritesDoNotReachTheRowThatHasTakenTheirKey(t *testing.T) {
 	exec(van, "UPDATE lab.note SET body = 'still waiting' WHERE id = 1")
 
 	o.restore()
-	o.confirm()
+	check(o.Resume(ctx))
 	o.hire(aergo.Reader)
 	exec(o.DB, "INSERT INTO lab.note (body) VALUES ('new'), ('newer')")
 	o.keepOwnRights()
@@ -430,7 +422,7 @@ func TestLostWritesAroundAMigration(t *testing.T) {
 		must(van.Sync(ctx))
 
 		o.restore()
-		o.confirm()
+		check(o.Resume(ctx))
 		o.hire(aergo.Reader)
 		o.keepOwnRights()
 		if migratesFirst {
@@ -456,7 +448,7 @@ func TestSyncNamesTheLostWritesOfALeaver(t *testing.T) {
 	must(van.Sync(ctx))
 
 	o.restore()
-	o.confirm()
+	check(o.Resume(ctx))
 	check(o.Revoke(ctx, keys.PublicLine(key, ""), aergo.Writer))
 	o.keepOwnRights()
 	_, err := van.Sync(ctx)

@@ -22,8 +22,9 @@ func (db *DB) SQL() *sql.DB {
 	return db.poolOf(poolName{branch: db.branch, locking: db.options.Locking})
 }
 
-// Database is [DB.SQL] for a plain database: one with SQLite's own rules, as GORM and goose expect them. It needs no contract, and
-// its first write creates it. Each connection gets the pragmas, such as "foreign_keys = ON".
+// Database returns the database/sql handle of a plain database on the DB's branch: one with SQLite's own rules, as GORM and goose expect
+// them. Its first write creates it. Each connection gets the pragmas, such as "foreign_keys = ON". Each commit is signed. In a clone,
+// writes wait for [DB.Sync], and reads include them. Package sqldriver lists the few differences from a SQLite file.
 func (db *DB) Database(name string, pragmas ...string) *sql.DB {
 	if name == "" {
 		return sql.OpenDB(refusing{fault.New(fault.InvalidValue, "For the tables of contracts, call DB.SQL.", "a database needs a name")})
@@ -99,7 +100,9 @@ func (s *shared) poolOf(name poolName) *sql.DB {
 	}
 
 	o := sqldriver.Options{Branch: name.branch, Key: s.options.Key, Locking: name.locking, Database: name.database, Pragmas: name.pragmas}
-	o.Immediate = name.database != ""
+	if name.database != "" {
+		o.Immediate, o.TimeFormat = true, s.options.TimeFormat
+	}
 	p := &pool{Connector: sqldriver.Connector(s.repo, o)}
 	p.handle = sql.OpenDB(p)
 	p.forget = func() {

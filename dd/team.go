@@ -21,8 +21,8 @@ const (
 	TeamName = "the-team"
 	// editorPattern is the pattern of EditorGrant. No branch is meant.
 	editorPattern = "the-team/editors"
-	// maxTeamKeys is how many keys a team descriptor has room for, beside its common key and a filler.
-	maxTeamKeys = 14
+	// MaxTeamKeys is how many keys a team descriptor has room for, beside its common key and a filler.
+	MaxTeamKeys = 14
 )
 
 // EditorGrant returns the grant which says that an account may edit the team's tables. The owners of the tables follow it with their own roles.
@@ -97,7 +97,7 @@ func (s State) HandToTeam(account object.Account, except ...object.Account) (Cha
 	if err != nil {
 		return nil, err
 	}
-	if present.IsTeam() && len(keys) > maxTeamKeys { // no key can be added, but a former admin's must still go
+	if present.IsTeam() && len(keys) > MaxTeamKeys { // no key can be added, but a former admin's must still go
 		keys = slices.DeleteFunc(keys, func(key []byte) bool { return !present.Has(key) })
 	}
 	if present.IsTeam() && slices.EqualFunc(present.Holders(), keys, bytes.Equal) {
@@ -156,9 +156,9 @@ func teamDescriptor(keys [][]byte) (sign.Descriptor, error) {
 	if len(keys) == 0 {
 		return sign.Descriptor{}, fault.New(fault.StateConflict, "First make somebody else an admin: aergo invite NAME --role admin", "no admin would be left to sign for the team")
 	}
-	if len(keys) > maxTeamKeys {
+	if len(keys) > MaxTeamKeys {
 		return sign.Descriptor{}, fault.New(fault.InvalidValue, "Remove devices that are no longer used, or have fewer admins.",
-			"the admins have %d devices together, and at most %d can sign for the team", len(keys), maxTeamKeys)
+			"the admins have %d devices together, and at most %d can sign for the team", len(keys), MaxTeamKeys)
 	}
 	return sign.TeamDescriptor(keys...)
 }

@@ -38,6 +38,7 @@
 //	database=site            use this plain database
 //	_pragma=foreign_keys(1)  see Options.Pragmas; it may be repeated
 //	_txlock=immediate        see Options.Immediate
+//	_time_format=modernc     see Options.TimeFormat
 //
 // Escape the options as in a URL's query: %20 for a space, %23 for #, which also works
 // unescaped. All DBs that sql.Open returns for one ledger share it. The first connection opens it, and the last DB.Close closes it.
@@ -90,12 +91,19 @@
 // that has changed something is one signed transaction of row changes, and so is a write outside a transaction. A very large one is signed in
 // parts that take effect together. The rights of the key are checked then.
 //
-// A time.Time is stored as text, and comes back from a column that is declared DATE, DATETIME or TIMESTAMP. Errors have SQLite's message. Foreign keys are
-// off unless a PRAGMA turns them on. These things differ from a SQLite file:
+// A time.Time is stored as text, and comes back from a column that is declared DATE, DATETIME or TIMESTAMP. SQLite compares these texts, so
+// keep the format of the rows that you have. Options.TimeFormat selects it:
+//
+//	sqlite               2027-01-03 10:00:00.5+00:00       the default, and that of github.com/mattn/go-sqlite3
+//	modernc              2027-01-03 10:00:00.5 +0000 UTC   the default of modernc.org/sqlite, which is time.Time.String
+//	string_no_monotonic  2027-01-03 10:00:00.5 +0000 UTC   the same without a reading of the monotonic clock
+//	datetime             2027-01-03 10:00:00
+//
+// Errors have SQLite's message. Foreign keys are off unless a PRAGMA turns them on. These things differ from a SQLite file:
 //
 //   - Transactions wait for their turn, as on contracts, unless they have sql.TxOptions.ReadOnly. One that reads first can lose its turn if it is slow, or
 //     follows many that have only read. Its first write then fails with AG0444 if the database has changed. Options.Immediate prevents this.
-//   - A merge does not wait. If it changes the database, an open write transaction fails with AG0444.
+//   - A merge or a sync waits up to 30 seconds for an open write transaction.
 //   - A failed COMMIT ends the transaction. After OR ROLLBACK or an interrupted write, its statements fail until the program ends it.
 //   - On another branch or clone, AUTOINCREMENT continues in a range of its own, also in a new table.
 //   - ATTACH, VACUUM INTO and PRAGMAs that could damage the file are refused. VACUUM and setting journal_mode do nothing.

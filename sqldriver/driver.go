@@ -14,6 +14,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/lockmode"
+	"github.com/aergo-git/aergo-git/internal/base/timeformat"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -43,6 +44,9 @@ type Options struct {
 	Pragmas string
 	// Immediate begins the transactions on a plain database with BEGIN IMMEDIATE, unless they are read-only.
 	Immediate bool
+	// TimeFormat says how a plain database writes a time.Time: "sqlite", which is the default, or "modernc", "datetime" or
+	// "string_no_monotonic". See "Plain databases" in the package comment.
+	TimeFormat string
 }
 
 func (o Options) revision() string {
@@ -60,11 +64,21 @@ func (o Options) locksRows() (bool, error) {
 	return lockmode.LocksRows(o.Locking, os.Getenv)
 }
 
+func (o Options) checkTimeFormat() error {
+	if o.TimeFormat != "" && o.Database == "" {
+		return fault.New(fault.InvalidArgument, "Leave out the time format.", "only a plain database has a time format")
+	}
+	return timeformat.Check(o.TimeFormat)
+}
+
 // Connector connects sql.OpenDB to a repository that is open already. Closing the DB does
 // not close the repository. Close the DB first. If the options are not valid, each connection fails.
 func Connector(r *repo.Repository, o Options) driver.Connector {
 	c := &connector{repo: r, rev: o.revision(), branch: o.Branch, key: o.Key, plain: o.plain()}
 	c.locksRows, c.invalid = o.locksRows()
+	if c.invalid == nil {
+		c.invalid = o.checkTimeFormat()
+	}
 	return c
 }
 
@@ -134,6 +148,8 @@ func parse(source string) (*connector, error) {
 			if o.Immediate = v[0] == "immediate" || v[0] == "exclusive"; !o.Immediate && v[0] != "deferred" {
 				return nil, fault.New(fault.InvalidDataSource, form, "_txlock= is deferred, immediate or exclusive, and not %q", v[0])
 			}
+		case "_time_format":
+			o.TimeFormat = v[0]
 		case "locking":
 			if err := lockmode.Check(v[0]); err != nil {
 				return nil, fault.New(fault.InvalidDataSource, form, "%w", err)
@@ -159,6 +175,9 @@ func parse(source string) (*connector, error) {
 	}
 	if c.key != nil && o.At != "" {
 		return nil, fault.New(fault.InvalidDataSource, form, "a data source cannot have both key= and at=, because an older state cannot be written")
+	}
+	if err := o.checkTimeFormat(); err != nil {
+		return nil, fault.New(fault.InvalidDataSource, form, "%w", err)
 	}
 	if c.locksRows, err = o.locksRows(); err != nil {
 		return nil, fault.New(fault.InvalidDataSource, form, "%w", err)

@@ -11,7 +11,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/timeformat"
 	"github.com/aergo-git/aergo-git/internal/engine/affinity"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
@@ -24,10 +26,11 @@ import (
 type plainOptions struct {
 	name, setup string // see plainsql.Conn
 	immediate   bool
+	timeFormat  string
 }
 
 func (o Options) plain() plainOptions {
-	p := plainOptions{name: o.Database, immediate: o.Immediate}
+	p := plainOptions{name: o.Database, immediate: o.Immediate, timeFormat: o.TimeFormat}
 	for pragma := range strings.SplitSeq(o.Pragmas, ";") {
 		if strings.TrimSpace(pragma) != "" {
 			p.setup += "PRAGMA " + pragma + ";"
@@ -41,14 +44,43 @@ type plainConn struct {
 	*conn
 	sql      plainsql.Conn
 	readOnly bool // the open transaction is
-	submit   func(repo.Call) (repo.Result, error)
 }
 
 func newPlainConn(base *conn) *plainConn {
-	c := &plainConn{conn: base, sql: plainsql.Conn{Name: base.plain.name, Setup: base.plain.setup, AsMain: true}}
-	// Once it is signed, a transaction is committed whatever becomes of its context.
-	c.submit = func(call repo.Call) (repo.Result, error) { return c.repo.Call(context.Background(), c.key, call) }
-	return c
+	return &plainConn{conn: base, sql: plainsql.Conn{Name: base.plain.name, Setup: base.plain.setup, AsMain: true}}
+}
+
+// submit signs and commits a transaction, whatever becomes of its context.
+func (c *plainConn) submit(call repo.Call) (repo.Result, error) {
+	res, err := c.repo.Call(context.Background(), c.key, call)
+	if fault.Is(err, fault.ContractOwnerChanged) {
+		return res, c.schemaDeniedError(err)
+	}
+	return res, err
+}
+
+// schemaDeniedError says who may change the schema. Its text names the role, because migration tools show no hint.
+func (c *plainConn) schemaDeniedError(refusal error) error {
+	l := c.repo.Ledger()
+	_, database, err := l.Contract(c.rev, c.plain.name)
+	if fault.Is(err, fault.NotDeployed) { // its first commit still waits in this clone
+		return refusal
+	}
+	if err != nil {
+		return errors.Join(refusal, err)
+	}
+	team, err := l.TeamAccount()
+	if err != nil {
+		return errors.Join(refusal, err)
+	}
+
+	if database.Owner == team {
+		return fault.New(fault.ContractOwnerChanged, "An admin can grant it: aergo grant admin --to WHO",
+			"this key needs the role admin to change the schema of %s", c.plain.name)
+	}
+	return fault.New(fault.ContractOwnerChanged, "Let the owner run the migration, and sync before you run it here. Or open this clone with the owner's key.",
+		"only %s can change the schema of %s, and no grant gives that right, because the team does not own this database",
+		l.Called(database.Owner), c.plain.name)
 }
 
 func (c *plainConn) run(ctx context.Context, query string, args []driver.NamedValue) (plainsql.Result, error) {
@@ -139,19 +171,13 @@ func (c *plainConn) CheckNamedValue(v *driver.NamedValue) (err error) {
 	v.Value, err = driver.DefaultParameterConverter.ConvertValue(v.Value)
 	switch x := v.Value.(type) {
 	case time.Time:
-		v.Value = x.Format(timeLayouts[0])
+		v.Value = timeformat.Text(x, c.plain.timeFormat)
 	case []byte:
 		if x == nil {
 			v.Value = nil
 		}
 	}
 	return err
-}
-
-// timeLayouts has the forms of a time that SQLite reads, and that of time.Time.String. A time is written in the first.
-var timeLayouts = []string{
-	"2006-01-02 15:04:05.999999999-07:00", time.DateTime, time.RFC3339, time.DateOnly, "2006-01-02 15:04:05Z07:00", "2006-01-02T15:04:05",
-	"2006-01-02 15:04", "2006-01-02T15:04", "2006-01-02 15:04:05 -0700 MST",
 }
 
 // plainRows implements driver.Rows and the interfaces for column types.
@@ -187,22 +213,15 @@ func (r plainRows) Next(dest []driver.Value) error {
 	}
 	for i, v := range r.Values() {
 		dest[i] = v
-		if text, is := v.(string); is && r.types[i] == timeType {
-			dest[i] = timeOf(text)
+		text, isText := v.(string)
+		if !isText || r.types[i] != timeType {
+			continue
+		}
+		if t, isTime := timeformat.Parse(text); isTime {
+			dest[i] = t
 		}
 	}
 	return nil
-}
-
-// timeOf returns a text as a time, or as it is if it is none.
-func timeOf(text string) any {
-	wall, _, _ := strings.Cut(text, " m=") // the monotonic clock of time.Time.String
-	for _, layout := range timeLayouts {
-		if t, err := time.ParseInLocation(layout, wall, time.UTC); err == nil {
-			return t
-		}
-	}
-	return text
 }
 
 func (r plainRows) ColumnTypeDatabaseTypeName(i int) string { return r.Types()[i] }

@@ -29,7 +29,7 @@ var openToAll = []string{
 // Those of openToAll need no entry. A package that is not listed fails the test:
 // a new package gets its rule here first.
 var allowed = map[string]string{
-	".":                                   "internal/base/compatmode internal/engine/sqltext internal/base/lockmode branch dd keys ledger ledger/proof merge objectstore repo request sqlcontract sqldriver sync internal/base/goarg internal/base/portable internal/base/sign internal/base/tracking internal/engine/aergosql internal/engine/importactions internal/engine/rowset internal/engine/sqlvalue internal/server/host/mergerequest internal/client internal/client/rejoin internal/server/host/hosting internal/base/txlock internal/tool/roles",
+	".":                                   "internal/base/compatmode internal/engine/sqltext internal/base/lockmode branch dd keys ledger ledger/proof merge objectstore repo request sqlcontract sqldriver sync internal/base/goarg internal/base/portable internal/base/sign internal/base/tracking internal/engine/aergosql internal/engine/importactions internal/engine/rowset internal/engine/sqlvalue internal/server/host/mergerequest internal/client internal/client/rejoin internal/server/host/hosting internal/base/txlock internal/tool/roles internal/base/timeformat ledger/audit",
 	"internal/client":                     "branch ledger objectstore repo request sync internal/base/tracking internal/base/txlock internal/server/host/hosting",
 	"internal/client/rejoin":              "branch ledger merge objectstore repo request sqlcontract sync internal/base/wire internal/client internal/engine/sqltype internal/server/host/hosting internal/server/host/mergerequest internal/server/output/human",
 	"internal/tool/roles":                 "dd ledger objectstore repo",
@@ -38,6 +38,7 @@ var allowed = map[string]string{
 	"internal/base/fault":                 "",
 	"internal/base/compatmode":            "",
 	"internal/base/lockmode":              "",
+	"internal/base/timeformat":            "",
 	"internal/testing/lockwait":           "",
 	"internal/base/fairshare":             "",
 	"internal/base/atomicfile":            "",
@@ -130,7 +131,7 @@ var allowed = map[string]string{
 	"internal/tool/tablefile":             "internal/tool/csvfile internal/engine/aergosql internal/engine/sqlvalue",
 	"internal/tool/importer":              "internal/engine/importactions internal/base/compatmode branch ledger ledger/history objectstore internal/base/wire internal/tool/tablefile internal/engine/sqlvalue internal/tool/csvfile repo sqlcontract internal/engine/aergosql internal/engine/sqlite internal/engine/sqlfunc internal/engine/sqltext internal/engine/pgvalue internal/server/postgres/pgschema internal/server/postgres/pgsql internal/engine/headers internal/engine/sqltype internal/server/output/jsonview internal/server/output/xlsx",
 	"internal/server/sqlsession":          "internal/base/lockmode internal/base/txlock internal/base/wire repo sqlcontract objectstore internal/engine/aergosql internal/engine/sqltype internal/engine/sqlvalue ledger ledger/history internal/engine/plaindb internal/server/sqlsession/plainsql internal/engine/affinity internal/engine/sqltext",
-	"sqldriver":                           "internal/base/lockmode internal/base/compatmode internal/base/goarg internal/server/sqlsession repo sqlcontract keys internal/engine/sqlvalue internal/engine/plaindb internal/engine/sqlite internal/server/sqlsession/plainsql objectstore internal/engine/affinity",
+	"sqldriver":                           "internal/base/lockmode internal/base/timeformat internal/base/compatmode internal/base/goarg internal/server/sqlsession repo sqlcontract keys internal/engine/sqlvalue internal/engine/plaindb internal/engine/sqlite internal/server/sqlsession/plainsql objectstore internal/engine/affinity",
 	"internal/server/output/jsonview":     "repo request ledger/proof ledger/audit ledger sqlcontract dd objectstore internal/engine/sqlvalue ledger/stamp ledger/history merge",
 	"internal/server/hook/stdwebhook":     "",
 	"internal/server/auth/sharedtoken":    "internal/server/auth/token keys dd objectstore internal/base/agefile internal/base/sign",
