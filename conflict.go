@@ -38,7 +38,7 @@ type Conflict struct {
 	// writes of that work which had no conflict. A row that both sides have inserted is shown without the later calls of actions on it.
 	Base, Ours, Theirs Row
 
-	// CanKeepBoth says that Ours and Theirs are two rows of a plain database to which SQLite has given one number. See [Conflict.KeepBoth].
+	// CanKeepBoth says that each side has a new row, and the two have one number or one UNIQUE value. See [Conflict.KeepBoth].
 	CanKeepBoth bool
 
 	// Reason is empty if the sides merely have different values. Otherwise it names the constraint that their rows break together, or
@@ -69,8 +69,9 @@ func (Conflict) TakeOurs() Choice { return Choice{take: merge.Ours} }
 // TakeTheirs keeps their side. As aergo.Conflict.TakeTheirs, it is a resolver. It cannot bring a transaction that does not fit at all.
 func (Conflict) TakeTheirs() Choice { return Choice{take: merge.Theirs} }
 
-// KeepBoth keeps two rows that have one number. The row that is merged or delivered gets another number, and the rows that refer to it follow.
-// It decides nothing unless CanKeepBoth is set.
+// KeepBoth loses neither of two new rows. If they have one UNIQUE value, they become one row under the key of the side that receives the
+// work, and the resolver is then asked about each column in which they differ. If they have only one number, the row that is merged or
+// delivered gets another number. In both cases, the rows that refer to it follow. It decides nothing unless CanKeepBoth is set.
 func (Conflict) KeepBoth() Choice { return Choice{take: merge.Both} }
 
 // Set gives the Column of the conflict a new value, which must fit its type, as the argument of a CALL must. Without a Column it decides nothing.
@@ -164,7 +165,11 @@ func (s *resolution) choose(open repo.MergeResult) (choices []request.Choice, er
 
 	s.undecided = nil
 	round := map[string]bool{}
-	for _, found := range open.Conflicts {
+	keepsBoth := false
+	for _, found := range withOneRivalEach(open.Conflicts) {
+		if keepsBoth && len(found.Unit) > 0 && !found.CanKeepBoth() { // it may only have lacked the row that is kept now
+			continue
+		}
 		conflict, err := s.conflictOf(found, types, writes)
 		if err != nil {
 			return nil, err
@@ -188,6 +193,7 @@ func (s *resolution) choose(open repo.MergeResult) (choices []request.Choice, er
 			choices = append(choices, choice)
 			s.asked[asked], round[name] = true, true
 		}
+		keepsBoth = keepsBoth || choice.Take == merge.Both
 		if len(found.Unit) > 0 && choice.Take == merge.Ours {
 			s.leaveOut(found.Unit, texts)
 		}
@@ -196,6 +202,24 @@ func (s *resolution) choose(open repo.MergeResult) (choices []request.Choice, er
 		return nil, s.undecidedError()
 	}
 	return choices, nil
+}
+
+// withOneRivalEach repeats a conflict about a transaction for each of its rows that KeepBoth can join, so that the resolver sees them all.
+func withOneRivalEach(conflicts []repo.Conflict) (list []repo.Conflict) {
+	for _, found := range conflicts {
+		if len(found.Unit) == 0 || !found.JoinsRows() {
+			list = append(list, found)
+			continue
+		}
+		for _, row := range found.Rows {
+			if row.JoinsRows() {
+				single := found
+				single.Rows = []repo.Conflict{row}
+				list = append(list, single)
+			}
+		}
+	}
+	return list
 }
 
 func (s *resolution) leaveOut(unit []ledger.CallSummary, texts []string) {
@@ -330,7 +354,7 @@ func (s *resolution) undecidedError() error {
 			"If a migration has made a write impossible, give it up with TakeOurs in a merge or TakeTheirs in a sync, and make it again."
 	}
 	if slices.ContainsFunc(conflicts, func(c Conflict) bool { return c.CanKeepBoth }) {
-		next += " Conflict.KeepBoth keeps two rows that have only their number in common."
+		next += " Conflict.KeepBoth keeps two new rows with one number, and joins two with one UNIQUE value."
 	}
 	return fault.New(fault.OpenConflicts, next, "conflicts are not resolved: %s", strings.Join(lines, "; "))
 }

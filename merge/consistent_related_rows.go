@@ -40,6 +40,43 @@ func (p *Plan) Involved(v sqlcontract.Violation) [][]byte {
 	return append([][]byte{v.Key}, others...)
 }
 
+// Rival returns the state key of the source's row if a violation is about two new rows with one UNIQUE value, of which the choice [Both] can
+// make one row. Otherwise it returns nil.
+func (p *Plan) Rival(v sqlcontract.Violation) ([]byte, error) {
+	if v.Code != fault.UniqueViolation {
+		return nil, nil
+	}
+	theirs, ours := p.Row(v.Key), p.Row(v.Other)
+	if theirs == nil || ours == nil || !theirs.isInsertedBy(Theirs) || !ours.isInsertedBy(Ours) {
+		return nil, nil
+	}
+	file := p.plain[theirs.Contract]
+	if file == nil {
+		return nil, nil
+	}
+
+	var values [2][]string
+	for i, row := range []*Row{ours, theirs} {
+		_, key, err := tablerow.SplitKey(row.Key)
+		if err != nil {
+			return nil, err
+		}
+		if values[i], err = file.merged.Table(row.Table.Name).UniqueValues(slices.Concat(key, row.Merged)); err != nil {
+			return nil, err
+		}
+	}
+	if !slices.ContainsFunc(values[0], func(value string) bool { return slices.Contains(values[1], value) }) {
+		return nil, nil
+	}
+	return theirs.Key, nil
+}
+
+// isInsertedBy tells whether only one side has ever had the row, and the result has it.
+func (r *Row) isInsertedBy(side Side) bool {
+	isOfOneSide := r.Base == nil && (r.Ours == nil || r.Theirs == nil)
+	return isOfOneSide && r.of(side) != nil && r.Merged != nil
+}
+
 // Cascades returns the choices that bring back the rows which ON DELETE CASCADE has deleted together with a row that one of the given
 // choices keeps.
 func (p *Plan) Cascades(choices []Choice) (more []Choice) {

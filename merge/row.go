@@ -23,7 +23,8 @@ type Row struct {
 
 	stored      []byte       // Ours in the state map, if encoding Ours gives other bytes
 	isPlain     bool         // it is in a plain database
-	canKeepBoth bool         // see plainmerge.Conflict
+	canKeepBoth bool         // see tablerow.Row
+	joins       bool         // see HasRival
 	collided    bool         // it had a conflict of KindKey
 	settled     map[int]Side // the choices for its conflicts, by column
 
@@ -53,6 +54,10 @@ func (r Row) IsIndependent(take Side) bool {
 	return r.independence.OfSides && (take == Ours || take == Theirs)
 }
 
+// HasRival tells whether the row is a new one of the source, and a new row of the target has one of its UNIQUE values. The choice [Both]
+// makes one row of the two.
+func (r Row) HasRival() bool { return r.joins }
+
 // of returns the cells of the row on a side, or for Value the merged ones.
 func (r *Row) of(side Side) []any {
 	switch side {
@@ -73,6 +78,6 @@ func (r *Row) planned() tablerow.Row {
 func rowOf(r tablerow.Row) Row {
 	return Row{
 		Key: r.Key, Contract: r.Contract, Table: r.Table, Base: r.Base, Ours: r.Ours, Theirs: r.Theirs, Merged: r.Merged, Conflicts: r.Conflicts,
-		stored: r.Stored, isPlain: r.IsPlain, canKeepBoth: r.CanKeepBoth, independence: r.Independence,
+		stored: r.Stored, isPlain: r.IsPlain, canKeepBoth: r.CanKeepBoth, joins: r.Joins, independence: r.Independence,
 	}
 }

@@ -206,6 +206,9 @@ func conflictsOf(state *prolly.Map, row merge.Row) ([]Conflict, error) {
 		c := Conflict{Kind: string(x.Kind), Contract: row.Contract, Table: row.Table.Name, KeyNames: keyNames, Key: primary, key: row.Key,
 			InBase: row.Base != nil, InOurs: row.Ours != nil, InTheirs: row.Theirs != nil}
 		c.numbered, c.independence = row.HasOneNumber(), independenceOf(row)
+		if row.HasRival() {
+			c.rival = row.Key
+		}
 		if x.Column == merge.WholeRow {
 			c.Columns, c.Base, c.Ours, c.Theirs = names, row.Base, row.Ours, row.Theirs
 			c.BaseUnknown = slices.Contains(row.Unknown, true)

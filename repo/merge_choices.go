@@ -45,8 +45,12 @@ func (m MergeResult) matchChoices(more []request.Choice) (list []merge.Choice, l
 			}
 			list = append(list, chosen...)
 		}
+		for _, unit := range index.units {
+			joins := unit.joinsFor(want)
+			list, found = append(list, joins...), found || len(joins) > 0
+		}
 		if !found && want.Take == merge.Both {
-			return nil, nil, fault.New(fault.NoSuchConflict, nextForTwoRows, "no conflict is about two rows of a tracked file that SQLite has given one number")
+			return nil, nil, fault.New(fault.NoSuchConflict, nextForTwoRows, "no conflict is about two new rows with one number or one UNIQUE value")
 		}
 		if !found {
 			forced, err := m.forceValue(want)
@@ -93,8 +97,11 @@ func (index conflictIndex) candidates(want request.Choice) []int {
 }
 
 // Choose returns the choice that settles this conflict with a side, or with merge.Value and a Go value. ok is false if there is none, as for
-// the side of a unit that could arrive only in part.
+// the side of a unit that could arrive only in part. For a unit, merge.Both is about the first of its Rows that it can join.
 func (c Conflict) Choose(take merge.Side, value any) (_ request.Choice, ok bool, err error) {
+	if i := slices.IndexFunc(c.Rows, Conflict.JoinsRows); take == merge.Both && i >= 0 {
+		c = c.Rows[i]
+	}
 	if len(c.Unit) == 0 {
 		choice := choiceAt(c)
 		choice.Take = take
@@ -131,6 +138,9 @@ func (c Conflict) sideWith(value any) merge.Side {
 
 // choices returns what a choice means for a conflict that it matches.
 func (c Conflict) choices(want request.Choice) (list []merge.Choice, err error) {
+	if want.Take == merge.Both {
+		return []merge.Choice{c.choiceForBoth()}, nil
+	}
 	if c.Open() {
 		x := merge.Choice{Key: c.key, Column: c.Column, Take: c.side(want.Take)}
 		if want.Take == merge.Value {
@@ -180,6 +190,8 @@ func (m MergeResult) matchUnits(more []request.Choice) (units []merge.UnitChoice
 
 		matchesCell := slices.ContainsFunc(index.candidates(want), func(i int) bool { return m.Conflicts[i].Matches(want) })
 		switch {
+		case takesBoth(want):
+			others = append(others, want)
 		case want.Transaction != "" && !found:
 			return nil, nil, fault.New(fault.NoSuchConflict, "To list the open conflicts: aergo conflicts", "no open conflict is about %s", want)
 		case want.Transaction == "" && (matchesCell || !found):

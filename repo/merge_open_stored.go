@@ -31,7 +31,7 @@ type storedConflict struct {
 	Rows         []storedConflict
 	Numbered     bool
 	Swapped      bool
-	Key          []byte
+	Key, Rival   []byte
 	Type         string
 	Place        int
 	Involved     [][]byte
@@ -60,7 +60,7 @@ func toStored(conflicts []Conflict) (list []storedConflict) {
 		c.Rows = nil
 		list = append(list, storedConflict{
 			Exported: c, Rows: rows, Numbered: c.numbered, Swapped: c.swapped,
-			Key: c.key, Type: c.typ, Place: c.place, Involved: c.involved, Narrowed: c.narrowed, Independence: c.independence,
+			Key: c.key, Rival: c.rival, Type: c.typ, Place: c.place, Involved: c.involved, Narrowed: c.narrowed, Independence: c.independence,
 		})
 	}
 	return list
@@ -74,7 +74,7 @@ func fromStored(list []storedConflict) []Conflict {
 	for i, s := range list {
 		c := s.Exported
 		c.Rows, c.numbered, c.swapped = fromStored(s.Rows), s.Numbered, s.Swapped
-		c.key, c.typ, c.place = s.Key, s.Type, s.Place
+		c.key, c.rival, c.typ, c.place = s.Key, s.Rival, s.Type, s.Place
 		c.involved, c.narrowed, c.independence = s.Involved, s.Narrowed, s.Independence
 		conflicts[i] = c
 	}

@@ -165,7 +165,10 @@ func firstLines(lines []string) string {
 // conflictsError is the error of a merge that a plan has stopped and opened.
 func conflictsError(res MergeResult) error {
 	next := "To see the rows and the ways out: aergo conflicts. To give up: aergo merge --abort"
-	if slices.ContainsFunc(res.Conflicts, Conflict.CanKeepBoth) {
+	switch {
+	case slices.ContainsFunc(res.Conflicts, Conflict.JoinsRows):
+		next += "\nTo make one row of two new rows with one UNIQUE value: aergo resolve --both"
+	case slices.ContainsFunc(res.Conflicts, Conflict.CanKeepBoth):
 		next += "\nTo keep both new rows with one number, and renumber one of them: aergo resolve --both"
 	}
 	return fault.New(fault.ReplayDiffers, next, "nothing was merged, because work would be lost: the merge has %s", openConflicts(res.Conflicts))

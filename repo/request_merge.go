@@ -253,7 +253,7 @@ func (m Merge) preview(ctx context.Context, r *Repository, by signer) (res Merge
 		return res, o, err
 	}
 
-	if !res.planned {
+	if !res.planned && !slices.ContainsFunc(m.Choices, takesBoth) {
 		res, err = r.withChoices(ctx, by, res, m.Choices)
 		return res, o, err
 	}
@@ -264,7 +264,16 @@ func (m Merge) preview(ctx context.Context, r *Repository, by signer) (res Merge
 		if o.resolved, err = res.resolve(o.resolved, now); err != nil {
 			return res, o, err
 		}
-		if res, err = r.merge(ctx, by, res.Source.String(), o); err != nil {
+		becomesPlan := !res.planned && o.resolved.needRestating()
+		if becomesPlan {
+			o.Automatic, o.Consistent = true, false
+		}
+		if res.planned || becomesPlan {
+			res, err = r.merge(ctx, by, res.Source.String(), o)
+		} else {
+			res, err = r.mergeWithChoices(ctx, by, res.Source, res.Target, o.resolved.cells, false)
+		}
+		if err != nil {
 			return res, o, err
 		}
 	}
@@ -276,7 +285,7 @@ func (m MergeResult) splitChoices(choices []request.Choice) (applying, others []
 	for _, choice := range choices {
 		applies := slices.ContainsFunc(m.Conflicts, func(c Conflict) bool {
 			_, isForUnit := c.unitChoice(choice)
-			return isForUnit || len(c.Unit) == 0 && c.Matches(choice)
+			return isForUnit || len(c.joinsFor(choice)) > 0 || len(c.Unit) == 0 && c.Matches(choice)
 		})
 		if applies {
 			applying = append(applying, choice)

@@ -117,7 +117,7 @@ func parseKey(text string) (key []string, rest string, ok bool) {
 // ParseChoice parses a choice for a merge into a branch (empty: the current one). take is "ours",
 // "theirs" or "set". Only "set" uses value; nil means NULL. A path that is the whole id of a transaction makes a choice for its unit of work.
 func ParseChoice(l *ledger.Ledger, into, path, take string, value *string) (Choice, error) {
-	for _, side := range []merge.Side{merge.Ours, merge.Theirs} {
+	for _, side := range []merge.Side{merge.Ours, merge.Theirs, merge.Both} {
 		if take != side.String() {
 			continue
 		}

@@ -75,7 +75,7 @@ type CommitOptions struct {
 	Message    string // signed with the commit
 	TakeFile   bool   // in a conflict, take the values of the file (--theirs)
 	TakeBranch bool   // in a conflict, take the values of the branch (--ours)
-	KeepBoth   bool   // keep two new rows that have one number, and renumber that of the file (--both)
+	KeepBoth   bool   // join two new rows that have one UNIQUE value; if they have only one number, renumber that of the file (--both)
 	AllowEmpty bool   // commit a file that has become empty, which deletes the whole database on the branch
 }
 

@@ -28,7 +28,7 @@ func commitCommand(a *app) *cmdline.Command {
 			&ucli.BoolFlag{Name: "watch", Usage: "commit whenever a file changes, until Ctrl-C"},
 			&ucli.BoolFlag{Name: "ours", Usage: "in a conflict, take the values of the branch"},
 			&ucli.BoolFlag{Name: "theirs", Usage: "in a conflict, take the values of the file"},
-			&ucli.BoolFlag{Name: "both", Usage: "keep two rows that have one number, and renumber that of the file"},
+			&ucli.BoolFlag{Name: "both", Usage: "keep two new rows: join them if they have one UNIQUE value, and otherwise renumber that of the file"},
 		},
 		TakesMessage: true,
 		Description: `Signs the rows and the schema that have changed in each working copy. It reads a consistent

@@ -21,7 +21,7 @@ func resolveCommand(a *app) *cmdline.Command {
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "ours", Usage: "take the values of this branch"},
 			&ucli.BoolFlag{Name: "theirs", Usage: "take the values of the source branch"},
-			&ucli.BoolFlag{Name: "both", Usage: "keep two rows of a tracked file that have one number, and renumber that of the source"},
+			&ucli.BoolFlag{Name: "both", Usage: "keep two new rows: join them if they have one UNIQUE value, and otherwise renumber that of the source"},
 			&ucli.StringFlag{Name: "where", Usage: "with --ours or --theirs: only the conflicts that meet an SQL `CONDITION` on conflicts()"},
 			&ucli.StringSliceFlag{Name: "set", Usage: "set a cell to another value, `PATH=VALUE`"},
 			&ucli.StringSliceFlag{Name: "set-null", Usage: "set the cell `PATH` to NULL"},
@@ -42,8 +42,9 @@ command asks about each conflict. When no conflict remains, the merge block is c
 your choices. "Ours" is the branch that the command changes, also in a rebase. A push merges
 your waiting changes into the branch, so there --theirs keeps them, and --ours gives them up.
 
-If SQLite has given one number to two rows of a tracked file, --both keeps the two. The source's row
-gets a new number, and so do the rows that refer to it.
+If each side has a new row, --both loses neither. Two rows with one UNIQUE value become one row under
+the target's key, and each cell in which they differ is then a conflict. If they have only one number,
+the source's row gets a new one. In both cases, the rows that refer to it follow.
 
 --leave-out and --accept decide about a whole SQL transaction or import. Without PATH, the target's
 side also leaves these out, and the source's side accepts a drop, a stale read or doubled rows.

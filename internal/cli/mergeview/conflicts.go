@@ -34,10 +34,15 @@ func (p View) SidesOfPush(conflicts []repo.Conflict) {
 	if slices.ContainsFunc(conflicts, func(c repo.Conflict) bool { return len(c.Unit) == 0 }) {
 		p.Say("  Your waiting changes are merged into the branch. So --theirs keeps your values, and --ours gives them up.")
 	}
-	if slices.ContainsFunc(conflicts, repo.Conflict.CanKeepBoth) {
+	if slices.ContainsFunc(conflicts, renumbersRow) {
 		p.Say("  Where two rows have only their number in common, --both keeps both, and renumbers yours.")
 	}
 }
+
+func renumbersRow(c repo.Conflict) bool { return c.CanKeepBoth() && !c.JoinsRows() }
+
+// joinAdvice is the next step for two new rows with one UNIQUE value.
+const joinAdvice = "make one row of the two, with the children of both: aergo resolve --both"
 
 func (p View) ConflictNext(m repo.MergeResult) {
 	if m.OfPush {
@@ -60,7 +65,11 @@ func (p View) ConflictNext(m repo.MergeResult) {
 		p.Next("correct the rows with a call on this branch, and run %s · aergo merge --abort", ContinueCommand(m))
 		return
 	}
-	if slices.ContainsFunc(list, repo.Conflict.CanKeepBoth) {
+	if slices.ContainsFunc(list, repo.Conflict.JoinsRows) {
+		p.Next("%s · aergo resolve --ours · aergo resolve --theirs · aergo resolve --set PATH=VALUE · aergo merge --abort", joinAdvice)
+		return
+	}
+	if slices.ContainsFunc(list, renumbersRow) {
 		p.Next("keep both rows, and renumber one: aergo resolve --both · aergo resolve --ours · aergo resolve --theirs · aergo merge --abort")
 		return
 	}

@@ -32,6 +32,9 @@ func (p View) unitConflict(c repo.Conflict) {
 	}
 	p.Columns(rows)
 
+	if c.JoinsRows() {
+		p.Say("    To %s", joinAdvice)
+	}
 	if len(c.Unit) > 1 {
 		if c.OfImport {
 			p.Say("    Its parts: %s", partsText(c.Unit))
@@ -61,7 +64,7 @@ func (p View) unitConflict(c repo.Conflict) {
 		p.Say("    If both sides have added the same rows, leave it out, and import its file again with --skip after the merge.")
 		p.Say("    If both have corrected or deleted one row, accept it, and delete the unwanted version after the merge.")
 	case merge.Invalid:
-		if len(c.Rows) == 0 {
+		if len(c.Rows) == 0 || c.JoinsRows() {
 			p.Say("    To merge it, correct this on one of the branches, and merge again.")
 			return
 		}
@@ -121,5 +124,9 @@ func (p View) Losses(m repo.MergeResult, isDone bool) {
 // unitsNext prints the next steps for conflicts that are all about units.
 func (p View) unitsNext(m repo.MergeResult) {
 	first := m.Conflicts[slices.IndexFunc(m.Conflicts, isAboutUnit)].Unit[0]
+	if slices.ContainsFunc(m.Conflicts, repo.Conflict.JoinsRows) {
+		p.Next("%s · aergo resolve --leave-out %s · aergo merge --abort", joinAdvice, first.Transaction.Short())
+		return
+	}
 	p.Next("aergo resolve --leave-out %s · correct the rows, and run %s · aergo merge --abort", first.Transaction.Short(), ContinueCommand(m))
 }

@@ -28,8 +28,8 @@ type Table struct {
 	Internal    bool // it has statistics or an FTS5 index, whose rows tell a person nothing
 
 	sql           string
-	indexes       []string // their SQL
-	uniqueSets    [][]int  // the columns of each UNIQUE index that has all rows, and no expression
+	indexes       []string         // their SQL
+	uniqueSets    [][]uniqueColumn // the columns of each UNIQUE index that has all rows, and no expression
 	primary       []int
 	autoincrement bool
 	formulas      []formula
@@ -53,11 +53,11 @@ func (c Column) IsUnique() bool { return c.unique }
 // ForbidsTwin reports whether a UNIQUE index is certain to refuse a second row with some value cells under another key. A NULL never collides,
 // and an index with an expression or a condition may not.
 func (t *Table) ForbidsTwin(values []any) bool {
-	mayDiffer := func(column int) bool {
-		i := slices.Index(t.Values, column)
+	mayDiffer := func(column uniqueColumn) bool {
+		i := slices.Index(t.Values, column.at)
 		return i < 0 || values[i] == nil
 	}
-	return slices.ContainsFunc(t.uniqueSets, func(columns []int) bool { return !slices.ContainsFunc(columns, mayDiffer) })
+	return slices.ContainsFunc(t.uniqueSets, func(columns []uniqueColumn) bool { return !slices.ContainsFunc(columns, mayDiffer) })
 }
 
 // KeyIsCollated reports whether a column of the key has a collation, under which different texts are equal.
@@ -137,14 +137,17 @@ func (t *Table) readUnique(conn *sqlite.Conn) (indexed bool, err error) {
 		if indexed = indexed || index.ColumnText(3) == "pk"; index.ColumnInt64(2) == 0 {
 			return nil
 		}
-		var columns []int
+		var columns []uniqueColumn
 		isPlain := true
-		err := conn.Each("PRAGMA index_info("+quote(index.ColumnText(1))+")", func(row *sqlite.Stmt) error {
+		err := conn.Each("PRAGMA index_xinfo("+quote(index.ColumnText(1))+")", func(row *sqlite.Stmt) error {
+			if isCompared := row.ColumnInt64(5) != 0; !isCompared { // the index only stores it
+				return nil
+			}
 			if i := row.ColumnInt64(1); i < 0 || t.Columns[i].Generated || index.ColumnInt64(4) != 0 { // an expression, or a partial index
 				all, isPlain = true, false
 			} else {
 				t.Columns[i].unique = true
-				columns = append(columns, int(i))
+				columns = append(columns, uniqueColumn{at: int(i), collation: row.ColumnText(4)})
 			}
 			return nil
 		})

@@ -61,7 +61,7 @@ func (m *merger) writeTable(t *table) error {
 		m.fillRequired(t, e, merged, key)
 		m.checkDroppedCells(t, e)
 		m.checkReferences(t, e, merged)
-		m.checkLostNumbers(t, e, merged)
+		m.checkLostKeys(t, e, merged)
 
 		if m.edits[string(key)] != nil {
 			m.addObstacle("two rows of %s would get one key", t.Name)
@@ -180,9 +180,10 @@ func (t *table) areOtherRows(b, o, th row) bool {
 	return !sameCells(t.content(b), t.content(o)) && !sameCells(t.content(b), t.content(th))
 }
 
-// mergeInserts merges two rows that the sides have inserted with one key. They are one row if they agree in the columns that both have.
+// mergeInserts merges two rows that the sides have inserted with one key. They are one row if they agree in the columns that both have,
+// or if a choice has joined them.
 func (m *merger) mergeInserts(t *table, e *entry, o, th row) (row, error) {
-	if !sameCells(t.content(o), t.content(th)) {
+	if !e.isJoined && !sameCells(t.content(o), t.content(th)) {
 		return m.chooseRow(t, e)
 	}
 	for _, i := range t.in[theirs].slots {
@@ -203,7 +204,7 @@ func (m *merger) mergeInserts(t *table, e *entry, o, th row) (row, error) {
 		if err != nil {
 			return nil, err
 		}
-		if mayBeTwo || m.missesOwnRows(t, o, i) {
+		if !sameCell(o[i], th[i]) || mayBeTwo || m.missesOwnRows(t, o, i) {
 			m.FollowsRows = true
 			o[i] = m.chooseCell(e, t.cellConflict(key, i, [3]row{ours: o, theirs: th}))
 		}

@@ -100,7 +100,8 @@ func (m *merger) questionChildren(t *table) error {
 func (t *table) noteDoubtedLinks(key foreignKey, side int) {
 	other := opposite(side)
 	hasMoved := func(parent *entry) bool {
-		return parent.keyFrom == other && !parent.hasTwoKeys && key.usesPrimaryKey() && !key.parent.reusesKeys
+		isDecided := parent.hasTwoKeys || parent.isJoined
+		return parent.keyFrom == other && !isDecided && key.usesPrimaryKey() && !key.parent.reusesKeys
 	}
 	mayBeGone := func(parent *entry) bool { return parent.isDisputed && parent.rows[other] == nil }
 	if !slices.ContainsFunc(key.parent.entries, hasMoved) && !slices.ContainsFunc(key.parent.entries, mayBeGone) {

@@ -23,6 +23,8 @@
 //	numbers.go         decides which rows stay, and under which numbers
 //	equal_inserts.go   decides whether equal new rows of the two sides are one row
 //	applied.go         lists a migration once in the table of its tool
+//	joined.go          joins two new rows with one UNIQUE value, and finds them again in later merges
+//	lost_keys.go       finds the cells that still have the key which a joined row has lost
 //	cascades.go        keeps the rows that were deleted with one that stays
 //	parents.go         keeps the deleted parents of a row that a choice keeps
 //	children.go        lets children follow the key of their parent, and asks about new ones

@@ -25,9 +25,7 @@ func (m *merger) joinEqualInserts(t *table) error {
 		t.numbers[theirs][there.number] = here
 		m.FollowsRows = m.FollowsRows || here.number != there.number
 		m.Combines = m.Combines || t.in[base].Table == nil
-		if here.number != there.number {
-			m.noteLostNumber(t, there.number, here.number)
-		}
+		m.noteLostKey(t, here)
 	}
 	t.entries = slices.DeleteFunc(t.entries, func(e *entry) bool { return absorbed[e] })
 	return nil

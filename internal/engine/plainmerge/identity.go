@@ -26,6 +26,7 @@ type entry struct {
 	hasTwoKeys     bool  // each side has given it another key
 	ownEdits       []int // the slots that a side has last written with a commit that the other one lacks
 	isMoveRecorded bool  // the signer has recorded the change of its key, so that is no guess
+	isJoined       bool  // a choice has made one row of two with one UNIQUE value, in this merge or in an earlier one
 	awaitsKey      bool  // the conflict about these keys is open
 	awaitsCounters bool  // its other cells are merged three-way, see mergeCounters
 	isRecounted    bool  // one of its counters has a value that no side's triggers have seen
@@ -86,6 +87,9 @@ func (m *merger) identifyRows(t *table) error {
 		return err
 	}
 	if err := m.joinSharedRows(t); err != nil {
+		return err
+	}
+	if err := m.findEarlierJoins(t); err != nil {
 		return err
 	}
 	if err := m.questionDeletedCopies(t); err != nil {
@@ -353,6 +357,11 @@ func (m *merger) hasInserted(t *table, side int, old, new row) (bool, error) {
 // keyInBase returns the state key of a numbered row of the base.
 func (t *table) keyInBase(old row) []byte {
 	return wire.AppendKeyInt(slices.Clip(t.in[base].Prefix), numberOf(old))
+}
+
+// keyIn returns the state key that a row has in a version.
+func (t *table) keyIn(version int, r row) ([]byte, error) {
+	return wire.AppendKey(slices.Clip(t.in[version].Prefix), r[:len(t.Key)]...)
 }
 
 // areUnrelated tells whether two rows have too little in common to be versions of one row. Without a key, one unusual value is enough.

@@ -56,6 +56,10 @@ type History interface {
 	Values(key []byte) ([][]byte, error)
 	// ValuesInBase returns the values that the base's row under a state key has had.
 	ValuesInBase(key []byte) ([][]byte, error)
+	// HasRestatedInsertion tells whether a merge has restated, for the side, the commit that has inserted the base's row under a state key.
+	HasRestatedInsertion(key []byte) (bool, error)
+	// HadRowBefore tells whether the side had its row under the state key own before it got that commit.
+	HadRowBefore(own, key []byte) (bool, error)
 	// Commits returns the commits that the base lacks, oldest first.
 	Commits() ([]Commit, error)
 }
@@ -83,13 +87,15 @@ func (c *Commit) mayBe(other *Commit) bool {
 // NoHistory is the History of a side that is one commit away from the base. Other histories embed it for what they cannot tell.
 type NoHistory struct{}
 
-func (NoHistory) HasInserted([]byte) (bool, error)      { return false, nil }
-func (NoHistory) HasReceived([]byte) (bool, error)      { return false, nil }
-func (NoHistory) HasEdited([]byte) (bool, error)        { return false, nil }
-func (NoHistory) Restated([]byte) ([][]byte, error)     { return nil, nil }
-func (NoHistory) Values([]byte) ([][]byte, error)       { return nil, nil }
-func (NoHistory) ValuesInBase([]byte) ([][]byte, error) { return nil, nil }
-func (NoHistory) Commits() ([]Commit, error)            { return nil, nil }
+func (NoHistory) HasInserted([]byte) (bool, error)          { return false, nil }
+func (NoHistory) HasReceived([]byte) (bool, error)          { return false, nil }
+func (NoHistory) HasEdited([]byte) (bool, error)            { return false, nil }
+func (NoHistory) Restated([]byte) ([][]byte, error)         { return nil, nil }
+func (NoHistory) Values([]byte) ([][]byte, error)           { return nil, nil }
+func (NoHistory) ValuesInBase([]byte) ([][]byte, error)     { return nil, nil }
+func (NoHistory) HasRestatedInsertion([]byte) (bool, error) { return false, nil }
+func (NoHistory) HadRowBefore(_, _ []byte) (bool, error)    { return false, nil }
+func (NoHistory) Commits() ([]Commit, error)                { return nil, nil }
 
 // A Choice settles a conflict. The zero Choice leaves it open.
 type Choice struct {
@@ -104,7 +110,7 @@ const (
 	TakeOurs Take = iota + 1
 	TakeTheirs
 	TakeValue
-	TakeBoth // two rows with one number stay, and theirs gets another one
+	TakeBoth // two rows with one UNIQUE value become one; of two with only one number, theirs gets another one
 )
 
 // A Conflict is a cell or a row that needs a choice. Until then, the result has ours.
@@ -115,7 +121,8 @@ type Conflict struct {
 	Column             int    // an index into them, or WholeRow
 	ColumnName         string // empty for WholeRow
 	TwoRows            bool   // the sides have different rows under the key
-	CanKeepBoth        bool   // the two rows have only a number in common, so TakeBoth settles the conflict
+	CanKeepBoth        bool   // the two rows have a number or a UNIQUE value in common, so TakeBoth settles the conflict
+	Joins              bool   // they have a UNIQUE value in common
 
 	links []int // the value cells that a cascade may change
 }
@@ -159,6 +166,9 @@ type Revert struct {
 type Result struct {
 	plaindb.Version
 	Conflicts []Conflict
+	// Joinable has the new rows of theirs that have a UNIQUE value of a new row of ours. Unless a choice joins them or gives one up, the
+	// version has both rows, which is a flaw.
+	Joinable []Conflict
 
 	// Obstacles say why there is no merged version. Problems say what is wrong with the one that there is, and Orphans which of its rows
 	// refer to one that is gone.
@@ -204,6 +214,7 @@ func (r Result) WithoutReplaced(v plaindb.Version) (plaindb.Version, error) {
 // Add adds the findings of the next merge into the same file.
 func (r *Result) Add(next Result) {
 	r.Conflicts = append(r.Conflicts, next.Conflicts...)
+	r.Joinable = append(r.Joinable, next.Joinable...)
 	r.Obstacles = append(r.Obstacles, next.Obstacles...)
 	r.Problems = append(r.Problems, next.Problems...)
 	r.Orphans = append(r.Orphans, next.Orphans...)
@@ -242,12 +253,12 @@ type merger struct {
 	triggers []trigger
 	counted  map[countedRows][]func(row) bool // cache of countedRows.parents
 
-	keptParents    map[baseRow]bool     // see keepParents
-	mayKeepBoth    bool                 // a conflict between two rows with one number is open
-	hasChangedKeys bool                 // an entry has a keyFrom
-	hasDisputes    bool                 // an entry isDisputed
-	lost           map[int64]lostNumber // see noteLostNumber
-	edits          map[string][]byte    // of ours, by state key
+	keptParents    map[baseRow]bool   // see keepParents
+	mayKeepBoth    bool               // a conflict between two rows with one number is open
+	hasChangedKeys bool               // an entry has a keyFrom
+	hasDisputes    bool               // an entry isDisputed
+	lost           map[string]lostKey // by its fingerprint
+	edits          map[string][]byte  // of ours, by state key
 }
 
 // Merge applies the changes from the base to theirs to ours.
@@ -269,7 +280,7 @@ func Merge(in Input) (Result, error) {
 // mergeKeeping is Merge, but some deleted rows stay because kept rows refer to them. It adds to these, and begins again if there are more.
 func mergeKeeping(in Input, keptParents map[baseRow]bool) (Result, error) {
 	m := &merger{Input: in, byName: map[string]*table{}, counted: map[countedRows][]func(row) bool{}, edits: map[string][]byte{}}
-	m.lost, m.keptParents = map[int64]lostNumber{}, keptParents
+	m.lost, m.keptParents = map[string]lostKey{}, keptParents
 	m.Learned = newMemory()
 	m.versions = [3]plaindb.Version{in.Base, in.Ours.Version, in.Theirs.Version}
 	m.histories = [3]History{nil, in.Ours.History, in.Theirs.History}

@@ -42,6 +42,9 @@ func (m *merger) decideFates(t *table) error {
 			return err
 		}
 	}
+	if err := m.joinRivals(t); err != nil {
+		return err
+	}
 
 	// Without a key, a conflict is known by the number of its row, so the numbers come first.
 	steps := []func(*table) error{m.decideDeletions, m.keepChildren, m.resolveCollisions}
@@ -237,7 +240,7 @@ func (m *merger) chooseBetween(t *table, here, there *entry) (moved *entry, err 
 	}
 	m.FollowsRows = m.FollowsRows || t.HasRowidValue()
 	here.isChosen, there.isChosen = true, true
-	conflict.CanKeepBoth = true
+	conflict.CanKeepBoth, conflict.Joins = true, m.isJoinable(conflict.Key)
 	if m.choiceFor(conflict).Take == TakeBoth {
 		return there, nil
 	}

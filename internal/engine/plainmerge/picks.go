@@ -8,9 +8,12 @@ import "maps"
 type Memory struct {
 	keys    map[baseRow]string // our keyID of each row to which both sides have given another key
 	deleted map[baseRow]string // the content of each row that both sides have deleted; empty once it is back
+	joined  map[baseRow]string // our keyID of each row that a choice has joined with one of ours
 }
 
-func newMemory() Memory { return Memory{keys: map[baseRow]string{}, deleted: map[baseRow]string{}} }
+func newMemory() Memory {
+	return Memory{keys: map[baseRow]string{}, deleted: map[baseRow]string{}, joined: map[baseRow]string{}}
+}
 
 // Add adds what a later merge has learned.
 func (m *Memory) Add(later Memory) {
@@ -19,6 +22,7 @@ func (m *Memory) Add(later Memory) {
 	}
 	maps.Copy(m.keys, later.keys)
 	maps.Copy(m.deleted, later.deleted)
+	maps.Copy(m.joined, later.joined)
 }
 
 // recallDeletions keeps our deletion of a row if theirs only undoes its own. If the row comes back with other values, that is

@@ -156,34 +156,3 @@ func (m *merger) checkReferences(t *table, e *entry, merged row) {
 		}
 	}
 }
-
-// leastRareNumber is the number from which a cell does not equal the key of a row by chance. The ranges of AUTOINCREMENT are above it.
-const leastRareNumber = 1_000_000
-
-// A lostNumber says what has become of a row of theirs that is joined with an equal one of ours.
-type lostNumber struct {
-	table *table
-	now   int64
-}
-
-func (m *merger) noteLostNumber(t *table, was, now int64) {
-	if was >= leastRareNumber {
-		m.lost[was] = lostNumber{t, now}
-	}
-}
-
-// checkLostNumbers notes a problem if they have written the number of a joined row to a column without a foreign key, where it cannot follow
-// the row. A table that counts in the same range has such numbers of its own.
-func (m *merger) checkLostNumbers(t *table, e *entry, merged row) {
-	if len(m.lost) == 0 || t.Derived || e.rows[theirs] == nil {
-		return
-	}
-	for i := range t.width() {
-		number, isNumber := numberIn(merged, i)
-		lost, isLost := m.lost[number]
-		if isNumber && isLost && i != t.numberSlot() && !t.isReference(i) {
-			m.addProblem("%s.%s has the key %d of a row of %s, which is equal to the row %d and becomes that; without a foreign key the column cannot follow",
-				t.Name, t.slots[i].Name, number, lost.table.Name, lost.now)
-		}
-	}
-}

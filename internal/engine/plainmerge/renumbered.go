@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 )
 
@@ -114,9 +115,15 @@ func (m *merger) withAllValues(side int) func(key []byte) ([][]byte, error) {
 	}
 }
 
-// pastContents returns the contentID of each value that a history has for a row of a version. A value does not say for which name and layout of
-// the table it was written, so it tries those of the version and of the base, in each combination.
-func (t *table) pastContents(version int, r row, values func(key []byte) ([][]byte, error)) (ids []string, err error) {
+// pastContents returns the contentID of each of the pastRows.
+func (t *table) pastContents(version int, r row, values func(key []byte) ([][]byte, error)) ([]string, error) {
+	rows, err := t.pastRows(version, r, values)
+	return slicesx.Map(rows, func(past row) string { return t.contentID(version, past) }), err
+}
+
+// pastRows returns each value that a history has for a row of a version. A value does not say for which name and layout of the table it was
+// written, so it tries those of the version and of the base, in each combination.
+func (t *table) pastRows(version int, r row, values func(key []byte) ([][]byte, error)) (rows []row, err error) {
 	own, was := t.in[version], t.in[base]
 	prefixes, layouts := [][]byte{own.Prefix}, []form{own}
 	if !bytes.Equal(own.Prefix, was.Prefix) {
@@ -126,7 +133,10 @@ func (t *table) pastContents(version int, r row, values func(key []byte) ([][]by
 		layouts = append(layouts, was)
 	}
 
-	end := wire.AppendKeyInt(nil, numberOf(r))
+	end, err := wire.AppendKey(nil, r[:len(t.Key)]...)
+	if err != nil {
+		return nil, err
+	}
 	var written [][]byte
 	for _, prefix := range prefixes {
 		list, err := values(slices.Concat(prefix, end))
@@ -139,9 +149,9 @@ func (t *table) pastContents(version int, r row, values func(key []byte) ([][]by
 	for _, value := range written {
 		for _, f := range layouts {
 			if past, err := t.decode(f, end, value); err == nil { // otherwise it was written for another layout
-				ids = append(ids, t.contentID(version, past))
+				rows = append(rows, past)
 			}
 		}
 	}
-	return ids, nil
+	return rows, nil
 }

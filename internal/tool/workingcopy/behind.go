@@ -27,7 +27,7 @@ type Take int
 const (
 	TakeBranch Take = 1 << iota
 	TakeFile
-	TakeBoth // of two rows with one number; it comes before the other choices
+	TakeBoth // of two rows with one number or one UNIQUE value; it comes before the other choices
 )
 
 // TakeOf combines choices.
@@ -129,7 +129,11 @@ func (c *Copy) checkMerged(merged plainmerge.Result, in plainmerge.Input) error 
 	if len(problems) == 0 {
 		return nil
 	}
-	return fault.New(fault.WorkingCopyBehind, c.repairAdvice(), "the changes of %s do not fit those on the branch: %s", c.Path, strings.Join(problems, "; "))
+	next := c.repairAdvice()
+	if len(merged.Joinable) > 0 {
+		next = "To make one row of two new rows with one UNIQUE value: aergo commit --both\n" + next
+	}
+	return fault.New(fault.WorkingCopyBehind, next, "the changes of %s do not fit those on the branch: %s", c.Path, strings.Join(problems, "; "))
 }
 
 func (c *Copy) repairAdvice() string {
@@ -246,6 +250,33 @@ func (h branchHistory) hasRenumbered(key, value []byte, transactions []objectsto
 		return err
 	})
 	return found, err
+}
+
+// HasRestatedInsertion tells whether a commit of the file has inserted the row, and the branch has not got it under that key.
+func (h branchHistory) HasRestatedInsertion(key []byte) (bool, error) {
+	own, _ := h.committed.row(key)
+	if !own.Inserts {
+		return false, nil
+	}
+	isReceived, err := h.isInsertedWith(key, own.By)
+	return !isReceived, err
+}
+
+// HadRowBefore tells whether the branch's row comes from another commit than the file's row.
+func (h branchHistory) HadRowBefore(own, key []byte) (bool, error) {
+	ofFile, _ := h.committed.row(key)
+	isCopy, err := h.isInsertedWith(own, ofFile.By)
+	return !isCopy, err
+}
+
+// isInsertedWith tells whether a commit of the file has inserted a row under a key of the branch.
+func (h branchHistory) isInsertedWith(key []byte, commit string) (bool, error) {
+	writes, err := h.writes(key)
+	if err != nil {
+		return false, err
+	}
+	lineage, err := lineageOf(h.head.Plain, commit)
+	return slices.ContainsFunc(writes, func(w merge.Write) bool { return w.Inserts && slices.Contains(lineage, w.Transaction) }), err
 }
 
 // Restated returns all new values, because the blocks do not say which of them a push or a commit has merged.

@@ -18,7 +18,7 @@ import (
 // ConflictOf converts a conflict of plainmerge into a row and its conflict. contract is the merged database.
 func ConflictOf(contract *sqlcontract.Contract, c plainmerge.Conflict) (tablerow.Row, model.Conflict) {
 	row := tablerow.Row{Key: c.Key, Contract: contract.Name, Table: contract.TableStoredAs(c.Table), Base: c.Base, Ours: c.Ours, Theirs: c.Theirs, IsPlain: true}
-	row.CanKeepBoth = c.CanKeepBoth
+	row.CanKeepBoth, row.Joins = c.CanKeepBoth, c.Joins
 	switch {
 	case c.TwoRows:
 		return row, model.Conflict{Kind: model.KindKey, Column: model.WholeRow}

@@ -246,6 +246,31 @@ func (h lineHistory) writesOfRow(block objectstore.Hash, key []byte) (writes []l
 	return writes, err
 }
 
+// HasRestatedInsertion is false if the line has had the base itself, and with it all of its rows.
+func (h lineHistory) HasRestatedInsertion(key []byte) (bool, error) {
+	if h.isBaseOnLine {
+		return false, nil
+	}
+	insert, err := h.Line.LastWrite(h.base, key, lineage.Write.Inserts)
+	if insert == nil {
+		return false, err
+	}
+	return h.Line.Past.HasRestated(insert.OriginalID())
+}
+
+func (h lineHistory) HadRowBefore(own, key []byte) (bool, error) {
+	here, err := h.Line.LastWrite(h.Line.Past.Target, own, lineage.Write.Inserts)
+	if here == nil {
+		return false, err
+	}
+	there, err := h.Line.LastWrite(h.base, key, lineage.Write.Inserts)
+	if there == nil {
+		return false, err
+	}
+	hasRun, err := h.Line.Past.SeenFrom(here.Block).HasRun(there.OriginalID())
+	return !hasRun, history.Lacking(err)
+}
+
 func (h lineHistory) Commits() ([]plainmerge.Commit, error) {
 	if h.commits == nil {
 		return nil, nil

@@ -206,8 +206,7 @@ func (r *Restater) concludeFile(f *restatedFile, step *incoming.Step, merged pla
 		return err
 	}
 	if len(problems) > 0 && !r.accepts[step.Unit] {
-		r.Judge.Add(step, filemerge.Broken(f.File, problems))
-		return nil
+		return r.addFileProblems(f, step, merged, problems)
 	}
 
 	if err := r.addFileConflicts(f, step, merged); err != nil {
@@ -231,6 +230,24 @@ func problemsOf(f *restatedFile, merged plainmerge.Result, in plainmerge.Input) 
 		return problems, nil
 	}
 	return filemerge.FlawsOf(merged, in.Ours.Version, in.Theirs.Version)
+}
+
+// addFileProblems adds the finding about a broken version. Its rows are those that a choice can join with rows of the target.
+func (r *Restater) addFileProblems(f *restatedFile, step *incoming.Step, merged plainmerge.Result, problems []string) error {
+	broken := filemerge.Broken(f.File, problems)
+	if len(merged.Joinable) > 0 {
+		contract, err := r.Past.Engine.Compile(f.Name, merged.Source)
+		if err != nil {
+			return err
+		}
+		for _, c := range merged.Joinable {
+			row, conflict := filemerge.ConflictOf(contract, c)
+			row.Conflicts = []model.Conflict{conflict}
+			broken.Rows = append(broken.Rows, row)
+		}
+	}
+	r.Judge.Add(step, broken)
+	return nil
 }
 
 func (r *Restater) addFileConflicts(f *restatedFile, step *incoming.Step, merged plainmerge.Result) error {

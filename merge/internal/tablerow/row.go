@@ -26,7 +26,8 @@ type Row struct {
 	IsRekeyed bool   // the target lacks Key, and Base and Ours are the row under its old key
 
 	IsPlain     bool // it is in a plain database
-	CanKeepBoth bool // see plainmerge.Conflict
+	CanKeepBoth bool // the choice model.Both settles its conflict
+	Joins       bool // that choice makes one row of it and of a new row of the target, which has one of its UNIQUE values
 
 	Independence Independence
 }

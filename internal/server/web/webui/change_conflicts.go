@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/web/webui/edit"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/history"
 	"github.com/aergo-git/aergo-git/merge"
@@ -29,6 +30,8 @@ type conflict struct {
 	Before       side
 	Problem      string // the rule that the merged rows break, or what is wrong with a transaction
 	Technical    string // Problem in the words of the command, which may quote SQL
+
+	Both string // the label of the choice that loses neither of two new rows; empty if there is none
 
 	MayBeSet, MayBeNull bool
 	Unit                string          // what 1 stands for in a column that counts hundredths or the like
@@ -87,6 +90,7 @@ func (v *visit) conflictsOf(c Change, list []repo.Conflict, sides conflictSides)
 		if path := jsonview.ConflictPath(open); open.Resolvable() && !paths[path] { // a row can break several rules
 			next.Path, paths[path] = path, true
 		}
+		next.Both = edit.BothLabel(open)
 		shown = append(shown, next)
 	}
 	return shown, nil

@@ -54,12 +54,18 @@ func readChoices(s *gateway.Session, into string, seen objectstore.Hash, inputs 
 func (in choiceInput) describe(choice request.Choice, places placeNamer) signing.Field {
 	if choice.Transaction != "" {
 		name := fmt.Sprintf("Transaction %.7s", choice.Transaction)
-		if choice.Take == merge.Ours {
+		switch choice.Take {
+		case merge.Ours:
 			return signing.Field{name, "is left out"}
+		case merge.Both:
+			return signing.Field{name, "is merged, and its new rows are joined with those that have the same unique value"}
 		}
 		return signing.Field{name, "is merged, and you accept the loss"}
 	}
-	text := map[string]string{"ours": "stays as it is", "theirs": "as on the merged branch", "set": "no value"}[in.Take]
+	text := map[string]string{
+		"ours": "stays as it is", "theirs": "as on the merged branch", "set": "no value",
+		"both": "is kept: joined with the row that has the same unique value, or else under a new number",
+	}[in.Take]
 	if in.Take == "set" && in.Value != nil {
 		text = *in.Value
 	}
@@ -139,6 +145,17 @@ func adoptRequest(s *gateway.Session, id objectstore.Hash, what *repo.Merge, sum
 	return nil
 }
 
+// BothLabel says what the choice merge.Both does about a conflict. It is empty if that choice does not apply.
+func BothLabel(c repo.Conflict) string {
+	switch {
+	case c.JoinsRows():
+		return "Make one row of the two, with all that refers to them"
+	case c.CanKeepBoth():
+		return "Keep both rows, and give the merged one a new number"
+	}
+	return ""
+}
+
 // furtherConflict is a conflict that only the choices for others have caused, so the page has not shown it yet.
 type furtherConflict struct {
 	Path    string      `json:"path"`
@@ -182,6 +199,9 @@ func (c comparison) withFurtherConflicts(err error) error {
 			options = [][2]string{{"ours", "Leave it out"}, {"theirs", "Merge it, and accept the loss"}}
 		default:
 			options = [][2]string{{"ours", "Leave it out"}}
+		}
+		if label := BothLabel(conflict); label != "" {
+			options = append(options, [2]string{"both", label})
 		}
 		list = append(list, furtherConflict{jsonview.ConflictPath(conflict), preview.ConflictLines([]repo.Conflict{conflict}), options})
 	}

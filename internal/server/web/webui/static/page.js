@@ -180,7 +180,7 @@ async function again () {
 // Sends a merge with the choices for its conflicts. Those can cause further conflicts, which the page then shows too.
 async function changeWithChoices (name, input) {
   const shown = document.querySelector('#conflicts')
-  const choices = Array.from(shown.querySelectorAll('[data-path]'), conflict => {
+  const choices = Array.from(shown.querySelectorAll('[data-path]:enabled'), conflict => {
     const take = conflict.querySelector(':checked').value
     return { path: conflict.dataset.path, take: take === 'null' ? 'set' : take, value: take === 'set' ? conflict.querySelector('[data-value]').value : undefined }
   })
@@ -205,10 +205,21 @@ function conflictFields ({ path, text, options }) {
   return fields
 }
 
+// A change may have a conflict only because it needs one of two rows. If both are kept, the page asks about it only if that conflict remains.
+function hideConflictsThatMayEnd () {
+  const keepsBoth = document.querySelector('#conflicts [value=both]:checked') !== null
+  for (const conflict of document.querySelectorAll('[data-may-end]')) {
+    conflict.toggleAttribute('disabled', keepsBoth)
+    conflict.toggleAttribute('hidden', keepsBoth)
+  }
+}
+document.querySelector('#conflicts')?.addEventListener('change', hideConflictsThatMayEnd)
+
 for (const button of document.querySelectorAll('[data-take-all]')) {
   button.disabled = false
   button.addEventListener('click', () => {
     for (const radio of document.querySelectorAll(`[data-row] [type=radio][value=${button.dataset.takeAll}]`)) radio.checked = true
+    hideConflictsThatMayEnd()
   })
 }
 
