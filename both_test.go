@@ -103,3 +103,39 @@ func TestABranchGoesOnAfterItsTagWasJoined(t *testing.T) {
 		}
 	}
 }
+
+const musicSource = `DIALECT 2;
+CREATE TABLE artist (id INTEGER PRIMARY KEY, name TEXT, born INTEGER);
+CREATE UNIQUE INDEX artist_name ON artist (name);
+CREATE TABLE album (title TEXT PRIMARY KEY, artist INTEGER REFERENCES artist (id));
+MERGE RULE ON artist (born) BY MAX;
+ROLE (clerk) MAY WRITE;`
+
+const albumsByArtist = "SELECT group_concat(title || ':' || id || ':' || name || ':' || born, ' ' ORDER BY title) FROM music.album JOIN music.artist ON id = artist"
+
+func TestASyncKeepsBothRowsOfAContract(t *testing.T) {
+	tier.Slow(t)
+	for name, c := range map[string]struct{ artist, want string }{
+		"one number":       {"276, 'Bach', 1685", "Arrival:276:Abba:1972 Fugues:277:Bach:1685"},
+		"one name":         {"300, 'Abba', 1973", "Arrival:276:Abba:1973 Fugues:276:Abba:1973"},
+		"both of them too": {"276, 'Abba', 1971", "Arrival:276:Abba:1972 Fugues:276:Abba:1972"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := newOffice(t)
+			check(o.Migrate(ctx, files("music.sql", musicSource)))
+			options := o.options(o.hire(aergo.Writer, "music.clerk"))
+			options.Resolve = aergo.Conflict.KeepBoth
+			van := open(t, "", options)
+
+			exec(o.DB, "INSERT INTO music.artist VALUES (276, 'Abba', 1972)")
+			exec(o.DB, "INSERT INTO music.album VALUES ('Arrival', 276)")
+			exec(van, "INSERT INTO music.artist VALUES ("+c.artist+")")
+			exec(van, "INSERT INTO music.album SELECT 'Fugues', id FROM music.artist")
+			must(van.Sync(ctx))
+			wantValue(t, o.SQL(), c.want, albumsByArtist)
+
+			must(van.Sync(ctx))
+			wantValue(t, van.SQL(), c.want, albumsByArtist)
+		})
+	}
+}

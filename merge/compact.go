@@ -45,6 +45,9 @@ func (p *Plan) mergeRows(mayCompact bool) (err error) {
 		if p.Touched++; p.Touched > MaxRows {
 			return fmt.Errorf("the consistent merge changes more than %d rows", MaxRows)
 		}
+		if p.canRestate && !r.isPlain && len(r.Conflicts) > 0 {
+			r.canKeepBoth = r.planned().SharesNumber() && tablerow.HasOwnNumber(r.Table)
+		}
 		p.Rows, p.Open, p.touches[r.Contract] = append(p.Rows, r), p.Open+len(r.Conflicts), p.touches[r.Contract].with(r)
 		p.noteMixed(r)
 		p.noteShortened(r)

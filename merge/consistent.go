@@ -69,6 +69,8 @@ type Plan struct {
 
 	shortened []tablerow.StoredColumn // the tables without a key from which it deletes rows
 
+	canRestate bool // the engine lets a plan take over, as the choice Both requires
+
 	choices []Choice
 	plain   map[string]*plainMerge
 	table   func(key []byte) (*layout, error)
@@ -84,7 +86,7 @@ func Consistent(ctx context.Context, in Input, s *sqlcontract.Session, choices [
 	in.nodes, in.schemas = prolly.Shared(in.Engine), s.MergesSchemas()
 	graph, source, target := in.History, in.Source, in.Target
 
-	p := Plan{choices: choices}
+	p := Plan{choices: choices, canRestate: in.schemas}
 	var err error
 	if p.Bases, err = graph.MergeBases(source, target); err != nil {
 		return p, err

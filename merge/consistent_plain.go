@@ -259,7 +259,7 @@ func (p *Plan) plainChanges(s *sqlcontract.Session) (rows []sqlcontract.RowChang
 
 // HasOneNumber reports whether the two sides of a row in a plain database may have only a number from SQLite in common.
 func (r Row) HasOneNumber() bool {
-	if r.canKeepBoth {
+	if r.isPlain && r.canKeepBoth {
 		return true
 	}
 	if !r.isPlain || len(r.Table.Key) != 1 {

@@ -41,8 +41,8 @@ func (p *Plan) Involved(v sqlcontract.Violation) [][]byte {
 }
 
 // Rival returns the state key of the source's row if a violation is about two new rows with one UNIQUE value, of which the choice [Both] can
-// make one row. Otherwise it returns nil.
-func (p *Plan) Rival(v sqlcontract.Violation) ([]byte, error) {
+// make one row. Otherwise it returns nil. s is the session of the plan.
+func (p *Plan) Rival(s *sqlcontract.Session, v sqlcontract.Violation) ([]byte, error) {
 	if v.Code != fault.UniqueViolation {
 		return nil, nil
 	}
@@ -50,25 +50,32 @@ func (p *Plan) Rival(v sqlcontract.Violation) ([]byte, error) {
 	if theirs == nil || ours == nil || !theirs.isInsertedBy(Theirs) || !ours.isInsertedBy(Ours) {
 		return nil, nil
 	}
-	file := p.plain[theirs.Contract]
-	if file == nil {
-		return nil, nil
-	}
 
-	var values [2][]string
-	for i, row := range []*Row{ours, theirs} {
+	taken, err := p.uniqueValuesOf(s, ours)
+	if err != nil {
+		return nil, err
+	}
+	wanted, err := p.uniqueValuesOf(s, theirs)
+	if err != nil || !slices.ContainsFunc(wanted, func(value string) bool { return slices.Contains(taken, value) }) {
+		return nil, err
+	}
+	return theirs.Key, nil
+}
+
+// uniqueValuesOf returns those UNIQUE values of a merged row by which a choice can join it with another one.
+func (p *Plan) uniqueValuesOf(s *sqlcontract.Session, row *Row) ([]string, error) {
+	if file := p.plain[row.Contract]; file != nil {
 		_, key, err := tablerow.SplitKey(row.Key)
 		if err != nil {
 			return nil, err
 		}
-		if values[i], err = file.merged.Table(row.Table.Name).UniqueValues(slices.Concat(key, row.Merged)); err != nil {
-			return nil, err
-		}
+		return file.merged.Table(row.Table.Name).UniqueValues(slices.Concat(key, row.Merged))
 	}
-	if !slices.ContainsFunc(values[0], func(value string) bool { return slices.Contains(values[1], value) }) {
-		return nil, nil
+	contract, err := tablerow.ContractIn(s, row.Contract)
+	if contract == nil {
+		return nil, err
 	}
-	return theirs.Key, nil
+	return tablerow.UniqueColumnsOf(contract, row.Table).ValuesOf(row.planned(), row.Merged), nil
 }
 
 // isInsertedBy tells whether only one side has ever had the row, and the result has it.

@@ -41,6 +41,7 @@ const (
 	Erased    = model.Erased    // it would lose the rows of calls whose arguments were erased
 	Orphaned  = model.Orphaned  // a transaction is to be adopted, or the target has adopted it already
 	Excluded  = model.Excluded  // Terms.AllOrNothing, and a transaction is excluded
+	TwoKeys   = model.TwoKeys   // the choice Both has given a row of one side another key on the other side
 	Avoidable = model.Avoidable // Terms.Update, and a call is excluded that a merge of the upstream would keep
 )
 

@@ -130,6 +130,9 @@ func (p *Planner) Decide(s *sqlcontract.Session, part objectstore.Hash, outcomes
 	if departure != nil {
 		d.Findings = slices.Insert(d.Findings, 0, *departure)
 	}
+	if placed, isDecided, err := p.decideByPlacedRows(s, d); err != nil || isDecided {
+		return placed, err
+	}
 	if len(d.Findings) == 0 {
 		d.Findings = p.unmetDemands(outcomes)
 	}

@@ -18,6 +18,14 @@ import (
 
 // DecideByCell returns the findings that forbid a merge by cell, after Consistent has computed it in s.
 func (p *Planner) DecideByCell(s *sqlcontract.Session, plan Plan) ([]Finding, error) {
+	used, err := p.placedRowsByCell(s)
+	if err != nil {
+		return nil, err
+	}
+	if used != nil {
+		return []Finding{*used}, nil
+	}
+
 	losses, err := p.lossesByCell(s, plan)
 	if err != nil || len(losses) > 0 {
 		return publish(losses), err

@@ -2,6 +2,7 @@ package merge
 
 import (
 	"context"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
@@ -22,7 +23,7 @@ type Script struct {
 	// Findings has the conflicts that need a choice, or else a finding about the whole result. With findings, the script must not run.
 	Findings []Finding
 	Listed   []Finding
-	// Renumbered has the tables of plain databases in which rows of the source get other numbers.
+	// Renumbered has the tables in which rows of the source get other numbers.
 	Renumbered []string
 	// Adopted has the signer of each adopted transaction.
 	Adopted []Orphan
@@ -91,7 +92,7 @@ func (p *Planner) concludeScript(s *sqlcontract.Session, r *restate.Restater, in
 	}
 
 	if len(conflicts) == 0 {
-		decided := decisions{choices: in.Choices, units: in.Units, ruled: r.RuledCells()}
+		decided := decisions{choices: in.Choices, units: slices.Concat(in.Units, r.StepsWithPlacedRows()), ruled: r.RuledCells()}
 		if conflicts, err = p.accountFor(s, r.Script.Outcomes, listed, decided); err != nil {
 			return Script{}, err
 		}

@@ -58,6 +58,9 @@ func (r Row) IsIndependent(take Side) bool {
 // makes one row of the two.
 func (r Row) HasRival() bool { return r.joins }
 
+// CanRenumber tells whether each side has inserted the row into a contract, and the choice [Both] can give the source's row another number.
+func (r Row) CanRenumber() bool { return !r.isPlain && r.canKeepBoth && !r.joins }
+
 // of returns the cells of the row on a side, or for Value the merged ones.
 func (r *Row) of(side Side) []any {
 	switch side {

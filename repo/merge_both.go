@@ -14,8 +14,17 @@ import (
 // also applies to these two kinds of conflict.
 
 // CanKeepBoth reports whether the conflict is about two new rows with one number or one UNIQUE value, so that merge.Both can settle it.
-func (c Conflict) CanKeepBoth() bool {
-	return c.numbered && c.Kind == string(merge.KindKey) || c.JoinsRows()
+func (c Conflict) CanKeepBoth() bool { return c.hasOneRowid() || c.renumbers || c.JoinsRows() }
+
+// hasOneRowid tells whether the conflict is about two rows of a plain database with one number.
+func (c Conflict) hasOneRowid() bool { return c.numbered && c.Kind == string(merge.KindKey) }
+
+// takesBothFor tells whether a choice of merge.Both applies to a conflict that it matches. SQLite has chosen the numbers of a plain database,
+// but an integer key of a contract may have a meaning, as a year has. So while a plain database has such a conflict, the choice renumbers the
+// rows of a contract only if it names that.
+func (index conflictIndex) takesBothFor(c Conflict, want request.Choice) bool {
+	mayBeUnmeant := c.renumbers && index.hasRowids && want.Contract == ""
+	return c.CanKeepBoth() && !mayBeUnmeant
 }
 
 // JoinsRows reports whether merge.Both makes one row of the two, because they have one UNIQUE value.

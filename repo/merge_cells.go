@@ -206,6 +206,7 @@ func conflictsOf(state *prolly.Map, row merge.Row) ([]Conflict, error) {
 		c := Conflict{Kind: string(x.Kind), Contract: row.Contract, Table: row.Table.Name, KeyNames: keyNames, Key: primary, key: row.Key,
 			InBase: row.Base != nil, InOurs: row.Ours != nil, InTheirs: row.Theirs != nil}
 		c.numbered, c.independence = row.HasOneNumber(), independenceOf(row)
+		c.renumbers = row.CanRenumber()
 		if row.HasRival() {
 			c.rival = row.Key
 		}

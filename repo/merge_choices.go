@@ -25,7 +25,7 @@ func (m MergeResult) matchChoices(more []request.Choice) (list []merge.Choice, l
 		found := false
 		for _, i := range index.candidates(want) {
 			c := m.Conflicts[i]
-			if !c.Resolvable() || !c.Matches(want) || want.Take == merge.Both && !c.CanKeepBoth() {
+			if !c.Resolvable() || !c.Matches(want) || takesBoth(want) && !index.takesBothFor(c, want) {
 				continue
 			}
 			found = true
@@ -64,18 +64,20 @@ func (m MergeResult) matchChoices(more []request.Choice) (list []merge.Choice, l
 	return withLater(nil, list), lost, nil
 }
 
-const nextForTwoRows = "To list the open conflicts: aergo conflicts. To keep two rows of a contract that have one key, take --ours, " +
-	"and after the merge insert or import the other row again."
+const nextForTwoRows = "To list the open conflicts: aergo conflicts. To keep two rows whose key is no number, take --ours, " +
+	"and after the merge insert or import the other row under another key."
 
 // conflictIndex finds the conflicts that a choice may match, so that a choice for each of many conflicts takes linear time.
 type conflictIndex struct {
 	units []Conflict
 	cells []int            // the positions of all other conflicts
 	byKey map[string][]int // the same, by the text of the row's key
+
+	hasRowids bool // one of them hasOneRowid
 }
 
 func indexConflicts(conflicts []Conflict) conflictIndex {
-	index := conflictIndex{byKey: map[string][]int{}}
+	index := conflictIndex{byKey: map[string][]int{}, hasRowids: slices.ContainsFunc(conflicts, Conflict.hasOneRowid)}
 	for i, c := range conflicts {
 		if len(c.Unit) > 0 {
 			index.units = append(index.units, c)

@@ -30,6 +30,7 @@ type storedConflict struct {
 	Exported     Conflict // without Rows
 	Rows         []storedConflict
 	Numbered     bool
+	Renumbers    bool
 	Swapped      bool
 	Key, Rival   []byte
 	Type         string
@@ -59,7 +60,7 @@ func toStored(conflicts []Conflict) (list []storedConflict) {
 		rows := toStored(c.Rows)
 		c.Rows = nil
 		list = append(list, storedConflict{
-			Exported: c, Rows: rows, Numbered: c.numbered, Swapped: c.swapped,
+			Exported: c, Rows: rows, Numbered: c.numbered, Renumbers: c.renumbers, Swapped: c.swapped,
 			Key: c.key, Rival: c.rival, Type: c.typ, Place: c.place, Involved: c.involved, Narrowed: c.narrowed, Independence: c.independence,
 		})
 	}
@@ -73,7 +74,7 @@ func fromStored(list []storedConflict) []Conflict {
 	conflicts := make([]Conflict, len(list))
 	for i, s := range list {
 		c := s.Exported
-		c.Rows, c.numbered, c.swapped = fromStored(s.Rows), s.Numbered, s.Swapped
+		c.Rows, c.numbered, c.renumbers, c.swapped = fromStored(s.Rows), s.Numbered, s.Renumbers, s.Swapped
 		c.key, c.rival, c.typ, c.place = s.Key, s.Rival, s.Type, s.Place
 		c.involved, c.narrowed, c.independence = s.Involved, s.Narrowed, s.Independence
 		conflicts[i] = c

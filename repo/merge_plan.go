@@ -110,7 +110,8 @@ func (d *draft) decide(p *merge.Planner, part objectstore.Hash, outcomes []merge
 		return err
 	}
 	bringsStopped := decision.AboutEdits() && len(decision.Ways) > 0 || decision.Adopts()
-	if !bringsStopped && !d.Guard().Skip {
+	explainsStopped := len(decision.Findings) > 0 && decision.Findings[0].Kind == merge.TwoKeys && len(decision.Ways) == 0
+	if !bringsStopped && !explainsStopped && !d.Guard().Skip {
 		if err := d.refuseStopped(stopAdvice); err != nil {
 			return err
 		}

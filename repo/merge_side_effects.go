@@ -98,7 +98,7 @@ func (d *draft) addViolations(in merge.Input, plan *merge.Plan, violations []sql
 		}
 		if res.touched != nil {
 			c.involved = plan.Involved(v)
-			if c.rival, err = plan.Rival(v); err != nil {
+			if c.rival, err = plan.Rival(d.Session(), v); err != nil {
 				return err
 			}
 			if c.narrowed, err = d.narrowChoices(plan, v, c.involved); err != nil {

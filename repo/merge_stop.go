@@ -182,6 +182,11 @@ func (r *Repository) stopError(d *detour, by signer, source objectstore.Hash, by
 		return excludedError(d.verdicts)
 	case first.Kind == merge.Orphaned:
 		return orphanedError(d, by, source)
+	case first.Kind == merge.TwoKeys && byCell == nil:
+		next := "Merge the branch that has the old key into the other one, or rebase it onto that. Its edits then follow the row."
+		return fault.New(fault.ReplayDiffers, next, "nothing was merged: %s", first.Text)
+	case first.Kind == merge.TwoKeys:
+		return byCell
 	case first.Kind == merge.Avoidable:
 		return fault.New(fault.NotRebasable, "Merge the upstream into the branch instead.", "%s", first.Text)
 	case first.Kind == merge.Unfit && source.IsZero():

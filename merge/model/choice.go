@@ -21,8 +21,8 @@ const (
 	ForceValue  Side = 6 // for a cell
 )
 
-// Both keeps two rows of a plain database that have one number, and gives that of the source another one. It is no part of the format,
-// because only restating can follow it.
+// Both loses neither of two new rows. If they have one UNIQUE value, they become one row under the target's key. If they have only one number,
+// the source's row gets another one. It is no part of the format, because only restating can follow it.
 const Both Side = 7
 
 // Forced returns the side that takes the same value as s without a conflict.

@@ -27,6 +27,7 @@ const (
 	Erased    FindingKind = "erased"    // it would lose the rows of calls whose arguments were erased
 	Orphaned  FindingKind = "orphaned"  // a transaction is to be adopted, or the target has adopted it already
 	Excluded  FindingKind = "excluded"  // Terms.AllOrNothing, and a transaction is excluded
+	TwoKeys   FindingKind = "two keys"  // the choice Both has given a row of one side another key on the other side
 	Avoidable FindingKind = "avoidable" // Terms.Update, and a call is excluded that a merge of the upstream would keep
 )
 

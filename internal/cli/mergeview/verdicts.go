@@ -113,7 +113,7 @@ func (p View) deletedTwice(verdicts []ledger.Verdict, into string) {
 // NewRowids names the tables in which a merge renumbers rows.
 func (p View) NewRowids(m repo.MergeResult) {
 	for _, table := range m.NewRowids {
-		p.Say("Both branches have used the same rowids in %s. The rows of the source are renumbered, with all that refers to them.", human.Clean(table))
+		p.Say("Both branches have used the same numbers in %s. The rows of the source are renumbered, with all that refers to them.", human.Clean(table))
 	}
 	if len(m.NewRowids) > 0 && !m.Block.IsZero() && !m.Target.IsZero() {
 		p.Say("  To see the new numbers: aergo diff %s %s", m.Target.Short(), m.Block.Short())

@@ -32,7 +32,7 @@ func (p View) Walk(terminal io.Reader, into string, list []repo.Conflict) ([]req
 			values = ""
 		}
 		if open[i].CanKeepBoth() {
-			values = "[k]eep both, "
+			values += "[k]eep both, "
 		}
 		fmt.Fprint(p.Err, "[o]urs, [t]heirs, "+values+"[s]kip, [b]ack, [q]uit: ")
 		var line string

@@ -98,9 +98,11 @@ func (r *row) writesOtherKeys(t *Transaction) (bool, error) {
 
 func (r *row) isInFile() bool { return r.table.Program.Contract.Plain() != nil }
 
-// mayHaveMovedInFile tells whether a commit may have moved or replaced the row. Only one that updates a single cell of its table cannot.
+// mayHaveMovedInFile tells whether a commit or an earlier merge may have moved or replaced the row. Only a commit that updates a single cell of
+// its table cannot.
 func (r *row) mayHaveMovedInFile() (bool, error) {
-	if r.life == nil {
+	isGoneFromTarget := r.cells[Base] != nil && r.cells[Target] == nil
+	if r.life == nil || isGoneFromTarget {
 		return true, nil
 	}
 	for _, s := range slices.Concat(r.life.Steps, r.target) {

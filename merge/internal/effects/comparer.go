@@ -33,6 +33,7 @@ type Comparer struct {
 
 	copies
 	decisions
+	placedRows
 }
 
 // Hazards has the reasons why a merge by cell cannot take the place of a replay.
@@ -47,7 +48,8 @@ func NewComparer(s incoming.Sides, pairs *tablepair.Matcher) *Comparer {
 		Sides: s, pairs: pairs, decisions: newDecisions(),
 		twins: map[string]tablerow.Row{}, agreed: map[string][]tablerow.Row{}, converted: map[string]bool{}, rekeyed: map[string]bool{},
 		hasTwin: map[*incoming.Step]bool{}, newKeys: map[*incoming.Step]map[string][]byte{},
-		copies: copies{carriers: map[CarrierName]*carrier{}, copied: map[tablerow.StoredColumn]map[string]tablerow.Row{}},
+		placedRows: placedRows{placements: tablerow.Placements{}, usesPlaced: map[*incoming.Step]bool{}},
+		copies:     copies{carriers: map[CarrierName]*carrier{}, copied: map[tablerow.StoredColumn]map[string]tablerow.Row{}},
 	}
 }
 
@@ -68,9 +70,12 @@ func (comp *Comparer) Compare(s *sqlcontract.Session, e *incoming.Step, here []s
 	return comp.CompareStatement(s, e, here)
 }
 
-// Redirects tells whether a step changes a row for which Keep holds, so that the earlier choice for that row applies to the step too. That
-// does not hold for a sweeping statement, which is meant for the target's row as well.
+// Redirects tells whether a step uses a placed row, or changes a row for which Keep holds, so that the earlier choice for that row applies to
+// the step too. That does not hold for a sweeping statement, which is meant for the target's row as well.
 func (comp *Comparer) Redirects(e *incoming.Step, changes []sqlcontract.RowChange) bool {
+	if comp.UsesPlacedRow(e) {
+		return true
+	}
 	if len(comp.kept) == 0 || e.Sweeps() {
 		return false
 	}

@@ -18,7 +18,7 @@ import (
 // isReusedNumber tells whether a key contains a number, and means another row on the target than the author of a step has meant.
 func (comp *Comparer) isReusedNumber(e *incoming.Step, r RowStates) (bool, error) {
 	_, cells, err := tablerow.SplitKey(r.Key)
-	if err != nil || r.isMoved || !slices.ContainsFunc(cells, tablerow.IsNumber) {
+	if err != nil || r.isMoved || r.isPlaced || !slices.ContainsFunc(cells, tablerow.IsNumber) {
 		return false, err
 	}
 	keyAtHead, err := comp.Target.KeyAtHead(r.Row())
@@ -119,7 +119,7 @@ func (c *statementComparer) skipsReplacedRow(r RowStates) (bool, error) {
 
 // noteStranger sets Effect.Stranger if the replay reaches a row only because it has the number of a deleted row, or of one that has never arrived.
 func (c *statementComparer) noteStranger(r RowStates) error {
-	if c.Stranger != nil || r.isMoved || r.Ours == nil || !r.replayed || tablerow.Same(r.Base, r.Ours) || c.sql.Sweeps() {
+	if c.Stranger != nil || r.isMoved || r.isPlaced || r.Ours == nil || !r.replayed || tablerow.Same(r.Base, r.Ours) || c.sql.Sweeps() {
 		return nil
 	}
 	_, key, err := tablerow.SplitKey(r.Key)

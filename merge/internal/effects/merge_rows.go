@@ -86,6 +86,8 @@ func (comp *Comparer) mergeRow(e *incoming.Step, r RowStates) (tablerow.Row, err
 	case tablerow.Same(r.Base, r.Ours): // the target has left it alone
 		row.Merged = r.Theirs
 		return row, nil
+	case r.Base == nil && r.isPlaced:
+		return mergeJoined(r), nil
 	case r.Base == nil: // both sides have inserted it
 		return comp.mergeInserts(e, r)
 	case r.Ours == nil && e.Sweeps(): // a backfill skips a deleted row

@@ -32,6 +32,11 @@ func (comp *Comparer) translate(s *sqlcontract.Session, e *incoming.Step, x *Eff
 	x.ReplacesOther = x.ReplacesOther || leavesMovedParent
 	r.Base, r.Theirs = before.Merged, after.Merged
 
+	if placement, isPlaced := comp.placements[string(r.Key)]; isPlaced && r.onSource {
+		r.Key, r.isPlaced = placement.Key, true
+		r.isMoved = placement.Joins && r.Base != nil // the row is the target's too, so its deletion needs a choice
+		return nil
+	}
 	if r.Base == nil {
 		r.Key, r.keysCollide, err = comp.destinationOf(s, e, after)
 		return err
@@ -127,9 +132,9 @@ func mergeKeys(base, theirs, ours []byte) (merged []byte, collides bool, err err
 	return merged, collides, err
 }
 
-// withParents returns row with some cells of the source as Merged. Where these cells or the key refer to a parent that the target has
-// moved, it puts in the parent's new key. isAfter tells that the cells are those after the step; they may then refer to a new row that the
-// step itself has put under the old key, and such a reference stays.
+// withParents returns row with some cells of the source as Merged. Where these cells or the key refer to a parent that is placed or
+// that the target has moved, it puts in its new key. isAfter tells that the cells are those after the step; they may then refer to a new row that
+// the step itself has put under the old key, and such a reference stays.
 func (comp *Comparer) withParents(s *sqlcontract.Session, e *incoming.Step, row tablerow.Row, cells []any, isAfter bool) (tablerow.Row, error) {
 	row.Merged = cells
 	if cells == nil || len(sqlcontract.ForeignKeys(row.Table)) == 0 {
@@ -141,6 +146,17 @@ func (comp *Comparer) withParents(s *sqlcontract.Session, e *incoming.Step, row 
 	}
 
 	for _, reference := range references {
+		placed, err := comp.placements.KeyOf(s, reference.Parent)
+		if err != nil {
+			return row, err
+		}
+		if placed != nil {
+			if err := row.ReferTo(reference.Columns, placed); err != nil {
+				return row, err
+			}
+			continue
+		}
+
 		trail, err := comp.TrailOf(s, e, reference.Parent)
 		if err != nil {
 			return row, err

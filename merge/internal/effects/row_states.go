@@ -27,6 +27,7 @@ type RowStates struct {
 	onSource                   bool // the edit has changed the row on the source
 	replayed                   bool // the replay changes it
 	isMoved                    bool // the target has changed its key
+	isPlaced                   bool // a choice to keep both rows has given it its key on the target
 	getsMovedParent            bool // the edit changes it, and the target has changed the key of its parent
 	keysCollide                bool // the edit gives it this key, and the target has given it another one
 	isRekeyed                  bool // the edit changes its key, and Base and Ours are the row under the old one

@@ -6,6 +6,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/claims"
 	"github.com/aergo-git/aergo-git/merge/internal/history"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
+	"github.com/aergo-git/aergo-git/merge/internal/lineage"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/merge/internal/verdict"
 )
@@ -26,7 +27,23 @@ func RecordChoices(record *branch.MergeRecord, steps []Step) (err error) {
 			choices[uint64(i)] = step.choices.rows
 		}
 	}
-	record.Extensions, err = choices.AddTo(record.Extensions)
+	if record.Extensions, err = choices.AddTo(record.Extensions); err != nil {
+		return err
+	}
+	return recordPlacements(record, steps)
+}
+
+// recordPlacements notes where the choices to keep both rows have put the rows of each step.
+func recordPlacements(record *branch.MergeRecord, steps []Step) (err error) {
+	placements := map[uint64][]lineage.PlacementClaim{}
+	for i, step := range steps {
+		if len(step.placements) > 0 {
+			placements[uint64(i)] = step.placements
+		}
+	}
+	if len(placements) > 0 {
+		record.Extensions, err = wire.Extensions(record.Extensions).With(lineage.PlacementsExtension, placements)
+	}
 	return err
 }
 

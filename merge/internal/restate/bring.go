@@ -74,6 +74,9 @@ func (r *Restater) bringNew(step *incoming.Step) error {
 			return r.bringRepeated(step)
 		}
 	}
+	if err := r.placeRows(step); err != nil {
+		return err
+	}
 	if r.Comparer.IsCorrected(step) {
 		return r.bringCorrection(step)
 	}

@@ -17,6 +17,7 @@ import (
 type resolver struct {
 	choices    map[string][]model.Choice // by state key
 	forced     []model.Choice            // those that set a cell without a collision
+	hasBoth    bool                      // one of them is model.Both
 	collisions []*collision
 	checked    int                     // the number of collisions that markCopied has seen
 	open       map[string][]*collision // by state key
@@ -25,6 +26,7 @@ type resolver struct {
 
 func newResolver(choices []model.Choice) resolver {
 	r := resolver{choices: map[string][]model.Choice{}, open: map[string][]*collision{}, ruled: map[string][]string{}}
+	r.hasBoth = slices.ContainsFunc(choices, keepsBoth)
 	for _, c := range choices {
 		r.choices[string(c.Key)] = append(r.choices[string(c.Key)], c)
 		if c.Take == model.ForceValue {
@@ -79,6 +81,7 @@ func (r *Restater) resolveConflict(step *incoming.Step, row *tablerow.Row, confl
 		r.withoutMissed(step, row)
 	}
 	choice, isChosen := r.choiceFor(row.Key, tablerow.ColumnOf(*row, conflict))
+	isChosen = isChosen && !keepsBoth(choice) // placeRows has followed that, so this is another conflict
 	if isChosen {
 		tablerow.ApplyChoice(row, conflict, choice)
 		r.noteNumberChoice(step, *row, conflict, choice)
@@ -148,7 +151,8 @@ func (r *resolver) choiceFor(key []byte, column string) (model.Choice, bool) {
 	return r.choices[string(key)][i], true
 }
 
-// isChosen tells whether somebody has chosen for a cell, or for its whole row.
+// isChosen tells whether somebody has chosen for a cell, or a side for its whole row.
 func (r *resolver) isChosen(key []byte, column string) bool {
-	return slices.ContainsFunc(r.choices[string(key)], func(c model.Choice) bool { return c.Column == column || c.Column == "" })
+	decides := func(c model.Choice) bool { return c.Column == column || c.Column == "" && !keepsBoth(c) }
+	return slices.ContainsFunc(r.choices[string(key)], decides)
 }

@@ -28,7 +28,7 @@ func (r *Restater) bringStopped(step *incoming.Step, cause string) error {
 		return err
 	}
 	switch {
-	case r.accepts[step.Unit]:
+	case r.accepts[step.Unit] && !r.Comparer.UsesPlacedRow(step):
 		return r.bringUnguarded(step)
 	case step.EditsRows() && (wasSettled || r.Comparer.Redirects(step, there)):
 		return r.restateFromSource(step, nil)
@@ -119,7 +119,7 @@ func (r *Restater) bringExcluded(step *incoming.Step, o model.Outcome) error {
 	}
 
 	mayHaveArrived := r.Terms.IsWaiting && !verdict.IsStale(o.Receipt.Code) && (allowed || isIdle)
-	if mayHaveArrived {
+	if mayHaveArrived && !r.Comparer.UsesPlacedRow(step) {
 		arrived, err := r.Judge.HasArrived(r.session, step)
 		if err != nil {
 			return err
@@ -146,7 +146,7 @@ func (r *Restater) restateExcluded(step *incoming.Step, o model.Outcome, isIdle 
 	if err != nil {
 		return err
 	}
-	if step.Class == incoming.AdHoc && !isRedirected {
+	if step.Class == incoming.AdHoc && !isRedirected && !r.Comparer.UsesPlacedRow(step) {
 		if done, err := r.signAgain(step, o.Receipt); done || err != nil {
 			return err
 		}
@@ -182,7 +182,7 @@ func (r *Restater) mustNotBeLost(step *incoming.Step, o model.Outcome) (bool, er
 	}
 
 	isWanted := r.Terms.Careful || r.accepts[step.Unit]
-	followsChoice := wasSettled || needsKeptParent
+	followsChoice := wasSettled || needsKeptParent || r.Comparer.UsesPlacedRow(step)
 	hasOtherParts := len(step.Unit.Steps) > 1
 	return isWanted || followsChoice || step.IsGenerated() || o.Conflicting() || hasOtherParts, nil
 }

@@ -10,8 +10,8 @@
 // A [Restater] tries everything in a session, a draft of the target's next block that is never stored. Read [Restater.BringAll] first, and then
 // bring, which it calls for each step of the source.
 //
-//  1. bring (bring.go) sets the special cases aside, and replays any other step (replay.go). If the step does what it did on the source, it stays
-//     as it was signed.
+//  1. bring (bring.go) sets the special cases aside, places the rows that a choice keeps beside the target's (both.go), and replays any other
+//     step (replay.go). If the step does what it did on the source, it stays as it was signed.
 //  2. Otherwise differing.go decides whether the step stays, is excluded, has its SQL signed again (sign_again.go), or is restated by the rows that
 //     it changed (from_source.go).
 //  3. restateRows (rows.go) applies people's choices (choices.go) and the contract's rules (rules.go) to these rows, and notes the

@@ -90,7 +90,7 @@ func (r *Restater) collisionsShowRead(step *incoming.Step, effect *effects.Effec
 	if reads && slices.ContainsFunc(effect.Rows, arrivesUnasked) {
 		return false
 	}
-	return slices.ContainsFunc(effect.Rows, collides)
+	return slices.ContainsFunc(effect.Rows, collides) || r.Comparer.UsesPlacedRow(step) // the choice to place that row was about a collision
 }
 
 // mayBeStale tells whether an excluded transaction has read other rows than the target has, or could not check that.

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/merge/internal/finding"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
 	"github.com/aergo-git/aergo-git/merge/internal/judge"
+	"github.com/aergo-git/aergo-git/merge/internal/lineage"
 	"github.com/aergo-git/aergo-git/merge/internal/tablepair"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/merge/model"
@@ -57,6 +58,10 @@ type Restater struct {
 	rejoined      map[string]bool // the source has given up its own row for that of the target
 	numberChoices map[string]numberChoice
 
+	// What the choices to keep both rows have done, see both.go:
+	placementClaims map[*incoming.Step][]lineage.PlacementClaim
+	highest         map[string]int64 // by table, the last number that was given out
+
 	// What the edits did that the target has left out before, by state key. No choice on the source may bring it after all.
 	declinedDeletions map[string]bool
 	declinedCells     map[string][]tablerow.CellChange
@@ -84,6 +89,10 @@ func New(earlier Stages, s *sqlcontract.Session, in model.Restating, replay Repl
 		returnedByMove: map[string]bool{}, movedAndDeleted: map[string]bool{},
 		numberChoices: map[string]numberChoice{}, unconverted: map[string]bool{}, countsChildren: map[countingCell]bool{},
 		mayCatchUpCache: map[stepAndTable]bool{}, mayHaveCopiedCache: map[stepAndTable]bool{},
+		placementClaims: map[*incoming.Step][]lineage.PlacementClaim{}, highest: map[string]int64{},
+	}
+	if err := r.Comparer.RecallPlacements(); err != nil {
+		return nil, err
 	}
 	if err := r.chooseFiles(); err != nil {
 		return nil, err

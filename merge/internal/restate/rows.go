@@ -96,11 +96,15 @@ func (r *Restater) finalizeRows(step *incoming.Step, effect *effects.Effect) (re
 	if err := r.addRepairs(step, effect); err != nil {
 		return resolution{}, err
 	}
+	if err := r.offerBoth(step, effect.Rows); err != nil {
+		return resolution{}, err
+	}
 
 	resolved, err := r.resolve(step, effect.Rows)
 	if err != nil {
 		return resolution{}, err
 	}
+	resolved.chosen = resolved.chosen || r.insertsElsewhere(step, effect.Rows)
 	r.joinChosenMoves(step, effect.Rows)
 	if err := r.noteChoices(step, effect.Rows); err != nil {
 		return resolution{}, err
@@ -178,6 +182,16 @@ func (r *Restater) addUnmergeable(step *incoming.Step, effect *effects.Effect, f
 	if failure.Code == fault.ForeignKeyViolation && !r.accepts[step.Unit] {
 		if f.IfAccepted, err = r.offerParents(step, effect); err != nil {
 			return err
+		}
+	}
+
+	if failure.Code == fault.UniqueViolation {
+		joinable, err := r.rowsWithRivals(step, effect.Rows)
+		if err != nil {
+			return err
+		}
+		if len(joinable) > 0 {
+			f.Rows = joinable
 		}
 	}
 

@@ -34,6 +34,7 @@ type numberChoice struct {
 // noteNumberChoice remembers a choice if it is between two rows with one number.
 func (r *Restater) noteNumberChoice(step *incoming.Step, row tablerow.Row, conflict model.Conflict, choice model.Choice) {
 	switch {
+	case r.Comparer.IsPlaced(row.KeyThere): // the two rows are one, and the choice is only about a cell
 	case conflict.Kind == model.KindKey && sqlcontract.HasIdentityKey(row.Table):
 		r.numberChoices[string(row.Key)] = numberChoice{step: step, take: choice.Take}
 	case row.SharesNumber():

@@ -4,6 +4,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/merge/internal/finding"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
+	"github.com/aergo-git/aergo-git/merge/internal/lineage"
 	"github.com/aergo-git/aergo-git/merge/internal/verdict"
 	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -16,7 +17,7 @@ import (
 type Script struct {
 	Steps    []Step
 	Outcomes []model.Outcome // one for each step
-	// Renumbered has the tables of plain databases in which rows of the source get other numbers.
+	// Renumbered has the tables in which rows of the source get other numbers.
 	Renumbered []string
 	// Adopted has the signer of each adopted transaction.
 	Adopted []model.Orphan
@@ -28,9 +29,10 @@ type Step struct {
 	Included bool // the verdict that it must get
 	Requests []sqlcontract.Request
 
-	choices   stepChoices
-	isAdopted bool
-	isGivenUp bool // it is a deploy that fails, and somebody has accepted that
+	choices    stepChoices
+	placements []lineage.PlacementClaim
+	isAdopted  bool
+	isGivenUp  bool // it is a deploy that fails, and somebody has accepted that
 }
 
 // IsSettled tells whether the transaction is restated, or given up by choice.
@@ -81,7 +83,7 @@ func (r *Restater) addRestated(step *incoming.Step, text string, requests []sqlc
 	pick := step.Excluding(text)
 	o := restatedOutcome(step, changes)
 	o.InPart, o.IsNeedless = verdict.IsInPart(text), text == verdict.NeedlessText
-	r.addStep(Step{Pick: pick, Requests: requests, choices: r.stepChoices[step]}, o)
+	r.addStep(Step{Pick: pick, Requests: requests, choices: r.stepChoices[step], placements: r.placementClaims[step]}, o)
 }
 
 // addNeedless adds a step to the script whose change the target has already, or that a revert cancels.

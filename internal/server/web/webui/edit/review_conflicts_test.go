@@ -154,3 +154,21 @@ func TestOutdatedChoicesAreMadeAgain(t *testing.T) {
 	o.does("alice", "finish-request", o.shown(oneOfEach), "Done")
 	o.has("main", allRows, withOneOfEach)
 }
+
+func TestTheReviewerKeepsTwoRowsWithOneNumber(t *testing.T) {
+	tier.Slow(t)
+	o := newOffice(t)
+	o.imports("alice", "main", "id,x,n\n1,a,10\n")
+	o.does("alice", "enable-merge-requests", input{}, "are on")
+	o.does("bob", "create-branch", draft, "is created")
+	o.editsGrid("bob", "draft", `[{"new": {"id": "2", "x": "b", "n": "20"}}]`)
+	o.editsGrid("alice", "main", `[{"new": {"id": "2", "x": "c", "n": "30"}}]`)
+	o.does("bob", "open-request", o.sides(), "number: 1")
+
+	conflict := o.review().Preview.Conflicts[0]
+	if label := BothLabel(conflict); !strings.HasPrefix(label, "Keep both rows") {
+		t.Fatalf("the page offers %q", label)
+	}
+	o.does("alice", "finish-request", o.shown(input{"choices": []input{{"path": jsonview.ConflictPath(conflict), "take": "both"}}}), "Done")
+	o.has("main", allRows, "1a10 2c30 3b20")
+}

@@ -1,0 +1,135 @@
+package effects
+
+import (
+	"github.com/aergo-git/aergo-git/merge/internal/history"
+	"github.com/aergo-git/aergo-git/merge/internal/incoming"
+	"github.com/aergo-git/aergo-git/merge/internal/lineage"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
+	"github.com/aergo-git/aergo-git/merge/model"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A choice to keep both rows has put the branch's artist 276 under the key 277, in this merge or in an earlier one. Such a row is placed. The
+// branch goes on calling it 276, so the SQL of its edits and of its new children would reach the target's artist. This file knows the placed
+// rows, and the steps that use them. translate gives these steps the keys of the target.
+
+// placedRows has the placements that hold for the present step.
+type placedRows struct {
+	placements tablerow.Placements
+	usesPlaced map[*incoming.Step]bool
+}
+
+// RecallPlacements adds the rows that earlier merges have placed, unless either side has given their keys to other rows since.
+func (comp *Comparer) RecallPlacements() error {
+	if isPossible, err := comp.mayHavePlaced(); err != nil || !isPossible {
+		return history.Lacking(err)
+	}
+	rows, err := comp.Target.PlacedRows()
+	if err != nil {
+		return err
+	}
+
+	for _, row := range rows {
+		isEarlier := func(write lineage.Write) bool {
+			return write.Inserts() && (write.Id == row.By || comp.Source.Steps[write.Id] == nil)
+		}
+		insert, err := comp.Target.LastWrite(comp.Target.Source, row.KeyThere, isEarlier)
+		if err != nil {
+			return err
+		}
+		holdsPlace, err := comp.Target.HoldsPlace(row)
+		if err != nil {
+			return err
+		}
+		if holdsPlace && insert != nil && insert.Id == row.By {
+			comp.Place(row.KeyThere, row.Placement)
+		}
+	}
+	return nil
+}
+
+// mayHavePlaced saves most merges from reading the target's history. It is false only if the target has neither merged the source before, nor
+// restated one of its steps. A push leaves no placed row behind, because the clone then has the target's keys.
+func (comp *Comparer) mayHavePlaced() (bool, error) {
+	if comp.Terms.IsWaiting || comp.Terms.Source.IsZero() || comp.Terms.Restart {
+		return !comp.Terms.IsWaiting, nil
+	}
+	bases, err := comp.Past.History.MergeBases(comp.Terms.Source, comp.Past.Target)
+	if err != nil {
+		return false, err
+	}
+	for _, base := range bases {
+		if isOwn, err := comp.Past.History.OnLine(base, comp.Past.Target); err != nil || !isOwn {
+			return !isOwn, err
+		}
+	}
+
+	for _, step := range comp.Source.InOrder {
+		if isRestated, err := comp.Past.HasRestated(step.ID); err != nil || isRestated {
+			return isRestated, err
+		}
+	}
+	return false, nil
+}
+
+// Place notes where the source's row under a state key is on the target.
+func (p placedRows) Place(key []byte, at tablerow.Placement) { p.placements[string(key)] = at }
+
+// IsPlaced tells whether Place holds for the source's row under a state key.
+func (p placedRows) IsPlaced(key []byte) bool { return p.placements[string(key)].Key != nil }
+
+// ForgetReplaced undoes Place for the keys under which a step inserts other rows.
+func (p placedRows) ForgetReplaced(e *incoming.Step) error {
+	if len(p.placements) == 0 {
+		return nil
+	}
+	changes, err := e.Changes()
+	for _, c := range changes {
+		if len(c.Old) == 0 {
+			delete(p.placements, string(c.Key))
+		}
+	}
+	return err
+}
+
+// NotePlacedRows finds out whether an edit uses a placed row: it changes that row or one of its children. A sweeping statement finds such
+// rows by itself, so it uses only those that it inserts.
+func (comp *Comparer) NotePlacedRows(s *sqlcontract.Session, e *incoming.Step) error {
+	if len(comp.placements) == 0 || !e.EditsRows() {
+		return nil
+	}
+	changes, err := e.Changes()
+	if err != nil {
+		return err
+	}
+
+	for _, change := range tablerow.OnlyData(changes) {
+		pair, err := comp.pairs.Of(s, e, change.Key)
+		if err != nil {
+			return err
+		}
+		insertsPlaced := len(change.Old) == 0 && comp.IsPlaced(change.Key)
+		if pair == nil || e.Sweeps() && !insertsPlaced {
+			continue
+		}
+		if comp.usesPlaced[e], err = comp.placements.Concern(s, pair.There, change); err != nil || comp.usesPlaced[e] {
+			return err
+		}
+	}
+	return nil
+}
+
+// UsesPlacedRow returns what NotePlacedRows has found for a step.
+func (p placedRows) UsesPlacedRow(e *incoming.Step) bool { return p.usesPlaced[e] }
+
+// mergeJoined merges a new row of the source with the target's row that a choice has joined it with. Each cell in which they differ is a conflict.
+func mergeJoined(r RowStates) tablerow.Row {
+	row := r.Row()
+	for i, from := range r.pair.Source {
+		isOnSource := from >= 0 || r.pair.IsConverted(i)
+		if isOnSource && !sqlcontract.SameCell(r.Theirs[i], r.Ours[i]) {
+			row.Conflicts = append(row.Conflicts, model.Conflict{Kind: model.KindCell, Column: i})
+		}
+	}
+	return row
+}

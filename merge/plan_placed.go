@@ -1,0 +1,189 @@
+package merge
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/merge/internal/finding"
+	"github.com/aergo-git/aergo-git/merge/internal/lineage"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A choice to keep both rows has put the branch's artist 276 under the key 277 of main, in a contract. Until the branch has merged main, that row has
+// two keys. This file chooses the way for the merges in between:
+//
+//   - If the branch is merged again, its edits that use the row are restated, and follow it.
+//   - If main is merged into the branch, a merge by cell gives the branch the keys of main.
+//   - A merge by cell cannot follow the row, so it stops if the branch has used it again.
+
+// decideByPlacedRows returns the decision for a replay if the two sides have a row under different keys. d has the findings so far.
+func (p *Planner) decideByPlacedRows(s *sqlcontract.Session, d Decision) (_ Decision, isDecided bool, err error) {
+	if !s.MergesSchemas() || !p.judgesEdits() || p.guard.Skip || p.terms.IsWaiting {
+		return d, false, nil
+	}
+	edits, err := p.editsOfPlacedRows(s)
+	if err != nil {
+		return d, false, err
+	}
+	if len(edits) > 0 {
+		d.Findings = slices.Concat(publish(edits), d.Findings)
+		if !p.canOnlyReplay(s) {
+			d.Ways = []Way{Restate}
+		}
+		return d, true, nil
+	}
+
+	if p.terms.Source.IsZero() || p.terms.Restart {
+		return d, false, nil
+	}
+	rows, err := p.sides.Target.RowsPlacedOnSource()
+	if err != nil || len(rows) == 0 {
+		return d, false, err
+	}
+	used, err := p.usedAgain(s, rows, p.past.Target)
+	if err != nil {
+		return d, false, err
+	}
+	if used != nil {
+		return Decision{Findings: []Finding{*used}}, true, nil
+	}
+
+	d.Findings = slices.Insert(d.Findings, 0, twoKeysFinding(rows[0], ""))
+	if !p.canOnlyReplay(s) && !p.terms.UnitChoices {
+		d.Ways = []Way{ByCell}
+	}
+	return d, true, nil
+}
+
+// editsOfPlacedRows returns a finding for each edit of the source that uses a row which an earlier merge has placed.
+func (p *Planner) editsOfPlacedRows(s *sqlcontract.Session) (findings []finding.Finding, err error) {
+	source := p.sides.Source
+	if len(source.InOrder) == 0 {
+		return nil, nil
+	}
+	if err := p.comparer.RecallPlacements(); err != nil {
+		return nil, err
+	}
+	for _, step := range source.InOrder {
+		if p.judge.IsKnown(step) {
+			continue
+		}
+		if err := p.comparer.NotePlacedRows(s, step); err != nil {
+			return nil, err
+		}
+		if p.comparer.UsesPlacedRow(step) {
+			findings = append(findings, finding.Finding{Kind: Misplaced, Step: step, Text: "uses a row that an earlier merge has kept under another key"})
+		}
+	}
+	return findings, nil
+}
+
+// placedRowsByCell returns a finding if a merge by cell would take the two keys of a row for two rows, or two rows for one.
+func (p *Planner) placedRowsByCell(s *sqlcontract.Session) (*Finding, error) {
+	if !s.MergesSchemas() || p.terms.AllowChanged {
+		return nil, nil
+	}
+	onTarget, err := p.sides.Target.PlacedRows()
+	if err != nil {
+		return nil, err
+	}
+	if used, err := p.usedAgain(s, onTarget, p.terms.Source); used != nil || err != nil {
+		return used, err
+	}
+	onSource, err := p.sides.Target.RowsPlacedOnSource()
+	if err != nil {
+		return nil, err
+	}
+	return p.usedAgain(s, onSource, p.past.Target)
+}
+
+// errFound ends a search.
+var errFound = errors.New("the search has found a row")
+
+// usedAgain returns a finding if one side has changed its placed rows or their children since the merge base, or has a new row in their places.
+// head is the head of that side.
+func (p *Planner) usedAgain(s *sqlcontract.Session, rows []lineage.PlacedRow, head objectstore.Hash) (*Finding, error) {
+	byContract := map[string][]lineage.PlacedRow{}
+	var contracts []string
+	for _, row := range rows {
+		contract, _, _, err := sqlcontract.RowKey(row.Key)
+		if err != nil {
+			return nil, err
+		}
+		if bytes.Equal(row.Key, row.KeyThere) {
+			continue
+		}
+		if byContract[contract] == nil {
+			contracts = append(contracts, contract)
+		}
+		byContract[contract] = append(byContract[contract], row)
+	}
+
+	for _, contract := range contracts {
+		key, err := p.changeOfPlaced(s, contract, byContract[contract], head)
+		if err != nil {
+			return nil, err
+		}
+		if key != nil {
+			table, cells, err := tablerow.SplitKey(key)
+			f := twoKeysFinding(byContract[contract][0], fmt.Sprintf(", and its side has since written the row %s of %s", tablerow.KeyText(cells), table))
+			return &f, err
+		}
+	}
+	return nil, nil
+}
+
+// changeOfPlaced returns the state key of a row of a contract because of which usedAgain has a finding, or nil.
+func (p *Planner) changeOfPlaced(s *sqlcontract.Session, contract string, rows []lineage.PlacedRow, head objectstore.Hash) (found []byte, err error) {
+	placements, isPlace := tablerow.Placements{}, map[string]bool{}
+	for _, row := range rows {
+		placements[string(row.KeyThere)], isPlace[string(row.Key)] = row.Placement, true
+	}
+	base, _, err := p.sides.Target.States(p.terms.Source)
+	if err != nil {
+		return nil, err
+	}
+	side, err := p.past.History.Read(head)
+	if err != nil {
+		return nil, err
+	}
+	prefix, err := wire.AppendKey(nil, contract)
+	if err != nil {
+		return nil, err
+	}
+
+	present := prolly.Load(prolly.Shared(p.past.Engine), side.State)
+	err = prolly.Diff(base, present, prefix, wire.KeyPrefixEnd(prefix), func(key, old, new []byte) error {
+		_, name, _, err := sqlcontract.RowKey(key)
+		if err != nil || !tablerow.IsData(key) {
+			return err
+		}
+		table, err := p.sides.Past.TableIn(side.State, contract, name)
+		if table == nil {
+			return err
+		}
+		isConcerned, err := placements.Concern(s, table, sqlcontract.RowChange{Key: key, Old: old, New: new})
+		if err == nil && (isConcerned || isPlace[string(key)]) {
+			found, err = bytes.Clone(key), errFound
+		}
+		return err
+	})
+	if errors.Is(err, errFound) {
+		return found, nil
+	}
+	return nil, err
+}
+
+// twoKeysFinding names a placed row. more continues the sentence.
+func twoKeysFinding(row lineage.PlacedRow, more string) Finding {
+	table, _, _ := tablerow.SplitKey(row.Key) // the claim was checked
+	text := fmt.Sprintf("an earlier merge has kept the row %s of %s under the key %s",
+		tablerow.PrimaryKeyText(row.KeyThere), table, tablerow.PrimaryKeyText(row.Key))
+	return Finding{Kind: TwoKeys, Text: text + more}
+}
