@@ -7,7 +7,7 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// TestConflictsInTheBrowser has the conflicts of schema changes. TestTheSecondMonthOfAList has those of cells.
+// TestConflictsInTheBrowser has the conflicts of schema changes and of new rows. TestTheSecondMonthOfAList has those of cells.
 func TestConflictsInTheBrowser(t *testing.T) {
 	ann := newBrowser(t)
 	m, first := newTeam(t)
@@ -46,9 +46,15 @@ func TestConflictsInTheBrowser(t *testing.T) {
 	ann.does("her browser restates an edit", chromedp.Navigate(shop+"/merge-requests/2"), submits(finish), sees("#state", "merged"))
 	mainHas("9", "m")
 
+	sql("ann/shop", "CREATE TABLE d.note (body TEXT PRIMARY KEY, t INTEGER REFERENCES t (id))")
+	diverge("INSERT INTO d.t VALUES (2, 20, 'ben'); INSERT INTO d.note VALUES ('of ben', 2)", "INSERT INTO d.t VALUES (2, 30, 'ann')")
+	ann.does("two new rows have one number", chromedp.Navigate(shop+"/merge-requests/3"), sees("#conflicts", "Keep both rows"))
+	ann.does("she keeps both, and the note follows", clicks("#conflicts input[value=both]"), submits(finish), sees("#state", "merged"))
+	mainHas("2,ann,0\n3,ben,1\n", "id, x, (SELECT count(*) FROM d.note WHERE note.t = id)")
+
 	diverge("UPDATE d.t SET m = m + 3", "ALTER TABLE d.t RENAME m TO k")
 	m.runs("ann/shop", "branch", "protect", "main", "--approvals", "1")
-	ann.does("approvals need an updated branch", chromedp.Navigate(shop+"/merge-requests/3"), sees("p.no", "must update work"), sees("p.no code", "aergo rebase main --careful"))
+	ann.does("approvals need an updated branch", chromedp.Navigate(shop+"/merge-requests/4"), sees("p.no", "must update work"), sees("p.no code", "aergo rebase main --careful"))
 
 	m.runs("ben/shop", "fetch")
 	m.runs("ben/shop", "verify", "--full")
