@@ -7,6 +7,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -48,19 +49,31 @@ func wordsOfConstraint(schema *plaindb.Schema, v sqlcontract.Violation, rows []*
 	}
 
 	// SQLite names the columns, the expression of a CHECK, or an index. An index may read more columns in an expression or a condition.
-	named := slices.DeleteFunc(plaindb.Words(v.Text), func(word string) bool { return word == "." })
+	named := plaindb.Words(v.Text)
 	words := slices.Clone(named)
-	for _, o := range schema.Objects {
-		if v.Code != fault.UniqueViolation || o.Type != "index" || aergosql.Fold(o.Table) != table {
-			continue
-		}
-		index := plaindb.Words(o.SQL)
-		lacksWord := slices.ContainsFunc(named, func(word string) bool { return !slices.Contains(index, word) })
-		if slices.Contains(index, "unique") && !lacksWord {
-			words = append(words, index...)
-		}
+	if v.Code == fault.UniqueViolation {
+		words = append(words, columnsOfBrokenIndexes(schema, schema.Table(table), named)...)
 	}
 	return map[string][]string{table: words}
+}
+
+// columnsOfBrokenIndexes returns the folded columns that the UNIQUE indexes of a table read, if a message names them or their columns.
+func columnsOfBrokenIndexes(schema *plaindb.Schema, t *plaindb.Table, named []string) (all []string) {
+	columns := slicesx.Map(t.Columns, func(c plaindb.Column) string { return aergosql.Fold(c.Name) })
+	for _, o := range schema.Objects {
+		if o.Type != "index" || aergosql.Fold(o.Table) != aergosql.Fold(t.Name) {
+			continue
+		}
+		read := slices.DeleteFunc(slices.Clone(columns), func(column string) bool { return !sqltype.IndexTies(o.SQL, column) })
+		isRead := func(column string) bool { return slices.Contains(read, column) }
+		isNamed := func(column string) bool { return slices.Contains(named, column) }
+		lacksNamedColumn := slices.ContainsFunc(columns, func(column string) bool { return isNamed(column) && !isRead(column) })
+		hasNamedColumns := slices.ContainsFunc(read, isNamed) && !lacksNamedColumn
+		if hasNamedColumns || isNamed(aergosql.Fold(o.Name)) {
+			all = append(all, read...)
+		}
+	}
+	return all
 }
 
 // takeColumns returns the choices that give some columns of some rows the values of a side. It takes a whole row if that loses no other

@@ -187,10 +187,16 @@ func stagesOf(versions []sqlcontract.ContractVersion, table string) (stages []st
 		if !ok || s.old.Name != s.new.Name || !s.keepsKey() {
 			return nil, false
 		}
-		s.collates = strings.Contains(aergosql.Fold(old.Source+new.Source), "collate")
+		s.collates = hasCollation(old, s.old) || hasCollation(new, s.new)
 		stages = append(stages, s)
 	}
 	return stages, true
+}
+
+func hasCollation(c *sqlcontract.Contract, t *sqlcontract.Table) bool {
+	return slices.ContainsFunc(c.Schema, func(o sqlcontract.Object) bool {
+		return o.Type == "table" && strings.EqualFold(o.Name, t.Name) && sqltype.HasCollation(o.Statement())
+	})
 }
 
 func (s stage) keepsKey() bool {

@@ -1,6 +1,8 @@
 package sqltype
 
 import (
+	"slices"
+
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 )
@@ -28,6 +30,15 @@ func ConstraintsOn(createTable, column string) Constraints {
 	}
 	found.Ties = found.Ties || !isDefined
 	return found
+}
+
+// HasCollation tells whether a CREATE TABLE gives one of its columns a collation.
+func HasCollation(createTable string) bool {
+	source := sqltext.NewEditor("", createTable).Source
+	isCollation := func(c sqltext.Clause) bool { return c.Kind == sqltext.Collate }
+	return slices.ContainsFunc(sqltext.Definitions(source, 0, len(source.Tokens)), func(d sqltext.Definition) bool {
+		return slices.ContainsFunc(sqltext.Clauses(source, d), isCollation)
+	})
 }
 
 // ties tells whether a clause may relate a column to other cells. isOwn tells that the clause is in the definition of that column.

@@ -27,6 +27,17 @@ func TestConstraintsOn(t *testing.T) {
 	}
 }
 
+func TestHasCollation(t *testing.T) {
+	for definitions, want := range map[string]bool{
+		`a TEXT COLLATE nocase, b TEXT`:           true,
+		`collated TEXT DEFAULT 'collate', b TEXT`: false,
+	} {
+		if got := HasCollation("CREATE TABLE t (" + definitions + ")"); got != want {
+			t.Errorf("%s: got %v", definitions, got)
+		}
+	}
+}
+
 func TestIndexTies(t *testing.T) {
 	for sql, want := range map[string]bool{
 		`CREATE INDEX i ON t (a)`:                      false,

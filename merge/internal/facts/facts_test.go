@@ -166,3 +166,17 @@ func TestInferenceAdmitsWhatItCannotKnow(t *testing.T) {
 		t.Errorf("moved: %+v, untraced: %q", moved, change.Untraced)
 	}
 }
+
+func TestOnlyTheParameterMakesAnActionReadItsCaller(t *testing.T) {
+	for body, want := range map[string]bool{
+		"INSERT INTO call VALUES (1, 'a caller')":                                 false,
+		"INSERT INTO call VALUES (1, @caller)":                                    true,
+		"REQUIRE @caller <> ''":                                                   true,
+		"IF 1 THEN LET :who = @caller; INSERT INTO call VALUES (1, :who); END IF": true,
+	} {
+		source := "DIALECT 2; CREATE TABLE call (id INTEGER PRIMARY KEY, caller TEXT); CREATE ACTION add() PUBLIC AS BEGIN " + body + "; END;"
+		if got := facts.ActionsMayReadCaller(must(sqlcontract.Compile("phone", source))); got != want {
+			t.Errorf("%s: got %v", body, got)
+		}
+	}
+}

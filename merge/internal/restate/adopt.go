@@ -4,10 +4,10 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/merge/internal/effects"
+	"github.com/aergo-git/aergo-git/merge/internal/facts"
 	"github.com/aergo-git/aergo-git/merge/internal/finding"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
@@ -209,7 +209,7 @@ func (r *Restater) sameTransaction(step *incoming.Step, args map[string]any) (sq
 	return request, err
 }
 
-// dependsOnCaller tells whether a step may do something else if the signer calls it. It reads only the SQL, so it may err on the safe side.
+// dependsOnCaller tells whether a step may do something else if the signer calls it. It may err on the safe side.
 func (r *Restater) dependsOnCaller(step *incoming.Step) (bool, error) {
 	if r.input.Signer == step.Header.Account || step.Header.Kind != sqlcontract.KindCall {
 		return false, nil
@@ -219,13 +219,14 @@ func (r *Restater) dependsOnCaller(step *incoming.Step) (bool, error) {
 		return false, err
 	}
 
-	hasCaller := func(sql string) bool { return strings.Contains(strings.ToLower(sql), "caller") }
-	runsActions := step.Class == incoming.Action || step.Class == incoming.AdHoc && step.SQL().Calls
-	if runsActions && (hasCaller(c.Source) || len(c.Uses) > 0 || c.EVM != nil) {
-		return true, nil
+	if step.Class == incoming.Action {
+		return facts.ActionsMayReadCaller(c), nil
 	}
-	isInSchema := slices.ContainsFunc(c.Schema, func(o sqlcontract.Object) bool { return hasCaller(o.SQL) })
-	return isInSchema || hasCaller(step.Header.Action), nil
+	if step.Class != incoming.AdHoc {
+		return false, nil
+	}
+	text := step.SQL()
+	return text.Mentions("@caller") || text.Calls && facts.ActionsMayReadCaller(c), nil
 }
 
 // hasEmitted tells whether a step has emitted an event on the source.
