@@ -15,11 +15,12 @@ import (
 )
 
 // People review the rows of a branch, and expect these rows after the merge. This file tells Decide whether a replay departs from them, as
-// when it undoes a choice that was made when main was merged into the branch. A replay must give the rows of its source in four cases:
+// when it undoes a choice that was made when main was merged into the branch. A replay must give the rows of its source in five cases:
 //
 //   - signed row changes, which are a conflict where they do not fit
 //   - the rows of calls that cannot run, because another row of theirs was erased
 //   - the rows whose conflicts somebody has settled on the source
+//   - the cells in which it would undo a merge by cell on the source (plan_overwritten.go)
 //   - all rows, if the source contains the target's head and has left out none of its work
 
 // compareWithSource returns a finding if the outcomes of a replay up to the block part are not what the source shows, or nil.
@@ -88,7 +89,7 @@ func (p *Planner) compareRows(s *sqlcontract.Session, source branch.Block, outco
 	if mustEqualSource && !sameOrder && source.ID != p.terms.Source {
 		return &Finding{Kind: Differs, Text: "the source has merged " + p.terms.Target + ", and is too large to check that a replay gives its rows"}, nil
 	}
-	if !mustEqualSource && len(settled)+len(erased) == 0 {
+	if !mustEqualSource && len(settled)+len(erased) == 0 && !hasPatch(outcomes) {
 		return nil, nil
 	}
 
@@ -102,8 +103,11 @@ func (p *Planner) compareRows(s *sqlcontract.Session, source branch.Block, outco
 	if undone := among(rows, settled); len(undone) > 0 {
 		return &Finding{Kind: Undone, Text: "conflicts were settled on the source, and a replay would undo that", Differences: undone}, nil
 	}
-	if !mustEqualSource || len(rows) == 0 {
+	if len(rows) == 0 {
 		return nil, nil
+	}
+	if !mustEqualSource {
+		return p.revivalFinding(source.ID, rows, outcomes)
 	}
 
 	departure := &Finding{Kind: Differs, Differences: rows}
@@ -132,8 +136,7 @@ func (p *Planner) settledKeys(s *sqlcontract.Session, part objectstore.Hash) (ma
 
 // runsInOrderOfSource tells whether the source simply continues from the head of the target, without a merge by cell.
 func (p *Planner) runsInOrderOfSource(outcomes []Outcome) (bool, error) {
-	hasPatch := slices.ContainsFunc(outcomes, func(o Outcome) bool { return o.Transaction.Header().OfMerge() })
-	if hasPatch || p.terms.Contained.IsZero() {
+	if hasPatch(outcomes) || p.terms.Contained.IsZero() {
 		return false, nil
 	}
 	return p.past.History.OnLine(p.terms.Contained, p.terms.Source)
