@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/goarg"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/client"
+	"github.com/aergo-git/aergo-git/internal/engine/mergechoice"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -40,6 +41,9 @@ type Conflict struct {
 
 	// CanKeepBoth says that each side has a new row, and the two have one number or one UNIQUE value. See [Conflict.KeepBoth].
 	CanKeepBoth bool
+	// SuspectedReferences has the columns that look like references to Table, such as "item.list_id", but have neither a foreign key nor a
+	// merge rule. They do not follow [Conflict.KeepBoth].
+	SuspectedReferences []string
 
 	// Reason is empty if the sides merely have different values. Otherwise it names the constraint that their rows break together, or
 	// says why a transaction cannot arrive as its author meant it. Taking the side that lacks such a transaction leaves all of it out.
@@ -58,6 +62,8 @@ type Choice struct {
 	take  merge.Side
 	value any
 	err   error // the value cannot be used
+
+	followsReferences bool
 }
 
 // TakeOurs keeps our side. As aergo.Conflict.TakeOurs, it is a resolver. It cannot bring a transaction that does not fit at all.
@@ -73,6 +79,11 @@ func (Conflict) TakeTheirs() Choice { return Choice{take: merge.Theirs} }
 // work, and the resolver is then asked about each column in which they differ. If they have only one number, the row that is merged or
 // delivered gets another number. In both cases, the rows that refer to it follow. It decides nothing unless CanKeepBoth is set.
 func (Conflict) KeepBoth() Choice { return Choice{take: merge.Both} }
+
+// KeepBothWithReferences is [Conflict.KeepBoth], but the SuspectedReferences follow too. [DB.AcceptMergeRules] accepts them for all merges.
+func (Conflict) KeepBothWithReferences() Choice {
+	return Choice{take: merge.Both, followsReferences: true}
+}
 
 // Set gives the Column of the conflict a new value, which must fit its type, as the argument of a CALL must. Without a Column it decides nothing.
 // In a Merge of a plain database, a value that neither side has may need the owner. Others take a side, and write the value afterwards.
@@ -162,6 +173,7 @@ func (s *resolution) choose(open repo.MergeResult) (choices []request.Choice, er
 	}
 	types := newColumnTypes(s.db.repo.Ledger(), revisions...)
 	writes := &writeReader{ledger: s.db.repo.Ledger(), branch: s.branch}
+	suspects := mergechoice.NewSuspects(s.db.repo.Ledger(), open.Target, open.Source)
 
 	s.undecided = nil
 	round := map[string]bool{}
@@ -173,6 +185,11 @@ func (s *resolution) choose(open repo.MergeResult) (choices []request.Choice, er
 		conflict, err := s.conflictOf(found, types, writes)
 		if err != nil {
 			return nil, err
+		}
+		if conflict.CanKeepBoth {
+			if conflict.SuspectedReferences, err = suspects.Of(found.KeptTable()); err != nil {
+				return nil, err
+			}
 		}
 		if len(found.Unit) == 0 && !found.Open() {
 			conflict.Reason += remainingChanges(found, open.SideEffects)
@@ -250,6 +267,7 @@ func (s *resolution) ask(found repo.Conflict, conflict Conflict) (_ request.Choi
 	if err != nil {
 		return request.Choice{}, false, unusableValueError(err)
 	}
+	choice.FollowsReferences = given.followsReferences
 	return choice, isDecided, nil
 }
 

@@ -65,7 +65,7 @@ func TestThePackageIsSmallAndDocumented(t *testing.T) {
 	for _, group := range values {
 		names += len(group.Names)
 	}
-	if names > 70 {
+	if names > 75 {
 		t.Errorf("the package has %d exported names", names)
 	}
 	for _, f := range functions {
@@ -167,6 +167,9 @@ func TestGuide(t *testing.T) {
 	_, err = van.Database("app").ExecContext(ctx, "INSERT INTO item VALUES (?, ?)", "rice", 250)
 	check(err)
 	synced, err := van.Sync(ctx)
+	check(err)
+
+	err = db.AcceptMergeRules(ctx, "app")
 	check(err)
 
 	err = db.Grant(ctx, vanPublicKey, aergo.Admin)

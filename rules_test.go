@@ -29,6 +29,7 @@ func callAll(t *testing.T, ctx context.Context, db *aergo.DB) map[string]error {
 		reflect.TypeFor[fs.FS]():               files("more.sql", "DIALECT 2; CREATE TABLE t (id INTEGER PRIMARY KEY);"),
 		reflect.TypeFor[bool]():                true,
 		reflect.TypeFor[io.Writer]():           io.Discard,
+		reflect.TypeFor[[]aergo.MergeRule]():   aergo.MergeRule{},
 		reflect.TypeFor[[]any]():               "tea",
 		reflect.TypeFor[func(*sql.Tx) error](): func(tx *sql.Tx) error { return errorOf(tx.Exec("DELETE FROM shop.item")) },
 	}

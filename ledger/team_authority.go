@@ -42,6 +42,17 @@ func (r *Ledger) neededOwner(state objectstore.Hash, q sqlcontract.Request) (obj
 		return contracts[name].Owner, err
 	}
 
+	if q.Kind == sqlcontract.KindDeploy {
+		contracts, err := r.engine.Contracts(state)
+		if err != nil {
+			return "", err
+		}
+		_, exists := contracts[q.Contract]
+		if owner := ownerOfRules(contracts, q.Contract); owner != "" && !exists {
+			return owner, nil
+		}
+	}
+
 	isNew, err := r.MakesTeamTable(state, q)
 	if err != nil {
 		return "", err

@@ -7,6 +7,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/engine/plainrules"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -49,7 +50,17 @@ func (r *Ledger) MakesTeamTable(state objectstore.Hash, q sqlcontract.Request) (
 
 	contracts, err := r.engine.Contracts(state)
 	_, exists := contracts[q.Contract]
-	return !exists, err
+	return !exists && ownerOfRules(contracts, q.Contract) == "", err
+}
+
+// ownerOfRules returns the owner of the database whose merge rules are stored under a name, or "" if there is no such database. Such a
+// store belongs to that owner, and editors cannot write it.
+func ownerOfRules(contracts map[string]sqlcontract.ContractInfo, name string) objectstore.Account {
+	database, isStore := plainrules.DatabaseOf(name)
+	if !isStore {
+		return ""
+	}
+	return contracts[database].Owner
 }
 
 // SourceToDeploy returns the source of a draft. In a ledger with a team, the editors may write a new contract.

@@ -141,9 +141,12 @@ func (p *Planner) usedAgain(s *sqlcontract.Session, rows []lineage.PlacedRow, he
 
 // changeOfPlaced returns the state key of a row of a contract because of which usedAgain has a finding, or nil.
 func (p *Planner) changeOfPlaced(s *sqlcontract.Session, contract string, rows []lineage.PlacedRow, head objectstore.Hash) (found []byte, err error) {
-	placements, isPlace := tablerow.Placements{}, map[string]bool{}
+	placements, isPlace := tablerow.NewPlacements(), map[string]bool{}
 	for _, row := range rows {
-		placements[string(row.KeyThere)], isPlace[string(row.Key)] = row.Placement, true
+		if err := placements.Add(row.KeyThere, row.Placement); err != nil {
+			return nil, err
+		}
+		isPlace[string(row.Key)] = true
 	}
 	base, _, err := p.sides.Target.States(p.terms.Source)
 	if err != nil {

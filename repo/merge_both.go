@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/request"
 )
 
@@ -32,26 +33,57 @@ func (c Conflict) JoinsRows() bool {
 	return c.rival != nil || slices.ContainsFunc(c.Rows, Conflict.JoinsRows)
 }
 
-// choiceForBoth returns what merge.Both means for a conflict about a row that CanKeepBoth.
-func (c Conflict) choiceForBoth() merge.Choice {
-	if c.rival != nil {
-		return merge.Choice{Key: c.rival, Take: merge.Both}
+// KeptTable returns the table of the row to which merge.Both applies. For a unit, that is the first of its Rows which it can join.
+func (c Conflict) KeptTable() (contract, table string) {
+	if i := slices.IndexFunc(c.Rows, Conflict.JoinsRows); i >= 0 {
+		c = c.Rows[i]
 	}
-	return merge.Choice{Key: c.key, Take: merge.Both}
+	return c.Contract, c.Table
 }
 
-// joinsFor returns what a choice means for the rows of a conflict about a unit. Only merge.Both applies to these.
-func (c Conflict) joinsFor(want request.Choice) (list []merge.Choice) {
+// choiceForBoth returns what merge.Both means for a conflict about a row that CanKeepBoth.
+func (c Conflict) choiceForBoth(want request.Choice) merge.Choice {
+	choice := merge.Choice{Key: c.key, Take: merge.Both}
+	if c.rival != nil {
+		choice.Key = c.rival
+	}
+	if want.FollowsReferences {
+		choice.Value = model.FollowReferences
+	}
+	return choice
+}
+
+// RowsKeptBy returns the conflicts about rows to which those of some choices apply that take merge.Both.
+func (m MergeResult) RowsKeptBy(choices ...request.Choice) (rows []Conflict) {
+	index := indexConflicts(m.Conflicts)
+	for _, want := range choices {
+		if !takesBoth(want) {
+			continue
+		}
+		for _, i := range index.candidates(want) {
+			if c := m.Conflicts[i]; c.Matches(want) && index.takesBothFor(c, want) {
+				rows = append(rows, c)
+			}
+		}
+		for _, unit := range index.units {
+			rows = append(rows, unit.rowsJoinedBy(want)...)
+		}
+	}
+	return rows
+}
+
+// rowsJoinedBy returns the rows of a conflict about a unit to which a choice applies. Only merge.Both does.
+func (c Conflict) rowsJoinedBy(want request.Choice) (rows []Conflict) {
 	if want.Take != merge.Both {
 		return nil
 	}
 	namesUnit := want.Transaction != "" && slices.ContainsFunc(c.Unit, hasID(want.Transaction))
 	for _, row := range c.Rows {
 		if row.JoinsRows() && (namesUnit || row.Matches(want)) {
-			list = append(list, row.choiceForBoth())
+			rows = append(rows, row)
 		}
 	}
-	return list
+	return rows
 }
 
 func takesBoth(c request.Choice) bool { return c.Take == merge.Both }

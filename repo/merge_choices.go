@@ -46,8 +46,9 @@ func (m MergeResult) matchChoices(more []request.Choice) (list []merge.Choice, l
 			list = append(list, chosen...)
 		}
 		for _, unit := range index.units {
-			joins := unit.joinsFor(want)
-			list, found = append(list, joins...), found || len(joins) > 0
+			for _, row := range unit.rowsJoinedBy(want) {
+				list, found = append(list, row.choiceForBoth(want)), true
+			}
 		}
 		if !found && want.Take == merge.Both {
 			return nil, nil, fault.New(fault.NoSuchConflict, nextForTwoRows, "no conflict is about two new rows with one number or one UNIQUE value")
@@ -141,7 +142,7 @@ func (c Conflict) sideWith(value any) merge.Side {
 // choices returns what a choice means for a conflict that it matches.
 func (c Conflict) choices(want request.Choice) (list []merge.Choice, err error) {
 	if want.Take == merge.Both {
-		return []merge.Choice{c.choiceForBoth()}, nil
+		return []merge.Choice{c.choiceForBoth(want)}, nil
 	}
 	if c.Open() {
 		x := merge.Choice{Key: c.key, Column: c.Column, Take: c.side(want.Take)}

@@ -95,7 +95,7 @@ func (c conflictCache) fileName() string { return c.refs + "-" + c.by.record.ID.
 
 // inputOf hashes what decides a plan, apart from the refs and the choices for cells.
 func (c conflictCache) inputOf(ctx context.Context, p resumedPlan) objectstore.Hash {
-	p.Both = nil // cells has them too
+	p.Both, p.Followed = nil, nil // cells has them too
 	h := sha256.New()
 	fmt.Fprintln(h, conflictsVersion, p.openPlan, p.open, c.by.choosers, c.by.r.allowChanged, compatmode.Of(ctx))
 	if reader := c.by.r.reader; reader != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -41,6 +42,7 @@ type openPlan struct {
 	Units        []merge.UnitChoice `cbor:"7,keyasint,omitempty"`
 	Both         [][]byte           `cbor:"8,keyasint,omitempty"` // the state keys with the choice merge.Both, which an open merge cannot store
 	Adopt        bool               `cbor:"9,keyasint,omitempty"`
+	Followed     [][]byte           `cbor:"10,keyasint,omitempty"` // the same for the choices of merge.Both that follow references
 }
 
 type storedPick struct {
@@ -65,9 +67,12 @@ func keepsBoth(c merge.Choice) bool { return c.Take == merge.Both }
 
 // takeBoth moves the choices to keep both rows into the plan, and returns the others.
 func (p *openPlan) takeBoth(choices []merge.Choice) []merge.Choice {
-	p.Both = nil
+	p.Both, p.Followed = nil, nil
 	for _, c := range choices {
-		if keepsBoth(c) {
+		switch {
+		case c.FollowsReferences():
+			p.Followed = append(p.Followed, c.Key)
+		case keepsBoth(c):
 			p.Both = append(p.Both, c.Key)
 		}
 	}
@@ -78,6 +83,9 @@ func (p *openPlan) takeBoth(choices []merge.Choice) []merge.Choice {
 func (p openPlan) withBoth(choices []merge.Choice) []merge.Choice {
 	for _, key := range p.Both {
 		choices = append(slices.Clip(choices), merge.Choice{Key: key, Take: merge.Both})
+	}
+	for _, key := range p.Followed {
+		choices = append(slices.Clip(choices), merge.Choice{Key: key, Take: merge.Both, Value: model.FollowReferences})
 	}
 	return choices
 }
@@ -103,7 +111,7 @@ func openPlanOf(l *ledger.Ledger, id branch.ID) (plan openPlan, ok bool, err err
 // isUntouchedPlan tells whether the open merge of a branch is a plan without any choice. The next merge replaces such a one.
 func isUntouchedPlan(l *ledger.Ledger, id branch.ID, choices []merge.Choice) (bool, error) {
 	plan, ok, err := openPlanOf(l, id)
-	return ok && len(choices)+len(plan.Units)+len(plan.Both) == 0, err
+	return ok && len(choices)+len(plan.Units)+len(plan.withBoth(nil)) == 0, err
 }
 
 // concludePlan ends a command that has made or tried a merge. With the conflicts of a plan, it opens the merge and fails. source is the block
@@ -336,7 +344,7 @@ func (r *Repository) unsettlePlan(rec branch.Record, about request.Choice) (int,
 	if err != nil {
 		return 0, err
 	}
-	deleted := len(choices) + len(plan.Units) + len(plan.Both)
+	deleted := len(choices) + len(plan.Units) + len(plan.withBoth(nil))
 	plan.Units = nil
 	return deleted, r.saveMerge(rec.ID, open, nil, &plan)
 }

@@ -285,7 +285,7 @@ func (m MergeResult) splitChoices(choices []request.Choice) (applying, others []
 	for _, choice := range choices {
 		applies := slices.ContainsFunc(m.Conflicts, func(c Conflict) bool {
 			_, isForUnit := c.unitChoice(choice)
-			return isForUnit || len(c.joinsFor(choice)) > 0 || len(c.Unit) == 0 && c.Matches(choice)
+			return isForUnit || len(c.rowsJoinedBy(choice)) > 0 || len(c.Unit) == 0 && c.Matches(choice)
 		})
 		if applies {
 			applying = append(applying, choice)

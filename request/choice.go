@@ -30,6 +30,9 @@ type Choice struct {
 	// GiveUp allows a choice of one side in a column with MERGE RULE DELTA, which loses what the
 	// other side added. See repo.MergeResult.GivenUp.
 	GiveUp bool
+
+	// FollowsReferences lets merge.Both also change the columns that look like references to the row, but have no foreign key.
+	FollowsReferences bool
 }
 
 // String returns the path of the choice in the form that the command accepts.
@@ -114,18 +117,22 @@ func parseKey(text string) (key []string, rest string, ok bool) {
 	}
 }
 
-// ParseChoice parses a choice for a merge into a branch (empty: the current one). take is "ours",
-// "theirs" or "set". Only "set" uses value; nil means NULL. A path that is the whole id of a transaction makes a choice for its unit of work.
+// BothWithReferences is the word for merge.Both with Choice.FollowsReferences.
+const BothWithReferences = "both-with-references"
+
+// ParseChoice parses a choice for a merge into a branch (empty: the current one). take is "ours", "theirs", "both", BothWithReferences or
+// "set". Only "set" uses value; nil means NULL. A path that is the whole id of a transaction makes a choice for its unit of work.
 func ParseChoice(l *ledger.Ledger, into, path, take string, value *string) (Choice, error) {
 	for _, side := range []merge.Side{merge.Ours, merge.Theirs, merge.Both} {
-		if take != side.String() {
+		follows := side == merge.Both && take == BothWithReferences
+		if take != side.String() && !follows {
 			continue
 		}
 		if _, err := objectstore.ParseHash(path); err == nil {
-			return Choice{Transaction: path, Take: side}, nil
+			return Choice{Transaction: path, Take: side, FollowsReferences: follows}, nil
 		}
 		c, err := ParsePath(path)
-		c.Take = side
+		c.Take, c.FollowsReferences = side, follows
 		return c, err
 	}
 	return SetPath(l, into, path, value)

@@ -61,6 +61,7 @@ func runOnCopy(ctx context.Context, db DB, p *program, database string, fn func(
 func (op *operation) submit(call repo.Call) (repo.Result, error) {
 	res, err := op.session.Submit(call)
 	op.result.Changed, op.result.Waiting = true, res.Block.IsZero()
+	op.result.Migrated = op.result.Migrated || call.Action == ""
 	return res, err
 }
 

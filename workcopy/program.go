@@ -3,6 +3,7 @@ package workcopy
 import (
 	"context"
 	"crypto"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/tool/workingcopy"
@@ -13,8 +14,9 @@ import (
 
 // program is the workingcopy.Session of a Go program. It asks nothing, prints nothing, and uses no network.
 type program struct {
-	message     string
-	allowsEmpty bool
+	message           string
+	allowsEmpty       bool
+	followsReferences bool
 
 	ctx      context.Context
 	r        *repo.Repository
@@ -31,6 +33,13 @@ func (p *program) ConfirmEmptied(path, database string) error {
 	}
 	return fault.New(fault.StateConflict, "To commit that, set AllowEmpty. To get the content back, call Checkout with Force.",
 		"%s has become empty, and a commit would delete all of %s on this branch", path, database)
+}
+
+func (p *program) AcceptsSuspects(columns []string) (bool, error) {
+	if !p.followsReferences {
+		p.Warn("these columns look like references to rows that get other keys, and keep their values: " + strings.Join(columns, ", "))
+	}
+	return p.followsReferences, nil
 }
 
 func (p *program) Queue(revision string) workingcopy.Queue {

@@ -35,8 +35,9 @@ type Result struct {
 	Path     string   // absolute
 	Tracked  bool     // the file is the working copy of the database
 	Changed  bool     // Track or Commit has signed changes, or Update has written some; always true after Checkout
+	Migrated bool     // the signed changes include one of the schema
 	Waiting  bool     // the commit is stored in this clone, and the next sync delivers it
-	Warnings []string // about values that the application's SQLite may compute differently
+	Warnings []string // about values that the application's SQLite may compute differently, and suspected references
 }
 
 // TrackOptions say how to store a file.
@@ -77,6 +78,9 @@ type CommitOptions struct {
 	TakeBranch bool   // in a conflict, take the values of the branch (--ours)
 	KeepBoth   bool   // join two new rows that have one UNIQUE value; if they have only one number, renumber that of the file (--both)
 	AllowEmpty bool   // commit a file that has become empty, which deletes the whole database on the branch
+
+	// FollowReferences lets KeepBoth also change the columns that look like references to a row, but have no foreign key (--yes).
+	FollowReferences bool
 }
 
 // Commit signs the rows and the schema that have changed in the working copy of a database. If the branch has changed meanwhile, it
@@ -86,7 +90,8 @@ func Commit(ctx context.Context, db DB, database string, o CommitOptions) (Resul
 	if err != nil {
 		return Result{}, err
 	}
-	return runOnCopy(ctx, db, &program{message: o.Message, allowsEmpty: o.AllowEmpty}, database, func(op *operation, file *workingcopy.Copy) error {
+	p := &program{message: o.Message, allowsEmpty: o.AllowEmpty, followsReferences: o.FollowReferences}
+	return runOnCopy(ctx, db, p, database, func(op *operation, file *workingcopy.Copy) error {
 		return op.withPlan(file, func() error { return file.Commit(op.submit, take) })
 	})
 }

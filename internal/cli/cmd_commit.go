@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/notify"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/tool/mergerules"
 	"github.com/aergo-git/aergo-git/internal/tool/workingcopy"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/workcopy"
@@ -70,7 +71,15 @@ func commitAll(a *app, take workcopy.CommitOptions) (signed bool, err error) {
 	err = a.eachTrackedDatabase(func(r *repo.Repository, name, _ string) error {
 		done, err := workcopy.Commit(a.ctx, a.copyUser(r), name, take)
 		signed = signed || done.Changed
-		return a.withEditAdvice(err, name)
+		if err != nil || !done.Migrated {
+			return a.withEditAdvice(err, name)
+		}
+
+		database, err := mergerules.Read(a.ctx, r, "", name)
+		if err == nil && len(database.Accepted) > 0 { // a new column may need a rule too
+			a.noteProposedRules(database)
+		}
+		return err
 	})
 	return signed, err
 }

@@ -44,7 +44,9 @@ your waiting changes into the branch, so there --theirs keeps them, and --ours g
 
 If each side has a new row, --both loses neither. Two rows with one UNIQUE value become one row under
 the target's key, and each cell in which they differ is then a conflict. If they have only one number,
-the source's row gets a new one. In both cases, the rows that refer to it follow.
+the source's row gets a new one. In both cases, the rows that refer to it follow. If columns such as
+list_id look like references but have no foreign key, the command asks whether they follow too, and
+--yes accepts them.
 
 --leave-out and --accept decide about a whole SQL transaction or import. Without PATH, the target's
 side also leaves these out, and the source's side accepts a drop, a stale read or doubled rows.
@@ -163,6 +165,9 @@ func runResolve(a *app, c *ucli.Context, r *repo.Repository) error {
 		if err := confirmSums(a, open, choices, command+" --yes"); err != nil {
 			return err
 		}
+	}
+	if err := confirmSuspects(a, r, open, choices); err != nil {
+		return err
 	}
 	m, err := a.sending(r).Settle(a.listingContext(), key, into, choices...)
 	if m.HasChanged && fault.Is(err, fault.ReplayDiffers) {

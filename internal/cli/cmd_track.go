@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/tool/mergerules"
 	"github.com/aergo-git/aergo-git/internal/tool/workingcopy"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/workcopy"
@@ -61,6 +62,11 @@ func runTrack(a *app, c *ucli.Context) error {
 			}
 		}
 		a.Done("%s is the working copy of the plain database %s.", human.Clean(given), name)
+		database, err := mergerules.Read(a.ctx, r, "", name)
+		if err != nil {
+			return nil, err
+		}
+		a.noteProposedRules(database)
 		if a.Next("let the application write it, then: aergo commit -m TEXT"); !done.Changed {
 			err = a.document(unchangedFile)
 		}

@@ -60,6 +60,7 @@ func (a *app) commands() []*cmdline.Command {
 		mergeCommand(a),
 		conflictsCommand(a),
 		resolveCommand(a),
+		rulesCommand(a),
 		cherryPickCommand(a),
 		revertCommand(a),
 		restoreCommand(a),

@@ -27,8 +27,9 @@ func judged(t *testing.T) site {
 // the data of the known people, and adds another person with data.
 func (s site) playApplication(use func(s site, person string, known ...string)) {
 	use(s, "ann")
-	if out := s.aergo("track", s.file); len(out) > 400 {
-		s.Errorf("the receipt is long:\n%s", out)
+	receipt, _, _ := strings.Cut(s.aergo("track", s.file), "The schema suggests")
+	if len(receipt) > 400 {
+		s.Errorf("the receipt is long:\n%s", receipt)
 	}
 	s.equal("the clone", s.clone().dump(), s.dump())
 	s.aergo("switch", "-c", "other")

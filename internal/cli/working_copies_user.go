@@ -31,6 +31,10 @@ func (u *copyUser) ConfirmEmptied(path, database string) error {
 	return u.a.confirmOnTerminal(human.Clean(question))
 }
 
+func (u *copyUser) AcceptsSuspects(columns []string) (bool, error) {
+	return u.a.acceptsSuspects(columns)
+}
+
 func (u *copyUser) Queue(revision string) workingcopy.Queue {
 	if !u.a.queues() {
 		return nil

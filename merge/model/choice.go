@@ -25,6 +25,10 @@ const (
 // the source's row gets another one. It is no part of the format, because only restating can follow it.
 const Both Side = 7
 
+// FollowReferences is the Value of a choice of Both that also accepts the columns which look like undeclared references to the row's table.
+// They then follow the row to its new key.
+const FollowReferences = "follow references"
+
 // Forced returns the side that takes the same value as s without a conflict.
 func (s Side) Forced() Side { return s.Unforced() + ForceOurs - Ours }
 
@@ -59,6 +63,9 @@ type Choice struct {
 	Take   Side
 	Value  any // a cell
 }
+
+// FollowsReferences tells whether the choice is Both with FollowReferences.
+func (c Choice) FollowsReferences() bool { return c.Take == Both && c.Value == any(FollowReferences) }
 
 // A UnitChoice settles the findings about the unit of a transaction.
 type UnitChoice struct {

@@ -65,6 +65,9 @@ func (t *Table) KeyIsCollated() bool {
 	return slices.ContainsFunc(t.Key, func(i int) bool { return !strings.EqualFold(cmp.Or(t.Columns[i].Collation, "BINARY"), "BINARY") })
 }
 
+// HasAutoincrement reports whether the key has AUTOINCREMENT.
+func (t *Table) HasAutoincrement() bool { return t.autoincrement }
+
 // KeyIsRowid reports whether the key of a row is its rowid.
 func (t *Table) KeyIsRowid() bool { return t.Columns[t.Key[0]].Type == affinity.Rowid }
 

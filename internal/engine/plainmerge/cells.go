@@ -163,6 +163,7 @@ func (m *merger) mergeCell(t *table, e *entry, key []byte, i int, rows [3]row) a
 		if value, isCombined := m.combine(t, e, i, b, o, th); isCombined {
 			return value
 		}
+		return m.decideCell(t, e, key, i, rows)
 	}
 	return m.chooseCell(e, t.cellConflict(key, i, rows))
 }
@@ -181,9 +182,9 @@ func (t *table) areOtherRows(b, o, th row) bool {
 }
 
 // mergeInserts merges two rows that the sides have inserted with one key. They are one row if they agree in the columns that both have,
-// or if a choice has joined them.
+// apart from those that rules decide, or if a choice has joined them.
 func (m *merger) mergeInserts(t *table, e *entry, o, th row) (row, error) {
-	if !e.isJoined && !sameCells(t.content(o), t.content(th)) {
+	if !e.isJoined && !m.differsOnlyByRules(t, o, th) {
 		return m.chooseRow(t, e)
 	}
 	for _, i := range t.in[theirs].slots {
@@ -200,13 +201,19 @@ func (m *merger) mergeInserts(t *table, e *entry, o, th row) (row, error) {
 		if t.slots[i].isNew {
 			continue
 		}
+		rows := [3]row{ours: slices.Clone(o), theirs: th}
+		if !sameCell(o[i], th[i]) {
+			m.FollowsRows = true
+			o[i] = m.decideCell(t, e, key, i, rows)
+			continue
+		}
 		mayBeTwo, err := m.mayBeTwoCounts(t, e, i)
 		if err != nil {
 			return nil, err
 		}
-		if !sameCell(o[i], th[i]) || mayBeTwo || m.missesOwnRows(t, o, i) {
+		if mayBeTwo || m.missesOwnRows(t, o, i) {
 			m.FollowsRows = true
-			o[i] = m.chooseCell(e, t.cellConflict(key, i, [3]row{ours: o, theirs: th}))
+			o[i] = m.decideCell(t, e, key, i, rows)
 		}
 	}
 	return o, nil

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/infer"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/engine/plainrules"
 )
 
 // A row has a cell for each slot of its table. It is nil if the row does not exist.
@@ -25,6 +26,8 @@ type slot struct {
 	isNew     bool // only one side has it
 	isDropped bool
 	isRetyped bool // a side has changed its type, and has kept its values
+
+	rule plainrules.Kind // empty if it has none
 }
 
 // A table is a merged table, with its forms in the three versions.
@@ -42,6 +45,8 @@ type table struct {
 	reusesKeys  bool             // a side has given the old key of a row to another one
 	isResolving bool             // entryOf is following its key, so that a cycle of keys ends
 	index       *plaindb.Virtual // the full-text index whose texts it has, or nil
+
+	hasRuledChildren bool // a rule says that a column refers to it
 
 	changed    [3]bool           // by each side
 	stored     map[string][3]row // the rows to merge, by the end of their state keys

@@ -32,6 +32,8 @@
 //	backfill.go        tells the values that a migration has computed from edits
 //	references.go      finds and translates the cells that have the number of another row
 //	foreign_keys.go    matches children with their parents
+//	suspects.go        finds the columns that look like references, and have neither a foreign key nor a rule
+//	rules.go           applies the merge rules of the database
 //	cells.go           merges the cells of a row, and writes it
 //	triggers.go        reads what triggers maintain
 //	counters.go        finds the counters that do not fit the merged rows

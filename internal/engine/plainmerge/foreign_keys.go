@@ -7,11 +7,12 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
 
-// A foreignKey is a declared one. Unlike a reference, it may name any columns of its parent.
+// A foreignKey is declared by the schema or by a rule. Unlike a reference, it may name any columns of its parent.
 type foreignKey struct {
 	parent   *table
 	from, to []int // slots of the two tables
 	cascades bool
+	isRuled  bool // no constraint checks it
 
 	moved [3]map[string]row // the parents that get another key, by their linkID in each version; see redirectChildren
 }

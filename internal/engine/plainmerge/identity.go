@@ -329,11 +329,13 @@ func (m *merger) isReplaced(t *table, side int, all [3]row, matters bool) (bool,
 	return m.hasInserted(t, side, all[base], all[side])
 }
 
-// isTouchedBy tells whether a side has changed a table, or one that refers to it.
+// isTouchedBy tells whether a side has changed a table, or one that refers or seems to refer to it.
 func (m *merger) isTouchedBy(t *table, side int) bool {
-	return t.changed[side] || slices.ContainsFunc(m.tables, func(child *table) bool {
+	isChangedChild := func(child *table) bool {
 		return child.changed[side] && slices.ContainsFunc(child.references, func(r reference) bool { return r.parent == t })
-	})
+	}
+	isChangedSuspect := func(s *suspect) bool { return s.parent == t && s.table.changed[side] }
+	return t.changed[side] || slices.ContainsFunc(m.tables, isChangedChild) || slices.ContainsFunc(m.suspects, isChangedSuspect)
 }
 
 // hasInserted tells whether a side has inserted another row under the key of a row of the base. The history of a key ends at a rename of the

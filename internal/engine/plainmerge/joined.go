@@ -12,8 +12,8 @@ import (
 //
 // No commit records that. Their side still has the row under its own key, so a later merge finds the join again by the UNIQUE value.
 
-// joinRivals makes one entry of each two new rows with one UNIQUE value for which somebody has chosen TakeBoth. It lists the other such
-// pairs in Result.Joinable.
+// joinRivals makes one entry of each two new rows with one UNIQUE value for which somebody has chosen TakeBoth, or that rules join.
+// It lists the other such pairs in Result.Joinable.
 func (m *merger) joinRivals(t *table) error {
 	for { // in a tree of rows, the children of a joined row may be rivals too
 		pairs, err := t.rivals()
@@ -29,7 +29,9 @@ func (m *merger) joinRivals(t *table) error {
 				return err
 			}
 			conflict.CanKeepBoth, conflict.Joins = true, true
-			if m.choiceFor(conflict).Take != TakeBoth {
+			take := m.choiceFor(conflict).Take
+			isJoined := take == TakeBoth || take == 0 && m.joinsByRules(t, pair[ours], pair[theirs])
+			if !isJoined {
 				open = append(open, conflict)
 				continue
 			}

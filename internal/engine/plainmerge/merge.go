@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/engine/plainrules"
 )
 
 // Input has the versions to merge.
@@ -27,6 +28,11 @@ type Input struct {
 	Earlier Memory
 	// Careful asks about a new row if it is unknown whether that is a deleted one under another key.
 	Careful bool
+
+	// Rules are the accepted merge rules of the database.
+	Rules plainrules.Rules
+	// Followed has the tables for which somebody has accepted the suspected references, see suspects.go.
+	Followed []string
 
 	// Choose returns the choice for a conflict. It may be nil.
 	Choose func(Conflict) Choice
@@ -251,6 +257,7 @@ type merger struct {
 	tables   []*table // parents first
 	byName   map[string]*table
 	triggers []trigger
+	suspects []*suspect
 	counted  map[countedRows][]func(row) bool // cache of countedRows.parents
 
 	keptParents    map[baseRow]bool   // see keepParents
@@ -332,6 +339,7 @@ func (m *merger) decideRows() error {
 		if err := m.decideFates(t); err != nil {
 			return err
 		}
+		m.checkSuspects(t)
 		if m.IsPick {
 			m.learnFrom(t)
 		}

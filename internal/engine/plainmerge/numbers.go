@@ -20,11 +20,13 @@ func (m *merger) laterNumbersOf(t *table) UsedNumbers {
 
 // decideFates decides which rows of a table stay, and gives them their numbers.
 func (m *merger) decideFates(t *table) error {
+	hasNewChild := m.parentsOfNewChildren(t)
+	m.FollowsRows = m.FollowsRows || len(hasNewChild) > 0
 	for _, e := range t.entries {
 		if err := m.noteBackfills(t, e); err != nil {
 			return err
 		}
-		e.stays = !t.isDeleted(e) || m.isKeptParent(t, e)
+		e.stays = !t.isDeleted(e) || m.isKeptParent(t, e) || hasNewChild[e]
 		if i := t.numberSlot(); i >= 0 {
 			e.number = t.preferredNumber(e, i)
 		}
@@ -189,7 +191,8 @@ func (m *merger) resolveCollisions(t *table) error {
 	for _, e := range t.entries {
 		owner := owners[e.number]
 		collides := owner != nil && owner != e
-		keepsOrder := isFree && hasRenumbered && e.isInsertedBy(theirs) // later lines of a log stay later
+		isFreeRow := isFree && m.pointingAt(t, e, theirs) == nil
+		keepsOrder := isFreeRow && hasRenumbered && e.isInsertedBy(theirs) // later lines of a log stay later
 		givesWay := !collides && later[e.number] != nil && e.isInsertedBy(theirs) && !t.isEnteredAgain(e, later[e.number])
 		if !e.stays || !collides && !keepsOrder && !givesWay {
 			continue
@@ -200,7 +203,7 @@ func (m *merger) resolveCollisions(t *table) error {
 		switch {
 		case givesWay:
 			m.FollowsRows = true
-		case isFree, comesBack:
+		case isFreeRow, comesBack:
 		case isHidden && owner.mayBeDeleted: // that choice comes first, because it may leave only one row
 			m.FollowsRows = true
 		default:
@@ -241,8 +244,12 @@ func (m *merger) chooseBetween(t *table, here, there *entry) (moved *entry, err 
 	m.FollowsRows = m.FollowsRows || t.HasRowidValue()
 	here.isChosen, there.isChosen = true, true
 	conflict.CanKeepBoth, conflict.Joins = true, m.isJoinable(conflict.Key)
-	if m.choiceFor(conflict).Take == TakeBoth {
+	take := m.choiceFor(conflict).Take
+	if take == TakeBoth {
 		return there, nil
+	}
+	if moved := m.renumberedByRule(t, here, there); moved != nil && take == 0 && !conflict.Joins {
+		return moved, nil
 	}
 
 	chosen, other := m.sideFor(conflict), here
@@ -284,5 +291,6 @@ func (m *merger) renumber(t *table, e *entry) error {
 	}
 	e.number = t.highest
 	m.Combines = m.Combines || !t.HasRowidValue()
+	m.FollowsRows = m.FollowsRows || t.hasRuledChildren
 	return nil
 }

@@ -147,6 +147,9 @@ func (m *merger) matchTables() error {
 		m.findForeignKeys(t)
 		m.findCounters(t)
 	}
+	m.tables = all
+	m.placeRules()
+	m.findSuspects()
 	m.tables = parentsFirst(all)
 
 	for _, t := range m.Ours.Tables {

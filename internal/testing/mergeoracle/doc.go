@@ -47,6 +47,8 @@
 // integrity_check and foreign_key_check, and each index finds what a scan finds. Two rows with one key are a reason to stop. The keys of
 // AUTOINCREMENT come from random ranges, so they differ in each run.
 //
+// Further histories have no foreign key. Merge rules then say that a bill refers to its customer, and that new rows with one number both stay.
+//
 // # Related tables
 //
 // The files shop_*_test.go play histories of a shop. It has a UNIQUE column, foreign keys with CASCADE, SET NULL and RESTRICT, a foreign key

@@ -96,7 +96,7 @@ func (e *editor) declaration(table string, columns []string) string {
 	}
 	for _, column := range columns {
 		item := e.file.values[spot{table, "", column}]
-		if column == parentName {
+		if column == parentName && !e.hasRules {
 			item += " REFERENCES " + e.file.nameOf(customerTable)
 		}
 		items = append(items, item)
@@ -303,6 +303,9 @@ func (e *editor) dropColumn(table string) {
 
 func (e *editor) renameTable(table string) {
 	if table == customerTable && e.app.hasIndexes { // SQLite does not tell an index the new name of its content
+		return
+	}
+	if e.hasRules { // they would have to be set again
 		return
 	}
 	name := fmt.Sprintf("%s_%d", table, e.step)

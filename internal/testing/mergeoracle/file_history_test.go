@@ -199,6 +199,12 @@ func (h *fileHistory) begin() error {
 		return err
 	}
 
+	if h.hasRules {
+		if err := h.storeRules(); err != nil {
+			return err
+		}
+	}
+
 	for _, name := range h.branches[1:] {
 		if err := h.createBranch(name); err != nil {
 			return err
@@ -311,3 +317,5 @@ type scriptUser struct{ *driver }
 
 func (u scriptUser) Warn(text string)               { u.note("# warning: %q", text) }
 func (scriptUser) ConfirmEmptied(_, _ string) error { return nil }
+
+func (scriptUser) AcceptsSuspects([]string) (bool, error) { return false, nil }

@@ -13,6 +13,7 @@ import (
 // A story is the outline of a history. What a step does exactly is drawn when it is played, from the seed and the step's number.
 type story struct {
 	tracksFile bool // it is about a tracked SQLite file, and not about a contract
+	hasRules   bool // that file declares no foreign key, and has merge rules instead
 
 	seed     uint64
 	careful  bool

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/plainmerge"
+	"github.com/aergo-git/aergo-git/internal/engine/plainrules"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -72,8 +73,7 @@ func (c *Copy) commitBehind(head target, changes *plaindb.Comparison, submit Sub
 	if err != nil {
 		return err
 	}
-	in.Choose = take.choose
-	merged, err := plainmerge.Merge(in)
+	merged, err := c.mergeWithChoices(in, take)
 	if err != nil {
 		return err
 	}
@@ -81,6 +81,39 @@ func (c *Copy) commitBehind(head target, changes *plaindb.Comparison, submit Sub
 		return err
 	}
 	return c.sign(head, plaindb.Between(head.Version, merged.Version), own, submit)
+}
+
+// mergeWithChoices merges the file with the branch. If a choice keeps two rows, and columns look like references to them, the user says
+// whether these follow.
+func (c *Copy) mergeWithChoices(in plainmerge.Input, take Take) (plainmerge.Result, error) {
+	var kept []string // tables
+	in.Choose = func(conflict plainmerge.Conflict) plainmerge.Choice {
+		choice := take.choose(conflict)
+		if choice.Take == plainmerge.TakeBoth && !slices.Contains(kept, conflict.Table) {
+			kept = append(kept, conflict.Table)
+		}
+		return choice
+	}
+	merged, err := plainmerge.Merge(in)
+	if err != nil || len(kept) == 0 || len(merged.Conflicts) > 0 {
+		return merged, err
+	}
+
+	var columns []string
+	for _, suspect := range plainrules.Suspects(merged.Schema, in.Rules) {
+		if slices.Contains(kept, suspect.Parent.Table) {
+			columns = append(columns, c.Name+"."+suspect.Column.String()+" → "+suspect.Parent.Table)
+		}
+	}
+	if len(columns) == 0 {
+		return merged, nil
+	}
+	follows, err := c.set.User.AcceptsSuspects(columns)
+	if err != nil || !follows {
+		return merged, err
+	}
+	in.Followed = kept
+	return plainmerge.Merge(in)
 }
 
 func (c *Copy) mergeInput(head target, own *patch) (in plainmerge.Input, err error) {
@@ -97,6 +130,12 @@ func (c *Copy) mergeInput(head target, own *patch) (in plainmerge.Input, err err
 		return in, err
 	}
 
+	engine := c.set.r.Ledger().Engine()
+	rules, err := plainrules.Load(engine, c.Name, head.Rows.Root())
+	if err != nil {
+		return in, err
+	}
+
 	committed := c.Patch
 	for _, commit := range c.Signed {
 		committed = committed.then(commit.Patch.insertedBy(commit.Transaction))
@@ -105,7 +144,8 @@ func (c *Copy) mergeInput(head target, own *patch) (in plainmerge.Input, err err
 		Base:    c.base,
 		Ours:    plainmerge.Side{Version: head.Version, History: branchHistory{head: head, base: c.base, committed: committed, writes: writes}},
 		Theirs:  plainmerge.Side{Version: file, History: plainmerge.NoHistory{}},
-		Compile: c.set.r.Ledger().Engine().CompilePlain,
+		Compile: engine.CompilePlain,
+		Rules:   rules,
 	}, nil
 }
 

@@ -48,6 +48,8 @@ func (s *shop) check(err error) {
 func (s *shop) Warn(text string)                 { s.Error(text) }
 func (s *shop) ConfirmEmptied(_, _ string) error { return nil }
 
+func (s *shop) AcceptsSuspects([]string) (bool, error) { return false, nil }
+
 func (s *shop) submit(call repo.Call) (repo.Result, error) {
 	return s.repo.Call(s.Context(), s.key, call)
 }

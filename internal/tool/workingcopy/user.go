@@ -8,6 +8,8 @@ type User interface {
 	Warn(text string)
 	// ConfirmEmptied fails unless a file that has become empty may be committed.
 	ConfirmEmptied(path, database string) error
+	// AcceptsSuspects shows the columns that look like references to rows which get other keys, and tells whether they follow these.
+	AcceptsSuspects(columns []string) (bool, error)
 }
 
 // Session has the steps that a command and a Go program take differently. If the DB that package workcopy is given is also a Session,

@@ -32,7 +32,7 @@ func (comp *Comparer) translate(s *sqlcontract.Session, e *incoming.Step, x *Eff
 	x.ReplacesOther = x.ReplacesOther || leavesMovedParent
 	r.Base, r.Theirs = before.Merged, after.Merged
 
-	if placement, isPlaced := comp.placements[string(r.Key)]; isPlaced && r.onSource {
+	if placement, isPlaced := comp.placements.ByKey[string(r.Key)]; isPlaced && r.onSource {
 		r.Key, r.isPlaced = placement.Key, true
 		r.isMoved = placement.Joins && r.Base != nil // the row is the target's too, so its deletion needs a choice
 		return nil
@@ -137,10 +137,10 @@ func mergeKeys(base, theirs, ours []byte) (merged []byte, collides bool, err err
 // the step itself has put under the old key, and such a reference stays.
 func (comp *Comparer) withParents(s *sqlcontract.Session, e *incoming.Step, row tablerow.Row, cells []any, isAfter bool) (tablerow.Row, error) {
 	row.Merged = cells
-	if cells == nil || len(sqlcontract.ForeignKeys(row.Table)) == 0 {
+	if cells == nil {
 		return row, nil
 	}
-	references, err := tablerow.ReferencesOf(s, row)
+	references, err := comp.placements.ReferencesOf(s, row)
 	if err != nil {
 		return row, err
 	}

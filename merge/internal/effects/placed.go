@@ -41,8 +41,11 @@ func (comp *Comparer) RecallPlacements() error {
 		if err != nil {
 			return err
 		}
-		if holdsPlace && insert != nil && insert.Id == row.By {
-			comp.Place(row.KeyThere, row.Placement)
+		if !holdsPlace || insert == nil || insert.Id != row.By {
+			continue
+		}
+		if err := comp.Place(row.KeyThere, row.Placement); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -73,20 +76,20 @@ func (comp *Comparer) mayHavePlaced() (bool, error) {
 }
 
 // Place notes where the source's row under a state key is on the target.
-func (p placedRows) Place(key []byte, at tablerow.Placement) { p.placements[string(key)] = at }
+func (p placedRows) Place(key []byte, at tablerow.Placement) error { return p.placements.Add(key, at) }
 
 // IsPlaced tells whether Place holds for the source's row under a state key.
-func (p placedRows) IsPlaced(key []byte) bool { return p.placements[string(key)].Key != nil }
+func (p placedRows) IsPlaced(key []byte) bool { return p.placements.ByKey[string(key)].Key != nil }
 
 // ForgetReplaced undoes Place for the keys under which a step inserts other rows.
 func (p placedRows) ForgetReplaced(e *incoming.Step) error {
-	if len(p.placements) == 0 {
+	if len(p.placements.ByKey) == 0 {
 		return nil
 	}
 	changes, err := e.Changes()
 	for _, c := range changes {
 		if len(c.Old) == 0 {
-			delete(p.placements, string(c.Key))
+			delete(p.placements.ByKey, string(c.Key))
 		}
 	}
 	return err
@@ -95,7 +98,7 @@ func (p placedRows) ForgetReplaced(e *incoming.Step) error {
 // NotePlacedRows finds out whether an edit uses a placed row: it changes that row or one of its children. A sweeping statement finds such
 // rows by itself, so it uses only those that it inserts.
 func (comp *Comparer) NotePlacedRows(s *sqlcontract.Session, e *incoming.Step) error {
-	if len(comp.placements) == 0 || !e.EditsRows() {
+	if len(comp.placements.ByKey) == 0 || !e.EditsRows() {
 		return nil
 	}
 	changes, err := e.Changes()

@@ -110,6 +110,7 @@ func (m *Merger) mergeInput(f *File, base, source objectstore.Hash) (in plainmer
 		return in, err
 	}
 	in.Ours.Version, in.Compile, in.Careful = f.Ours, m.Past.Engine.CompilePlain, m.Terms.Careful
+	in.Rules, in.Followed = f.rules, f.Followed
 	err = m.addHistories(&in, f, base, source)
 	return in, err
 }
@@ -169,7 +170,7 @@ func (m *Merger) PickInput(f *File, e *incoming.Step) (in plainmerge.Input, err 
 	target.commits = sync.OnceValues(func() ([]plainmerge.Commit, error) { return m.commitsOfTarget(f, block) })
 	in.Ours.Version, in.Earlier, in.Careful = f.Present, f.Learned, m.Terms.Careful
 	in.Ours.History = pickHistory{target, m.HistoryOf(block, m.Past.Target), f.written}
-	in.Compile = m.Past.Engine.CompilePlain
+	in.Compile, in.Rules, in.Followed = m.Past.Engine.CompilePlain, f.rules, f.Followed
 	return in, nil
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/plainmerge"
+	"github.com/aergo-git/aergo-git/internal/engine/plainrules"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
 	"github.com/aergo-git/aergo-git/merge/internal/lineage"
 	"github.com/aergo-git/aergo-git/merge/model"
@@ -63,6 +64,9 @@ func (m *Merger) NewFile(name string) (*File, error) {
 		return nil, err
 	}
 	f := &File{Name: name, Ours: ours, Present: ours, written: map[string][][]byte{}}
+	if f.rules, err = m.rulesOf(name); err != nil {
+		return nil, err
+	}
 	if f.HasLeftOut, err = m.lacksCommitsOfTarget(name); err != nil {
 		return nil, err
 	}
@@ -91,6 +95,9 @@ type File struct {
 	picked  []plainmerge.Commit // the changes that lead from Ours to Present
 	Learned plainmerge.Memory   // by the merges of these steps
 	written map[string][][]byte // the values that these steps have given the present rows, by state key
+
+	rules    plainrules.Rules
+	Followed []string // see plainmerge.Input
 
 	HasLeftOut bool // an earlier merge on the source has left out a commit of the target, so its commits are merged one by one
 

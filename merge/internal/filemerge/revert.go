@@ -32,7 +32,12 @@ func (m *Merger) Revert(name string, since, last branch.Block, position int, r *
 		later.seen = later.seen[:position+1]
 	}
 
+	rules, err := m.rulesOf(name)
+	if err != nil {
+		return nil, err
+	}
 	r.Result, err = plainmerge.Merge(plainmerge.Input{
+		Rules:   rules,
 		Base:    r.After,
 		Ours:    plainmerge.Side{Version: r.Present, History: later},
 		Theirs:  plainmerge.Side{Version: r.Before, History: withoutCopies{earlier}},

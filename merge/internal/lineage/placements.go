@@ -25,6 +25,7 @@ type PlacementClaim struct {
 	Row      uint32   // among the changes that the verdict's transaction has in the block which the verdict names
 	Distance uint64   // from the row's number to its new one; 0 if the row was joined
 	Rival    *ChangePosition
+	Follows  bool // see tablerow.Placement
 }
 
 // A ChangePosition names the change that has inserted the target's row with which another one was joined.
@@ -108,7 +109,7 @@ func (s *Side) placedRow(v branch.Verdict, claim PlacementClaim) (*PlacedRow, er
 	}
 
 	row := &PlacedRow{KeyThere: key, By: v.Transaction, claim: claim}
-	row.Joins = claim.Rival != nil
+	row.Joins, row.Follows = claim.Rival != nil, claim.Follows
 	if row.Key, err = s.placeOf(key, claim); row.Key == nil {
 		return nil, err
 	}

@@ -134,9 +134,10 @@ func (r *Restater) place(step *incoming.Step, row tablerow.Row, position int, ri
 		return err
 	}
 
-	r.Comparer.Place(row.Key, at)
+	at.Follows = slices.ContainsFunc(r.choices[string(row.Key)], model.Choice.FollowsReferences)
+	claim.Follows = at.Follows
 	r.placementClaims[step] = append(r.placementClaims[step], claim)
-	return nil
+	return r.Comparer.Place(row.Key, at)
 }
 
 // renumber returns a state key for a row above all numbers of its table, and the distance from its own number. The key is nil if no number is left.

@@ -42,6 +42,9 @@ func (r *Restater) chooseFiles() error {
 	}
 	for _, file := range changed {
 		f := &restatedFile{File: file, asked: map[string]askedRow{}}
+		if f.Followed, err = r.followedTables(f.Name); err != nil {
+			return err
+		}
 		runsAsSigned, err := r.continuesTarget(f)
 		if err != nil && !errors.Is(err, wire.ErrErased) {
 			return err
@@ -63,6 +66,23 @@ func (r *Restater) chooseFiles() error {
 		}
 	}
 	return nil
+}
+
+// followedTables returns the tables of a file for which a choice has accepted the suspected references.
+func (r *Restater) followedTables(file string) (tables []string, err error) {
+	for _, choice := range r.input.Choices {
+		if !choice.FollowsReferences() {
+			continue
+		}
+		name, table, _, err := sqlcontract.RowKey(choice.Key)
+		if err != nil {
+			return nil, err
+		}
+		if name == file && !slices.Contains(tables, table) {
+			tables = append(tables, table)
+		}
+	}
+	return tables, nil
 }
 
 // fileNamed returns a restated file, or nil.

@@ -19,12 +19,17 @@ type parentReference struct {
 }
 
 // ReferencesOf returns the references of the cells in Merged to the primary keys of other rows.
-func ReferencesOf(s *sqlcontract.Session, child Row) (references []parentReference, err error) {
+func ReferencesOf(s *sqlcontract.Session, child Row) ([]parentReference, error) {
 	c, _, _, err := s.Contract(child.Contract)
 	if err != nil {
 		return nil, err
 	}
-	for _, k := range sqlcontract.ForeignKeys(child.Table) {
+	return referencesBy(sqlcontract.ForeignKeys(child.Table), c, child)
+}
+
+// referencesBy is ReferencesOf for some foreign keys of the row's table.
+func referencesBy(keys []sqlcontract.ForeignKey, c *sqlcontract.Contract, child Row) (references []parentReference, err error) {
+	for _, k := range keys {
 		parent, cells := c.Table(k.Parent), child.CellsOf(child.Merged, k.From)
 		if parent == nil || !slices.EqualFunc(k.To, parent.KeyNames(), strings.EqualFold) || slices.Contains(cells, nil) {
 			continue

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/mergechoice"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui/edit"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -31,7 +32,7 @@ type conflict struct {
 	Problem      string // the rule that the merged rows break, or what is wrong with a transaction
 	Technical    string // Problem in the words of the command, which may quote SQL
 
-	Both string // the label of the choice that loses neither of two new rows; empty if there is none
+	Both [][2]string // see edit.BothOptions
 
 	MayBeSet, MayBeNull bool
 	Unit                string          // what 1 stands for in a column that counts hundredths or the like
@@ -77,6 +78,7 @@ type conflictSides struct{ ours, theirs objectstore.Hash }
 func (v *visit) conflictsOf(c Change, list []repo.Conflict, sides conflictSides) ([]conflict, error) {
 	var shown []conflict
 	paths := map[string]bool{}
+	suspects := mergechoice.NewSuspects(v.Ledger, sides.ours, sides.theirs)
 	for _, open := range list {
 		describe := v.rowConflict
 		if len(open.Unit) > 0 {
@@ -90,7 +92,9 @@ func (v *visit) conflictsOf(c Change, list []repo.Conflict, sides conflictSides)
 		if path := jsonview.ConflictPath(open); open.Resolvable() && !paths[path] { // a row can break several rules
 			next.Path, paths[path] = path, true
 		}
-		next.Both = edit.BothLabel(open)
+		if next.Both, err = edit.BothOptions(open, suspects); err != nil {
+			return nil, err
+		}
 		shown = append(shown, next)
 	}
 	return shown, nil

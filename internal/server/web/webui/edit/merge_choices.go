@@ -65,7 +65,10 @@ func (in choiceInput) describe(choice request.Choice, places placeNamer) signing
 	text := map[string]string{
 		"ours": "stays as it is", "theirs": "as on the merged branch", "set": "no value",
 		"both": "is kept: joined with the row that has the same unique value, or else under a new number",
-	}[in.Take]
+	}[choice.Take.String()]
+	if choice.FollowsReferences {
+		text += "; the columns that look like references to it follow"
+	}
 	if in.Take == "set" && in.Value != nil {
 		text = *in.Value
 	}
@@ -145,15 +148,26 @@ func adoptRequest(s *gateway.Session, id objectstore.Hash, what *repo.Merge, sum
 	return nil
 }
 
-// BothLabel says what the choice merge.Both does about a conflict. It is empty if that choice does not apply.
-func BothLabel(c repo.Conflict) string {
-	switch {
-	case c.JoinsRows():
-		return "Make one row of the two, with all that refers to them"
-	case c.CanKeepBoth():
-		return "Keep both rows, and give the merged one a new number"
+// BothOptions returns the words and the labels of the choices that lose neither of two new rows. It has none if they do not apply to a
+// conflict, and two if columns look like undeclared references.
+func BothOptions(c repo.Conflict, suspects *mergechoice.Suspects) ([][2]string, error) {
+	if !c.CanKeepBoth() {
+		return nil, nil
 	}
-	return ""
+	label := "Keep both rows, and give the merged one a new number"
+	if c.JoinsRows() {
+		label = "Make one row of the two, with all that refers to them"
+	}
+	columns, err := suspects.Of(c.KeptTable())
+	if err != nil || len(columns) == 0 {
+		return [][2]string{{"both", label}}, err
+	}
+
+	list := strings.Join(columns, ", ")
+	return [][2]string{
+		{request.BothWithReferences, label + ". Also change the references in " + list},
+		{"both", label + ". Leave the values in " + list + " as they are"},
+	}, nil
 }
 
 // furtherConflict is a conflict that only the choices for others have caused, so the page has not shown it yet.
@@ -179,11 +193,17 @@ type conflictList interface {
 }
 
 // withFurtherConflicts adds the conflicts that remain to the error of a merge, if a choice can settle them.
-func (c comparison) withFurtherConflicts(err error) error {
+func (c comparison) withFurtherConflicts(l *ledger.Ledger, err error) error {
 	remaining, ok := errors.AsType[conflictList](err)
 	if !ok {
 		return err
 	}
+
+	target, failure := l.Resolve(c.Into)
+	if failure != nil {
+		return failure
+	}
+	suspects := mergechoice.NewSuspects(l, target, c.Source)
 
 	var list []furtherConflict
 	for _, conflict := range remaining.Conflicts() {
@@ -200,9 +220,11 @@ func (c comparison) withFurtherConflicts(err error) error {
 		default:
 			options = [][2]string{{"ours", "Leave it out"}}
 		}
-		if label := BothLabel(conflict); label != "" {
-			options = append(options, [2]string{"both", label})
+		both, failure := BothOptions(conflict, suspects)
+		if failure != nil {
+			return failure
 		}
+		options = append(options, both...)
 		list = append(list, furtherConflict{jsonview.ConflictPath(conflict), preview.ConflictLines([]repo.Conflict{conflict}), options})
 	}
 	return furtherConflictsError{fault.New(fault.OpenConflicts, "Choose for each conflict on this page, and try again.", "nothing was merged, because conflicts remain"), list}

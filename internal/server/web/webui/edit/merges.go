@@ -45,7 +45,7 @@ func (c comparison) sign(ctx context.Context, s *gateway.Session, key crypto.Sig
 		return request.Status{}, err
 	}
 	signed, err := s.Repository.WithMessage(message).Ask(ctx, key, what, s.Account)
-	return signed, c.withFurtherConflicts(err)
+	return signed, c.withFurtherConflicts(s.View.Ledger(), err)
 }
 
 // reviewed identifies the preview that a page has shown. An approval is void for any other.

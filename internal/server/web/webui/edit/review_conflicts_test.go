@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/engine/mergechoice"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
@@ -166,8 +167,9 @@ func TestTheReviewerKeepsTwoRowsWithOneNumber(t *testing.T) {
 	o.does("bob", "open-request", o.sides(), "number: 1")
 
 	conflict := o.review().Preview.Conflicts[0]
-	if label := BothLabel(conflict); !strings.HasPrefix(label, "Keep both rows") {
-		t.Fatalf("the page offers %q", label)
+	options, err := BothOptions(conflict, mergechoice.NewSuspects(o.repo.Ledger()))
+	if err != nil || len(options) != 1 || !strings.HasPrefix(options[0][1], "Keep both rows") {
+		t.Fatalf("the page offers %q, %v", options, err)
 	}
 	o.does("alice", "finish-request", o.shown(input{"choices": []input{{"path": jsonview.ConflictPath(conflict), "take": "both"}}}), "Done")
 	o.has("main", allRows, "1a10 2c30 3b20")

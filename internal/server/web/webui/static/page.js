@@ -207,7 +207,7 @@ function conflictFields ({ path, text, options }) {
 
 // A change may have a conflict only because it needs one of two rows. If both are kept, the page asks about it only if that conflict remains.
 function hideConflictsThatMayEnd () {
-  const keepsBoth = document.querySelector('#conflicts [value=both]:checked') !== null
+  const keepsBoth = document.querySelector('#conflicts [value^=both]:checked') !== null
   for (const conflict of document.querySelectorAll('[data-may-end]')) {
     conflict.toggleAttribute('disabled', keepsBoth)
     conflict.toggleAttribute('hidden', keepsBoth)
