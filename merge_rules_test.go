@@ -65,6 +65,28 @@ func TestDevicesWithRulesAreNotAsked(t *testing.T) {
 	wantValue(t, app, "3", "SELECT count(*) FROM tag")
 }
 
+func TestAJoinOfTextKeysAsksOnlyOnce(t *testing.T) {
+	o := newOffice(t)
+	must(o.Database("app").Exec(`CREATE TABLE tags (id TEXT PRIMARY KEY, name TEXT UNIQUE, created TEXT, updated TEXT);
+		CREATE TABLE tasks (id TEXT PRIMARY KEY, tag TEXT)`))
+	check(o.AcceptMergeRules(ctx, "app"))
+	options := o.options(o.hire(aergo.Editor))
+	options.Resolve = func(c aergo.Conflict) aergo.Choice {
+		if !c.CanKeepBoth {
+			t.Errorf("the resolver is asked about %s", c)
+		}
+		return c.KeepBoth()
+	}
+	van := open(t, t.TempDir(), options)
+
+	for name, db := range map[string]*aergo.DB{"1": o.DB, "2": van} {
+		must(db.Database("app").Exec("INSERT INTO tags VALUES ('tag' || ?1, 'home', ?1, ?1)", name))
+		must(db.Database("app").Exec("INSERT INTO tasks VALUES ('task' || ?1, 'tag' || ?1)", name))
+	}
+	must(van.Sync(ctx))
+	wantValue(t, o.Database("app"), "tag1 1 2 2", "SELECT concat_ws(' ', tags.id, created, updated, count(*)) FROM tags JOIN tasks ON tag = tags.id")
+}
+
 func TestOnlyTheOwnerStoresTheFirstRules(t *testing.T) {
 	o := newOffice(t)
 	must(o.Database("app").Exec(planner))

@@ -188,6 +188,8 @@ type Result struct {
 	Counts bool
 	// Renumbered has the tables in which rows of theirs have got other numbers.
 	Renumbered []string
+	// Ruled has the conflicts of cells that rules have decided.
+	Ruled []Conflict
 	// Learned is for Input.Earlier.
 	Learned Memory
 
@@ -224,6 +226,7 @@ func (r *Result) Add(next Result) {
 	r.Obstacles = append(r.Obstacles, next.Obstacles...)
 	r.Problems = append(r.Problems, next.Problems...)
 	r.Orphans = append(r.Orphans, next.Orphans...)
+	r.Ruled = append(r.Ruled, next.Ruled...)
 	r.Renumbered = append(r.Renumbered, next.Renumbered...)
 	r.FollowsRows = r.FollowsRows || next.FollowsRows
 	r.Combines = r.Combines || next.Combines

@@ -78,6 +78,7 @@ func (m *merger) decideCell(t *table, e *entry, key []byte, slot int, rows [3]ro
 		return m.chooseCell(e, conflict)
 	}
 	m.Combines = true
+	m.Ruled = append(m.Ruled, conflict)
 	return value
 }
 

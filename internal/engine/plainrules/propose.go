@@ -52,7 +52,7 @@ func eachOpenColumn(schema *plaindb.Schema, accepted Rules, fn func(t *plaindb.T
 var (
 	timeWords = vocabulary{"at", "on", "ts", "time", "date", "datetime", "timestamp", "unix", "utc", "last"}
 	// These name a time by themselves.
-	stampNames = vocabulary{"updated", "modified", "mtime", "lastmod", "created"}
+	stampNames = vocabulary{"updated", "modified", "mtime", "lastmod", "created", "applied"}
 
 	latestWords = vocabulary{
 		"updated", "update", "modified", "modify", "modification", "mtime", "lastmod", "changed", "edited",

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/plainmerge"
 	"github.com/aergo-git/aergo-git/merge/internal/filemerge"
@@ -206,11 +207,15 @@ func (r *Restater) concludeFile(f *restatedFile, step *incoming.Step, merged pla
 		return err
 	}
 	if len(problems) > 0 && !r.accepts[step.Unit] {
+		f.awaitsChoice = f.awaitsChoice || len(merged.Joinable) > 0
 		return r.addFileProblems(f, step, merged, problems)
 	}
 
 	if err := r.addFileConflicts(f, step, merged); err != nil {
 		return err
+	}
+	for _, cell := range merged.Ruled {
+		r.ruled[string(cell.Key)] = append(r.ruled[string(cell.Key)], aergosql.Fold(cell.ColumnName))
 	}
 	for _, table := range merged.Renumbered {
 		r.Script.Renumbered = append(r.Script.Renumbered, f.Name+"."+table)
