@@ -108,6 +108,8 @@ func TestRareShopHistories(t *testing.T) {
 		"a swap and a deletion hide a sale that a choice should keep":     258308531392061,
 		"an edit of a deleted row, whose key an equal row has taken":      108045676306158,
 		"a chosen deletion of a row whose key follows its parent":         258308531391192,
+		"a deletion of a parent whose child's move is left out":           69016199600954,
+		"a trigger's cell in a row whose move was reverted":               69016199598214,
 		"the target has reverted a swap":                                  241992558241004,
 		"a row with a total replaces one that has children":               108045676305553,
 		"a merge back after a migration, with a deleted row":              241992558241052,

@@ -113,6 +113,9 @@ func (comp *Comparer) triggerOverwrites(e *incoming.Step, r RowStates, i int) (b
 	}
 
 	for _, write := range writes {
+		if write.Inserts() && write.Header.IsRevert() { // it only brings back what earlier writes have set
+			continue
+		}
 		change, err := comp.Facts.Of(facts.Location{Block: write.Block, Position: write.Position}, write.Raw)
 		if err != nil {
 			return false, err

@@ -128,6 +128,11 @@ func (s *Side) HasArrivedOnSource(block objectstore.Hash, row tablerow.Row) (boo
 	if there == nil {
 		return false, tablerow.IgnoreUnreadable(err)
 	}
+	_, onTarget, err := s.SeenAndPresent(row)
+	if onTarget == nil { // an earlier step of this merge has brought it
+		return false, tablerow.IgnoreUnreadable(err)
+	}
+
 	seen, err := s.SeenRow(block, row)
 	if err != nil {
 		return false, err
