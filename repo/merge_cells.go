@@ -153,6 +153,9 @@ func (d *draft) describePlan(plan merge.Plan, res *MergeResult, o runningMerge) 
 			res.Conflicts = append(res.Conflicts, c...)
 		}
 	}
+	if err := d.keepKeysOfMain(res.Source, res.Conflicts); err != nil {
+		return err
+	}
 	changes, err := plan.Changes()
 	if err != nil {
 		return err

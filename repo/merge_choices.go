@@ -66,7 +66,8 @@ func (m MergeResult) matchChoices(more []request.Choice) (list []merge.Choice, l
 }
 
 const nextForTwoRows = "To list the open conflicts: aergo conflicts. To keep two rows whose key is no number, take --ours, " +
-	"and after the merge insert or import the other row under another key."
+	"and after the merge insert or import the other row under another key.\n" +
+	"In a contract, the rows of main keep their keys. To renumber or join yours instead: aergo merge --abort, then aergo rebase main --careful"
 
 // conflictIndex finds the conflicts that a choice may match, so that a choice for each of many conflicts takes linear time.
 type conflictIndex struct {

@@ -58,6 +58,10 @@ func (d *draft) terms(ctx context.Context, source objectstore.Hash, o runningMer
 	if err != nil {
 		return merge.Terms{}, err
 	}
+	mergesMain, err := d.mergesMain(source)
+	if err != nil {
+		return merge.Terms{}, err
+	}
 	isOwn := !o.requested && !o.forReview // the requests and approvals of others must not depend on the mode
 	target := string(d.record.Name)
 	if o.restarts || o.rebases {
@@ -75,6 +79,7 @@ func (d *draft) terms(ctx context.Context, source objectstore.Hash, o runningMer
 		Update:        o.Update && o.restarts && !o.resumes,
 		UnitChoices:   o.resolved.needRestating(),
 		IsWaiting:     o.pushes,
+		MergesMain:    mergesMain,
 		IsBeside:      d.landsOn != nil,
 		FirstRelease:  firstRelease && isOwn,
 		SecondRelease: secondRelease && isOwn,

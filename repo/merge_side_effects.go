@@ -110,6 +110,9 @@ func (d *draft) addViolations(in merge.Input, plan *merge.Plan, violations []sql
 		}
 		res.Conflicts = append(res.Conflicts, c)
 	}
+	if err := d.keepKeysOfMain(res.Source, res.Conflicts); err != nil {
+		return err
+	}
 	effects, err := plan.SideEffects(in, violating)
 	if err != nil {
 		return err

@@ -102,6 +102,10 @@ func (d *draft) addFindings(script merge.Script, res *MergeResult, isOwnWork boo
 		}
 	}
 
+	if err := d.keepKeysOfMain(res.Source, rows); err != nil {
+		return err
+	}
+
 	source := res.Source
 	if source.IsZero() {
 		source = script.Steps[len(script.Steps)-1].Block

@@ -21,6 +21,7 @@ type Terms struct {
 	UnitChoices  bool // somebody has made a UnitChoice or has chosen Both, which only restating can follow
 	CanRestate   bool // a merge by cell is tried in the place of a replay, and restating comes next
 	IsWaiting    bool // the source is the waiting work of a clone, so its transactions follow one another
+	MergesMain   bool // the source is main, on whose keys other branches rely
 	IsBeside     bool // the cherry-pick is made on a side branch, which is then merged into the branch
 	FirstRelease bool // the caller expects the verdicts of release 1.0, and no stop before them
 

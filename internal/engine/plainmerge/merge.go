@@ -31,6 +31,8 @@ type Input struct {
 
 	// Rules are the accepted merge rules of the database.
 	Rules plainrules.Rules
+	// TheirKeysAreShared tells that other branches rely on the keys of theirs, so that a rule renumbers the row of ours instead.
+	TheirKeysAreShared bool
 	// Followed has the tables for which somebody has accepted the suspected references, see suspects.go.
 	Followed []string
 

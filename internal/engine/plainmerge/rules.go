@@ -105,6 +105,8 @@ func (m *merger) renumberedByRule(t *table, here, there *entry) *entry {
 	switch {
 	case sameCells(t.content(t.placed(here, ours)), t.content(t.placed(there, theirs))):
 		return nil
+	case here.isInsertedBy(ours) && m.TheirKeysAreShared:
+		return here
 	case there.isInsertedBy(theirs):
 		return there
 	case here.isInsertedBy(ours): // an earlier merge has given their row this number

@@ -68,6 +68,11 @@
 // If a plain merge lists a loss, only its totals and its distinct identities are checked. Needless questions are counted, but have no bound.
 // A failure is shortened to a script that runs in an empty folder. known_test.go lists the histories that are known to fail.
 //
+// # New rows
+//
+// new_rows_test.go lets main and two branches or clones insert rows with colliding numbers and UNIQUE values, and keeps both each time. It
+// does so in a contract, and in a plain database with foreign keys or with merge rules. Each child must end under its own parent.
+//
 // # Settings
 //
 //	AERGO_HISTORIES=5000     plays so many histories in a folder, of a tracked file and of the shop, and a fifth as many in each other deployment

@@ -110,7 +110,7 @@ func (m *Merger) mergeInput(f *File, base, source objectstore.Hash) (in plainmer
 		return in, err
 	}
 	in.Ours.Version, in.Compile, in.Careful = f.Ours, m.Past.Engine.CompilePlain, m.Terms.Careful
-	in.Rules, in.Followed = f.rules, f.Followed
+	in.Rules, in.Followed, in.TheirKeysAreShared = f.rules, f.Followed, m.Terms.MergesMain
 	err = m.addHistories(&in, f, base, source)
 	return in, err
 }
