@@ -16,17 +16,24 @@ import (
 // whether these columns follow.
 func confirmSuspects(a *app, r *repo.Repository, m repo.MergeResult, choices []request.Choice) error {
 	suspects := mergechoice.NewSuspects(r.Ledger(), m.Target, m.Source)
-	var shown []string
+	var shown, unknown []string
 	for _, row := range m.RowsKeptBy(choices...) {
 		columns, err := suspects.Of(row.Contract, row.Table)
 		if err != nil {
 			return err
 		}
 		for _, column := range columns {
-			if text := row.Contract + "." + column + " → " + row.Table; !slices.Contains(shown, text) {
-				shown = append(shown, text)
-			}
+			shown = append(shown, row.Contract+"."+column+" → "+row.Table)
 		}
+		if columns, err = suspects.Of(row.Contract, ""); err != nil {
+			return err
+		}
+		for _, column := range columns {
+			unknown = append(unknown, row.Contract+"."+column)
+		}
+	}
+	if len(unknown) > 0 {
+		a.Note("Warning: these columns look like references to an unknown table, and keep their values unless a rule names it (aergo rules):\n  %s", distinctLines(unknown))
 	}
 	if len(shown) == 0 {
 		return nil
@@ -42,13 +49,13 @@ func confirmSuspects(a *app, r *repo.Repository, m repo.MergeResult, choices []r
 // acceptsSuspects shows some columns that look like references, and tells whether they are to follow their rows. Without a terminal or
 // --yes, they keep their values.
 func (a *app) acceptsSuspects(columns []string) (bool, error) {
-	a.Note("These columns look like references to rows that get other keys, but have no foreign key:\n  %s", human.CleanLines(strings.Join(columns, "\n  ")))
+	a.Note("These columns look like references to rows that get other keys, but have no foreign key:\n  %s", distinctLines(columns))
 	if a.cmd.Bool("yes") {
 		a.Note("They follow these rows.")
 		return true, nil
 	}
 	if !a.inTerminal || a.JSON {
-		a.Note("Warning: they keep their values, and may now point to other rows. They would follow with --yes.")
+		a.Note("Warning: they keep their values, and may now point to other rows. To let them follow, abort or undo this merge, and repeat it with --both --yes.")
 		return false, nil
 	}
 
@@ -62,4 +69,10 @@ func (a *app) acceptsSuspects(columns []string) (bool, error) {
 		return false, nil
 	}
 	return false, fault.New(fault.Declined, "", "you did not answer, so nothing was changed")
+}
+
+// distinctLines returns some texts in order, each once, on indented lines.
+func distinctLines(texts []string) string {
+	distinct := slices.Compact(slices.Sorted(slices.Values(texts)))
+	return human.CleanLines(strings.Join(distinct, "\n  "))
 }

@@ -18,7 +18,7 @@ func rulesCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "rules", Usage: "show or set the merge rules of a plain database", ArgsUsage: "DATABASE", Category: "history",
 		Flags: []ucli.Flag{
-			&ucli.BoolFlag{Name: "accept", Usage: "accept all proposed rules"},
+			&ucli.BoolFlag{Name: "accept-all", Usage: "accept all proposed rules"},
 			&ucli.StringSliceFlag{Name: "set", Usage: "give a column a rule, `TABLE.COLUMN=RULE`"},
 			&ucli.StringSliceFlag{Name: "unset", Usage: "remove the rule of `TABLE.COLUMN`"},
 		},
@@ -45,7 +45,7 @@ func runRules(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	if !c.Bool("accept") && !c.IsSet("set") && !c.IsSet("unset") {
+	if !c.Bool("accept-all") && !c.IsSet("set") && !c.IsSet("unset") {
 		return a.showRules(d)
 	}
 
@@ -64,7 +64,7 @@ func runRules(a *app, c *ucli.Context, r *repo.Repository) error {
 // editedRules applies the flags of the command to the rules of a database.
 func editedRules(c *ucli.Context, d mergerules.Database) (plainrules.Rules, error) {
 	schema, rules := d.Schema, slices.Clone(d.Accepted)
-	if c.Bool("accept") {
+	if c.Bool("accept-all") {
 		rules = rules.With(d.Proposed()...)
 	}
 	for _, given := range c.StringSlice("set") {
@@ -159,7 +159,7 @@ func (a *app) showRules(d mergerules.Database) error {
 	for _, group := range []struct{ status, heading, next string }{
 		{ruleAccepted, "Accepted:", ""},
 		{ruleUnused, "Accepted, but not fitting the present schema:", "To remove one: " + command + " --unset TABLE.COLUMN"},
-		{ruleProposed, "Proposed:", "To accept them: " + command + " --accept. To decline one, add --set TABLE.COLUMN=MANUAL"},
+		{ruleProposed, "Proposed:", "To accept them: " + command + " --accept-all. To decline one, add --set TABLE.COLUMN=MANUAL"},
 		{ruleSuspected, "These look like references to an unknown table:", "To declare one: " + command + " --set 'TABLE.COLUMN=REFERENCES PARENT (id)'"},
 	} {
 		lines := ruleLines(list, group.status)
@@ -208,5 +208,5 @@ func (a *app) noteProposedRules(d mergerules.Database) {
 	if more := len(lines) - shownProposals; more > 0 {
 		a.Note("  and %d more; to see all: aergo rules %s", more, name)
 	}
-	a.Note("To accept the proposal: aergo rules %s --accept", name)
+	a.Note("To accept the proposal: aergo rules %s --accept-all", name)
 }

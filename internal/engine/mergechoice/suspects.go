@@ -24,6 +24,7 @@ func NewSuspects(l *ledger.Ledger, heads ...objectstore.Hash) *Suspects {
 }
 
 // Of returns the columns that are named after a table, as TABLE.COLUMN. They follow a row to another key only if somebody accepts them.
+// For an empty table, it returns those whose names do not tell their parents.
 func (s *Suspects) Of(contract, table string) (columns []string, err error) {
 	if _, isKnown := s.found[contract]; !isKnown {
 		if s.found[contract], err = s.find(contract); err != nil {

@@ -57,8 +57,7 @@ func (m *merger) addRuledReference(t *table, slot int, to plainrules.Column) {
 // ruledValue returns what the rule of a slot makes of the versions of a row. ok is false if it leaves the cell to a person.
 func (m *merger) ruledValue(t *table, slot int, rows [3]row) (value any, ok bool) {
 	rule := t.slots[slot].rule
-	addsUp := rule == plainrules.Delta || rule == plainrules.DeltaFromZero
-	if addsUp && m.SharesCommits { // both values may include one change
+	if rule.AddsUp() && m.SharesCommits { // both values may include one change
 		return nil, false
 	}
 

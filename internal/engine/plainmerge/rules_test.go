@@ -96,7 +96,8 @@ func TestRules(t *testing.T) {
 				Compile: plaindb.Parse, Followed: c.followed, Choose: func(Conflict) Choice { return Choice{Take: c.take} },
 			}
 			if !c.hasNoRules {
-				in.Rules = plainrules.Propose(in.Base.Schema, nil)
+				fromZero := plainrules.Rule{Column: plainrules.Column{Table: "word", Name: "use_count"}, Kind: plainrules.DeltaFromZero}
+				in.Rules = plainrules.Propose(in.Base.Schema, nil).With(fromZero)
 			}
 			merged := must(Merge(in))
 

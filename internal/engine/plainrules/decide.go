@@ -74,7 +74,11 @@ func sum(base, ours, theirs any) (value any, ok bool) {
 	if was == nil || here == nil || there == nil {
 		return nil, false
 	}
+	hasNegative := was.Sign() < 0 || here.Sign() < 0 || there.Sign() < 0
 	total := here.Add(here, there.Sub(there, was))
+	if total.Sign() < 0 && !hasNegative { // both sides have probably counted one deletion, or have reset the counter
+		return nil, false
+	}
 
 	if isInteger(base) && isInteger(ours) && isInteger(theirs) {
 		return total.Num().Int64(), total.Num().IsInt64()

@@ -1,7 +1,7 @@
 // Package plainrules has the merge rules of plain databases. A rule says what an application means by a column, where its schema cannot:
 //
 //	note.updated_at  MAX                    of two times, keep the later one
-//	note.view_count  DELTA FROM 0           add the changes of both sides
+//	note.view_count  DELTA                  add the changes of both sides
 //	note.list_id     REFERENCES list (id)   follow that row, as a foreign key would
 //	list.id          RENUMBER               keep two new rows that have one number
 //

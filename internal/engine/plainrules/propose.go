@@ -40,9 +40,8 @@ func eachOpenColumn(schema *plaindb.Schema, accepted Rules, fn func(t *plaindb.T
 
 	for _, t := range ownTables(schema) {
 		for at, c := range t.Columns {
-			hasForeignKey := slices.ContainsFunc(t.Parents, func(p plaindb.Parent) bool { return slices.Contains(p.From, at) })
 			isVisible := !c.Generated && !c.Hidden
-			if isVisible && !hasForeignKey && !hasRule[Column{t.Name, c.Name}.folded()] {
+			if isVisible && !hasForeignKey(t, at) && !hasRule[Column{t.Name, c.Name}.folded()] {
 				fn(t, at)
 			}
 		}
@@ -60,17 +59,19 @@ var (
 	}
 	earliestWords = vocabulary{"created", "create", "creation", "inserted", "added", "applied", "joined", "deleted", "archived", "completed"}
 
-	counterWords = vocabulary{"count", "counter", "hits", "views", "visits", "clicks", "downloads"}
+	counterWords = vocabulary{"count", "counter"}
+	eventWords   = vocabulary{"view", "views", "hit", "hits", "visit", "visits", "click", "clicks", "download", "downloads", "play", "plays", "use", "usage"}
 	flagWords    = vocabulary{"is", "has"}
 )
 
 // kindFor returns the kind of rule for a column that is no reference, or "".
 func kindFor(t *plaindb.Table, at int) Kind {
 	c := t.Columns[at]
-	if c.Type == affinity.Rowid && !t.HasAutoincrement() { // with AUTOINCREMENT, each writer counts in a range of its own
+	words := wordsOf(c.Name)
+	isSurrogate := c.Type == affinity.Rowid && keyWords.hasAnyOf(words) // a key such as year or version has a meaning
+	if isSurrogate && !t.HasAutoincrement() {                           // with AUTOINCREMENT, each writer counts in a range of its own
 		return Renumber
 	}
-	words := wordsOf(c.Name)
 	if slices.Contains(t.Key, at) || len(words) == 0 {
 		return ""
 	}
@@ -80,14 +81,13 @@ func kindFor(t *plaindb.Table, at int) Kind {
 	hasTimeType := strings.Contains(declared, "DATE") || strings.Contains(declared, "TIME")
 	hasTimeName := timeWords.has(last) || timeWords.has(first) || len(words) == 1 && stampNames.has(first)
 	isTime := (hasTimeType || hasTimeName) && last != "by"
-	isCounter := c.Type != affinity.Text && (counterWords.has(last) || first == "num")
-	startsAtZero := c.Default == nil || c.Default == any(int64(0))
+	isCount := counterWords.has(last) || first == "num"
+	countsEvents := eventWords.hasAnyOf(words) && (isCount || eventWords.has(last) && strings.HasSuffix(last, "s"))
+	isCounter := c.Type != affinity.Text && (countsEvents || isCount && c.Default != nil) // page_count is a property, and has no default
 
 	switch {
 	case strings.Contains(declared, "BOOL") || flagWords.has(first):
 		return Same
-	case isCounter && startsAtZero:
-		return DeltaFromZero
 	case isCounter:
 		return Delta
 	case isTime && latestWords.hasAnyOf(words):

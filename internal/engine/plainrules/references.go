@@ -76,7 +76,8 @@ func (index tableIndex) suspectAt(t *plaindb.Table, at int) (_ Suspect, is bool)
 	case isOwnKey:
 		return Suspect{}, false
 	case parent == nil:
-		return suspect, hasKeyWord && isNumber
+		mayBeNumber := isNumber || column.Declared == ""
+		return suspect, hasKeyWord && mayBeNumber
 	}
 	key := keyFor(column, parent)
 	if key < 0 {
@@ -97,31 +98,37 @@ func nounOf(column string) (noun []string, hasKeyWord bool) {
 	return noun, len(noun) < len(words)
 }
 
-// parentNamed returns the one table that a noun names, or nil. Without a key word, the noun must be the whole name of the table.
+// parentNamed returns the one table that a noun names, or nil. Without a key word, the noun must be the whole name of the table, or a role.
 func (index tableIndex) parentNamed(noun []string, child *plaindb.Table, hasKeyWord bool) *plaindb.Table {
-	whole, last := strings.Join(noun, ""), noun[len(noun)-1]
-	if !hasKeyWord && last != "by" {
-		return index.tableOfBareName(whole, child)
+	parent := index.tableOfBareName(strings.Join(noun, ""), child)
+	if hasKeyWord {
+		parent = index.tableOfKey(noun, child)
+	}
+	isRole := roleWords.has(noun[len(noun)-1]) || slices.Equal(noun, []string{"assigned", "to"})
+	if parent != nil || !isRole {
+		return parent
 	}
 
-	for first := range noun { // related_memo_id refers to memo
-		if t := index.tableFor(strings.Join(noun[first:], "")); t != nil {
-			return t
-		}
-	}
-	if last == "parent" {
-		return child
-	}
-	if owner := wordsOf(child.Name); subjectWords.has(whole) && len(owner) > 1 {
-		return index.tableFor(strings.Join(owner[:len(owner)-1], ""))
-	}
-	if !roleWords.has(last) {
-		return nil
-	}
 	for _, users := range userNouns {
 		if t := index.tableFor(users); t != nil {
 			return t
 		}
+	}
+	return nil
+}
+
+// tableOfKey returns the table for a column such as list_id, related_memo_id or parent_id, or nil. noun is its name without the key word.
+func (index tableIndex) tableOfKey(noun []string, child *plaindb.Table) *plaindb.Table {
+	for first := range noun {
+		if t := index.tableFor(strings.Join(noun[first:], "")); t != nil {
+			return t
+		}
+	}
+	if noun[len(noun)-1] == "parent" {
+		return child
+	}
+	if owner := wordsOf(child.Name); subjectWords.has(strings.Join(noun, "")) && len(owner) > 1 {
+		return index.tableFor(strings.Join(owner[:len(owner)-1], ""))
 	}
 	return nil
 }

@@ -25,6 +25,9 @@ const (
 	Manual        Kind = "MANUAL"   // the column has no rule, and is no reference
 )
 
+// AddsUp tells whether the kind adds the changes of both sides.
+func (k Kind) AddsUp() bool { return k == Delta || k == DeltaFromZero }
+
 var kindsWithoutParent = []Kind{Max, Min, Same, Delta, DeltaFromZero, Renumber, Manual}
 
 // A Column names a column of a table. Names are compared as SQLite compares them.
@@ -101,13 +104,18 @@ func (r Rule) Check(schema *plaindb.Schema) error {
 		return err
 	}
 	isKey := slices.Contains(table.Key, at) || table.Columns[at].Hidden
+	if r.Kind != Manual && hasForeignKey(table, at) {
+		return fault.New(fault.InvalidArgument, "", "%s cannot have the rule %s, because it has a foreign key", r.Column, r.Kind)
+	}
+	if r.Kind.AddsUp() && table.Columns[at].Type == affinity.Text {
+		return fault.New(fault.InvalidArgument, "", "%s needs numbers, but %s has texts", r.Kind, r.Column)
+	}
 
 	switch r.Kind {
 	case Manual:
 		return nil
 	case References:
-		_, _, err := find(schema, r.Parent)
-		return err
+		return r.checkReference(schema)
 	case Renumber:
 		if table.Columns[at].Type != affinity.Rowid {
 			return fault.New(fault.InvalidArgument, "", "RENUMBER needs an INTEGER PRIMARY KEY, and %s is none", r.Column)
@@ -118,6 +126,24 @@ func (r Rule) Check(schema *plaindb.Schema) error {
 		}
 	}
 	return nil
+}
+
+func (r Rule) checkReference(schema *plaindb.Schema) error {
+	parent, key, err := find(schema, r.Parent)
+	if err != nil {
+		return err
+	}
+	if r.Column.Is(r.Parent) {
+		return fault.New(fault.InvalidArgument, "", "%s cannot refer to itself", r.Column)
+	}
+	if !parent.Columns[key].IsUnique() && !slices.Equal(parent.Key, []int{key}) {
+		return fault.New(fault.InvalidArgument, "", "%s cannot refer to %s, because that is neither a key nor UNIQUE", r.Column, r.Parent)
+	}
+	return nil
+}
+
+func hasForeignKey(t *plaindb.Table, at int) bool {
+	return slices.ContainsFunc(t.Parents, func(p plaindb.Parent) bool { return slices.Contains(p.From, at) })
 }
 
 // find returns the table of a stored column, and its place there.

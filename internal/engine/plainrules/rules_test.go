@@ -35,10 +35,15 @@ func TestPropose(t *testing.T) {
 		},
 		"times that people choose, and who has changed a row": {"CREATE TABLE a (due_at DATETIME, updated_by TEXT, last_name TEXT)", ""},
 		"counters and flags": {
-			"CREATE TABLE a (view_count INTEGER, num_issues INTEGER DEFAULT 1, done BOOLEAN, is_read INTEGER, price INTEGER, views TEXT)",
-			"a.view_count DELTA FROM 0, a.num_issues DELTA, a.done SAME, a.is_read SAME",
+			"CREATE TABLE a (view_count INTEGER, num_issues INTEGER DEFAULT 1, done BOOLEAN, is_read INTEGER, price INTEGER, views TEXT, page_count INTEGER)",
+			"a.view_count DELTA, a.num_issues DELTA, a.done SAME, a.is_read SAME",
 		},
 		"a key without AUTOINCREMENT": {"CREATE TABLE a (id INTEGER PRIMARY KEY); CREATE TABLE b (" + key + ")", "a.id RENUMBER"},
+		"a key with a meaning":        {"CREATE TABLE budget (year INTEGER PRIMARY KEY)", ""},
+		"roles without the word id": {
+			"CREATE TABLE users (" + key + "); CREATE TABLE a (author INTEGER, assigned_to INTEGER, created_by INTEGER, owner TEXT)",
+			"a.author REFERENCES users (id), a.assigned_to REFERENCES users (id), a.created_by REFERENCES users (id)",
+		},
 		"references by singular, plural and role": {
 			"CREATE TABLE categories (" + key + "); CREATE TABLE user (" + key + "); CREATE TABLE memo (" + key + ", CategoryId, creator_id, related_memo_id, parent_id)",
 			"memo.CategoryId REFERENCES categories (id), memo.creator_id REFERENCES user (id), memo.related_memo_id REFERENCES memo (id), memo.parent_id REFERENCES memo (id)",
@@ -95,19 +100,20 @@ func TestDecide(t *testing.T) {
 		cell Cell
 		want any
 	}{
-		"the later time":            {Max, Cell{Ours: "2026-05-01 10:00:00", Theirs: "2026-05-01 11:00:00"}, "2026-05-01 11:00:00"},
-		"times in two zones":        {Max, Cell{Ours: "2026-05-01 12:00:00+02:00", Theirs: "2026-05-01T11:00:00Z"}, "2026-05-01T11:00:00Z"},
-		"the lower of two numbers":  {Min, Cell{Ours: int64(3), Theirs: 2.5}, 2.5},
-		"a time against NULL":       {Max, Cell{Ours: nil, Theirs: int64(5)}, undecided},
-		"a number against a text":   {Min, Cell{Ours: "5", Theirs: int64(5)}, undecided},
-		"one flag":                  {Same, Cell{Ours: int64(1), Theirs: int64(1)}, int64(1)},
-		"two flags":                 {Same, Cell{Ours: int64(1), Theirs: int64(2)}, undecided},
-		"two equal sales":           {Delta, Cell{Base: int64(10), Ours: int64(9), Theirs: int64(9)}, int64(8)},
-		"a sum that overflows":      {Delta, Cell{Base: int64(0), Ours: int64(math.MaxInt64), Theirs: int64(1)}, undecided},
-		"a counter that was NULL":   {DeltaFromZero, Cell{Ours: int64(1), Theirs: int64(1)}, undecided},
-		"new counters":              {Delta, Cell{Ours: int64(1), Theirs: int64(2), IsNew: true}, undecided},
-		"new counters from zero":    {DeltaFromZero, Cell{Ours: int64(1), Theirs: 2.5, IsNew: true}, 3.5},
-		"a column without any rule": {Manual, Cell{Ours: int64(1), Theirs: int64(1)}, undecided},
+		"the later time":                 {Max, Cell{Ours: "2026-05-01 10:00:00", Theirs: "2026-05-01 11:00:00"}, "2026-05-01 11:00:00"},
+		"times in two zones":             {Max, Cell{Ours: "2026-05-01 12:00:00+02:00", Theirs: "2026-05-01T11:00:00Z"}, "2026-05-01T11:00:00Z"},
+		"the lower of two numbers":       {Min, Cell{Ours: int64(3), Theirs: 2.5}, 2.5},
+		"a time against NULL":            {Max, Cell{Ours: nil, Theirs: int64(5)}, undecided},
+		"a number against a text":        {Min, Cell{Ours: "5", Theirs: int64(5)}, undecided},
+		"one flag":                       {Same, Cell{Ours: int64(1), Theirs: int64(1)}, int64(1)},
+		"two flags":                      {Same, Cell{Ours: int64(1), Theirs: int64(2)}, undecided},
+		"two equal sales":                {Delta, Cell{Base: int64(10), Ours: int64(9), Theirs: int64(9)}, int64(8)},
+		"a counter that both have reset": {Delta, Cell{Base: int64(3), Ours: int64(0), Theirs: int64(0)}, undecided},
+		"a sum that overflows":           {Delta, Cell{Base: int64(0), Ours: int64(math.MaxInt64), Theirs: int64(1)}, undecided},
+		"a counter that was NULL":        {DeltaFromZero, Cell{Ours: int64(1), Theirs: int64(1)}, undecided},
+		"new counters":                   {Delta, Cell{Ours: int64(1), Theirs: int64(2), IsNew: true}, undecided},
+		"new counters from zero":         {DeltaFromZero, Cell{Ours: int64(1), Theirs: 2.5, IsNew: true}, 3.5},
+		"a column without any rule":      {Manual, Cell{Ours: int64(1), Theirs: int64(1)}, undecided},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, cell := range []Cell{c.cell, {Base: c.cell.Base, Ours: c.cell.Theirs, Theirs: c.cell.Ours, IsNew: c.cell.IsNew}} {
@@ -124,12 +130,16 @@ func TestDecide(t *testing.T) {
 }
 
 func TestBadRulesAreRefused(t *testing.T) {
-	schema := schemaOf(t, "CREATE TABLE a (id INTEGER PRIMARY KEY, n, twice AS (2 * n))")
+	schema := schemaOf(t, "CREATE TABLE a (id INTEGER PRIMARY KEY, n, twice AS (2 * n), name TEXT, up REFERENCES a)")
 	for _, c := range []struct{ column, rule, want string }{
 		{"n", "LATEST", "is no merge rule"},
 		{"n", "REFERENCES a", "is no merge rule"},
 		{"n", "REFERENCES b (id)", "has no table b"},
 		{"n", "RENUMBER", "needs an INTEGER PRIMARY KEY"},
+		{"name", "DELTA", "needs numbers"},
+		{"up", "MAX", "has a foreign key"},
+		{"id", "REFERENCES a (id)", "refer to itself"},
+		{"n", "REFERENCES a (name)", "neither a key nor UNIQUE"},
 		{"id", "MAX", "identifies a row"},
 		{"twice", "MAX", "no stored column twice"},
 	} {

@@ -25,6 +25,10 @@ var knownShopFailures = map[uint64]string{
 	80653657215368:  "merge-source rebase-source push-source",       // a row returns by an INSERT, whose trigger assigns a cell
 }
 
+// knownNotebookFailures has the histories of TestNewRowsKeepTheirChildren. In each, a choice to keep both rows renumbers a row of main on a
+// branch, that number reaches main, and an edit of a third branch then changes the row that has taken the old one.
+var knownNotebookFailures = []uint64{236059126520847, 236059126520961}
+
 func (s story) isKnownToFail() bool {
 	return !s.tracksFile && knownFailures[s.deployment][s.seed] != ""
 }
@@ -46,6 +50,16 @@ func TestKnownFailuresStillFail(t *testing.T) {
 
 	for seed := range knownShopFailures {
 		o.checkStillFails(seed)
+	}
+
+	for _, seed := range knownNotebookFailures {
+		n := newNotebook(t.Context(), seed)
+		if n.play() == nil {
+			t.Errorf("remove %d from knownNotebookFailures, because it passes", seed)
+		}
+		if err := n.close(); err != nil {
+			t.Error(err)
+		}
 	}
 }
 

@@ -34,10 +34,7 @@ func TestNewRowsKeepTheirChildren(t *testing.T) {
 	var stopped atomic.Int64
 	count := historyCount(t, 12, 1)
 	forEachSeed(t, count, func(seed uint64) {
-		n := &notebook{
-			ctx: t.Context(), random: rand.New(rand.NewPCG(seed, 0)),
-			kind: notebookKind(seed % 3), usesClones: seed%2 == 0, want: map[string]string{},
-		}
+		n := newNotebook(t.Context(), seed)
 		err := n.play()
 		mayStop := !n.usesClones && !playsOneHistory()
 		if mayStop && errors.Is(err, aergo.ErrConflict) {
@@ -69,6 +66,11 @@ type notebook struct {
 }
 
 const notebookSites = 3
+
+func newNotebook(ctx context.Context, seed uint64) *notebook {
+	random := rand.New(rand.NewPCG(seed, 0))
+	return &notebook{ctx: ctx, random: random, kind: notebookKind(seed % 3), usesClones: seed%2 == 0, want: map[string]string{}}
+}
 
 func (n *notebook) play() error {
 	if err := n.open(); err != nil {

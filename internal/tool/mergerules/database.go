@@ -102,7 +102,7 @@ func (d Database) checkOwner(key crypto.Signer) error {
 	store, exists := contracts[plainrules.StoreOf(name)]
 	switch {
 	case !exists && !signsForOwner:
-		return fault.New(fault.ContractOwnerChanged, "Ask its owner to run: aergo rules "+name+" --accept", "only the owner of %s can give it merge rules", name)
+		return fault.New(fault.ContractOwnerChanged, "Ask its owner to run: aergo rules "+name+" --accept-all", "only the owner of %s can give it merge rules", name)
 	case exists && store.Owner != contracts[name].Owner:
 		return fault.New(fault.ContractOwnerChanged, "", "the merge rules of %s need the name %s, which another account has taken", name, store.Name)
 	}

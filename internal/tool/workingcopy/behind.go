@@ -319,12 +319,15 @@ func (h branchHistory) isInsertedWith(key []byte, commit string) (bool, error) {
 	return slices.ContainsFunc(writes, func(w merge.Write) bool { return w.Inserts && slices.Contains(lineage, w.Transaction) }), err
 }
 
-// Restated returns all new values, because the blocks do not say which of them a push or a commit has merged.
+// Restated returns all values of the row since its insertion, because the blocks do not say which of them a push or a commit has merged.
 func (h branchHistory) Restated(key []byte) (values [][]byte, err error) {
 	writes, err := h.writes(key)
 	for _, w := range writes {
 		if len(w.Value) > 0 {
 			values = append(values, w.Value)
+		}
+		if w.Inserts { // the writes before it are those of another row
+			break
 		}
 	}
 	return values, err
