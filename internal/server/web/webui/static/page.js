@@ -214,6 +214,7 @@ function hideConflictsThatMayEnd () {
   }
 }
 document.querySelector('#conflicts')?.addEventListener('change', hideConflictsThatMayEnd)
+hideConflictsThatMayEnd() // Somebody may have chosen while this script was waiting for the key.
 
 for (const button of document.querySelectorAll('[data-take-all]')) {
   button.disabled = false
