@@ -115,7 +115,7 @@ func (n *notebook) open() error {
 	if n.kind == withMergeRules {
 		schema = strings.ReplaceAll(schema, " REFERENCES tag (id)", "")
 	}
-	if err := n.exec(0, schema); err != nil {
+	if err := n.exec(0, "%s", schema); err != nil {
 		return err
 	}
 	if n.kind == withMergeRules {
