@@ -15,8 +15,8 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A choice to keep both rows has put the branch's artist 276 under the key 277 of main, in a contract. Until the branch has merged main, that row has
-// two keys. This file chooses the way for the merges in between:
+// In a contract, a choice to keep both rows can give a row of a branch another key on main. That row then has two keys until the branch
+// has merged main. This file chooses the way for the merges in between:
 //
 //   - If the branch is merged again, its edits that use the row are restated, and follow it.
 //   - If main is merged into the branch, a merge by cell gives the branch the keys of main.
@@ -93,9 +93,14 @@ func (p *Planner) placedRowsByCell(s *sqlcontract.Session) (*Finding, error) {
 	if err != nil {
 		return nil, err
 	}
-	if used, err := p.usedAgain(s, onTarget, p.terms.Source); used != nil || err != nil {
-		return used, err
+	used, err := p.usedAgain(s, onTarget, p.terms.Source)
+	if err != nil {
+		return nil, err
 	}
+	if used != nil {
+		return used, nil
+	}
+
 	onSource, err := p.sides.Target.RowsPlacedOnSource()
 	if err != nil {
 		return nil, err
@@ -130,18 +135,25 @@ func (p *Planner) usedAgain(s *sqlcontract.Session, rows []lineage.PlacedRow, he
 		if err != nil {
 			return nil, err
 		}
-		if key != nil {
-			table, cells, err := tablerow.SplitKey(key)
-			f := twoKeysFinding(byContract[contract][0], fmt.Sprintf(", and its side has since written the row %s of %s", tablerow.KeyText(cells), table))
-			return &f, err
+		if key == nil {
+			continue
 		}
+
+		table, cells, err := tablerow.SplitKey(key)
+		if err != nil {
+			return nil, err
+		}
+		written := fmt.Sprintf(", and its side has since written the row %s of %s", tablerow.KeyText(cells), table)
+		f := twoKeysFinding(byContract[contract][0], written)
+		return &f, nil
 	}
 	return nil, nil
 }
 
 // changeOfPlaced returns the state key of a row of a contract because of which usedAgain has a finding, or nil.
-func (p *Planner) changeOfPlaced(s *sqlcontract.Session, contract string, rows []lineage.PlacedRow, head objectstore.Hash) (found []byte, err error) {
-	placements, isPlace := tablerow.NewPlacements(), map[string]bool{}
+func (p *Planner) changeOfPlaced(s *sqlcontract.Session, contract string, rows []lineage.PlacedRow, head objectstore.Hash) ([]byte, error) {
+	placements := tablerow.NewPlacements()
+	isPlace := map[string]bool{}
 	for _, row := range rows {
 		if err := placements.Add(row.KeyThere, row.Placement); err != nil {
 			return nil, err
@@ -162,20 +174,34 @@ func (p *Planner) changeOfPlaced(s *sqlcontract.Session, contract string, rows [
 	}
 
 	present := prolly.Load(prolly.Shared(p.past.Engine), side.State)
+	var found []byte
 	err = prolly.Diff(base, present, prefix, wire.KeyPrefixEnd(prefix), func(key, old, new []byte) error {
 		_, name, _, err := sqlcontract.RowKey(key)
-		if err != nil || !tablerow.IsData(key) {
+		if err != nil {
 			return err
 		}
+		if !tablerow.IsData(key) {
+			return nil
+		}
+
 		table, err := p.sides.Past.TableIn(side.State, contract, name)
-		if table == nil {
+		if err != nil {
 			return err
 		}
-		isConcerned, err := placements.Concern(s, table, sqlcontract.RowChange{Key: key, Old: old, New: new})
-		if err == nil && (isConcerned || isPlace[string(key)]) {
-			found, err = bytes.Clone(key), errFound
+		if table == nil {
+			return nil
 		}
-		return err
+
+		change := sqlcontract.RowChange{Key: key, Old: old, New: new}
+		isConcerned, err := placements.Concern(s, table, change)
+		if err != nil {
+			return err
+		}
+		if !isConcerned && !isPlace[string(key)] {
+			return nil
+		}
+		found = bytes.Clone(key)
+		return errFound
 	})
 	if errors.Is(err, errFound) {
 		return found, nil

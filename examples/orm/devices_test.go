@@ -147,13 +147,14 @@ const (
 	versionsQuery = "SELECT group_concat(version_id, ' ' ORDER BY id) FROM goose_db_version"
 )
 
+func upgradeWithGoose(s site) {
+	s.runGoose(2)
+	s.addNote()
+}
+
 func TestDevicesRunGoose(t *testing.T) {
 	firstStart := func(s site) { s.runGoose(1) }
-	upgrade := func(s site) {
-		s.runGoose(2)
-		s.addNote()
-	}
-	inEachOrder(t, firstStart, upgrade, func(s site) {
+	inEachOrder(t, firstStart, upgradeWithGoose, func(s site) {
 		s.has(notesQuery, "office3office old1 till3till van3van")
 		s.has(versionsQuery, "0 1 2")
 		s.runGoose(3)
@@ -207,11 +208,7 @@ func TestDevicesCreateADatabase(t *testing.T) {
 		_, err := s.Database("settings").Exec("CREATE TABLE setting (name TEXT PRIMARY KEY, value)")
 		s.ok(err)
 	}
-	upgrade := func(s site) {
-		s.runGoose(2)
-		s.addNote()
-	}
-	inEachOrder(t, firstStart, upgrade, func(s site) {
+	inEachOrder(t, firstStart, upgradeWithGoose, func(s site) {
 		s.has(notesQuery, "office3office old1 till3till van3van")
 		s.has(versionsQuery, "0 1 2")
 	})
