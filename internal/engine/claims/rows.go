@@ -1,6 +1,11 @@
 package claims
 
-import "github.com/aergo-git/aergo-git/internal/engine/rowset"
+import (
+	"maps"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/engine/rowset"
+)
 
 // Rows says what SQL has done to each row of signed row changes, in the order of its writes.
 type Rows []Row
@@ -35,3 +40,44 @@ func (rows Rows) Explain(changes []rowset.Change) bool {
 
 // rowsIn returns 1 for the value of a row, and 0 for a missing one.
 func rowsIn(value []byte) int { return min(len(value), 1) }
+
+// RowsOf returns the claim for direct changes in which some rows leave their keys. newKeys has the new key of each such row by its old
+// one, and nil for a deleted row. The result is nil if no claim fits the changes, as when a row takes the key of an equal one.
+func RowsOf(changes []rowset.Change, newKeys map[string][]byte) (rows Rows) {
+	if len(changes) > MaxWrites {
+		return nil
+	}
+	positions := map[string]uint32{}
+	for i, c := range changes {
+		positions[string(c.Key)] = uint32(i + 1)
+	}
+
+	isLeft, isTaken := map[uint32]bool{}, map[uint32]bool{}
+	for _, key := range slices.Sorted(maps.Keys(newKeys)) {
+		row := Row{From: positions[key], To: positions[string(newKeys[key])]}
+		isDeleted := newKeys[key] == nil
+		if row.From == 0 || row.To == 0 && !isDeleted {
+			return nil
+		}
+		rows = append(rows, row)
+		isLeft[row.From], isTaken[row.To] = true, true
+	}
+
+	for i, c := range changes {
+		position := uint32(i + 1)
+		var row Row
+		if len(c.Old) > 0 && !isLeft[position] {
+			row.From = position
+		}
+		if len(c.New) > 0 && !isTaken[position] {
+			row.To = position
+		}
+		if row != (Row{}) {
+			rows = append(rows, row)
+		}
+	}
+	if !rows.Explain(changes) {
+		return nil
+	}
+	return rows
+}

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/engine/cellmerge"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
@@ -25,7 +24,7 @@ func (m *merger) writeRows() error {
 		if err := m.writeTable(t); err != nil {
 			return err
 		}
-		if err := m.noteGoneRows(t); err != nil {
+		if err := m.noteDepartures(t); err != nil {
 			return err
 		}
 	}
@@ -69,33 +68,6 @@ func (m *merger) writeTable(t *table) error {
 		}
 		if m.edits[string(key)], err = t.Layout.AppendValue(nil, t.values(merged)); err != nil {
 			return err
-		}
-	}
-	return nil
-}
-
-// noteGoneRows notes the rows of ours that are deleted, or get another number.
-func (m *merger) noteGoneRows(t *table) error {
-	for _, e := range t.entries {
-		earlier := t.numbers[ours][e.number]
-		if t.numberSlot() == 0 && e.stays && earlier != nil && earlier != e {
-			m.reusesKey = true
-		}
-		isMoved := t.numberSlot() == 0 && numberOf(e.rows[ours]) != e.number
-		if e.rows[ours] == nil || e.stays && !isMoved {
-			continue
-		}
-
-		key, err := t.stateKey(e.rows[ours])
-		if err != nil {
-			return err
-		}
-		value, isThere, err := m.Ours.Rows.Get(key)
-		if err != nil {
-			return err
-		}
-		if isThere {
-			m.gone = append(m.gone, prolly.Edit{Key: key, Value: value})
 		}
 	}
 	return nil

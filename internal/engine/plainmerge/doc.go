@@ -35,6 +35,7 @@
 //	suspects.go        finds the columns that look like references, and have neither a foreign key nor a rule
 //	rules.go           applies the merge rules of the database
 //	cells.go           merges the cells of a row, and writes it
+//	departures.go      tells the signer which rows of ours leave their keys
 //	triggers.go        reads what triggers maintain
 //	counters.go        finds the counters that do not fit the merged rows
 //	recount.go         merges the counters

@@ -271,7 +271,8 @@ func (m *merger) pairRows(t *table, side int, stored [][3]row) (*pairing, error)
 	}
 
 	isChangedDescendant := func(other *table) bool { return other.changed[opposite(side)] && other.dependsOn(t, map[*table]bool{}) }
-	if matters || slices.ContainsFunc(m.tables, isChangedDescendant) { // a renumbered row is found by its parents
+	mayMoveOurs := side == theirs && m.HasCopies                                      // the signer records that, see departures.go
+	if matters || mayMoveOurs || slices.ContainsFunc(m.tables, isChangedDescendant) { // a renumbered row is found by its parents
 		if err := m.pairRenumbered(t, side, p, isKept); err != nil {
 			return nil, err
 		}

@@ -92,7 +92,7 @@ func (e originalEdits) rowBefore(v pastValue) (row, error) {
 			return nil, err
 		}
 		e.before[v.by] = map[string]row{}
-		predecessors := t.predecessors(old, new, original.IsCopy)
+		predecessors := t.predecessors(e.side, original, old, new)
 		for _, end := range slices.Sorted(maps.Keys(predecessors)) {
 			e.before[v.by][t.ownValues(new[end])] = old[predecessors[end]]
 		}

@@ -1,7 +1,6 @@
 package plainmerge
 
 import (
-	"bytes"
 	"fmt"
 	"maps"
 	"slices"
@@ -81,7 +80,8 @@ type Commit struct {
 
 	Original *Commit // of a copy; nil if this replica lacks it
 
-	// Moves has the new state keys of all rows whose keys it has changed, by their old ones. It is nil unless its signer has recorded them.
+	// Moves has the new state keys of all rows that have left theirs, by the old ones, with nil for a deleted row. It is nil unless its
+	// signer has recorded them.
 	Moves map[string][]byte
 }
 
@@ -195,30 +195,7 @@ type Result struct {
 	// Learned is for Input.Earlier.
 	Learned Memory
 
-	gone      []prolly.Edit // the rows of ours that are no longer under their numbers, in the order of their keys
-	reusesKey bool          // another row has one of these numbers
-}
-
-// WithoutReplaced returns a version without those rows of ours whose keys the result gives to other rows. If there is one, it also leaves
-// out the deleted rows, which may refer to it.
-func (r Result) WithoutReplaced(v plaindb.Version) (plaindb.Version, error) {
-	if !r.reusesKey {
-		return v, nil
-	}
-	var deletions []prolly.Edit
-	for _, old := range r.gone {
-		value, _, err := v.Rows.Get(old.Key)
-		if err != nil {
-			return v, err
-		}
-		if bytes.Equal(value, old.Value) {
-			deletions = append(deletions, prolly.Edit{Key: old.Key})
-		}
-	}
-
-	var err error
-	v.Rows, err = v.Rows.Apply(deletions)
-	return v, err
+	departures
 }
 
 // Add adds the findings of the next merge into the same file.
@@ -293,31 +270,42 @@ func Merge(in Input) (Result, error) {
 func mergeKeeping(in Input, keptParents map[baseRow]bool) (Result, error) {
 	m := &merger{Input: in, byName: map[string]*table{}, counted: map[countedRows][]func(row) bool{}, edits: map[string][]byte{}}
 	m.lost, m.keptParents = map[string]lostKey{}, keptParents
-	m.Learned = newMemory()
+	m.Learned, m.movedTo = newMemory(), map[string][]byte{}
 	m.versions = [3]plaindb.Version{in.Base, in.Ours.Version, in.Theirs.Version}
 	m.histories = [3]History{nil, in.Ours.History, in.Theirs.History}
 
-	for _, side := range sides {
-		isUnchanged, err := m.versions[side].Equal(in.Base)
-		if err != nil {
-			return Result{}, err
-		}
-		mayUndo := in.SharesCommits || len(in.Earlier.deleted) > 0 // a change that both sides have had
-		if isUnchanged && !mayUndo {
-			return Result{Version: m.versions[opposite(side)]}, nil
-		}
+	if mayUndo := in.SharesCommits || len(in.Earlier.deleted) > 0; mayUndo { // a change that both sides have had
+		return m.merge()
 	}
+	isTheirsUnchanged, err := in.Theirs.Equal(in.Base)
+	if err != nil {
+		return Result{}, err
+	}
+	if isTheirsUnchanged {
+		return Result{Version: in.Ours.Version}, nil
+	}
+	isOursUnchanged, err := in.Ours.Equal(in.Base)
+	if err != nil {
+		return Result{}, err
+	}
+	if isOursUnchanged {
+		return m.takeTheirs()
+	}
+	return m.merge()
+}
 
+// merge runs the steps of a merge.
+func (m *merger) merge() (Result, error) {
 	for _, step := range []func() error{m.mergeSchemas, m.matchTables, m.decideRows, m.writeRows, m.mergeCounters, m.mergeIndexes, m.applyEdits} {
 		if err := step(); err != nil {
 			return Result{}, err
 		}
 		if len(m.Obstacles) > 0 {
-			return Result{Version: in.Ours.Version, Obstacles: m.Obstacles, FollowsRows: m.FollowsRows}, nil
+			return Result{Version: m.Ours.Version, Obstacles: m.Obstacles, FollowsRows: m.FollowsRows}, nil
 		}
 	}
 	if m.keepParents() {
-		return mergeKeeping(in, keptParents)
+		return mergeKeeping(m.Input, m.keptParents)
 	}
 
 	// A merge by cell would apply the choices neither to the counters, nor to a row under its other key.
@@ -358,7 +346,6 @@ func (m *merger) applyEdits() (err error) {
 	for _, key := range slices.Sorted(maps.Keys(m.edits)) {
 		edits = append(edits, prolly.Edit{Key: []byte(key), Value: m.edits[key]})
 	}
-	slices.SortFunc(m.gone, func(a, b prolly.Edit) int { return bytes.Compare(a.Key, b.Key) })
 	m.Rows, err = m.Ours.Rows.Apply(edits)
 	return err
 }

@@ -200,7 +200,7 @@ func (t *table) livesIn(side int, commits []Commit) (all []*life, err error) {
 			return nil, err
 		}
 
-		from, next := t.predecessors(old, new, c.IsCopy), map[string]*life{}
+		from, next := t.predecessors(side, c, old, new), map[string]*life{}
 		for _, end := range slices.Sorted(maps.Keys(new)) {
 			l := living[from[end]]
 			if l == nil {
@@ -223,8 +223,12 @@ func (t *table) livesIn(side int, commits []Commit) (all []*life, err error) {
 }
 
 // predecessors returns the key that each row which a commit has written had before. Rows move only without a key, or in a merge.
-func (t *table) predecessors(old, new map[string]row, isCopy bool) map[string]string {
-	mayMove := t.hasNoKey() || isCopy && t.numberSlot() == 0
+func (t *table) predecessors(side int, c *Commit, old, new map[string]row) map[string]string {
+	mayMove := t.hasNoKey() || c.IsCopy && t.numberSlot() == 0
+	if mayMove && c.Moves != nil && len(new) > 0 {
+		return t.recordedPredecessors(side, c, old, new)
+	}
+
 	from, isTaken := map[string]string{}, map[string]bool{}
 	if mayMove {
 		waiting := map[string][]string{}
@@ -248,6 +252,22 @@ func (t *table) predecessors(old, new map[string]row, isCopy bool) map[string]st
 	}
 	if t.hasNoKey() {
 		t.addMovedAndEdited(from, isTaken, old, new)
+	}
+	return from
+}
+
+// recordedPredecessors is predecessors for a commit whose signer has recorded the moves.
+func (t *table) recordedPredecessors(side int, c *Commit, old, new map[string]row) map[string]string {
+	prefix := t.formIn(side, c.After).Prefix
+	from := map[string]string{}
+	for end := range old {
+		newKey, hasLeft := c.Moves[string(prefix)+end]
+		switch {
+		case newKey != nil:
+			from[string(bytes.TrimPrefix(newKey, prefix))] = end
+		case !hasLeft && new[end] != nil:
+			from[end] = end
+		}
 	}
 	return from
 }

@@ -52,6 +52,18 @@ func TestNewRowsKeepTheirChildren(t *testing.T) {
 	}
 }
 
+// In these histories, a branch renumbers a row of main, that number reaches main, and a third branch has used the old one.
+func TestThirdBranchFollowsRenumberedRow(t *testing.T) {
+	tier.Slow(t)
+	for _, seed := range []uint64{236059126520847, 236059126520961} {
+		n := newNotebook(t.Context(), seed)
+		err := n.play()
+		if err := errors.Join(err, n.close()); err != nil {
+			t.Errorf("AERGO_SEED=%d: %v\n%s", seed, err, strings.Join(n.log, "\n"))
+		}
+	}
+}
+
 // A notebook has tags and notes. Site 0 is main, and the others are its branches or its clones. Each site edits only its own column of a tag.
 type notebook struct {
 	ctx        context.Context

@@ -1,6 +1,7 @@
 package filemerge
 
 import (
+	"bytes"
 	"cmp"
 	"slices"
 	"sync"
@@ -175,15 +176,17 @@ func (m *Merger) withVersions(f *File, commits []lineCommit) (list []plainmerge.
 	return list, nil
 }
 
-// recordedMoves returns the new keys of the rows that a commit has moved, by their old keys, or nil if its signer has not recorded them.
+// recordedMoves returns plainmerge.Commit.Moves.
 func (m *Merger) recordedMoves(c lineCommit) (map[string][]byte, error) {
 	change, err := m.Facts.Claimed(facts.Location{Block: c.block, Position: c.position}, c.header)
 	if change == nil {
 		return nil, err
 	}
 	moves := map[string][]byte{}
-	for _, row := range change.Moved() {
-		moves[string(row.From)] = row.To
+	for _, row := range change.Rows {
+		if row.From != nil && !bytes.Equal(row.From, row.To) {
+			moves[string(row.From)] = row.To
+		}
 	}
 	return moves, nil
 }

@@ -146,18 +146,24 @@ func (h lineHistory) HasEdited(key []byte) (bool, error) {
 	return slices.ContainsFunc(writes, func(write lineage.Write) bool { return write.Header.Kind == sqlcontract.KindCall && !write.Restores() }), err
 }
 
-// Restated returns the past values of a row that a merge has copied to or from the line. They let plainmerge recognize a renumbered row.
+// Restated returns the past values of a row that a merge has copied to or from the line, or to another key. They let plainmerge recognize
+// a renumbered row.
 func (h lineHistory) Restated(key []byte) (values [][]byte, err error) {
-	writes, err := h.writesOfRow(h.Line.Past.Target, key)
+	writes, err := h.Line.WritesOfRow(h.Line.Past.Target, key)
 	if err != nil {
 		return nil, err
 	}
+	wasMoved := false
 	for _, write := range writes {
 		copied, err := h.copiedValues(write)
 		if err != nil {
 			return nil, err
 		}
+		if wasMoved && len(copied) == 0 {
+			copied = [][]byte{write.New}
+		}
 		values = append(values, copied...)
+		wasMoved = wasMoved || write.MovedFrom != nil
 	}
 	return values, nil
 }
@@ -231,19 +237,8 @@ func (h lineHistory) ValuesInBase(key []byte) ([][]byte, error) { return h.value
 
 // valuesAt returns all values that the row under a key of a block has had, newest first.
 func (h lineHistory) valuesAt(block objectstore.Hash, key []byte) ([][]byte, error) {
-	writes, err := h.writesOfRow(block, key)
+	writes, err := h.Line.WritesOfRow(block, key)
 	return slicesx.Map(writes, func(write lineage.Write) []byte { return write.New }), err
-}
-
-// writesOfRow returns the writes that have given the row under a key of a block its values, since it was inserted.
-func (h lineHistory) writesOfRow(block objectstore.Hash, key []byte) (writes []lineage.Write, err error) {
-	_, err = h.Line.LastWrite(block, key, func(write lineage.Write) bool {
-		if len(write.New) > 0 {
-			writes = append(writes, write)
-		}
-		return write.Inserts()
-	})
-	return writes, err
 }
 
 // HasRestatedInsertion is false if the line has had the base itself, and with it all of its rows.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
+	"github.com/aergo-git/aergo-git/merge/internal/facts"
 	"github.com/aergo-git/aergo-git/merge/internal/history"
 	"github.com/aergo-git/aergo-git/merge/internal/verdict"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -19,9 +20,10 @@ import (
 type Write struct {
 	sqlcontract.RowChange
 	*Writer
-	copiesOtherValues bool // the source has run the same statement, but that has copied other values there
-	IsKnown           bool // the source has its transaction, or the one that it restates
-	isRebuild         bool // it copies the row from a table that was dropped afterwards
+	MovedFrom         []byte // the earlier key of an inserted row, if a merge has recorded that it has moved the row
+	copiesOtherValues bool   // the source has run the same statement, but that has copied other values there
+	IsKnown           bool   // the source has its transaction, or the one that it restates
+	isRebuild         bool   // it copies the row from a table that was dropped afterwards
 }
 
 // Inserts tells whether the row was missing before the write.
@@ -134,8 +136,12 @@ func (s *Side) WritesIn(b branch.Block) (map[string][]Write, error) {
 		if by.Header, err = sqlcontract.DecodeHeader(entry.Transaction.Data); err != nil {
 			return nil, err
 		}
-		for _, c := range changes {
-			writes[string(c.Key)] = append(writes[string(c.Key)], Write{RowChange: c, Writer: by})
+		made, err := s.writesOf(by, changes)
+		if err != nil {
+			return nil, err
+		}
+		for _, write := range made {
+			writes[string(write.Key)] = append(writes[string(write.Key)], write)
 		}
 	}
 	if s.writes == nil {
@@ -143,6 +149,64 @@ func (s *Side) WritesIn(b branch.Block) (map[string][]Write, error) {
 	}
 	s.writes[b.ID] = writes
 	return writes, nil
+}
+
+// writesOf returns the writes of a transaction. If a merge has recorded that it gives the key of one row to another, the change under that
+// key is two writes, a deletion and an insertion.
+func (s *Side) writesOf(by *Writer, changes []sqlcontract.RowChange) (writes []Write, err error) {
+	var recorded *facts.Change
+	if by.Restores() {
+		recorded, err = s.facts.Claimed(facts.Location{Block: by.Block, Position: by.Position}, by.Header)
+		if err != nil {
+			return nil, err
+		}
+	}
+
+	for _, c := range changes {
+		write := Write{RowChange: c, Writer: by}
+		before, after := recorded.Before(c.Key), recorded.After(c.Key)
+		if before != nil && after != nil && before != after {
+			writes = append(writes, Write{RowChange: sqlcontract.RowChange{Key: c.Key, Old: c.Old}, Writer: by})
+			write.Old = nil
+		}
+		if after != nil && after.Moves() {
+			write.MovedFrom = after.From
+		}
+		writes = append(writes, write)
+	}
+	return writes, nil
+}
+
+// WritesOfRow returns the writes that have given the row under a key of a block its values since it was inserted, newest first. It follows
+// the row back through the moves that merges have recorded.
+func (s *Side) WritesOfRow(block objectstore.Hash, key []byte) (life []Write, err error) {
+	var move *Writer // the transaction that has taken the row away from the key
+	for key != nil {
+		var insertion Write
+		err := s.Past.History.Changed(s.Blocks.Scan, block, key, false, func(b branch.Block) (bool, error) {
+			inBlock, err := s.WritesIn(b)
+			if err != nil {
+				return false, err
+			}
+			for _, write := range slices.Backward(inBlock[string(key)]) {
+				isLater := move != nil && write.Block == move.Block && write.Position >= move.Position
+				if isLater || len(write.New) == 0 {
+					continue
+				}
+				life = append(life, write)
+				if write.Inserts() {
+					insertion = write
+					return false, nil
+				}
+			}
+			return true, nil
+		})
+		if err != nil || insertion.Writer == nil {
+			return life, history.Lacking(err)
+		}
+		block, key, move = insertion.Block, insertion.MovedFrom, insertion.Writer
+	}
+	return life, nil
 }
 
 // LastWrite returns the newest write of a row that selects accepts, in the first-parent history of a block, or nil.

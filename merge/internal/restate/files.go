@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/claims"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/plainmerge"
 	"github.com/aergo-git/aergo-git/merge/internal/filemerge"
@@ -151,7 +152,7 @@ func (r *Restater) bringCommitsUpTo(f *restatedFile, step *incoming.Step) error 
 	}
 
 	merged, _, err := r.Files.Merge(f.File, step.Block, r.fileChoice)
-	if err != nil || len(merged.Conflicts)+len(merged.Obstacles)+len(merged.Renumbered) > 0 {
+	if err != nil || len(merged.Conflicts)+len(merged.Obstacles)+len(merged.Renumbered) > 0 || merged.RenumbersOurs() {
 		return err
 	}
 	_, err = r.advanceFile(f, step, merged)
@@ -284,9 +285,17 @@ func (r *Restater) fileChoice(c plainmerge.Conflict) plainmerge.Choice {
 	return plainmerge.Choice{Take: takes[choice.Take.Unforced()], Value: choice.Value}
 }
 
-// advanceFile brings a file to a merged version. A row that gives its key to another one is deleted first, so that later merges do not take
-// the two for one row.
+// advanceFile brings a file to a merged version, so that later merges can tell its rows apart. If rows of the target get other numbers, the
+// transaction records that. Otherwise, a row that gives its key to another one is deleted first.
 func (r *Restater) advanceFile(f *restatedFile, step *incoming.Step, merged plainmerge.Result) (failure sqlcontract.Receipt, err error) {
+	commit, moves, err := commitWithMoves(f, merged)
+	if err != nil {
+		return failure, err
+	}
+	if moves != nil {
+		return r.signCommit(f, step, commit, moves)
+	}
+
 	cleared, err := merged.WithoutReplaced(f.Present)
 	if err != nil {
 		return failure, err
@@ -298,32 +307,57 @@ func (r *Restater) advanceFile(f *restatedFile, step *incoming.Step, merged plai
 	return r.signVersion(f, step, merged.Version)
 }
 
-// signVersion makes the requests that bring a file to a version, and adds them to the last step of the script. They name step as their original.
+// commitWithMoves returns the transaction that leads to a merged version, and the claim of the rows that it renumbers. moves is nil if
+// there are none, or if one transaction cannot record them.
+func commitWithMoves(f *restatedFile, merged plainmerge.Result) (commit plaindb.Step, moves claims.Rows, err error) {
+	if !merged.RenumbersOurs() {
+		return commit, nil, nil
+	}
+	commit, fits, err := plaindb.Between(f.Present, merged.Version).Step()
+	if err != nil || !fits {
+		return commit, nil, err
+	}
+	moves, err = merged.ClaimOfMoves(f.Present, commit)
+	return commit, moves, err
+}
+
+// signVersion signs the transactions that bring a file to a version.
 func (r *Restater) signVersion(f *restatedFile, step *incoming.Step, to plaindb.Version) (failure sqlcontract.Receipt, err error) {
 	commits, err := plaindb.StepsBetween(f.Present, to)
 	if err != nil {
 		return failure, err
 	}
-	last, outcome := len(r.Script.Steps)-1, r.outcomeFor(f)
 	for _, commit := range commits {
-		request, err := r.commitRequest(step, commit)
-		if err != nil {
+		if failure, err = r.signCommit(f, step, commit, nil); err != nil || failure.Code != "" {
 			return failure, err
 		}
-		made, failure, err := r.runAll([]sqlcontract.Request{request})
-		if err != nil || failure.Code != "" {
-			return failure, err
-		}
-
-		r.Script.Steps[last].Requests = append(r.Script.Steps[last].Requests, request)
-		outcome.Changes = slices.Concat(outcome.Changes, made)
-		f.NoteWritten(made)
-		next, err := f.Present.After(commit, r.Past.Engine.CompilePlain)
-		if err != nil {
-			return failure, err
-		}
-		f.AdvanceTo(next)
 	}
+	return failure, nil
+}
+
+// signCommit makes the request for one transaction of a file, and adds it to the last step of the script. It names step as its original.
+func (r *Restater) signCommit(f *restatedFile, step *incoming.Step, commit plaindb.Step, moves claims.Rows) (sqlcontract.Receipt, error) {
+	request, err := r.commitRequest(step, commit)
+	if err != nil {
+		return sqlcontract.Receipt{}, err
+	}
+	claimed := step.RestatedClaims()
+	claimed.Rows = moves
+	request.Claims = claimed
+	made, failure, err := r.runAll([]sqlcontract.Request{request})
+	if err != nil || failure.Code != "" {
+		return failure, err
+	}
+
+	last, outcome := &r.Script.Steps[len(r.Script.Steps)-1], r.outcomeFor(f)
+	last.Requests = append(last.Requests, request)
+	outcome.Changes = slices.Concat(outcome.Changes, made)
+	f.NoteWritten(made)
+	next, err := f.Present.After(commit, r.Past.Engine.CompilePlain)
+	if err != nil {
+		return failure, err
+	}
+	f.AdvanceTo(next)
 	return failure, nil
 }
 
