@@ -20,14 +20,9 @@ var knownShopFailures = map[uint64]string{
 	258308531391717: "merge plain",                                  // a merge back asks again, after a migration and two changes of one key
 	80653657212618:  "merge-source",                                 // a plain merge back loses a chosen value that a trigger has written
 	80653657213442:  "reverse",                                      // a plain merge back keeps the total of a sale that it excludes
-	80653657214688:  "merge",                                        // a kept parent lacks the child that the source has given it before its deletion
-	80653657215359:  "merge reverse-source rebase pick-source push", // the same, for a child that the source has moved there
+	80653657215359:  "merge reverse-source rebase pick-source push", // a kept parent lacks the child that the deleting transaction has moved to it
 	80653657215368:  "merge-source rebase-source push-source",       // a row returns by an INSERT, whose trigger assigns a cell
 }
-
-// knownNotebookFailures has the histories of TestNewRowsKeepTheirChildren. In each, a choice to keep both rows renumbers a row of main on a
-// branch, that number reaches main, and an edit of a third branch then changes the row that has taken the old one.
-var knownNotebookFailures = []uint64{236059126520847, 236059126520961}
 
 func (s story) isKnownToFail() bool {
 	return !s.tracksFile && knownFailures[s.deployment][s.seed] != ""
@@ -50,16 +45,6 @@ func TestKnownFailuresStillFail(t *testing.T) {
 
 	for seed := range knownShopFailures {
 		o.checkStillFails(seed)
-	}
-
-	for _, seed := range knownNotebookFailures {
-		n := newNotebook(t.Context(), seed)
-		if n.play() == nil {
-			t.Errorf("remove %d from knownNotebookFailures, because it passes", seed)
-		}
-		if err := n.close(); err != nil {
-			t.Error(err)
-		}
 	}
 }
 

@@ -133,6 +133,12 @@ func TestRareShopHistories(t *testing.T) {
 		"two swapped children return":                                     80653657214579,
 		"a reverted change of a reference, whose old parent has moved":    80653657215521,
 		"a reverted edit that has set the value of the target":            80653657215761,
+		"a kept parent has got a child just before its deletion":          80653657214688,
+		"a new row is edited, and then follows the key of its parent":     69016199598612,
+		"a failed transaction has only the trigger of a temporary row":    69016199599005,
+		"a child returns whose old key has a conflict about another row":  69016199599436,
+		"a child returns that the deleting transaction has edited":        69016199601279,
+		"a change of the key of a deleted row, whose old key is reused":   69016199601513,
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := &oracle{t: t, counts: tally{}, failures: map[failureKind]int{}}

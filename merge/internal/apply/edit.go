@@ -91,6 +91,15 @@ type Statement struct {
 	position int // of its write among those of all logs, from 1; 0 if it has none
 }
 
+// underKey returns the statement for a row that has only one key.
+func (s Statement) underKey(key []byte) Statement {
+	if s.From != nil {
+		s.From = key
+	}
+	s.To = key
+	return s
+}
+
 // isIdle tells whether the statement neither assigns a cell nor changes a key.
 func (s Statement) isIdle() bool { return len(s.Values) == 0 && bytes.Equal(s.From, s.To) }
 

@@ -65,22 +65,27 @@ func changesParent(t *sqlcontract.Table, old, new []any) bool {
 	return false
 }
 
-// isInsertedBeforeCascade tells whether a new row has followed its parent to another key by a cascade, and has no other indirect write. Its
-// statement must come after that move, because the parent need not have its old key on the target.
-func isInsertedBeforeCascade(t *sqlcontract.Table, row *facts.Row) (follows bool, err error) {
+// cascadeAfterInsertion returns the index of the last write by which a new row has followed its parent to another key. It returns -1 if
+// there is none, or if the row has another indirect write. The row's statements must come after that move, because the parent need not have
+// its old key on the target.
+func cascadeAfterInsertion(t *sqlcontract.Table, row *facts.Row) (last int, err error) {
+	last = -1
 	if row.From != nil || row.To == nil {
-		return false, nil
+		return last, nil
 	}
-	for _, w := range row.Writes {
+	for i, w := range row.Writes {
 		if w.Depth == 0 {
 			continue
 		}
 		old, new, err := facts.Decode(t, w)
+		if err != nil {
+			return -1, err
+		}
 		followsParent := old != nil && new != nil && (w.Moves() || changesParent(t, old, new))
 		if !followsParent {
-			return false, err
+			return -1, nil
 		}
-		follows = true
+		last = i
 	}
-	return follows, nil
+	return last, nil
 }

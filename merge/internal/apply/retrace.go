@@ -17,7 +17,12 @@ func retrace(log Log, row *facts.Row, edit Edit, positions []int) (statements []
 	if row.IsIndirect() {
 		return nil, nil
 	}
-	r, err := newTracedRow(log.Tables[row], row, edit)
+	cascade, err := cascadeAfterInsertion(log.Tables[row], row)
+	if err != nil {
+		return nil, err
+	}
+	isLate := cascade >= 0
+	r, err := newTracedRow(log.Tables[row], row, edit, isLate)
 	if err != nil {
 		return nil, err
 	}
@@ -33,6 +38,10 @@ func retrace(log Log, row *facts.Row, edit Edit, positions []int) (statements []
 			w.OldKey, w.Old = row.Writes[i-1].OldKey, row.Writes[i-1].Old
 		}
 		s := Statement{Table: edit.Table, From: log.keyOnTarget(w.OldKey), To: log.keyOnTarget(w.NewKey), position: positions[i]}
+		if isLate {
+			s = s.underKey(edit.Key)
+			s.position = max(s.position, positions[cascade])
+		}
 		if s.Values, err = r.valuesOf(w); err != nil {
 			return nil, err
 		}
@@ -64,8 +73,9 @@ type tracedRow struct {
 	treatments []treatment
 }
 
-// newTracedRow decides the treatment of each cell, by who has written it in the log: the transaction's SQL, triggers, or both.
-func newTracedRow(logged *sqlcontract.Table, row *facts.Row, edit Edit) (*tracedRow, error) {
+// newTracedRow decides the treatment of each cell, by who has written it in the log: the transaction's SQL, triggers, or both. isLate tells that
+// the row is inserted after the cascades that it has followed in the log.
+func newTracedRow(logged *sqlcontract.Table, row *facts.Row, edit Edit, isLate bool) (*tracedRow, error) {
 	r := &tracedRow{Edit: edit, logged: logged, columns: matchColumns(edit.Table, logged)}
 	r.treatments = make([]treatment, len(r.columns))
 	if edit.New == nil {
@@ -85,7 +95,7 @@ func newTracedRow(logged *sqlcontract.Table, row *facts.Row, edit Edit) (*traced
 		case at < 0 && edit.changes(i): // the logged table lacks the column
 			r.treatments[i] = asMerged
 		case at < 0, writers[at] == facts.Indirect: // untouched
-		case writers[at] == facts.Direct|facts.Indirect: // the merged value contains what triggers will add again
+		case writers[at] == facts.Direct|facts.Indirect && !isLate: // the merged value contains what triggers will add again
 			r.treatments[i] = asLogged
 		case !edit.changes(i): // untouched
 		case writers[at] == facts.Direct && edit.Roles[i]&Added == 0 && sqlcontract.SameCell(result[at], edit.New[i]):

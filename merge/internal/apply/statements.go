@@ -65,21 +65,14 @@ func (p *plan) follow(log Log) error {
 		if log.Tables[row] == nil {
 			continue
 		}
-		if isTemporary(row) { // it is inserted and deleted again, so it has no edit
+		if row.IsTemporary() { // it has no edit
 			if err := p.repeatTemporary(log.Tables[row], row, positions[row]); err != nil {
 				return err
 			}
 			continue
 		}
-		isLate, err := isInsertedBeforeCascade(log.Tables[row], row)
-		if err != nil {
-			return err
-		}
 
-		edit, isExplained := Edit{}, false
-		if !isLate { // otherwise one statement inserts it after its parent has moved
-			edit, isExplained = p.claim(log, row)
-		}
+		edit, isExplained := p.claim(log, row)
 		if !isExplained {
 			if err := p.notePosition(log, row, positions[row]); err != nil {
 				return err

@@ -11,12 +11,6 @@ import (
 // A transaction inserts a sale and deletes it again. The sale is in no merged change, but its triggers have written other rows, such as
 // those of an audit table. So the statements repeat the writes of such a temporary row, and its triggers run on the target too.
 
-// isTemporary tells whether the statements of a transaction have inserted a row and deleted it.
-func isTemporary(row *facts.Row) bool {
-	first, last := row.Writes[0], row.Writes[len(row.Writes)-1]
-	return row.From == nil && row.To == nil && first.Depth == 0 && last.Depth == 0
-}
-
 func hasTrigger(c *sqlcontract.Contract, t *sqlcontract.Table) bool {
 	return slices.ContainsFunc(c.Schema, func(o sqlcontract.Object) bool { return o.Type == "trigger" && strings.EqualFold(o.Table, t.Name) })
 }

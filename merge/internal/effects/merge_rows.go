@@ -32,7 +32,11 @@ func (comp *Comparer) MergeRows(s *sqlcontract.Session, e *incoming.Step, here [
 		}
 		x.ReadsChanged = x.ReadsChanged || comp.readsChangedCell(e, r)
 		x.MissesMoved = x.MissesMoved || r.isMoved && !r.replayed
-		if r.Base != nil && r.Theirs == nil && (r.Ours == nil || r.isMoved) {
+		isGone, err := comp.leavesKeyOfGoneRow(e, r)
+		if err != nil {
+			return err
+		}
+		if isGone {
 			gone = append(gone, r.keyThere)
 		}
 		return comp.addMergedRow(s, e, x, r)

@@ -200,6 +200,19 @@ func (comp *Comparer) TrailOf(s *sqlcontract.Session, e *incoming.Step, key []by
 	return trail, nil
 }
 
+// leavesKeyOfGoneRow tells whether a step frees a key whose row the target has deleted or moved. Another row may have that key there.
+func (comp *Comparer) leavesKeyOfGoneRow(e *incoming.Step, r RowStates) (bool, error) {
+	switch {
+	case r.Base == nil || r.Theirs != nil:
+		return false, nil
+	case r.Ours == nil || r.isMoved:
+		return true, nil
+	case comp.NewKeyOf(e, r.keyThere) == nil || tablerow.Same(r.Base, r.Ours):
+		return false, nil
+	}
+	return comp.isReusedNumber(e, r)
+}
+
 // contestMovedRows adds a conflict if a step changes the key of a row that the target has deleted or moved. Without it, the row would seem
 // to be a new one, and would arrive unasked. gone has the old keys on the source.
 func (comp *Comparer) contestMovedRows(e *incoming.Step, x *Effect, gone [][]byte) (err error) {

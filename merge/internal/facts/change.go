@@ -140,6 +140,21 @@ func (c *Change) HiddenDeletions() (deletions []sqlcontract.RowChange) {
 	return deletions
 }
 
+// WithLastValue returns a deletion of the change list with the value that its row had in the end. The list has the value before the
+// transaction, which may have edited the row first.
+func (c *Change) WithLastValue(deletion sqlcontract.RowChange) sqlcontract.RowChange {
+	row := c.Before(deletion.Key)
+	if row == nil || row.To != nil {
+		return deletion
+	}
+	for _, w := range row.Writes {
+		if w.Depth == 0 && bytes.Equal(w.NewKey, deletion.Key) {
+			deletion.Old = w.New
+		}
+	}
+	return deletion
+}
+
 // HiddenEdits returns the rows that a statement has written, and that end as they began because a cascade or a trigger has written them too.
 // The change list lacks them. For example, a row gets another parent, which takes the key of its first one.
 func (c *Change) HiddenEdits() []*Row {
@@ -151,6 +166,16 @@ func (c *Change) HiddenEdits() []*Row {
 		isFollowed := slices.ContainsFunc(r.Writes, func(w sqlcontract.RowWrite) bool { return w.Depth > 0 })
 		return !isUnchanged || !isFollowed || r.IsIndirect()
 	})
+}
+
+// HasEffectsOfTemporaryRow tells whether triggers may have written rows for the sake of a temporary one. No change of the list then
+// shows their cause.
+func (c *Change) HasEffectsOfTemporaryRow() bool {
+	if c == nil {
+		return false
+	}
+	isLastingEffect := func(w Write) bool { return w.Depth > 0 && w.Row.To != nil }
+	return slices.ContainsFunc(c.Rows, (*Row).IsTemporary) && slices.ContainsFunc(c.Writes, isLastingEffect)
 }
 
 // Explains tells whether the writes lead to all rows of a change list.
@@ -179,6 +204,12 @@ func (r *Row) Key() []byte {
 
 // Moves tells whether the row ends under another key than it began.
 func (r *Row) Moves() bool { return r.From != nil && r.To != nil && !bytes.Equal(r.From, r.To) }
+
+// IsTemporary tells whether the statements of the transaction have inserted the row and deleted it.
+func (r *Row) IsTemporary() bool {
+	first, last := r.Writes[0], r.Writes[len(r.Writes)-1]
+	return r.From == nil && r.To == nil && first.Depth == 0 && last.Depth == 0
+}
 
 // IsIndirect tells whether only triggers and foreign-key actions have written the row.
 func (r *Row) IsIndirect() bool {

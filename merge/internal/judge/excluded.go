@@ -57,7 +57,15 @@ func (j *Judge) HasArrived(s *sqlcontract.Session, e *incoming.Step) (bool, erro
 	if err != nil {
 		return false, err
 	}
-	return x.Unfit == "" && len(x.LostColumns) == 0 && len(x.Rows) == 0, nil
+	if x.Unfit != "" || len(x.LostColumns) > 0 || len(x.Rows) > 0 {
+		return false, nil
+	}
+
+	change, err := e.Facts()
+	if err != nil {
+		return false, err
+	}
+	return !change.HasEffectsOfTemporaryRow(), nil
 }
 
 // addArrived adds a finding if waiting work fails although the target has all that it would bring. A merge can simply exclude such a step,

@@ -128,6 +128,9 @@ func (j *Judge) Arrive(s *sqlcontract.Session, e *incoming.Step, x *effects.Effe
 	if err := j.noteSwappedKeys(e); err != nil {
 		return err
 	}
+	if err := j.noteNewChildren(s, e, x); err != nil {
+		return err
+	}
 	if err := j.judgeHiddenCollisions(s, e, x); err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package judge
 import (
 	"slices"
 
+	"github.com/aergo-git/aergo-git/merge/internal/effects"
 	"github.com/aergo-git/aergo-git/merge/internal/facts"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
@@ -90,4 +91,51 @@ func (j *Judge) noteSwappedKeys(e *incoming.Step) error {
 	}
 	j.traits.ReusesKey = slices.ContainsFunc(change.Moved(), change.SharesKeys)
 	return nil
+}
+
+// noteNewChildren rules out a merge by cell if a step has a deletion in conflict, and its cascade deletes a row that an earlier step has
+// given to its parent. That merge sees only the source's last rows, so it would keep the parent without this child.
+func (j *Judge) noteNewChildren(s *sqlcontract.Session, e *incoming.Step, x *effects.Effect) error {
+	isDisputedDeletion := func(row tablerow.Row) bool { return row.Theirs == nil && len(row.Conflicts) > 0 }
+	if j.traits.NeedsReplay || !slices.ContainsFunc(x.Troubled, isDisputedDeletion) {
+		return nil
+	}
+	change, err := e.Facts()
+	if change == nil {
+		return err
+	}
+
+	for _, row := range change.Rows {
+		if row.From == nil || row.To != nil || !row.IsIndirect() {
+			continue
+		}
+		isNewChild, err := j.hasGotParentBefore(s, e, row.From)
+		if err != nil {
+			return err
+		}
+		j.traits.NeedsReplay = j.traits.NeedsReplay || isNewChild
+	}
+	return nil
+}
+
+// hasGotParentBefore tells whether an earlier step than e has given a parent to the row under a state key.
+func (j *Judge) hasGotParentBefore(s *sqlcontract.Session, e *incoming.Step, key []byte) (bool, error) {
+	writers, err := j.Source.WritersOf(key)
+	if err != nil {
+		return false, err
+	}
+	for _, writer := range writers {
+		if writer.Index >= e.Index {
+			continue
+		}
+		changes, err := writer.Changes()
+		if err != nil {
+			return false, err
+		}
+		_, parents, err := tablerow.NewParentsOf(s, *tablerow.ChangeOf(changes, key))
+		if err != nil || len(parents) > 0 {
+			return len(parents) > 0, err
+		}
+	}
+	return false, nil
 }

@@ -2,7 +2,6 @@ package lineage
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"math"
 	"slices"
@@ -59,7 +58,7 @@ func (s *Side) DeletionOf(tx, block objectstore.Hash, key []byte) (*Write, error
 		return trail.Deletion, err
 	}
 	last, err := s.LastWrite(s.Past.Target, key, func(Write) bool { return true })
-	if last == nil || len(last.New) > 0 {
+	if last == nil {
 		return nil, err
 	}
 
@@ -69,7 +68,10 @@ func (s *Side) DeletionOf(tx, block objectstore.Hash, key []byte) (*Write, error
 	}
 	slices.Reverse(writes)
 	first, err := s.deletionAmong(writes)
-	return cmp.Or(first, last), err
+	if first != nil || len(last.New) > 0 {
+		return first, err
+	}
+	return last, err
 }
 
 // FirstKey returns the key under which the source knows the row that a transaction of the target finds under a key.

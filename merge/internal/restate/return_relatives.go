@@ -89,7 +89,7 @@ func (r *Restater) readDeletedRelatives(deletion lineage.Write) error {
 		if len(c.New) > 0 {
 			continue
 		}
-		row, err := r.deletedRow(block.State, c)
+		row, err := r.deletedRow(block.State, written.WithLastValue(c))
 		if tablerow.IgnoreUnreadable(err) != nil {
 			return err
 		}
@@ -101,7 +101,11 @@ func (r *Restater) readDeletedRelatives(deletion lineage.Write) error {
 			return err
 		}
 		if !bytes.Equal(firstKey, c.Key) {
-			if _, isChosen := r.choiceFor(firstKey, ""); isChosen { // its own choice knows it by that key
+			writers, err := r.Source.WritersOf(firstKey)
+			if err != nil {
+				return err
+			}
+			if _, isChosen := r.choiceFor(firstKey, ""); isChosen && len(writers) > 0 { // its own choice knows it by that key
 				continue
 			}
 			r.movedAndDeleted[string(c.Key)] = true
