@@ -26,12 +26,18 @@ import (
 // compareWithSource returns a finding if the outcomes of a replay up to the block part are not what the source shows, or nil.
 func (p *Planner) compareWithSource(s *sqlcontract.Session, part objectstore.Hash, outcomes []Outcome) (*Finding, error) {
 	isPick := part.IsZero()
-	switch {
-	case p.terms.AllowChanged && !isPick, p.guard.Skip:
+	if p.terms.AllowChanged && !isPick || p.guard.Skip {
 		return nil, nil
-	case slices.ContainsFunc(outcomes, Outcome.Conflicting):
+	}
+	if !isPick {
+		if err := p.noteSettled(part, outcomes); err != nil {
+			return nil, err
+		}
+	}
+	if slices.ContainsFunc(outcomes, Outcome.Conflicting) {
 		return &Finding{Kind: Unfit, Text: "row changes of the source do not fit the rows of " + p.terms.Target}, nil
-	case isPick:
+	}
+	if isPick {
 		return nil, nil
 	}
 
@@ -61,6 +67,28 @@ func (p *Planner) compareWithSource(s *sqlcontract.Session, part objectstore.Has
 	return departure, nil
 }
 
+// noteSettled sets p.isSettled for a replay up to the block part.
+func (p *Planner) noteSettled(part objectstore.Hash, outcomes []Outcome) error {
+	p.isSettled = false
+	sameOrder, err := p.runsInOrderOfSource(outcomes)
+	if err != nil {
+		return err
+	}
+	// The same calls in the same order on the same rows differ only by what they read of their block, such as its time.
+	mayDiffer := !sameOrder || slices.ContainsFunc(outcomes, model.Outcome.IsExcluded)
+	if p.terms.Contained.IsZero() || !mayDiffer {
+		return nil
+	}
+
+	// A choice to leave something out was about the source, so the target keeps it.
+	leftOut, err := p.past.reader().ExcludesWorkOfTarget(part, verdict.IsLeftOut)
+	if err != nil {
+		return err
+	}
+	p.isSettled = !leftOut
+	return nil
+}
+
 // compareRows compares the rows after a replay with those of the source, as far as they must be equal.
 func (p *Planner) compareRows(s *sqlcontract.Session, source branch.Block, outcomes []Outcome) (*Finding, error) {
 	settled, err := p.settledKeys(s, source.ID)
@@ -76,16 +104,7 @@ func (p *Planner) compareRows(s *sqlcontract.Session, source branch.Block, outco
 		return nil, err
 	}
 
-	// The same calls in the same order on the same rows differ only by what they read of their block, such as its time.
-	mustEqualSource := !p.terms.Contained.IsZero() && (!sameOrder || slices.ContainsFunc(outcomes, model.Outcome.IsExcluded))
-	if mustEqualSource { // a choice to leave something out was about the source, so the target keeps it
-		leftOut, err := p.past.reader().ExcludesWorkOfTarget(source.ID, verdict.IsLeftOut)
-		if err != nil {
-			return nil, err
-		}
-		mustEqualSource = !leftOut
-	}
-	p.isSettled = mustEqualSource
+	mustEqualSource := p.isSettled
 	if mustEqualSource && !sameOrder && source.ID != p.terms.Source {
 		return &Finding{Kind: Differs, Text: "the source has merged " + p.terms.Target + ", and is too large to check that a replay gives its rows"}, nil
 	}

@@ -17,11 +17,10 @@ var knownFailures = map[deployment]map[uint64]string{
 
 // knownShopFailures has the histories of TestShopsKeepTheLaws, with the ways in which they fail.
 var knownShopFailures = map[uint64]string{
-	258308531391717: "merge plain",                                  // a merge back asks again, after a migration and two changes of one key
-	80653657212618:  "merge-source",                                 // a plain merge back loses a chosen value that a trigger has written
-	80653657213442:  "reverse",                                      // a plain merge back keeps the total of a sale that it excludes
-	80653657215359:  "merge reverse-source rebase pick-source push", // a kept parent lacks the child that the deleting transaction has moved to it
-	80653657215368:  "merge-source rebase-source push-source",       // a row returns by an INSERT, whose trigger assigns a cell
+	258308531391717: "merge plain",                            // a merge back asks again, after a migration and two changes of one key
+	80653657212618:  "merge-source",                           // a plain merge back loses a chosen value that a trigger has written
+	80653657213442:  "reverse",                                // a plain merge back keeps the total of a sale that it excludes
+	80653657215368:  "merge-source rebase-source push-source", // a row returns by an INSERT, whose trigger assigns a cell
 }
 
 func (s story) isKnownToFail() bool {

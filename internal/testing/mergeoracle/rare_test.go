@@ -139,6 +139,9 @@ func TestRareShopHistories(t *testing.T) {
 		"a child returns whose old key has a conflict about another row":  69016199599436,
 		"a child returns that the deleting transaction has edited":        69016199601279,
 		"a change of the key of a deleted row, whose old key is reused":   69016199601513,
+		"a kept parent has got a child in the deleting transaction":       80653657215359,
+		"a child in conflict returns with its parent, and then moves":     167132256192573,
+		"a merge back after a migration has converted a new row":          167132256192789,
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := &oracle{t: t, counts: tally{}, failures: map[failureKind]int{}}

@@ -211,6 +211,11 @@ func (r *Row) IsTemporary() bool {
 	return r.From == nil && r.To == nil && first.Depth == 0 && last.Depth == 0
 }
 
+// IsCascaded tells whether a foreign-key action or a trigger has deleted a row that existed before the transaction.
+func (r *Row) IsCascaded() bool {
+	return r.From != nil && r.To == nil && r.Writes[len(r.Writes)-1].Depth > 0
+}
+
 // IsIndirect tells whether only triggers and foreign-key actions have written the row.
 func (r *Row) IsIndirect() bool {
 	return !slices.ContainsFunc(r.Writes, func(w sqlcontract.RowWrite) bool { return w.Depth == 0 })

@@ -93,8 +93,8 @@ func (j *Judge) noteSwappedKeys(e *incoming.Step) error {
 	return nil
 }
 
-// noteNewChildren rules out a merge by cell if a step has a deletion in conflict, and its cascade deletes a row that an earlier step has
-// given to its parent. That merge sees only the source's last rows, so it would keep the parent without this child.
+// noteNewChildren rules out a merge by cell if a step has a deletion in conflict, and its cascade deletes a row that the step has edited,
+// or that an earlier one has given to its parent. That merge sees only the source's last rows, so it would keep the parent without this child.
 func (j *Judge) noteNewChildren(s *sqlcontract.Session, e *incoming.Step, x *effects.Effect) error {
 	isDisputedDeletion := func(row tablerow.Row) bool { return row.Theirs == nil && len(row.Conflicts) > 0 }
 	if j.traits.NeedsReplay || !slices.ContainsFunc(x.Troubled, isDisputedDeletion) {
@@ -106,14 +106,14 @@ func (j *Judge) noteNewChildren(s *sqlcontract.Session, e *incoming.Step, x *eff
 	}
 
 	for _, row := range change.Rows {
-		if row.From == nil || row.To != nil || !row.IsIndirect() {
+		if !row.IsCascaded() {
 			continue
 		}
 		isNewChild, err := j.hasGotParentBefore(s, e, row.From)
 		if err != nil {
 			return err
 		}
-		j.traits.NeedsReplay = j.traits.NeedsReplay || isNewChild
+		j.traits.NeedsReplay = j.traits.NeedsReplay || isNewChild || !row.IsIndirect()
 	}
 	return nil
 }

@@ -50,7 +50,8 @@ func (c *collision) update(step *incoming.Step, row tablerow.Row, conflict model
 	if conflict.Column == model.WholeRow {
 		c.isComputed = c.isComputed || step.Class == incoming.AdHoc && !step.Sweeps() && step.SQL().ComputesAny()
 		agrees := tablerow.Same(c.Theirs, c.Ours) && (c.Ours == nil || !c.isComputed)
-		c.isOverruled = tablerow.Same(c.Theirs, c.Base) || agrees
+		hasReturned := c.Ours == nil && row.Ours != nil // with its parent, so this step would have to change it
+		c.isOverruled = !hasReturned && (tablerow.Same(c.Theirs, c.Base) || agrees)
 		return
 	}
 

@@ -26,7 +26,7 @@ func (r *Restater) restateCorrected(step *incoming.Step, effect *effects.Effect,
 		return false, err
 	}
 
-	changes, err := r.changesToWrite(&corrected)
+	changes, err := r.changesToWrite(step, &corrected)
 	if err != nil {
 		return false, err
 	}

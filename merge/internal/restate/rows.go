@@ -37,7 +37,7 @@ func (r *Restater) restateRows(step *incoming.Step, effect *effects.Effect, text
 	if err != nil {
 		return err
 	}
-	changes, err := r.changesToWrite(effect)
+	changes, err := r.changesToWrite(step, effect)
 	if err != nil {
 		return err
 	}
@@ -119,12 +119,12 @@ func (r *Restater) finalizeRows(step *incoming.Step, effect *effects.Effect) (re
 }
 
 // changesToWrite returns the merged change of an effect, without the deletions that would take the relatives of a kept row.
-func (r *Restater) changesToWrite(effect *effects.Effect) ([]sqlcontract.RowChange, error) {
+func (r *Restater) changesToWrite(step *incoming.Step, effect *effects.Effect) ([]sqlcontract.RowChange, error) {
 	changes, err := mergedChanges(effect)
 	if err != nil {
 		return nil, err
 	}
-	return r.spareRelatives(effect, changes)
+	return r.spareRelatives(step, effect, changes)
 }
 
 // writeMergedChange makes the merged changes of a step in the session, and adds the step to the script.

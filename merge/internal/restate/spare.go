@@ -1,10 +1,13 @@
 package restate
 
 import (
+	"bytes"
 	"maps"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/merge/internal/effects"
+	"github.com/aergo-git/aergo-git/merge/internal/incoming"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -17,7 +20,7 @@ import (
 
 // spareRelatives returns the changes of a step without the deletions of the ancestors of a row that stays, and without those that
 // only follow from the deletion of such a row.
-func (r *Restater) spareRelatives(effect *effects.Effect, changes []sqlcontract.RowChange) ([]sqlcontract.RowChange, error) {
+func (r *Restater) spareRelatives(step *incoming.Step, effect *effects.Effect, changes []sqlcontract.RowChange) ([]sqlcontract.RowChange, error) {
 	var kept tablerow.Family
 	for _, row := range effect.Rows {
 		if survives := row.Ours != nil && row.Theirs == nil && row.Merged != nil; survives {
@@ -27,7 +30,11 @@ func (r *Restater) spareRelatives(effect *effects.Effect, changes []sqlcontract.
 	if len(kept.Rows) == 0 {
 		return changes, nil
 	}
-	deleted, err := r.deletedForGood(changes)
+	atDeletion, err := withLastValues(step, changes)
+	if err != nil {
+		return nil, err
+	}
+	deleted, err := r.deletedForGood(atDeletion)
 	if err != nil {
 		return nil, err
 	}
@@ -51,7 +58,28 @@ func (r *Restater) spareRelatives(effect *effects.Effect, changes []sqlcontract.
 	}
 
 	r.noteSpared(effect.Rows, slices.Collect(maps.Keys(spared)))
-	return slices.DeleteFunc(changes, func(c sqlcontract.RowChange) bool { return spared[string(c.Key)] != nil }), nil
+	for i, c := range atDeletion {
+		if spared[string(c.Key)] != nil {
+			changes[i].New = c.Old
+		}
+	}
+	return tablerow.OnlyChanged(changes), nil
+}
+
+// withLastValues returns changes in which each row that a step edits, and that its cascade then deletes, has the edited value as its old
+// one. The edit may have given it the parent with which it goes.
+func withLastValues(step *incoming.Step, changes []sqlcontract.RowChange) ([]sqlcontract.RowChange, error) {
+	written, err := step.Facts()
+	if err != nil {
+		return nil, err
+	}
+	return slicesx.Map(changes, func(c sqlcontract.RowChange) sqlcontract.RowChange {
+		row := written.Before(c.Key)
+		if row != nil && row.IsCascaded() && len(c.New) == 0 && bytes.Equal(row.Old, c.Old) {
+			return written.WithLastValue(c)
+		}
+		return c
+	}), nil
 }
 
 // keepAncestors adds the parents of the kept rows to them, and their parents in turn, unless somebody has chosen their deletion. It returns these
