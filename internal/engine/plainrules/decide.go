@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"math/big"
+	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/timeformat"
 )
@@ -37,7 +38,8 @@ func (k Kind) Decide(c Cell) (value any, ok bool) {
 	return nil, false
 }
 
-// compare orders two numbers or two texts. Times are ordered as instants, because two sites may write them in different zones.
+// compare orders two numbers or two times. Times are ordered as instants, because two sites may write them in different zones. Other texts
+// have no order, because 9/30 would come after 10/1.
 func compare(a, b any) (order int, ok bool) {
 	x, y := exact(a), exact(b)
 	if x != nil && y != nil {
@@ -49,12 +51,30 @@ func compare(a, b any) (order int, ok bool) {
 	if !isText || !isAlsoText {
 		return 0, false
 	}
-	firstTime, isTime := timeformat.Parse(first)
-	secondTime, isAlsoTime := timeformat.Parse(second)
-	if isTime && isAlsoTime {
-		order = firstTime.Compare(secondTime)
+	firstTime, isTime := parseTime(first)
+	secondTime, isAlsoTime := parseTime(second)
+	if !isTime || !isAlsoTime {
+		return 0, first == second
 	}
-	return cmp.Or(order, cmp.Compare(first, second)), true
+	return cmp.Or(firstTime.Compare(secondTime), cmp.Compare(first, second)), true
+}
+
+// otherLayouts has the forms of a time that applications write besides those of SQLite and of Go.
+var otherLayouts = []string{
+	"2006-01-02 15:04:05 -0700", "2006-01-02 15:04:05 -07:00", "2006-01-02 15:04:05-0700", "2006-01-02T15:04:05-0700", "2006-01-02 15:04:05-07",
+	"2006-01-02 15:04:05 UTC", "2006/01/02 15:04:05", "Mon, 02 Jan 2006 15:04:05 GMT", time.RFC1123Z,
+}
+
+func parseTime(text string) (_ time.Time, isTime bool) {
+	if t, isTime := timeformat.Parse(text); isTime {
+		return t, true
+	}
+	for _, layout := range otherLayouts {
+		if t, err := time.Parse(layout, text); err == nil {
+			return t, true
+		}
+	}
+	return time.Time{}, false
 }
 
 // exact returns a number without rounding, or nil if the cell is none.

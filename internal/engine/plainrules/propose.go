@@ -19,7 +19,7 @@ func Propose(schema *plaindb.Schema, accepted Rules) (proposed Rules) {
 			}
 			return
 		}
-		if kind := kindFor(t, at); kind != "" {
+		if kind := tables.kindFor(t, at); kind != "" {
 			proposed = append(proposed, Rule{Column: Column{t.Name, t.Columns[at].Name}, Kind: kind})
 		}
 	})
@@ -60,12 +60,16 @@ var (
 	earliestWords = vocabulary{"created", "create", "creation", "inserted", "added", "applied", "joined", "deleted", "archived", "completed"}
 
 	counterWords = vocabulary{"count", "counter"}
-	eventWords   = vocabulary{"view", "views", "hit", "hits", "visit", "visits", "click", "clicks", "download", "downloads", "play", "plays", "use", "usage"}
-	flagWords    = vocabulary{"is", "has"}
+	limitWords   = vocabulary{"max", "min", "limit"}
+	eventWords   = vocabulary{
+		"view", "views", "hit", "hits", "visit", "visits", "click", "clicks", "download", "downloads", "play", "plays", "use", "usage",
+		"like", "likes", "login", "logins",
+	}
+	flagWords = vocabulary{"is", "has"}
 )
 
 // kindFor returns the kind of rule for a column that is no reference, or "".
-func kindFor(t *plaindb.Table, at int) Kind {
+func (index tableIndex) kindFor(t *plaindb.Table, at int) Kind {
 	c := t.Columns[at]
 	words := wordsOf(c.Name)
 	isSurrogate := c.Type == affinity.Rowid && keyWords.hasAnyOf(words) // a key such as year or version has a meaning
@@ -79,11 +83,13 @@ func kindFor(t *plaindb.Table, at int) Kind {
 	declared := strings.ToUpper(c.Declared)
 	first, last := words[0], words[len(words)-1]
 	hasTimeType := strings.Contains(declared, "DATE") || strings.Contains(declared, "TIME")
-	hasTimeName := timeWords.has(last) || timeWords.has(first) || len(words) == 1 && stampNames.has(first)
+	endsWithEvent := latestWords.has(last) || earliestWords.has(last) // last_login_ip is no time
+	hasTimeName := timeWords.has(last) || timeWords.has(first) && endsWithEvent || len(words) == 1 && stampNames.has(first)
 	isTime := (hasTimeType || hasTimeName) && last != "by"
 	isCount := counterWords.has(last) || first == "num"
 	countsEvents := eventWords.hasAnyOf(words) && (isCount || eventWords.has(last) && strings.HasSuffix(last, "s"))
-	isCounter := c.Type != affinity.Text && (countsEvents || isCount && c.Default != nil) // page_count is a property, and has no default
+	countsRows := isCount && index.namesOtherTable(words, t) // without a table of pages, page_count is a size that people set
+	isCounter := c.Type != affinity.Text && (countsEvents || countsRows) && !limitWords.hasAnyOf(words)
 
 	switch {
 	case strings.Contains(declared, "BOOL") || flagWords.has(first):
@@ -96,4 +102,15 @@ func kindFor(t *plaindb.Table, at int) Kind {
 		return Min
 	}
 	return ""
+}
+
+// namesOtherTable tells whether one of some words names another table than t.
+func (index tableIndex) namesOtherTable(words []string, t *plaindb.Table) bool {
+	return slices.ContainsFunc(words, func(word string) bool {
+		named := index.tableFor(word)
+		if singular, isPlural := strings.CutSuffix(word, "s"); named == nil && isPlural {
+			named = index.tableFor(singular)
+		}
+		return named != nil && named != t
+	})
 }

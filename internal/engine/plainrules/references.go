@@ -38,6 +38,9 @@ var (
 	userNouns = []string{"user", "account"}
 	// A column such as item_attributes.entity_id refers to the table with whose name its own one begins.
 	subjectWords = vocabulary{"entity", "object"}
+
+	// A column such as reply_to refers to its own table. These names have no separators.
+	relativeNames = vocabulary{"parent", "replyto", "inreplyto", "duplicateof"}
 )
 
 // A tableIndex finds the tables of a schema by their names without separators.
@@ -124,7 +127,7 @@ func (index tableIndex) tableOfKey(noun []string, child *plaindb.Table) *plaindb
 			return t
 		}
 	}
-	if noun[len(noun)-1] == "parent" {
+	if noun[len(noun)-1] == "parent" || relativeNames.has(strings.Join(noun, "")) {
 		return child
 	}
 	if owner := wordsOf(child.Name); subjectWords.has(strings.Join(noun, "")) && len(owner) > 1 {
@@ -135,7 +138,7 @@ func (index tableIndex) tableOfKey(noun []string, child *plaindb.Table) *plaindb
 
 // tableOfBareName returns the table for a column such as artist or artistid. The column comments counts rows, so a plural names no parent.
 func (index tableIndex) tableOfBareName(name string, child *plaindb.Table) *plaindb.Table {
-	if name == "parent" {
+	if relativeNames.has(name) {
 		return child
 	}
 	t := index.tableFor(name)

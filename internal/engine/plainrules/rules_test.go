@@ -35,8 +35,16 @@ func TestPropose(t *testing.T) {
 		},
 		"times that people choose, and who has changed a row": {"CREATE TABLE a (due_at DATETIME, updated_by TEXT, last_name TEXT)", ""},
 		"counters and flags": {
-			"CREATE TABLE a (view_count INTEGER, num_issues INTEGER DEFAULT 1, done BOOLEAN, is_read INTEGER, price INTEGER, views TEXT, page_count INTEGER)",
+			"CREATE TABLE a (view_count INTEGER, num_issues INTEGER, done BOOLEAN, is_read INTEGER, price INTEGER, views TEXT); CREATE TABLE issue (title)",
 			"a.view_count DELTA, a.num_issues DELTA, a.done SAME, a.is_read SAME",
+		},
+		"sizes, settings and addresses are neither counters nor times": {
+			"CREATE TABLE a (page_count INTEGER DEFAULT 0, max_download_count INTEGER DEFAULT 3, last_login_ip TEXT, last_login TEXT)",
+			"a.last_login MAX",
+		},
+		"a reply refers to its own table": {
+			"CREATE TABLE post (id INTEGER PRIMARY KEY AUTOINCREMENT, reply_to INTEGER, valid_to INTEGER)",
+			"post.reply_to REFERENCES post (id)",
 		},
 		"a key without AUTOINCREMENT": {"CREATE TABLE a (id INTEGER PRIMARY KEY); CREATE TABLE b (" + key + ")", "a.id RENUMBER"},
 		"a key with a meaning":        {"CREATE TABLE budget (year INTEGER PRIMARY KEY)", ""},
@@ -102,6 +110,9 @@ func TestDecide(t *testing.T) {
 	}{
 		"the later time":                 {Max, Cell{Ours: "2026-05-01 10:00:00", Theirs: "2026-05-01 11:00:00"}, "2026-05-01 11:00:00"},
 		"times in two zones":             {Max, Cell{Ours: "2026-05-01 12:00:00+02:00", Theirs: "2026-05-01T11:00:00Z"}, "2026-05-01T11:00:00Z"},
+		"zones as Ruby writes them":      {Max, Cell{Ours: "2026-05-01 12:00:00 +0200", Theirs: "2026-05-01 11:00:00 +0000"}, "2026-05-01 11:00:00 +0000"},
+		"times of HTTP":                  {Min, Cell{Ours: "Fri, 09 Jan 2026 10:00:00 GMT", Theirs: "Wed, 07 Jan 2026 10:00:00 GMT"}, "Wed, 07 Jan 2026 10:00:00 GMT"},
+		"dates in a local order":         {Max, Cell{Ours: "9/30/2026", Theirs: "10/1/2026"}, undecided},
 		"the lower of two numbers":       {Min, Cell{Ours: int64(3), Theirs: 2.5}, 2.5},
 		"a time against NULL":            {Max, Cell{Ours: nil, Theirs: int64(5)}, undecided},
 		"a number against a text":        {Min, Cell{Ours: "5", Theirs: int64(5)}, undecided},
