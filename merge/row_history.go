@@ -15,6 +15,7 @@ type Write struct {
 	Inserts     bool
 	Value       []byte // empty for a deletion
 	IsKnown     bool   // the block has the same transaction, or the one that this restates
+	MovedFrom   []byte // the earlier state key of an inserted row that a merge has renumbered
 }
 
 // WritesSince returns a function that lists the changes of a row which the target has and a block lacks, the newest first. The past needs its Guard.
@@ -22,7 +23,9 @@ func (p *Past) WritesSince(block objectstore.Hash) func(key []byte) ([]Write, er
 	line := lineage.NewSide(p.reader(), p.Guard.blocks, p.Guard.facts, block, false)
 	return func(key []byte) ([]Write, error) {
 		writes, err := line.WritesBeside(block, key)
-		return slicesx.Map(writes, func(w lineage.Write) Write { return Write{w.Id, w.Inserts(), w.New, w.IsKnown} }), err
+		return slicesx.Map(writes, func(w lineage.Write) Write {
+			return Write{Transaction: w.Id, Inserts: w.Inserts(), Value: w.New, IsKnown: w.IsKnown, MovedFrom: w.MovedFrom}
+		}), err
 	}
 }
 

@@ -131,6 +131,10 @@ func (d *draft) decide(p *merge.Planner, part objectstore.Hash, outcomes []merge
 func (d *draft) decideReplay(p *merge.Planner, part objectstore.Hash, outcomes []merge.Outcome, res *MergeResult, o runningMerge) error {
 	advice := d.branchAdvice(res.Source, "merge that branch instead")
 	if d.hasStoppedOnlyEdits() && !o.restarts {
+		if !o.Careful && d.Session().MergesSchemas() {
+			careful := fmt.Sprintf("aergo merge %s --into %s --careful", res.Source.Short(), d.record.Name)
+			advice = "To decide about the rows, and perhaps keep both of two new ones: " + careful + "\n" + advice
+		}
 		byCell := fmt.Sprintf("aergo merge %s --into %s --consistent", res.Source.Short(), d.record.Name)
 		advice += "\nIf the source has given these rows other keys since, merge by cell: " + byCell
 	}

@@ -199,7 +199,8 @@ func (r *Repository) stopError(d *detour, by signer, source objectstore.Hash, by
 	case first.Kind == merge.Invalid && !first.AboutEdit():
 		return fault.New(fault.ReplayDiffers, "Correct the value on its branch, or open a conflict for it: aergo merge SRC --automatic", "nothing was merged: %s, as in %s", first.Text, rowPath(first.Rows[0]))
 	case first.Kind == merge.Misplaced && !first.AboutEdit():
-		return fault.New(fault.ReplayDiffers, "Let the merge follow the rows: aergo merge SRC --automatic", "nothing was merged: %s", first.Text)
+		next := "Let the merge follow the rows: aergo merge SRC --automatic\nIf a merge is open, end it first: aergo merge --abort"
+		return fault.New(fault.ReplayDiffers, next, "nothing was merged: %s", first.Text)
 	case first.Kind == merge.Doubled && !first.AboutEdit():
 		next := "To decide about each import: aergo merge SRC --automatic --careful. To keep all rows: aergo merge SRC --consistent --allow-changed"
 		return fault.New(fault.ReplayDiffers, next, "nothing was merged: %s", first.Text)

@@ -33,6 +33,9 @@ func (a *app) sayPlans(plans []repo.PlannedWork, dry bool) error {
 		if slices.ContainsFunc(p.Verdicts, func(v ledger.Verdict) bool { return v.Restated }) {
 			a.Say("  %s has changed since you made your edits. They are merged with its rows.", human.Clean(p.Branch))
 		}
+		for _, table := range p.NewRowids {
+			a.Say("  It has used the same numbers in %s, so your new rows get other numbers.", human.Clean(table))
+		}
 
 		does := "This push overwrites"
 		if dry {

@@ -3,6 +3,7 @@ package claims_test
 import (
 	"encoding/hex"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -97,6 +98,28 @@ func TestClaimsKeepTheVersionOfATransaction(t *testing.T) {
 		}
 		if h.Version != 1 || claims.Of(h.Extensions).Undoes() != hasRoom {
 			t.Errorf("with %d bytes: version %d and %d extensions", size, h.Version, len(h.Extensions))
+		}
+	}
+}
+
+func TestRowsOf(t *testing.T) {
+	changes := []rowset.Change{
+		{Key: []byte("1"), Old: []byte("work"), New: []byte("cars")},
+		{Key: []byte("2"), New: []byte("work")},
+		{Key: []byte("3"), Old: []byte("pets"), New: []byte("cats")},
+	}
+	for name, c := range map[string]struct {
+		newKeys map[string][]byte
+		want    claims.Rows
+	}{
+		"a row makes room for a new one":   {map[string][]byte{"1": []byte("2")}, claims.Rows{{From: 1, To: 2}, {To: 1}, {From: 3, To: 3}}},
+		"a deleted row is replaced":        {map[string][]byte{"3": nil}, claims.Rows{{From: 3}, {From: 1, To: 1}, {To: 2}, {To: 3}}},
+		"a row replaces one that is there": {map[string][]byte{"1": []byte("3")}, claims.Rows{{From: 1, To: 3}, {To: 1}, {To: 2}, {From: 3}}},
+		"a new key has no change":          {map[string][]byte{"1": []byte("4")}, nil},
+		"two rows get one key":             {map[string][]byte{"1": []byte("2"), "3": []byte("2")}, nil},
+	} {
+		if got := claims.RowsOf(changes, c.newKeys); !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
 	}
 }

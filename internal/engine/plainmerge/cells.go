@@ -24,6 +24,7 @@ func (m *merger) writeRows() error {
 		if err := m.writeTable(t); err != nil {
 			return err
 		}
+		m.checkRuledKeys(t)
 		if err := m.noteDepartures(t); err != nil {
 			return err
 		}

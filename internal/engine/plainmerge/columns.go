@@ -46,7 +46,8 @@ type table struct {
 	isResolving bool             // entryOf is following its key, so that a cycle of keys ends
 	index       *plaindb.Virtual // the full-text index whose texts it has, or nil
 
-	hasRuledChildren bool // a rule says that a column refers to it
+	hasRuledChildren bool            // a rule says that a column refers to it
+	hasCommonChange  map[*entry]bool // cache of merger.parentsOfCommonChanges
 
 	changed    [3]bool           // by each side
 	stored     map[string][3]row // the rows to merge, by the end of their state keys

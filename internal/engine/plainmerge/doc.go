@@ -34,6 +34,7 @@
 //	foreign_keys.go    matches children with their parents
 //	suspects.go        finds the columns that look like references, and have neither a foreign key nor a rule
 //	rules.go           applies the merge rules of the database
+//	ruled_children.go  finds the parents whose children make a rule doubtful
 //	cells.go           merges the cells of a row, and writes it
 //	departures.go      tells the signer which rows of ours leave their keys
 //	triggers.go        reads what triggers maintain

@@ -243,7 +243,7 @@ func (m *merger) pairRows(t *table, side int, stored [][3]row) (*pairing, error)
 
 	// Where the other side has nothing to do with the table, an update and a replacement give the same rows. Only later
 	// merges tell them apart, so it is enough to ask the history about rows that have little in common.
-	matters := m.isTouchedBy(t, opposite(side))
+	matters := m.isTouchedBy(t, opposite(side)) || t.refersToContestedNumber(side)
 	if matters && t.hasNoKey() {
 		hasMoved, err := m.pairByCommits(t, p, side)
 		if err != nil {
@@ -257,12 +257,13 @@ func (m *merger) pairRows(t *table, side int, stored [][3]row) (*pairing, error)
 
 	isKept := map[int64]bool{} // the numbers under which the side seems to have the row of the base
 	hasOldChild := m.parentsOfOldChildren(t, side)
+	mayMoveOurs := side == theirs && m.HasCopies && !t.hasNoKey() // the signer records that, see departures.go
 	for _, all := range updates {
 		if all[opposite(side)] == nil && hasOldChild[numberOf(all[base])] && !t.areUnrelated(all[base], all[side]) {
 			isKept[numberOf(all[base])] = true
 			continue
 		}
-		isReplaced, err := m.isReplaced(t, side, all, matters)
+		isReplaced, err := m.isReplaced(t, side, all, matters || mayMoveOurs)
 		if err != nil {
 			return nil, err
 		}
@@ -271,7 +272,6 @@ func (m *merger) pairRows(t *table, side int, stored [][3]row) (*pairing, error)
 	}
 
 	isChangedDescendant := func(other *table) bool { return other.changed[opposite(side)] && other.dependsOn(t, map[*table]bool{}) }
-	mayMoveOurs := side == theirs && m.HasCopies                                      // the signer records that, see departures.go
 	if matters || mayMoveOurs || slices.ContainsFunc(m.tables, isChangedDescendant) { // a renumbered row is found by its parents
 		if err := m.pairRenumbered(t, side, p, isKept); err != nil {
 			return nil, err
@@ -337,6 +337,20 @@ func (m *merger) isTouchedBy(t *table, side int) bool {
 	}
 	isChangedSuspect := func(s *suspect) bool { return s.parent == t && s.table.changed[side] }
 	return t.changed[side] || slices.ContainsFunc(m.tables, isChangedChild) || slices.ContainsFunc(m.suspects, isChangedSuspect)
+}
+
+// refersToContestedNumber tells whether a table refers to one in which a side has given a number to another row, and the other side has
+// edited the former one. The children of both rows then have that number.
+func (t *table) refersToContestedNumber(side int) bool {
+	return slices.ContainsFunc(t.references, func(r reference) bool {
+		for number, e := range r.parent.numbers[base] {
+			successor := r.parent.numbers[side][number]
+			if successor != nil && successor != e && r.parent.isEditedBy(e, opposite(side)) {
+				return true
+			}
+		}
+		return false
+	})
 }
 
 // hasInserted tells whether a side has inserted another row under the key of a row of the base. The history of a key ends at a rename of the

@@ -114,14 +114,16 @@ func (t *table) preferredNumber(e *entry, slot int) int64 {
 }
 
 // decideDeletion asks about a row that one side has deleted and the other one has edited. If the first has given its key to another row,
-// resolveCollisions asks instead.
+// and no rule lets both stay, resolveCollisions asks instead.
 func (m *merger) decideDeletion(t *table, e *entry) error {
 	deleter := slices.IndexFunc(sides, func(side int) bool { return e.rows[side] == nil })
 	if !e.stays || e.rows[base] == nil || deleter < 0 {
 		return nil
 	}
 	side := sides[deleter]
-	if rival := t.numbers[side][e.number]; t.numberSlot() == 0 && !t.hasNoKey() && rival != nil && rival.stays && rival.number == e.number {
+	rival := t.numbers[side][e.number]
+	hasRival := t.numberSlot() == 0 && !t.hasNoKey() && rival != nil && rival.stays && rival.number == e.number
+	if hasRival && !m.mayRenumber(t, e) {
 		return nil
 	}
 
@@ -242,14 +244,14 @@ func (m *merger) chooseBetween(t *table, here, there *entry) (moved *entry, err 
 		return nil, err
 	}
 	m.FollowsRows = m.FollowsRows || t.HasRowidValue()
-	here.isChosen, there.isChosen = true, true
 	conflict.CanKeepBoth, conflict.Joins = true, m.isJoinable(conflict.Key)
-	take := m.choiceFor(conflict).Take
-	if take == TakeBoth {
-		return there, nil
-	}
-	if moved := m.renumberedByRule(t, here, there); moved != nil && take == 0 && !conflict.Joins {
+	if moved := m.renumberedByRule(t, here, there); moved != nil && !conflict.Joins { // a choice under their key answers another question
 		return moved, nil
+	}
+
+	here.isChosen, there.isChosen = true, true
+	if m.choiceFor(conflict).Take == TakeBoth {
+		return there, nil
 	}
 
 	chosen, other := m.sideFor(conflict), here

@@ -73,7 +73,8 @@ func (m *merger) ruledValue(t *table, slot int, rows [3]row) (value any, ok bool
 func (m *merger) decideCell(t *table, e *entry, key []byte, slot int, rows [3]row) any {
 	conflict := t.cellConflict(key, slot, rows)
 	value, isRuled := m.ruledValue(t, slot, rows)
-	if !isRuled || m.choiceFor(conflict).Take != 0 {
+	mayCountTwice := t.slots[slot].rule.AddsUp() && m.parentsOfCommonChanges(t)[e]
+	if !isRuled || mayCountTwice || m.choiceFor(conflict).Take != 0 {
 		return m.chooseCell(e, conflict)
 	}
 	m.Combines = true
@@ -94,19 +95,24 @@ func (m *merger) differsOnlyByRules(t *table, o, th row) bool {
 	return true
 }
 
+// mayRenumber tells whether a rule lets a row take another number without a question.
+func (m *merger) mayRenumber(t *table, e *entry) bool {
+	return t.slots[t.numberSlot()].rule == plainrules.Renumber && !m.hasSuspects(t, e)
+}
+
 // renumberedByRule returns the new one of two rows with one number, if both stay without a question, and otherwise nil. Two equal rows may
-// be one seed, and a row that a side has deleted needs a choice.
+// be one seed, and a row that a side has deleted must have had its question.
 func (m *merger) renumberedByRule(t *table, here, there *entry) *entry {
-	isDeleted := here.isDeletedBy(theirs) || there.isDeletedBy(ours)
-	if t.slots[t.numberSlot()].rule != plainrules.Renumber || isDeleted || m.hasSuspects(t, there) {
+	needsChoice := here.isDeletedBy(theirs) && !here.isDisputed || there.isDeletedBy(ours) && !there.isDisputed
+	if !m.mayRenumber(t, there) || needsChoice {
 		return nil
 	}
 	switch {
 	case sameCells(t.content(t.placed(here, ours)), t.content(t.placed(there, theirs))):
 		return nil
-	case here.isInsertedBy(ours) && m.TheirKeysAreShared:
+	case m.TheirKeysAreShared && (here.isInsertedBy(ours) || here.isDeletedBy(theirs)):
 		return here
-	case there.isInsertedBy(theirs):
+	case there.isInsertedBy(theirs), there.isDeletedBy(ours):
 		return there
 	case here.isInsertedBy(ours): // an earlier merge has given their row this number
 		return here
@@ -123,28 +129,4 @@ func (m *merger) joinsByRules(t *table, here, there *entry) bool {
 	}
 	o, th := t.placed(here, ours), t.placed(there, theirs)
 	return !sameCells(t.content(o), t.content(th)) && m.differsOnlyByRules(t, o, th)
-}
-
-// parentsOfNewChildren returns the rows of a table that a side has deleted, and to which the other side has begun to refer by a rule. No
-// constraint would notice such a child, so the merge asks about its parent.
-func (m *merger) parentsOfNewChildren(t *table) map[*entry]bool {
-	isParent := map[*entry]bool{}
-	if !t.hasRuledChildren {
-		return isParent
-	}
-	for _, child := range m.tables {
-		for _, key := range filter(child.foreignKeysTo(t), func(key foreignKey) bool { return key.isRuled }) {
-			for _, side := range sides {
-				parents := key.parentsOn(side)
-				for _, all := range child.stored {
-					id := linkID(all[side], key.from)
-					parent := parents[id]
-					if parent != nil && parent.isDeletedBy(opposite(side)) && id != linkID(all[base], key.from) {
-						isParent[parent] = true
-					}
-				}
-			}
-		}
-	}
-	return isParent
 }

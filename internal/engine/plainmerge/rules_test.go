@@ -47,6 +47,17 @@ func TestRules(t *testing.T) {
 			theirs: "UPDATE list SET updated_at = '2026-05-01 11:00', view_count = 6",
 			query:  "SELECT name, updated_at, view_count FROM list", want: "new|2026-05-01 11:00|7",
 		},
+		"a counter asks if both sides have deleted the same child": {
+			ours: "DELETE FROM item; UPDATE list SET view_count = 4", theirs: "DELETE FROM item; UPDATE list SET view_count = 4", conflicts: 1,
+		},
+		"or have set the same cell of it": {
+			ours:   "UPDATE item SET name = 'done'; UPDATE list SET view_count = 4",
+			theirs: "UPDATE item SET name = 'done'; UPDATE list SET view_count = 3", conflicts: 1,
+		},
+		"it adds up the changes of different children": {
+			ours:   "DELETE FROM item; UPDATE list SET view_count = 4",
+			theirs: "INSERT INTO item VALUES (2, 1, 'a'), (3, 1, 'b'); UPDATE list SET view_count = 7", query: "SELECT view_count FROM list", want: "6",
+		},
 		"a true collision still asks": {
 			ours: "UPDATE list SET name = 'a', updated_at = 1", theirs: "UPDATE list SET name = 'b', updated_at = 2", conflicts: 1,
 		},
@@ -69,6 +80,10 @@ func TestRules(t *testing.T) {
 		},
 		"the deletion gives the child up": {
 			ours: "DELETE FROM item; DELETE FROM list", theirs: "INSERT INTO item VALUES (2, 1, 'new')", take: TakeOurs, query: items, want: "",
+		},
+		"also if its number is taken": {
+			ours: "DELETE FROM list; UPDATE item SET list_id = NULL; INSERT INTO item VALUES (2, NULL, 'own')", theirs: "INSERT INTO item VALUES (2, 1, 'new')",
+			take: TakeOurs, query: "SELECT name FROM item", want: "old own",
 		},
 
 		"without rules, two new rows are a conflict": {
@@ -129,5 +144,27 @@ func TestARuleFollowsARenamedColumn(t *testing.T) {
 	}
 	if got := rowsOf(t, must(Merge(in)).Version, "SELECT n FROM page WHERE id = 1"); got != "8" {
 		t.Errorf("the counter is %s", got)
+	}
+}
+
+func TestChoicesLeaveNoOrphanOfATextKey(t *testing.T) {
+	const schema = `CREATE TABLE list (id TEXT PRIMARY KEY); INSERT INTO list VALUES ('home');
+		CREATE TABLE item (id TEXT PRIMARY KEY, list_id TEXT);`
+	in := Input{
+		Base:    versionOf(t, schema),
+		Ours:    Side{versionOf(t, schema+"DELETE FROM list"), NoHistory{}},
+		Theirs:  Side{versionOf(t, schema+"INSERT INTO item VALUES ('milk', 'home')"), NoHistory{}},
+		Compile: plaindb.Parse,
+	}
+	in.Rules = plainrules.Propose(in.Base.Schema, nil)
+	in.Choose = func(c Conflict) Choice {
+		if c.Table == "list" {
+			return Choice{Take: TakeOurs}
+		}
+		return Choice{Take: TakeTheirs}
+	}
+
+	if merged := must(Merge(in)); len(merged.Orphans) != 1 {
+		t.Errorf("the orphans are %q", merged.Orphans)
 	}
 }

@@ -80,7 +80,21 @@ func (c *Copy) commitBehind(head target, changes *plaindb.Comparison, submit Sub
 	if err := c.checkMerged(merged, in); err != nil {
 		return err
 	}
-	return c.sign(head, plaindb.Between(head.Version, merged.Version), own, submit)
+	if err := c.sign(head, plaindb.Between(head.Version, merged.Version), own, submit); err != nil {
+		return err
+	}
+	c.warnOfNewKeys(merged)
+	return nil
+}
+
+// warnOfNewKeys names the tables in which a commit has given rows of the file other keys. Nobody sees a hidden rowid.
+func (c *Copy) warnOfNewKeys(merged plainmerge.Result) {
+	for _, name := range merged.Renumbered {
+		t := merged.Table(name)
+		if t.KeyIsRowid() && !t.Columns[t.Key[0]].Hidden {
+			c.set.User.Warn(fmt.Sprintf("the branch has used the same numbers in %s.%s, so the new rows of %s have other numbers there", c.Name, name, c.Path))
+		}
+	}
 }
 
 // mergeWithChoices merges the file with the branch. If a choice keeps two rows, and columns look like references to them, the user says
@@ -320,15 +334,41 @@ func (h branchHistory) isInsertedWith(key []byte, commit string) (bool, error) {
 }
 
 // Restated returns all values of the row since its insertion, because the blocks do not say which of them a push or a commit has merged.
-func (h branchHistory) Restated(key []byte) (values [][]byte, err error) {
+func (h branchHistory) Restated(key []byte) ([][]byte, error) {
 	writes, err := h.writes(key)
+	if err != nil {
+		return nil, err
+	}
+	values, insertion := valuesSinceInsertion(writes)
+
+	for insertion.MovedFrom != nil {
+		move := insertion
+		if writes, err = h.writes(move.MovedFrom); err != nil {
+			return nil, err
+		}
+		departure := slices.IndexFunc(writes, func(w merge.Write) bool { return w.Transaction == move.Transaction && len(w.Value) == 0 })
+		var earlier [][]byte
+		earlier, insertion = valuesSinceInsertion(writes[departure+1:])
+		values = append(values, earlier...)
+
+		if isOfBase := !insertion.Inserts; isOfBase {
+			value, _, err := h.base.Rows.Get(move.MovedFrom)
+			return append(values, value), err
+		}
+	}
+	return values, nil
+}
+
+// valuesSinceInsertion returns the values that some writes, which are newest first, have given to the last row under their key. insertion
+// is zero if that row is older than the writes.
+func valuesSinceInsertion(writes []merge.Write) (values [][]byte, insertion merge.Write) {
 	for _, w := range writes {
 		if len(w.Value) > 0 {
 			values = append(values, w.Value)
 		}
-		if w.Inserts { // the writes before it are those of another row
-			break
+		if w.Inserts {
+			return values, w
 		}
 	}
-	return values, err
+	return values, merge.Write{}
 }

@@ -49,7 +49,7 @@ func (m *Merger) MergeAllSteps(f *File, isKnown func(*incoming.Step) bool) (merg
 }
 
 // CrosswiseObstacle is the obstacle that Merge reports if several merge bases give different results.
-const CrosswiseObstacle = "the branches have merged each other crosswise, and their merge bases give different results"
+const CrosswiseObstacle = "the branches have merged each other crosswise, and their merge bases give different results; a rebase of one onto the other avoids that"
 
 // Merge merges a file up to a block of the source, and returns the result and its last input. choose answers conflicts, and may be nil.
 //
