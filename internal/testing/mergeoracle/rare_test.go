@@ -142,6 +142,7 @@ func TestRareShopHistories(t *testing.T) {
 		"a kept parent has got a child in the deleting transaction":       80653657215359,
 		"a child in conflict returns with its parent, and then moves":     167132256192573,
 		"a merge back after a migration has converted a new row":          167132256192789,
+		"a moved child stays deleted if the source has deleted it too":    205198548079449,
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := &oracle{t: t, counts: tally{}, failures: map[failureKind]int{}}

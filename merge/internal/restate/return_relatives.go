@@ -96,34 +96,46 @@ func (r *Restater) readDeletedRelatives(deletion lineage.Write) error {
 		if err != nil || row.Table == nil || moved.Has(row, row.Merged) {
 			continue
 		}
-		firstKey, err := r.Target.FirstKey(deletion.Id, c.Key)
-		if err != nil {
+		if err := r.addDeletedRelative(deletion, row); err != nil {
 			return err
-		}
-		if !bytes.Equal(firstKey, c.Key) {
-			writers, err := r.Source.WritersOf(firstKey)
-			if err != nil {
-				return err
-			}
-			if _, isChosen := r.choiceFor(firstKey, ""); isChosen && len(writers) > 0 { // its own choice knows it by that key
-				continue
-			}
-			r.movedAndDeleted[string(c.Key)] = true
-		}
-		seen, err := r.Target.SeenRow(r.Target.Source, row)
-		if err != nil {
-			return err
-		}
-		if isDeletedOnSource := row.Theirs == nil && seen != nil; !isDeletedOnSource {
-			r.deletedRelatives = append(r.deletedRelatives, row)
 		}
 	}
 	return nil
 }
 
+// addDeletedRelative adds a row that the transaction of a deletion has deleted, unless the source has deleted it too. If the target has moved
+// the row before, the source knows it by its first key, and a choice under that key decides about it.
+func (r *Restater) addDeletedRelative(deletion lineage.Write, row tablerow.Row) (err error) {
+	known := row
+	if known.Key, err = r.Target.FirstKey(deletion.Id, row.Key); err != nil {
+		return err
+	}
+	if !bytes.Equal(known.Key, row.Key) {
+		writers, err := r.Source.WritersOf(known.Key)
+		if err != nil {
+			return err
+		}
+		if _, isChosen := r.choiceFor(known.Key, ""); isChosen && len(writers) > 0 {
+			return nil
+		}
+		r.movedAndDeleted[string(row.Key)] = true
+		if known.Theirs, err = r.deletedRowOnSource(known); err != nil {
+			return tablerow.IgnoreUnreadable(err)
+		}
+	}
+
+	seen, err := r.Target.SeenRow(r.Target.Source, known)
+	if err != nil {
+		return err
+	}
+	if isDeletedOnSource := known.Theirs == nil && seen != nil; !isDeletedOnSource {
+		r.deletedRelatives = append(r.deletedRelatives, row)
+	}
+	return nil
+}
+
 // deletedRow returns the row that a change of the target has deleted. state is that of the change's block. Merged has the last values of the row,
-// in the present columns. Theirs is the row on the source. It is nil if its table is gone, or if the source lacks it, unless somebody
-// has left out the step that deletes it there.
+// in the present columns, and Theirs is that of deletedRowOnSource. The row is zero if its table is gone.
 func (r *Restater) deletedRow(state objectstore.Hash, c sqlcontract.RowChange) (tablerow.Row, error) {
 	contract, name, _, err := sqlcontract.RowKey(c.Key)
 	if err != nil {
@@ -147,20 +159,29 @@ func (r *Restater) deletedRow(state objectstore.Hash, c sqlcontract.RowChange) (
 	}
 	r.unconverted[string(c.Key)] = !isConverted
 
-	row.Theirs, err = r.Target.RowOnSource(row)
-	if err != nil || row.Theirs != nil {
-		return row, err
-	}
-
-	isMoved, err := r.Target.IsMovedOnSource(c.Key)
-	if err != nil {
-		return row, err
-	}
-	writers, err := r.Source.WritersOf(c.Key)
-	if isMoved || len(writers) > 0 && r.isLeftOut(writers[len(writers)-1].Unit) {
-		row.Theirs = row.Merged
-	}
+	row.Theirs, err = r.deletedRowOnSource(row)
 	return row, err
+}
+
+// deletedRowOnSource returns the source's version of a row that the target has deleted. It is nil if the source lacks the row, unless that has
+// only moved it, or somebody has left out the step that deletes it.
+func (r *Restater) deletedRowOnSource(row tablerow.Row) ([]any, error) {
+	cells, err := r.Target.RowOnSource(row)
+	if err != nil || cells != nil {
+		return cells, err
+	}
+	isMoved, err := r.Target.IsMovedOnSource(row.Key)
+	if err != nil {
+		return nil, err
+	}
+	writers, err := r.Source.WritersOf(row.Key)
+	if err != nil {
+		return nil, err
+	}
+	if isMoved || len(writers) > 0 && r.isLeftOut(writers[len(writers)-1].Unit) {
+		return row.Merged, nil
+	}
+	return nil, nil
 }
 
 // referToReturned points the deleted children at a parent that comes back under another key than it had when it was deleted.
