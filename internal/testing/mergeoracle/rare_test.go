@@ -143,6 +143,8 @@ func TestRareShopHistories(t *testing.T) {
 		"a child in conflict returns with its parent, and then moves":     167132256192573,
 		"a merge back after a migration has converted a new row":          167132256192789,
 		"a moved child stays deleted if the source has deleted it too":    205198548079449,
+		"a kept parent counts a child that the target has moved to it":    205198548079870,
+		"a revert fails because the target has deleted the old parent":    205198548080141,
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := &oracle{t: t, counts: tally{}, failures: map[failureKind]int{}}

@@ -33,11 +33,11 @@ func (j *Judge) judgeReverted(u *incoming.Unit) error {
 }
 
 // Undone adds a finding for each group of edits that a revert has cancelled on the source, if the replay of one of its steps has lost
-// something or has had another effect than on the source.
+// something or has had another effect than on the source, or if the revert has failed.
 func (j *Judge) Undone() error {
 	isHarmful := map[*incoming.Step]bool{}
 	for _, e := range j.Source.Steps {
-		if j.progressOf(e).hasOtherEffect || j.comparer.HasTwin(e) {
+		if j.progressOf(e).hasOtherEffect || j.comparer.HasTwin(e) || j.leavesRevertedEdit(e) {
 			isHarmful[e] = true
 		}
 	}
@@ -62,4 +62,13 @@ func (j *Judge) Undone() error {
 		}
 	}
 	return nil
+}
+
+// leavesRevertedEdit tells whether a step is a revert that has failed, although an edit that it names has arrived.
+func (j *Judge) leavesRevertedEdit(revert *incoming.Step) bool {
+	if !j.HasFailed(revert) || j.Terms.OnlyReplay {
+		return false
+	}
+	edits, _ := j.Source.RevertedSteps(revert)
+	return slices.ContainsFunc(edits, func(edit *incoming.Step) bool { return !j.HasFailed(edit) })
 }

@@ -82,12 +82,18 @@ func (r *Restater) nextChildren() (children []tablerow.Row, err error) {
 	}
 
 	// undoTriggersOnParents treats the children that the source knows otherwise than the rest, so they come back first.
-	known, unknown := tablerow.Split(children, func(row tablerow.Row) bool { return row.Theirs != nil })
+	known, unknown := tablerow.Split(children, r.isChildOnSource)
 	if len(known) > 0 {
 		children, waiting = known, append(waiting, unknown...)
 	}
 	r.deletedRelatives = waiting
 	return children, nil
+}
+
+// isChildOnSource tells whether a row belongs to one of the returned rows on the source too. The target may have inserted it, or moved it there.
+func (r *Restater) isChildOnSource(row tablerow.Row) bool {
+	row.Merged = row.Theirs
+	return row.Theirs != nil && r.returned.CascadesTo(row)
 }
 
 // insertChildren inserts deleted rows again, as a part of the last step of the script. isBack is false if they break a constraint, if
@@ -110,7 +116,7 @@ func (r *Restater) insertChildren(step *incoming.Step, children []tablerow.Row) 
 		return false, nil
 	}
 
-	areUnknown := len(children) > 0 && children[0].Theirs == nil
+	areUnknown := len(children) > 0 && !r.isChildOnSource(children[0])
 	for i := range children {
 		if ok, err := r.catchUp(step, &children[i]); err != nil || !ok {
 			return false, err
