@@ -116,7 +116,12 @@ func revocations(state dd.State, of dd.Grant) ([]dd.Change, error) {
 	var admins, editors, others []dd.Change
 	for _, record := range held {
 		grant := record.Grant()
+		_, contract := grant.OfContract()
 		switch {
+		case contract != "": // it would keep the key a member
+			if of.Role == dd.Reader || of.Role == dd.Writer {
+				others = append(others, dd.Revoke(grant))
+			}
 		case grant.Role == dd.Admin:
 			admins = append(admins, dd.Revoke(grant))
 		case of.Role == dd.Admin: // no other role includes it
@@ -177,6 +182,15 @@ func (db *DB) changeContractRole(ctx context.Context, contract, role string, acc
 	deployed, _, err := present.Ledger().Contract(db.branch, contract)
 	if err != nil {
 		return err
+	}
+	change, err := roles.TeamChange(present.Ledger(), grants, db.branch, contract, role, account)
+	switch {
+	case fault.Is(err, fault.NoChange):
+		return nil
+	case err != nil:
+		return err
+	case change != nil:
+		return db.deliverChange(ctx, change)
 	}
 	isHeld, err := roles.Holds(ctx, present, db.branch, contract, role, account)
 	if err != nil {

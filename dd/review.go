@@ -15,7 +15,7 @@ func ReviewGrant(branch string) Grant {
 
 // HasReviewGrant reports whether the ReviewGrant of a branch is active.
 func (s State) HasReviewGrant(branch string) (bool, error) {
-	return s.hasRecord(keyRole(Caller, branch, ReviewMark))
+	return s.HasGrant(ReviewGrant(branch))
 }
 
 // RequiresReview reports whether a branch is protected, and has its ReviewGrant.

@@ -1,6 +1,12 @@
 package dd
 
-import "github.com/aergo-git/aergo-git/internal/base/fault"
+import (
+	"iter"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/objectstore/object"
+)
 
 // SetToken stores the settings of an access token for the servers that accept it, or deletes them. The directory only carries them:
 // the rights of a token are those of its account. It needs engine 2, and the right Admin on everything.
@@ -54,3 +60,22 @@ func (c SetToken) text() string {
 
 // Tokens returns the tokens in the directory, by name.
 func (s State) Tokens() ([]SetToken, error) { return all[SetToken](s, "token") }
+
+// TokenMessage is the message of the grants with which a token or hook gets its roles.
+const TokenMessage = "token"
+
+// TokenAccounts returns the accounts that have ever got a role as a token, sorted. blocks is as for GrantMessages.
+func TokenAccounts(blocks iter.Seq2[Block, error]) ([]object.Account, error) {
+	messages, err := GrantMessages(blocks)
+	if err != nil {
+		return nil, err
+	}
+	var accounts []object.Account
+	for grant, message := range messages {
+		if message == TokenMessage {
+			accounts = append(accounts, grant.Account)
+		}
+	}
+	slices.Sort(accounts)
+	return slices.Compact(accounts), nil
+}

@@ -3,6 +3,8 @@ package ledger
 import (
 	"slices"
 
+	"github.com/aergo-git/aergo-git/dd"
+
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -17,15 +19,20 @@ func (r *Ledger) ProposedTo(state objectstore.Hash, q sqlcontract.Request) (obje
 	}
 	contracts, err := r.engine.Contracts(state)
 	owner := contracts[q.Contract].Owner
-	if err != nil || owner == "" || owner == q.Account {
+	if err != nil || owner == "" {
 		return "", err
 	}
+	rights, err := r.RightsIn(state, q.Contract, q.Account)
+	if err != nil || rights.IsOwner {
+		return "", err
+	}
+
 	may := false
 	switch q.Kind {
 	case sqlcontract.KindCall:
-		may, err = r.mayCall(state, q.Contract, q.Action, q.Account, false)
+		may, err = mayCall(rights, q.Action, false)
 	case sqlcontract.KindPatch:
-		may, err = r.engine.MayRevert(state, q.Args, q.Account)
+		may, err = r.Authority().MayRevert(state, q.Args, q.Account)
 	}
 	if may || err != nil {
 		return "", err
@@ -33,34 +40,65 @@ func (r *Ledger) ProposedTo(state objectstore.Hash, q sqlcontract.Request) (obje
 	return owner, nil
 }
 
-// MayAccept reports whether an account could have made a proposal's change itself, in a state: it is the contract's owner, or has a role
-// for the action and for all that the action calls.
+// MayAccept is MayAcceptAt by the newest directory.
 func (r *Ledger) MayAccept(state objectstore.Hash, h sqlcontract.Header, account objectstore.Account) (bool, error) {
-	if account == h.ProposedTo() || h.Kind != sqlcontract.KindCall {
-		return account == h.ProposedTo(), nil
-	}
-	if contracts, err := r.engine.Contracts(state); err != nil || contracts[h.Contract].Owner != h.ProposedTo() {
+	directory, err := r.directory.Head()
+	if err != nil {
 		return false, err
 	}
-	return r.mayCall(state, h.Contract, h.Action, account, true)
+	return r.MayAcceptAt(directory, state, h, account)
+}
+
+// MayAcceptAt reports whether an account could have made a proposal's change itself, in a state: it has the rights of the contract's
+// owner, or a role for the action and for all that the action calls.
+func (r *Ledger) MayAcceptAt(directory dd.State, state objectstore.Hash, h sqlcontract.Header, account objectstore.Account) (bool, error) {
+	rights, err := r.engine.Under(TeamOf(directory)).Rights(prolly.Load(r.nodes, state).Get, h.Contract, account)
+	if err != nil {
+		return false, err
+	}
+	actsAsOwner := account == h.ProposedTo()
+	if rights.IsTeams {
+		actsAsOwner = rights.IsOwner
+	}
+	if actsAsOwner || h.Kind != sqlcontract.KindCall {
+		return actsAsOwner, nil
+	}
+
+	contracts, err := r.engine.Contracts(state)
+	if err != nil || contracts[h.Contract].Owner != h.ProposedTo() {
+		return false, err
+	}
+	return mayCall(rights, h.Action, true)
+}
+
+// ActsAsOwner reports whether a person can do what the owner of a contract may, under their own name or by signing for that owner.
+func (r *Ledger) ActsAsOwner(state objectstore.Hash, contract string, person objectstore.Account) (bool, error) {
+	rights, err := r.RightsIn(state, contract, person)
+	if err != nil || rights.IsTeams || rights.IsOwner {
+		return rights.IsOwner, err
+	}
+	contracts, err := r.engine.Contracts(state)
+	if err != nil {
+		return false, err
+	}
+	return r.SignsFor(person, contracts[contract].Owner)
 }
 
 // callWord finds ad-hoc statements that may call an action. A false match only means that the owner has to approve.
 var callWord = lazyregexp.New(`(?i)\bCALL\b`)
 
-// mayCall reports whether the roles of an account, which is not the owner, allow an action. With nested they must also allow every action
+// mayCall reports whether the rights of an account, which is not the owner, allow an action. With nested they must also allow every action
 // of the same contract that it can reach.
-func (r *Ledger) mayCall(state objectstore.Hash, contract, action string, account objectstore.Account, nested bool) (bool, error) {
-	c, err := r.engine.ContractAt(state, contract)
-	if err != nil {
-		return false, err
-	}
-	get := prolly.Load(r.nodes, state).Get
+func mayCall(rights sqlcontract.Rights, action string, nested bool) (bool, error) {
+	c := rights.Contract()
 	if sqlcontract.IsTyped(action) {
 		if nested && callWord().MatchString(action) {
 			return false, nil
 		}
-		return sqlcontract.HoldsRole(get, contract, c.Writers, account)
+		if rights.IsEditor {
+			return true, nil
+		}
+		return rights.IsGranted(c.Writers...)
 	}
 	names := []string{action}
 	if nested {
@@ -72,7 +110,7 @@ func (r *Ledger) mayCall(state objectstore.Hash, contract, action string, accoun
 			return a == nil && !nested, nil // the call of an unknown action fails by itself
 		}
 		if a.Visibility == sqlcontract.Role {
-			if holds, err := sqlcontract.HoldsRole(get, contract, a.Roles, account); !holds {
+			if isGranted, err := rights.IsGranted(a.Roles...); !isGranted {
 				return false, err
 			}
 		}

@@ -163,11 +163,11 @@ func (r *Ledger) treeAt(rev string) (*sqlcontract.Tree, error) {
 // Without the engine, this program can still read blocks and the directory, and verify change sets,
 // state roots and signatures.
 func NeedEngine(n uint64, what string) error {
-	if n <= sqlcontract.LatestEngine {
+	if n <= sqlcontract.MaxEngine {
 		return nil
 	}
 	return fault.New(fault.NewerEngine, "Update the program. You can still read and verify the ledger, and change its directory.",
-		"%s needs engine %d, and this program has engine %d", what, n, sqlcontract.LatestEngine)
+		"%s needs engine %d, and this program has engine %d", what, n, sqlcontract.MaxEngine)
 }
 
 // CurrentEngine returns the number of the engine by which the next block of any branch runs.

@@ -72,7 +72,7 @@ func (g *ruling) accessOf(engine *sqlcontract.Engine, account objectstore.Accoun
 		if exempt, err := g.directory.ReadsAll(account); exempt || err != nil {
 			return nil, err
 		}
-		return engine.Access(g.main, account)
+		return engine.Under(TeamOf(g.directory)).Access(g.main, account)
 	})
 }
 

@@ -102,3 +102,30 @@ func (r *Ledger) mayResolveTo(id branch.ID, block objectstore.Hash) (bool, error
 	}
 	return r.sees(block)
 }
+
+// SharedHead returns the head of a branch that colleagues can see: the one that the origin had at the last fetch or push. A replica
+// without an origin is where they look, so there it is its own. The result is zero if there is none, or if the reader cannot read it.
+func (r *Ledger) SharedHead(id branch.ID) (objectstore.Hash, error) {
+	head, err := r.headAtOrigin(id)
+	if err != nil || head.IsZero() {
+		return objectstore.Hash{}, err
+	}
+	isUsable, err := r.mayResolveTo(id, head)
+	if err != nil || !isUsable {
+		return objectstore.Hash{}, err
+	}
+	return head, nil
+}
+
+func (r *Ledger) headAtOrigin(id branch.ID) (objectstore.Hash, error) {
+	remotes, err := tracking.ReadRemotes(r.db)
+	if err != nil {
+		return objectstore.Hash{}, err
+	}
+	source := remotes[tracking.Origin]
+	if source == "" {
+		return branch.Head(r.db, id)
+	}
+	heads, err := tracking.ReadHeads(r.db, source)
+	return heads[id].Block, err
+}

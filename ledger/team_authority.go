@@ -37,9 +37,15 @@ func (r *Ledger) SigningAccount(state objectstore.Hash, q sqlcontract.Request) (
 // neededOwner returns the owner whose rights a transaction needs, or "" if those of its own account suffice.
 func (r *Ledger) neededOwner(state objectstore.Hash, q sqlcontract.Request) (objectstore.Account, error) {
 	if q.Kind == sqlcontract.KindCall && q.Contract == RoleContract {
-		name, _ := q.Args["contract"].(string)
-		contracts, err := r.engine.Contracts(state)
-		return contracts[name].Owner, err
+		return r.neededGrantor(state, q)
+	}
+	isNew, err := r.MakesTeamTable(state, q)
+	if err != nil {
+		return "", err
+	}
+	isTeams, err := r.IsTeams()
+	if err != nil || isNew && isTeams {
+		return "", err
 	}
 
 	if q.Kind == sqlcontract.KindDeploy {
@@ -52,15 +58,24 @@ func (r *Ledger) neededOwner(state objectstore.Hash, q sqlcontract.Request) (obj
 			return owner, nil
 		}
 	}
-
-	isNew, err := r.MakesTeamTable(state, q)
-	if err != nil {
-		return "", err
-	}
 	if isNew {
 		return r.TeamAccount()
 	}
 	return r.ProposedTo(state, q)
+}
+
+// neededGrantor is neededOwner for a call that grants or revokes a role.
+func (r *Ledger) neededGrantor(state objectstore.Hash, q sqlcontract.Request) (objectstore.Account, error) {
+	name, _ := q.Args["contract"].(string)
+	rights, err := r.RightsIn(state, name, q.Account)
+	if err != nil || rights.IsTeams || rights.Contract() == nil {
+		return "", err
+	}
+	if joins := q.Args["account"] == string(sqlcontract.TeamHolder); joins && !sqlcontract.HasOwnRules(rights.Contract()) {
+		return "", nil
+	}
+	contracts, err := r.engine.Contracts(state)
+	return contracts[name].Owner, err
 }
 
 // SignsFor reports whether an account is a person's own, or is held by the team and has a key of that person.
@@ -84,13 +99,25 @@ func (r *Ledger) AcceptingAccount(state objectstore.Hash, proposal sqlcontract.H
 		return person, err
 	}
 	signs, err := r.SignsFor(person, proposal.ProposedTo())
-	if err != nil || !signs {
+	if err != nil || !signs || person == proposal.ProposedTo() { // the creator of a team's contract may have lost their rights
 		return "", err
 	}
 	return proposal.ProposedTo(), nil
 }
 
-// Approver names in an advice who accepts the proposals to an owner.
+// ApproverOf names in an advice who has the owner's rights in a contract of main.
+func (r *Ledger) ApproverOf(contract string, owner objectstore.Account) string {
+	state, err := r.StateOf(string(branch.Main))
+	if err != nil {
+		return r.Approver(owner) // only the advice is less exact
+	}
+	if rights, _ := r.RightsIn(state, contract, owner); rights.IsTeams {
+		return "an admin"
+	}
+	return r.Approver(owner)
+}
+
+// Approver names in an advice who signs for an owner.
 func (r *Ledger) Approver(owner objectstore.Account) string {
 	directory, err := r.DD().Head()
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // The directory says who the team's editors are, and the role editor of each shared contract follows it. A second role, which no contract
@@ -19,7 +20,7 @@ import (
 
 const (
 	// teamMark is the mark of an editor. The team's account has it for a shared contract of another owner.
-	teamMark = "by_team"
+	teamMark = sqlcontract.TeamRole
 	// invitedMark begins the mark of somebody whom the directory does not know yet. The last day of the invitation follows.
 	invitedMark = "invited_until_"
 	markDay     = "20060102"
@@ -164,7 +165,7 @@ func (e teamEditors) revocations(contract string) (changes []RoleChange) {
 	held := e.roles[contract]
 	for _, account := range slices.Sorted(maps.Keys(held)) {
 		mark := markAmong(held[account])
-		if mark == "" || account == e.team || e.has(account) {
+		if mark == "" || account == e.team || account == sqlcontract.TeamHolder || e.has(account) {
 			continue
 		}
 		if held[account][importactions.Editor] {

@@ -19,6 +19,10 @@ func (r *Ledger) IsOfFormerEditor(directory dd.State, h sqlcontract.Header, targ
 	if h.Kind != sqlcontract.KindCall || sqlcontract.IsSystem(h.Contract) {
 		return false, nil
 	}
+	isFormer, isTeams, err := r.isOfFormerTeamEditor(directory, h, target, source)
+	if err != nil || isTeams {
+		return isFormer, err
+	}
 	team, err := teamAccountIn(directory)
 	if err != nil || team == "" || team == h.Account {
 		return false, err
@@ -38,6 +42,34 @@ func (r *Ledger) IsOfFormerEditor(directory dd.State, h sqlcontract.Header, targ
 		return false, nil
 	}
 	return r.needsTeamGrant(source, team, h)
+}
+
+// isOfFormerTeamEditor is IsOfFormerEditor if the contract is the team's. The engine refuses a new call by itself, but a merge by cell
+// would bring the rows of an older one.
+func (r *Ledger) isOfFormerTeamEditor(directory dd.State, h sqlcontract.Header, target, source objectstore.Hash) (isFormer, isTeams bool, err error) {
+	if isTeams, err := directory.IsTeams(); err != nil || !isTeams {
+		return false, false, err
+	}
+	authority := r.engine.Under(TeamOf(directory))
+	rights, err := authority.Rights(prolly.Load(r.nodes, target).Get, h.Contract, h.Account)
+	if err != nil || source.IsZero() || rights.IsEditor {
+		return false, rights.IsTeams, err
+	}
+	onSource, err := authority.Rights(prolly.Load(r.nodes, source).Get, h.Contract, h.Account)
+	if err != nil {
+		return false, false, err
+	}
+	if rights.Contract() == nil { // the source has created it
+		rights = onSource
+	}
+	if !rights.IsTeams || rights.IsEditor {
+		return false, rights.IsTeams, nil
+	}
+	if onSource.IsTeams { // it may have granted a role of the contract, which a merge brings along
+		rights = onSource
+	}
+	may, err := mayCall(rights, h.Action, false)
+	return !may, true, err
 }
 
 // isEditorIn reports whether an account is an editor or an admin. It runs for each transaction, so it does not list all editors.

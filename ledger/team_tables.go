@@ -38,9 +38,19 @@ func teamAccountIn(directory dd.State) (objectstore.Account, error) {
 
 // MakesTeamTable reports whether a transaction is the first deploy of a contract that the team's editors are to write.
 func (r *Ledger) MakesTeamTable(state objectstore.Hash, q sqlcontract.Request) (bool, error) {
+	if q.Kind != sqlcontract.KindDeploy {
+		return false, nil
+	}
+	isTeams, err := r.IsTeams()
+	if err != nil {
+		return false, err
+	}
+	if isTeams {
+		return r.joinsTeam(state, q)
+	}
+
 	source, _ := q.Args["source"].(string)
-	isForTeam := q.Kind == sqlcontract.KindDeploy && (plaindb.Is(source) || importactions.IsShared(source))
-	if !isForTeam {
+	if !plaindb.Is(source) && !importactions.IsShared(source) {
 		return false, nil
 	}
 	team, err := r.TeamAccount()
@@ -68,8 +78,8 @@ func (r *Ledger) SourceToDeploy(d sqlcontract.Draft) (string, error) {
 	if d.Replaces != 0 {
 		return d.Source, nil
 	}
-	team, err := r.TeamAccount()
-	if err != nil || team == "" {
+	hasEditors, err := r.HasEditors()
+	if err != nil || !hasEditors {
 		return d.Source, err
 	}
 	c, err := r.engine.Compile(d.Contract, d.Source)
@@ -97,6 +107,8 @@ func isGenerated(c *sqlcontract.Contract) bool {
 type TeamTable struct {
 	Name  string
 	Owner objectstore.Account
+	// Contract is its active version.
+	Contract *sqlcontract.Contract
 	// IsShared says that the role editor of the contract follows the team's editors.
 	IsShared bool
 	// MayBeShared says that it is not shared, and has no rules of its own. Source is then what has to be deployed for it, or "".
@@ -116,7 +128,8 @@ func (t TeamTable) AwaitsGrants() bool {
 	return slices.ContainsFunc(t.Changes, func(c RoleChange) bool { return c.Grants })
 }
 
-// TeamTables returns all contracts of a state in the order of their names. invited become editors when they join.
+// TeamTables returns the contracts of a state in the order of their names, except for those whose rights follow the directory by
+// themselves. invited become editors when they join.
 func (r *Ledger) TeamTables(state objectstore.Hash, invited ...Invitee) ([]TeamTable, error) {
 	editors, err := r.teamEditors(state, invited)
 	if err != nil {
@@ -129,17 +142,19 @@ func (r *Ledger) TeamTables(state objectstore.Hash, invited ...Invitee) ([]TeamT
 
 	var tables []TeamTable
 	for _, name := range slices.Sorted(maps.Keys(contracts)) {
-		c, err := r.engine.ContractAt(state, name)
+		rights, err := r.RightsIn(state, name, "")
 		if err != nil {
 			return nil, err
 		}
-		tables = append(tables, editors.tableOf(c, contracts[name].Owner))
+		if !rights.IsTeams {
+			tables = append(tables, editors.tableOf(rights.Contract(), contracts[name].Owner))
+		}
 	}
 	return tables, nil
 }
 
 func (e teamEditors) tableOf(c *sqlcontract.Contract, owner objectstore.Account) TeamTable {
-	t := TeamTable{Name: c.Name, Owner: owner}
+	t := TeamTable{Name: c.Name, Owner: owner, Contract: c}
 	isPlain := c.Plain() != nil
 	t.IsShared = e.isShared(c, owner)
 	t.MayBeShared = !t.IsShared && isGenerated(c)
@@ -167,6 +182,14 @@ func (e teamEditors) isShared(c *sqlcontract.Contract, owner objectstore.Account
 
 // FirstGrants returns the changes that let the team's editors write a contract which an owner makes after a state.
 func (r *Ledger) FirstGrants(state objectstore.Hash, contract string, owner objectstore.Account) ([]RoleChange, error) {
+	standing, err := r.Standing(contract, owner)
+	switch {
+	case err != nil || standing == sqlcontract.Outsider: // it stays theirs until an admin gives it to the team
+		return nil, err
+	case standing != sqlcontract.NoTeam:
+		return []RoleChange{joinGrant}, nil
+	}
+
 	editors, err := r.teamEditors(state, nil)
 	if err != nil {
 		return nil, err
@@ -180,16 +203,19 @@ func (r *Ledger) EditAdvice(state objectstore.Hash, contract string, account obj
 	if err != nil || contracts[contract].Owner == "" {
 		return "", err
 	}
-	c, err := r.engine.ContractAt(state, contract)
+	rights, err := r.RightsIn(state, contract, account)
 	if err != nil {
 		return "", err
+	}
+	if isTeams, err := r.IsTeams(); err != nil || isTeams {
+		return teamAdvice(rights, r.Called(account)), err
 	}
 	editors, err := r.teamEditors(state, nil)
 	if err != nil {
 		return "", err
 	}
 
-	t := editors.tableOf(c, contracts[contract].Owner)
+	t := editors.tableOf(rights.Contract(), contracts[contract].Owner)
 	grant := "aergo grant editor --to " + r.Called(account)
 	share := r.Approver(t.Owner) + " runs: aergo share " + t.Name
 	switch {
@@ -206,4 +232,19 @@ func (r *Ledger) EditAdvice(state objectstore.Hash, contract string, account obj
 		return "its owner can make you an editor of the team's tables: " + grant, nil
 	}
 	return "an admin can make you an editor of the team's tables: " + grant + "\nyou can write " + t.Name + " when " + share, nil
+}
+
+// teamAdvice is EditAdvice in a team's ledger.
+func teamAdvice(rights sqlcontract.Rights, who string) string {
+	c := rights.Contract()
+	switch {
+	case sqlcontract.HasOwnRules(c):
+		return ""
+	case !rights.IsTeams:
+		return c.Name + " is not the team's here. An admin runs: aergo share --team\non an older branch, run: aergo merge main"
+	case rights.IsEditor:
+		return "only an admin can call this action\nyou can propose the change on a branch: aergo switch -c NAME"
+	}
+	return "an admin can make you an editor of the team's tables: aergo grant editor --to " + who +
+		"\na writer can also propose the change on a branch: aergo switch -c NAME"
 }

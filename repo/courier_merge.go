@@ -106,7 +106,7 @@ func waitingMergeError(l *ledger.Ledger, preview MergeResult, st request.Status)
 	source, cancel := preview.Source.Short(), " To cancel it: aergo request reject "+st.ID.Short()
 	for _, p := range preview.Proposals {
 		if p.AcceptedBy == "" {
-			next := l.Approver(p.Owner) + " can review and approve it: aergo approve " + source + " --into " + st.Branch + "."
+			next := l.ApproverOf(p.Contract, p.Owner) + " can review and approve it: aergo approve " + source + " --into " + st.Branch + "."
 			return fault.New(fault.ApprovalsMissing, next+cancel,
 				"%w: it waits on the server for approvals, because %s is a proposal of %s", errMergeWaits, p.Text, l.Called(p.Account))
 		}

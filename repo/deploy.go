@@ -182,6 +182,9 @@ func (r *Repository) tryDeploy(branch string, request sqlcontract.Request) error
 	if err != nil {
 		return err
 	}
+	if err := d.Session().AssumeOwner(&q); err != nil {
+		return err
+	}
 	receipt, _, err := d.Session().Try(q, false)
 	if err != nil {
 		return err

@@ -112,7 +112,7 @@ func newReaders(l *ledger.Ledger, state dd.State, source objectstore.Hash, targe
 
 // TokenGrant is the message of the grant that lets a token or hook use one branch. Such a program is meant to see all that is merged there, so
 // no merge asks about it.
-const TokenGrant = "token"
+const TokenGrant = dd.TokenMessage
 
 // withoutTokens removes the accounts from a list that have a role with the message TokenGrant.
 func withoutTokens(l *ledger.Ledger, list []objectstore.Account, roles []dd.RoleRecord) ([]objectstore.Account, error) {

@@ -76,8 +76,8 @@ func (d *draft) needsEditorsAdoption(t sqlcontract.Transaction, source objectsto
 
 // guardsEditors reports whether a merge has to look for the work of former editors, to refuse it or to adopt it.
 func (d *draft) guardsEditors(adopts bool) (bool, error) {
-	team, err := d.r.ledger.TeamAccount()
-	if err != nil || team == "" {
+	hasEditors, err := d.r.ledger.HasEditors()
+	if err != nil || !hasEditors {
 		return false, err
 	}
 	if adopts {

@@ -51,7 +51,7 @@ func Renew(ctx context.Context, dir string, key crypto.Signer, from From, o Opti
 	}
 	if engine, err := r.ledger.CurrentEngine(); err != nil {
 		return nil, did, err
-	} else if engine == sqlcontract.LatestEngine { // its calls may need that engine, even if the origin lacks it
+	} else if engine >= sqlcontract.LatestEngine { // its calls may need that engine, even if the origin lacks it
 		o.Engine = engine
 	}
 	meta := filepath.Join(r.dir, metaDir)

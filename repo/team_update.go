@@ -21,6 +21,8 @@ type TeamOptions struct {
 	// their own.
 	Share    []string
 	ShareAll bool
+	// Consents names contracts of the key's account that have rules of their own. In a team's ledger, they become the team's too.
+	Consents []string
 	// Invited get their roles before they join.
 	Invited []ledger.Invitee
 }
@@ -39,6 +41,8 @@ type TeamUpdate struct {
 // UpdateTeam brings what the team holds in line with the directory, as far as the key can sign for it: the keys of the team's accounts,
 // and the role editor of the team's tables on main. If the key's account has brought the team's account, UpdateTeam also shares its own
 // older contracts that have no rules. It writes nothing if there is nothing to do.
+//
+// In a team's ledger, an admin's key gives the team each contract on main that has no rules of its own.
 func (r *Repository) UpdateTeam(ctx context.Context, key crypto.Signer, o TeamOptions) (TeamUpdate, error) {
 	r = r.live()
 	main := string(branch.Main)
@@ -54,6 +58,14 @@ func (r *Repository) UpdateTeam(ctx context.Context, key crypto.Signer, o TeamOp
 	if err := u.updateKeys(ctx); err != nil { // first, because this key may be a new one
 		return u.done, err
 	}
+	if u.isTeams, err = r.ledger.IsTeams(); err != nil {
+		return u.done, err
+	}
+	if u.isTeams {
+		if err := u.joinTables(ctx); err != nil {
+			return u.done, err
+		}
+	}
 	err = u.updateTables(ctx)
 	return u.done, err
 }
@@ -64,6 +76,7 @@ type teamUpdater struct {
 	key     crypto.Signer
 	account objectstore.Account
 	options TeamOptions
+	isTeams bool // the ledger is a team's
 	done    TeamUpdate
 }
 
@@ -109,6 +122,15 @@ func (u *teamUpdater) setKeys(ctx context.Context, directory dd.State, c dd.SetK
 	if isHolder { // an account changes its own keys without any admin
 		as = c.Account
 	}
+	if err := u.changeDirectory(ctx, c, as); err != nil {
+		return err
+	}
+	u.done.Rekeyed = append(u.done.Rekeyed, c.Account)
+	return nil
+}
+
+// changeDirectory signs a change for an account, and delivers it.
+func (u *teamUpdater) changeDirectory(ctx context.Context, c dd.Change, as objectstore.Account) error {
 	st, err := u.r.Ask(ctx, u.key, Change{c}, as)
 	if err != nil {
 		return err
@@ -117,7 +139,6 @@ func (u *teamUpdater) setKeys(ctx context.Context, directory dd.State, c dd.SetK
 	if err != nil {
 		return err
 	}
-	u.done.Rekeyed = append(u.done.Rekeyed, c.Account)
 	u.done.Queued = u.done.Queued || answers[0].Waiting
 	return nil
 }
@@ -150,6 +171,7 @@ func (u *teamUpdater) updateTables(ctx context.Context) error {
 			return err
 		}
 		switch {
+		case u.isTeams && !sqlcontract.HasOwnRules(t.Contract): // it joins the team instead
 		case t.MayBeShared:
 			if err := u.planSharing(present.ledger, t, signs, &shares); err != nil {
 				return err
@@ -164,7 +186,8 @@ func (u *teamUpdater) updateTables(ctx context.Context) error {
 	if u.done.Updated, err = u.commit(ctx, updates); err != nil {
 		return err
 	}
-	u.done.Shared, err = u.commit(ctx, shares)
+	shared, err := u.commit(ctx, shares)
+	u.done.Shared = append(u.done.Shared, shared...)
 	return err
 }
 
@@ -197,7 +220,7 @@ func (u *teamUpdater) readTables(l *ledger.Ledger) ([]ledger.TeamTable, error) {
 	if err != nil {
 		return nil, err
 	}
-	if team == "" && (u.options.ShareAll || len(u.options.Share) > 0) {
+	if team == "" && !u.isTeams && (u.options.ShareAll || len(u.options.Share) > 0) {
 		return nil, fault.New(fault.StateConflict, "An admin can make the first one: aergo grant editor --to WHO",
 			"this ledger has no editors with whom tables could be shared")
 	}
@@ -209,8 +232,8 @@ func (u *teamUpdater) readTables(l *ledger.Ledger) ([]ledger.TeamTable, error) {
 		return nil, err
 	}
 	tables, err := l.TeamTables(state, u.options.Invited...)
-	if err != nil {
-		return nil, err
+	if err != nil || u.isTeams {
+		return tables, err
 	}
 
 	for _, name := range u.options.Share {
@@ -257,14 +280,19 @@ func (u *teamUpdater) planSharing(l *ledger.Ledger, t ledger.TeamTable, signs bo
 
 	var calls []Call
 	if t.Source != "" {
-		replaces := int64(active.Version)
-		source := sqltext.WithoutMigrationsFrom(t.Source, replaces)
-		deploy := Call{Contract: t.Name, Args: map[string]any{"source": source}, GasLimit: sqlcontract.MaxGas}
-		deploy.kind, deploy.deployOptions = sqlcontract.KindDeploy, []DeployOptions{{Replaces: &replaces}}
-		calls = append(calls, deploy)
+		calls = append(calls, deployShared(t.Name, t.Source, active))
 	}
 	shares.add(t.Name, append(calls, roleCalls(t.Name, t.Changes)...)...)
 	return nil
+}
+
+// deployShared returns the deploy of a source that differs from the active version only in what it allows editors.
+func deployShared(contract, source string, active ledger.ContractInfo) Call {
+	replaces := int64(active.Version)
+	source = sqltext.WithoutMigrationsFrom(source, replaces)
+	deploy := Call{Contract: contract, Args: map[string]any{"source": source}, GasLimit: sqlcontract.MaxGas}
+	deploy.kind, deploy.deployOptions = sqlcontract.KindDeploy, []DeployOptions{{Replaces: &replaces}}
+	return deploy
 }
 
 // ownedBeforeTeam reports whether the key's account has brought the team's account, and had deployed a version of its own contract by then.

@@ -28,6 +28,9 @@ func (d *draft) checkWriteRules(t sqlcontract.VerifiedTransaction) error {
 	if err := d.checkStillEditor(h); err != nil {
 		return err
 	}
+	if err := d.checkGrantTakesEffect(t); err != nil {
+		return err
+	}
 	return d.r.ledger.CheckTransaction(d.record, t)
 }
 

@@ -165,3 +165,19 @@ func ApprovalsBy(l *ledger.Ledger, account objectstore.Account) ([]KeptApproval,
 	})
 	return list, err
 }
+
+// DropApproval deletes the stored approval of an account for the merge of a source into a branch, unless it was made after a time.
+func DropApproval(l *ledger.Ledger, id branch.ID, source objectstore.Hash, account objectstore.Account, until time.Time) error {
+	name := ApprovalRef(id, source, account)
+	data, err := l.Store().Ref(name)
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if a, err := dd.DecodeApproval(data); err == nil && a.Approval.Created > until.UnixMilli() { // an unreadable one never counts
+		return nil
+	}
+	return l.Store().Update(func(b objectstore.Batch) error { return objectstore.ReplaceRef(b, l.Store(), name, nil) })
+}

@@ -25,20 +25,21 @@ type mainRules struct {
 	state *prolly.Map
 }
 
+// Access is [Authority.Access] in a ledger that is not a team's.
+func (e *Engine) Access(main objectstore.Hash, account objectstore.Account) (*Access, error) {
+	return e.Under(nil).Access(main, account)
+}
+
 // Access returns what an account sees by the read rules and roles in a state of main, or nil if they hide nothing from it. The anonymous
 // reader has the empty account. The directory exempts some accounts, which the caller must check.
-func (e *Engine) Access(main objectstore.Hash, account objectstore.Account) (*Access, error) {
-	rules, err := e.rulesAt(main)
+func (a Authority) Access(main objectstore.Hash, account objectstore.Account) (*Access, error) {
+	rules, err := a.engine.rulesAt(main)
 	if err != nil || !rules.Any() {
 		return nil, err
 	}
-	return rules.For(account, rules.state, func(contract, role string) (bool, error) {
-		key, err := roleKey(contract, role, account)
-		if err != nil {
-			return false, err
-		}
-		_, held, err := rules.state.Get(key)
-		return held, err
+	return rules.For(account, rules.state, func(c *Contract, owner objectstore.Account) (access.Rights, error) {
+		rights, err := a.team.rightsIn(rules.state.Get, &deployed{contract: c, owner: owner}, account)
+		return access.Rights{IsOwner: rights.IsOwner, IsGranted: rights.IsGranted}, err
 	})
 }
 

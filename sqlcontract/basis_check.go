@@ -54,8 +54,17 @@ func (m *Meanings) Changed(s *Session, t VerifiedTransaction, was []ContractVers
 		return "", nil
 	}
 	here, err := s.find(was[0].Name)
-	if err != nil || here == nil || t.header.Kind != KindPatch && here.of(t.header.Owner()) != nil { // the transaction fails by itself
+	if err != nil || here == nil {
 		return "", err
+	}
+	if t.header.Kind != KindPatch {
+		err := s.checkOwner(here, t.header.Owner())
+		if _, failsByItself := errors.AsType[*failure](err); failsByItself {
+			return "", nil
+		}
+		if err != nil {
+			return "", err
+		}
 	}
 	if here.contract.Plain() != nil { // its changes name their columns and old values
 		return "", nil

@@ -65,7 +65,7 @@ func (d *deploy) do() error {
 	if d.old, err = s.find(d.name); err != nil {
 		return err
 	}
-	if err := d.old.of(d.header.authority()); err != nil {
+	if err := s.checkActsAsOwner(d.old, d.header); err != nil {
 		return err
 	}
 	if err := d.pre(); err != nil {
@@ -120,7 +120,7 @@ func (d *deploy) do() error {
 	for i, u := range c.Uses {
 		used, err := s.find(u.Contract)
 		if err == nil {
-			err = used.of(d.ownerOfUse(i, used))
+			err = s.checkOwner(used, d.ownerOfUse(i, used))
 		}
 		if err != nil {
 			return err
@@ -190,7 +190,7 @@ func (d *deploy) mayRestrict(c *Contract) error {
 		return nil
 	}
 	refusal, err := may(d.author)
-	if err == nil && refusal != "" && d.old != nil {
+	if err == nil && refusal != "" && d.old != nil && d.header.ProposedTo() != "" {
 		refusal, err = may(d.old.owner)
 	}
 	if err != nil || refusal == "" {

@@ -8,7 +8,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
-	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
@@ -56,16 +55,6 @@ func (r *run) enter(d *deployed) (place, error) {
 	}
 	r.touched = append(r.touched, at)
 	return at, nil
-}
-
-// holds tells whether the running action's caller has a role of the action's contract.
-func (r *run) holds(role string) (bool, error) {
-	key, err := roleKey(r.contract.contract.Name, role, objectstore.Account(r.caller))
-	if err != nil {
-		return false, err
-	}
-	_, ok, err := r.rowsOf()(key)
-	return ok, err
 }
 
 // nest runs an action that the running action calls.

@@ -15,8 +15,12 @@ const (
 	// SQLite 3.54.1 with its compile options, the connection settings, dialect 1 and the gas table. Only a directory record
 	// changes the engine of a ledger.
 	EngineNumber = 1
-	// LatestEngine is the highest engine that this program has. It has all earlier ones, too.
+	// LatestEngine is the engine of a new ledger.
 	LatestEngine = 2
+	// TeamEngine is engine 2 with the authority of a team, see [Team]. A ledger gets it only if its admins ask for it.
+	TeamEngine = 3
+	// MaxEngine is the highest engine that this program has. It has all earlier ones, too.
+	MaxEngine = TeamEngine
 
 	// DefaultLife is how long a transaction is valid by default. MaxLife bounds its validity, and
 	// so the time for which the state remembers salts.

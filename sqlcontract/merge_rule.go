@@ -93,33 +93,9 @@ func (s *Session) Settle(contract, action string, base, ours, theirs any) (v any
 	return r.output.Rows[0][0], true, nil
 }
 
-// MaySet tells whether an account may choose a new value for a cell when it resolves a merge. These
-// accounts may: the contract's owner, unless the contract says OWNER MAY NOT (WRITE), and accounts
-// with a role that RESOLVE ROLE of the column's rule names. get reads the state that decides.
+// MaySet is [Authority.MaySet] in a ledger that is not a team's.
 func (e *Engine) MaySet(get func(key []byte) (value []byte, ok bool, err error), contract, table, column string, account objectstore.Account) (bool, error) {
-	return e.revertOn(get).maySet(contract, table, column, account)
-}
-
-func (p revert) maySet(contract, table, column string, account objectstore.Account) (bool, error) {
-	d, err := p.find(contract)
-	if err != nil || d == nil {
-		return false, err
-	}
-	if d.owner == account {
-		return d.contract.OwnerMay(ir.RightWrite), nil
-	}
-	get := p.get
-	if t := d.contract.TableStoredAs(table); t != nil { // rules have the present names
-		table = t.Name
-	}
-	rule, ok, err := MergeRuleIn(get, contract, table, column)
-	if err == nil && !ok {
-		rule, _, err = MergeRuleIn(get, contract, table, "")
-	}
-	if err != nil {
-		return false, err
-	}
-	return HoldsRole(get, contract, rule.Roles, account)
+	return e.Under(nil).MaySet(get, contract, table, column, account)
 }
 
 // HoldsRole tells whether an account was granted one of the roles of a contract.

@@ -3,23 +3,17 @@ package sqlcontract
 import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
 // codeAppendOnly is the code of a transaction that would change or delete a row of an APPEND ONLY
 // table (text: the table).
 const codeAppendOnly = fault.AppendOnlyViolation
 
-// ownerHolds tells whether an account has a role because it owns the contract.
-func (d *deployed) ownerHolds(account objectstore.Account, role string) bool {
-	return account == d.owner && d.contract.OwnerMay(ir.RightGrant+role)
-}
-
 // A contract is identified by its name and its owner's account, because another branch may have a
 // contract of another owner under the same name. So a transaction signs both: Header.Owners has the
 // owners of the contracts that it names, Precondition.Owner that of a precondition's contract.
 // Along one first-parent history the owner of a name never changes, so checking the USEs at the deploy
-// also covers every later CALL.
+// also covers every later CALL. The team's contracts are an exception, see Team.checkOwner.
 
 // owner returns the owner that the signer expects for the i-th contract that the transaction names.
 func (h *Header) owner(i int) objectstore.Account {
@@ -46,6 +40,23 @@ func (h *Header) Owner() objectstore.Account {
 func (d *deployed) of(owner objectstore.Account) error {
 	if d == nil || d.version == 0 || d.owner == owner {
 		return nil
+	}
+	return fail(fault.ContractOwnerChanged, d.contract.Name)
+}
+
+// checkOwner is Team.checkOwner in the block.
+func (s *Session) checkOwner(d *deployed, meant objectstore.Account) error {
+	return s.block.Team.checkOwner(s.get, d, meant)
+}
+
+// checkActsAsOwner fails (AG0728) if a contract exists, and a transaction lacks the rights of its owner.
+func (s *Session) checkActsAsOwner(d *deployed, h *Header) error {
+	if d == nil {
+		return nil
+	}
+	rights, err := s.block.Team.rightsOfSigner(s.get, d, h)
+	if err != nil || rights.IsOwner {
+		return err
 	}
 	return fail(fault.ContractOwnerChanged, d.contract.Name)
 }

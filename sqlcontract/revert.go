@@ -20,15 +20,20 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract/txformat"
 )
 
+// RevertRows is [Authority.RevertRows] in a ledger that is not a team's.
+func (e *Engine) RevertRows(get func(key []byte) (value []byte, ok bool, err error), h Header, rows []PatchRow) ([]RowChange, error) {
+	return e.Under(nil).RevertRows(get, h, rows)
+}
+
 // RevertRows computes the changes of a revert on a state that get reads. The error is AG0501 if the
 // signer has no right to make them, AG0728 if a contract has another owner than the signer meant,
 // and AG0401 or AG0436 if the contract, the table or an expected value is missing.
-func (e *Engine) RevertRows(get func(key []byte) (value []byte, ok bool, err error), h Header, rows []PatchRow) ([]RowChange, error) {
-	p := e.revertOn(get)
+func (a Authority) RevertRows(get func(key []byte) (value []byte, ok bool, err error), h Header, rows []PatchRow) ([]RowChange, error) {
+	p := a.revertOn(get)
 	var changes []RowChange
 	err := p.whose(h, rows)
 	if err == nil {
-		err = p.permit(h.authority(), rows)
+		err = p.permit(&h, rows)
 	}
 	if err == nil {
 		changes, err = p.changes(rows)
@@ -40,8 +45,8 @@ func (e *Engine) RevertRows(get func(key []byte) (value []byte, ok bool, err err
 }
 
 // revertOn gives a revert on the state that get reads.
-func (e *Engine) revertOn(from get) revert {
-	return revert{find: func(name string) (*deployed, error) { return e.find(from, name, "") }, get: from}
+func (a Authority) revertOn(from get) revert {
+	return revert{find: func(name string) (*deployed, error) { return a.engine.find(from, name, "") }, get: from, team: a.team}
 }
 
 // revert computes the rows of a revert on a state.
@@ -49,6 +54,7 @@ type revert struct {
 	longest int                                  // bytes of the longest row; zero: the limit of the latest engine
 	find    func(name string) (*deployed, error) // gives nil if there is none
 	get     func(key []byte) (value []byte, ok bool, err error)
+	team    Team
 }
 
 // whose fails if rows belong to a contract of another owner than the signer meant.
@@ -57,7 +63,7 @@ func (p revert) whose(h Header, rows []PatchRow) error {
 	for i, name := range names {
 		d, err := p.find(name)
 		if err == nil {
-			err = d.of(h.owner(i))
+			err = p.team.checkOwner(p.get, d, h.owner(i))
 		}
 		if err != nil {
 			return err
@@ -66,10 +72,19 @@ func (p revert) whose(h Header, rows []PatchRow) error {
 	return err
 }
 
-// MayRevert tells whether an account has the right to make the revert with these arguments in a state.
+// MayRevert is [Authority.MayRevert] in a ledger that is not a team's.
 func (e *Engine) MayRevert(state objectstore.Hash, args map[string]any, account objectstore.Account) (bool, error) {
+	return e.Under(nil).MayRevert(state, args, account)
+}
+
+// MayRevert tells whether an account has the right to make the revert with these arguments in a state.
+func (a Authority) MayRevert(state objectstore.Hash, args map[string]any, account objectstore.Account) (bool, error) {
 	rows, err := PatchOf(args)
-	if err = cmp.Or(err, e.revertOn(prolly.Load(e.nodes, state).Get).permit(account, rows)); fault.Is(err, fault.PermissionDenied) {
+	if err != nil {
+		return false, err
+	}
+	err = a.revertOn(prolly.Load(a.engine.nodes, state).Get).permit(&Header{Kind: KindPatch, Account: account}, rows)
+	if fault.Is(err, fault.PermissionDenied) {
 		return false, nil
 	}
 	return err == nil, err
@@ -77,7 +92,7 @@ func (e *Engine) MayRevert(state objectstore.Hash, args map[string]any, account 
 
 // permit checks the right to set each column of the rows. To insert or delete a row, the signer
 // needs the right for all columns and for the row itself.
-func (p revert) permit(account objectstore.Account, rows []PatchRow) error {
+func (p revert) permit(h *Header, rows []PatchRow) error {
 	asked := map[[3]string]bool{}
 	for _, r := range rows {
 		contract, table, _, err := RowKey(r.Key)
@@ -103,7 +118,7 @@ func (p revert) permit(account objectstore.Account, rows []PatchRow) error {
 				continue
 			}
 			asked[name] = true
-			ok, err := p.maySet(contract, table, column, account)
+			ok, err := p.maySet(h, contract, table, column)
 			if err != nil {
 				return err
 			}
@@ -116,11 +131,24 @@ func (p revert) permit(account objectstore.Account, rows []PatchRow) error {
 					what += "." + column
 				}
 				return fault.New(fault.PermissionDenied, "Ask the contract's owner to revert it, or an account with a role of the column's RESOLVE ROLE.",
-					"%s may not set %s to another value", account, what)
+					"%s may not set %s to another value", h.authority(), what)
 			}
 		}
 	}
 	return nil
+}
+
+// maySet is [Authority.MaySet] for the signer of a revert.
+func (p revert) maySet(h *Header, contract, table, column string) (bool, error) {
+	d, err := p.find(contract)
+	if err != nil || d == nil {
+		return false, err
+	}
+	rights, err := p.team.rightsOfSigner(p.get, d, h)
+	if err != nil {
+		return false, err
+	}
+	return rights.maySet(table, column)
 }
 
 // changes gives the old and the new value of each row. A *failure says why the expected values are
@@ -214,12 +242,12 @@ func (s *Session) mayRevert(tx VerifiedTransaction) error {
 	} else if err != nil {
 		return err
 	}
-	return s.reverting().permit(tx.header.authority(), rows)
+	return s.reverting().permit(&tx.header, rows)
 }
 
 // reverting gives a revert on the rows of the session.
 func (s *Session) reverting() revert {
-	p := revert{get: s.get, find: s.find}
+	p := revert{get: s.get, find: s.find, team: s.block.Team}
 	if s.block.hashesWork() {
 		p.longest = maxRowValue
 	}

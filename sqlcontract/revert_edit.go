@@ -42,6 +42,7 @@ func withUndone(e wire.Extensions, ids []objectstore.Hash) (wire.Extensions, err
 }
 
 // HoldsWriterRole tells whether an account has a role that may write the tables of a contract with SQL. get reads the state that decides.
+// It knows no team: see [Rights.MayWrite].
 func HoldsWriterRole(get func(key []byte) (value []byte, ok bool, err error), c *Contract, account objectstore.Account) (bool, error) {
 	if !c.OwnerMay(ir.RightWrite) {
 		return false, nil

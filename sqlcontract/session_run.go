@@ -203,7 +203,7 @@ func (s *Session) call(r *run, tx VerifiedTransaction) error {
 	if d == nil {
 		return fail(fault.NotDeployed, tx.header.Contract)
 	}
-	if err := d.of(tx.header.owner(0)); err != nil {
+	if err := s.checkOwner(d, tx.header.owner(0)); err != nil {
 		return err
 	}
 	return r.call(d, tx.header.Action, func() error { return s.preconditions(&r.meter, tx) })

@@ -74,7 +74,11 @@ func (c *plainConn) schemaDeniedError(refusal error) error {
 		return errors.Join(refusal, err)
 	}
 
-	if database.Owner == team {
+	isTeams, err := l.IsTeams()
+	if err != nil {
+		return errors.Join(refusal, err)
+	}
+	if database.Owner == team || isTeams {
 		return fault.New(fault.ContractOwnerChanged, "An admin can grant it: aergo grant admin --to WHO",
 			"this key needs the role admin to change the schema of %s", c.plain.name)
 	}

@@ -230,10 +230,29 @@ func (c *Client) forget(token string) {
 	}
 }
 
-// greet returns a token for the key. It is empty without a key.
+// A TokenHolder is a [Client.Key] that stands for an access token. The client sends its name and secret with each request, in place of
+// a handshake.
+type TokenHolder interface {
+	// TokenFor returns the token, if it belongs to the server of a URL.
+	TokenFor(at *url.URL) (name, secret string, ok bool)
+}
+
+// authorize adds the credentials of the client to a request. session is a result of greet.
+func (c *Client) authorize(r *http.Request, session string) {
+	if session != "" {
+		r.Header.Set("Authorization", "Bearer "+session)
+	}
+	if holder, is := c.Key.(TokenHolder); is {
+		if name, secret, ok := holder.TokenFor(r.URL); ok {
+			r.SetBasicAuth(name, secret)
+		}
+	}
+}
+
+// greet returns a token for the key. It is empty without a key, and for a TokenHolder.
 func (c *Client) greet(ctx context.Context) (string, error) {
 	known, server := c.known()
-	if c.Key == nil || known != "" {
+	if _, hasSecret := c.Key.(TokenHolder); c.Key == nil || hasSecret || known != "" {
 		return known, nil
 	}
 	u, err := url.Parse(c.Address.URL)
@@ -291,9 +310,7 @@ func (c *Client) Do(r *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	if token != "" {
-		r.Header.Set("Authorization", "Bearer "+token)
-	}
+	c.authorize(r, token)
 	return c.do(r)
 }
 
@@ -319,9 +336,7 @@ func (c *Client) post(ctx context.Context, to, token string, b body, p pace) (An
 	if b.size < 0 || b.size > maxRequest {
 		r.Header.Set("Expect", "100-continue") // get a denial before sending a large body
 	}
-	if token != "" {
-		r.Header.Set("Authorization", "Bearer "+token)
-	}
+	c.authorize(r, token)
 	c.nameLedger(r)
 	if err := writeCondition(r); err != nil {
 		end()

@@ -54,6 +54,9 @@ type Options struct {
 	// if a known authority has signed it.
 	Server Pin
 
+	// TokenKey returns the key of the access token whose name and secret a request has. If it is nil, such a request is anonymous.
+	TokenKey func(r *http.Request) ([]byte, error)
+
 	// Named tells whether a host and port are this server's own. Without a pin, only the name keeps another server from passing a
 	// client's greeting on to this one. nil: the server has the names of localhost, with any port.
 	Named func(at *url.URL) bool
@@ -288,6 +291,14 @@ func (h *Server) Key(r *http.Request) ([]byte, error) {
 	return key, nil
 }
 
+// clientKey is Key for the replication protocol, which also accepts access tokens.
+func (h *Server) clientKey(r *http.Request) ([]byte, error) {
+	if _, _, hasToken := r.BasicAuth(); hasToken && h.TokenKey != nil {
+		return h.TokenKey(r)
+	}
+	return h.Key(r)
+}
+
 // incoming is a stream whose messages share the memory of the server.
 type incoming struct {
 	*bufio.Reader
@@ -332,7 +343,7 @@ func (a *asked) ends(from *incoming) {
 func (h *Server) answer(w http.ResponseWriter, r *http.Request, conn *http.ResponseController, place string, room *crowd, do func(http.ResponseWriter, *asked)) {
 	from := fairshare.Sender(r)
 	who := "nobody at " + from
-	key, err := h.Key(r)
+	key, err := h.clientKey(r)
 	if err != nil {
 		h.refuse(w, http.StatusUnauthorized, fault.Of(err))
 		return

@@ -52,7 +52,11 @@ func (a *app) clone(c *ucli.Context) error {
 		}
 		return a.restoreHost(c, host, c.Args().Get(1))
 	}
-	source, err := a.cloneSource(c.Args().First())
+	source, err := a.takeToken(c.Args().First())
+	if err != nil {
+		return err
+	}
+	source, err = a.cloneSource(source)
 	if err != nil {
 		return err
 	}

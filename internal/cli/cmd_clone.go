@@ -25,6 +25,9 @@ id is refused later.
 SOURCE can be the link of an invitation to a ledger, which is then accepted as by aergo join. If you
 have joined only one host, OWNER/NAME is enough.
 
+An address can begin with an access token, as in https://NAME:SECRET@HOST/…, or AERGO_TOKEN can have
+NAME:SECRET. The clone then works under that token, which is stored in your key folder.
+
 If SOURCE is the backup of a host, or - for one on standard input, DIR becomes that host.
 
 You need not trust the source: aergo clone verifies every signature, permission and state. The first

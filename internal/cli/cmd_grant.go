@@ -26,6 +26,9 @@ which must have a price.
 A contract defines its own roles, as in ROLE (manager), and its owner grants them with --contract.
 The recipient WHO is an account (ag1…), one of your keys, or another contract that calls this one.
 The grant is a call on the current branch, and reaches other branches by merge. SELECT * FROM
-aergo_role.role lists the grants.`,
+aergo_role.role lists the grants.
+
+In a team's ledger, admins grant the roles of the team's contracts. The roles editor and admin can
+then be granted for one contract too, and take effect on all branches at once.`,
 	}
 }

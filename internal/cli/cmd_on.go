@@ -39,9 +39,14 @@ func onCommand(a *app) *cmdline.Command {
 			&ucli.DurationFlag{Name: "timeout", Value: time.Minute, Usage: "stop the program after `TIME`"},
 			&ucli.BoolFlag{Name: "rows", Usage: "with the event block: also send the rows that changed"},
 			&ucli.StringFlag{Name: "as", Usage: "send only what `WHO` may read, not what you may read"},
+			onHostFlag(),
 		},
-		Description: `Creates a hook, which runs a program or calls a URL on each event. EVENT is CONTRACT.EVENT, block
-for every new block, or a cron schedule such as "0 6 * * *" or "CRON_TZ=Europe/Berlin 0 6 * * *".
+		Description: `Creates a hook, which runs a program or calls a URL on each event. EVENT is CONTRACT.EVENT,
+CONTRACT.* for all its events, block for every new block, or a cron schedule such as "0 6 * * *" or
+"CRON_TZ=Europe/Berlin 0 6 * * *".
+
+A hook belongs to this folder. With --host, an admin gives a webhook to the ledger's host instead, as
+in: aergo on --host 'merge_request.*' URL
 
 A hook can be a PROGRAM that handles events. While aergo serve or aergo follow runs, the program
 receives each event as JSON on standard input. Output lines that begin with { are calls:
@@ -58,11 +63,11 @@ the receiver needs to authenticate it. Delivery requires a 2xx status within 30 
 stop after 24 hours, and resume when you repeat aergo on or restart the server. Blocks are delivered
 strictly in order.`,
 		Subcommands: []*cmdline.Command{
-			{Name: "list", Usage: "list the hooks: what ran, what waits and what failed", Action: a.inRepo(listHooks)},
+			{Name: "list", Usage: "list the hooks: what ran, what waits and what failed", Flags: []ucli.Flag{onHostFlag()}, Action: a.inRepo(listHooks)},
 			{Name: "again", Usage: "retry a failed hook now", ArgsUsage: "NAME", Action: a.inRepo(onAgain)},
 			{Name: "skip", Usage: "skip the events for which a hook has failed", ArgsUsage: "NAME", Action: a.inRepo(onAgain)},
 			{
-				Name: "remove", Usage: "remove a hook", ArgsUsage: "NAME", Action: a.inRepo(onRemove),
+				Name: "remove", Usage: "remove a hook", ArgsUsage: "NAME", Flags: []ucli.Flag{onHostFlag()}, Action: a.inRepo(onRemove),
 				Description: `When you remove a hook (an event handler), the key that signs its calls stays valid, because other
 machines may run the same hook. To revoke the key: aergo token revoke NAME`,
 			},
@@ -82,6 +87,9 @@ func runOn(a *app, c *ucli.Context, r *repo.Repository) error {
 	h, err := newHook(a, c, r)
 	if err != nil {
 		return err
+	}
+	if isForHost(c) {
+		return a.addHostWebhook(h)
 	}
 	if h.URL == "" && !h.Sandboxed() && a.daemonTarget() != nil && a.daemonTarget().Follower == nil {
 		return fault.New(fault.InvalidArgument, "Compile the program to FILE.wasm. Or run it on your own machine: aergo clone ADDRESS DIR && cd DIR && aergo follow", "a multi-ledger host runs only WebAssembly modules")
@@ -189,7 +197,10 @@ func checkEvent(a *app, r *repo.Repository, h hook.Hook) error {
 			}
 		}
 	}
-	if slices.Contains(events, event) {
+	if contract == mergerequest.Contract { // reviews are stored as comments
+		events = append(events, string(mergerequest.ChangesRequested), string(mergerequest.ReviewWithdrawn))
+	}
+	if slices.Contains(events, event) || event == "*" && len(events) > 0 {
 		return nil
 	}
 	hint := "Its events: " + strings.Join(events, ", ")
@@ -201,7 +212,10 @@ func checkEvent(a *app, r *repo.Repository, h hook.Hook) error {
 	return fault.New(fault.NoSuchAction, hint, "contract %s has no event %s", contract, event)
 }
 
-func listHooks(a *app, _ *ucli.Context, r *repo.Repository) error {
+func listHooks(a *app, c *ucli.Context, r *repo.Repository) error {
+	if isForHost(c) {
+		return a.listHostWebhooks()
+	}
 	list, err := hook.List(metadir.Path(r.Dir(), ""))
 	if err != nil {
 		return err
@@ -317,6 +331,9 @@ func onAgain(a *app, c *ucli.Context, r *repo.Repository) error {
 }
 
 func onRemove(a *app, c *ucli.Context, r *repo.Repository) error {
+	if isForHost(c) {
+		return a.removeHostWebhook(c.Args().First())
+	}
 	name, dir := c.Args().First(), metadir.Path(r.Dir(), "")
 	h, err := hook.Get(dir, name)
 	if err != nil {

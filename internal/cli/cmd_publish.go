@@ -20,7 +20,9 @@ func publishCommand(a *app) *cmdline.Command {
 		Flags: []ucli.Flag{&ucli.BoolFlag{Name: "revoke", Usage: "make the blocks with your own key again"}},
 		Description: `The host stores the ledger and makes its blocks, so that merges and invitations take effect without
 your machine. It cannot sign a call or grant a role. It becomes the remote origin. If you have
-joined only one host, OWNER/NAME is enough. The name of a remote stands for its address.`,
+joined only one host, OWNER/NAME is enough. The name of a remote stands for its address.
+
+At a terminal, the command then offers to make the ledger the team's, as aergo share --team does.`,
 	}
 }
 
@@ -64,7 +66,15 @@ func runPublish(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err := a.warnOfFewAdmins(state, at.Path()); err != nil {
 		return err
 	}
-	a.Next("aergo invite NAME --role editor")
+	isTeams, err := a.offerTeam(r)
+	if err != nil {
+		return err
+	}
+	if isTeams {
+		a.Next("aergo invite NAME --role editor")
+	} else {
+		a.Next("aergo share --team, then: aergo invite NAME --role editor")
+	}
 	return a.document(servingJSON{Ledger: jsonview.ID(at.Ledger), Clone: at.Address().String()})
 }
 

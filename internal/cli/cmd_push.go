@@ -131,7 +131,6 @@ func runPush(a *app, c *ucli.Context, r *repo.Repository) error {
 	}
 	a.failRefused(fetched)
 	if e, _ := a.reviews(); len(did.Answers)+len(did.Sent) > 0 && cmp.Or(source, tracking.Origin) == tracking.Origin {
-		e.pushed = did.Sent
 		failed := e.CatchUp()
 		if failed == nil {
 			failed = e.sayTooLate(did.Sent)

@@ -28,6 +28,7 @@ func serveCommand(a *app) *cmdline.Command {
 			&ucli.StringFlag{Name: "owner-memory", Usage: "let the work on one owner's ledgers hold `SIZE` of that (default with --root: half of what the others leave)"},
 			&ucli.StringFlag{Name: "call-timeout", Usage: "let a client's call, transaction or migration run for `TIME`, such as 10m (default 10s)"},
 			&ucli.StringFlag{Name: "request-timeout", Usage: "let a SQL statement take `TIME` for its next row, and a request or page for its response (default 30s, or 3 times --call-timeout)"},
+			&ucli.StringFlag{Name: "private-webhooks", Usage: "with --root: let webhooks reach the receivers in `LIST` although their addresses are private, as HOST:PORT,HOST"},
 			&ucli.StringFlag{Name: "metrics", Usage: "show metrics for Prometheus at http://`ADDR`/metrics"},
 			&ucli.StringFlag{Name: "gossip-key", Usage: "discover your other servers, which share the gossip keys in `FILE`; the first server creates the file"},
 			&ucli.StringSliceFlag{Name: "join", Usage: "discover your other servers through the one at `HOST`; may be repeated"},

@@ -13,11 +13,18 @@ import (
 
 func shareCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "share", Usage: "let the team's editors write your older tables", ArgsUsage: "[NAME…]", Category: "trust",
+		Name: "share", Usage: "make the ledger a team's, or let its editors write your older tables", ArgsUsage: "[NAME…]", Category: "trust",
+		Flags:  []ucli.Flag{&ucli.BoolFlag{Name: "team", Usage: "give the ledger and its tables to the team; with NAME, also your contract that has rules of its own"}},
 		Action: a.action(runShare), Completes: cmdline.Contracts, TakesMessage: true,
-		Description: `Once a ledger has an editor, all tables that import, CREATE TABLE and commit make are shared with
-its editors and admins. This command shares older ones on main: the named contracts and tracked
-files, or all of yours. It leaves out a contract with actions or rules of its own.
+		Description: `With --team, the tables of the ledger become the team's, now and in future. Each admin may then do
+what their owner may, each editor writes their rows, and a change of a role takes effect at once.
+Every merge becomes a careful one. The ledger gets engine 3, so release 1.2 can then only read it.
+The command shows its plan first. A contract with actions or rules of its own joins the team only
+if its owner names it.
+
+Without --team the tables keep their owners. Once a ledger has an editor, all tables that import,
+CREATE TABLE and commit make are shared with its editors and admins. This command shares older ones
+on main: the named contracts and tracked files, or all of yours.
 
 It also gives new editors their role in the tables that you have shared, as pull and push do.`,
 	}
@@ -41,6 +48,9 @@ func runShare(a *app, c *ucli.Context) error {
 		return err
 	}
 	names := slicesx.Map(c.Args().Slice(), strings.ToLower)
+	if c.Bool("team") {
+		return a.shareWithTeam(r, names)
+	}
 	done, err := a.sending(r).UpdateTeam(a.ctx, key, repo.TeamOptions{Share: names, ShareAll: len(names) == 0})
 	if err != nil {
 		return err
@@ -54,10 +64,14 @@ func runShare(a *app, c *ucli.Context) error {
 		a.sayLeftToOwners(done)
 	}
 	others := slicesx.Map(append(done.Waiting, done.Unshared...), func(t ledger.TeamTable) string { return t.Name })
-	return a.document(shareJSON{
+	return a.document(shareRecord(done, others))
+}
+
+func shareRecord(done repo.TeamUpdate, others []string) shareJSON {
+	return shareJSON{
 		Shared:  append([]string{}, done.Shared...),
 		Updated: append([]string{}, done.Updated...),
 		Others:  append([]string{}, others...),
 		Waiting: done.Queued,
-	})
+	}
 }

@@ -22,7 +22,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/hook"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
-	"github.com/aergo-git/aergo-git/internal/server/postgres/pgclient"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -42,6 +41,7 @@ func tokenCommand(a *app) *cmdline.Command {
 				Flags: []ucli.Flag{
 					&ucli.StringSliceFlag{Name: "call", Usage: "let the token call the action `CONTRACT.ACTION`; may be repeated. CONTRACT.* allows INSERT, UPDATE and DELETE instead"},
 					&ucli.BoolFlag{Name: "no-read", Usage: "with --call: the token reads nothing but the results of its own calls"},
+					&ucli.BoolFlag{Name: "propose", Usage: "for a bot: the token reads, writes the branches NAME/*, and opens merge requests, but cannot write main"},
 					&ucli.BoolFlag{Name: "local", Usage: "on a validator: the token works only on this server, and no other validator can sign for it"},
 					&ucli.StringFlag{Name: "schema", Usage: "let the token create and write the tables of the new contract `NAME`, at the PostgreSQL port"},
 					expires, semantics, locking,
@@ -54,8 +54,12 @@ aergo revoke change its roles. The token can call only the listed actions, which
 changes. An action with a ROLE also requires that role. The tokens of a published ledger are kept by
 its host. With --no-read a token gets the role caller.
 
+With --propose, a bot or an AI agent can clone, make branches whose names begin with NAME/, edit
+them, and open and discuss merge requests. Its changes reach main only when a person merges them.
+
 With --schema, an application can use the printed DATABASE_URL and run its own migrations, on the
-current branch and in previews. The token becomes the owner of that contract.
+current branch and in previews. The token becomes the owner of that contract. In a team's ledger the
+contract is the team's, so an admin can give its schema to a new token.
 
 With --locking rows, transactions on different rows do not wait for each other. They then have
 PostgreSQL's isolation levels, and can deadlock.`,
@@ -98,13 +102,14 @@ func expiryText(a *app, t token.Token) string {
 }
 
 type tokenJSON struct {
-	Name    string              `json:"name"`
-	Account objectstore.Account `json:"account"`
-	Calls   []string            `json:"calls"`
-	NoRead  bool                `json:"no_read,omitempty"`
-	Shared  bool                `json:"validators,omitempty"`
-	Secret  string              `json:"secret,omitempty"` // of a new token
-	Expires time.Time           `json:"expires,omitzero"`
+	Name     string              `json:"name"`
+	Account  objectstore.Account `json:"account"`
+	Calls    []string            `json:"calls"`
+	NoRead   bool                `json:"no_read,omitempty"`
+	Shared   bool                `json:"validators,omitempty"`
+	Proposes bool                `json:"proposes,omitempty"`
+	Secret   string              `json:"secret,omitempty"` // of a new token
+	Expires  time.Time           `json:"expires,omitzero"`
 
 	Schema    string `json:"schema,omitempty"`
 	Semantics string `json:"semantics,omitempty"`
@@ -114,7 +119,7 @@ type tokenJSON struct {
 
 func tokenOf(t token.Token) tokenJSON {
 	return tokenJSON{
-		Name: t.Name, Account: t.Account(), Calls: append([]string{}, t.Calls...), NoRead: t.NoRead, Shared: t.Shared != nil,
+		Name: t.Name, Account: t.Account(), Calls: append([]string{}, t.Calls...), NoRead: t.NoRead, Shared: t.Shared != nil, Proposes: t.Proposes,
 		Expires: t.Expires, Schema: t.Schema, Semantics: t.Semantics, Locking: t.Locking,
 	}
 }
@@ -148,7 +153,14 @@ func listTokens(a *app, c *ucli.Context, r *repo.Repository, store token.Store) 
 
 func tokenNew(a *app, c *ucli.Context, r *repo.Repository, store token.Store) error {
 	name := c.Args().First()
-	actions, err := a.tokenActions(r, "", c.StringSlice("call"))
+	calls := c.StringSlice("call")
+	if c.Bool("propose") {
+		if err := checkProposing(c, r); err != nil {
+			return err
+		}
+		calls = []string{token.All}
+	}
+	actions, err := a.tokenActions(r, "", calls)
 	if err != nil {
 		return err
 	}
@@ -174,9 +186,14 @@ func tokenNew(a *app, c *ucli.Context, r *repo.Repository, store token.Store) er
 			return err
 		}
 	}
+	if c.Bool("propose") {
+		if t, err = token.SetProposes(store, name); err != nil {
+			return err
+		}
+	}
 	if c.IsSet("schema") {
 		t.Schema = c.String("schema")
-		err = pgclient.CheckSchema(r, t)
+		err = a.checkSchema(r, t)
 	}
 	if err == nil && t.NoRead {
 		err = checkNoRead(r, t)
@@ -307,6 +324,8 @@ func issueToken(a *app, r *repo.Repository, store token.Store, t token.Token, ac
 		if strings.HasPrefix(t.Sender, "whpk_") && t.Endpoint == "" {
 			a.Say("  If the sender is a ledger or signs with v2a, repeat --sender together with --endpoint.")
 		}
+	} else if t.Proposes {
+		a.Done("Token %s can read, write the branches %[1]s/*, and open merge requests. It cannot write main.", t.Name)
 	} else if t.NoRead && readsNothing(r, t) {
 		a.Done("Token %s can call %s, and read only the results of its calls.", t.Name, what)
 	} else {
@@ -328,6 +347,9 @@ func issueToken(a *app, r *repo.Repository, store token.Store, t token.Token, ac
 			a.Say("  DATABASE_URL=%s", database.url(t, secret))
 		} else if curl != "" {
 			a.Say("  curl -u %s:%s %s%s", t.Name, secret, curl, example)
+		}
+		if address := a.cloneAddressFor(t, secret); address != "" {
+			a.Say("  aergo clone %s", human.ShellWord(address))
 		}
 	}
 	if err := a.missingRoles(r, t, actions); err != nil {

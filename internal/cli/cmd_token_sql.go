@@ -7,13 +7,17 @@ import (
 	"net/url"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/lockmode"
 	"github.com/aergo-git/aergo-git/internal/server/auth/token"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/server/postgres/pgclient"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // configureSQL stores the schema of a token, and the values of --semantics and --locking. For a token with a schema it returns the database.
@@ -31,6 +35,25 @@ func configureSQL(a *app, r *repo.Repository, store token.Store, t token.Token) 
 	default:
 		return localDatabase(a, r.Dir(), current)
 	}
+}
+
+// schemaBinding returns the grant that makes a token an admin of its schema, if it lacks that in a team's ledger.
+func schemaBinding(l *ledger.Ledger, t token.Token) ([]dd.Change, error) {
+	standing, err := l.Standing(t.Schema, t.Account())
+	if err != nil || t.Schema == "" || standing == sqlcontract.NoTeam || standing == sqlcontract.Admin {
+		return nil, err
+	}
+	return []dd.Change{dd.ContractGrant(dd.Admin, t.Schema, t.Account())}, nil
+}
+
+// checkSchema fails unless a new token can have its schema. It asks before it gives the token tables that somebody else has made.
+func (a *app) checkSchema(r *repo.Repository, t token.Token) error {
+	isOfOther, err := pgclient.CheckSchema(r, t)
+	if err != nil || !isOfOther {
+		return err
+	}
+	question := fmt.Sprintf("The schema %s exists. Let the token %s change and drop its tables?", t.Schema, t.Name)
+	return a.confirm(question, fmt.Sprintf("the schema %s exists; to give it to the token: aergo token new %s --schema %[1]s --yes", t.Schema, t.Name))
 }
 
 // defaultSQLPort is PostgreSQL's.

@@ -20,7 +20,9 @@ type versionJSON struct {
 	Revision string `json:"revision"`
 	Go       string `json:"go"`
 	Platform string `json:"platform"`
-	Engine   uint64 `json:"engine"`
+	Engine   uint64 `json:"engine"` // of a new ledger
+
+	MaxEngine uint64 `json:"max_engine"`
 }
 
 func versionCommand(a *app) *cmdline.Command {
@@ -35,6 +37,7 @@ func versionCommand(a *app) *cmdline.Command {
 
 func thisVersion() versionJSON {
 	v := versionJSON{Version: releaseVersion, Revision: releaseRevision, Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH, Engine: sqlcontract.LatestEngine}
+	v.MaxEngine = sqlcontract.MaxEngine
 	if info, ok := debug.ReadBuildInfo(); ok {
 		if info.Main.Version != "" && info.Main.Version != "(devel)" {
 			v.Version = info.Main.Version
@@ -56,7 +59,7 @@ func build() string {
 
 func (a *app) version() error {
 	v := thisVersion()
-	a.Say("aergo-git %s  engine %d  %s  %s", v.Version, v.Engine, v.Go, v.Platform)
+	a.Say("aergo-git %s  engine %d  %s  %s", v.Version, v.MaxEngine, v.Go, v.Platform)
 	if err := sqlcontract.CheckSQLite(); err != nil {
 		a.Note("! AG0940 %s, and makes no blocks of engine 1", err)
 	}

@@ -103,7 +103,7 @@ func (a *app) adviseProposal(refusal *fault.Error, branch, contract string) {
 	if err != nil || refusal.Next != "" || a.signsFor(info.Owner) { // then a contract that it uses may be the cause
 		return
 	}
-	refusal.Next = "Only " + l.Approver(info.Owner) + " can change the schema of " + contract + " here. Propose it on a branch of your own: aergo switch -c NAME"
+	refusal.Next = "Only " + l.ApproverOf(contract, info.Owner) + " can change the schema of " + contract + " here. Propose it on a branch of your own: aergo switch -c NAME"
 }
 
 // onBranch returns " on branch NAME", or "" for the current branch.

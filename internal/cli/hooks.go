@@ -57,7 +57,7 @@ func (a *app) addHook(r *repo.Repository, h hook.Hook, actions []string) error {
 	}
 	if h.URL != "" {
 		a.Done("%s gets a message %s.", human.Clean(j.URL), when)
-		a.Say("  The receiver can verify the signatures with these values:\n  endpoint  %s\n  key       %s", h.ID, j.Key)
+		a.sayWebhookKey(h.ID, j.Key)
 	} else {
 		a.Done("%s runs %s.", human.Clean(h.Target()), when)
 		if h.Sandboxed() {
@@ -70,7 +70,14 @@ func (a *app) addHook(r *repo.Repository, h hook.Hook, actions []string) error {
 	if a.daemonTarget() == nil {
 		a.Next("aergo serve, because hooks run only while a server is running")
 	}
+	if h.URL != "" && a.direct() {
+		a.Note("This webhook runs only in this clone. To let the host send it, an admin adds --host.")
+	}
 	return nil
+}
+
+func (a *app) sayWebhookKey(endpoint, key string) {
+	a.Say("  The receiver can verify the signatures with these values:\n  endpoint  %s\n  key       %s", human.Clean(endpoint), human.Clean(key))
 }
 
 // allowHook gives a hook a key of its own, if its program makes calls. If others must sign first, it returns done.

@@ -20,8 +20,6 @@ type reviewer struct {
 	mergeview.View
 	app  *app
 	Repo *repo.Repository
-
-	pushed []repo.SentBranch // by this command; a branch may have another name than its request knows
 }
 
 // reviews opens the repository for the commands that work on merge requests.

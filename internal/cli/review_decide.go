@@ -41,6 +41,9 @@ func (e reviewer) reviewed(number int64, kind mergerequest.Kind, careful bool) (
 	}
 
 	if kind == mergerequest.Merged {
+		if err := e.noteUnshared(q); err != nil {
+			return q, v, err
+		}
 		undelivered := e.app.deliverFirst(e.Repo, q.Into)
 		if err := e.app.warnIfUndelivered(q.Into, undelivered); err != nil {
 			return q, v, err
@@ -100,6 +103,9 @@ func (e reviewer) confirmMerge(q currentRequest, v mergerequest.Review) error {
 // confirm shows what a request changes, and asks whether to go on.
 func (e reviewer) confirm(q currentRequest, v mergerequest.Review, verb string) error {
 	e.showChanges(q, v)
+	if objectors := q.Reviewers(mergerequest.ChangesRequested); len(objectors) > 0 {
+		e.Note("Changes are requested by %s.", e.Approvers(objectors))
+	}
 	return e.app.confirmOnTerminal(fmt.Sprintf("%s merge request %d (%s)?", verb, q.Number, mergeview.WouldBe(v.Preview)))
 }
 

@@ -65,6 +65,9 @@ func (e reviewer) Show(number int64) error {
 	}
 	if r.IsOpen() {
 		e.Say("")
+		if err := e.noteUnshared(q); err != nil {
+			return err
+		}
 		return e.review(r)
 	}
 	if r.Outcome != nil {
@@ -74,6 +77,16 @@ func (e reviewer) Show(number int64) error {
 	return nil
 }
 
+// noteUnshared says if the user has edits on the branch of a request that are not part of it.
+func (e reviewer) noteUnshared(q currentRequest) error {
+	hasMore, err := q.book.HasUnsharedEdits(q.Request)
+	if hasMore {
+		e.Note("Your branch %s has edits that are not pushed, so merge request %d lacks them. To add them: aergo push origin %s",
+			human.Clean(q.From), q.Number, human.ShellWord(q.From))
+	}
+	return err
+}
+
 func (e reviewer) entry(r mergerequest.Report, entry mergerequest.Entry) {
 	about := ""
 	if entry.Row != "" {
@@ -81,8 +94,8 @@ func (e reviewer) entry(r mergerequest.Report, entry mergerequest.Entry) {
 	} else if entry.Source != "" {
 		about = " at block " + entry.Source[:7]
 	}
-	e.Say("%s  %s %s%s", e.Date(entry.Time), e.Who(r.Actor(entry)), entry.Kind, about)
-	if entry.Kind != mergerequest.Opened && entry.Kind != mergerequest.Updated {
+	e.Say("%s  %s %s%s", e.Date(entry.Time), e.Who(r.Actor(entry)), entry.Kind.Verb(), about)
+	if entry.HasOwnText() {
 		e.SayMessage("", entry.Text)
 	}
 }
@@ -99,6 +112,9 @@ func (e reviewer) review(r mergerequest.Report) error {
 	if len(r.Review.Lapsed) > 0 {
 		e.Say("The approval of %s no longer counts: their key or role has changed, or the server has lost it.", e.Approvers(r.Review.Lapsed))
 	}
+	if objectors := r.Reviewers(mergerequest.ChangesRequested); len(objectors) > 0 {
+		e.Say("Changes are requested by %s.", e.Approvers(objectors))
+	}
 	e.Approval = fmt.Sprintf("aergo request approve %d", r.Number)
 	if err := e.Preview(r.Review.Preview, r.Source[:7], repo.MergeOptions{Into: r.Into}); err != nil {
 		return err
@@ -113,6 +129,6 @@ func (e reviewer) review(r mergerequest.Report) error {
 		e.Say("%s It cannot be merged yet: %s", e.Paint("31", "✗"), human.CleanLines(r.Waiting.What))
 		e.Say("  %s", human.CleanLines(r.Waiting.Next))
 	}
-	e.Next("aergo request comment|approve|merge|reject %d", r.Number)
+	e.Next("aergo request comment|approve|changes|merge|reject %d", r.Number)
 	return nil
 }

@@ -4,14 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
@@ -48,13 +46,24 @@ func reviewCommands(open func() (reviewer, error)) []*cmdline.Command {
 				return e.Open(cmp.Or(c.Args().First(), e.Ledger.Current()), c.String("into"), c.String("title"), c.String("description"))
 			}),
 			Rights: connects,
-			Description: `Without BRANCH, the request is for the current branch. If you have an open merge request for the
-same branches, this updates it. Each later aergo push of the branch updates it too. If your devices
-have changed since you made the changes, this command signs them again.`,
+			Description: `Without BRANCH, the request is for the current branch. It then follows that branch: each push, and
+each edit in a browser, becomes part of it and makes earlier approvals stale. If you have an open
+merge request for the same branches, this updates it. If your devices have changed since you made
+the changes, this command signs them again.`,
 		},
 		{
 			Name: "comment", Usage: "comment on a merge request", ArgsUsage: "NUMBER TEXT", Action: action(reviewer.comment),
 			Flags:  []ucli.Flag{&ucli.StringFlag{Name: "row", Usage: "the comment is about the row `PATH`, such as 'shop.item[tea]'"}},
+			Rights: connects,
+		},
+		{
+			Name: "changes", Usage: "ask the author of a merge request for changes", ArgsUsage: "NUMBER TEXT", Action: action(reviewer.requestChanges),
+			Rights: connects,
+			Description: `This replaces your approval. If the target requires review or approvals, the request cannot be merged
+until its branch is edited, or you approve it or run aergo request unapprove.`,
+		},
+		{
+			Name: "unapprove", Usage: "withdraw your approval, or your request for changes", ArgsUsage: "NUMBER", Action: action(reviewer.withdrawReview),
 			Rights: connects,
 		},
 		{
@@ -136,6 +145,47 @@ func (e reviewer) comment(c *ucli.Context) error {
 	return e.step(number, call, "has your comment")
 }
 
+// toReview returns the request that a command names, if the user may review it.
+func (e reviewer) toReview(c *ucli.Context) (currentRequest, error) {
+	number, err := requestNumberIn(c)
+	if err != nil {
+		return currentRequest{}, err
+	}
+	q, err := e.get(number, false)
+	if err != nil {
+		return q, err
+	}
+	return q, e.may(q, mergerequest.ChangesRequested)
+}
+
+func (e reviewer) requestChanges(c *ucli.Context) error {
+	q, err := e.toReview(c)
+	if err != nil {
+		return err
+	}
+	call, err := q.RequestChanges(c.Args().Get(1))
+	if err != nil {
+		return err
+	}
+	return e.step(q.Number, call, "has your request for changes")
+}
+
+func (e reviewer) withdrawReview(c *ucli.Context) error {
+	q, err := e.toReview(c)
+	if err != nil {
+		return err
+	}
+	me, err := e.me()
+	if err != nil {
+		return err
+	}
+	call, err := q.WithdrawReview(me)
+	if err != nil {
+		return err
+	}
+	return e.step(q.Number, call, "no longer has your review")
+}
+
 func (e reviewer) withdraw(c *ucli.Context) error {
 	number, err := requestNumberIn(c)
 	if err != nil {
@@ -214,13 +264,6 @@ func (e reviewer) catchUp(hasMerged func(number int64) bool) error {
 	}
 	steps, err := book.Due(e.Ctx, me)
 	for _, s := range steps {
-		isDraft, err := e.namesUnpushedBlock(book, s)
-		if err != nil {
-			return err
-		}
-		if isDraft {
-			continue
-		}
 		answer, err := e.send(s.Call)
 		if s.Kind == mergerequest.Merged && fault.Is(err, fault.RestoredFolder) { // it counts as merged anyway, and a later push marks it
 			continue
@@ -234,27 +277,6 @@ func (e reviewer) catchUp(hasMerged func(number int64) bool) error {
 		}
 	}
 	return err
-}
-
-// namesUnpushedBlock reports whether a step would move a request to a block that the origin lacks. A bundle also signs the head of a branch.
-func (e reviewer) namesUnpushedBlock(book *mergerequest.Book, s mergerequest.Step) (bool, error) {
-	hasSource := func(b repo.SentBranch) bool { return b.Head == s.Source }
-	if s.Kind != mergerequest.Updated || slices.ContainsFunc(e.pushed, hasSource) {
-		return false, nil
-	}
-	q, err := book.Get(e.Ctx, s.Number)
-	if err != nil {
-		return false, err
-	}
-	pushed, err := e.Repo.Ledger().Resolve(tracking.Origin + "/" + q.From)
-	if fault.Of(err) != nil { // no origin is known to have the branch
-		return false, nil
-	}
-	if err != nil {
-		return false, err
-	}
-	isPushed, err := ledger.Before(e.Repo.Ledger().History(), s.Source, pushed)
-	return !isPushed, err
 }
 
 // sayTooLate names the pushed branches whose last request was merged without their newest blocks.

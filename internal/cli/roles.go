@@ -43,8 +43,8 @@ func (a *app) changeRole(c *ucli.Context, verb, who string) error {
 	case contract == "" && !directory:
 		return fault.New(fault.InvalidArgument, "aergo "+form,
 			"%s is not a role on branches (reader, writer, editor, producer, admin, machine, registrar, caller); for a role of a contract add --contract", role)
-	case contract != "" && directory && !slices.Contains([]dd.Role{dd.Machine, dd.Registrar, dd.Caller}, dd.Role(role)): // contracts may have roles of these names
-		return fault.New(fault.InvalidArgument, "Run the command without --contract.", "%s is a role on branches, not of a contract", role)
+	case contract != "" && slices.Contains([]dd.Role{dd.Reader, dd.Writer, dd.Producer}, dd.Role(role)):
+		return roleOnBranchesError(role)
 	case contract == "":
 		return a.changeDirectoryRole(c, verb, role, name)
 	}
@@ -67,10 +67,41 @@ func (a *app) changeRole(c *ucli.Context, verb, who string) error {
 	return change()
 }
 
+func roleOnBranchesError(role string) error {
+	return fault.New(fault.InvalidArgument, "Run the command without --contract.", "%s is a role on branches, not of a contract", role)
+}
+
+// changeTeamRole grants or revokes the role editor or admin of one of the team's contracts. isDone is false for any other role.
+func (a *app) changeTeamRole(verb, branch, contract, role string, account objectstore.Account) (isDone bool, err error) {
+	grants := verb == "grant"
+	change, err := roles.TeamChange(a.ahead(a.repo, branch).Ledger(), grants, branch, contract, role, account)
+	switch {
+	case fault.Is(err, fault.NoChange):
+		a.Say("%s the role %s of %s. Nothing to do.", a.WhoDoes(account, "does not have"), role, contract)
+		return true, a.document(map[string]any{"unchanged": fault.Of(err).What})
+	case err != nil:
+		return true, err
+	case change == nil && dd.Role(role) == dd.Admin:
+		return true, roleOnBranchesError(role)
+	case change == nil:
+		return false, nil
+	}
+
+	if done, err := a.change(a.repo, change); done || err != nil {
+		return true, err
+	}
+	has := map[string]string{"grant": "has", "revoke": "no longer has"}[verb]
+	a.Done("%s the role %s of %s, on all branches.", a.WhoDoes(account, has), role, contract)
+	return true, a.document(jsonview.RoleChange{Role: role, Account: string(account), Branches: "contract " + contract, Granted: grants})
+}
+
 // changeContractRole grants or revokes a role of a contract, which uses the given roles.
 func (a *app) changeContractRole(c *ucli.Context, verb, who string, declared []string, account objectstore.Account) error {
 	r := a.repo
 	role, contract, name, branch := strings.ToLower(c.Args().First()), c.String("contract"), c.String(who), c.String("branch")
+	if isDone, err := a.changeTeamRole(verb, branch, contract, role, account); isDone {
+		return err
+	}
 	held, err := roles.Holds(a.ctx, a.ahead(r, branch), branch, contract, role, account)
 	if err != nil {
 		return err

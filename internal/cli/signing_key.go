@@ -47,8 +47,11 @@ func (a *app) decrypter() age.Identity {
 	return a.keyring.Identity(cmp.Or(a.cmd.String("decrypt-with"), a.ledgerKeyName()))
 }
 
-// namedKey returns the key that --key or AERGO_KEY names, or "".
+// namedKey returns the key that a token in the address of a clone, --key or AERGO_KEY names, or "".
 func (a *app) namedKey() string {
+	if a.tokenKey != "" {
+		return a.tokenKey
+	}
 	if a.cmd != nil && a.cmd.String("key") != "" {
 		return a.cmd.String("key")
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // The roles of the team's tables follow the directory only when somebody signs for their owners. This file does that after a command, and
@@ -97,7 +98,7 @@ func (a *app) teamRepository() (*repo.Repository, error) {
 func (a *app) refreshForTeam() (isCurrent bool, err error) {
 	if a.repo == nil {
 		if a.namesEditors() {
-			a.Note("The roles of the team's tables follow when an admin next runs aergo pull or aergo push in a clone.")
+			a.Note("Unless the ledger is a team's, the roles of its tables follow when an admin next runs aergo pull or aergo push in a clone.")
 		}
 		return false, nil
 	}
@@ -122,11 +123,11 @@ func (a *app) refreshForWrite() error {
 	return nil // a change of the user's own branch needs no host, and any other meets this error again when it is sent
 }
 
-// hasTeam reports whether the open ledger has the team's account, or another one that the user holds.
+// hasTeam reports whether the open ledger has editors, or an account that the user holds.
 func (a *app) hasTeam() (bool, error) {
-	team, err := a.repo.Ledger().TeamAccount()
-	if err != nil || team != "" {
-		return team != "", err
+	hasEditors, err := a.repo.Ledger().HasEditors()
+	if err != nil || hasEditors {
+		return hasEditors, err
 	}
 	directory, err := a.repo.Ledger().DD().Head()
 	if err != nil {
@@ -201,6 +202,13 @@ func tablesOfMain(l *ledger.Ledger) ([]ledger.TeamTable, error) {
 
 // noteOwnTables says that the tables of a new contract stay the user's, if the ledger has a team for which the user does not sign.
 func (a *app) noteOwnTables(l *ledger.Ledger, contract string) error {
+	standing, err := l.Standing(contract, a.account())
+	if standing == sqlcontract.Outsider {
+		a.Note("You are no editor, so the tables of %s stay yours until an admin gives them to the team.", contract)
+	}
+	if err != nil || standing != sqlcontract.NoTeam {
+		return err
+	}
 	team, err := l.TeamAccount()
 	if err != nil || team == "" {
 		return err

@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/auth/token"
 	"github.com/aergo-git/aergo-git/internal/server/gateway/preview"
 	"github.com/aergo-git/aergo-git/internal/tool/roles"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -73,10 +74,14 @@ func (a *app) tokenActions(r *repo.Repository, rev string, names []string) (list
 			if err != nil {
 				return nil, err
 			}
-			if len(contract.Writers) == 0 {
+			writers, err := writerRoles(r.Ledger(), rev, contract)
+			if err != nil {
+				return nil, err
+			}
+			if len(writers) == 0 {
 				return nil, fault.New(fault.CallerNotAllowed, "Save the contract: aergo contract show "+name+" > "+name+".sql. Add the line ROLE (clerk) MAY WRITE; to the file. Then: aergo deploy "+name+".sql", "only the owner of %s can write with SQL, and no token can be the owner", name)
 			}
-			list = append(list, tokenAction{name, &sqlcontract.Action{Name: "*", Visibility: sqlcontract.Role, Roles: contract.Writers}})
+			list = append(list, tokenAction{name, &sqlcontract.Action{Name: "*", Visibility: sqlcontract.Role, Roles: writers}})
 			continue
 		}
 		contract, action, err := a.findAction(r, rev, full)
@@ -89,6 +94,19 @@ func (a *app) tokenActions(r *repo.Repository, rev string, names []string) (list
 		list = append(list, tokenAction{contract, action})
 	}
 	return list, nil
+}
+
+// writerRoles returns the roles that may write the rows of a contract with SQL.
+func writerRoles(l *ledger.Ledger, rev string, c *sqlcontract.Contract) ([]string, error) {
+	state, err := l.StateOf(rev)
+	if err != nil {
+		return nil, err
+	}
+	rights, err := l.RightsIn(state, c.Name, "")
+	if err != nil || !rights.IsTeams || slices.Contains(c.Writers, string(dd.Editor)) {
+		return c.Writers, err
+	}
+	return append(slices.Clip(c.Writers), string(dd.Editor)), nil
 }
 
 // missingRoles says which roles of contracts a token still needs.
@@ -138,13 +156,19 @@ func (a *app) admitToken(r *repo.Repository, t token.Token, branch string, calls
 	if err != nil {
 		return false, err
 	}
-	if role := neededRole(t, calls); !hasNeededRole(t, grants, calls) {
+	if t.Proposes {
+		list = append(list, proposerGrants(t, grants)...)
+	} else if role := neededRole(t, calls); !hasNeededRole(t, grants, calls) {
 		list = append(list, dd.Grant{Role: role, Pattern: branch, Account: account})
 		if t.Schema != "" {
 			list = append(list, dd.Grant{Role: role, Pattern: preview.Folder + "*", Account: account})
 		}
 	}
-	return a.changes(r.WithMessage(repo.TokenGrant), list)
+	binding, err := schemaBinding(r.Ledger(), t)
+	if err != nil {
+		return false, err
+	}
+	return a.changes(r.WithMessage(repo.TokenGrant), append(list, binding...))
 }
 
 // neededRole returns the role that a token needs on its branch. calls tells whether it writes.
@@ -172,6 +196,7 @@ func (a *app) keepsRevokedRole(r *repo.Repository, t token.Token, calls, renew b
 		return false, err
 	}
 	isNew := renew && t.Hash == nil && len(grants) == 0
-	asksForRole := a.cmd.IsSet("call") || a.cmd.IsSet("schema")
-	return !isNew && !asksForRole && !hasNeededRole(t, grants, calls), nil
+	asksForRole := a.cmd.IsSet("call") || a.cmd.IsSet("schema") || a.cmd.Bool("propose")
+	lacksRole := !hasNeededRole(t, grants, calls) || t.Proposes && len(proposerGrants(t, grants)) > 0
+	return !isNew && !asksForRole && lacksRole, nil
 }

@@ -42,7 +42,8 @@ func (h Host) Ask(ask func(c *hosting.Client, place string) error) error {
 		return err
 	}
 	host, place, isOnHost := PlaceOnHost(address)
-	if !isOnHost || h.Key == nil { // the host tells only its members
+	_, isToken := h.Key.(sync.TokenHolder)
+	if !isOnHost || h.Key == nil || isToken { // the host tells only members who log in with a key
 		return ErrCannotAsk
 	}
 

@@ -81,7 +81,7 @@ func Accepts(l *ledger.Ledger, m MergeBlock, pending []ledger.Body, account obje
 	}
 	accepted := map[objectstore.Hash]bool{}
 	for _, t := range pending {
-		if may, err := l.MayAccept(m.Parent.State, t.Header, account); err != nil {
+		if may, err := l.MayAcceptAt(m.Directory, m.Parent.State, t.Header, account); err != nil {
 			return nil, err
 		} else if may {
 			accepted[t.Id] = true

@@ -109,7 +109,7 @@ func (v *run) patches(b branch.Block, parent branch.Header, state dd.State, m *m
 			if receipts[i].Status != sqlcontract.StatusOK {
 				continue
 			}
-			if err := v.reverted(b, parent, i, t); err != nil {
+			if err := v.reverted(b, parent, state, i, t); err != nil {
 				return fmt.Errorf("transaction %s, a revert: %w", t.Id.Short(), err)
 			}
 			continue
@@ -130,7 +130,7 @@ func (v *run) patches(b branch.Block, parent branch.Header, state dd.State, m *m
 			if err != nil {
 				return err
 			}
-			if err := MayChoose(v.r.Engine(), prolly.Load(v.r.Nodes(), parent.State), by, choices); err != nil {
+			if err := MayChooseUnder(v.r.Engine().Under(ledger.TeamOf(state)), prolly.Load(v.r.Nodes(), parent.State), by, choices); err != nil {
 				return err
 			}
 			return v.seen(b, state, m, choices)

@@ -18,7 +18,7 @@ import (
 // had the right for it, each value must have been the expected one, and the change list must have
 // exactly the rows of the revert. The values that earlier transactions of the block wrote are read
 // from the change list.
-func (v *run) reverted(b branch.Block, parent branch.Header, position int, t ledger.Body) error {
+func (v *run) reverted(b branch.Block, parent branch.Header, directory dd.State, position int, t ledger.Body) error {
 	if t.Args == nil {
 		return nil // it was erased
 	}
@@ -37,7 +37,7 @@ func (v *run) reverted(b branch.Block, parent branch.Header, position int, t led
 		}
 	}
 	state := prolly.Load(v.r.Nodes(), parent.State)
-	want, err := v.r.Engine().RevertRows(func(key []byte) ([]byte, bool, error) {
+	want, err := v.r.Engine().Under(ledger.TeamOf(directory)).RevertRows(func(key []byte) ([]byte, bool, error) {
 		if value, ok := over[string(key)]; ok {
 			return value, value != nil, nil
 		}

@@ -18,10 +18,15 @@ import (
 const orRestate = "\nIf you have asked for a consistent merge and may write the table, abort it, and run: aergo merge SRC --careful" +
 	"\nIf aergo request lists an earlier merge of this work, abort this one, cancel that with aergo request reject ID, and merge again."
 
-// MayChoose checks the choices for the conflicts of a merge. For ours and theirs, the account must
+// MayChoose is MayChooseUnder in a ledger that is not a team's.
+func MayChoose(engine *sqlcontract.Engine, state *prolly.Map, account objectstore.Account, choices []merge.Choice) error {
+	return MayChooseUnder(engine.Under(nil), state, account, choices)
+}
+
+// MayChooseUnder checks the choices for the conflicts of a merge. For ours and theirs, the account must
 // have the right to make blocks of the target, which the caller has checked. To set another value,
 // or a row without a conflict, it must be the owner of the contract or have a role that the MERGE RULE names.
-func MayChoose(engine *sqlcontract.Engine, state *prolly.Map, account objectstore.Account, choices []merge.Choice) error {
+func MayChooseUnder(authority sqlcontract.Authority, state *prolly.Map, account objectstore.Account, choices []merge.Choice) error {
 	for _, c := range choices {
 		if c.Take < merge.Value {
 			continue
@@ -30,7 +35,7 @@ func MayChoose(engine *sqlcontract.Engine, state *prolly.Map, account objectstor
 		if err != nil {
 			return err
 		}
-		ok, err := engine.MaySet(state.Get, contract, table, c.Column, account)
+		ok, err := authority.MaySet(state.Get, contract, table, c.Column, account)
 		if err != nil {
 			return err
 		}

@@ -367,7 +367,7 @@ func (v *run) rebuild(b branch.Block, parent branch.Header, txs []ledger.Body, r
 // executed checks the merge record of a block. With Options.Full it also executes the block again.
 func (v *run) executed(e *execution, bodies []ledger.Body) error {
 	b, parent, state, receipts := e.b, e.parent, e.state, e.receipts
-	if b.Engine > sqlcontract.LatestEngine {
+	if b.Engine > sqlcontract.MaxEngine {
 		v.report.OtherEngine++
 		return nil
 	}

@@ -87,7 +87,7 @@ func WhatIf(ctx context.Context, r *ledger.Ledger, since, head string, with If) 
 	if err != nil {
 		return res, err
 	}
-	if w.run, err = tree.Rehearse(sqlcontract.Block{Parent: res.Since.State, Branch: res.Head.Branch, Number: uint64(res.Since.Number), Time: res.Since.Time, Engine: min(engine, sqlcontract.LatestEngine)}); err != nil {
+	if w.run, err = tree.Rehearse(sqlcontract.Block{Parent: res.Since.State, Branch: res.Head.Branch, Number: uint64(res.Since.Number), Time: res.Since.Time, Engine: min(engine, sqlcontract.MaxEngine), Team: sqlcontract.AllAdmins}); err != nil {
 		return res, err
 	}
 	defer w.run.Close()
@@ -279,6 +279,7 @@ func (w *whatIf) block(b ranBlock) error {
 	w.run.Next(sqlcontract.Block{
 		Branch: signedFor(b.Header), Number: uint64(b.Number), Time: b.Time, Engine: b.Engine,
 		Merge: b.kind != 0, Cells: b.kind == branch.Consistent, Again: b.kind == branch.Picked, Invariants: w.invariants, Price: w.price,
+		Team: ledger.TeamOf(w.directory),
 		// The recorded block has passed these checks. It only matters who is a stranger.
 		May: func(objectstore.Account, []byte) error { return errAskMayCall },
 		MayCall: func(h sqlcontract.Header, _ []byte, _ int64, _ error) (bool, error) {

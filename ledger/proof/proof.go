@@ -173,7 +173,7 @@ func (in *Proven) verifyRow(b branch.Block, rep *Report) error {
 	}
 	rep.Kind = "absent"
 	c, err := cmp.Or(in.engine, sqlcontract.NewEngine(nil)).ContractIn(get, rep.Contract)
-	if err != nil && b.Engine > sqlcontract.LatestEngine { // its contracts may have a later dialect
+	if err != nil && b.Engine > sqlcontract.MaxEngine { // its contracts may have a later dialect
 		return fault.Unknown("engine", b.Engine)
 	} else if err != nil {
 		return err

@@ -92,6 +92,9 @@ func (f *Local) Open(k string) (crypto.Signer, error) {
 	if err != nil {
 		return nil, err
 	}
+	if token, isToken := readToken(path); isToken {
+		return token, nil
+	}
 	if pub, err := ReadPublic(path); err == nil && strings.HasPrefix(strings.TrimPrefix(pub.Line, "verify-required "), "sk-ssh-") {
 		return keys.Agent(f.agentSocket(), pub.Line) // a hardware key
 	}
@@ -157,8 +160,11 @@ func (f *Local) List() []Key {
 	return list
 }
 
-// ReadPublic reads the .pub file beside a private key.
+// ReadPublic reads the .pub file beside a private key, or the public part of a token.
 func ReadPublic(path string) (Key, error) {
+	if token, isToken := readToken(path); isToken {
+		return token.key(path), nil
+	}
 	b, err := os.ReadFile(path + ".pub")
 	if err != nil {
 		return Key{}, err

@@ -1,8 +1,9 @@
 package render
 
 import (
-	"github.com/aergo-git/aergo-git/dd"
 	"strings"
+
+	"github.com/aergo-git/aergo-git/dd"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
@@ -13,6 +14,9 @@ import (
 func (p *Printer) Who(account objectstore.Account) string {
 	if account == "" {
 		return "-"
+	}
+	if account == dd.TeamMark {
+		return "(the team)"
 	}
 	if account == dd.ReviewMark {
 		return "(review is required)"

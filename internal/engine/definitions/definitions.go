@@ -45,7 +45,7 @@ func Commit(e *sqlcontract.Engine, h *header.Header, parent header.Header, made 
 // Check verifies the roots in a header whose first parent was verified. It cannot judge a later engine, whose sources may have a
 // later dialect.
 func Check(e *sqlcontract.Engine, h, parent header.Header, made *sqlcontract.Sealed) error {
-	if h.Engine < 2 || h.Engine > sqlcontract.LatestEngine {
+	if h.Engine < 2 || h.Engine > sqlcontract.MaxEngine {
 		return nil
 	}
 	tables, err1 := extension(e, parent, made)

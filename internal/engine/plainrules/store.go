@@ -44,15 +44,32 @@ func Load(engine *sqlcontract.Engine, database string, states ...objectstore.Has
 	return nil, nil
 }
 
-// loadFrom is Load for one state. A store is valid only if the owner of the database has made it, because any writer can take a free name.
+// IsValidStore reports whether the store of a database's rules has the same owner as the database, or both are the team's. Any writer can
+// take a free name.
+func IsValidStore(engine *sqlcontract.Engine, state objectstore.Hash, database string) (bool, error) {
+	contracts, err := engine.Contracts(state)
+	if err != nil {
+		return false, err
+	}
+	store := StoreOf(database)
+	if contracts[store].Owner == contracts[database].Owner {
+		return true, nil
+	}
+	return engine.AreGivenToTeam(state, database, store)
+}
+
+// loadFrom is Load for one state.
 func loadFrom(engine *sqlcontract.Engine, database string, state objectstore.Hash) (rules Rules, exists bool, err error) {
 	contracts, err := engine.Contracts(state)
 	if err != nil {
 		return nil, false, err
 	}
 	store, exists := contracts[StoreOf(database)]
-	if !exists || store.Owner != contracts[database].Owner {
+	if !exists {
 		return nil, false, nil
+	}
+	if isValid, err := IsValidStore(engine, state, database); err != nil || !isValid {
+		return nil, false, err
 	}
 	contract, err := engine.ContractAt(state, store.Name)
 	if err != nil || !isStore(contract.Plain()) {

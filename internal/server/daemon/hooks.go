@@ -212,7 +212,7 @@ func messages(h hook.Hook, from objectstore.Hash, u ledger.Update) (list []hook.
 		return []hook.Message{{ID: jsonview.ID(u.Block), At: jsonview.ID(u.Block), Text: []byte(text)}}, err
 	}
 	for _, e := range u.Events {
-		if e.Contract+"."+e.Name != h.On || h.Signs && string(e.Account) == h.Account { // its own events could cause a loop
+		if !h.Wants(e.Contract, e.Name) || h.Signs && string(e.Account) == h.Account { // its own events could cause a loop
 			continue
 		}
 		fields, err := json.Marshal(jsonview.Object(e.Fields, e.Values))

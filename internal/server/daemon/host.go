@@ -105,7 +105,7 @@ func (m hostService) handler(s *server) http.Handler {
 	var pages webui.Options
 	if m.api != nil {
 		pages.Host, m.api.SQLPort = m.api.List, s.sqlPort()
-		m.api.Password = m.passwordLogin
+		m.api.Password, m.api.HooksChanged = m.passwordLogin, m.hooksChanged
 		m.api.Mount(mux, s.gateway, s.handshake)
 	}
 	mux.Handle("/", s.routes(sync.Handler(m.Serve(s.syncOptions())), pages, nil))
@@ -124,7 +124,7 @@ func (hostService) accountOf(key []byte) string { return string(keys.Account(key
 func (m hostService) work(ctx context.Context, s *server) {
 	var beside gosync.WaitGroup
 	defer beside.Wait()
-	beside.Go(func() { m.runHooks(ctx, s.Log) })
+	beside.Go(func() { m.runHooks(ctx, s.Log, s.Settings.privateReceivers()) })
 	if s.sql != nil {
 		beside.Go(func() {
 			find := func(place string) pgwire.Hosted { return &hostedDatabase{hostService: m, place: place} }

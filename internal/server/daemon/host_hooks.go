@@ -44,8 +44,8 @@ func (l hostedHooks) Make(ctx context.Context, h hook.Hook, m hook.Message, call
 }
 
 // runHooks runs the hooks of a host's ledgers until ctx ends. A ledger stays open while it has hooks. A folder may come from a
-// stranger, so its hooks are not trusted.
-func (m hostService) runHooks(ctx context.Context, log *slog.Logger) {
+// stranger, so its hooks are not trusted. private is hook.Runner.PrivateReceivers.
+func (m hostService) runHooks(ctx context.Context, log *slog.Logger, private []string) {
 	type started struct {
 		*hook.Runner
 		end  func()
@@ -84,7 +84,7 @@ func (m hostService) runHooks(ctx context.Context, log *slog.Logger) {
 				machine, err := repo.MachineKey(r.Dir())
 				runner = newHookRunner(r, nil, machine, func() bool { return false }, log.With("place", place))
 				runner.Strangers, runner.Compiled = true, metadir.Path(m.root, "compiled")
-				runner.Health, runner.Place = m.Health, place
+				runner.Health, runner.Place, runner.PrivateReceivers = m.Health, place, private
 				runner.Ledger = hostedHooks{runner.Ledger, m, place}
 				return func(ctx context.Context) { runner.Run(ctx); stopped(); m.hooksChanged() }, err
 			})

@@ -47,6 +47,7 @@ cpu = 60 # seconds in a minute
 # owner-memory = "500MB" # by default half of what the other owners leave
 # call-timeout = "10s" # for a call, transaction or migration
 # request-timeout = "30s" # for the next row of a SQL statement, a request or a page
+# private-webhooks = "ci.example.internal:8080" # receivers that are not on the internet
 # metrics = "localhost:7072"
 # gossip-key = ""
 # join = ""

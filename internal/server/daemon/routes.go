@@ -105,7 +105,18 @@ func (s *server) syncOptions() sync.Options {
 		Signer: s.endorser,
 		Ending: s.ending,
 		Failed: s.logFailure,
+
+		TokenKey: s.tokenKey,
 	}
+}
+
+// tokenKey is sync.Options.TokenKey.
+func (s *server) tokenKey(r *http.Request) ([]byte, error) {
+	client, err := s.gateway.Authenticate(r)
+	if err == nil && client.Signed != nil { // it is only for signed messages
+		return nil, sync.Denied()
+	}
+	return client.Key, err
 }
 
 // logFailure logs an internal error of a request.

@@ -34,6 +34,8 @@ type Settings struct {
 
 		CallTimeout    string `toml:"call-timeout" json:"call-timeout"`
 		RequestTimeout string `toml:"request-timeout" json:"request-timeout"`
+
+		PrivateWebhooks string `toml:"private-webhooks" json:"private-webhooks"`
 	} `toml:"serve" json:"serve"`
 }
 
@@ -57,11 +59,17 @@ func (s *Settings) List() []Setting {
 		{"owner-memory", &s.Serve.OwnerMemory, "the part of that budget that the ledgers of one owner may use"},
 		{"call-timeout", &s.Serve.CallTimeout, "how long a client's call, transaction or migration may run, such as 10m"},
 		{"request-timeout", &s.Serve.RequestTimeout, "how long a SQL statement may take for its next row, and a request or page for its response"},
+		{"private-webhooks", &s.Serve.PrivateWebhooks, "on a host: receivers in private networks that webhooks may reach, as HOST:PORT,HOST"},
 		{"metrics", &s.Serve.Metrics, "where Prometheus finds /metrics"},
 		{"gossip-key", &s.Serve.GossipKey, "file of gossip keys; servers that share a key discover each other"},
 		{"join", &s.Serve.Join, "servers to contact first for gossip: HOST,HOST"},
 		{"gossip", &s.Serve.Gossip, "gossip address of this server: :PORT or HOST:PORT"},
 	}
+}
+
+// privateReceivers returns the hosts of the setting private-webhooks.
+func (s *Settings) privateReceivers() []string {
+	return strings.Fields(strings.ReplaceAll(s.Serve.PrivateWebhooks, ",", " "))
 }
 
 // sqlConnections returns the limit of the SQL port, or 0 for its default.

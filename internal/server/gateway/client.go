@@ -17,6 +17,7 @@ type Client struct {
 	Signer    crypto.Signer                       // for a token: the key with which the server signs
 	May       func(contract, action string) error // for a token: returns an error if the action is not allowed
 	HasSchema bool                                // for a token: it belongs to an application with its own schema
+	Proposes  bool                                // for a token: see token.Token.Proposes
 
 	// Signed is set for a token that accepts only signed messages. It fails if the sender's signature is missing or wrong.
 	Signed func(h http.Header, body []byte) error
@@ -32,7 +33,7 @@ func KeyClient(r *http.Request, key []byte) Client {
 
 // TokenClient returns the client that has proven to hold a token.
 func TokenClient(t token.Token) Client {
-	c := Client{Key: t.Signer().Public().(ed25519.PublicKey), Signer: t.Signer(), May: t.May, HasSchema: t.Schema != ""}
+	c := Client{Key: t.Signer().Public().(ed25519.PublicKey), Signer: t.Signer(), May: t.May, HasSchema: t.Schema != "", Proposes: t.Proposes}
 	if t.Sender != "" {
 		c.Signed = func(h http.Header, body []byte) error { return t.Signed(h, body, time.Now()) }
 	}

@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"crypto"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -92,6 +93,17 @@ func (s *Session) call(ctx context.Context, call repo.Call, o repo.CallOptions) 
 	if err := s.Client.May(call.Contract, call.Action); err != nil {
 		return repo.Answer{}, err
 	}
+	a, err := s.signAndSubmit(ctx, call, o)
+	if err != nil || a.Block.IsZero() {
+		return a, err
+	}
+	if err := s.KeepPublished(call.Branch); err != nil {
+		return a, fmt.Errorf("the write is stored, but clones cannot fetch it yet: %w", err)
+	}
+	return a, nil
+}
+
+func (s *Session) signAndSubmit(ctx context.Context, call repo.Call, o repo.CallOptions) (repo.Answer, error) {
 	node := s.nodeFor(call.Branch)
 	if call.IsGroup() {
 		return s.callGroup(ctx, node, call)

@@ -21,7 +21,7 @@ import (
 // Hook binds a program or URL to an event or schedule.
 type Hook struct {
 	Name    string    `json:"name"`
-	On      string    `json:"on"` // [Block], CONTRACT.EVENT, or times as cron writes them
+	On      string    `json:"on"` // [Block], CONTRACT.EVENT, CONTRACT.* for all its events, or times as cron writes them
 	Branch  string    `json:"branch"`
 	Account string    `json:"account"`           // the hook reads with this account's rights
 	Rows    bool      `json:"rows,omitempty"`    // messages of blocks also have the rows that changed
@@ -46,6 +46,11 @@ type Hook struct {
 
 // Block is the value of Hook.On for each new block.
 const Block = "block"
+
+// Wants reports whether the hook is for an event of a contract.
+func (h Hook) Wants(contract, event string) bool {
+	return h.On == contract+"."+event || h.On == contract+".*"
+}
 
 // Target returns the URL or the command line.
 func (h Hook) Target() string {

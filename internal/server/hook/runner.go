@@ -53,6 +53,8 @@ type Runner struct {
 	Place     string        // of the ledger, on a host
 	// Strangers is set if the hooks are not the user's own. Then only WebAssembly modules run, and URLs must be public.
 	Strangers bool
+	// PrivateReceivers are the hosts, as URLs write them, that the webhooks of strangers may reach although they are not public.
+	PrivateReceivers []string
 	// Compiled is the folder for the machine code of modules; empty: the folder of each hook. Its files are trusted.
 	Compiled string
 	// Stamp runs a hook with a Witness, and returns its calls. If via is not nil, all requests must use it.

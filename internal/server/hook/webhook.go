@@ -4,9 +4,11 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"time"
 
@@ -29,13 +31,16 @@ func (s *Runner) post(ctx context.Context, h Hook, m Message) error {
 		r.Header.Set(hookchain.Header, chain)
 	}
 	client := http.Client{Transport: s.Transport, Timeout: postTimeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
-	if s.Strangers {
+	if s.Strangers && !slices.Contains(s.PrivateReceivers, r.URL.Host) {
 		client.Transport = publicOnly
 	}
 	answer, err := client.Do(r)
 	if err != nil {
 		if u := (*url.Error)(nil); errors.As(err, &u) {
 			err = u.Err // without the URL, which may have a password
+		}
+		if errors.Is(err, errPrivate) {
+			return fmt.Errorf("%w; the operator of the host can allow it: aergo serve --private-webhooks %s", err, r.URL.Host)
 		}
 		return err
 	}

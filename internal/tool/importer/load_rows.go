@@ -59,7 +59,7 @@ func mayOnlyWriteRows(l *ledger.Ledger, account objectstore.Account, branch, con
 	if err != nil || owner == "" {
 		return false, err
 	}
-	signsForOwner, err := l.SignsFor(account, owner)
+	signsForOwner, err := l.ActsAsOwner(state, contract, account)
 	if err != nil || signsForOwner {
 		return false, err
 	}

@@ -94,7 +94,12 @@ func (d Database) checkOwner(key crypto.Signer) error {
 	if err != nil {
 		return err
 	}
-	signsForOwner, err := l.SignsFor(account, contracts[name].Owner)
+	signsForOwner, err := l.ActsAsOwner(d.state, name, account)
+	if err != nil {
+		return err
+	}
+
+	isValid, err := plainrules.IsValidStore(l.Engine(), d.state, name)
 	if err != nil {
 		return err
 	}
@@ -103,7 +108,7 @@ func (d Database) checkOwner(key crypto.Signer) error {
 	switch {
 	case !exists && !signsForOwner:
 		return fault.New(fault.ContractOwnerChanged, "Ask its owner to run: aergo rules "+name+" --accept-all", "only the owner of %s can give it merge rules", name)
-	case exists && store.Owner != contracts[name].Owner:
+	case exists && !isValid:
 		return fault.New(fault.ContractOwnerChanged, "", "the merge rules of %s need the name %s, which another account has taken", name, store.Name)
 	}
 	return nil

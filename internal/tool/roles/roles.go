@@ -6,10 +6,12 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // GrantChanges returns the changes that grant a role. Only the role editor needs several: the team's account, the role writer, and its own grant.
@@ -66,6 +68,11 @@ func ContractCall(verb, branch, contract, role string, account objectstore.Accou
 
 // Holds reports whether an account has a role of a contract on a branch.
 func Holds(ctx context.Context, r *repo.Repository, branch, contract, role string, account objectstore.Account) (bool, error) {
+	rights, err := rightsOn(r.Ledger(), branch, contract, account)
+	if err != nil || rights.FollowsDirectory(role) {
+		return rights.IsEditor, err
+	}
+
 	const query = "SELECT 1 FROM aergo_role.role WHERE contract = ?1 AND role = ?2 AND account = ?3"
 	rows, err := r.Query(ctx, branch, query, contract, role, string(account))
 	if err != nil {
@@ -73,4 +80,47 @@ func Holds(ctx context.Context, r *repo.Repository, branch, contract, role strin
 	}
 	defer rows.Close()
 	return rows.Next(), rows.Err()
+}
+
+// TeamChange returns the change that grants or revokes the role editor or admin of one of the team's contracts. It returns nil for a role
+// that the contract stores.
+func TeamChange(l *ledger.Ledger, grants bool, branch, contract, role string, account objectstore.Account) (dd.Change, error) {
+	rights, err := rightsOn(l, branch, contract, account)
+	if err != nil {
+		return nil, err
+	}
+	isAdmin := dd.Role(role) == dd.Admin && rights.IsTeams
+	if !isAdmin && !rights.FollowsDirectory(role) {
+		return nil, nil
+	}
+
+	grant := dd.ContractGrant(dd.Role(role), contract, account)
+	if grants {
+		return grant, nil
+	}
+	state, err := l.DD().Head()
+	if err != nil {
+		return nil, err
+	}
+	isGranted, err := state.HasGrant(grant)
+	switch {
+	case err != nil || isGranted:
+		return dd.Revoke(grant), err
+	case isAdmin && rights.IsOwner || !isAdmin && rights.IsEditor:
+		return nil, fault.New(fault.StateConflict, "To list the roles: aergo dd show",
+			"%s has the role %s of %s by another role, which must be revoked instead", l.Called(account), role, contract)
+	}
+	return nil, fault.New(fault.NoChange, "", "%s does not have the role %s of %s", l.Called(account), role, contract)
+}
+
+func rightsOn(l *ledger.Ledger, branch, contract string, account objectstore.Account) (sqlcontract.Rights, error) {
+	isTeams, err := l.IsTeams()
+	if err != nil || !isTeams {
+		return sqlcontract.Rights{}, err
+	}
+	state, err := l.StateOf(branch)
+	if err != nil {
+		return sqlcontract.Rights{}, err
+	}
+	return l.RightsIn(state, contract, account)
 }

@@ -187,6 +187,7 @@ func (f *Reader) blockToRun(id objectstore.Hash) (sqlcontract.Block, error) {
 	}
 	return sqlcontract.Block{
 		Parent: parent.State, Branch: b.Branch, Number: uint64(b.Number), Time: b.Time, Engine: b.Engine, Merge: !b.MergeRecord.IsZero(),
+		Team: sqlcontract.AllAdmins,
 	}, nil
 }
 

@@ -63,6 +63,10 @@ func (a *AdoptedContracts) FollowsAdoptedContract(s *sqlcontract.Session, t sqlc
 	if err != nil || owner == meant.owner {
 		return false, err
 	}
+	rights, err := s.Rights(meant.name, h.Account)
+	if err != nil || rights.IsTeams { // its name alone identifies it
+		return false, err
+	}
 
 	if _, isKnown := a.isAdopted[meant]; !isKnown {
 		if a.isAdopted[meant], err = a.Source.hasAdoptedDeploy(meant); err != nil {

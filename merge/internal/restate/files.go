@@ -92,8 +92,12 @@ func (r *Restater) refusalOfCommit(step *incoming.Step) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	rights, err := r.session.Rights(step.Contract(), step.Header.Account)
+	if err != nil {
+		return "", err
+	}
 	isProposal := step.Header.ProposedTo() == owner // the restated deploy needs the owner's signature or approval
-	if step.Header.Kind == sqlcontract.KindDeploy && owner != step.Header.Account && !isProposal {
+	if step.Header.Kind == sqlcontract.KindDeploy && !rights.IsOwner && !isProposal {
 		return "only the owner of " + step.Contract() + " may change its schema", nil
 	}
 	if mayWrite, err := r.authorMayWrite(step); err != nil || mayWrite {

@@ -224,8 +224,12 @@ func (r *Restater) authorMayWrite(step *incoming.Step) (bool, error) {
 		return true, nil
 	}
 	_, owner, _, err := r.session.Contract(step.Contract())
-	if err != nil || owner == step.Header.Account {
-		return err == nil, err
+	if err != nil {
+		return false, err
+	}
+	rights, err := r.session.Rights(step.Contract(), step.Header.Account)
+	if err != nil || rights.IsOwner {
+		return rights.IsOwner, err
 	}
 	probe, err := r.emptyRequest(step)
 	if err != nil {

@@ -38,6 +38,9 @@ func (r *Restater) request(step *incoming.Step, kind sqlcontract.TransactionKind
 
 	if q.Account == "" { // a preview has no signer
 		q.Account = cmp.Or(owner, account)
+		if err := r.session.AssumeOwner(&q); err != nil {
+			return q, err
+		}
 	}
 	if kind == sqlcontract.KindDeploy {
 		q.Owners = step.Header.Owners

@@ -190,6 +190,7 @@ func (b *Builder) applyDirectory(directory dd.State) (err error) {
 	if b.block.Price, err = audit.PriceOf(directory, spec.Branch.ID, seats); err != nil {
 		return err
 	}
+	b.block.Team = ledger.TeamOf(directory)
 	b.block.MayCall = ledger.AdmitsCalls(directory, spec.Branch.ID, b.block.Merge)
 	b.block.MayRestrict = func(account objectstore.Account) (string, error) {
 		if spec.Preview && account == spec.PreviewAs { // the dry run of a first deploy makes up its signer

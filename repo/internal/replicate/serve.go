@@ -248,7 +248,31 @@ func (s Server) headFor(state dd.State, account objectstore.Account, rec branch.
 	} else if newest {
 		return s.head(state, rec)
 	}
-	return s.sharedHead(state, rec)
+
+	shared, err := s.sharedHead(state, rec)
+	if err != nil {
+		return shared, err
+	}
+	isOverseen, err := s.overseesToken(state, account, rec, shared.Block)
+	if err != nil || !isOverseen {
+		return shared, err
+	}
+	return s.head(state, rec)
+}
+
+// overseesToken reports whether an account is an admin of a branch that a token has written here since the block shared. A token
+// cannot push, so its admins would otherwise never see that work.
+func (s Server) overseesToken(state dd.State, account objectstore.Account, rec branch.Record, shared objectstore.Hash) (bool, error) {
+	head, err := branch.Head(s.ledger.Store(), rec.ID)
+	if err != nil || head == shared || rec.Scratch || account == "" {
+		return false, err
+	}
+	isAdmin, err := administers(state, account, string(rec.Name))
+	if err != nil || !isAdmin {
+		return false, err
+	}
+	tokens, err := dd.TokenAccounts(s.ledger.DD().Log())
+	return slices.Contains(tokens, rec.Creator), err
 }
 
 // PublishesFor reports whether a server publishes the newest block of a branch when an account asks for it. A published block cannot be undone.
@@ -408,7 +432,7 @@ func (s Server) mayPush(account objectstore.Account, h sync.Head) error {
 	}
 	id := objectstore.Sum(objectstore.KindBranch, h.Descriptor)
 	if h.Delete || h.Rename {
-		if err := checkDraftOwner(state, account, d, id, printable(h.Name)); err != nil || h.Delete {
+		if err := s.checkDraftOwner(state, account, d, id, printable(h.Name)); err != nil || h.Delete {
 			return err
 		}
 	}

@@ -18,7 +18,11 @@ func (p *Plan) FitTo(account objectstore.Account) error {
 		if err != nil {
 			return err
 		}
-		mayWrite, err := sqlcontract.HoldsWriterRole(p.head.Get, tables[0].contract, account)
+		rights, err := p.l.Authority().Rights(p.head.Get, tables[0].contract.Name, account)
+		if err != nil {
+			return err
+		}
+		mayWrite, err := rights.MayWrite()
 		if err != nil {
 			return err
 		}
@@ -73,7 +77,7 @@ func (p *Plan) forbiddenAmong(tables []*table, account objectstore.Account) (str
 			continue
 		}
 		for column := range t.columns {
-			may, err := p.l.Engine().MaySet(p.head.Get, t.contract.Name, t.StoredAs(), column, account)
+			may, err := p.l.Authority().MaySet(p.head.Get, t.contract.Name, t.StoredAs(), column, account)
 			if err != nil || !may {
 				return t.String(), err
 			}

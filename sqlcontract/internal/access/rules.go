@@ -43,15 +43,25 @@ func (r *Rules) Contracts() []*ir.Contract {
 	return slicesx.Map(r.ruled, func(c ruledContract) *ir.Contract { return c.Contract })
 }
 
-// HasRole reports whether the reader has a role of a contract.
-type HasRole func(contract, role string) (bool, error)
+// Rights are those of the reader in one contract.
+type Rights struct {
+	IsOwner   bool
+	IsGranted func(roles ...string) (bool, error)
+}
+
+// RightsIn returns the rights of the reader in a contract with an owner.
+type RightsIn func(c *ir.Contract, owner objectstore.Account) (Rights, error)
 
 // For returns what an account sees while main has a state, or nil if it sees everything. The anonymous reader has the empty account.
-func (r *Rules) For(account objectstore.Account, main *prolly.Map, hasRole HasRole) (*Access, error) {
+func (r *Rules) For(account objectstore.Account, main *prolly.Map, rightsIn RightsIn) (*Access, error) {
 	standings := make([]byte, 0, 64)
 	for _, c := range r.ruled {
+		rights, err := rightsIn(c.Contract, c.owner)
+		if err != nil {
+			return nil, err
+		}
 		for i := range c.ReadRules {
-			s, err := c.standing(&c.ReadRules[i], account, hasRole)
+			s, err := rights.standing(&c.ReadRules[i])
 			if err != nil {
 				return nil, err
 			}
@@ -76,21 +86,18 @@ const (
 	ownsContract
 )
 
-func (c ruledContract) standing(rule *ir.ReadRule, account objectstore.Account, hasRole HasRole) (byte, error) {
-	if c.owner == account {
+func (r Rights) standing(rule *ir.ReadRule) (byte, error) {
+	if r.IsOwner {
 		return ownsContract, nil
 	}
 	if rule.For == ir.Public {
 		return ruleApplies, nil
 	}
-	for _, role := range rule.Roles {
-		if held, err := hasRole(c.Name, role); err != nil {
-			return ruleExcludes, err
-		} else if held {
-			return ruleApplies, nil
-		}
+	isGranted, err := r.IsGranted(rule.Roles...)
+	if err != nil || !isGranted {
+		return ruleExcludes, err
 	}
-	return ruleExcludes, nil
+	return ruleApplies, nil
 }
 
 // newPolicy returns the policy for a reader's standings, which are in the order of the contracts and their rules.

@@ -42,6 +42,9 @@ type Token struct {
 
 	NoRead bool `json:"no_read,omitempty"` // its account gets the role caller in place of writer
 
+	// Proposes marks the token of a bot. Its account writes only branches of its own and merge requests, and the server signs for its clones.
+	Proposes bool `json:"proposes,omitempty"`
+
 	Sender   string `json:"sender,omitempty"`   // the key of the sender of signed messages, see SignedBy
 	Endpoint string `json:"endpoint,omitempty"` // the id by which that sender knows this receiver
 
@@ -214,6 +217,11 @@ func Allow(store Store, name string, calls []string) (Token, error) {
 // SetNoRead sets whether a token is meant to call without reading.
 func SetNoRead(store Store, name string, noRead bool) (Token, error) {
 	return edit(store, name, func(t *Token) { t.NoRead = noRead })
+}
+
+// SetProposes marks a token as that of a bot, see Token.Proposes.
+func SetProposes(store Store, name string) (Token, error) {
+	return edit(store, name, func(t *Token) { t.Proposes = true })
 }
 
 // SetSQL stores how a token uses the PostgreSQL port.

@@ -37,6 +37,8 @@ type Service struct {
 	SQLPort int // for PostgreSQL's protocol, or 0; set it before Mount
 	// Password returns the login with which psql reads a ledger, or the zero login. Set it before Mount.
 	Password func(place string) (token.Login, error)
+	// HooksChanged is called after a webhook was set or removed. Set it before Mount.
+	HooksChanged func()
 
 	ledgers    ledgers
 	records    tenant.Records
@@ -81,6 +83,9 @@ func New(h *tenant.Host) *Service {
 	handle(s, hosting.OpSQLPort, caller.sqlPort)
 	handle(s, hosting.OpPassword, caller.passwordID)
 	handle(s, hosting.OpCareful, caller.careful)
+	handle(s, hosting.OpWebhooks, caller.webhooks)
+	handle(s, hosting.OpPutWebhook, caller.putWebhook)
+	handle(s, hosting.OpRemoveWebhook, void(caller.removeWebhook))
 	handle(s, hosting.OpLocate, caller.locate)
 	handle(s, hosting.OpMoved, void(caller.moved))
 	handle(s, hosting.OpGiveBack, caller.giveBack)

@@ -12,7 +12,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/auth/token"
 	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/repo"
 )
 
 // Tokens returns the store of a ledger's tokens on the host.
@@ -113,7 +112,7 @@ func (c *Client) checkTokens(ctx context.Context, d *Directory) error {
 	if err != nil {
 		return err
 	}
-	granted, err := d.tokenAccounts()
+	granted, err := dd.TokenAccounts(d.Log())
 	if err != nil {
 		return err
 	}
@@ -165,20 +164,4 @@ func (h *hostedTokens) deleteKnownTo(leaver string, t token.Token) error {
 	}
 	h.c.recovered("The token %s of %s is revoked again, because %s may have its key.", t.Name, h.place, leaver)
 	return nil
-}
-
-// tokenAccounts returns the accounts that have ever got a role as a token, sorted.
-func (d *Directory) tokenAccounts() ([]objectstore.Account, error) {
-	messages, err := dd.GrantMessages(d.Log())
-	if err != nil {
-		return nil, err
-	}
-	var accounts []objectstore.Account
-	for grant, message := range messages {
-		if message == repo.TokenGrant {
-			accounts = append(accounts, grant.Account)
-		}
-	}
-	slices.Sort(accounts)
-	return slices.Compact(accounts), nil
 }

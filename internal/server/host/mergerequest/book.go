@@ -47,7 +47,21 @@ const (
 	Refused   Kind = "refused"
 	Withdrawn Kind = "withdrawn"
 	Merged    Kind = "merged"
+
+	ChangesRequested Kind = "changes_requested"
+	ReviewWithdrawn  Kind = "review_withdrawn" // takes back its author's approval, or their request for changes
 )
+
+// Verb returns what the author of an entry has done, as in "ben asked for changes".
+func (k Kind) Verb() string {
+	switch k {
+	case ChangesRequested:
+		return "asked for changes"
+	case ReviewWithdrawn:
+		return "withdrew their review"
+	}
+	return string(k)
+}
 
 // Entry is one signed step of a merge request.
 type Entry struct {
@@ -64,6 +78,11 @@ type Entry struct {
 	height uint64 // the number of its block
 }
 
+// HasOwnText reports whether the text of an entry belongs in the discussion, and is neither a description nor a fixed sentence.
+func (e Entry) HasOwnText() bool {
+	return e.Text != "" && e.Kind != Opened && e.Kind != Updated && e.Kind != ReviewWithdrawn
+}
+
 // Request is a merge request.
 type Request struct {
 	Number      int64               `json:"number"`
@@ -73,11 +92,12 @@ type Request struct {
 	Author      objectstore.Account `json:"author"`
 	From        string              `json:"from"`
 	Into        string              `json:"into"`   // empty if the reader has no such branch
-	Source      string              `json:"source"` // id of the block that its author asks to merge
+	Source      string              `json:"source"` // id of the block to merge: the head of its branch while it is open
 	Entries     []Entry             `json:"entries"`
 
 	branch, target branch.ID
-	closed         bool // by an entry; a request is also merged without one
+	named          string // the source in its last entry that has one
+	closed         bool   // by an entry; a request is also merged without one
 }
 
 // IsOpen reports whether the request waits for a decision.
@@ -221,9 +241,11 @@ func ValidEvents(ctx context.Context, r *repo.Repository, on string, events []le
 			if err != nil {
 				return nil, err
 			}
-			if !slices.ContainsFunc(q.Entries, func(e Entry) bool { return event.Values[1] == e.Position }) {
+			i := slices.IndexFunc(q.Entries, func(e Entry) bool { return event.Values[1] == e.Position })
+			if i < 0 {
 				continue
 			}
+			event.Name = string(q.Entries[i].Kind) // a review is stored as a comment
 		}
 		valid = append(valid, event)
 	}
@@ -247,6 +269,7 @@ func (b *Book) read(ctx context.Context, where string, args ...any) (list []Requ
 			return nil, err
 		}
 		e.Kind, e.Author, e.Time, e.Source = Kind(kind), objectstore.Account(author), time.UnixMilli(created).UTC(), jsonview.ID(hashOf(e.Source))
+		e.decodeReview()
 		if e.Kind == Opened {
 			q.Author, q.State, q.branch, q.target = e.Author, "open", hashOf(from), hashOf(target)
 			list = append(list, q)
@@ -286,8 +309,12 @@ func (b *Book) apply(q *Request, e Entry, height uint64) error {
 		q.State = string(Updated)
 		fallthrough
 	case Opened:
-		q.Source, q.Title, q.Description = e.Source, cmp.Or(e.Title, q.Title), cmp.Or(e.Text, q.Description)
-	case Refused, Withdrawn, Merged:
+		q.Source, q.named = e.Source, e.Source
+		q.Title, q.Description = cmp.Or(e.Title, q.Title), cmp.Or(e.Text, q.Description)
+	case Merged:
+		q.Source = cmp.Or(e.Source, q.Source)
+		fallthrough
+	case Refused, Withdrawn:
 		q.State, q.closed = string(e.Kind), true
 	}
 	return err
@@ -322,20 +349,33 @@ func (b *Book) allowed(q Request, e Entry, directory func() (dd.State, error)) e
 		return nil
 	case e.Kind == Approved && own:
 		return fault.New(fault.PermissionDenied, "Ask a colleague.", "you cannot approve your own merge request")
+	case e.Kind.isReview() && own:
+		return fault.New(fault.PermissionDenied, "Ask a colleague.", "you cannot review your own merge request")
 	}
 	state, err := directory()
 	if err != nil {
 		return err
 	}
-	if e.Kind == Approved {
+	if e.Kind.isReview() {
 		return dd.Decide(state, dd.Question{Account: e.Author, Right: dd.RightApprove, Branch: q.target})
 	}
 	if e.Kind == Merged {
-		if merged, known, err := b.isMerged(q); err != nil || known && !merged {
-			return cmp.Or[error](err, fault.New(fault.StateConflict, "", "merge request %d is not merged", q.Number))
+		if err := b.checkMergedAt(q, e.Source); err != nil {
+			return err
 		}
 	}
 	return request.MayDecide(state, q.target, e.Author)
+}
+
+// checkMergedAt fails unless the target of a request has its source, and also the block that an entry claims as merged.
+func (b *Book) checkMergedAt(q Request, claimed string) error {
+	notMerged := fault.New(fault.StateConflict, "", "merge request %d is not merged", q.Number)
+	for _, q.Source = range []string{q.Source, cmp.Or(claimed, q.Source)} {
+		if merged, known, err := b.isMerged(q); err != nil || known && !merged {
+			return cmp.Or[error](err, notMerged)
+		}
+	}
+	return nil
 }
 
 // IsFinished reports whether the request is merged, and has the entry that says so.
@@ -368,9 +408,5 @@ func (b *Book) complete(q *Request) error {
 	if !q.IsOpen() {
 		return nil
 	}
-	merged, _, err := b.isMerged(*q)
-	if merged {
-		q.State = string(Merged)
-	}
-	return err
+	return b.follow(q)
 }

@@ -3,12 +3,10 @@ package mergerequest
 import (
 	"cmp"
 	"context"
-	"errors"
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -102,11 +100,10 @@ func (q Request) Close(how Kind, reason string) repo.Call {
 type Step struct {
 	Number int64
 	Kind   Kind
-	Source objectstore.Hash // the block that it names
 	Call   repo.Call
 }
 
-// Due returns the steps that follow from the branches, and that an account can sign: its open requests move to the published heads of their
+// Due returns the steps that record what follows from the branches, and that an account can sign: its open requests name the heads of their
 // branches, and merged requests get their last entry.
 func (b *Book) Due(ctx context.Context, by objectstore.Account) (steps []Step, err error) {
 	list, err := b.List(ctx)
@@ -114,26 +111,19 @@ func (b *Book) Due(ctx context.Context, by objectstore.Account) (steps []Step, e
 		return nil, err
 	}
 	for _, q := range list {
-		step, action, source := Step{Number: q.Number, Kind: Merged}, "finish", q.Source
+		kind, action := Merged, "finish"
 		if q.IsOpen() {
-			published, _, err := b.l.DD().LatestStatement(q.branch)
-			if errors.Is(err, objectstore.ErrNotFound) {
-				continue
-			}
-			older, failed := ledger.Before(b.l.History(), hashOf(q.Source), published.Block)
-			if err := cmp.Or(err, failed); err != nil {
-				return nil, err
-			} else if !older || published.Block.String() == source {
-				continue
-			}
-			step.Kind, action, source = Updated, "amend", published.Block.String()
+			kind, action = Updated, "amend"
 		}
-		if err := cmp.Or(b.allowed(q, Entry{Kind: step.Kind, Author: by}, b.l.DD().Head), b.May(q, Commented, by)); fault.Of(err) == nil && err != nil {
-			return nil, err
-		} else if err == nil {
-			step.Source = hashOf(source)
-			step.Call = call(action, map[string]any{"number": q.Number, "source": source})
-			steps = append(steps, step)
+		if kind == Updated && q.Source == q.named {
+			continue
+		}
+		refusal := cmp.Or(b.allowed(q, Entry{Kind: kind, Author: by}, b.l.DD().Head), b.May(q, Commented, by))
+		if refusal != nil && fault.Of(refusal) == nil {
+			return nil, refusal
+		}
+		if refusal == nil {
+			steps = append(steps, Step{q.Number, kind, call(action, map[string]any{"number": q.Number, "source": q.Source})})
 		}
 	}
 	return steps, nil

@@ -37,8 +37,10 @@ func (q Request) HasEntryOf(signer objectstore.Account, c repo.Call) bool {
 		text, _ := c.Args[name].(string) // an action lacks the arguments of the other ones
 		return text
 	}
+	added := Entry{Kind: kindOfAction[c.Action], Title: arg("title"), Text: arg("body") + arg("description"), Row: arg("path"), Source: arg("source")}
+	added.decodeReview()
 	return slices.ContainsFunc(q.Entries, func(e Entry) bool {
-		hasSameText := e.Title == arg("title") && e.Text == arg("body")+arg("description") && e.Row == arg("path")
-		return e.Author == signer && e.Kind == kindOfAction[c.Action] && e.Source == arg("source") && hasSameText
+		hasSameText := e.Title == added.Title && e.Text == added.Text && e.Row == added.Row
+		return e.Author == signer && e.Kind == added.Kind && e.Source == added.Source && hasSameText
 	})
 }

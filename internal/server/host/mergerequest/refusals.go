@@ -16,7 +16,8 @@ import (
 
 // EnforceRefusals makes an open repository refuse a merge that would bring the blocks of a refused request, until another one asks for them.
 // That includes the earlier blocks of the request, because their approvals are still valid signatures. It also refuses the merge of a branch
-// for which changes of colleagues wait. And a merge that closes a request adopts its work, instead of excluding it because of its signer.
+// for which changes of colleagues wait, and one that would leave out the later edits of a request. It drops withdrawn approvals.
+// And a merge that closes a request adopts its work, instead of excluding it because of its signer.
 func EnforceRefusals(r *repo.Repository) {
 	r.Node(nil).OnReview(func(ctx context.Context, source objectstore.Hash, into string) (bool, error) {
 		return closesRequest(ctx, r, source, into)
@@ -40,6 +41,9 @@ func (b *Book) checkMerge(ctx context.Context, source objectstore.Hash, into str
 	if err := b.checkNotSuperseded(ctx, source, into); err != nil {
 		return err
 	}
+	if err := b.checkNoLaterEdits(ctx, source, into); err != nil {
+		return err
+	}
 	all, err := b.requestsInto(ctx, into)
 	if err != nil {
 		return err
@@ -51,10 +55,7 @@ func (b *Book) checkMerge(ctx context.Context, source objectstore.Hash, into str
 	if err := b.checkNotBuiltOnRefused(all, source); err != nil {
 		return err
 	}
-	if i := slices.IndexFunc(own, func(q Request) bool { return q.IsOpen() && q.Source == source.String() }); i >= 0 {
-		return b.checkHasArrived(own[i])
-	}
-	return nil
+	return b.applyReviews(ctx, all, source, into)
 }
 
 // requestsInto returns the requests into a branch that were not withdrawn, the newest first.
@@ -65,7 +66,7 @@ func (b *Book) requestsInto(ctx context.Context, into string) ([]Request, error)
 
 // hasAskedFor reports whether a block is the source of the request, or was that before an update.
 func (q Request) hasAskedFor(block objectstore.Hash) bool {
-	return slices.ContainsFunc(q.Entries, func(e Entry) bool { return e.Source == block.String() })
+	return q.Source == block.String() || slices.ContainsFunc(q.Entries, func(e Entry) bool { return e.Source == block.String() })
 }
 
 // checkNotBuiltOnRefused fails if a block continues one that was refused, and that nobody has asked for since.

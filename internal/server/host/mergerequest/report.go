@@ -15,8 +15,10 @@ type Report struct {
 	Request
 	Merge     *jsonview.Merge  `json:"merge,omitempty"`
 	Problem   *jsonview.Error  `json:"problem,omitempty"`          // why it cannot be merged now
-	Waiting   *jsonview.Error  `json:"waiting,omitempty"`          // changes of colleagues that must arrive before the merge
+	Waiting   *jsonview.Error  `json:"waiting,omitempty"`          // see Review.Waiting
 	Lapsed    []string         `json:"lapsed_approvals,omitempty"` // see Review.Lapsed
+	Stale     []string         `json:"stale_approvals,omitempty"`  // see Review.Void
+	Objectors []string         `json:"changes_requested_by,omitempty"`
 	Contracts []ContractChange `json:"contracts,omitempty"`
 	Tests     []TestResult     `json:"tests,omitempty"`
 	Outcome   *OutcomeRecord   `json:"outcome,omitempty"`
@@ -31,7 +33,7 @@ type ContractChange struct {
 	Diff     string `json:"diff"`
 }
 
-// Report returns a merge request with its verdicts, changed contracts and test results.
+// Report returns a merge request with its verdicts, changed contracts and test results. If run is nil, it runs no tests.
 func (b *Book) Report(ctx context.Context, number int64, run Tester) (r Report, err error) {
 	if r.Request, err = b.Get(ctx, number); err != nil {
 		return r, err
@@ -51,8 +53,9 @@ func (b *Book) Report(ctx context.Context, number int64, run Tester) (r Report, 
 	}
 	r.Waiting = jsonview.Problem(r.Review.Waiting)
 	r.Lapsed = jsonview.Accounts(r.Review.Lapsed)
+	r.Stale, r.Objectors = jsonview.Accounts(r.Review.Void), jsonview.Accounts(r.Reviewers(ChangesRequested))
 	r.Merge = new(jsonview.PreviewOf(r.Review.Preview))
-	if r.Contracts, err = b.contractChanges(r.Request); err == nil {
+	if r.Contracts, err = b.contractChanges(r.Request); err == nil && run != nil {
 		r.Tests, err = b.tests(ctx, r.Request, run)
 	}
 	return r, err

@@ -96,26 +96,10 @@ func (b *Book) wasClosedAfter(ctx context.Context, q Request, at time.Time) (boo
 
 // checkNotSuperseded fails if a merge has restated a request in a block, and the request was withdrawn, updated or otherwise merged since.
 func (b *Book) checkNotSuperseded(ctx context.Context, source objectstore.Hash, into string) error {
-	branches, err := b.l.Branches()
-	if err != nil {
+	source, side, err := b.beforeRestating(source, into)
+	if err != nil || side == nil {
 		return err
 	}
-	sides := slices.DeleteFunc(branches, func(x ledger.Branch) bool { return !repo.IsSideBranch(x.Name, into) })
-	sideAt := func(head objectstore.Hash) int {
-		return slices.IndexFunc(sides, func(x ledger.Branch) bool { return x.Head == head })
-	}
-	last := sideAt(source)
-	if last < 0 {
-		return nil
-	}
-	for sideAt(source) >= 0 { // a new conflict makes a merge restate the earlier side branch
-		block, err := b.l.History().Read(source)
-		if err != nil || len(block.Parents) != 2 {
-			return err
-		}
-		source = block.Parents[1]
-	}
-
 	list, err := b.List(ctx)
 	if err != nil {
 		return err
@@ -124,11 +108,37 @@ func (b *Book) checkNotSuperseded(ctx context.Context, source objectstore.Hash, 
 		if q.Into != into || !q.hasAskedFor(source) {
 			continue
 		}
-		if err := b.checkUnchangedSince(q, source, sides[last]); err != nil {
+		if err := b.checkUnchangedSince(q, source, *side); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// beforeRestating returns the block that a merge has restated in the head of a side branch, and that branch. For any other block it returns
+// the block itself, and nil.
+func (b *Book) beforeRestating(head objectstore.Hash, into string) (source objectstore.Hash, side *ledger.Branch, err error) {
+	branches, err := b.l.Branches()
+	if err != nil {
+		return head, nil, err
+	}
+	sides := slices.DeleteFunc(branches, func(x ledger.Branch) bool { return !repo.IsSideBranch(x.Name, into) })
+	sideAt := func(head objectstore.Hash) int {
+		return slices.IndexFunc(sides, func(x ledger.Branch) bool { return x.Head == head })
+	}
+	last := sideAt(head)
+	if last < 0 {
+		return head, nil, nil
+	}
+
+	for source = head; sideAt(source) >= 0; { // a new conflict makes a merge restate the earlier side branch
+		block, err := b.l.History().Read(source)
+		if err != nil || len(block.Parents) != 2 {
+			return head, nil, err
+		}
+		source = block.Parents[1]
+	}
+	return source, &sides[last], nil
 }
 
 // checkUnchangedSince is checkNotSuperseded for one request, whose source a merge has restated on a side branch.

@@ -19,7 +19,7 @@ import (
 type Review struct {
 	Preview repo.MergeResult
 	Problem error  // why there is no preview, or nil
-	Waiting error  // why the merge must wait for changes that colleagues have sent to its source, or nil
+	Waiting error  // why the merge must wait for changes that colleagues have sent or have asked for, or nil
 	Message string // for the merge; empty on engine 1, where its request cannot have one
 
 	Approved []objectstore.Account
@@ -60,14 +60,14 @@ func (b *Book) Review(ctx context.Context, q Request) (v Review, err error) {
 		}
 	}
 	if v.Problem == nil {
-		v.Waiting = b.checkComplete(q)
+		v.Waiting = cmp.Or(checkNothingWaits(b.l, hashOf(q.Source), q.Into), b.checkNoObjection(q))
 	}
 	if v.Waiting != nil && !fault.Is(v.Waiting, fault.StateConflict) {
 		return v, v.Waiting
 	}
-	for _, e := range slices.Backward(q.Entries) {
+	for _, e := range q.lastReviews() {
 		switch {
-		case e.Kind != Approved || slices.Contains(v.Approved, e.Author) || slices.Contains(v.Void, e.Author):
+		case e.Kind != Approved:
 		case e.Time.Before(since): // it is not of the side branch
 		case e.Source == q.Source && e.Effect == jsonview.ID(v.Preview.Effect) && !slices.Contains(v.Preview.Void, e.Author):
 			v.Approved = append(v.Approved, e.Author)
@@ -173,9 +173,6 @@ func Restates(preview repo.MergeResult) bool {
 
 // accepts reports whether the approval of an account covers a proposal.
 func (b *Book) accepts(v Review, p repo.Proposal, account objectstore.Account) (bool, error) {
-	if account == p.Owner {
-		return true, nil
-	}
 	found, err1 := b.l.Find(p.Transaction)
 	target, err2 := b.l.History().Read(v.Preview.Target)
 	if err := cmp.Or(err1, err2); err != nil {
@@ -214,8 +211,8 @@ func (b *Book) MayMerge(q Request, v Review, by objectstore.Account) error {
 		if accepts, err := b.accepts(v, p, by); err != nil {
 			return err
 		} else if !accepts && p.AcceptedBy == "" {
-			return fault.New(fault.ProposalNotAccepted, "Ask "+b.l.Approver(p.Owner)+" for: "+ask,
-				"%s is a proposal, which needs the approval of %s", p.Text, b.l.Approver(p.Owner))
+			return fault.New(fault.ProposalNotAccepted, "Ask "+b.l.ApproverOf(p.Contract, p.Owner)+" for: "+ask,
+				"%s is a proposal, which needs the approval of %s", p.Text, b.l.ApproverOf(p.Contract, p.Owner))
 		}
 	}
 	return nil

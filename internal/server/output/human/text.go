@@ -162,6 +162,8 @@ func Branches(pattern string) string {
 	switch {
 	case pattern == "*":
 		return "all branches"
+	case strings.HasPrefix(pattern, "contract "): // see dd.RoleRecord.Shown
+		return pattern
 	case strings.Contains(pattern, "*"):
 		return "the branches " + pattern
 	}

@@ -56,6 +56,11 @@ func (c *Client) CallBranch(verb string, argument *Result) (_ *Result, err error
 	if err = cmp.Or(c.mayManage(c.Branch), err); err != nil {
 		return nil, err
 	}
+	defer func() {
+		if err == nil {
+			err = c.Gate.KeepPublished(c.Branch)
+		}
+	}()
 	var verdicts []ledger.Verdict
 	switch verb {
 	case "reset":

@@ -5,27 +5,48 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/auth/token"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// CheckSchema fails unless a token can have its schema. Only the owner of a contract changes its tables, and that is who has created it.
-func CheckSchema(r *repo.Repository, t token.Token) error {
+// CheckSchema fails unless a token can have its schema. isOfOther tells that the contract exists, and somebody else has created it. Only
+// a contract of the team can then go to the token.
+func CheckSchema(r *repo.Repository, t token.Token) (isOfOther bool, err error) {
 	l := r.Ledger()
-	if engine, err := l.CurrentEngine(); err != nil {
+	if err := checkSchemaName(l, t.Schema); err != nil {
+		return false, err
+	}
+	state, err := l.StateOf("")
+	if err != nil {
+		return false, err
+	}
+	contracts, err := l.Engine().Contracts(state)
+	if owner := contracts[t.Schema].Owner; err != nil || owner == "" || owner == t.Account() {
+		return false, err
+	}
+
+	rights, err := l.RightsIn(state, t.Schema, t.Account())
+	if err != nil || rights.IsTeams {
+		return true, err
+	}
+	next := "Choose another schema. To write only the rows of this one: aergo token new " + t.Name + " --call '" + t.Schema + ".*'\n" +
+		"To let admins give it to a token: aergo share --team"
+	return true, fault.New(fault.AlreadyExists, next, "the contract %s exists, and only its owner can change its tables", t.Schema)
+}
+
+func checkSchemaName(l *ledger.Ledger, schema string) error {
+	engine, err := l.CurrentEngine()
+	if err != nil {
 		return err
-	} else if engine < 2 {
+	}
+	if engine < 2 {
 		return fault.New(fault.NeedsEngine2, "An admin can upgrade the ledger: aergo dd engine 2", "a token can have a schema only on engine 2")
 	}
-	if _, err := l.Engine().Compile(t.Schema, "DIALECT 2;"); err != nil {
+	if _, err := l.Engine().Compile(schema, "DIALECT 2;"); err != nil {
 		return err
-	} else if strings.HasPrefix(t.Schema, "pg_") || t.Schema == "information_schema" {
-		return fault.New(fault.InvalidArgument, "Choose another name.", "PostgreSQL reserves the schema %s", t.Schema)
 	}
-	contracts, err := l.Contracts("")
-	for _, c := range contracts {
-		if c.Name == t.Schema && c.Owner != t.Account() {
-			return fault.New(fault.AlreadyExists, "Choose another schema. To write only the rows of this one: aergo token new "+t.Name+" --call '"+c.Name+".*'", "the contract %s exists, and only its owner can change its tables", c.Name)
-		}
+	if strings.HasPrefix(schema, "pg_") || schema == "information_schema" {
+		return fault.New(fault.InvalidArgument, "Choose another name.", "PostgreSQL reserves the schema %s", schema)
 	}
-	return err
+	return nil
 }

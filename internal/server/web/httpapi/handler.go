@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"reflect"
 	"strings"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fairshare"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
@@ -169,6 +171,7 @@ func config() huma.Config {
 	c.CreateHooks = nil // no "$schema" in each response
 	c.DocsPath, c.SchemasPath, c.OpenAPIPath = "", "", ""
 	c.RejectUnknownQueryParameters = true
+	c.Components.Schemas = huma.NewMapRegistry("#/components/schemas/", schemaName)
 	json := huma.Format{Marshal: jsonview.Write, Unmarshal: unmarshal}
 	c.Formats = map[string]huma.Format{
 		"application/json":                  json,
@@ -180,6 +183,15 @@ func config() huma.Config {
 		op.Metadata = map[string]any{orderKey: added}
 	})
 	return c
+}
+
+// schemaName names a type in the OpenAPI document. The types of merge requests get a prefix, because other packages have the same names.
+func schemaName(t reflect.Type, hint string) string {
+	name := huma.DefaultSchemaNamer(t, hint)
+	if t.PkgPath() == reflect.TypeFor[mergerequest.Request]().PkgPath() {
+		return "MergeRequest" + strings.TrimPrefix(name, "Request")
+	}
+	return name
 }
 
 // problem is an error as the client gets it.

@@ -1,5 +1,7 @@
 package httpapi
 
+import "strings"
+
 // about introduces the reference.
 const about = `This API reads and writes a ledger as JSON over HTTP. In each URL, LEDGER is the path in the address that aergo serve prints: the name of the ledger's folder, or OWNER/NAME on a host with many ledgers.
 
@@ -22,6 +24,7 @@ var groups = []struct{ name, text string }{
 	{"Read", "These operations read the ledger at its head or at any earlier block."},
 	{"Follow", "This operation streams changes as they happen."},
 	{"Write", "These operations call actions and merge branches. Every write is signed, either by the client or by the server on behalf of a token (a name and secret)."},
+	{"Propose", "With these operations a bot proposes changes and takes part in their review. aergo token new NAME --propose makes a token that can use all of them, and cannot write main."},
 	{"Prove", "A proof is a file that anyone can verify offline, given only the ledger id."},
 }
 
@@ -64,6 +67,17 @@ var manual = map[string]entry{
 	"preview-deploy": {"Write", `curl --data-binary @shop.sql URL/previews/pr-41/shop -u "$TOKEN"`,
 		"The deploy affects only the temporary branch that POST /previews/{name} created. The server signs the deploy with its own key, which must belong to the contract's owner."},
 	"preview-end": {"Write", `curl -X DELETE URL/previews/pr-41 -u "$TOKEN"`, ""},
+	"create-branch": {"Propose", `curl URL/branches -u "$TOKEN" -d '{"name": "bot/prices"}'`,
+		"The server makes the blocks of the branch with the token's key. Write there with POST /calls and its field branch, or with SQL at the PostgreSQL port. A change that the token has no right to make becomes a proposal, which somebody with that right accepts by merging it."},
+	"merge-requests": {"Propose", `curl URL/merge-requests`, "The entries of each request lack its comments and reviews."},
+	"open-merge-request": {"Propose", `curl URL/merge-requests -u "$TOKEN" -d '{"from": "SOURCE", "title": "New prices"}'`,
+		"The request follows its branch, so later writes become part of it. If the token has an open request for the same branches, this updates its title and description."},
+	"merge-request": {"Propose", `curl URL/merge-requests/1`,
+		"The field merge has the rows that a careful merge would change now, and its conflicts. A merged request has the field outcome instead."},
+	"comment-merge-request": {"Propose", `curl URL/merge-requests/1/comments -u "$TOKEN" -d '{"text": "All checks have passed."}'`, ""},
+	"token-key":             {"Propose", `curl URL/token -u "$TOKEN"`, "aergo clone asks for it when its address has a token."},
+	"token-sign": {"Propose", `curl URL/token/signatures -u "$TOKEN" -d '{"purpose": "block", "hash": "` + strings.Repeat("0", 64) + `"}'`,
+		"A clone that was made with a token of --propose gets each of its signatures here, so it can no longer sign once the token has expired or was revoked."},
 	"prove-row": {"Prove", `curl -o row.proof 'URL/proofs/rows/TABLE?key=KEY'`,
 		"A proof publishes the branch's newest block, as a clone does. After that, aergo undo cannot remove the block."},
 	"prove-transaction": {"Prove", `curl -o transaction.proof URL/proofs/transactions/TRANSACTION`, ""},

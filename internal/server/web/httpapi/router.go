@@ -18,6 +18,8 @@ func routes(api huma.API) {
 	writeRoutes(api)
 	webhookRoutes(api)
 	previewRoutes(api)
+	requestRoutes(api)
+	tokenRoutes(api)
 	proofRoutes(api)
 }
 

@@ -17,6 +17,7 @@ type hostPage struct {
 	Known  bool   // the browser has a session
 	IsHost bool   // false: the server has one ledger
 	hosting.Listing
+	Inbox inbox
 }
 
 // Manages reports whether the visitor administers the organisation of a ledger.
@@ -31,7 +32,9 @@ func (p *Pages) frontPage(w http.ResponseWriter, r *http.Request, client gateway
 		p.refuse(w, r, client, err)
 		return
 	}
-	p.writeHostPage(w, r, "front", hostPage{Server: p.Server, Owner: owner, Known: client.Key != nil, IsHost: true, Listing: list.Ordinary()})
+	page := hostPage{Server: p.Server, Owner: owner, Known: client.Key != nil, IsHost: true, Listing: list.Ordinary()}
+	page.Inbox = p.inbox(r.Context(), client, page.Ledgers)
+	p.writeHostPage(w, r, "front", page)
 }
 
 // accessPage serves a page about invitations or devices. It is the same for every visitor, because only its script has the keys.

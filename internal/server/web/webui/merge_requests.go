@@ -36,6 +36,8 @@ type MergeRequest struct {
 	Reviewed string          `json:"-"` // the stored request whose choices decide the rows
 	Chooser  string          `json:"-"` // the account that has signed these choices
 	Paths    []string        `json:"-"` // of the changed rows, for comments
+
+	HasReviewed bool `json:"-"` // the visitor has approved the present source, or has asked for changes of it
 }
 
 func mergeRequestPage(v *visit) (page, error) {
@@ -60,6 +62,8 @@ func mergeRequestPage(v *visit) (page, error) {
 	for _, kind := range []mergerequest.Kind{mergerequest.Commented, mergerequest.Approved, mergerequest.Refused, mergerequest.Withdrawn} {
 		m.May[string(kind)] = book.May(m.Request, kind, v.Account) == nil
 	}
+	own := m.LastReviewOf(v.Account)
+	m.HasReviewed = own.Source == m.Source && own.Kind != mergerequest.ReviewWithdrawn
 	switch {
 	case m.Merge != nil:
 		err = v.addPreview(&m, book)

@@ -5,12 +5,15 @@ import (
 	"crypto"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/gateway/preview"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui/signing"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -40,18 +43,30 @@ func createBranch(_ context.Context, s *gateway.Session, in struct{ Name, From s
 	}, nil
 }
 
+// CheckDeletes says why an account cannot delete a branch in the pages. Its creator and the admins of its name can, unless it is registered.
+func CheckDeletes(l *ledger.Ledger, account objectstore.Account, b ledger.Branch) error {
+	if b.Registered {
+		return fault.New(fault.PermissionDenied, "An admin can run in a clone: aergo branch -d "+b.Name, "%s is a shared branch, which cannot be deleted here", b.Name)
+	}
+	state, err := l.DD().Head()
+	if err != nil {
+		return err
+	}
+	if b.Creator == account {
+		return dd.Decide(state, dd.Question{Account: account, Right: dd.RightWrite, Name: b.Name})
+	}
+	return dd.Decide(state, dd.Question{Account: account, Right: dd.RightAdmin, Name: b.Name})
+}
+
 func deleteBranch(_ context.Context, s *gateway.Session, in struct{ Name string }) (signing.Change, error) {
 	b, err := s.View.Ledger().Branch(in.Name)
 	if err != nil {
 		return signing.Change{}, err
 	}
-	if b.Registered || b.Creator != s.Account {
-		return signing.Change{}, fault.New(fault.PermissionDenied, "", "you can delete only your own branches here, and %s is not one", b.Name)
+	if err := CheckDeletes(s.View.Ledger(), s.Account, b); err != nil {
+		return signing.Change{}, err
 	}
 	rec, err := s.View.Ledger().Record(b.Name)
-	if err == nil {
-		err = checkRight(s, rec)
-	}
 	if err != nil {
 		return signing.Change{}, err
 	}

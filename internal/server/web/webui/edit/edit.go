@@ -38,6 +38,8 @@ func Changes(read rowedit.Reader) map[string]signing.Planner {
 		"open-request":          signing.Typed(openRequest),
 		"comment-request":       signing.Typed(commentOnRequest),
 		"approve-request":       signing.Typed(approveRequest),
+		"changes-request":       signing.Typed(requestChanges),
+		"unapprove-request":     signing.Typed(withdrawReview),
 		"finish-request":        signing.Typed(finishRequest),
 		"refuse-request":        closeRequest("Refuse", mergerequest.Refused),
 		"withdraw-request":      closeRequest("Withdraw", mergerequest.Withdrawn),

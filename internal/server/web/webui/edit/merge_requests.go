@@ -104,6 +104,30 @@ func commentOnRequest(ctx context.Context, s *gateway.Session, in commentInput) 
 	return sending(s, call, signing.Summary{Title: fmt.Sprint("Comment on request ", q.Number), Fields: fields}), err
 }
 
+type changesInput struct {
+	decision
+	Body string
+}
+
+func requestChanges(ctx context.Context, s *gateway.Session, in changesInput) (signing.Change, error) {
+	q, err := in.current(ctx, s, mergerequest.ChangesRequested)
+	if err != nil {
+		return signing.Change{}, err
+	}
+	call, err := q.RequestChanges(in.Body)
+	summary := signing.Summary{Title: fmt.Sprint("Ask for changes of request ", q.Number), Fields: []signing.Field{{"What should change", in.Body}}}
+	return sending(s, call, summary), err
+}
+
+func withdrawReview(ctx context.Context, s *gateway.Session, in decision) (signing.Change, error) {
+	_, q, err := in.find(ctx, s, mergerequest.ReviewWithdrawn)
+	if err != nil {
+		return signing.Change{}, err
+	}
+	call, err := q.WithdrawReview(s.Account)
+	return sending(s, call, signing.Summary{Title: fmt.Sprint("Withdraw your review of request ", q.Number)}), err
+}
+
 type closeInput struct {
 	numbered
 	Body string

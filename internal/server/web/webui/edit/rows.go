@@ -26,11 +26,19 @@ func CheckRows(view *repo.Repository, account objectstore.Account, branch, contr
 	if err := checkWritable(&gateway.Session{View: view, Account: account}, branch); err != nil {
 		return err
 	}
-	c, info, err := view.Ledger().Contract(branch, contract)
+	c, _, err := view.Ledger().Contract(branch, contract)
 	if err != nil {
 		return err
 	}
-	signsForOwner, err := view.Ledger().SignsFor(account, info.Owner)
+	state, err := view.Ledger().StateOf(branch)
+	if err != nil {
+		return err
+	}
+	rights, err := view.Ledger().RightsIn(state, contract, account)
+	if err != nil {
+		return err
+	}
+	signsForOwner, err := view.Ledger().ActsAsOwner(state, contract, account)
 	if err != nil {
 		return err
 	}
@@ -40,7 +48,7 @@ func CheckRows(view *repo.Repository, account objectstore.Account, branch, contr
 		return err
 	case !c.OwnerMay("WRITE"):
 		return fault.New(fault.CallerNotAllowed, "Open a row to see its actions.", "only actions can change the rows of %s", contract)
-	case b.Registered && !signsForOwner && len(c.Writers) == 0:
+	case b.Registered && !signsForOwner && !rights.IsEditor && len(c.Writers) == 0:
 		return fault.New(fault.CallerNotAllowed, "Propose your changes on a branch of your own, or open a row to see its actions.",
 			"on %s, only the owner of %s can edit its rows", branch, contract)
 	}

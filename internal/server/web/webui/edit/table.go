@@ -47,12 +47,16 @@ func CheckSchema(view *repo.Repository, account objectstore.Account, branch, con
 	if err != nil {
 		return err
 	}
-	signsForOwner, err := l.SignsFor(account, info.Owner)
+	state, err := l.StateOf(branch)
+	if err != nil {
+		return err
+	}
+	signsForOwner, err := l.ActsAsOwner(state, contract, account)
 	if err != nil {
 		return err
 	}
 	if b.Registered && !signsForOwner {
-		return fault.New(fault.PermissionDenied, "Propose the change on a branch of your own.", "on %s, only %s can change the key and the columns", branch, l.Approver(info.Owner))
+		return fault.New(fault.PermissionDenied, "Propose the change on a branch of your own.", "on %s, only %s can change the key and the columns", branch, l.ApproverOf(contract, info.Owner))
 	}
 	return nil
 }
