@@ -18,6 +18,8 @@ const (
 	refHead    = "head/"   // + branch id in hex => id of its head block, 32 bytes
 	refBranch  = "branch/" // + name => Record
 	refCurrent = "HEAD"    // => name of the current branch
+
+	refWasLocalOnly = "was-local-only/" // + id in hex of a deleted branch that was LocalOnly => one byte
 )
 
 // Record is the local description of a branch. Other repositories rely on the directory
@@ -31,6 +33,9 @@ type Record struct {
 	Created int64               `cbor:"6,keyasint"`          // ms since 1970
 	Scratch bool                `cbor:"7,keyasint,omitempty"`
 	Policy  string              `cbor:"8,keyasint,omitempty"` // the default kind of merges into the branch
+
+	// LocalOnly marks a branch on which its creator needs no role. Other replicas would refuse its blocks, so they never leave this one.
+	LocalOnly bool `cbor:"9,keyasint,omitempty"`
 }
 
 // Create adds a branch with the head r.From, or without a head if r.From is zero. It
@@ -210,11 +215,25 @@ func Delete(b objectstore.Batch, refs objectstore.Refs, name Name) error {
 	if err := b.SetRef(refBranch+string(name), old, nil); err != nil {
 		return err
 	}
+	if r.LocalOnly { // another such branch may still have its blocks
+		if err := b.SetRef(refWasLocalOnly+r.ID.String(), nil, []byte{1}); err != nil {
+			return err
+		}
+	}
 	head, err := Head(refs, r.ID)
 	if err != nil || head.IsZero() {
 		return err
 	}
 	return b.SetRef(headRef(r.ID), head[:], nil)
+}
+
+// WasLocalOnly returns Record.LocalOnly of a deleted branch.
+func WasLocalOnly(refs objectstore.Refs, id ID) (bool, error) {
+	_, err := refs.Ref(refWasLocalOnly + id.String())
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return false, nil
+	}
+	return err == nil, err
 }
 
 // Head returns the head block of a branch, or zero if the branch has no block yet.

@@ -69,6 +69,8 @@ type Question struct {
 	// Creator and Salt are required for an unregistered branch. They must give its id.
 	Creator object.Account
 	Salt    object.Hash
+	// LocalOnly says that the unregistered branch never leaves this replica. Never set it from what another replica has sent.
+	LocalOnly bool
 	// Keys is used by RightSign: the canonical descriptor that has signed. Empty means
 	// the account's first descriptor, whose hash is the account. RightName uses it, too: the
 	// first descriptor of the account that gets the name.
@@ -105,6 +107,7 @@ type Question struct {
 //     while he has the role producer or machine there.
 //   - Only the creator makes blocks of an unregistered branch. He needs the role writer on its
 //     name, and no registered branch may have that name.
+//   - The creator of a local-only branch needs no role to read and write it, to make its blocks, or to merge into it.
 //   - A deleted branch can only be read, by the rights on its last name.
 //   - Register: admins of the name, and the branch's creator with the role producer.
 //   - Merge and Tag: producers and admins.
@@ -123,6 +126,11 @@ type Question struct {
 // Decide reads nothing but s and q. An error that is not a fault means that the state
 // could not be read.
 func Decide(s State, q Question) error {
+	if q.LocalOnly && q.Account == q.Creator && slices.Contains(rightsOnLocalBranch, q.Right) {
+		_, err := s.find(q)
+		return err
+	}
+
 	kept := s.kept()
 	if kept == nil || q.Right != RightRead && q.Right != RightWrite && q.Right != RightCall && q.Right != RightProduce && q.Right != RightSign {
 		return s.decide(q)
@@ -131,6 +139,9 @@ func Decide(s State, q Question) error {
 	_, err := kept.allowed.Do(asked, func() (struct{}, error) { return struct{}{}, s.decide(q) })
 	return err
 }
+
+// rightsOnLocalBranch are those that the creator of a local-only branch has there.
+var rightsOnLocalBranch = []Right{RightRead, RightWrite, RightProduce, RightMerge}
 
 // access is a Question about one of the rights that every statement needs. A state remembers those that it has allowed.
 type access struct {

@@ -97,7 +97,9 @@ func (r *Ledger) BranchByID(id branch.ID) (branch.Record, error) {
 	if err != nil {
 		return branch.Record{}, fmt.Errorf("branch %s: %w", id.Short(), err)
 	}
-	return branch.Record{ID: id, Name: branch.Name("deleted-" + id.Short()), Creator: d.Creator, Salt: d.Salt}, nil
+	rec := branch.Record{ID: id, Name: branch.Name("deleted-" + id.Short()), Creator: d.Creator, Salt: d.Salt}
+	rec.LocalOnly, err = branch.WasLocalOnly(r.db, id)
+	return rec, err
 }
 
 // Branches lists the branches by name.
@@ -163,7 +165,8 @@ func (r *Ledger) Describe(state dd.State, rec branch.Record, current branch.Name
 	return Branch{
 		Price: known.Price, Offer: offer, RequiresReview: requiresReview,
 		Name: string(rec.Name), ID: rec.ID, Head: head, From: rec.From, Number: uint64(b.Number), Time: time.UnixMilli(b.Time).UTC(),
-		Creator: rec.Creator, Current: rec.Name == current, Registered: registered, Deleted: deleted, Scratch: rec.Scratch, Policy: policy, Protection: ProtectionOf(known),
+		Creator: rec.Creator, Current: rec.Name == current, Registered: registered, Deleted: deleted, Scratch: rec.Scratch, LocalOnly: rec.LocalOnly,
+		Policy: policy, Protection: ProtectionOf(known),
 	}, nil
 }
 

@@ -22,6 +22,7 @@ type Branch struct {
 	Registered bool        // in the directory; otherwise the name is local
 	Deleted    bool        // in the directory; the branch takes no new blocks
 	Scratch    bool        // calls on this branch can never be merged or published
+	LocalOnly  bool        // see branch.Record.LocalOnly
 	Protection *Protection // nil if the branch is not protected
 	Policy     string      // kind of merge: "automatic", "consistent", or "" if each merge chooses
 	Price      *dd.Price   // nil if transactions are free

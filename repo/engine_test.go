@@ -14,18 +14,21 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// TestAnEngineThatThisProgramLacks: alice's ledger goes on with engine 3, which
+// TestAnEngineThatThisProgramLacks: alice's ledger goes on with engine 4, which
 // exists in a newer program only. This one reads, keeps the directory, and
 // verifies what the other made; it makes and executes nothing.
 func TestAnEngineThatThisProgramLacks(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	s := town(t, 91)
+	if err := s.Change(ctx, s.key, dd.SetEngine{Engine: 3}); err != nil {
+		t.Fatal(err)
+	}
 	before, err := s.State()
 	if err != nil {
 		t.Fatal(err)
 	}
-	engine := dd.SetEngine{Engine: 3}
+	engine := dd.SetEngine{Engine: 4}
 	for what, err := range map[string]error{
 		"change":  s.Change(ctx, s.key, engine),
 		"propose": second(s.Propose(s.key, engine)),
@@ -39,10 +42,10 @@ func TestAnEngineThatThisProgramLacks(t *testing.T) {
 		engine uint64
 		code   string
 	}{
-		"two steps at once": {"alice", 4, "AG0102"},
-		"the same":          {"alice", 2, "AG0102"},
+		"two steps at once": {"alice", 5, "AG0102"},
+		"the same":          {"alice", 3, "AG0102"},
 		"none":              {"alice", 0, "AG0102"},
-		"not an admin":      {"mallory", 3, "AG0501"},
+		"not an admin":      {"mallory", 4, "AG0501"},
 	} {
 		if err := s.Order(s.key, keyOf(c.who), dd.SetEngine{Engine: c.engine}); code(err) != c.code {
 			t.Errorf("%s: %v, want %s", what, err, c.code)
@@ -59,12 +62,12 @@ func TestAnEngineThatThisProgramLacks(t *testing.T) {
 		"preview": second(s.Merge(ctx, s.key, "eu", repo.MergeOptions{DryRun: true})),
 		"cells":   second(s.Merge(ctx, s.key, "eu", repo.MergeOptions{Consistent: true})),
 	} {
-		if code(err) != "AG0560" || !strings.Contains(err.Error(), "engine 3") {
+		if code(err) != "AG0560" || !strings.Contains(err.Error(), "engine 4") {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
 	s.grant(dd.Writer, "eu/*", "bob") // the directory goes on
-	if d, err := s.Ledger().Directory(); err != nil || d.Engine != 3 || len(d.Notices) != 1 || d.Notices[0].Code != "AG0560" {
+	if d, err := s.Ledger().Directory(); err != nil || d.Engine != 4 || len(d.Notices) != 1 || d.Notices[0].Code != "AG0560" {
 		t.Errorf("%+v, %v", d.Notices, err)
 	}
 	if got := s.query("", "SELECT stock FROM shop.item"); !strings.Contains(got, "98") {
@@ -86,10 +89,10 @@ func TestAnEngineThatThisProgramLacks(t *testing.T) {
 		names   objectstore.Hash // directory block
 		refused bool
 	}{
-		{"a block of engine 3", 3, after.Block().ID, false},
-		{"a block of engine 2 after it was replaced", 2, after.Block().ID, true},
-		{"a block of engine 3 before it was in force", 3, before.Block().ID, true},
-		{"a block of engine 4", 4, after.Block().ID, true},
+		{"a block of engine 4", 4, after.Block().ID, false},
+		{"a block of engine 3 after it was replaced", 3, after.Block().ID, true},
+		{"a block of engine 4 before it was in force", 4, before.Block().ID, true},
+		{"a block of engine 5", 5, after.Block().ID, true},
 	} {
 		t.Run(c.what, func(t *testing.T) {
 			dir := t.TempDir()

@@ -1,16 +1,19 @@
 package repo
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
 // A picked block names the source block of each transaction that was signed for another branch, and verifiers check the rights of that block.
-// They cannot if the directory has dropped these rights, as after the restore of a host. So a cherry-pick adopts such a transaction, and
-// leaves the original out of its blocks. merge/internal/history/unrecorded.go keeps the change from arriving twice.
+// They cannot if the directory has dropped these rights, as after the restore of a host, or if the block is of a local-only branch. So a
+// cherry-pick adopts such a transaction, and leaves the original out of its blocks.
+// merge/internal/history/unrecorded.go keeps the change from arriving twice.
 
 const droppedRightsReason = "its block relies on rights that were dropped"
 
@@ -24,15 +27,15 @@ func (d *draft) withDroppedRights(picks []merge.Pick) (map[objectstore.Hash]bool
 		}
 		refusal, isKnown := refusals[p.Block]
 		if !isKnown {
-			refusal = d.r.ledger.MayMerge(p.Block)
+			refusal = d.r.ledger.MayMergeInto(d.record, p.Block)
 			refusals[p.Block] = refusal
 		}
 		if refusal == nil {
 			continue
 		}
 
-		canAdopt := fault.Is(refusal, fault.DirectoryBlockDropped) && d.Session().MergesSchemas()
-		if !canAdopt {
+		lacksRights := fault.Is(refusal, fault.DirectoryBlockDropped) || errors.Is(refusal, ledger.ErrLocalOnly)
+		if !lacksRights || !d.Session().MergesSchemas() {
 			return nil, refusal
 		}
 		ids[p.Transaction.ID()] = true

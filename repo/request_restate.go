@@ -214,7 +214,7 @@ func (r *Repository) createSideBranch(key crypto.Signer, creator signer, planned
 	}
 	name := fmt.Sprintf("%s%s%x", creator.record.Name, replicate.SideMark, number)
 
-	_, err := r.createBranch(name, planned.Target.String(), creator, false)
+	_, err := r.createBranch(name, planned.Target.String(), creator, branch.Record{})
 	if fault.Of(err) != nil && !fault.IsLocalFailure(err) {
 		return signer{}, fault.New(fault.ReplayDiffers, "The author can "+rebaseAdvice(creator.record.Name)+" Then merge it.",
 			"nothing was merged: a replay would lose edits, and you cannot create a branch on which to restate them (%s):\n  %s", fault.Of(err).What, firstLines(planned.reasons))

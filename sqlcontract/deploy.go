@@ -89,6 +89,9 @@ func (d *deploy) do() error {
 	if d.old != nil && d.old.contract.Source == source {
 		return checkModules(d.old.contract, modules)
 	}
+	if err := s.memory.checkCompiles(source); err != nil {
+		return err
+	}
 	c, err := s.compile(d.name, source)
 	if err := d.compiled(c, err); err != nil {
 		return err

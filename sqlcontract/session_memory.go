@@ -19,7 +19,8 @@ type clientMemory struct {
 }
 
 // ChargeTo counts the memory of the following transactions against the budget of the server's client that ctx belongs to, if there is one. A
-// transaction that exceeds the budget has no receipt: it ends with an error of this machine. So do not charge the transactions of an existing block.
+// transaction that exceeds the budget has no receipt: it ends with an error of this machine. So charge the transactions of an existing block only
+// if the server may turn that block away.
 func (s *Session) ChargeTo(ctx context.Context) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -49,6 +50,14 @@ func (m *clientMemory) fits(bytes int) bool {
 		m.refusal = m.hold.Resize((m.recorded + bytes) * membudget.PerByte)
 	}
 	return m.refusal == nil
+}
+
+// checkCompiles fails if the budget has no room to compile a source.
+func (m *clientMemory) checkCompiles(source string) error {
+	if m.fits(len(source) * membudget.PerCompiledByte / membudget.PerByte) {
+		return nil
+	}
+	return m.refusal
 }
 
 // sizeOf returns the bytes of changed rows, or zero if nobody is charged for them.

@@ -35,6 +35,9 @@ func branchNote(b ledger.Branch) string {
 	if b.Scratch {
 		note += ", a scratch branch: its calls can never be merged or published"
 	}
+	if b.LocalOnly {
+		note += ", local only: it was made without the right to write, so it cannot be pushed"
+	}
 	return note
 }
 
@@ -68,7 +71,7 @@ func (a *app) planBranch(c *ucli.Context, args []string) (plan newBranchPlan, er
 
 // createBranch creates a branch. The caller has pushed the waiting work that its start includes.
 func (a *app) createBranch(r *repo.Repository, plan newBranchPlan) (ledger.Branch, error) {
-	b, err := r.CreateBranch(plan.name, plan.start, plan.key, plan.scratch)
+	b, err := r.CreateOwnBranch(plan.name, plan.start, plan.key, plan.scratch)
 	if err != nil || plan.policy == "" {
 		return b, err
 	}

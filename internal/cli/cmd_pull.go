@@ -29,22 +29,27 @@ Before that, aergo pull runs the changes that colleagues have sent to your unreg
 with their rights, and lists them. Your next aergo push gives them the results.
 
 If you added blocks to one branch on two machines, aergo pull takes the other machine's head and
-merges your local blocks into it, unless they were already published.`,
+merges your local blocks into it, unless they were already published.
+
+In a private branch (aergo init --origin), SOURCE can be the folder of its origin. After
+aergo share --team, an admin's pull merges the origin's changes of the team's tables into main.
+Before that, it creates the private branch again, with another id.`,
 	}
 }
 
 func runPull(a *app, c *ucli.Context) error {
-	if r, err := a.open(); err != nil {
+	origin, isFromOrigin, err := a.originToPull(c.Args().First())
+	if err != nil {
 		return err
-	} else if len(r.Ledger().Origins()) > 0 {
+	}
+	if isFromOrigin {
 		if c.NArg() > 1 || c.Bool("prune") || c.Bool("ff-only") {
 			return fault.New(fault.InvalidArgument, "aergo pull", "a private branch follows its origin, so pull takes no BRANCH, --prune or --ff-only")
 		}
 		if err := flags.RefuseFetch(c, "a private branch is always copied from the head of its origin"); err != nil {
 			return err
 		}
-		noMerge(a)
-		return pullOrigin(a, c)
+		return pullOrigin(a, c, origin)
 	}
 	var joined *repo.MergeResult
 	var contributed []repo.Answer

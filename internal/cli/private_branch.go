@@ -9,6 +9,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
@@ -63,8 +64,72 @@ func (a *app) fromOrigin(from repo.From, key crypto.Signer, do func(repo.From) e
 	return do(from)
 }
 
-// pullOrigin rebases a private branch onto the newest block of its origin.
-func pullOrigin(a *app, c *ucli.Context) error {
+// originToPull reports whether a pull in a private branch is from its origin, and not from another replica of the private branch.
+func (a *app) originToPull(given string) (from repo.From, isOrigin bool, err error) {
+	r, err := a.open()
+	if err != nil || len(r.Ledger().Origins()) == 0 {
+		return from, false, err
+	}
+	source, err := a.remoteOr(given)
+	if err != nil || strings.Contains(source, "://") {
+		return from, false, err
+	}
+	from = parseFrom(a.path(source))
+	from.Ledger = &r.Ledger().Origins()[0]
+
+	key, err := a.key()
+	if err != nil {
+		return from, false, err
+	}
+	path, done, err := a.standIn(from.Path, key)
+	if err != nil {
+		return from, false, err
+	}
+	defer done()
+	id, err := repo.LedgerIn(path, repo.Options{Bucket: bucket.Open})
+	return from, id != r.Ledger().ID(), err
+}
+
+// pullOrigin brings the changes of its origin into a private branch.
+func pullOrigin(a *app, c *ucli.Context, from repo.From) error {
+	isTeams, err := a.repo.Ledger().IsTeams()
+	if err != nil {
+		return err
+	}
+	if isTeams {
+		return mergeOrigin(a, c, from)
+	}
+	noMerge(a)
+	return renewFromOrigin(a, from)
+}
+
+// mergeOrigin merges the changes of the origin into main.
+func mergeOrigin(a *app, c *ucli.Context, from repo.From) error {
+	key, err := a.key()
+	if err != nil {
+		return err
+	}
+	var did repo.Tracked
+	err = a.fromOrigin(from, key, func(from repo.From) (err error) {
+		did, err = a.repo.TrackOrigin(a.ctx, key, from, repo.Options{Bucket: bucket.Open})
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if len(did.Skipped) > 0 {
+		a.Note("These contracts are not the team's, so their changes in the origin are not pulled: %s.", strings.Join(did.Skipped, ", "))
+	}
+	if did.Branch == "" {
+		a.Say("main has the changes of the origin up to its block %s (number %d).", did.Block.Short(), did.Number)
+		return a.document(jsonview.FetchedOf(a.repo.Ledger().ID(), repo.Fetched{}))
+	}
+	a.Say("Branch %s has the tables of the origin at its block %s (number %d).", did.Branch, did.Block.Short(), did.Number)
+	return a.mergeFrom(flags.View(c, a.repo), did.Branch, repo.MergeOptions{Into: string(branch.Main), NoFF: true})
+}
+
+// renewFromOrigin rebases a private branch onto the newest block of its origin.
+func renewFromOrigin(a *app, from repo.From) error {
 	if a.forwarded != nil {
 		return fault.New(fault.LedgerLocked, "A private branch is a separate ledger forked from another one. Stop aergo serve, and run this command again.", "a private branch cannot be created again while aergo serve has it open")
 	}
@@ -72,18 +137,10 @@ func pullOrigin(a *app, c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	given := c.Args().First()
-	if given != "" {
-		given = a.path(given)
-	} else if given, err = a.remoteOr(""); err != nil {
-		return err
-	}
-	dir, was := a.repo.Dir(), a.repo.Ledger().Origins()[0]
+	dir := a.repo.Dir()
 	if err := a.close(); err != nil {
 		return err
 	}
-	from := parseFrom(given)
-	from.Ledger = &was
 	var did repo.Copied
 	err = a.fromOrigin(from, key, func(from repo.From) (err error) {
 		a.repo, did, err = repo.Renew(a.ctx, dir, key, from, repo.Options{Bucket: bucket.Open})

@@ -20,6 +20,9 @@ type Arrival struct {
 	// NeedsEVM makes Block refuse (AG0446) a block that it should execute, if this machine lacks the EVM module for that.
 	NeedsEVM bool
 
+	// Charged counts the execution of the blocks against the memory budget of the server's client that the context belongs to.
+	Charged bool
+
 	// TreeDir is an empty folder for the working tree that executes the blocks. The files stay after Close, see BuildTree. If it is "",
 	// the tree is in memory.
 	TreeDir string

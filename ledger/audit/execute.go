@@ -129,6 +129,9 @@ func (v *run) executeIn(s *sqlcontract.Session, e *execution, holder *ledger.Led
 	if otherSQLite(b) {
 		s.TrustGas(receipts)
 	}
+	if v.arrival != nil && v.arrival.Charged {
+		s.ChargeTo(v.ctx)
+	}
 	var sealed *sqlcontract.Sealed
 	switch err = ranked(s, b); {
 	case err != nil:

@@ -68,6 +68,9 @@ func Registration(r *ledger.Ledger, name string) (dd.Change, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := ledger.CheckShareable(rec); err != nil {
+		return nil, err
+	}
 	head, err := branch.Head(r.Store(), rec.ID)
 	if err == nil {
 		err = audit.CheckNoProposals(r, "a registered branch", head, "")
@@ -84,6 +87,9 @@ func Tag(r *ledger.Ledger, name, rev, message string) (dd.Change, error) {
 	}
 	block, err := r.Resolve(rev)
 	if err != nil {
+		return nil, err
+	}
+	if err := r.CheckShareableBlock(block); err != nil {
 		return nil, err
 	}
 	// The directory knows only registered branches, so find one that has the block.

@@ -4,6 +4,12 @@ package membudget
 const (
 	// PerByte is for a byte of a message, a value or a changed row. It is copied while it is decoded, executed, encoded and stored.
 	PerByte = 4
+	// PerVerifiedByte is for a byte of a block's lists, while the block is verified or becomes a Git commit.
+	PerVerifiedByte = 12
+	// PerCompiledByte is for a byte of a contract's source, while it is compiled.
+	PerCompiledByte = 100
+	// PerListedObject is for a block or a Git object in the lists and sets that plan a Git fetch.
+	PerListedObject = 200
 	// PerCell is for a value in a list of rows, besides its bytes.
 	PerCell = 32
 	// PerScannedToken is for a word or sign of SQL in the list of PostgreSQL's scanner.

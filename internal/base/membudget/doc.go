@@ -15,6 +15,6 @@
 // # Invariants
 //
 //   - A refusal is a local failure with the code fault.OverMemoryBudget. So it is no verdict on a transaction or a block.
-//   - Work on the blocks of others, such as fetching and verifying them, has no account.
+//   - The work that a server does by itself, such as fetching and validating the blocks of others, has no account. A push has that of its client.
 //   - Closing an account frees all its holds, so a forgotten Release lasts only as long as its client.
 package membudget

@@ -244,7 +244,7 @@ func TestNewerBlocks(t *testing.T) {
 	// A later state format comes with a later engine. The directory's part of that is valid today, and is taken.
 	s = unpack(t)
 	try("state format 3", func(n *next) {
-		for _, engine := range []uint64{2, 3} {
+		for _, engine := range []uint64{2, 3, 4} {
 			op := must(dd.Propose(n.state, dd.SetEngine{Engine: engine}, n.header.Time, hash{byte(engine)}, nil, owner))
 			b, after, err := n.state.Make(n.header.Time, []dd.SignedOperation{op}, nil, owner)
 			check(err)
@@ -255,7 +255,7 @@ func TestNewerBlocks(t *testing.T) {
 	s.ok("-C shop "+items, stock)
 	s.ok("-C shop verify")
 	if _, out := s.run("-C shop call shop.sell sku=tea n=1"); !strings.Contains(out, "AG0560") {
-		t.Errorf("a block after engine 3 came into force:\n%s", out)
+		t.Errorf("a block after engine 4 came into force:\n%s", out)
 	}
 }
 

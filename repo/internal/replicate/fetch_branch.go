@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/base/txlock"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -31,6 +32,9 @@ func (r *Replica) receiveBranches(ctx context.Context, did *Fetched, next any, f
 	in, err := r.newReceiver(ctx, o.Execute, (*ledger.Ledger).Load)
 	if err != nil {
 		return err
+	}
+	if o.pusher != "" && membudget.From(ctx) != nil {
+		in.memory, in.audit.Charged, in.batchSize = membudget.HoldFor(ctx), true, chargedBatch
 	}
 	if o.batchSize > 0 {
 		in.batchSize = o.batchSize

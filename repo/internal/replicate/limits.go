@@ -9,6 +9,9 @@ const maxOriginExecuted = 50_000
 // receive the unsaved blocks again.
 const receiveBatch = 32 << 20
 
+// chargedBatch replaces receiveBatch for a push that counts against a memory budget.
+const chargedBatch = 4 << 20
+
 // maxSkippedBatches limits the duplicate or unusable blocks in an answer, in multiples of the batch size. Half a million calls fit.
 const maxSkippedBatches = 8
 

@@ -263,6 +263,9 @@ func (r *Replica) sourceOf(source objectstore.Hash, known []objectstore.Hash) (h
 	if err != nil {
 		return h, err
 	}
+	if err := ledger.CheckShareable(rec); err != nil {
+		return h, err
+	}
 	h = sync.Head{Name: string(rec.Name), Scratch: rec.Scratch, Policy: rec.Policy, Block: source, Begin: rec.From}
 	_, h.Descriptor, err = r.ledger.Store().Get(rec.ID)
 	return h, err

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sync"
@@ -198,6 +199,9 @@ func (r *Replica) pushed(name string, has Fetched) (rec branch.Record, deleted [
 	name, replaces := strings.CutPrefix(name, "+")
 	if !deletes {
 		if rec, err = r.ledger.Record(name); err != nil {
+			return rec, nil, err
+		}
+		if err := ledger.CheckShareable(rec); err != nil {
 			return rec, nil, err
 		}
 	}

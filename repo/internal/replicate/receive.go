@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
@@ -43,6 +44,8 @@ type receiver struct {
 
 	repeated map[objectstore.Hash]bool // blocks that came although they were here
 	skipped  int                       // bytes of blocks that were refused, or repeated more than once
+
+	memory membudget.Hold // of the client who pushes, for the blocks in db
 
 	blocksAhead int // upcoming blocks that verifyAhead has seen
 
@@ -112,6 +115,7 @@ func (a *receiver) readErased() error {
 
 func (a *receiver) close() {
 	a.audit.Close()
+	a.memory.Release()
 	_ = a.db.Close() // it is in memory
 }
 
@@ -219,7 +223,11 @@ func discard(b sync.Block, from *sync.Reader) (size int, err error) {
 
 // verifyBlock writes a block to memory and verifies it.
 func (a *receiver) verifyBlock(b sync.Block, from *sync.Reader) error {
+	earlier := a.db.Held()
 	if err := a.putBlock(b, from, a.checkBeside); err != nil {
+		return err
+	}
+	if err := a.memory.Resize(earlier + (a.db.Held()-earlier)*membudget.PerVerifiedByte); err != nil {
 		return err
 	}
 	if !b.Part.InHistory() {

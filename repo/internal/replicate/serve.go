@@ -124,7 +124,7 @@ func (s Server) heads(state dd.State, head func(branch.Record) (sync.Head, error
 	for _, rec := range records {
 		if _, deleted, err := state.Deleted(rec.ID); err != nil {
 			return nil, err
-		} else if deleted {
+		} else if deleted || rec.LocalOnly {
 			continue
 		}
 		h, err := head(rec)

@@ -41,13 +41,24 @@ type restorer struct {
 
 // Restore plans to give the rows of a head the values that they had at an earlier block. The plan lists up to listed rows.
 func Restore(ctx context.Context, l *ledger.Ledger, head, to branch.Block, scope Scope, listed int) (*Plan, error) {
+	return planRestore(ctx, l, head, to, prolly.Load(l.Nodes(), to.State), scope, listed)
+}
+
+// Follow plans to give the rows of a contract the values that they have in a state of another ledger. The contract must have the same
+// source in both.
+func Follow(ctx context.Context, l *ledger.Ledger, head branch.Block, other *prolly.Map, contract string) (*Plan, error) {
+	return planRestore(ctx, l, head, head, other, Scope{Names: []string{contract}}, 0)
+}
+
+// planRestore takes the schemas and the history from the block to, and the rows from the state then.
+func planRestore(ctx context.Context, l *ledger.Ledger, head, to branch.Block, then *prolly.Map, scope Scope, listed int) (*Plan, error) {
 	directory, err1 := l.DD().Head()
 	contracts, err2 := l.Engine().Contracts(head.State)
 	if err := cmp.Or(err1, err2); err != nil {
 		return nil, err
 	}
 	hasMoved := commit.NewGuard(l, head.ID, nil).MovesSince(to.ID)
-	r := restorer{newPlan(l, head, listed), scope, head.ID, to, prolly.Load(l.Nodes(), to.State), directory, map[string]bool{}, hasMoved}
+	r := restorer{newPlan(l, head, listed), scope, head.ID, to, then, directory, map[string]bool{}, hasMoved}
 	r.restores = to.ID
 	for _, name := range slices.Sorted(maps.Keys(contracts)) {
 		if sqlcontract.IsSystem(name) || !r.reaches(name) {

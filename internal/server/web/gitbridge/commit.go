@@ -13,9 +13,11 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -66,7 +68,7 @@ func (g *Projection) Commit(ctx context.Context, block objectstore.Hash) (ID, er
 			continue
 		}
 		slices.Reverse(commits)
-		if err := g.project(b, commits); err != nil {
+		if err := g.project(ctx, b, commits); err != nil {
 			g.at = nil
 			return ID{}, fmt.Errorf("showing block %s as a commit: %w", b.ID.Short(), err)
 		}
@@ -76,7 +78,7 @@ func (g *Projection) Commit(ctx context.Context, block objectstore.Hash) (ID, er
 }
 
 // project makes the commit of a block. The commits of its parents must exist.
-func (g *Projection) project(b branch.Block, parents []ID) error {
+func (g *Projection) project(ctx context.Context, b branch.Block, parents []ID) error {
 	g.parts = g.parts[:0]
 	v, err := g.parentView(b, parents)
 	if err != nil {
@@ -86,6 +88,12 @@ func (g *Projection) project(b branch.Block, parents []ID) error {
 	if err != nil {
 		return err
 	}
+	memory := membudget.HoldFor(ctx)
+	defer memory.Release()
+	if err := memory.Resize(sizeOf(groups) * membudget.PerVerifiedByte); err != nil {
+		return err
+	}
+
 	if err := g.tables(v, groups); err != nil {
 		return err
 	}
@@ -131,6 +139,16 @@ func (g *Projection) project(b branch.Block, parents []ID) error {
 	}
 	v.block, g.at = b, v
 	return g.objects.setCommit(b.ID, commit, g.parts)
+}
+
+// sizeOf returns the bytes of the changed rows of a block.
+func sizeOf(groups map[int][]sqlcontract.RowChange) (bytes int) {
+	for _, rows := range groups {
+		for _, row := range rows {
+			bytes += rowset.Change(row).Size()
+		}
+	}
+	return bytes
 }
 
 // parentView gives the view of a block's first parent.

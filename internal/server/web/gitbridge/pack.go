@@ -13,6 +13,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -176,6 +177,8 @@ func (g *Projection) visible(ctx context.Context, heads []objectstore.Hash, list
 func (g *Projection) lacking(ctx context.Context, want, have set) (list []objectstore.Hash, err error) {
 	const wanted, had = 1, 2
 	reached := map[objectstore.Hash]byte{}
+	memory := membudget.HoldFor(ctx)
+	defer memory.Release()
 	open := 0 // unvisited blocks that only want reaches
 	reach := func(id objectstore.Hash, by byte) {
 		if reached[id] == wanted {
@@ -197,6 +200,9 @@ func (g *Projection) lacking(ctx context.Context, want, have set) (list []object
 		}
 		if open == 0 {
 			break
+		}
+		if err := memory.Grow(membudget.PerListedObject); err != nil {
+			return nil, err
 		}
 		by := reached[b.ID]
 		if by == wanted {
@@ -267,9 +273,13 @@ type sent struct {
 func (g *Projection) objectsOf(ctx context.Context, p plan) ([]sent, error) {
 	var list []sent
 	listed := map[ID]bool{}
+	memory := membudget.HoldFor(ctx) // until the request ends, since the caller goes on with the list
 	add := func(id ID, whole bool) error {
 		if listed[id] {
 			return nil
+		}
+		if err := memory.Grow(membudget.PerListedObject); err != nil {
+			return err
 		}
 		listed[id] = true
 		if p.filter.active {
@@ -357,12 +367,17 @@ func (g *Projection) writePack(ctx context.Context, to io.Writer, list []sent, t
 		return sum, err
 	}
 	at := uint64(len(head))
+	memory := membudget.HoldFor(ctx)
+	defer memory.Release()
 	for _, s := range list {
 		if err := ctx.Err(); err != nil {
 			return sum, err
 		}
 		e, err := g.objects.entry(s.ID)
 		if err != nil {
+			return sum, err
+		}
+		if err := memory.Resize(len(e.packed) * membudget.PerByte); err != nil {
 			return sum, err
 		}
 		if base := e.base(); !base.IsZero() && (s.whole || !thin && !in[base]) {
