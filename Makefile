@@ -152,7 +152,7 @@ $(COMMITS)/%/stories.zip: $(COMMITS)/%/bin/aergo
 	  '*/templates/shop.sql' '*/function/testdata/sample.wasm' ':!clients/testdata' ':!clients/*.go' ':!examples/branchbench' \
 	  $$(git grep -lE '^```console|^func Example' $* -- '*.md' '*_test.go' ':!internal' | cut -d: -f2)
 
-released: released-stories released-replication ## checks that the programs of each release keep working
+released: released-stories released-replication released-upgrade ## checks that the programs of each release keep working
 
 released-stories: ## plays the scripts, guides and Go examples of the releases; STORY=1.1/script/json selects some
 	AERGO_ALL_STORIES=1 go test -count=1 -p 1 -timeout 1h -run 'TestReleasedStories/$(STORY)' ./internal/cli $(FROZEN)
@@ -160,6 +160,11 @@ released-stories: ## plays the scripts, guides and Go examples of the releases; 
 released-replication: $(patsubst %,$(COMMITS)/%/bin/aergo,$(FIRST_RELEASE) $(LATER_RELEASES)) ## builds each release, and replicates with it in both directions
 	AERGO_FIRST_RELEASE=$(COMMITS)/$(FIRST_RELEASE) AERGO_LATER_RELEASES='$(LATER_RELEASES:%=$(COMMITS)/%)' \
 	  go test -count=1 -run 'TestReplicateWithRelease|TestTheFirstReleaseMeets' -v $(FROZEN)
+
+.PHONY: released-upgrade
+released-upgrade: $(COMMITS)/3e22f973/bin/aergo ## upgrades a host of release 1.2, and makes its ledger the team's
+	ln -sf aergo $<-1.2
+	PATH='$(<D)':"$$PATH" go test -count=1 -v -run TestScripts/team_upgrade ./internal/cli
 
 # It only adds files. The line of a new golden vector goes to the end of testdata/SHA256SUMS by hand.
 freeze: ## records what a new release promises: make freeze RELEASE=1.1 COMMIT=HASH

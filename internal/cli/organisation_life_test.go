@@ -133,7 +133,7 @@ CREATE ACTION ring(:id INTEGER) PUBLIC AS BEGIN
 END;
 `
 
-// found lets the founder join, and publish two ledgers that have no editors yet.
+// found lets the founder join, and publish two ledgers that have no editors yet. The first one is the team's.
 func (o *orgLife) found(link string) {
 	o.founder = &orgAccount{name: orgName, isOrgAdmin: true}
 	o.people = []*orgAccount{o.founder}
@@ -153,6 +153,8 @@ func (o *orgLife) found(link string) {
 		o.makeTable(device, l)
 		o.inClone(device, l, "publish", o.addressOf(l))
 	}
+	o.inClone(device, o.ledgers[0], "share", "--team", "--yes")
+	o.ledgers[0].shareWithTeam()
 }
 
 func (o *orgLife) addressOf(l *orgLedger) string { return o.host + "/" + orgName + "/" + l.name }

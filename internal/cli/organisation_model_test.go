@@ -67,6 +67,7 @@ type orgLedger struct {
 	grants     map[*orgAccount]map[string]grantSource // has everybody who has ever had a name here
 	handedOver map[*orgAccount]bool
 	hasEditors bool // it has had an editor, so new tables are shared
+	isTeams    bool // since aergo share --team
 	tables     []*orgTable
 }
 
@@ -85,6 +86,7 @@ type orgTable struct {
 	kind     tableKind
 	owner    *orgAccount // nil if the admins own it
 	isShared bool
+	isTeams  bool                 // the directory decides who edits and alters it
 	editors  map[*orgAccount]bool // the ledger's editors when somebody last signed for the owner
 
 	columns []string
@@ -102,6 +104,9 @@ func (l *orgLedger) isEditor(a *orgAccount) bool { return l.has(a, "editor", "ad
 
 // mayAlter reports whether an account may change the schema of a table, and who edits it.
 func (l *orgLedger) mayAlter(a *orgAccount, t *orgTable) bool {
+	if t.isTeams {
+		return l.isAdmin(a) || t.owner == a && l.isEditor(a)
+	}
 	if t.owner == nil {
 		return l.isAdmin(a)
 	}
@@ -110,6 +115,9 @@ func (l *orgLedger) mayAlter(a *orgAccount, t *orgTable) bool {
 
 // mayEditAsSelf reports whether an account may write rows without signing for the team, which only a clone does.
 func (l *orgLedger) mayEditAsSelf(a *orgAccount, t *orgTable) bool {
+	if t.isTeams {
+		return l.isEditor(a)
+	}
 	return l.mayCall(a) && (t.owner == a || t.editors[a])
 }
 
@@ -138,7 +146,7 @@ func (l *orgLedger) revoke(a *orgAccount, grant string) {
 
 // noteRoleGiven shares the older tables of the admin who brings the first editor.
 func (l *orgLedger) noteRoleGiven(admin *orgAccount, role string) {
-	if role != "editor" || l.hasEditors {
+	if role != "editor" || l.hasEditors || l.isTeams {
 		return
 	}
 	l.hasEditors = true
@@ -166,6 +174,9 @@ func (l *orgLedger) updateEditors(by *orgAccount) {
 
 func (l *orgLedger) addTable(maker *orgAccount, name string, kind tableKind) *orgTable {
 	t := &orgTable{name: name, kind: kind, owner: maker, columns: []string{"id", "note"}}
+	if l.isTeams {
+		t.isShared, t.isTeams = true, true
+	}
 	if l.hasEditors {
 		t.isShared, t.editors = true, l.presentEditors()
 	}
@@ -174,6 +185,21 @@ func (l *orgLedger) addTable(maker *orgAccount, name string, kind tableKind) *or
 	}
 	l.tables = append(l.tables, t)
 	return t
+}
+
+// shareWithTeam gives the team all tables that have no rules of their own.
+func (l *orgLedger) shareWithTeam() {
+	l.isTeams = true
+	for _, t := range l.tables {
+		t.isTeams = t.kind != writtenTable
+		t.isShared = t.isTeams
+	}
+}
+
+// mayMakeTable reports whether the steps let an account make a table. In a team's ledger, that of a mere writer would be the team's only
+// after an admin's next pull.
+func (l *orgLedger) mayMakeTable(a *orgAccount) bool {
+	return l.isEditor(a) || l.mayCall(a) && !l.isTeams
 }
 
 // endEditing takes an account from the editors of the tables for which an admin signs. It needs no clone.

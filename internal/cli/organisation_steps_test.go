@@ -4,6 +4,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strconv"
 )
 
 // This file has the steps of an organisation's life. Each runs its commands, and makes the same change in the model.
@@ -35,7 +36,7 @@ func (o *orgLife) step() (*orgAccount, *orgLedger) {
 			o.inviteNewcomer, o.inviteNewcomer, o.inviteNewcomer, o.inviteMember, o.appointManager,
 			o.addToTeam, o.removeFromTeam, o.grantToTeam, o.revokeFromTeam, o.grantDirectly, o.revokeDirectly,
 			o.addDevice, o.removeDevice, o.replaceLostDevices,
-			o.createTable, o.createTable, o.shareTable, o.createToken,
+			o.createTable, o.createTable, o.shareTable, o.createToken, o.mergeProposal, o.mergeProposal,
 			o.removePerson, o.removeFounder, o.inviteLeaver)
 	}
 }
@@ -265,7 +266,7 @@ func (o *orgLife) inviteSamePerson(manager, person *orgAccount, l *orgLedger, fl
 }
 
 func (o *orgLife) createTable(l *orgLedger) *orgAccount {
-	person := oneOf(o, o.members(l.mayCall))
+	person := oneOf(o, o.members(l.mayMakeTable))
 	o.makeTable(o.deviceOf(person), l)
 	return person
 }
@@ -294,6 +295,35 @@ func (o *orgLife) shareTable(l *orgLedger) *orgAccount {
 	}
 	o.administer(owner, l, func() { table.isShared = true }, "share", table.name)
 	return oneOf(o, o.members(l.isEditor))
+}
+
+var requestNumber = regexp.MustCompile(`Merge request (\d+) is open`)
+
+// mergeProposal lets a writer add a column and a row to one of the team's tables on a branch. Only an admin can merge that.
+func (o *orgLife) mergeProposal(l *orgLedger) *orgAccount {
+	table := oneOf(o, those(l.tables, func(t *orgTable) bool { return t.isTeams }))
+	if table == nil {
+		return nil
+	}
+	author := oneOf(o, o.members(l.mayCall))
+	device, column, id := o.deviceOf(author), o.newName("column"), o.newNumber()
+	o.inClone(device, l, "pull")
+	o.inClone(device, l, "switch", "-c", o.newName("branch"))
+	o.inClone(device, l, "sql", addColumn(table, column), "--yes")
+	o.inClone(device, l, "sql", insertInto(table, strconv.Itoa(id)))
+	number := o.capture(requestNumber, o.inClone(device, l, "request", "open"))
+	o.inClone(device, l, "switch", "main")
+
+	if !l.has(author, "admin", "producer") {
+		o.judge(false, o.run(device, l.name, "request", "merge", number))
+		o.checkTable(l, table)
+	}
+	merger := o.deviceOf(oneOf(o, o.members(l.isAdmin)))
+	o.inClone(merger, l, "pull")
+	o.inClone(merger, l, "request", "merge", number)
+	table.columns, table.rows = append(table.columns, column), append(table.rows, id)
+	o.checkTable(l, table)
+	return author
 }
 
 var tokenSecret = regexp.MustCompile(`only now: (\S+)`)
