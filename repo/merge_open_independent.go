@@ -104,7 +104,7 @@ func (s signer) isIndependent(c Conflict, choice merge.Choice, target objectstor
 	}
 	state := prolly.Load(l.Nodes(), block.State)
 	return !slices.ContainsFunc(s.choosers, func(who objectstore.Account) bool {
-		return audit.MayChooseUnder(l.Authority(), state, who, []merge.Choice{choice}) != nil
+		return audit.MayChooseUnder(l.Authority(), state.Get, who, []merge.Choice{choice}) != nil
 	})
 }
 

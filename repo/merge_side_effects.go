@@ -158,7 +158,7 @@ func (d *draft) describeSideEffects(effects []merge.SideEffect, withdrawn bool) 
 // mayChoose checks that all who decide about the merge may make these choices.
 func (d *draft) mayChoose(choices []merge.Choice) error {
 	for _, who := range d.choosers {
-		if err := audit.MayChooseUnder(d.r.ledger.Authority(), prolly.Load(d.r.ledger.Nodes(), d.Parent().State), who, choices); err != nil {
+		if err := audit.MayChooseUnder(d.r.ledger.Authority(), prolly.Load(d.r.ledger.Nodes(), d.Parent().State).Get, who, choices); err != nil {
 			return err
 		}
 	}

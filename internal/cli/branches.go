@@ -36,7 +36,7 @@ func branchNote(b ledger.Branch) string {
 		note += ", a scratch branch: its calls can never be merged or published"
 	}
 	if b.LocalOnly {
-		note += ", local only: it was made without the right to write, so it cannot be pushed"
+		note += ", a local-only branch: it was made without the right to write, so it cannot be pushed"
 	}
 	return note
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -127,7 +126,7 @@ func (a *app) runTeamPlan(r *repo.Repository, plan teamPlan) (done repo.TeamUpda
 	}
 
 	if len(plan.changes) > 0 {
-		a.Done("The ledger is the team's, with %s.", human.Plural(len(done.Shared), "contract"))
+		a.Done("The ledger is the team's.")
 	} else {
 		a.Done("The team has %s.", strings.Join(done.Shared, ", "))
 	}

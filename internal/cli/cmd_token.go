@@ -54,7 +54,7 @@ aergo revoke change its roles. The token can call only the listed actions, which
 changes. An action with a ROLE also requires that role. The tokens of a published ledger are kept by
 its host. With --no-read a token gets the role caller.
 
-With --propose, a bot or an AI agent can clone, make branches whose names begin with NAME/, edit
+With --propose, a bot or another program can clone, make branches whose names begin with NAME/, edit
 them, and open and discuss merge requests. Its changes reach main only when a person merges them.
 
 With --schema, an application can use the printed DATABASE_URL and run its own migrations, on the

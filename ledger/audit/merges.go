@@ -130,7 +130,7 @@ func (v *run) patches(b branch.Block, parent branch.Header, state dd.State, m *m
 			if err != nil {
 				return err
 			}
-			if err := MayChooseUnder(v.r.Engine().Under(ledger.TeamOf(state)), prolly.Load(v.r.Nodes(), parent.State), by, choices); err != nil {
+			if err := MayChooseUnder(v.r.Engine().Under(ledger.TeamOf(state)), prolly.Load(v.r.Nodes(), parent.State).Get, by, choices); err != nil {
 				return err
 			}
 			return v.seen(b, state, m, choices)

@@ -20,13 +20,15 @@ const orRestate = "\nIf you have asked for a consistent merge and may write the 
 
 // MayChoose is MayChooseUnder in a ledger that is not a team's.
 func MayChoose(engine *sqlcontract.Engine, state *prolly.Map, account objectstore.Account, choices []merge.Choice) error {
-	return MayChooseUnder(engine.Under(nil), state, account, choices)
+	return MayChooseUnder(engine.Under(nil), state.Get, account, choices)
 }
 
 // MayChooseUnder checks the choices for the conflicts of a merge. For ours and theirs, the account must
 // have the right to make blocks of the target, which the caller has checked. To set another value,
 // or a row without a conflict, it must be the owner of the contract or have a role that the MERGE RULE names.
-func MayChooseUnder(authority sqlcontract.Authority, state *prolly.Map, account objectstore.Account, choices []merge.Choice) error {
+func MayChooseUnder(
+	authority sqlcontract.Authority, get func(key []byte) ([]byte, bool, error), account objectstore.Account, choices []merge.Choice,
+) error {
 	for _, c := range choices {
 		if c.Take < merge.Value {
 			continue
@@ -35,7 +37,7 @@ func MayChooseUnder(authority sqlcontract.Authority, state *prolly.Map, account 
 		if err != nil {
 			return err
 		}
-		ok, err := authority.MaySet(state.Get, contract, table, c.Column, account)
+		ok, err := authority.MaySet(get, contract, table, c.Column, account)
 		if err != nil {
 			return err
 		}

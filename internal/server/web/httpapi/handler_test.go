@@ -100,8 +100,9 @@ func (m *market) options() gateway.Options {
 			if ok {
 				c.Signer = keyOf(name)
 				c.Key = c.Signer.Public().(ed25519.PublicKey)
+				c.Proposes = name == "bot"
 				c.May = func(contract, action string) error {
-					if name == "ci" || name != "till" && contract == token.All { // all others may ask for previews
+					if name == "ci" || c.Proposes || name != "till" && contract == token.All { // all others may ask for previews
 						return nil
 					}
 					return token.Token{Calls: []string{"shop.sell", "shop.receive"}}.May(contract, action)

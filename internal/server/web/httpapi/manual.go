@@ -70,7 +70,7 @@ var manual = map[string]entry{
 	"create-branch": {"Propose", `curl URL/branches -u "$TOKEN" -d '{"name": "bot/prices"}'`,
 		"The server makes the blocks of the branch with the token's key. Write there with POST /calls and its field branch, or with SQL at the PostgreSQL port. A change that the token has no right to make becomes a proposal, which somebody with that right accepts by merging it."},
 	"merge-requests": {"Propose", `curl URL/merge-requests`, "The entries of each request lack its comments and reviews."},
-	"open-merge-request": {"Propose", `curl URL/merge-requests -u "$TOKEN" -d '{"from": "SOURCE", "title": "New prices"}'`,
+	"open-merge-request": {"Propose", `curl URL/merge-requests -u "$TOKEN" -d '{"from": "bot/prices", "title": "New prices"}'`,
 		"The request follows its branch, so later writes become part of it. If the token has an open request for the same branches, this updates its title and description."},
 	"merge-request": {"Propose", `curl URL/merge-requests/1`,
 		"The field merge has the rows that a careful merge would change now, and its conflicts. A merged request has the field outcome instead."},

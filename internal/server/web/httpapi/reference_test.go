@@ -16,8 +16,11 @@ import (
 
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
+	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
+	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -115,7 +118,18 @@ func TestCurl(t *testing.T) {
 	s := exampleSample
 	s.url, s.public, s.transaction = server.URL+"/api/v1/shop", base64.StdEncoding.EncodeToString(keyOf("alice").(ed25519.PrivateKey).Public().(ed25519.PublicKey)), call.Calls[0].Transaction.String()
 	for _, g := range documented().Groups {
+		user := "alice"
+		if g.Name == "Propose" {
+			user = "bot"
+			m.admitBot()
+		}
 		for _, op := range g.Operations {
+			if op.ID == "open-merge-request" {
+				sale := repo.Call{Branch: "bot/prices", Contract: "shop", Action: "sell", Args: map[string]any{"sku": "tea", "n": 1}}
+				if _, err := m.Call(ctx, keyOf("bot"), sale); err != nil {
+					t.Fatal(err)
+				}
+			}
 			if op.ID == "prepare-merge" {
 				if _, err := m.CreateBranch("eu", "main", keyOf("alice"), false); err != nil {
 					t.Fatal(err)
@@ -123,7 +137,7 @@ func TestCurl(t *testing.T) {
 				m.call("eu", "sell", map[string]any{"sku": "tea", "n": 3})
 			}
 			cmd := exec.Command("sh", "-c", strings.Replace(s.in(op.Curl), "curl ", "curl -sS --fail-with-body ", 1))
-			cmd.Dir, cmd.Env = dir, append(os.Environ(), "TOKEN=alice:secret")
+			cmd.Dir, cmd.Env = dir, append(os.Environ(), "TOKEN="+user+":secret")
 			out, err := cmd.CombinedOutput()
 			if err != nil {
 				t.Errorf("%s: %v\n%s", s.in(op.Curl), err, out)
@@ -145,6 +159,19 @@ func TestCurl(t *testing.T) {
 			}
 		}
 	}
+}
+
+// admitBot turns on merge requests, and gives the account of the token bot the roles that it needs for them.
+func (m *market) admitBot() {
+	m.Helper()
+	if err := mergerequest.Enable(ctx, m.Repository, keyOf("alice")); err != nil {
+		m.Fatal(err)
+	}
+	mergerequest.EnforceRefusals(m.Repository)
+	bot := keys.Account(keyOf("bot"))
+	m.change(dd.Grant{Role: dd.Reader, Pattern: "*", Account: bot})
+	m.change(dd.Grant{Role: dd.Writer, Pattern: "bot/*", Account: bot})
+	m.change(dd.Grant{Role: dd.Writer, Pattern: mergerequest.Branch, Account: bot})
 }
 
 // signed does what a client does between /prepare and /prepared.
