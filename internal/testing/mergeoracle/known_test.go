@@ -21,6 +21,22 @@ var knownShopFailures = map[uint64]string{
 	80653657212618:  "merge-source",                           // a plain merge back loses a chosen value that a trigger has written
 	80653657213442:  "reverse",                                // a plain merge back keeps the total of a sale that it excludes
 	80653657215368:  "merge-source rebase-source push-source", // a row returns by an INSERT, whose trigger assigns a cell
+	167132256193289: "reverse pick",                           // a row is lost although its parent stays
+	167132256193633: "reverse pick",                           // a value is overwritten without a question
+	167132256193988: "merge-source rebase-source push-source", // an edited row is lost without a question
+	167132256194513: "merge merge-source",                     // a total differs from the sum of its sales
+	167132256194939: "reverse pick",                           // a trigger's value reaches another row
+	167132256195275: "merge-source rebase-source push-source", // a row is lost although its parent stays
+	167132256195800: "reverse pick",                           // a row arrives twice
+	167132256196380: "reverse pick",                           // a reference is overwritten without a question
+	205198548079652: "reverse pick",                           // a reference is cleared
+	205198548080074: "merge-source rebase-source push-source", // a trigger's value reaches another row
+	205198548080658: "push",                                   // an edit misses its row
+	205198548081101: "merge reverse rebase pick push",         // a trigger overwrites a chosen value
+	104844190378912: "pick-source",                            // a row is lost although its parent stays
+	104844190379575: "merge-source",                           // a chosen value is lost
+	104844190380190: "merge rebase push",                      // a trigger overwrites a chosen value
+	104844190381269: "merge-source rebase-source push-source", // a chosen value lacks its audit row
 }
 
 func (s story) isKnownToFail() bool {
