@@ -253,7 +253,8 @@ func deleteBranch(a *app, r *repo.Repository, name string, force, local bool) (w
 	}
 
 	was := ""
-	if b, err := r.Ledger().Branch(name); err == nil {
+	b, missing := r.Ledger().Branch(name)
+	if missing == nil {
 		was = " Its head was " + b.Head.Short() + "."
 	}
 	var edit dd.Change
@@ -270,7 +271,7 @@ func deleteBranch(a *app, r *repo.Repository, name string, force, local bool) (w
 			return false, err
 		}
 		a.Done("Branch %s deleted.%s", name, was)
-		return false, nil
+		return false, sayKeptOnServer(a, r, b)
 	}
 	if done, err := a.change(r, edit); done || err != nil {
 		return done, err
@@ -280,6 +281,17 @@ func deleteBranch(a *app, r *repo.Repository, name string, force, local bool) (w
 	}
 	a.Done("Branch %s deleted for everybody. Other replicas keep the blocks that they have.%s", name, was)
 	return false, nil
+}
+
+// sayKeptOnServer says if a server still has an unregistered branch that was deleted here.
+func sayKeptOnServer(a *app, r *repo.Repository, b ledger.Branch) error {
+	remote, err := statusOfRemote(a, r, b)
+	if err != nil || remote == nil || remote.Branch == "" || b.Registered || !strings.Contains(remote.Address, "://") {
+		return err
+	}
+	name := human.ShellWord(remote.Name)
+	a.Note("%s still has the branch. To delete it there: aergo push %[1]s --delete %s", name, human.ShellWord(remote.Branch))
+	return nil
 }
 
 // fetchIfRegistered fetches before a branch is deleted for everybody, because others may have added work that is not merged.

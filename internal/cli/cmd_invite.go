@@ -83,7 +83,11 @@ func runInvite(a *app, c *ucli.Context, s hostSession) error {
 		return printInvitation(a, s, d, who, once)
 	}
 	a.Done("%s is %s, and keeps any other role. No link is needed, because %[1]s has joined before.", who.Name, hosting.Position(who.Role, d.Place))
-	a.Next("aergo access %s", who.Name)
+	if hosting.IsOrg(d.Place) {
+		a.Next("aergo access %s", who.Name)
+	} else {
+		a.Next("aergo access %s · to take a role away: aergo revoke ROLE --from %[1]s", who.Name)
+	}
 	return a.document(invitationJSON{Name: who.Name, Role: who.Role})
 }
 

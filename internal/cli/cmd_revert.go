@@ -16,22 +16,9 @@ import (
 func revertCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "revert", Usage: "undo the changes of blocks or a transaction with a new block", ArgsUsage: "[REV] | A..B", Category: "history",
-		Flags: withRestoreFlags(&ucli.StringFlag{Name: "tx", Usage: "revert only transaction `ID`"}),
-		Action: func(c *ucli.Context) error {
-			if c.NArg() == 0 && c.String("tx") == "" {
-				return fault.New(fault.InvalidArgument, "aergo revert main", "revert needs a revision, or --tx ID")
-			}
-			r, key, err := a.openForRestoring()
-			if err != nil {
-				return err
-			}
-			rev := c.Args().First()
-			res, err := r.Revert(a.ctx, key, rev, repo.RevertOptions{Into: c.String("into"), Transaction: c.String("tx"), DryRun: c.Bool("dry-run"), Brief: !a.JSON})
-			if err != nil {
-				return a.branchError(r, rev, err)
-			}
-			return sayReverted(a, res, rev, cmp.Or(c.String("into"), r.Ledger().Current()), c.Bool("dry-run"))
-		},
+		Flags: append(withRestoreFlags(&ucli.StringFlag{Name: "tx", Usage: "revert only transaction `ID`"}),
+			&ucli.BoolFlag{Name: "keep-schema", Usage: "revert the rows of a block that has also changed a schema"}),
+		Action:       a.action(runRevert),
 		TakesMessage: true, Completes: cmdline.Revisions, Copies: cmdline.MustFollow,
 		Description: `Creates a block that undoes the row changes of an earlier block. A..B reverts the blocks of B that
 are not in A. The last block of an import stands for all blocks with its rows.
@@ -41,8 +28,9 @@ creates no block. A counter column (MERGE RULE DELTA) is an exception: the rever
 subtracted from its current value.
 
 Reverting a merge undoes all of its changes. Merging the branch again does not restore them; revert
-the revert instead. A merge that has changed a contract, as when an import has widened a column,
-cannot be reverted (AG0722). Use aergo restore for its rows.
+the revert instead. If a merge has changed a contract, --keep-schema reverts its rows, and prints the
+statements that drop its new tables and columns. If it has converted values, as when an import has
+widened a column, use aergo restore.
 
 In a tracked SQLite file, a revert follows its rows through a VACUUM, a rename or a merge that has
 renumbered them. It also undoes a schema change. It stops if it would drop values that were written
@@ -52,6 +40,35 @@ Whoever may write the rows with SQL can revert them, as an ordinary edit. A tabl
 FILE column needs the contract's owner, or for each changed column the role named in its RESOLVE ROLE
 clause.`,
 	}
+}
+
+func runRevert(a *app, c *ucli.Context) error {
+	if c.NArg() == 0 && c.String("tx") == "" {
+		return fault.New(fault.InvalidArgument, "aergo revert main", "revert needs a revision, or --tx ID")
+	}
+	r, key, err := a.openForRestoring()
+	if err != nil {
+		return err
+	}
+
+	rev := c.Args().First()
+	o := repo.RevertOptions{Into: c.String("into"), Transaction: c.String("tx"), DryRun: c.Bool("dry-run"), Brief: !a.JSON, KeepSchema: c.Bool("keep-schema")}
+	res, err := r.Revert(a.ctx, key, rev, o)
+	if err != nil && o.Transaction == "" {
+		err = withSchemaAdvice(r.Ledger(), res, rev, err)
+	}
+	if err != nil {
+		return a.branchError(r, rev, err)
+	}
+	if err := sayReverted(a, res, rev, cmp.Or(o.Into, r.Ledger().Current()), o.DryRun); err != nil || !o.KeepSchema || len(res.Conflicts) > 0 {
+		return err
+	}
+
+	advice, err := schemaAdvice(r.Ledger(), res)
+	if advice != "" {
+		a.Note("The schema stays. %s", advice)
+	}
+	return err
 }
 
 func sayReverted(a *app, res repo.RevertResult, rev, into string, dry bool) error {

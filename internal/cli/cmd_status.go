@@ -45,7 +45,7 @@ func statusOf(a *app, c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	plain := func(name string) bool { return isPlainDatabase(r, name) }
-	next := nextSteps(s, account != "", account == "" || client.Produces(r, account, "main"), plain)
+	next := nextSteps(s, account != "", account == "" || client.Produces(r, account, "main"), a.hosted(), plain)
 	links, transfers, err := linkStatus(a, r, s, account)
 	if err != nil {
 		return err
@@ -239,7 +239,7 @@ func conductLines(a *app, t *repo.ValidatorStatus) (lines [][]string) {
 }
 
 // nextSteps returns the most likely next commands.
-func nextSteps(s repo.Status, hasKey, mayMerge bool, plain func(name string) bool) []string {
+func nextSteps(s repo.Status, hasKey, mayMerge, isHosted bool, plain func(name string) bool) []string {
 	var next []string
 	if !hasKey {
 		next = append(next, "choose a key: aergo key list · aergo key new NAME, then --key NAME")
@@ -249,6 +249,10 @@ func nextSteps(s repo.Status, hasKey, mayMerge bool, plain func(name string) boo
 		next = append(next, "aergo conflicts · aergo resolve · aergo merge --abort")
 	case len(s.Contracts) == 0:
 		next = append(next, "aergo contract new NAME · aergo deploy FILE.sql")
+	case s.Branch.LocalOnly:
+		next = append(next, "aergo diff main..."+s.Branch.Name+" · aergo pull")
+	case s.Branch.Name != "main" && isHosted:
+		next = append(next, "aergo diff main..."+s.Branch.Name+" · aergo request open")
 	case s.Branch.Name != "main" && !mayMerge:
 		next = append(next, "aergo diff main..."+s.Branch.Name+" · aergo request merge "+s.Branch.Name+" --into main")
 	case s.Branch.Name != "main":

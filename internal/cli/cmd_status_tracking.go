@@ -88,7 +88,7 @@ func remoteLines(s *remoteStatus, status repo.Status) [][]string {
 	if strings.Contains(s.Address, "://") && !isBucketBundle(s.Address) {
 		push = ": aergo push " + name + " " + b.Name
 	}
-	if s.LacksBranch && !b.Scratch && !b.Deleted {
+	if s.LacksBranch && !b.Scratch && !b.LocalOnly && !b.Deleted {
 		lines = append(lines, []string{"  ahead", name + " does not have this branch" + push})
 	}
 	if s.BehindBlocks > 0 {

@@ -48,6 +48,9 @@ func schemaBinding(l *ledger.Ledger, t token.Token) ([]dd.Change, error) {
 
 // checkSchema fails unless a new token can have its schema. It asks before it gives the token tables that somebody else has made.
 func (a *app) checkSchema(r *repo.Repository, t token.Token) error {
+	if err := checkNameIsFree(r, t); err != nil {
+		return err
+	}
 	isOfOther, err := pgclient.CheckSchema(r, t)
 	if err != nil || !isOfOther {
 		return err

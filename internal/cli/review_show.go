@@ -30,6 +30,7 @@ func (e reviewer) List(all bool) error {
 	}))
 	if len(list) == 0 {
 		e.Say("No merge request is open.")
+		e.app.Next("on a branch with changes: aergo request open --title TEXT")
 	}
 	return e.app.document(append([]mergerequest.Request{}, list...))
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/gateway/preview"
 	"github.com/aergo-git/aergo-git/internal/tool/roles"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -142,15 +143,7 @@ func (a *app) admitToken(r *repo.Repository, t token.Token, branch string, calls
 	case !known:
 		list = append(list, dd.AddIdentity{Name: t.Name, Descriptor: descriptor})
 	case i.Account != account:
-		roles, err := grantsOf(r, i.Account)
-		if err != nil {
-			return false, err
-		}
-		next := "Choose another name. If the token is on another server of yours, copy the file .aergo/tokens.json from that server."
-		if len(roles) == 0 {
-			next = "A name stays with its account, also after its token is revoked. Choose another name: aergo token new NAME"
-		}
-		return false, fault.New(fault.StateConflict, next, "the name %s belongs to the account %s, and this server has no token for it", t.Name, i.Account)
+		return false, nameTakenError(r, t, i.Account)
 	}
 	grants, err := grantsOf(r, account)
 	if err != nil {
@@ -199,4 +192,28 @@ func (a *app) keepsRevokedRole(r *repo.Repository, t token.Token, calls, renew b
 	asksForRole := a.cmd.IsSet("call") || a.cmd.IsSet("schema") || a.cmd.Bool("propose")
 	lacksRole := !hasNeededRole(t, grants, calls) || t.Proposes && len(proposerGrants(t, grants)) > 0
 	return !isNew && !asksForRole && lacksRole, nil
+}
+
+// checkNameIsFree fails if the name of a token belongs to another account.
+func checkNameIsFree(r *repo.Repository, t token.Token) error {
+	i, isKnown, err := r.Ledger().Identity(t.Name)
+	if err != nil || !isKnown || i.Account == t.Account() {
+		return err
+	}
+	return nameTakenError(r, t, i.Account)
+}
+
+func nameTakenError(r *repo.Repository, t token.Token, holder objectstore.Account) error {
+	roles, err := grantsOf(r, holder)
+	if err != nil {
+		return err
+	}
+	next := "Choose another name. If the token is on another server of yours, copy the file .aergo/tokens.json from that server."
+	if len(roles) == 0 {
+		next = "A name stays with its account, also after its token is revoked. Choose another name: aergo token new NAME"
+	}
+	if t.Schema != "" {
+		next += "\nTo give the schema to a token with another name: aergo token new NAME --schema " + t.Schema
+	}
+	return fault.New(fault.StateConflict, next, "the name %s belongs to the account %s, and this server has no token for it", t.Name, holder)
 }
