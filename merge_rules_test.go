@@ -11,7 +11,7 @@ import (
 )
 
 // planner is the schema of an application that declares no foreign keys.
-const planner = `CREATE TABLE list (id INTEGER PRIMARY KEY, name TEXT, van1 TEXT, van2 TEXT, edit_count INTEGER DEFAULT 0, updated_at DATETIME);
+const planner = `CREATE TABLE list (id INTEGER PRIMARY KEY, name TEXT, van1 TEXT, van2 TEXT, view_count INTEGER DEFAULT 0, updated_at DATETIME);
 	CREATE TABLE tag (id INTEGER PRIMARY KEY, name TEXT UNIQUE, created_at DATETIME);
 	CREATE TABLE item (id INTEGER PRIMARY KEY, list_id INTEGER, tag_id INTEGER, name TEXT);
 	INSERT INTO list (name) VALUES ('shared')`
@@ -23,7 +23,7 @@ func plan(db *aergo.DB, device string, day int) {
 	must(tx.Exec("INSERT INTO tag (name, created_at) VALUES (?, ?) ON CONFLICT DO NOTHING", tag, now))
 	must(tx.Exec("INSERT INTO list (name) VALUES (?)", name))
 	must(tx.Exec("INSERT INTO item (list_id, tag_id, name) SELECT last_insert_rowid(), id, ? FROM tag WHERE name = ?", name+" "+tag, tag))
-	must(tx.Exec("UPDATE list SET "+device+" = ?, edit_count = edit_count + 1, updated_at = ? WHERE id = 1", name, now))
+	must(tx.Exec("UPDATE list SET "+device+" = ?, view_count = view_count + 1, updated_at = ? WHERE id = 1", name, now))
 	check(tx.Commit())
 }
 
@@ -60,7 +60,7 @@ func TestDevicesWithRulesAreNotAsked(t *testing.T) {
 	}
 
 	app := o.Database("app")
-	wantValue(t, app, "van13 van23 6 2026-05-03 10:00:02", "SELECT concat_ws(' ', van1, van2, edit_count, updated_at) FROM list WHERE id = 1")
+	wantValue(t, app, "van13 van23 6 2026-05-03 10:00:02", "SELECT concat_ws(' ', van1, van2, view_count, updated_at) FROM list WHERE id = 1")
 	wantValue(t, app, "6", "SELECT count(*) FROM item JOIN list ON list.id = list_id JOIN tag ON tag.id = tag_id WHERE item.name = list.name || ' ' || tag.name")
 	wantValue(t, app, "3", "SELECT count(*) FROM tag")
 }
@@ -80,11 +80,11 @@ func TestAJoinOfTextKeysAsksOnlyOnce(t *testing.T) {
 	van := open(t, t.TempDir(), options)
 
 	for name, db := range map[string]*aergo.DB{"1": o.DB, "2": van} {
-		must(db.Database("app").Exec("INSERT INTO tags VALUES ('tag' || ?1, 'home', ?1, ?1)", name))
+		must(db.Database("app").Exec("INSERT INTO tags VALUES ('tag' || ?1, 'home', '2026-05-0' || ?1, '2026-05-0' || ?1)", name))
 		must(db.Database("app").Exec("INSERT INTO tasks VALUES ('task' || ?1, 'tag' || ?1)", name))
 	}
 	must(van.Sync(ctx))
-	wantValue(t, o.Database("app"), "tag1 1 2 2", "SELECT concat_ws(' ', tags.id, created, updated, count(*)) FROM tags JOIN tasks ON tag = tags.id")
+	wantValue(t, o.Database("app"), "tag1 2026-05-01 2026-05-02 2", "SELECT concat_ws(' ', tags.id, created, updated, count(*)) FROM tags JOIN tasks ON tag = tags.id")
 }
 
 func TestOnlyTheOwnerStoresTheFirstRules(t *testing.T) {

@@ -38,6 +38,10 @@ type Tracked struct {
 // TrackOrigin makes a branch that has the tables and rows of a newer block of the origin. Merge it into main to bring the origin's changes.
 // Unlike Renew it keeps the id, the members and the branches of the private branch. That must be a team's ledger, and the key an admin's.
 func (r *Repository) TrackOrigin(ctx context.Context, key crypto.Signer, from From, o Options) (did Tracked, err error) {
+	if err := r.admitWrite(ctx); err != nil {
+		return did, err
+	}
+
 	by, err := r.unrestrictedSigner(key, string(branch.Main), "pull from the origin")
 	if err != nil {
 		return did, err

@@ -54,7 +54,7 @@ func shown(ts *testscript.TestScript) string {
 var unguarded = map[string]string{
 	"the host and the directory judge them: host_people.txtar, host_merge_requests.txtar, host_restored.txtar": `rejoin publish invite team team_list team_add team_remove team_grant team_revoke
 		org_create device device_list device_add device_remove access remove db_list db_rename db_archive db_unarchive db_delete db_restore
-		request_list request_open request_comment request_withdraw request_enable request_reject`,
+		request_list request_open request_comment request_changes request_unapprove request_withdraw request_enable request_reject`,
 	"they read what is in this folder, or nothing": `checkout ls get cat query export sql status log reflog grep show diff blame bisect whatif events contract_list contract_new contract_get contract_fmt
 		contract_show contract_diff contract_abi bundle_verify test identity_list identity_show peers_list dd_show dd_log
 		dd_verify request_show verify proof_row proof_file proof_tx proof_consistency proof_verify proof_promise licence_check explain completion version help`,

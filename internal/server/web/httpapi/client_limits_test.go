@@ -74,7 +74,8 @@ func TestTurns(t *testing.T) {
 	for _, op := range operationsOf(api.OpenAPI()) {
 		patience, waits := short, true
 		switch op.OperationID {
-		case "submit", "submit-prepared", "call", "receive", "preview", "preview-deploy", "preview-end":
+		case "submit", "submit-prepared", "call", "receive", "preview", "preview-deploy", "preview-end",
+			"create-branch", "open-merge-request", "comment-merge-request", "token-key", "token-sign":
 			patience, waits = long, false
 		case "events":
 			continue

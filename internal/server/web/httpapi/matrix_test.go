@@ -44,18 +44,20 @@ var questions = map[string][]string{
 		sql("SELECT * FROM diff('shop.item', 'BRANCH')"), sql("SELECT * FROM diff('shop.item', 'main', 'BRANCH')"), sql("SELECT * FROM diff('shop.item', 'BLOCK', 'TAG')"),
 		sql("SELECT name FROM dd.branches WHERE head = 'BLOCK'"),
 	},
-	"events":            {"GET /events?branch=BRANCH&since=0", "GET /events?since=BLOCK", "GET /events?since=BRANCH"},
-	"prepare":           {`POST /prepare {"contract":"shop","action":"sell","args":{"sku":"tea","n":1},"account":"` + string(accountOf("erin")) + `","branch":"BRANCH"}`},
-	"prepare-merge":     {`POST /prepare/merge {"source":"BRANCH","key":"` + publicOf("wanda") + `"}`, `POST /prepare/merge {"source":"BLOCK","key":"` + publicOf("alice") + `"}`, `POST /prepare/merge {"source":"main","into":"BRANCH","key":"` + publicOf("alice") + `"}`},
-	"prepare-approval":  {`POST /prepare/approval {"source":"BRANCH","key":"` + publicOf("wanda") + `"}`, `POST /prepare/approval {"source":"main","into":"BRANCH","key":"` + publicOf("alice") + `"}`},
-	"call":              {`POST /calls {"contract":"shop","action":"sell","args":{"sku":"tea","n":1},"branch":"BRANCH"}`},
-	"receive":           {`POST /in/shop.receive?branch=BRANCH {"order":1}`},
-	"preview":           {"POST /previews/pr-41"},
-	"preview-deploy":    {`POST /previews/pr-41/shop DIALECT 1;`},
-	"preview-end":       {"DELETE /previews/pr-41"},
-	"prove-row":         {"GET /proofs/rows/shop.item?key=gold&at=BRANCH", "GET /proofs/rows/shop.item?key=gold&at=BLOCK"},
-	"prove-consistency": {"GET /proofs/consistency?from=BLOCK&branch=BRANCH"},
-	"prove-transaction": {"GET /proofs/transactions/CALL"},
+	"events":             {"GET /events?branch=BRANCH&since=0", "GET /events?since=BLOCK", "GET /events?since=BRANCH"},
+	"prepare":            {`POST /prepare {"contract":"shop","action":"sell","args":{"sku":"tea","n":1},"account":"` + string(accountOf("erin")) + `","branch":"BRANCH"}`},
+	"prepare-merge":      {`POST /prepare/merge {"source":"BRANCH","key":"` + publicOf("wanda") + `"}`, `POST /prepare/merge {"source":"BLOCK","key":"` + publicOf("alice") + `"}`, `POST /prepare/merge {"source":"main","into":"BRANCH","key":"` + publicOf("alice") + `"}`},
+	"prepare-approval":   {`POST /prepare/approval {"source":"BRANCH","key":"` + publicOf("wanda") + `"}`, `POST /prepare/approval {"source":"main","into":"BRANCH","key":"` + publicOf("alice") + `"}`},
+	"call":               {`POST /calls {"contract":"shop","action":"sell","args":{"sku":"tea","n":1},"branch":"BRANCH"}`},
+	"receive":            {`POST /in/shop.receive?branch=BRANCH {"order":1}`},
+	"preview":            {"POST /previews/pr-41"},
+	"preview-deploy":     {`POST /previews/pr-41/shop DIALECT 1;`},
+	"preview-end":        {"DELETE /previews/pr-41"},
+	"create-branch":      {`POST /branches {"name":"BRANCH"}`, `POST /branches {"name":"copy","from":"BLOCK"}`},
+	"open-merge-request": {`POST /merge-requests {"from":"BRANCH"}`},
+	"prove-row":          {"GET /proofs/rows/shop.item?key=gold&at=BRANCH", "GET /proofs/rows/shop.item?key=gold&at=BLOCK"},
+	"prove-consistency":  {"GET /proofs/consistency?from=BLOCK&branch=BRANCH"},
+	"prove-transaction":  {"GET /proofs/transactions/CALL"},
 }
 
 // publicOf is the public key of somebody, as JSON has it.
@@ -65,10 +67,15 @@ func publicOf(name string) string {
 
 // unasked are the other operations, with the reason.
 var unasked = map[string]string{
-	"status":          "it tells nothing of a branch",
-	"submit":          "the matrix of package repo asks Accept",
-	"submit-prepared": "the same",
-	"check-proof":     "who has a proof knows what is in it",
+	"status":                "it tells nothing of a branch",
+	"submit":                "the matrix of package repo asks Accept",
+	"submit-prepared":       "the same",
+	"token-key":             "it tells nothing of a branch",
+	"token-sign":            "the same",
+	"merge-requests":        "it reads the branch merge-requests in the client's view, as the pages do",
+	"merge-request":         "the same",
+	"comment-merge-request": "the same",
+	"check-proof":           "who has a proof knows what is in it",
 }
 
 // vault has a branch that only some may read.

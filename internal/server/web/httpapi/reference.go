@@ -127,7 +127,6 @@ func describe(api *huma.OpenAPI) *document {
 // unsent are fields that only the command prints.
 var unsent = map[string]string{
 	"Transaction": "trace why",
-	"Merge":       "joined left missing_approvals part preview",
 }
 
 // refs is the prefix of a reference to a record's schema.

@@ -141,8 +141,8 @@ func TestABranchBelongsToItsCreator(t *testing.T) {
 	o.does("bob", "call", note("draft", "9007199254740993"), "id: 9007199254740993")
 	o.does("bob", "call", note("draft", "9007199254740993"), "key is taken")
 	o.does("carol", "call", note("draft", "2"), "belongs to")
-	o.does("carol", "delete-branch", input{"name": "draft"}, "only your own")
-	o.does("alice", "delete-branch", input{"name": "main"}, "only your own")
+	o.does("carol", "delete-branch", input{"name": "draft"}, "needs the role admin")
+	o.does("alice", "delete-branch", input{"name": "main"}, "a shared branch")
 	o.does("bob", "enable-merge-requests", input{}, "only the owner")
 	o.does("alice", "enable-merge-requests", input{}, "are on")
 
@@ -254,8 +254,8 @@ func TestAMergeRequestTakesOnlyWhatWasReviewed(t *testing.T) {
 	o.does("bob", "open-request", second, "Done")
 	o.does("alice", "approve-request", outdated, "has changed since")
 	o.does("alice", "finish-request", outdated, "has changed since")
-	write("3")
-	o.does("alice", "finish-request", current, "Done")
-	o.does("alice", "call", note("main", "2"), "key is taken")
-	o.does("alice", "call", note("main", "3"), "Done")
+	_, newest := write("3") // the request follows its branch
+	o.does("alice", "finish-request", current, "has changed since")
+	o.does("alice", "finish-request", newest, "Done")
+	o.does("alice", "call", note("main", "3"), "key is taken")
 }
