@@ -45,7 +45,7 @@ func (c caller) putWebhook(w hosting.NewWebhook) (stored hosting.Webhook, err er
 			return fault.New(fault.InvalidArgument, "", "a webhook needs a URL")
 		}
 		if w.Account != "" && w.Account != s.Account {
-			return fault.New(fault.PermissionDenied, "Leave out --as.", "a webhook on a host reads with the rights of the admin who adds it, and not with those of another account")
+			return fault.New(fault.PermissionDenied, "Add it under your own name: aergo on --host EVENT URL", "a webhook on a host reads with the rights of the admin who adds it, and not with those of another account")
 		}
 		on, err := s.Repository.As(w.Account).Ledger().Branch(w.Branch)
 		if err != nil {
