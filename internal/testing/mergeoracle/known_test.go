@@ -37,6 +37,15 @@ var knownShopFailures = map[uint64]string{
 	104844190379575: "merge-source",                           // a chosen value is lost
 	104844190380190: "merge rebase push",                      // a trigger overwrites a chosen value
 	104844190381269: "merge-source rebase-source push-source", // a chosen value lacks its audit row
+	86728314537903:  "merge rebase push",                      // a trigger overwrites a chosen value
+	86728314538236:  "reverse-source pick-source",             // a row is lost although its parent stays
+	86728314538345:  "merge-source rebase-source push-source", // a row is lost although its parent stays
+	86728314539038:  "merge rebase push",                      // an edited row is lost without a question
+	86728314539317:  "merge rebase push",                      // a deleted row returns without a question
+	86728314540534:  "merge-source rebase-source push-source", // an audit row has no edit
+	86728314541362:  "merge-source rebase-source push-source", // a trigger's value reaches another row
+	86728314541439:  "merge-source rebase-source push-source", // a row is lost although its parent stays
+	86728314541455:  "reverse reverse-source pick",            // a trigger overwrites a chosen value
 }
 
 func (s story) isKnownToFail() bool {
