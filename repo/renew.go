@@ -133,7 +133,8 @@ func renewable(l *ledger.Ledger) error {
 	if len(branches) > 1 || changes > 0 {
 		return fault.New(fault.OriginsTooDeep,
 			"This command recreates the private branch (a forked ledger) and keeps neither other branches nor changes of rights. "+
-				"To merge the changes of the origin instead, run first: aergo share --team",
+				"To merge the changes of the origin instead, run first: aergo share --team\n"+
+				"Or make another private branch: aergo init NAME --origin PATH",
 			"this private branch has %d branches and %d changes of its directory, which would be lost", len(branches), changes)
 	}
 	return nil

@@ -20,6 +20,14 @@ func (b *Book) follow(q *Request) error {
 		return err
 	}
 	if !head.IsZero() {
+		isLate, err := b.continuesAfterMerge(*q, head)
+		if err != nil {
+			return err
+		}
+		if isLate {
+			q.State = string(Merged)
+			return nil
+		}
 		q.Source, q.State = head.String(), string(Updated)
 	}
 
@@ -53,6 +61,35 @@ func (b *Book) newerHead(q Request) (none objectstore.Hash, err error) {
 		return none, err
 	}
 	return head, nil
+}
+
+// continuesAfterMerge reports whether the named block of a request was merged before any later edit of its branch was made. Such edits
+// need another request. An edit that the merge has left out keeps the request open.
+func (b *Book) continuesAfterMerge(q Request, head objectstore.Hash) (bool, error) {
+	history := b.l.History()
+	isMerged, _, err := b.isMerged(q)
+	if err != nil || !isMerged {
+		return false, err
+	}
+	target, err := branch.Head(b.l.Store(), q.target)
+	if err != nil {
+		return false, err
+	}
+	id, err := firstWith(history, target, hashOf(q.named))
+	if err != nil {
+		return false, err
+	}
+	landing, err := history.Read(id)
+	if err != nil {
+		return false, err
+	}
+
+	later, err := history.Only(head, id)
+	if err != nil || len(later) == 0 {
+		return false, err
+	}
+	oldest, err := history.Read(later[0])
+	return oldest.Time > landing.Time, err
 }
 
 // wasMergedAt reports whether the merge that brought the named block of a request also brought a later block of its branch.
