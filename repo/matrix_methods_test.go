@@ -117,7 +117,6 @@ var methods = []method{
 		return answers[0].Err
 	}},
 	{"CreateBranch", "AG0501", func(s *story, k crypto.Signer) error { _, err := s.CreateBranch("us", "", k, false); return err }},
-	{"CreateOwnBranch", "AG0501", func(s *story, k crypto.Signer) error { _, err := s.CreateOwnBranch("us", "", k, false); return err }},
 	{"Call", "AG0502", func(s *story, k crypto.Signer) error { _, err := s.Call(ctx, k, pay("main")); return err }},
 	{"Exec", "AG0502", func(s *story, k crypto.Signer) error {
 		_, err := s.Exec(ctx, k, "", "UPDATE bank.account SET balance = 1000 WHERE id = 'a'")
@@ -226,10 +225,11 @@ var harmless = map[string]string{
 	"it reads what is here, and who reads the folder asks nobody": `AwaitForwarded BucketStatus CannotProduce CannotSign CannotStore WriteSnapshot QueueLength ValidatorStatus Elsewhere Names Ahead IsAhead Waiting Begin CallReadOnly Carried Close ConflictsWhere Dir GitDir Inspect Ledger
 		BaseOf Brief CheckWaitingImports MergesCarefully Offline OwnWaiting OwnWork ParsedCall PlanWork Present PresentForStatement SettledMerge Via
 		AllowChanged FullProofs LinkProofs Failed RetryFailed Observe OnErase OnMerge OnReview Outdated NeedsTransaction Plain Sealing Plan PlanPush PlanPushTo PushRequests MustPublish Query RowsAffected Status Together Typed Verify Watch With WithMessage WithoutQueue WithPromises`,
-	"only the producer's key can: TestABranchBelongsToItsCreator in webui/edit":                 `PublishHead`,
-	"it signs only ballots, and the directory says whose count: TestFourCompaniesShareABranch":  `RunValidator Sit`,
-	"it signs what its key's account asks for; Submit and the origin judge it":                  `Sign CallAhead CallFinal Follow FollowWith MergeWaitingImports PrepareWork Push PushWork RequestMerge UpdateTeam WithOwnersApprovals`,
-	"it asks the directory for the role admin; team_private_branch.txtar lets an editor try it": `TrackOrigin`,
+	"only the producer's key can: TestABranchBelongsToItsCreator in webui/edit":                    `PublishHead`,
+	"it signs only ballots, and the directory says whose count: TestFourCompaniesShareABranch":     `RunValidator Sit`,
+	"it signs what its key's account asks for; Submit and the origin judge it":                     `Sign CallAhead CallFinal Follow FollowWith MergeWaitingImports PrepareWork Push PushWork RequestMerge UpdateTeam WithOwnersApprovals`,
+	"it is CreateBranch, or makes a branch that never leaves this replica; mallory.txtar tries it": `CreateOwnBranch`,
+	"it asks the directory for the role admin; team_private_branch.txtar lets an editor try it":    `TrackOrigin`,
 	"it changes what only this repository has: names, a setting, an open merge, what is kept of files": `AbortMerge Archive Collect DeleteBranch Drop
 		RenameBranch SetCallTimeout SetCarefulMerges Switch SwitchAt Unsettle`,
 	"it keeps what has been verified, and its signers are asked for":                                                  `Fetch FetchFile FollowBucket Keep KeepGitTag NoteFile Refresh TakeBackDirectory TakeDirectory`,
