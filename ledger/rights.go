@@ -58,7 +58,15 @@ func (r *Ledger) MayRun(s dd.State, a objectstore.Account, keys []byte, rec bran
 }
 
 func Question(right dd.Right, a objectstore.Account, rec branch.Record) dd.Question {
-	return dd.Question{Account: a, Right: right, Branch: rec.ID, Name: string(rec.Name), Creator: rec.Creator, Salt: rec.Salt, LocalOnly: rec.LocalOnly}
+	return dd.Question{
+		Account:   a,
+		Right:     right,
+		Branch:    rec.ID,
+		Name:      string(rec.Name),
+		Creator:   rec.Creator,
+		Salt:      rec.Salt,
+		LocalOnly: rec.LocalOnly,
+	}
 }
 
 // AccountFor returns the account for which a key signs in this ledger. This is keys.Account, unless

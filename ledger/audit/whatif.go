@@ -87,7 +87,16 @@ func WhatIf(ctx context.Context, r *ledger.Ledger, since, head string, with If) 
 	if err != nil {
 		return res, err
 	}
-	if w.run, err = tree.Rehearse(sqlcontract.Block{Parent: res.Since.State, Branch: res.Head.Branch, Number: uint64(res.Since.Number), Time: res.Since.Time, Engine: min(engine, sqlcontract.MaxEngine), Team: sqlcontract.AllAdmins}); err != nil {
+	start := sqlcontract.Block{
+		Parent: res.Since.State,
+		Branch: res.Head.Branch,
+		Number: uint64(res.Since.Number),
+		Time:   res.Since.Time,
+		Engine: min(engine, sqlcontract.MaxEngine),
+		Team:   sqlcontract.AllAdmins,
+	}
+	w.run, err = tree.Rehearse(start)
+	if err != nil {
 		return res, err
 	}
 	defer w.run.Close()

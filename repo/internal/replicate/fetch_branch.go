@@ -34,7 +34,9 @@ func (r *Replica) receiveBranches(ctx context.Context, did *Fetched, next any, f
 		return err
 	}
 	if o.pusher != "" && membudget.From(ctx) != nil {
-		in.memory, in.audit.Charged, in.batchSize = membudget.HoldFor(ctx), true, chargedBatch
+		in.memory = membudget.HoldFor(ctx)
+		in.audit.Charged = true
+		in.batchSize = chargedBatch
 	}
 	if o.batchSize > 0 {
 		in.batchSize = o.batchSize

@@ -227,7 +227,8 @@ func (a *receiver) verifyBlock(b sync.Block, from *sync.Reader) error {
 	if err := a.putBlock(b, from, a.checkBeside); err != nil {
 		return err
 	}
-	if err := a.memory.Resize(earlier + (a.db.Held()-earlier)*membudget.PerVerifiedByte); err != nil {
+	blockSize := a.db.Held() - earlier
+	if err := a.memory.Resize(earlier + blockSize*membudget.PerVerifiedByte); err != nil {
 		return err
 	}
 	if !b.Part.InHistory() {

@@ -49,7 +49,7 @@ const (
 	Merged    Kind = "merged"
 
 	ChangesRequested Kind = "changes_requested"
-	ReviewWithdrawn  Kind = "review_withdrawn" // takes back its author's approval, or their request for changes
+	ReviewWithdrawn  Kind = "review_withdrawn" // withdraws its author's approval, or their request for changes
 )
 
 // Verb returns what the author of an entry has done, as in "ben asked for changes".

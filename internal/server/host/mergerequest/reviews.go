@@ -41,7 +41,7 @@ func (q Request) RequestChanges(text string) (repo.Call, error) {
 	return q.reviewCall(ChangesRequested, text), nil
 }
 
-// WithdrawReview returns the call with which a reviewer takes back their approval, or their request for changes.
+// WithdrawReview returns the call with which a reviewer withdraws their approval, or their request for changes.
 func (q Request) WithdrawReview(by objectstore.Account) (repo.Call, error) {
 	switch q.LastReviewOf(by).Kind {
 	case Approved:
@@ -129,7 +129,7 @@ func (b *Book) applyReviews(ctx context.Context, all []Request, merged objectsto
 	return nil
 }
 
-// dropWithdrawnApprovals deletes this replica's approvals of some blocks, if their signers have taken them back since. The signature of
+// dropWithdrawnApprovals deletes this replica's approvals of some blocks, if their signers have withdrawn them since. The signature of
 // an approval stays valid, and it may be sent again, so this runs before each merge.
 func (b *Book) dropWithdrawnApprovals(q Request, blocks ...objectstore.Hash) error {
 	for _, review := range q.lastReviews() {
