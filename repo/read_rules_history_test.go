@@ -183,7 +183,7 @@ var besideRules = map[string]string{
 	"they return a visible key, or their input": `StoredKey ChosenAt`,
 	"they are tools that no client reaches":     `TreeOf TreeIn ContractStates MergeInput PastFor`,
 	"they read only headers, names and the directory": `Describe BranchByID HeadState ContractState Nearest Since Partial Pins Speaker Remains Counts MayContinue MayMerge
-		Within Stands Later Behind DirectoryBranches StateFor OtherLine TableName CutOff RemoteHeads RetryCommand`,
+		Within Stands Later Behind DirectoryBranches StateFor OtherLine TableName CutOff RemoteHeads RetryCommand CheckShareableBlock MayMergeInto SharedHead`,
 }
 
 // TestHistoryDoesNotDependOnHiddenData asks every reading method of two ledgers that differ only in what bob may not see.
