@@ -101,6 +101,11 @@ func bundleCreate(a *app, c *ucli.Context, r *repo.Repository) error {
 	} else if partial && !c.IsSet("since") {
 		a.Note("This replica has only the headers of old blocks, and so has the bundle. To see which: aergo status")
 	}
+	if !c.IsSet("branch") {
+		if err := noteLocalOnly(a, r); err != nil {
+			return err
+		}
+	}
 	if c.Args().First() == "-" {
 		if a.OutTerminal {
 			return errBundleOnTerminal
@@ -185,5 +190,19 @@ func bundleVerify(a *app, c *ucli.Context) error {
 		return incomplete
 	}
 	a.Done("The bundle has ledger %s: %s, %s re-executed.  id %s", r.Ledger().ID().Short(), human.Plural(did.Blocks, "block"), human.Plural(did.Executed, "transaction"), jsonview.ID(r.Ledger().ID()))
+	return nil
+}
+
+// noteLocalOnly names the branches that a bundle omits, because no other replica would accept them.
+func noteLocalOnly(a *app, r *repo.Repository) error {
+	branches, err := r.Ledger().Branches()
+	if err != nil {
+		return err
+	}
+	for _, b := range branches {
+		if b.LocalOnly {
+			a.Note("Branch %s is local-only, so the bundle omits it. To back it up, copy this folder.", b.Name)
+		}
+	}
 	return nil
 }

@@ -117,9 +117,22 @@ func mergeOrigin(a *app, c *ucli.Context, from repo.From) error {
 	if err != nil {
 		return err
 	}
-	if len(did.Skipped) > 0 {
-		a.Note("These contracts are not the team's, so their changes in the origin are not pulled: %s.", strings.Join(did.Skipped, ", "))
+	if len(did.Skipped) == 0 {
+		return mergeTracked(a, c, did)
 	}
+	if !a.JSON { // also with --quiet, because the pull is incomplete
+		fmt.Fprintf(a.Err, "These contracts are not the team's, so their changes in the origin are not pulled: %s.\n", strings.Join(did.Skipped, ", "))
+	}
+	return a.extended(func() (any, error) { return partlyPulled{did.Skipped}, mergeTracked(a, c, did) })
+}
+
+// partlyPulled has the field that the record of a pull gets if it has left out contracts of the origin.
+type partlyPulled struct {
+	Contracts []string `json:"skipped_contracts"`
+}
+
+// mergeTracked merges the branch that has the changes of the origin into main.
+func mergeTracked(a *app, c *ucli.Context, did repo.Tracked) error {
 	if did.Branch == "" {
 		a.Say("main has the changes of the origin up to its block %s (number %d).", did.Block.Short(), did.Number)
 		return a.document(jsonview.FetchedOf(a.repo.Ledger().ID(), repo.Fetched{}))
