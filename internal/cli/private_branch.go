@@ -2,6 +2,7 @@ package cli
 
 import (
 	"crypto"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
