@@ -53,3 +53,12 @@ func ParseName(s string) (Name, error) {
 	}
 	return Name(s), nil
 }
+
+// Alias returns the name NAME-ID, under which a replica stores a branch that cannot have its own.
+func (n Name) Alias(id ID) Name {
+	suffix := "-" + id.Short()
+	return n[:min(len(n), MaxName-len(suffix))] + Name(suffix)
+}
+
+// IsAliasOf reports whether a name is an [Name.Alias] of a branch.
+func (n Name) IsAliasOf(id ID) bool { return strings.HasSuffix(string(n), "-"+id.Short()) }

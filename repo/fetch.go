@@ -56,7 +56,7 @@ type Taken = replicate.Taken
 func (r *Repository) replica() *replicate.Replica {
 	return replicate.New(replicate.Config{
 		Ledger: r.ledger, Files: r.files, Pipeline: r.pipeline, Locks: &r.locks,
-		Changed: r.changed, Clock: r.clock, Sealer: r.sealer, Fetching: r.fetching,
+		Changed: r.changed, Clock: r.clock, Sealer: r.sealer, Fetching: r.fetching, Naming: &r.naming,
 		Hooks: replicate.Hooks{PublishHead: r.publishHead, StoreRequests: r.storeForeignRequests, EraseAfter: r.collector.EraseAfter},
 	})
 }

@@ -25,10 +25,14 @@ func (s Node) Follow(to Peer, tell func(Pushed)) *sync.Link {
 	return s.FollowWith(to, FollowOptions{}, tell)
 }
 
-// FollowOptions say how a link plans the edits that have waited. The fields are those of [PushOptions].
+// FollowOptions say what a link sends.
 type FollowOptions struct {
+	// Careful and Policy are those of [PushOptions], for the edits that have waited.
 	Careful bool
 	Policy  func(context.Context) (isCareful bool, err error)
+	// FetchOnly sends no blocks and no requests, so the other replica gets only what it may fetch itself. The link still runs the requests
+	// that wait there for its key, and returns those that it refuses.
+	FetchOnly bool
 }
 
 // FollowWith is [Node.Follow] with options.
@@ -37,7 +41,7 @@ func (s Node) FollowWith(to Peer, o FollowOptions, tell func(Pushed)) *sync.Link
 		tell = func(Pushed) {}
 	}
 	report := func(fetched Fetched, sent []SentBranch) { tell(Pushed{Fetched: fetched, Sent: sent}) }
-	pair := s.replica().Pair(s.key, to, linkRequests{s, to, o, tell}, report)
+	pair := s.replica().Pair(s.key, to, o.FetchOnly, linkRequests{s, to, o, tell}, report)
 	return &sync.Link{Pair: gatedPair{pair, s.Repository}}
 }
 

@@ -14,6 +14,11 @@ func (s Node) server() replicate.Server { return s.replica().Server(s.key, s.unp
 // Readable implements sync.Repository.
 func (s Node) Readable(key []byte) (sync.Readable, error) { return s.server().Readable(key) }
 
+// ReadableByPeer is Readable for a client that comes [sync.AsPeer].
+func (s Node) ReadableByPeer(key []byte) (sync.Readable, error) {
+	return s.server().ForPeers().Readable(key)
+}
+
 // Moved implements sync.Repository.
 func (s Node) Moved() <-chan struct{} { return s.changed.Next() }
 

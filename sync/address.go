@@ -97,6 +97,12 @@ func ParseAddress(text string) (Address, error) {
 
 func isLocal(host string) bool { return host == "localhost" || host == "127.0.0.1" || host == "::1" }
 
+// IsLocal reports whether the server runs on this machine.
+func (a Address) IsLocal() bool {
+	u, err := url.Parse(a.URL)
+	return err == nil && isLocal(u.Hostname())
+}
+
 // String returns the form that ParseAddress reads.
 func (a Address) String() string {
 	text := a.URL

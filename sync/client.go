@@ -26,7 +26,8 @@ type Client struct {
 	Address Address
 	Key     crypto.Signer    // authenticates the client; nil: anonymous
 	Now     func() time.Time // nil: the machine's clock
-	// Peer also accepts the certificate of a known authority, if the key of Address.Server confirms the host name.
+	// Peer also accepts the certificate of a known authority, if the key of Address.Server confirms the host name. On this machine it
+	// also accepts plain HTTP, for which the directory has no form of address.
 	Peer bool
 	// Machine is the account of this machine's key, which Watch tells the server. It may be empty.
 	Machine objectstore.Account
@@ -37,29 +38,45 @@ type Client struct {
 	waits *pace          // shorter timeouts, for tests
 	roots *x509.CertPool // the known authorities; nil: those of this machine
 
-	mu       sync.Mutex // guards the following fields
-	http     *http.Client
-	token    string
-	endorsed bool // the peer is recognized by its host name
+	mu    sync.Mutex // guards the following fields
+	http  *http.Client
+	token string
+	trust trust // how the server is recognized
 
 	ledger   objectstore.Hash // of the last Fetch
 	location string           // see Location
 }
 
-// pin returns the key that the server's certificate must have, or zero if an authority vouches for it. The caller holds mu.
+// trust says how a client recognizes its server. Only a Client.Peer leaves byAddress.
+type trust int
+
+const (
+	byAddress     trust = iota // as Client.Address says
+	byEndorsement              // an authority vouches for its host name, which its key has confirmed
+	byLoopback                 // it runs on this machine, and has no certificate
+)
+
+// pin returns the key that the server's certificate must have, or zero if there is none to check. The caller holds mu.
 func (c *Client) pin() Pin {
-	if c.endorsed {
+	if c.trust != byAddress {
 		return Pin{}
 	}
 	return c.Address.Server
 }
 
-// setEndorsed changes how a peer is recognized, and starts a new session.
-func (c *Client) setEndorsed(endorsed bool) {
+// setTrust changes how a peer is recognized, and starts a new session.
+func (c *Client) setTrust(t trust) {
 	c.Close()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.endorsed, c.http, c.token = endorsed, nil, ""
+	c.trust, c.http, c.token = t, nil, ""
+}
+
+// isPlain reports whether the client uses plain HTTP in spite of its address.
+func (c *Client) isPlain() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.trust == byLoopback
 }
 
 // errOtherKey means that the server's key is not the one in the address.
@@ -130,6 +147,9 @@ func (c *Client) do(r *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
+	if c.isPlain() {
+		r.URL.Scheme = "http"
+	}
 	response, err := client.Do(r)
 	if err != nil {
 		return nil, c.cut(r.Context(), err)
@@ -161,6 +181,7 @@ func (c *Client) Fetch(ctx context.Context, q Request) (Answer, error) {
 		return Answer{}, err
 	}
 	c.noteLedger(q.Ledger)
+	ctx = withKnownNamings(ctx, q.Namings)
 	answer, err := c.ask(ctx, "fetch", bytesOf(body), pace{left: firstWait, pause: frameWait})
 	if err != nil {
 		return Answer{}, err
@@ -188,9 +209,14 @@ func (c *Client) ask(ctx context.Context, what string, b body, p pace) (Answer, 
 		if err := c.checkEndorsement(ctx); err != nil {
 			return Answer{}, err
 		}
-		c.setEndorsed(true)
+		c.setTrust(byEndorsement)
 	case c.Peer && errors.Is(err, errUntrusted):
-		c.setEndorsed(false)
+		c.setTrust(byAddress)
+	case c.Peer && errors.Is(err, http.ErrSchemeMismatch) && c.Address.IsLocal():
+		c.setTrust(byLoopback)
+	case err != nil && c.isPlain(): // the server may come back with a certificate
+		c.setTrust(byAddress)
+		return a, err
 	default:
 		return a, err
 	}
@@ -338,6 +364,8 @@ func (c *Client) post(ctx context.Context, to, token string, b body, p pace) (An
 	}
 	c.authorize(r, token)
 	c.nameLedger(r)
+	writePeer(r)
+	writeKnownNamings(r)
 	if err := writeCondition(r); err != nil {
 		end()
 		return Answer{}, 0, err

@@ -1,6 +1,7 @@
 package sync
 
 import (
+	"cmp"
 	"context"
 	"math/rand/v2"
 	"sync"
@@ -32,6 +33,8 @@ type Link struct {
 	Pair
 	// Random returns numbers from 0 to 1, which spread the tries of many machines. nil: math/rand.
 	Random func() float64
+	// MaxPause is the longest time between two tries. Zero means five minutes.
+	MaxPause time.Duration
 
 	mu    sync.Mutex
 	state LinkState
@@ -73,7 +76,7 @@ func (l *Link) Run(ctx context.Context) {
 		defer release()
 	}
 
-	for pause := shortPause; ; pause = min(2*pause, longPause) {
+	for pause := shortPause; ; pause = l.longer(pause) {
 		worked, err := l.connected(ctx)
 		if ctx.Err() != nil {
 			return
@@ -94,6 +97,11 @@ func (l *Link) Run(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// longer returns the pause that follows another.
+func (l *Link) longer(pause time.Duration) time.Duration {
+	return min(2*pause, cmp.Or(l.MaxPause, longPause))
 }
 
 // spread returns a time between half a pause and a whole one.
@@ -143,7 +151,7 @@ func (l *Link) connected(ctx context.Context) (worked bool, err error) {
 				pause, retry = shortPause, time.Time{}
 			} else if anew || retry.IsZero() {
 				retry = time.Now().Add(l.spread(pause))
-				pause = min(2*pause, longPause)
+				pause = l.longer(pause)
 			}
 			if anew = false; err != nil {
 				again = time.After(time.Until(retry))

@@ -35,6 +35,10 @@ const (
 	// MaxHeads is the largest number of branches in an answer.
 	MaxHeads = 10_000
 
+	// MaxNamings is the largest number of namings in an answer, and MaxNaming the largest size of one. They include those of deleted branches.
+	MaxNamings = 2 * MaxHeads
+	MaxNaming  = 4 << 10
+
 	// maxSealed is the largest size of a directory block with its seals.
 	maxSealed = dd.MaxBlock + dd.MaxSeals + 32
 
@@ -88,8 +92,10 @@ const (
 	MaxSpoken = 80 << 20
 
 	// maxStreams is the largest number of simultaneous answers to one key, or to one address
-	// without a key.
+	// without a key. Each watch of that client allows one more, because the servers of one operator share a key.
 	maxStreams = 4
+	// maxWatches is the largest number of watches of one key. An address without a key has maxStreams.
+	maxWatches = 64
 
 	// maxHeld is a server's memory for incoming messages; each client's first freeHeld bytes do not
 	// count. The largest message fits. An address gets at most half of the memory that the others leave.

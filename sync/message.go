@@ -31,6 +31,8 @@ type Request struct {
 	Blocks []objectstore.Hash `cbor:"5,keyasint,omitempty"`
 	// Shallow asks for less than the whole history; nil: all blocks with their lists.
 	Shallow *Shallow `cbor:"6,keyasint,omitempty"`
+	// Namings is the [DigestOf] the client's namings. A server that has the same ones leaves them out.
+	Namings objectstore.Hash `cbor:"-"`
 }
 
 // Shallow asks for the newest blocks of each branch, the state before them, and only the headers of older blocks.
@@ -212,10 +214,12 @@ type Reader struct {
 	// Archives says where the other copy has moved old blocks. It is known from the first Head on.
 	Archives []branch.Archive
 
+	// Namings are the signed names of unregistered branches. They are known from the first Head on, or else at the end.
+	Namings [][]byte
 	// Kept counts the bytes of messages other than blocks. Set it to 0 when they are not in memory any more.
 	Kept int
 
-	size  int // bytes in Requests
+	size  int // bytes in Requests and Namings
 	from  io.Reader
 	lists []wanted // lists that must be read before the next message
 	state bool     // a state must be read before the next message
@@ -263,6 +267,12 @@ func (r *Reader) Next() (any, error) {
 	for ; err == nil && k == kindRequest; k, data, err = r.read() {
 		if list, ok := bytes.CutPrefix(data, []byte(archivesWord)); ok {
 			if err := r.readArchives(list); err != nil {
+				return nil, err
+			}
+			continue
+		}
+		if part, ok := bytes.CutPrefix(data, []byte(namingsWord)); ok {
+			if err := r.readNamings(part); err != nil {
 				return nil, err
 			}
 			continue

@@ -1,6 +1,7 @@
 package sync
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -23,6 +24,7 @@ type News struct {
 	Heads     []NewHead          `cbor:"2,keyasint,omitempty"` // of the branches
 	Requests  []objectstore.Hash `cbor:"3,keyasint,omitempty"` // stored requests for branches that the client produces
 	Refused   []objectstore.Hash `cbor:"4,keyasint,omitempty"` // requests refused since the last News
+	Namings   objectstore.Hash   `cbor:"5,keyasint,omitzero"`  // their [DigestOf]; only a peer gets it
 }
 
 // NewHead is the head of a branch. Block is zero if the client cannot read the branch any more.
@@ -83,6 +85,7 @@ func (n *News) Add(later News) {
 	refused := append(n.Refused, later.Refused...)
 	refused = refused[max(0, len(refused)-maxPush):] // after a reconnect, the client sends all its requests again
 	n.Directory, n.Heads, n.Requests, n.Refused = later.Directory, all, later.Requests, refused
+	n.Namings = later.Namings
 }
 
 // since returns the changes since an earlier News, and whether there are any.
@@ -106,7 +109,8 @@ func (n News) since(old News) (change News, any bool) {
 			change.Heads = append(change.Heads, NewHead{Branch: h.Branch})
 		}
 	}
-	return change, len(change.Heads) > 0 || n.Directory != old.Directory || len(change.Refused) > 0 || !slices.Equal(n.Requests, old.Requests)
+	hasOtherRequests := len(change.Refused) > 0 || !slices.Equal(n.Requests, old.Requests)
+	return change, len(change.Heads) > 0 || n.Directory != old.Directory || n.Namings != old.Namings || hasOtherRequests
 }
 
 // watching calls tell with the News of a copy, at once and after each change, until ctx ends or a
@@ -170,7 +174,7 @@ func (h *Server) watch(w http.ResponseWriter, a *asked) {
 			return News{}, denied
 		}
 		defer a.close() // a host of many can close the ledger meanwhile
-		what, err := a.repository.Readable(a.key)
+		what, err := a.readable()
 		if err == nil && !a.found {
 			err = denied
 		}
@@ -180,7 +184,11 @@ func (h *Server) watch(w http.ResponseWriter, a *asked) {
 		if !begun {
 			over = h.followers.begin(a, what.Directories[0].Ledger())
 		}
-		return newsOf(what)
+		news, err := newsOf(what)
+		if IsPeer(ctx) { // earlier releases refuse the field
+			news.Namings = DigestOf(what.Namings)
+		}
+		return news, err
 	}, func(n *News) error {
 		var data []byte
 		if n != nil {
@@ -248,6 +256,21 @@ func (c *Client) Watch(ctx context.Context, tell func(News)) error {
 			return lie("it sent other data than change notifications")
 		}
 	}
+}
+
+// Look returns the server's present News.
+func (c *Client) Look(ctx context.Context) (News, error) {
+	ctx, end := context.WithCancel(ctx)
+	defer end()
+	var first *News
+	err := c.Watch(ctx, func(n News) {
+		first = cmp.Or(first, &n)
+		end()
+	})
+	if first == nil {
+		return News{}, err
+	}
+	return *first, nil
 }
 
 // Ping fails with AG0801 if the server stays silent for a time, as a frozen one does. It ignores all other failures, which a

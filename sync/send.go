@@ -27,6 +27,7 @@ type Readable struct {
 	Refused     []objectstore.Hash // ids of refused requests, of the client or for branches that it can read
 	Producers   []string           // accounts that make blocks in this copy
 	Archives    []branch.Archive   // where old blocks were moved
+	Namings     [][]byte           // signed names of unregistered branches, in the order of their ids
 	// State returns a function that sends the state of a block, or nil if this copy lacks the state.
 	State func(b branch.Block) (SendState, error)
 }
@@ -50,6 +51,10 @@ func Send(ctx context.Context, to io.Writer, what Readable, q Request) error {
 	if err := writeArchives(to, what.Archives); err != nil {
 		return err
 	}
+	messages, size, err := writeNamings(to, what.Namings)
+	if err != nil {
+		return err
+	}
 	heads := Wanted(what.Heads, q)
 	if q.Shallow != nil {
 		if err := s.plan(heads, *q.Shallow); err != nil {
@@ -61,8 +66,11 @@ func Send(ctx context.Context, to io.Writer, what Readable, q Request) error {
 			return err
 		}
 	}
-	taken := min(len(what.Archives), 1) // version 1.0 counts their message as a request
-	for i, size := 0, taken*limits[kindRequest]; i < min(len(what.Requests), maxPush-taken); i++ {
+	if len(what.Archives) > 0 { // earlier releases count that message, and those of the namings, as requests
+		messages++
+		size += limits[kindRequest]
+	}
+	for i := range min(len(what.Requests), maxPush-messages) {
 		if size += len(what.Requests[i]); size > maxPushSize && i > 0 {
 			break // the next fetch brings the others
 		}

@@ -341,6 +341,7 @@ func (a *asked) ends(from *incoming) {
 
 // answer finds the client's key and the ledger, and calls do.
 func (h *Server) answer(w http.ResponseWriter, r *http.Request, conn *http.ResponseController, place string, room *crowd, do func(http.ResponseWriter, *asked)) {
+	r = readPeer(r)
 	from := fairshare.Sender(r)
 	who := "nobody at " + from
 	key, err := h.clientKey(r)
@@ -351,7 +352,15 @@ func (h *Server) answer(w http.ResponseWriter, r *http.Request, conn *http.Respo
 	if key != nil {
 		who = hex.EncodeToString(key)
 	}
-	if !room.begin(who, from) {
+	most := maxStreams
+	switch {
+	case key == nil:
+	case room == &h.watchers:
+		most = maxWatches
+	default:
+		most += h.watchers.count(who)
+	}
+	if !room.begin(who, from, most) {
 		h.refuse(w, http.StatusTooManyRequests, fault.New(fault.TooManyRequests, "Try again when some of your requests are finished.", "you have too many requests running on this server"))
 		return
 	}
@@ -408,7 +417,7 @@ func (h *Server) fetch(w http.ResponseWriter, a *asked) {
 		h.refuse(w, http.StatusNotFound, denied)
 		return
 	}
-	what, err := a.repository.Readable(a.key)
+	what, err := a.readable()
 	if !h.may(w, a, err) {
 		return
 	}
@@ -424,6 +433,9 @@ func (h *Server) fetch(w http.ResponseWriter, a *asked) {
 	if err := a.tellLocation(w); err != nil {
 		h.fails(w, a, err)
 		return
+	}
+	if !a.wantsNamings(what.Namings) {
+		what.Namings = nil
 	}
 	_ = a.conn.Flush() // send the HTTP header now, because reading a long history takes time
 	err = Send(a.Context(), w, what, q)
@@ -518,7 +530,7 @@ func (h *Server) blocks(w http.ResponseWriter, a *asked) {
 		}
 	}
 	if err == nil {
-		err = h.followers.has(a, func() (Readable, error) { return a.repository.Readable(a.key) }, func(h Head) bool { return sent[h.Block] })
+		err = h.followers.has(a, a.readable, func(h Head) bool { return sent[h.Block] })
 	}
 	if err == nil {
 		err = write(w, kindEnd)
@@ -543,11 +555,18 @@ type crowd struct {
 	by  map[string]int
 }
 
-// begin refuses more than maxStreams to a client, and more than its share to an address: anybody can make many keys.
-func (c *crowd) begin(who, from string) bool {
+// count returns the number of a client's requests.
+func (c *crowd) count(who string) int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.by[who] >= maxStreams || c.by[from] >= fairshare.Share(c.by[from], c.all, c.most) {
+	return c.by[who]
+}
+
+// begin refuses more than most requests to a client, and more than its share to an address: anybody can make many keys.
+func (c *crowd) begin(who, from string, most int) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.by[who] >= most || c.by[from] >= fairshare.Share(c.by[from], c.all, c.most) {
 		return false
 	}
 	if c.by == nil {

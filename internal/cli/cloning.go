@@ -52,7 +52,11 @@ func (a *app) clone(c *ucli.Context) error {
 		}
 		return a.restoreHost(c, host, c.Args().Get(1))
 	}
-	source, err := a.takeToken(c.Args().First())
+	source, peers, err := cutPeers(c.Args().First())
+	if err != nil {
+		return err
+	}
+	source, err = a.takeToken(source)
 	if err != nil {
 		return err
 	}
@@ -116,6 +120,13 @@ func (a *app) clone(c *ucli.Context) error {
 			return err
 		}
 	}
+	next := "aergo status"
+	if peers != nil {
+		if err := joinPeers(r.Dir(), *peers); err != nil {
+			return err
+		}
+		next = "aergo serve"
+	}
 	a.sayFetched(did)
 	if a.failRefused(did) {
 		a.Note("The clone in %s is incomplete. To try the missing branches again: aergo -C %s fetch", given, human.ShellWord(given))
@@ -142,7 +153,7 @@ func (a *app) clone(c *ucli.Context) error {
 	if ledger.IsZero() {
 		a.Say("  Ask somebody you trust for the id of the ledger, and compare it.")
 	}
-	a.Next("cd %s && aergo status", human.ShellWord(given))
+	a.Next("cd %s && %s", human.ShellWord(given), next)
 	return nil
 }
 

@@ -286,8 +286,15 @@ func deleteBranch(a *app, r *repo.Repository, name string, force, local bool) (w
 // sayKeptOnServer says if a server still has an unregistered branch that was deleted here.
 func sayKeptOnServer(a *app, r *repo.Repository, b ledger.Branch) error {
 	remote, err := statusOfRemote(a, r, b)
-	if err != nil || remote == nil || remote.Branch == "" || b.Registered || !strings.Contains(remote.Address, "://") {
+	if err != nil || remote == nil || remote.Branch == "" || b.Registered {
 		return err
+	}
+	if remote.Peers > 0 {
+		a.Note("The peers still have the branch. To delete it for all of them: aergo push --delete %s", human.ShellWord(remote.Branch))
+		return nil
+	}
+	if !strings.Contains(remote.Address, "://") {
+		return nil
 	}
 	name := human.ShellWord(remote.Name)
 	a.Note("%s still has the branch. To delete it there: aergo push %[1]s --delete %s", name, human.ShellWord(remote.Branch))

@@ -54,6 +54,7 @@ func demoCommand(a *app) *cmdline.Command {
 		Name: "demo", Usage: "run a short demonstration", Category: "start",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "keep", Usage: "run in the new folder `DIR`, and keep it"},
+			&ucli.BoolFlag{Name: "network", Usage: "show three peers on this machine, which go on when the first one stops"},
 		},
 		Action:      a.action(runDemo),
 		RunsLocally: cmdline.Always,
@@ -76,19 +77,16 @@ func runDemo(a *app, c *ucli.Context) error {
 	if err != nil {
 		return fmt.Errorf("finding the demo's folder: %w", err)
 	}
-	contract, err := templates.Files.ReadFile("shop.sql")
-	if err != nil {
-		return fmt.Errorf("reading the demo's contract: %w", err)
+	play, ledger, keys := playDemo, "shop", filepath.Join(dir, "keys")
+	if c.Bool("network") {
+		play, ledger, keys = playNetworkDemo, filepath.Join("ann", "shop"), filepath.Join(dir, "ann", "keys")
 	}
-	if err := os.WriteFile(filepath.Join(dir, "shop.sql"), contract, 0o644); err != nil {
-		return fmt.Errorf("writing the demo's contract: %w", err)
-	}
-	if err := playDemo(a, dir); err != nil {
+	if err := play(a, dir); err != nil {
 		return err
 	}
 	if c.IsSet("keep") {
-		a.Done("Kept in %s. Try it: cd %s && aergo status", dir, human.ShellWord(filepath.Join(c.String("keep"), "shop")))
-		a.Say("  Its key is in %s: export AERGO_KEYS=%s", filepath.Join(dir, "keys"), human.ShellWord(filepath.Join(dir, "keys")))
+		a.Done("Kept in %s. Try it: cd %s && aergo status", dir, human.ShellWord(filepath.Join(c.String("keep"), ledger)))
+		a.Say("  Its key is in %s: export AERGO_KEYS=%s", keys, human.ShellWord(keys))
 	} else {
 		a.Done("The demo is over and its folder is deleted. To keep the folder: aergo demo --keep DIR")
 	}
@@ -109,10 +107,9 @@ func newFolder(dir string) error {
 	return nil
 }
 
-// playDemo runs the commands of the script in this process. It fails if a command has another exit
-// status than the script expects.
-func playDemo(a *app, dir string) error {
-	env := func(name string) string {
+// demoEnv returns the environment of a person in the demo, whose keys are below dir.
+func (a *app) demoEnv(dir string) func(string) string {
+	return func(name string) string {
 		switch name {
 		case "AERGO_KEYS":
 			return filepath.Join(dir, "keys")
@@ -121,14 +118,32 @@ func playDemo(a *app, dir string) error {
 		}
 		return a.env(name)
 	}
+}
+
+// sayDemoStep prints a command of the demo, after the remark that explains it.
+func (a *app) sayDemoStep(remark, prompt, line string) {
+	if remark != "" {
+		a.Say("%s", a.Paint("2", "# "+remark))
+	}
+	a.Say("%s", a.Paint("1", prompt+"$ "+line))
+	_ = a.Out.Flush()
+}
+
+// playDemo runs the commands of the script in this process. It fails if a command has another exit
+// status than the script expects.
+func playDemo(a *app, dir string) error {
+	contract, err := templates.Files.ReadFile("shop.sql")
+	if err != nil {
+		return fmt.Errorf("reading the demo's contract: %w", err)
+	}
+	if err := os.WriteFile(filepath.Join(dir, "shop.sql"), contract, 0o644); err != nil {
+		return fmt.Errorf("writing the demo's contract: %w", err)
+	}
+	env := a.demoEnv(dir)
 	at := dir
 	var steps []demoJSON
 	for _, step := range demoScript {
-		if step.remark != "" {
-			a.Say("%s", a.Paint("2", "# "+step.remark))
-		}
-		a.Say("%s", a.Paint("1", "$ "+step.line))
-		_ = a.Out.Flush()
+		a.sayDemoStep(step.remark, "", step.line)
 		args := human.ShellWords(step.line)
 		if args[0] == "cd" {
 			at = filepath.Join(at, args[1])

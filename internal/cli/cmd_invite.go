@@ -2,6 +2,7 @@ package cli
 
 import (
 	"crypto/ed25519"
+	"time"
 
 	ucli "github.com/urfave/cli/v2"
 
@@ -16,15 +17,16 @@ import (
 
 func inviteCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "invite", Usage: "invite a person to a hosted ledger or an organisation", ArgsUsage: "NAME", Category: "trust", Action: a.inHostSession(runInvite),
+		Name: "invite", Usage: "invite a person to a hosted ledger or an organisation, or as a peer", ArgsUsage: "NAME", Category: "trust", Action: a.invite,
 		UpdatesTeam: true,
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "role", Value: string(dd.Reader), Usage: "give the role `R`: reader (default), writer, editor, producer or admin"},
 			&ucli.StringFlag{Name: "expires", Value: "7d", Usage: "the link expires after `TIME`, such as 12h or 7d (default)"},
 			&ucli.BoolFlag{Name: "same-person", Usage: "give back the account that has NAME, after a removal or the loss of all devices"},
+			&ucli.BoolFlag{Name: "peer", Usage: "invite to the ledger that aergo serve has open here, and to the gossip of its peers"},
 			onFlag("HOST/OWNER[/NAME]"),
 		},
-		RunsLocally: cmdline.Always,
+		RunsLocally: func(c *ucli.Context) bool { return !c.Bool("peer") }, Rights: connects,
 		Description: `Prints a link that admits one person, under NAME. Somebody who has joined the organisation before
 gets the role at once. A second invitation for a name replaces the first, and aergo remove NAME
 withdraws it. Outside of a ledger, the person joins only your organisation.
@@ -39,22 +41,38 @@ If the person is still a member, their devices stop signing at once, and they ke
 	}
 }
 
+func (a *app) invite(c *ucli.Context) error {
+	if c.Bool("peer") {
+		return invitePeer(a, c)
+	}
+	return a.inHostSession(runInvite)(c)
+}
+
+// invitedPerson reads the name, the role and the expiry of an invitation from the command line.
+func invitedPerson(c *ucli.Context, now time.Time) (who hosting.Invited, err error) {
+	expires, err := flags.Expiry(c, now)
+	if err != nil {
+		return who, err
+	}
+	who = hosting.Invited{Name: c.Args().First(), Role: dd.Role(c.String("role")), Expires: expires}
+	if err := hosting.CheckRole(who.Role); err != nil {
+		return who, err
+	}
+	if err := dd.CheckIdentityName(who.Name); err != nil {
+		return who, err
+	}
+	if expires.IsZero() || expires.Sub(now) > hosting.MaxLife {
+		return who, fault.New(fault.InvalidFlagValue, "--expires 30d", "an invitation is valid for at most 30 days")
+	}
+	return who, nil
+}
+
 func runInvite(a *app, c *ucli.Context, s hostSession) error {
-	expires, err := flags.Expiry(c, s.Now)
+	who, err := invitedPerson(c, s.Now)
 	if err != nil {
 		return err
 	}
-	who := hosting.Invited{Name: c.Args().First(), Role: dd.Role(c.String("role")), Expires: expires}
-	if err := hosting.CheckRole(who.Role); err != nil {
-		return err
-	}
-	if err := dd.CheckIdentityName(who.Name); err != nil {
-		return err
-	}
-	switch {
-	case expires.IsZero() || expires.Sub(s.Now) > hosting.MaxLife:
-		return fault.New(fault.InvalidFlagValue, "--expires 30d", "an invitation is valid for at most 30 days")
-	case s.Name == "" && c.IsSet("role") && who.Role != dd.Admin:
+	if s.Name == "" && c.IsSet("role") && who.Role != dd.Admin {
 		return fault.New(fault.InvalidArgument, "Run the command in a ledger that you have published, or add --on HOST/OWNER/NAME. Without --role, the person joins only the organisation "+s.Owner+".",
 			"the role %s needs a ledger", who.Role)
 	}

@@ -34,6 +34,13 @@ type joinedJSON struct {
 }
 
 func runJoin(a *app, c *ucli.Context) error {
+	_, peers, err := cutPeers(c.Args().First())
+	if err != nil {
+		return err
+	}
+	if peers != nil {
+		return fault.New(fault.InvalidArgument, "It is still valid. To use it: aergo clone LINK", "this link makes you a peer, which needs a clone")
+	}
 	joined, next, err := a.join(c.Args().First(), c.String("name"), func(hosting.Invitation) error { return nil })
 	if err != nil {
 		return err
@@ -61,6 +68,9 @@ func (a *app) join(text, adminName string, check func(hosting.Invitation) error)
 		if err := check(i); err != nil {
 			return err
 		}
+		if i.IsToSingle() {
+			s.Client = s.AsSingle()
+		}
 		if i, err = s.Join(a.ctx, i, link.Key, adminName); err != nil {
 			return err
 		}
@@ -79,8 +89,11 @@ func (a *app) join(text, adminName string, check func(hosting.Invitation) error)
 		}
 		if i.Ledger() != "" {
 			j.Clone = j.Host + "/" + i.Ledger()
+			if i.IsToSingle() { // the user's list of hosts does not have its ids
+				j.Clone = sync.Address{URL: j.Clone, Ledger: i.Steps[0].Ledger(), Server: s.Host.Server}.String()
+			}
 			next = "aergo clone " + human.ShellWord(human.Clean(j.Clone))
-			if i.Role == dd.Caller || joinRestricted(a, s, j.Clone) {
+			if i.Role == dd.Caller || joinRestricted(a, s, j.Host+"/"+i.Ledger()) {
 				next = "aergo call CONTRACT.ACTION --server " + human.ShellWord(human.Clean(j.Clone))
 				if i.Role == dd.Reader {
 					next = `aergo query "SELECT …" --server ` + human.ShellWord(human.Clean(j.Clone))

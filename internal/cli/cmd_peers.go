@@ -17,6 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sync"
 )
 
 func peersCommand(a *app) *cmdline.Command {
@@ -32,7 +33,8 @@ Anyone who can read the ledger's record of rights sees the peers' addresses.`,
 				Requestable: true,
 				Description: `Records a peer, a server that keeps a replica of the ledger. Identify the peer by its public key (a
 line, file or key name) or by an account known to the ledger. ADDRESS is https://HOST:PORT/PATH;
-list the preferred address first, or none if the peer only connects outward.
+list the preferred address first, or none if the peer only connects outward. Servers on one machine
+need no certificate: give the http:// address that aergo serve prints.
 
 When you update a peer (a recorded replica server) and omit KEY or --mirror, that setting stays
 unchanged. You must be an admin of all branches, but a peer's account can change its own addresses.`,
@@ -118,9 +120,12 @@ func peerAddresses(r *repo.Repository, given []string) ([]string, error) {
 	addresses := make([]string, len(given))
 	for i, text := range given {
 		address, about, _ := strings.Cut(text, "#")
-		if strings.HasPrefix(address, "http://") {
-			return nil, fault.New(fault.InvalidValue, "write it like https://ledger.example.org:7070/shop. A server prints such an address if it listens on more than localhost: aergo serve --listen :PORT",
-				"%q is not a valid address of a peer, because peers connect to each other only with https", address)
+		if rest, isPlain := strings.CutPrefix(address, "http://"); isPlain {
+			if !(sync.Address{URL: address}).IsLocal() {
+				return nil, fault.New(fault.InvalidValue, "write it like https://ledger.example.org:7070/shop. A server prints such an address if it listens on more than localhost: aergo serve --listen :PORT",
+					"%q is not a valid address of a peer, because peers on different machines connect to each other only with https", address)
+			}
+			address = "https://" + rest // see sync.Client.Peer
 		}
 		if id, _, _ := strings.Cut(about, "."); id != "" && id != r.Ledger().ID().String() {
 			return nil, fault.New(fault.BadSignature, "Copy the address from the server of this ledger.", "%s serves the ledger %s, not %s", address, id, r.Ledger().ID())

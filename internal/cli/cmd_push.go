@@ -36,7 +36,9 @@ func pushCommand(a *app) *cmdline.Command {
 		Everyday: 14, Copies: cmdline.Follow, Rights: connects,
 		Description: `When another machine creates a branch's blocks, aergo call and aergo deploy queue your change as a
 request. aergo push sends the fully signed requests to the server SOURCE in order, then fetches. If
-no remote is named origin, SOURCE gets that name.
+no remote is named origin, SOURCE gets that name. While aergo serve runs here, a connected peer
+stands in for an origin that is missing or does not answer. An admin's push of a private ledger to a
+host that gossips admits that host, so that it can keep the ledger current.
 
 Your waiting changes are checked like a merge into the newest head. The push lists the values that it
 overwrites. If it would bring half of a transaction or import, or a change that depends on a refused
@@ -65,11 +67,11 @@ func runPush(a *app, c *ucli.Context, r *repo.Repository) error {
 	if c.Bool("dry-run") {
 		return pushDry(a, r, key, source, names)
 	}
-	given, err := a.remoteOr(source)
+	conn, err := a.connect(source, key)
 	if err != nil {
 		return err
 	}
-	to, address, err := a.target(given, key)
+	to, err := asTarget(conn.Source, conn.given)
 	if err != nil {
 		return err
 	}
@@ -77,16 +79,16 @@ func runPush(a *app, c *ucli.Context, r *repo.Repository) error {
 	o := client.Options{PushOptions: a.pushOptions(), Branch: r.Ledger().Current()}
 	o.Branches = names
 	o.SignsAgain = len(names) == 0 || slices.Contains(names, o.Branch)
-	o.Remote = tracking.SourceOf(address)
-	o.GiveBack = a.isOrigin(given)
-	defer a.noteLocation(to, address)
+	o.Remote = conn.remote()
+	o.GiveBack = conn.isOrigin
+	defer a.noteLocation(to, conn.address)
 	did, err := client.Clone{Repository: r, Key: key, Remote: to}.Push(a.ctx, o)
 	a.merges().Adopted(did.SignedAgain, false)
 	if err == nil && o.GiveBack {
 		defer a.recoverHost(did.Fetched)
 	}
 	if len(did.Sent)+len(did.Answers) == 0 {
-		err = a.unlisted(r, key, given, err)
+		err = a.unlisted(r, key, conn.given, err)
 		err = withHandOverAdvice(r, err)
 	}
 	if fault.Is(err, fault.Unreachable) && len(keptIn(r)) > 0 {
@@ -130,7 +132,12 @@ func runPush(a *app, c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	a.failRefused(fetched)
-	if e, _ := a.reviews(); len(did.Answers)+len(did.Sent) > 0 && cmp.Or(source, tracking.Origin) == tracking.Origin {
+	if isFirstPush := did.Directory.Block.IsZero(); isFirstPush || !conn.isOrigin && !conn.isPeer() {
+		if err := a.admitHost(r, key, to, conn); err != nil {
+			return err
+		}
+	}
+	if e, _ := a.reviews(); len(did.Answers)+len(did.Sent) > 0 && cmp.Or(source, tracking.Origin) == tracking.Origin && !conn.isPeer() {
 		failed := e.CatchUp()
 		if failed == nil {
 			failed = e.sayTooLate(did.Sent)
@@ -138,7 +145,7 @@ func runPush(a *app, c *ucli.Context, r *repo.Repository) error {
 		refused = cmp.Or(refused, failed)
 	}
 	if len(did.Answers)+len(did.Sent) > 0 {
-		return errors.Join(rememberOrigin(a, address), cmp.Or(refused, stuck))
+		return errors.Join(rememberOrigin(a, conn), cmp.Or(refused, stuck))
 	}
 	onlyHere, err := currentIfMissing(r, did.Fetched)
 	if err != nil {
@@ -238,8 +245,11 @@ func sayUnsent(a *app, source string, names []string) {
 }
 
 // rememberOrigin makes the server to which a push went the origin of a repository that has none.
-func rememberOrigin(a *app, address string) error {
-	isAdded, err := client.RememberOrigin(a.repo, address)
+func rememberOrigin(a *app, conn counterpart) error {
+	if conn.isPeer() {
+		return nil
+	}
+	isAdded, err := client.RememberOrigin(a.repo, conn.address)
 	if err != nil || !isAdded {
 		return err
 	}

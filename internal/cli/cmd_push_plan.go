@@ -8,7 +8,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -81,17 +80,17 @@ func pushDry(a *app, r *repo.Repository, key crypto.Signer, source string, names
 }
 
 func planPush(a *app, r *repo.Repository, key crypto.Signer, source string, names []string) (repo.PushPlan, error) {
-	given, err := a.remoteOr(source)
+	conn, err := a.connect(source, key)
 	if err != nil {
 		return repo.PushPlan{}, err
 	}
-	to, address, err := a.target(given, key)
+	to, err := asTarget(conn.Source, conn.given)
 	if err != nil {
 		return repo.PushPlan{}, err
 	}
 	defer to.Close()
-	plan, err := r.PlanPushTo(a.ctx, key, to, tracking.SourceOf(address), names)
-	return plan, a.unlisted(r, key, given, err)
+	plan, err := r.PlanPushTo(a.ctx, key, to, conn.remote(), names)
+	return plan, a.unlisted(r, key, conn.given, err)
 }
 
 // expectedAnswers returns the results that requests have on the newest blocks of this copy.

@@ -36,6 +36,7 @@ func serveCommand(a *app) *cmdline.Command {
 			&ucli.BoolFlag{Name: "appoint", Usage: "make this server's own key the producer, so that your key need not be on the server"},
 			&ucli.BoolFlag{Name: "revoke", Usage: "make your key the producer again, and exit"},
 			&ucli.StringFlag{Name: "root", Usage: "serve all ledgers in `DIR`, each at OWNER/NAME, and accept new ones by push"},
+			&ucli.BoolFlag{Name: "replicate-all", Usage: "with --root: also take the ledgers that only the other hosts of the gossip have"},
 			&ucli.BoolFlag{Name: "new-admin", Usage: "with --root: print a link whose user replaces the first admin of the host"},
 			&ucli.BoolFlag{Name: "systemd", Usage: "print a systemd unit that runs this command, and exit"},
 		},
@@ -60,6 +61,9 @@ func runServe(a *app, c *ucli.Context) error {
 	}
 	if c.Bool("new-admin") {
 		return fault.New(fault.InvalidArgument, "aergo serve --root DIR --new-admin", "only a host of many ledgers has a first admin")
+	}
+	if c.Bool("replicate-all") {
+		return fault.New(fault.InvalidArgument, "aergo serve --root DIR --replicate-all", "only a host of many ledgers can take other ledgers")
 	}
 	dir, err := repo.Find(a.repoDir())
 	if err != nil {
@@ -106,7 +110,7 @@ func serveMany(a *app, root string) error {
 		return err
 	}
 	config, store := a.daemonConfig(set.Server), set.Tenants.Store.Address
-	config.NewAdmin = a.cmd.Bool("new-admin")
+	config.NewAdmin, config.ReplicateAll = a.cmd.Bool("new-admin"), a.cmd.Bool("replicate-all")
 	if config.NewAdmin && (a.cmd.Bool("systemd") || config.Settings.Serve.Listen == "off") {
 		return fault.New(fault.InvalidArgument, "Start the host once with --new-admin. Its link stays valid after a restart.", "--new-admin is not possible with --systemd or --listen off")
 	}

@@ -23,6 +23,9 @@ func printSystemdUnit(a *app, flag, dir string, s daemon.Settings) error {
 			command = append(command, "--"+x.Name, *x.Value)
 		}
 	}
+	if a.cmd.Bool("replicate-all") {
+		command = append(command, "--replicate-all")
+	}
 	keys, err := a.keyFiles().Folder()
 	if err != nil {
 		return err

@@ -109,6 +109,7 @@ func statusOf(a *app, c *ucli.Context, r *repo.Repository) error {
 	}
 	lines = append(lines, waitingRoles...)
 	lines = append(lines, remoteLines(remote, s)...)
+	lines = append(lines, aliasLines(s.Branch, account)...)
 	ahead, err := aheadText(a, r)
 	if err != nil {
 		return err

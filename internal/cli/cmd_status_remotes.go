@@ -39,8 +39,9 @@ func behindText(a *app, r *repo.Repository, b ledger.Branch) (string, error) {
 
 // absence is what aergo status says about the user's other machines.
 type absence struct {
-	Producer objectstore.Account `json:"absent_producer,omitempty"`
-	Gone     []jsonview.Copy     `json:"gone,omitempty"`
+	Producer objectstore.Account  `json:"absent_producer,omitempty"`
+	Gone     []jsonview.Copy      `json:"gone,omitempty"`
+	Lagging  []daemon.LaggingPeer `json:"lagging,omitempty"`
 }
 
 // statusAbsent returns what the daemon knows about missing machines. It asks none of them.
@@ -53,7 +54,8 @@ func statusAbsent(a *app, r *repo.Repository, branch string) (absence, error) {
 		return absence{}, err
 	}
 	producer, err := a.forwarded.Follower.AbsentProducer(branch, a.account(), all)
-	return absence{producer, slices.DeleteFunc(all, func(c jsonview.Copy) bool { return !c.Gone })}, err
+	gone := slices.DeleteFunc(all, func(c jsonview.Copy) bool { return !c.Gone })
+	return absence{producer, gone, a.forwarded.Follower.Lagging()}, err
 }
 
 func absenceLines(a *app, m absence) (lines [][]string) {
@@ -63,6 +65,9 @@ func absenceLines(a *app, m absence) (lines [][]string) {
 	}
 	for _, c := range m.Gone {
 		lines = append(lines, []string{"  server", mark + human.Clean(c.Name) + " is gone since " + a.Date(*c.Since) + ": aergo sync"})
+	}
+	for _, peer := range m.Lagging {
+		lines = append(lines, []string{"  server", mark + human.Clean(peer.Name) + " does not keep up since " + a.Date(peer.Since) + ": aergo sync"})
 	}
 	return lines
 }

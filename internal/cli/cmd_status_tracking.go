@@ -5,11 +5,15 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sync"
 )
 
 // remoteStatus compares the current branch with what a remote had at the last fetch or push.
@@ -25,32 +29,61 @@ type remoteStatus struct {
 	AheadBlocks  int    `json:"ahead_blocks"`
 	BehindBlocks int    `json:"behind_blocks"`
 	WaitingCalls int    `json:"waiting_calls"`
+	// Peers is the number of connected peers, if the branch was compared with them in place of the origin.
+	Peers int `json:"peers,omitempty"`
 }
 
-// statusOfRemote compares a branch with origin, or else with the first remote. It returns nil if there is no remote, and uses no network.
+// statusOfRemote compares a branch with origin, or else with the first remote. Connected peers stand in for an origin that is missing, or
+// that is one of them. It returns nil if there is nobody to compare with, and uses no network.
 func statusOfRemote(a *app, r *repo.Repository, b ledger.Branch) (*remoteStatus, error) {
 	remotes, err := a.readRemotes()
-	if err != nil || len(remotes) == 0 {
+	if err != nil {
 		return nil, err
 	}
-	remote := remotes[max(0, slices.IndexFunc(remotes, func(x tracking.Remote) bool { return x.Name == tracking.Origin }))]
+	remote := tracking.Remote{Name: tracking.Origin}
+	if len(remotes) > 0 {
+		remote = remotes[max(0, slices.IndexFunc(remotes, func(x tracking.Remote) bool { return x.Name == tracking.Origin }))]
+	}
+	peers := a.peers(remote)
+	usesPeers := len(peers) > 0 && remote.Name == tracking.Origin && (remote.Address == "" || a.forwarded.Follower.IsMember(remote))
+	if remote.Address == "" && !usesPeers {
+		return nil, nil
+	}
 
 	waiting, err := a.waitingTransactions("")
 	if err != nil {
 		return nil, err
 	}
 	s := &remoteStatus{Name: remote.Name, Address: remote.Address, WaitingCalls: len(waiting)}
-	return s, s.compare(r.Ledger(), b)
+	if usesPeers {
+		return s, s.compareWithPeers(r.Ledger(), b, peers)
+	}
+	heads, err := tracking.ReadHeads(r.Ledger().Store(), tracking.SourceOf(s.Address))
+	if err != nil || len(heads) == 0 {
+		return s, err
+	}
+	return s, s.compare(r.Ledger(), b, heads[b.ID])
 }
 
-// compare counts the blocks that only one side has.
-func (s *remoteStatus) compare(l *ledger.Ledger, b ledger.Branch) error {
-	heads, err := tracking.ReadHeads(l.Store(), tracking.SourceOf(s.Address))
-	if err != nil || len(heads) == 0 {
-		return err
+// compareWithPeers compares with the head that the origin has announced if it is connected, and else with the newest head of any peer.
+func (s *remoteStatus) compareWithPeers(l *ledger.Ledger, b ledger.Branch, peers []daemon.Peer) error {
+	if i := slices.IndexFunc(peers, func(p daemon.Peer) bool { return p.IsOrigin }); i >= 0 {
+		peers = peers[i : i+1]
+	} else {
+		s.Peers = len(peers)
 	}
-	there, hasBranch := heads[b.ID]
-	if !hasBranch {
+	var newest sync.NewHead
+	for _, peer := range peers {
+		if head, has := peer.There.Head(b.ID); has && head.Number >= newest.Number {
+			newest = head
+		}
+	}
+	return s.compare(l, b, tracking.Head{Name: b.Name, Block: newest.Block})
+}
+
+// compare counts the blocks that only one side has. there is zero if the other side lacks the branch.
+func (s *remoteStatus) compare(l *ledger.Ledger, b ledger.Branch, there tracking.Head) error {
+	if there.Block.IsZero() {
 		s.Compared, s.LacksBranch = true, true
 		return nil
 	}
@@ -72,10 +105,36 @@ func (s *remoteStatus) compare(l *ledger.Ledger, b ledger.Branch) error {
 	return nil
 }
 
+// peerLines is remoteLines for a branch that was compared with peers.
+func peerLines(s *remoteStatus, b ledger.Branch) [][]string {
+	lines := [][]string{{"  peers", human.Plural(s.Peers, "peer") + " connected"}}
+	switch {
+	case s.LacksBranch && !b.Scratch && !b.LocalOnly && !b.Deleted:
+		lines = append(lines, []string{"  ahead", "the peers do not have this branch: aergo push -u"})
+	case s.BehindBlocks > 0:
+		lines = append(lines, []string{"  behind", "a peer has " + human.Plural(s.BehindBlocks, "block") + " that this branch does not have: aergo pull"})
+	case s.AheadBlocks > 0:
+		lines = append(lines, []string{"  ahead", human.Plural(s.AheadBlocks, "block") + " that no peer has yet"})
+	}
+	return lines
+}
+
+// aliasLines explains the name of a branch that cannot have its own.
+func aliasLines(b ledger.Branch, user objectstore.Account) [][]string {
+	if b.Registered || b.Creator != user || !branch.Name(b.Name).IsAliasOf(b.ID) {
+		return nil
+	}
+	wanted := strings.TrimSuffix(b.Name, "-"+b.ID.Short())
+	return [][]string{{"  name", "another branch is called " + wanted + " too. To give yours a new name: aergo branch -m NEW"}}
+}
+
 // remoteLines names the remote, and says in which blocks the current branch differs from it.
 func remoteLines(s *remoteStatus, status repo.Status) [][]string {
 	if s == nil {
 		return nil
+	}
+	if s.Peers > 0 {
+		return peerLines(s, status.Branch)
 	}
 	b, name := status.Branch, human.Clean(s.Name)
 	lines := [][]string{{"  remote", name + "  " + human.Clean(tracking.SourceOf(s.Address))}}

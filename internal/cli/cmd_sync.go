@@ -109,29 +109,28 @@ func runSync(a *app, _ *ucli.Context, r *repo.Repository) error {
 }
 
 // askOnce requests the state of a copy that is not followed.
-func askOnce(ctx context.Context, r tracking.Remote, key crypto.Signer) (s sync.LinkState) {
+func askOnce(ctx context.Context, r tracking.Remote, key crypto.Signer) sync.LinkState {
 	at, err := sync.ParseAddress(r.Address)
 	if err != nil {
 		return sync.LinkState{Problem: err}
 	}
 	client := &sync.Client{Address: at, Key: key}
 	defer client.Close()
-	if s.Problem = client.Ping(ctx, pingWait); s.Problem != nil {
-		return s
+	return lookAt(ctx, client)
+}
+
+// lookAt requests the state of a server, and does not wait long for one that is frozen.
+func lookAt(ctx context.Context, client *sync.Client) sync.LinkState {
+	if err := client.Ping(ctx, pingWait); err != nil {
+		return sync.LinkState{Problem: err}
 	}
 	ctx, end := context.WithTimeout(ctx, askWait)
 	defer end()
-	err = client.Watch(ctx, func(n sync.News) {
-		s.There, s.Connected = n, true
-		end()
-	})
+	news, err := client.Look(ctx)
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = fault.New(fault.Unreachable, "Check that the server runs, and try again.", "the server %s did not answer within %s", at.URL, askWait)
+		err = fault.New(fault.Unreachable, "Check that the server runs, and try again.", "the server %s did not answer within %s", client.Address.URL, askWait)
 	}
-	if !s.Connected {
-		s.Problem = err
-	}
-	return s
+	return sync.LinkState{Connected: err == nil, There: news, Problem: err}
 }
 
 func sayCopy(a *app, c jsonview.Copy) {
@@ -140,7 +139,7 @@ func sayCopy(a *app, c jsonview.Copy) {
 	case c.Gone:
 		state = "gone since " + a.Date(*c.Since)
 	case c.Member && !c.Followed && !c.Follower:
-		state = "alive, but does not replicate this ledger with this server"
+		state = "alive, but does not replicate this ledger with this server directly"
 	case c.Follower && !c.Followed:
 		state = "follows this replica since " + a.Date(*c.Since)
 	case c.Connected && c.Followed:

@@ -9,7 +9,6 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/health"
-	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/client"
@@ -68,18 +67,15 @@ func (a *app) fetched(c *ucli.Context, then func(repo.Source, repo.FetchOptions,
 	if err != nil {
 		return did, err
 	}
-	given, err := a.remoteOr(c.Args().First())
+	conn, err := a.connect(c.Args().First(), key)
 	if err != nil {
 		return did, err
 	}
-	from, address, _, err := a.source(given, key)
-	if err != nil {
-		return did, err
-	}
+	from := conn.Source
 	defer from.Close()
-	o.Remote, o.Prune = tracking.SourceOf(address), c.Bool("prune")
-	o.GiveBack = a.isOrigin(given)
-	defer a.noteLocation(from, address)
+	o.Remote, o.Prune = conn.remote(), c.Bool("prune")
+	o.GiveBack = conn.isOrigin
+	defer a.noteLocation(from, conn.address)
 	bar := a.fetchProgress(&o)
 	var filesEnd func()
 	o.FileProgress, filesEnd = a.filesComing()

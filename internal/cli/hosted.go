@@ -103,6 +103,7 @@ func (a *app) withOrigin(fn func(crypto.Signer, repo.Target, repo.FetchOptions) 
 // origin describes the origin to the library. It has no connection unless the origin is a server.
 func (a *app) origin() repo.Origin {
 	o := repo.Origin{Always: a.atOnce || a.cmd.Bool("final"), Admit: a.deniedByHost, Fetched: a.sayRefreshed}
+	o.MayShareKey = a.forwarded != nil && a.forwarded.Follower.Gossips() && a.hasServer() // an operator's servers run with one key
 	if a.hasServer() {
 		o.Use = func(fn func(repo.Target, repo.FetchOptions) error) error {
 			return a.withOrigin(func(_ crypto.Signer, to repo.Target, options repo.FetchOptions) error { return fn(to, options) })

@@ -121,7 +121,7 @@ func (r releasedStory) playScript(t *testing.T, text string) ([]released.Differe
 		return nil
 	}
 
-	script := released.DataScript([]byte(text))
+	script := r.release.WithoutEndlessWaits(r.name, released.DataScript([]byte(text)))
 	found, skipped, err := released.PlayScript(params, t.TempDir(), path.Base(r.name), script)
 	if err != nil {
 		t.Fatal(err)

@@ -25,14 +25,20 @@ func (a *app) target(given string, key crypto.Signer) (repo.Target, string, erro
 	if err != nil {
 		return nil, "", err
 	}
+	to, err := asTarget(from, given)
+	return to, address, err
+}
+
+// asTarget returns a source as the server that takes a push. It closes any other.
+func asTarget(from repo.Source, given string) (repo.Target, error) {
 	to, ok := from.(repo.Target)
 	if !ok {
 		from.Close()
 		next := "To send your calls in a file: " + byFile + ". Or let the producer run aergo serve, and then: aergo remote add origin ADDRESS\n" +
 			"The producer can also get your branches from this folder: aergo fetch FOLDER"
-		return nil, "", fault.New(fault.NoRemote, next, "push needs the address of a server, and %s is a folder or a file", human.Clean(given))
+		return nil, fault.New(fault.NoRemote, next, "push needs the address of a server, and %s is a folder or a file", human.Clean(given))
 	}
-	return to, address, nil
+	return to, nil
 }
 
 // unlisted adds to the error of a denied push how to get the ledger admitted.

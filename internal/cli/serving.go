@@ -111,8 +111,15 @@ func (a *app) announce(config daemon.Config, s daemon.Started, format string, ar
 		a.Say("  aergo join %s", j.Admin)
 	}
 	a.announceUnwritable(j.Problems, s.IsExamining)
-	if j.Join != "" {
-		a.Say("  On your other servers: aergo serve --join %s --gossip-key %s", j.Join, config.Settings.Serve.GossipKey)
+	switch key := config.Settings.Serve.GossipKey; {
+	case j.Join == "":
+	case j.Ledger == "":
+		a.Say("  On your other hosts: aergo serve --root DIR --join %s --gossip-key %s", j.Join, key)
+	default:
+		a.Say("  In the clones on your other servers: aergo serve --join %s --gossip-key %s", j.Join, key)
+		if config.Settings.Serve.Join == "" {
+			a.Say("  To add a colleague's server: aergo invite NAME --role editor --peer")
+		}
 	}
 	return a.Out.Flush()
 }

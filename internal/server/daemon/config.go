@@ -29,6 +29,8 @@ type Config struct {
 	Embedded bool
 	// NewAdmin makes a host announce a link whose user replaces its first admin.
 	NewAdmin bool
+	// ReplicateAll makes a host also take the ledgers that only other hosts of its gossip have.
+	ReplicateAll bool
 	// Build identifies the program. The socket refuses commands of another build, unless Build is empty.
 	Build string
 	// RunCommand runs a command line that has arrived at the socket, and returns its exit status.

@@ -11,5 +11,6 @@
 //
 // The package prints nothing and parses no command line. Commands that arrive at the socket go to [Config].RunCommand.
 //
+// neighbours.go chooses the peers of a single ledger, and host_replication.go keeps the ledgers of several hosts current.
 // routes.go says which package serves which path. metrics.go and gauges.go have the metrics, and ready.go says when writes can succeed.
 package daemon

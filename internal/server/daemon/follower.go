@@ -8,31 +8,26 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
-	"strings"
 	gosync "sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/health"
-	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	exchange "github.com/aergo-git/aergo-git/internal/client"
-	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/peers/gossip"
 	"github.com/aergo-git/aergo-git/keys"
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// maxPeers is how many peers of the directory a replica connects to. Gossip reaches all replicas although each knows few.
-const maxPeers = 8
+// peerPause is the longest time between two tries to reach a peer that the user has not chosen. It may get the ledger at any time.
+const peerPause = 15 * time.Second
 
 // Follower keeps the links of an open repository to the replicas that it follows.
 type Follower struct {
@@ -48,7 +43,8 @@ type Follower struct {
 	links map[string]*followedRemote // by address
 	ended gosync.WaitGroup
 
-	unfollowed error // why the last refresh could not start all links
+	unfollowed error     // why the last refresh could not start all links
+	keptUp     time.Time // when this replica last had a working link to a member, or needed none
 }
 
 // wantedRemote is a replica that the server is to follow.
@@ -63,22 +59,31 @@ type wantedRemote struct {
 type followedRemote struct {
 	wantedRemote
 	*sync.Link
-	logins *logins
-	end    context.CancelFunc
+	logins   *logins
+	end      context.CancelFunc
+	progress progress // guarded by Follower.mu
+}
+
+// isDown reports whether the link has lost its connection, or its first try has failed.
+func (l *followedRemote) isDown() bool {
+	state := l.State()
+	return !state.Connected && state.Problem != nil
 }
 
 // run follows until ctx ends.
 func (f *Follower) run(ctx context.Context) {
 	f.mu.Lock()
-	f.ctx, f.links = ctx, map[string]*followedRemote{}
+	f.ctx, f.links, f.keptUp = ctx, map[string]*followedRemote{}, time.Now()
 	f.mu.Unlock()
-	appointed := make(chan struct{}, 1)
+	appointed, lost := make(chan struct{}, 1), make(chan struct{}, 1)
 	f.ended.Go(func() { f.watchDirectory(ctx, appointed) })
+	f.ended.Go(func() { f.watchProgress(ctx, lost) })
 	for {
 		f.Refresh()
 		select {
 		case <-time.After(time.Minute):
 		case <-appointed: // new producers get their blocks and the directory through these links
+		case <-lost:
 		case <-f.gossip.Load().Changed():
 		case <-ctx.Done():
 			f.ended.Wait()
@@ -138,7 +143,10 @@ func (f *Follower) Refresh() {
 		if f.Key == nil || keys.Account(f.Key) != f.machine {
 			as.machine = f.login(r, at, f.machineKey)
 		}
-		l := &followedRemote{r, &sync.Link{Pair: as}, as, end}
+		l := &followedRemote{wantedRemote: r, Link: &sync.Link{Pair: as}, logins: as, end: end, progress: progress{inStep: time.Now()}}
+		if !r.chosen {
+			ctx, l.MaxPause = sync.AsPeer(ctx), peerPause
+		}
 		f.links[address] = l
 		f.ended.Go(func() {
 			defer as.close()
@@ -150,113 +158,42 @@ func (f *Follower) Refresh() {
 // login prepares a connection that key authenticates. Blocks and heads are signed with f.Key in any case.
 func (f *Follower) login(r wantedRemote, at sync.Address, key crypto.Signer) *login {
 	remote := &sync.Client{Address: at, Key: key, Peer: !r.chosen && !r.member, Machine: f.machine}
-	link := exchange.Follow(f.repo, f.Key, remote, func(did exchange.Report) { f.logChanges(r.Name, did) })
+	link := exchange.Follow(f.repo, f.Key, remote, func(did exchange.Report) { logChanges(f.log, r.Name, did.Pushed) })
 	return &login{link.Pair, remote}
 }
 
-// wanted gives the replicas to follow by their addresses: those that the user chose, their other machines, and then some peers
-// of the directory.
-func (f *Follower) wanted() (map[string]wantedRemote, error) {
-	list, err := tracking.ReadFile(f.repo.Dir())
-	if err != nil {
-		return nil, err
-	}
-	wanted := map[string]wantedRemote{}
-	for _, r := range list {
-		if r.Followed {
-			wanted[r.Address] = wantedRemote{Remote: r, chosen: true}
-		}
-	}
-	own := []objectstore.Account{f.machine}
-	if f.Key != nil {
-		own = append(own, keys.Account(f.Key))
-	}
-	with, err := fellowValidators(f.repo, own...)
-	if err != nil {
-		return nil, err
-	}
-	living := f.gossip.Load().Alive()
-	if len(wanted)+len(living)+len(with) == 0 {
-		return wanted, nil
-	}
-	banned, err := gateway.Banned(f.repo.Dir())
-	if err != nil {
-		return nil, err
-	}
-	l := f.repo.Ledger()
-	for _, m := range living {
-		address := sync.Address{URL: m.URL + "/" + l.ID().String(), Ledger: l.ID(), Server: m.Pin}
-		if m.URL != "" && len(wanted) < maxPeers && !slices.Contains(banned, m.Account) {
-			remote := tracking.Remote{Name: m.Name(), Address: address.String(), Followed: true}
-			wanted[remote.Address] = wantedRemote{Remote: remote, member: true, machine: m.Account}
-		}
-	}
-	peers, err := l.Peers()
-	if err != nil {
-		return nil, err
-	}
-	slices.SortStableFunc(peers, func(p, q dd.Peer) int {
-		return ledger.Rank(slices.Contains(with, q.Account)) - ledger.Rank(slices.Contains(with, p.Account))
-	})
-	for _, p := range peers {
-		address, err := addressOf(p, f.repo)
-		if err != nil || p.Account == f.machine || slices.Contains(banned, p.Account) {
-			continue // the peer has no address, or is this machine
-		}
-		if slices.ContainsFunc(slices.Collect(maps.Keys(wanted)), func(known string) bool { return strings.HasPrefix(known, address.URL) }) {
-			continue
-		}
-		if len(wanted) < maxPeers {
-			remote := tracking.Remote{Name: p.Name, Address: address.String(), Followed: true}
-			wanted[remote.Address] = wantedRemote{Remote: remote, machine: p.Account}
-		}
-	}
-	return wanted, nil
-}
-
-// addressOf gives the address of a peer with the pin of its key.
-func addressOf(p dd.Peer, r *repo.Repository) (at sync.Address, err error) {
-	if len(p.Addresses) == 0 {
-		return at, fault.New(fault.NoSuchEntry, "An admin can add the address: aergo peers add NAME WHO https://HOST:PORT/PATH", "peer %s has no address, so this replica cannot connect to it", p.Name)
-	}
-	if at, err = sync.ParseAddress(p.Addresses[0]); err != nil {
-		return at, err
-	}
-	at.Ledger = r.Ledger().ID()
-	descriptor, err := sign.ParseDescriptor(p.Descriptor)
-	if err != nil {
-		return at, err
-	}
-	at.Server, err = sync.PinOfKey(descriptor.Keys()[0])
-	return at, err
-}
-
 // logChanges logs the changes that arrived through a link.
-func (f *Follower) logChanges(name string, did exchange.Report) {
+func logChanges(log *slog.Logger, name string, did repo.Pushed) {
 	for _, b := range did.Branches {
 		switch {
 		case b.Refused != nil:
-			f.log.Warn("a branch did not move", "from", name, "branch", b.Name, "error", b.Refused)
+			log.Warn("a branch did not move", "from", name, "branch", b.Name, "error", b.Refused)
 		case b.Head != b.Before:
-			f.log.Info("came", "from", name, "branch", b.Name, "blocks", b.Blocks, "head", b.Head.Short())
+			log.Info("came", "from", name, "branch", b.Name, "blocks", b.Blocks, "head", b.Head.Short())
 		}
+	}
+	for _, renamed := range did.Renamed {
+		log.Info("a branch has another name", "from", name, "branch", renamed.Old, "now", renamed.New)
+	}
+	for _, deleted := range did.Pruned {
+		log.Info("a branch was deleted", "from", name, "branch", deleted)
 	}
 	for _, b := range did.Sent {
 		if b.Err == nil {
-			f.log.Info("sent", "to", name, "branch", b.Name, "head", b.Head.Short())
+			log.Info("sent", "to", name, "branch", b.Name, "head", b.Head.Short())
 		}
 	}
 	for _, plan := range did.Plans {
 		if plan.Err != nil {
-			f.log.Warn("waiting changes were not sent", "to", name, "branch", plan.Branch, "error", plan.Err, "next", adviceOf(plan.Err))
+			log.Warn("waiting changes were not sent", "to", name, "branch", plan.Branch, "error", plan.Err, "next", adviceOf(plan.Err))
 			continue
 		}
 		if len(plan.Overwritten) > 0 {
-			f.log.Warn("waiting changes overwrite newer values", "to", name, "branch", plan.Branch, "next", "To see them: aergo log, then aergo show BLOCK")
+			log.Warn("waiting changes overwrite newer values", "to", name, "branch", plan.Branch, "next", "To see them: aergo log, then aergo show BLOCK")
 		}
 		for _, v := range plan.Verdicts {
 			if v.NoEffect {
-				f.log.Warn("a waiting change finds nothing to change", "to", name, "branch", plan.Branch, "transaction", v.Transaction.Short(),
+				log.Warn("a waiting change finds nothing to change", "to", name, "branch", plan.Branch, "transaction", v.Transaction.Short(),
 					"next", "If you still need it, make it again.")
 			}
 		}
@@ -264,11 +201,11 @@ func (f *Follower) logChanges(name string, did exchange.Report) {
 	for _, answer := range did.Answers {
 		switch {
 		case answer.Err != nil:
-			f.log.Warn("a request was refused", "by", name, "request", answer.Summary.Text, "error", answer.Err, "next", adviceOf(answer.Err))
+			log.Warn("a request was refused", "by", name, "request", answer.Summary.Text, "error", answer.Err, "next", adviceOf(answer.Err))
 		case !answer.Block.IsZero() && answer.Receipt.Status != sqlcontract.StatusOK:
-			f.log.Warn("a call failed", "call", answer.Summary.Text, "error", sqlcontract.Explain(answer.Receipt), "block", answer.Block.Short())
+			log.Warn("a call failed", "call", answer.Summary.Text, "error", sqlcontract.Explain(answer.Receipt), "block", answer.Block.Short())
 		case answer.Ahead != nil:
-			f.log.Warn("the result of a call changed", "call", answer.Summary.Text, "answer", human.DiffersText(jsonview.DiffersOf(*answer.Ahead, answer.Receipt.Said)), "block", answer.Block.Short())
+			log.Warn("the result of a call changed", "call", answer.Summary.Text, "answer", human.DiffersText(jsonview.DiffersOf(*answer.Ahead, answer.Receipt.Said)), "block", answer.Block.Short())
 		}
 	}
 }
@@ -283,7 +220,7 @@ func adviceOf(err error) string {
 
 // ForwardsRequests tells whether requests are forwarded to their producers automatically, now or when a link reconnects.
 func (f *Follower) ForwardsRequests() bool {
-	return f != nil && (f.gossip.Load() != nil || len(f.followed()) > 0)
+	return f.Gossips() || len(f.followed()) > 0
 }
 
 // connected tells whether a link has a connection now.

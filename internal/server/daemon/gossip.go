@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/server/peers/gossip"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
@@ -25,7 +26,7 @@ func (s *server) joinGossip() (newKey bool, err error) {
 	}
 	o := gossip.Options{
 		Member: gossip.Member{Account: keys.Account(machine), Version: s.Version},
-		Listen: set.Gossip, KeyFile: set.GossipKey, Log: s.Log,
+		Listen: set.Gossip, KeyFile: set.GossipKey, MembersFile: metadir.Path(s.dir, "members.json"), Log: s.Log,
 	}
 	if s.web != nil {
 		if o.URL, o.Pin = s.url(), s.pin(); set.Address == "" && s.cert != nil {

@@ -49,12 +49,15 @@ func (o ledgerService) retryFailed(ctx context.Context) {
 	}
 }
 
-// failed joins the problems of following the remotes that the user has chosen. Peers and validators are left out: one that is
+// failed joins the problems of following the remotes that the user has chosen. A single peer or validator does not count: one that is
 // down must not make all others unhealthy.
 func (f *Follower) failed() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	errs := []error{f.unfollowed}
+	if err := f.cannotKeepUp(); err != nil {
+		errs = append(errs, health.Failure("keeping up with the peers", err))
+	}
 	for _, l := range f.links {
 		if err := l.State().Problem; err != nil && l.chosen {
 			errs = append(errs, health.Failure("following "+l.Name, err))

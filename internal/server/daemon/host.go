@@ -10,6 +10,7 @@ import (
 	gosync "sync"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/notify"
 	"github.com/aergo-git/aergo-git/internal/server/auth/token"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
@@ -29,6 +30,10 @@ import (
 func ServeHost(ctx context.Context, c Config, root string, set tenant.Settings) error {
 	s := newServer(root, c)
 	s.manyOwners = true
+	if c.ReplicateAll && (c.Settings.Serve.GossipKey == "" || set.Store.Address != "") {
+		return fault.New(fault.InvalidArgument, "aergo serve --root DIR --gossip-key FILE --join HOST --replicate-all",
+			"--replicate-all needs --gossip-key, and a host that keeps its ledgers in its own folder")
+	}
 	if !s.Embedded {
 		addThreads()
 	}
@@ -106,6 +111,7 @@ func (m hostService) handler(s *server) http.Handler {
 	if m.api != nil {
 		pages.Host, m.api.SQLPort = m.api.List, s.sqlPort()
 		m.api.Password, m.api.HooksChanged = m.passwordLogin, m.hooksChanged
+		m.api.Replicates = m.replicates(s)
 		m.api.Mount(mux, s.gateway, s.handshake)
 	}
 	mux.Handle("/", s.routes(sync.Handler(m.Serve(s.syncOptions())), pages, nil))
@@ -125,6 +131,9 @@ func (m hostService) work(ctx context.Context, s *server) {
 	var beside gosync.WaitGroup
 	defer beside.Wait()
 	beside.Go(func() { m.runHooks(ctx, s.Log, s.Settings.privateReceivers()) })
+	if m.replicates(s) {
+		beside.Go(func() { m.replicate(ctx, s) })
+	}
 	if s.sql != nil {
 		beside.Go(func() {
 			find := func(place string) pgwire.Hosted { return &hostedDatabase{hostService: m, place: place} }

@@ -205,7 +205,7 @@ func (o ledgerService) describe(_ *server, s *Started) error {
 
 func (o ledgerService) target(s *server, _ string) (Target, func()) {
 	t := Target{
-		Repository: o.With(repo.Options{Await: o.gatewayLedger(s).Await}), Curl: s.curl(o.place), SQLAddress: s.sqlAddress(),
+		Repository: o.With(repo.Options{Await: o.awaitPresentProducer(s)}), Curl: s.curl(o.place), SQLAddress: s.sqlAddress(),
 		Embedded: s.Embedded,
 		Follower: o.follower, HooksChanged: o.hooks.Reload, Problems: append(health.Of(s.health.Err()), o.silentValidators()...),
 	}

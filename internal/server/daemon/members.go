@@ -3,16 +3,20 @@ package daemon
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net/url"
 	"slices"
 	"strings"
 	gosync "sync"
 	"time"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/peers/gossip"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -56,7 +60,7 @@ func endpointOf(address string) string {
 
 // Knows tells whether the server knows the state of a remote, so that nobody need ask it. f may be nil.
 func (f *Follower) Knows(r tracking.Remote) bool {
-	return machineAt(f.Members(), r.Address) != "" || slices.ContainsFunc(f.followed(), func(l *followedRemote) bool { return l.Address == r.Address })
+	return f.IsMember(r) || slices.ContainsFunc(f.followed(), func(l *followedRemote) bool { return l.Address == r.Address })
 }
 
 // Probe pings the replicas that seem connected, and corrects those that do not answer. Gossip and the links take over ten seconds
@@ -113,7 +117,7 @@ func byMachine(links []jsonview.Copy, members []gossip.Known, remotes []tracking
 // AbsentProducer returns the producer of a branch if this server gossips, and neither it, nor the user, nor a connected machine can
 // make the branch's blocks. Otherwise it returns "". replicas come from CompareReplicas.
 func (f *Follower) AbsentProducer(branch string, user objectstore.Account, replicas []jsonview.Copy) (objectstore.Account, error) {
-	if f == nil || f.gossip.Load() == nil {
+	if !f.Gossips() {
 		return "", nil
 	}
 	l := f.repo.Ledger()
@@ -132,6 +136,10 @@ func (f *Follower) AbsentProducer(branch string, user objectstore.Account, repli
 		if c.Connected && c.Followed && !(c.Member && c.Follower) {
 			return "", nil // its key is unknown, or it may pass calls on
 		}
+		isNoNeighbour := c.Member && !c.Gone && !c.Followed && !c.Follower && len(f.gossip.Load().Alive()) > maxNeighbours
+		if isNoNeighbour {
+			return "", nil // its key is unknown
+		}
 		if c.Follower {
 			present = append(present, objectstore.Account(c.Account), objectstore.Account(c.Machine))
 		}
@@ -140,4 +148,34 @@ func (f *Follower) AbsentProducer(branch string, user objectstore.Account, repli
 		return "", nil
 	}
 	return b.Producer, nil
+}
+
+// awaitPresentProducer returns the repo.Options.Await of commands. It does not wait for a producer that is known to be gone.
+func (o ledgerService) awaitPresentProducer(s *server) func(context.Context, []request.Request, []repo.Answer) error {
+	return func(ctx context.Context, list []request.Request, answers []repo.Answer) error {
+		if len(list) > 0 && list[0].HasTransactions() && o.follower.Gossips() {
+			isAbsent, err := o.isProducerAbsent(s, list[0].BranchID())
+			if err != nil || isAbsent {
+				return err
+			}
+		}
+		return o.gatewayLedger(s).Await(ctx, list, answers)
+	}
+}
+
+// isProducerAbsent reports whether a server of the gossip is gone, and none of the others makes the blocks of a branch.
+func (o ledgerService) isProducerAbsent(s *server, id branch.ID) (bool, error) {
+	rec, err := o.Ledger().BranchByID(id)
+	if errors.Is(err, objectstore.ErrNotFound) { // the request is for any branch
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	replicas, err := CompareReplicas(o.Ledger(), o.follower, s.replication, o.Ledger().Called)
+	if err != nil || !slices.ContainsFunc(replicas, func(c jsonview.Copy) bool { return c.Gone }) {
+		return false, err
+	}
+	producer, err := o.follower.AbsentProducer(string(rec.Name), "", replicas)
+	return producer != "", err
 }

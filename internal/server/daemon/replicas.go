@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
@@ -30,8 +29,8 @@ func compareLinks(l *ledger.Ledger, follows *Follower, copies *sync.Server, who 
 	members := follows.Members()
 	for _, link := range follows.followed() {
 		state := link.State()
-		if link.member && !state.Connected && fault.Is(state.Problem, fault.PermissionDenied) {
-			continue // it does not have the ledger
+		if link.member && lacksLedger(state) {
+			continue
 		}
 		c, err := CompareReplica(l, link.Remote, state)
 		if err != nil {

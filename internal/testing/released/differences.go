@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -26,6 +27,18 @@ func (r *Release) accept(story, entry string) error {
 	}
 	r.accepted[story] = append(r.accepted[story], strings.Split(match[1], ",")...)
 	return nil
+}
+
+// WithoutEndlessWaits returns a script in which each accepted line that loops until it sees a result fails at once. It would otherwise
+// use up the time of the lines after it.
+func (r *Release) WithoutEndlessWaits(story string, script []byte) []byte {
+	lines := strings.Split(string(script), "\n")
+	for i, line := range lines {
+		if strings.HasPrefix(line, "exec sh -c 'until ") && slices.Contains(r.accepted[story], strconv.Itoa(i+1)) {
+			lines[i] = "exec false"
+		}
+	}
+	return []byte(strings.Join(lines, "\n"))
 }
 
 // Judge returns an error unless the differences that a story has shown are exactly the accepted ones.

@@ -96,13 +96,13 @@ func (s Server) refuseStrandedOf(state dd.State, author objectstore.Account) err
 	return err
 }
 
-// refuseForDeleted refuses the contributions to a draft that a push is about to delete.
-func (in *receiver) refuseForDeleted(id branch.ID) error {
-	state, err := in.ledger.DD().Head()
+// refuseForDeleted refuses the contributions to a draft that is about to be deleted for everybody.
+func refuseForDeleted(l *ledger.Ledger, update updater, id branch.ID) error {
+	state, err := l.DD().Head()
 	if err != nil {
 		return err
 	}
-	return refuseContributions(in.ledger, in.db.Update, state, func(c request.Contribution) (*request.Refusal, error) {
+	return refuseContributions(l, update, state, func(c request.Contribution) (*request.Refusal, error) {
 		if c.Draft.ID != id {
 			return nil, nil
 		}

@@ -4,7 +4,8 @@
 // [Replica] is the local side. Its three transfers are [Replica.Fetch] (fetch*.go), [Replica.PushBlocks] (push*.go) and the
 // continuous link of [Replica.Pair] (follow.go). A [Server] (serve.go) is the other side of each: it offers what a client may read,
 // and receives a push as a fetch from the client's stream. A clone (clone.go), a bundle (bundle.go) and a validator's proposal
-// (proposal.go) are fetches from other sources. The bytes of files travel separately (files_*.go).
+// (proposal.go) are fetches from other sources. The bytes of files travel separately (files_*.go). A clone takes the names
+// of unregistered branches from its remote (names.go), and a peer from signed namings (namings_*.go, peer_names.go).
 //
 // # Invariants
 //

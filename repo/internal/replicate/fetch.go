@@ -71,6 +71,7 @@ type FetchOptions struct {
 	partial        bool                                       // accept blocks without their lists
 	folder         bool                                       // the source is a local folder, see receiver.folder
 	bundle         bool                                       // the source is a bundle
+	isPeer         bool                                       // see sync.AsPeer
 }
 
 // Fetch receives and verifies what is new in a source, see repo.Repository.Fetch.
@@ -144,6 +145,7 @@ func (r *Replica) fetchOnce(ctx context.Context, from Source, o FetchOptions) (d
 // receive reads an answer. take receives the directories. The first one must belong to the given
 // ledger, or to any ledger if it is zero.
 func (r *Replica) receive(ctx context.Context, from *sync.Reader, did *Fetched, o FetchOptions, ledger objectstore.Hash, take func([]chain) error) error {
+	o.isPeer = sync.IsPeer(ctx)
 	list, next, err := readChains(from)
 	if err != nil && err != io.EOF {
 		return BlamePeer(ctx, err)
@@ -165,6 +167,9 @@ func (r *Replica) receive(ctx context.Context, from *sync.Reader, did *Fetched, 
 	if e == nil && err != io.EOF {
 		e = r.receiveBranches(ctx, did, next, from, o)
 	}
+	if e == nil {
+		e = r.takeNamings(from.Namings)
+	}
 	if e == nil && o.admitBranch == nil { // in a push, requests are sent separately from blocks
 		if err := r.noteHostHistory(from, did); err != nil {
 			return err
@@ -175,12 +180,12 @@ func (r *Replica) receive(ctx context.Context, from *sync.Reader, did *Fetched, 
 		if err := r.refuseStranded(from, did, o); err != nil {
 			return err
 		}
-		e = errors.Join(r.followNames(did, o), r.storeRequestsOf(from, did, o), r.ledger.History().HearOf(r.ledger.Store(), from.Archives))
+		e = errors.Join(r.settleNames(did, o), r.storeRequestsOf(from, did, o), r.ledger.History().HearOf(r.ledger.Store(), from.Archives))
 	}
 	if e != nil {
 		return e
 	}
-	if err := r.markUpToDate(from, did); err != nil {
+	if err := r.markUpToDate(from, did, o); err != nil {
 		return err
 	}
 	return checkNamed(o.Branches, slicesx.Map(did.Branches, func(b FetchedBranch) string { return b.remoteName }))
@@ -226,8 +231,8 @@ func BlamePeer(ctx context.Context, err error) error {
 
 // markUpToDate notes which branches are up to date after a fetch: those with the same head on the server
 // as here. It ignores branches whose blocks the server makes itself, because the server can make
-// another block at any time.
-func (r *Replica) markUpToDate(from *sync.Reader, did *Fetched) error {
+// another block at any time. A peer says nothing about the directory and its branches: their producer may run elsewhere with the same key.
+func (r *Replica) markUpToDate(from *sync.Reader, did *Fetched, o FetchOptions) error {
 	if !from.Live {
 		return nil
 	}
@@ -237,7 +242,7 @@ func (r *Replica) markUpToDate(from *sync.Reader, did *Fetched) error {
 		return err
 	}
 	return r.pipeline.Update(func(b objectstore.Batch) error {
-		if !did.commonDirectory.IsZero() && !slices.Contains(from.Producers, string(state.Producer())) {
+		if !o.isPeer && !did.commonDirectory.IsZero() && !slices.Contains(from.Producers, string(state.Producer())) {
 			if err := marks.SetUpToDate(b, l.Store(), l.ID()); err != nil {
 				return err
 			}
@@ -246,9 +251,16 @@ func (r *Replica) markUpToDate(from *sync.Reader, did *Fetched) error {
 			if is.Refused != nil || is.Head != is.remoteHead {
 				continue
 			}
-			rec, err := l.Record(is.Name)
+			rec, err := l.BranchByID(is.id)
 			if err != nil {
 				return err
+			}
+			_, isRegistered, err := state.Branch(rec.ID)
+			if err != nil {
+				return err
+			}
+			if isRegistered && o.isPeer {
+				continue
 			}
 			if slices.ContainsFunc(from.Producers, func(a string) bool { return l.MayProduce(state, objectstore.Account(a), rec) == nil }) {
 				continue

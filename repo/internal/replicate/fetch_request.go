@@ -18,6 +18,9 @@ func (r *Replica) fetchRequest(o FetchOptions) (q sync.Request, err error) {
 	if q.Shallow, err = r.shallowRequest(o); err != nil {
 		return q, err
 	}
+	if q.Namings, err = r.namingsDigest(); err != nil {
+		return q, err
+	}
 	mayBeOld, err := marks.MayBeStale(r.ledger.Store(), r.ledger.ID())
 	if err != nil {
 		return q, err

@@ -38,24 +38,27 @@ type Requests interface {
 }
 
 // Pair returns what a sync.Link needs to keep this replica and a peer in sync, see repo.Node.Follow. It calls report after each
-// transfer of blocks. With a nil key it only fetches.
-func (r *Replica) Pair(key crypto.Signer, to Peer, requests Requests, report func(Fetched, []SentBranch)) sync.Pair {
-	return &pair{Replica: r, key: key, peer: to, requests: requests, report: report}
+// transfer of blocks. With a nil key it only fetches. For isFetchOnly, see repo.FollowOptions.
+func (r *Replica) Pair(key crypto.Signer, to Peer, isFetchOnly bool, requests Requests, report func(Fetched, []SentBranch)) sync.Pair {
+	return &pair{Replica: r, key: key, peer: to, isFetchOnly: isFetchOnly, requests: requests, report: report}
 }
 
 // pair is this replica and another one. It implements sync.Pair.
 type pair struct {
 	*Replica
-	key      crypto.Signer
-	peer     Peer
-	requests Requests
-	report   func(Fetched, []SentBranch)
+	key         crypto.Signer
+	peer        Peer
+	isFetchOnly bool
+	requests    Requests
+	report      func(Fetched, []SentBranch)
 
 	declined       declined
 	forwarded      map[objectstore.Hash]int  // requests that were sent or need not be, with their sizes
 	undelivered    map[objectstore.Hash]bool // those of them whose transfer has failed; they go with the next new request, or the next retry
 	acceptedHeads  map[objectstore.Hash]int  // how often the other replica took a head
 	ranAtDirectory objectstore.Hash          // directory block for which runAfterDirectoryChange ran the requests
+	seenNamings    objectstore.Hash          // the last digest of the other replica's namings that needs no fetch
+	sentNamings    map[branch.ID]int64       // the times of the key's namings that were sent, or need not be
 }
 
 // declined has the ids of blocks and requests that one replica offered and the other did not take, each with the reason.
@@ -95,7 +98,7 @@ func (p *pair) Moved() <-chan struct{} { return p.changed.Next() }
 func (p *pair) Settle(ctx context.Context, there *sync.News, anew bool) error {
 	if anew {
 		p.declined, p.forwarded, p.acceptedHeads = declined{}, map[objectstore.Hash]int{}, map[objectstore.Hash]int{}
-		p.undelivered = map[objectstore.Hash]bool{}
+		p.undelivered, p.sentNamings = map[objectstore.Hash]bool{}, map[branch.ID]int64{}
 		if _, err := p.DropSuperseded(ctx); err != nil { // the process may have been killed before DropSuperseded ran
 			return err
 		}
@@ -103,17 +106,32 @@ func (p *pair) Settle(ctx context.Context, there *sync.News, anew bool) error {
 	if err := p.fetchMissing(ctx, there, anew); err != nil {
 		return err
 	}
-	if p.key != nil {
-		if err := p.runAfterDirectoryChange(ctx); err != nil {
+	if err := p.give(ctx, there); err != nil {
+		return err
+	}
+	if sync.IsPeer(ctx) {
+		if err := p.shareNames(ctx, there); err != nil {
 			return err
-		}
-		for _, give := range []func(context.Context, *sync.News) error{p.returnRefused, p.sendBlocks, p.forwardRequests} {
-			if err := give(ctx, there); err != nil {
-				return err
-			}
 		}
 	}
 	return p.declined.err()
+}
+
+// give runs the requests for the key, and sends what the other replica lacks.
+func (p *pair) give(ctx context.Context, there *sync.News) error {
+	if p.key == nil {
+		return nil
+	}
+	if err := p.runAfterDirectoryChange(ctx); err != nil {
+		return err
+	}
+	if err := p.returnRefused(ctx, there); err != nil || p.isFetchOnly {
+		return err
+	}
+	if err := p.sendBlocks(ctx, there); err != nil {
+		return err
+	}
+	return p.forwardRequests(ctx, there)
 }
 
 // fetchMissing fetches the blocks and requests that are missing here.
@@ -128,7 +146,10 @@ func (p *pair) fetchMissing(ctx context.Context, there *sync.News, anew bool) er
 	}
 	did, err := p.Fetch(ctx, p.peer, FetchOptions{})
 	updateNews(there, did)
-	if did.Blocks > 0 || did.Requests > 0 || did.Directory.Before != did.Directory.Block {
+	if err == nil {
+		p.seenNamings = there.Namings
+	}
+	if did.Blocks+did.Requests+len(did.Renamed)+len(did.Pruned) > 0 || did.Directory.Before != did.Directory.Block {
 		p.report(did, nil)
 	}
 	for _, b := range did.Branches {
@@ -197,6 +218,10 @@ func (p *pair) missing(there sync.News) (list []objectstore.Hash, err error) {
 		}
 	}
 	missing(there.Directory, func() (bool, error) { _, err := l.DD().Block(there.Directory); return err == nil, err })
+	missing(there.Namings, func() (bool, error) {
+		lacks, err := p.lacksNamings(there)
+		return !lacks, err
+	})
 	for _, h := range there.Heads {
 		missing(h.Block, func() (bool, error) {
 			here, err := branch.Head(l.Store(), h.Branch)
@@ -307,9 +332,9 @@ func (p *pair) sendBlocks(ctx context.Context, there *sync.News) error {
 		if err != nil {
 			return err
 		}
-		if has, err := p.hasBranch(state, rec, h.Block); err != nil {
+		if takes, err := p.takesBlocks(ctx, state, rec, h.Block); err != nil {
 			return err
-		} else if !has {
+		} else if !takes {
 			continue
 		}
 		names = append(names, string(rec.Name))
@@ -343,6 +368,20 @@ func (p *pair) sendBlocks(ctx context.Context, there *sync.News) error {
 		p.report(Fetched{}, sent)
 	}
 	return err
+}
+
+// takesBlocks reports whether the other replica gets newer blocks of a branch for which it announces a head. A peer fetches those of
+// a colleague's unregistered branch itself, because it accepts a push only from the creator.
+func (p *pair) takesBlocks(ctx context.Context, state dd.State, rec branch.Record, head objectstore.Hash) (bool, error) {
+	_, isRegistered, err := state.Branch(rec.ID)
+	if err != nil {
+		return false, err
+	}
+	account, err := p.ledger.AccountFor(p.key)
+	if err != nil || sync.IsPeer(ctx) && !isRegistered && rec.Creator != account {
+		return false, err
+	}
+	return p.hasBranch(state, rec, head)
 }
 
 // lacksTakeover reports whether the other replica has the same head, but lacks the head statement of the present producer. A new

@@ -36,3 +36,6 @@ const hostedExecute = 50_000
 
 // maxFetchAttempts is how often a fetch starts, if other fetches keep storing the same branches before it.
 const maxFetchAttempts = 20
+
+// maxNamingsWithoutBranch is the number of namings from which a replica takes new ones only for branches that it has.
+const maxNamingsWithoutBranch = 10_000

@@ -11,11 +11,12 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/naming"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// A branch has one id everywhere, but an unregistered one has a name only in each replica. So a replica remembers the name that each
-// source last had for it. From that it tells who has renamed or deleted the branch.
+// A clone follows the names that unregistered branches have at its remote. It remembers the name that each remote last had for a branch, and
+// so tells who has renamed or deleted it. Peers follow nobody but the branch's creator, see peer_names.go.
 
 // refRemote + a hash of FetchOptions.Remote + "/" + branch id in hex => the name of the branch there
 const refRemote = "remote/"
@@ -45,11 +46,6 @@ func (r *Replica) noteName(remote string, id branch.ID, name string) error {
 	})
 }
 
-// aside returns the name under which a branch is stored if another one has its own.
-func aside(name string, id branch.ID) branch.Name {
-	return branch.Name(name[:min(len(name), branch.MaxName-len(id.Short())-1)] + "-" + id.Short())
-}
-
 // Rename is a local name that a fetch has changed.
 type Rename struct{ Old, New string }
 
@@ -59,6 +55,12 @@ func (r *Replica) followNames(did *Fetched, o FetchOptions) error {
 	known, err := r.remoteNames(o.Remote)
 	if err != nil {
 		return err
+	}
+	var signed naming.Table // the names that are not the source's to decide
+	if r.naming.hasPeers.Load() {
+		if signed, err = naming.Read(r.ledger); err != nil {
+			return err
+		}
 	}
 	offered := map[branch.ID]string{}
 	for _, b := range did.Branches {
@@ -70,7 +72,7 @@ func (r *Replica) followNames(did *Fetched, o FetchOptions) error {
 		case isOffered || !o.wants(sync.Head{Name: name}):
 		case isSideName(name):
 			err = r.dropSideBranch(id, o.Remote)
-		case o.Prune:
+		case o.Prune && !o.isPeer:
 			err = r.prune(did, id, o.Remote)
 		}
 		if err != nil {
@@ -79,12 +81,14 @@ func (r *Replica) followNames(did *Fetched, o FetchOptions) error {
 	}
 	for i := range did.Branches {
 		b := &did.Branches[i]
-		if b.Refused != nil || b.Head.IsZero() || b.remoteName == string(branch.Main) {
+		if b.Refused != nil || b.Head.IsZero() || b.remoteName == string(branch.Main) || o.isPeer && !isSideName(b.remoteName) {
 			continue
 		}
 		was := cmp.Or(known[b.id], b.remoteName)
-		if b.Name != b.remoteName && (b.Name == was || branch.Name(b.Name) == aside(was, b.id)) {
-			if err := r.takeName(did, b, func(id branch.ID) bool { return known[id] != "" && offered[id] != b.remoteName }); err != nil {
+		isRenamedThere := b.Name != b.remoteName && !branch.Name(b.remoteName).IsAliasOf(b.id) && !signed.Has(b.id)
+		if isRenamedThere && (b.Name == was || branch.Name(b.Name) == branch.Name(was).Alias(b.id)) {
+			yields := func(id branch.ID) bool { return known[id] != "" && offered[id] != b.remoteName && !signed.Has(id) }
+			if err := r.takeName(did, b, yields); err != nil {
 				return err
 			}
 		}
@@ -102,12 +106,8 @@ func (r *Replica) takeName(did *Fetched, b *FetchedBranch, yields func(holder br
 	l := r.ledger
 	rename := func(id branch.ID, old, new branch.Name) error {
 		err := r.pipeline.Update(func(batch objectstore.Batch) error { return branch.Rename(batch, l.Store(), old, new) })
-		i := slices.IndexFunc(did.Branches, func(f FetchedBranch) bool { return f.id == id })
-		if err == nil && (i < 0 || !did.Branches[i].New) {
-			did.Renamed = append(did.Renamed, Rename{string(old), string(new)})
-		}
-		if err == nil && i >= 0 {
-			did.Branches[i].Name = string(new)
+		if err == nil {
+			did.noteRename(id, old, new)
 		}
 		return err
 	}
@@ -119,7 +119,7 @@ func (r *Replica) takeName(did *Fetched, b *FetchedBranch, yields func(holder br
 		if _, registered, err := l.DD().Branch(holder.ID); registered || err != nil || !yields(holder.ID) {
 			return err
 		}
-		err = rename(holder.ID, holder.Name, aside(b.remoteName, holder.ID))
+		err = rename(holder.ID, holder.Name, branch.Name(b.remoteName).Alias(holder.ID))
 	} else if fault.Is(err, fault.NoSuchBranch) {
 		if err = l.Free(b.remoteName, false); fault.Of(err) != nil {
 			return nil
@@ -181,7 +181,7 @@ func (in *receiver) deletedHere(id branch.ID, h sync.Head, o FetchOptions) (bool
 }
 
 // nameFor returns the local name for a branch that is new here, or that its creator renames by a push. A pushed name must mean the pushed
-// work, so a push fails if the name is taken. A fetch, and the source of a requested merge, get another name instead.
+// work, so a push fails if the name is taken. A fetch, a push of a peer, and the source of a requested merge get an alias instead.
 func (in *receiver) nameFor(rec branch.Record, h sync.Head, registered bool) (branch.Name, error) {
 	l := in.ledger
 	holder, err := l.Record(string(rec.Name))
@@ -202,17 +202,22 @@ func (in *receiver) nameFor(rec branch.Record, h sync.Head, registered bool) (br
 		return "", err
 	} else if deleted {
 		return rec.Name, in.db.Update(func(b objectstore.Batch) error {
-			return branch.Rename(b, in.db, holder.Name, aside(string(holder.Name), holder.ID))
+			return branch.Rename(b, in.db, holder.Name, holder.Name.Alias(holder.ID))
 		})
 	}
-	if in.pusher != rec.Creator || registered || len(h.Statement) == 0 {
-		return aside(string(rec.Name), rec.ID), nil
+	if in.pusher != rec.Creator || in.isPeer || registered || len(h.Statement) == 0 {
+		return rec.Name.Alias(rec.ID), nil
 	}
+	return "", nameTakenError(rec, holder.Creator)
+}
+
+// nameTakenError refuses the push of a branch whose name the branch of an account has.
+func nameTakenError(rec branch.Record, holder objectstore.Account) error {
 	next := "Rename yours, and push again: aergo branch -m " + string(rec.Name) + " NEW"
-	if holder.Creator == in.pusher {
+	if holder == rec.Creator {
 		next = "To replace it: aergo push origin " + string(rec.Name) + " --force. Or rename yours: aergo branch -m " + string(rec.Name) + " NEW"
 	}
-	return "", fault.New(fault.BranchNameTaken, next, "the name %s belongs to another branch there", rec.Name)
+	return fault.New(fault.BranchNameTaken, next, "the name %s belongs to another branch there", rec.Name)
 }
 
 // checkDraftOwner checks that a push may delete or rename a branch: it is unregistered, and the pusher has created it or is an admin of its name.
@@ -263,7 +268,7 @@ func (in *receiver) deletePushed(id branch.ID, h sync.Head) error {
 	if head != h.Block {
 		return fault.New(fault.BranchChanged, "Fetch, and look at its new blocks first.", "branch %s has moved there meanwhile", rec.Name)
 	}
-	if err := in.refuseForDeleted(id); err != nil {
+	if err := refuseForDeleted(in.ledger, in.db.Update, id); err != nil {
 		return err
 	}
 	return in.db.Update(func(b objectstore.Batch) error { return in.ledger.RemoveBranch(b, rec) })

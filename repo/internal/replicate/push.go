@@ -86,8 +86,11 @@ func (r *Replica) PushBlocks(ctx context.Context, key crypto.Signer, to Target, 
 		return did, err
 	}
 	did.Sent, did.SentFiles, err = r.sendPlan(ctx, to, out)
-	if err == nil {
+	if err == nil && !sync.IsPeer(ctx) {
 		err = r.learnNames(ctx, to, did.Sent, o.Remote)
+	}
+	if err == nil {
+		err = r.signPushed(ctx, key, to, did)
 	}
 	err = errors.Join(err, r.trackSent(to, o.Remote, did.Sent))
 	if did.Sent, did.Unsent = append(did.Sent, out.rejected...), out.unsent; err != nil {
@@ -210,10 +213,10 @@ func (r *Replica) sendPlan(ctx context.Context, to Target, out blockPlan) (sent 
 	}
 	if len(out.heads) > 0 || !slices.Contains(out.known.Directory, state.Block().ID) {
 		what := readable(r.ledger, out.heads...)
-		verdicts, err := to.Give(ctx, what, out.known)
+		verdicts, err := give(ctx, to, what, out.known)
 		if slices.ContainsFunc(verdicts, func(v sync.Verdict) bool { return fault.Is(v.Err, fault.FileIncomplete) }) {
 			if err = r.sendBranchFiles(ctx, to, out.heads, out.known.Blocks); err == nil {
-				verdicts, err = to.Give(ctx, what, out.known)
+				verdicts, err = give(ctx, to, what, out.known)
 			}
 		}
 		sent = out.branches[:min(len(verdicts), len(out.branches))]
@@ -226,6 +229,17 @@ func (r *Replica) sendPlan(ctx context.Context, to Target, out blockPlan) (sent 
 	}
 	files, err = r.sendWantedFiles(ctx, to, append(headBlocks(out.heads), out.known.Blocks...))
 	return sent, files, err
+}
+
+// give is Target.Give. It sends the blocks again if the target has got them at the same time in another way, as it may from its peers.
+func give(ctx context.Context, to Target, what sync.Readable, known sync.Request) (verdicts []sync.Verdict, err error) {
+	for range maxFetchAttempts {
+		verdicts, err = to.Give(ctx, what, known)
+		if _, isRefusal := errors.AsType[*sync.Refused](err); !isRefusal || !fault.Is(err, fault.Unreachable) {
+			break
+		}
+	}
+	return verdicts, err
 }
 
 // hasBranch reports whether a replica that announces head for a branch really has the branch, so that it may

@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/naming"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -151,6 +152,16 @@ func (r *Replica) planBlocks(key, publisher crypto.Signer, named []string, ready
 		}
 	}
 	for _, rec := range records {
+		if _, isThere := there[rec.ID]; !isThere && rec.Creator == account {
+			taken := checkNameFree(state, rec, has, deleted, renamed)
+			if fault.Is(taken, fault.BranchNameTaken) { // before its head is published, and so offered to the peers of this replica
+				out.rejected = append(out.rejected, SentBranch{Name: string(rec.Name), Err: taken, id: rec.ID})
+				continue
+			}
+			if taken != nil {
+				return out, taken
+			}
+		}
 		h, err := r.Server(publisher, true).head(state, rec)
 		if err != nil {
 			return out, err
@@ -181,6 +192,26 @@ func (r *Replica) planBlocks(key, publisher crypto.Signer, named []string, ready
 		out.branches = slices.Insert(out.branches, 0, SentBranch{Name: b.remoteName, Head: b.remoteHead, Deleted: true, id: b.id})
 	}
 	return out, nil
+}
+
+// checkNameFree fails with AG0504 if the other replica has another unregistered branch under the name of a new one, and the push neither
+// deletes nor renames it.
+func checkNameFree(state dd.State, rec branch.Record, has Fetched, deleted []FetchedBranch, renamed map[branch.ID]bool) error {
+	holder := slicesx.Find(has.Branches, func(b FetchedBranch) bool { return b.remoteName == string(rec.Name) })
+	isDeleted := slices.ContainsFunc(deleted, func(b FetchedBranch) bool { return b.id == holder.id })
+	if holder.id.IsZero() || isDeleted || renamed[holder.id] {
+		return nil
+	}
+	for _, id := range []branch.ID{rec.ID, holder.id} {
+		if isInDirectory, err := naming.IsInDirectory(state, id); err != nil || isInDirectory {
+			return err
+		}
+	}
+	d, err := branch.DecodeDescriptor([]byte(holder.descriptor))
+	if err != nil {
+		return fault.New(fault.ProtocolViolation, "Try again.", "the server's branch %s is not valid: %w", rec.Name, err)
+	}
+	return nameTakenError(rec, d.Creator)
 }
 
 // isNeededBy reports whether waiting transactions were made on the blocks of a registered branch, so that its producer must have these first.
@@ -224,7 +255,7 @@ func (r *Replica) renamedHere(state dd.State, account objectstore.Account, has F
 	}
 	renamed := map[branch.ID]bool{}
 	for _, b := range has.Branches {
-		if b.Name == "" || b.Name == b.remoteName || known[b.id] != b.remoteName || branch.Name(b.Name) == aside(b.remoteName, b.id) {
+		if b.Name == "" || b.Name == b.remoteName || known[b.id] != b.remoteName || branch.Name(b.Name).IsAliasOf(b.id) {
 			continue
 		}
 		rec, err := r.ledger.BranchByID(b.id)

@@ -40,6 +40,7 @@ type receiver struct {
 	headersOnly bool // blocks may also come without a state: the user wants only headers
 	folder      bool // the source is a local folder, which is read without a key and so cannot sign head statements
 	followsHost bool // see FetchOptions.FollowHost
+	isPeer      bool // see sync.AsPeer
 	bundle      bool // the source is a bundle, which cannot leave out what is here already, and has an end
 
 	repeated map[objectstore.Hash]bool // blocks that came although they were here

@@ -2,6 +2,8 @@ package replicate
 
 import (
 	"crypto"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -25,7 +27,15 @@ type Config struct {
 	Sealer   crypto.Signer // may be nil, see repo.Options
 	// Fetching has the capacity 1, and is shared by all views. It has an element while a Link fetches.
 	Fetching chan struct{}
+	Naming   *Naming
 	Hooks
+}
+
+// Naming is what all views share about the signed names of branches. Its lock is held while these change, or are followed.
+type Naming struct {
+	sync.Mutex
+	// hasPeers says that the replica has exchanged with a peer since it was opened. A signed name then counts more than that of the origin.
+	hasPeers atomic.Bool
 }
 
 // Hooks are the parts of replication that the repository decides. All must be set.
@@ -48,10 +58,11 @@ type Replica struct {
 	clock    func() time.Time
 	sealer   crypto.Signer
 	fetching chan struct{}
+	naming   *Naming
 	hooks    Hooks
 }
 
 // New returns the replica of a repository.
 func New(c Config) *Replica {
-	return &Replica{c.Ledger, c.Files, c.Pipeline, c.Locks, c.Changed, c.Clock, c.Sealer, c.Fetching, c.Hooks}
+	return &Replica{c.Ledger, c.Files, c.Pipeline, c.Locks, c.Changed, c.Clock, c.Sealer, c.Fetching, c.Naming, c.Hooks}
 }

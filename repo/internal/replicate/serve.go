@@ -26,11 +26,18 @@ type Server struct {
 	key         crypto.Signer // may be nil
 	unpublished bool
 	audience    Audience // of the heads that it signs
+	isForPeers  bool     // see ForPeers
 }
 
 // Server returns the replica as a server with a key. With unpublished, it also sends heads that have no head statement.
 func (r *Replica) Server(key crypto.Signer, unpublished bool) Server {
-	return Server{r, key, unpublished, ForReaders}
+	return Server{Replica: r, key: key, unpublished: unpublished, audience: ForReaders}
+}
+
+// ForPeers returns the server as its peers see it. Nobody but their creator gets the unpushed blocks of its unregistered branches.
+func (s Server) ForPeers() Server {
+	s.isForPeers = true
+	return s
 }
 
 // Readable returns what the client with a public key may read. key is nil for an anonymous client.
@@ -60,6 +67,9 @@ func (s Server) Readable(key []byte) (sync.Readable, error) {
 		return sync.Readable{}, err
 	}
 	if what.Heads, err = s.sharedHeads(state, account); err != nil {
+		return what, err
+	}
+	if err := s.addNamings(state, account, &what); err != nil {
 		return what, err
 	}
 	// A deploy may have brought rules, and rows that they hide, before the heads were read.
@@ -243,9 +253,16 @@ func appendNew(list, more []request.Status) []request.Status {
 // headFor returns the head that a reader of a branch gets. Of another account's unregistered branch that is only what was pushed or
 // published before, which may be nothing.
 func (s Server) headFor(state dd.State, account objectstore.Account, rec branch.Record) (sync.Head, error) {
-	if newest, err := PublishesFor(state, account, rec); err != nil {
+	getsNewest, err := PublishesFor(state, account, rec)
+	if err != nil {
 		return sync.Head{}, err
-	} else if newest {
+	}
+	if getsNewest && s.isForPeers && account != rec.Creator { // the owner's server has not asked for anybody's drafts
+		if _, getsNewest, err = state.Branch(rec.ID); err != nil {
+			return sync.Head{}, err
+		}
+	}
+	if getsNewest {
 		return s.head(state, rec)
 	}
 

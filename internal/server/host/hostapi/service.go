@@ -35,6 +35,8 @@ const (
 // Service answers for one host. It is safe for concurrent use.
 type Service struct {
 	SQLPort int // for PostgreSQL's protocol, or 0; set it before Mount
+	// Replicates says that the host exchanges ledgers with other hosts. Set it before Mount.
+	Replicates bool
 	// Password returns the login with which psql reads a ledger, or the zero login. Set it before Mount.
 	Password func(place string) (token.Login, error)
 	// HooksChanged is called after a webhook was set or removed. Set it before Mount.
@@ -89,6 +91,8 @@ func New(h *tenant.Host) *Service {
 	handle(s, hosting.OpLocate, caller.locate)
 	handle(s, hosting.OpMoved, void(caller.moved))
 	handle(s, hosting.OpGiveBack, caller.giveBack)
+	handle(s, hosting.OpOffers, caller.offers)
+	handle(s, hosting.OpReplicator, caller.replicator)
 	handle(s, hosting.OpApprovals, caller.approvals)
 	handle(s, hosting.OpHoldings, caller.holdings)
 	handle(s, hosting.OpOwnWork, caller.ownWork)
@@ -163,11 +167,7 @@ func (s *Service) Mount(mux *http.ServeMux, g *gateway.Gateway, keyOf func(*http
 		}
 		return caller{s, context.WithoutCancel(r.Context()), key}.run(path.Base(r.URL.Path), request)
 	}
-	offered := "{operation}"
-	if s.host == nil { // commands must not take this server for a host
-		offered = string(opPage)
-	}
-	mux.HandleFunc("POST "+hosting.Path+offered, func(w http.ResponseWriter, r *http.Request) {
+	answer := func(w http.ResponseWriter, r *http.Request) {
 		var response []byte
 		key, err := keyOf(r)
 		if err == nil {
@@ -182,7 +182,15 @@ func (s *Service) Mount(mux *http.ServeMux, g *gateway.Gateway, keyOf func(*http
 		refusal := g.Refuse(r.URL.Path, gateway.KeyClient(r, key), err)
 		w.WriteHeader(refusal.Status)
 		_ = jsonview.Write(w, jsonview.Problem(refusal.Fault))
-	})
+	}
+
+	offered := []string{"{operation}"}
+	if s.host == nil {
+		offered = []string{string(opPage), string(hosting.OpInvitation), hosting.SinglePrefix + "{operation}"}
+	}
+	for _, operation := range offered {
+		mux.HandleFunc("POST "+hosting.Path+operation, answer)
+	}
 }
 
 // member runs fn on a ledger in which the caller has a role. place is its place after renames.

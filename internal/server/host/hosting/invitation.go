@@ -89,6 +89,11 @@ func (i Invitation) Ledger() string {
 	return i.Steps[0].Place
 }
 
+// IsToSingle reports whether the invitation is that of a server with one ledger, whose place has no owner.
+func (i Invitation) IsToSingle() bool {
+	return len(i.Steps) > 0 && !strings.Contains(i.Steps[0].Place, "/")
+}
+
 // AdminPlaces returns the places in which the key that joins may be an admin's. There it should also sign for the team.
 func (i Invitation) AdminPlaces() (places []string) {
 	hasOlderAccount := slices.ContainsFunc(i.Steps, func(s Step) bool { return len(s.Keep) > 0 })

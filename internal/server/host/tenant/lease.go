@@ -84,12 +84,30 @@ type lease struct {
 
 // Readable implements sync.Repository.
 func (l *lease) Readable(key []byte) (answers.Readable, error) {
+	node, err := l.reader(key)
+	if err != nil {
+		return answers.Readable{}, err
+	}
+	return node.Readable(key)
+}
+
+// ReadableByPeer is Readable for a client that comes [answers.AsPeer].
+func (l *lease) ReadableByPeer(key []byte) (answers.Readable, error) {
+	node, err := l.reader(key)
+	if err != nil {
+		return answers.Readable{}, err
+	}
+	return node.ReadableByPeer(key)
+}
+
+// reader opens the ledger for a fetch.
+func (l *lease) reader(key []byte) (repo.Node, error) {
 	r, err := l.open(key)
 	if err == nil {
 		err = l.beforePublish()
 	}
 	if err != nil {
-		return answers.Readable{}, err
+		return repo.Node{}, err
 	}
 
 	node := r.Node(l.h.Key)
@@ -98,7 +116,7 @@ func (l *lease) Readable(key []byte) (answers.Readable, error) {
 	if isReadOnly || l.h.checkRoom(l.place) != nil {
 		node = node.Unpublished()
 	}
-	return node.Readable(key)
+	return node, nil
 }
 
 // Judge implements sync.Repository.

@@ -37,9 +37,11 @@ func (l *List) learn(n *memberlist.Node) {
 func (m Member) logName() string { return cmp.Or(m.URL, string(m.Account)) }
 
 func (l *List) signal() {
-	select {
-	case l.changed <- struct{}{}:
-	default:
+	for _, signal := range []chan struct{}{l.changed, l.unsaved} {
+		select {
+		case signal <- struct{}{}:
+		default:
+		}
 	}
 }
 

@@ -13,5 +13,5 @@
 //   - Membership says only which machines are alive and where. Any holder of a key can falsify both. So a caller treats
 //     a Member as an untrusted address, and verifies all data from it.
 //   - All traffic is encrypted with the first key of the file. Messages under an unknown key are ignored.
-//   - An unreachable machine is retried: for ever if it is in Options.Join, otherwise for about a week.
+//   - An unreachable machine is retried: for ever if it is in Options.Join, otherwise for about a week, also after a restart.
 package gossip

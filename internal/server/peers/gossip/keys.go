@@ -33,6 +33,11 @@ const keyFile = `# Machines that have one of these keys find each other: aergo s
 func MakeKeys(file string) (made bool, err error) {
 	key := make([]byte, keySize)
 	_, _ = rand.Read(key) // it never fails
+	return WriteKey(file, key)
+}
+
+// WriteKey is MakeKeys with the key of another machine.
+func WriteKey(file string, key []byte) (made bool, err error) {
 	err = atomicfile.Create(file, fmt.Appendf(nil, keyFile, base64.StdEncoding.EncodeToString(key)), 0o600)
 	if errors.Is(err, fs.ErrExist) {
 		return false, nil

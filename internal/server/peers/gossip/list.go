@@ -26,7 +26,9 @@ type Options struct {
 	Listen  string   // :PORT, or HOST:PORT if others reach this machine as HOST. Empty: :7946
 	Join    []string // HOST or HOST:PORT of machines that know the others. None: this machine waits for them
 	KeyFile string   // as MakeKeys writes it. It is read again when it has changed
-	Log     *slog.Logger
+	// MembersFile remembers the other machines across restarts. It may be empty.
+	MembersFile string
+	Log         *slog.Logger
 
 	// Network is used instead of UDP and TCP, in tests. When the machine's address changes, it is called again.
 	Network func() (memberlist.NodeAwareTransport, error)
@@ -37,6 +39,7 @@ type List struct {
 	o       Options
 	ring    *memberlist.Keyring
 	changed chan struct{}
+	unsaved chan struct{} // has a value if the members have changed since they were written to Options.MembersFile
 	stop    context.CancelFunc
 	stopped chan struct{} // closed when watch has ended
 
@@ -68,6 +71,7 @@ func Join(o Options) (*List, error) {
 	if err != nil {
 		return nil, err
 	}
+	o.URL = withoutWildcard(o.URL)
 	said, err := o.metadata().encode()
 	if err == nil {
 		_, err = decodeMember(string(o.Account), net.IPv4(127, 0, 0, 1), said)
@@ -88,8 +92,11 @@ func Join(o Options) (*List, error) {
 		}
 	}
 	l := &List{
-		o: o, ring: ring, changed: make(chan struct{}, 1), stopped: make(chan struct{}),
+		o: o, ring: ring, changed: make(chan struct{}, 1), unsaved: make(chan struct{}, 1), stopped: make(chan struct{}),
 		known: map[string]*peer{}, trying: map[string]bool{}, warned: map[string]bool{},
+	}
+	if err := l.recall(); err != nil {
+		o.Log.Warn("the machines that this server has known are forgotten", "error", err)
 	}
 	if err := l.start(); err != nil {
 		return nil, err
@@ -141,15 +148,19 @@ func (l *List) watch(ctx context.Context) {
 	defer close(l.stopped)
 	again := time.NewTicker(retryInterval)
 	defer again.Stop()
+	l.retry(ctx)
 	for {
-		l.retry(ctx)
 		select {
 		case <-ctx.Done():
+			l.remember()
 			return
+		case <-l.unsaved:
+			l.remember()
 		case <-again.C:
+			l.rekey()
+			l.followAddress()
+			l.retry(ctx)
 		}
-		l.rekey()
-		l.followAddress()
 	}
 }
 

@@ -3,6 +3,7 @@ package gossip
 import (
 	"fmt"
 	"net"
+	"net/url"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/sign"
@@ -76,4 +77,13 @@ func decodeMember(name string, ip net.IP, data []byte) (m Member, err error) {
 		a.URL = ""
 	}
 	return Member{objectstore.Account(name), a.URL, a.Pin, a.Version}, nil
+}
+
+// withoutWildcard removes a host such as 0.0.0.0 from the URL of a server, so that others take the address at which they reach the machine.
+func withoutWildcard(address string) string {
+	u, err := url.Parse(address)
+	if err != nil || !net.ParseIP(u.Hostname()).IsUnspecified() {
+		return address
+	}
+	return "https://:" + u.Port()
 }

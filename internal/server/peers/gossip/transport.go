@@ -40,8 +40,11 @@ func open(listen string, join []string, chatter *log.Logger) (memberlist.NodeAwa
 		if err != nil {
 			return nil, fault.New(fault.AddressUnusable, "aergo serve --gossip HOST:7946", "the address %s cannot be used: %w", listen, err)
 		}
-		if s.configuredIP = at.IP; s.configuredIP.IsLoopback() || isLocalAddress(s.configuredIP) {
-			bind = s.configuredIP.String()
+		if !at.IP.IsUnspecified() { // 0.0.0.0 says where to listen, and means nothing to others
+			s.configuredIP = at.IP
+		}
+		if at.IP.IsLoopback() || isLocalAddress(at.IP) {
+			bind = at.IP.String()
 		}
 	}
 	for try := 0; try == 0 || err != nil && port == 0 && try < 10; try++ { // the system chooses a port for TCP, which may be taken for UDP
