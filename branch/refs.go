@@ -251,6 +251,19 @@ func Head(refs objectstore.Refs, id ID) (objectstore.Hash, error) {
 	return objectstore.Hash(data), nil
 }
 
+// WasDeleted reports whether an error about a listed branch means only that somebody has deleted the branch since.
+func WasDeleted(refs objectstore.Refs, listed Record, err error) bool {
+	if !errors.Is(err, objectstore.ErrNotFound) {
+		return false
+	}
+	now, err := Lookup(refs, listed.Name)
+	if err == nil && now.ID == listed.ID { // its head is lost, which is damage
+		return false
+	}
+	head, err := Head(refs, listed.ID)
+	return err == nil && head.IsZero()
+}
+
 // Advance moves the head of a branch from old to block when the batch commits. A zero old
 // means that the branch has no head. If the head is no longer old, the commit fails with
 // *objectstore.ConflictError and writes nothing.

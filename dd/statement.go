@@ -12,6 +12,7 @@ import (
 	"github.com/fxamacker/cbor/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/memo"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore/object"
@@ -439,12 +440,15 @@ func (d *Directory) Contradicts(st Statement) (*Statement, error) {
 	return &known, nil
 }
 
+// decodedStatements has stored statements by their ids, because a server reads those of all branches for each change that it announces.
+var decodedStatements = memo.Map[object.Hash, Statement]{Limit: 4096}
+
 func (d *Directory) statement(id object.Hash) (Statement, []byte, error) {
 	data, err := readObject(d.store, id, object.KindHeadStatement)
 	if err != nil {
 		return Statement{}, nil, err
 	}
-	st, err := DecodeStatement(data)
+	st, err := decodedStatements.Do(id, func() (Statement, error) { return DecodeStatement(data) })
 	if err != nil {
 		return Statement{}, nil, err
 	}

@@ -113,11 +113,16 @@ func (r *Ledger) Branches() ([]Branch, error) {
 		return nil, err
 	}
 	current := r.CurrentName()
-	list, read := make([]Branch, len(records)), r.reader()
-	for i, rec := range records {
-		if list[i], err = r.Describe(state, rec, current, read); err != nil {
+	list, read := make([]Branch, 0, len(records)), r.reader()
+	for _, rec := range records {
+		b, err := r.Describe(state, rec, current, read)
+		if branch.WasDeleted(r.db, rec, err) {
+			continue
+		}
+		if err != nil {
 			return nil, err
 		}
+		list = append(list, b)
 	}
 	return list, nil
 }

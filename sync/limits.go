@@ -114,4 +114,6 @@ const (
 
 	// beat is the shortest time between two News of a stream, so that one News covers many blocks.
 	beat = 50 * time.Millisecond
+	// readShare makes that time longer on a busy server, or with many branches: a watch reads for one part in so many, and waits up to a second.
+	readShare = 10
 )

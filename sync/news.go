@@ -119,8 +119,9 @@ func watching(ctx context.Context, moved func() <-chan struct{}, read func() (Ne
 	var told News
 	for first := true; ; first = false {
 		changed := moved() // before reading, otherwise a change could be missed
-		again := time.Now().Add(beat)
+		began := time.Now()
 		now, err := read()
+		again := began.Add(min(max(beat, readShare*time.Since(began)), tick/10))
 		if busy := (*Busy)(nil); errors.As(err, &busy) && !first {
 			again, now = again.Add(busy.After), told
 		} else if err != nil {

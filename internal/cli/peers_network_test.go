@@ -17,7 +17,7 @@ import (
 // This file runs networks of real servers for the stories and the benchmark of peers.
 
 // settleTimeout is how long a network may take to agree. Gossip needs up to half a minute to accept a killed server at a new address.
-const settleTimeout = 3 * time.Minute
+const settleTimeout = 2 * time.Minute
 
 type peerNetwork struct {
 	t     testing.TB
@@ -89,7 +89,7 @@ func (n *peerNetwork) note(format string, args ...any) {
 // eventually repeats a check until it finds nothing wrong.
 func (n *peerNetwork) eventually(check func() error) {
 	n.t.Helper()
-	for began := time.Now(); ; time.Sleep(250 * time.Millisecond) {
+	for began := time.Now(); ; time.Sleep(time.Second) {
 		err := check()
 		if err == nil {
 			return

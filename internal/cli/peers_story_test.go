@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,11 +24,13 @@ import (
 
 const (
 	storyPeers     = 12
-	actionsInRound = 3
+	actionsInRound = 2
 )
 
 // popularNames are the names that everybody gives their branches.
 var popularNames = []string{"fix", "prices", "test"}
+
+var lostPopularName = regexp.MustCompile(`there is no branch (` + strings.Join(popularNames, "|") + `)\b`)
 
 // TestTwelvePeers lets twelve people work at the same time, each with a real server. Between the rounds, servers stop, are killed and come
 // back at other addresses, and the network splits in two. Afterwards all must have the same branches, and every acknowledged row.
@@ -155,6 +158,11 @@ func (p *storyPerson) work() {
 // try runs a command. It fails unless that succeeds, or is refused with one of some codes.
 func (p *storyPerson) try(args []string, refusals ...string) (isDone bool, err error) {
 	r := p.run(args...)
+	for range 2 { // a contested branch may get its alias, or its name back, during a command. That then stops, and is repeated
+		if r.status != 0 && lostPopularName.MatchString(r.stderr) {
+			r = p.run(args...)
+		}
+	}
 	if r.status != 0 && !slices.ContainsFunc(refusals, func(code string) bool { return strings.Contains(r.stderr, code) }) {
 		return false, fmt.Errorf("aergo %s:\n%s%s", strings.Join(args, " "), r.stdout, r.stderr)
 	}

@@ -158,7 +158,6 @@ func (o ledgerService) absent(key []byte) error {
 
 func (o ledgerService) work(ctx context.Context, s *server) {
 	var follows gosync.WaitGroup
-	o.follower.gossip.Store(s.gossip)
 	follows.Go(func() { o.follower.run(ctx) })
 	defer follows.Wait()
 	if o.sso != nil {
@@ -198,8 +197,9 @@ func (o ledgerService) accountOf(key []byte) string {
 	return string(cmp.Or(account, keys.Account(keys.Public(key))))
 }
 
-func (o ledgerService) describe(_ *server, s *Started) error {
-	s.Ledger, s.Place, s.SSO = o.Ledger().ID(), o.place, o.sso
+func (o ledgerService) describe(s *server, started *Started) error {
+	o.follower.gossip.Store(s.gossip) // before the first command asks for it
+	started.Ledger, started.Place, started.SSO = o.Ledger().ID(), o.place, o.sso
 	return nil
 }
 

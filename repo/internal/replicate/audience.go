@@ -96,6 +96,9 @@ func (r *Replica) sharedHead(state dd.State, rec branch.Record) (sync.Head, erro
 		return h, nil
 	}
 
+	if anyMark, err := marks.BackupOf(r.ledger.Store(), rec.ID); err != nil || anyMark == nil {
+		return h, err
+	}
 	mark, err := r.lastShared(rec.ID)
 	if err != nil || len(mark.Shared) == 0 {
 		return sync.Head{}, err

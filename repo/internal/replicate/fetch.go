@@ -241,31 +241,39 @@ func (r *Replica) markUpToDate(from *sync.Reader, did *Fetched, o FetchOptions) 
 	if err != nil {
 		return err
 	}
-	return r.pipeline.Update(func(b objectstore.Batch) error {
-		if !o.isPeer && !did.commonDirectory.IsZero() && !slices.Contains(from.Producers, string(state.Producer())) {
-			if err := marks.SetUpToDate(b, l.Store(), l.ID()); err != nil {
-				return err
-			}
+	var current []objectstore.Hash
+	if !o.isPeer && !did.commonDirectory.IsZero() && !slices.Contains(from.Producers, string(state.Producer())) {
+		current = append(current, l.ID())
+	}
+	for _, is := range did.Branches {
+		if is.Refused != nil || is.Head != is.remoteHead {
+			continue
 		}
-		for _, is := range did.Branches {
-			if is.Refused != nil || is.Head != is.remoteHead {
-				continue
-			}
-			rec, err := l.BranchByID(is.id)
-			if err != nil {
-				return err
-			}
-			_, isRegistered, err := state.Branch(rec.ID)
-			if err != nil {
-				return err
-			}
-			if isRegistered && o.isPeer {
-				continue
-			}
-			if slices.ContainsFunc(from.Producers, func(a string) bool { return l.MayProduce(state, objectstore.Account(a), rec) == nil }) {
-				continue
-			}
-			if err := marks.SetUpToDate(b, l.Store(), rec.ID); err != nil {
+		mayBeStale, err := marks.MayBeStale(l.Store(), is.id)
+		if err != nil {
+			return err
+		}
+		_, isRegistered, err := state.Branch(is.id)
+		if err != nil {
+			return err
+		}
+		if !mayBeStale || isRegistered && o.isPeer {
+			continue
+		}
+		rec, err := l.BranchByID(is.id)
+		if err != nil {
+			return err
+		}
+		if !slices.ContainsFunc(from.Producers, func(a string) bool { return l.MayProduce(state, objectstore.Account(a), rec) == nil }) {
+			current = append(current, rec.ID)
+		}
+	}
+	if len(current) == 0 { // an update would wake all who watch this replica
+		return nil
+	}
+	return r.pipeline.Update(func(b objectstore.Batch) error {
+		for _, id := range current {
+			if err := marks.SetUpToDate(b, l.Store(), id); err != nil {
 				return err
 			}
 		}

@@ -1,6 +1,8 @@
 package replicate
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -199,6 +201,12 @@ func (r *Replica) receiveBranch(ctx context.Context, in *receiver, h sync.Head, 
 	if is.Refused = bad; is.notAdmitted { // nothing was taken
 		return is, next, err
 	}
+	if o.isPeer && is.Blocks == 0 && bad == nil {
+		isSame, e := in.noteSameHead(h, &is)
+		if e != nil || isSame {
+			return is, next, cmp.Or(e, err)
+		}
+	}
 	if old {
 		if e := in.reportUnmoved(&is); e != nil {
 			return is, nil, e
@@ -217,6 +225,29 @@ func (r *Replica) receiveBranch(ctx context.Context, in *receiver, h sync.Head, 
 		return is, nil, e
 	}
 	return is, next, err // perhaps io.EOF
+}
+
+// noteSameHead completes the result for a branch whose head and head statement are stored already. Peers fetch after each change, and
+// would otherwise verify all their branches each time.
+func (in *receiver) noteSameHead(h sync.Head, is *FetchedBranch) (isSame bool, err error) {
+	head, err := branch.Head(in.db, is.id)
+	if err != nil || head != h.Block || len(h.Statement) == 0 || len(h.GitTag) > 0 {
+		return false, err
+	}
+	stored, _, err := in.ledger.DD().LatestStatement(is.id)
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	data, err := stored.Encode()
+	if err != nil || !bytes.Equal(data, h.Statement) {
+		return false, err
+	}
+	rec, err := in.ledger.BranchByID(is.id)
+	is.Name, is.Before, is.Head, is.Number = string(rec.Name), head, head, stored.Number
+	return true, err
 }
 
 // pauseFor pauses the writers of a branch, if a task has fetched a head that the branch lacks.

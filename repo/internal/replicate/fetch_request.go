@@ -65,12 +65,16 @@ func (r *Replica) fetchRequest(o FetchOptions) (q sync.Request, err error) {
 	slices.SortStableFunc(records, func(a, b branch.Record) int {
 		return ledger.Rank(b.Name == branch.Main) - ledger.Rank(a.Name == branch.Main) // main first: the others share its blocks
 	})
-	heads := make([]branch.Block, len(records))
-	for i, rec := range records {
-		if heads[i], err = r.ledger.History().ReadHead(r.ledger.Store(), rec.ID); err != nil {
+	var heads []branch.Block
+	for _, rec := range records {
+		head, err := r.ledger.History().ReadHead(r.ledger.Store(), rec.ID)
+		if branch.WasDeleted(r.ledger.Store(), rec, err) {
+			continue
+		}
+		if err != nil {
 			return q, err
 		}
-		q.Blocks = append(q.Blocks, heads[i].ID)
+		heads, q.Blocks = append(heads, head), append(q.Blocks, head.ID)
 	}
 	older := 0 // count of ancestors named, in case the source's heads are older than ours
 	for _, head := range heads {

@@ -68,8 +68,14 @@ func agreedName(table naming.Table, e naming.Entry, rec branch.Record) branch.Na
 // followDeletion deletes a local branch if its entry says so. It keeps the current branch, and one with later blocks or an open merge.
 func (r *Replica) followDeletion(e naming.Entry, rec branch.Record) (isDeleted bool, err error) {
 	isDue, err := r.isDeletedBy(e)
-	if err != nil || !isDue || !e.Follows(rec) {
+	if err != nil || !isDue {
 		return false, err
+	}
+	if !e.Follows(rec) { // it stays, unless its user has deleted it too, and a fetch that had begun earlier has brought it back
+		moves, err := r.ledger.MovesOf(rec.ID)
+		if err != nil || !slices.ContainsFunc(moves, func(m ledger.Move) bool { return m.Kind == ledger.MoveDelete }) {
+			return false, err
+		}
 	}
 	_, _, hasOpenMerge, err := r.ledger.Opened(rec.ID)
 	if err != nil || hasOpenMerge {

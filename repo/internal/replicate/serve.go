@@ -138,6 +138,9 @@ func (s Server) heads(state dd.State, head func(branch.Record) (sync.Head, error
 			continue
 		}
 		h, err := head(rec)
+		if branch.WasDeleted(s.ledger.Store(), rec, err) {
+			continue
+		}
 		if err != nil {
 			return nil, err
 		}
