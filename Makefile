@@ -241,6 +241,11 @@ LIVES ?= 200
 organisations: ## LIVES random histories of an organisation on a host, against a table of who may do what; about 20 seconds each
 	AERGO_LIVES=$(LIVES) go test -count=1 -timeout 0 -v -run TestAnOrganisationsLife ./internal/cli
 
+.PHONY: peer-stories
+STORIES ?= 30
+peer-stories: ## STORIES random stories of twelve real servers with stops and a partition; about two minutes each
+	AERGO_SEEDS=fresh go test -count=$(STORIES) -timeout 0 -v -run TestTwelvePeers ./internal/cli
+
 .PHONY: directory-worlds
 directory-worlds: ## the directory's validators in 100,000 simulated networks
 	AERGO_WORLDS=100000 go test -count=1 -timeout 1h -v -run TestWorlds ./internal/bft/directory

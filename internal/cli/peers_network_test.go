@@ -12,6 +12,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 )
 
 // This file runs networks of real servers for the stories and the benchmark of peers.
@@ -98,6 +100,19 @@ func (n *peerNetwork) eventually(check func() error) {
 			n.t.Fatal(err)
 		}
 	}
+}
+
+// knowEachOther fails until each server sees all others alive.
+func (n *peerNetwork) knowEachOther() error {
+	for _, p := range n.peers {
+		var replicas []jsonview.Copy
+		p.decode(&replicas, "sync")
+		alive := those(replicas, func(c jsonview.Copy) bool { return c.Member && !c.Gone })
+		if len(alive) != len(n.peers)-1 {
+			return fmt.Errorf("%s sees %d other servers:\n%s", p.name, len(alive), p.ask("sync").stdout)
+		}
+	}
+	return nil
 }
 
 func (p *networkPeer) path(parts ...string) string {

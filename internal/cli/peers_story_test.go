@@ -129,19 +129,6 @@ func (s *peerStory) partitioned() {
 	}
 }
 
-// knowEachOther fails until each server sees all others alive.
-func (s *peerStory) knowEachOther() error {
-	for _, p := range s.peers {
-		var replicas []jsonview.Copy
-		p.decode(&replicas, "sync")
-		alive := those(replicas, func(c jsonview.Copy) bool { return c.Member && !c.Gone })
-		if len(alive) != storyPeers-1 {
-			return fmt.Errorf("%s sees %d other servers:\n%s", p.name, len(alive), p.ask("sync").stdout)
-		}
-	}
-	return nil
-}
-
 func (p *storyPerson) work() {
 	for range actionsInRound {
 		actions := []func() error{p.startBranch, p.writeMain}

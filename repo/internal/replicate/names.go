@@ -268,6 +268,9 @@ func (in *receiver) deletePushed(id branch.ID, h sync.Head) error {
 	if head != h.Block {
 		return fault.New(fault.BranchChanged, "Fetch, and look at its new blocks first.", "branch %s has moved there meanwhile", rec.Name)
 	}
+	if in.isPeer && rec.Name == in.ledger.CurrentName() { // it stays for its user, and the naming that follows hides it from others
+		return nil
+	}
 	if err := refuseForDeleted(in.ledger, in.db.Update, id); err != nil {
 		return err
 	}

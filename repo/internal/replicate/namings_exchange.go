@@ -93,6 +93,9 @@ func (r *Replica) takeNamings(list [][]byte) error {
 		}
 		id := signed.Branch.ID
 		old, hasOld := table.Get(id)
+		if earlier, isTaken := taken[id]; isTaken && !signed.Replaces(earlier.Signed) {
+			continue
+		}
 		rec, isHere := local[id]
 		if hasOld && !signed.Replaces(old.Signed) || !hasOld && !isHere && table.Len()+len(taken) >= maxNamingsWithoutBranch {
 			continue

@@ -88,10 +88,18 @@ func (n *namer) signName(rec branch.Record) error {
 
 // signPushed signs what a push has done at its target, and sends that there.
 func (r *Replica) signPushed(ctx context.Context, key crypto.Signer, to Target, did PushResult) error {
+	if len(did.Sent) == 0 {
+		return nil
+	}
+	isPeer := r.naming.hasPeers.Load()
+	var earlier []naming.Entry // a link may have signed them, and not delivered them yet
 	signed, err := r.signNamings(key, func(n *namer) error {
 		for _, b := range did.Sent {
-			if err := n.signSent(b, did.Fetched, sync.IsPeer(ctx) || r.naming.hasPeers.Load()); err != nil {
+			if err := n.signSent(b, did.Fetched, isPeer); err != nil {
 				return err
+			}
+			if e, _ := n.table.Get(b.id); isPeer && b.Err == nil && e.Signer == n.account {
+				earlier = append(earlier, e)
 			}
 		}
 		return nil
@@ -99,7 +107,7 @@ func (r *Replica) signPushed(ctx context.Context, key crypto.Signer, to Target, 
 	if err != nil {
 		return err
 	}
-	return r.sendNamings(ctx, to, signed)
+	return r.sendNamings(ctx, to, append(earlier, signed...))
 }
 
 // signSent is signPushed for one branch. had describes the target before the push.

@@ -1,9 +1,12 @@
 package gossip
 
 import (
+	"io"
+	"log"
 	"log/slog"
 	"net"
 	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -91,5 +94,49 @@ func TestKeyFiles(t *testing.T) {
 		if _, err := readKeys(file + "y"); !fault.Is(err, "AG0102") {
 			t.Errorf("%q: %v", text, err)
 		}
+	}
+}
+
+// A machine that has restarted finds the others without being told where they are. One that listens at a wildcard address advertises a real one.
+func TestMembersAreRemembered(t *testing.T) {
+	tier.Slow(t)
+	begin := func(o Options) *List {
+		l, err := Join(o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(l.Leave)
+		return l
+	}
+	meet := func(l *List) Member {
+		for began := time.Now(); len(l.Alive()) == 0; time.Sleep(time.Millisecond) {
+			if time.Since(began) > time.Minute {
+				t.Fatal("the machines do not meet")
+			}
+		}
+		return l.Alive()[0]
+	}
+	o := Options{Listen: "127.0.0.1:0", KeyFile: key(t), Log: slog.New(slog.DiscardHandler)}
+	o.Member = Member{Account: objectstore.Account(account(t)), URL: "https://0.0.0.0:7070"}
+	first := begin(o)
+
+	o.Account, o.Join, o.MembersFile = objectstore.Account(account(t)), []string{first.Address()}, filepath.Join(t.TempDir(), "members")
+	second := begin(o)
+	if m := meet(second); m.URL != "https://127.0.0.1:7070" {
+		t.Errorf("the first machine advertises %s", m.URL)
+	}
+	second.Leave()
+	o.Join = nil
+	meet(begin(o))
+}
+
+func TestWildcardIsNotAdvertised(t *testing.T) {
+	network, err := open("0.0.0.0:0", nil, log.New(io.Discard, "", 0))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer network.Shutdown()
+	if ip, _, err := network.FinalAdvertiseAddr("", 0); err != nil || ip.IsUnspecified() {
+		t.Errorf("the address is %v, with the error %v", ip, err)
 	}
 }
