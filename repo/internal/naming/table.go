@@ -25,12 +25,15 @@ type Entry struct {
 	Outdated branch.Name
 	// IsKept says that the user of this replica has deleted the branch only for the others.
 	IsKept bool
+	// IsAwaited says that the branch was deleted for everybody and is shared again, until this replica has got it back.
+	IsAwaited bool
 }
 
 type storedEntry struct {
-	Signed   []byte      `cbor:"1,keyasint"`
-	Outdated branch.Name `cbor:"2,keyasint,omitempty"`
-	IsKept   bool        `cbor:"3,keyasint,omitempty"`
+	Signed    []byte      `cbor:"1,keyasint"`
+	Outdated  branch.Name `cbor:"2,keyasint,omitempty"`
+	IsKept    bool        `cbor:"3,keyasint,omitempty"`
+	IsAwaited bool        `cbor:"4,keyasint,omitempty"`
 }
 
 // Follows reports whether a local branch takes the name of its entry. It does not if the user has given it another one.
@@ -78,7 +81,7 @@ func decodeEntry(ledgerID objectstore.Hash, data []byte) (Entry, error) {
 		return Entry{}, err
 	}
 	signed, err := Decode(ledgerID, stored.Signed)
-	return Entry{Signed: signed, Outdated: stored.Outdated, IsKept: stored.IsKept}, err
+	return Entry{Signed: signed, Outdated: stored.Outdated, IsKept: stored.IsKept, IsAwaited: stored.IsAwaited}, err
 }
 
 // IsInDirectory reports whether a branch is registered, or was so when it was deleted.
@@ -93,7 +96,7 @@ func IsInDirectory(state dd.State, id branch.ID) (bool, error) {
 
 // Write adds an entry to a batch.
 func Write(b objectstore.Batch, refs objectstore.Refs, e Entry) error {
-	data, err := wire.Marshal(storedEntry{Signed: e.Bytes, Outdated: e.Outdated, IsKept: e.IsKept})
+	data, err := wire.Marshal(storedEntry{Signed: e.Bytes, Outdated: e.Outdated, IsKept: e.IsKept, IsAwaited: e.IsAwaited})
 	if err != nil {
 		return err
 	}

@@ -164,11 +164,11 @@ func (r *Replica) receive(ctx context.Context, from *sync.Reader, did *Fetched, 
 	var e error
 	did.commonDirectory, e = r.directoryHeadIn(list[0])
 	from.Kept = 0
-	if e == nil && err != io.EOF {
-		e = r.receiveBranches(ctx, did, next, from, o)
-	}
 	if e == nil {
 		e = r.takeNamings(from.Namings)
+	}
+	if e == nil && err != io.EOF {
+		e = r.receiveBranches(ctx, did, next, from, o)
 	}
 	if e == nil && o.admitBranch == nil { // in a push, requests are sent separately from blocks
 		if err := r.noteHostHistory(from, did); err != nil {

@@ -162,7 +162,7 @@ func (r *Replica) prune(did *Fetched, id branch.ID, remote string) error {
 }
 
 // deletedHere tells whether an unregistered branch was deleted in this replica, and has got no block since. A fetch brings it back only if
-// it is asked for by name.
+// it is asked for by name, or if its creator has shared it again.
 func (in *receiver) deletedHere(id branch.ID, h sync.Head, o FetchOptions) (bool, error) {
 	if o.admitBranch != nil || slices.Contains(o.Branches, h.Name) || isSideName(h.Name) {
 		return false, nil
@@ -175,6 +175,10 @@ func (in *receiver) deletedHere(id branch.ID, h sync.Head, o FetchOptions) (bool
 	}
 	moves, err := in.ledger.MovesOf(id)
 	if err != nil || len(moves) == 0 || moves[0].Kind != ledger.MoveDelete {
+		return false, err
+	}
+	table, err := naming.Read(in.local)
+	if e, _ := table.Get(id); err != nil || e.IsAwaited {
 		return false, err
 	}
 	return ledger.Before(in.ledger.History(), h.Block, moves[0].Was)

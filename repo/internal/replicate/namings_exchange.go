@@ -113,6 +113,7 @@ func (r *Replica) takeNamings(list [][]byte) error {
 		}
 
 		e := naming.Entry{Signed: signed, IsKept: old.IsKept && signed.IsDeletion()}
+		e.IsAwaited = !isHere && !signed.IsDeletion() && (old.IsDeletion() || old.IsAwaited)
 		if isHere && rec.Name != signed.Name && (!hasOld || old.Follows(rec)) {
 			e.Outdated = rec.Name
 		}
@@ -135,7 +136,7 @@ func (r *Replica) settleNames(did *Fetched, o FetchOptions) error {
 	if err != nil {
 		return err
 	}
-	return r.forgetOutdatedNames(table)
+	return r.clearFulfilled(table)
 }
 
 func (r *Replica) recordsByID() (map[branch.ID]branch.Record, error) {
@@ -162,18 +163,14 @@ func (r *Replica) storeEntries(list ...naming.Entry) error {
 	})
 }
 
-// sendNamings gives namings to a replica that has the newest directory.
-func (r *Replica) sendNamings(ctx context.Context, to Target, list []naming.Entry) error {
+// sendNamings gives namings to a replica, with the blocks of the directory after one that it has.
+func (r *Replica) sendNamings(ctx context.Context, to Target, list []naming.Entry, directory objectstore.Hash) error {
 	if len(list) == 0 {
 		return nil
 	}
-	state, err := r.ledger.DD().Head()
-	if err != nil {
-		return err
-	}
 	what := readable(r.ledger)
 	what.Namings = bytesOfNamings(list)
-	if _, err := to.Give(ctx, what, sync.Request{Directory: []objectstore.Hash{state.Block().ID}}); err != nil {
+	if _, err := give(ctx, to, what, sync.Request{Directory: []objectstore.Hash{directory}}); err != nil {
 		return BlamePeer(ctx, err)
 	}
 	return nil

@@ -86,6 +86,30 @@ func (n *namer) signName(rec branch.Record) error {
 	return n.sign(rec.ID, descriptor, rec.Name, objectstore.Hash{})
 }
 
+// undoDeletions names the key's deleted branches that a push is about to bring back. A target with peers would delete them again.
+func (r *Replica) undoDeletions(ctx context.Context, key crypto.Signer, to Target, planned []SentBranch, had Fetched) error {
+	if len(planned) == 0 {
+		return nil
+	}
+	signed, err := r.signNamings(key, func(n *namer) error {
+		for _, b := range planned {
+			e, _ := n.table.Get(b.id)
+			rec, isHere := n.local[b.id]
+			if b.Deleted || !e.IsDeletion() || !isHere || rec.Creator != n.account {
+				continue
+			}
+			if err := n.signName(rec); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return r.sendNamings(ctx, to, signed, had.commonDirectory)
+}
+
 // signPushed signs what a push has done at its target, and sends that there.
 func (r *Replica) signPushed(ctx context.Context, key crypto.Signer, to Target, did PushResult) error {
 	if len(did.Sent) == 0 {
@@ -107,7 +131,7 @@ func (r *Replica) signPushed(ctx context.Context, key crypto.Signer, to Target, 
 	if err != nil {
 		return err
 	}
-	return r.sendNamings(ctx, to, append(earlier, signed...))
+	return r.sendNamings(ctx, to, append(earlier, signed...), did.Fetched.commonDirectory)
 }
 
 // signSent is signPushed for one branch. had describes the target before the push.
@@ -205,7 +229,7 @@ func (p *pair) sendOwnNamings(ctx context.Context, there sync.News) error {
 	if len(unsent) == 0 || isTooOld || there.Namings == sync.DigestOf(bytesOfNamings(table.All())) {
 		return nil
 	}
-	return p.sendNamings(ctx, p.peer, unsent)
+	return p.sendNamings(ctx, p.peer, unsent, there.Directory)
 }
 
 // lacksNamings reports whether the peer has announced namings that the link has not fetched.

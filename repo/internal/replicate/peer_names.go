@@ -47,7 +47,7 @@ func (r *Replica) followNamings(did *Fetched) error {
 	if err := r.moveNames(moves, did); err != nil {
 		return err
 	}
-	return r.forgetOutdatedNames(table)
+	return r.clearFulfilled(table)
 }
 
 // agreedName returns the name that a local branch should have.
@@ -171,26 +171,26 @@ func (f *Fetched) noteRename(id branch.ID, from, to branch.Name) {
 	}
 }
 
-// forgetOutdatedNames clears Entry.Outdated of the branches that have lost that name, so that the user can give it to them again.
-// The caller holds naming.
-func (r *Replica) forgetOutdatedNames(table naming.Table) error {
-	for _, e := range table.All() {
-		if e.Outdated == "" {
-			continue
-		}
-		rec, err := branch.Lookup(r.ledger.Store(), e.Outdated)
-		if err != nil && !fault.Is(err, fault.NoSuchBranch) {
-			return err
-		}
-		if rec.ID == e.Branch.ID {
-			continue
-		}
-		e.Outdated = ""
-		if err := r.storeEntries(e); err != nil {
-			return err
+// clearFulfilled clears Entry.Outdated of the branches that have lost that name, and Entry.IsAwaited of those that have come. The user can then
+// give a branch that name again, or delete it. The caller holds naming.
+func (r *Replica) clearFulfilled(table naming.Table) error {
+	pending := slices.DeleteFunc(table.All(), func(e naming.Entry) bool { return e.Outdated == "" && !e.IsAwaited })
+	if len(pending) == 0 {
+		return nil
+	}
+	local, err := r.recordsByID()
+	if err != nil {
+		return err
+	}
+	var fulfilled []naming.Entry
+	for _, e := range pending {
+		rec, isHere := local[e.Branch.ID]
+		if e.IsAwaited && isHere || !e.IsAwaited && rec.Name != e.Outdated {
+			e.Outdated, e.IsAwaited = "", false
+			fulfilled = append(fulfilled, e)
 		}
 	}
-	return nil
+	return r.storeEntries(fulfilled...)
 }
 
 // ownFailure returns an error that is this machine's, and nil for a refusal.

@@ -85,6 +85,9 @@ func (r *Replica) PushBlocks(ctx context.Context, key crypto.Signer, to Target, 
 	if err != nil {
 		return did, err
 	}
+	if err := r.undoDeletions(ctx, key, to, out.branches, did.Fetched); err != nil {
+		return did, err
+	}
 	did.Sent, did.SentFiles, err = r.sendPlan(ctx, to, out)
 	if err == nil && !sync.IsPeer(ctx) {
 		err = r.learnNames(ctx, to, did.Sent, o.Remote)
