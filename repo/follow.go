@@ -3,6 +3,7 @@ package repo
 import (
 	"context"
 
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/replicate"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sync"
@@ -30,9 +31,10 @@ type FollowOptions struct {
 	// Careful and Policy are those of [PushOptions], for the edits that have waited.
 	Careful bool
 	Policy  func(context.Context) (isCareful bool, err error)
-	// FetchOnly sends no blocks and no requests, so the other replica gets only what it may fetch itself. The link still runs the requests
-	// that wait there for its key, and returns those that it refuses.
-	FetchOnly bool
+	// Recipient is for a replica that the user has not chosen. It returns the account for which that replica reads the ledger. The link
+	// then sends only the blocks and requests that this account may read, and none while it is unknown. In any case it runs the
+	// requests that wait there for its key, and returns those that it refuses.
+	Recipient func() (account objectstore.Account, isKnown bool)
 }
 
 // FollowWith is [Node.Follow] with options.
@@ -41,7 +43,7 @@ func (s Node) FollowWith(to Peer, o FollowOptions, tell func(Pushed)) *sync.Link
 		tell = func(Pushed) {}
 	}
 	report := func(fetched Fetched, sent []SentBranch) { tell(Pushed{Fetched: fetched, Sent: sent}) }
-	pair := s.replica().Pair(s.key, to, o.FetchOnly, linkRequests{s, to, o, tell}, report)
+	pair := s.replica().Pair(s.key, to, o.Recipient, linkRequests{s, to, o, tell}, report)
 	return &sync.Link{Pair: gatedPair{pair, s.Repository}}
 }
 

@@ -97,6 +97,14 @@ func ParseAddress(text string) (Address, error) {
 
 func isLocal(host string) bool { return host == "localhost" || host == "127.0.0.1" || host == "::1" }
 
+// ServerID returns what a client checks of the server: its key if the address has that, and otherwise the URL.
+func (a Address) ServerID() string {
+	if a.Server != (Pin{}) {
+		return a.Server.String()
+	}
+	return a.URL
+}
+
 // IsLocal reports whether the server runs on this machine.
 func (a Address) IsLocal() bool {
 	u, err := url.Parse(a.URL)

@@ -31,6 +31,8 @@ type Client struct {
 	Peer bool
 	// Machine is the account of this machine's key, which Watch tells the server. It may be empty.
 	Machine objectstore.Account
+	// Serves is the [Address.ServerID] of this machine's own server, which Watch tells too. It may be empty.
+	Serves string
 	// HTTP sends the requests, without following redirects. If it is nil, the Client has connections of its own. If Address has the key
 	// of the server, its Transport must be nil or an *http.Transport, of which the Client makes a copy that accepts only that key.
 	HTTP *http.Client

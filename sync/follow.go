@@ -38,6 +38,7 @@ type Link struct {
 
 	mu    sync.Mutex
 	state LinkState
+	woken chan struct{} // see wakeUps
 }
 
 // LinkState is the status of a link.
@@ -60,6 +61,23 @@ func (l *Link) set(change func(s *LinkState)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	change(&l.state)
+}
+
+// Wake makes the link exchange although neither copy has changed.
+func (l *Link) Wake() {
+	select {
+	case l.wakeUps() <- struct{}{}:
+	default:
+	}
+}
+
+func (l *Link) wakeUps() chan struct{} {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.woken == nil {
+		l.woken = make(chan struct{}, 1)
+	}
+	return l.woken
 }
 
 // closablePair is a Pair whose copy on this machine can be closed.
@@ -168,6 +186,7 @@ func (l *Link) connected(ctx context.Context) (worked bool, err error) {
 			there.Add(n)
 			worked = true
 		case <-moved:
+		case <-l.wakeUps():
 		case <-again:
 			anew = true
 		case err = <-over:

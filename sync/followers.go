@@ -18,6 +18,7 @@ type Follower struct {
 
 	Directory objectstore.Hash    // newest directory block at its last fetch or push; zero before the first
 	Machine   objectstore.Account // its Client.Machine, which nothing proves; may be empty
+	Serves    string              // likewise, its Client.Serves
 }
 
 // followers are the clients who watch the ledgers of a server.
@@ -66,6 +67,7 @@ func (f *followers) begin(a *asked, ledger objectstore.Hash) (end func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	is := &following{Follower: Follower{Key: a.key, Address: a.from, Since: a.h.Now()}, who: a.who, ledger: ledger, watch: a.URL.Query().Get("id")}
+	is.Serves = a.URL.Query().Get("serves")
 	machine := a.URL.Query().Get("machine")
 	if _, _, err := sign.ParseAccount(machine); err == nil {
 		is.Machine = objectstore.Account(machine)

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"net/http"
+	"net/url"
 	"slices"
 	"time"
 
@@ -223,6 +224,9 @@ func (c *Client) Watch(ctx context.Context, tell func(News)) error {
 	what := "watch?id=" + id
 	if c.Machine != "" {
 		what += "&machine=" + string(c.Machine)
+	}
+	if c.Serves != "" {
+		what += "&serves=" + url.QueryEscape(c.Serves)
 	}
 	answer, err := c.ask(ctx, what, bytesOf(nil), pace{left: firstWait, pause: 3 * tick, calm: true})
 	if err != nil {

@@ -31,13 +31,15 @@ const peerPause = 15 * time.Second
 
 // Follower keeps the links of an open repository to the replicas that it follows.
 type Follower struct {
-	repo       *repo.Repository
-	Key        crypto.Signer               // nil: anonymous
-	machine    objectstore.Account         // of this server's own key
-	machineKey crypto.Signer               // for replicas that refuse Key
-	gossip     atomic.Pointer[gossip.List] // the user's other machines; set while requests already arrive
-	log        *slog.Logger
-	ctx        context.Context
+	repo        *repo.Repository
+	Key         crypto.Signer               // nil: anonymous
+	machine     objectstore.Account         // of this server's own key
+	machineKey  crypto.Signer               // for replicas that refuse Key
+	gossip      atomic.Pointer[gossip.List] // the user's other machines; set while requests already arrive
+	replication *sync.Server                // of this server; nil if it does not listen. Set before run, as serves is
+	serves      string                      // see sync.Client.Serves
+	log         *slog.Logger
+	ctx         context.Context
 
 	mu    gosync.Mutex
 	links map[string]*followedRemote // by address
@@ -50,9 +52,11 @@ type Follower struct {
 // wantedRemote is a replica that the server is to follow.
 type wantedRemote struct {
 	tracking.Remote
-	machine objectstore.Account // the account of its server, if that is known
-	member  bool                // one of the user's other machines, which perhaps lacks the ledger
-	chosen  bool                // the user has chosen to follow it, so it is no peer from the directory
+	machine   objectstore.Account // the account of its server, if that is known
+	member    bool                // one of the user's other machines, which perhaps lacks the ledger
+	chosen    bool                // the user has chosen to follow it, so it is no peer from the directory
+	server    string              // of a member, its sync.Address.ServerID
+	isTrusted bool                // the member is the origin, to which the user pushes anyway
 }
 
 // followedRemote is the link to one replica.
@@ -157,8 +161,12 @@ func (f *Follower) Refresh() {
 
 // login prepares a connection that key authenticates. Blocks and heads are signed with f.Key in any case.
 func (f *Follower) login(r wantedRemote, at sync.Address, key crypto.Signer) *login {
-	remote := &sync.Client{Address: at, Key: key, Peer: !r.chosen && !r.member, Machine: f.machine}
-	link := exchange.Follow(f.repo, f.Key, remote, func(did exchange.Report) { logChanges(f.log, r.Name, did.Pushed) })
+	remote := &sync.Client{Address: at, Key: key, Peer: !r.chosen && !r.member, Machine: f.machine, Serves: f.serves}
+	var recipient func() (objectstore.Account, bool)
+	if r.member && !r.isTrusted {
+		recipient = func() (objectstore.Account, bool) { return f.readerAt(r) }
+	}
+	link := exchange.Follow(f.repo, f.Key, remote, recipient, func(did exchange.Report) { logChanges(f.log, r.Name, did.Pushed) })
 	return &login{link.Pair, remote}
 }
 

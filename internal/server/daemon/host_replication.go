@@ -67,9 +67,10 @@ func (m hostService) replicate(ctx context.Context, s *server) {
 // otherHost is a member of the gossip from which a host fetches.
 type otherHost struct {
 	gossip.Member
-	host   *tenant.Host
-	server *server
-	seen   map[objectstore.Hash]seenOffer // by ledger
+	host       *tenant.Host
+	server     *server
+	seen       map[objectstore.Hash]seenOffer // by ledger
+	wasOffered map[hosting.Offer]bool         // the public ledgers of this host, at the last look
 }
 
 // seenOffer is the last exchange of a ledger.
@@ -96,7 +97,7 @@ func (o *otherHost) run(ctx context.Context) {
 			pause = offersRetry
 		}
 		if isNoHost := fault.Is(err, fault.NotHosted) || fault.Is(err, fault.InvalidArgument); isNoHost || err == nil {
-			err = o.fetchAll(ctx, offers)
+			err = errors.Join(o.withholdUnoffered(offers), o.fetchAll(ctx, offers.Ledgers))
 		}
 		if err == nil {
 			lastGood = time.Now()
@@ -108,6 +109,35 @@ func (o *otherHost) run(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// withholdUnoffered hides the public copies of those ledgers from strangers that the other host makes and no longer offers.
+func (o *otherHost) withholdUnoffered(offers hosting.Offers) error {
+	if offers.Host == "" {
+		return nil
+	}
+	replicas, err := o.host.OpenReplicas()
+	if err != nil {
+		return err
+	}
+	isOffered := slicesx.Set(slicesx.Map(offers.Ledgers, func(there hosting.Offer) objectstore.Hash { return there.Ledger }))
+	now := map[hosting.Offer]bool{}
+	for _, here := range replicas {
+		here.Stamp = ""
+		now[here] = isOffered[here.Ledger]
+		if was, isKnown := o.wasOffered[here]; isKnown && was == now[here] {
+			continue
+		}
+		isChanged, err := o.host.Withhold(here.Place, offers.Host, !now[here])
+		if err != nil {
+			return fmt.Errorf("%s: %w", here.Place, err)
+		}
+		if isChanged && !now[here] {
+			o.server.Log.Warn("the host of a public ledger no longer offers it, so only its members can read it here", "from", o.Name(), "place", here.Place)
+		}
+	}
+	o.wasOffered = now
+	return nil
 }
 
 // fetchAll exchanges the ledgers that have changed on either host. It returns the errors of all offered ledgers.
@@ -175,7 +205,8 @@ func (o *otherHost) fetch(ctx context.Context, there, here hosting.Offer) error 
 	log := o.server.Log.With("place", here.Place)
 	return o.host.Receive(here.Place, func(r *repo.Repository) error {
 		tell := func(did repo.Pushed) { logChanges(log, o.Name(), did) }
-		link := r.Node(o.host.Key).FollowWith(from, repo.FollowOptions{FetchOnly: true}, tell)
+		nobody := func() (objectstore.Account, bool) { return "", false } // so the link only fetches
+		link := r.Node(o.host.Key).FollowWith(from, repo.FollowOptions{Recipient: nobody}, tell)
 		return link.Settle(ctx, &news, true)
 	})
 }

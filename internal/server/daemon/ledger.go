@@ -199,6 +199,9 @@ func (o ledgerService) accountOf(key []byte) string {
 
 func (o ledgerService) describe(s *server, started *Started) error {
 	o.follower.gossip.Store(s.gossip) // before the first command asks for it
+	if s.web != nil {
+		o.follower.replication, o.follower.serves = s.replication, sync.Address{URL: s.url(), Server: s.pin()}.ServerID()
+	}
 	started.Ledger, started.Place, started.SSO = o.Ledger().ID(), o.place, o.sso
 	return nil
 }

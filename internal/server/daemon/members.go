@@ -133,7 +133,7 @@ func (f *Follower) AbsentProducer(branch string, user objectstore.Account, repli
 	}
 	present := []objectstore.Account{user, own, f.machine}
 	for _, c := range replicas {
-		if c.Connected && c.Followed && !(c.Member && c.Follower) {
+		if c.Connected && c.Followed && (!c.Member || f.replication == nil) {
 			return "", nil // its key is unknown, or it may pass calls on
 		}
 		isNoNeighbour := c.Member && !c.Gone && !c.Followed && !c.Follower && len(f.gossip.Load().Alive()) > maxNeighbours
@@ -163,7 +163,7 @@ func (o ledgerService) awaitPresentProducer(s *server) func(context.Context, []r
 	}
 }
 
-// isProducerAbsent reports whether a server of the gossip is gone, and none of the others makes the blocks of a branch.
+// isProducerAbsent reports whether a server of the gossip does not answer, and none of the others makes the blocks of a branch.
 func (o ledgerService) isProducerAbsent(s *server, id branch.ID) (bool, error) {
 	rec, err := o.Ledger().BranchByID(id)
 	if errors.Is(err, objectstore.ErrNotFound) { // the request is for any branch
@@ -173,7 +173,7 @@ func (o ledgerService) isProducerAbsent(s *server, id branch.ID) (bool, error) {
 		return false, err
 	}
 	replicas, err := CompareReplicas(o.Ledger(), o.follower, s.replication, o.Ledger().Called)
-	if err != nil || !slices.ContainsFunc(replicas, func(c jsonview.Copy) bool { return c.Gone }) {
+	if err != nil || !slices.ContainsFunc(replicas, func(c jsonview.Copy) bool { return c.Member && !c.Connected }) {
 		return false, err
 	}
 	producer, err := o.follower.AbsentProducer(string(rec.Name), "", replicas)

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/peers/gossip"
@@ -90,7 +91,7 @@ func (f *Follower) wanted() (map[string]wantedRemote, error) {
 	}
 	isExcluded := func(r wantedRemote) bool { return r.machine == f.machine || slices.Contains(banned, r.machine) }
 
-	members := slices.DeleteFunc(f.serversOf(living), isExcluded)
+	members := slices.DeleteFunc(f.serversOf(living, remotes), isExcluded)
 	for _, r := range neighbours(f.machine, members, f.fails) {
 		wanted[r.Address] = r
 	}
@@ -120,15 +121,18 @@ func hasServer(wanted map[string]wantedRemote, r wantedRemote) bool {
 }
 
 // serversOf returns the replicas that some members of the gossip would have.
-func (f *Follower) serversOf(members []gossip.Member) (list []wantedRemote) {
+func (f *Follower) serversOf(members []gossip.Member, remotes []tracking.Remote) (list []wantedRemote) {
 	id := f.repo.Ledger().ID()
+	origin := slicesx.Find(remotes, func(r tracking.Remote) bool { return r.Name == tracking.Origin })
+	originsMachine := machineAt(f.Members(), origin.Address)
 	for _, m := range members {
 		if m.URL == "" {
 			continue
 		}
 		address := sync.Address{URL: m.URL + "/" + id.String(), Ledger: id, Server: m.Pin}
 		remote := tracking.Remote{Name: m.Name(), Address: address.String(), Followed: true}
-		list = append(list, wantedRemote{Remote: remote, member: true, machine: m.Account})
+		server := sync.Address{URL: m.URL, Server: m.Pin}.ServerID()
+		list = append(list, wantedRemote{Remote: remote, member: true, machine: m.Account, server: server, isTrusted: m.Account == originsMachine})
 	}
 	return list
 }
@@ -171,4 +175,23 @@ func addressOf(p dd.Peer, r *repo.Repository) (at sync.Address, err error) {
 	}
 	at.Server, err = sync.PinOfKey(descriptor.Keys()[0])
 	return at, err
+}
+
+// readerAt returns the account for which a member of the gossip reads the ledger. The gossip key says nothing about that: the member's user
+// may have lost their role. So the member must watch this server, which has checked its key.
+func (f *Follower) readerAt(r wantedRemote) (account objectstore.Account, isKnown bool) {
+	l := f.repo.Ledger()
+	if f.replication != nil {
+		for _, follower := range f.replication.Followers(l.ID()) {
+			isMember := follower.Serves == r.server || follower.Serves == "" && follower.Machine == r.machine // release 1.2 names only its machine
+			if !isMember || follower.Key == nil {
+				continue
+			}
+			if account, err := l.AccountFor(keys.Public(follower.Key)); err == nil { // the health check reports a damaged directory
+				return account, true
+			}
+		}
+	}
+	state, err := l.DD().Head()
+	return "", err == nil && state.Public()
 }

@@ -26,15 +26,17 @@ const (
 
 // progress is what a server has seen of a link.
 type progress struct {
-	wasDown bool
-	inStep  time.Time // when the peer last had all that it should have
-	awaited uint64    // the number of main's head in this replica at that time
+	wasDown  bool
+	wasKnown bool      // see Follower.readerAt
+	inStep   time.Time // when the peer last had all that it should have
+	awaited  uint64    // the number of main's head in this replica at that time
 }
 
 // watchProgress follows the progress of the links until ctx ends. It signals when one goes down or comes back, because the server then
 // needs other neighbours.
 func (f *Follower) watchProgress(ctx context.Context, changed chan<- struct{}) {
 	for notify.Sleep(ctx, progressEvery) {
+		f.wakeForNewReaders()
 		main, err := f.repo.Ledger().Branch(string(branch.Main))
 		if err != nil { // a replica of other branches has no main, and the health check reports damage
 			main = ledger.Branch{}
@@ -45,6 +47,22 @@ func (f *Follower) watchProgress(ctx context.Context, changed chan<- struct{}) {
 			default:
 			}
 		}
+	}
+}
+
+// wakeForNewReaders lets the links send what has waited until their members have shown who they are.
+func (f *Follower) wakeForNewReaders() {
+	for _, l := range f.followed() {
+		if !l.member {
+			continue
+		}
+		_, isKnown := f.readerAt(l.wantedRemote)
+		f.mu.Lock()
+		if isKnown && !l.progress.wasKnown {
+			l.Wake()
+		}
+		l.progress.wasKnown = isKnown
+		f.mu.Unlock()
 	}
 }
 

@@ -43,8 +43,9 @@ func (w *httpServer) instrumented(next http.Handler) http.Handler {
 
 func (w *httpServer) report(session *activity.Session, r *http.Request, answer *responseRecorder, took time.Duration) {
 	status, level := max(answer.status, http.StatusOK), slog.LevelInfo
-	if status == http.StatusOK && protocolOf(r) == activity.Replication && strings.HasSuffix(r.URL.Path, "/v1/council") {
-		level = slog.LevelDebug // the votes and probes of validators would hide all other lines
+	isOfValidator := protocolOf(r) == activity.Replication && strings.HasSuffix(r.URL.Path, "/v1/council")
+	if status == http.StatusOK && (isOfValidator || r.URL.Path == hosting.Path+string(hosting.OpOffers)) {
+		level = slog.LevelDebug // the votes and probes of validators, and the questions of other hosts, would hide all other lines
 	}
 	w.Metrics.request(status, answer.bytes, took)
 	session.Log(level, "request", slog.String("method", r.Method), slog.String("path", r.URL.Path), slog.String("from", r.RemoteAddr),

@@ -3,6 +3,7 @@ package daemon
 import (
 	"crypto"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/server/peers/gossip"
 	"github.com/aergo-git/aergo-git/sync"
@@ -27,7 +28,7 @@ func (p Peer) Client(key crypto.Signer) *sync.Client {
 func (f *Follower) Peers(origin string) (list []Peer) {
 	originsMachine := machineAt(f.Members(), origin)
 	for _, l := range f.followed() {
-		if state := l.State(); state.Connected && !l.chosen {
+		if state := l.State(); state.Connected && !l.chosen && f.mayStandIn(l.wantedRemote) {
 			list = append(list, Peer{
 				Name: l.Name, Address: l.logins.operator.client.Address, There: state.There,
 				IsOrigin: l.machine == originsMachine, isMember: l.member,
@@ -35,6 +36,17 @@ func (f *Follower) Peers(origin string) (list []Peer) {
 		}
 	}
 	return list
+}
+
+// mayStandIn reports whether a peer may get pushes of all branches: the admins have listed it, or it may read main.
+func (f *Follower) mayStandIn(r wantedRemote) bool {
+	if !r.member || r.isTrusted {
+		return true
+	}
+	account, isKnown := f.readerAt(r)
+	l := f.repo.Ledger()
+	main, err := l.Resolve(string(branch.Main))
+	return isKnown && err == nil && l.CheckRead(account, main) == nil
 }
 
 // IsMember reports whether a remote is or was a member of the gossip. f may be nil.

@@ -38,19 +38,19 @@ type Requests interface {
 }
 
 // Pair returns what a sync.Link needs to keep this replica and a peer in sync, see repo.Node.Follow. It calls report after each
-// transfer of blocks. With a nil key it only fetches. For isFetchOnly, see repo.FollowOptions.
-func (r *Replica) Pair(key crypto.Signer, to Peer, isFetchOnly bool, requests Requests, report func(Fetched, []SentBranch)) sync.Pair {
-	return &pair{Replica: r, key: key, peer: to, isFetchOnly: isFetchOnly, requests: requests, report: report}
+// transfer of blocks. With a nil key it only fetches. For recipient, see repo.FollowOptions.
+func (r *Replica) Pair(key crypto.Signer, to Peer, recipient Recipient, requests Requests, report func(Fetched, []SentBranch)) sync.Pair {
+	return &pair{Replica: r, key: key, peer: to, recipient: recipient, requests: requests, report: report}
 }
 
 // pair is this replica and another one. It implements sync.Pair.
 type pair struct {
 	*Replica
-	key         crypto.Signer
-	peer        Peer
-	isFetchOnly bool
-	requests    Requests
-	report      func(Fetched, []SentBranch)
+	key       crypto.Signer
+	peer      Peer
+	recipient Recipient
+	requests  Requests
+	report    func(Fetched, []SentBranch)
 
 	declined       declined
 	forwarded      map[objectstore.Hash]int  // requests that were sent or need not be, with their sizes
@@ -125,7 +125,10 @@ func (p *pair) give(ctx context.Context, there *sync.News) error {
 	if err := p.runAfterDirectoryChange(ctx); err != nil {
 		return err
 	}
-	if err := p.returnRefused(ctx, there); err != nil || p.isFetchOnly {
+	if err := p.returnRefused(ctx, there); err != nil {
+		return err
+	}
+	if reads, err := p.recipientReads(nil); err != nil || !reads {
 		return err
 	}
 	if err := p.sendBlocks(ctx, there); err != nil {
@@ -381,6 +384,9 @@ func (p *pair) takesBlocks(ctx context.Context, state dd.State, rec branch.Recor
 	if err != nil || sync.IsPeer(ctx) && !isRegistered && rec.Creator != account {
 		return false, err
 	}
+	if reads, err := p.recipientReads(&rec); err != nil || !reads {
+		return false, err
+	}
 	return p.hasBranch(state, rec, head)
 }
 
@@ -448,7 +454,10 @@ func (p *pair) forwardRequests(ctx context.Context, there *sync.News) error {
 		return err
 	}
 	ready, err := p.forwardable(p.key, fresh)
-	if err != nil || len(ready) == 0 {
+	if err != nil {
+		return err
+	}
+	if ready, err = p.readableByRecipient(ready); err != nil || len(ready) == 0 {
 		return err
 	}
 	isNew := func(st request.Status) bool { return !p.undelivered[st.ID] }

@@ -202,8 +202,8 @@ func (p *pair) shareNames(ctx context.Context, there *sync.News) error {
 	if _, err := p.signNamings(p.key, func(n *namer) error { return n.signShown(there.Heads) }); err != nil {
 		return err
 	}
-	if p.isFetchOnly {
-		return nil
+	if reads, err := p.recipientReads(nil); err != nil || !reads {
+		return err
 	}
 	return p.sendOwnNamings(ctx, *there)
 }

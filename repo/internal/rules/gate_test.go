@@ -18,7 +18,7 @@ const (
 		MayWriteRows MergesCarefully MustPublish Names NextKey Outdated ParsedCall Plain Plan PlanPush PlanPushTo PlanWork Present PresentForStatement Query Recipients
 		Refresh RowsAffected SettledMerge Status Together Typed ValidatorStatus Verify Waiting OwnWaiting OwnWork Watch WriteSnapshot`
 	// A server runs these for its readers. They may publish a head or reserve keys, but change no row and no branch.
-	serving = "Ask KeyCounter ProveConsistency ProveRow ProveTransaction Readable SignCall SignFor WithOwnersApprovals WriteBundle"
+	serving = "Ask KeyCounter ProveConsistency ProveRow ProveTransaction Readable ReadableByPeer SignCall SignFor WithOwnersApprovals WriteBundle"
 	// These return no error.
 	infallible = `Ahead AllowChanged As Brief Dir Follow FollowWith FullProofs GitDir IsAhead Ledger LinkProofs Moved
 		NeedsTransaction Node Observe Offline OnErase OnMerge OnReview QueueLength Reconfigured RetryFailed RunValidator Sealing SetCallTimeout Sit

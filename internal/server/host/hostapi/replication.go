@@ -6,11 +6,12 @@ import (
 	"github.com/aergo-git/aergo-git/keys"
 )
 
-func (c caller) offers(hosting.None) ([]hosting.Offer, error) {
+func (c caller) offers(hosting.None) (hosting.Offers, error) {
 	if !c.Replicates {
-		return []hosting.Offer{}, nil
+		return hosting.Offers{}, nil
 	}
-	return c.host.Offers(c.key)
+	list, err := c.host.Offers(c.key)
+	return hosting.Offers{Host: keys.Account(c.host.Key), Ledgers: list}, err
 }
 
 func (c caller) replicator(place string) (key []byte, err error) {

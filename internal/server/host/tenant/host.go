@@ -536,7 +536,7 @@ func (h *Host) writeEntry(place string, r *repo.Repository, stamp string) error 
 		}
 		if e.Directory != state.Block().ID {
 			e.Directory, e.Ledger = state.Block().ID, r.Ledger().ID()
-			if e.Readers, err = readersOf(state); err != nil {
+			if e.Readers, err = h.readersAt(place, state); err != nil {
 				return err
 			}
 		}

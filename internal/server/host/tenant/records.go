@@ -100,6 +100,7 @@ const (
 	renamedPrefix  = "renamed/"  // + place: the place that its ledger has now
 	movedName      = "moved"     // below RecordsOf: the address of the ledger on the host that makes its blocks now
 	archivedName   = "archived"  // below RecordsOf
+	withheldName   = "withheld"  // below RecordsOf: see Host.Withhold
 )
 
 // RecordsOf returns the prefix of the records that belong to a ledger. They move and end with it.

@@ -9,14 +9,9 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// Offers returns the ledgers that the holder of a key may read, without opening them. An organisation belongs to its host, and is left out.
+// Offers returns the ledgers that the holder of a key may read, without opening them.
 func (h *Host) Offers(key []byte) ([]hosting.Offer, error) {
-	var all []hosting.Offer
-	err := h.index.each(func(place string, e entry) {
-		if !e.Directory.IsZero() && !hosting.IsOrg(place) {
-			all = append(all, hosting.Offer{Place: place, Ledger: e.Ledger, Stamp: e.Stamp})
-		}
-	})
+	all, err := h.indexed()
 	if err != nil {
 		return nil, err
 	}
@@ -31,6 +26,16 @@ func (h *Host) Offers(key []byte) ([]hosting.Offer, error) {
 		}
 	}
 	return offers, nil
+}
+
+// indexed returns all whole ledgers. An organisation belongs to its host, and is left out.
+func (h *Host) indexed() (all []hosting.Offer, err error) {
+	err = h.index.each(func(place string, e entry) {
+		if !e.Directory.IsZero() && !hosting.IsOrg(place) {
+			all = append(all, hosting.Offer{Place: place, Ledger: e.Ledger, Stamp: e.Stamp})
+		}
+	})
+	return all, err
 }
 
 // Find returns a ledger of this host by its id. The result is zero if the host lacks it.

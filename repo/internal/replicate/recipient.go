@@ -1,0 +1,60 @@
+package replicate
+
+import (
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/request"
+)
+
+// Recipient is repo.FollowOptions.Recipient. If it is nil, the user has chosen the other replica, and trusts it.
+type Recipient func() (account objectstore.Account, isKnown bool)
+
+// recipientReads reports whether the other replica could fetch a branch now. nil stands for the directory.
+func (p *pair) recipientReads(rec *branch.Record) (bool, error) {
+	if p.recipient == nil {
+		return true, nil
+	}
+	account, isKnown := p.recipient()
+	if !isKnown {
+		return false, nil
+	}
+	state, err := p.ledger.DD().Head()
+	if err != nil {
+		return false, err
+	}
+	if refusal := ledger.MayRead(state, account, rec); refusal != nil {
+		return false, ownFailure(refusal)
+	}
+	if refusal := p.ledger.For(account).CheckUnrestricted("fetch it"); refusal != nil {
+		return false, ownFailure(refusal)
+	}
+	return true, nil
+}
+
+// readableByRecipient leaves out the requests for branches that the other replica may not read.
+func (p *pair) readableByRecipient(list []request.Status) (readable []request.Status, err error) {
+	if p.recipient == nil {
+		return list, nil
+	}
+	reads := map[string]bool{"": true} // a change of the directory has no branch
+	for _, st := range list {
+		if _, isDecided := reads[st.Branch]; !isDecided {
+			rec, err := p.ledger.Record(st.Branch)
+			if fault.Is(err, fault.NoSuchBranch) {
+				continue
+			}
+			if err != nil {
+				return nil, err
+			}
+			if reads[st.Branch], err = p.recipientReads(&rec); err != nil {
+				return nil, err
+			}
+		}
+		if reads[st.Branch] {
+			readable = append(readable, st)
+		}
+	}
+	return readable, nil
+}
