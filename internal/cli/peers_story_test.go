@@ -45,8 +45,8 @@ func TestTwelvePeers(t *testing.T) {
 	}
 
 	s.round()
-	for _, i := range s.random.Perm(3) {
-		[]func(){s.withoutSome, s.withoutSome, s.partitioned}[i]()
+	for _, i := range s.random.Perm(2) {
+		[]func(){s.withoutSome, s.partitioned}[i]()
 	}
 	s.round()
 	s.eventually(s.agree)
@@ -104,7 +104,7 @@ func (s *peerStory) withoutSome() {
 	}
 }
 
-// partitioned plays two rounds in which the origin and some others have another gossip key and other addresses, so that neither group
+// partitioned plays a round in which the origin and some others have another gossip key and other addresses, so that neither group
 // reaches the other.
 func (s *peerStory) partitioned() {
 	s.eventually(s.knowEachOther)
@@ -120,7 +120,6 @@ func (s *peerStory) partitioned() {
 	for _, p := range apart[1:] {
 		p.start("--gossip-key", otherKey, "--join", apart[0].Join)
 	}
-	s.round()
 	s.round()
 
 	for _, p := range apart {

@@ -2,6 +2,7 @@ package naming
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -15,30 +16,31 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// refNaming + branch id in hex => storedEntry
-const refNaming = "naming/"
+const (
+	refNaming = "naming/"      // + branch id in hex => storedEntry
+	refChosen = "chosen-name/" // + branch id in hex => the name that a user has given the branch here, until a naming has it
+)
 
 // An Entry is the latest naming of a branch, with what this replica has to know about it.
 type Entry struct {
 	Signed
-	// Outdated is the local name that the branch had when the naming arrived, until the branch has followed it.
-	Outdated branch.Name
 	// IsKept says that the user of this replica has deleted the branch only for the others.
 	IsKept bool
 	// IsAwaited says that the branch was deleted for everybody and is shared again, until this replica has got it back.
 	IsAwaited bool
+
+	chosen branch.Name // see refChosen
 }
 
 type storedEntry struct {
-	Signed    []byte      `cbor:"1,keyasint"`
-	Outdated  branch.Name `cbor:"2,keyasint,omitempty"`
-	IsKept    bool        `cbor:"3,keyasint,omitempty"`
-	IsAwaited bool        `cbor:"4,keyasint,omitempty"`
+	Signed    []byte `cbor:"1,keyasint"`
+	IsKept    bool   `cbor:"2,keyasint,omitempty"`
+	IsAwaited bool   `cbor:"3,keyasint,omitempty"`
 }
 
 // Follows reports whether a local branch takes the name of its entry. It does not if the user has given it another one.
 func (e Entry) Follows(rec branch.Record) bool {
-	return !e.IsKept && (rec.Name == e.Name || rec.Name == e.Outdated || rec.Name.IsAliasOf(rec.ID))
+	return !e.IsKept && rec.Name != e.chosen
 }
 
 // A Table has the entries of a replica.
@@ -57,6 +59,14 @@ func Read(l *ledger.Ledger) (Table, error) {
 	if err != nil {
 		return t, err
 	}
+	chosen := map[string]branch.Name{} // by id in hex
+	err = l.Store().Refs(refChosen, func(ref string, name []byte) error {
+		chosen[ref[len(refChosen):]] = branch.Name(name)
+		return nil
+	})
+	if err != nil {
+		return t, err
+	}
 	err = l.Store().Refs(refNaming, func(ref string, data []byte) error {
 		e, err := decoded.Do(string(data), func() (Entry, error) { return decodeEntry(l.ID(), bytes.Clone(data)) })
 		if err != nil {
@@ -66,6 +76,7 @@ func Read(l *ledger.Ledger) (Table, error) {
 		if err != nil || isInDirectory {
 			return err
 		}
+		e.chosen = chosen[ref[len(refNaming):]]
 		t.entries[e.Branch.ID] = e
 		if !e.IsDeletion() {
 			t.claims[strings.ToLower(string(e.Name))]++
@@ -81,7 +92,7 @@ func decodeEntry(ledgerID objectstore.Hash, data []byte) (Entry, error) {
 		return Entry{}, err
 	}
 	signed, err := Decode(ledgerID, stored.Signed)
-	return Entry{Signed: signed, Outdated: stored.Outdated, IsKept: stored.IsKept, IsAwaited: stored.IsAwaited}, err
+	return Entry{Signed: signed, IsKept: stored.IsKept, IsAwaited: stored.IsAwaited}, err
 }
 
 // IsInDirectory reports whether a branch is registered, or was so when it was deleted.
@@ -96,11 +107,45 @@ func IsInDirectory(state dd.State, id branch.ID) (bool, error) {
 
 // Write adds an entry to a batch.
 func Write(b objectstore.Batch, refs objectstore.Refs, e Entry) error {
-	data, err := wire.Marshal(storedEntry{Signed: e.Bytes, Outdated: e.Outdated, IsKept: e.IsKept, IsAwaited: e.IsAwaited})
+	data, err := wire.Marshal(storedEntry{Signed: e.Bytes, IsKept: e.IsKept, IsAwaited: e.IsAwaited})
 	if err != nil {
 		return err
 	}
+	chosen, err := chosenName(refs, e.Branch.ID)
+	if err != nil {
+		return err
+	}
+	if chosen == e.Name {
+		if err := objectstore.ReplaceRef(b, refs, refChosen+e.Branch.ID.String(), nil); err != nil {
+			return err
+		}
+	}
 	return objectstore.ReplaceRef(b, refs, refNaming+e.Branch.ID.String(), data)
+}
+
+// Choose adds to a batch that a user gives a local branch another name. The branch then no longer follows its naming, unless that has
+// the same name.
+func Choose(b objectstore.Batch, l *ledger.Ledger, rec branch.Record, name branch.Name) error {
+	if err := branch.Rename(b, l.Store(), rec.Name, name); err != nil {
+		return err
+	}
+	table, err := Read(l)
+	if err != nil {
+		return err
+	}
+	chosen := []byte(name)
+	if e, _ := table.Get(rec.ID); e.Name == name || name.IsAliasOf(rec.ID) {
+		chosen = nil
+	}
+	return objectstore.ReplaceRef(b, l.Store(), refChosen+rec.ID.String(), chosen)
+}
+
+func chosenName(refs objectstore.Refs, id branch.ID) (branch.Name, error) {
+	name, err := refs.Ref(refChosen + id.String())
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return "", nil
+	}
+	return branch.Name(name), err
 }
 
 // Len returns the number of entries.

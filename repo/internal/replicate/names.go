@@ -283,14 +283,14 @@ func (in *receiver) deletePushed(id branch.ID, h sync.Head) error {
 
 // renamePushed gives a branch the name that a push names.
 func (in *receiver) renamePushed(rec branch.Record, h sync.Head) (branch.Record, error) {
-	old := rec.Name
+	old := rec
 	name, err := branch.ParseName(h.Name)
-	if err != nil || name == old {
+	if err != nil || name == old.Name {
 		return rec, err
 	}
 	rec.Name = name
 	if rec.Name, err = in.nameFor(rec, h, false); err != nil {
 		return rec, err
 	}
-	return rec, in.db.Update(func(b objectstore.Batch) error { return branch.Rename(b, in.db, old, rec.Name) })
+	return rec, in.db.Update(func(b objectstore.Batch) error { return naming.Choose(b, in.ledger, old, rec.Name) })
 }

@@ -96,7 +96,7 @@ func (r *Replica) takeNamings(list [][]byte) error {
 		if earlier, isTaken := taken[id]; isTaken && !signed.Replaces(earlier.Signed) {
 			continue
 		}
-		rec, isHere := local[id]
+		_, isHere := local[id]
 		if hasOld && !signed.Replaces(old.Signed) || !hasOld && !isHere && table.Len()+len(taken) >= maxNamingsWithoutBranch {
 			continue
 		}
@@ -114,9 +114,6 @@ func (r *Replica) takeNamings(list [][]byte) error {
 
 		e := naming.Entry{Signed: signed, IsKept: old.IsKept && signed.IsDeletion()}
 		e.IsAwaited = !isHere && !signed.IsDeletion() && (old.IsDeletion() || old.IsAwaited)
-		if isHere && rec.Name != signed.Name && (!hasOld || old.Follows(rec)) {
-			e.Outdated = rec.Name
-		}
 		taken[id] = e
 	}
 	return r.storeEntries(slices.Collect(maps.Values(taken))...)
@@ -136,7 +133,7 @@ func (r *Replica) settleNames(did *Fetched, o FetchOptions) error {
 	if err != nil {
 		return err
 	}
-	return r.clearFulfilled(table)
+	return r.clearAwaited(table)
 }
 
 func (r *Replica) recordsByID() (map[branch.ID]branch.Record, error) {

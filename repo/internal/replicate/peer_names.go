@@ -47,7 +47,7 @@ func (r *Replica) followNamings(did *Fetched) error {
 	if err := r.moveNames(moves, did); err != nil {
 		return err
 	}
-	return r.clearFulfilled(table)
+	return r.clearAwaited(table)
 }
 
 // agreedName returns the name that a local branch should have.
@@ -171,26 +171,23 @@ func (f *Fetched) noteRename(id branch.ID, from, to branch.Name) {
 	}
 }
 
-// clearFulfilled clears Entry.Outdated of the branches that have lost that name, and Entry.IsAwaited of those that have come. The user can then
-// give a branch that name again, or delete it. The caller holds naming.
-func (r *Replica) clearFulfilled(table naming.Table) error {
-	pending := slices.DeleteFunc(table.All(), func(e naming.Entry) bool { return e.Outdated == "" && !e.IsAwaited })
-	if len(pending) == 0 {
-		return nil
-	}
-	local, err := r.recordsByID()
-	if err != nil {
-		return err
-	}
-	var fulfilled []naming.Entry
-	for _, e := range pending {
-		rec, isHere := local[e.Branch.ID]
-		if e.IsAwaited && isHere || !e.IsAwaited && rec.Name != e.Outdated {
-			e.Outdated, e.IsAwaited = "", false
-			fulfilled = append(fulfilled, e)
+// clearAwaited notes which of the awaited branches have come, so that the user can delete them again. The caller holds naming.
+func (r *Replica) clearAwaited(table naming.Table) error {
+	var arrived []naming.Entry
+	for _, e := range table.All() {
+		if !e.IsAwaited {
+			continue
+		}
+		head, err := branch.Head(r.ledger.Store(), e.Branch.ID)
+		if err != nil {
+			return err
+		}
+		if !head.IsZero() {
+			e.IsAwaited = false
+			arrived = append(arrived, e)
 		}
 	}
-	return r.storeEntries(fulfilled...)
+	return r.storeEntries(arrived...)
 }
 
 // ownFailure returns an error that is this machine's, and nil for a refusal.
