@@ -243,7 +243,7 @@ organisations: ## LIVES random histories of an organisation on a host, against a
 
 .PHONY: peer-stories
 STORIES ?= 30
-peer-stories: ## STORIES random stories of twelve real servers with stops and a partition; about two minutes each
+peer-stories: ## STORIES random stories of twelve real servers with stops and a partition; about a minute each
 	AERGO_SEEDS=fresh go test -count=$(STORIES) -timeout 0 -v -run TestTwelvePeers ./internal/cli
 
 .PHONY: directory-worlds
