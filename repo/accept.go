@@ -472,8 +472,23 @@ func isUndecided(state dd.State, err error) bool {
 	return state.HasValidators() && fault.Is(err, fault.OutcomeUnknown) || fault.Is(err, fault.RestoredFolder)
 }
 
-// runStored runs the stored requests for this producer, and stores a signed refusal with each request that cannot run.
+// RunStored runs the stored requests for the node's key as a server does when they arrive: a merge that needs a person keeps waiting,
+// and a request that cannot run gets a signed refusal. It is for a producer whose remote runs no program.
+func (s Node) RunStored(ctx context.Context) ([]Answer, error) {
+	if err := s.admitWrite(ctx); err != nil {
+		return nil, err
+	}
+	return s.answerStored(ctx, s.key)
+}
+
+// runStored is answerStored for a server.
 func (r *Repository) runStored(ctx context.Context, producer crypto.Signer) error {
+	_, err := r.answerStored(ctx, producer)
+	return err
+}
+
+// answerStored runs the stored requests for this producer, and stores a signed refusal with each request that cannot run.
+func (r *Repository) answerStored(ctx context.Context, producer crypto.Signer) ([]Answer, error) {
 	var list []request.Request
 	for _, key := range []crypto.Signer{producer, r.sealer} {
 		if key == nil {
@@ -481,11 +496,11 @@ func (r *Repository) runStored(ctx context.Context, producer crypto.Signer) erro
 		}
 		account, err := r.ledger.AccountFor(key)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		own, err := request.For(r.ledger, account)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		for _, st := range own {
 			list = append(list, st.Request)
@@ -495,7 +510,7 @@ func (r *Repository) runStored(ctx context.Context, producer crypto.Signer) erro
 		return r.Node(key).Accept(ctx, "", list)
 	}
 	answers, err := runInParts(ctx, producer, list, r.checkingContributions(accept))
-	return errors.Join(err, r.pipeline.Update(func(b objectstore.Batch) error {
+	return answers, errors.Join(err, r.pipeline.Update(func(b objectstore.Batch) error {
 		for i, a := range answers {
 			why, err := r.signRefusal(producer, list[i], a.Err)
 			if err != nil {

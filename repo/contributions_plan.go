@@ -16,7 +16,8 @@ import (
 )
 
 // The push of a contribution is planned on the blocks that the server has, while the creator of the branch may have newer ones. So the
-// creator plans it again. Only its author can restate it, so it is returned unless a careful merge would replay it as it is.
+// creator plans it again. Only its author can restate it, so it is returned unless a careful merge would replay it as it is. The same
+// holds for the producer of a registered branch, if the work has waited in a Git repository.
 
 // isUnregistered reports whether the waiting work of a branch goes to its creator.
 func isUnregistered(l *ledger.Ledger, id branch.ID) (bool, error) {
@@ -28,14 +29,19 @@ func isUnregistered(l *ledger.Ledger, id branch.ID) (bool, error) {
 	return !isRegistered, err
 }
 
-// returnsCollisions reports whether the creator of a branch is known to plan this replica's work again. A push then plans carefully, and signs
-// the work for the head of its plan. Otherwise the creator would return it for the same cause.
+// returnsCollisions reports whether the producer of a branch is known to plan this replica's work again. A push then plans carefully, and signs
+// the work for the head of its plan. Otherwise the producer would return it for the same cause.
 func returnsCollisions(l *ledger.Ledger, id branch.ID) (bool, error) {
-	hasReturned, err := request.HasReturnedAny(l, id)
-	if err != nil || !hasReturned {
-		return false, err
+	return request.HasReturnedAny(l, id)
+}
+
+// isJudgedByBase reports whether the producer of a branch judges this replica's edits by the block which they have seen.
+func isJudgedByBase(l *ledger.Ledger, id branch.ID) (bool, error) {
+	isContribution, err := isUnregistered(l, id)
+	if err != nil || isContribution {
+		return isContribution, err
 	}
-	return isUnregistered(l, id)
+	return returnsCollisions(l, id)
 }
 
 // A contributedWork has consecutive contributions that one account has made on one block of a branch.

@@ -238,7 +238,7 @@ var harmless = map[string]string{
 	"it needs a branch that has diverged: TestOnlyTheProducerReconciles":                                              `Reconcile ReconcileWith`,
 	"it puts a head back to where this package had it":                                                                `RestoreHead`,
 	"a grant of its key's account stands in the bucket, and whoever reads there judges it: TestScripts/mallory_verbs": `TakeStore MendStore RepairStore Recipients ChangeRecipients`,
-	"it does what Run and Reject do, with requests that a fetch has brought":                                          `ReturnRefusals RunContributions`,
+	"it does what Run and Reject do, with requests that a fetch has brought":                                          `ReturnRefusals RunContributions RunStored`,
 	"it is Run, or it hands signed requests to the origin, which judges them":                                         `Deliver`,
 	"it only plans, or it is Ask, Deliver and Call: TestPrepareRevocationRefusesBeforeAnyChange":                      `PrepareRevocation`,
 	"it only reads a counter of this replica":                                                                         `NextKey`,

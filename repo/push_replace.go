@@ -256,7 +256,7 @@ func (g *group) addPlanned(t sqlcontract.VerifiedTransaction) error {
 // addIncluded runs a transaction that the plan includes, and keeps it. It signs it again if an ordinary block would refuse it. It also
 // signs a contribution again, because the creator of the branch judges that by the block which it has seen.
 func (g *group) addIncluded(planned merge.Outcome) error {
-	isContribution, err := isUnregistered(g.r.ledger, g.record.ID)
+	isContribution, err := isJudgedByBase(g.r.ledger, g.record.ID)
 	if err != nil {
 		return err
 	}

@@ -142,7 +142,11 @@ func (r *Repository) signRefusal(key crypto.Signer, q request.Request, why error
 	if err != nil {
 		return nil, nil //nolint:nilerr // the request cannot be read
 	}
-	if producer == "" {
+	isReceived, err := request.Received(r.ledger, q.ID())
+	if err != nil {
+		return nil, err
+	}
+	if producer == "" || isReceived && q.HasTransactions() {
 		return r.rejectionOfContribution(key, q, why)
 	}
 	by, err := identityOf(state, key)

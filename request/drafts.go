@@ -152,7 +152,8 @@ func NoteReceived(l *ledger.Ledger, b objectstore.Batch, id objectstore.Hash) er
 	return objectstore.ReplaceRef(b, l.Store(), refSent+id.String(), []byte(received))
 }
 
-// Received reports whether a stored request is a contribution, or a merge that waits on a host, that a fetch has brought.
+// Received reports whether a stored request is a copy that a fetch has brought: of a contribution, of a merge that waits on a host, or of a
+// transaction that waits in a Git repository.
 func Received(l *ledger.Ledger, id objectstore.Hash) (bool, error) {
 	note, err := l.Store().Ref(refSent + id.String())
 	if errors.Is(err, objectstore.ErrNotFound) {

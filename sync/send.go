@@ -39,7 +39,7 @@ type SendState func(has branch.Block, after []byte, contract string, emit func(d
 // Send answers a request: first the directory, then each branch with its blocks. It finds blocks
 // only by following parents from the heads.
 func Send(ctx context.Context, to io.Writer, what Readable, q Request) error {
-	s := sender{ctx: ctx, to: to, what: what, known: slicesx.Set(q.Blocks), side: map[objectstore.Hash]Part{}, branches: map[objectstore.Hash]bool{}}
+	s := newSender(ctx, to, what, q)
 	for i, d := range what.Directories {
 		if i > 0 && len(q.Directory) > 0 {
 			break // the client has all older blocks, too
@@ -88,7 +88,10 @@ func Wanted(heads []Head, q Request) []Head {
 
 // Local returns the answer of a repository on this machine.
 func Local(ctx context.Context, what Readable, q Request) Answer {
-	from := stream(ctx, what, q)
+	return answerIn(stream(ctx, what, q))
+}
+
+func answerIn(from io.ReadCloser) Answer {
 	return Answer{NewReader(bufio.NewReaderSize(from, MaxFrame)), func() { _ = from.Close() }}
 }
 
@@ -147,6 +150,10 @@ type sender struct {
 
 	shallow *plan        // nil: all blocks come whole
 	has     branch.Block // whose state the client has
+}
+
+func newSender(ctx context.Context, to io.Writer, what Readable, q Request) *sender {
+	return &sender{ctx: ctx, to: to, what: what, known: slicesx.Set(q.Blocks), side: map[objectstore.Hash]Part{}, branches: map[objectstore.Hash]bool{}}
 }
 
 // directory sends the chain of a directory from the newest known block on, and the second chain if
@@ -224,21 +231,28 @@ func (s *sender) head(h Head) error {
 			return err
 		}
 		delete(s.later, id)
-		part, state, err := s.partOf(b)
-		if err == nil && part == Whole {
-			err = s.beside(b, h.Block)
-		}
-		if err == nil {
-			err = s.block(b, part)
-		}
-		if err == nil && part == WithState {
-			err = s.state(b, state)
-		}
-		if err != nil {
+		if err := s.blockOf(b, h.Block); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// blockOf sends a block in the history of a head, with all that belongs to it.
+func (s *sender) blockOf(b branch.Block, head objectstore.Hash) error {
+	part, state, err := s.partOf(b)
+	if err != nil {
+		return err
+	}
+	if part == Whole {
+		if err := s.beside(b, head); err != nil {
+			return err
+		}
+	}
+	if err := s.block(b, part); err != nil || part != WithState {
+		return err
+	}
+	return s.state(b, state)
 }
 
 // beside sends the parts of other blocks that are needed to verify a merge record. If the server

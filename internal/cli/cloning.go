@@ -56,6 +56,10 @@ func (a *app) clone(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
+	source, err = a.typedAddress(source)
+	if err != nil {
+		return err
+	}
 	source, err = a.takeToken(source)
 	if err != nil {
 		return err
@@ -69,7 +73,10 @@ func (a *app) clone(c *ucli.Context) error {
 		return err
 	}
 	given, remember := c.Args().Get(1), func() error { return nil }
-	if a.isName(source) {
+	if a.isGitAddress(source) {
+		given = cmp.Or(given, gitFolderName(source))
+		a.cloneDir = a.path(given)
+	} else if a.isName(source) {
 		var at sync.Address
 		if at, remember, err = a.named(source, id); err != nil {
 			return a.withJoinedHost(source, err)
@@ -178,7 +185,7 @@ func (a *app) recordKey(dir string) error {
 // cloneRefusal adds to the error of a clone how the user can get access to its source.
 func (a *app) cloneRefusal(key crypto.Signer, source string, err error) error {
 	err = a.stranger(key, dd.Reader, err)
-	if isOnServer := strings.Contains(source, "://"); !isOnServer || key == nil {
+	if !isServer(source) || key == nil {
 		return err
 	}
 	return a.withRestoreAdvice(err, source)

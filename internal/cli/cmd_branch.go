@@ -293,7 +293,7 @@ func sayKeptOnServer(a *app, r *repo.Repository, b ledger.Branch) error {
 		a.Note("The peers still have the branch. To delete it for all of them: aergo push --delete %s", human.ShellWord(remote.Branch))
 		return nil
 	}
-	if !strings.Contains(remote.Address, "://") {
+	if !takesPushes(remote.Address) {
 		return nil
 	}
 	name := human.ShellWord(remote.Name)

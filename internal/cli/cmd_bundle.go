@@ -91,20 +91,9 @@ func bundleCreate(a *app, c *ucli.Context, r *repo.Repository) error {
 		out.to = to
 		return bundle(&out)
 	}
-	if wanted, err := r.Ledger().WantedFiles(); err != nil {
+	omitted := omissions{of: "the bundle", files: !c.Bool("no-files"), oldBlocks: !c.IsSet("since"), localOnly: !c.IsSet("branch")}
+	if err := omitted.note(a, r); err != nil {
 		return err
-	} else if len(wanted) > 0 && !c.Bool("no-files") {
-		a.Note("This replica lacks the contents of %s, so the bundle omits them. To get them first: aergo fetch --files", human.Plural(len(wanted), "file"))
-	}
-	if partial, err := r.Ledger().Partial(); err != nil {
-		return err
-	} else if partial && !c.IsSet("since") {
-		a.Note("This replica has only the headers of old blocks, and so has the bundle. To see which: aergo status")
-	}
-	if !c.IsSet("branch") {
-		if err := noteLocalOnly(a, r); err != nil {
-			return err
-		}
 	}
 	if c.Args().First() == "-" {
 		if a.OutTerminal {
@@ -193,16 +182,34 @@ func bundleVerify(a *app, c *ucli.Context) error {
 	return nil
 }
 
-// noteLocalOnly names the branches that a bundle omits, because no other replica would accept them.
-func noteLocalOnly(a *app, r *repo.Repository) error {
-	branches, err := r.Ledger().Branches()
+// omissions say about which parts of a ledger its user wants to know if a copy lacks them.
+type omissions struct {
+	of                          string // the copy
+	files, oldBlocks, localOnly bool
+}
+
+// note names what this replica cannot give to the copy.
+func (o omissions) note(a *app, r *repo.Repository) error {
+	wanted, err := r.Ledger().WantedFiles()
 	if err != nil {
 		return err
 	}
+	if len(wanted) > 0 && o.files {
+		a.Note("This replica lacks the contents of %s, so %s omits them. To get them first: aergo fetch --files", human.Plural(len(wanted), "file"), o.of)
+	}
+	isPartial, err := r.Ledger().Partial()
+	if err != nil {
+		return err
+	}
+	if isPartial && o.oldBlocks {
+		a.Note("This replica has only the headers of old blocks, and so has %s. To see which: aergo status", o.of)
+	}
+
+	branches, err := r.Ledger().Branches()
 	for _, b := range branches {
-		if b.LocalOnly {
-			a.Note("Branch %s is local-only, so the bundle omits it. To back it up, copy this folder.", b.Name)
+		if b.LocalOnly && o.localOnly { // no other replica would accept it
+			a.Note("Branch %s is local-only, so %s omits it. To back it up, copy this folder.", b.Name, o.of)
 		}
 	}
-	return nil
+	return err
 }

@@ -22,6 +22,9 @@ SOURCE is a server address, a ledger's folder, or a bundle file. It can also be 
 is looked up in https://DOMAIN/.well-known/aergo.json; the ledger id is remembered, and a different
 id is refused later.
 
+SOURCE can be a Git repository to which aergo push has sent a ledger. The installed git reads it,
+with your Git login. If an HTTP address is not recognized as Git's, write git+https://….
+
 SOURCE can be the link of an invitation to a ledger, which is then accepted as by aergo join. If you
 have joined only one host, OWNER/NAME is enough.
 

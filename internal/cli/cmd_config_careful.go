@@ -1,8 +1,6 @@
 package cli
 
 import (
-	"strings"
-
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -68,7 +66,7 @@ func carefulOnHost(a *app, wanted *bool) (isCareful bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if !strings.Contains(origin, "://") {
+	if !isServer(origin) {
 		return false, fault.New(fault.NotHosted, "Run where the blocks are made: aergo config "+carefulSetting+" true", "this folder is not a clone of a hosted ledger")
 	}
 	at, err := a.locateOnHost("")

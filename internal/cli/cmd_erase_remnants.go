@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/client/gitremote"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -19,6 +20,7 @@ import (
 type remnants struct {
 	Archives []string `json:"archives,omitempty"`
 	Locked   []string `json:"locked,omitempty"`  // deleted objects that the store's Object Lock keeps
+	Git      []string `json:"git,omitempty"`     // repositories with which this replica has exchanged
 	Format0  string   `json:"format0,omitempty"` // the ledger as it was before aergo migrate
 }
 
@@ -30,6 +32,16 @@ func tellRemnants(a *app, c *ucli.Context, r *repo.Repository, archives []branch
 	}
 	if len(archives) > 0 {
 		a.Say("  To replace an archive, run aergo fetch --unshallow ARCHIVE, erase again, archive under a new name, and delete the old one.")
+	}
+	if left.Git, err = gitremote.Addresses(r.Ledger()); err != nil {
+		return left, err
+	}
+	for _, address := range left.Git {
+		a.Say("The Git repository %s may still have the data, and so may each clone's copy of it.", human.Clean(address))
+		a.Say("  To remove it: aergo push --rewrite %[1]s, or for readable commits: aergo git push --force %[1]s", human.ShellWord(human.Clean(address)))
+	}
+	if len(left.Git) > 0 {
+		a.Say("  Then ask the Git host to delete unreachable commits.")
 	}
 	old := metadir.Path(r.Dir(), "format0")
 	if _, err := os.Lstat(old); !errors.Is(err, fs.ErrNotExist) {

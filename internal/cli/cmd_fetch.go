@@ -17,10 +17,10 @@ func fetchCommand(a *app) *cmdline.Command {
 		Flags: append(flags.Fetch(), flags.DecryptWith(), &ucli.BoolFlag{Name: "unshallow", Usage: "also fetch the transactions that --depth left out"},
 			&ucli.BoolFlag{Name: "files", Usage: "also fetch the files that --no-files left out"}, pruneFlag()), Action: a.action(runFetch),
 		Copies: cmdline.Follow, Rights: connects,
-		Description: `aergo fetch reads from SOURCE: a remote's name (default: origin), a server address, a folder, or a
-bundle (a ledger in one file). It moves branches forward, and follows renames. If a branch was
-replaced on SOURCE, the old one stays here as NAME-ID. A branch that you deleted here returns only
-if it has new blocks, or if you name it with --branch.
+		Description: `aergo fetch reads from SOURCE: a remote's name (default: origin), a server address, a Git
+repository, a folder, or a bundle (a ledger in one file). It moves branches forward, and follows
+renames. If a branch was replaced on SOURCE, the old one stays here as NAME-ID. A branch that you
+deleted here returns only if it has new blocks, or if you name it with --branch.
 
 Even a shallow replica (one without old transactions) fetches new blocks in full. With --depth N or
 --state-only, aergo fetch downloads the newest rows, and only the headers of the blocks that it

@@ -101,8 +101,8 @@ func sayFollowed(a *app, given string, follow bool) (is tracking.Remote, err err
 		}
 		i, list = len(list), append(list, tracking.Remote{Name: name, Address: at.String()})
 	}
-	if follow && !strings.Contains(list[i].Address, "://") {
-		return is, fault.New(fault.NoRemote, "Start a server for that replica: aergo serve. Then: aergo remote add "+list[i].Name+" ADDRESS", "only a server can be followed, and %s is a folder or a file", human.Clean(list[i].Address))
+	if follow && !isServer(list[i].Address) {
+		return is, fault.New(fault.NoRemote, "Start a server for that replica: aergo serve. Then: aergo remote add "+list[i].Name+" ADDRESS", "only a server can be followed, and %s is a folder, a file or a Git repository", human.Clean(list[i].Address))
 	}
 	list[i].Followed = follow
 	return list[i], client.SetRemotes(a.repo, list)

@@ -2,15 +2,12 @@ package cli
 
 import (
 	"errors"
-	"fmt"
-	"io/fs"
 	"path/filepath"
-	"slices"
-	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/gitstore"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/tempdir"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
@@ -33,16 +30,22 @@ func gitCommand(a *app) *cmdline.Command {
 					return forward.Rights{TextNamespace: sign.GitNamespace, Trees: map[string]forward.Access{c.Args().First(): forward.Everything}}
 				},
 				Description: `Exports blocks as commits, and branches and tags as refs, to the bare Git repository DIR. Each head
-gets a tag signed by you. Repeat the command to add new blocks. Only registered (ledger-wide)
-branches are exported: aergo branch --register B`,
+gets a tag signed by you. Repeat the command to add new blocks. The export has the whole directory,
+and aergo clone and aergo push take it as a remote. It has no contents of files, and only registered
+(ledger-wide) branches: aergo branch --register B`,
 			},
 			{
-				Name: "push", Usage: "push the ledger to a Git host", ArgsUsage: "REMOTE", Action: a.action(gitPush), Flags: []ucli.Flag{
+				Name: "push", Usage: "push the ledger to a Git host as readable commits", ArgsUsage: "REMOTE", Action: a.action(gitPush), Flags: []ucli.Flag{
 					&ucli.BoolFlag{Name: "force", Usage: "delete the branches and tags on the Git host that are not from this ledger"},
 				},
-				Rights: func(*ucli.Context) forward.Rights { return forward.Rights{TextNamespace: sign.GitNamespace} },
-				Description: `REMOTE is a Git address: https://TOKEN@HOST/PATH, git@HOST:PATH or a folder. Use that repository
-for this ledger only. After aergo erase, old commits remain there until you push with --force.`,
+				Rights: func(*ucli.Context) forward.Rights {
+					return forward.Rights{TextNamespace: sign.GitNamespace, RunsGit: true}
+				},
+				Description: `REMOTE is a Git address: https://HOST/PATH, git@HOST:PATH or a folder. The command uses your Git
+login. It sends what aergo git export writes, so use that repository for this ledger only. To send
+files and other branches too, or to share a repository with source code, use aergo push.
+
+After aergo erase, old commits remain there until you push with --force.`,
 			},
 			{
 				Name: "verify", Usage: "verify a git clone of a ledger, using only the ledger's id", ArgsUsage: "CLONE", Flags: []ucli.Flag{ledger}, Action: a.action(gitVerify),
@@ -80,128 +83,6 @@ func gitGate(a *app, r *repo.Repository) (g *gitbridge.Projection, done func() e
 	return g, func() error { return errors.Join(g.Close(), dir.Remove()) }, nil
 }
 
-func gitExport(a *app, c *ucli.Context) (err error) {
-	r, key, err := a.openSigning()
-	if err != nil {
-		return err
-	}
-	dir, err := a.output(c.Args().First())
-	if err != nil {
-		return err
-	}
-	ours := fmt.Sprintf("[aergo]\n\tledger = %s\n", r.Ledger().ID()) // in the config of the git repository
-	there, err := a.disk.ReadFile(filepath.Join(dir, "config"))
-	isNew := errors.Is(err, fs.ErrNotExist)
-	var had []byte
-	if err == nil {
-		if !strings.Contains(string(there), ours) {
-			return fault.New(fault.OutputExists, "Name a new folder.", "%s is a git repository already, and not an export of this ledger", c.Args().First())
-		}
-		had, err = a.disk.ReadFile(filepath.Join(dir, "packed-refs"))
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fault.New(fault.FileAccess, "", "%s cannot be read: %w", c.Args().First(), err)
-	}
-	g, done, err := gitGate(a, r)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, done()) }()
-	m, err := g.Export(a.ctx, r, key, had)
-	if err != nil {
-		return err
-	}
-	var config []byte
-	if isNew {
-		if err := a.disk.Mkdir(dir, 0o755); err != nil {
-			return fault.New(fault.OutputExists, "Name a new folder, or one that aergo git export has made.", "%s cannot be made: %w", c.Args().First(), err)
-		}
-		config = []byte("[core]\n\trepositoryformatversion = 0\n\tbare = true\n" + ours)
-	}
-	if err := writeMirror(a, dir, m, config); err != nil {
-		return fault.New(fault.FileAccess, "", "%s cannot be written: %w", c.Args().First(), err)
-	}
-	if isNew {
-		a.Done("%s has %s.", c.Args().First(), human.Plural(m.Commits, "commit"))
-		a.Next("git clone %s", human.ShellWord(c.Args().First()))
-		return nil
-	}
-	a.Done("%s has %s.", c.Args().First(), human.Plural(m.Commits, "new commit"))
-	return nil
-}
-
-// writeMirror writes the files of a bare repository. config is the config file of a new repository, or nil. The refs are written
-// last, so that they never point to missing objects.
-func writeMirror(a *app, dir string, m gitbridge.Mirror, config []byte) error {
-	packs := filepath.Join(dir, "objects", "pack")
-	if config != nil {
-		for _, sub := range []string{"objects", filepath.Join("objects", "pack"), "refs"} {
-			if err := a.disk.Mkdir(filepath.Join(dir, sub), 0o755); err != nil {
-				return err
-			}
-		}
-		if err := a.disk.WriteNew(filepath.Join(dir, "HEAD"), []byte("ref: refs/heads/main\n")); err != nil {
-			return err
-		}
-		if err := a.disk.WriteNew(filepath.Join(dir, "config"), config); err != nil {
-			return err
-		}
-	}
-	if !m.IsEmpty() {
-		pack, err := a.disk.Create(filepath.Join(packs, m.Name()+".pack"))
-		if err != nil {
-			return err
-		}
-		index, err := a.disk.Create(filepath.Join(packs, m.Name()+".idx"))
-		if err != nil {
-			return errors.Join(err, pack.Close())
-		}
-		if err := errors.Join(m.Write(a.ctx, pack, index), pack.Sync(), pack.Close(), index.Close()); err != nil {
-			return err
-		}
-	}
-	if err := a.disk.WriteFile(filepath.Join(dir, "packed-refs"), m.Refs(), 0o644); err != nil {
-		return err
-	}
-	if !m.Anew {
-		return nil
-	}
-	return errors.Join(removeBut(a, filepath.Dir(packs), "pack"), removeBut(a, packs, m.Name()+".pack", m.Name()+".idx"))
-}
-
-// removeBut removes everything in a folder but some names.
-func removeBut(a *app, dir string, names ...string) error {
-	all, err := a.disk.ReadDir(dir)
-	for _, f := range all {
-		if !slices.Contains(names, f.Name()) {
-			err = errors.Join(err, a.disk.RemoveAll(filepath.Join(dir, f.Name())))
-		}
-	}
-	return err
-}
-
-func gitPush(a *app, c *ucli.Context) (err error) {
-	r, key, err := a.openSigning()
-	if err != nil {
-		return err
-	}
-	g, done, err := gitGate(a, r)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, done()) }()
-	to := c.Args().First()
-	if _, err := a.disk.Stat(a.path(to)); err == nil { // aergo serve may run in another folder
-		to = a.absolutePath(to)
-	}
-	m, err := g.Push(a.ctx, r, key, to, c.Bool("force"))
-	if err != nil {
-		return err
-	}
-	a.Done("%s sent.", human.Plural(m.Commits, "commit"))
-	return nil
-}
-
 func gitVerify(a *app, c *ucli.Context) error {
 	id, err := flags.Ledger(c)
 	if err != nil {
@@ -232,11 +113,36 @@ func gitVerify(a *app, c *ucli.Context) error {
 	if err := from.Check(a.ctx, r, filepath.Join(dir.Path, "git")); err != nil {
 		return err
 	}
+	if err := a.verifyGitData(r, c.Args().First()); err != nil {
+		return err
+	}
 	a.Done("Every commit matches its block: %s, %s; all signatures and rights are valid.  id %s", human.Plural(did.Blocks, "block"), human.Plural(did.Transactions, "transaction"), jsonview.ID(r.Ledger().ID()))
 	if id.IsZero() {
 		a.Say("  Ask somebody you trust for the id of the ledger, and compare it.")
 	}
 	return a.document(jsonview.FetchedOf(r.Ledger().ID(), did))
+}
+
+// verifyGitData verifies the replication data of a git repository, if it has any, by fetching it into the ledger of its commits.
+func (a *app) verifyGitData(r *repo.Repository, given string) error {
+	dir, err := filepath.Abs(a.path(given))
+	if err != nil {
+		return err
+	}
+	hasData, err := gitstore.HasStore(dir)
+	if err != nil || !hasData {
+		return err
+	}
+	remote, err := a.gitRemoteInPlace(dir, nil)
+	if err != nil {
+		return err
+	}
+	defer remote.Close()
+	did, err := r.Fetch(a.ctx, remote, repo.FetchOptions{})
+	if err != nil {
+		return err
+	}
+	return did.Err()
 }
 
 func gitSigners(a *app, _ *ucli.Context, r *repo.Repository) error {

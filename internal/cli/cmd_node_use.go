@@ -137,7 +137,7 @@ func nodeJob(a *app, c *ucli.Context, r *repo.Repository, named []horde.Member) 
 		return nil, nil, fault.New(fault.InvalidJob, "Start aergo serve here, and run the command again.", "a standby monitors the producer's server in order to take over when it fails, but no server is running in this folder")
 	}
 	if address == "" {
-		if address, _ = a.remoteOr(""); !strings.Contains(address, "://") { // a missing remote gets this message, too
+		if address, _ = a.remoteOr(""); !isServer(address) { // a missing remote gets this message, too
 			return nil, nil, fault.New(fault.InvalidJob, "Start aergo serve here, or push the ledger to a host.", "the nodes have no address from which they could fetch this ledger")
 		}
 	}

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
@@ -40,7 +39,7 @@ func runPublish(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	if strings.Contains(remote.Address, "://") {
+	if isServer(remote.Address) {
 		place = remote.Address
 	}
 

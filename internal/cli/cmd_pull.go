@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/client"
+	"github.com/aergo-git/aergo-git/internal/client/gitremote"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -26,7 +27,8 @@ the branch that yours started from. The calls of BRANCH come first and yours are
 replayed after them, as a later merge of your branch will order them.
 
 Before that, aergo pull runs the changes that colleagues have sent to your unregistered branches,
-with their rights, and lists them. Your next aergo push gives them the results.
+with their rights, and lists them. Your next aergo push gives them the results. If SOURCE is a Git
+repository, it also runs the changes that wait there for main, if you make its blocks.
 
 If you added blocks to one branch on two machines, aergo pull takes the other machine's head and
 merges your local blocks into it, unless they were already published.
@@ -52,7 +54,7 @@ func runPull(a *app, c *ucli.Context) error {
 		return pullOrigin(a, c, origin)
 	}
 	var joined *repo.MergeResult
-	var contributed []repo.Answer
+	var contributed, ran []repo.Answer
 	did, err := a.fetched(c, func(from repo.Source, o repo.FetchOptions, did *repo.Fetched) (err error) {
 		p := client.Pull{Repository: flags.View(c, a.repo), Key: a.key, From: from, Options: o, Fetched: did}
 		if !c.Bool("ff-only") {
@@ -64,9 +66,13 @@ func runPull(a *app, c *ucli.Context) error {
 		}
 		p.Repository = a.repo // --allow-changed does not speak for colleagues
 		contributed, err = p.RunContributions(a.ctx, a.account())
+		if _, isGit := from.(*gitremote.Remote); isGit && err == nil {
+			ran, err = p.RunStored(a.ctx)
+		}
 		return err
 	})
-	records := a.sayContributed(contributed)
+	records := append(a.sayContributed(contributed), a.sayRanForOthers(ran)...)
+	did.Requests += len(ran) // they were fetched, although they no longer wait
 	if err != nil {
 		return err
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
@@ -24,14 +23,14 @@ func pushCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "push", Usage: "send your calls and new blocks, and fetch the results", ArgsUsage: "[SOURCE [BRANCH…]]", Category: "work",
 		UpdatesTeam: true,
-		Flags: []ucli.Flag{
+		Flags: append([]ucli.Flag{
 			&ucli.BoolFlag{Name: "dry-run", Usage: "show what would be sent, with the results on the newest blocks of this replica"},
 			&ucli.StringSliceFlag{Name: "delete", Aliases: []string{"d"}, Usage: "delete branch `B` on the server"},
 			&ucli.BoolFlag{Name: "force", Aliases: []string{"f"}, Usage: "replace another branch of yours that has the name on the server"},
 			flags.Careful(),
 			&ucli.BoolFlag{Name: "set-upstream", Aliases: []string{"u"}, Usage: "without BRANCH: send the current branch, also if the server lacks it"},
 			&ucli.BoolFlag{Name: "tags", Usage: "as in Git; every push sends the tags, but a tagged block goes only with its branch"},
-		},
+		}, gitPushFlags()...),
 		Action:   a.inRepo(runPush),
 		Everyday: 14, Copies: cmdline.Follow, Rights: connects,
 		Description: `When another machine creates a branch's blocks, aergo call and aergo deploy queue your change as a
@@ -51,7 +50,11 @@ reported as "waiting", and the next push checks again.
 
 A new branch is sent only if you name it, or add -u. Later pushes then send its new blocks.
 If you renamed a branch, aergo push renames it on the server. :BRANCH is short for --delete, and
-+BRANCH for --force. The push fails if any branch or request is rejected.`,
++BRANCH for --force. The push fails if any branch or request is rejected.
+
+SOURCE can be a Git repository, also one with source code: a folder, git@HOST:PATH or
+https://HOST/PATH.git. The first push there sends all that your key may read, or main and the named
+branches. Whoever reads that repository reads the ledger, unless you add --encrypt.`,
 	}
 }
 
@@ -71,7 +74,7 @@ func runPush(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	to, err := asTarget(conn.Source, conn.given)
+	to, err := a.pushTarget(conn, key)
 	if err != nil {
 		return err
 	}
@@ -82,12 +85,12 @@ func runPush(a *app, c *ucli.Context, r *repo.Repository) error {
 	o.Remote = conn.remote()
 	o.GiveBack = conn.isOrigin
 	defer a.noteLocation(to, conn.address)
-	did, err := client.Clone{Repository: r, Key: key, Remote: to}.Push(a.ctx, o)
+	did, hasChanged, err := a.push(client.Clone{Repository: r, Key: key, Remote: to}, o)
 	a.merges().Adopted(did.SignedAgain, false)
 	if err == nil && o.GiveBack {
 		defer a.recoverHost(did.Fetched)
 	}
-	if len(did.Sent)+len(did.Answers) == 0 {
+	if len(did.Sent)+len(did.Answers) == 0 && !isGit(conn.address) {
 		err = a.unlisted(r, key, conn.given, err)
 		err = withHandOverAdvice(r, err)
 	}
@@ -132,7 +135,7 @@ func runPush(a *app, c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	a.failRefused(fetched)
-	if isFirstPush := did.Directory.Block.IsZero(); isFirstPush || !conn.isOrigin && !conn.isPeer() {
+	if isFirstPush := did.Directory.Block.IsZero(); !isGit(conn.address) && (isFirstPush || !conn.isOrigin && !conn.isPeer()) {
 		if err := a.admitHost(r, key, to, conn); err != nil {
 			return err
 		}
@@ -151,7 +154,7 @@ func runPush(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	if !did.Rights && did.SentFiles+did.Rejections == 0 && stuck == nil && fetched.Err() == nil {
+	if !hasChanged && !did.Rights && did.SentFiles+did.Rejections == 0 && stuck == nil && fetched.Err() == nil {
 		nothingToPush(a, r, slices.Concat(did.Unsent, onlyHere))
 	}
 	sayOnlyHere(a, source, onlyHere)
@@ -176,7 +179,7 @@ func pushArguments(a *app, c *ucli.Context, r *repo.Repository) (source string, 
 	case len(deleted) > 0:
 		isSource := func(word string) bool {
 			address, err := a.remoteOr(word)
-			return err == nil && strings.Contains(address, "://")
+			return err == nil && takesPushes(address)
 		}
 		if source != "" && !isSource(source) && isSource(deleted[0]) { // Git also takes push --delete origin BRANCH
 			source, deleted[0] = deleted[0], source
@@ -253,7 +256,11 @@ func rememberOrigin(a *app, conn counterpart) error {
 	if err != nil || !isAdded {
 		return err
 	}
-	a.Say("  This server is now the remote named origin. To send later changes: aergo push")
+	kind := "server"
+	if isGit(conn.address) {
+		kind = "Git repository"
+	}
+	a.Say("  This %s is now the remote named origin. To send later changes: aergo push", kind)
 	return nil
 }
 

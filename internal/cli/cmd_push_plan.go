@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/client/gitremote"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -84,11 +85,14 @@ func planPush(a *app, r *repo.Repository, key crypto.Signer, source string, name
 	if err != nil {
 		return repo.PushPlan{}, err
 	}
-	to, err := asTarget(conn.Source, conn.given)
+	to, err := a.pushTarget(conn, key)
 	if err != nil {
 		return repo.PushPlan{}, err
 	}
 	defer to.Close()
+	if git, isGit := to.(*gitremote.Target); isGit {
+		return a.planGitPush(git, key, conn, names)
+	}
 	plan, err := r.PlanPushTo(a.ctx, key, to, conn.remote(), names)
 	return plan, a.unlisted(r, key, conn.given, err)
 }

@@ -50,7 +50,11 @@ func remoteSet(a *app, c *ucli.Context, _ *repo.Repository) error {
 	if err := keyring.CheckName(name); err != nil {
 		return fault.New(fault.InvalidArgument, "aergo remote add backup SOURCE", "%q cannot be the name of a remote", name)
 	}
-	from, address, _, err := a.source(c.Args().Get(1), nil)
+	given, err := a.typedAddress(c.Args().Get(1))
+	if err != nil {
+		return err
+	}
+	from, address, _, err := a.source(given, nil)
 	if err != nil {
 		return err
 	}

@@ -144,7 +144,7 @@ func remoteLines(s *remoteStatus, status repo.Status) [][]string {
 	}
 
 	push := ""
-	if strings.Contains(s.Address, "://") && !isBucketBundle(s.Address) {
+	if takesPushes(s.Address) && !isBucketBundle(s.Address) {
 		push = ": aergo push " + name + " " + b.Name
 	}
 	if s.LacksBranch && !b.Scratch && !b.LocalOnly && !b.Deleted {

@@ -51,7 +51,7 @@ func replicaStates(a *app, r *repo.Repository) ([]jsonview.Copy, error) {
 	if err := cmp.Or(err1, err2); err != nil {
 		return nil, err
 	}
-	remotes = slices.DeleteFunc(remotes, func(r tracking.Remote) bool { return !strings.Contains(r.Address, "://") || server.Follower.Knows(r) })
+	remotes = slices.DeleteFunc(remotes, func(r tracking.Remote) bool { return !isServer(r.Address) || server.Follower.Knows(r) })
 	states := make([]sync.LinkState, len(remotes))
 	var asked gosync.WaitGroup
 	for i, remote := range remotes {

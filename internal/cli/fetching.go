@@ -85,6 +85,7 @@ func (a *app) fetched(c *ucli.Context, then func(repo.Source, repo.FetchOptions,
 		err = then(from, o, &did)
 	}
 	a.sayFetched(did)
+	a.sayRefusedInGit(from)
 	a.failRefused(did)
 	if err == nil && did.Blocks > 0 && !a.JSON && !a.sends() {
 		err = a.sayRan(r)

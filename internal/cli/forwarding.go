@@ -87,7 +87,9 @@ func (a *app) runInDaemon(c net.Conn, repository string) (status int, err error)
 }
 
 // connects is the Rights of a command that logs in at another server, or reads a bundle in its place.
-func connects(*ucli.Context) forward.Rights { return forward.Rights{LogsIn: true, Decrypts: true} }
+func connects(*ucli.Context) forward.Rights {
+	return forward.Rights{LogsIn: true, Decrypts: true, RunsGit: true}
+}
 
 // usesLinkedLedger is the Rights of a command that also signs for a linked ledger.
 func usesLinkedLedger(*ucli.Context) forward.Rights {
@@ -109,7 +111,7 @@ func (a *app) folder(dir string, key crypto.Signer) (repo.Source, error) {
 		return nil, err
 	}
 	if !is && gitbridge.IsClone(dir) {
-		return gitbridge.OpenClone(a.ctx, dir)
+		return a.gitFolder(dir, key)
 	}
 	if !is {
 		return repo.OpenFolder(dir, key, repo.Options{Bucket: bucket.Open})

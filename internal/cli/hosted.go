@@ -36,7 +36,7 @@ func (a *app) originAddress() (address string, inLedger bool, err error) {
 // the ledger open, only the id that the address has counts.
 func (a *app) hostedOrigin() (string, error) {
 	address, _, err := a.originAddress()
-	if err != nil || !strings.Contains(address, "://") || a.forwarded == nil && forward.IsServed(a.repoDir()) {
+	if err != nil || !isServer(address) || a.forwarded == nil && forward.IsServed(a.repoDir()) {
 		return address, err
 	}
 	at, err1 := sync.ParseAddress(address)
@@ -77,7 +77,7 @@ func (a *app) hostAdvice(err error) error {
 // hasServer reports whether the origin is a server.
 func (a *app) hasServer() bool {
 	address, _ := a.remoteOr("") // after an error there is none
-	return strings.Contains(address, "://")
+	return isServer(address)
 }
 
 // withOrigin runs fn with a connection to the origin.

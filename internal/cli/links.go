@@ -179,7 +179,7 @@ func (a *app) ownSide(r *repo.Repository) (s bridge.Side, done func(), err error
 	if s.Key, err = a.key(); err != nil {
 		return s, nil, err
 	}
-	if address, e := a.remoteOr(""); e == nil && strings.Contains(address, "://") {
+	if address, e := a.remoteOr(""); e == nil && isServer(address) {
 		if s.Server, _, err = a.target(address, s.Key); err != nil {
 			return s, nil, err
 		}

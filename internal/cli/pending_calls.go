@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -33,7 +32,7 @@ func (a *app) queues() bool { return a.sends() || a.sendBy() != "" }
 func (a *app) sendBy() (command string) {
 	list, _ := a.readRemotes() // after an error there is no remote to send to
 	for _, r := range list {
-		if (r.Followed || r.Name == tracking.Origin) && strings.Contains(r.Address, "://") {
+		if (r.Followed || r.Name == tracking.Origin) && takesPushes(r.Address) {
 			return "aergo push"
 		}
 		if r.Name != tracking.Origin {

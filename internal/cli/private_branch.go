@@ -72,7 +72,7 @@ func (a *app) originToPull(given string) (from repo.From, isOrigin bool, err err
 		return from, false, err
 	}
 	source, err := a.remoteOr(given)
-	if err != nil || strings.Contains(source, "://") {
+	if err != nil || takesPushes(source) {
 		return from, false, err
 	}
 	from = parseFrom(a.path(source))

@@ -42,7 +42,7 @@ func (a *app) revoked(r *repo.Repository, account objectstore.Account) (did json
 	}
 	remotes, err := a.readRemotes()
 	for _, remote := range remotes {
-		if strings.Contains(remote.Address, "://") {
+		if takesPushes(remote.Address) {
 			did.Unpushed = append(did.Unpushed, remote.Name)
 		}
 	}

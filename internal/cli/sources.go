@@ -35,6 +35,10 @@ func (a *app) source(given string, key crypto.Signer) (from repo.Source, address
 		from, err = a.openBundle(given)
 		return from, given, ledger, err
 	}
+	if a.isGitAddress(given) {
+		from, err = a.gitRemote(given, key)
+		return from, given, ledger, err
+	}
 	if at, is, err := a.onHost(given); err != nil {
 		return nil, "", ledger, err
 	} else if is {

@@ -39,6 +39,9 @@ func (a *app) connect(source string, key crypto.Signer) (counterpart, error) {
 	if err != nil {
 		return counterpart{}, err
 	}
+	if given, err = a.typedAddress(given); err != nil {
+		return counterpart{}, err
+	}
 	from, address, _, err := a.source(given, key)
 	if err != nil {
 		return counterpart{}, err

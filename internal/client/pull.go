@@ -112,3 +112,20 @@ func Contributions(l *ledger.Ledger) ([]request.Contribution, error) {
 func HasStopped(res repo.MergeResult, err error) bool {
 	return len(res.Conflicts) > 0 && fault.Is(err, fault.ReplayDiffers)
 }
+
+// RunStored runs the requests that the fetch has brought from a remote without a server, and that wait for the user's key. It leaves
+// out the answers of those that keep waiting, and these alone remain in Fetched.Requests, beside the contributions.
+func (p Pull) RunStored(ctx context.Context) ([]repo.Answer, error) {
+	hasDiverged := slices.ContainsFunc(p.Fetched.Branches, func(b repo.FetchedBranch) bool { return fault.Is(b.Refused, fault.Diverged) })
+	if p.Fetched.Requests == len(p.Fetched.Contributions) || hasDiverged {
+		return nil, nil
+	}
+	key, err := p.Key()
+	if err != nil {
+		return nil, err
+	}
+	answers, err := p.Repository.Node(key).RunStored(ctx)
+	answers = slices.DeleteFunc(answers, func(a repo.Answer) bool { return a.Waiting })
+	p.Fetched.Requests = max(len(p.Fetched.Contributions), p.Fetched.Requests-len(answers))
+	return answers, err
+}

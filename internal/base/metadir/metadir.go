@@ -19,6 +19,9 @@ import "path/filepath"
 // Name is the name of that folder.
 const Name = ".aergo"
 
+// GitRemotes is the folder with a copy of each Git remote. It may be deleted at any time.
+const GitRemotes = "git-remotes"
+
 // Path returns the path of a file in the folder .aergo of dir, or of the folder itself if name is empty. dir may also be that folder.
 func Path(dir, name string) string {
 	if filepath.Base(dir) != Name {

@@ -10,6 +10,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 
@@ -17,6 +18,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/compatmode"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/gitstore"
 	"github.com/aergo-git/aergo-git/internal/base/lockmode"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
@@ -87,7 +89,11 @@ func (c *Client) Run(conn net.Conn, repository string, signals <-chan os.Signal,
 		return 0, err
 	}
 	start := control.Start{Version: c.Version, Args: c.Args, Folder: folder, Repository: repository, Environment: map[string]string{}, Terminals: c.Terminals}
-	for _, v := range environment {
+	variables := environment[:]
+	if c.Rights.RunsGit {
+		variables = slices.Concat(variables, gitstore.LoginVariables)
+	}
+	for _, v := range variables {
 		if value := c.Env(v); value != "" {
 			start.Environment[v] = value
 		}

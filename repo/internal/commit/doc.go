@@ -63,6 +63,7 @@
 //	work/       this package's working trees: a few folders for all branches, one SQLite file per contract. A cache.
 //	            work/waiting has the provisional blocks of waiting work, and work/conflicts the conflicts of open merges (package repo).
 //	git/        Git commits that a server has derived from the ledger. A cache.
+//	git-remotes/  A copy of the data of each Git remote. A cache.
 //	votes/      binds a validator's saved votes to this folder (package folderstamp)
 //	machine     the server key; registrar is the key that enrolls users
 //	store       the address of the ledger's bucket

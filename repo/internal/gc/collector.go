@@ -24,6 +24,7 @@ type Config struct {
 	// The following paths are empty for a repository in memory.
 	FailureFile string // keeps the errors of background work for the next process
 	DerivedDir  string // has data that was derived from the ledger's values, so an erasure deletes it
+	RemotesDir  string // has copies of Git remotes, which an erasure deletes too
 }
 
 // Collector deletes garbage and erased values from one open repository. It is safe for concurrent use.
@@ -32,6 +33,7 @@ type Collector struct {
 	files      *files.Store
 	pipeline   *commit.Pipeline
 	derivedDir string
+	remotesDir string
 	dropCaches func() error
 
 	failures   func() *health.Board // reads Config.FailureFile when it is first needed
@@ -58,7 +60,9 @@ func New(c Config) *Collector {
 		}
 		return health.InFile(c.FailureFile)
 	})
-	return &Collector{ledger: c.Ledger, files: c.Files, pipeline: c.Pipeline, derivedDir: c.DerivedDir, dropCaches: c.DropCaches, failures: failures}
+	return &Collector{
+		ledger: c.Ledger, files: c.Files, pipeline: c.Pipeline, derivedDir: c.DerivedDir, remotesDir: c.RemotesDir, dropCaches: c.DropCaches, failures: failures,
+	}
 }
 
 // AfterBlock starts the background work that a new block makes due. It does not block. A server may never call Close, so this is
@@ -106,6 +110,9 @@ func (c *Collector) OnErase(drop func() error) { c.onErase.Store(&drop) }
 
 // dropDerived deletes the data that was derived from the ledger's values.
 func (c *Collector) dropDerived() error {
+	if err := os.RemoveAll(c.remotesDir); err != nil {
+		return err
+	}
 	if drop := c.onErase.Load(); drop != nil && *drop != nil {
 		return (*drop)()
 	}

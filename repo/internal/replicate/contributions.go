@@ -143,7 +143,8 @@ func (r *Replica) refuseStranded(from *sync.Reader, did *Fetched, o FetchOptions
 	})
 }
 
-// storeOffered stores the requests that a source has offered. It notes as copies the contributions, and the merges that wait on a host.
+// storeOffered stores the requests that a source has offered. It notes as copies the contributions, the merges that wait on a host, and the
+// transactions from a passive source, which their producer plans again like contributions.
 func (r *Replica) storeOffered(list []request.Request, did *Fetched, o FetchOptions) error {
 	isNew := make([]bool, len(list))
 	for i, q := range list {
@@ -177,7 +178,7 @@ func (r *Replica) storeOffered(list []request.Request, did *Fetched, o FetchOpti
 			if err != nil {
 				return err
 			}
-			if isOnHost {
+			if isOnHost || o.passive != nil && q.HasTransactions() {
 				copies = append(copies, q.ID())
 			}
 		case !isContribution:

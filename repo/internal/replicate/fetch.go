@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/marks"
 	"github.com/aergo-git/aergo-git/request"
@@ -22,6 +23,13 @@ import (
 type Source interface {
 	Fetch(ctx context.Context, q sync.Request) (sync.Answer, error)
 	Close()
+}
+
+// A passiveSource is a Source that runs no program, such as a Git repository. It knows nothing about the ledger, so it cannot choose the
+// requests for its client, or say which files it lacks.
+type passiveSource interface {
+	// CompleteFetch is called when the directory and the blocks of an answer are in l. wentBack becomes Fetched.Stale.
+	CompleteFetch(l *ledger.Ledger) (requests [][]byte, wentBack, err error)
 }
 
 // FetchOptions say what to fetch.
@@ -71,6 +79,7 @@ type FetchOptions struct {
 	partial        bool                                       // accept blocks without their lists
 	folder         bool                                       // the source is a local folder, see receiver.folder
 	bundle         bool                                       // the source is a bundle
+	passive        passiveSource                              // the source, if it is one
 	isPeer         bool                                       // see sync.AsPeer
 }
 
@@ -170,6 +179,9 @@ func (r *Replica) receive(ctx context.Context, from *sync.Reader, did *Fetched, 
 	if e == nil && err != io.EOF {
 		e = r.receiveBranches(ctx, did, next, from, o)
 	}
+	if e == nil && o.passive != nil {
+		from.Requests, did.Stale, e = o.passive.CompleteFetch(r.ledger)
+	}
 	if e == nil && o.admitBranch == nil { // in a push, requests are sent separately from blocks
 		if err := r.noteHostHistory(from, did); err != nil {
 			return err
@@ -207,6 +219,9 @@ func (r *Replica) storeRequestsOf(from *sync.Reader, did *Fetched, o FetchOption
 	}
 	if err := r.storeOffered(list, did, o); err != nil || !from.Live {
 		return err
+	}
+	if o.passive != nil {
+		return r.dropOutdatedCopies(slicesx.Map(list, request.Request.ID))
 	}
 	return r.dropOutdatedCopies(did.Contributions)
 }
@@ -295,6 +310,7 @@ func (r *Replica) directoryHeadIn(c chain) (objectstore.Hash, error) {
 func (o *FetchOptions) setSource(from Source) {
 	_, o.folder = from.(interface{ IsFolder() })
 	_, o.bundle = from.(bundle)
+	o.passive, _ = from.(passiveSource)
 }
 
 // staleness returns an error if a source knows that it may lack blocks, as a folder does that is behind its bucket.

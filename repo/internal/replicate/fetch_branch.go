@@ -44,6 +44,7 @@ func (r *Replica) receiveBranches(ctx context.Context, did *Fetched, next any, f
 		in.batchSize = o.batchSize
 	}
 	in.contract, in.headersOnly, in.folder, in.bundle = o.Contract, o.Headers, o.folder || o.Unpublished, o.bundle
+	in.isPassive = o.passive != nil
 	in.followsHost, in.pushedTo, in.isPeer = o.FollowHost, o.pushedTo, o.isPeer
 	in.audit.NeedsEVM = o.pusher != ""                      // else one Solidity call in a push would hide a forged receipt
 	if in.partial, err = r.ledger.Unindexed(); err != nil { // only a shallow clone takes new blocks without their lists

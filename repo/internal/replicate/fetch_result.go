@@ -59,7 +59,8 @@ type Fetched struct {
 
 	Files, NoFiles int // files whose bytes came, and files whose bytes are not here
 
-	// Stale is nil, or says that the source is a folder that may lack blocks of its store. What was fetched is valid.
+	// Stale is nil, or says that the source lacks blocks: it is a folder that may be behind its store, or a Git repository that has gone
+	// back. What was fetched is valid.
 	Stale error
 
 	Renamed []Rename // local names that have followed those of the source

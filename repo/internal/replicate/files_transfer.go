@@ -367,7 +367,7 @@ func (r *Replica) sendWantedFiles(ctx context.Context, to Target, its []objectst
 
 // wantedParts returns the parts that another replica asks for, that it may have as reader, and that are here and not among sent.
 func (r *Replica) wantedParts(ctx context.Context, target fileTarget, reader *fileAccess, sent map[objectstore.Hash]bool) ([]sync.Parts, error) {
-	lacks, err := target.FilesLacking(ctx, nil)
+	lacks, err := r.partsLackingAt(ctx, target)
 	if fault.Is(err, fault.PermissionDenied) { // the server takes no files from this key
 		return nil, nil
 	}
@@ -388,6 +388,29 @@ func (r *Replica) wantedParts(ctx context.Context, target fileTarget, reader *fi
 		}
 	}
 	return slices.DeleteFunc(lacks, func(p sync.Parts) bool { return len(p.Chunks) == 0 }), err
+}
+
+// partsLackingAt returns the parts that another replica asks for. A passive one is offered those of all files.
+func (r *Replica) partsLackingAt(ctx context.Context, target fileTarget) ([]sync.Parts, error) {
+	if _, isPassive := target.(passiveSource); !isPassive {
+		return target.FilesLacking(ctx, nil)
+	}
+	names, err := ReferencedFiles(r.ledger)
+	if err != nil {
+		return nil, err
+	}
+	var all []sync.Parts
+	for _, name := range names {
+		parts, err := r.files.Parts(name)
+		if errors.Is(err, objectstore.ErrNotFound) {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, sync.Parts{File: name, Chunks: parts})
+	}
+	return target.FilesLacking(ctx, all)
 }
 
 // filesOfBlocks returns the files of somebody who has some blocks.

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
@@ -222,41 +221,6 @@ func nameTakenError(rec branch.Record, holder objectstore.Account) error {
 		next = "To replace it: aergo push origin " + string(rec.Name) + " --force. Or rename yours: aergo branch -m " + string(rec.Name) + " NEW"
 	}
 	return fault.New(fault.BranchNameTaken, next, "the name %s belongs to another branch there", rec.Name)
-}
-
-// checkDraftOwner checks that a push may delete or rename a branch: it is unregistered, and the pusher has created it or is an admin of its name.
-func (s Server) checkDraftOwner(state dd.State, account objectstore.Account, d branch.Descriptor, id branch.ID, name string) error {
-	if _, registered, err := state.Branch(id); err != nil {
-		return err
-	} else if registered {
-		return fault.New(fault.BranchLocked, "Run aergo branch -d "+name+" or aergo branch -m "+name+" NEW, and then aergo push.",
-			"branch %s is registered, so only a change of the directory deletes or renames it", name)
-	}
-	if account == d.Creator {
-		return nil
-	}
-
-	here, err := s.ledger.BranchByID(id) // the name that the pusher claims proves nothing
-	if errors.Is(err, objectstore.ErrNotFound) {
-		here.Name, err = "*", nil
-	}
-	if err != nil {
-		return err
-	}
-	isAdmin, err := administers(state, account, string(here.Name))
-	if err != nil || isAdmin {
-		return err
-	}
-	return fault.New(fault.PermissionDenied, "Ask its creator, or an admin.", "you may not delete or rename branch %s", name)
-}
-
-// administers reports whether an account is an admin of a name or pattern.
-func administers(state dd.State, account objectstore.Account, name string) (bool, error) {
-	err := dd.Decide(state, dd.Question{Account: account, Right: dd.RightAdmin, Name: name})
-	if ledger.IsDenial(err) {
-		return false, nil
-	}
-	return err == nil, err
 }
 
 // deletePushed deletes the branch that a push names, if its head is still the one that the pusher saw.

@@ -42,6 +42,7 @@ type receiver struct {
 	followsHost bool // see FetchOptions.FollowHost
 	isPeer      bool // see sync.AsPeer
 	bundle      bool // the source is a bundle, which cannot leave out what is here already, and has an end
+	isPassive   bool // see passiveSource; it repeats the blocks that merges need, and has an end
 
 	repeated map[objectstore.Hash]bool // blocks that came although they were here
 	skipped  int                       // bytes of blocks that were refused, or repeated more than once
@@ -204,7 +205,7 @@ func (a *receiver) has(b sync.Block) (bool, error) {
 // skip discards a block. The total size of such blocks is limited, because a source could send them endlessly.
 func (a *receiver) skip(b sync.Block, from *sync.Reader) error {
 	size, err := discard(b, from)
-	if a.skipped += size; err == nil && !a.bundle && a.skipped > maxSkippedBatches*a.batchSize {
+	if a.skipped += size; err == nil && !a.bundle && !a.isPassive && a.skipped > maxSkippedBatches*a.batchSize {
 		return &sync.Lie{Err: fmt.Errorf("it sent %d MB of blocks that are here already, or cannot be accepted", a.skipped>>20)}
 	}
 	return err

@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sync"
@@ -287,8 +288,11 @@ func (s Server) overseesToken(state dd.State, account objectstore.Account, rec b
 	if err != nil || head == shared || rec.Scratch || account == "" {
 		return false, err
 	}
-	isAdmin, err := administers(state, account, string(rec.Name))
-	if err != nil || !isAdmin {
+	err = dd.Decide(state, dd.Question{Account: account, Right: dd.RightAdmin, Name: string(rec.Name)})
+	if ledger.IsDenial(err) {
+		return false, nil
+	}
+	if err != nil {
 		return false, err
 	}
 	tokens, err := dd.TokenAccounts(s.ledger.DD().Log())
@@ -452,7 +456,7 @@ func (s Server) mayPush(account objectstore.Account, h sync.Head) error {
 	}
 	id := objectstore.Sum(objectstore.KindBranch, h.Descriptor)
 	if h.Delete || h.Rename {
-		if err := s.checkDraftOwner(state, account, d, id, printable(h.Name)); err != nil || h.Delete {
+		if err := change.MayDeleteForOthers(s.ledger, state, account, h.Descriptor, printable(h.Name)); err != nil || h.Delete {
 			return err
 		}
 	}

@@ -37,7 +37,8 @@ func (c *Clone) Check(ctx context.Context, r *repo.Repository, dir string) error
 		b := c.commits[id]
 		commit, err := g.Commit(ctx, b.ID)
 		if errors.Is(err, objectstore.ErrNotFound) {
-			return invalid("block %s of commit %s belongs to no branch", b.ID.Short(), id.String()[:7])
+			return fault.New(fault.VerificationFailed, "If a branch has dropped that block, remove its old tags from the mirror with aergo git push --force, and clone again.",
+				"block %s of commit %s belongs to no branch", b.ID.Short(), id.String()[:7])
 		}
 		if err != nil {
 			return err
@@ -59,16 +60,31 @@ func (c *Clone) Check(ctx context.Context, r *repo.Repository, dir string) error
 			}
 		}
 	}
+	return c.checkTags(ctx, g)
+}
+
+func (c *Clone) checkTags(ctx context.Context, g *Projection) error {
+	known, err := readRegistry(g.ledger.Store(), g.ledger.DD())
+	if err != nil {
+		return err
+	}
 	for _, f := range c.refs {
-		if _, err := c.git.TagObject(f.Hash()); err != nil { // it is a commit
-			if name, ok := strings.CutPrefix(f.Name().String(), "refs/tags/"); ok { // anybody can move such a tag
-				return invalid("tag %s has no text from the ledger. If you have made it: git tag -d %[1]s", name)
-			}
+		name, isTag := strings.CutPrefix(f.Name().String(), "refs/tags/")
+		tag, notAnnotated := object.GetTag(c.git, f.Hash())
+		if notAnnotated != nil && isTag { // anybody can move such a tag
+			return invalid("tag %s has no text from the ledger. If you have made it: git tag -d %[1]s", name)
+		}
+		if notAnnotated != nil {
 			continue
 		}
 		text, err := c.readVerified(ID(f.Hash()))
-		if err == nil {
-			err = g.checkTag(ctx, ledgerName(strings.TrimPrefix(f.Name().String(), "refs/tags/")), text)
+		if err != nil {
+			return err
+		}
+
+		err = g.checkTag(ctx, known, ledgerName(name), ID(tag.Target), text)
+		if err != nil && !fault.IsLocalFailure(err) {
+			return invalid("tag %s is not what the ledger says: %w", ledgerName(name), err)
 		}
 		if err != nil {
 			return err
@@ -79,7 +95,7 @@ func (c *Clone) Check(ctx context.Context, r *repo.Repository, dir string) error
 
 // readVerified reads an object and verifies its hash, which go-git does not do.
 func (c *Clone) readVerified(id ID) ([]byte, error) {
-	o, err := c.git.Storer.EncodedObject(plumbing.AnyObject, plumbing.Hash(id))
+	o, err := c.git.EncodedObject(plumbing.AnyObject, plumbing.Hash(id))
 	if err != nil {
 		return nil, invalid("git object %s cannot be read: %w", id, err)
 	}
@@ -95,72 +111,98 @@ func (c *Clone) readVerified(id ID) ([]byte, error) {
 	return data, nil
 }
 
-// checkTag checks an annotated tag. It must be a tag of the directory, or contain the head statement of a branch. An SSH signature,
-// if present, must be the producer's.
-func (g *Projection) checkTag(ctx context.Context, name string, text []byte) error {
-	bad := func(err error) error {
-		if fault.IsLocalFailure(err) {
-			return err
-		}
-		return invalid("tag %s is not what the ledger says: %w", name, err)
+var errChangedText = errors.New("its text was changed")
+
+// checkTag checks an annotated tag. It must be a tag that the directory has or had, or contain the newest blocks of the directory, or
+// the head statement of a branch. commit is its target.
+func (g *Projection) checkTag(ctx context.Context, known registry, name string, commit ID, text []byte) error {
+	if strings.HasPrefix(name, directoryTags) {
+		return g.checkDirectoryTag(name, commit, text)
 	}
 	w, err := headStatementIn(string(text))
 	if err != nil {
-		return bad(err)
+		return err
 	}
-	l := g.ledger
 	if w.data == nil {
-		state, err := l.DD().Head()
+		return g.checkLedgerTag(ctx, known, name, text)
+	}
+
+	state, err := g.ledger.DD().At(w.Directory)
+	if err != nil {
+		return err
+	}
+	_, wasRegistered, err := state.Branch(w.Branch)
+	if err != nil {
+		return err
+	}
+	branch := branchOfHeadTag(name)
+	if name != nameOfHead(branch, w.Number) || wasRegistered && !slices.Contains(known.names[w.Branch], branch) {
+		return errors.New("it has the head of another branch")
+	}
+	return g.checkHeadTag(ctx, branch, w, text)
+}
+
+func (g *Projection) checkLedgerTag(ctx context.Context, known registry, name string, text []byte) error {
+	if len(known.tagged[name]) == 0 {
+		return errors.New("the directory in the clone has no such tag. If you have made it: git tag -d " + name)
+	}
+	for _, block := range known.tagged[name] {
+		state, err := g.ledger.DD().At(block)
 		if err != nil {
 			return err
 		}
-		t, ok, err := state.Tag(name)
-		if err == nil && !ok {
-			err = errors.New("the directory in the clone has no such tag. If you have made it: git tag -d " + name)
-		}
+		t, exists, err := state.Tag(name)
 		if err != nil {
-			return bad(err)
+			return err
+		}
+		isHere, err := g.ledger.History().Whole(t.Block)
+		if err != nil {
+			return err
+		}
+		if !exists || !isHere {
+			continue
 		}
 		commit, err := g.Commit(ctx, t.Block)
-		if err == nil && !bytes.Equal(text, textOfTag(commit, t)) {
-			err = errors.New("its text was changed")
+		if err != nil || bytes.Equal(text, textOfTag(commit, t)) {
+			return err
 		}
-		if err != nil {
-			return bad(err)
-		}
-		return nil
 	}
-	rec, err := l.BranchByID(w.Branch)
+	return errChangedText
+}
+
+// checkHeadTag checks a tag with the head statement w of a branch. An SSH signature, if present, must be the producer's.
+func (g *Projection) checkHeadTag(ctx context.Context, branch string, w headStatement, text []byte) error {
+	state, err := g.ledger.DD().At(w.Directory)
 	if err != nil {
-		return bad(err)
+		return err
 	}
-	state, err := l.DD().At(w.Directory)
-	if err == nil {
-		err = dd.VerifyStatement(state, w.Statement, w.seal, dd.Question{Name: string(rec.Name), Creator: rec.Creator, Salt: rec.Salt})
+	question := dd.Question{Name: branch}
+	if rec, err := g.ledger.BranchByID(w.Branch); err == nil {
+		question.Creator, question.Salt = rec.Creator, rec.Salt
+	} else if !errors.Is(err, objectstore.ErrNotFound) { // a deleted branch without blocks has left only its record in the directory
+		return err
 	}
-	if err != nil {
-		return bad(err)
+	if err := dd.VerifyStatement(state, w.Statement, w.seal, question); err != nil {
+		return err
 	}
+
 	commit, err := g.Commit(ctx, w.Block)
 	if err != nil {
-		return bad(err)
+		return err
 	}
-	signature, ok := bytes.CutPrefix(text, textOfHead(commit, string(rec.Name), w))
+	signature, ok := bytes.CutPrefix(text, textOfHead(commit, branch, w))
 	if !ok {
-		return bad(errors.New("its text was changed"))
+		return errChangedText
 	}
 	if len(signature) == 0 {
 		return nil
 	}
-	if err := sign.CheckText(signature, sign.GitNamespace, text[:len(text)-len(signature)], w.seal); err != nil {
-		return bad(err)
-	}
-	return nil
+	return sign.CheckText(signature, sign.GitNamespace, text[:len(text)-len(signature)], w.seal)
 }
 
 // differs reports where a commit differs from the commit that is derived from its block.
 func (g *Projection) differs(c *Clone, want ID, id plumbing.Hash) error {
-	got, err := c.git.CommitObject(id)
+	got, err := object.GetCommit(c.git, id)
 	if err != nil {
 		return invalid("commit %s cannot be read: %w", id, err)
 	}
@@ -183,7 +225,7 @@ func (g *Projection) firstOther(c *Clone, f *folder, other plumbing.Hash, path s
 	if err := g.load(f); err != nil {
 		return "", err
 	}
-	tree, err := c.git.TreeObject(other)
+	tree, err := object.GetTree(c.git, other)
 	if err != nil {
 		return path, nil
 	}

@@ -1,27 +1,26 @@
 package gitbridge
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
-	"github.com/go-git/go-billy/v5/osfs"
-	"github.com/go-git/go-git/v5"
 	"github.com/go-git/go-git/v5/plumbing"
-	"github.com/go-git/go-git/v5/plumbing/cache"
 	"github.com/go-git/go-git/v5/plumbing/object"
-	"github.com/go-git/go-git/v5/storage/filesystem"
+	"github.com/go-git/go-git/v5/plumbing/storer"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/gitstore"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sync"
@@ -29,13 +28,21 @@ import (
 
 // Clone is a git clone of a ledger. It is a source for repo.Clone, and need not be trusted.
 type Clone struct {
-	git        *git.Repository
-	locations  map[objectstore.Hash]location // of the ledger's objects
-	seals      map[objectstore.Hash]plumbing.Hash
-	commits    map[plumbing.Hash]branch.Block
-	refs       []*plumbing.Reference
-	chains     []chain // directories: of the ledger, then of its origins
-	statements map[objectstore.Hash]headStatement
+	git       storer.Storer
+	locations map[objectstore.Hash]location // of the ledger's objects
+	seals     map[objectstore.Hash]plumbing.Hash
+	commits   map[plumbing.Hash]branch.Block
+	refs      []*plumbing.Reference
+	chains    []chain // directories: of the ledger, then of its origins
+	headTags  []foundHeadTag
+	tagged    map[objectstore.Hash]dd.SealedBlock // the blocks in directory tags
+}
+
+// foundHeadTag is a tag with a head statement.
+type foundHeadTag struct {
+	branch    string
+	commit    plumbing.Hash
+	statement headStatement
 }
 
 // location is the file that has an object.
@@ -48,6 +55,7 @@ type location struct {
 type chain struct {
 	ledger, newest objectstore.Hash
 	number         uint64
+	generation     uint64 // the highest of the ledger's blocks
 }
 
 // headStatement is a producer's head statement for a branch.
@@ -66,53 +74,53 @@ func invalid(what string, args ...any) error {
 	return fault.New(fault.VerificationFailed, next, what, args...)
 }
 
-// open opens a git repository, also a worktree or a repository with alternates. A file that exceeds the ledger's size limit is
-// not loaded into memory.
-func open(dir string) (*git.Repository, error) {
-	r, err := git.PlainOpenWithOptions(dir, &git.PlainOpenOptions{EnableDotGitCommonDir: true})
-	if err != nil {
-		return nil, err
-	}
-	files := r.Storer.(*filesystem.Storage).Filesystem()
-	return git.Open(filesystem.NewStorageWithOptions(files, cache.NewObjectLRUDefault(), filesystem.Options{
-		LargeObjectThreshold: objectstore.MaxObject, AlternatesFS: osfs.New("/"),
-	}), nil)
-}
-
 // IsClone tells whether a folder is a git repository, and no ledger.
 func IsClone(dir string) bool {
 	if _, err := os.Stat(filepath.Join(dir, ".aergo")); err == nil {
 		return false
 	}
-	_, err := open(dir)
-	return err == nil
+	return gitstore.IsRepository(dir)
 }
 
-// OpenClone reads which blocks a git clone has.
-func OpenClone(ctx context.Context, dir string) (*Clone, error) {
-	r, err := open(dir)
-	if err != nil {
-		return nil, fault.New(fault.FileAccess, "Name the folder of a clone that git clone has made.", "%s is not a git repository: %w", dir, err)
+func newClone(objects storer.Storer) *Clone {
+	return &Clone{
+		git: objects, locations: map[objectstore.Hash]location{}, seals: map[objectstore.Hash]plumbing.Hash{},
+		commits: map[plumbing.Hash]branch.Block{}, tagged: map[objectstore.Hash]dd.SealedBlock{},
 	}
-	c := &Clone{git: r, locations: map[objectstore.Hash]location{}, seals: map[objectstore.Hash]plumbing.Hash{}, commits: map[plumbing.Hash]branch.Block{}, statements: map[objectstore.Hash]headStatement{}}
-	all, err := r.References()
+}
+
+// OpenClone reads which blocks the readable commits of a git clone have. A file that exceeds the ledger's size limit is not loaded into memory.
+func OpenClone(ctx context.Context, dir string) (*Clone, error) {
+	objects, err := gitstore.OpenStorage(dir, objectstore.MaxObject)
+	if err != nil {
+		return nil, err
+	}
+	c := newClone(objects)
+	all, err := objects.IterReferences()
 	if err != nil {
 		return nil, fmt.Errorf("reading the refs of %s: %w", dir, err)
 	}
 	var todo []plumbing.Hash
 	if err := all.ForEach(func(f *plumbing.Reference) error {
-		if f.Type() != plumbing.HashReference {
+		if f.Type() != plumbing.HashReference || strings.HasPrefix(f.Name().String(), gitstore.RefPrefix) {
 			return nil
 		}
 		c.refs = append(c.refs, f)
-		commit, err := c.pointsTo(f.Hash())
-		todo = append(todo, commit)
-		return err
+		return nil
 	}); err != nil {
 		return nil, err
 	}
+	slices.SortFunc(c.refs, func(a, b *plumbing.Reference) int { return cmp.Compare(a.Name(), b.Name()) })
+	for _, f := range c.refs {
+		commit, err := c.pointsTo(f)
+		if err != nil {
+			return nil, err
+		}
+		todo = append(todo, commit)
+	}
 	if len(todo) == 0 {
-		return nil, invalid("%s has no commits", dir)
+		return nil, fault.New(fault.VerificationFailed, "If aergo push has sent a ledger there, aergo clone verifies it. Otherwise clone it again, from another source.",
+			"%s has no commits", dir)
 	}
 	seen := map[plumbing.Hash]bool{} // folders of the directory
 	for len(todo) > 0 {
@@ -130,26 +138,46 @@ func OpenClone(ctx context.Context, dir string) (*Clone, error) {
 		}
 		todo = append(todo, parents...)
 	}
+	slices.SortFunc(c.chains, func(a, b chain) int { // a ledger continues the blocks of its origin
+		return cmp.Or(cmp.Compare(b.generation, a.generation), bytes.Compare(a.ledger[:], b.ledger[:]))
+	})
 	return c, nil
 }
 
-// pointsTo returns the commit of a ref. It records the head statement in an annotated tag.
-func (c *Clone) pointsTo(id plumbing.Hash) (plumbing.Hash, error) {
-	tag, err := c.git.TagObject(id)
+// pointsTo returns the commit of a ref. It records the head statement or the directory in an annotated tag.
+func (c *Clone) pointsTo(f *plumbing.Reference) (plumbing.Hash, error) {
+	tag, err := object.GetTag(c.git, f.Hash())
 	if errors.Is(err, plumbing.ErrObjectNotFound) {
-		return id, nil
+		return f.Hash(), nil
 	}
 	if err != nil {
-		return id, invalid("tag %s cannot be read: %w", id, err)
+		return f.Hash(), invalid("tag %s cannot be read: %w", f.Hash(), err)
 	}
+	if strings.HasPrefix(tag.Name, directoryTags) {
+		return tag.Target, c.readDirectoryTag(tag)
+	}
+
 	w, err := headStatementIn(tag.Message)
 	if err != nil {
-		return id, invalid("the head statement in tag %s is not valid: %w", tag.Name, err)
+		return f.Hash(), invalid("the head statement in tag %s is not valid: %w", tag.Name, err)
 	}
-	if was, ok := c.statements[w.Branch]; w.data != nil && (!ok || was.Sequence < w.Sequence) {
-		c.statements[w.Branch] = w
+	if w.data != nil {
+		c.headTags = append(c.headTags, foundHeadTag{branch: branchOfHeadTag(tag.Name), commit: tag.Target, statement: w})
 	}
 	return tag.Target, nil
+}
+
+func (c *Clone) readDirectoryTag(tag *object.Tag) error {
+	of, blocks, err := directoryIn(tag.Message)
+	if err != nil {
+		return invalid("tag %s is not valid: %w", tag.Name, err)
+	}
+	var newest objectstore.Hash
+	for _, sealed := range blocks {
+		newest = objectstore.Sum(objectstore.KindDirectoryBlock, sealed.Data)
+		c.tagged[newest] = sealed
+	}
+	return c.newest(of, newest, 0)
 }
 
 // headStatementIn reads the head statement in the message of a tag, if there is one.
@@ -172,20 +200,25 @@ func headStatementIn(message string) (w headStatement, err error) {
 	return w, err
 }
 
-// commit finds the objects of a block, and gives the parents of its commit.
-func (c *Clone) commit(id plumbing.Hash, seen map[plumbing.Hash]bool) ([]plumbing.Hash, error) {
-	commit, err := c.git.CommitObject(id)
-	if err != nil {
-		return nil, invalid("it cannot be read: %w", err)
+// ledgerOf reads a commit with its block, and the files of its folder ledger.
+func (c *Clone) ledgerOf(id plumbing.Hash) (commit *object.Commit, b branch.Block, files map[string]plumbing.Hash, err error) {
+	if commit, err = object.GetCommit(c.git, id); err != nil {
+		return nil, b, nil, invalid("it cannot be read: %w", err)
 	}
 	tree, err := commit.Tree()
 	if err == nil {
 		tree, err = tree.Tree("ledger")
 	}
 	if err != nil {
-		return nil, invalid("it has no folder ledger, so it is not a block of a ledger: %w", err)
+		return nil, b, nil, invalid("it has no folder ledger, so it is not a block of a ledger: %w", err)
 	}
-	b, files, err := c.block(tree)
+	b, files, err = c.block(tree)
+	return commit, b, files, err
+}
+
+// commit finds the objects of a block, and gives the parents of its commit.
+func (c *Clone) commit(id plumbing.Hash, seen map[plumbing.Hash]bool) ([]plumbing.Hash, error) {
+	commit, b, files, err := c.ledgerOf(id)
 	if err != nil {
 		return nil, err
 	}
@@ -206,7 +239,7 @@ func (c *Clone) commit(id plumbing.Hash, seen map[plumbing.Hash]bool) ([]plumbin
 			return nil, err
 		}
 	}
-	return commit.ParentHashes, c.newest(b.Ledger, newest)
+	return commit.ParentHashes, c.newest(b.Ledger, newest, b.Generation)
 }
 
 // erased finds the blocks of the directory that have erased something, and gives the newest.
@@ -215,7 +248,7 @@ func (c *Clone) erased(folder plumbing.Hash, seen map[plumbing.Hash]bool) (newes
 		return newest, err
 	}
 	for range 2 { // the last file of the last folder
-		tree, err := c.git.TreeObject(folder)
+		tree, err := object.GetTree(c.git, folder)
 		if err != nil || len(tree.Entries) == 0 {
 			return newest, invalid("ledger/erased.d cannot be read: %w", err)
 		}
@@ -258,7 +291,7 @@ func (c *Clone) block(tree *object.Tree) (b branch.Block, files map[string]plumb
 
 // findMergeParts finds the parts of blocks that a merge record names.
 func (c *Clone) findMergeParts(folder plumbing.Hash, seen map[plumbing.Hash]bool) error {
-	all, err := c.git.TreeObject(folder)
+	all, err := object.GetTree(c.git, folder)
 	if err != nil {
 		return invalid("ledger/beside.d cannot be read: %w", err)
 	}
@@ -267,7 +300,7 @@ func (c *Clone) findMergeParts(folder plumbing.Hash, seen map[plumbing.Hash]bool
 			continue
 		}
 		seen[e.Hash] = true
-		tree, err := c.git.TreeObject(e.Hash)
+		tree, err := object.GetTree(c.git, e.Hash)
 		if err == nil {
 			_, _, err = c.block(tree)
 		}
@@ -284,7 +317,7 @@ func (c *Clone) directory(folder plumbing.Hash, seen map[plumbing.Hash]bool, dep
 		return nil
 	}
 	seen[folder] = true
-	tree, err := c.git.TreeObject(folder)
+	tree, err := object.GetTree(c.git, folder)
 	if err != nil {
 		return invalid("ledger/directory.d cannot be read: %w", err)
 	}
@@ -319,8 +352,8 @@ func (c *Clone) sealed(file plumbing.Hash) (s dd.SealedBlock, err error) {
 	return s, err
 }
 
-// newest notes a block of the directory of a ledger.
-func (c *Clone) newest(of, block objectstore.Hash) error {
+// newest notes a block of the directory of a ledger, and the generation of a block that names it.
+func (c *Clone) newest(of, block objectstore.Hash, generation uint64) error {
 	_, data, err := c.Get(block)
 	if err != nil {
 		return err
@@ -333,6 +366,7 @@ func (c *Clone) newest(of, block objectstore.Hash) error {
 	if i < 0 {
 		i, c.chains = len(c.chains), append(c.chains, chain{ledger: of})
 	}
+	c.chains[i].generation = max(c.chains[i].generation, generation)
 	if c.chains[i].newest.IsZero() || at.Number > c.chains[i].number {
 		c.chains[i].newest, c.chains[i].number = block, at.Number
 	}
@@ -341,7 +375,7 @@ func (c *Clone) newest(of, block objectstore.Hash) error {
 
 // read reads a file.
 func (c *Clone) read(file plumbing.Hash) ([]byte, error) {
-	blob, err := c.git.BlobObject(file)
+	blob, err := object.GetBlob(c.git, file)
 	if err != nil {
 		return nil, invalid("a file is missing: %w", err)
 	}
@@ -363,6 +397,9 @@ func (c *Clone) read(file plumbing.Hash) ([]byte, error) {
 // Get implements objectstore.Store.
 func (c *Clone) Get(id objectstore.Hash) (objectstore.Kind, []byte, error) {
 	at, ok := c.locations[id]
+	if sealed, isTagged := c.tagged[id]; isTagged && !ok {
+		return objectstore.KindDirectoryBlock, sealed.Data, nil
+	}
 	if !ok {
 		return 0, nil, objectstore.ErrNotFound
 	}
@@ -391,13 +428,17 @@ func (c *Clone) Get(id objectstore.Hash) (objectstore.Kind, []byte, error) {
 
 // Has implements objectstore.Store.
 func (c *Clone) Has(id objectstore.Hash) (bool, error) {
-	_, ok := c.locations[id]
-	return ok, nil
+	_, isInCommit := c.locations[id]
+	_, isTagged := c.tagged[id]
+	return isInCommit || isTagged, nil
 }
 
 // Seal implements objectstore.Store.
 func (c *Clone) Seal(id objectstore.Hash) ([]byte, error) {
 	file, ok := c.seals[id]
+	if sealed, isTagged := c.tagged[id]; isTagged && !ok {
+		return sealed.Seal, nil
+	}
 	if !ok {
 		return nil, objectstore.ErrNotFound
 	}
@@ -420,68 +461,27 @@ func (c *Clone) Fetch(ctx context.Context, q sync.Request) (sync.Answer, error) 
 	for _, d := range c.chains {
 		what.Directories = append(what.Directories, dd.OpenAt(c, d.ledger, d.newest))
 	}
-	heads, err := c.heads()
-	what.Heads = heads
-	return sync.Local(ctx, what, q), err
+	known, err := readRegistry(c, what.Directories[0])
+	if err != nil {
+		return sync.Answer{}, invalid("the directory cannot be read: %w", err)
+	}
+	if what.Heads, err = c.heads(known); err != nil {
+		return sync.Answer{}, invalid("a branch cannot be read: %w", err)
+	}
+	return sync.Local(ctx, what, q), nil
 }
 
-// heads finds the branches in the refs.
-func (c *Clone) heads() ([]sync.Head, error) {
-	newest := map[objectstore.Hash]sync.Head{}
-	numbers := map[objectstore.Hash]branch.Number{}
-	for _, f := range c.refs {
-		name, ok := strings.CutPrefix(f.Name().String(), "refs/heads/")
-		if rest, remote := strings.CutPrefix(f.Name().String(), "refs/remotes/"); remote {
-			_, name, ok = strings.Cut(rest, "/")
-		}
-		if !ok {
-			continue
-		}
-		name = ledgerName(name)
-		b := c.commits[f.Hash()]
-		id := b.Branch
-		for _, w := range c.statements { // the head may be a block of another branch
-			if w.Block == b.ID {
-				id = w.Branch
-			}
-		}
-		if had, ok := numbers[id]; ok && had >= b.Number {
-			continue
-		}
-		_, descriptor, err := c.Get(id)
-		if err != nil {
-			return nil, err
-		}
-		h := sync.Head{Name: name, Descriptor: descriptor, Block: b.ID}
-		if w, ok := c.statements[id]; ok && w.Block == b.ID {
-			h.Begin, h.Statement, h.Seal = w.Begin, w.data, w.seal
-		} else if name != string(branch.Main) {
-			if h.Begin, err = c.begin(b); err != nil {
-				return nil, err
-			}
-		}
-		newest[id], numbers[id] = h, b.Number
+// MainBlock returns the block of the commit on the branch main of a git repository. isMirror is false if there is no such block.
+func MainBlock(dir string) (id objectstore.Hash, isMirror bool) {
+	objects, err := gitstore.OpenStorage(dir, objectstore.MaxObject)
+	if err != nil {
+		return id, false
 	}
-	list := slices.Collect(maps.Values(newest))
-	slices.SortFunc(list, func(a, b sync.Head) int { return strings.Compare(a.Name, b.Name) })
-	return list, nil
-}
-
-// begin returns the block at which a branch was forked.
-func (c *Clone) begin(b branch.Block) (objectstore.Hash, error) {
-	for own := b.Branch; len(b.Parents) > 0; {
-		_, header, err := c.Get(b.Parents[0])
-		if err != nil {
-			return objectstore.Hash{}, err
-		}
-		parent, err := branch.DecodeBlock(header)
-		if err != nil {
-			return objectstore.Hash{}, invalid("a block is not valid: %w", err)
-		}
-		if parent.Branch != own {
-			return parent.ID, nil
-		}
-		b = parent
+	main, err := objects.Reference("refs/heads/main")
+	if err != nil {
+		return id, false
 	}
-	return b.ID, nil
+	c := newClone(objects)
+	_, b, _, err := c.ledgerOf(main.Hash())
+	return b.ID, err == nil
 }

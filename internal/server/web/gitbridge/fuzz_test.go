@@ -10,9 +10,6 @@ import (
 	"github.com/go-git/go-git/v5/plumbing/filemode"
 	"github.com/go-git/go-git/v5/plumbing/object"
 	"github.com/go-git/go-git/v5/storage/memory"
-
-	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/objectstore"
 )
 
 // FuzzRequest reads what strangers send.
@@ -86,7 +83,7 @@ func FuzzClone(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c := &Clone{git: r, locations: map[objectstore.Hash]location{}, seals: map[objectstore.Hash]plumbing.Hash{}, commits: map[plumbing.Hash]branch.Block{}, statements: map[objectstore.Hash]headStatement{}}
+		c := newClone(r.Storer)
 		seen := map[plumbing.Hash]bool{}
 		_ = c.directory(tree("000000.cbor", filemode.FileMode(mode), put(plumbing.BlobObject, directory)), seen, 2)
 		_ = c.findMergeParts(tree("x", filemode.Dir, tree("header.cbor", filemode.FileMode(mode), put(plumbing.BlobObject, header))), seen)

@@ -5,22 +5,17 @@ import (
 	"bytes"
 	"context"
 	"crypto"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
-	"net/url"
 	"slices"
 	"strings"
 
 	"github.com/go-git/go-git/v5/plumbing"
 	"github.com/go-git/go-git/v5/plumbing/format/idxfile"
-	"github.com/go-git/go-git/v5/plumbing/protocol/packp"
-	"github.com/go-git/go-git/v5/plumbing/protocol/packp/capability"
-	"github.com/go-git/go-git/v5/plumbing/transport"
-	"github.com/go-git/go-git/v5/plumbing/transport/client"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/gitstore"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -36,15 +31,16 @@ type Mirror struct {
 	list []sent
 	sum  ID // of the exported pack
 
+	Heads   []sync.Head // of the registered branches
+	Omitted []string    // the other branches: a git host would show them to everybody
 	Commits int
 	// Anew is true if a ref of the ledger points to other commits in the git repository: commits from before an erasure, or
 	// foreign commits. Then the Mirror contains all objects.
 	Anew bool
 }
 
-// mirror computes the Mirror for a git repository. has holds that repository's refs by name; refs that do not belong to a ledger
-// are ignored.
-func (g *Projection) mirror(ctx context.Context, r *repo.Repository, key crypto.Signer, has map[string]ID, thin bool) (m Mirror, err error) {
+// mirror returns the refs and heads of a Mirror.
+func (g *Projection) mirror(ctx context.Context, r *repo.Repository, key crypto.Signer) (m Mirror, err error) {
 	m = Mirror{gate: g}
 	pub, err := keys.PublicKey(key)
 	if err != nil {
@@ -58,18 +54,26 @@ func (g *Projection) mirror(ctx context.Context, r *repo.Repository, key crypto.
 	if err != nil {
 		return m, err
 	}
-	var heads []sync.Head // without drafts: a git host shows them to everybody
 	for _, h := range what.Heads {
-		if _, registered, err := state.Branch(objectstore.Sum(objectstore.KindBranch, h.Descriptor)); err != nil {
+		_, isRegistered, err := state.Branch(objectstore.Sum(objectstore.KindBranch, h.Descriptor))
+		if err != nil {
 			return m, err
-		} else if registered {
-			heads = append(heads, h)
+		}
+		if isRegistered {
+			m.Heads = append(m.Heads, h)
+		} else {
+			m.Omitted = append(m.Omitted, h.Name)
 		}
 	}
-	if m.refs, err = g.refs(ctx, r, heads, key); err != nil {
-		return m, err
-	}
-	q := request{v2: true, thin: thin}
+	m.refs, err = g.refsWith(ctx, r, m.Heads, key, true)
+	return m, err
+}
+
+// compare sets Commits and Anew for a git repository, and plans its pack. has holds that repository's refs by name; refs that do not
+// belong to a ledger are ignored.
+func (m *Mirror) compare(ctx context.Context, has map[string]ID) (plan, error) {
+	q := request{v2: true}
+	m.Anew = false
 	for _, f := range m.refs {
 		if f.to != "" {
 			continue
@@ -83,11 +87,12 @@ func (g *Projection) mirror(ctx context.Context, r *repo.Repository, key crypto.
 		if !there {
 			continue
 		}
-		if made, err := g.objects.get('o', was[:]); err != nil {
-			return m, err
-		} else if made == nil && !strings.HasPrefix(f.name, headTags) { // head tags keep the signature of the first pusher
-			m.Anew = true
+		made, err := m.gate.objects.get('o', was[:])
+		if err != nil {
+			return plan{}, err
 		}
+		isReplaceable := strings.HasPrefix(f.name, headTags) || strings.HasPrefix(f.name, "refs/tags/"+directoryTags) // replicas make them differently
+		m.Anew = m.Anew || made == nil && !isReplaceable
 		q.have = append(q.have, was)
 	}
 	if m.Anew {
@@ -96,17 +101,13 @@ func (g *Projection) mirror(ctx context.Context, r *repo.Repository, key crypto.
 			q.want = append(q.want, f.id)
 		}
 	}
-	p, err := g.plan(ctx, q, m.refs)
-	if err != nil {
-		return m, err
-	}
+	p, err := m.gate.plan(ctx, q, m.refs)
 	m.Commits = len(p.commits)
-	m.list, err = g.objectsOf(ctx, p)
-	return m, err
+	return p, err
 }
 
-// Export computes the Mirror for a bare repository. packed is its file packed-refs, or nil for a new repository.
-func (g *Projection) Export(ctx context.Context, r *repo.Repository, key crypto.Signer, packed []byte) (Mirror, error) {
+// listFor lists the objects that a bare repository lacks. packed is its file packed-refs, or nil for a new repository.
+func (m *Mirror) listFor(ctx context.Context, packed []byte) error {
 	has := map[string]ID{}
 	for line := range strings.Lines(string(packed)) {
 		id, name, _ := strings.Cut(strings.TrimSpace(line), " ")
@@ -114,10 +115,30 @@ func (g *Projection) Export(ctx context.Context, r *repo.Repository, key crypto.
 			has[name] = known
 		}
 	}
-	m, err := g.mirror(ctx, r, key, has, false)
-	if err == nil {
-		m.sum, err = g.writePack(ctx, io.Discard, m.list, false, nil)
+	p, err := m.compare(ctx, has)
+	if err != nil {
+		return err
 	}
+	m.list, err = m.gate.objectsOf(ctx, p)
+	return err
+}
+
+// Export computes the Mirror for a bare repository. packed is its file packed-refs, or nil for a new repository.
+func (g *Projection) Export(ctx context.Context, r *repo.Repository, key crypto.Signer, packed []byte) (Mirror, error) {
+	m, err := g.mirror(ctx, r, key)
+	if err != nil {
+		return m, err
+	}
+	if err := m.listFor(ctx, packed); err != nil {
+		return m, err
+	}
+	for line := range strings.Lines(string(packed)) { // git gc has moved it there
+		id, name, _ := strings.Cut(strings.TrimSpace(line), " ")
+		if known, err := parseID(id); err == nil && name == gitstore.Ref && !m.Anew {
+			m.refs = slices.Insert(m.refs, 0, ref{name: name, id: known, commit: known})
+		}
+	}
+	m.sum, err = g.writePack(ctx, io.Discard, m.list, false, nil)
 	return m, err
 }
 
@@ -139,119 +160,86 @@ func (m Mirror) Refs() []byte {
 // Name returns the name of the pack, without extension. As in Git, it contains the pack's checksum; some programs check that.
 func (m Mirror) Name() string { return "pack-" + m.sum.String() }
 
-// Write writes the pack with its index. It writes nothing if nothing is missing.
-func (m Mirror) Write(ctx context.Context, pack, index io.Writer) error {
+// Write writes the pack with its index, and returns its checksum.
+func (m Mirror) Write(ctx context.Context, pack, index io.Writer) (plumbing.Hash, error) {
 	var entries idxfile.Writer
-	if err := entries.OnHeader(uint32(len(m.list))); err != nil {
-		return err
-	}
 	w := bufio.NewWriterSize(pack, 1<<20)
 	sum, err := m.gate.writePack(ctx, w, m.list, false, func(id ID, at uint64, sum uint32) { entries.Add(plumbing.Hash(id), at, sum) })
-	if err == nil {
-		err = errors.Join(w.Flush(), entries.OnFooter(plumbing.Hash(sum)))
-	}
 	if err != nil {
-		return err
+		return plumbing.ZeroHash, err
 	}
-	all, err := entries.Index()
-	if err != nil {
-		return err
+	if err := w.Flush(); err != nil {
+		return plumbing.ZeroHash, err
 	}
-	_, err = idxfile.NewEncoder(index).Encode(all)
-	return err
+	return plumbing.Hash(sum), gitstore.WriteIndex(index, &entries, plumbing.Hash(sum))
 }
 
 // IsEmpty tells whether nothing is missing.
 func (m Mirror) IsEmpty() bool { return len(m.list) == 0 }
 
-// Push sends the missing objects and refs to a git host: https://…, ssh://…, git@HOST:PATH or a folder. It fails if a branch or
-// tag there is not from the ledger, unless force is true: then the host loses all that the ledger does not have.
-func (g *Projection) Push(ctx context.Context, r *repo.Repository, key crypto.Signer, to string, force bool) (m Mirror, err error) {
-	failed := func(err error) error {
-		if u := (*url.Error)(nil); errors.As(err, &u) { // its text has the address, with a token in it
-			err = u.Err
-		}
-		return fault.New(fault.Unreachable, "Check the address and your rights with git ls-remote.", "the git host did not accept the commits: %w", err)
-	}
-	at, err := transport.NewEndpoint(to)
+// Push sends the missing objects and refs to a git host. It fails if a branch or tag there is not from the ledger, unless force is true:
+// then the host loses all branches and tags that the ledger does not have.
+func (g *Projection) Push(ctx context.Context, r *repo.Repository, key crypto.Signer, to *gitstore.Repository, force bool) (m Mirror, err error) {
+	there, err := to.Refs(ctx)
 	if err != nil {
-		return m, failed(err)
-	}
-	c, err := client.NewClient(at)
-	if err != nil {
-		return m, failed(err)
-	}
-	s, err := c.NewReceivePackSession(at, nil)
-	if err != nil {
-		return m, failed(err)
-	}
-	defer s.Close()
-	there, err := s.AdvertisedReferencesContext(ctx)
-	if err != nil && !errors.Is(err, transport.ErrEmptyRemoteRepository) {
-		return m, failed(err)
+		return m, err
 	}
 	has := map[string]ID{}
-	if there == nil {
-		there = packp.NewAdvRefs()
-	}
-	for name, id := range there.References {
+	for name, id := range there {
 		has[name] = ID(id)
 	}
-	if m, err = g.mirror(ctx, r, key, has, true); err != nil {
+	if m, err = g.mirror(ctx, r, key); err != nil {
+		return m, err
+	}
+	if _, err := m.compare(ctx, has); err != nil {
 		return m, err
 	}
 	if m.Anew && !force {
-		return m, fault.New(fault.StateConflict, "If another replica of the ledger has sent them: aergo fetch. If something was erased since: aergo git push --force. Otherwise name an empty repository.",
+		return m, fault.New(fault.StateConflict, "If another replica of the ledger has sent them: aergo fetch. If something was erased since: aergo git push --force. Otherwise name an empty repository.\n"+
+			"To keep the ledger beside source code, without readable commits: aergo push ADDRESS",
 			"the git host has branches or tags that this replica of the ledger does not have, and they would be lost")
 	}
-	q := packp.NewReferenceUpdateRequestFromCapabilities(there.Capabilities)
-	update := func(name string, id ID) {
-		if was := has[name]; was != id {
-			q.Commands = append(q.Commands, &packp.Command{Name: plumbing.ReferenceName(name), Old: plumbing.Hash(was), New: plumbing.Hash(id)})
-		}
-		delete(has, name)
-	}
-	for _, f := range m.refs {
-		if f.to == "" {
-			update(f.name, f.id)
-		}
-	}
-	if force {
-		for name := range maps.Clone(has) {
-			if strings.HasPrefix(name, "refs/heads/") || strings.HasPrefix(name, "refs/tags/") {
-				update(name, ID{})
-			}
-		}
-	}
-	if len(q.Commands) == 0 {
+
+	updates := m.updatesOf(there, force)
+	if len(updates) == 0 {
 		return m, nil
 	}
-	if there.Capabilities.Supports(capability.Atomic) {
-		if err := q.Capabilities.Set(capability.Atomic); err != nil {
-			return m, failed(err)
+	if err := m.cacheIn(ctx, to); err != nil {
+		return m, err
+	}
+	return m, to.Push(ctx, updates)
+}
+
+// updatesOf returns the changes of some refs that give them those of the mirror. With prunes, they lose their other branches and tags.
+func (m Mirror) updatesOf(there map[string]plumbing.Hash, prunes bool) (updates []gitstore.Update) {
+	others := maps.Clone(there)
+	for _, f := range m.refs {
+		delete(others, f.name)
+		if f.to == "" && there[f.name] != plumbing.Hash(f.id) {
+			updates = append(updates, gitstore.Update{Ref: f.name, Old: there[f.name], New: plumbing.Hash(f.id)})
 		}
 	}
-	from, w := io.Pipe()
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		buffered := bufio.NewWriterSize(w, 64<<10)
-		_, err := g.writePack(ctx, buffered, m.list, true, nil)
-		_ = w.CloseWithError(errors.Join(err, buffered.Flush())) // it returns nil
-	}()
-	defer func() {
-		_ = from.Close()
-		<-done
-	}()
-	q.Packfile = from
-	report, err := s.ReceivePack(ctx, q)
-	if err == nil && report != nil {
-		err = report.Error()
+	for name, id := range others {
+		if prunes && (strings.HasPrefix(name, "refs/heads/") || strings.HasPrefix(name, "refs/tags/")) {
+			updates = append(updates, gitstore.Update{Ref: name, Old: id})
+		}
 	}
+	return updates
+}
+
+// cacheIn gives the cache of a repository all objects of the mirror, so that Git can send any of them.
+func (m Mirror) cacheIn(ctx context.Context, to *gitstore.Repository) error {
+	packed, err := to.CachedRefs()
 	if err != nil {
-		return m, failed(err)
+		return err
 	}
-	return m, nil
+	if err := m.listFor(ctx, packed); err != nil {
+		return err
+	}
+	if m.IsEmpty() {
+		return to.Cache(nil, m.Refs())
+	}
+	return to.Cache(func(pack, index io.Writer) (plumbing.Hash, error) { return m.Write(ctx, pack, index) }, m.Refs())
 }
 
 // AllowedSigners gives the file with which git verify-tag knows the keys of a ledger's producers (gpg.ssh.allowedSignersFile).

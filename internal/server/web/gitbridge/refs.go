@@ -32,6 +32,11 @@ type ref struct {
 // refs returns the refs for a reader: HEAD first, then branches and tags. heads has the branches that the reader may read. key
 // signs heads, or is nil.
 func (g *Projection) refs(ctx context.Context, r *repo.Repository, heads []sync.Head, key crypto.Signer) ([]ref, error) {
+	return g.refsWith(ctx, r, heads, key, false)
+}
+
+// refsWith is refs. With wholeDirectory, a tag has the blocks of the directory that the commits lack, so the other tags can rely on them.
+func (g *Projection) refsWith(ctx context.Context, r *repo.Repository, heads []sync.Head, key crypto.Signer, wholeDirectory bool) ([]ref, error) {
 	var list []ref
 	add := func(name string, block objectstore.Hash) (*ref, error) {
 		commit, err := g.Commit(ctx, block)
@@ -49,7 +54,7 @@ func (g *Projection) refs(ctx context.Context, r *repo.Repository, heads []sync.
 		if err != nil {
 			return nil, err
 		}
-		own, err := g.headTag(ctx, r, h, key)
+		own, err := g.headTag(ctx, r, h, key, wholeDirectory)
 		if err != nil {
 			return nil, err
 		}
@@ -64,7 +69,7 @@ func (g *Projection) refs(ctx context.Context, r *repo.Repository, heads []sync.
 			f.id = tag.ID
 		}
 	}
-	tags, err := g.tags(heads)
+	tags, err := g.tags(heads, wholeDirectory)
 	if err != nil {
 		return nil, err
 	}
@@ -80,6 +85,15 @@ func (g *Projection) refs(ctx context.Context, r *repo.Repository, heads []sync.
 		}
 		if err != nil {
 			return nil, err
+		}
+	}
+	if wholeDirectory { // last, so that it has all that the other tags need
+		f, isNeeded, err := g.directoryTag(ctx, heads)
+		if err != nil {
+			return nil, err
+		}
+		if isNeeded {
+			list = append(list, f)
 		}
 	}
 	list = withoutClashes(list)
@@ -116,31 +130,17 @@ func withoutClashes(list []ref) []ref {
 	return slices.CompactFunc(list, func(a, b ref) bool { return a.name == b.name }) // a user's tag may be named head/main/3
 }
 
-// tags returns the tags of the newest directory block that the commits of the heads contain. A later tag appears with the commit
-// of the next block, which contains its proof.
-func (g *Projection) tags(heads []sync.Head) ([]dd.Tag, error) {
-	d := g.ledger.DD()
-	var newest dd.Block
-	for _, h := range heads {
-		b, err := g.ledger.History().Read(h.Block)
-		if err != nil {
-			return nil, err
-		}
-		if b.Ledger != d.Ledger() { // the block belongs to the origin
-			continue
-		}
-		at, err := d.Block(b.Directory)
-		if err != nil {
-			return nil, err
-		}
-		if newest.ID.IsZero() || at.Number > newest.Number {
-			newest = at
-		}
+// tags returns the tags of the directory. Without wholeDirectory, these are only those that the commits of the heads prove: a later tag
+// appears with the commit of the next block.
+func (g *Projection) tags(heads []sync.Head, wholeDirectory bool) ([]dd.Tag, error) {
+	newest, err := g.newestDirectory(heads)
+	if err != nil || newest.ID.IsZero() {
+		return nil, err
 	}
-	if newest.ID.IsZero() {
-		return nil, nil
+	state, err := g.ledger.DD().Head()
+	if err == nil && !wholeDirectory {
+		state, err = g.ledger.DD().At(newest.ID)
 	}
-	state, err := d.At(newest.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -197,7 +197,7 @@ type headTag struct {
 
 // headTag returns an annotated tag that vouches for a head and all its ancestors, such as head/main/1204. The tag has the head
 // statement and, if key is the producer's key, a signature. r passes a signed tag on to other replicas.
-func (g *Projection) headTag(ctx context.Context, r *repo.Repository, h sync.Head, key crypto.Signer) (t headTag, err error) {
+func (g *Projection) headTag(ctx context.Context, r *repo.Repository, h sync.Head, key crypto.Signer, wholeDirectory bool) (t headTag, err error) {
 	branch := objectstore.Sum(objectstore.KindBranch, h.Descriptor)
 	data, err := g.objects.get('h', branch[:])
 	if err == nil && data != nil {
@@ -212,13 +212,26 @@ func (g *Projection) headTag(ctx context.Context, r *repo.Repository, h sync.Hea
 		return t, err
 	}
 	st, err := dd.DecodeStatement(h.Statement)
+	if err != nil || t.Block == st.Block {
+		return t, err
+	}
+	b, err := g.ledger.History().Read(st.Block)
+	if err != nil {
+		return t, err
+	}
+	isNeeded := b.Branch != branch // only the statement makes a block of another branch the head
 	now := g.ledger.Now().UnixMilli()
-	if err != nil || t.Block == st.Block || now < t.Time+signedEvery.Milliseconds() {
+	if !isNeeded && now < t.Time+signedEvery.Milliseconds() {
+		return t, nil
+	}
+	isProven, err := g.proves(st)
+	if err != nil {
 		return t, err
 	}
-	if ok, err := g.proves(st); err != nil || !ok {
-		return t, err
+	if !isProven && !(isNeeded && wholeDirectory && b.Ledger == st.Ledger) {
+		return t, nil
 	}
+
 	commit, err := g.Commit(ctx, st.Block)
 	if err != nil {
 		return t, err
@@ -240,12 +253,14 @@ func (g *Projection) headTag(ctx context.Context, r *repo.Repository, h sync.Hea
 			return t, err
 		}
 		text = append(text, signature...)
+	}
+	if t.ID, err = g.tag(text); err != nil || !isProven { // a reader without the whole directory must not get it
+		return t, err
+	}
+	if key != nil {
 		if err := r.Node(nil).KeepGitTag(branch, text); err != nil {
 			return t, err
 		}
-	}
-	if t.ID, err = g.tag(text); err != nil {
-		return t, err
 	}
 	if data, err = json.Marshal(t); err != nil {
 		return t, err
@@ -296,7 +311,7 @@ func (g *Projection) signedTag(ctx context.Context, h sync.Head) (t headTag, err
 		return t, err
 	}
 	name := nameOfHead(h.Name, w.Number)
-	if err := g.checkTag(ctx, name, h.GitTag); fault.IsLocalFailure(err) {
+	if err := g.checkHeadTag(ctx, h.Name, w, h.GitTag); fault.IsLocalFailure(err) {
 		return t, err
 	} else if err != nil {
 		return t, nil

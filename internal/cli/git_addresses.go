@@ -1,0 +1,110 @@
+package cli
+
+import (
+	"crypto/ed25519"
+	"errors"
+	"net/url"
+	"path"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/gitstore"
+	"github.com/aergo-git/aergo-git/internal/base/tracking"
+	"github.com/aergo-git/aergo-git/internal/server/web/gitbridge"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+// The address of a remote says what is there. Only an HTTP address that a user types can mean either a ledger's server or a Git
+// repository. That is found out once, and a Git repository is then stored as git+https://….
+
+// isGit reports whether the address of a remote is that of a Git repository.
+func isGit(address string) bool { return gitstore.IsAddress(address) || gitbridge.IsClone(address) }
+
+// isServer reports whether the address of a remote is a URL that is not Git's.
+func isServer(address string) bool {
+	return strings.Contains(address, "://") && !gitstore.IsAddress(address)
+}
+
+// takesPushes reports whether aergo push works with the address of a remote.
+func takesPushes(address string) bool { return isServer(address) || isGit(address) }
+
+// isGitAddress reports whether a source is a Git repository at a host. A folder or file of that name comes first.
+func (a *app) isGitAddress(given string) bool {
+	if !gitstore.IsAddress(given) {
+		return false
+	}
+	_, missing := a.disk.Stat(a.path(given))
+	return missing != nil
+}
+
+// typedAddress returns a source from the command line, with the mark of Git if it is the HTTP address of a Git repository.
+func (a *app) typedAddress(given string) (string, error) {
+	at, err := url.Parse(given)
+	if err != nil || at.Scheme != "http" && at.Scheme != "https" || strings.Contains(given, "#") {
+		return given, nil // what is wrong with it is reported later
+	}
+	asGit := gitstore.Canonical(given)
+	if a.repo != nil {
+		remotes, err := a.readRemotes()
+		if err != nil {
+			return "", err
+		}
+		for _, known := range remotes {
+			if source := tracking.SourceOf(known.Address); source == tracking.SourceOf(given) {
+				return given, nil
+			} else if source == tracking.SourceOf(asGit) {
+				return known.Address, nil
+			}
+		}
+	}
+	hasGitSuffix := strings.HasSuffix(strings.TrimRight(at.Path, "/"), ".git")
+	if _, isOnHost, _ := a.onHost(given); isOnHost && !hasGitSuffix { // source reports the error
+		return given, nil
+	}
+
+	at.User = nil
+	isLedger, isOther, err := a.probe(at.String())
+	if err != nil || isLedger {
+		return given, err
+	}
+	if hasGitSuffix || isOther && a.answersAsGit(asGit) {
+		return asGit, nil
+	}
+	return given, nil
+}
+
+// probe asks who answers at an address. It signs in with a new key, because the user's key may need a passphrase or a touch.
+func (a *app) probe(address string) (isLedger, isOther bool, err error) {
+	at, invalid := sync.ParseAddress(address)
+	if invalid != nil {
+		return false, false, nil
+	}
+	_, key, err := ed25519.GenerateKey(nil)
+	if err != nil {
+		return false, false, err
+	}
+	client := &sync.Client{Address: at, Key: key}
+	defer client.Close()
+
+	state := lookAt(a.ctx, client)
+	_, isRefused := errors.AsType[*sync.Refused](state.Problem)
+	isLedger = state.Connected || isRefused
+	return isLedger, !isLedger && !fault.Is(state.Problem, fault.Unreachable), a.ctx.Err()
+}
+
+// answersAsGit reports whether the user can list the refs of a Git repository at an address.
+func (a *app) answersAsGit(address string) bool {
+	repository, err := gitstore.Open(address, a.gitOptions(""))
+	if err != nil {
+		return false
+	}
+	defer repository.Close()
+	_, err = repository.Refs(a.ctx)
+	return err == nil
+}
+
+// gitFolderName returns the name that Git gives to the clone of a repository at a host.
+func gitFolderName(address string) string {
+	name := path.Base(strings.TrimSuffix(strings.TrimRight(address, "/"), ".git"))
+	return name[strings.LastIndex(name, ":")+1:]
+}

@@ -1,0 +1,214 @@
+package cli
+
+import (
+	"crypto"
+	"slices"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
+	"github.com/aergo-git/aergo-git/internal/cli/keyring"
+	"github.com/aergo-git/aergo-git/internal/client"
+	"github.com/aergo-git/aergo-git/internal/client/gitremote"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// gitPushFlags returns the flags of a push that only a Git repository takes.
+func gitPushFlags() []ucli.Flag {
+	return []ucli.Flag{
+		&ucli.BoolFlag{Name: "encrypt", Usage: "in a Git repository: encrypt the ledger with age, for your key"},
+		&ucli.StringSliceFlag{Name: "recipient", Usage: "in a Git repository: encrypt also for `KEY`: a name, a .pub file, ssh-ed25519 … or age1…; may be repeated"},
+		&ucli.BoolFlag{Name: "rewrite", Usage: "in a Git repository: replace the ledger's old commits, to remove erased values or recipients"},
+		flags.DecryptWith(),
+	}
+}
+
+// pushTarget returns a counterpart as the target of a push. It closes one that is none.
+func (a *app) pushTarget(conn counterpart, key crypto.Signer) (repo.Target, error) {
+	if !isGit(conn.address) {
+		for _, flag := range gitPushFlags() {
+			if name := flag.Names()[0]; a.cmd.IsSet(name) {
+				conn.Close()
+				return nil, fault.New(fault.InvalidArgument, "Leave it out.", "--%s is only for a push to a Git repository", name)
+			}
+		}
+		return asTarget(conn.Source, conn.given)
+	}
+
+	conn.Close() // a folder was opened only for reading
+	remote, err := a.gitRemote(conn.address, key)
+	if err != nil {
+		return nil, err
+	}
+	to := remote.Target(a.repo)
+	to.IsCopy = a.forwarded != nil
+	if to.Recipients, err = a.gitRecipients(); err != nil {
+		to.Close()
+		return nil, err
+	}
+	return to, nil
+}
+
+// gitRecipients returns the keys that the flags of a push name, or nil. The user is among them, because each push reads the repository.
+func (a *app) gitRecipients() ([]string, error) {
+	named := a.cmd.StringSlice("recipient")
+	if len(named) == 0 && !a.cmd.Bool("encrypt") {
+		return nil, nil
+	}
+	if len(named) > 0 && a.cmd.IsSet("decrypt-with") {
+		return keyring.Recipients(a.keyring, named)
+	}
+	own, err := a.keyring.OwnRecipient(a.ledgerKeyName())
+	if fault.Is(err, fault.CannotDecrypt) {
+		return nil, fault.New(fault.CannotDecrypt, "Name a key file of yours, and its public key: --decrypt-with FILE --recipient KEY", "%w", err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return keyring.Recipients(a.keyring, append([]string{own}, named...))
+}
+
+// push is client.Clone.Push with what a Git repository needs before and after. hasChanged tells that this has changed the repository.
+func (a *app) push(clone client.Clone, o client.Options) (did client.Report, hasChanged bool, err error) {
+	to, isGit := clone.Remote.(*gitremote.Target)
+	if !isGit {
+		did, err = clone.Push(a.ctx, o)
+		return did, false, err
+	}
+
+	isRewritten, err := a.rewriteGit(to)
+	if err != nil {
+		return did, false, err
+	}
+	if o.Branches, err = a.orNewDraft(to, o.Branches); err != nil {
+		return did, false, err
+	}
+	begun, err := to.Begin(a.ctx, sentNames(o.Branches))
+	if err != nil {
+		return did, false, err
+	}
+	if err := a.sayBegun(to, begun, isRewritten); err != nil {
+		return did, false, err
+	}
+
+	did, err = clone.Push(a.ctx, o)
+	did.Stale = nil // End restores what is lost
+	for _, h := range slices.Backward(begun.Sent) {
+		if !slices.ContainsFunc(did.Sent, func(b repo.SentBranch) bool { return b.Name == h.Name }) {
+			did.Sent = slices.Insert(did.Sent, 0, repo.SentBranch{Name: h.Name, Head: h.Block, StoredAs: h.Name})
+		}
+	}
+	if err != nil {
+		return did, false, err
+	}
+
+	refusals, err := to.End(a.ctx)
+	if err != nil {
+		return did, false, err
+	}
+	if lost := begun.Lost; !lost.IsEmpty() {
+		a.warnOfHost("! The Git repository %s had gone back, and lacked %s. This push has sent them again.", to, lost)
+	}
+	if refusals > 0 {
+		a.Done("%s pushed.", human.Plural(refusals, "refusal"))
+	}
+	return did, isRewritten || begun.Added > 0 || !begun.Lost.IsEmpty() || refusals > 0, nil
+}
+
+// orNewDraft returns the arguments of a push. Without any, it names the current branch if that is the user's own, and is new to the repository.
+func (a *app) orNewDraft(to *gitremote.Target, arguments []string) ([]string, error) {
+	if len(arguments) > 0 {
+		return arguments, nil
+	}
+	current, err := a.repo.Ledger().Branch("")
+	if err != nil {
+		return nil, err
+	}
+	isNew, err := to.LacksDraft(a.ctx, current)
+	if err != nil || !isNew {
+		return nil, err
+	}
+	return []string{current.Name}, nil
+}
+
+// sentNames returns the branches that the arguments of a push send.
+func sentNames(arguments []string) (names []string) {
+	for _, name := range arguments {
+		if !strings.HasPrefix(name, ":") {
+			names = append(names, strings.TrimPrefix(name, "+"))
+		}
+	}
+	return names
+}
+
+// rewriteGit does what --rewrite asks for, and reports whether there was anything to replace.
+func (a *app) rewriteGit(to *gitremote.Target) (bool, error) {
+	if !a.cmd.Bool("rewrite") {
+		return false, nil
+	}
+	isNew, err := to.IsNew(a.ctx)
+	if err != nil || isNew {
+		return false, err
+	}
+	removed, err := to.Rewrite(a.ctx)
+	if err != nil {
+		return false, err
+	}
+	a.Done("The ledger in %s is rewritten.", human.Clean(to.String()))
+	a.Say("  Ask the Git host to delete unreachable commits. In a repository of your own: git gc --prune=now")
+	a.sayRemovedRequests(removed)
+	return true, nil
+}
+
+func (a *app) sayRemovedRequests(removed int) {
+	if removed > 0 {
+		a.Note("The rewrite has removed %s. Each author's next aergo push sends theirs again.", human.Plural(removed, "waiting request"))
+	}
+}
+
+// sayBegun says who can read the repository, if that is news to the user, and what a first push has left out.
+func (a *app) sayBegun(to *gitremote.Target, begun gitremote.Begun, isRewritten bool) error {
+	address := human.Clean(to.String())
+	if begun.WasRemoved {
+		a.warnOfHost("! The Git repository %s had lost the whole ledger, so this push sends it again.", address)
+	}
+	switch {
+	case !begun.IsFirst && !isRewritten && begun.Added == 0:
+	case begun.Recipients > 0:
+		a.Say("The ledger in %s is encrypted for %s, who can read all of it, whatever their roles.", address, human.Plural(begun.Recipients, "recipient"))
+		a.Say("  Keep a copy of a private key elsewhere: without one, nobody can restore it.")
+	default:
+		a.Say("Whoever can read %s can read all that is pushed there, also without a role in the ledger.", address)
+		a.Say("  To encrypt it for your key, add --rewrite --encrypt to a push.")
+	}
+	if len(begun.Sent) == 0 {
+		return nil
+	}
+	return omissions{of: "the Git repository", files: true, oldBlocks: true, localOnly: true}.note(a, a.repo)
+}
+
+// planGitPush is repo.Repository.PlanPushTo for a Git repository, which may have no ledger yet.
+func (a *app) planGitPush(to *gitremote.Target, key crypto.Signer, conn counterpart, names []string) (plan repo.PushPlan, err error) {
+	isNew, err := to.IsNew(a.ctx)
+	if err != nil {
+		return plan, err
+	}
+	if !isNew {
+		if a.cmd.Bool("rewrite") {
+			a.Say("  The old commits of the ledger would be replaced.")
+		}
+		if names, err = a.orNewDraft(to, names); err != nil {
+			return plan, err
+		}
+		return a.repo.PlanPushTo(a.ctx, key, to, conn.remote(), names)
+	}
+
+	if to.Recipients == nil {
+		a.Say("  Whoever can read %s could read all that is pushed there. To prevent that, add --encrypt.", human.Clean(to.String()))
+	}
+	plan.Branches, err = to.PlanFirst(sentNames(names))
+	return plan, err
+}
