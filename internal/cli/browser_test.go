@@ -369,7 +369,7 @@ func TestCodeOnPaper(t *testing.T) {
 	inspector.does("his telephone opens what its camera reads", chromedp.Navigate("about:blank"), chromedp.Navigate(strings.TrimSpace(string(address))), sees(".good", is))
 }
 
-func must(s string, err error) string {
+func must[T any](s T, err error) T {
 	if err != nil {
 		panic(err)
 	}

@@ -226,6 +226,8 @@ func (a *app) sayFetched(did repo.Fetched) {
 	others := did.Requests - len(did.Contributions)
 	if others > 0 && a.hosted() {
 		a.Say("  %s waiting on the host: aergo request", human.Plural(others, "request"))
+	} else if others > 0 && a.isDecidingOnly() {
+		a.Say("  %s waiting for a decision: aergo request", human.Plural(others, "request"))
 	} else if others > 0 {
 		a.Say("  %s waiting for you to run: aergo submit", human.Plural(others, "request"))
 	}

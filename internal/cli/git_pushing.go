@@ -96,6 +96,7 @@ func (a *app) push(clone client.Clone, o client.Options) (did client.Report, has
 
 	did, err = clone.Push(a.ctx, o)
 	did.Stale = nil // End restores what is lost
+	did.Rights = did.Rights || begun.Directory
 	for _, h := range slices.Backward(begun.Sent) {
 		if !slices.ContainsFunc(did.Sent, func(b repo.SentBranch) bool { return b.Name == h.Name }) {
 			did.Sent = slices.Insert(did.Sent, 0, repo.SentBranch{Name: h.Name, Head: h.Block, StoredAs: h.Name})

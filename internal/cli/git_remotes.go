@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/web/gitbridge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -124,4 +125,14 @@ func (a *app) sayRanForOthers(answers []repo.Answer) (records []jsonview.Answer)
 	}
 	a.unpushed = true
 	return records
+}
+
+// isDecidingOnly reports whether requests are stored here, of which the user can run none. A Git repository gives an admin the merges that
+// wait for another producer.
+func (a *app) isDecidingOnly() bool {
+	if a.repo == nil || len(keptIn(a.repo)) == 0 {
+		return false
+	}
+	runnable, err := request.For(a.repo.Ledger(), a.account())
+	return err == nil && len(runnable) == 0
 }

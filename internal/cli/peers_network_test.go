@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -34,7 +35,8 @@ type peerNetwork struct {
 type networkPeer struct {
 	*peerNetwork
 	name   string
-	server *exec.Cmd // nil while it is stopped
+	env    map[string]string // is added to the environment of the person's commands
+	server *exec.Cmd         // nil while it is stopped
 	servingJSON
 }
 
@@ -126,6 +128,7 @@ func (p *networkPeer) ask(args ...string) commandResult {
 		folder = p.path()
 	}
 	env := map[string]string{"AERGO_KEYS": p.path("keys"), "HOME": p.path()}
+	maps.Copy(env, p.env)
 	var stdout, stderr strings.Builder
 	line := append([]string{"aergo", "-C", folder}, args...)
 	status := Run(p.t.Context(), line, strings.NewReader(""), &stdout, &stderr, func(name string) string { return env[name] })

@@ -156,7 +156,7 @@ func (r *Remote) noteRefused(l *ledger.Ledger, state dd.State, q request.Request
 	return err
 }
 
-// concerns reports whether an account runs or oversees a waiting request. A rejection concerns everybody who still has the request.
+// concerns reports whether an account runs, oversees or decides a waiting request. A rejection concerns everybody who still has the request.
 func concerns(l *ledger.Ledger, state dd.State, q request.Request, account objectstore.Account) (bool, error) {
 	if q.Refused != nil {
 		return true, nil
@@ -173,7 +173,23 @@ func concerns(l *ledger.Ledger, state dd.State, q request.Request, account objec
 	if fault.IsLocalFailure(unreadable) {
 		return false, unreadable
 	}
-	return unreadable == nil && producer == account, nil
+	if unreadable != nil || producer == account {
+		return unreadable == nil, nil
+	}
+	return decidesMerge(state, q, account)
+}
+
+// decidesMerge reports whether a request is a colleague's merge that an account may reject, or make itself. Its producer may be a job
+// that nobody watches.
+func decidesMerge(state dd.State, q request.Request, account objectstore.Account) (bool, error) {
+	if q.Kind != request.Merge || q.Account() == account {
+		return false, nil
+	}
+	err := request.MayReject(state, q, account)
+	if isRefusal(err) {
+		return false, nil
+	}
+	return err == nil, err
 }
 
 // isRefusal reports whether an error has a code, and is not a failure of this machine.

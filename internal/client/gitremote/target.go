@@ -50,6 +50,7 @@ type Begun struct {
 	Sent       []sync.Head // the branches of a ledger that was new there
 	WasRemoved bool        // the repository had the ledger before
 	Lost       Loss        // which End restores
+	Directory  bool        // the repository had the ledger, and has got newer blocks of its directory
 	IsFirst    bool        // this replica has not pushed there before
 	Recipients int         // zero if the ledger is not encrypted
 	Added      int         // of the recipients
@@ -73,6 +74,7 @@ func (t *Target) Begin(ctx context.Context, named []string) (did Begun, err erro
 			did.WasRemoved = !before.Directory.IsZero()
 			did.Sent, err = w.putFirst(named)
 		} else {
+			did.Directory = w.hasSameDirectory && !slices.Contains(w.base.chain, w.state.Block().ID)
 			did.Lost, err = t.lossIn(w.ledger, w.base)
 		}
 		if err != nil {

@@ -119,7 +119,7 @@ func OpenClone(ctx context.Context, dir string) (*Clone, error) {
 		todo = append(todo, commit)
 	}
 	if len(todo) == 0 {
-		return nil, fault.New(fault.VerificationFailed, "If aergo push has sent a ledger there, aergo clone verifies it. Otherwise clone it again, from another source.",
+		return nil, fault.New(fault.VerificationFailed, "Clone it again, from another source. To send a ledger to an empty repository: aergo push ADDRESS",
 			"%s has no commits", dir)
 	}
 	seen := map[plumbing.Hash]bool{} // folders of the directory

@@ -25,6 +25,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/gitstore"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/web/gitbridge"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
@@ -346,8 +347,16 @@ func TestMirrors(t *testing.T) {
 	defer done()
 	host := filepath.Join(w.home, "host.git")
 	w.run("", "init", "-q", "--bare", host)
+	open := func(address string) *gitstore.Repository {
+		to, err := gitstore.Open(address, gitstore.Options{Cache: t.TempDir()})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return to
+	}
+	to := open(host)
 	for i := range 3 {
-		m, err := g.Push(ctx, w.Repository, w.key, host, false)
+		m, err := g.Push(ctx, w.Repository, w.key, to, false)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -357,7 +366,7 @@ func TestMirrors(t *testing.T) {
 			w.sell("", 10)
 		}
 	}
-	if _, err := g.Push(ctx, w.Repository, w.key, "http://s3cret@127.0.0.1:1/x", false); err == nil || strings.Contains(fmt.Sprint(err, fault.Of(err).Next), "s3cret") {
+	if _, err := g.Push(ctx, w.Repository, w.key, open("http://s3cret@127.0.0.1:1/x"), false); err == nil || strings.Contains(fmt.Sprint(err, fault.Of(err).Next), "s3cret") {
 		t.Errorf("the error tells the token: %v", err)
 	}
 	signers, err := gitbridge.AllowedSigners(w.Ledger())
