@@ -76,6 +76,8 @@ func (a *app) clone(c *ucli.Context) error {
 	if a.isGitAddress(source) {
 		given = cmp.Or(given, gitFolderName(source))
 		a.cloneDir = a.path(given)
+	} else if a.isGitRemoteFolder(source) {
+		given = cmp.Or(given, gitFolderName(filepath.ToSlash(a.absolutePath(source))))
 	} else if a.isName(source) {
 		var at sync.Address
 		if at, remember, err = a.named(source, id); err != nil {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/url"
 	"path"
+	"path/filepath"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -35,6 +36,17 @@ func (a *app) isGitAddress(given string) bool {
 	}
 	_, missing := a.disk.Stat(a.path(given))
 	return missing != nil
+}
+
+// isGitRemoteFolder reports whether a source is a bare repository on this machine that is no mirror. The clone of a mirror keeps the
+// ending .git in its name.
+func (a *app) isGitRemoteFolder(given string) bool {
+	dir := a.path(given)
+	if !strings.HasSuffix(filepath.Base(dir), ".git") || !gitstore.IsRepository(dir) {
+		return false
+	}
+	_, isMirror := gitbridge.MainBlock(dir)
+	return !isMirror
 }
 
 // typedAddress returns a source from the command line, with the mark of Git if it is the HTTP address of a Git repository.
