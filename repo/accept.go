@@ -50,7 +50,7 @@ func (s Node) Judge(key []byte) (sync.Judge, error) {
 				}
 			}
 			// If the client has gone, it gets the same answers when it pushes the requests again.
-			answers, err := ac.acceptRouted(context.WithoutCancel(ctx), requests, (*acceptor).acceptAll)
+			answers, err := ac.acceptRouted(context.WithoutCancel(ctx), requests, (*acceptor).acceptPushed)
 			verdicts := make([]sync.Verdict, len(answers))
 			for i, a := range answers {
 				if fault.Is(unread[i], fault.NewerFormat) {
@@ -509,7 +509,7 @@ func (r *Repository) answerStored(ctx context.Context, producer crypto.Signer) (
 	accept := func(ctx context.Context, key crypto.Signer, list []request.Request) ([]Answer, error) {
 		return r.Node(key).Accept(ctx, "", list)
 	}
-	answers, err := runInParts(ctx, producer, list, r.checkingContributions(accept))
+	answers, err := runInParts(ctx, producer, list, r.checkingContributions(r.storedPlanRule(ctx), accept))
 	return answers, errors.Join(err, r.pipeline.Update(func(b objectstore.Batch) error {
 		for i, a := range answers {
 			why, err := r.signRefusal(producer, list[i], a.Err)

@@ -52,19 +52,36 @@ type contributedWork struct {
 	requests []request.Status // one for each step
 }
 
+// A planRule reports whether the producer must plan a request before it runs it.
+type planRule func(request.Request) (bool, error)
+
+// isReceived is the planRule of contributions.
+func (r *Repository) isReceived(q request.Request) (bool, error) {
+	return request.Received(r.ledger, q.ID())
+}
+
 // checkingContributions returns a runner that plans the contributions at the beginning of a list, before another one runs them.
-func (r *Repository) checkingContributions(run partRunner) partRunner {
+func (r *Repository) checkingContributions(needsPlan planRule, run partRunner) partRunner {
 	return func(ctx context.Context, key crypto.Signer, list []request.Request) ([]Answer, error) {
-		work, err := leadingContributions(r.ledger, list)
+		unplanned, err := beforeNextPlanned(needsPlan, list)
 		if err != nil {
 			return nil, err
 		}
-		if len(work.steps) == 0 {
-			others, err := beforeNextReceived(r.ledger, list)
-			if err != nil {
-				return nil, err
-			}
-			return runInParts(ctx, key, others, run)
+		if len(unplanned) > 0 {
+			return runInParts(ctx, key, unplanned, run)
+		}
+
+		ctx, resume, err := r.pauseForPeers(ctx, list[0].BranchID())
+		if err != nil {
+			return nil, err
+		}
+		defer resume()
+		work, err := leadingContributions(r.ledger, needsPlan, list)
+		if err != nil {
+			return nil, err
+		}
+		if len(work.steps) == 0 { // it cannot run, and its answer says why
+			return runInParts(ctx, key, list[:1], run)
 		}
 		refusals, err := r.refusalsOf(ctx, work)
 		if err != nil || len(refusals) > 0 {
@@ -74,22 +91,28 @@ func (r *Repository) checkingContributions(run partRunner) partRunner {
 	}
 }
 
-// beforeNextReceived returns the first request of a list, and those between it and the next one that a fetch has brought.
-func beforeNextReceived(l *ledger.Ledger, list []request.Request) ([]request.Request, error) {
-	for i := 1; i < len(list); i++ {
-		isReceived, err := request.Received(l, list[i].ID())
-		if err != nil || isReceived {
+// beforeNextPlanned returns the requests at the beginning of a list that need no plan.
+func beforeNextPlanned(needsPlan planRule, list []request.Request) ([]request.Request, error) {
+	for i, q := range list {
+		if !q.HasTransactions() {
+			continue
+		}
+		isPlanned, err := needsPlan(q)
+		if err != nil || isPlanned {
 			return list[:i], err
 		}
 	}
 	return list, nil
 }
 
-// leadingContributions returns the work at the beginning of a list. It is empty unless the first request is a received contribution.
-func leadingContributions(l *ledger.Ledger, list []request.Request) (work contributedWork, err error) {
+// leadingContributions returns the work at the beginning of a list. It is empty unless the first request needs a plan, and can run.
+func leadingContributions(l *ledger.Ledger, needsPlan planRule, list []request.Request) (work contributedWork, err error) {
 	for _, q := range list {
-		isReceived, err := request.Received(l, q.ID())
-		if err != nil || !isReceived || !q.HasTransactions() {
+		if !q.HasTransactions() {
+			return work, nil
+		}
+		isPlanned, err := needsPlan(q)
+		if err != nil || !isPlanned {
 			return work, err
 		}
 		st, err := request.Look(l, q)
@@ -172,6 +195,13 @@ func (r *Repository) checkReplays(ctx context.Context, work contributedWork) err
 	if len(res.Conflicts) > 0 {
 		collision = "its edits collide at " + conflictPaths(res.Conflicts)
 	}
-	return fault.New(fault.ReplayDiffers, "It goes back to its author, whose next push merges it.",
-		"branch %s has changed since this work was made, and %s", work.on.Name, collision)
+	isReceived, err := r.isReceived(work.requests[0].Request)
+	if err != nil {
+		return err
+	}
+	next := "If its author still wants it, they run: aergo request redo " + work.requests[0].ID.Short()
+	if isReceived {
+		next = "It goes back to its author, whose next push merges it."
+	}
+	return fault.New(fault.ReplayDiffers, next, "branch %s has changed since this work was made, and %s", work.on.Name, collision)
 }

@@ -47,7 +47,7 @@ func (r *Repository) Run(ctx context.Context, key crypto.Signer, list ...request
 		return nil, err
 	}
 
-	return runInParts(ctx, key, list, r.checkingContributions(r.runLeading))
+	return runInParts(ctx, key, list, r.checkingContributions(r.isReceived, r.runLeading))
 }
 
 // A partRunner answers at least the first request of a list.

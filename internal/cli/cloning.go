@@ -18,6 +18,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/keyring"
 	"github.com/aergo-git/aergo-git/internal/client"
+	"github.com/aergo-git/aergo-git/internal/client/gitremote"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
@@ -158,6 +159,9 @@ func (a *app) clone(c *ucli.Context) error {
 	a.Done("Ledger %s cloned into %s: %s, %s.  id %s", r.Ledger().ID().Short(), given, human.Plural(did.Blocks, "block"), executed, jsonview.ID(r.Ledger().ID()))
 	if err := a.sayShallow(); err != nil {
 		return err
+	}
+	if _, isGit := from.(*gitremote.Remote); isGit && (c.IsSet("depth") || c.Bool("state-only") || c.IsSet("contract")) {
+		a.Note("The clone is complete, because a Git repository has no rows from which a shallow clone could begin.")
 	}
 	if ledger.IsZero() {
 		a.Say("  Ask somebody you trust for the id of the ledger, and compare it.")

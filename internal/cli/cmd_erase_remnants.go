@@ -33,15 +33,8 @@ func tellRemnants(a *app, c *ucli.Context, r *repo.Repository, archives []branch
 	if len(archives) > 0 {
 		a.Say("  To replace an archive, run aergo fetch --unshallow ARCHIVE, erase again, archive under a new name, and delete the old one.")
 	}
-	if left.Git, err = gitremote.Addresses(r.Ledger()); err != nil {
+	if left.Git, err = tellGitRemnants(a, r); err != nil {
 		return left, err
-	}
-	for _, address := range left.Git {
-		a.Say("The Git repository %s may still have the data, and so may each clone's copy of it.", human.Clean(address))
-		a.Say("  To remove it: aergo push --rewrite %[1]s, or for readable commits: aergo git push --force %[1]s", human.ShellWord(human.Clean(address)))
-	}
-	if len(left.Git) > 0 {
-		a.Say("  Then ask the Git host to delete unreachable commits.")
 	}
 	old := metadir.Path(r.Dir(), "format0")
 	if _, err := os.Lstat(old); !errors.Is(err, fs.ErrNotExist) {
@@ -63,4 +56,22 @@ func tellRemnants(a *app, c *ucli.Context, r *repo.Repository, archives []branch
 		a.SayOmitted(omitted, "aergo gc --json")
 	}
 	return left, nil
+}
+
+// tellGitRemnants says how to remove erased data from the Git repositories that the replica has used, and returns their addresses.
+func tellGitRemnants(a *app, r *repo.Repository) (addresses []string, err error) {
+	all, err := gitremote.AllUsed(r.Ledger())
+	if err != nil {
+		return nil, err
+	}
+	for _, used := range all {
+		address, command := human.Clean(used.Address), "aergo push --rewrite"
+		if used.IsMirror {
+			command = "aergo git push --force"
+		}
+		a.Say("The Git repository %s may still have the data, and so may each clone's copy of it.", address)
+		a.Say("  To remove it, run %s %s, and ask the Git host to delete unreachable commits.", command, human.ShellWord(address))
+		addresses = append(addresses, used.Address)
+	}
+	return addresses, nil
 }

@@ -28,6 +28,9 @@ func mirrorTarget(repository *gitstore.Repository, r *repo.Repository, key crypt
 
 // mirrorData stores the replication data of a mirror, and replaces the old data if the commits are replaced.
 func (a *app) mirrorData(to *gitremote.Target, m gitbridge.Mirror) error {
+	if err := to.NoteMirror(); err != nil {
+		return err
+	}
 	if !m.Anew {
 		return to.Mirror(a.ctx, m.Heads)
 	}

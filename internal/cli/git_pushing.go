@@ -83,7 +83,7 @@ func (a *app) push(clone client.Clone, o client.Options) (did client.Report, has
 	if err != nil {
 		return did, false, err
 	}
-	if o.Branches, err = a.orNewDraft(to, o.Branches); err != nil {
+	if o.Branches, err = a.orUnnamed(to, o.Branches); err != nil {
 		return did, false, err
 	}
 	begun, err := to.Begin(a.ctx, sentNames(o.Branches))
@@ -96,6 +96,7 @@ func (a *app) push(clone client.Clone, o client.Options) (did client.Report, has
 
 	did, err = clone.Push(a.ctx, o)
 	did.Stale = nil // End restores what is lost
+	did.Unsent = slices.DeleteFunc(did.Unsent, func(name string) bool { return slices.Contains(begun.Lost.Branches, name) })
 	did.Rights = did.Rights || begun.Directory
 	for _, h := range slices.Backward(begun.Sent) {
 		if !slices.ContainsFunc(did.Sent, func(b repo.SentBranch) bool { return b.Name == h.Name }) {
@@ -119,20 +120,12 @@ func (a *app) push(clone client.Clone, o client.Options) (did client.Report, has
 	return did, isRewritten || begun.Added > 0 || !begun.Lost.IsEmpty() || refusals > 0, nil
 }
 
-// orNewDraft returns the arguments of a push. Without any, it names the current branch if that is the user's own, and is new to the repository.
-func (a *app) orNewDraft(to *gitremote.Target, arguments []string) ([]string, error) {
+// orUnnamed returns the arguments of a push, or without any the branches that it sends unasked.
+func (a *app) orUnnamed(to *gitremote.Target, arguments []string) ([]string, error) {
 	if len(arguments) > 0 {
 		return arguments, nil
 	}
-	current, err := a.repo.Ledger().Branch("")
-	if err != nil {
-		return nil, err
-	}
-	isNew, err := to.LacksDraft(a.ctx, current)
-	if err != nil || !isNew {
-		return nil, err
-	}
-	return []string{current.Name}, nil
+	return to.Unnamed(a.ctx)
 }
 
 // sentNames returns the branches that the arguments of a push send.
@@ -201,7 +194,7 @@ func (a *app) planGitPush(to *gitremote.Target, key crypto.Signer, conn counterp
 		if a.cmd.Bool("rewrite") {
 			a.Say("  The old commits of the ledger would be replaced.")
 		}
-		if names, err = a.orNewDraft(to, names); err != nil {
+		if names, err = a.orUnnamed(to, names); err != nil {
 			return plan, err
 		}
 		return a.repo.PlanPushTo(a.ctx, key, to, conn.remote(), names)

@@ -126,6 +126,9 @@ func (team *gitTeam) collide() {
 	team.ben.must("push")
 	team.runJob()
 
+	if r := team.ben.run("pull"); !strings.Contains(r.stderr, "has not accepted 1 change of yours") {
+		team.t.Errorf("the pull does not report the returned edit:\n%s%s", r.stdout, r.stderr)
+	}
 	if r := team.ben.run("push"); !strings.Contains(r.stderr, "AG0752") {
 		team.t.Fatalf("the second edit does not stop:\n%s%s", r.stdout, r.stderr)
 	}

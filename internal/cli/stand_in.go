@@ -85,7 +85,7 @@ func (a *app) peerForOrigin(key crypto.Signer) (*sync.Client, error) {
 
 	for _, peer := range peers {
 		client := peer.Client(key)
-		if state := lookAt(a.ctx, client); state.Connected {
+		if state := lookAt(sync.AsPeer(a.ctx), client); state.Connected {
 			a.Note("%s, so the peer %s stands in for it.", why, human.Clean(peer.Name))
 			return client, nil
 		}

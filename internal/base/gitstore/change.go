@@ -26,13 +26,8 @@ type Change struct {
 	pack    newPack
 }
 
-// Clear drops all files of Base, and the commits that had them. If the files are encrypted, they get a new key. Call it before any edit.
-func (c *Change) Clear() {
-	c.isFresh = true
-	if c.key != nil {
-		c.key = newDataKey(c.key.Recipients)
-	}
-}
+// Clear drops all files of Base, and the commits that had them. Their key stays, unless EncryptFor follows. Call it before any edit.
+func (c *Change) Clear() { c.isFresh = true }
 
 // IsFresh reports whether the change begins without files.
 func (c *Change) IsFresh() bool { return c.isFresh }

@@ -136,6 +136,11 @@ func (r *Remote) requestsFor(l *ledger.Ledger, c *contents) (list [][]byte, err 
 		if q.Refused != nil && !q.Refused.IsRejection() { // its author's next push gets the reason
 			return r.noteRefused(l, state, q, account)
 		}
+		if q.Refused.AsksForPlan() { // a fetch reports only the rejections that are final
+			if err := r.noteRefused(l, state, q, account); err != nil {
+				return err
+			}
+		}
 		isConcerned, err := concerns(l, state, q, account)
 		if isConcerned {
 			list = append(list, data)

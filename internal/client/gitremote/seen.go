@@ -24,6 +24,7 @@ type seen struct {
 	Directory objectstore.Hash `cbor:"3,keyasint,omitzero"`
 	Heads     []seenHead       `cbor:"4,keyasint,omitempty"`
 	HasPushed bool             `cbor:"5,keyasint,omitempty"`
+	IsMirror  bool             `cbor:"6,keyasint,omitempty"` // this replica has sent readable commits there
 }
 
 type seenHead struct {
@@ -65,17 +66,23 @@ func (r *Remote) editSeen(l *ledger.Ledger, edit func(*seen)) error {
 	return l.Store().Update(func(b objectstore.Batch) error { return objectstore.ReplaceRef(b, l.Store(), r.seenRef(), after) })
 }
 
-// Addresses returns the Git repositories from which a replica has fetched, or to which it has pushed.
-func Addresses(l *ledger.Ledger) (list []string, err error) {
+// A Used is a Git repository from which a replica has fetched, or to which it has pushed.
+type Used struct {
+	Address  string
+	IsMirror bool // the replica has sent readable commits there
+}
+
+// AllUsed returns those of a replica, sorted by address.
+func AllUsed(l *ledger.Ledger) (list []Used, err error) {
 	err = l.Store().Refs(refSeen, func(_ string, data []byte) error {
 		var s seen
 		if err := wire.Unmarshal(data, &s); err != nil {
 			return err
 		}
-		list = append(list, s.Address)
+		list = append(list, Used{s.Address, s.IsMirror})
 		return nil
 	})
-	slices.Sort(list)
+	slices.SortFunc(list, func(a, b Used) int { return strings.Compare(a.Address, b.Address) })
 	return list, err
 }
 
@@ -194,4 +201,9 @@ func isLostIn(l *ledger.Ledger, state dd.State, c *contents, old seenHead) (bool
 		return isRegistered, err
 	}
 	return ledger.Before(l.History(), now.Head.Block, old.Block)
+}
+
+// NoteMirror records that the replica has sent readable commits to the repository.
+func (t *Target) NoteMirror() error {
+	return t.editSeen(t.local.Ledger(), func(s *seen) { s.IsMirror = true })
 }

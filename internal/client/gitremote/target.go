@@ -10,7 +10,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/gitstore"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/keys"
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
@@ -182,20 +181,6 @@ func (t *Target) GiveFiles(ctx context.Context, each func(send func(objectstore.
 func (t *Target) IsNew(ctx context.Context) (bool, error) {
 	c, err := t.contents(ctx)
 	return err == nil && c.ledger.IsZero(), err
-}
-
-// LacksDraft reports whether a branch is an unregistered one of the user that can be shared, and that the ledger in the repository never had.
-func (t *Target) LacksDraft(ctx context.Context, b ledger.Branch) (bool, error) {
-	c, err := t.contents(ctx)
-	if err != nil || c.ledger.IsZero() {
-		return false, err
-	}
-	account, err := t.local.Ledger().AccountFor(t.key)
-	if err != nil {
-		return false, err
-	}
-	_, wasThere := c.heads[b.ID]
-	return !wasThere && b.Creator == account && !b.Registered && !b.Scratch && !b.LocalOnly, nil
 }
 
 // PlanFirst returns the branches that a push with these names sends to a repository without a ledger.

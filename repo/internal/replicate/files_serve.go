@@ -32,7 +32,7 @@ type fileAccess struct {
 
 // Files returns the files that the client with a public key may read, and with writes also upload.
 func (s Server) Files(key []byte, writes bool) (sync.Files, error) {
-	what, err := s.Readable(key)
+	what, err := s.ForPeers().Readable(key) // so that a request for files publishes no draft
 	if err != nil {
 		return nil, err
 	}

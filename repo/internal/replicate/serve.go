@@ -17,6 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/waiting"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -178,6 +179,11 @@ func (s Server) addRequests(state dd.State, account objectstore.Account, what *s
 		return err
 	}
 	for _, st := range list {
+		if isKept, err := s.awaitsPlanHere(st.Request); err != nil {
+			return err
+		} else if isKept {
+			continue
+		}
 		data, err := st.Request.Bytes()
 		if err != nil {
 			return err
@@ -195,6 +201,19 @@ func (s Server) addRequests(state dd.State, account objectstore.Account, what *s
 		}
 	}
 	return nil
+}
+
+// awaitsPlanHere reports whether a peer must not fetch a request, because it is an edit that the links of this replica plan and send.
+func (s Server) awaitsPlanHere(q request.Request) (bool, error) {
+	if !s.isForPeers || !waiting.IsEditRequest(q) {
+		return false, nil
+	}
+	isSent, err := request.Sent(s.ledger, q.ID())
+	if err != nil || isSent {
+		return false, err
+	}
+	isRelayed, err := request.Relayed(s.ledger, q.ID())
+	return !isRelayed, err
 }
 
 // waitingFor returns the result of runnableOrOverseen. A host decides nothing, so it adds the requests that the account can reject,

@@ -184,6 +184,10 @@ func (g *Projection) Push(ctx context.Context, r *repo.Repository, key crypto.Si
 	if err != nil {
 		return m, err
 	}
+	if force && isBesideSourceCode(there) {
+		return m, fault.New(fault.StateConflict, "To remove erased data from the ledger there: aergo push --rewrite ADDRESS\nFor readable commits, name an empty repository.",
+			"the git host has a ledger beside other branches or tags, and --force would delete these")
+	}
 	has := map[string]ID{}
 	for name, id := range there {
 		has[name] = ID(id)
@@ -210,6 +214,17 @@ func (g *Projection) Push(ctx context.Context, r *repo.Repository, key crypto.Si
 	return m, to.Push(ctx, updates)
 }
 
+// isBesideSourceCode reports whether some refs are those of a pushed ledger, and of branches or tags that are no mirror.
+func isBesideSourceCode(refs map[string]plumbing.Hash) bool {
+	names := slices.Collect(maps.Keys(refs))
+	isMirror := slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, headTags) })
+	return !refs[gitstore.Ref].IsZero() && !isMirror && slices.ContainsFunc(names, isBranchOrTag)
+}
+
+func isBranchOrTag(ref string) bool {
+	return strings.HasPrefix(ref, "refs/heads/") || strings.HasPrefix(ref, "refs/tags/")
+}
+
 // updatesOf returns the changes of some refs that give them those of the mirror. With prunes, they lose their other branches and tags.
 func (m Mirror) updatesOf(there map[string]plumbing.Hash, prunes bool) (updates []gitstore.Update) {
 	others := maps.Clone(there)
@@ -220,7 +235,7 @@ func (m Mirror) updatesOf(there map[string]plumbing.Hash, prunes bool) (updates 
 		}
 	}
 	for name, id := range others {
-		if prunes && (strings.HasPrefix(name, "refs/heads/") || strings.HasPrefix(name, "refs/tags/")) {
+		if prunes && isBranchOrTag(name) {
 			updates = append(updates, gitstore.Update{Ref: name, Old: id})
 		}
 	}
