@@ -30,7 +30,7 @@ const (
 // popularNames are the names that everybody gives their branches.
 var popularNames = []string{"fix", "prices", "test"}
 
-var lostPopularName = regexp.MustCompile(`there is no branch (` + strings.Join(popularNames, "|") + `)\b`)
+var lostPopularName = regexp.MustCompile(`there is no branch(, tag or block)? "?(` + strings.Join(popularNames, "|") + `)\b`)
 
 // TestTwelvePeers lets twelve people work at the same time, each with a real server. Between the rounds, servers stop, are killed and come
 // back at other addresses, and the network splits in two. Afterwards all must have the same branches, and every acknowledged row.
