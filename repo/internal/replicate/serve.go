@@ -383,7 +383,13 @@ func (s Server) head(state dd.State, rec branch.Record) (h sync.Head, err error)
 			return h, err
 		}
 	}
-	if !known || s.unpublished && st.Block != now.ID {
+	isPublished := known
+	if known && s.unpublished { // a fetch stores the statement before it moves the head
+		if isPublished, err = ledger.Before(l.History(), now.ID, st.Block); err != nil {
+			return h, err
+		}
+	}
+	if !isPublished {
 		h.Block = now.ID
 		return h, nil
 	}
