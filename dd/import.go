@@ -52,6 +52,9 @@ func (c Import) Descriptors() (list []SetKeys) {
 // Branches returns the registered branches in the import.
 func (c Import) Branches() []Branch { return importedRecords[Branch](c, "branch") }
 
+// Tags returns the tags in the import.
+func (c Import) Tags() []Tag { return importedRecords[Tag](c, "tag") }
+
 // importedRecords returns the records of a kind. A verified import has none that cannot be decoded.
 func importedRecords[T any](c Import, kind string) (list []T) {
 	prefix, _ := encodeKey([]any{kind})

@@ -26,7 +26,7 @@ const (
 	fanOut = 3
 
 	formatFile = "format"
-	format     = "aergo git remote 1\n"
+	format     = "aergo-remote 1\n"
 	keyFile    = "key.age"
 )
 

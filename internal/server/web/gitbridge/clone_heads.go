@@ -46,12 +46,27 @@ func readRegistry(store objectstore.Source, d *dd.Directory) (registry, error) {
 			r.name(c.ID, c.Name)
 		case dd.AddTag:
 			r.tagged[c.Name] = append(r.tagged[c.Name], e.Block)
+		case dd.Import:
+			err = r.addMigrated(d.Ledger(), c, e.Block)
 		}
 		if err != nil {
 			return r, err
 		}
 	}
 	return r, nil
+}
+
+// addMigrated adds the branches and tags that a block has taken over from format 0.
+func (r registry) addMigrated(ledgerID objectstore.Hash, c dd.Import, block objectstore.Hash) error {
+	for _, b := range c.Branches() {
+		if err := r.register(ledgerID, dd.RegisterBranch{Name: b.Name, Creator: b.Creator, Salt: b.Salt, First: b.First}); err != nil {
+			return err
+		}
+	}
+	for _, t := range c.Tags() {
+		r.tagged[t.Name] = append(r.tagged[t.Name], block)
+	}
+	return nil
 }
 
 // registerMain adds the branch of the first block, which has no operations.
