@@ -69,8 +69,8 @@ func (h host) read(s *Store, name Name) ([]byte, error) {
 	return io.ReadAll(file)
 }
 
-func newIdentity(t *testing.T) *age.X25519Identity {
-	identity, err := age.GenerateX25519Identity()
+func newIdentity(t *testing.T) *age.HybridIdentity {
+	identity, err := age.GenerateHybridIdentity()
 	if err != nil {
 		t.Fatal(err)
 	}
