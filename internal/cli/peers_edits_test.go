@@ -54,14 +54,20 @@ func TestEditsThatHaveWaitedAtPeersDoNotOverwriteEachOther(t *testing.T) {
 	producer.stop(os.Interrupt)
 	for _, p := range []*networkPeer{ben, cat} {
 		p.must("sql", "UPDATE item SET author = '"+p.name+"'")
-		p.must("push")
+		p.awaitText("waiting on the server", "push") // until the other peer is connected
 	}
 	producer.start("--gossip-key", producer.gossipKey())
 	producer.awaitText("\np", "query", "SELECT author FROM item", "--format", "csv")
 
 	winner := must(producer.column("SELECT author FROM item"))[0]
 	loser := map[string]*networkPeer{ben.name: cat, cat.name: ben}[winner]
-	loser.awaitText("aergo request redo", "request")
+	loser.eventually(func() error { // either the producer's refusal or the plan of the author's own server comes first
+		said := loser.ask("request").stdout + loser.ask("conflicts").stdout
+		if !strings.Contains(said, "aergo request redo") && !strings.Contains(said, "CONFLICT") {
+			return fmt.Errorf("%s does not learn of the collision:\n%s", loser.name, said)
+		}
+		return nil
+	})
 	if authors := must(producer.column("SELECT author FROM item")); authors[0] != winner {
 		t.Errorf("%s has overwritten the value of %s", authors[0], winner)
 	}
