@@ -374,8 +374,8 @@ func (r *Replica) moveHead(in *receiver, h sync.Head, is *FetchedBranch) error {
 	if err := in.storeCertificate(rec.ID, is.Before, b, h.Certificate); err != nil {
 		return err
 	}
-	if err := in.audit.Head(rec, since, h.Block); err != nil {
-		return err
+	if refusal := in.audit.Head(rec, since, h.Block); refusal != nil {
+		return r.unlessOutdated(rec.ID, h.Block, refusal)
 	}
 	was := is.Before
 	if err := in.db.Update(func(batch objectstore.Batch) error {
@@ -400,6 +400,26 @@ func (r *Replica) moveHead(in *receiver, h sync.Head, is *FetchedBranch) error {
 		}
 	}
 	return in.releaseState(was)
+}
+
+// unlessOutdated returns the refusal of a fetched head, or nil if the link to a peer has meanwhile brought the statement of a later block.
+// That link moves the branch.
+func (r *Replica) unlessOutdated(id branch.ID, head objectstore.Hash, refusal error) error {
+	if !fault.Is(refusal, fault.HeadMovedExternally) || !r.naming.hasPeers.Load() {
+		return refusal
+	}
+	latest, _, err := r.ledger.DD().LatestStatement(id)
+	if errors.Is(err, objectstore.ErrNotFound) || err == nil && latest.Block == head {
+		return refusal
+	}
+	if err != nil {
+		return err
+	}
+	isOutdated, err := ledger.Before(r.ledger.History(), head, latest.Block)
+	if err != nil || isOutdated {
+		return err
+	}
+	return refusal
 }
 
 // storeCertificate stores the certificate of a fetched head. If the head is the same as before, a valid certificate stays. A validator
