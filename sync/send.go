@@ -153,7 +153,14 @@ type sender struct {
 }
 
 func newSender(ctx context.Context, to io.Writer, what Readable, q Request) *sender {
-	return &sender{ctx: ctx, to: to, what: what, known: slicesx.Set(q.Blocks), side: map[objectstore.Hash]Part{}, branches: map[objectstore.Hash]bool{}}
+	return &sender{
+		ctx:      ctx,
+		to:       to,
+		what:     what,
+		known:    slicesx.Set(q.Blocks),
+		side:     map[objectstore.Hash]Part{},
+		branches: map[objectstore.Hash]bool{},
+	}
 }
 
 // directory sends the chain of a directory from the newest known block on, and the second chain if

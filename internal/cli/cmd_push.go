@@ -54,7 +54,8 @@ If you renamed a branch, aergo push renames it on the server. :BRANCH is short f
 
 SOURCE can be a Git repository, also one with source code: a folder, git@HOST:PATH or
 https://HOST/PATH.git. The first push there sends all that your key may read, or main and the named
-branches. Whoever reads that repository reads the ledger, unless you add --encrypt.`,
+branches. A later one also sends the current branch, if it is an unregistered one of yours. Whoever
+reads that repository reads the ledger, unless you add --encrypt.`,
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sync"
 )
 
 // refSeen, with a hash of the address, is the ref with what a replica has seen in a Git repository.
@@ -25,6 +26,7 @@ type seen struct {
 	Heads     []seenHead       `cbor:"4,keyasint,omitempty"`
 	HasPushed bool             `cbor:"5,keyasint,omitempty"`
 	IsMirror  bool             `cbor:"6,keyasint,omitempty"` // this replica has sent readable commits there
+	Shared    []branch.ID      `cbor:"7,keyasint,omitempty"` // the branches that this replica has pushed there
 }
 
 type seenHead struct {
@@ -206,4 +208,19 @@ func isLostIn(l *ledger.Ledger, state dd.State, c *contents, old seenHead) (bool
 // NoteMirror records that the replica has sent readable commits to the repository.
 func (t *Target) NoteMirror() error {
 	return t.editSeen(t.local.Ledger(), func(s *seen) { s.IsMirror = true })
+}
+
+// noteShared records that the user has pushed some branches to the repository, or has deleted them there.
+func (t *Target) noteShared(heads []sync.Head) error {
+	return t.editSeen(t.local.Ledger(), func(s *seen) {
+		for _, h := range heads {
+			at := slices.Index(s.Shared, idOf(h))
+			switch {
+			case h.Delete && at >= 0:
+				s.Shared = slices.Delete(s.Shared, at, at+1)
+			case !h.Delete && at < 0:
+				s.Shared = append(s.Shared, idOf(h))
+			}
+		}
+	})
 }

@@ -84,6 +84,9 @@ func (t *Target) Begin(ctx context.Context, named []string) (did Begun, err erro
 	if err != nil {
 		return did, err
 	}
+	if err := t.noteShared(did.Sent); err != nil {
+		return did, err
+	}
 	did.Recipients = len(t.last.files.Recipients())
 	did.Added = did.Recipients - had
 	return did, t.editSeen(t.local.Ledger(), func(s *seen) { s.HasPushed = true })
@@ -121,7 +124,14 @@ func (t *Target) Give(ctx context.Context, what sync.Readable, _ sync.Request) (
 	if err != nil {
 		return nil, err
 	}
-	return verdicts, nil
+
+	var taken []sync.Head
+	for i, v := range verdicts {
+		if v.Err == nil {
+			taken = append(taken, what.Heads[i])
+		}
+	}
+	return verdicts, t.noteShared(taken)
 }
 
 // Push implements repo.Target. No request runs there, so each one waits, or has a refusal of its producer.

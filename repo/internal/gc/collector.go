@@ -61,7 +61,13 @@ func New(c Config) *Collector {
 		return health.InFile(c.FailureFile)
 	})
 	return &Collector{
-		ledger: c.Ledger, files: c.Files, pipeline: c.Pipeline, derivedDir: c.DerivedDir, remotesDir: c.RemotesDir, dropCaches: c.DropCaches, failures: failures,
+		ledger:     c.Ledger,
+		files:      c.Files,
+		pipeline:   c.Pipeline,
+		derivedDir: c.DerivedDir,
+		remotesDir: c.RemotesDir,
+		dropCaches: c.DropCaches,
+		failures:   failures,
 	}
 }
 
