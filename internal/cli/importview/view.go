@@ -2,7 +2,6 @@
 package importview
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 
@@ -83,7 +82,7 @@ func tableOf(contract string, t *importer.Table) Table {
 		j.Changes, j.MoreChanges = jsonview.Rows(rows), more
 	}
 	if t.Proposal != nil && !t.Proposal.IsGuessed() {
-		j.LikelyKey = cmp.Or(t.Proposal.Likely, importer.NoKey)
+		j.LikelyKey = keyFlag(t.Proposal.Likely)
 	}
 	return j
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
+	"github.com/aergo-git/aergo-git/internal/tool/listkey"
 )
 
 const keyWords = "(id|key|code|no|nr|num|number|uuid|guid|sku|isbn|ean|gtin)_?$"
@@ -62,7 +63,7 @@ func (t *Table) guessKey() {
 	inTable := func(c Column) string { return strings.TrimPrefix(c.Name, strings.TrimSuffix(t.Name, "s")) }
 	i := slices.IndexFunc(t.Columns, func(c Column) bool { return keyName().MatchString(inTable(c)) })
 	if first := t.Columns[0]; i < 0 && !keyEnd().MatchString(first.Name) && strings.Trim(inTable(first), "_") != "" {
-		t.sureAfter = sureRows
+		t.sureAfter = listkey.SureRows
 	}
 	t.Key, t.KeyNote = []string{t.Columns[max(i, 0)].Name}, "differs in every row"
 	t.guessed = t.Key[0]

@@ -4,14 +4,15 @@ import (
 	"fmt"
 
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
+	"github.com/aergo-git/aergo-git/internal/tool/listkey"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // Limits of contracts, in bytes unless noted.
 const (
-	maxActions  = 4000        // of a contract in dialect 2
-	maxKeyBytes = 1024 - 2*66 // a key, less the names of contract and table
-	maxScale    = 9           // decimals of a column in dialect 1
+	maxActions  = 4000 // of a contract in dialect 2
+	maxKeyBytes = listkey.MaxBytes
+	maxScale    = 9 // decimals of a column in dialect 1
 )
 
 // limits has the bounds that depend on the dialect, in bytes unless noted.
@@ -42,19 +43,12 @@ const (
 	// usualCall bounds the JSON of several rows in one call. The gas price of texts rises in steps of their
 	// length: beyond 8 KiB a row costs twenty times as much.
 	usualCall    = importactions.UsualCall
-	callsInBlock = 128  // about 1 MB
-	sureRows     = 1000 // a column that is unique in this many rows is not unique by chance
-	seriesRows   = 100  // a table with another date in each of this many rows is a time series
-	surelyEqual  = 20   // this many equal rows in a file and a table are no coincidence
-	headBytes    = 512  // at the beginning of a file, which show its format
+	callsInBlock = 128 // about 1 MB
+	surelyEqual  = 20  // this many equal rows in a file and a table are no coincidence
+	headBytes    = 512 // at the beginning of a file, which show its format
 	sampleRows   = 3
 	listedPlaces = 10 // of the rows that a table has already
 	listedRows   = 50 // of each kind of change in a plan
-
-	// The search for likely keys follows all columns through the first rows, and then only the best ones, each of which needs memory for every row.
-	surveyedRows  = 10_000
-	survivingKeys = 2
-	proposedKeys  = 5
 )
 
 // Limits on databases, which may be hostile.

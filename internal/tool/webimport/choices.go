@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/membudget"
@@ -112,7 +111,7 @@ func read(ctx context.Context, u upload, o importer.Options, likelyKeys bool) (*
 	o.Keys = map[string][]string{}
 	for _, t := range guessed.Draft.Tables {
 		if t.Proposal != nil && !t.Proposal.IsGuessed() {
-			o.Keys[t.From] = strings.Fields(t.Proposal.Likely)
+			o.Keys[t.From] = t.Proposal.Likely
 		}
 	}
 	maps.Copy(o.Keys, chosen)

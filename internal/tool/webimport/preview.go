@@ -37,12 +37,12 @@ type table struct {
 	Exists  bool     `json:"exists"`
 	Effect  string   `json:"effect"`
 	Columns []column `json:"columns"`
-	// Candidates has the columns that could be the key of a new table, the best one first.
+	// Candidates has the possible keys of a new table, the best one first.
 	Candidates []candidate `json:"candidates,omitempty"`
 }
 
 type candidate struct {
-	Name     string   `json:"name"`
+	Name     string   `json:"name"` // the columns, with commas between them
 	Examples []string `json:"examples"`
 }
 
@@ -133,7 +133,9 @@ func tableOf(contract string, t *importer.Table, planned bool) table {
 		shown.Effect = effect(t)
 	}
 	if t.Proposal != nil {
-		shown.Candidates = slicesx.Map(t.Proposal.Candidates, func(c importer.KeyCandidate) candidate { return candidate(c) })
+		shown.Candidates = slicesx.Map(t.Proposal.Candidates, func(c importer.KeyCandidate) candidate {
+			return candidate{Name: strings.Join(c.Columns, ","), Examples: c.Examples}
+		})
 	}
 	for i, c := range t.Columns {
 		if !c.InFile() {

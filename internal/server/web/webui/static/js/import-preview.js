@@ -61,7 +61,7 @@ function keyQuestion (table, candidates, { keys }) {
   const header = (/** @type {string} */ name) => table.columns.find(column => column.name === name)?.from || name
   return element('fieldset', { className: 'key-question' },
     element('legend', {}, 'Which column identifies a row? A later file updates the row that has the same key.'),
-    ...candidates.map(({ name, examples }) => answer([name], header(name), examples.join(', '))),
+    ...candidates.map(({ name, examples }) => answer(name.split(','), name.split(',').map(header).join(' and '), examples.join(', '))),
     answer([], 'None', 'Number the rows, as for payments or other events'))
 }
 
