@@ -284,6 +284,7 @@ func (g *group) run(member Call) (outcome, error) {
 func (g *group) prepareMember(member Call) (preparedCall, error) {
 	member.Message = cmp.Or(g.call.Message, member.Message)
 	member.claims.Unit = cmp.Or(g.call.claims.Unit, member.claims.Unit)
+	member.claims.IsTyped = g.call.claims.IsTyped
 	if g.queues {
 		if err := g.r.placeLast(g.record.ID, &member.created); err != nil {
 			return preparedCall{}, err

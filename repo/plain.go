@@ -214,6 +214,7 @@ func (p Plain) Call(c *plaindb.Comparison, owner *txlock.Owner, signed func(id o
 		return call, false, err
 	}
 	call = p.callOf(step)
+	call.claims.IsTyped = c.IsTyped
 	if fits {
 		if call.claims.Rows, err = rowtrace.ClaimOfPlain(p.key.Contract, c.Moves(), step.Rows); err != nil {
 			return call, false, err

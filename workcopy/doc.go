@@ -7,6 +7,8 @@
 //	_, err = workcopy.Commit(ctx, db, "app", workcopy.CommitOptions{Message: "Monday's orders"})
 //	_, err = workcopy.Checkout(ctx, clone, "app", "van.db", workcopy.CheckoutOptions{})
 //
+// A CSV or TSV file, or a folder of them, can be a working copy too. Each file is a table, and comes back byte for byte.
+//
 // The ledger stores the file as a plain database, which has a name. In one folder a database has at most one working copy, for all
 // branches. A merge or a sync changes only the ledger, so call [Update] after it. Update also moves the file to the branch of
 // another DB. Do that before the application writes for that branch, so that its AUTOINCREMENT keys come from the branch's range.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/tool/tabletext"
 	"github.com/aergo-git/aergo-git/internal/tool/workingcopy"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -41,6 +42,8 @@ func (p *program) AcceptsSuspects(columns []string) (bool, error) {
 	}
 	return p.followsReferences, nil
 }
+
+func (p *program) ChooseKey(q tabletext.KeyQuestion) ([]string, error) { return q.Likely(), nil }
 
 func (p *program) Queue(revision string) workingcopy.Queue {
 	if !p.r.IsAhead() {

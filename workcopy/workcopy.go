@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/tool/csvfile"
+	"github.com/aergo-git/aergo-git/internal/tool/tabletext"
 	"github.com/aergo-git/aergo-git/internal/tool/workingcopy"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -37,6 +39,7 @@ type Result struct {
 	Changed  bool     // Track or Commit has signed changes, or Update has written some; always true after Checkout
 	Migrated bool     // the signed changes include one of the schema
 	Waiting  bool     // the commit is stored in this clone, and the next sync delivers it
+	Notes    []string // about table files: their keys, and the columns that were renamed, dropped or retyped
 	Warnings []string // about values that the application's SQLite may compute differently, and suspected references
 }
 
@@ -45,10 +48,19 @@ type TrackOptions struct {
 	Database string // the name of the plain database (--as); the default is the name of the file without its ending
 	Force    bool   // if the database exists with other content, make it equal to the file (--force)
 	Message  string // signed with the first commit
+
+	// The other options are only for CSV and TSV files.
+
+	// Keys has the headers of the key of each file by its path in the folder, or under "" for all others (--primary-key). A file with an
+	// empty list gets no key. A new file that is not listed gets the columns that look like its key, if there are any.
+	Keys      map[string][]string
+	Separator byte   // the default is to detect it (--separator)
+	Encoding  string // such as "euc-kr"; the default is to detect it (--encoding)
+	FromGit   bool   // first commit the versions of the first-parent history in the Git repository around the path (--from-git)
 }
 
-// Track stores a SQLite file as a new plain database, and makes the file its working copy. If the database exists, the file must be
-// equal to it. If the file is tracked already, Track commits it, so a program may call Track at each start.
+// Track stores a SQLite file, a CSV or TSV file, or a folder of such table files as a new plain database, and makes it the working copy.
+// If the database exists, the file must be equal to it. If the file is tracked already, Track commits it, so a program may call Track at each start.
 func Track(ctx context.Context, db DB, path string, o TrackOptions) (Result, error) {
 	path, err := filepath.Abs(path)
 	if err != nil {
@@ -60,7 +72,14 @@ func Track(ctx context.Context, db DB, path string, o TrackOptions) (Result, err
 			name = op.set.NameFor(path)
 		}
 		op.result = Result{Database: name, Path: path, Tracked: true}
-		return op.set.Track(name, path, o.Force, op.submit)
+
+		how := workingcopy.TrackOptions{Force: o.Force, FromGit: o.FromGit}
+		how.Tables = tabletext.Options{Format: csvfile.Format{Separator: o.Separator, Encoding: o.Encoding}, Keys: o.Keys, Ask: op.session.ChooseKey}
+		if err := op.set.Track(name, path, how, op.submit); err != nil {
+			return err
+		}
+		op.result.Notes = op.set.Named(name).Notes()
+		return nil
 	})
 }
 
@@ -92,7 +111,9 @@ func Commit(ctx context.Context, db DB, database string, o CommitOptions) (Resul
 	}
 	p := &program{message: o.Message, allowsEmpty: o.AllowEmpty, followsReferences: o.FollowReferences}
 	return runOnCopy(ctx, db, p, database, func(op *operation, file *workingcopy.Copy) error {
-		return op.withPlan(file, func() error { return file.Commit(op.submit, take) })
+		err := op.withPlan(file, func() error { return file.Commit(op.submit, take) })
+		op.result.Notes = file.Notes()
+		return err
 	})
 }
 
@@ -120,8 +141,8 @@ type CheckoutOptions struct {
 	Force bool
 }
 
-// Checkout writes a plain database to a SQLite file, which becomes its working copy if it has none. An empty path means the working
-// copy. Checkout overwrites no other file.
+// Checkout writes a plain database to a file, which becomes its working copy if it has none. An empty path means the working copy.
+// Checkout overwrites no other file. Tracked table files come back as such, unless the path ends with .db, .sqlite or .sqlite3.
 func Checkout(ctx context.Context, db DB, database, path string, o CheckoutOptions) (Result, error) {
 	return run(ctx, db, &program{}, func(op *operation) error {
 		path, err := op.set.PathFor(database, path)

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"path/filepath"
 
 	ucli "github.com/urfave/cli/v2"
 
@@ -15,7 +16,7 @@ import (
 
 func checkoutCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "checkout", Usage: "write a plain database to a SQLite file, or change the branch", ArgsUsage: "NAME [FILE] | BRANCH | --branch=NEW [START]", Category: "work", Action: a.action(runCheckout),
+		Name: "checkout", Usage: "write a plain database to a file, or change the branch", ArgsUsage: "NAME [FILE] | BRANCH | --branch=NEW [START]", Category: "work", Action: a.action(runCheckout),
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "at", Usage: "write it as it was at revision `REV`"},
 			&ucli.BoolFlag{Name: "force", Usage: "discard the uncommitted changes of the working copy, and write what the application's SQLite computes differently"},
@@ -23,7 +24,8 @@ func checkoutCommand(a *app) *cmdline.Command {
 		},
 		Description: `Writes the plain database NAME to FILE, which becomes its working copy if it has none. Without FILE,
 it updates the working copy. It overwrites no file that is in use, and no uncommitted changes unless
-you add --force.
+you add --force. Tracked CSV and TSV files come back as such, by default under their usual name.
+If FILE ends with .db, .sqlite or .sqlite3, their tables are written to a SQLite file.
 
 If no plain database has the name, aergo checkout BRANCH is aergo switch BRANCH. aergo checkout -b
 NEW is aergo switch -c NEW.`,
@@ -88,9 +90,10 @@ func checkoutDatabase(a *app, c *ucli.Context) error {
 		if err != nil {
 			return err
 		}
-		if given == "" {
-			given = s.Named(name).Path
+		if own := s.Named(name); given == "" && own != nil {
+			given = own.Path
 		}
+		given = cmp.Or(given, filepath.Base(file))
 		if !c.Bool("read-only") {
 			return nil
 		}

@@ -24,7 +24,7 @@ import (
 
 func commitCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "commit", Usage: "sign what has changed in the tracked SQLite files", Category: "work", Action: a.changingCopyList(a.action(runCommit)),
+		Name: "commit", Usage: "sign what has changed in the tracked files", Category: "work", Action: a.changingCopyList(a.action(runCommit)),
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "watch", Usage: "commit whenever a file changes, until Ctrl-C"},
 			&ucli.BoolFlag{Name: "ours", Usage: "in a conflict, take the values of the branch"},
@@ -71,6 +71,7 @@ func commitAll(a *app, take workcopy.CommitOptions) (signed bool, err error) {
 	err = a.eachTrackedDatabase(func(r *repo.Repository, name, _ string) error {
 		done, err := workcopy.Commit(a.ctx, a.copyUser(r), name, take)
 		signed = signed || done.Changed
+		a.noteTableFiles(done.Notes)
 		if err != nil || !done.Migrated {
 			return a.withEditAdvice(err, name)
 		}
@@ -112,9 +113,9 @@ func watchAndCommit(a *app, take workcopy.CommitOptions) error {
 	}
 }
 
-// mayPass reports whether a commit may succeed later, when a lock is free or somebody has settled a conflict.
+// mayPass reports whether a commit may succeed later, when a lock is free or somebody has settled a conflict or corrected a line.
 func mayPass(err error) bool {
-	codes := []string{fault.FileInUse, fault.LedgerLocked, fault.LockTimeout, fault.WorkingCopyBehind, fault.ReplayDiffers, fault.UncommittedChanges}
+	codes := []string{fault.FileInUse, fault.LedgerLocked, fault.LockTimeout, fault.WorkingCopyBehind, fault.ReplayDiffers, fault.UncommittedChanges, fault.ImportRefused}
 	return slices.ContainsFunc(codes, func(code string) bool { return fault.Is(err, code) })
 }
 
@@ -136,7 +137,13 @@ func fileStamp(a *app) (stamp string, err error) {
 	for _, path := range paths {
 		stamp += path
 		path, _ = filepath.EvalSymlinks(path) // the commit reports a missing file
-		for _, file := range []string{path, path + "-wal"} {
+		files := []string{path, path + "-wal"}
+		tables, _ := workingcopy.TableFilesIn(os.DirFS(path)) // only a folder has any, and the commit reports its errors
+		for _, name := range tables {
+			stamp += name
+			files = append(files, filepath.Join(path, name))
+		}
+		for _, file := range files {
 			if info, err := os.Stat(file); err == nil {
 				stamp += fmt.Sprintln(info.Size(), info.ModTime().UnixNano(), time.Since(info.ModTime()) > coarsestClock)
 			}

@@ -202,8 +202,8 @@ func printDiff(a *app, c *ucli.Context, rows rowSource, schemaDiffers bool) (lis
 		a.Say("%s", human.CountSummary(counts))
 	case shown == 0:
 		_, shown, err = rows.inPages(func(d ledger.RowDiff) bool { return d.Internal }, list)
-	case shown < counts.Rows():
-		a.Say("  %s", human.InternalNote(counts.Rows()-shown))
+	case human.InternalNote(counts) != "":
+		a.Say("  %s", human.InternalNote(counts))
 	}
 	return shown > 0 && !c.Bool("files") && err == nil, err
 }

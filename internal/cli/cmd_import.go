@@ -153,7 +153,7 @@ func (a *app) chooseKeys(file *importer.File) (map[string][]string, error) {
 		if t.Proposal == nil {
 			continue
 		}
-		answer, err := a.prompt(importview.KeyQuestion(t))
+		answer, err := a.prompt(importview.KeyQuestion(t.Name, t.Proposal))
 		if err != nil {
 			return nil, err
 		}

@@ -2,11 +2,13 @@ package cli
 
 import (
 	"cmp"
+	"slices"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/tool/mergerules"
 	"github.com/aergo-git/aergo-git/internal/tool/workingcopy"
@@ -16,28 +18,38 @@ import (
 
 func trackCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "track", Usage: "keep the SQLite file of an application in the ledger", ArgsUsage: "FILE | --stop NAME", Category: "start", Action: a.changingCopyList(a.action(runTrack)),
-		Flags: []ucli.Flag{
+		Name: "track", Usage: "keep a SQLite file, a CSV or TSV file, or a folder of tables in the ledger", ArgsUsage: "FILE | FOLDER | --stop NAME", Category: "start", Action: a.changingCopyList(a.action(runTrack)),
+		Flags: append([]ucli.Flag{
 			&ucli.StringFlag{Name: "as", Usage: "call the plain database `NAME` (default: the name of the file)"},
 			&ucli.BoolFlag{Name: "force", Usage: "if the database exists, make it equal to the file"},
 			&ucli.BoolFlag{Name: "stop", Usage: "forget the working copy of a database; the file and the database stay"},
-		},
+			&ucli.StringSliceFlag{Name: "primary-key", Usage: "for CSV and TSV: identify a line by `COLS`, separated by commas, or by none; FILE=COLS for one file of a folder"},
+			&ucli.BoolFlag{Name: "from-git", Usage: "for CSV and TSV: first commit the versions in the first-parent history of the Git repository around them"},
+		}, flags.Text()...),
 		TakesMessage: true,
 		Description: `Stores any SQLite file as a plain database, and makes the file its working copy. The application
-goes on using the file as before. See docs/how-to/track-a-sqlite-file.md.`,
+goes on using the file as before. See docs/how-to/track-a-sqlite-file.md.
+
+A CSV or TSV file becomes a table, and comes back exactly as it was written. A folder becomes one
+database with a table for each such file in it. To change the key of a tracked file, track it again
+with --primary-key. See docs/how-to/track-csv-files.md.`,
 	}
 }
 
 func runTrack(a *app, c *ucli.Context) error {
 	given := c.Args().First()
-	if c.Bool("stop") && (c.IsSet("as") || c.IsSet("force")) {
+	if c.Bool("stop") && slices.ContainsFunc([]string{"as", "force", "primary-key", "from-git", "separator", "encoding"}, c.IsSet) {
 		return fault.New(fault.InvalidArgument, "aergo track --stop NAME", "--stop takes no other flag")
 	} else if c.Bool("stop") {
 		return stopTracking(a, given)
 	}
 
+	options, err := trackOptions(c)
+	if err != nil {
+		return err
+	}
 	path, name := a.workingCopyPath(given), c.String("as")
-	err := a.withWorkingCopies(a.openCurrent, func(_ *repo.Repository, s *workingcopy.Set) error {
+	err = a.withWorkingCopies(a.openCurrent, func(_ *repo.Repository, s *workingcopy.Set) error {
 		name = cmp.Or(name, s.NameFor(path))
 		return nil
 	})
@@ -50,7 +62,8 @@ func runTrack(a *app, c *ucli.Context) error {
 		_, _, missing := r.Ledger().Contract("", name) // Track reports any other error
 		isNew := fault.Is(missing, fault.NotDeployed)
 
-		done, err := workcopy.Track(a.ctx, a.copyUser(r), path, workcopy.TrackOptions{Database: name, Force: c.Bool("force")})
+		options.Database = name
+		done, err := workcopy.Track(a.ctx, a.copyUser(r), path, options)
 		if fault.Is(err, fault.InvalidSchema) && !c.IsSet("as") {
 			return nil, fault.New(fault.InvalidSchema, "Choose a name: aergo track "+human.ShellWord(given)+" --as NAME", "%w", err)
 		} else if err != nil {
@@ -61,13 +74,18 @@ func runTrack(a *app, c *ucli.Context) error {
 				return nil, err
 			}
 		}
+		a.noteTableFiles(done.Notes)
 		a.Done("%s is the working copy of the plain database %s.", human.Clean(given), name)
 		database, err := mergerules.Read(a.ctx, r, "", name)
 		if err != nil {
 			return nil, err
 		}
 		a.noteProposedRules(database)
-		if a.Next("let the application write it, then: aergo commit -m TEXT"); !done.Changed {
+		next := "edit it"
+		if workingcopy.KindOf(path) == workingcopy.SQLiteFile {
+			next = "let the application write it"
+		}
+		if a.Next("%s, then: aergo commit -m TEXT", next); !done.Changed {
 			err = a.document(unchangedFile)
 		}
 		return copyJSON{name, path, true}, err

@@ -55,8 +55,12 @@ func (a *app) noteUncommitted() error {
 const maxNamedTables = 6
 
 func (s workingCopyStatus) String() string {
-	changes := slicesx.Map(s.Schema, func(c plaindb.SchemaChange) string { return c.Name })
+	changes := slices.Concat(s.Notes, slicesx.Map(s.Schema, func(c plaindb.SchemaChange) string { return c.Name }))
 	for _, table := range slices.Sorted(maps.Keys(s.Rows)) {
+		if s.Kind != workingcopy.SQLiteFile && table == plaindb.LayoutTable {
+			changes = append(changes, "spelling or format")
+			continue
+		}
 		changes = append(changes, human.Plural(s.Rows[table], "row")+" in "+table)
 	}
 	if more := len(changes) - maxNamedTables; more > 0 {
@@ -104,6 +108,7 @@ func uncommittedChanges(a *app) (schema []plaindb.SchemaChange, rows []ledger.Ro
 		tables := func(_, table string) (before, after *sqlcontract.Table, err error) {
 			return was.TableStoredAs(table), is.TableStoredAs(table), nil
 		}
+		a.noteTableFiles(s.Notes)
 		schema = append(schema, s.Schema...)
 		for _, c := range changes {
 			more, err := ledger.DiffRow(tables, c.Key, c.Old, c.New)

@@ -11,21 +11,21 @@ import (
 	"github.com/aergo-git/aergo-git/internal/tool/importer"
 )
 
-// KeyQuestion returns the question about the key of a table that has a Proposal. The answer is for KeyOfAnswer.
-func KeyQuestion(t *importer.Table) string {
+// KeyQuestion returns the question about the key of a table. The answer is for KeyOfAnswer.
+func KeyQuestion(table string, p *importer.KeyProposal) string {
 	var lines [][]string
-	for i, c := range t.Proposal.Candidates {
+	for i, c := range p.Candidates {
 		lines = append(lines, []string{fmt.Sprint("  ", i+1), keyFlag(c.Columns), human.Clean(strings.Join(c.Examples, ", "))})
 	}
 	lines = append(lines, []string{"  0", importer.NoKey, "number the rows, as for payments or other events"})
 
 	return fmt.Sprintf("Which column identifies a row of %s? A later file updates the row that has the same key.\n%s\nKey (a number, or columns with commas) [%s]:",
-		t.Name, strings.Join(human.Aligned(lines), "\n"), keyFlag(t.Proposal.Likely))
+		human.Clean(table), strings.Join(human.Aligned(lines), "\n"), keyFlag(p.Likely))
 }
 
 // keyFlag returns the value of --primary-key for a key, which may have no columns.
 func keyFlag(columns []string) string {
-	return cmp.Or(strings.Join(columns, ","), importer.NoKey)
+	return cmp.Or(human.Clean(strings.Join(columns, ",")), importer.NoKey)
 }
 
 // KeyOfAnswer returns the columns that an answer to KeyQuestion names. There are none if the rows are to be numbered.

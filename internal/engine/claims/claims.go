@@ -16,6 +16,7 @@ const (
 	revertsKey  = 19
 	restoresKey = 21
 	rowsKey     = 23
+	typedKey    = 25
 )
 
 // A Unit is a random id that the transactions of one SQL transaction, import, revert or restore share.
@@ -30,6 +31,7 @@ type Set struct {
 	Reverts  []object.Hash // the ids that a patch would have in its header
 	Restores object.Hash   // the block whose rows come back
 	Rows     Rows          // of signed row changes
+	IsTyped  bool          // the rows come from table files, and no statement has computed them
 }
 
 // Of reads the claims in the extensions of a transaction.
@@ -39,6 +41,7 @@ func Of(e wire.Extensions) Set {
 		Reverts:  read[[]object.Hash](e, revertsKey),
 		Restores: read[object.Hash](e, restoresKey),
 		Rows:     read[Rows](e, rowsKey),
+		IsTyped:  read[bool](e, typedKey),
 	}
 }
 
@@ -46,7 +49,9 @@ func Of(e wire.Extensions) Set {
 func (s Set) Undoes() bool { return len(s.Reverts) > 0 || !s.Restores.IsZero() }
 
 // IsEmpty tells whether the set claims nothing.
-func (s Set) IsEmpty() bool { return !s.Unit.IsKnown() && !s.Undoes() && len(s.Rows) == 0 }
+func (s Set) IsEmpty() bool {
+	return !s.Unit.IsKnown() && !s.Undoes() && len(s.Rows) == 0 && !s.IsTyped
+}
 
 // AddTo returns the extensions of a transaction with the claims added.
 func (s Set) AddTo(e wire.Extensions) (_ wire.Extensions, err error) {
@@ -62,6 +67,9 @@ func (s Set) AddTo(e wire.Extensions) (_ wire.Extensions, err error) {
 	}
 	if len(s.Rows) > 0 {
 		values[rowsKey] = s.Rows
+	}
+	if s.IsTyped {
+		values[typedKey] = true
 	}
 
 	for key, value := range values {

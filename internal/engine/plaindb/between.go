@@ -15,6 +15,9 @@ func Between(old, new Version) *Comparison {
 	return &Comparison{Old: old, New: new.Schema, stored: new.Rows}
 }
 
+// Since returns a comparison of two versions with another old one.
+func (c *Comparison) Since(old Version) *Comparison { return Between(old, Version{c.New, c.stored}) }
+
 // HasDatabase reports whether the comparison reads a SQLite database. Only then does it have Ranges and a FileSize.
 func (c *Comparison) HasDatabase() bool { return c.conn != nil }
 

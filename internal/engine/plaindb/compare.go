@@ -23,6 +23,9 @@ type Comparison struct {
 	Old Version
 	New *Schema
 
+	// IsTyped tells that somebody has edited table files, and no statement has computed the new values.
+	IsTyped bool
+
 	conn    *sqlite.Conn
 	written *Written    // nil: anything may have changed
 	stored  *prolly.Map // the rows of New, if two versions are compared and there is no connection

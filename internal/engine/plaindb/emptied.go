@@ -17,8 +17,8 @@ func (c *Comparison) Emptied() (bool, error) {
 	}
 
 	for _, t := range is {
-		row, err := c.conn.Value("SELECT 1" + t.from() + " LIMIT 1")
-		if err != nil || row != nil {
+		hasRow, err := c.hasRowIn(t)
+		if err != nil || hasRow {
 			return false, err
 		}
 	}
@@ -29,6 +29,14 @@ func (c *Comparison) Emptied() (bool, error) {
 		}
 	}
 	return false, nil
+}
+
+func (c *Comparison) hasRowIn(t *Table) (bool, error) {
+	if !c.HasDatabase() {
+		return c.stored.Cursor().Seek(t.Prefix, wire.KeyPrefixEnd(t.Prefix))
+	}
+	row, err := c.conn.Value("SELECT 1" + t.from() + " LIMIT 1")
+	return row != nil, err
 }
 
 // applicationTables returns the tables that are empty if the application has stored nothing.

@@ -60,6 +60,9 @@ func (c *Comparison) Mismatches() ([]Mismatch, error) {
 	if c.found != nil {
 		return c.found.mismatches, nil
 	}
+	if !c.HasDatabase() { // no other SQLite has computed anything
+		return nil, nil
+	}
 
 	var list []Mismatch
 	for _, t := range c.New.Tables {

@@ -25,7 +25,7 @@ type Table struct {
 	Prefix      []byte // of its state keys
 	Layout      rowset.Layout
 	Derived     bool // it has statistics, or the index of a virtual table
-	Internal    bool // it has statistics or an FTS5 index, whose rows tell a person nothing
+	Internal    bool // it has statistics, an FTS5 index or the layout of files, whose rows tell a person nothing
 
 	sql           string
 	indexes       []string         // their SQL
@@ -92,6 +92,7 @@ func optionsOf(sql string) (withoutRowid, strict bool) {
 
 func readTable(conn *sqlite.Conn, o sqlite.SchemaRow, byRowid bool) (*Table, error) {
 	t, primary := &Table{Name: o.Name, sql: o.SQL, Derived: isStatistics(o.Name), Internal: isStatistics(o.Name)}, map[int64]int{}
+	t.Internal = t.Internal || t.IsLayout()
 	withoutRowid, strict := optionsOf(o.SQL)
 	err := conn.Each("PRAGMA table_xinfo("+quote(t.Name)+")", func(row *sqlite.Stmt) error {
 		c := Column{Name: row.ColumnText(1), Declared: row.ColumnText(2), NotNull: row.ColumnInt64(3) != 0, Generated: row.ColumnInt64(6) != 0}

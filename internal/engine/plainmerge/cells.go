@@ -105,6 +105,14 @@ func (m *merger) mergeRow(t *table, e *entry) (row, error) {
 			return m.chooseRow(t, e)
 		}
 	}
+	isDoubtful, err := t.isDoubtfulLine([3]row{b, o, th})
+	if err != nil {
+		return nil, err
+	}
+	if isDoubtful {
+		m.FollowsRows = true
+		return m.chooseRow(t, e)
+	}
 
 	key, err := t.stateKey(o)
 	if err != nil {
@@ -244,7 +252,7 @@ func (m *merger) combine(t *table, e *entry, slot int, b, o, th any) (value any,
 // isOneChange tells whether a value that both sides have written is the same change. Equal numbers may be two changes, like two sales.
 func (m *merger) isOneChange(t *table, e *entry, slot int, value any) bool {
 	mayBeShared := m.SharesCommits && !slices.Contains(e.ownEdits, slot)
-	if mayBeShared || t.isMigratedByBoth() || t.isConvertedByBoth(slot) || t.migrationSlots() != nil {
+	if mayBeShared || t.isTyped || t.isMigratedByBoth() || t.isConvertedByBoth(slot) || t.migrationSlots() != nil {
 		m.Combines = true
 		return true
 	}

@@ -16,7 +16,7 @@ import (
 
 // joinChangedKeys gives the rows of the base the rows that the sides have under other keys.
 func (m *merger) joinChangedKeys(t *table) error {
-	if t.hasNoKey() || t.KeyIsRowid() && t.isReference(0) {
+	if t.hasNoKey() || t.HasLineID() || t.IsLayout() || t.KeyIsRowid() && t.isReference(0) {
 		return nil
 	}
 	var successors [3]map[*entry]*entry

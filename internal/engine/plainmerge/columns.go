@@ -46,6 +46,9 @@ type table struct {
 	isResolving bool             // entryOf is following its key, so that a cycle of keys ends
 	index       *plaindb.Virtual // the full-text index whose texts it has, or nil
 
+	isTyped    bool        // see isTypedByASide
+	lineCounts []lineCount // cache of isUniqueInBase
+
 	hasRuledChildren bool            // a rule says that a column refers to it
 	hasCommonChange  map[*entry]bool // cache of merger.parentsOfCommonChanges
 

@@ -14,6 +14,7 @@
 //	columns.go         reads the rows of each side in the merged columns
 //	identity.go        tells which rows of the three versions are one row
 //	keyless.go         does that for the rows without a key
+//	table_files.go     merges the lines that people have edited in CSV and TSV files
 //	changed_keys.go    finds the rows whose primary key a side has updated
 //	renumbered.go      does that for the rows that an earlier merge has renumbered
 //	twins.go           finds those whose old number has an equal row

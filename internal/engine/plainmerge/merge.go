@@ -1,6 +1,7 @@
 package plainmerge
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -77,6 +78,7 @@ type Commit struct {
 
 	IsCopy   bool // a merge has signed it in the place of other commits
 	IsShared bool // the other side has it too
+	IsTyped  bool // it has the edits of table files
 
 	Original *Commit // of a copy; nil if this replica lacks it
 
@@ -316,8 +318,14 @@ func (m *merger) merge() (Result, error) {
 // decideRows finds the rows that either side has changed, and decides which of them stay under which numbers.
 func (m *merger) decideRows() error {
 	for _, t := range m.tables {
-		if err := t.readChanges(); err != nil {
+		err := t.readChanges()
+		if err != nil {
 			return err
+		}
+		if t.changed[ours] && t.changed[theirs] {
+			if t.isTyped, err = m.isTypedByASide(t); err != nil {
+				return err
+			}
 		}
 	}
 	m.checkUnknownTriggers()
@@ -351,6 +359,9 @@ func (m *merger) applyEdits() (err error) {
 }
 
 func (m *merger) choiceFor(c Conflict) Choice {
+	if c.Table == plaindb.LayoutTable && m.HasTableFiles() { // a fact too many does no harm
+		return cmp.Or(c.Lossless(), Choice{Take: TakeOurs})
+	}
 	if m.Choose == nil {
 		return Choice{}
 	}

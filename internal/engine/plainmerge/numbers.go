@@ -36,6 +36,7 @@ func (m *merger) decideFates(t *table) error {
 		}
 	}
 	m.recallDeletions(t)
+	m.joinEqualLines(t)
 	if t.numberSlot() == 0 {
 		if err := m.joinEqualInserts(t); err != nil {
 			return err

@@ -15,18 +15,18 @@ import (
 // setBase notes that the file has the version of a target.
 func (c *Copy) setBase(t target) {
 	c.Block, c.Patch, c.Signed = t.block, nil, slices.Clone(t.commits)
-	c.Next, c.NextSigned, c.Cookie = "", nil, 0
+	c.Next, c.NextSigned, c.Cookie, c.Staged = "", nil, 0, nil
 	c.base, c.waiting = t.Version, nil
 }
 
 // findBase works out the base, and what has become of the steps that the record announces.
 func (c *Copy) findBase() error {
 	if c.Next != "" {
-		cookie, err := readCookie(c.set.ctx, c.File())
+		isWritten, err := c.medium().hasReachedNext()
 		if err != nil {
 			return err
 		}
-		if cookie-c.Cookie >= 0 {
+		if isWritten {
 			c.Block, c.Patch, c.Signed = c.Next, nil, c.NextSigned
 		}
 	}

@@ -154,10 +154,14 @@ func (c *Copy) mergeInput(head target, own *patch) (in plainmerge.Input, err err
 	for _, commit := range c.Signed {
 		committed = committed.then(commit.Patch.insertedBy(commit.Transaction))
 	}
+	var history plainmerge.History = plainmerge.NoHistory{}
+	if c.Kind != SQLiteFile {
+		history = typedHistory{commit: plainmerge.Commit{Before: c.base, After: file, IsTyped: true}}
+	}
 	return plainmerge.Input{
 		Base:    c.base,
 		Ours:    plainmerge.Side{Version: head.Version, History: branchHistory{head: head, base: c.base, committed: committed, writes: writes}},
-		Theirs:  plainmerge.Side{Version: file, History: plainmerge.NoHistory{}},
+		Theirs:  plainmerge.Side{Version: file, History: history},
 		Compile: engine.CompilePlain,
 		Rules:   rules,
 	}, nil
@@ -240,6 +244,16 @@ func conflictText(c plainmerge.Conflict) (string, error) {
 		return cell + " needs a value", nil
 	}
 	return fmt.Sprintf("%s is %.40s on the branch and %.40s in the file", cell, fmt.Sprint(c.Ours[c.Column]), fmt.Sprint(c.Theirs[c.Column])), nil
+}
+
+// typedHistory is the plainmerge.History of table files, which are one commit away from their base.
+type typedHistory struct {
+	plainmerge.NoHistory
+	commit plainmerge.Commit
+}
+
+func (h typedHistory) Commits() ([]plainmerge.Commit, error) {
+	return []plainmerge.Commit{h.commit}, nil
 }
 
 // branchHistory is the plainmerge.History of the branch since the base of a file.

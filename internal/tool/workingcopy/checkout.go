@@ -1,7 +1,6 @@
 package workingcopy
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"reflect"
@@ -13,9 +12,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
 
-// cookieStep is what writing a file adds to its schema_version. No application changes its schema so often between two commands.
-const cookieStep = 10_000
-
 // Guard fails unless the file could be brought to a revision. An empty revision stands for one that is not known yet.
 func (c *Copy) Guard(revision string) error {
 	if !exists(c.File()) {
@@ -25,7 +21,7 @@ func (c *Copy) Guard(revision string) error {
 		return err
 	}
 	if revision == "" {
-		return write(c.set.ctx, c.File(), true, c.beginVisit().checkFileIsClean)
+		return c.medium().checkWritable(nil)
 	}
 
 	to, err := c.set.target(revision, c.Name)
@@ -40,10 +36,7 @@ func (c *Copy) Guard(revision string) error {
 	if err != nil || isCurrent || to.block == c.Block {
 		return err
 	}
-	if err := write(c.set.ctx, c.File(), true, c.beginVisit().checkFileIsClean); err != nil {
-		return err
-	}
-	return c.rehearse(to)
+	return c.medium().checkWritable(&to)
 }
 
 // ErrCommitsWait is the cause of an error if commits of a file wait for a push, and do not apply to the branch as they are. The plan of the
@@ -120,7 +113,7 @@ func (c *Copy) Update() (written bool, err error) {
 
 // assignRanges lets the file count its keys in the ranges of another branch. That is safe while the application writes.
 func (c *Copy) assignRanges(to target) error {
-	if c.Branch = to.branch; !to.HasSequences() {
+	if c.Branch = to.branch; !to.HasSequences() || c.Kind != SQLiteFile {
 		return nil
 	}
 	v := c.beginVisit()
@@ -134,44 +127,9 @@ func (c *Copy) assignRanges(to target) error {
 	})
 }
 
-// fill changes a database from one version to that of a target.
-func (c *Copy) fill(conn *sqlite.Conn, from plaindb.Version, to target, force bool) error {
-	doubts, err := c.writeRows(conn, from, to, force)
-	if fault.Is(err, fault.Erased) {
-		return fault.New(fault.Erased, "Use a later revision. aergo query --at reads the other rows.", "%s cannot be written as of block %.7s, because a row of that version was erased", to.Name, to.block)
-	} else if err != nil {
-		return err
-	}
-	c.warnOf(doubts)
-	if err := c.fingerprints().NoteWritten(conn, from, to.Version); err != nil { // it may have ended the transaction
-		return err
-	}
-	return to.AssignRanges(conn, to.Version)
-}
-
-// update writes the differences to the file, in one transaction of SQLite. With force it replaces whatever the file has.
+// update writes the differences to the file. With force it replaces whatever the file has.
 func (c *Copy) update(to target, force bool) error {
-	v := c.beginVisit()
-	err := write(c.set.ctx, c.File(), true, func(conn *sqlite.Conn) (err error) {
-		if force {
-			c.base = plaindb.Missing(c.Name, to.Rows)
-		} else if err = v.checkFileIsClean(conn); err == nil && !c.fits(to) {
-			err = c.waitingError()
-		}
-		if err == nil {
-			err = c.fill(conn, c.base, to, force)
-		}
-		cookie, failed := cookieOf(conn)
-		if err := cmp.Or(err, failed); err != nil {
-			return err
-		}
-		c.Next, c.NextSigned, c.Cookie = to.block, to.commits, cookie+cookieStep
-		if err := conn.Exec(fmt.Sprintf("PRAGMA schema_version = %d", c.Cookie)); err != nil {
-			return err
-		}
-		return c.set.save()
-	})
-	if err != nil {
+	if err := c.medium().write(to, force); err != nil {
 		return err
 	}
 	c.setBase(to)
@@ -224,18 +182,24 @@ func (s *Set) Checkout(name, path, revision string, force bool) (tracked bool, e
 			return false, err
 		}
 	}
-	c = s.newCopy(name, path)
-	if c.setBase(to); !exists(path) {
-		c.Branch = to.branch
-		err = create(s.ctx, path, to.Schema, func(conn *sqlite.Conn) error { return c.fill(conn, plaindb.Missing(name, to.Rows), to, force) })
-	} else if err = c.readChanges(c.checkClean); fault.Of(err) != nil && !fault.Is(err, fault.FileInUse) {
-		next := fmt.Sprintf("Name another file, or delete this one first.\nIf it has newer rows than the ledger, keep it and make %s equal to it: aergo track %s --as %[1]s --force", name, c.word())
-		err = fault.New(fault.UncommittedChanges, next, "%s exists with other content, and is not the working copy of %s", c.Path, name)
-	} else if err == nil && tracked {
-		err = c.assignRanges(to)
+
+	kind, err := kindFor(to.Version, path)
+	if err != nil {
+		return false, err
 	}
-	if err != nil || !tracked {
+	c = s.newCopy(name, path, kind)
+	if err := s.checkApart(c); err != nil && tracked {
+		return false, err
+	}
+	c.setBase(to)
+	if err := c.medium().create(to, force, tracked); err != nil || !tracked {
 		return false, err
 	}
 	return true, s.put(c)
+}
+
+// occupiedError says that a checkout would overwrite what is no working copy.
+func (c *Copy) occupiedError() error {
+	next := fmt.Sprintf("Name another file, or delete this one first.\nIf it has newer rows than the ledger, keep it and make %s equal to it: aergo track %s --as %[1]s --force", c.Name, c.word())
+	return fault.New(fault.UncommittedChanges, next, "%s exists with other content, and is not the working copy of %s", c.Path, c.Name)
 }

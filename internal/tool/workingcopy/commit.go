@@ -23,11 +23,15 @@ type Status struct {
 	Waits   bool                   `json:"-"`       // its commits wait, and it cannot follow the branch before a push
 	Schema  []plaindb.SchemaChange `json:"schema"`
 
+	Notes []string `json:"notes,omitempty"` // about the columns and keys of table files
+
+	Kind         Kind   `json:"-"`
 	Base, Source string `json:"-"` // the sources of its base and of the file
 }
 
 // Changes calls fn for each uncommitted row.
 func (c *Copy) Changes(fn func(plaindb.RowChange) error) (s Status, err error) {
+	s.Kind = c.Kind
 	if s.Schema, s.Missing = []plaindb.SchemaChange{}, !exists(c.File()); s.Missing {
 		return s, nil
 	}
@@ -42,12 +46,27 @@ func (c *Copy) Changes(fn func(plaindb.RowChange) error) (s Status, err error) {
 		return s, err
 	}
 	s.Behind, s.Absent, s.Waits = !current, head.Source == "", !c.fits(head)
-	err = c.readChanges(func(changes *plaindb.Comparison) error {
+	err = c.medium().readChanges(func(changes *plaindb.Comparison) error {
 		s.Base, s.Source = c.base.Source, changes.New.Source
 		s.Schema = append(s.Schema, changes.New.ChangesSince(c.base.Schema)...)
+		if c.Kind != SQLiteFile {
+			s.Notes = c.notes
+			changes = c.afterRenames(changes)
+			s.Base = changes.Old.Source
+		}
 		return changes.EachShown(fn)
 	})
 	return s, err
+}
+
+// afterRenames returns a comparison of table files in which a renamed column changes no row.
+func (c *Copy) afterRenames(changes *plaindb.Comparison) *plaindb.Comparison {
+	for _, t := range c.base.Tables {
+		if c.renamedBase.Table(t.Name) == nil { // the rows of a renamed table have other state keys
+			return changes
+		}
+	}
+	return changes.Since(plaindb.Version{Schema: c.renamedBase, Rows: c.base.Rows})
 }
 
 // CountChanges returns the number of uncommitted rows by table. It lists internal tables only if no other has any.
@@ -69,13 +88,20 @@ func (c *Copy) CountChanges() (Status, map[string]int, error) {
 
 // checkClean fails if the file differs from its base in more than its statistics.
 func (c *Copy) checkClean(changes *plaindb.Comparison) error {
-	dirty := fault.New(fault.UncommittedChanges, fmt.Sprintf("Commit them: aergo commit -m TEXT. To discard them: aergo checkout %s %s --force", c.Name, c.word()), "%s has uncommitted changes", c.Path)
 	hasWork, err := changes.HasWork()
 	if err != nil || !hasWork {
 		return err
 	}
-	return dirty
+	return c.uncommittedError()
 }
+
+func (c *Copy) uncommittedError() error {
+	next := fmt.Sprintf("Commit them: aergo commit -m TEXT. To discard them: aergo checkout %s %s --force", c.Name, c.word())
+	return fault.New(fault.UncommittedChanges, next, "%s has uncommitted changes", c.Path)
+}
+
+// Notes returns what the last commit has found about the columns and keys of table files.
+func (c *Copy) Notes() []string { return c.notes }
 
 // commitAttempts bounds how often a commit begins again, because the branch has moved while the file was read.
 const commitAttempts = 10
@@ -148,17 +174,19 @@ func (c *Copy) wasWrittenBetween(earlier, later string) (bool, error) {
 
 func (c *Copy) commitOnto(head target, current bool, submit Submit, take Take) error {
 	hasLostRanges, changesSchema := false, false
-	err := c.readChanges(func(changes *plaindb.Comparison) error {
+	err := c.medium().readChanges(func(changes *plaindb.Comparison) error {
 		changesSchema = changes.ChangesOwnSchema()
 		if err := c.checkCommit(changes); err != nil {
 			return err
 		}
-		counters, err := changes.Ranges()
-		if err != nil {
-			return err
-		}
-		if hasLostRanges, err = head.HasLostRanges(counters); err != nil {
-			return err
+		if changes.HasDatabase() {
+			counters, err := changes.Ranges()
+			if err != nil {
+				return err
+			}
+			if hasLostRanges, err = head.HasLostRanges(counters); err != nil {
+				return err
+			}
 		}
 		if !current {
 			return c.commitBehind(head, changes, submit, take)
@@ -187,6 +215,7 @@ func (c *Copy) commitWithoutStatistics(submit Submit, take Take) error {
 
 // sign submits changes. own has the changes of the file if they differ from those, and is nil otherwise.
 func (c *Copy) sign(head target, changes *plaindb.Comparison, own *patch, submit Submit) error {
+	changes.IsTyped = c.Kind != SQLiteFile
 	var call repo.Call
 	call, some, err := head.Call(changes, nil, func(id objectstore.Hash) error {
 		if err := c.checkHeadStays(head); err != nil {
@@ -225,6 +254,10 @@ func (c *Copy) checkHeadStays(head target) error {
 	if err != nil || isSame {
 		return err
 	}
+	return c.overtakenError()
+}
+
+func (c *Copy) overtakenError() error {
 	return fault.New(fault.WorkingCopyBehind, "aergo commit", "%s has changed on the branch while %s was read", c.Name, c.Path)
 }
 
@@ -237,52 +270,6 @@ func (c *Copy) announce(id objectstore.Hash, call repo.Call, own *patch) (err er
 	}
 	c.Signed = append(c.Signed, signed{id.String(), call.IsGroup(), own})
 	return c.set.save()
-}
-
-// Track makes a file the working copy of a new plain database, and commits it. If the database exists, the file must be equal to it, unless force is set.
-func (s *Set) Track(name, path string, force bool, submit Submit) error {
-	head, err := s.present(name)
-	old, same := s.Named(name), s.At(path)
-	switch {
-	case err != nil:
-		return err
-	case same != nil && same != old:
-		return fault.New(fault.AlreadyExists, "aergo track --stop "+same.Name, "%s is the working copy of %s already", same.Path, same.Name)
-	case same != nil && !force && head.Source != "":
-		return same.Commit(submit, 0)
-	case old != nil && same == nil && exists(old.File()):
-		return fault.New(fault.AlreadyExists, "Choose another name with --as. Or: aergo track --stop "+name, "%s has the working copy %s already", name, old.Path)
-	}
-	c := s.newCopy(name, path)
-	if c.setBase(head); head.Source == "" || force {
-		c.Branch = head.branch // the file goes on counting where it is
-		err = checkOpens(path)
-		if err == nil {
-			err = head.KeepOwnKeys()
-		}
-	} else if err = c.readChanges(c.checkClean); fault.Is(err, fault.UncommittedChanges) {
-		err = fault.New(fault.AlreadyExists, "Choose another name with --as. To make the database equal to the file, add --force.", "the ledger has a plain database %s already, with other content", name)
-	}
-	if err == nil {
-		err = s.put(c)
-	}
-	if err != nil {
-		return err
-	} else if err = c.Commit(submit, 0); err == nil {
-		_, err = c.Follow()
-		return err
-	} else if old != nil {
-		return errors.Join(err, s.put(old))
-	}
-	return errors.Join(err, s.Forget(c))
-}
-
-func checkOpens(path string) error {
-	conn, err := open(path)
-	if err != nil {
-		return err
-	}
-	return conn.Close()
 }
 
 // MissingError says that the file does not exist.

@@ -48,8 +48,8 @@ func (c *Copy) wasOverwritten(stamp filestamp.Stamp) bool {
 	return filestamp.Of(c.File()).Text != stamp.Text
 }
 
-// readChanges calls fn with the comparison of one consistent state of the file with the base. The application can write meanwhile.
-func (c *Copy) readChanges(fn func(*plaindb.Comparison) error) error {
+// readChanges lets the application write meanwhile.
+func (c sqliteFile) readChanges(fn func(*plaindb.Comparison) error) error {
 	v := c.beginVisit()
 	v.omitsNewStatistics = c.LocalStatistics
 	return read(c.set.ctx, c.File(), func(conn *sqlite.Conn) error {

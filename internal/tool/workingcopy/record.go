@@ -1,4 +1,4 @@
-// Package workingcopy ties ordinary SQLite files to plain databases, as Git ties a working tree to a branch. Package workcopy is its
+// Package workingcopy ties ordinary SQLite files and table files to plain databases, as Git ties a working tree to a branch. Package workcopy is its
 // public face.
 //
 // The file .aergo/tracked.json says for each working copy which version it had when it was last committed or written: its base. What differs from the base
@@ -12,12 +12,25 @@
 //	patch.go         the changes of a commit, as the file has made them
 //	target.go        a database at a revision, and after the work that waits for a push
 //	waiting.go       the work that waits for a push
-//	compare.go       compares a file with its base, while the application may write
-//	fingerprints.go  keeps the digests of the pages that are equal to the base
+//	track.go         begins a working copy
 //	commit.go        signs the changes of a file
 //	behind.go        merges them into a branch that has changed since the base
 //	checkout.go      writes a version to a file
+//	medium.go        what differs between the kinds of working copies
+//
+// These are for SQLite files:
+//
+//	sqlite_file.go   their medium
+//	compare.go       compares a file with its base, while the application may write
+//	fingerprints.go  keeps the digests of the pages that are equal to the base
+//	application.go   checks what the application's SQLite may compute differently
 //	file.go          opens, locks and creates files
+//
+// These are for CSV and TSV files:
+//
+//	table_files.go        reads them
+//	table_files_write.go  writes them
+//	git_history.go        commits their past versions
 package workingcopy
 
 import (
@@ -40,6 +53,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/tool/tabletext"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -49,6 +63,7 @@ const recordFile = "tracked.json"
 // record is what the ledger's folder remembers of a working copy. Its ids are in hexadecimal.
 type record struct {
 	Name   string `json:"name"`
+	Kind   Kind   `json:"kind,omitempty"`
 	Path   string `json:"path"`   // relative if it is inside the ledger's folder, so that a copy of the folder has its own files
 	Branch string `json:"branch"` // in whose ranges the file counts its keys
 	Block  string `json:"block"`
@@ -58,10 +73,12 @@ type record struct {
 	Patch  *patch   `json:"patch,omitempty"`
 	Signed []signed `json:"signed,omitempty"`
 
-	// Next and NextSigned are the base if the file's schema_version has reached Cookie, which the transaction that writes the file sets.
-	Next       string   `json:"next,omitempty"`
-	NextSigned []signed `json:"next_signed,omitempty"`
-	Cookie     int32    `json:"cookie,omitempty"`
+	// Next and NextSigned are the base if a write has taken effect. A SQLite file then has at least Cookie as its schema_version, and table
+	// files have got what was Staged.
+	Next       string       `json:"next,omitempty"`
+	NextSigned []signed     `json:"next_signed,omitempty"`
+	Cookie     int32        `json:"cookie,omitempty"`
+	Staged     []stagedFile `json:"staged,omitempty"`
 
 	SQLite sqlite.Release `json:"sqlite,omitempty"` // of the application, see noteRelease
 
@@ -121,6 +138,11 @@ type Copy struct {
 	base    plaindb.Version
 	waiting []objectstore.Hash    // the requests that have commits of the base
 	known   *plaindb.Fingerprints // nil until they are needed
+
+	// These are only for table files.
+	options     tabletext.Options
+	notes       []string        // of the last comparison
+	renamedBase *plaindb.Schema // the base with the names that the last comparison has found
 }
 
 // With runs fn on the working copies, for a branch. Meanwhile no other command of this process uses them.
@@ -193,24 +215,36 @@ func NoCopyError(name string) error {
 	return fault.New(fault.NoSuchEntry, "To list them: aergo status", "there is no working copy of a database %s", human.Clean(name))
 }
 
-// NameFor returns the database of a tracked file, or else the name of the file without its ending.
+// NameFor returns the database of a tracked file, or else the name of the file without its ending. That of a table file is made valid.
 func (s *Set) NameFor(path string) string {
 	if known := s.At(path); known != nil {
 		return known.Name
 	}
+	if KindOf(path) != SQLiteFile {
+		return tabletext.DatabaseName(filepath.Base(path))
+	}
 	return strings.TrimSuffix(filepath.Base(path), filepath.Ext(path))
 }
 
-// PathFor returns the absolute path of a checkout. An empty one stands for the working copy of the database.
+// PathFor returns the absolute path of a checkout. An empty one stands for the working copy of the database. Table files that have
+// none get their usual name in the ledger's folder.
 func (s *Set) PathFor(name, path string) (string, error) {
 	if path != "" {
 		return filepath.Abs(path)
 	}
-	own := s.Named(name)
-	if own == nil {
+	if own := s.Named(name); own != nil {
+		return own.File(), nil
+	}
+
+	head, err := s.target("", name)
+	if fault.IsLocalFailure(err) {
+		return "", err
+	}
+	if err != nil || !head.HasTableFiles() {
 		return "", fault.New(fault.InvalidArgument, "aergo checkout "+name+" FILE", "%s has no working copy yet, so it needs a file", name)
 	}
-	return own.File(), nil
+	usual, err := tabletext.UsualName(head.Version)
+	return filepath.Join(s.dir, usual), err
 }
 
 // At returns the working copy in a file, or nil.
@@ -223,11 +257,11 @@ func (s *Set) At(path string) *Copy {
 }
 
 // newCopy returns a working copy that is not in the set yet. path is absolute.
-func (s *Set) newCopy(name, path string) *Copy {
+func (s *Set) newCopy(name, path string, kind Kind) *Copy {
 	if inside, err := filepath.Rel(s.dir, path); err == nil && filepath.IsLocal(inside) {
 		path = inside
 	}
-	c := &Copy{record: record{Name: name, Path: path}, set: s}
+	c := &Copy{record: record{Name: name, Kind: kind, Path: path}, set: s}
 	if old := s.Named(name); old != nil {
 		c.SQLite = old.SQLite
 	}

@@ -1,6 +1,9 @@
 package workingcopy
 
-import "github.com/aergo-git/aergo-git/repo"
+import (
+	"github.com/aergo-git/aergo-git/internal/tool/tabletext"
+	"github.com/aergo-git/aergo-git/repo"
+)
 
 // User is whoever has given the command.
 type User interface {
@@ -16,6 +19,8 @@ type User interface {
 // that takes them. So the command can print, ask, and use its remotes.
 type Session interface {
 	User
+	// ChooseKey is tabletext.Options.Ask.
+	ChooseKey(tabletext.KeyQuestion) ([]string, error)
 	// Queue returns the queue of a revision.
 	Queue(revision string) Queue
 	// Submit is the function Submit.

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/engine/claims"
 	"github.com/aergo-git/aergo-git/internal/engine/plainmerge"
 	"github.com/aergo-git/aergo-git/merge/internal/facts"
 	"github.com/aergo-git/aergo-git/merge/internal/history"
@@ -149,7 +150,7 @@ func hasRunOnlyIn(first, second *history.Past, tx objectstore.Hash) (bool, error
 // withVersions reads the versions of some commits. The transactions that restate one commit together count as one.
 func (m *Merger) withVersions(f *File, commits []lineCommit) (list []plainmerge.Commit, err error) {
 	for i, c := range commits {
-		commit := plainmerge.Commit{IsCopy: c.isCopy, IsShared: c.isShared}
+		commit := plainmerge.Commit{IsCopy: c.isCopy, IsShared: c.isShared, IsTyped: claims.Of(c.header.Extensions).IsTyped}
 		if commit.Before, err = m.versionIn(f, c.block, c.position); err != nil {
 			return nil, err
 		}

@@ -7,12 +7,13 @@ import (
 
 	"github.com/aergo-git/aergo-git/merge"
 
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// WithoutInternal leaves out the rows of full-text indexes and statistics, unless there are no others. note says so, or is "".
+// WithoutInternal leaves out the rows of full-text indexes, statistics and the layout of files, unless there are no others. note says so, or is "".
 func WithoutInternal(rows []ledger.RowDiff) (shown []ledger.RowDiff, note string) {
 	internal := func(r ledger.RowDiff) bool { return r.Internal }
 	if slices.ContainsFunc(rows, internal) {
@@ -21,11 +22,24 @@ func WithoutInternal(rows []ledger.RowDiff) (shown []ledger.RowDiff, note string
 	if len(shown) == 0 {
 		return rows, ""
 	}
-	return shown, InternalNote(len(rows) - len(shown))
+	var counts ledger.ChangeCounts
+	for _, r := range rows {
+		counts.Add(r)
+	}
+	return shown, InternalNote(counts)
 }
 
-// InternalNote says that a list leaves out n such rows.
-func InternalNote(n int) string {
+// InternalNote says how many such rows a list leaves out, or is "". The layout of a file comes with its lines, so it needs no note.
+func InternalNote(counts ledger.ChangeCounts) string {
+	n := 0
+	for _, t := range counts {
+		if t.Internal && t.Table != plaindb.LayoutTable {
+			n += t.Added + t.Changed + t.Removed
+		}
+	}
+	if n == 0 {
+		return ""
+	}
 	return fmt.Sprintf("(and %s of full-text indexes or statistics)", Plural(n, "row"))
 }
 

@@ -1,0 +1,269 @@
+package tabletext
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/affinity"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/tool/csvfile"
+)
+
+// edits has changes of a state. A key may be deleted and then written.
+type edits struct {
+	deleted []prolly.Edit
+	written []prolly.Edit
+}
+
+func (e *edits) applyTo(state *prolly.Map) (*prolly.Map, error) {
+	state, err := state.Apply(e.deleted)
+	if err != nil {
+		return nil, err
+	}
+	return state.Apply(e.written)
+}
+
+// dropTable deletes the rows and the layout of a table.
+func (e *edits) dropTable(v plaindb.Version, t *plaindb.Table) error {
+	remove := func(key []byte) { e.deleted = append(e.deleted, prolly.Edit{Key: slices.Clone(key)}) }
+	err := v.Rows.Scan(t.Prefix, wire.KeyPrefixEnd(t.Prefix), func(key, _ []byte) error {
+		remove(key)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return scanFacts(v, []any{t.Name}, func(key []byte, _ int64, _ property, _ string) { remove(key) })
+}
+
+// A fileWriter turns the lines of a draft into rows and facts.
+type fileWriter struct {
+	*draft
+	into     *plaindb.Table
+	isRelaid bool  // the bytes of a stored row are not valid in it
+	sources  []int // for each value after the rowid, its column in the draft
+
+	styles []style // of the columns
+	end    string  // of most lines
+	layout layout
+
+	values []any // of one line
+	buffer []byte
+}
+
+// writeFile adds the changes that store a draft. The schema has its table.
+func (e *edits) writeFile(d *draft, schema *plaindb.Schema) (err error) {
+	w := newFileWriter(d, schema.Table(d.table))
+	var keys []string
+	var rowOfLine []int
+	if len(d.key) > 0 {
+		keys, rowOfLine = d.matchByKey()
+	} else if keys, rowOfLine, err = d.matchByContent(); err != nil {
+		return err
+	}
+
+	rows := make([]*storedRow, len(d.lines))
+	positions := slices.Repeat([]int64{noPosition}, len(d.lines))
+	for line, row := range rowOfLine {
+		if row != noRow {
+			rows[line] = &d.was.rows[row]
+			positions[line] = rows[line].position
+		}
+	}
+	positions = place(positions, d.seedOf)
+
+	for line, row := range rows {
+		isChanged := w.readLine(&d.lines[line], keys[line], row)
+		if !isChanged && !w.isRelaid && row.position == positions[line] {
+			continue
+		}
+		value, err := w.encodeRow(positions[line])
+		if err != nil {
+			return err
+		}
+		e.written = append(e.written, prolly.Edit{Key: append(w.into.Prefix, keys[line]...), Value: value})
+	}
+
+	if d.was == nil {
+		return e.setLayout(schema, d.table, w.layout, nil)
+	}
+	for row, isKept := range d.matchedRows(rowOfLine) {
+		if !isKept || d.table != d.was.Name {
+			e.deleted = append(e.deleted, prolly.Edit{Key: append(d.was.Prefix, d.was.rows[row].key...)})
+		}
+	}
+	return e.setLayout(schema, d.table, w.layout, d.was.factKeys)
+}
+
+func newFileWriter(d *draft, into *plaindb.Table) *fileWriter {
+	w := &fileWriter{draft: d, into: into, layout: layout{}, values: make([]any, len(d.columns))}
+	w.isRelaid = d.was == nil || d.table != d.was.Name || !into.Layout.Extends(d.was.Layout)
+	for _, at := range into.Values[1:] {
+		w.sources = append(w.sources, slices.IndexFunc(d.columns, func(c column) bool { return c.name == into.Columns[at].Name }))
+	}
+
+	w.end = w.usualEnd()
+	for i := range d.columns {
+		w.styles = append(w.styles, w.usualStyle(i))
+	}
+	w.describeFile()
+	w.describeHeader()
+	return w
+}
+
+// describeFile adds the facts that hold for all lines.
+func (w *fileWriter) describeFile() {
+	set := func(name, value string) { w.layout.set(wholeFile, property{name: name}, value) }
+	set(pathProperty, w.path)
+	set(encodingProperty, w.Encoding)
+	set(separatorProperty, string(w.Separator))
+	set(endProperty, w.end)
+	set(preambleProperty, withAnySeparator(w.Preamble, w.Separator))
+	set(tailProperty, withAnySeparator(w.Tail, w.Separator))
+	if w.HasMark {
+		set(markProperty, yes)
+	}
+	if w.Lines[len(w.Lines)-1].End == "" {
+		set(openEndProperty, yes)
+	}
+
+	for i, c := range w.columns {
+		if w.styles[i] != (style{}) {
+			w.layout.set(wholeFile, property{c.name, styleProperty}, w.styles[i].String())
+		}
+		if c.header != c.name {
+			quoted := csvfile.Spelling{Quoting: csvfile.QuoteAlways}.Append(nil, c.header, ',') // it may be empty
+			w.layout.set(wholeFile, property{c.name, headerProperty}, string(quoted))
+		}
+	}
+}
+
+func (w *fileWriter) describeHeader() {
+	w.describeLine(&w.header, func() int64 { return headerLine })
+	for i, cell := range w.header.Cells {
+		if value, s := readCell(cell, affinity.Text, w.Separator); !w.spells(w.styles[i], value, cell) {
+			w.layout.set(headerLine, property{w.columns[i].name, styleProperty}, s.String())
+		}
+	}
+}
+
+// describeLine adds the facts about what is around a line. id is called only if there are any.
+func (w *fileWriter) describeLine(line *csvfile.Line, id func() int64) {
+	if line.Before != "" {
+		w.layout.set(id(), property{name: beforeProperty}, withAnySeparator(line.Before, w.Separator))
+	}
+	if line.End != w.end {
+		w.layout.set(id(), property{name: endProperty}, line.End)
+	}
+}
+
+// readLine sets the values, and adds the facts of a line. It reports whether the values differ from those of its row, which may be nil.
+// A stored value with the same text stays, because only SQL can tell an empty text from NULL.
+func (w *fileWriter) readLine(line *csvfile.Line, key string, row *storedRow) (isChanged bool) {
+	w.describeLine(line, func() int64 { return lineOf(key) })
+	for i, cell := range line.Cells {
+		c := &w.columns[i]
+		var old any
+		hasOld := row != nil && c.was != nil && !c.isRetyped()
+		if hasOld {
+			old = row.value(c.was)
+		}
+		if w.values[i] = old; hasOld && w.spells(w.styles[i], old, cell) {
+			continue
+		}
+
+		value, s := readCell(cell, c.typ, w.Separator)
+		if !w.spells(w.styles[i], value, cell) {
+			w.layout.set(lineOf(key), property{c.name, styleProperty}, s.String())
+		}
+		if !hasOld || textOf(old, 0) != textOf(value, 0) {
+			w.values[i] = value
+			isChanged = isChanged || value != nil || c.was != nil
+		}
+	}
+	return isChanged || row == nil
+}
+
+// spells tells whether a style writes a value as a cell.
+func (w *fileWriter) spells(s style, value any, cell string) bool {
+	w.buffer = s.appendCell(w.buffer[:0], value, w.Separator)
+	return string(w.buffer) == cell
+}
+
+func (w *fileWriter) encodeRow(position int64) ([]byte, error) {
+	cells := append(make([]any, 0, len(w.into.Values)), position)
+	for _, i := range w.sources {
+		cells = append(cells, w.values[i])
+	}
+	return w.into.Layout.AppendValue(nil, cells)
+}
+
+// sampledCells is the number of lines from which the usual style and line end are chosen.
+const sampledCells = 200
+
+// usualStyle returns the style that gives most cells of a column.
+func (w *fileWriter) usualStyle(column int) style {
+	c := &w.columns[column]
+	var cells []string
+	var values []any
+	var candidates []style
+	for _, i := range sample(len(w.lines), sampledCells) {
+		cell := w.lines[i].Cells[column]
+		value, s := readCell(cell, c.typ, w.Separator)
+		cells, values = append(cells, cell), append(values, value)
+		candidates = append(candidates, s)
+	}
+
+	var stored *style
+	if c.was != nil {
+		stored = &c.was.style
+	}
+	return mostUseful(stored, candidates, func(s style) (count int) {
+		for i, cell := range cells {
+			if w.spells(s, values[i], cell) {
+				count++
+			}
+		}
+		return count
+	})
+}
+
+func (w *fileWriter) usualEnd() string {
+	var ends []string
+	for _, i := range sample(len(w.Lines), sampledCells) {
+		if end := w.Lines[i].End; end != "" {
+			ends = append(ends, end)
+		}
+	}
+
+	var stored *string
+	if w.was != nil {
+		stored = new(w.was.endOf(nil))
+	}
+	end := mostUseful(stored, ends, func(end string) int {
+		return len(slices.DeleteFunc(slices.Clone(ends), func(other string) bool { return other != end }))
+	})
+	return cmp.Or(end, "\n")
+}
+
+// mostUseful returns the candidate with the highest count. A stored choice, which may be nil, stays unless that is more than twice its own.
+// Otherwise small edits could change the facts of half the lines back and forth.
+func mostUseful[T comparable](stored *T, candidates []T, count func(T) int) (best T) {
+	highest := 0
+	if stored != nil {
+		best, highest = *stored, 2*count(*stored)
+	}
+	counted := map[T]bool{}
+	for _, c := range candidates {
+		if counted[c] || highest >= len(candidates) {
+			continue
+		}
+		counted[c] = true
+		if n := count(c); n > highest {
+			best, highest = c, n
+		}
+	}
+	return best
+}

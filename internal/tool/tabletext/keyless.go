@@ -1,0 +1,288 @@
+package tabletext
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+)
+
+// A file without a key has only the content and the place of a line to tell which row it is. A line that replaces another one keeps the id of
+// that, even if the match is doubtful. It matters only if somebody else has changed the row too, and then the merger looks at the doubt.
+
+// noRow is the row of a new line.
+const noRow = -1
+
+// matchByContent returns the key of each line of a file without a key, and the stored row that has it.
+func (d *draft) matchByContent() (keys []string, rowOfLine []int, err error) {
+	rowOfLine = slices.Repeat([]int{noRow}, len(d.lines))
+	if d.keepsKey() {
+		rowOfLine = d.matchEqualLines()
+		d.matchByRareCells(rowOfLine)
+		d.matchByPlace(rowOfLine)
+	}
+
+	keys = make([]string, len(d.lines))
+	for line, row := range rowOfLine {
+		if row != noRow {
+			keys[line] = d.was.rows[row].key
+		}
+	}
+	return keys, rowOfLine, d.giveIDs(keys)
+}
+
+// giveIDs fills in the keys of the new lines. They depend on the content, so the same new line has the same id on all branches.
+func (d *draft) giveIDs(keys []string) error {
+	taken := map[string]bool{}
+	if d.was != nil {
+		for _, row := range d.was.rows {
+			taken[row.key] = true
+		}
+	}
+
+	repetitions := map[int64]int{}
+	for line := range keys {
+		for keys[line] == "" {
+			content := d.seedOf(line)
+			repetitions[content]++
+			id := hashOf(strconv.FormatInt(content, 16)+" "+strconv.Itoa(repetitions[content])) >> 15
+			key, err := wire.AppendKey(nil, fmt.Sprintf("%012x", id))
+			if err != nil {
+				return err
+			}
+			if !taken[string(key)] {
+				keys[line], taken[string(key)] = string(key), true
+			}
+		}
+	}
+	return nil
+}
+
+// seedOf returns a hash of the values of a line.
+func (d *draft) seedOf(line int) int64 {
+	var content strings.Builder
+	for i := range d.columns {
+		content.WriteString(d.text(&d.lines[line], i))
+		content.WriteByte(0)
+	}
+	return hashOf(content.String())
+}
+
+// textsOfLine appends the texts of a line in the columns that the stored file has too.
+func (d *draft) textsOfLine(texts []string, line int) []string {
+	for i := range d.columns {
+		if d.columns[i].was != nil {
+			texts = append(texts, d.text(&d.lines[line], i))
+		}
+	}
+	return texts
+}
+
+// textsOfRow is textsOfLine for a stored row.
+func (d *draft) textsOfRow(texts []string, row int) []string {
+	for _, c := range d.columns {
+		if c.was != nil {
+			texts = append(texts, d.was.rows[row].text(c.was))
+		}
+	}
+	return texts
+}
+
+// matchEqualLines returns for each line the row with the same texts.
+func (d *draft) matchEqualLines() []int {
+	rowOfLine := slices.Repeat([]int{noRow}, len(d.lines))
+	var old, new []string
+	areEqual := func(row, line int) bool {
+		old, new = d.textsOfRow(old[:0], row), d.textsOfLine(new[:0], line)
+		return slices.Equal(old, new)
+	}
+
+	start, rows, lines := 0, len(d.was.rows), len(d.lines)
+	for ; start < min(rows, lines) && areEqual(start, start); start++ {
+		rowOfLine[start] = start
+	}
+	for ; start < min(rows, lines) && areEqual(rows-1, lines-1); rows, lines = rows-1, lines-1 {
+		rowOfLine[lines-1] = rows - 1
+	}
+
+	waiting := map[string][]int{}
+	for row := start; row < rows; row++ {
+		old = d.textsOfRow(old[:0], row)
+		content := strings.Join(old, "\x00")
+		waiting[content] = append(waiting[content], row)
+	}
+	for line := start; line < lines; line++ {
+		new = d.textsOfLine(new[:0], line)
+		content := strings.Join(new, "\x00")
+		if equal := waiting[content]; len(equal) > 0 {
+			rowOfLine[line], waiting[content] = equal[0], equal[1:]
+		}
+	}
+	return rowOfLine
+}
+
+// matchedRows tells for each stored row whether a line has it.
+func (d *draft) matchedRows(rowOfLine []int) []bool {
+	isMatched := make([]bool, len(d.was.rows))
+	for _, row := range rowOfLine {
+		if row != noRow {
+			isMatched[row] = true
+		}
+	}
+	return isMatched
+}
+
+// matchByRareCells finds the edited lines wherever they are. Such a line has most texts of its row, and one that no other row has.
+func (d *draft) matchByRareCells(rowOfLine []int) {
+	isMatched := d.matchedRows(rowOfLine)
+	if !slices.Contains(isMatched, false) || !slices.Contains(rowOfLine, noRow) {
+		return
+	}
+	owners := d.ownersOfRareCells(isMatched)
+
+	for line := range rowOfLine {
+		if rowOfLine[line] != noRow {
+			continue
+		}
+		texts := d.textsOfLine(nil, line)
+		for i, text := range texts {
+			row, isRare := owners[cellText{i, text}]
+			if isRare && !isMatched[row] && keepsMostTexts(d.textsOfRow(nil, row), texts) {
+				rowOfLine[line], isMatched[row] = row, true
+				break
+			}
+		}
+	}
+}
+
+type cellText struct {
+	column int
+	text   string
+}
+
+// ownersOfRareCells returns the unmatched rows by those of their cells that no other row has.
+func (d *draft) ownersOfRareCells(isMatched []bool) map[cellText]int {
+	owners := map[cellText]int{}
+	var texts []string
+	for row := range d.was.rows {
+		if isMatched[row] {
+			continue
+		}
+		texts = d.textsOfRow(texts[:0], row)
+		for i, text := range texts {
+			if text != "" {
+				owners[cellText{i, text}] = row
+			}
+		}
+	}
+
+	for row := range d.was.rows {
+		texts = d.textsOfRow(texts[:0], row)
+		for i, text := range texts {
+			if owner, isKnown := owners[cellText{i, text}]; isKnown && owner != row {
+				delete(owners, cellText{i, text})
+			}
+		}
+	}
+	return owners
+}
+
+func keepsMostTexts(old, new []string) bool {
+	filled, kept := 0, 0
+	for i, text := range old {
+		if text == "" {
+			continue
+		}
+		filled++
+		if text == new[i] {
+			kept++
+		}
+	}
+	return 2*kept >= filled
+}
+
+// matchByPlace pairs the remaining rows with the remaining lines that are between the same two lines.
+func (d *draft) matchByPlace(rowOfLine []int) {
+	isMatched := d.matchedRows(rowOfLine)
+	order := make([]int64, len(rowOfLine))
+	for line, row := range rowOfLine {
+		order[line] = int64(row)
+		if row == noRow {
+			order[line] = noPosition
+		}
+	}
+	anchors := append(ascendingPart(order), int64(len(d.was.rows)))
+
+	var lines []int
+	nextRow := 0
+	for line, anchor := range anchors {
+		if anchor == noPosition {
+			if rowOfLine[line] == noRow {
+				lines = append(lines, line)
+			}
+			continue
+		}
+
+		var rows []int
+		for ; nextRow < int(anchor); nextRow++ {
+			if !isMatched[nextRow] {
+				rows = append(rows, nextRow)
+			}
+		}
+		for _, p := range d.pairSimilar(rows, lines) {
+			rowOfLine[p.line] = p.row
+		}
+		lines = lines[:0]
+	}
+}
+
+// pairSimilar pairs as many rows and lines as it can, the most similar ones first. If there are very many, it pairs them in their order.
+func (d *draft) pairSimilar(rows, lines []int) (pairs []linePair) {
+	const maxComparisons = 10_000
+	if len(rows)*len(lines) > maxComparisons {
+		for i := range min(len(rows), len(lines)) {
+			pairs = append(pairs, linePair{rows[i], lines[i]})
+		}
+		return pairs
+	}
+
+	type candidate struct {
+		linePair
+		similarity float64
+	}
+	var candidates []candidate
+	for _, row := range rows {
+		old := d.textsOfRow(nil, row)
+		for _, line := range lines {
+			candidates = append(candidates, candidate{linePair{row, line}, similarity(old, d.textsOfLine(nil, line))})
+		}
+	}
+	slices.SortStableFunc(candidates, func(a, b candidate) int { return cmp.Compare(b.similarity, a.similarity) })
+
+	for _, c := range candidates {
+		isTaken := func(p linePair) bool { return p.row == c.row || p.line == c.line }
+		if !slices.ContainsFunc(pairs, isTaken) {
+			pairs = append(pairs, c.linePair)
+		}
+	}
+	return pairs
+}
+
+// similarity adds up for each cell which part of its text has stayed at its beginning and its end.
+func similarity(old, new []string) (sum float64) {
+	for i, a := range old {
+		b := new[i]
+		shorter, same := min(len(a), len(b)), 0
+		for same < shorter && a[same] == b[same] {
+			same++
+		}
+		for back := 1; same < shorter && a[len(a)-back] == b[len(b)-back]; back++ {
+			same++
+		}
+		sum += float64(same) / float64(max(len(a), len(b), 1))
+	}
+	return sum
+}

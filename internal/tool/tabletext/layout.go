@@ -1,0 +1,159 @@
+package tabletext
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/affinity"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+)
+
+// The layout table is a set of facts. The key of a fact has the hash of its content, so a change deletes one row and inserts another. If a merge
+// keeps two facts about one property, the first one is valid. A fact about a line or a column that is gone means nothing. The next change
+// of the file removes both kinds.
+
+// The values of the column "line" that stand for no row. The others come from lineOf.
+const (
+	wholeFile  int64 = 0
+	headerLine int64 = 1
+)
+
+// The properties. A line has only those in which it differs from its file, and the zero value is not stored.
+const (
+	folderProperty = "folder" // of the database, whose table is ""
+
+	pathProperty      = "path"
+	encodingProperty  = "encoding"
+	markProperty      = "byte order mark"
+	separatorProperty = "separator"
+	preambleProperty  = "preamble"
+	tailProperty      = "blank lines at the end"
+	openEndProperty   = "no last line end"
+	headerProperty    = "header" // of a column whose name differs from it
+
+	endProperty    = "line end"
+	styleProperty  = "style" // of a column, or of a cell
+	beforeProperty = "blank lines before"
+)
+
+// yes is the value of a property that is true.
+const yes = "yes"
+
+type property struct {
+	column string // empty if it is not that of a column or a cell
+	name   string
+}
+
+// properties has the valid facts of a file or a line.
+type properties map[property]string
+
+func (p properties) get(name string) string { return p[property{name: name}] }
+
+// A layout has the properties of a file and its lines.
+type layout map[int64]properties
+
+func (l layout) set(line int64, p property, value string) {
+	if value == "" {
+		return
+	}
+	if l[line] == nil {
+		l[line] = properties{}
+	}
+	l[line][p] = value
+}
+
+// lineOf returns the number that stands for a row. It does not show the key.
+func lineOf(key string) int64 { return hashOf(key) | 2 }
+
+// hashOf returns a number that is not negative.
+func hashOf(text string) int64 {
+	sum := sha256.Sum256([]byte(text))
+	return int64(binary.BigEndian.Uint64(sum[:]) >> 1)
+}
+
+// scanFacts calls fn for the facts whose keys begin with some cells.
+func scanFacts(v plaindb.Version, start []any, fn func(key []byte, line int64, p property, value string)) error {
+	if !v.HasTableFiles() {
+		return nil
+	}
+	t := v.Table(plaindb.LayoutTable)
+	prefix, err := wire.AppendKey(t.Prefix, start...)
+	if err != nil {
+		return err
+	}
+	return v.Rows.Scan(prefix, wire.KeyPrefixEnd(prefix), func(key, value []byte) error {
+		keyCells, err := wire.DecodeKey(key[len(t.Prefix):])
+		if err != nil {
+			return err
+		}
+		cells, err := t.Layout.Cells(value)
+		if err != nil {
+			return err
+		}
+		line, isNumber := keyCells[1].(int64)
+		if !isNumber {
+			return fmt.Errorf("%.40q is no line of the table %s", fmt.Sprint(keyCells[1]), plaindb.LayoutTable)
+		}
+		fn(key, line, property{textOf(cells[0], 0), textOf(cells[1], 0)}, textOf(cells[2], 0))
+		return nil
+	})
+}
+
+// readLayout returns the facts whose keys begin with some cells, and the state keys of all their rows.
+func readLayout(v plaindb.Version, start ...any) (layout, map[string]bool, error) {
+	l, keys := layout{}, map[string]bool{}
+	err := scanFacts(v, start, func(key []byte, line int64, p property, value string) {
+		keys[string(key)] = true
+		if _, isKnown := l[line][p]; !isKnown {
+			l.set(line, p, value)
+		}
+	})
+	return l, keys, err
+}
+
+// setLayout replaces the facts with some state keys by those of the layout of a table.
+func (e *edits) setLayout(schema *plaindb.Schema, table string, l layout, stored map[string]bool) error {
+	t := schema.Table(plaindb.LayoutTable)
+	kept := map[string]bool{}
+	for line, facts := range l {
+		for p, value := range facts {
+			id := hashOf(strings.Join([]string{p.column, p.name, value}, "\x00"))
+			key, err := wire.AppendKey(t.Prefix, table, line, id)
+			if err != nil {
+				return err
+			}
+			if stored[string(key)] {
+				kept[string(key)] = true
+				continue
+			}
+
+			row, err := t.Layout.AppendValue(nil, []any{affinity.ToCell(p.column), p.name, affinity.ToCell(value)})
+			if err != nil {
+				return err
+			}
+			e.written = append(e.written, prolly.Edit{Key: key, Value: row})
+		}
+	}
+
+	for key := range stored {
+		if !kept[key] {
+			e.deleted = append(e.deleted, prolly.Edit{Key: []byte(key)})
+		}
+	}
+	return nil
+}
+
+// anySeparator stands for the separator in stored blank lines and preambles, so that they follow a change of it.
+const anySeparator = ","
+
+func withAnySeparator(text string, separator byte) string {
+	return strings.ReplaceAll(text, string(separator), anySeparator)
+}
+
+func withSeparator(text string, separator byte) string {
+	return strings.ReplaceAll(text, anySeparator, string(separator))
+}

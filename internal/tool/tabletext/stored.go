@@ -1,0 +1,218 @@
+package tabletext
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/tool/csvfile"
+)
+
+// IsFolder tells whether a version has the files of a folder, and not a single file.
+func IsFolder(v plaindb.Version) (bool, error) {
+	l, _, err := readLayout(v, "")
+	return l[wholeFile].get(folderProperty) == yes, err
+}
+
+// Tables returns the tables of a version that are files, by their paths. A path has slashes, and stays inside the folder.
+func Tables(v plaindb.Version) (map[string]*plaindb.Table, error) {
+	tables := map[string]*plaindb.Table{}
+	folded := map[string]bool{}
+	for _, t := range v.Tables {
+		l, _, err := readLayout(v, t.Name, wholeFile)
+		if err != nil {
+			return nil, err
+		}
+		path := l[wholeFile].get(pathProperty)
+		switch {
+		case path == "":
+			continue
+		case !IsValidPath(path) || folded[strings.ToLower(path)]:
+			return nil, layoutError(v, t, fmt.Errorf("the path %.100q is taken, or is not that of a table file in the folder", path))
+		case !t.HasRowidValue():
+			return nil, layoutError(v, t, errors.New("SQL has declared it again, without a place for the order of its lines"))
+		}
+		tables[path], folded[strings.ToLower(path)] = t, true
+	}
+	return tables, nil
+}
+
+// UsualName returns the name of the single file of a version. For a folder it is that of the database.
+func UsualName(v plaindb.Version) (string, error) {
+	isFolder, err := IsFolder(v)
+	if err != nil {
+		return "", err
+	}
+	tables, err := Tables(v)
+	if err != nil || isFolder || len(tables) != 1 {
+		return v.Name, err
+	}
+	return filepath.Base(slices.Collect(maps.Keys(tables))[0]), nil
+}
+
+func layoutError(v plaindb.Version, t *plaindb.Table, cause error) error {
+	return fault.New(fault.UnsupportedDatabase, "Find the change with aergo log, and revert it.", "the table %s.%s cannot be written as a file: %w", v.Name, t.Name, cause)
+}
+
+// A storedFile is a file as a version has it.
+type storedFile struct {
+	*plaindb.Table
+	path     string
+	format   csvfile.Format
+	columns  []storedColumn
+	rows     []storedRow // in the order of the lines
+	layout   layout
+	factKeys map[string]bool
+}
+
+type storedColumn struct {
+	plaindb.Column
+	header string
+	style  style
+	isKey  bool
+	at     int // among the key cells or the value cells
+}
+
+type storedRow struct {
+	key        string // the state key without the prefix of the table
+	position   int64
+	keyCells   []any
+	valueCells []any
+	facts      properties
+}
+
+func (r *storedRow) value(c *storedColumn) any {
+	if c.isKey {
+		return r.keyCells[c.at]
+	}
+	return r.valueCells[c.at]
+}
+
+// styleIn returns the style of the cell in a line with some facts.
+func (c *storedColumn) styleIn(facts properties) style {
+	stored, differs := facts[property{c.Name, styleProperty}]
+	if !differs {
+		return c.style
+	}
+	s, _ := parseStyle(stored) // checkLayout has parsed it
+	return s
+}
+
+// text returns the text that a cell has in the file.
+func (r *storedRow) text(c *storedColumn) string {
+	return textOf(r.value(c), c.styleIn(r.facts).decimals)
+}
+
+// readFile reads the file that a table has.
+func readFile(v plaindb.Version, t *plaindb.Table) (*storedFile, error) {
+	f := &storedFile{Table: t}
+	var err error
+	if f.layout, f.factKeys, err = readLayout(v, t.Name); err != nil {
+		return nil, err
+	}
+	if err := checkLayout(f.layout); err != nil {
+		return nil, layoutError(v, t, err)
+	}
+
+	facts := f.layout[wholeFile]
+	f.path = facts.get(pathProperty)
+	f.format = csvfile.Format{
+		Encoding:  cmp.Or(facts.get(encodingProperty), "utf-8"),
+		HasMark:   facts.get(markProperty) == yes,
+		Separator: cmp.Or(facts.get(separatorProperty), ",")[0],
+	}
+	f.readColumns()
+
+	err = f.readRows(v.Rows)
+	if errors.Is(err, prolly.ErrErased) || errors.Is(err, wire.ErrErased) {
+		return nil, fault.New(fault.Erased, "Use a later revision. aergo query --at reads the other rows.", "this version of %s has a row that was erased", f.path)
+	}
+	return f, err
+}
+
+// checkLayout makes sure that a layout, which anybody may have written with SQL, adds no values to a file.
+func checkLayout(l layout) error {
+	isEnd := func(text string) bool { return text == "\n" || text == "\r\n" || text == "\r" }
+	for _, facts := range l {
+		for p, value := range facts {
+			isValid := true
+			switch p.name {
+			case styleProperty:
+				_, err := parseStyle(value)
+				isValid = err == nil
+			case encodingProperty:
+				isValid = csvfile.IsEncoding(value)
+			case separatorProperty:
+				isValid = len(value) == 1 && csvfile.IsSeparator(value[0])
+			case endProperty:
+				isValid = isEnd(value)
+			case preambleProperty:
+				word, end, _ := strings.Cut(value, anySeparator)
+				isValid = strings.EqualFold(word, "sep=") && isEnd(end)
+			case tailProperty:
+				isValid = strings.Trim(value, " \t\r\n"+anySeparator) == ""
+			case beforeProperty:
+				isValid = strings.Trim(value, " \t\r\n"+anySeparator) == "" && isEnd(value[len(value)-1:])
+			}
+			if !isValid {
+				return fmt.Errorf("%s has %.40q as its %s", plaindb.LayoutTable, value, p.name)
+			}
+		}
+	}
+	return nil
+}
+
+func (f *storedFile) readColumns() {
+	facts := f.layout[wholeFile]
+	for i, column := range f.Columns {
+		c := storedColumn{Column: column, header: column.Name, at: slices.Index(f.Values, i)}
+		if at := slices.Index(f.Key, i); at >= 0 {
+			c.isKey, c.at = true, at
+		}
+		if column.Hidden || column.Generated || c.isKey && f.HasLineID() {
+			continue
+		}
+
+		c.style = c.styleIn(facts)
+		if quoted, differs := facts[property{c.Name, headerProperty}]; differs {
+			c.header, _ = csvfile.ReadCell(quoted, ',') // its spelling is a fact of the header line
+		}
+		f.columns = append(f.columns, c)
+	}
+}
+
+func (f *storedFile) readRows(state *prolly.Map) error {
+	end := wire.KeyPrefixEnd(f.Prefix)
+	count, err := state.CountRange(f.Prefix, end)
+	if err != nil {
+		return err
+	}
+	f.rows = make([]storedRow, 0, min(count, maxLines))
+
+	hasLineFacts := slices.ContainsFunc(slices.Collect(maps.Keys(f.layout)), func(line int64) bool { return line > headerLine })
+	err = state.Scan(f.Prefix, end, func(key, value []byte) (err error) {
+		r := storedRow{key: string(key[len(f.Prefix):])}
+		if r.keyCells, err = wire.DecodeKey(key[len(f.Prefix):]); err != nil {
+			return err
+		}
+		if r.valueCells, err = f.Layout.Cells(value); err != nil {
+			return err
+		}
+		r.position, _ = r.valueCells[0].(int64) // a rowid is always an integer
+		if hasLineFacts {
+			r.facts = f.layout[lineOf(r.key)]
+		}
+		f.rows = append(f.rows, r)
+		return nil
+	})
+	slices.SortFunc(f.rows, func(a, b storedRow) int { return cmp.Compare(a.position, b.position) })
+	return err
+}
