@@ -42,6 +42,8 @@ type Transaction struct {
 	Authorize func(contract string) error
 	// Unshared keeps a contract that Deploy creates from the editors of the ledger's team.
 	Unshared bool
+	// RowsGasLimit, unless it is 0, is the gas limit of the calls that sign changed rows.
+	RowsGasLimit uint64
 
 	*begun
 	log      rowset.Log // all its changes

@@ -247,6 +247,7 @@ func (t *Transaction) eachCall(r *Repository, emit func(Call) error) (err error)
 					return err
 				}
 				call := t.own(rowsCall(name, data))
+				call.GasLimit = cmp.Or(t.RowsGasLimit, call.GasLimit)
 				if p.size <= rowset.PartSize { // otherwise the writes of a row may be in several sets
 					if call.claims.Rows, err = p.trace.Claim(p.from, p.to, name, rows); err != nil {
 						return err

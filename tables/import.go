@@ -6,14 +6,15 @@ import (
 	"io"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/tool/importer"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
 // Imported says what an import has done.
 type Imported struct {
-	Database string   // the contract that has the tables
-	Tables   []string // their names in it
+	Database string   // the contract that has the tables; "" if they are in several
+	Tables   []string // their names in it, or else each as DATABASE.TABLE
 
 	Added     int64 // rows that are new
 	Updated   int64 // stored rows that got the values of the file
@@ -27,14 +28,37 @@ type Imported struct {
 }
 
 // Import loads a file: CSV, xlsx, JSON, JSON Lines, a SQLite database, or the plain output of pg_dump or dolt dump. If the
-// database does not exist, Import generates and deploys it. Otherwise it adds and widens columns as the file needs.
+// database does not exist, Import generates and deploys it. Otherwise it adds and widens columns as the file needs. For a folder, see
+// [ImportFiles].
 //
 // An import never rounds a value, and repeating it changes no row. It takes effect as a whole or not at all, and other writers of
 // the branch wait meanwhile. With Resumable or InParts, the result of a failed import counts the rows that stay.
 func Import(ctx context.Context, db DB, path string, o ImportOptions) (Imported, error) {
-	return importWith(ctx, db, path, o, func(reading importer.Options) (*importer.File, error) {
-		return importer.Open(ctx, path, reading)
+	return ImportFiles(ctx, db, []string{path}, o)
+}
+
+// ImportFiles is Import for several CSV, xlsx or JSON files, or folders of them, such as the one that [Export] writes. They take effect
+// together or not at all, even with Resumable, and their order does not matter for foreign keys.
+//
+// Each file is named after its table. Without a Database, a file DATABASE.TABLE.csv goes to that database, another file of a folder to the
+// database with the folder's name, and any other file to one with its own name.
+func ImportFiles(ctx context.Context, db DB, paths []string, o ImportOptions) (Imported, error) {
+	groups, err := importer.Groups(paths, o.Database)
+	if err != nil {
+		return Imported{}, err
+	}
+	inputs := slicesx.Map(groups, func(g *importer.Group) input {
+		open := func(reading importer.Options) (*importer.File, error) { return g.Open(ctx, reading) }
+		return input{name: g.Path(), database: g.Contract, open: open}
 	})
+	return importWith(ctx, db, inputs, o)
+}
+
+// An input is what an import reads for one database.
+type input struct {
+	name     string // of its first file
+	database string // "": the name of that file
+	open     importer.Opener
 }
 
 // ImportFrom is Import for CSV, xlsx or JSON from a reader, such as an upload. It holds all bytes in memory, so limit a reader that
@@ -47,12 +71,11 @@ func ImportFrom(ctx context.Context, db DB, name string, from io.Reader, o Impor
 	if err != nil {
 		return Imported{}, fmt.Errorf("reading %s: %w", name, err)
 	}
-	return importWith(ctx, db, name, o, func(reading importer.Options) (*importer.File, error) {
-		return importer.Read(ctx, name, data, reading)
-	})
+	open := func(reading importer.Options) (*importer.File, error) { return importer.Read(ctx, name, data, reading) }
+	return importWith(ctx, db, []input{{name: name, database: o.Database, open: open}}, o)
 }
 
-func importWith(ctx context.Context, db DB, name string, o ImportOptions, open importer.Opener) (Imported, error) {
+func importWith(ctx context.Context, db DB, inputs []input, o ImportOptions) (Imported, error) {
 	r, branch := db.Repository(), db.BranchName()
 	if o.Message != "" {
 		r = r.WithMessage(o.Message)
@@ -62,7 +85,7 @@ func importWith(ctx context.Context, db DB, name string, o ImportOptions, open i
 		user = program{db}
 	}
 
-	reading, err := o.reading(name)
+	reading, err := o.reading(inputs[0].name)
 	if err != nil {
 		return Imported{}, err
 	}
@@ -70,32 +93,38 @@ func importWith(ctx context.Context, db DB, name string, o ImportOptions, open i
 	if err != nil {
 		return Imported{}, err
 	}
-	if err := reading.Target(ctx, present, branch, name); err != nil {
-		return Imported{}, err
+	var files importer.Files
+	for _, in := range inputs {
+		reading.Contract = in.database
+		if err := reading.Target(ctx, present, branch, in.name); err != nil {
+			return Imported{}, err
+		}
+		file, err := user.Read(reading, in.open)
+		if err != nil {
+			return Imported{}, err
+		}
+		defer func() { _ = file.Close() }() // it was only read
+		files = append(files, file)
 	}
-	file, err := user.Read(reading, open)
-	if err != nil {
-		return Imported{}, err
-	}
-	defer func() { _ = file.Close() }() // it was only read
 
 	loading := importer.LoadOptions{Branch: branch, Other: importer.Other(o.Mode), InParts: o.InParts, AllOrNothing: !o.Resumable}
-	active, err := file.Prepare(ctx, present, loading)
-	if err != nil {
+	if err := files.Prepare(ctx, present, loading); err != nil {
 		return Imported{}, err
 	}
-	if err := user.Confirm(present, file, active); err != nil {
+	if err := user.Confirm(present, files); err != nil {
 		return Imported{}, err
 	}
 
 	loading.Key = db.Key()
 	loaded, err := user.Load(func(progress func(rows int64)) (importer.Loaded, error) {
 		loading.Progress = progress
-		return file.Load(ctx, r, loading)
+		return files.Load(ctx, r, loading)
 	})
-	done := importedOf(file.Draft, loaded)
+	done := importedOf(files, loaded)
 	if len(o.PrimaryKey) == 0 && !isCommand {
-		done.Notes = append(done.Notes, numberedTables(file.Draft)...)
+		for _, file := range files {
+			done.Notes = append(done.Notes, numberedTables(file.Draft)...)
+		}
 	}
 	return done, err
 }
@@ -110,19 +139,25 @@ func numberedTables(draft *importer.Draft) (notes []string) {
 	return notes
 }
 
-func importedOf(draft *importer.Draft, loaded importer.Loaded) Imported {
+func importedOf(files importer.Files, loaded importer.Loaded) Imported {
 	done := Imported{
-		Database: draft.Contract, Deployed: loaded.Deployed > 0, Waiting: loaded.Waits,
+		Deployed: loaded.Deployed > 0, Waiting: loaded.Waits,
 		Added: loaded.Rows, Updated: loaded.Updated, Deleted: loaded.Deleted, Unchanged: loaded.Repeated, Skipped: loaded.Skipped + loaded.Ignored,
 	}
-	for _, t := range draft.Tables {
-		done.Tables = append(done.Tables, t.Name)
-		for _, line := range t.LeftOut() {
-			done.Notes = append(done.Notes, t.Name+": "+line.Describe(t.Unit()))
+	for _, file := range files {
+		draft, prefix := file.Draft, file.Draft.Contract+"."
+		if len(files) == 1 {
+			done.Database, prefix = draft.Contract, ""
 		}
-	}
-	for _, note := range draft.Notes {
-		done.Notes = append(done.Notes, note.String())
+		for _, t := range draft.Tables {
+			done.Tables = append(done.Tables, prefix+t.Name)
+			for _, line := range t.LeftOut() {
+				done.Notes = append(done.Notes, prefix+t.Name+": "+line.Describe(t.Unit()))
+			}
+		}
+		for _, note := range draft.Notes {
+			done.Notes = append(done.Notes, note.String())
+		}
 	}
 	if loaded.Forgotten != nil {
 		done.Notes = append(done.Notes, "the format is not remembered for the next file: "+loaded.Forgotten.Error())
@@ -135,7 +170,7 @@ type program struct{ db DB }
 
 func (program) Read(o importer.Options, open importer.Opener) (*importer.File, error) { return open(o) }
 
-func (p program) Confirm(*repo.Repository, *importer.File, string) error {
+func (p program) Confirm(*repo.Repository, importer.Files) error {
 	if p.db.Key() == nil {
 		return fault.New(fault.ReadOnlyQuery, "Open the ledger with a key.", "nothing was imported, because there is no key to sign with")
 	}

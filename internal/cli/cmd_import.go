@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/gcpace"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
@@ -24,7 +25,7 @@ import (
 
 func importCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "import", Usage: "import CSV, xlsx, JSON, an SQLite database or an SQL dump", ArgsUsage: "FILE", Category: "work",
+		Name: "import", Usage: "import CSV, xlsx, JSON, an SQLite database or an SQL dump", ArgsUsage: "FILE…", Category: "work",
 		Flags: append([]ucli.Flag{
 			&ucli.StringFlag{Name: "as", Usage: "name the contract `N` (default: the name of the file)"},
 			&ucli.StringSliceFlag{Name: "table", Usage: "for a database or dump: import only table `T`, may be repeated; for another file: name its table T"},
@@ -45,7 +46,7 @@ func importCommand(a *app) *cmdline.Command {
 		Action:   a.action(runImport),
 		Everyday: 3, TakesMessage: true, Completes: cmdline.Files,
 		Rights: func(c *ucli.Context) forward.Rights {
-			return forward.Rights{Database: c.Args().First()}
+			return forward.Rights{Imports: c.Args().Slice()}
 		},
 		Description: `Generates a contract (a SQL schema) from the tables of a file, and shows the types, the first rows,
 the sums, and what it changes or omits. After confirmation, the command deploys the contract and
@@ -55,6 +56,9 @@ FILE is CSV, xlsx, JSON, JSON Lines, an SQLite database, or the plain output of 
 If a value such as 1.200 or 03/04/2026 has two readings, the command asks, or names the flag that
 decides. The contract remembers these flags for the table's next file. On a terminal, the command
 also asks which column is the key of a new table.
+
+FILE may be a pipe, or - for standard input, which needs --as. Several CSV, xlsx or JSON files, or a
+folder such as export writes, arrive together or not at all. Each is named after its table.
 
 An empty field is NULL, or '' in a TEXT column that is NOT NULL. "" is '' for TEXT, and NULL for
 other types. An import never rounds.
@@ -76,17 +80,21 @@ func runImport(a *app, c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	path, done, err := a.disk.BorrowImport(a.path(name))
-	if err != nil {
-		return err
+	var paths []string
+	for _, name := range c.Args().Slice() {
+		path, done, err := a.borrowImport(name)
+		if err != nil {
+			return err
+		}
+		defer done()
+		paths = append(paths, path)
 	}
-	defer done()
 
 	if c.Bool("draft") {
 		noteIdleFlags(a, c)
-		return runDraft(a, c, path, reading)
+		return runDraft(a, c, paths, reading)
 	}
-	return importLoad(a, c, path, choices)
+	return importLoad(a, c, paths, choices)
 }
 
 // importChoices returns what the flags say about the file.
@@ -175,25 +183,47 @@ func (a *app) readTables(o *importer.Options, open importer.Opener) (file *impor
 }
 
 // runDraft drafts a new contract for a file. That needs no ledger, but one that exists decides the dialect.
-func runDraft(a *app, c *ucli.Context, path string, o importer.Options) error {
+func runDraft(a *app, c *ucli.Context, paths []string, o importer.Options) error {
+	groups, err := importer.Groups(paths, o.Contract)
+	if err != nil {
+		return err
+	}
+	if len(groups) > 1 {
+		return severalDraftsError()
+	}
+	group := groups[0]
+	o.Contract = group.Contract
+
 	r, err := a.openForRows()
 	if err == nil {
 		r, err = a.present(r, c.String("branch"))
 	}
 	if err == nil {
-		err = o.Target(a.ctx, r, c.String("branch"), path)
+		err = o.Target(a.ctx, r, c.String("branch"), group.Path())
 	}
 	if err != nil && !fault.Is(err, fault.NoLedger) {
 		return err
 	}
 
 	o.Deployed = nil
-	file, err := a.readImport(o, func(o importer.Options) (*importer.File, error) { return importer.Open(a.ctx, path, o) })
+	file, err := a.readImport(o, func(o importer.Options) (*importer.File, error) { return group.Open(a.ctx, o) })
 	if err != nil {
 		return err
 	}
 	defer func() { _ = file.Close() }()
-	return importDraft(a, file, importview.ReportOf(c.Args().First(), file.Draft), c.String("output"))
+	return importDraft(a, file, importview.ReportOf(importedNames(c), file.Draft), c.String("output"))
+}
+
+func severalDraftsError() error {
+	return fault.New(fault.InvalidArgument, "Name the files of one contract, or add --as NAME.", "--draft and --output are for one contract, but the files are for several")
+}
+
+// importedNames returns the files of the command line, as a user types them.
+func importedNames(c *ucli.Context) string {
+	if c.NArg() == 1 {
+		return c.Args().First()
+	}
+	return strings.Join(slicesx.Map(c.Args().Slice(), human.ShellWord), " ")
 }
 
 // importDraft prints the contract, or writes it.
@@ -251,7 +281,7 @@ func writeDraft(a *app, file *importer.File, output string) ([]string, error) {
 }
 
 // importLoad shows what the import will do, and runs it after a confirmation.
-func importLoad(a *app, c *ucli.Context, path string, choices importer.Choices) error {
+func importLoad(a *app, c *ucli.Context, paths []string, choices importer.Choices) error {
 	r, err := a.openForRows()
 	if err != nil {
 		return err
@@ -265,7 +295,7 @@ func importLoad(a *app, c *ucli.Context, path string, choices importer.Choices) 
 	}
 
 	user := &importUser{commandDB: commandDB{a: a, r: a.sending(r), branch: cmp.Or(c.String("branch"), r.Ledger().Current())}, mode: mode}
-	_, err = tables.Import(a.ctx, user, path, tables.ImportOptions{
+	_, err = tables.ImportFiles(a.ctx, user, paths, tables.ImportOptions{
 		Database: choices.Contract, Tables: choices.Tables, PrimaryKey: choices.Key, Types: choices.Types, Format: tables.Format(choices.Format),
 		Mode: mode, Resumable: !c.Bool("all-or-nothing"), InParts: c.Bool("in-parts"),
 	})
@@ -297,7 +327,8 @@ func sayImported(a *app, j importview.Report) error {
 	if j.Waits {
 		a.nextPush()
 	} else if j.Status == "imported" {
-		a.Next("aergo query %s · aergo contract show %s", human.ShellWord("SELECT * FROM "+aergosql.Name(j.Contract)+"."+aergosql.Name(j.Tables[0].Table)+" LIMIT 10"), j.Contract)
+		contract := j.FirstContract()
+		a.Next("aergo query %s · aergo contract show %s", human.ShellWord("SELECT * FROM "+aergosql.Name(contract)+"."+aergosql.Name(j.Tables[0].Table)+" LIMIT 10"), contract)
 	}
 	return a.document(j)
 }
@@ -319,12 +350,22 @@ func (u *importUser) Read(o importer.Options, open importer.Opener) (*importer.F
 	return u.a.readImport(o, open)
 }
 
-func (u *importUser) Confirm(present *repo.Repository, file *importer.File, active string) (err error) {
+func (u *importUser) Confirm(present *repo.Repository, files importer.Files) (err error) {
 	a := u.a
-	u.rows = int(file.Rows())
-	if u.report, err = importPlan(a, a.cmd, present, file, u.branch, active); err != nil {
-		return err
+	if len(files) > 1 && a.cmd.String("output") != "" {
+		return severalDraftsError()
 	}
+	var reports []importview.Report
+	for _, file := range files {
+		u.rows += int(file.Rows())
+		report, err := importPlan(a, present, file, u.branch, files.NeedsChange(file))
+		if err != nil {
+			return err
+		}
+		reports = append(reports, report)
+	}
+	u.report = importview.Joined(reports)
+
 	if a.cmd.Bool("dry-run") {
 		return errDryRun
 	}
@@ -351,12 +392,12 @@ func (u *importUser) Load(load importer.Loader) (importer.Loaded, error) {
 	u.report.Loaded = loaded
 
 	if loaded.Rows == 0 {
-		err = a.withEditAdvice(err, u.report.Contract)
+		err = a.withEditAdvice(err, u.report.FirstContract())
 	}
 	if fault.Is(err, fault.ContractOwnerChanged) {
-		a.adviseProposal(fault.Of(err), u.branch, u.report.Contract)
+		a.adviseProposal(fault.Of(err), u.branch, u.report.FirstContract())
 	}
-	if fault.Is(err, fault.UnitTooLarge) {
+	if fault.Is(err, fault.UnitTooLarge) && !a.cmd.Bool("in-parts") {
 		err = fault.New(fault.UnitTooLarge, "To load the rows in parts, which others see as they arrive, add --in-parts.", "%s", fault.Of(err).What)
 	}
 
@@ -370,11 +411,11 @@ func (u *importUser) Load(load importer.Loader) (importer.Loaded, error) {
 	return loaded, err
 }
 
-// importPlan shows what will be deployed and loaded. active is the source of the deployed contract, or "".
-func importPlan(a *app, c *ucli.Context, r *repo.Repository, file *importer.File, branch, active string) (j importview.Report, err error) {
-	j = importview.ReportOf(c.Args().First(), file.Draft)
+// importPlan shows what will be deployed and loaded for one contract.
+func importPlan(a *app, r *repo.Repository, file *importer.File, branch string, needsChange bool) (j importview.Report, err error) {
+	j = importview.ReportOf(importedNames(a.cmd), file.Draft)
 	j.Status, j.Branch = "planned", branch
-	if j.Files, err = writeDraft(a, file, c.String("output")); err != nil {
+	if j.Files, err = writeDraft(a, file, a.cmd.String("output")); err != nil {
 		return j, err
 	}
 	skipsChange, err := file.SkipsChange(r.Ledger(), a.account(), branch)
@@ -382,7 +423,7 @@ func importPlan(a *app, c *ucli.Context, r *repo.Repository, file *importer.File
 		return j, err
 	}
 	text := "Contract " + j.Contract + " is deployed already and matches the file."
-	if active == "" {
+	if !file.IsDeployed() {
 		plan, err := r.Plan(a.ctx, branch, j.Contract, file.Draft.Source())
 		if err != nil {
 			return j, err
@@ -395,9 +436,9 @@ func importPlan(a *app, c *ucli.Context, r *repo.Repository, file *importer.File
 		if text, j.Plan = plan.String(), planLines(plan); len(j.Files) == 0 {
 			a.Say("%s\n-- Each table gets the actions add_, change_, remove_ and load_. To see the whole contract, add --draft.\n", human.CleanLines(file.Draft.Schema()))
 		}
-	} else if skipsChange && file.Change != nil && file.Change.IsRequired() {
+	} else if skipsChange && needsChange && file.Change.IsRequired() {
 		text = "You may not deploy contract " + j.Contract + ", so it stays as it is."
-	} else if file.Change != nil && !skipsChange {
+	} else if needsChange && !skipsChange {
 		text, j.Plan = file.Change.Plan.String(), planLines(file.Change.Plan)
 	}
 	importview.PrintNotes(&a.Printer, file.Draft)

@@ -125,7 +125,7 @@ func propertiesOf(v cmdline.Invocation, c *ucli.Context) (list []string) {
 	add(len(rights.Files) > 0, fmt.Sprint("files ", rights.Files))
 	add(len(rights.Trees) > 0, fmt.Sprint("trees ", rights.Trees))
 	add(strings.Join(rights.Contracts, "") != "", fmt.Sprint("modules of ", rights.Contracts))
-	add(rights.Database != "", "journals of "+rights.Database)
+	add(len(rights.Imports) > 0, fmt.Sprint("journals and table files of ", rights.Imports))
 	add(rights.NamedAfter != "", "a file named after "+rights.NamedAfter)
 	add(rights.TakesCalls, "files of calls")
 	add(rights.HidesArguments, "hides arguments")

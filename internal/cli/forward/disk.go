@@ -178,12 +178,16 @@ func (d Disk) Borrow(name string) (path string, done func(), err error) {
 	return d.inTempDir(name, func(path string) error { return copyFile(d, name, Disk{}, path) })
 }
 
-// BorrowImport is Borrow for a file to import. A SQLite database comes with the files beside it that belong to it.
+// BorrowImport is Borrow for a file or a folder to import. A SQLite database comes with the files beside it that belong to it.
 func (d Disk) BorrowImport(name string) (path string, done func(), err error) {
 	if d.link == nil {
 		return d.Borrow(name)
 	}
 	info, err := d.Stat(name)
+	if err == nil && info.IsDir() {
+		absolute := ResolvePath(d.link.Folder, name) // a name such as . is not that of the folder
+		return d.inTempDir(filepath.Clean(absolute), func(path string) error { return d.copyTableFiles(name, path) })
+	}
 	if err = importer.Readable(name, info, err); err != nil {
 		return "", nil, err
 	}
@@ -192,6 +196,49 @@ func (d Disk) BorrowImport(name string) (path string, done func(), err error) {
 			return err
 		}
 		return d.copySideFiles(name, path)
+	})
+}
+
+// copyTableFiles copies what an import reads of a folder. The other entries become empty folders, so that the import can name them.
+func (d Disk) copyTableFiles(folder, to string) error {
+	entries, err := d.ReadDir(folder)
+	if err != nil {
+		return importer.Readable(folder, nil, err)
+	}
+	if err := os.Mkdir(to, 0o700); err != nil {
+		return err
+	}
+	for _, entry := range entries {
+		source, target := filepath.Join(folder, entry.Name()), filepath.Join(to, entry.Name())
+		if importer.IsTableFile(source) && !entry.IsDir() {
+			err = d.copyRegular(source, target)
+		} else {
+			err = os.Mkdir(target, 0o700)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (d Disk) copyRegular(name, to string) error {
+	info, err := d.Stat(name)
+	if err := importer.Readable(name, info, err); err != nil {
+		return err
+	}
+	return copyFile(d, name, Disk{}, to)
+}
+
+// SavePipe saves a pipe in a temporary file of this process, which has the given name and lasts until done is called.
+func SavePipe(name string, pipe io.Reader) (path string, done func(), err error) {
+	return Disk{}.inTempDir(name, func(path string) error {
+		out, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+		if err != nil {
+			return err
+		}
+		_, err = io.Copy(out, pipe)
+		return errors.Join(err, out.Close())
 	})
 }
 

@@ -54,16 +54,30 @@ func (g *grants) addDeclared(c *Client) {
 	for path, access := range rights.Trees {
 		g.allowTree(path, access)
 	}
-	if rights.Database != "" {
-		for _, suffix := range importer.SideFiles {
-			g.files[linkTarget(g.path(rights.Database))+suffix] |= Read
-		}
+	for _, name := range rights.Imports {
+		g.addImport(name)
 	}
 	if rights.TakesCalls {
 		g.addCall(c)
 	}
 	g.addContracts(rights.Contracts...)
 	g.get = rights.NamedAfter
+}
+
+// addImport adds what belongs to a file or a folder that is imported.
+func (g *grants) addImport(name string) {
+	for _, suffix := range importer.SideFiles {
+		g.files[linkTarget(g.path(name))+suffix] |= Read
+	}
+	if info, err := os.Stat(g.path(name)); err != nil || !info.IsDir() {
+		return
+	}
+	entries, _ := os.ReadDir(g.path(name)) // the command lists the folder too, and reports an error
+	for _, entry := range entries {
+		if importer.IsTableFile(entry.Name()) {
+			g.allow(filepath.Join(name, entry.Name()), Read)
+		}
+	}
 }
 
 // addFlags adds the files of the flags that mean the same in all commands. It returns the values of the others.

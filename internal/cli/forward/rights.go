@@ -15,7 +15,7 @@ type Rights struct {
 	Files     map[string]Access // by path on the command line
 	Trees     map[string]Access // the same for a folder and all below it
 	Contracts []string          // sources, whose modules may be read
-	Database  string            // a SQLite file, whose journals may be read
+	Imports   []string          // the journals of a SQLite file may be read, and the table files of a folder
 	// NamedAfter is a path in the ledger. The daemon may create a file in the current folder whose name comes from it.
 	NamedAfter string
 	TakesCalls bool // the files that the calls of --args, --batch and --csv name may be read

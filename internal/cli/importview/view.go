@@ -2,6 +2,7 @@
 package importview
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -21,8 +22,8 @@ const maxLeftOut = 20
 // Report is the JSON of aergo import.
 type Report struct {
 	File     string          `json:"file"`
-	Contract string          `json:"contract"`
-	Status   string          `json:"status"` // drafted, planned, imported, unchanged
+	Contract string          `json:"contract"` // several have commas between them
+	Status   string          `json:"status"`   // drafted, planned, imported, unchanged
 	Tables   []Table         `json:"tables"`
 	Notes    []importer.Note `json:"notes"`
 	Plan     []string        `json:"plan"`
@@ -35,13 +36,14 @@ type Report struct {
 
 // Table is a table of the file.
 type Table struct {
-	Table   string              `json:"table"`
-	From    string              `json:"from"`
-	Rows    int64               `json:"rows"`
-	Key     []string            `json:"key"`
-	Columns []Column            `json:"columns"`
-	LeftOut []tablefile.LeftOut `json:"left_out,omitempty"`
-	Planned map[string]int64    `json:"planned,omitempty"` // numbers of rows by what happens to them
+	Contract string              `json:"contract,omitempty"` // only if the import has several
+	Table    string              `json:"table"`
+	From     string              `json:"from"`
+	Rows     int64               `json:"rows"`
+	Key      []string            `json:"key"`
+	Columns  []Column            `json:"columns"`
+	LeftOut  []tablefile.LeftOut `json:"left_out,omitempty"`
+	Planned  map[string]int64    `json:"planned,omitempty"` // numbers of rows by what happens to them
 	// Changes has the first deleted, changed and added rows of an existing table, and MoreChanges counts the others.
 	Changes     []jsonview.Row `json:"changes,omitempty"`
 	MoreChanges int64          `json:"more_changes,omitempty"`
@@ -61,6 +63,28 @@ func ReportOf(name string, d *importer.Draft) Report {
 	tables := slicesx.Map(d.Tables, func(t *importer.Table) Table { return tableOf(d.Contract, t) })
 	return Report{File: name, Contract: d.Contract, Tables: tables, Notes: append([]importer.Note{}, d.Notes...), Plan: []string{}, Files: []string{}}
 }
+
+// Joined returns the report of an import from those of its contracts.
+func Joined(reports []Report) Report {
+	if len(reports) == 1 {
+		return reports[0]
+	}
+	all := reports[0]
+	all.Contract = strings.Join(slicesx.Map(reports, func(r Report) string { return r.Contract }), ", ")
+	all.Tables, all.Notes, all.Plan = nil, []importer.Note{}, []string{}
+	for _, r := range reports {
+		for _, t := range r.Tables {
+			t.Contract = r.Contract
+			all.Tables = append(all.Tables, t)
+		}
+		all.Notes = append(all.Notes, r.Notes...)
+		all.Plan = append(all.Plan, r.Plan...)
+	}
+	return all
+}
+
+// FirstContract returns the contract of the first table.
+func (r Report) FirstContract() string { return cmp.Or(r.Tables[0].Contract, r.Contract) }
 
 func tableOf(contract string, t *importer.Table) Table {
 	j, plan := Table{Table: t.Name, From: t.From, Rows: t.Rows, Key: t.Key, LeftOut: t.LeftOut()}, t.Plan

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
@@ -81,6 +82,9 @@ type Column struct {
 	NotNull bool
 	InKey   bool
 	Default any // its constant DEFAULT, or nil
+
+	// Only for [Table.Statement]:
+	IsOmitted bool // the statement does not write it, although the rows of load_T have a place for it
 
 	// Only for [Drafted.Follow]:
 	StoredAs string // identifies the column in all versions of the table
@@ -162,7 +166,7 @@ func (t Table) placeholders() *strings.Replacer {
 		blobs = ", BLOBs in hex"
 	}
 	onConflict := "NOTHING"
-	if len(others) > 0 {
+	if slices.ContainsFunc(others, func(c Column) bool { return !c.IsOmitted }) {
 		onConflict = "UPDATE SET " + list(4, "NAME = excluded.NAME", others) + "\n  WHERE :update"
 	}
 
@@ -174,7 +178,7 @@ func (t Table) placeholders() *strings.Replacer {
 		"{change parameters}", list(2, ":NAME TYPE IFGIVEN", t.Columns),
 		"{key parameters}", list(2, ":NAME TYPE", keys),
 		"{columns}", list(4, "NAME", t.Columns),
-		"{key columns}", list(4, "NAME", keys),
+		"{key columns}", list(4, "NAME", included(keys)),
 		"{values}", list(4, ":NAME", t.Columns),
 		"{given values}", list(4, "NAME = coalesce(:NAME, NAME)", others),
 		"{cells}", list(4, "CELL", t.Columns),
@@ -184,11 +188,22 @@ func (t Table) placeholders() *strings.Replacer {
 	)
 }
 
-// list formats each column with text and joins the results with commas, in lines of about 100 characters.
+// included returns columns of which none is omitted.
+func included(columns []Column) []Column {
+	return slicesx.Map(columns, func(c Column) Column {
+		c.IsOmitted = false
+		return c
+	})
+}
+
+// list formats each column that is not omitted with text and joins the results with commas, in lines of about 100 characters.
 func list(indent int, text string, columns []Column) string {
 	var b strings.Builder
 	at := 0
 	for i, c := range columns {
+		if c.IsOmitted {
+			continue
+		}
 		cell, optional, ifGiven := fmt.Sprintf("value ->> %d", i), " DEFAULT NULL", " DEFAULT NULL"
 		switch kind := sqlvalue.Of(c.Type).Kind; kind {
 		case sqlvalue.Integer, sqlvalue.Text:
@@ -209,10 +224,10 @@ func list(indent int, text string, columns []Column) string {
 		}
 		s := strings.NewReplacer(":NAME", ":"+p.name, "NAME", aergosql.Name(c.Name), "TYPE", p.typ, "CELL", cell, " OPTIONAL", optional, " IFGIVEN", ifGiven).Replace(text)
 		switch {
-		case i > 0 && at+len(s) > 100:
+		case b.Len() > 0 && at+len(s) > 100:
 			b.WriteString(",\n" + strings.Repeat(" ", indent))
 			at = indent
-		case i > 0:
+		case b.Len() > 0:
 			b.WriteString(", ")
 		}
 		b.WriteString(s)

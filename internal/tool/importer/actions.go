@@ -33,6 +33,17 @@ func (t *Table) generated() importactions.Table {
 	return importactions.Table{Name: t.Name, Columns: columns, Suffix: t.deployed.suffix}
 }
 
+// editedAction returns an action that the import calls for a deployed table and that a person has written, or "".
+func (t *Table) editedAction() string {
+	for _, name := range []string{t.action("load"), t.action("remove")} {
+		_, isGenerated := t.deployed.actions.Generated(name)
+		if t.deployed.actions[name].Text != "" && !isGenerated {
+			return name
+		}
+	}
+	return ""
+}
+
 // actions gives the actions of the table. Without oneRow it gives only the action for many rows.
 func (t *Table) actions(oneRow bool) string { return t.generated().Actions(oneRow) }
 
@@ -58,8 +69,12 @@ func (t *Table) withActions(source string, actions importactions.Actions, c *sql
 		}
 	}
 
+	if t.isIdle() {
+		return source, nil
+	}
+
 	load, fresh := t.action("load"), importactions.In(t.actions(true))
-	needed := []string{load}
+	unchanged, needed := source, []string{load}
 	if removes {
 		needed = append(needed, t.action("remove"))
 	}
@@ -74,6 +89,9 @@ func (t *Table) withActions(source string, actions importactions.Actions, c *sql
 			return "", mismatch(c, "it has no action %s", strings.Replace(name, load, load+"(:rows TEXT)", 1))
 		}
 		source += "\n" + fresh[name].Text + ";\n"
+	}
+	if t.generatesKey() { // no action is called, and none could write a key that is GENERATED ALWAYS
+		return unchanged, nil
 	}
 	if c.Action(load) == nil {
 		return source, nil
@@ -98,3 +116,12 @@ func (t *Table) unloadedColumn(actions importactions.Actions) string {
 	}
 	return ""
 }
+
+// mayHaveIdleTables tells whether only the plans can show which tables need actions. Some of several files are usually unchanged, and an
+// earlier import with computed defaults has needed none.
+func (f *File) mayHaveIdleTables() bool {
+	return f.isOneOfSeveral || slices.ContainsFunc(f.Draft.Tables, (*Table).lacksComputedDefault)
+}
+
+// isIdle tells whether the table gets no actions, because the plan changes none of its rows.
+func (t *Table) isIdle() bool { return t.file.mayHaveIdleTables() && !t.isWritten() }

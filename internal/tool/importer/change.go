@@ -39,6 +39,9 @@ func (c *Change) onlyAddsActions() bool {
 	return c.IsRequired() && len(c.statements) == 0 && !c.addsTable
 }
 
+// isBeyondActions reports whether the new version is of use to an import that calls no action.
+func (c *Change) isBeyondActions() bool { return c.hasFlags || !c.onlyAddsActions() }
+
 // failed adds what needs the new version to the error that prevents it.
 func (c *Change) failed(cause error) error { return fmt.Errorf("%s: %w", c.why, cause) }
 
@@ -77,6 +80,17 @@ func (f *File) planChange(ctx context.Context, r *repo.Repository, o LoadOptions
 			change.changesKey = true
 		}
 	}
+	if f.mayHaveIdleTables() { // Prepare completes it when the plans show which tables need actions
+		f.alterations = *change
+		return nil
+	}
+	return f.completeChange(ctx, r, o, c, *change)
+}
+
+// completeChange adds tables, actions and flags to the statements of a change, and sets f.Change.
+func (f *File) completeChange(ctx context.Context, r *repo.Repository, o LoadOptions, c *sqlcontract.Contract, alterations Change) error {
+	f.Change = nil
+	change := &alterations
 	err := change.write(r, o, f.Draft, c)
 	if err == nil && change.Source == c.Source {
 		return nil
@@ -93,7 +107,7 @@ func (f *File) planChange(ctx context.Context, r *repo.Repository, o LoadOptions
 	case fault.Of(err) == nil, fault.IsLocalFailure(err), fault.Is(err, fault.ImportMismatch):
 		return err
 	case change.why == "":
-		f.Draft.note("", "the flags cannot be remembered: %v", err)
+		f.Draft.noteOnce("", "the flags cannot be remembered: %v", err)
 	case change.changesKey: // the file is not at fault
 		return fault.New(fault.ImportMismatch, fault.Of(err).Next, "%v", change.failed(err))
 	default:
@@ -172,7 +186,7 @@ func (c *Change) write(r *repo.Repository, o LoadOptions, d *Draft, active *sqlc
 		if c.Source != before {
 			c.why = cmp.Or(c.why, fmt.Sprintf("no action loads the columns of %s, and the import cannot add one", t.Name))
 		}
-		if column := t.unloadedColumn(actions); column != "" && len(c.statements) == 0 {
+		if column := t.unloadedColumn(actions); column != "" && len(c.statements) == 0 && !t.isIdle() && !t.generatesKey() {
 			d.noteOnce(t.Name+"."+column, "is not loaded by the action %s yet, so the import deploys a new version of the contract; "+
 				"if you may not deploy it, the import only writes the rows", t.LoadAction())
 		}

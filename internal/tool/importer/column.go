@@ -33,9 +33,10 @@ type Column struct {
 	deployedDefault any
 
 	// If the file lacks the column:
-	keeps    bool // stored rows keep their values
-	counts   bool // it was the key that counted the rows, so new rows get the next numbers
-	fallback any  // otherwise they get this
+	keeps             bool // stored rows keep their values
+	counts            bool // it was the key that counted the rows, so new rows get the next numbers
+	isComputedDefault bool // or the table computes their values
+	fallback          any  // otherwise they get this
 
 	stated   sqlvalue.Type      // by the user
 	notation tablefile.Notation // of a sheet's column
@@ -124,7 +125,7 @@ func (c *Column) converts() bool { return c.guess != nil && c.Scale == 0 && c.Ty
 
 // storesAll tells whether the first reading of the file has shown that store takes all its values.
 func (c *Column) storesAll() bool {
-	if c.field == absent {
+	if c.field == absent || c.isComputedDefault {
 		return true
 	}
 	if c.field == numberOfRow && c.From == "" {
@@ -179,7 +180,7 @@ func (c *Column) Described() string {
 }
 
 // InFile tells whether the import decides the values of the column. It does not for one that the file lacks, and whose stored values stay.
-func (c *Column) InFile() bool { return !c.keeps }
+func (c *Column) InFile() bool { return !c.keeps && !c.isComputedDefault }
 
 // IsAdded tells whether the import adds the column to a deployed table.
 func (c *Column) IsAdded() bool { return c.added }

@@ -7,8 +7,11 @@ import (
 	"fmt"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/claims"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -90,7 +93,7 @@ func (s *sender) countBlock(l *ledger.Ledger, block branch.Block, calls []applie
 }
 
 func (s *sender) countCall(c call, changes []sqlcontract.RowChange) error {
-	prefix, err := wire.AppendKey(nil, s.file.Draft.Contract, cmp.Or(c.table.storedAs, c.table.Name))
+	prefix, err := wire.AppendKey(nil, c.table.contract(), cmp.Or(c.table.storedAs, c.table.Name))
 	if err != nil {
 		return err
 	}
@@ -113,5 +116,36 @@ func (s *sender) countCall(c call, changes []sqlcontract.RowChange) error {
 	s.loaded.Rows += inserted
 	s.loaded.Updated += min(updated, c.updated) // a trigger may update further rows
 	s.loaded.Ignored += max(0, c.rows-inserted-updated)
+	return nil
+}
+
+// countEarlierBlocks counts the other blocks of a transaction that was too large for one.
+func (w *rowWriter) countEarlierBlocks(last objectstore.Hash) error {
+	l := w.repo.Ledger()
+	var own claims.Unit
+	for block, err := range l.History().Walk(true, last) {
+		if err != nil {
+			return err
+		}
+		bodies, _, err := l.Bodies(block)
+		if fault.Is(err, branch.ShallowCode) {
+			return nil
+		}
+		if err != nil || len(bodies) == 0 {
+			return err
+		}
+
+		unit := claims.Of(bodies[0].Header.Extensions).Unit
+		if block.ID == last {
+			own = unit
+		}
+		if !unit.IsKnown() || unit != own {
+			return nil
+		}
+		if block.ID != last {
+			w.loaded.Calls += len(bodies)
+			w.loaded.Blocks++
+		}
+	}
 	return nil
 }

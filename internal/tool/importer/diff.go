@@ -71,6 +71,9 @@ func (f *File) readChanged(ctx context.Context, r *repo.Repository, branch strin
 	})
 }
 
+// unknownDefault stands in a diff for a value that the table will compute.
+const unknownDefault = "(default)"
+
 // Diff returns the first rows that the import deletes from a deployed table, then the first that it changes, and then the first that it
 // adds. more is the number of the other ones. A new table has no diff.
 func (t *Table) Diff(contract string) (rows []ledger.RowDiff, more int64) {
@@ -94,6 +97,11 @@ func (t *Table) Diff(contract string) (rows []ledger.RowDiff, more int64) {
 	p := t.Plan
 	for _, c := range slices.Concat(p.differ.removed, p.differ.changed, p.differ.added) {
 		row := ledger.RowDiff{Contract: contract, Table: t.Name, Columns: columns, Old: ordered(c.old), New: ordered(c.new)}
+		for place, i := range order {
+			if c.old == nil && t.Columns[i].isComputedDefault {
+				row.New[place] = unknownDefault
+			}
+		}
 		if row.New == nil {
 			row.Key = row.Old[:len(t.Key)]
 		} else {

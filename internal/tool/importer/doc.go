@@ -19,6 +19,10 @@
 //   - differ keeps it for Table.Diff if it is among the first changes, and Table.fillLacking adds the values that the file lacks.
 //   - sender sends it, while another goroutine executes the calls before it.
 //
+// Groups divides several files among their contracts. The files of one contract are read like the sheets of a workbook, and Files.Load
+// writes all contracts as one unit. File.orderTables puts parents first. Where calls cannot write the rows, as for a computed default, a
+// rowWriter runs their statements in a transaction.
+//
 // The definitions in a dump of PostgreSQL go to the parser and the translator of the SQL port. In dialect 2, dumpSource.addRules adds the checks,
 // defaults, generated columns, indexes and views that these can translate, and that all rows of the dump obey.
 //

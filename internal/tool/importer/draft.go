@@ -47,6 +47,11 @@ func (d *Draft) note(what, format string, args ...any) {
 	d.Notes = append(d.Notes, Note{What: what, Text: fmt.Sprintf(format, args...)})
 }
 
+// table returns the table with a name, or nil.
+func (d *Draft) table(name string) *Table {
+	return slicesx.Find(d.Tables, func(t *Table) bool { return t.Name == name })
+}
+
 // noteOnce is note for a step that may be repeated.
 func (d *Draft) noteOnce(what, format string, args ...any) {
 	note := Note{What: what, Text: fmt.Sprintf(format, args...)}
@@ -70,6 +75,7 @@ type Table struct {
 	// Proposal is set by File.ProposeKeys if the key of a new table is a guess.
 	Proposal *KeyProposal
 
+	file      *File
 	sheet     *tablefile.Table // nil for a table of a database
 	format    tablefile.Format // to remember for the next file
 	appends   bool             // the rowids of a database are not kept
@@ -116,6 +122,9 @@ func (t *Table) LeftOut() []tablefile.LeftOut {
 
 // Unit returns what the places of the rows count: line, row or record.
 func (t *Table) Unit() string { return t.line }
+
+// contract returns the name of the contract that gets the table.
+func (t *Table) contract() string { return t.file.Draft.Contract }
 
 // index gives the place of a column, or -1.
 func (t *Table) index(name string) int {

@@ -61,7 +61,7 @@ func (o Options) checkForSheets() error {
 	return nil
 }
 
-// File is an open file with its draft.
+// File is an open file with its draft, or several table files for one contract.
 type File struct {
 	Draft *Draft
 	// Change is set by Prepare if the deployed contract must change for the file.
@@ -70,6 +70,10 @@ type File struct {
 	source   source
 	options  Options
 	prepared preparation
+
+	loadOrder      []*Table // the tables of the draft, parents first; set by Prepare
+	alterations    Change   // see planChange
+	isOneOfSeveral bool     // the import has several files or a folder, see Group
 }
 
 // source is a file of one format.
@@ -116,18 +120,23 @@ func Open(ctx context.Context, path string, o Options) (*File, error) {
 // Read is Open for CSV, xlsx or JSON in memory. It never uses the disk, and the File needs no Close.
 func Read(ctx context.Context, name string, data []byte, o Options) (*File, error) {
 	f := newFile(ctx, name, o)
-	head := decoded(data[:min(len(data), headBytes)])
-	if bytes.HasPrefix(data, []byte(sqliteMagic)) || dumpStart().Match(head) || editedDump().Match(head) {
+	if hasSchema(data[:min(len(data), headBytes)]) {
 		return nil, fault.New(fault.ImportRefused, "Import it with the command: aergo import FILE", "%s is a database or a dump, not a table", f.Draft.From)
 	}
 	if err := o.checkForSheets(); err != nil {
 		return nil, err
 	}
-	f.source = &sheetSource{&f.options, bytes.NewReader(data), f.Draft.From}
+	f.source = &sheetSource{Options: &f.options, files: []sheetFile{{bytes.NewReader(data), f.Draft.From, stemOf(name)}}}
 	if err := f.draft(ctx); err != nil {
 		return nil, err
 	}
 	return f, nil
+}
+
+// hasSchema tells by its beginning whether a file is a database or a dump.
+func hasSchema(head []byte) bool {
+	text := decoded(head)
+	return bytes.HasPrefix(head, []byte(sqliteMagic)) || dumpStart().Match(text) || editedDump().Match(text)
 }
 
 func newFile(ctx context.Context, path string, o Options) *File {
@@ -148,8 +157,11 @@ func decoded(head []byte) []byte {
 
 // contract returns the name of the contract for a file.
 func (o Options) contract(path string) string {
-	return cmp.Or(o.Contract, ContractName(strings.TrimSuffix(filepath.Base(path), filepath.Ext(path))))
+	return cmp.Or(o.Contract, ContractName(stemOf(path)))
 }
+
+// stemOf returns the name of a file without its ending.
+func stemOf(path string) string { return strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)) }
 
 // ContractName turns any text into a name for a new contract.
 func ContractName(text string) string {
@@ -160,13 +172,15 @@ func ContractName(text string) string {
 	return name
 }
 
+const nextForFolder = "Import a file: CSV, xlsx, JSON, an SQLite database, or what pg_dump or dolt dump writes without options."
+
 // Readable checks a file by its fs.FileInfo before Open.
 func Readable(path string, info fs.FileInfo, err error) error {
 	if err != nil {
 		return fault.New(fault.FileAccess, "", "%s cannot be read: %w", path, err)
 	}
 	if info.IsDir() {
-		return fault.New(fault.FileAccess, "Import one file: CSV, xlsx, JSON, an SQLite database, or what pg_dump or dolt dump writes without options.", "%s is a folder", path)
+		return fault.New(fault.FileAccess, nextForFolder, "%s is a folder", path)
 	}
 	if !info.Mode().IsRegular() {
 		return fault.New(fault.FileAccess, "Save the data in a file, because import reads it several times.", "%s is not a regular file", path)
@@ -193,6 +207,7 @@ func (f *File) draft(ctx context.Context) error {
 		return fault.New(fault.ImportRefused, "Virtual tables are left out. If another program has the database open, copy the file "+d.From+"-wal, too.", "%s has no table to import", d.From)
 	}
 	for _, t := range d.Tables {
+		t.file = f
 		err := f.source.scan(t, func(at int64, row []cell) error {
 			if err := t.observeRow(row, limitsOf(d.Dialect)); err != nil {
 				return fault.New(fault.ImportRefused, "Correct the file and import it again; nothing was written.", "%s: %w", t.place(at), err)

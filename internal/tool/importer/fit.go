@@ -76,6 +76,9 @@ func sourceOf(c *sqlcontract.Contract) string {
 	return c.Source
 }
 
+// IsDeployed reports whether the contract of a prepared file exists.
+func (f *File) IsDeployed() bool { return f.options.Deployed != nil }
+
 // preparation is what the plans of the tables hold for.
 type preparation struct {
 	head  objectstore.Hash
@@ -87,8 +90,12 @@ type preparation struct {
 //
 // Prepare returns the deployed source, or "" if there is none.
 func (f *File) Prepare(ctx context.Context, r *repo.Repository, o LoadOptions) (active string, err error) {
-	if f.Rows() == 0 {
-		return "", fault.New(fault.ImportRefused, "To get the contract without rows: aergo import "+f.Draft.From+" --draft", "%s has no rows", f.Draft.From)
+	if f.Rows() == 0 && !f.isOneOfSeveral {
+		arguments := f.Draft.From
+		if arguments == PipeName {
+			arguments = "- --as " + f.Draft.Contract
+		}
+		return "", fault.New(fault.ImportRefused, "To get the contract without rows: aergo import "+arguments+" --draft", "%s has no rows", f.Draft.From)
 	}
 	head, err := r.Ledger().Resolve(o.Branch)
 	if err != nil || f.prepared == (preparation{head, o.Other}) {
@@ -120,6 +127,16 @@ func (f *File) Prepare(ctx context.Context, r *repo.Repository, o LoadOptions) (
 		f.noteIdleMode(o.Other, t)
 		f.noteCascades(c, t)
 	}
+	if f.isOneOfSeveral && c != nil {
+		if err := f.checkDeletedParents(ctx, c); err != nil {
+			return "", err
+		}
+	}
+	if f.mayHaveIdleTables() && c != nil {
+		if err := f.completeChange(ctx, r, o, c, f.alterations); err != nil {
+			return "", err
+		}
+	}
 	f.Draft.noteTriggers(c)
 	if err := f.noteSimilarTable(r, o); err != nil {
 		return "", err
@@ -138,7 +155,7 @@ func (f *File) fit(ctx context.Context, r *repo.Repository, o LoadOptions, c *sq
 	} else if c != nil && c.Dialect != f.Draft.Dialect {
 		return fault.New(fault.ImportMismatch, "Import the file again.", "the deployed contract %s has dialect %d, and the file was read for dialect %d", c.Name, c.Dialect, f.Draft.Dialect)
 	}
-	_, sheets := f.source.(*sheetSource)
+	source, sheets := f.source.(*sheetSource)
 	again := sheets && sourceOf(c) != sourceOf(f.options.Deployed) // the types of the contract decide how fields are read
 	if f.options.Deployed, f.Change = c, nil; again {
 		f.Draft.Tables, f.Draft.Notes = nil, nil
@@ -149,6 +166,7 @@ func (f *File) fit(ctx context.Context, r *repo.Repository, o LoadOptions, c *sq
 			return err
 		}
 	}
+	f.loadOrder = f.Draft.Tables
 	if c == nil {
 		return nil
 	}
@@ -166,9 +184,11 @@ func (f *File) fit(ctx context.Context, r *repo.Repository, o LoadOptions, c *sq
 			if err := t.fit(f.Draft, c, table, o.Other); err != nil {
 				return err
 			}
-		case sheets && !f.options.AddTables && len(c.Tables) > 0:
+		case sheets && !source.mayAddTables() && len(c.Tables) > 0:
 			next := "To name the table, add --table NAME. "
-			if len(f.Draft.Tables) > 1 {
+			if source.isSet {
+				next = "Name each file after its table, or import one file at a time, with --table NAME. "
+			} else if len(f.Draft.Tables) > 1 {
 				next = "To import one sheet, add --sheet NAME. "
 			}
 			return fault.New(fault.ImportMismatch, next+nextForMismatch,
@@ -178,6 +198,9 @@ func (f *File) fit(ctx context.Context, r *repo.Repository, o LoadOptions, c *sq
 		default:
 			t.deployed = deployedTable{suffix: actions.Suffix(t.Name)}
 		}
+	}
+	if sheets {
+		f.orderTables(c)
 	}
 	f.Draft.noteMissingRules(c)
 	return f.planChange(ctx, r, o, c)
@@ -243,7 +266,8 @@ type deployedTable struct {
 	actions importactions.Actions // of the contract
 	keyChange
 
-	cascadesTo []*sqlcontract.Table // the other tables that may lose rows with those that the import deletes
+	lateKeys   []sqlcontract.ForeignKey // their parents are loaded later, because of a circle
+	cascadesTo []*sqlcontract.Table     // the other tables that may lose rows with those that the import deletes
 }
 
 // fit adapts the table to a deployed contract. Its columns get the order of the contract, and new ones come last.

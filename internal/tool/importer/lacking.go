@@ -13,7 +13,10 @@ import (
 // A file may lack columns of its table. The action load_T sets all columns that it lists, so the import sends the stored values of these
 // columns with each changed row. The block then records only the cells that differ, and a merge brings only these.
 
-const keptNote = "is not in the file, so stored rows keep their values"
+const (
+	keptNote    = "is not in the file, so stored rows keep their values"
+	defaultNote = keptNote + ", and new rows get its default"
+)
 
 // noteReplacedLines warns if the plan may replace the rows of edited lines, which have values that the file cannot bring back.
 func (t *Table) noteReplacedLines(d *Draft) {
@@ -21,7 +24,7 @@ func (t *Table) noteReplacedLines(d *Draft) {
 		return
 	}
 	for _, note := range d.Notes {
-		if note.Text == keptNote && strings.HasPrefix(note.What, t.Name+".") {
+		if strings.HasPrefix(note.Text, keptNote) && strings.HasPrefix(note.What, t.Name+".") {
 			d.noteOnce(note.What, "is LOST for each edited line, which becomes a new row in a table without a key; to keep it, edit an export")
 		}
 	}
@@ -35,7 +38,7 @@ func (t *Table) loadedNames(d *Draft, table *sqlcontract.Table) (list []string) 
 		isUnknown := listed != nil && !slices.Contains(listed, aergosql.Fold(name)) && !t.hasColumn(table, name)
 		switch {
 		case name == t.deployed.droppedCounter:
-		case name == t.hiddenKey: // the column that counts the rows comes first
+		case name == t.hiddenKey, t.generatesKey() && name == t.Columns[0].Name: // the column that counts the rows comes first
 			list = slices.Insert(list, 0, name)
 		case isUnknown:
 			d.noteOnce(table.Name+"."+name, keptNote)
@@ -59,6 +62,12 @@ func (t *Table) mayLack(d *Draft, c *Column, kept sqlcontract.Column, other Othe
 		return false
 	case isCounter(kept) && kept.Type == "INTEGER":
 		c.keeps, c.counts = true, true
+	case t.computesDefault(d, kept):
+		c.keeps, c.isComputedDefault = true, true
+		d.noteOnce(what, defaultNote)
+	case !keepsValues && !isSparse && kept.Default != nil && !d.isLiteral:
+		c.keeps, c.fallback = true, kept.Default
+		d.noteOnce(what, defaultNote)
 	case keepsValues:
 		c.keeps, c.fallback = true, kept.Default
 		d.noteOnce(what, keptNote)
@@ -68,6 +77,36 @@ func (t *Table) mayLack(d *Draft, c *Column, kept sqlcontract.Column, other Othe
 		return false
 	}
 	return true
+}
+
+// computesDefault tells whether new rows get the computed default of a deployed column if the file lacks it. That takes a statement of the
+// import's own, which must not bypass an action that the owner has written.
+func (t *Table) computesDefault(d *Draft, kept sqlcontract.Column) bool {
+	return kept.HasComputedDefault() && !d.isLiteral && t.editedAction() == ""
+}
+
+// generatesKey tells whether the file lacks the key, and the table computes it for new rows.
+func (t *Table) generatesKey() bool { return t.Counted() && t.Columns[0].isComputedDefault }
+
+// lackedGeneratedKey returns the key of a deployed table if the file lacks it and the table can compute it, and otherwise "".
+func (t *Table) lackedGeneratedKey(d *Draft, table *sqlcontract.Table) string {
+	key := table.Columns[table.Key[0]]
+	if t.sheet == nil || len(table.Key) > 1 || t.hasColumn(table, key.Name) || !t.computesDefault(d, key) {
+		return ""
+	}
+	return key.Name
+}
+
+// needsDefaults tells whether the plan adds rows with values that only an INSERT without their columns computes.
+func (t *Table) needsDefaults() bool {
+	if !t.lacksComputedDefault() || !t.isWritten() {
+		return false
+	}
+	return t.generatesKey() || slices.Contains(t.Plan.fates, Inserted)
+}
+
+func (t *Table) lacksComputedDefault() bool {
+	return slices.ContainsFunc(t.Columns, func(c Column) bool { return c.isComputedDefault })
 }
 
 // adviceForLacking returns the ways to import a file that lacks a column.

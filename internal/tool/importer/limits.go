@@ -43,7 +43,8 @@ const (
 	// usualCall bounds the JSON of several rows in one call. The gas price of texts rises in steps of their
 	// length: beyond 8 KiB a row costs twenty times as much.
 	usualCall    = importactions.UsualCall
-	callsInBlock = 128 // about 1 MB
+	callsInBlock = 128 // of the usual size, which is about 1 MB
+	emptyCall    = 300 // about the size of a signed call without its arguments
 	surelyEqual  = 20  // this many equal rows in a file and a table are no coincidence
 	headBytes    = 512 // at the beginning of a file, which show its format
 	sampleRows   = 3

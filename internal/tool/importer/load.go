@@ -6,14 +6,12 @@ import (
 	"crypto"
 	"errors"
 	"fmt"
-	"iter"
 	"maps"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -70,35 +68,59 @@ type Loaded struct {
 	Forgotten error `json:"-"` // why the flags could not be remembered
 }
 
-// Load deploys the draft, or changes the deployed contract if necessary (see Prepare), and loads the rows
-// that the table does not have yet. With Replace or AllOrNothing, for an update of some columns, and for another producer, all of that is one unit. Otherwise, rows that
-// were loaded before an error stay, and another Load continues from there.
+// Load is Files.Load for one file.
 func (f *File) Load(ctx context.Context, r *repo.Repository, o LoadOptions) (Loaded, error) {
-	if err := f.checkTriggers(ctx, r, o); err != nil {
-		return Loaded{}, err
+	return Files{f}.Load(ctx, r, o)
+}
+
+// Load deploys the drafts, or changes the deployed contracts if necessary (see Prepare), and loads the rows that the tables do not have yet.
+// With Replace or AllOrNothing, for several files, for an update of some columns, and for another producer, all of that is one unit. Otherwise,
+// rows that were loaded before an error stay, and another Load continues from there.
+func (files Files) Load(ctx context.Context, r *repo.Repository, o LoadOptions) (Loaded, error) {
+	for _, f := range files {
+		if err := f.checkTriggers(ctx, r, o); err != nil {
+			return Loaded{}, err
+		}
 	}
 
-	loaded, err := f.loadByCalls(ctx, r, o)
-	if f.lacksOnlyActions() && fault.Is(err, fault.ContractOwnerChanged) {
-		loaded, err = f.loadAsRows(ctx, r, o, err)
-	}
+	loaded, err := files.load(ctx, r, o)
 	if err != nil {
-		return loaded, f.withRefusedRow(ctx, r, o, loaded, err)
+		return loaded, withRefusedRow(ctx, r, o, loaded, err)
 	}
 	return loaded, nil
 }
 
+// load writes the import with calls if it can, and otherwise with statements.
+func (files Files) load(ctx context.Context, r *repo.Repository, o LoadOptions) (Loaded, error) {
+	present, err := r.Present(ctx, o.Branch)
+	if err != nil {
+		return Loaded{}, err
+	}
+	if err := files.Prepare(ctx, present, o); err != nil {
+		return Loaded{}, err
+	}
+	if why := files.whyStatements(); why != "" {
+		return files.loadByStatements(ctx, r, o, why)
+	}
+
+	loaded, err := files.loadByCalls(ctx, r, o)
+	if slices.ContainsFunc(files, (*File).lacksOnlyActions) && fault.Is(err, fault.ContractOwnerChanged) {
+		return files.loadAsEditor(ctx, r, o, err)
+	}
+	return loaded, err
+}
+
 // loadByCalls is Load with the generated actions.
-func (f *File) loadByCalls(ctx context.Context, r *repo.Repository, o LoadOptions) (Loaded, error) {
-	s := &sender{LoadOptions: o, file: f, repo: r, ownBlocks: map[objectstore.Hash]bool{}}
-	s.deliver = s.addCall
+func (files Files) loadByCalls(ctx context.Context, r *repo.Repository, o LoadOptions) (Loaded, error) {
+	s := &sender{LoadOptions: o, files: files, repo: r, ownBlocks: map[objectstore.Hash]bool{}}
+	s.deliver, s.deploy = s.addCall, s.deployInBlock
 	if o.InParts {
 		err := s.load(ctx, r)
 		return s.loaded, err
 	}
 
 	// An update of some columns sends the stored values of the others, which nobody may change meanwhile.
-	isWhole := o.Other == Replace || o.AllOrNothing || slices.ContainsFunc(f.Draft.Tables, (*Table).sendsStoredValues)
+	isWhole := o.Other == Replace || o.AllOrNothing || files[0].isOneOfSeveral || slices.ContainsFunc(files.tables(), (*Table).sendsStoredValues)
 	unit := repo.UnitOptions{Branch: o.Branch, Resumable: o.Resumable || !isWhole, MergesWhole: true}
 	s.locksBranch = !unit.Resumable
 	_, err := r.AsUnit(ctx, o.Key, unit, func(r *repo.Repository) error { return s.load(ctx, r) })
@@ -117,70 +139,31 @@ func (f *File) loadByCalls(ctx context.Context, r *repo.Repository, o LoadOption
 
 // load makes the deploys and calls of an import through a view of the repository.
 func (s *sender) load(ctx context.Context, r *repo.Repository) error {
-	f, o := s.file, s.LoadOptions
-	present, err := r.Present(ctx, o.Branch)
+	present, err := r.Present(ctx, s.Branch)
 	if err != nil {
 		return err
 	}
-	inForce, err := f.Prepare(ctx, present, o)
-	if err != nil {
+	if err := s.files.Prepare(ctx, present, s.LoadOptions); err != nil {
 		return err
+	}
+	if why := s.files.whyStatements(); why != "" {
+		return fault.New(fault.StateConflict, "Import again.", "the tables have changed during the import, and now %s", why)
 	}
 	s.view = r
-	if o.Other.overwrites() && !s.locksBranch {
-		s.watch = &watch{ledger: s.repo.Ledger(), draft: f.Draft, checked: f.prepared.head, own: s.ownBlocks}
+	if s.Other.overwrites() && !s.locksBranch {
+		s.watch = &watch{ledger: s.repo.Ledger(), tables: s.files.tables(), checked: s.files[0].prepared.head, own: s.ownBlocks}
 	}
 
-	deploy := func(source string, options ...repo.DeployOptions) error {
-		res, err := r.Deploy(ctx, o.Key, o.Branch, f.Draft.Contract, source, options...)
-		if err == nil {
-			s.ownBlocks[res.Block] = true
-			s.loaded.Deployed++
-		}
-		return err
-	}
-	whole, loading := f.Draft.Source(), f.Draft.loading()
-	if bare := f.Draft.withoutRules(); inForce != "" && len(f.Draft.rules) > 0 && inForce == bare.loading() {
-		whole, loading = bare.Source(), inForce // the import was begun by a release that translated no rules
-	}
-	team, err := r.Ledger().TeamAccount()
-	if err != nil {
-		return err
-	}
-	if inForce == "" && team != "" || importactions.IsShared(inForce) {
-		whole, loading = importactions.Share(whole), importactions.Share(loading)
-	}
-	if inForce == "" {
-		if err := deploy(loading); err != nil {
+	for _, f := range s.files {
+		if err := s.deployBeforeRows(ctx, present, f); err != nil {
 			return err
 		}
-		inForce = loading
-	}
-	if c := f.Change; c != nil {
-		err := f.checkNeedlessProposal(present.Ledger(), o)
-		if err == nil {
-			err = deploy(c.Source, repo.DeployOptions{Replaces: &c.replaces})
-		}
-		if err != nil && c.IsRequired() {
-			return c.failed(err)
-		}
-		s.loaded.Forgotten = err
 	}
 	s.created = r.Ledger().Now()
-	if err := s.write(ctx, slices.All(f.Draft.Tables), s.table); err != nil {
+	if err := s.writeRows(ctx); err != nil {
 		return err
 	}
-	if o.Other == Replace { // last, so that an import that fails has deleted nothing
-		if err := s.write(ctx, slices.Backward(f.Draft.Tables), s.remove); err != nil {
-			return err
-		}
-	}
-	if inForce == loading && loading != whole { // also after an import that was interrupted
-		if err := deploy(whole); err != nil {
-			return fmt.Errorf("the complete contract cannot be deployed after the rows: %w", err)
-		}
-	}
-	return nil
+	return s.deployAfterRows(ctx)
 }
 
 // sender sends rows as calls.
@@ -188,16 +171,21 @@ type sender struct {
 	LoadOptions
 	// deliver hands on the arguments of a table's action for a verb.
 	deliver func(ctx context.Context, c call, verb string, args map[string]any) error
+	deploy  func(ctx context.Context, d deployment) error
 	// isAlone, unless it is nil, tells whether a row needs a call of its own.
 	isAlone func(t *Table, place int64) bool
 
-	file    *File
-	repo    *repo.Repository
-	view    *repo.Repository // through which it writes
-	writer  *repo.Writer
-	created time.Time               // of all calls
-	priced  bool                    // see chargesForLimit
-	stop    context.CancelCauseFunc // ends the import after a refused call
+	files     Files
+	afterRows []deployment
+	repo      *repo.Repository
+	view      *repo.Repository // through which it writes
+	writer    *repo.Writer
+	created   time.Time               // of all calls
+	filled    int                     // the bytes in the present block, of which a call counts at most usualCall
+	priced    bool                    // see chargesForLimit
+	stop      context.CancelCauseFunc // ends the import after a refused call
+
+	writesStatements bool // it is a rowWriter
 
 	locksBranch bool
 	watch       *watch                    // nil if the import can overwrite nothing that others write meanwhile
@@ -225,28 +213,76 @@ type call struct {
 	rows, updated int64 // updated counts the rows whose keys the table has
 }
 
-// write sends the calls for some tables, and waits until they are durable.
-func (s *sender) write(ctx context.Context, tables iter.Seq2[int, *Table], send func(context.Context, *Table) error) (err error) {
+// writeRows sends all calls. The deletions come last, so that an import that fails has deleted nothing.
+func (s *sender) writeRows(ctx context.Context) error {
+	if !s.separatesRemovals() {
+		return s.write(ctx, s.sendRows, s.sendRemovals)
+	}
+	if err := s.write(ctx, s.sendRows); err != nil {
+		return err
+	}
+	return s.write(ctx, s.sendRemovals)
+}
+
+// separatesRemovals tells whether the deletions get blocks of their own, as in release 1.1. An import in parts needs that, because another
+// producer may refuse a call that has passed its trial.
+func (s *sender) separatesRemovals() bool { return s.InParts || s.files[0].Draft.isLiteral }
+
+// sendRows sends the new and changed rows of all tables.
+func (s *sender) sendRows(ctx context.Context) error {
+	for _, t := range s.files.tables() {
+		if err := s.table(ctx, t); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// sendRemovals sends the deletions of all tables.
+func (s *sender) sendRemovals(ctx context.Context) error {
+	for _, t := range slices.Backward(s.files.tables()) {
+		if err := s.remove(ctx, t); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// write gives the calls of some steps to one Writer, and waits until they are durable.
+func (s *sender) write(ctx context.Context, steps ...func(context.Context) error) (err error) {
 	ctx, s.stop = context.WithCancelCause(ctx)
 	defer s.stop(nil)
 	if s.priced, err = chargesForLimit(s.repo, s.Branch); err != nil {
 		return err
 	}
-	if s.writer, err = s.view.NewWriter(s.Key, s.Branch, callsInBlock, s.report); err != nil {
+	mostCalls := callsInBlock * usualCall / emptyCall
+	if s.separatesRemovals() {
+		mostCalls = callsInBlock
+	}
+	if s.writer, err = s.view.NewWriter(s.Key, s.Branch, mostCalls, s.report); err != nil {
 		return err
 	}
+	s.filled = 0
+	s.writer.NeedsEarlier = s.isRemoval
 	s.writer.OmitFailed, s.writer.Created = true, s.created
 	if s.watch != nil {
 		s.writer.CheckParent = func(parent objectstore.Hash) error { return s.watch.check(context.WithoutCancel(ctx), parent) }
 	}
-	for _, t := range tables {
-		if err = send(ctx, t); err != nil {
+	for _, step := range steps {
+		if err = step(ctx); err != nil {
 			break
 		}
 	}
 	closed := s.writer.Close(context.WithoutCancel(ctx)) // stores the submitted calls, even after an interruption
 	counted := s.countStored(context.WithoutCancel(ctx))
 	return cmp.Or(context.Cause(ctx), closed, err, counted)
+}
+
+// isRemoval tells whether the call with a number deletes a row.
+func (s *sender) isRemoval(n int) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.calls[n].rows == 0
 }
 
 // chargesForLimit tells whether a call on the branch pays for a part of its gas limit, even if it uses less.
@@ -272,6 +308,10 @@ func (s *sender) table(ctx context.Context, t *Table) error {
 	c, n, next := call{table: t}, -1, t.Plan.next
 	var lines []byte // as JSON; the lines of the call each come after a comma
 	var line []byte
+	var late []string
+	if s.writesStatements { // see rowWriter.closeCircle
+		late = t.lateColumns()
+	}
 	flush := func() error {
 		if c.rows == 0 {
 			return nil
@@ -284,7 +324,7 @@ func (s *sender) table(ctx context.Context, t *Table) error {
 		c, lines = call{table: t}, lines[:0]
 		return err
 	}
-	err := s.file.rows(ctx, t, func(at int64, row []any) error {
+	err := t.file.rows(ctx, t, func(at int64, row []any) error {
 		if n++; n == len(t.Plan.fates) {
 			return fault.New(fault.ImportRefused, "Wait until the file is complete, and repeat the command.", "%s has grown while it was read", t.From)
 		}
@@ -299,12 +339,15 @@ func (s *sender) table(ctx context.Context, t *Table) error {
 			return nil
 		case numbered:
 			row[0] = number
-		case t.Counted():
+		case t.Counted() && !t.generatesKey():
 			row[0], next = next, next+1
 		}
 		t.fillLacking(row, n)
+		for _, name := range late {
+			row[t.index(name)] = nil
+		}
 		line = appendJSON(line[:0], row)
-		if len(line) > limitsOf(s.file.Draft.Dialect).call { // too long for load_T
+		if len(line) > limitsOf(t.file.Draft.Dialect).call { // too long for load_T
 			args := map[string]any{}
 			for i, name := range t.parameters("add", names(t.Columns)) {
 				args[name] = row[i]
@@ -312,7 +355,8 @@ func (s *sender) table(ctx context.Context, t *Table) error {
 			return s.send(ctx, call{t, at, at, 1, 0}, "add", args)
 		}
 		isApart := s.isAlone != nil && (s.isAlone(t, at) || s.isAlone(t, c.last))
-		if isApart || len(lines)+len(line) > usualCall {
+		changesStatement := t.generatesKey() && (fate == Updated) != (c.updated > 0) // only an update names the key
+		if isApart || changesStatement || len(lines)+len(line) > usualCall {
 			if err := flush(); err != nil {
 				return err
 			}
@@ -371,8 +415,31 @@ func (s *sender) addCall(ctx context.Context, c call, verb string, args map[stri
 	if s.priced && c.rows != 1 { // several rows are short; a single one may be long
 		gas = sqlcontract.DefaultGas
 	}
-	next := repo.Call{Contract: s.file.Draft.Contract, Action: c.table.action(verb), Args: args, Branch: s.Branch, GasLimit: gas}
-	return s.writer.Add(ctx, n, next)
+	next := repo.Call{Contract: c.table.contract(), Action: c.table.action(verb), Args: args, Branch: s.Branch, GasLimit: gas}
+	if err := s.writer.Add(ctx, n, next); err != nil {
+		return err
+	}
+
+	s.filled += min(callSize(args), usualCall)
+	if s.filled < callsInBlock*usualCall {
+		return nil
+	}
+	s.filled = 0
+	return s.writer.Flush(ctx)
+}
+
+// callSize returns about the size of a signed call.
+func callSize(args map[string]any) int {
+	size := emptyCall
+	for _, value := range args {
+		switch value := value.(type) {
+		case string:
+			size += len(value)
+		case []byte:
+			size += len(value)
+		}
+	}
+	return size
 }
 
 // report handles the result of a call. The Writer calls it.

@@ -1,12 +1,15 @@
 package importer
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -15,8 +18,40 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// An editor may write the rows of a table, but may not deploy the actions that an import calls. A table that SQL has created or widened
-// lacks them. The import then runs their statements in one SQL transaction, which is signed as the rows that it changes.
+// Some imports cannot call the generated actions. They run the statements of these in one SQL transaction, which is signed as the rows that it
+// changes:
+//
+//   - An editor may write the rows of a table, but may not deploy the actions. A table that SQL has created or widened lacks them.
+//   - A column gets its computed default only from an INSERT that leaves it out, and load_T lists all columns.
+//   - Rows of two tables that refer to each other must be written together, and a call writes one table.
+
+// whyStatements says what keeps a prepared import from using calls, whoever runs it. It returns "" if nothing does.
+func (files Files) whyStatements() string {
+	tables := files.tables()
+	if t := slicesx.Find(tables, (*Table).needsDefaults); t != nil {
+		column := slicesx.Find(t.Columns, func(c Column) bool { return c.isComputedDefault })
+		return fmt.Sprintf("%s lacks the column %s, whose default only an INSERT computes", t.From, column.Name)
+	}
+	if t := slicesx.Find(tables, (*Table).writesCircle); t != nil && files.editedAction() == "" {
+		return fmt.Sprintf("%s and a table that it refers to depend on each other", t.Name)
+	}
+	return ""
+}
+
+// editedAction returns the first Table.editedAction of the tables that the plan changes, or "".
+func (files Files) editedAction() string {
+	for _, t := range files.tables() {
+		if action := t.editedAction(); action != "" && t.isWritten() {
+			return action
+		}
+	}
+	return ""
+}
+
+// NeedsChange reports whether the prepared import deploys the Change of one of its files, if its account may do that.
+func (files Files) NeedsChange(f *File) bool {
+	return f.Change != nil && (f.Change.isBeyondActions() || files.whyStatements() == "")
+}
 
 func (f *File) lacksOnlyActions() bool {
 	return f.Change != nil && f.Change.onlyAddsActions() && f.Draft.Dialect > 1
@@ -67,19 +102,33 @@ func mayOnlyWriteRows(l *ledger.Ledger, account objectstore.Account, branch, con
 	return approverOfRows == "", err
 }
 
-// loadAsRows is Load without a deploy. refusal is the error of the deploy, which it returns if the key may not write rows either.
-func (f *File) loadAsRows(ctx context.Context, r *repo.Repository, o LoadOptions, refusal error) (Loaded, error) {
-	w := &rowWriter{sender: sender{LoadOptions: o, file: f, repo: r}}
-	w.deliver = w.execute
-	if f.Change.hasFlags {
-		w.loaded.Forgotten = refusal
+// loadByStatements is Load for the result of whyStatements.
+func (files Files) loadByStatements(ctx context.Context, r *repo.Repository, o LoadOptions, why string) (Loaded, error) {
+	const next = "Add that column to the file, or import that file by itself."
+	if action := files.editedAction(); action != "" {
+		return Loaded{}, fault.New(fault.ImportMismatch, next, "%s, but the import must call the edited action %s", why, action)
 	}
 
-	err := w.load(ctx)
+	loaded, err := files.loadInTransaction(ctx, r, o)
+	if fault.Is(err, fault.CallerNotAllowed) {
+		return Loaded{}, fmt.Errorf("%s, so the import has to write with SQL: %w", why, err)
+	}
+	return loaded, err
+}
+
+// loadAsEditor is Load after the deploy of the actions was refused. It returns that refusal if the key may not write rows either.
+func (files Files) loadAsEditor(ctx context.Context, r *repo.Repository, o LoadOptions, refusal error) (Loaded, error) {
+	loaded, err := files.loadInTransaction(ctx, r, o)
 	if fault.Is(err, fault.CallerNotAllowed) {
 		return Loaded{}, refusal
 	}
-	if err != nil {
+	return loaded, err
+}
+
+func (files Files) loadInTransaction(ctx context.Context, r *repo.Repository, o LoadOptions) (Loaded, error) {
+	w := &rowWriter{sender: sender{LoadOptions: o, files: files, repo: r}}
+	w.deliver, w.deploy = w.execute, w.deployInTransaction
+	if err := w.load(ctx); err != nil {
 		return Loaded{}, err
 	}
 	return w.loaded, nil
@@ -99,23 +148,43 @@ func (w *rowWriter) load(ctx context.Context) error {
 	if err := w.planUnderLock(ctx); err != nil {
 		return err
 	}
-	if f := w.file; f.changesTables() {
-		return fault.New(fault.ImportMismatch, "Import the file again.", "the tables of %s have changed during the import", f.Draft.Contract)
-	}
 
+	for _, f := range w.files {
+		if err := w.deployBeforeRows(ctx, w.view, f); err != nil {
+			return err
+		}
+	}
 	if err := w.writeTables(ctx); err != nil {
 		return err
 	}
 	return w.commit(ctx)
 }
 
+func (w *rowWriter) deployInTransaction(ctx context.Context, d deployment) error {
+	draft := sqlcontract.Draft{Contract: d.contract, Source: d.source}
+	if d.replaces != nil {
+		draft.Replaces = *d.replaces
+	}
+	if err := w.tx.Deploy(ctx, w.view, draft); err != nil {
+		return err
+	}
+	w.tx.AsRows() // a deploy begins a new part of the transaction
+	w.loaded.Deployed++
+	return nil
+}
+
 func (w *rowWriter) writeTables(ctx context.Context) error {
-	tables := w.file.Draft.Tables
+	tables := w.files.tables()
 	for _, t := range tables {
 		actions := t.deployed.actions
 		defer func() { t.deployed.actions = actions }()
 		t.deployed.actions = nil // the statements have the usual names for their parameters
 		if err := w.table(ctx, t); err != nil {
+			return err
+		}
+	}
+	for _, t := range tables {
+		if err := w.closeCircle(ctx, t); err != nil {
 			return err
 		}
 	}
@@ -127,16 +196,45 @@ func (w *rowWriter) writeTables(ctx context.Context) error {
 	return nil
 }
 
+// closeCircle gives the written rows of a table their values in the late columns. In the rows that will be deleted it clears these, because
+// their parents are deleted first.
+func (w *rowWriter) closeCircle(ctx context.Context, t *Table) error {
+	late := t.lateColumns()
+	if len(late) == 0 {
+		return nil
+	}
+	equalTo := func(value string) func(string) string {
+		return func(name string) string { return aergosql.Name(name) + " = " + value }
+	}
+	sameKey := strings.Join(slicesx.Map(t.Key, equalTo("?")), " AND ")
+	sql := "UPDATE " + t.file.path(t) + " SET " + strings.Join(slicesx.Map(late, equalTo("NULL")), ", ") + " WHERE " + sameKey
+	for _, key := range t.Plan.Removed {
+		if err := w.run(ctx, call{table: t}, sql, key...); err != nil {
+			return err
+		}
+	}
+
+	again := &sender{deliver: func(ctx context.Context, c call, verb string, args map[string]any) error {
+		if verb != "load" {
+			return fault.New(fault.ImportRefused, "", "%s is too long for a table whose foreign keys form a circle", t.place(c.first))
+		}
+		args["update"] = int64(1)
+		sql, named := c.statement("load", args)
+		return w.run(ctx, c, sql, named...)
+	}}
+	return again.table(ctx, t)
+}
+
 // removeAndCount is remove, and counts the rows that cascades delete.
 func (w *rowWriter) removeAndCount(ctx context.Context, t *Table) error {
-	before, err := w.countRows(ctx, t.deployed.cascadesTo)
+	before, err := w.countCascading(ctx, t)
 	if err != nil {
 		return err
 	}
 	if err := w.remove(ctx, t); err != nil {
 		return err
 	}
-	after, err := w.countRows(ctx, t.deployed.cascadesTo)
+	after, err := w.countCascading(ctx, t)
 	if err != nil {
 		return err
 	}
@@ -147,10 +245,10 @@ func (w *rowWriter) removeAndCount(ctx context.Context, t *Table) error {
 	return nil
 }
 
-// countRows returns how many rows the transaction sees in some tables.
-func (w *rowWriter) countRows(ctx context.Context, tables []*sqlcontract.Table) (total int64, err error) {
-	for _, t := range tables {
-		rows, err := w.tx.Peek(ctx, w.view, "SELECT count(*) FROM "+aergosql.Name(w.file.Draft.Contract)+"."+aergosql.Name(t.Name))
+// countCascading returns how many rows the transaction sees in the tables that may lose rows with a parent.
+func (w *rowWriter) countCascading(ctx context.Context, parent *Table) (total int64, err error) {
+	for _, t := range parent.deployed.cascadesTo {
+		rows, err := w.tx.Peek(ctx, w.view, "SELECT count(*) FROM "+aergosql.Name(parent.contract())+"."+aergosql.Name(t.Name))
 		if err != nil {
 			return 0, err
 		}
@@ -177,33 +275,62 @@ func (w *rowWriter) begin(ctx context.Context) (err error) {
 		return err
 	}
 	w.tx = tx.AsRows()
+	w.writesStatements = true
 	return nil
 }
 
-// planUnderLock keeps other writers out of the contract, and makes sure that the plan is for its present rows and tables.
+// planUnderLock keeps other writers out of the contracts, and makes sure that the plan is for their present rows and tables.
 func (w *rowWriter) planUnderLock(ctx context.Context) error {
-	if _, err := w.tx.Lock(ctx, w.view, w.file.Draft.Contract); err != nil {
+	contracts := slicesx.Map(w.files, func(f *File) string { return f.Draft.Contract })
+	if _, err := w.tx.Lock(ctx, w.view, contracts...); err != nil {
 		return err
 	}
-	_, err := w.file.Prepare(ctx, w.view, w.LoadOptions)
-	return err
+	return w.files.Prepare(ctx, w.view, w.LoadOptions)
+}
+
+// statement returns the statement of a table's action, and its arguments. It leaves out the columns whose defaults the table computes.
+func (c call) statement(verb string, args map[string]any) (sql string, named []any) {
+	t := c.table
+	table := t.generated()
+	namesKey := verb == "remove" || t.generatesKey() && c.updated > 0
+	for i, parameter := range t.parameters("add", names(t.Columns)) {
+		if t.Columns[i].isComputedDefault && !namesKey {
+			table.Columns[i].IsOmitted = true
+			if verb == "add" {
+				delete(args, parameter)
+			}
+		}
+	}
+	sql = table.Statement(t.contract(), verb)
+
+	if verb == "load" {
+		args["update"] = cmp.Or(args["update"], any(int64(0)))
+	}
+	if verb == "load" && !strings.Contains(sql, ":update") {
+		delete(args, "update")
+	}
+	for name, value := range args {
+		named = append(named, sqlcontract.Named{Name: name, Value: value})
+	}
+	return sql, named
+}
+
+// run runs a statement for the rows of a call.
+func (w *rowWriter) run(ctx context.Context, c call, sql string, args ...any) error {
+	rows, err := w.tx.Query(ctx, w.view, sql, args...)
+	if err != nil {
+		return c.refusalError(err)
+	}
+	return rows.Close()
 }
 
 // execute runs the statement of a table's action, and counts its rows.
 func (w *rowWriter) execute(ctx context.Context, c call, verb string, args map[string]any) error {
-	sql := c.table.generated().Statement(w.file.Draft.Contract, verb)
-	var named []any
-	for name, value := range args {
-		named = append(named, sqlcontract.Named{Name: name, Value: value})
-	}
-	if _, isGiven := args["update"]; verb == "load" && !isGiven && strings.Contains(sql, ":update") {
-		named = append(named, sqlcontract.Named{Name: "update", Value: 0})
+	sql, named := c.statement(verb, args)
+	if err := w.run(ctx, c, sql, named...); err != nil {
+		return err
 	}
 
-	rows, err := w.tx.Query(ctx, w.view, sql, named...)
-	if err != nil {
-		return c.refusalError(err)
-	}
 	w.sent += c.rows
 	w.count(func(l *Loaded) {
 		l.Rows, l.Updated = l.Rows+c.rows-c.updated, l.Updated+c.updated
@@ -211,7 +338,7 @@ func (w *rowWriter) execute(ctx context.Context, c call, verb string, args map[s
 			l.Deleted++
 		}
 	})
-	return rows.Close()
+	return nil
 }
 
 func (w *rowWriter) commit(ctx context.Context) error {
@@ -219,19 +346,21 @@ func (w *rowWriter) commit(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	res, _, err := w.tx.CommitBy(w.view, func(call repo.Call) (repo.Result, error) {
-		if call.Action == sqlcontract.RowChanges && !priced {
-			call.GasLimit = sqlcontract.MaxGas - importactions.RowsMark
-		}
-		return w.view.Call(ctx, w.Key, call)
-	})
+	if !priced {
+		w.tx.RowsGasLimit = sqlcontract.MaxGas - importactions.RowsMark
+	}
+	res, err := w.tx.Commit(ctx, w.view, w.Key)
 	if err != nil || res.Transaction.IsZero() {
 		return err
 	}
+
 	isReal, err := w.repo.Ledger().Store().Has(res.Block)
 	if err != nil {
 		return err
 	}
 	w.loaded.Calls, w.loaded.Blocks, w.loaded.Waits = 1, 1, !isReal
-	return nil
+	if !isReal {
+		return nil
+	}
+	return w.countEarlierBlocks(res.Block)
 }

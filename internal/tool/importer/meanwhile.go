@@ -44,7 +44,7 @@ func (f *File) checkReviewed(digest string) error {
 // A watch reads the blocks that others make during an import.
 type watch struct {
 	ledger  *ledger.Ledger
-	draft   *Draft
+	tables  []*Table
 	checked objectstore.Hash          // the last block that has been read; at first the head of the plan
 	own     map[objectstore.Hash]bool // the blocks of the import
 }
@@ -76,8 +76,8 @@ func (w *watch) check(ctx context.Context, head objectstore.Hash) error {
 }
 
 func (w *watch) checkRow(row ledger.RowDiff) error {
-	for _, t := range w.draft.Tables {
-		if row.Contract != w.draft.Contract || row.Table != t.Name {
+	for _, t := range w.tables {
+		if row.Contract != t.contract() || row.Table != t.Name {
 			continue
 		}
 		if _, isWritten := slices.BinarySearch(t.Plan.written, hash(row.Key)); isWritten {

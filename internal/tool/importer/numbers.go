@@ -23,7 +23,7 @@ func (t *Table) beginNumbers(r *repo.Repository, name string) error {
 	}
 
 	p := t.Plan
-	p.next, p.numbers = 1, map[int]int64{}
+	p.next, p.numbers = 1, map[int]any{}
 	if record.Name != branch.Main && t.Exists {
 		const ranges = 1<<53/numbersOfBranch - 1 // JavaScript counts exactly up to 2^53
 		p.next += numbersOfBranch * int64(1+binary.BigEndian.Uint64(record.ID[:])%ranges)

@@ -31,8 +31,9 @@ type byValues struct {
 }
 
 type numberedRow struct {
-	number int64
-	day    string
+	key   any // its number, or what the table has generated
+	place int // in the order of the keys
+	day   string
 }
 
 func matchByValues(r *repo.Repository, o LoadOptions, t *Table) (*byValues, error) {
@@ -73,7 +74,7 @@ func (m *byValues) addStored(row []any) {
 	number, _ := row[0].(int64)
 	m.Plan.useNumber(number)
 	if sum := m.sum(row); m.other != Append {
-		m.stored[sum] = append(m.stored[sum], numberedRow{number, m.day(row)})
+		m.stored[sum] = append(m.stored[sum], numberedRow{row[0], m.Plan.storedRows, m.day(row)})
 	}
 }
 
@@ -89,12 +90,14 @@ func (m *byValues) match(at int64, row []any) (Fate, error) {
 		}
 	}
 	if len(equal) == 0 {
-		row[0] = m.Plan.next + int64(len(m.Plan.fates)) - m.matched
+		if !m.generatesKey() {
+			row[0] = m.Plan.next + int64(len(m.Plan.fates)) - m.matched
+		}
 		return Inserted, nil
 	}
-	m.matched, m.matchedAt, row[0] = m.matched+1, cmp.Or(m.matchedAt, at), equal[0].number
+	m.matched, m.matchedAt, row[0] = m.matched+1, cmp.Or(m.matchedAt, at), equal[0].key
 	if slices.ContainsFunc(row[m.known:], func(v any) bool { return v != nil }) { // or the next file would not recognize the row
-		m.Plan.numbers[len(m.Plan.fates)] = equal[0].number
+		m.Plan.numbers[len(m.Plan.fates)] = equal[0].key
 		return Updated, nil
 	}
 	return Repeated, nil
@@ -103,18 +106,19 @@ func (m *byValues) match(at int64, row []any) (Fate, error) {
 // finish refuses a file that has some stored rows, and does not continue the table. A file with dates continues it if it has all stored
 // rows of its period. So does any file that has all stored rows, or that begins with many of them, as after an interruption.
 func (m *byValues) finish() error {
-	var left []int64
+	var left []numberedRow
 	inPeriod := 0
 	for _, rows := range m.stored {
 		for _, row := range rows {
-			if left = append(left, row.number); m.first < row.day && row.day < m.last {
+			if left = append(left, row); m.first < row.day && row.day < m.last {
 				inPeriod++
 			}
 		}
 	}
-	if slices.Sort(left); m.other == Replace {
-		for _, number := range left {
-			m.Plan.Removed = append(m.Plan.Removed, []any{number})
+	slices.SortFunc(left, func(a, b numberedRow) int { return cmp.Compare(a.place, b.place) })
+	if m.other == Replace {
+		for _, row := range left {
+			m.Plan.Removed = append(m.Plan.Removed, []any{row.key})
 		}
 	}
 	begins := int64(slices.Index(m.Plan.fates, Inserted)) == m.matched && (m.matched >= surelyEqual || m.first == "" && 2*m.matched > m.Rows)

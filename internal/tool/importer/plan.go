@@ -35,9 +35,9 @@ type Plan struct {
 	kept      map[int][]any // by row of the file: the values of the stored row that it updates
 	lastCount int64
 	// If the key counts the rows:
-	next    int64         // the number of the first new row
-	end     int64         // of the numbers that this branch gives
-	numbers map[int]int64 // by row of the file: its number, if that is neither in the file nor the next one
+	next    int64       // the number of the first new row
+	end     int64       // of the numbers that this branch gives
+	numbers map[int]any // by row of the file: its key, if that is neither in the file nor the next one
 }
 
 // Fate is what becomes of a row of the file.
@@ -68,7 +68,7 @@ func (p *Plan) changesStoredRows() bool {
 // Summed tells whether a column has amounts: numbers that are not named like a key.
 func (t *Table) Summed(column int) bool {
 	c := &t.Columns[column]
-	return !slices.Contains(t.Key, c.Name) && !c.keeps && (c.isAmount() || c.Type == "INTEGER" && !identifier().MatchString(c.Name))
+	return !slices.Contains(t.Key, c.Name) && c.InFile() && (c.isAmount() || c.Type == "INTEGER" && !identifier().MatchString(c.Name))
 }
 
 // matcher compares the rows of a file with those of a table.
@@ -180,7 +180,7 @@ func (f *File) matchRows(ctx context.Context, r *repo.Repository, o LoadOptions,
 // checkEmpty refuses a row that has no value in a column that is NOT NULL, unless the stored value stays.
 func (t *Table) checkEmpty(c *Column, at int64, fate Fate) error {
 	switch {
-	case fate == Skipped, c.keeps && fate != Inserted:
+	case fate == Skipped, c.isComputedDefault, c.keeps && fate != Inserted:
 		return nil
 	case c.keeps:
 		return fault.New(fault.NotNullViolation, nextForUnfit, "%s is a new row, but the file lacks the column %s, which is NOT NULL", t.place(at), c.Name)

@@ -46,7 +46,7 @@ func (e *refusedCall) has(t *Table, place int64) bool {
 
 // withRefusedRow adds to the error of a load the row that has caused it. The error stays as it is if the trial is refused, as for a user who
 // may not write the table with SQL.
-func (f *File) withRefusedRow(ctx context.Context, r *repo.Repository, o LoadOptions, loaded Loaded, failure error) error {
+func withRefusedRow(ctx context.Context, r *repo.Repository, o LoadOptions, loaded Loaded, failure error) error {
 	refused, isRefused := errors.AsType[*refusedCall](failure)
 	if !isRefused || refused.rows == 1 || !breaksConstraint(refused.why) {
 		return failure
@@ -54,7 +54,7 @@ func (f *File) withRefusedRow(ctx context.Context, r *repo.Repository, o LoadOpt
 
 	o.Progress, o.Charge = nil, nil
 	t := &rowTrial{refused: refused, hasEarlierRows: loaded.Calls > 0}
-	t.sender = sender{LoadOptions: o, file: f, repo: r, deliver: t.collect, isAlone: refused.has}
+	t.sender = sender{LoadOptions: o, files: Files{refused.table.file}, repo: r, deliver: t.collect, isAlone: refused.has}
 	err := t.run(ctx)
 	if fault.IsLocalFailure(err) {
 		return fmt.Errorf("%w; looking for the row: %v", failure, err)
@@ -91,7 +91,7 @@ func (t *rowTrial) run(ctx context.Context) error {
 	}
 	defer t.tx.Rollback()
 
-	tables := t.file.Draft.Tables
+	tables := t.files.tables()
 	for _, table := range tables[:slices.Index(tables, t.refused.table)+1] {
 		err := t.table(ctx, table)
 		if err != nil && !errors.Is(err, fault.ErrEnough) {

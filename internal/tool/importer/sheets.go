@@ -24,40 +24,78 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// sheetSource reads a file without a schema: CSV, a workbook or JSON. Each sheet is a table.
+// sheetSource reads files without a schema: CSV, workbooks or JSON. Each sheet is a table.
 type sheetSource struct {
 	*Options
-	file io.ReaderAt
+	files   []sheetFile
+	isSet   bool     // the user has named several files or a folder, so only the name of a file says which table it is
+	leftOut []string // the other entries of such a folder
+
+	hasStoredTable bool // one of the sheets is for a table of the deployed contract
+}
+
+// A sheetFile is one file of a sheetSource.
+type sheetFile struct {
+	in   io.ReaderAt
 	name string
+	stem string // names its table, unless the options or its sheets do
 }
 
 func openSheets(path string, o *Options) (source, error) {
 	if err := o.checkForSheets(); err != nil {
 		return nil, err
 	}
-	file, err := os.Open(path)
-	if err != nil {
-		return nil, fault.New(fault.FileAccess, "", "%s cannot be read: %w", path, err)
+	stem := stemOf(path)
+	if filepath.Base(path) == PipeName {
+		stem = o.contract(path)
 	}
-	return &sheetSource{o, file, filepath.Base(path)}, nil
+	s := &sheetSource{Options: o}
+	return s, s.open(path, stem)
 }
 
-func (s *sheetSource) close() error {
-	if file, ok := s.file.(io.Closer); ok {
-		return file.Close()
+// open adds a file.
+func (s *sheetSource) open(path, stem string) error {
+	file, err := os.Open(path)
+	if err != nil {
+		return fault.New(fault.FileAccess, "", "%s cannot be read: %w", path, err)
+	}
+	s.files = append(s.files, sheetFile{file, filepath.Base(path), stem})
+	return nil
+}
+
+func (s *sheetSource) close() (err error) {
+	for _, file := range s.files {
+		if closer, ok := file.in.(io.Closer); ok {
+			err = errors.Join(err, closer.Close())
+		}
+	}
+	return err
+}
+
+// mayAddTables tells whether a sheet may become a new table of the deployed contract. Among files that are named after its tables, another
+// name means another table. A single file may just be next month's.
+func (s *sheetSource) mayAddTables() bool { return s.AddTables || s.isSet && s.hasStoredTable }
+
+func (s *sheetSource) tables(ctx context.Context, d *Draft) error {
+	s.hasStoredTable = false
+	for _, file := range s.files {
+		if err := s.addTables(ctx, d, file); err != nil {
+			return err
+		}
 	}
 	return nil
 }
 
-func (s *sheetSource) tables(ctx context.Context, d *Draft) error {
-	stem := strings.TrimSuffix(s.name, filepath.Ext(s.name))
+// addTables adds the tables of one file to the draft.
+func (s *sheetSource) addTables(ctx context.Context, d *Draft, file sheetFile) error {
+	stem := file.stem
 	o, err := s.optionsFor(s.target(true, stem))
 	if err != nil {
 		return err
 	}
-	sheets, err := tablefile.Open(io.NewSectionReader(s.file, 0, 1<<62), s.name, o)
+	sheets, err := tablefile.Open(io.NewSectionReader(file.in, 0, 1<<62), file.name, o)
 	if err == nil && len(s.Tables) > 0 {
-		_, err = tablefile.One(sheets, s.name)
+		_, err = tablefile.One(sheets, file.name)
 	}
 	if err != nil {
 		return err
@@ -70,11 +108,14 @@ func (s *sheetSource) tables(ctx context.Context, d *Draft) error {
 		}
 		switch {
 		case kept != nil:
-			t.Name = kept.Name
+			t.Name, s.hasStoredTable = kept.Name, true
 		case len(s.Tables) > 0:
 			t.Name = rename("table", s.Tables[0])[0]
 		case sheet.Alone:
 			t.Name = rename("table", stem)[0]
+		}
+		if earlier := d.table(t.Name); earlier != nil && s.isSet {
+			return fault.New(fault.ImportRefused, "Import the files of one table one after the other.", "both %s and %s are for the table %s", earlier.From, t.From, t.Name)
 		}
 		if err := s.read(ctx, d, t, sheet, kept); err != nil {
 			return err
@@ -98,7 +139,7 @@ func (s *sheetSource) target(single bool, names ...string) *sqlcontract.Table {
 			return t
 		}
 	}
-	if single && len(s.Deployed.Tables) == 1 {
+	if single && !s.isSet && len(s.Deployed.Tables) == 1 {
 		return s.Deployed.Tables[0]
 	}
 	return nil
@@ -130,7 +171,7 @@ func (s *sheetSource) read(ctx context.Context, d *Draft, t *Table, sheet *table
 		err = cmp.Or(err, t.format.Set(flag[0], flag[1]))
 	}
 	for _, note := range t.sheet.Notes {
-		d.note("", "%s", note)
+		d.note(s.subjectOfFile(t), "%s", note)
 	}
 	if err = cmp.Or(err, s.columns(d, t, kept)); err != nil {
 		return err
@@ -146,6 +187,14 @@ func (s *sheetSource) read(ctx context.Context, d *Draft, t *Table, sheet *table
 		return nil
 	}
 	return t.takeKey(key)
+}
+
+// subjectOfFile returns the Note.What for a note about the file of a table.
+func (s *sheetSource) subjectOfFile(t *Table) string {
+	if s.isSet {
+		return t.From
+	}
+	return ""
 }
 
 func (s *sheetSource) columns(d *Draft, t *Table, kept *sqlcontract.Table) error {
@@ -242,9 +291,9 @@ func (s *sheetSource) scan(t *Table, fn func(at int64, row []cell) error) error 
 				"%s: it %s", t.place(row.Line), row.Fault)
 		}
 		for i := range t.Columns {
-			if c := &t.Columns[i]; c.field == numberOfRow {
+			if c := &t.Columns[i]; c.field == numberOfRow && !c.isComputedDefault {
 				cells[i] = cell{whole, strconv.FormatInt(n, 10)}
-			} else if c.field != absent {
+			} else if c.field >= 0 {
 				cells[i] = c.cellOf(row.Fields[c.field])
 			}
 		}
@@ -281,6 +330,9 @@ func (c *Column) isAmount() bool { return c.Scale > 0 || c.kind() == sqlvalue.De
 
 // complete chooses the keys, and says how values are read.
 func (s *sheetSource) complete(_ context.Context, d *Draft) error {
+	for _, name := range s.leftOut {
+		d.note(short(name), "is left out, because it is no CSV, xlsx or JSON file")
+	}
 	for _, t := range d.Tables {
 		for i := range t.Columns {
 			c := &t.Columns[i]
@@ -295,7 +347,7 @@ func (s *sheetSource) complete(_ context.Context, d *Draft) error {
 			}
 		}
 		if len(t.Columns) == 1 && t.sheet.Unit == "line" && strings.ContainsFunc(t.Columns[0].From, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }) {
-			d.note("", "each line is one field; if a character separates several, add --separator C")
+			d.note(s.subjectOfFile(t), "each line is one field; if a character separates several, add --separator C")
 		}
 		if t.noKey != "" && t.sureAfter == 0 {
 			d.note(t.Name, "%s is not the key, because in some line it %s", t.guessed, t.noKey)

@@ -23,8 +23,8 @@ func (f *File) checkTriggers(ctx context.Context, r *repo.Repository, o LoadOpti
 	}
 
 	o.Progress, o.Charge = nil, nil
-	trial := &triggerTrial{}
-	trial.sender = sender{LoadOptions: o, file: f, repo: r, deliver: trial.execute}
+	trial := &triggerTrial{file: f}
+	trial.sender = sender{LoadOptions: o, files: Files{f}, repo: r, deliver: trial.execute}
 	repeated, err := trial.run(ctx, writes)
 	if fault.IsLocalFailure(err) {
 		return err
@@ -41,7 +41,10 @@ func (f *File) checkTriggers(ctx context.Context, r *repo.Repository, o LoadOpti
 }
 
 // A triggerTrial loads the file, and compares the result with the plan.
-type triggerTrial struct{ rowWriter }
+type triggerTrial struct {
+	rowWriter
+	file *File
+}
 
 // run returns the writes that repeat a change.
 func (x *triggerTrial) run(ctx context.Context, writes []triggerWrite) (repeated []triggerWrite, err error) {
@@ -76,7 +79,7 @@ func (x *triggerTrial) run(ctx context.Context, writes []triggerWrite) (repeated
 
 // repeats tells whether a write has added rows beside the new ones of the file, or has changed a count that the import sets.
 func (x *triggerTrial) repeats(ctx context.Context, w triggerWrite) (bool, error) {
-	t := slicesx.Find(x.file.Draft.Tables, func(t *Table) bool { return t.Name == w.table })
+	t := x.file.Draft.table(w.table)
 	if t == nil {
 		return false, nil
 	}

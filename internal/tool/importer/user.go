@@ -13,10 +13,10 @@ import (
 // User accompanies the steps of an import. If the DB that package tables is given is also a User, that gets the steps. So the command
 // can ask its questions, and show plans and progress.
 type User interface {
-	// Read calls open, and may call it again with answers in the Format of the options.
+	// Read is called for each contract. It calls open, and may call it again with answers in the Format of the options.
 	Read(o Options, open Opener) (*File, error)
-	// Confirm gets a file after Prepare, with its result. An error ends the import before anything is written.
-	Confirm(present *repo.Repository, f *File, active string) error
+	// Confirm gets the files after Prepare. An error ends the import before anything is written.
+	Confirm(present *repo.Repository, files Files) error
 	// Load calls load once.
 	Load(load Loader) (Loaded, error)
 }

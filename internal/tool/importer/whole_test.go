@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -73,7 +74,7 @@ func interruptWholeImport(t *testing.T, choose func(*LoadOptions)) {
 	}
 
 	loaded = mustLoad(t, f, r, o)
-	isReplaced := loaded.Deleted == 200 && loaded.Blocks == 3
+	isReplaced := loaded.Deleted == 200 && loaded.Blocks == 1
 	if loaded.Rows != 3 || isReplaced != (o.Other == Replace) {
 		t.Errorf("%+v", loaded)
 	}
@@ -83,7 +84,7 @@ func interruptWholeImport(t *testing.T, choose func(*LoadOptions)) {
 }
 
 func TestRevertTakesOneImportWhole(t *testing.T) {
-	const fillsACall = usualCall/2 + 1
+	const fillsACall = usualCall - emptyCall
 	r, o := books(t)
 	mustLoad(t, numbered(t, r, 1, 2, fillsACall), r, o)
 	f := numbered(t, r, 3, 3+callsInBlock, fillsACall)
@@ -107,5 +108,27 @@ func TestRevertTakesOneImportWhole(t *testing.T) {
 		if res.Counts.Rows() != c.rows || (res.PartOf != "") != c.warns {
 			t.Errorf("%s reverts %d rows, as a part of %q", c.rev, res.Counts.Rows(), res.PartOf)
 		}
+	}
+}
+
+// The pages replace a table without locking its branch. Its deletions then share a block with rows that may be refused.
+func TestAResumableImportDeletesNothingAfterARefusedRow(t *testing.T) {
+	r, o := books(t)
+	const source = "DIALECT 2; CREATE TABLE file (id INTEGER PRIMARY KEY CHECK (id < 10), note TEXT);"
+	if _, err := r.Deploy(t.Context(), o.Key, "", "file", source); err != nil {
+		t.Fatal(err)
+	}
+	mustLoad(t, numbered(t, r, 1, 3, 1), r, o)
+
+	o.Other, o.Resumable = Replace, true
+	f := numbered(t, r, 9, 10, 1)
+	if _, err := f.Load(t.Context(), r, o); !fault.Is(err, fault.CheckViolation) {
+		t.Fatal(err)
+	}
+	if rows := rowsOf(t, r, "file", f.Draft.Tables[0]); len(rows) != 3 {
+		t.Fatalf("%d rows are left", len(rows))
+	}
+	if loaded := mustLoad(t, numbered(t, r, 8, 9, 1), r, o); loaded.Blocks != 1 || loaded.Deleted != 3 {
+		t.Errorf("%+v", loaded)
 	}
 }

@@ -6,6 +6,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/claims"
+	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -88,7 +90,20 @@ func restates(h sqlcontract.Header) bool {
 }
 
 // mayBePart tells whether a call may be one of an import, or restate one.
-func mayBePart(h sqlcontract.Header) bool { return merge.MayBeImport(h) || restates(h) }
+func mayBePart(h sqlcontract.Header) bool {
+	return merge.MayBeImport(h) || hasImportedRows(h) || restates(h)
+}
+
+// hasImportedRows tells whether a call has the row changes of an import that has written with SQL.
+func hasImportedRows(h sqlcontract.Header) bool {
+	return h.HasRowChanges() && h.GasLimit == sqlcontract.MaxGas-importactions.RowsMark
+}
+
+// haveSameUnit tells whether two calls of imports have recorded one unit. They may then be for different contracts.
+func haveSameUnit(a, b sqlcontract.Header) bool {
+	unit := claims.Of(a.Extensions).Unit
+	return mayBePart(a) && mayBePart(b) && unit.IsKnown() && unit == claims.Of(b.Extensions).Unit
+}
 
 // blockBefore returns the block before the import of a call, which is the first one of b.
 func (w importWalk) blockBefore(b branch.Block, call merge.Call) (objectstore.Hash, error) {
@@ -168,7 +183,10 @@ func (w importWalk) continues(last, next merge.Call, b branch.Block) (bool, erro
 	if restates(last.Header) || restates(next.Header) {
 		return areSignedTogether(last.Header, next.Header), nil
 	}
-	if !w.areClose(last.Header, next.Header) || !merge.MayBeImport(next.Header) {
+	if haveSameUnit(last.Header, next.Header) {
+		return true, nil
+	}
+	if hasImportedRows(last.Header) || !w.areClose(last.Header, next.Header) || !merge.MayBeImport(next.Header) {
 		return false, nil
 	}
 

@@ -74,8 +74,7 @@ func (f fill) named(t *ir.Table, expression string) fill {
 
 // isComputed reports whether a column gets a computed value if an INSERT leaves it out.
 func isComputed(c ir.Column) bool {
-	filling := ir.FillingOf(&c)
-	return c.Generated || filling.Computed != "" || filling.Identity != nil
+	return c.Generated || c.HasComputedDefault()
 }
 
 // migration returns the statements of the MIGRATION that the draft needs, or "".

@@ -80,6 +80,11 @@ type filling struct {
 	Identity *Identity
 }
 
+// HasComputedDefault tells whether an INSERT that leaves the column out computes its value, from an expression or as an identity.
+func (c Column) HasComputedDefault() bool {
+	return c.filling.Computed != "" || c.filling.Identity != nil
+}
+
 // FillingOf returns how a column gets its default.
 func FillingOf(c *Column) *filling { return &c.filling }
 

@@ -87,7 +87,7 @@ func (w *Write) insert(t *sqltext.Cursor) bool {
 			return false
 		}
 		values := slicesx.Map(w.Table.Columns, func(col ir.Column) string {
-			if filling := ir.FillingOf(&col); filling.Computed != "" || filling.Identity != nil {
+			if col.HasComputedDefault() {
 				return "" // the value is not known
 			}
 			return sqlvalue.Literal(col.Default)
