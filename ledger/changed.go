@@ -220,7 +220,7 @@ func (c Change) Diffs(contract string) ([]RowDiff, error) {
 			return d, nil, errors.Join(err, fmt.Errorf("contract %s has no table for a row in the state, key %x", contract, key))
 		}
 		row, err = Cells(t, tuple[2:], value)
-		return RowDiff{Contract: contract, Table: t.Name, Key: tuple[2:], Columns: ColumnsOf(t), Internal: t.Internal}, row, err
+		return RowDiff{Contract: contract, Table: t.Name, Key: tuple[2:], Columns: ColumnsOf(t), Internal: t.Internal, IsLine: t.IsFile}, row, err
 	}
 	d, new, err := read(after, c.NewKey, c.New)
 	if err != nil {
@@ -250,6 +250,9 @@ func (c Change) Diffs(contract string) ([]RowDiff, error) {
 func (d *RowDiff) align(before, after *sqlcontract.Table, old, new []any) {
 	is := storedColumns(after)
 	was := withNamesakes(storedColumns(before), is)
+	if after.IsFile {
+		was = withNewHeaders(was, is)
+	}
 	columns := slices.Clone(is)
 	for _, c := range was {
 		if placeOf(is, c) < 0 {
@@ -288,6 +291,17 @@ func withNamesakes(was, is []sqlcontract.Column) []sqlcontract.Column {
 		namesake.Type = c.Type
 		return namesake
 	})
+}
+
+// withNewHeaders replaces each dropped column of a table file by a new one of the same type in its place. So a renamed header changes no row.
+func withNewHeaders(was, is []sqlcontract.Column) []sqlcontract.Column {
+	renamed := slices.Clone(was)
+	for i := range min(len(was), len(is)) {
+		if placeOf(is, was[i]) < 0 && placeOf(was, is[i]) < 0 && was[i].Type == is[i].Type {
+			renamed[i] = is[i]
+		}
+	}
+	return renamed
 }
 
 // storedColumns returns the columns that ColumnsOf names.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/merge"
@@ -52,10 +53,15 @@ func ActionName(contract, action string) string {
 // rowsText names the tables of signed row changes, and counts the rows. It returns "" if there are none.
 func rowsText(args map[string]any) string {
 	data, _ := args[sqlcontract.RowsArg].([]byte)
-	tables, rows, err := rowset.Outline(data)
-	if err != nil || rows == 0 { // the receipt says what is wrong
+	tables, counts, err := rowset.Outline(data)
+	if err != nil || len(tables) == 0 { // the receipt says what is wrong
 		return ""
-	} else if len(tables) > 3 {
+	}
+	if len(tables) > 1 { // the layout of files comes with their lines
+		tables = slices.DeleteFunc(tables, func(t rowset.Table) bool { return t.Name == plaindb.LayoutTable })
+	}
+	rows := slicesx.Sum(tables, func(t rowset.Table) int { return counts[t.Name] })
+	if len(tables) > 3 {
 		return fmt.Sprintf(" in %d tables (rows: %d)", len(tables), rows)
 	}
 	return fmt.Sprintf(" in %s (rows: %d)", strings.Join(slicesx.Map(tables, func(t rowset.Table) string { return cellText(t.Name) }), ", "), rows)

@@ -52,7 +52,8 @@ type RowDiff struct {
 	Columns  []string // names; the first len(Key) are the key columns
 	Old      []any    // nil if there is no row; only the key if the other values were erased
 	New      []any
-	Internal bool // the row belongs to the statistics or a full-text index of a plain database
+	Internal bool // the row belongs to the statistics, a full-text index or the layout of the files of a plain database
+	IsLine   bool // the row is a line of a tracked table file, and its first value after the key is its position
 
 	converted []string     // the columns whose number is only stored in another form, see Differs
 	former    *formerNames // see NamedAsBefore

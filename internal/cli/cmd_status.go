@@ -17,6 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/tool/workingcopy"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -45,7 +46,8 @@ func statusOf(a *app, c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	plain := func(name string) bool { return isPlainDatabase(r, name) }
-	next := nextSteps(s, account != "", account == "" || client.Produces(r, account, "main"), a.hosted(), plain)
+	hasTableFiles := slices.ContainsFunc(copies, func(c workingCopyStatus) bool { return c.Kind != workingcopy.SQLiteFile })
+	next := nextSteps(s, account != "", account == "" || client.Produces(r, account, "main"), a.hosted(), hasTableFiles, plain)
 	links, transfers, err := linkStatus(a, r, s, account)
 	if err != nil {
 		return err
@@ -240,7 +242,7 @@ func conductLines(a *app, t *repo.ValidatorStatus) (lines [][]string) {
 }
 
 // nextSteps returns the most likely next commands.
-func nextSteps(s repo.Status, hasKey, mayMerge, isHosted bool, plain func(name string) bool) []string {
+func nextSteps(s repo.Status, hasKey, mayMerge, isHosted, hasTableFiles bool, plain func(name string) bool) []string {
 	var next []string
 	if !hasKey {
 		next = append(next, "choose a key: aergo key list · aergo key new NAME, then --key NAME")
@@ -258,6 +260,8 @@ func nextSteps(s repo.Status, hasKey, mayMerge, isHosted bool, plain func(name s
 		next = append(next, "aergo diff main..."+s.Branch.Name+" · aergo request merge "+s.Branch.Name+" --into main")
 	case s.Branch.Name != "main":
 		next = append(next, "aergo diff main..."+s.Branch.Name+" · aergo switch main && aergo merge "+s.Branch.Name)
+	case hasTableFiles:
+		next = append(next, "aergo diff · aergo commit -m TEXT · aergo log")
 	case plain(s.Contracts[0].Name):
 		next = append(next, "aergo checkout "+s.Contracts[0].Name+" FILE · aergo diff · aergo commit -m TEXT · aergo log")
 	default:

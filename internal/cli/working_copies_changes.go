@@ -70,6 +70,9 @@ func (s workingCopyStatus) String() string {
 	switch {
 	case s.Problem != "":
 		text = s.Problem
+		if first, _, hasList := strings.Cut(text, ":\n"); hasList {
+			text = first + ": aergo diff"
+		}
 	case s.Missing:
 		text = "the file is missing: aergo checkout " + s.Database
 	case s.Behind && s.Absent:

@@ -32,6 +32,10 @@ func (p *Printer) RowValues(r ledger.RowDiff) (mark, values string) {
 			break
 		}
 		switch {
+		case r.IsLine && i == len(r.Key):
+			if r.Old != nil && r.New != nil && !human.SameCell(r, i) {
+				parts = append(parts, "moved")
+			}
 		case r.Old == nil:
 			parts = append(parts, r.Columns[i]+"="+value(r.New, i))
 		case r.New == nil:

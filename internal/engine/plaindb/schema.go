@@ -177,6 +177,7 @@ func (s *Schema) readTables(conn *sqlite.Conn) error {
 		s.add(&Table{Name: sequenceTable, Columns: []Column{{Name: "name", Type: affinity.Text}, {Name: "seq", Type: affinity.Rowid}}, Key: []int{0, 1}})
 	}
 	for _, t := range s.Tables {
+		t.IsFile = s.HasTableFiles() && t.HasRowidValue()
 		if err := s.readParents(conn, t); err != nil {
 			return err
 		}

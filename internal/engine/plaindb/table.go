@@ -26,6 +26,7 @@ type Table struct {
 	Layout      rowset.Layout
 	Derived     bool // it has statistics, or the index of a virtual table
 	Internal    bool // it has statistics, an FTS5 index or the layout of files, whose rows tell a person nothing
+	IsFile      bool // its database keeps table files, so its rowid is the position of a line
 
 	sql           string
 	indexes       []string         // their SQL

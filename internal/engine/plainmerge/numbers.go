@@ -100,13 +100,13 @@ func (t *table) isDeleted(e *entry) bool {
 }
 
 // preferredNumber returns the number that a row keeps unless another one has it. That is ours, except where a merge has renumbered a row
-// on their side: both sides then get the same keys again.
+// on their side: both sides then get the same keys again. A line of a file also follows their move.
 func (t *table) preferredNumber(e *entry, slot int) int64 {
 	was, _ := numberIn(e.rows[base], slot)
 	here, isHere := numberIn(e.rows[ours], slot)
 	there, isThere := numberIn(e.rows[theirs], slot)
 	switch {
-	case isThere && (!isHere || here == was && !t.slots[slot].Hidden):
+	case isThere && (!isHere || here == was && (!t.slots[slot].Hidden || t.IsFile)):
 		return there
 	case isHere:
 		return here

@@ -12,7 +12,7 @@ import (
 
 // isTypedByASide tells whether a side has changed a table only by commits of its file.
 func (m *merger) isTypedByASide(t *table) (bool, error) {
-	if !m.HasTableFiles() {
+	if !t.IsFile {
 		return false, nil
 	}
 	for _, side := range sides {

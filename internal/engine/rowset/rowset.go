@@ -117,9 +117,10 @@ func Decode(data []byte) ([]Table, error) {
 	})
 }
 
-// Outline checks a set as Decode does. It returns its tables without their rows, and the number of all rows.
-func Outline(data []byte) (tables []Table, rows int, err error) {
-	tables, err = walk(data, func(*Table, int, []byte, Change) { rows++ })
+// Outline checks a set as Decode does. It returns its tables without their rows, and the number of rows by the names of the tables.
+func Outline(data []byte) (tables []Table, rows map[string]int, err error) {
+	rows = map[string]int{}
+	tables, err = walk(data, func(t *Table, n int, _ []byte, _ Change) { rows[t.Name] = n })
 	return tables, rows, err
 }
 

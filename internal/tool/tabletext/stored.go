@@ -37,7 +37,7 @@ func Tables(v plaindb.Version) (map[string]*plaindb.Table, error) {
 			continue
 		case !IsValidPath(path) || folded[strings.ToLower(path)]:
 			return nil, layoutError(v, t, fmt.Errorf("the path %.100q is taken, or is not that of a table file in the folder", path))
-		case !t.HasRowidValue():
+		case !t.IsFile:
 			return nil, layoutError(v, t, errors.New("SQL has declared it again, without a place for the order of its lines"))
 		}
 		tables[path], folded[strings.ToLower(path)] = t, true

@@ -23,7 +23,7 @@ func OfPlain(s *plaindb.Schema) *Contract {
 		c.Schema = append(c.Schema, Object{Type: o.Type, Name: o.Name, Table: o.Table, SQL: o.SQL})
 	}
 	for _, p := range s.Tables {
-		t := &Table{Name: p.Name, Key: p.Key, Values: p.Values, Line: 1, Internal: p.Internal, Columns: slicesx.Map(p.Columns, func(x plaindb.Column) Column {
+		t := &Table{Name: p.Name, Key: p.Key, Values: p.Values, Line: 1, Internal: p.Internal, IsFile: p.IsFile, Columns: slicesx.Map(p.Columns, func(x plaindb.Column) Column {
 			return Column{Name: x.Name, Type: string(x.Type), NotNull: x.NotNull, Default: x.Default, Generated: x.Generated}
 		})}
 		for _, k := range p.Parents {

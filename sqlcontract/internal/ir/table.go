@@ -20,7 +20,8 @@ type Table struct {
 	Line    int   // line of the CREATE TABLE in Source, from 1
 
 	AppendOnly bool // rows can be inserted, but never updated or deleted
-	Internal   bool // it has the statistics or a full-text index of a plain database
+	Internal   bool // it has the statistics, a full-text index or the layout of the files of a plain database
+	IsFile     bool // it is a tracked table file, and its first value is the position of a line
 	foreign    []ForeignKey
 	inputs     map[int][]int // see InputsOf
 	storage    tableStorage
