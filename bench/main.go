@@ -61,6 +61,7 @@ var parts = []part{
 	{"resolve", resolving},
 	{"copying", copying},
 	{"import", importing},
+	{"table-files", tableFiles},
 	{"memory", memory},
 	{"inserts", inserts},
 	{"contended", contended},

@@ -226,6 +226,9 @@ func (c Change) Diffs(contract string) ([]RowDiff, error) {
 	if err != nil {
 		return nil, err
 	}
+	if len(c.Old) > 0 && len(new) > len(d.Key) {
+		d.FirstCell = after.FirstCell(new[len(d.Key):])
+	}
 	if before == after {
 		d.New = new
 		d.Old, err = Cells(before, d.Key, c.Old)

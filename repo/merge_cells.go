@@ -210,6 +210,7 @@ func conflictsOf(state *prolly.Map, row merge.Row) ([]Conflict, error) {
 			InBase: row.Base != nil, InOurs: row.Ours != nil, InTheirs: row.Theirs != nil}
 		c.numbered, c.independence = row.HasOneNumber(), independenceOf(row)
 		c.renumbers = row.CanRenumber()
+		c.IsLine, c.FirstCell = row.Table.IsFile, row.Table.FirstCell(row.Base)
 		if row.HasRival() {
 			c.rival = row.Key
 		}

@@ -22,7 +22,7 @@ var (
 	// commandEnd matches the punctuation or shell operator after a command.
 	commandEnd = lazyregexp.New(`^([.,;:?!)]+(\s|$)|"$|\s+(·|&&|\|\|?|[<>]|\(|aergo |then |or |and )|\s\s|\n|` + "`)")
 	// otherProgram matches a command of another program, with its flags.
-	otherProgram = lazyregexp.New(`\b(git|psql|pg_dump|systemctl|curl|solc|forge|rclone|cargo) [^\n·.]*`)
+	otherProgram = lazyregexp.New(`(?:^|[^-\w])(git|psql|pg_dump|systemctl|curl|solc|forge|rclone|cargo) [^\n·.]*`)
 	bareFlag     = lazyregexp.New(`(?:^|[\s("'])(--[a-z][a-z-]*[a-z])\b`)
 	plainWord    = lazyregexp.New(`^[a-z']+$`)
 

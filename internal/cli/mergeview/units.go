@@ -86,12 +86,19 @@ func partsText(unit []ledger.CallSummary) string {
 
 // valuesText shows the cells of a conflict on each side that has its row.
 func valuesText(c repo.Conflict) string {
+	cells := func(values []any) string {
+		if c.IsLine && len(values) > 0 { // without its position
+			return RowCells(c.Columns[1:], values[1:])
+		}
+		return RowCells(c.Columns, values)
+	}
+
 	var sides []string
 	if c.InOurs {
-		sides = append(sides, "ours:"+RowCells(c.Columns, c.Ours))
+		sides = append(sides, "ours:"+cells(c.Ours))
 	}
 	if c.InTheirs {
-		sides = append(sides, "theirs:"+RowCells(c.Columns, c.Theirs))
+		sides = append(sides, "theirs:"+cells(c.Theirs))
 	}
 	return strings.Join(sides, " | ")
 }

@@ -31,6 +31,7 @@ type Document struct {
 type Line struct {
 	Number  int      // from 1
 	Before  string   // the blank lines before it
+	Text    string   // its cells and their separators
 	Cells   []string // with their quotes and padding, see ReadCell
 	End     string   // empty if the file ends without a line break
 	Problem error    // why the cells are not reliable, or nil

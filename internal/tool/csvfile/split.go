@@ -31,7 +31,7 @@ func (s *splitter) cutBlankLines() string {
 
 func (s *splitter) cutLine() Line {
 	const cellsAtOnce = 4096
-	line := Line{Number: s.number}
+	line := Line{Number: s.number, Text: s.rest}
 	cells := s.free
 	if cap(cells) < cellsAtOnce/16 {
 		cells = make([]string, 0, cellsAtOnce)
@@ -53,6 +53,7 @@ func (s *splitter) cutLine() Line {
 		}
 		s.rest = s.rest[1:]
 	}
+	line.Text = line.Text[:len(line.Text)-len(s.rest)]
 	line.Cells, s.free = cells[:len(cells):len(cells)], cells[len(cells):]
 
 	line.End = s.rest[:min(len(s.rest), 1)]

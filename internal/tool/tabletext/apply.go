@@ -142,7 +142,7 @@ func (a *applier) addFile(f File) (err error) {
 		}
 		_, hasStatedKey := a.options.keyOf(f.Path)
 		isStated := hasStatedKey || a.options.Format != csvfile.Format{}
-		if !isStated && bytes.Equal(was.bytes(len(f.Data)), f.Data) {
+		if !isStated && bytes.Equal(was.bytes(), f.Data) {
 			return nil
 		}
 	}
@@ -192,6 +192,7 @@ func (a *applier) predecessorOf(d *draft) (found *storedFile) {
 
 // check gives a draft its columns and its key, and fails if it has bad lines.
 func (a *applier) check(d *draft) error {
+	d.findUntouchedLines()
 	d.matchColumns()
 	d.chooseTypes()
 

@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/affinity"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/tool/csvfile"
 )
 
 // A column is one of a draft.
@@ -89,19 +90,20 @@ func (d *draft) findRenames() {
 	}
 }
 
-// A linePair is a stored row and the line that it has become.
-type linePair struct {
-	row  int
-	line int
+// A textPair has the texts of a stored row and of the line that it has become.
+type textPair struct {
+	old  []string
+	line *csvfile.Line
 }
 
 // sampleOfSameLines returns some rows and lines that are equal in the columns which have kept their names.
-func (d *draft) sampleOfSameLines() (pairs []linePair) {
+func (d *draft) sampleOfSameLines() (pairs []textPair) {
 	const sampledLines = 1000
-	rowOfLine := d.matchEqualLines()
+	rowOfLine := d.noMatches()
+	d.matchEqualTexts(rowOfLine)
 	for _, line := range sample(len(d.lines), sampledLines) {
 		if row := rowOfLine[line]; row != noRow {
-			pairs = append(pairs, linePair{row, line})
+			pairs = append(pairs, textPair{d.was.textsOf(&d.was.rows[row]), &d.lines[line]})
 		}
 	}
 	return pairs
@@ -109,10 +111,10 @@ func (d *draft) sampleOfSameLines() (pairs []linePair) {
 
 // hasValuesOf tells whether a column has at least half of the values of a stored one. 0 and 1 are often equal by chance, so they must all be
 // equal. Empty columns are the same only in the same place.
-func (d *draft) hasValuesOf(pairs []linePair, from, to int) bool {
+func (d *draft) hasValuesOf(pairs []textPair, from, to int) bool {
 	filled, telling, equal, differing := 0, 0, 0, 0
 	for _, p := range pairs {
-		old, new := d.was.rows[p.row].text(&d.was.columns[from]), d.text(&d.lines[p.line], to)
+		old, new := p.old[from], d.text(p.line, to)
 		if old != new {
 			differing++
 		}
@@ -142,6 +144,9 @@ func (d *draft) chooseTypes() {
 
 		c.declared, c.typ = c.was.Declared, c.was.Type
 		for j := 0; j < len(d.lines) && c.typ != affinity.Text; j++ {
+			if d.untouched[j] != noRow {
+				continue
+			}
 			if text := d.text(&d.lines[j], i); !fits(text, c.typ) {
 				c.declared, c.typ = "TEXT", affinity.Text
 				d.note("the column %q becomes TEXT, because %.40q in line %d would lose its spelling as a number", c.header, text, d.lines[j].Number)

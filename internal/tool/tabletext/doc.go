@@ -18,6 +18,7 @@
 //	apply.go      applies several files as one change
 //	draft.go      reads and checks one file
 //	columns.go    matches its headers with the columns, and gives these their types
+//	match.go      finds the lines that have not changed
 //	key.go        chooses its key
 //	keyless.go    matches the lines of a file without a key with the rows
 //	positions.go  gives the lines their positions

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/internal/tool/csvfile"
 )
@@ -31,9 +30,13 @@ type draft struct {
 	lines  []csvfile.Line // after the header, and without those that are malformed
 	was    *storedFile    // nil for a new file
 
+	// untouched has for each line the row that is written exactly like it, or noRow. Such a line needs no further look.
+	untouched []int
+
 	columns   []column
-	key       []int          // places in columns; empty if the lines get ids
-	lineByKey map[string]int // by the state key without the prefix of the table
+	key       []int    // places in columns; empty if the lines get ids
+	keys      []string // of the lines: state keys without the prefix of the table
+	hasBadKey bool
 
 	bad   []badLine
 	notes []string
@@ -79,13 +82,12 @@ func readDraft(f File, stated csvfile.Format, was *storedFile) (*draft, error) {
 
 // isMalformed tells whether a line cannot be a row, and notes why.
 func (d *draft) isMalformed(line csvfile.Line) bool {
-	size := slicesx.Sum(line.Cells, func(cell string) int { return len(cell) })
 	switch {
 	case line.Problem != nil:
 		d.refuse(line, "%v", line.Problem)
 	case len(line.Cells) != len(d.header.Cells):
 		d.refuse(line, "the header has %d fields, and this line has %d", len(d.header.Cells), len(line.Cells))
-	case size > maxLineBytes:
+	case len(line.Text) > maxLineBytes:
 		d.refuse(line, "it has more than %d MiB", maxLineBytes>>20)
 	default:
 		return false
@@ -107,7 +109,7 @@ func (d *draft) badLinesError() error {
 		return nil
 	}
 	slices.SortStableFunc(d.bad, func(a, b badLine) int { return cmp.Compare(a.number, b.number) })
-	return &BadLines{Path: d.path, HasBadKey: len(d.lineByKey) < len(d.lines) && len(d.key) > 0, lines: d.bad}
+	return &BadLines{Path: d.path, HasBadKey: d.hasBadKey, lines: d.bad}
 }
 
 // BadLines is the error for a file with lines that cannot be rows.
@@ -139,11 +141,13 @@ func (d *draft) text(line *csvfile.Line, column int) string {
 	return text
 }
 
-// sample returns up to n indexes below a length, at equal distances.
+// sample returns up to n ascending indexes below a length. Their distances vary, because the lines of a file often repeat a pattern.
 func sample(length, n int) []int {
+	const prime = 7919
 	indexes := make([]int, min(length, n))
 	for i := range indexes {
-		indexes[i] = i * length / len(indexes)
+		stride := length / len(indexes)
+		indexes[i] = int(int64(i)*int64(length)/int64(len(indexes))) + i*prime%stride
 	}
 	return indexes
 }

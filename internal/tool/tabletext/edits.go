@@ -45,9 +45,10 @@ type fileWriter struct {
 	isRelaid bool  // the bytes of a stored row are not valid in it
 	sources  []int // for each value after the rowid, its column in the draft
 
-	styles []style // of the columns
-	end    string  // of most lines
-	layout layout
+	styles      []style // of the columns
+	keepsStyles bool    // they are those of the stored file
+	end         string  // of most lines
+	layout      layout
 
 	values []any // of one line
 	buffer []byte
@@ -56,11 +57,10 @@ type fileWriter struct {
 // writeFile adds the changes that store a draft. The schema has its table.
 func (e *edits) writeFile(d *draft, schema *plaindb.Schema) (err error) {
 	w := newFileWriter(d, schema.Table(d.table))
-	var keys []string
 	var rowOfLine []int
 	if len(d.key) > 0 {
-		keys, rowOfLine = d.matchByKey()
-	} else if keys, rowOfLine, err = d.matchByContent(); err != nil {
+		rowOfLine = d.matchByKey()
+	} else if rowOfLine, err = d.matchByContent(); err != nil {
 		return err
 	}
 
@@ -75,15 +75,22 @@ func (e *edits) writeFile(d *draft, schema *plaindb.Schema) (err error) {
 	positions = place(positions, d.seedOf)
 
 	for line, row := range rows {
-		isChanged := w.readLine(&d.lines[line], keys[line], row)
-		if !isChanged && !w.isRelaid && row.position == positions[line] {
+		key := d.keys[line]
+		w.describeLine(&d.lines[line], func() int64 { return lineOf(key) })
+		mayStay := row != nil && !w.isRelaid && row.position == positions[line]
+		if mayStay && w.keepsStyles && d.untouched[line] != noRow {
+			w.keepCellStyles(row)
 			continue
 		}
+		if isChanged := w.readLine(&d.lines[line], key, row); mayStay && !isChanged {
+			continue
+		}
+
 		value, err := w.encodeRow(positions[line])
 		if err != nil {
 			return err
 		}
-		e.written = append(e.written, prolly.Edit{Key: append(w.into.Prefix, keys[line]...), Value: value})
+		e.written = append(e.written, prolly.Edit{Key: append(w.into.Prefix, key...), Value: value})
 	}
 
 	if d.was == nil {
@@ -105,8 +112,10 @@ func newFileWriter(d *draft, into *plaindb.Table) *fileWriter {
 	}
 
 	w.end = w.usualEnd()
-	for i := range d.columns {
+	w.keepsStyles = true
+	for i, c := range d.columns {
 		w.styles = append(w.styles, w.usualStyle(i))
+		w.keepsStyles = w.keepsStyles && c.was != nil && c.was.style == w.styles[i]
 	}
 	w.describeFile()
 	w.describeHeader()
@@ -159,16 +168,31 @@ func (w *fileWriter) describeLine(line *csvfile.Line, id func() int64) {
 	}
 }
 
-// readLine sets the values, and adds the facts of a line. It reports whether the values differ from those of its row, which may be nil.
+// keepCellStyles adds the styles that the cells of a stored row have.
+func (w *fileWriter) keepCellStyles(row *storedRow) {
+	if row.facts == nil {
+		return
+	}
+	line := lineOf(row.key)
+	for _, c := range w.columns {
+		p := property{c.name, styleProperty}
+		w.layout.set(line, p, row.facts[p])
+	}
+}
+
+// readLine sets the values, and adds the styles of the cells of a line. It reports whether the values differ from those of its row, which may be nil.
 // A stored value with the same text stays, because only SQL can tell an empty text from NULL.
 func (w *fileWriter) readLine(line *csvfile.Line, key string, row *storedRow) (isChanged bool) {
-	w.describeLine(line, func() int64 { return lineOf(key) })
+	var stored cells
+	if row != nil {
+		stored = w.was.cellsOf(row)
+	}
 	for i, cell := range line.Cells {
 		c := &w.columns[i]
 		var old any
 		hasOld := row != nil && c.was != nil && !c.isRetyped()
 		if hasOld {
-			old = row.value(c.was)
+			old = stored.of(c.was)
 		}
 		if w.values[i] = old; hasOld && w.spells(w.styles[i], old, cell) {
 			continue
@@ -183,7 +207,7 @@ func (w *fileWriter) readLine(line *csvfile.Line, key string, row *storedRow) (i
 			isChanged = isChanged || value != nil || c.was != nil
 		}
 	}
-	return isChanged || row == nil
+	return isChanged
 }
 
 // spells tells whether a style writes a value as a cell.
@@ -240,7 +264,7 @@ func (w *fileWriter) usualEnd() string {
 
 	var stored *string
 	if w.was != nil {
-		stored = new(w.was.endOf(nil))
+		stored = new(w.was.usualEnd())
 	}
 	end := mostUseful(stored, ends, func(end string) int {
 		return len(slices.DeleteFunc(slices.Clone(ends), func(other string) bool { return other != end }))

@@ -1,6 +1,7 @@
 package tabletext
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -8,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/tool/csvfile"
 	"github.com/aergo-git/aergo-git/internal/tool/listkey"
 )
 
@@ -140,7 +142,7 @@ func (d *draft) noteKey() {
 	}
 }
 
-// readKeys fills lineByKey, and refuses the lines whose keys are empty, repeated or too long.
+// readKeys sets the keys, and refuses the lines whose keys are empty, repeated or too long.
 func (d *draft) readKeys(database string) error {
 	if len(d.key) == 0 {
 		return nil
@@ -149,56 +151,61 @@ func (d *draft) readKeys(database string) error {
 	if err != nil {
 		return err
 	}
-	name := strings.Join(d.keyHeaders(), ", ")
+	prefix = slices.Grow(prefix, wire.MaxKey)
 
-	d.lineByKey = make(map[string]int, len(d.lines))
-	buffer := slices.Grow(prefix, wire.MaxKey)
-	cells := make([]any, len(d.key))
-	for i, line := range d.lines {
-		for j, at := range d.key {
-			cells[j], _ = readCell(line.Cells[at], d.columns[at].typ, d.Separator) // the style is not needed
+	const unseen = 0
+	firstLine := map[string]int{} // the number of the first line with a key that a changed line has
+	keepsKey := d.keepsKey()
+	d.keys = make([]string, len(d.lines))
+	for i, row := range d.untouched {
+		if keepsKey && row != noRow {
+			d.keys[i] = d.was.rows[row].key
+		} else if d.keys[i] = d.readKey(&d.lines[i], prefix); d.keys[i] != "" {
+			firstLine[d.keys[i]] = unseen
 		}
-		if slices.Contains(cells, nil) {
-			d.refuse(line, "its key (%s) has an empty cell", name)
-			continue
-		}
-		key, err := wire.AppendKey(buffer, cells...)
-		if err != nil {
-			d.refuse(line, "its %v", err)
-			continue
-		}
+	}
 
-		if earlier, isRepeated := d.lineByKey[string(key[len(prefix):])]; isRepeated {
-			values := slicesx.Map(cells, func(cell any) string { return textOf(cell, 0) })
-			d.refuse(line, "its key (%s) is %.80q, as in line %d", name, strings.Join(values, ", "), d.lines[earlier].Number)
-			continue
+	for i, key := range d.keys {
+		first, mayRepeat := firstLine[key]
+		if mayRepeat && first == unseen {
+			firstLine[key] = d.lines[i].Number
+		} else if mayRepeat {
+			texts := slicesx.Map(d.key, func(column int) string { return d.text(&d.lines[i], column) })
+			d.refuseKey(&d.lines[i], fmt.Sprintf("is %.80q, as in line %d", strings.Join(texts, ", "), first))
 		}
-		d.lineByKey[string(key[len(prefix):])] = i
 	}
 	return nil
 }
 
-// matchByKey returns the key of each line, and the stored row that has it.
-func (d *draft) matchByKey() (keys []string, rowOfLine []int) {
-	keys = make([]string, len(d.lines))
-	for key, line := range d.lineByKey {
-		keys[line] = key
+// readKey returns the key of a line, or refuses the line and returns "".
+func (d *draft) readKey(line *csvfile.Line, prefix []byte) string {
+	key := prefix
+	for _, column := range d.key {
+		value, _ := readCell(line.Cells[column], d.columns[column].typ, d.Separator) // the style is no part of the key
+		if value == nil {
+			d.refuseKey(line, "has an empty cell")
+			return ""
+		}
+		var err error
+		if key, err = wire.AppendKey(key, value); err != nil {
+			d.refuseKey(line, "is too long")
+			return ""
+		}
 	}
+	return string(key[len(prefix):])
+}
 
-	rowOfLine = slices.Repeat([]int{noRow}, len(d.lines))
-	if !d.keepsKey() {
-		return keys, rowOfLine
+func (d *draft) refuseKey(line *csvfile.Line, why string) {
+	d.hasBadKey = true
+	d.refuse(*line, "its key (%s) %s", strings.Join(d.keyHeaders(), ", "), why)
+}
+
+// matchByKey returns the stored row of each line.
+func (d *draft) matchByKey() []int {
+	rowOfLine := d.noMatches()
+	if d.keepsKey() {
+		copy(rowOfLine, d.untouched)
+		d.matchEqual(rowOfLine, func(row int) string { return d.was.rows[row].key }, func(line int) string { return d.keys[line] })
 	}
-	next := 0 // most lines follow the one before
-	for row := range d.was.rows {
-		key := d.was.rows[row].key
-		line, isKept := next, next < len(keys) && keys[next] == key
-		if !isKept {
-			line, isKept = d.lineByKey[key]
-		}
-		if isKept {
-			rowOfLine[line], next = row, line+1
-		}
-	}
-	return keys, rowOfLine
+	return rowOfLine
 }

@@ -13,39 +13,31 @@ import (
 // A file without a key has only the content and the place of a line to tell which row it is. A line that replaces another one keeps the id of
 // that, even if the match is doubtful. It matters only if somebody else has changed the row too, and then the merger looks at the doubt.
 
-// noRow is the row of a new line.
-const noRow = -1
-
-// matchByContent returns the key of each line of a file without a key, and the stored row that has it.
-func (d *draft) matchByContent() (keys []string, rowOfLine []int, err error) {
-	rowOfLine = slices.Repeat([]int{noRow}, len(d.lines))
+// matchByContent returns the stored row of each line of a file without a key, and sets the keys.
+func (d *draft) matchByContent() (rowOfLine []int, err error) {
+	rowOfLine = d.noMatches()
 	if d.keepsKey() {
-		rowOfLine = d.matchEqualLines()
+		copy(rowOfLine, d.untouched)
+		d.matchEqualTexts(rowOfLine)
 		d.matchByRareCells(rowOfLine)
 		d.matchByPlace(rowOfLine)
 	}
 
-	keys = make([]string, len(d.lines))
+	d.keys = make([]string, len(d.lines))
 	for line, row := range rowOfLine {
 		if row != noRow {
-			keys[line] = d.was.rows[row].key
+			d.keys[line] = d.was.rows[row].key
 		}
 	}
-	return keys, rowOfLine, d.giveIDs(keys)
+	return rowOfLine, d.giveIDs()
 }
 
 // giveIDs fills in the keys of the new lines. They depend on the content, so the same new line has the same id on all branches.
-func (d *draft) giveIDs(keys []string) error {
-	taken := map[string]bool{}
-	if d.was != nil {
-		for _, row := range d.was.rows {
-			taken[row.key] = true
-		}
-	}
-
+func (d *draft) giveIDs() error {
+	given := map[string]bool{}
 	repetitions := map[int64]int{}
-	for line := range keys {
-		for keys[line] == "" {
+	for line := range d.keys {
+		for d.keys[line] == "" {
 			content := d.seedOf(line)
 			repetitions[content]++
 			id := hashOf(strconv.FormatInt(content, 16)+" "+strconv.Itoa(repetitions[content])) >> 15
@@ -53,8 +45,15 @@ func (d *draft) giveIDs(keys []string) error {
 			if err != nil {
 				return err
 			}
-			if !taken[string(key)] {
-				keys[line], taken[string(key)] = string(key), true
+
+			isStored := false
+			if d.was != nil {
+				if _, isStored, err = d.was.state.Hash(slices.Concat(d.was.Prefix, key)); err != nil {
+					return err
+				}
+			}
+			if !isStored && !given[string(key)] {
+				d.keys[line], given[string(key)] = string(key), true
 			}
 		}
 	}
@@ -71,70 +70,6 @@ func (d *draft) seedOf(line int) int64 {
 	return hashOf(content.String())
 }
 
-// textsOfLine appends the texts of a line in the columns that the stored file has too.
-func (d *draft) textsOfLine(texts []string, line int) []string {
-	for i := range d.columns {
-		if d.columns[i].was != nil {
-			texts = append(texts, d.text(&d.lines[line], i))
-		}
-	}
-	return texts
-}
-
-// textsOfRow is textsOfLine for a stored row.
-func (d *draft) textsOfRow(texts []string, row int) []string {
-	for _, c := range d.columns {
-		if c.was != nil {
-			texts = append(texts, d.was.rows[row].text(c.was))
-		}
-	}
-	return texts
-}
-
-// matchEqualLines returns for each line the row with the same texts.
-func (d *draft) matchEqualLines() []int {
-	rowOfLine := slices.Repeat([]int{noRow}, len(d.lines))
-	var old, new []string
-	areEqual := func(row, line int) bool {
-		old, new = d.textsOfRow(old[:0], row), d.textsOfLine(new[:0], line)
-		return slices.Equal(old, new)
-	}
-
-	start, rows, lines := 0, len(d.was.rows), len(d.lines)
-	for ; start < min(rows, lines) && areEqual(start, start); start++ {
-		rowOfLine[start] = start
-	}
-	for ; start < min(rows, lines) && areEqual(rows-1, lines-1); rows, lines = rows-1, lines-1 {
-		rowOfLine[lines-1] = rows - 1
-	}
-
-	waiting := map[string][]int{}
-	for row := start; row < rows; row++ {
-		old = d.textsOfRow(old[:0], row)
-		content := strings.Join(old, "\x00")
-		waiting[content] = append(waiting[content], row)
-	}
-	for line := start; line < lines; line++ {
-		new = d.textsOfLine(new[:0], line)
-		content := strings.Join(new, "\x00")
-		if equal := waiting[content]; len(equal) > 0 {
-			rowOfLine[line], waiting[content] = equal[0], equal[1:]
-		}
-	}
-	return rowOfLine
-}
-
-// matchedRows tells for each stored row whether a line has it.
-func (d *draft) matchedRows(rowOfLine []int) []bool {
-	isMatched := make([]bool, len(d.was.rows))
-	for _, row := range rowOfLine {
-		if row != noRow {
-			isMatched[row] = true
-		}
-	}
-	return isMatched
-}
-
 // matchByRareCells finds the edited lines wherever they are. Such a line has most texts of its row, and one that no other row has.
 func (d *draft) matchByRareCells(rowOfLine []int) {
 	isMatched := d.matchedRows(rowOfLine)
@@ -147,10 +82,10 @@ func (d *draft) matchByRareCells(rowOfLine []int) {
 		if rowOfLine[line] != noRow {
 			continue
 		}
-		texts := d.textsOfLine(nil, line)
+		texts := d.textsOfLine(line)
 		for i, text := range texts {
 			row, isRare := owners[cellText{i, text}]
-			if isRare && !isMatched[row] && keepsMostTexts(d.textsOfRow(nil, row), texts) {
+			if isRare && !isMatched[row] && keepsMostTexts(d.textsOfRow(row), texts) {
 				rowOfLine[line], isMatched[row] = row, true
 				break
 			}
@@ -166,13 +101,11 @@ type cellText struct {
 // ownersOfRareCells returns the unmatched rows by those of their cells that no other row has.
 func (d *draft) ownersOfRareCells(isMatched []bool) map[cellText]int {
 	owners := map[cellText]int{}
-	var texts []string
 	for row := range d.was.rows {
 		if isMatched[row] {
 			continue
 		}
-		texts = d.textsOfRow(texts[:0], row)
-		for i, text := range texts {
+		for i, text := range d.textsOfRow(row) {
 			if text != "" {
 				owners[cellText{i, text}] = row
 			}
@@ -180,8 +113,7 @@ func (d *draft) ownersOfRareCells(isMatched []bool) map[cellText]int {
 	}
 
 	for row := range d.was.rows {
-		texts = d.textsOfRow(texts[:0], row)
-		for i, text := range texts {
+		for i, text := range d.textsOfRow(row) {
 			if owner, isKnown := owners[cellText{i, text}]; isKnown && owner != row {
 				delete(owners, cellText{i, text})
 			}
@@ -239,10 +171,16 @@ func (d *draft) matchByPlace(rowOfLine []int) {
 	}
 }
 
+// A linePair is a stored row and the line that it has become.
+type linePair struct {
+	row  int
+	line int
+}
+
 // pairSimilar pairs as many rows and lines as it can, the most similar ones first. If there are very many, it pairs them in their order.
 func (d *draft) pairSimilar(rows, lines []int) (pairs []linePair) {
 	const maxComparisons = 10_000
-	if len(rows)*len(lines) > maxComparisons {
+	if len(rows)*len(lines) > maxComparisons || len(lines) == 0 {
 		for i := range min(len(rows), len(lines)) {
 			pairs = append(pairs, linePair{rows[i], lines[i]})
 		}
@@ -255,9 +193,9 @@ func (d *draft) pairSimilar(rows, lines []int) (pairs []linePair) {
 	}
 	var candidates []candidate
 	for _, row := range rows {
-		old := d.textsOfRow(nil, row)
+		old := d.textsOfRow(row)
 		for _, line := range lines {
-			candidates = append(candidates, candidate{linePair{row, line}, similarity(old, d.textsOfLine(nil, line))})
+			candidates = append(candidates, candidate{linePair{row, line}, similarity(old, d.textsOfLine(line))})
 		}
 	}
 	slices.SortStableFunc(candidates, func(a, b candidate) int { return cmp.Compare(b.similarity, a.similarity) })

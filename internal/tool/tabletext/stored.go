@@ -71,6 +71,7 @@ type storedFile struct {
 	rows     []storedRow // in the order of the lines
 	layout   layout
 	factKeys map[string]bool
+	state    *prolly.Map
 }
 
 type storedColumn struct {
@@ -78,26 +79,67 @@ type storedColumn struct {
 	header string
 	style  style
 	isKey  bool
+	place  int // in the file
 	at     int // among the key cells or the value cells
 }
 
+// A storedRow keeps its cells encoded, because most commands only compare its line.
 type storedRow struct {
-	key        string // the state key without the prefix of the table
-	position   int64
-	keyCells   []any
-	valueCells []any
-	facts      properties
+	key      string // the state key without the prefix of the table
+	value    []byte
+	position int64
+	line     string // as in the file, without its end
+	facts    properties
 }
 
-func (r *storedRow) value(c *storedColumn) any {
+// cells has those of one row.
+type cells struct {
+	key    []any
+	values []any
+}
+
+func (r cells) of(c *storedColumn) any {
 	if c.isKey {
-		return r.keyCells[c.at]
+		return r.key[c.at]
 	}
-	return r.valueCells[c.at]
+	return r.values[c.at]
+}
+
+// decode overwrites some cells with those of a row.
+func (f *storedFile) decode(into *cells, key, value []byte) (err error) {
+	if into.key, err = wire.DecodeKeyInto(into.key, key); err != nil {
+		return err
+	}
+	if into.values, err = wire.DecodeRowInto(into.values, value); err != nil {
+		return err
+	}
+	for _, c := range f.Layout.Values[min(len(into.values), len(f.Values)):] {
+		into.values = append(into.values, c.Default)
+	}
+	return nil
+}
+
+func (f *storedFile) cellsOf(r *storedRow) (decoded cells) {
+	_ = f.decode(&decoded, []byte(r.key), r.value) // readRows has decoded it before
+	return decoded
+}
+
+// textsOf returns the texts that the cells of a row have in the file.
+func (f *storedFile) textsOf(r *storedRow) []string {
+	decoded := f.cellsOf(r)
+	texts := make([]string, len(f.columns))
+	for i := range f.columns {
+		c := &f.columns[i]
+		texts[i] = textOf(decoded.of(c), c.styleIn(r.facts).decimals)
+	}
+	return texts
 }
 
 // styleIn returns the style of the cell in a line with some facts.
 func (c *storedColumn) styleIn(facts properties) style {
+	if len(facts) == 0 {
+		return c.style
+	}
 	stored, differs := facts[property{c.Name, styleProperty}]
 	if !differs {
 		return c.style
@@ -106,14 +148,9 @@ func (c *storedColumn) styleIn(facts properties) style {
 	return s
 }
 
-// text returns the text that a cell has in the file.
-func (r *storedRow) text(c *storedColumn) string {
-	return textOf(r.value(c), c.styleIn(r.facts).decimals)
-}
-
 // readFile reads the file that a table has.
 func readFile(v plaindb.Version, t *plaindb.Table) (*storedFile, error) {
-	f := &storedFile{Table: t}
+	f := &storedFile{Table: t, state: v.Rows}
 	var err error
 	if f.layout, f.factKeys, err = readLayout(v, t.Name); err != nil {
 		return nil, err
@@ -131,7 +168,7 @@ func readFile(v plaindb.Version, t *plaindb.Table) (*storedFile, error) {
 	}
 	f.readColumns()
 
-	err = f.readRows(v.Rows)
+	err = f.readRows()
 	if errors.Is(err, prolly.ErrErased) || errors.Is(err, wire.ErrErased) {
 		return nil, fault.New(fault.Erased, "Use a later revision. aergo query --at reads the other rows.", "this version of %s has a row that was erased", f.path)
 	}
@@ -173,7 +210,7 @@ func checkLayout(l layout) error {
 func (f *storedFile) readColumns() {
 	facts := f.layout[wholeFile]
 	for i, column := range f.Columns {
-		c := storedColumn{Column: column, header: column.Name, at: slices.Index(f.Values, i)}
+		c := storedColumn{Column: column, header: column.Name, place: len(f.columns), at: slices.Index(f.Values, i)}
 		if at := slices.Index(f.Key, i); at >= 0 {
 			c.isKey, c.at = true, at
 		}
@@ -189,27 +226,32 @@ func (f *storedFile) readColumns() {
 	}
 }
 
-func (f *storedFile) readRows(state *prolly.Map) error {
+func (f *storedFile) readRows() error {
 	end := wire.KeyPrefixEnd(f.Prefix)
-	count, err := state.CountRange(f.Prefix, end)
+	count, err := f.state.CountRange(f.Prefix, end)
 	if err != nil {
 		return err
 	}
 	f.rows = make([]storedRow, 0, min(count, maxLines))
 
 	hasLineFacts := slices.ContainsFunc(slices.Collect(maps.Keys(f.layout)), func(line int64) bool { return line > headerLine })
-	err = state.Scan(f.Prefix, end, func(key, value []byte) (err error) {
-		r := storedRow{key: string(key[len(f.Prefix):])}
-		if r.keyCells, err = wire.DecodeKey(key[len(f.Prefix):]); err != nil {
+	var decoded cells
+	var buffer []byte
+	err = f.state.Scan(f.Prefix, end, func(key, value []byte) error {
+		key = key[len(f.Prefix):]
+		if err := f.decode(&decoded, key, value); err != nil {
 			return err
 		}
-		if r.valueCells, err = f.Layout.Cells(value); err != nil {
-			return err
-		}
-		r.position, _ = r.valueCells[0].(int64) // a rowid is always an integer
+		r := storedRow{value: value}
+		r.position, _ = decoded.values[0].(int64) // a rowid is always an integer
 		if hasLineFacts {
-			r.facts = f.layout[lineOf(r.key)]
+			r.facts = f.layout[lineOf(string(key))]
 		}
+
+		buffer = append(buffer[:0], key...)
+		buffer = f.appendLine(buffer, decoded.of, r.facts)
+		both := string(buffer)
+		r.key, r.line = both[:len(key)], both[len(key):]
 		f.rows = append(f.rows, r)
 		return nil
 	})

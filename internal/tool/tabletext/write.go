@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/tool/csvfile"
 )
@@ -15,34 +16,32 @@ func Write(v plaindb.Version, t *plaindb.Table) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return f.bytes(0), nil
+	return f.bytes(), nil
 }
 
-// bytes returns the content of the file. sizeHint saves some copying.
-func (f *storedFile) bytes(sizeHint int) []byte {
+// bytes returns the content of the file.
+func (f *storedFile) bytes() []byte {
 	facts, separator := f.layout[wholeFile], f.format.Separator
-	text := append(make([]byte, 0, sizeHint), withSeparator(facts.get(preambleProperty), separator)...)
+	text := make([]byte, 0, 1024+slicesx.Sum(f.rows, func(r storedRow) int { return len(r.line) + len("\r\n") }))
+	text = append(text, withSeparator(facts.get(preambleProperty), separator)...)
 
-	headers := make([]any, len(f.columns))
-	for i, c := range f.columns {
-		headers[i] = c.header
-	}
-	text = f.appendLine(text, headers, f.layout[headerLine])
-	lastFacts := f.layout[headerLine]
-
-	values := make([]any, len(f.columns))
+	text = append(text, withSeparator(f.layout[headerLine].get(beforeProperty), separator)...)
+	text = append(text, f.header()...)
+	usualEnd := f.usualEnd()
+	end := cmp.Or(f.layout[headerLine].get(endProperty), usualEnd)
 	for i := range f.rows {
-		text = append(text, f.endOf(lastFacts)...)
 		row := &f.rows[i]
-		for j := range f.columns {
-			values[j] = row.value(&f.columns[j])
+		text = append(text, end...)
+		end = usualEnd
+		if row.facts != nil {
+			text = append(text, withSeparator(row.facts.get(beforeProperty), separator)...)
+			end = cmp.Or(row.facts.get(endProperty), usualEnd)
 		}
-		text = f.appendLine(text, values, row.facts)
-		lastFacts = row.facts
+		text = append(text, row.line...)
 	}
 
 	if tail := facts.get(tailProperty); tail != "" || facts.get(openEndProperty) != yes {
-		text = append(text, f.endOf(lastFacts)...)
+		text = append(text, end...)
 		text = append(text, withSeparator(tail, separator)...)
 	}
 
@@ -53,21 +52,23 @@ func (f *storedFile) bytes(sizeHint int) []byte {
 	return data
 }
 
-func (f *storedFile) endOf(line properties) string {
-	return cmp.Or(line.get(endProperty), f.layout[wholeFile].get(endProperty), "\n")
+func (f *storedFile) usualEnd() string { return cmp.Or(f.layout[wholeFile].get(endProperty), "\n") }
+
+// header returns the first line without its end.
+func (f *storedFile) header() string {
+	return string(f.appendLine(nil, func(c *storedColumn) any { return c.header }, f.layout[headerLine]))
 }
 
-// appendLine appends a line without its end.
-func (f *storedFile) appendLine(text []byte, values []any, facts properties) []byte {
+// appendLine appends the cells of a line.
+func (f *storedFile) appendLine(text []byte, valueOf func(*storedColumn) any, facts properties) []byte {
 	separator := f.format.Separator
-	text = append(text, withSeparator(facts.get(beforeProperty), separator)...)
-
 	start := len(text)
 	for i := range f.columns {
 		if i > 0 {
 			text = append(text, separator)
 		}
-		text = f.columns[i].styleIn(facts).appendCell(text, values[i], separator)
+		c := &f.columns[i]
+		text = c.styleIn(facts).appendCell(text, valueOf(c), separator)
 	}
 
 	isFilled := func(c byte) bool { return c != separator && c != ' ' && c != '\t' }

@@ -23,9 +23,10 @@ func OfPlain(s *plaindb.Schema) *Contract {
 		c.Schema = append(c.Schema, Object{Type: o.Type, Name: o.Name, Table: o.Table, SQL: o.SQL})
 	}
 	for _, p := range s.Tables {
-		t := &Table{Name: p.Name, Key: p.Key, Values: p.Values, Line: 1, Internal: p.Internal, IsFile: p.IsFile, Columns: slicesx.Map(p.Columns, func(x plaindb.Column) Column {
+		t := &Table{Name: p.Name, Key: p.Key, Values: p.Values, Line: 1, Internal: p.Internal, Columns: slicesx.Map(p.Columns, func(x plaindb.Column) Column {
 			return Column{Name: x.Name, Type: string(x.Type), NotNull: x.NotNull, Default: x.Default, Generated: x.Generated}
 		})}
+		t.IsFile, t.HasLineID = p.IsFile, p.IsFile && p.HasLineID()
 		for _, k := range p.Parents {
 			to := slicesx.Map(k.To, func(i int) string { return k.Table.Columns[i].Name })
 			AddForeignKey(t, ForeignKey{Parent: k.Table.Name, From: t.Names(k.From), To: to, OnDelete: "NO ACTION"})

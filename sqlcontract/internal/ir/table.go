@@ -22,6 +22,7 @@ type Table struct {
 	AppendOnly bool // rows can be inserted, but never updated or deleted
 	Internal   bool // it has the statistics, a full-text index or the layout of the files of a plain database
 	IsFile     bool // it is a tracked table file, and its first value is the position of a line
+	HasLineID  bool // it is such a file without a key of its own
 	foreign    []ForeignKey
 	inputs     map[int][]int // see InputsOf
 	storage    tableStorage
@@ -30,6 +31,14 @@ type Table struct {
 // Names gives the names of the columns at some places, such as those of Key or Values.
 func (t *Table) Names(places []int) []string {
 	return slicesx.Map(places, func(i int) string { return t.Columns[i].Name })
+}
+
+// FirstCell returns the first filled cell among the values of a line, if its key means nothing to a person. Otherwise it returns nil.
+func (t *Table) FirstCell(values []any) any {
+	if !t.HasLineID || len(values) == 0 {
+		return nil
+	}
+	return slicesx.Find(values[1:], func(cell any) bool { return cell != nil })
 }
 
 // KeyNames gives the names of the key columns.

@@ -108,6 +108,9 @@ func KeyTextWith(r ledger.RowDiff, show func(v any) string) string {
 		}
 		parts[i] = name + "=" + show(v)
 	}
+	if r.FirstCell != nil {
+		parts = append(parts, "("+show(r.FirstCell)+")")
+	}
 	return strings.Join(parts, " ")
 }
 
