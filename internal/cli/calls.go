@@ -169,7 +169,8 @@ func changeText(call repo.Call, res repo.Result) string {
 		return human.Plural(int(res.Receipt.Changed), "row") + " changed, signed as several transactions"
 	} else if call.Args[sqlcontract.RowsArg] == nil {
 		return text
-	} else if res.Changes == nil && call.Action != "" {
+	}
+	if rows, _ := call.Args[sqlcontract.RowsArg].([]byte); res.Changes == nil && (call.Action != "" || len(rows) > 0) {
 		text = human.Plural(int(res.Receipt.Changed), "row") + " changed"
 	}
 	if call.Args[sqlcontract.BaseArg] != nil {

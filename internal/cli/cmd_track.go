@@ -76,13 +76,13 @@ func runTrack(a *app, c *ucli.Context) error {
 		}
 		a.noteTableFiles(done.Notes)
 		a.Done("%s is the working copy of the plain database %s.", human.Clean(given), name)
-		database, err := mergerules.Read(a.ctx, r, "", name)
-		if err != nil {
-			return nil, err
-		}
-		a.noteProposedRules(database)
 		next := "edit it"
 		if workingcopy.KindOf(path) == workingcopy.SQLiteFile {
+			database, err := mergerules.Read(a.ctx, r, "", name)
+			if err != nil {
+				return nil, err
+			}
+			a.noteProposedRules(database)
 			next = "let the application write it"
 		}
 		if a.Next("%s, then: aergo commit -m TEXT", next); !done.Changed {

@@ -25,10 +25,10 @@ type Schema struct {
 // Table returns a table by its name in any case, or nil.
 func (s *Schema) Table(name string) *Table { return s.byName[aergosql.Fold(name)] }
 
-// IsDeclared reports whether the application has made a table itself, and not SQLite or a virtual table.
+// IsDeclared reports whether the application has made a table itself, and not SQLite, a virtual table or aergo track.
 func (s *Schema) IsDeclared(t *Table) bool {
 	isOwned := func(v *Virtual) bool { return v.mayOwn(t) }
-	return !t.Derived && t.Name != sequenceTable && !slices.ContainsFunc(s.Virtual, isOwned)
+	return !t.Derived && !t.IsLayout() && t.Name != sequenceTable && !slices.ContainsFunc(s.Virtual, isOwned)
 }
 
 // ReservedTable is the table that a working tree adds. No name in a plain database can begin like it.

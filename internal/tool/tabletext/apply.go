@@ -36,7 +36,8 @@ type Options struct {
 	// Ask chooses the key of a file that has neither a stated nor a stored one. If it is nil, that is KeyQuestion.Likely.
 	Ask func(KeyQuestion) ([]string, error)
 
-	// Skip is for past versions. If it is set, a bad file is passed to it and stays as it was, and a file may lack the columns of its stated key.
+	// Skip is for past versions. If it is set, a bad file is passed to it and stays as it was. A file then gets its stated key with the first
+	// version that fits it.
 	Skip func(error)
 }
 
@@ -203,10 +204,14 @@ func (a *applier) check(d *draft) error {
 	if err := d.chooseKey(options, a.isFolder); err != nil {
 		return err
 	}
-	d.noteKey()
+	malformed := len(d.bad)
 	if err := d.readKeys(a.base.Name); err != nil {
 		return err
 	}
+	if isBeforeKey := a.options.Skip != nil && (d.was == nil || d.was.HasLineID()); isBeforeKey && d.hasBadKey {
+		d.key, d.hasBadKey, d.bad = nil, false, d.bad[:malformed]
+	}
+	d.noteKey()
 	return d.badLinesError()
 }
 

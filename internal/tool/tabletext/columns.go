@@ -32,6 +32,9 @@ func (d *draft) matchColumns() {
 		d.columns = append(d.columns, column{header: headers[i], name: name})
 	}
 	if d.was == nil {
+		if i := slices.Index(headers, ""); i >= 0 {
+			d.note("line %d is taken as the header, and has no name for column %d. If it is a title, delete it", d.header.Number, i+1)
+		}
 		return
 	}
 
