@@ -30,6 +30,7 @@
 //	tablepair  finds the columns of the source on the target, and converts values by the target's migrations
 //	effects    compares a step's run on both sides, and gives the merged rows with their conflicts
 //	filemerge  does the same for the commits of plain databases
+//	lists      matches the lines of lists without a key, and follows renamed headers
 //	judge      turns effects into findings; the table in package finding says whether the merge stops or lists them
 //	restate    applies choices, and replaces each edit that cannot stay by its merged change, which package apply writes
 //	account    checks the result against the laws of merging, and shares no decision with the stages above

@@ -109,10 +109,15 @@ func (p *Planner) Decide(s *sqlcontract.Session, part objectstore.Hash, outcomes
 			return Decision{}, err
 		}
 	}
+	inLists, err := p.judgeLists(s)
+	if err != nil {
+		return Decision{}, err
+	}
 	losses, listed, err := p.judge.Conclude(s, outcomes)
 	if err != nil {
 		return Decision{}, err
 	}
+	losses = append(losses, inLists...)
 	departure, err := p.compareWithSource(s, part, outcomes)
 	if err != nil {
 		return Decision{}, err
@@ -145,7 +150,7 @@ func (p *Planner) Decide(s *sqlcontract.Session, part objectstore.Hash, outcomes
 	case p.terms.UnitChoices:
 		d.Ways = []Way{Restate}
 	case p.canOnlyReplay(s): // no way is left, so the merge stops
-	case p.judge.Traits().RestatesFile:
+	case p.judge.Traits().RestatesFile, len(inLists) > 0:
 		d.Ways = []Way{Restate}
 	case departure != nil:
 		d.Ways, err = p.waysToRowsOfSource(*departure, len(losses) > 0)

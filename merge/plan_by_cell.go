@@ -75,8 +75,12 @@ func (p *Planner) lossesByCell(s *sqlcontract.Session, plan Plan) ([]finding.Fin
 	if err != nil {
 		return nil, err
 	}
+	stranded, err := p.strandedByCell(s, plan.Rows)
+	if err != nil {
+		return nil, err
+	}
 	others, err := p.judge.ConcludeByCell(s, judge.Patch{Rows: plan.plannedRows(), Changes: changes, Mixed: plan.mixed, Shortened: plan.shortened})
-	return append(others, inFiles...), err
+	return slices.Concat(others, inFiles, stranded), err
 }
 
 // plannedRows returns the rows as the stages of a plan take them.

@@ -92,7 +92,7 @@ func (p *Planner) concludeScript(s *sqlcontract.Session, r *restate.Restater, in
 	}
 
 	if len(conflicts) == 0 {
-		decided := decisions{choices: in.Choices, units: slices.Concat(in.Units, r.StepsWithPlacedRows()), ruled: r.RuledCells()}
+		decided := decisions{choices: in.Choices, units: slices.Concat(in.Units, r.StepsBeyondLaws()), ruled: r.RuledCells()}
 		if conflicts, err = p.accountFor(s, r.Script.Outcomes, listed, decided); err != nil {
 			return Script{}, err
 		}

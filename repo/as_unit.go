@@ -19,6 +19,9 @@ type UnitOptions struct {
 	// MergesWhole records the unit in its transactions, so that a later merge brings its deploys, statements and imported rows together or
 	// not at all.
 	MergesWhole bool
+	// ReplacesList also records that the unit gives tables without a key all their rows. A careful merge then keeps a row once if both sides
+	// have added it. It needs MergesWhole.
+	ReplacesList bool
 }
 
 // AsUnit makes the deploys and Writers of fn one unit, of which all takes effect or nothing. They must write to the branch of the unit,
@@ -40,6 +43,7 @@ func (r *Repository) AsUnit(ctx context.Context, key crypto.Signer, o UnitOption
 		if r, err = r.inNewUnit(); err != nil {
 			return Result{}, err
 		}
+		r.replacesList = o.ReplacesList
 	}
 	by, err := r.signer(key, name)
 	if err != nil {

@@ -154,6 +154,7 @@ func (s signer) complete(q sqlcontract.Request) (sqlcontract.Request, error) {
 	if s.r.unit.IsKnown() {
 		set, _ := q.Claims.(claims.Set)
 		set.Unit = cmp.Or(set.Unit, s.r.unit)
+		set.ReplacesList = set.ReplacesList || s.r.replacesList
 		q.Claims = set
 	}
 	if q.Stays = s.record.Scratch; q.Created.IsZero() {

@@ -17,6 +17,7 @@ const (
 	restoresKey = 21
 	rowsKey     = 23
 	typedKey    = 25
+	listKey     = 27
 )
 
 // A Unit is a random id that the transactions of one SQL transaction, import, revert or restore share.
@@ -32,6 +33,9 @@ type Set struct {
 	Restores object.Hash   // the block whose rows come back
 	Rows     Rows          // of signed row changes
 	IsTyped  bool          // the rows come from table files, and no statement has computed them
+
+	// ReplacesList tells that the transaction belongs to an import whose file has all rows of its tables.
+	ReplacesList bool
 }
 
 // Of reads the claims in the extensions of a transaction.
@@ -42,6 +46,8 @@ func Of(e wire.Extensions) Set {
 		Restores: read[object.Hash](e, restoresKey),
 		Rows:     read[Rows](e, rowsKey),
 		IsTyped:  read[bool](e, typedKey),
+
+		ReplacesList: read[bool](e, listKey),
 	}
 }
 
@@ -50,7 +56,7 @@ func (s Set) Undoes() bool { return len(s.Reverts) > 0 || !s.Restores.IsZero() }
 
 // IsEmpty tells whether the set claims nothing.
 func (s Set) IsEmpty() bool {
-	return !s.Unit.IsKnown() && !s.Undoes() && len(s.Rows) == 0 && !s.IsTyped
+	return !s.Unit.IsKnown() && !s.Undoes() && len(s.Rows) == 0 && !s.IsTyped && !s.ReplacesList
 }
 
 // AddTo returns the extensions of a transaction with the claims added.
@@ -70,6 +76,9 @@ func (s Set) AddTo(e wire.Extensions) (_ wire.Extensions, err error) {
 	}
 	if s.IsTyped {
 		values[typedKey] = true
+	}
+	if s.ReplacesList {
+		values[listKey] = true
 	}
 
 	for key, value := range values {

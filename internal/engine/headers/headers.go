@@ -2,13 +2,18 @@
 //
 //	margin   INTEGER, -- "Margin %"
 //	margin_2 INTEGER, -- "Margin $" -- in 1/100
+//	gain     INTEGER, -- "Gain %" -- replaces "margin"
 //
 // Such a comment ends the line on which its column ends. It begins with the header in double quotes, with the escapes of Go, and only
 // another comment may follow. It is a part of its column for ALTER TABLE and for the merge of two sources, and the engine gives it no meaning.
+//
+// If a file has renamed a header, its import adds a column and keeps the old one. The comment of the new column then has the stored name of the
+// one that it replaces, so that a merge can bring the edits of the old column to it.
 package headers
 
 import (
 	"cmp"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -21,8 +26,9 @@ import (
 type Table map[string]header
 
 type header struct {
-	text    string
-	renamed bool // ALTER TABLE has given the column another name since
+	text     string
+	renamed  bool // ALTER TABLE has given the column another name since
+	replaced string
 }
 
 // Shown returns what people call a column: its header, or its name if it has no header or was renamed.
@@ -44,6 +50,19 @@ func (t Table) IsRenamed(column string) bool { return t[aergosql.Fold(column)].r
 // Comment returns the comment that keeps a header, with a blank before it.
 func Comment(header string) string { return " -- " + strconv.Quote(header) }
 
+// Replaced returns the stored name of the column that a column replaces, or "".
+func (t Table) Replaced(column string) string { return t[aergosql.Fold(column)].replaced }
+
+const replacesMark = " -- replaces "
+
+// ReplacesComment returns the comment that names a replaced column, with a blank before it. It follows the comment with the header.
+func ReplacesComment(storedName string) string { return replacesMark + strconv.Quote(storedName) }
+
+// MayReplace is false if no column of a source replaces another one. It is much faster than Of.
+func MayReplace(source string) bool { return strings.Contains(source, replacesMark[1:]) }
+
+var replacesComment = lazyregexp.New(`^(?:--\s*"(?:[^"\\]|\\.)*"\s*)?-- replaces ("(?:[^"\\]|\\.)*")`)
+
 var headerComment = lazyregexp.New(`^--\s*("(?:[^"\\]|\\.)*")\s*(--.*)?$`)
 
 // Of reads the headers of a table from the source of its contract.
@@ -53,14 +72,15 @@ func Of(source, table string) Table {
 	for _, d := range columns {
 		name := aergosql.NameOf(ed.Val(d.From))
 		former := formerName(ed, d)
-		headers[name] = header{text: cmp.Or(headerIn(commentAfter(ed, d)), former), renamed: former != ""}
+		comment := commentAfter(ed, d)
+		headers[name] = header{text: cmp.Or(quotedIn(comment, headerComment()), former), renamed: former != "", replaced: quotedIn(comment, replacesComment())}
 	}
 	return headers
 }
 
-// headerIn returns the header with which a comment begins, or "".
-func headerIn(comment string) string {
-	found := headerComment().FindStringSubmatch(comment)
+// quotedIn returns the text in quotes that is the first group of a pattern in a comment, or "".
+func quotedIn(comment string, pattern *regexp.Regexp) string {
+	found := pattern.FindStringSubmatch(comment)
 	if found == nil {
 		return ""
 	}

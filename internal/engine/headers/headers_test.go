@@ -44,3 +44,25 @@ func TestAnnotate(t *testing.T) {
 		}
 	}
 }
+
+func TestAgreement(t *testing.T) {
+	for _, c := range []struct {
+		old, new string // one character for each row
+		isCopy   bool
+	}{
+		{"abc", "abc", true},
+		{"abc", "abx", true},
+		{"abc", "axy", false},
+		{"yyyy", "yyyy", true},
+		{"yyyyyynn", "yyyyynyn", false},
+		{"yyyynnnnyyyynnnn", "yyyynnnnyyyynnny", true},
+	} {
+		var a Agreement
+		for i := range len(c.old) {
+			a.Add(c.old[i:i+1], c.new[i:i+1])
+		}
+		if a.IsCopy() != c.isCopy {
+			t.Errorf("%s and %s: IsCopy is %v", c.old, c.new, a.IsCopy())
+		}
+	}
+}

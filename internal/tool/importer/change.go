@@ -60,6 +60,9 @@ func (f *File) planChange(ctx context.Context, r *repo.Repository, o LoadOptions
 		if err := f.widen(ctx, t, change); err != nil {
 			return err
 		}
+		if err := f.findRenamedHeaders(ctx, r, o, t, c); err != nil {
+			return err
+		}
 		for _, col := range t.Columns {
 			if name := aergosql.Name(col.Name); col.retyped {
 				using := ""

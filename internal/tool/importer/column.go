@@ -19,7 +19,8 @@ type Column struct {
 	Scale   int    // a stored INTEGER counts units of 10^-Scale
 	NotNull bool
 
-	header string // of a sheet's column, as the contract keeps it
+	header   string // of a sheet's column, as the contract keeps it
+	replaces string // the stored name of the column whose header the file has renamed to this one's, or ""
 
 	computed bool // a generated column of a database
 	filled   bool // an empty field of a CSV becomes '', since the deployed contract takes no NULL

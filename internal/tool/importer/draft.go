@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/headers"
 	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -119,6 +120,9 @@ func (t *Table) LeftOut() []tablefile.LeftOut {
 	}
 	return t.sheet.LeftOut
 }
+
+// isSheet tells whether the table is from a file without a schema. The rowids of a database identify its rows, but the numbers of a sheet do not.
+func (t *Table) isSheet() bool { return t.sheet != nil }
 
 // Unit returns what the places of the rows count: line, row or record.
 func (t *Table) Unit() string { return t.line }
@@ -270,6 +274,9 @@ func (c *Column) check() string {
 // unit of a scaled column, which a later import reads.
 func (c *Column) comment() string {
 	comment := c.headerComment()
+	if c.replaces != "" {
+		comment += headers.ReplacesComment(c.replaces)
+	}
 	if c.unfilled {
 		comment += unfilledComment
 	}

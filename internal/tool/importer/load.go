@@ -122,6 +122,7 @@ func (files Files) loadByCalls(ctx context.Context, r *repo.Repository, o LoadOp
 	// An update of some columns sends the stored values of the others, which nobody may change meanwhile.
 	isWhole := o.Other == Replace || o.AllOrNothing || files[0].isOneOfSeveral || slices.ContainsFunc(files.tables(), (*Table).sendsStoredValues)
 	unit := repo.UnitOptions{Branch: o.Branch, Resumable: o.Resumable || !isWhole, MergesWhole: true}
+	unit.ReplacesList = o.Other == Replace && slices.ContainsFunc(files.tables(), (*Table).isSheet)
 	s.locksBranch = !unit.Resumable
 	_, err := r.AsUnit(ctx, o.Key, unit, func(r *repo.Repository) error { return s.load(ctx, r) })
 	if err != nil {

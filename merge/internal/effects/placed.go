@@ -79,7 +79,10 @@ func (comp *Comparer) mayHavePlaced() (bool, error) {
 func (p placedRows) Place(key []byte, at tablerow.Placement) error { return p.placements.Add(key, at) }
 
 // IsPlaced tells whether Place holds for the source's row under a state key.
-func (p placedRows) IsPlaced(key []byte) bool { return p.placements.ByKey[string(key)].Key != nil }
+func (p placedRows) IsPlaced(key []byte) bool { return p.PlaceOf(key) != nil }
+
+// PlaceOf returns the state key at which the source's row under a state key is placed, or nil.
+func (p placedRows) PlaceOf(key []byte) []byte { return p.placements.ByKey[string(key)].Key }
 
 // ForgetReplaced undoes Place for the keys under which a step inserts other rows.
 func (p placedRows) ForgetReplaced(e *incoming.Step) error {

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/merge/internal/finding"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
 	"github.com/aergo-git/aergo-git/merge/internal/lineage"
+	"github.com/aergo-git/aergo-git/merge/internal/lists"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -22,6 +23,24 @@ import (
 //   - Both sides import the same CSV file. The merge would have each row twice.
 //   - Both sides correct the same line and import the file again. Each import deletes the old row and inserts a new one, so the merge would
 //     have both versions.
+
+// NoteList takes what package lists has found about a table after the last step. If it has matched the lines, none is doubled. hasSettled
+// tells that this has ended a finding.
+func (j *Judge) NoteList(list lists.List) (hasSettled bool) {
+	if list.Unfit != "" {
+		text := "meets a renamed header, but the edits of the old column cannot be brought to " + list.Contract + "." + list.Table.Name + "." + list.Unfit
+		j.Add(list.Step, finding.Finding{Kind: model.Dropped, Text: text})
+	}
+	j.findings = slices.DeleteFunc(j.findings, func(f finding.Finding) bool {
+		isSettled := list.IsMatched && f.Kind == model.Doubled && f.Step.Contract() == list.Contract && f.Step.Table == aergosql.Fold(list.Table.Name)
+		if isSettled {
+			j.progressOf(f.Step).doubles = 0
+			hasSettled = true
+		}
+		return isSettled
+	})
+	return hasSettled
+}
 
 // judgeImport is the part of Arrive for a step of an import.
 func (j *Judge) judgeImport(s *sqlcontract.Session, e *incoming.Step, x *effects.Effect) error {

@@ -26,8 +26,26 @@ func (s *Side) Follow(c *sqlcontract.Contract, from tablerow.StoredColumn) (tabl
 	if err := s.readStatements(); err != nil {
 		return nil, 0, err
 	}
-	table, column = s.copies.follow(c, from)
+	if table, column = s.copies.follow(c, from); table != nil {
+		return table, column, nil
+	}
+	table, column = importedCopies(c, from).follow(c, from)
 	return table, column, nil
+}
+
+// importedCopies returns the copies that imports have made in the table of a column, because their files had renamed a header.
+func importedCopies(c *sqlcontract.Contract, column tablerow.StoredColumn) columnLinks {
+	links := columnLinks{}
+	table := c.TableStoredAs(column.Table)
+	if table == nil {
+		return links
+	}
+	for new, old := range tablerow.ReplacedColumns(c, table) {
+		from, to := column, column
+		from.Column, to.Column = old, new
+		links[from] = append(links[from], to)
+	}
+	return links
 }
 
 // columnLinks leads from a column to its copies, or from a copy to its origins.

@@ -2,8 +2,12 @@ package lineage
 
 import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/claims"
+	"github.com/aergo-git/aergo-git/internal/engine/importactions"
+	"github.com/aergo-git/aergo-git/merge/internal/history"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // A table that was imported without a key can have equal rows, here called copies, which differ only in their row number. Suppose that a
@@ -40,6 +44,25 @@ func (s *Side) LastCopies(block objectstore.Hash, contract, table string) (table
 	}
 	s.lastCopies[name] = counts
 	return counts, nil
+}
+
+// HasAppended tells whether an import on the target that the source has not seen has loaded a table from a file that need not be the whole list.
+func (s *Side) HasAppended(contract string, table *sqlcontract.Table) (bool, error) {
+	entries, err := history.NewEntries(s.Past.History, s.Past.Target, s.Source)
+	if err != nil {
+		return false, err
+	}
+	load := importactions.Table{Name: table.Name}.ActionName("load")
+	for _, entry := range entries {
+		h, err := sqlcontract.DecodeHeader(entry.Transaction.Data)
+		if err != nil {
+			return false, err
+		}
+		if h.Contract == contract && h.Action == load && !claims.Of(h.Extensions).ReplacesList {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 // A NumberedTable is a table without a key, together with the last state of the target that the author of a step has seen.

@@ -327,10 +327,11 @@ func (index rivalIndex) read(contract string, table *sqlcontract.Table) (*unique
 	return rows, tablerow.IgnoreUnreadable(tablerow.AsUnreadable(err))
 }
 
-// StepsWithPlacedRows returns an accepting choice for each step that uses a placed row. The laws of merging do not follow such rows.
-func (r *Restater) StepsWithPlacedRows() (choices []model.UnitChoice) {
+// StepsBeyondLaws returns an accepting choice for each step that uses a placed row, or a matched line of a list. The laws of merging do not
+// follow such rows.
+func (r *Restater) StepsBeyondLaws() (choices []model.UnitChoice) {
 	for _, step := range r.Source.InOrder {
-		if r.Comparer.UsesPlacedRow(step) {
+		if r.Comparer.UsesPlacedRow(step) || r.writesLine[step] {
 			choices = append(choices, model.UnitChoice{Transaction: step.ID, Accept: true})
 		}
 	}

@@ -27,6 +27,9 @@ func withCommentsOfNewColumns(altered, ours, theirs *sqlcontract.Contract) strin
 			if header := stored.Shown(c.Name); header != c.Name {
 				comments[name] = headers.Comment(header)
 			}
+			if old := stored.Replaced(c.Name); old != "" {
+				comments[name] += headers.ReplacesComment(old)
+			}
 			if scale := units.Scale(t.Name, c.Name); scale > 0 {
 				comments[name] += " -- " + aergosql.Unit(scale)
 			}

@@ -49,6 +49,7 @@ type Restater struct {
 	adoptions          map[objectstore.Hash]*adoption
 	stepChoices        map[*incoming.Step]stepChoices
 	unconvertedDefault map[*incoming.Step]bool // the step inserts a default that the target has converted since
+	writesLine         map[*incoming.Step]bool // see lists.go
 	files              []*restatedFile         // in the order of their names
 	deferred           []failedStep            // they have failed beside an open conflict, whose choice may let them succeed
 
@@ -89,7 +90,7 @@ func New(earlier Stages, s *sqlcontract.Session, in model.Restating, replay Repl
 		returnedByMove: map[string]bool{}, movedAndDeleted: map[string]bool{},
 		numberChoices: map[string]numberChoice{}, unconverted: map[string]bool{}, countsChildren: map[countingCell]bool{},
 		mayCatchUpCache: map[stepAndTable]bool{}, mayHaveCopiedCache: map[stepAndTable]bool{},
-		placementClaims: map[*incoming.Step][]lineage.PlacementClaim{}, highest: map[string]int64{},
+		placementClaims: map[*incoming.Step][]lineage.PlacementClaim{}, highest: map[string]int64{}, writesLine: map[*incoming.Step]bool{},
 	}
 	if err := r.Comparer.RecallPlacements(); err != nil {
 		return nil, err
@@ -105,8 +106,8 @@ func New(earlier Stages, s *sqlcontract.Session, in model.Restating, replay Repl
 	return r, nil
 }
 
-// BringAll brings every step in order. For a merge, it then brings the plain databases to their merged versions, and repeats the choices of earlier
-// merges on the source. hasRestored tells whether all of these choices could be kept.
+// BringAll brings every step in order. For a merge, it then brings the plain databases to their merged versions, repeats the choices of earlier
+// merges on the source, and merges the lines of lists. hasRestored tells whether all of these choices could be kept.
 func (r *Restater) BringAll(ctx context.Context) (hasRestored bool, err error) {
 	steps := r.Source.InOrder
 	if err := r.findCancelled(steps); err != nil {
@@ -132,12 +133,15 @@ func (r *Restater) BringAll(ctx context.Context) (hasRestored bool, err error) {
 		return false, err
 	}
 	if isPick := r.Terms.Source.IsZero(); isPick {
-		return false, nil
+		return false, r.mergeLists()
 	}
 	if err := r.finishFiles(); err != nil {
 		return false, err
 	}
-	return r.restoreChoices()
+	if hasRestored, err = r.restoreChoices(); err != nil {
+		return false, err
+	}
+	return hasRestored, r.mergeLists()
 }
 
 // Conclude returns the conflicts that no choice settles, and the losses that the merge only lists.

@@ -6,6 +6,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/headers"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -97,4 +98,19 @@ func TableIn(e *sqlcontract.Engine, state objectstore.Hash, contract, table stri
 		return nil, err
 	}
 	return c.TableStoredAs(table), nil
+}
+
+// ReplacedColumns returns the columns of a table that imports have added for renamed headers, and for each the one that it replaces. All are
+// stored names.
+func ReplacedColumns(c *sqlcontract.Contract, t *sqlcontract.Table) map[string]string {
+	if !headers.MayReplace(c.Source) {
+		return nil
+	}
+	stored, replaced := headers.Of(c.Source, t.Name), map[string]string{}
+	for _, column := range t.Columns {
+		if old := stored.Replaced(column.Name); old != "" {
+			replaced[column.StoredAs()] = old
+		}
+	}
+	return replaced
 }
