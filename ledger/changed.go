@@ -220,7 +220,7 @@ func (c Change) Diffs(contract string) ([]RowDiff, error) {
 			return d, nil, errors.Join(err, fmt.Errorf("contract %s has no table for a row in the state, key %x", contract, key))
 		}
 		row, err = Cells(t, tuple[2:], value)
-		return RowDiff{Contract: contract, Table: t.Name, Key: tuple[2:], Columns: ColumnsOf(t), Internal: t.Internal, IsLine: t.IsFile}, row, err
+		return RowDiff{Contract: contract, Table: t.Name, Key: tuple[2:], Columns: ColumnsOf(t), Internal: t.Internal, Position: t.Position()}, row, err
 	}
 	d, new, err := read(after, c.NewKey, c.New)
 	if err != nil {

@@ -52,9 +52,9 @@ type RowDiff struct {
 	Columns   []string // names; the first len(Key) are the key columns
 	Old       []any    // nil if there is no row; only the key if the other values were erased
 	New       []any
-	Internal  bool // the row belongs to the statistics, a full-text index or the layout of the files of a plain database
-	IsLine    bool // the row is a line of a tracked table file, and its first value after the key is its position
-	FirstCell any  // names a changed line of such a file that has no key; otherwise nil
+	Internal  bool   // the row belongs to the statistics, a full-text index or the layout of the files of a plain database
+	Position  string // the column with the position of a line of a tracked table file, or ""
+	FirstCell any    // names a changed line of such a file that has no key; otherwise nil
 
 	converted []string     // the columns whose number is only stored in another form, see Differs
 	former    *formerNames // see NamedAsBefore

@@ -142,7 +142,7 @@ func (d *draft) describePlan(plan merge.Plan, res *MergeResult, o runningMerge) 
 		return l.Tables(contract, table, len(plan.Outcomes)) // the deployed tables after all outcomes
 	})
 	for _, row := range plan.Rows {
-		if name := row.Contract + "." + row.Table.Name; row.Renumbered && !slices.Contains(res.NewRowids, name) {
+		if name := row.Contract + "." + row.Table.Name; row.Renumbered && !row.Table.IsFile && !slices.Contains(res.NewRowids, name) {
 			res.NewRowids = append(res.NewRowids, name)
 		}
 		if len(row.Conflicts) > 0 {

@@ -133,9 +133,10 @@ func (m *team) visit(person int) string {
 	return string(must(os.ReadFile(m.path)))
 }
 
-func (m *team) commit(person int) {
+func (m *team) commit(person int) { m.commitText(person, m.lists[person].text()) }
+
+func (m *team) commitText(person int, text string) {
 	m.visit(person)
-	text := m.lists[person].text()
 	check(os.WriteFile(m.path, []byte(text), 0o600))
 	done, err := workcopy.Commit(m.Context(), m.people[person], "list", workcopy.CommitOptions{})
 	m.must(m.people[person].branch+" commits\n"+text, done, err)
@@ -194,5 +195,42 @@ func TestTwoPeopleWhoEditOneListGetBothTheirEdits(t *testing.T) {
 			m.mergeBothWays(random.IntN(2))
 		}
 		remove()
+	}
+}
+
+func TestMergesOfFiles(t *testing.T) {
+	for name, files := range map[string][4]string{ // the base, the two sides, and the merged file
+		"a spelling follows a renamed header": {"id,version\na,1.9\n", "id,release\na,1.9\n", "id,version\na,1.10\nb,\"2\"\n", "id,release\na,1.10\nb,\"2\"\n"},
+		"zeros belong to their number":        {"id,n\na,1.1\n", "id,n\na,1.10\n", "id,n\na,1.3\n", "id,n\na,1.3\n"},
+		"a column becomes TEXT":               {"id,n\na,1.50\nb,2.5\n", "id,n\nc,007\na,1.50\nb,2.5\n", "id,n\na,1.7\nb,2.5\nd,3.10\n", "id,n\nc,007\na,1.7\nb,2.5\nd,3.10\n"},
+		"both add one column":                 {"id\na\nb\n", "id,n\na,1\nb,\n", "id,n\na,\nb,2.50\n", "id,n\na,1\nb,2.50\n"},
+		"only one fills the new column":       {"id\na\n", "id,n\na,1\n", "id,n\na,\n", "id,n\na,1\n"},
+		"each adds a column":                  {"id,n\na,x\n", "id,n,u\na,x,y\n", "id,w,n\na,z,x\n", "id,w,n,u\na,z,x,y\n"},
+		"an empty column is renamed":          {"id,note\na,\n", "id,remark\na,\n", "id,note\na,x\n", "id,remark\na,x\n"},
+		"a blank line stays single":           {"id,n\na,1\n\nb,2\nc,3\n", "id,n\na,1\n\nx,9\nb,2\nc,3\n", "id,n\na,1\n\nc,3\n", "id,n\na,1\n\nx,9\nc,3\n"},
+		"both change one key":                 {"id,n\nT,Tea\n", "id,n\nTT,Tea\n", "id,n\nTX,Tea\n", ""},
+		"another column of yes and no": {
+			"id,paid\na,yes\nb,no\nc,yes\nd,no\n", "id,sent\na,yes\nb,yes\nc,no\nd,no\n", "id,paid\na,no\nb,no\nc,yes\nd,no\n", "",
+		},
+	} {
+		for first := range 2 {
+			t.Run(fmt.Sprint(name, " ", first), func(t *testing.T) {
+				db, dir, remove := openDB()
+				defer remove()
+				m := &team{T: t, path: filepath.Join(dir, "list.csv")}
+				check(os.WriteFile(m.path, []byte(files[0]), 0o600))
+				must(workcopy.Track(t.Context(), db, m.path, workcopy.TrackOptions{Keys: map[string][]string{"": {"id"}}}))
+				m.people = [2]testDB{db, db.newBranch("other")}
+				m.commitText(0, files[1+first])
+				m.commitText(1, files[2-first])
+
+				done, err := db.r.Merge(t.Context(), db.key, "other", repo.MergeOptions{})
+				if mustStop := files[3] == ""; mustStop != (err != nil || len(done.Conflicts) > 0) {
+					t.Fatalf("the merge gives %v, and the conflicts %+v", err, done.Conflicts)
+				} else if got := m.visit(0); !mustStop && got != files[3] {
+					t.Errorf("the merged file is %q, want %q", got, files[3])
+				}
+			})
+		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"crypto"
 	"errors"
 	"path/filepath"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/tool/csvfile"
@@ -113,6 +114,9 @@ func Commit(ctx context.Context, db DB, database string, o CommitOptions) (Resul
 	return runOnCopy(ctx, db, p, database, func(op *operation, file *workingcopy.Copy) error {
 		err := op.withPlan(file, func() error { return file.Commit(op.submit, take) })
 		op.result.Notes = file.Notes()
+		if fault.Is(err, fault.ContractOwnerChanged) && len(op.result.Notes) > 0 {
+			op.session.Warn("the commit would change the schema:\n  " + strings.Join(op.result.Notes, "\n  "))
+		}
 		return err
 	})
 }

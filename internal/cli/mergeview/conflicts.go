@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
@@ -211,6 +212,10 @@ func SumText(c repo.Conflict) string {
 // SideEffects prints the other cells of the calls that wrote a conflicting cell.
 func (p View) SideEffects(m repo.MergeResult) {
 	for _, e := range m.SideEffects[:min(len(m.SideEffects), MaxVerdicts)] {
+		e.Cells = slices.DeleteFunc(slices.Clone(e.Cells), func(c repo.ChangedCell) bool { return c.Path.Table == plaindb.LayoutTable })
+		if len(e.Cells) == 0 {
+			continue
+		}
 		side, fate := "ours", "These changes stay, although the call's value was not chosen"
 		if e.Theirs {
 			side = "theirs"

@@ -32,7 +32,7 @@ func (p *Printer) RowValues(r ledger.RowDiff) (mark, values string) {
 			break
 		}
 		switch {
-		case r.IsLine && i == len(r.Key):
+		case r.Columns[i] == r.Position:
 			if r.Old != nil && r.New != nil && !human.SameCell(r, i) {
 				parts = append(parts, "moved")
 			}

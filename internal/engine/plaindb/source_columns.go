@@ -71,7 +71,7 @@ func MergeByColumn(base, ours, theirs string) (merged string, conflicts []string
 		case sameSQL(sql, was[id]):
 			was[id] = sql
 		case strings.HasPrefix(id, "table ") && was[id] != "" && there[id] != "":
-			if joined, ok := mergeTable(was[id], sql, there[id]); ok {
+			if joined, ok := mergeTable(was[id], sql, there[id], here["table "+LayoutTable] == LayoutSQL); ok {
 				was[id], there[id] = sql, joined
 			}
 		}
@@ -164,9 +164,9 @@ func (d *declaration) add(item string) {
 	d.items[id] = item
 }
 
-// mergeTable merges three versions of a CREATE TABLE. The columns of ours keep their places. ok is false if both sides have changed one part
-// in different ways.
-func mergeTable(base, ours, theirs string) (merged string, ok bool) {
+// mergeTable merges three versions of a CREATE TABLE. The columns of ours keep their places, unless it is that of a table file.
+// ok is false if both sides have changed one part in different ways.
+func mergeTable(base, ours, theirs string, isFile bool) (merged string, ok bool) {
 	b, isBase := declarationOf(base)
 	o, isOurs := declarationOf(ours)
 	t, isTheirs := declarationOf(theirs)
@@ -174,10 +174,18 @@ func mergeTable(base, ours, theirs string) (merged string, ok bool) {
 		return "", false
 	}
 
+	columns := slices.Concat(o.columns, t.columns)
+	if isFile {
+		columns = fileOrder(b.columns, o.columns, t.columns)
+	}
+
 	var items []string
 	done := map[string]bool{}
-	for _, id := range slices.Concat(o.columns, t.columns, o.constraints, t.constraints) {
+	for _, id := range slices.Concat(columns, o.constraints, t.constraints) {
 		item, ok := mergeText(b.items[id], o.items[id], t.items[id])
+		if !ok && isFile {
+			item, ok = widerColumn(o.items[id], t.items[id])
+		}
 		if !ok {
 			return "", false
 		}

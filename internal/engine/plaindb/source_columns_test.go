@@ -41,7 +41,7 @@ func FuzzMergeTable(f *testing.F) {
 	f.Fuzz(func(t *testing.T, base, ours string) {
 		_, isTable := declarationOf(base)
 		parts, isAlsoTable := declarationOf(ours)
-		if _, ok := mergeTable(base, ours, base); ok != (isTable && isAlsoTable) {
+		if _, ok := mergeTable(base, ours, base, false); ok != (isTable && isAlsoTable) {
 			t.Errorf("%q with the parts %q has a conflict with its base %q", ours, parts.items, base)
 		}
 	})

@@ -1,11 +1,13 @@
 package plaindb
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
@@ -17,6 +19,32 @@ const (
 	LayoutTable = "file_layout"
 	LayoutSQL   = `CREATE TABLE file_layout ("table" TEXT, line INT, id INT, "column" TEXT, property TEXT, value TEXT, PRIMARY KEY ("table", line, id)) WITHOUT ROWID`
 )
+
+// ColumnNameProperty is the property in the LayoutTable that has the present name of a column.
+const ColumnNameProperty = "name"
+
+// ColumnIDs returns the ids that the columns of a file keep through all renames, by their folded names. One that SQL has added or
+// renamed has none.
+func (v Version) ColumnIDs(t *Table) (map[string]string, error) {
+	if !t.IsFile {
+		return nil, nil
+	}
+	layout := v.Table(LayoutTable)
+	prefix, err := wire.AppendKey(layout.Prefix, t.Name, int64(0))
+	if err != nil {
+		return nil, err
+	}
+
+	ids := map[string]string{}
+	err = v.Rows.Scan(prefix, wire.KeyPrefixEnd(prefix), func(_, value []byte) error {
+		cells, err := layout.Layout.Cells(value)
+		if err == nil && cells[1] == any(ColumnNameProperty) {
+			ids[aergosql.Fold(fmt.Sprint(cells[2]))] = fmt.Sprint(cells[0])
+		}
+		return err
+	})
+	return ids, err
+}
 
 // lineIDDefault marks the key of a file that has none of its own, and gives an id to the rows that SQL inserts.
 const lineIDDefault = "lower(hex(randomblob(6)))"
@@ -111,4 +139,44 @@ func (s *Schema) SourceWithTables(tables map[string]string) string {
 		}
 	}
 	return d.text()
+}
+
+// fileTypes has the types that aergo track gives to columns. Each can store the values of those before it.
+var fileTypes = []string{"INT", "NUMERIC", "TEXT"}
+
+// widerColumn returns that of two declarations of a file's column which has the wider type. ok is false if they differ in more.
+func widerColumn(ours, theirs string) (wider string, ok bool) {
+	a, b := wordsOf(ours), wordsOf(theirs)
+	if len(a) < 2 || len(b) < 2 || !slices.Equal(a[2:], b[2:]) {
+		return "", false
+	}
+	here, there := slices.Index(fileTypes, a[1]), slices.Index(fileTypes, b[1])
+	if here < there {
+		return theirs, here >= 0
+	}
+	return ours, there >= 0
+}
+
+// fileOrder returns the columns of a file after a merge. They have the order of the side that has changed it, and a new column stays behind
+// the one that it follows on its side.
+func fileOrder(base, ours, theirs []string) []string {
+	lacksColumn := func(side []string) func(string) bool {
+		return func(id string) bool { return !slices.Contains(side, id) }
+	}
+	inOurOrder := slices.DeleteFunc(slices.Clone(ours), lacksColumn(base))
+	if slices.Equal(inOurOrder, slices.DeleteFunc(slices.Clone(base), lacksColumn(ours))) {
+		ours, theirs = theirs, ours
+	}
+
+	order := slices.Clone(ours)
+	next := 0
+	for _, id := range theirs {
+		if i := slices.Index(order, id); i >= 0 {
+			next = i + 1
+			continue
+		}
+		order = slices.Insert(order, next, id)
+		next++
+	}
+	return order
 }

@@ -296,6 +296,7 @@ func (t *table) readChanges() error {
 		}
 	}
 	for _, all := range t.stored {
+		t.matchRetypedNumbers(all)
 		for _, side := range sides {
 			t.changed[side] = t.changed[side] || !t.sameCells(all[base], all[side])
 		}

@@ -285,7 +285,9 @@ func (m *merger) renumber(t *table, e *entry) error {
 		for n := range m.laterNumbersOf(t) {
 			t.highest = max(t.highest, n)
 		}
-		m.Renumbered = append(m.Renumbered, t.Name)
+		if !t.IsFile { // a line only moves to the end
+			m.Renumbered = append(m.Renumbered, t.Name)
+		}
 	}
 
 	t.highest++

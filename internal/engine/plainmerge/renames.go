@@ -251,10 +251,26 @@ func lacksColumn(t *plaindb.Table, name string) bool {
 
 // newNameOf returns the new column that has the values of a dropped one, or "". Of several such columns, only one in its place counts.
 func newNameOf(p tablePair, from int) (string, error) {
+	oldIDs, err := p.old.ColumnIDs(p.was)
+	if err != nil {
+		return "", err
+	}
+	newIDs, err := p.new.ColumnIDs(p.is)
+	if err != nil {
+		return "", err
+	}
+	oldID := oldIDs[aergosql.Fold(p.was.Columns[p.was.Values[from]].Name)]
+
 	var names []string
 	for to, at := range p.is.Values {
 		is := p.is.Columns[at]
 		if is.Hidden || !lacksColumn(p.was, is.Name) {
+			continue
+		}
+		if newID := newIDs[aergosql.Fold(is.Name)]; oldID != "" && newID != "" { // a table file has recorded which column it is
+			if newID == oldID {
+				return is.Name, nil
+			}
 			continue
 		}
 		hasValues, err := hasValuesOf(p, from, to)

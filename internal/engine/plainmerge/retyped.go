@@ -3,6 +3,9 @@ package plainmerge
 import (
 	"errors"
 	"slices"
+	"strconv"
+
+	"github.com/aergo-git/aergo-git/internal/engine/affinity"
 )
 
 // If a side has only given a column another type, the values of the other versions are converted as SQLite would store them there. That is
@@ -12,6 +15,13 @@ import (
 func (t *table) findRetyped() error {
 	for i := len(t.Key); i < t.width(); i++ {
 		s := &t.slots[i]
+		if t.IsFile { // it gets another type only for a new value
+			s.isRetyped = slices.ContainsFunc(versions, func(v int) bool {
+				c, exists := t.in[v].columnIn(i)
+				return exists && c.Type != s.Type
+			})
+			continue
+		}
 		was, existed := t.in[base].columnIn(i)
 		if !existed || was.Type == s.Type {
 			continue
@@ -83,6 +93,9 @@ func (t *table) convertRetyped(r row) {
 	for i := range t.slots {
 		if s := &t.slots[i]; s.isRetyped {
 			r[i] = s.Type.Convert(r[i])
+			if number, isReal := r[i].(float64); isReal && t.IsFile && s.Type == affinity.Text {
+				r[i] = strconv.FormatFloat(number, 'f', -1, 64)
+			}
 		}
 	}
 }

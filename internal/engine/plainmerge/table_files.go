@@ -2,9 +2,11 @@ package plainmerge
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/affinity"
 )
 
 // People edit table files by hand. So equal numbers are one correction, and not two sales. In a file without a key, a line has kept the id of
@@ -143,4 +145,29 @@ func (t *table) isUniqueInBase(r row, slots []int) (bool, error) {
 type lineCount struct {
 	slots []int
 	rows  map[string]int
+}
+
+// matchRetypedNumbers gives a number the spelling that another version of its row has, after a column has become TEXT. The conversion lacks
+// the zeros at its end, so 1.50 would look like an edit of 1.5.
+func (t *table) matchRetypedNumbers(rows [3]row) {
+	for i, s := range t.slots {
+		if !t.IsFile || !s.isRetyped {
+			continue
+		}
+		for _, from := range sides {
+			if rows[from] == nil || !t.hasMergedType(from, i) {
+				continue
+			}
+			text, _ := rows[from][i].(string)
+			number := text
+			if strings.Contains(text, ".") {
+				number = strings.TrimSuffix(strings.TrimRight(text, "0"), ".")
+			}
+			for _, to := range versions {
+				if rows[to] != nil && !t.hasMergedType(to, i) && rows[to][i] == any(number) && affinity.IsNumber(text) {
+					rows[to][i] = text
+				}
+			}
+		}
+	}
 }

@@ -133,7 +133,7 @@ var allowed = map[string]string{
 	"internal/tool/csvfile":               "",
 	"internal/tool/tablefile":             "internal/tool/csvfile internal/engine/aergosql internal/engine/sqlvalue",
 	"internal/tool/githistory":            "",
-	"internal/tool/tabletext":             "internal/tool/csvfile internal/tool/listkey internal/base/prolly internal/base/wire internal/engine/aergosql internal/engine/affinity internal/engine/plaindb internal/engine/rowset",
+	"internal/tool/tabletext":             "internal/engine/headers internal/tool/csvfile internal/tool/listkey internal/base/prolly internal/base/wire internal/engine/aergosql internal/engine/affinity internal/engine/plaindb internal/engine/rowset",
 	"internal/tool/listkey":               "",
 	"internal/tool/importer":              "internal/tool/listkey internal/engine/claims internal/engine/importactions internal/base/compatmode branch ledger ledger/history objectstore internal/base/wire internal/tool/tablefile internal/engine/sqlvalue internal/tool/csvfile repo sqlcontract internal/engine/aergosql internal/engine/sqlite internal/engine/sqlfunc internal/engine/sqltext internal/engine/pgvalue internal/server/postgres/pgschema internal/server/postgres/pgsql internal/engine/headers internal/engine/sqltype internal/server/output/jsonview internal/server/output/xlsx",
 	"internal/server/sqlsession":          "internal/base/lockmode internal/base/txlock internal/base/wire repo sqlcontract objectstore internal/engine/aergosql internal/engine/sqltype internal/engine/sqlvalue ledger ledger/history internal/engine/plaindb internal/server/sqlsession/plainsql internal/engine/affinity internal/engine/sqltext",

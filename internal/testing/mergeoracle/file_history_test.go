@@ -272,7 +272,7 @@ func (h *fileHistory) commit(e *editor) error {
 func (h *fileHistory) commitFile() error {
 	submit := func(call repo.Call) (repo.Result, error) { return h.repo.Call(h.ctx, h.key, call) }
 	err := workingcopy.With(h.ctx, h.repo, h.repo.Ledger().Current(), scriptUser{h.driver}, nil, func(s *workingcopy.Set) error {
-		return s.Track(databaseName, filepath.Join(h.app.dir, fileName), false, submit)
+		return s.Track(databaseName, filepath.Join(h.app.dir, fileName), workingcopy.TrackOptions{}, submit)
 	})
 	if err != nil {
 		return failf(refused, "the commit: %v", err)

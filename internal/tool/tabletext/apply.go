@@ -204,6 +204,7 @@ func (a *applier) check(d *draft) error {
 	if err := d.chooseKey(options, a.isFolder); err != nil {
 		return err
 	}
+	d.keepKeysAsText()
 	malformed := len(d.bad)
 	if err := d.readKeys(a.base.Name); err != nil {
 		return err

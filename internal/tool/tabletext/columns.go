@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/affinity"
+	"github.com/aergo-git/aergo-git/internal/engine/headers"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/tool/csvfile"
 )
@@ -15,6 +16,7 @@ import (
 type column struct {
 	header   string
 	name     string
+	id       string // in the layout
 	declared string
 	typ      affinity.Type
 	was      *storedColumn // nil for a new one
@@ -24,15 +26,15 @@ func (c *column) isRetyped() bool { return c.was != nil && c.was.Type != c.typ }
 
 // matchColumns finds the stored column of each header.
 func (d *draft) matchColumns() {
-	headers := make([]string, len(d.header.Cells))
-	for i := range headers {
-		headers[i] = d.text(&d.header, i)
+	texts := make([]string, len(d.header.Cells))
+	for i := range texts {
+		texts[i] = d.text(&d.header, i)
 	}
-	for i, name := range columnNames(headers) {
-		d.columns = append(d.columns, column{header: headers[i], name: name})
+	for i, name := range columnNames(texts) {
+		d.columns = append(d.columns, column{header: texts[i], name: name, id: name})
 	}
 	if d.was == nil {
-		if i := slices.Index(headers, ""); i >= 0 {
+		if i := slices.Index(texts, ""); i >= 0 {
 			d.note("line %d is taken as the header, and has no name for column %d. If it is a title, delete it", d.header.Number, i+1)
 		}
 		return
@@ -46,6 +48,7 @@ func (d *draft) matchColumns() {
 		d.columns[i].was = stored[aergosql.Fold(d.columns[i].name)]
 	}
 	d.findRenames()
+	d.identifyColumns()
 
 	for _, c := range d.columns {
 		if c.was != nil && c.was.header != c.header {
@@ -54,6 +57,21 @@ func (d *draft) matchColumns() {
 	}
 	for _, i := range d.droppedColumns() {
 		d.note("the column %q is dropped", d.was.columns[i].header)
+	}
+}
+
+// identifyColumns gives each column the id of its stored one, or one that the stored file does not have.
+func (d *draft) identifyColumns() {
+	taken := nameSet{}
+	for _, c := range d.was.columns {
+		taken[aergosql.Fold(c.id)] = true
+	}
+	for i := range d.columns {
+		if c := &d.columns[i]; c.was != nil {
+			c.id = c.was.id
+		} else {
+			c.id = taken.take(c.name)
+		}
 	}
 }
 
@@ -112,27 +130,13 @@ func (d *draft) sampleOfSameLines() (pairs []textPair) {
 	return pairs
 }
 
-// hasValuesOf tells whether a column has at least half of the values of a stored one. 0 and 1 are often equal by chance, so they must all be
-// equal. Empty columns are the same only in the same place.
+// hasValuesOf tells whether a column has the values of a stored one. Empty columns are the same only in the same place.
 func (d *draft) hasValuesOf(pairs []textPair, from, to int) bool {
-	filled, telling, equal, differing := 0, 0, 0, 0
+	var agreement headers.Agreement
 	for _, p := range pairs {
-		old, new := p.old[from], d.text(p.line, to)
-		if old != new {
-			differing++
-		}
-		if old != "" {
-			filled++
-		}
-		if old == "" || old == "0" || old == "1" {
-			continue
-		}
-		telling++
-		if old == new {
-			equal++
-		}
+		agreement.Add(p.old[from], d.text(p.line, to))
 	}
-	return equal > 0 && 2*equal >= telling || differing == 0 && (filled > 0 || from == to)
+	return agreement.IsCopy() || agreement.IsEmpty() && from == to
 }
 
 // chooseTypes gives a new column the type of its values. An old one keeps its type, unless that would change how a value is spelled.
@@ -154,6 +158,15 @@ func (d *draft) chooseTypes() {
 				c.declared, c.typ = "TEXT", affinity.Text
 				d.note("the column %q becomes TEXT, because %.40q in line %d would lose its spelling as a number", c.header, text, d.lines[j].Number)
 			}
+		}
+	}
+}
+
+// keepKeysAsText makes a new key column TEXT if it has decimals, because the sections 1.1 and 1.10 are not the same.
+func (d *draft) keepKeysAsText() {
+	for _, i := range d.key {
+		if c := &d.columns[i]; c.was == nil && c.declared == "NUMERIC" {
+			c.declared, c.typ = "TEXT", affinity.Text
 		}
 	}
 }

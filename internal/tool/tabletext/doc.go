@@ -22,6 +22,7 @@
 //	key.go        chooses its key
 //	keyless.go    matches the lines of a file without a key with the rows
 //	positions.go  gives the lines their positions
+//	blank_lines.go  does the same for blank lines
 //	edits.go      turns a draft into changes of rows
 //	stored.go     reads a file from a version
 //	write.go      writes it

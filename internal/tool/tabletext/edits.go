@@ -3,8 +3,10 @@ package tabletext
 import (
 	"cmp"
 	"slices"
+	"strconv"
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/affinity"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
@@ -72,11 +74,16 @@ func (e *edits) writeFile(d *draft, schema *plaindb.Schema) (err error) {
 			positions[line] = rows[line].position
 		}
 	}
-	positions = place(positions, d.seedOf)
+	for _, p := range d.changedKeys(rowOfLine) {
+		positions[p.line] = d.was.rows[p.row].position
+	}
+	positions = w.placeLines(positions)
 
 	for line, row := range rows {
 		key := d.keys[line]
-		w.describeLine(&d.lines[line], func() int64 { return lineOf(key) })
+		if end := d.lines[line].End; end != w.end {
+			w.layout.set(lineOf(key), property{name: endProperty}, end)
+		}
 		mayStay := row != nil && !w.isRelaid && row.position == positions[line]
 		if mayStay && w.keepsStyles && d.untouched[line] != noRow {
 			w.keepCellStyles(row)
@@ -139,44 +146,58 @@ func (w *fileWriter) describeFile() {
 	}
 
 	for i, c := range w.columns {
-		if w.styles[i] != (style{}) {
-			w.layout.set(wholeFile, property{c.name, styleProperty}, w.styles[i].String())
-		}
-		if c.header != c.name {
-			quoted := csvfile.Spelling{Quoting: csvfile.QuoteAlways}.Append(nil, c.header, ',') // it may be empty
-			w.layout.set(wholeFile, property{c.name, headerProperty}, string(quoted))
-		}
+		w.describeColumn(c, w.styles[i])
+		w.layout.set(wholeFile, property{c.id, placeProperty}, strconv.Itoa(i+1))
+	}
+}
+
+func (w *fileWriter) describeColumn(c column, s style) {
+	set := func(name, value string) { w.layout.set(wholeFile, property{c.id, name}, value) }
+	set(nameProperty, c.name)
+	if c.header != c.name {
+		quoted := csvfile.Spelling{Quoting: csvfile.QuoteAlways}.Append(nil, c.header, ',') // it may be empty
+		set(headerProperty, string(quoted))
+	}
+	if s.Spelling != (csvfile.Spelling{}) {
+		set(spellingProperty, formatSpelling(s.Spelling))
+	}
+	if s.decimals > 0 {
+		set(usualDecimalsProperty, strconv.Itoa(s.decimals))
 	}
 }
 
 func (w *fileWriter) describeHeader() {
-	w.describeLine(&w.header, func() int64 { return headerLine })
+	w.layout.set(headerLine, property{name: beforeProperty}, withAnySeparator(w.header.Before, w.Separator))
+	if w.header.End != w.end {
+		w.layout.set(headerLine, property{name: endProperty}, w.header.End)
+	}
 	for i, cell := range w.header.Cells {
-		if value, s := readCell(cell, affinity.Text, w.Separator); !w.spells(w.styles[i], value, cell) {
-			w.layout.set(headerLine, property{w.columns[i].name, styleProperty}, s.String())
-		}
+		value, s := readCell(cell, affinity.Text, w.Separator)
+		w.describeCell(func() int64 { return headerLine }, i, cell, value, s)
 	}
 }
 
-// describeLine adds the facts about what is around a line. id is called only if there are any.
-func (w *fileWriter) describeLine(line *csvfile.Line, id func() int64) {
-	if line.Before != "" {
-		w.layout.set(id(), property{name: beforeProperty}, withAnySeparator(line.Before, w.Separator))
+// describeCell adds the facts in which the style of a cell must differ from that of its column.
+func (w *fileWriter) describeCell(line func() int64, column int, cell string, value any, own style) {
+	usual, id := w.styles[column], w.columns[column].id
+	if usual.decimals != own.decimals && textOf(value, usual.decimals) != textOf(value, own.decimals) {
+		w.layout.set(line(), property{id, decimalsProperty(value)}, strconv.Itoa(own.decimals))
 	}
-	if line.End != w.end {
-		w.layout.set(id(), property{name: endProperty}, line.End)
+	if !w.spells(style{usual.Spelling, own.decimals}, value, cell) {
+		w.layout.set(line(), property{id, spellingProperty}, formatSpelling(own.Spelling))
 	}
 }
 
-// keepCellStyles adds the styles that the cells of a stored row have.
+// keepCellStyles adds the facts that a stored row has about its cells.
 func (w *fileWriter) keepCellStyles(row *storedRow) {
 	if row.facts == nil {
 		return
 	}
 	line := lineOf(row.key)
-	for _, c := range w.columns {
-		p := property{c.name, styleProperty}
-		w.layout.set(line, p, row.facts[p])
+	for p, value := range row.facts {
+		if p.column != "" {
+			w.layout.set(line, p, value)
+		}
 	}
 }
 
@@ -199,9 +220,7 @@ func (w *fileWriter) readLine(line *csvfile.Line, key string, row *storedRow) (i
 		}
 
 		value, s := readCell(cell, c.typ, w.Separator)
-		if !w.spells(w.styles[i], value, cell) {
-			w.layout.set(lineOf(key), property{c.name, styleProperty}, s.String())
-		}
+		w.describeCell(func() int64 { return lineOf(key) }, i, cell, value, s)
 		if !hasOld || textOf(old, 0) != textOf(value, 0) {
 			w.values[i] = value
 			isChanged = isChanged || value != nil || c.was != nil
@@ -227,31 +246,45 @@ func (w *fileWriter) encodeRow(position int64) ([]byte, error) {
 // sampledCells is the number of lines from which the usual style and line end are chosen.
 const sampledCells = 200
 
-// usualStyle returns the style that gives most cells of a column.
-func (w *fileWriter) usualStyle(column int) style {
+// usualStyle returns the style that gives most cells of a column. Only a new file chooses the decimals, because a later choice would change
+// the numbers that others have typed meanwhile.
+func (w *fileWriter) usualStyle(column int) (usual style) {
 	c := &w.columns[column]
-	var cells []string
-	var values []any
-	var candidates []style
+	type sampledCell struct {
+		text  string
+		value any
+		style
+	}
+	var cells []sampledCell
 	for _, i := range sample(len(w.lines), sampledCells) {
-		cell := w.lines[i].Cells[column]
-		value, s := readCell(cell, c.typ, w.Separator)
-		cells, values = append(cells, cell), append(values, value)
-		candidates = append(candidates, s)
+		cell := sampledCell{text: w.lines[i].Cells[column]}
+		cell.value, cell.style = readCell(cell.text, c.typ, w.Separator)
+		cells = append(cells, cell)
 	}
-
-	var stored *style
-	if c.was != nil {
-		stored = &c.was.style
-	}
-	return mostUseful(stored, candidates, func(s style) (count int) {
-		for i, cell := range cells {
-			if w.spells(s, values[i], cell) {
-				count++
+	count := func(styleOf func(sampledCell) style) (n int) {
+		for _, cell := range cells {
+			if w.spells(styleOf(cell), cell.value, cell.text) {
+				n++
 			}
 		}
-		return count
+		return n
+	}
+
+	var stored *csvfile.Spelling
+	if c.was != nil {
+		stored, usual.decimals = &c.was.style.Spelling, c.was.style.decimals
+	}
+	spellings := slicesx.Map(cells, func(cell sampledCell) csvfile.Spelling { return cell.Spelling })
+	usual.Spelling = mostUseful(stored, spellings, func(s csvfile.Spelling) int {
+		return count(func(cell sampledCell) style { return style{s, cell.decimals} })
 	})
+	if w.was == nil {
+		decimals := slicesx.Map(cells, func(cell sampledCell) int { return cell.decimals })
+		usual.decimals = mostUseful(nil, decimals, func(n int) int {
+			return count(func(cell sampledCell) style { return style{cell.Spelling, n} })
+		})
+	}
+	return usual
 }
 
 func (w *fileWriter) usualEnd() string {

@@ -209,3 +209,19 @@ func (d *draft) matchByKey() []int {
 	}
 	return rowOfLine
 }
+
+// changedKeys returns the new lines that are in the place of a deleted row, and have most of its texts. Such a line gets the position of that
+// row, from which a merge sees that its key was changed.
+func (d *draft) changedKeys(rowOfLine []int) (pairs []linePair) {
+	if len(d.key) == 0 || !d.keepsKey() {
+		return nil
+	}
+	byPlace := slices.Clone(rowOfLine)
+	d.matchByPlace(byPlace)
+	for line, row := range byPlace {
+		if row != rowOfLine[line] && keepsMostTexts(d.textsOfRow(row), d.textsOfLine(line)) {
+			pairs = append(pairs, linePair{row, line})
+		}
+	}
+	return pairs
+}

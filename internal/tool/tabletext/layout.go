@@ -31,20 +31,25 @@ const (
 	markProperty      = "byte order mark"
 	separatorProperty = "separator"
 	preambleProperty  = "preamble"
-	tailProperty      = "blank lines at the end"
+	tailProperty      = "last blank lines"
 	openEndProperty   = "no last line end"
-	headerProperty    = "header" // of a column whose name differs from it
+	blankProperty     = "blank lines at " // and their position
 
-	endProperty    = "line end"
-	styleProperty  = "style" // of a column, or of a cell
-	beforeProperty = "blank lines before"
+	nameProperty          = plaindb.ColumnNameProperty
+	placeProperty         = "place"
+	headerProperty        = "header"   // of a column whose name differs from it
+	usualDecimalsProperty = "decimals" // see also decimalsProperty
+
+	endProperty      = "line end"
+	spellingProperty = "spelling"           // of a column, or of a cell
+	beforeProperty   = "blank lines before" // of the header
 )
 
 // yes is the value of a property that is true.
 const yes = "yes"
 
 type property struct {
-	column string // empty if it is not that of a column or a cell
+	column string // the id of a column, which is its first name; empty if it is not that of a column or a cell
 	name   string
 }
 

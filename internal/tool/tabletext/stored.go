@@ -7,11 +7,14 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/affinity"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/tool/csvfile"
 )
@@ -76,6 +79,7 @@ type storedFile struct {
 
 type storedColumn struct {
 	plaindb.Column
+	id     string // in the layout
 	header string
 	style  style
 	isKey  bool
@@ -130,21 +134,26 @@ func (f *storedFile) textsOf(r *storedRow) []string {
 	texts := make([]string, len(f.columns))
 	for i := range f.columns {
 		c := &f.columns[i]
-		texts[i] = textOf(decoded.of(c), c.styleIn(r.facts).decimals)
+		texts[i] = textOf(decoded.of(c), c.styleIn(r.facts, decoded.of(c)).decimals)
 	}
 	return texts
 }
 
-// styleIn returns the style of the cell in a line with some facts.
-func (c *storedColumn) styleIn(facts properties) style {
+// styleIn returns the style of a value in a line with some facts. checkLayout has parsed these.
+func (c *storedColumn) styleIn(facts properties, value any) style {
+	s := c.style
 	if len(facts) == 0 {
-		return c.style
+		return s
 	}
-	stored, differs := facts[property{c.Name, styleProperty}]
-	if !differs {
-		return c.style
+	if stored, differs := facts[property{c.id, spellingProperty}]; differs {
+		s.Spelling, _ = parseSpelling(stored)
 	}
-	s, _ := parseStyle(stored) // checkLayout has parsed it
+	if text, isText := value.(string); value == nil || isText && !affinity.IsNumber(text) {
+		return s
+	}
+	if stored, differs := facts[property{c.id, decimalsProperty(value)}]; differs {
+		s.decimals, _ = parseDecimals(stored)
+	}
 	return s
 }
 
@@ -181,10 +190,18 @@ func checkLayout(l layout) error {
 	for _, facts := range l {
 		for p, value := range facts {
 			isValid := true
-			switch p.name {
-			case styleProperty:
-				_, err := parseStyle(value)
-				isValid = err == nil
+			name := p.name
+			if strings.HasPrefix(name, blankProperty) {
+				name = beforeProperty
+			} else if strings.HasPrefix(name, usualDecimalsProperty) {
+				name = usualDecimalsProperty
+			}
+
+			switch name {
+			case spellingProperty:
+				_, isValid = parseSpelling(value)
+			case usualDecimalsProperty:
+				_, isValid = parseDecimals(value)
 			case encodingProperty:
 				isValid = csvfile.IsEncoding(value)
 			case separatorProperty:
@@ -218,11 +235,46 @@ func (f *storedFile) readColumns() {
 			continue
 		}
 
-		c.style = c.styleIn(facts)
-		if quoted, differs := facts[property{c.Name, headerProperty}]; differs {
+		f.columns = append(f.columns, c)
+	}
+
+	f.identifyColumns()
+	for i := range f.columns {
+		c := &f.columns[i]
+		c.style = c.styleIn(facts, nil)
+		c.style.decimals, _ = parseDecimals(cmp.Or(facts[property{c.id, usualDecimalsProperty}], "0")) // checkLayout has parsed it
+		if quoted, differs := facts[property{c.id, headerProperty}]; differs && facts[property{c.id, nameProperty}] == c.Name {
 			c.header, _ = csvfile.ReadCell(quoted, ',') // its spelling is a fact of the header line
 		}
-		f.columns = append(f.columns, c)
+	}
+}
+
+// identifyColumns sets their ids. If SQL has renamed a column, its place tells which one it is.
+func (f *storedFile) identifyColumns() {
+	facts := f.layout[wholeFile]
+	isPresent := nameSet{}
+	for _, c := range f.columns {
+		isPresent[aergosql.Fold(c.Name)] = true
+	}
+
+	byName, byPlace, taken := map[string]string{}, map[string]string{}, nameSet{}
+	for p, name := range facts {
+		if p.name != nameProperty {
+			continue
+		}
+		taken[aergosql.Fold(p.column)] = true
+		if name = aergosql.Fold(name); isPresent[name] {
+			byName[name] = max(byName[name], p.column)
+		} else {
+			place := facts[property{p.column, placeProperty}]
+			byPlace[place] = max(byPlace[place], p.column)
+		}
+	}
+	for i := range f.columns {
+		c := &f.columns[i]
+		if c.id = cmp.Or(byName[aergosql.Fold(c.Name)], byPlace[strconv.Itoa(i+1)]); c.id == "" {
+			c.id = taken.take(c.Name)
+		}
 	}
 }
 

@@ -11,38 +11,36 @@ import (
 	"github.com/aergo-git/aergo-git/internal/tool/csvfile"
 )
 
-// A style says how a cell is written. It has nothing of the value, so it still fits if a merge or SQL changes that.
+// A style says how a cell is written.
 type style struct {
 	csvfile.Spelling
-	decimals int // zeros are added to a number that has fewer
+	decimals int // zeros are added to a plain number that has fewer
 }
 
 const maxDecimals = 30
 
 var quotings = []string{csvfile.QuoteSpecial: "plain", csvfile.QuoteRarely: "bare", csvfile.QuoteFilled: "quoted", csvfile.QuoteAlways: "always"}
 
-// String returns the stored form, such as "  plain.2".
-func (s style) String() string {
-	word := quotings[s.Quoting]
-	if s.decimals > 0 {
-		word += "." + strconv.Itoa(s.decimals)
-	}
-	return s.Before + word + s.After
-}
+// formatSpelling returns the stored form, such as "  plain".
+func formatSpelling(s csvfile.Spelling) string { return s.Before + quotings[s.Quoting] + s.After }
 
-func parseStyle(stored string) (s style, err error) {
+func parseSpelling(stored string) (s csvfile.Spelling, ok bool) {
 	word := strings.Trim(stored, " \t")
 	s.Before, s.After, _ = strings.Cut(stored, word) // the word is a part of it
-	word, decimals, hasDecimals := strings.Cut(word, ".")
-	if hasDecimals {
-		s.decimals, err = strconv.Atoi(decimals)
-	}
 	quoting := slices.Index(quotings, word)
-	if err != nil || quoting < 0 || s.decimals < 0 || s.decimals > maxDecimals {
-		return s, fmt.Errorf("%.40q is no style", stored)
-	}
 	s.Quoting = csvfile.Quoting(quoting)
-	return s, nil
+	return s, quoting >= 0
+}
+
+func parseDecimals(stored string) (decimals int, ok bool) {
+	decimals, err := strconv.Atoi(stored)
+	return decimals, err == nil && 0 <= decimals && decimals <= maxDecimals
+}
+
+// decimalsProperty returns the name under which a cell has other decimals than its column. They belong to its value, because 1.30 may mean
+// something else than 1.3. So the name has a byte of the hash of that, which is too little to show an erased value.
+func decimalsProperty(value any) string {
+	return fmt.Sprintf("%s %02x", usualDecimalsProperty, byte(hashOf(textOf(value, 0))))
 }
 
 // appendCell appends a value as it is written in a file.
@@ -86,6 +84,9 @@ func fits(text string, typ affinity.Type) bool {
 func textOf(value any, decimals int) string {
 	switch v := affinity.FromCell(value).(type) {
 	case string:
+		if decimals > 0 && affinity.IsNumber(v) && fits(v, affinity.Numeric) { // a merge has brought it into a column that has become TEXT
+			return withDecimals(v, decimals)
+		}
 		return strings.ToValidUTF8(v, "\ufffd")
 	case int64:
 		return withDecimals(strconv.FormatInt(v, 10), decimals)

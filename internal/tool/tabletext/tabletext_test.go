@@ -118,7 +118,7 @@ func TestAnEditChangesOnlyItsRow(t *testing.T) {
 func TestChangesOfTheHeaderAreNamed(t *testing.T) {
 	base := commit(t, emptyVersion(), "id,colour,litres,sold\n1,red,5,0\n2,blue,10,1\n", keyed("id")).Version
 	for text, want := range map[string]string{
-		"id,shade,litres,sold\n1,red,5,0\n2,navy,10,1\n":     `the column "colour" is renamed to "shade"`,
+		"id,shade,litres,sold\n1,red,5,0\n2,blue,11,1\n":     `the column "colour" is renamed to "shade"`,
 		"sold,no,colour,litres\n0,1,red,5\n1,2,blue,10\n":    `the column "id" is renamed to "no"`,
 		"id,colour,litres,paid\n1,red,5,1\n2,blue,10,1\n":    `the column "sold" is dropped`,
 		"id,colour,litres,sold\n1,red,05,0\n2,blue,10,1\n":   `the column "litres" becomes TEXT, because "05" in line 2 would lose its spelling as a number`,
@@ -145,7 +145,7 @@ func TestAllBadLinesAreListed(t *testing.T) {
 }
 
 func TestALayoutFromSQLCannotLeaveTheFolderOrAddValues(t *testing.T) {
-	for p, value := range map[string]string{pathProperty: "../list.csv", tailProperty: "1,2\n", endProperty: "\n1,2\n", styleProperty: "x plain"} {
+	for p, value := range map[string]string{pathProperty: "../list.csv", tailProperty: "1,2\n", endProperty: "\n1,2\n", spellingProperty: "x plain"} {
 		v := commit(t, emptyVersion(), "a,b\n", Options{}).Version
 		l, stored, err := readLayout(v, "list")
 		if err != nil {

@@ -29,18 +29,22 @@ func (f *storedFile) bytes() []byte {
 	text = append(text, f.header()...)
 	usualEnd := f.usualEnd()
 	end := cmp.Or(f.layout[headerLine].get(endProperty), usualEnd)
+	blanks := blankRunsOf(facts)
 	for i := range f.rows {
 		row := &f.rows[i]
 		text = append(text, end...)
-		end = usualEnd
-		if row.facts != nil {
-			text = append(text, withSeparator(row.facts.get(beforeProperty), separator)...)
-			end = cmp.Or(row.facts.get(endProperty), usualEnd)
+		for ; len(blanks) > 0 && blanks[0].position <= row.position; blanks = blanks[1:] {
+			text = append(text, withSeparator(blanks[0].text, separator)...)
 		}
 		text = append(text, row.line...)
+		end = cmp.Or(row.facts.get(endProperty), usualEnd)
 	}
 
-	if tail := facts.get(tailProperty); tail != "" || facts.get(openEndProperty) != yes {
+	tail := ""
+	for _, run := range blanks {
+		tail += run.text
+	}
+	if tail += facts.get(tailProperty); tail != "" || facts.get(openEndProperty) != yes {
 		text = append(text, end...)
 		text = append(text, withSeparator(tail, separator)...)
 	}
@@ -68,7 +72,8 @@ func (f *storedFile) appendLine(text []byte, valueOf func(*storedColumn) any, fa
 			text = append(text, separator)
 		}
 		c := &f.columns[i]
-		text = c.styleIn(facts).appendCell(text, valueOf(c), separator)
+		value := valueOf(c)
+		text = c.styleIn(facts, value).appendCell(text, value, separator)
 	}
 
 	isFilled := func(c byte) bool { return c != separator && c != ' ' && c != '\t' }

@@ -276,5 +276,9 @@ func (c *Copy) announce(id objectstore.Hash, call repo.Call, own *patch) (err er
 func (c *Copy) MissingError() error { return c.missingError() }
 
 func (c *Copy) missingError() *fault.Error {
-	return fault.New(fault.FileAccess, fmt.Sprintf("To write it again: aergo checkout %s %s. To forget it: aergo track --stop %[1]s", c.Name, c.word()), "%s, the working copy of %s, is missing", c.Path, c.Name)
+	next := fmt.Sprintf("To write it again: aergo checkout %s %s. To forget it: aergo track --stop %[1]s", c.Name, c.word())
+	if c.Kind != SQLiteFile {
+		next += "\nIf you have moved it: aergo track PATH --as " + c.Name
+	}
+	return fault.New(fault.FileAccess, next, "%s, the working copy of %s, is missing", c.Path, c.Name)
 }

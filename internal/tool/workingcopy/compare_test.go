@@ -76,7 +76,7 @@ func newShop(t *testing.T, settings string) *shop {
 		CREATE TABLE a (n INTEGER PRIMARY KEY, v); CREATE TABLE b (n TEXT PRIMARY KEY, v); CREATE TABLE c (n INT PRIMARY KEY, v) WITHOUT ROWID;
 		WITH r(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r LIMIT 300) INSERT INTO a SELECT n, printf('%.*c', iif(n % 50, 20, 2000), 'v') FROM r;
 		INSERT INTO b SELECT * FROM a; INSERT INTO c SELECT * FROM a`)
-	s.check(s.command(func(set *Set) error { return set.Track("app", s.path, false, s.submit) }))
+	s.check(s.command(func(set *Set) error { return set.Track("app", s.path, TrackOptions{}, s.submit) }))
 	s.commit()
 	return s
 }

@@ -241,6 +241,11 @@ func (c tableFiles) readIfClean(single string) (contents, error) {
 	if err != nil {
 		return nil, err
 	}
+	for _, path := range slices.Sorted(maps.Keys(present)) {
+		if _, isCommitted := committed[path]; !isCommitted {
+			return nil, fault.New(fault.UncommittedChanges, "Commit it: aergo commit -m TEXT. Or move it out of the folder.", "%s has the new file %s", c.Path, path)
+		}
+	}
 	if !maps.EqualFunc(present, committed, bytes.Equal) {
 		return nil, c.uncommittedError()
 	}

@@ -33,6 +33,14 @@ func (t *Table) Names(places []int) []string {
 	return slicesx.Map(places, func(i int) string { return t.Columns[i].Name })
 }
 
+// Position returns the name of the column with the position of a line, or "" if the table is no file.
+func (t *Table) Position() string {
+	if !t.IsFile {
+		return ""
+	}
+	return t.Columns[t.Values[0]].Name
+}
+
 // FirstCell returns the first filled cell among the values of a line, if its key means nothing to a person. Otherwise it returns nil.
 func (t *Table) FirstCell(values []any) any {
 	if !t.HasLineID || len(values) == 0 {
