@@ -200,15 +200,18 @@ func TestTwoPeopleWhoEditOneListGetBothTheirEdits(t *testing.T) {
 
 func TestMergesOfFiles(t *testing.T) {
 	for name, files := range map[string][4]string{ // the base, the two sides, and the merged file
-		"a spelling follows a renamed header": {"id,version\na,1.9\n", "id,release\na,1.9\n", "id,version\na,1.10\nb,\"2\"\n", "id,release\na,1.10\nb,\"2\"\n"},
-		"zeros belong to their number":        {"id,n\na,1.1\n", "id,n\na,1.10\n", "id,n\na,1.3\n", "id,n\na,1.3\n"},
-		"a column becomes TEXT":               {"id,n\na,1.50\nb,2.5\n", "id,n\nc,007\na,1.50\nb,2.5\n", "id,n\na,1.7\nb,2.5\nd,3.10\n", "id,n\nc,007\na,1.7\nb,2.5\nd,3.10\n"},
-		"both add one column":                 {"id\na\nb\n", "id,n\na,1\nb,\n", "id,n\na,\nb,2.50\n", "id,n\na,1\nb,2.50\n"},
-		"only one fills the new column":       {"id\na\n", "id,n\na,1\n", "id,n\na,\n", "id,n\na,1\n"},
-		"each adds a column":                  {"id,n\na,x\n", "id,n,u\na,x,y\n", "id,w,n\na,z,x\n", "id,w,n,u\na,z,x,y\n"},
-		"an empty column is renamed":          {"id,note\na,\n", "id,remark\na,\n", "id,note\na,x\n", "id,remark\na,x\n"},
-		"a blank line stays single":           {"id,n\na,1\n\nb,2\nc,3\n", "id,n\na,1\n\nx,9\nb,2\nc,3\n", "id,n\na,1\n\nc,3\n", "id,n\na,1\n\nx,9\nc,3\n"},
-		"both change one key":                 {"id,n\nT,Tea\n", "id,n\nTT,Tea\n", "id,n\nTX,Tea\n", ""},
+		"a spelling follows a renamed header":              {"id,version\na,1.9\n", "id,release\na,1.9\n", "id,version\na,1.10\nb,\"2\"\n", "id,release\na,1.10\nb,\"2\"\n"},
+		"zeros belong to their number":                     {"id,n\na,1.1\n", "id,n\na,1.10\n", "id,n\na,1.3\n", "id,n\na,1.3\n"},
+		"a column becomes TEXT":                            {"id,n\na,1.50\nb,2.5\n", "id,n\nc,007\na,1.50\nb,2.5\n", "id,n\na,1.7\nb,2.5\nd,3.10\n", "id,n\nc,007\na,1.7\nb,2.5\nd,3.10\n"},
+		"both add one column":                              {"id\na\nb\n", "id,n\na,1\nb,\n", "id,n\na,\nb,2.50\n", "id,n\na,1\nb,2.50\n"},
+		"only one fills the new column":                    {"id\na\n", "id,n\na,1\n", "id,n\na,\n", "id,n\na,1\n"},
+		"each adds a column":                               {"id,n\na,x\n", "id,n,u\na,x,y\n", "id,w,n\na,z,x\n", "id,w,n,u\na,z,x,y\n"},
+		"an empty column is renamed":                       {"id,note\na,\n", "id,remark\na,\n", "id,note\na,x\n", "id,remark\na,x\n"},
+		"a blank line stays single":                        {"id,n\na,1\n\nb,2\nc,3\n", "id,n\na,1\n\nx,9\nb,2\nc,3\n", "id,n\na,1\n\nc,3\n", "id,n\na,1\n\nx,9\nc,3\n"},
+		"a key becomes TEXT":                               {"id,n\n1,a\n2,b\n", "id,n\n007,c\n1,a\n2,b\n", "id,n\n1,A\n4,d\n", "id,n\n007,c\n1,A\n4,d\n"},
+		"a new line loses a dropped column":                {"id,n,p\na,x,1\n", "id,n\na,x\n", "id,n,p\na,x,1\nb,y,2\n", "id,n\na,x\nb,y\n"},
+		"without a key, an equal line beside a new column": {"n,p\na,1\n", "n,p,x\na,1,\nc,3,w\n", "n,p\na,1\nc,3\n", "n,p,x\na,1,\nc,3,w\n"},
+		"both change one key":                              {"id,n\nT,Tea\n", "id,n\nTT,Tea\n", "id,n\nTX,Tea\n", ""},
 		"another column of yes and no": {
 			"id,paid\na,yes\nb,no\nc,yes\nd,no\n", "id,sent\na,yes\nb,yes\nc,no\nd,no\n", "id,paid\na,no\nb,no\nc,yes\nd,no\n", "",
 		},
@@ -219,7 +222,11 @@ func TestMergesOfFiles(t *testing.T) {
 				defer remove()
 				m := &team{T: t, path: filepath.Join(dir, "list.csv")}
 				check(os.WriteFile(m.path, []byte(files[0]), 0o600))
-				must(workcopy.Track(t.Context(), db, m.path, workcopy.TrackOptions{Keys: map[string][]string{"": {"id"}}}))
+				keys := map[string][]string{"": nil}
+				if strings.HasPrefix(files[0], "id") {
+					keys[""] = []string{"id"}
+				}
+				must(workcopy.Track(t.Context(), db, m.path, workcopy.TrackOptions{Keys: keys}))
 				m.people = [2]testDB{db, db.newBranch("other")}
 				m.commitText(0, files[1+first])
 				m.commitText(1, files[2-first])

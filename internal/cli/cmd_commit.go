@@ -124,7 +124,7 @@ func (a *app) noteRetry(why *fault.Error, told string) string {
 	if why.What == told {
 		return told
 	}
-	a.Note("Trying again: %s", human.Clean(why.What))
+	a.Note("Trying again: %s", human.CleanLines(why.What))
 	for line := range strings.Lines(why.Next) {
 		a.Note("  %s", human.Clean(strings.TrimSpace(line)))
 	}

@@ -327,7 +327,7 @@ func (m *merger) checkDroppedCells(t *table, e *entry) {
 	for _, side := range sides {
 		for _, i := range t.in[side].slots {
 			s := t.slots[i]
-			if !s.isDropped || s.Hidden || e.rows[side] == nil {
+			if !s.isDropped || s.Hidden || e.rows[side] == nil || t.losesOnlyItsColumn(e, side) {
 				continue
 			}
 			seen := s.Default

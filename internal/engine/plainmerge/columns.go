@@ -2,6 +2,7 @@ package plainmerge
 
 import (
 	"bytes"
+	"cmp"
 	"maps"
 	"slices"
 
@@ -135,6 +136,7 @@ func (m *merger) newTable(merged, was *plaindb.Table) (*table, error) {
 		return nil, err
 	}
 	m.Combines = m.Combines || t.hasRetyped()
+	m.FollowsRows = m.FollowsRows || t.IsFile && t.hasRetyped()
 	return t, t.findFills()
 }
 
@@ -286,12 +288,15 @@ func (t *table) readChanges() error {
 	}
 
 	for _, v := range versions {
+		var failure error
 		err := t.eachRow(v, func(end string, r row) {
+			end, err := t.endAfterRetyping(end, r)
+			failure = cmp.Or(failure, err)
 			all := t.stored[end]
 			all[v] = r
 			t.stored[end] = all
 		})
-		if err != nil {
+		if err := cmp.Or(err, failure); err != nil {
 			return err
 		}
 	}

@@ -13,15 +13,12 @@ import (
 
 // findRetyped sets slot.isRetyped.
 func (t *table) findRetyped() error {
+	if t.IsFile {
+		t.findRetypedInFile()
+		return nil
+	}
 	for i := len(t.Key); i < t.width(); i++ {
 		s := &t.slots[i]
-		if t.IsFile { // it gets another type only for a new value
-			s.isRetyped = slices.ContainsFunc(versions, func(v int) bool {
-				c, exists := t.in[v].columnIn(i)
-				return exists && c.Type != s.Type
-			})
-			continue
-		}
 		was, existed := t.in[base].columnIn(i)
 		if !existed || was.Type == s.Type {
 			continue
@@ -41,6 +38,16 @@ func (t *table) findRetyped() error {
 		s.isRetyped = keepsValues
 	}
 	return nil
+}
+
+// findRetypedInFile is findRetyped for a table file, whose columns get another type only for the sake of a new value.
+func (t *table) findRetypedInFile() {
+	for i := range t.width() {
+		t.slots[i].isRetyped = slices.ContainsFunc(versions, func(v int) bool {
+			c, exists := t.in[v].columnIn(i)
+			return exists && c.Type != t.slots[i].Type
+		})
+	}
 }
 
 // columnIn returns the column that the form has in a slot.

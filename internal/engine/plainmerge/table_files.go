@@ -52,20 +52,32 @@ func (m *merger) joinEqualLines(t *table) {
 	}
 	for _, side := range []int{theirs, ours} {
 		other := opposite(side)
-		written := map[string]int{}
+		written := map[string][]*entry{}
 		for _, e := range t.entries {
 			if e.stays && t.isWrittenOnlyBy(e, other) {
-				written[t.lineOf(e.rows[other])]++
+				line := t.lineOf(e.rows[other])
+				written[line] = append(written[line], e)
 			}
 		}
 		for _, e := range t.entries {
 			if !e.stays || !e.isInsertedBy(side) {
 				continue
 			}
-			if line := t.lineOf(e.rows[side]); written[line] > 0 {
-				written[line]--
+			line := t.lineOf(e.rows[side])
+			if equal := written[line]; len(equal) > 0 {
+				t.copyOwnCells(e.rows[side], equal[0].rows[other], side)
+				written[line] = equal[1:]
 				e.stays, m.FollowsRows = false, true
 			}
+		}
+	}
+}
+
+// copyOwnCells copies the cells of a row in the columns that only its side has.
+func (t *table) copyOwnCells(from, to row, side int) {
+	for _, i := range t.in[side].slots {
+		if t.slots[i].isNew {
+			to[i] = from[i]
 		}
 	}
 }
@@ -75,8 +87,24 @@ func (t *table) isWrittenOnlyBy(e *entry, side int) bool {
 	return e.isInsertedBy(side) || t.isEditedBy(e, side) && e.rows[other] != nil && !t.isEditedBy(e, other)
 }
 
-// lineOf returns the fingerprint of a row without its id and its position.
-func (t *table) lineOf(r row) string { return fingerprint(r[t.numberSlot()+1 : t.width()]) }
+// lineOf returns the fingerprint of a row without its id, its position, and the columns that only one side has.
+func (t *table) lineOf(r row) string { return fingerprint(t.content(r)[len(t.Key):]) }
+
+// losesOnlyItsColumn tells whether a row is a new line of a file, and the other side has dropped columns without adding one. Its cells in
+// these then go like those of all other lines.
+func (t *table) losesOnlyItsColumn(e *entry, side int) bool {
+	isAdded := func(i int) bool { return t.slots[i].isAdded }
+	return t.IsFile && e.rows[base] == nil && !slices.ContainsFunc(t.in[opposite(side)].slots, isAdded)
+}
+
+// endAfterRetyping returns the end of the state key that a row of a file has in the result. It differs if a key column has become TEXT.
+func (t *table) endAfterRetyping(end string, r row) (string, error) {
+	if !slices.ContainsFunc(t.slots[:len(t.Key)], func(s slot) bool { return s.isRetyped }) {
+		return end, nil
+	}
+	key, err := wire.AppendKey(nil, r[:len(t.Key)]...)
+	return string(key), err
+}
 
 // isDoubtfulLine tells whether both sides have changed a line without a key, and one of them may have replaced it. That is ruled out if each
 // has kept most of its cells, and no other line of the base has the cells that both have kept.

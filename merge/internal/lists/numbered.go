@@ -56,7 +56,8 @@ func (m *merger) matchLines() error {
 	if hasAppended, err := m.Target.HasAppended(m.Contract, m.Table); err != nil || hasAppended {
 		return err
 	}
-	matched := &matching{compared: m.sharedCells(m.base, m.ours, m.theirs), inBoth: m.sharedCells(m.ours, m.theirs), scanBase: m.scanBase}
+	matched := &matching{compared: m.sharedCells(m.base, m.ours, m.theirs), scanBase: m.scanBase}
+	matched.inBoth = slices.DeleteFunc(m.sharedCells(m.ours, m.theirs), m.mayBeComputed)
 	for key, c := range m.ours.changes {
 		matched.ours.add(key, c)
 	}
@@ -134,6 +135,7 @@ func (m *merger) linesOf(pairs []pair, others []*entry) ([]Line, error) {
 	var lines []Line
 	free := freeNumbers{merger: m}
 	for _, p := range pairs {
+		p.isDoubtful = p.isDoubtful || m.differsInComputedCells(p)
 		line := m.mergePair(p)
 		if p.ours == nil && m.ours.changes[p.theirs.key].new != nil {
 			key, err := free.after(line.Key)
@@ -153,6 +155,19 @@ func (m *merger) linesOf(pairs []pair, others []*entry) ([]Line, error) {
 	return lines, nil
 }
 
+// mayBeComputed tells whether a cell may come from a default such as the time of the import, and not from the file.
+func (m *merger) mayBeComputed(cell int) bool {
+	return m.Table.Columns[m.Table.Values[cell]].HasComputedDefault()
+}
+
+// differsInComputedCells tells whether two new lines are equal only apart from such cells.
+func (m *merger) differsInComputedCells(p pair) bool {
+	if p.base != nil || p.ours == nil || p.theirs == nil {
+		return false
+	}
+	return slices.ContainsFunc(m.sharedCells(m.ours, m.theirs), func(i int) bool { return !sqlcontract.SameCell(p.ours.cells[i], p.theirs.cells[i]) })
+}
+
 // mergePair merges the versions of a line, under the number that it has on the target if it has one.
 func (m *merger) mergePair(p pair) Line {
 	holder := p.ours
@@ -164,7 +179,7 @@ func (m *merger) mergePair(p pair) Line {
 	switch {
 	case p.base == nil && p.ours == nil:
 		line.Merged = line.Theirs
-	case p.base == nil:
+	case p.base == nil && !p.isDoubtful:
 		m.mergeTwins(&line)
 	case p.ours != nil && p.theirs != nil && !p.isDoubtful:
 		m.mergeCells(&line)
