@@ -44,6 +44,8 @@ type Transaction struct {
 	Unshared bool
 	// RowsGasLimit, unless it is 0, is the gas limit of the calls that sign changed rows.
 	RowsGasLimit uint64
+	// ReplacesList is as in UnitOptions, for tables that number their rows or generate their keys.
+	ReplacesList bool
 
 	*begun
 	log      rowset.Log // all its changes

@@ -216,6 +216,7 @@ func changedError(contract string) error {
 // own marks a call as part of the transaction.
 func (t *Transaction) own(c Call) Call {
 	c.ends = &t.ended
+	c.claims.ReplacesList = t.ReplacesList
 	if c.Branch, c.owner = t.Branch, t.owner; t.engine > 1 {
 		c.created = t.created
 	}

@@ -275,6 +275,8 @@ func (w *rowWriter) begin(ctx context.Context) (err error) {
 		return err
 	}
 	w.tx = tx.AsRows()
+	hasOwnKeys := func(t *Table) bool { return !t.isSheet() || !t.Counted() }
+	w.tx.ReplacesList = w.Other == Replace && !slices.ContainsFunc(w.files.tables(), hasOwnKeys)
 	w.writesStatements = true
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/merge/internal/incoming"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -21,7 +22,9 @@ var errUnmatched = errors.New("the lines cannot be matched")
 // isReplacedList tells whether the merge is careful, and the source has written a numbered table only as a whole list. Equal rows that two
 // people have appended may be two payments. A row that other rows or triggers depend on cannot simply take the place of another one.
 func (m *merger) isReplacedList() (bool, error) {
-	if !m.Terms.Careful || m.isCherryPick() || !tablerow.IsNumbered(m.Table) || tablerow.IsParentTable(m.contract, m.Table) {
+	isNumbered := tablerow.IsNumbered(m.Table)
+	generatesKey := len(m.Table.Key) == 1 && m.Table.Columns[m.Table.Key[0]].HasComputedDefault()
+	if !m.Terms.Careful || m.isCherryPick() || !isNumbered && !generatesKey || tablerow.IsParentTable(m.contract, m.Table) {
 		return false, nil
 	}
 	if slices.ContainsFunc(m.contract.Schema, func(o sqlcontract.Object) bool { return o.Type == "trigger" }) {
@@ -43,10 +46,12 @@ func (m *merger) isReplacedList() (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		if !step.Claims.ReplacesList && slices.ContainsFunc(changes, isInsertion) {
+		// The actions of an import write the keys that its file has. If that lacks them, the import is signed as row changes.
+		replacesList := step.Claims.ReplacesList && (isNumbered || step.Class != incoming.Imported)
+		if !replacesList && slices.ContainsFunc(changes, isInsertion) {
 			return false, nil
 		}
-		isReplaced = isReplaced || step.Claims.ReplacesList && slices.ContainsFunc(changes, isInTable)
+		isReplaced = isReplaced || replacesList && slices.ContainsFunc(changes, isInTable)
 	}
 	return isReplaced, nil
 }
