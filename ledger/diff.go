@@ -99,10 +99,11 @@ func (r *Ledger) diff(ctx context.Context, from, to objectstore.Hash, fn func(Ro
 		after, err = tableIn(new, contract, table)
 		return before, after, err
 	})
-	rows := 0
+	rows, endScan := 0, func() {}
+	defer func() { endScan() }()
 	give := func(list []RowDiff, err error) error {
-		if rows++; rows%prolly.BulkEdits == 0 {
-			gcpace.Bulk()
+		if rows++; rows == prolly.BulkEdits {
+			endScan = gcpace.Scan()
 		}
 		err = errors.Join(ctx.Err(), err)
 		for i := 0; i < len(list) && err == nil; i++ {

@@ -82,7 +82,7 @@ const (
 // All stores of a process share memory and file handles. So a program can have many open.
 const (
 	cacheBytes     = 128 << 20 // for blocks read from disk, less the memtables
-	bulkCacheBytes = 56 << 20  // see gcpace.Bulk
+	bulkCacheBytes = 56 << 20  // see gcpace.IsShort
 	openFiles      = 1000
 
 	// mostShare is the write buffer memory of the first open store. The nth store gets 1/n² of it, but at least leastShare.
@@ -103,9 +103,9 @@ var shrunk struct {
 	restore func()
 }
 
-// fitCache shrinks the cache of blocks during bulk work, and restores it afterwards.
+// fitCache shrinks the cache of blocks while memory is short, and restores it afterwards.
 func fitCache() {
-	bulk := gcpace.InBulk()
+	bulk := gcpace.IsShort()
 	if shrunk.Load() == bulk {
 		return
 	}

@@ -31,7 +31,7 @@ func (s *Session) Commit() error {
 	defer t.mu.Unlock()
 	rows := s.overlay.Rows()
 	loads := len(rows) > bulkRows && !slices.ContainsFunc(rows, func(r *rowset.Change) bool { return r.Old != nil })
-	bulk := len(rows) >= prolly.BulkEdits && gcpace.InBulk()
+	bulk := len(rows) >= prolly.BulkEdits && gcpace.IsShort()
 	for name, db := range s.touched {
 		old := t.open[name]
 		if old != db && old != nil && old.conn == db.conn {

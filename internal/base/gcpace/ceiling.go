@@ -24,8 +24,7 @@ var OperatorLimit = sync.OnceValue(func() int64 {
 	return debug.SetMemoryLimit(-1)
 })
 
-// SetCeiling sets the highest soft limit of the runtime, in bytes. It does not raise that of GOMEMLIMIT. While short is set, caches are as
-// small as during bulk work.
+// SetCeiling sets the highest soft limit of the runtime, in bytes. It does not raise that of GOMEMLIMIT. While short is set, caches are small.
 func SetCeiling(bytes int64, short bool) {
 	smallCaches.Store(short)
 	bytes = min(max(bytes/ceilingStep, 1)*ceilingStep, OperatorLimit())

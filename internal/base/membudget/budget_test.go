@@ -5,7 +5,6 @@ import (
 	"errors"
 	"strings"
 	"testing"
-	"testing/fstest"
 	"testing/synctest"
 	"time"
 
@@ -105,26 +104,4 @@ func TestAwait(t *testing.T) {
 func TestWithoutAnAccountNothingIsRefused(t *testing.T) {
 	hold := HoldFor(t.Context())
 	wantRoom(t, hold.Resize(1<<30))
-}
-
-func TestCgroupLimit(t *testing.T) {
-	for name, c := range map[string]struct {
-		files map[string]string
-		want  int64
-	}{
-		"none":        {nil, unlimited},
-		"version 2":   {map[string]string{"proc/self/cgroup": "0::/a/b\n", "sys/fs/cgroup/a/b/memory.max": "max\n", "sys/fs/cgroup/a/memory.max": "700\n"}, 700},
-		"memory.high": {map[string]string{"proc/self/cgroup": "0::/\n", "sys/fs/cgroup/memory.max": "700\n", "sys/fs/cgroup/memory.high": "600\n"}, 600},
-		"version 1, in a container": {map[string]string{
-			"proc/self/cgroup": "5:cpu:/\n4:blkio,memory:/docker/1f\n0::/\n", "sys/fs/cgroup/memory/memory.limit_in_bytes": "500\n",
-		}, 500},
-	} {
-		root := fstest.MapFS{}
-		for file, text := range c.files {
-			root[file] = &fstest.MapFile{Data: []byte(text)}
-		}
-		if got := cgroupLimit(root); got != c.want {
-			t.Errorf("%s: the limit is %d, not %d", name, got, c.want)
-		}
-	}
 }

@@ -2,10 +2,10 @@ package membudget
 
 import (
 	"context"
-	"runtime/metrics"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/gcpace"
+	"github.com/aergo-git/aergo-git/internal/base/memlimit"
 )
 
 const (
@@ -43,7 +43,7 @@ func (b *Budget) adapt(native Native) {
 	}
 
 	outside := native.InUse()
-	inUse := outside + readRuntime("/gc/heap/live:bytes") + readRuntime("/memory/classes/heap/stacks:bytes")
+	inUse := outside + memlimit.Live()
 	smallCaches := limits.forWork() < smallLimit || inUse > limits.forWork()/2
 	// The collector would run without a pause below a quarter. The last fifth is for what it frees too late, and for the program itself.
 	gcpace.SetCeiling(max(limits.hard/5*4-outside, limits.hard/4), smallCaches)
@@ -51,11 +51,4 @@ func (b *Budget) adapt(native Native) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.limit, b.scarce = limits.forWork(), inUse > limits.hard/10*7
-}
-
-// readRuntime returns a metric of the Go runtime.
-func readRuntime(name string) int64 {
-	sample := []metrics.Sample{{Name: name}}
-	metrics.Read(sample)
-	return int64(sample[0].Value.Uint64())
 }

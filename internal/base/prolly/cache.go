@@ -50,7 +50,7 @@ type slot struct {
 // shared is the budget of all caches from Shared: enough for random edits in about a million rows.
 var shared = &budget{limit: 256 << 20}
 
-// bulkLimit is the largest budget during bulk work, see gcpace.Bulk.
+// bulkLimit is the largest budget while memory is short, see gcpace.IsShort.
 const bulkLimit = 32 << 20
 
 // Shared returns a cache over from. All such caches of a process share one memory budget, so a program with many open ledgers
@@ -192,7 +192,7 @@ func (c *Cache) add(n *node) {
 // makeRoom evicts nodes until so many more bytes fit. The caller holds mu.
 func (r *budget) makeRoom(bytes int64) {
 	limit := r.limit
-	if gcpace.InBulk() {
+	if gcpace.IsShort() {
 		limit = min(limit, bulkLimit)
 	}
 	for r.bytes+bytes > limit {

@@ -1,4 +1,4 @@
-package membudget
+package memlimit
 
 import (
 	"io/fs"
@@ -15,7 +15,7 @@ func systemLimit(native int64) int64 {
 func machineMemory() int64 {
 	var info syscall.Sysinfo_t
 	if syscall.Sysinfo(&info) != nil {
-		return unlimited
+		return None
 	}
 	return int64(info.Totalram) * int64(info.Unit)
 }
@@ -24,8 +24,8 @@ func machineMemory() int64 {
 // never fills, so these do not count.
 func addressSpaceLimit(root fs.FS, native int64) int64 {
 	var limit syscall.Rlimit
-	if syscall.Getrlimit(syscall.RLIMIT_AS, &limit) != nil || limit.Cur >= unlimited {
-		return unlimited
+	if syscall.Getrlimit(syscall.RLIMIT_AS, &limit) != nil || limit.Cur >= None {
+		return None
 	}
 	pages, found := firstNumber(root, "proc/self/statm")
 	if !found {
@@ -33,6 +33,6 @@ func addressSpaceLimit(root fs.FS, native int64) int64 {
 	}
 
 	unmapped := max(0, int64(limit.Cur)-pages*int64(os.Getpagesize()))
-	usable := unmapped + readRuntime("/memory/classes/total:bytes") + native
+	usable := unmapped + Runtime("/memory/classes/total:bytes") + native
 	return usable / 4 * 3 // neither allocator can use the addresses that the other has freed
 }

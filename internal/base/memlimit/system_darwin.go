@@ -1,4 +1,4 @@
-package membudget
+package memlimit
 
 import "golang.org/x/sys/unix"
 
@@ -6,7 +6,7 @@ import "golang.org/x/sys/unix"
 func systemLimit(int64) int64 {
 	bytes, err := unix.SysctlUint64("hw.memsize")
 	if err != nil {
-		return unlimited
+		return None
 	}
 	return int64(bytes)
 }

@@ -1,4 +1,4 @@
-package membudget
+package memlimit
 
 import (
 	"unsafe"
@@ -20,7 +20,7 @@ type memoryStatus struct {
 func systemLimit(int64) int64 {
 	status := memoryStatus{length: uint32(unsafe.Sizeof(memoryStatus{}))}
 	if ok, _, _ := globalMemoryStatus.Call(uintptr(unsafe.Pointer(&status))); ok == 0 {
-		return unlimited
+		return None
 	}
 	return int64(status.physical)
 }
