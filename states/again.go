@@ -3,6 +3,7 @@ package states
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
@@ -120,7 +121,7 @@ func (s *Store) replay(b branch.Block, id objectstore.Hash) (object, error) {
 				break
 			}
 			var o object
-			if o, err = s.hold(from, step.block, step.Sealed, id); o.data != nil {
+			if o, err = s.hold(from, step, id); o.data != nil {
 				found = o
 			}
 			from = step.State
@@ -190,11 +191,13 @@ func (p *present) Get(id objectstore.Hash) (objectstore.Kind, []byte, error) {
 type step struct {
 	block objectstore.Hash
 	*sqlcontract.Sealed
+	weight int // what it adds to Store.open; 0 for a state that is held only to spare later replays its block
 }
 
 // apply applies the changes of the blocks in line, which lists the newest first, to a state. It returns
 // the last state, and the states 1, 2, 4, 8, … blocks before it. A reader that walks the history
-// backwards needs these next, and would otherwise replay the whole line for each block.
+// backwards needs these next, and would otherwise replay the whole line for each block. It also returns the state after
+// the last costly block, so that the replay to another of the later states begins there.
 func (s *Store) apply(engine *sqlcontract.Engine, from objectstore.Hash, line []objectstore.Hash) (steps []step, err error) {
 	made := &sqlcontract.Sealed{State: from}
 	for i := len(line) - 1; i >= 0; i-- {
@@ -212,8 +215,16 @@ func (s *Store) apply(engine *sqlcontract.Engine, from objectstore.Hash, line []
 		if err != nil {
 			return nil, fmt.Errorf("block %s: %w", b.ID.Short(), err)
 		}
+
+		weight := weightOf(made)
+		isCostly := weight > mostAfterClose
+		if isCostly {
+			steps = slices.DeleteFunc(steps, func(earlier step) bool { return earlier.weight == 0 })
+		}
 		if i&(i-1) == 0 {
-			steps = append(steps, step{b.ID, made})
+			steps = append(steps, step{b.ID, made, max(weight, 1)})
+		} else if isCostly {
+			steps = append(steps, step{b.ID, made, 0})
 		}
 	}
 	return steps, nil

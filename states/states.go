@@ -70,6 +70,8 @@ type Store struct {
 	batch int                                   // bytes of a batch of Save
 	lose  func() bool                           // see Lose
 
+	keepsOld bool // see KeepOld
+
 	pinned map[objectstore.Hash]int // number of pins, by root
 
 	// told has the blocks of the states that Need was last called for, by root. When it is full it becomes
@@ -93,6 +95,14 @@ func New(db *objectstore.DB) *Store {
 
 // Engine executes and rebuilds blocks on the states.
 func (s *Store) Engine() *sqlcontract.Engine { return s.engine }
+
+// KeepOld lets earlier states stay in memory when the states of the heads are written, as long as all nodes fit the limit. Call it
+// before receiving branches: each begins at an earlier state, which would otherwise be computed again from the last stored one.
+func (s *Store) KeepOld() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.keepsOld = true
+}
 
 // Lose is for tests: reading a stored node or large value fails if lose returns true, and Save
 // writes many small batches.
@@ -155,7 +165,7 @@ func (s *Store) Hold(parent, block branch.Block, made *sqlcontract.Sealed) error
 		s.mu.Lock()
 		ok, err := s.whole(parent.State)
 		if ok {
-			_, err = s.hold(parent.State, block.ID, made, objectstore.Hash{})
+			_, err = s.hold(parent.State, step{block.ID, made, weightOf(made)}, objectstore.Hash{})
 		}
 		s.mu.Unlock()
 		if ok && err == nil {
@@ -172,7 +182,7 @@ func (s *Store) Hold(parent, block branch.Block, made *sqlcontract.Sealed) error
 
 // hold takes the state of a block, which was computed from the complete state before. If one of the
 // new objects is want, it returns that object. The caller holds mu.
-func (s *Store) hold(before, block objectstore.Hash, made *sqlcontract.Sealed, want objectstore.Hash) (found object, err error) {
+func (s *Store) hold(before objectstore.Hash, made step, want objectstore.Hash) (found object, err error) {
 	if made.State == before {
 		return found, nil
 	}
@@ -190,11 +200,15 @@ func (s *Store) hold(before, block objectstore.Hash, made *sqlcontract.Sealed, w
 	})
 	if err == nil {
 		delete(s.tips, before)
-		s.tips[made.State], s.last = block, made.State
-		weight := int(made.Count) + made.ChangeBytes()/transactionBytes
-		s.open, s.large = s.open+weight, weight > mostAfterKill
+		s.tips[made.State], s.last = made.block, made.State
+		s.open, s.large = s.open+made.weight, made.weight > mostAfterKill
 	}
 	return found, err
+}
+
+// weightOf returns the cost of replaying a block, in small transactions.
+func weightOf(made *sqlcontract.Sealed) int {
+	return int(made.Count) + made.ChangeBytes()/transactionBytes
 }
 
 // fullest returns a new object, or the copy that the Store has if that lacks fewer values. An old state is computed without its erased
@@ -291,6 +305,10 @@ func (s *Store) saveTo(db *objectstore.DB, all, must bool, pinned map[objectstor
 	if err != nil {
 		return err
 	}
+	keepsOld, err := s.mayKeepOld()
+	if err != nil {
+		return err
+	}
 	writable := s.db.Writable() == nil
 	type entry struct {
 		id objectstore.Hash
@@ -332,8 +350,10 @@ func (s *Store) saveTo(db *objectstore.DB, all, must bool, pinned map[objectstor
 		err = errors.Join(err, collect(root, objectstore.Hash{}, false))
 	}
 	if err == nil {
-		s.held, s.size = newest, left
-		s.most = max(s.limit, left+s.limit/2)
+		if !keepsOld {
+			s.held, s.size = newest, left
+		}
+		s.most = max(s.limit, s.size+s.limit/2)
 		if must {
 			s.open, s.long = 0, s.large && !all && !slices.ContainsFunc(heads, func(b branch.Block) bool { return b.State == s.last })
 		}
@@ -372,11 +392,27 @@ func (s *Store) saveTo(db *objectstore.DB, all, must bool, pinned map[objectstor
 	}
 	s.most = max(s.limit, s.size+s.limit/2)
 	s.mu.Unlock()
+	if keepsOld { // they may need the nodes of spare states
+		return nil
+	}
 	keep, spare, err := s.ladder(nil)
 	if err == nil && len(spare) > mostSpare {
 		_, err = s.remove(keep, spare, false)
 	}
 	return err
+}
+
+// mayKeepOld reports whether a save may leave earlier states in memory, see KeepOld. It may not if spare states have to be deleted.
+func (s *Store) mayKeepOld() (bool, error) {
+	s.mu.RLock()
+	hasRoom := s.keepsOld && s.size <= s.limit
+	s.mu.RUnlock()
+	if !hasRoom {
+		return false, nil
+	}
+
+	_, spare, err := s.ladder(nil)
+	return len(spare) <= mostSpare, err
 }
 
 // collect adds the objects of a state in memory to newest. It calls fn for each added object, after

@@ -86,6 +86,7 @@ func (a *receiver) saveTips() error {
 func (r *Replica) newReceiver(ctx context.Context, execute int, load func(*ledger.Ledger) error) (*receiver, error) {
 	a := &receiver{db: r.ledger.Store().Over(), store: r.ledger.Store(), local: r.ledger, batchSize: receiveBatch, repeated: map[objectstore.Hash]bool{}}
 	a.ledger = ledger.New(a.db, r.clock)
+	a.ledger.States().KeepOld()
 	err := load(a.ledger)
 	if err == nil {
 		err = a.start(ctx, execute)
