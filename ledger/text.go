@@ -107,7 +107,7 @@ func DescribeContract(t *sqlcontract.Tree, name string, version, current int) (C
 	if err != nil {
 		return ContractInfo{}, err
 	}
-	_, owner, _, err := t.Contract(name)
+	owner, err := t.OwnerOf(name)
 	return ContractInfo{Name: name, Version: version, Owner: owner, Author: v.Author, Created: v.Created, Code: v.Code, Origin: v.Origin, Current: version == current}, err
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
@@ -63,6 +64,21 @@ func (t *Tree) VersionOf(name string) (int, error) {
 	}
 	c, _, err := currentIn(t.state.Get, name)
 	return int(c.version), err
+}
+
+// OwnerOf returns the owner of a deployed contract, without compiling it. AG0401 means that there is none.
+func (t *Tree) OwnerOf(name string) (objectstore.Account, error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	c, isDeployed, err := currentIn(t.state.Get, name)
+	if err != nil {
+		return "", err
+	}
+	if !isDeployed {
+		return "", ir.NoContractError(name)
+	}
+	return c.owner, nil
 }
 
 // Deployment is a deploy as recorded in the rows of its transaction: the active version before (0

@@ -18,6 +18,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/internal/tool/workingcopy"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -45,7 +46,11 @@ func statusOf(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	plain := func(name string) bool { return isPlainDatabase(r, name) }
+	databases, err := plainDatabasesOf(r, s.Contracts)
+	if err != nil {
+		return err
+	}
+	plain := func(name string) bool { return databases[name] }
 	hasTableFiles := slices.ContainsFunc(copies, func(c workingCopyStatus) bool { return c.Kind != workingcopy.SQLiteFile })
 	next := nextSteps(s, account != "", account == "" || client.Produces(r, account, "main"), a.hosted(), hasTableFiles, plain)
 	links, transfers, err := linkStatus(a, r, s, account)
@@ -239,6 +244,26 @@ func conductLines(a *app, t *repo.ValidatorStatus) (lines [][]string) {
 		lines = append(lines, []string{"  validators", "this validator does not vote before the next hour, because its folder may be an outdated copy. If the folder was only moved, stop the server, and run: aergo branch restore"})
 	}
 	return lines
+}
+
+// plainDatabasesOf tells which contracts of the current branch are plain databases, without compiling them.
+func plainDatabasesOf(r *repo.Repository, contracts []ledger.ContractInfo) (map[string]bool, error) {
+	if len(contracts) == 0 { // a shallow replica may lack the state
+		return nil, nil
+	}
+	state, err := r.Ledger().StateOf("")
+	if err != nil {
+		return nil, err
+	}
+
+	isPlain := map[string]bool{}
+	for _, c := range contracts {
+		isPlain[c.Name], err = r.Ledger().Engine().IsPlain(state, c.Name)
+		if err != nil {
+			return nil, err
+		}
+	}
+	return isPlain, nil
 }
 
 // nextSteps returns the most likely next commands.

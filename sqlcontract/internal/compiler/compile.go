@@ -143,6 +143,9 @@ func (c *compiler) open() (err error) {
 		return err
 	}
 	if c.Dialect > 1 {
+		if err := c.conn.Exec("PRAGMA page_size = 512"); err != nil { // each table and index takes a page, which stays empty
+			return err
+		}
 		if err := DefineGenerators(c.conn, Generators{}); err != nil {
 			return err
 		}
