@@ -15,18 +15,19 @@
 //
 // # Files
 //
-//	apply.go      applies several files as one change
-//	draft.go      reads and checks one file
-//	columns.go    matches its headers with the columns, and gives these their types
-//	match.go      finds the lines that have not changed
-//	key.go        chooses its key
-//	keyless.go    matches the lines of a file without a key with the rows
-//	positions.go  gives the lines their positions
+//	apply.go        applies several files as one change
+//	draft.go        reads and checks one file
+//	columns.go      matches its headers with the columns, and gives these their types
+//	match.go        finds the lines that have not changed
+//	key.go          chooses its key
+//	keyless.go      matches the lines of a file without a key with the rows
+//	positions.go    gives the lines their positions
 //	blank_lines.go  does the same for blank lines
-//	edits.go      turns a draft into changes of rows
-//	stored.go     reads a file from a version
-//	write.go      writes it
-//	layout.go     the layout table
-//	style.go      how a value is spelled
-//	names.go      the names of tables and columns
+//	edits.go        turns a draft into changes of rows
+//	describe.go     finds the facts of its layout
+//	stored.go       reads a file from a version
+//	write.go        writes it
+//	layout.go       the layout table
+//	style.go        how a value is spelled
+//	names.go        the names of tables and columns
 package tabletext

@@ -175,12 +175,11 @@ func (c tableFiles) apply() (tabletext.Result, error) {
 	if err != nil {
 		return tabletext.Result{}, err
 	}
-	options, err := c.optionsFor(change)
-	if err != nil {
+	if err := c.checkKeysHaveFiles(change); err != nil {
 		return tabletext.Result{}, err
 	}
 
-	result, err := tabletext.Apply(c.base, change, options, c.set.r.Ledger().Engine().CompilePlain)
+	result, err := tabletext.Apply(c.base, change, c.options, c.set.r.Ledger().Engine().CompilePlain)
 	if bad, hasBadLines := errors.AsType[*tabletext.BadLines](err); hasBadLines {
 		next := "Correct them. Nothing was committed."
 		if bad.HasBadKey {
@@ -198,14 +197,14 @@ func (c tableFiles) keyArgument(path string) string {
 	return "COLUMNS"
 }
 
-// optionsFor returns the options of the command. It fails if they have the key of a file that is not there.
-func (c tableFiles) optionsFor(change tabletext.Change) (tabletext.Options, error) {
+// checkKeysHaveFiles fails if the command has stated the key of a file that is not there.
+func (c tableFiles) checkKeysHaveFiles(change tabletext.Change) error {
 	for path := range c.options.Keys {
 		if path != "" && !slices.ContainsFunc(change.Files, func(f tabletext.File) bool { return f.Path == path }) {
-			return c.options, fault.New(fault.InvalidArgument, "Name the file by its path inside the folder.", "%s has no table file %s", c.Path, path)
+			return fault.New(fault.InvalidArgument, "Name the file by its path inside the folder.", "%s has no table file %s", c.Path, path)
 		}
 	}
-	return c.options, nil
+	return nil
 }
 
 func (c tableFiles) readChanges(fn func(*plaindb.Comparison) error) error {
