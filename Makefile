@@ -159,7 +159,7 @@ released-stories: ## plays the scripts, guides and Go examples of the releases; 
 
 released-replication: $(patsubst %,$(COMMITS)/%/bin/aergo,$(FIRST_RELEASE) $(LATER_RELEASES)) ## builds each release, and replicates with it in both directions
 	AERGO_FIRST_RELEASE=$(COMMITS)/$(FIRST_RELEASE) AERGO_LATER_RELEASES='$(LATER_RELEASES:%=$(COMMITS)/%)' \
-	  go test -count=1 -run 'TestReplicateWithRelease|TestTheFirstReleaseMeets' -v $(FROZEN)
+	  go test -count=1 -run 'TestReplicateWithRelease|TestTheFirstReleaseMeets|TestLaterReleasesMeet' -v $(FROZEN)
 
 .PHONY: released-upgrade
 released-upgrade: $(COMMITS)/3e22f973/bin/aergo ## upgrades a host of release 1.2, and makes its ledger the team's

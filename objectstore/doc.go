@@ -52,7 +52,7 @@
 //
 // Pebble keys are one byte and a name: 'o' + id (value: kind byte, bytes), 'o' + id + 's'
 // (seal), 'r' + name (ref), 'x' + key (index), 'p' + id (a list that ReplaceBeside has
-// set), 'c' + id + offset (a piece of a long list, see list_pieces.go),
+// set), 'c' + id + offset (a piece of a long list, see list_pieces.go), 'z' + id + number (a piece of a packed list, see packed_store.go),
 // 'w' (numbers of the last two batches, 8 bytes each), 'l' and 'q' (how far the bucket is). docs/formats/objects.md
 // describes the objects.
 //

@@ -33,11 +33,14 @@ func pieceKey(list Hash, offset int) []byte {
 // pendingList is a list that is not stored yet.
 type pendingList struct {
 	*List
-	kind Kind
+	kind     Kind
+	isPacked bool // it is to be stored in its packed form
+	pieces   int  // of the packed form, once they are written
 }
 
 // Put adds the list to a batch, unless it is empty: like Batch.Put if it was received or read from a store, or else like Batch.PutHashed.
-// With inPieces, a long list is stored without being in memory, but release 1.0 cannot read it.
+// With inPieces, a long list is stored without being in memory, but release 1.0 cannot read it. A store with Options.BeforePacking
+// then also packs a large list.
 func (l *List) Put(to Batch, kind Kind, inPieces bool) error {
 	b, own := to.(*batch)
 	switch {
@@ -45,17 +48,12 @@ func (l *List) Put(to Batch, kind Kind, inPieces bool) error {
 		return nil
 	case !kind.IsList() || l.Size() > MaxObject || l.Len() > MaxListLeaves:
 		return fmt.Errorf("a list of %d leaves and %d bytes cannot be stored as a %s", l.Len(), l.Size(), kind)
-	case own && inPieces && l.long():
-		b.long = append(b.long, pendingList{l, kind})
-		return b.room(0)
-	case own && b.db.over != nil && l.data != nil:
-		return b.putReceived(pendingList{l, kind})
+	case own:
+		return b.putPending(pendingList{List: l, kind: kind, isPacked: b.db.packs(l, inPieces)}, inPieces && l.long())
 	}
 	data, err := l.Bytes()
 	switch {
 	case err != nil:
-	case own:
-		err = b.put(l.root, list{kind: kind, data: data, whole: !l.foreign, owned: true}, true)
 	case l.foreign:
 		_, err = to.Put(kind, data)
 	default:
@@ -64,7 +62,28 @@ func (l *List) Put(to Batch, kind Kind, inPieces bool) error {
 	return err
 }
 
-// writePieces stores the pieces of the batch's long lists. If there is another copy of a list already, the rules for whole lists decide
+// putPending adds a list to the batch. isLong says that it has to be stored in pieces.
+func (b *batch) putPending(l pendingList, isLong bool) error {
+	switch {
+	case isLong:
+		b.long = append(b.long, l)
+		return b.room(0)
+	case b.db.over != nil && l.data != nil:
+		return b.putReceived(l)
+	case l.isPacked:
+		b.long = append(b.long, l)
+		b.held += l.Size()
+		return b.room(0)
+	}
+
+	data, err := l.Bytes()
+	if err != nil {
+		return err
+	}
+	return b.put(l.root, list{kind: l.kind, data: data, whole: !l.foreign, owned: true}, true)
+}
+
+// writePieces stores the pieces of the batch's long and packed lists. If there is another copy of a list already, the rules for whole lists decide
 // which one stays. The caller holds DB.pieces.
 func (b *batch) writePieces() error {
 	long := b.long
@@ -73,12 +92,11 @@ func (b *batch) writePieces() error {
 		_, twice := b.lists[l.root]
 		twice = twice || slices.ContainsFunc(b.long, func(other pendingList) bool { return other.root == l.root })
 		_, stored, err := OpenList(b.db, l.root)
+		needsCopy := b.db.over != nil && !l.long() // the store below may delete a list before Save
 		switch {
 		case errors.Is(err, ErrNotFound) && !twice:
-			if b.long, err = append(b.long, l), nil; b.db.over == nil {
-				err = b.db.commitPieces(l.List)
-			}
-		case err != nil || !sameBytes(stored, l.List):
+			err = b.addPieces(l)
+		case err != nil || needsCopy || !sameBytes(stored, l.List):
 			var data []byte
 			if data, err = l.Bytes(); err == nil {
 				err = b.putList(l.root, list{kind: l.kind, data: data, whole: !l.foreign, owned: true})
@@ -89,6 +107,19 @@ func (b *batch) writePieces() error {
 		}
 	}
 	return nil
+}
+
+// addPieces writes the pieces of a new list, and keeps the list for writeOutlines.
+func (b *batch) addPieces(l pendingList) (err error) {
+	switch {
+	case b.db.over != nil: // Save writes them
+	case l.isPacked:
+		l.pieces, err = b.putPacked(l.List)
+	default:
+		err = b.db.commitPieces(l.List)
+	}
+	b.long = append(b.long, l)
+	return err
 }
 
 // sameBytes reports whether two lists can be read, and have the same stored form.
@@ -131,7 +162,7 @@ func (b *batch) writeOutlines() error {
 	for _, l := range b.long {
 		stored, err := b.db.Has(l.root)
 		if err == nil && !stored && b.db.over == nil {
-			err = b.setObject(l.root, outlineMark, l.outline())
+			err = b.setObject(l.root, l.mark(), l.outline())
 		}
 		if err != nil {
 			return err
@@ -140,10 +171,20 @@ func (b *batch) writeOutlines() error {
 	return nil
 }
 
+func (l pendingList) mark() Kind {
+	if l.isPacked {
+		return packedMark
+	}
+	return outlineMark
+}
+
 func (l pendingList) outline() []byte {
 	data := binary.BigEndian.AppendUint32([]byte{byte(l.kind)}, uint32(l.body))
 	for _, h := range l.hashes {
 		data = append(data, h[:]...)
+	}
+	if l.isPacked {
+		data = binary.BigEndian.AppendUint32(data, uint32(l.pieces))
 	}
 	return data
 }
@@ -175,8 +216,8 @@ func OpenList(from Source, h Hash) (kind Kind, l *List, err error) {
 	return kind, l, nil
 }
 
-// outlined returns the list that an outline describes.
-func (db *DB) outlined(h Hash, outline []byte) (Kind, *List, error) {
+// readOutline returns the list that an outline describes, without a way to read its leaves.
+func readOutline(h Hash, outline []byte) (Kind, *List, error) {
 	if len(outline)%HashSize != outlineHead || binary.BigEndian.Uint32(outline[1:]) > MaxObject {
 		return 0, nil, &CorruptError{Hash: h, Err: errors.New("its outline is malformed")}
 	}
@@ -185,6 +226,15 @@ func (db *DB) outlined(h Hash, outline []byte) (Kind, *List, error) {
 		l.hashes = append(l.hashes, Hash(hash))
 	}
 	l.root = object.RootOf(l.hashes)
+	return Kind(outline[0]), l, nil
+}
+
+// outlined returns the list that an outline describes.
+func (db *DB) outlined(h Hash, outline []byte) (Kind, *List, error) {
+	kind, l, err := readOutline(h, outline)
+	if err != nil {
+		return 0, nil, err
+	}
 	l.leaves = func(yield func(Leaf, error) bool) {
 		r := pieceReader{db: db, list: h, end: l.body}
 		for _, want := range l.hashes {
@@ -193,7 +243,7 @@ func (db *DB) outlined(h Hash, outline []byte) (Kind, *List, error) {
 			}
 		}
 	}
-	return Kind(outline[0]), l, nil
+	return kind, l, nil
 }
 
 // pieceReader reads the leaves of a list from its pieces.
@@ -209,9 +259,9 @@ func (r *pieceReader) next(want Hash) (leaf Leaf, err error) {
 	defer guard(&err)
 	leaf, rest, err := readLeaf(r.rest)
 	for ; err != nil && r.offset < r.end; leaf, rest, err = readLeaf(r.rest) {
-		piece, err := r.db.get(pieceKey(r.list, r.offset))
+		piece, err := r.db.piece(r.list, pieceKey(r.list, r.offset))
 		if err != nil {
-			return leaf, r.unread(readError("a piece of list", r.list, err))
+			return leaf, err
 		}
 		if isLargeLeaf := len(r.rest) > 4*pieceOfList; isLargeLeaf && cap(r.rest) < len(r.rest)+len(piece) {
 			r.rest = slices.Grow(r.rest, min(3*len(r.rest), r.end-r.offset)) // append would copy it again after each quarter
@@ -224,20 +274,32 @@ func (r *pieceReader) next(want Hash) (leaf Leaf, err error) {
 	return leaf, nil
 }
 
-// unread tells why a piece is missing.
-func (r *pieceReader) unread(err error) error {
-	if !errors.Is(err, ErrNotFound) {
-		return err
+// piece returns a piece of a list, or tells why it is missing.
+func (db *DB) piece(list Hash, key []byte) (piece []byte, err error) {
+	defer guard(&err)
+	piece, err = db.get(key)
+	if err == nil {
+		return piece, nil
 	}
-	if _, _, l, _ := r.db.object(r.list); l == nil {
-		return fault.MarkOS(fmt.Errorf("list %s was erased or replaced while it was read; try again", r.list.Short()))
+	if err := readError("a piece of list", list, err); !errors.Is(err, ErrNotFound) {
+		return nil, err
 	}
-	return &CorruptError{Hash: r.list, Err: errors.New("a piece of it is missing")}
+	if _, _, l, _ := db.object(list); l == nil {
+		return nil, fault.MarkOS(fmt.Errorf("list %s was erased or replaced while it was read; try again", list.Short()))
+	}
+	return nil, &CorruptError{Hash: list, Err: errors.New("a piece of it is missing")}
 }
 
 // deletePieces deletes the pieces without an outline, of the lists whose ids have a prefix. The caller holds DB.pieces.
-func (db *DB) deletePieces(prefix string) (err error) {
-	from := append([]byte{spacePiece}, prefix...)
+func (db *DB) deletePieces(prefix string) error {
+	if err := db.deletePiecesIn(spacePiece, prefix); err != nil {
+		return err
+	}
+	return db.deletePiecesIn(spacePacked, prefix)
+}
+
+func (db *DB) deletePiecesIn(space byte, prefix string) (err error) {
+	from := append([]byte{space}, prefix...)
 	keys, done, err := iterate(db, from, prefixEnd(from))
 	if err != nil {
 		return err
@@ -254,7 +316,7 @@ func (db *DB) deletePieces(prefix string) (err error) {
 				return err
 			}
 		}
-		if named == nil {
+		if named == nil || (named.packed != nil) != (space == spacePacked) {
 			if err := b.set(keys.Key(), nil); err != nil {
 				return err
 			}

@@ -31,6 +31,8 @@ type List struct {
 	body    int    // bytes of the encoded leaves
 	data    []byte // the stored form, if it is at hand
 	foreign bool   // it may lack data beside its leaves
+
+	packed iter.Seq2[[]byte, error] // the pieces of the packed form, if they are at hand
 }
 
 // NewList reads leaves to compute their root. If they are large, it does not keep them, and each use of the list reads them again. The
@@ -91,7 +93,12 @@ func each(leaves []Leaf) iter.Seq2[Leaf, error] {
 
 func (l *List) count(leaf Leaf) {
 	l.hashes = append(l.hashes, leaf.Hash())
-	l.body += headSize(2) + headSize(len(leaf.Data)) + len(leaf.Data) + headSize(len(leaf.Beside)) + len(leaf.Beside)
+	l.body += encodedSize(leaf)
+}
+
+// encodedSize returns the bytes that appendLeaf appends.
+func encodedSize(leaf Leaf) int {
+	return headSize(2) + headSize(len(leaf.Data)) + len(leaf.Data) + headSize(len(leaf.Beside)) + len(leaf.Beside)
 }
 
 // headSize returns the bytes before the n elements of a CBOR array or byte string.

@@ -41,6 +41,9 @@ type Options struct {
 	// Remote keeps each commit in a bucket, too. Nil means that this machine alone has the store. With ReadOnly, only
 	// cold files are read from the bucket; then only Bucket and Name count, and without a Bucket such a read fails.
 	Remote *Remote
+	// BeforePacking lets the store keep large lists in their packed form, which releases before 1.3 cannot read. It is called before
+	// each such write, and its error stops the write. A store with a Remote packs nothing, because those releases may read its bucket.
+	BeforePacking func() error
 
 	cold    *coldFS      // see DB.cold
 	crowded bool         // too little free disk space to rewrite tables

@@ -65,7 +65,7 @@ func (db *DB) Over() *DB {
 // above is Over for a caller that holds commit.
 func (db *DB) above() *DB {
 	o := &over{below: db, batch: pebbleDB(db).NewIndexedBatch(), refs: map[string][]byte{}}
-	return &DB{p: db.p, read: o.batch, over: o, nodeHash: db.nodeHash, whole: db.whole, health: db.health, settled: db.settled, witness: db.witness, last: db.last, share: db.share}
+	return &DB{p: db.p, read: o.batch, over: o, nodeHash: db.nodeHash, whole: db.whole, beforePacking: db.beforePacking, health: db.health, settled: db.settled, witness: db.witness, last: db.last, share: db.share}
 }
 
 // hold adds a committed batch to the unsaved writes.
@@ -142,8 +142,12 @@ func (db *DB) Save() (err error) {
 	size := heldBatch(db.over).Len() + db.over.received.bytes + (len(db.over.received.log)+1)*keyRoom
 	b := db.over.below.newBatch(size)
 	defer func() { err = errors.Join(err, b.Close()) }()
-	b.long = db.over.long
+	b.long = slices.Clone(db.over.long)
 	for root, l := range db.over.received.byRoot {
+		if l.isPacked {
+			b.long = append(b.long, l)
+			continue
+		}
 		if err := b.putList(root, list{kind: l.kind, data: l.data, owned: true}); err != nil {
 			return err
 		}

@@ -214,6 +214,9 @@ func (r *remote) join(db *DB, restored bool) error {
 		if err := pebbleDB(db).DeleteRange([]byte{spaceQueue}, []byte{spaceQueue + 1}, pebble.Sync); err != nil {
 			return damage(Hash{}, err)
 		}
+		if err := db.unpackAll(); err != nil {
+			return err
+		}
 	}
 	err = r.catchUp(restored)
 	if errors.Is(err, ErrReplaced) { // restoring a base would lose the queued batches

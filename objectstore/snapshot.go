@@ -9,7 +9,7 @@ import (
 
 // portableSpaces are the kinds of entries that mean the same in any folder. The others number the batches of this folder, and say how
 // far its bucket is.
-const portableSpaces = string(spaceObject) + string(spaceRef) + string(spaceIndex) + string(spaceSettled) + string(spacePiece)
+const portableSpaces = string(spaceObject) + string(spaceRef) + string(spaceIndex) + string(spaceSettled) + string(spacePiece) + string(spacePacked)
 
 // An Entry is a key and its value, in the form that the package comment describes.
 type Entry struct{ Key, Value []byte }
@@ -59,6 +59,12 @@ func (db *DB) Snapshot(fn func(Entry) error) (err error) {
 func (s *Series) PutEntry(e Entry) error {
 	if !e.isPortable() || len(e.Key) > 1+MaxIndexKey {
 		return fmt.Errorf("%.40q cannot be the key of an entry", e.Key)
+	}
+	isPacked := e.Key[0] == spacePacked || e.Key[0] == spaceObject && len(e.Key) == 1+HashSize && bytes.HasPrefix(e.Value, []byte{byte(packedMark)})
+	if isPacked && s.db.beforePacking != nil {
+		if err := s.db.beforePacking(); err != nil {
+			return err
+		}
 	}
 	if e.Value == nil { // nil would delete the key
 		e.Value = []byte{}

@@ -58,7 +58,7 @@ func readBucketConfig(dir string) (at BucketConfig, ok bool, err error) {
 func (at BucketConfig) write(dir string) error {
 	data, err := json.Marshal(at)
 	if err == nil && at.Encrypted { // version 1 would ignore the field, and upload plaintext
-		err = writeFormat(dir)
+		err = raiseFormat(dir, folderFormat)
 	}
 	if err == nil {
 		err = atomicfile.Replace(filepath.Join(dir, metaDir, bucketFile), append(data, '\n'), 0o600)

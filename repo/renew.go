@@ -71,6 +71,13 @@ func Renew(ctx context.Context, dir string, key crypto.Signer, from From, o Opti
 		return nil, did, err
 	}
 	dir, r = r.dir, nil
+	format, err := readFormat(next)
+	if err != nil {
+		return nil, did, err
+	}
+	if err := raiseFormat(dir, format); err != nil {
+		return nil, did, err
+	}
 	if err := replaceStore(dir, filepath.Join(next, metaDir, "db")); err != nil {
 		return nil, did, fmt.Errorf("replacing the private branch: %w", err)
 	}

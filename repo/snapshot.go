@@ -77,7 +77,7 @@ func loadSnapshot(meta string, fill func(SnapshotWriter) error) (err error) {
 	if err := os.Mkdir(filepath.Join(meta, "db"), 0o700); err != nil {
 		return fault.MarkOS(err)
 	}
-	db, err := objectstore.Open(filepath.Join(meta, "db"), objectstore.Options{})
+	db, err := objectstore.Open(filepath.Join(meta, "db"), objectstore.Options{BeforePacking: formatRaiser(filepath.Dir(meta))})
 	if err != nil {
 		return err
 	}

@@ -190,6 +190,7 @@ func (c *Client) Fetch(ctx context.Context, q Request) (Answer, error) {
 	}
 	buffer := bufio.NewReaderSize(answer.from, MaxFrame)
 	answer.from, answer.buffer = buffer, buffer
+	answer.takesPacked = true
 	return answer, nil
 }
 
@@ -368,6 +369,7 @@ func (c *Client) post(ctx context.Context, to, token string, b body, p pace) (An
 	c.nameLedger(r)
 	writePeer(r)
 	writeKnownNamings(r)
+	r.Header.Set(listsHeader, packedLists)
 	if err := writeCondition(r); err != nil {
 		end()
 		return Answer{}, 0, err

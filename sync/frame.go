@@ -59,8 +59,8 @@ func write(w io.Writer, k kind, payload ...[]byte) error {
 }
 
 // writeList writes a stored list as a message, without holding a long one in memory. No refusal can follow in the middle of a message,
-// so it reads the list beforehand, unless w passes errors on by itself.
-func writeList(w io.Writer, store objectstore.Source, want wanted) error {
+// so it reads the list beforehand, unless w passes errors on by itself. With mayPack, it sends a large list in its packed form.
+func writeList(w io.Writer, store objectstore.Source, want wanted, mayPack bool) error {
 	_, list, err := objectstore.OpenList(store, want.Root)
 	if err != nil {
 		return err
@@ -69,6 +69,9 @@ func writeList(w io.Writer, store objectstore.Source, want wanted) error {
 		if _, err := list.WriteTo(io.Discard); err != nil {
 			return err
 		}
+	}
+	if mayPack && list.IsWorthPacking() {
+		return writePackedList(w, want.kind, list)
 	}
 	m := &messageWriter{to: w, kind: kindList, left: 1 + list.Size()}
 	if _, err = m.Write([]byte{byte(want.kind)}); err == nil {

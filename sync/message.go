@@ -33,6 +33,8 @@ type Request struct {
 	Shallow *Shallow `cbor:"6,keyasint,omitempty"`
 	// Namings is the [DigestOf] the client's namings. A server that has the same ones leaves them out.
 	Namings objectstore.Hash `cbor:"-"`
+
+	takesPacked bool // the client reads packed lists
 }
 
 // Shallow asks for the newest blocks of each branch, the state before them, and only the headers of older blocks.
@@ -227,6 +229,9 @@ type Reader struct {
 	buffer peeker // the buffer that from reads, or nil; see Upcoming
 	frame  []byte // memory for the frames of lists
 
+	limits      []func(n int) error // see Limit
+	takesPacked bool                // the other side was asked for packed lists
+
 	isForeign bool // the HTTP response is not that of a ledger server
 }
 
@@ -237,7 +242,10 @@ func NewReader(from io.Reader) *Reader {
 }
 
 // Limit calls may with the number of bytes that have come, and fails with its error.
-func (r *Reader) Limit(may func(n int) error) { r.from = &limited{r.from, may} }
+func (r *Reader) Limit(may func(n int) error) {
+	r.from = &limited{r.from, may}
+	r.limits = append(r.limits, may)
+}
 
 type limited struct {
 	io.Reader
@@ -372,11 +380,13 @@ func (n *byteCount) Write(data []byte) (int, error) {
 func (r *Reader) OpenLists(fn func(kind objectstore.Kind, list *objectstore.List) error) error {
 	for len(r.lists) > 0 {
 		var data objectstore.ListBuffer
-		want, err := r.readList(&data)
+		want, list, err := r.readListOrPacked(&data)
 		if err != nil {
 			return err
 		}
-		list, err := data.List()
+		if list == nil {
+			list, err = data.List()
+		}
 		if err != nil {
 			return fmt.Errorf("its %s: %w", want.kind, err)
 		} else if list.Root() != want.Root {
@@ -396,18 +406,39 @@ func (r *Reader) listFrame(size int) []byte {
 
 // readList copies the stored form of the next list.
 func (r *Reader) readList(to io.Writer) (wanted, error) {
+	want, packed, err := r.readListOrPacked(to)
+	if packed != nil {
+		_, err = packed.WriteTo(to)
+	}
+	return want, err
+}
+
+// readListOrPacked returns the next list if it comes packed, and otherwise copies its stored form.
+func (r *Reader) readListOrPacked(to io.Writer) (wanted, *objectstore.List, error) {
 	want := r.lists[0]
 	r.lists = r.lists[1:]
 	head := []byte{byte(want.kind)}
+	var packed bytes.Buffer
+	isPacked := false
 	_, err := readFrames(r.from, r.Kept+r.size, r.listFrame, func(k kind, frame []byte) error {
+		if head != nil && r.takesPacked && len(frame) > 0 && frame[0] == head[0]|packedBit {
+			isPacked, head = true, frame[:1]
+		}
 		frame, ok := bytes.CutPrefix(frame, head)
 		if head = nil; k != kindList || !ok {
 			return lie("the %s of a block does not follow the block", want.kind)
 		}
+		if isPacked {
+			to = &packed
+		}
 		_, err := to.Write(frame)
 		return err
 	})
-	return want, err
+	if err != nil || !isPacked {
+		return want, nil, err
+	}
+	list, err := r.unpack(want.kind, packed.Bytes())
+	return want, list, err
 }
 
 // State calls fn with each node and large value of the state of the block that Next returned last, and

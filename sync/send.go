@@ -88,7 +88,10 @@ func Wanted(heads []Head, q Request) []Head {
 
 // Local returns the answer of a repository on this machine.
 func Local(ctx context.Context, what Readable, q Request) Answer {
-	return answerIn(stream(ctx, what, q))
+	q.takesPacked = true
+	answer := answerIn(stream(ctx, what, q))
+	answer.takesPacked = true
+	return answer
 }
 
 func answerIn(from io.ReadCloser) Answer {
@@ -147,6 +150,7 @@ type sender struct {
 	side     map[objectstore.Hash]Part // blocks of which a part was sent
 	later    map[objectstore.Hash]bool // blocks of the current head that are still to be sent
 	branches map[objectstore.Hash]bool // whose descriptors were sent
+	mayPack  bool                      // the client reads packed lists
 
 	shallow *plan        // nil: all blocks come whole
 	has     branch.Block // whose state the client has
@@ -160,6 +164,7 @@ func newSender(ctx context.Context, to io.Writer, what Readable, q Request) *sen
 		known:    slicesx.Set(q.Blocks),
 		side:     map[objectstore.Hash]Part{},
 		branches: map[objectstore.Hash]bool{},
+		mayPack:  q.takesPacked,
 	}
 }
 
@@ -378,7 +383,7 @@ func (s *sender) block(b branch.Block, part Part) error {
 		return err
 	}
 	for _, l := range m.lists() {
-		if err := writeList(s.to, s.what.Store, l); err != nil {
+		if err := writeList(s.to, s.what.Store, l, s.mayPack && b.Engine > 1); err != nil {
 			return err
 		}
 	}

@@ -437,6 +437,7 @@ func (h *Server) fetch(w http.ResponseWriter, a *asked) {
 	if !a.wantsNamings(what.Namings) {
 		what.Namings = nil
 	}
+	q.takesPacked = a.Header.Get(listsHeader) == packedLists
 	_ = a.conn.Flush() // send the HTTP header now, because reading a long history takes time
 	err = Send(a.Context(), w, what, q)
 	if err == nil {

@@ -332,7 +332,7 @@ func (s shell) contents(dir string) (all string) {
 func TestNewerFolder(t *testing.T) {
 	t.Parallel()
 	s := unpack(t)
-	s.write("shop/.aergo/format", []byte("3\n"))
+	s.write("shop/.aergo/format", []byte("4\n"))
 	before := s.contents("shop/.aergo/db")
 	for _, line := range []string{"-C shop status", "-C shop verify", "-C shop call shop.sell sku=tea n=1", "-C shop gc", "init shop", "clone shop copy", "init other --origin shop"} {
 		s.tooOld(line)
