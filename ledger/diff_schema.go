@@ -34,6 +34,14 @@ func (r *Ledger) DiffSchema(a, b string) ([]sqlcontract.SchemaChange, error) {
 
 	var list []sqlcontract.SchemaChange
 	for _, name := range slices.Sorted(maps.Keys(names)) {
+		isSame, err := r.engine.SameSource(from, to, name)
+		if err != nil {
+			return nil, err
+		}
+		if isSame {
+			continue
+		}
+
 		old, err := r.contractOrNil(from, name)
 		if err != nil {
 			return nil, err

@@ -139,7 +139,8 @@ func (b Body) text(at contracts) string {
 		return "patch of a consistent merge"
 	}
 	var action *sqlcontract.Action
-	if at != nil {
+	isDeclared := b.Header.Action != sqlcontract.RowChanges && !sqlcontract.IsTyped(b.Header.Action)
+	if at != nil && isDeclared { // only the order of its parameters needs the compiled contract
 		if c, _, _, err := at.Contract(b.Header.Contract); err == nil {
 			action = c.Action(b.Header.Action)
 		}

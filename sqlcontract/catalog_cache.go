@@ -7,6 +7,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/memo"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
@@ -35,6 +37,37 @@ func (e *Engine) findIn(state *prolly.Map, name string) (*deployed, error) {
 		active.Put(strings.Clone(name), d)
 	}
 	return d, err
+}
+
+// A mention asks whether the source of one of some contracts contains a name.
+type mention struct {
+	active   *activeContracts
+	contract string
+	name     string
+}
+
+// mayDeclare returns false if the source of a contract does not even contain the name of a table. from reads the state with this root.
+// A plain database may always have the table, because SQLite adds tables of its own.
+func (e *Engine) mayDeclare(root objectstore.Hash, from get, contract, table string) (bool, error) {
+	name, isSpelledOut := aergosql.PlainName(table) // other names may be written with escapes
+	_, isValid := aergosql.PlainName(contract)
+	if !isSpelledOut || !isValid || IsSystem(contract) {
+		return true, nil
+	}
+	active := e.activeAt(root)
+	if _, isCompiled := active.Get(contract); isCompiled {
+		return true, nil
+	}
+
+	key := mention{
+		active:   active,
+		contract: strings.Clone(contract),
+		name:     strings.Clone(name),
+	}
+	return e.mentions.Do(key, func() (bool, error) {
+		source, err := activeSource(from, contract)
+		return plaindb.Is(source) || strings.Contains(aergosql.Fold(source), name), err
+	})
 }
 
 // SharesContracts reports whether two states are known to have the same contracts. It reads nothing, so false proves no difference.

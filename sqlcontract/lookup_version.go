@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
@@ -79,6 +80,36 @@ func (t *Tree) OwnerOf(name string) (objectstore.Account, error) {
 		return "", ir.NoContractError(name)
 	}
 	return c.owner, nil
+}
+
+// SameSource reports whether a contract has the same source in two states, without compiling it.
+func (e *Engine) SameSource(a, b objectstore.Hash, name string) (bool, error) {
+	if e.SharesContracts(a, b) {
+		return true, nil
+	}
+	first, err := activeSource(prolly.Load(e.nodes, a).Get, name)
+	if err != nil {
+		return false, err
+	}
+	second, err := activeSource(prolly.Load(e.nodes, b).Get, name)
+	return first == second, err
+}
+
+// activeSource returns the source of the active version of a contract, or "" if none is deployed.
+func activeSource(from get, name string) (string, error) {
+	active, isDeployed, err := currentIn(from, name)
+	if err != nil || !isDeployed {
+		return "", err
+	}
+
+	v, err := findVersion(from, name, active.version)
+	if err != nil {
+		return "", err
+	}
+	if v == nil {
+		return "", errNoVersion(name, int(active.version))
+	}
+	return v.source, nil
 }
 
 // Deployment is a deploy as recorded in the rows of its transaction: the active version before (0

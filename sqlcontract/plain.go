@@ -33,20 +33,8 @@ func (e *Engine) Plain(root objectstore.Hash, name string) (plaindb.Version, err
 
 // IsPlain reports whether a state has a plain database with a name. It compiles nothing.
 func (e *Engine) IsPlain(root objectstore.Hash, name string) (bool, error) {
-	state := prolly.Load(e.nodes, root)
-	active, isDeployed, err := currentIn(state.Get, name)
-	if err != nil || !isDeployed {
-		return false, err
-	}
-
-	v, err := findVersion(state.Get, name, active.version)
-	if err != nil {
-		return false, err
-	}
-	if v == nil {
-		return false, errNoVersion(name, int(active.version))
-	}
-	return plaindb.Is(v.source), nil
+	source, err := activeSource(prolly.Load(e.nodes, root).Get, name)
+	return plaindb.Is(source), err
 }
 
 // CompilePlain compiles the source of a plain database, with the engine's cache.

@@ -13,10 +13,14 @@ import (
 
 // pastState returns a state map as the source of a query.
 func (e *Engine) pastState(state *prolly.Map) *query.Stored {
-	return e.queries.Stored(state, func() ([]string, error) { return namesOf(state) }, func(name string) (*Contract, error) {
+	s := e.queries.Stored(state, func() ([]string, error) { return namesOf(state) }, func(name string) (*Contract, error) {
 		c, _, err := catalog{e, state}.Contract(name)
 		return c, err
 	})
+	s.MayDeclare = func(contract, table string) (bool, error) {
+		return e.mayDeclare(state.Root(), state.Get, contract, table)
+	}
+	return s
 }
 
 // RowIndex finds single rows of a state without its map. If the store of an engine has a method RowIndex(root) that returns one, queries use it.
@@ -45,6 +49,9 @@ func (e *Engine) queried(state *prolly.Map) *query.Stored {
 		return cmp.Or(d, &deployed{}).contract, err
 	})
 	s.Indexed = rows
+	s.MayDeclare = func(contract, table string) (bool, error) {
+		return e.mayDeclare(state.Root(), rows.Get, contract, table)
+	}
 	return s
 }
 

@@ -70,8 +70,10 @@ func runDiff(a *app, c *ucli.Context) error {
 		to, table = "", to
 	}
 	x, err := r.Ledger().Resolve(from)
-	if full := tableNamed(r, "", from); fault.Is(err, fault.NoSuchObject) && full != "" {
-		return fault.New(fault.NoSuchObject, "For the changes of a table: aergo log "+full, "%w", err)
+	if fault.Is(err, fault.NoSuchObject) {
+		if full := tableNamed(r, "", from); full != "" {
+			return fault.New(fault.NoSuchObject, "For the changes of a table: aergo log "+full, "%w", err)
+		}
 	}
 	if err != nil {
 		return err

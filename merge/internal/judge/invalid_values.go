@@ -129,6 +129,14 @@ func (j *Judge) typeChecks(s *sqlcontract.Session) (map[string]*typeCheck, error
 		if _, both := theirs[name]; !both {
 			continue
 		}
+		isSame, err := j.Past.Engine.SameSource(target.State, source, name)
+		if err != nil {
+			return nil, err
+		}
+		if isSame {
+			continue
+		}
+
 		check, err := j.newTypeCheck(s, name, target.State, source)
 		if err != nil {
 			return nil, err
@@ -161,9 +169,6 @@ func (j *Judge) newTypeCheck(s *sqlcontract.Session, name string, states ...obje
 		}
 		check.sides = append(check.sides, side)
 		check.sideRules = append(check.sideRules, rules)
-	}
-	if check.sides[0].Code == check.sides[1].Code {
-		return nil, nil
 	}
 	return check, nil
 }

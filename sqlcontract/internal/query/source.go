@@ -85,11 +85,19 @@ type Stored struct {
 	readers *Readers
 	names   func() ([]string, error)
 	find    func(name string) (*ir.Contract, error)
+
+	// MayDeclare, unless it is nil, returns false if a contract certainly lacks a table or view. That spares compiling the contract.
+	MayDeclare func(contract, table string) (bool, error)
 }
 
 // Stored returns the source for a state map. names and find are as Source.Contracts and Source.Contract.
 func (c *Cache) Stored(state *prolly.Map, names func() ([]string, error), find func(name string) (*ir.Contract, error)) *Stored {
-	return &Stored{statetable.NewReader(state, find), &c.readers, names, find}
+	return &Stored{
+		Reader:  statetable.NewReader(state, find),
+		readers: &c.readers,
+		names:   names,
+		find:    find,
+	}
 }
 
 // States runs queries on the states of an engine.
@@ -144,6 +152,13 @@ func (p *Stored) Deployed() (list []*ir.Contract, err error) {
 
 // HasRelation implements Source.
 func (p *Stored) HasRelation(name, table string) (bool, error) {
+	if p.MayDeclare != nil {
+		may, err := p.MayDeclare(name, table)
+		if err != nil || !may {
+			return false, err
+		}
+	}
+
 	c, err := p.find(name)
 	return c != nil && ir.HasRelation(c, table), err
 }
