@@ -198,6 +198,28 @@ func TestPackedListIsDamagedAndMended(t *testing.T) {
 	})
 }
 
+func TestASnapshotAsksBeforeItsFirstPackedEntry(t *testing.T) {
+	s := newPackedStory(t, vfs.NewMem(), 4)
+	s.ok(s.db.Update(s.put))
+	refusal := errors.New("the folder cannot be marked")
+	restored, err := Open("db", Options{FS: vfs.NewMem(), BeforePacking: func() error { return refusal }})
+	s.ok(err)
+	defer restored.Close()
+	series := restored.NewSeries()
+	defer series.Close()
+
+	if err := s.db.Snapshot(series.PutEntry); !errors.Is(err, refusal) {
+		t.Fatalf("restoring gives %v", err)
+	}
+	s.ok(series.Commit())
+	s.want(restored, nil, false)
+
+	refusal = nil
+	s.ok(s.db.Snapshot(series.PutEntry))
+	s.ok(series.Commit())
+	s.wantPacked(restored)
+}
+
 func TestUnpackedStoreHasOnlyEarlierForms(t *testing.T) {
 	bothSizes(t, func(s *longStory, _ *vfs.MemFS) {
 		s.ok(s.db.Update(s.put))
