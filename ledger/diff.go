@@ -116,7 +116,7 @@ func (r *Ledger) diff(ctx context.Context, from, to objectstore.Hash, fn func(Ro
 			return give(filter.diffRow(tables, key, was, is))
 		})
 	}
-	anew, err := laidAnew(old, new)
+	anew, err := r.laidAnew(old, new)
 	if err != nil {
 		return err
 	}
@@ -140,13 +140,21 @@ type newLayout struct {
 }
 
 // laidAnew returns the tables that have different layouts in two states, in key order.
-func laidAnew(old, new *sqlcontract.Tree) ([]newLayout, error) {
+func (r *Ledger) laidAnew(old, new *sqlcontract.Tree) ([]newLayout, error) {
 	before, err := old.Contracts()
 	if err != nil {
 		return nil, err
 	}
 	var list []newLayout
 	for _, was := range before {
+		isSame, err := r.engine.SameSource(old.Root(), new.Root(), was.Name)
+		if err != nil {
+			return nil, err
+		}
+		if isSame {
+			continue
+		}
+
 		x, _, _, err := old.Contract(was.Name)
 		if err != nil {
 			return nil, err
@@ -157,9 +165,6 @@ func laidAnew(old, new *sqlcontract.Tree) ([]newLayout, error) {
 		}
 		if err != nil {
 			return nil, err
-		}
-		if x.Code == y.Code {
-			continue
 		}
 		for _, t := range x.Tables {
 			if !relaid(t, y.TableStoredAs(t.StoredAs())) {
