@@ -20,7 +20,7 @@ func allocatedBy(fn func()) uint64 {
 
 // The branches begin at ever older blocks of main, and each has a branch of its own.
 func TestReceivingBranchesDoesNotComputeTheirTableAgain(t *testing.T) {
-	const rows, blocks = 15_000, 12
+	const rows, blocks = 15_000, 30
 	ctx := t.Context()
 	must := func(err error) {
 		t.Helper()
