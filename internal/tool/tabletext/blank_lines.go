@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/tool/csvfile"
 )
 
 // Blank lines between two lines have a position of their own. If they belonged to a neighbour, two people who insert a line beside them
@@ -36,6 +38,10 @@ func blankRunsOf(facts properties) (runs []blankRun) {
 
 // placeLines returns the positions of the lines, and adds the facts about the blank lines before them. old has their earlier positions.
 func (w *fileWriter) placeLines(old []int64) []int64 {
+	if !slices.ContainsFunc(w.lines, func(line csvfile.Line) bool { return line.Before != "" }) {
+		return place(old, w.seedOf)
+	}
+
 	var stored []blankRun
 	if w.was != nil {
 		stored = blankRunsOf(w.was.layout[wholeFile])

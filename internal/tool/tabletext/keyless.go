@@ -32,7 +32,8 @@ func (d *draft) matchByContent() (rowOfLine []int, err error) {
 	return rowOfLine, d.giveIDs()
 }
 
-// giveIDs fills in the keys of the new lines. They depend on the content, so the same new line has the same id on all branches.
+// giveIDs fills in the keys of the new lines. They have 48 bits that depend on the content, so the same new line has the same id on all
+// branches.
 func (d *draft) giveIDs() error {
 	given := map[string]bool{}
 	repetitions := map[int64]int{}
@@ -41,6 +42,9 @@ func (d *draft) giveIDs() error {
 			content := d.seedOf(line)
 			repetitions[content]++
 			id := hashOf(strconv.FormatInt(content, 16)+" "+strconv.Itoa(repetitions[content])) >> 15
+			if d.was == nil { // keys in the order of the lines are stored several times faster
+				id = int64(line)<<24 | id>>24
+			}
 			key, err := wire.AppendKey(nil, fmt.Sprintf("%012x", id))
 			if err != nil {
 				return err
@@ -139,6 +143,9 @@ func keepsMostTexts(old, new []string) bool {
 // matchByPlace pairs the remaining rows with the remaining lines that are between the same two lines.
 func (d *draft) matchByPlace(rowOfLine []int) {
 	isMatched := d.matchedRows(rowOfLine)
+	if !slices.Contains(isMatched, false) {
+		return
+	}
 	order := make([]int64, len(rowOfLine))
 	for line, row := range rowOfLine {
 		order[line] = int64(row)

@@ -48,6 +48,14 @@ func (d *draft) matchEqual(rowOfLine []int, contentOfRow, contentOfLine func(int
 
 // unmatched returns the remaining rows and lines.
 func (d *draft) unmatched(rowOfLine []int) (rows, lines []int) {
+	matched := 0
+	for _, row := range rowOfLine {
+		if row != noRow {
+			matched++
+		}
+	}
+	rows, lines = make([]int, 0, len(d.was.rows)-matched), make([]int, 0, len(d.lines)-matched)
+
 	for row, isMatched := range d.matchedRows(rowOfLine) {
 		if !isMatched {
 			rows = append(rows, row)

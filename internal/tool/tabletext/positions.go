@@ -92,6 +92,10 @@ func (b block) spread(start, step int64) {
 
 // ascendingPart returns a copy of some positions in which all but a longest ascending sequence are noPosition.
 func ascendingPart(positions []int64) []int64 {
+	if isAscending(positions) {
+		return slices.Clone(positions)
+	}
+
 	var ends []int // for each length, the line at which the sequence with the lowest end stops
 	previous := make([]int, len(positions))
 	for i, p := range positions {
@@ -120,4 +124,19 @@ func ascendingPart(positions []int64) []int64 {
 		}
 	}
 	return kept
+}
+
+// isAscending tells whether ascendingPart keeps all positions that there are.
+func isAscending(positions []int64) bool {
+	last := int64(-maxPosition - 1)
+	for _, p := range positions {
+		if p == noPosition {
+			continue
+		}
+		if p <= last || p > maxPosition {
+			return false
+		}
+		last = p
+	}
+	return true
 }
