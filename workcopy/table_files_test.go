@@ -178,7 +178,7 @@ func TestTwoPeopleWhoEditOneListGetBothTheirEdits(t *testing.T) {
 
 		check(os.WriteFile(m.path, []byte(m.merged.text()), 0o600))
 		key := [][]string{{"id"}, {}}[story%2]
-		done, err := workcopy.Track(t.Context(), db, m.path, workcopy.TrackOptions{Keys: map[string][]string{"": key}})
+		done, err := workcopy.Track(t.Context(), db, m.path, workcopy.TrackOptions{Tables: &workcopy.TableOptions{Keys: map[string][]string{"": key}}})
 		m.must(fmt.Sprint("track with the key ", key, "\n", m.merged.text()), done, err)
 		m.people = [2]testDB{db, db.newBranch("other")}
 
@@ -226,7 +226,7 @@ func TestMergesOfFiles(t *testing.T) {
 				if strings.HasPrefix(files[0], "id") {
 					keys[""] = []string{"id"}
 				}
-				must(workcopy.Track(t.Context(), db, m.path, workcopy.TrackOptions{Keys: keys}))
+				must(workcopy.Track(t.Context(), db, m.path, workcopy.TrackOptions{Tables: &workcopy.TableOptions{Keys: keys}}))
 				m.people = [2]testDB{db, db.newBranch("other")}
 				m.commitText(0, files[1+first])
 				m.commitText(1, files[2-first])

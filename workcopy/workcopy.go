@@ -1,6 +1,7 @@
 package workcopy
 
 import (
+	"cmp"
 	"context"
 	"crypto"
 	"errors"
@@ -50,8 +51,11 @@ type TrackOptions struct {
 	Force    bool   // if the database exists with other content, make it equal to the file (--force)
 	Message  string // signed with the first commit
 
-	// The other options are only for CSV and TSV files.
+	Tables *TableOptions // only for CSV and TSV files; may be nil
+}
 
+// TableOptions say how to store CSV and TSV files.
+type TableOptions struct {
 	// Keys has the headers of the key of each file by its path in the folder, or under "" for all others (--primary-key). A file with an
 	// empty list gets no key. A new file that is not listed gets the columns that look like its key, if there are any.
 	Keys      map[string][]string
@@ -74,8 +78,10 @@ func Track(ctx context.Context, db DB, path string, o TrackOptions) (Result, err
 		}
 		op.result = Result{Database: name, Path: path, Tracked: true}
 
-		how := workingcopy.TrackOptions{Force: o.Force, FromGit: o.FromGit}
-		how.Tables = tabletext.Options{Format: csvfile.Format{Separator: o.Separator, Encoding: o.Encoding}, Keys: o.Keys, Ask: op.session.ChooseKey}
+		tables := cmp.Or(o.Tables, &TableOptions{})
+		how := workingcopy.TrackOptions{Force: o.Force, FromGit: tables.FromGit}
+		how.Tables = tabletext.Options{Keys: tables.Keys, Ask: op.session.ChooseKey}
+		how.Tables.Format = csvfile.Format{Separator: tables.Separator, Encoding: tables.Encoding}
 		if err := op.set.Track(name, path, how, op.submit); err != nil {
 			return err
 		}

@@ -44,7 +44,7 @@ func runTrack(a *app, c *ucli.Context) error {
 		return stopTracking(a, given)
 	}
 
-	options, err := trackOptions(c)
+	forTables, err := tableOptions(c)
 	if err != nil {
 		return err
 	}
@@ -62,7 +62,7 @@ func runTrack(a *app, c *ucli.Context) error {
 		_, _, missing := r.Ledger().Contract("", name) // Track reports any other error
 		isNew := fault.Is(missing, fault.NotDeployed)
 
-		options.Database = name
+		options := workcopy.TrackOptions{Database: name, Force: c.Bool("force"), Tables: forTables}
 		done, err := workcopy.Track(a.ctx, a.copyUser(r), path, options)
 		if fault.Is(err, fault.InvalidSchema) && !c.IsSet("as") {
 			return nil, fault.New(fault.InvalidSchema, "Choose a name: aergo track "+human.ShellWord(given)+" --as NAME", "%w", err)

@@ -14,12 +14,12 @@ import (
 	"github.com/aergo-git/aergo-git/workcopy"
 )
 
-// trackOptions returns what the flags of aergo track say.
-func trackOptions(c *ucli.Context) (workcopy.TrackOptions, error) {
-	o := workcopy.TrackOptions{Force: c.Bool("force"), FromGit: c.Bool("from-git"), Keys: map[string][]string{}}
+// tableOptions returns what the flags of aergo track say about table files.
+func tableOptions(c *ucli.Context) (*workcopy.TableOptions, error) {
+	o := &workcopy.TableOptions{FromGit: c.Bool("from-git"), Keys: map[string][]string{}}
 	format, err := flags.TableFormat(c)
 	if err != nil {
-		return o, err
+		return nil, err
 	}
 	o.Separator, o.Encoding = format.Separator, format.Encoding
 
@@ -29,7 +29,7 @@ func trackOptions(c *ucli.Context) (workcopy.TrackOptions, error) {
 			file, columns = "", given
 		}
 		if _, isRepeated := o.Keys[file]; isRepeated {
-			return o, fault.New(fault.InvalidFlagValue, "For a key of several columns: --primary-key A,B", "--primary-key %s is a second key for the same file", given)
+			return nil, fault.New(fault.InvalidFlagValue, "For a key of several columns: --primary-key A,B", "--primary-key %s is a second key for the same file", given)
 		}
 		o.Keys[file] = keyColumns(strings.Split(columns, ","))
 	}
