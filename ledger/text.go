@@ -50,21 +50,35 @@ func ActionName(contract, action string) string {
 	return contract + "." + action
 }
 
-// rowsText names the tables of signed row changes, and counts the rows. It returns "" if there are none.
-func rowsText(args map[string]any) string {
+// SignedRows counts the row changes in the arguments of a transaction. The layout of table files counts only if nothing else has changed.
+func SignedRows(args map[string]any) int {
+	_, rows := signedTables(args)
+	return rows
+}
+
+func signedTables(args map[string]any) (tables []rowset.Table, rows int) {
 	data, _ := args[sqlcontract.RowsArg].([]byte)
 	tables, counts, err := rowset.Outline(data)
-	if err != nil || len(tables) == 0 { // the receipt says what is wrong
-		return ""
+	if err != nil { // the receipt says what is wrong
+		return nil, 0
 	}
-	if len(tables) > 1 { // the layout of files comes with their lines
+	if len(tables) > 1 {
 		tables = slices.DeleteFunc(tables, func(t rowset.Table) bool { return t.Name == plaindb.LayoutTable })
 	}
-	rows := slicesx.Sum(tables, func(t rowset.Table) int { return counts[t.Name] })
+	return tables, slicesx.Sum(tables, func(t rowset.Table) int { return counts[t.Name] })
+}
+
+// rowsText names the tables of signed row changes, and counts the rows. It returns "" if there are none.
+func rowsText(args map[string]any) string {
+	tables, rows := signedTables(args)
+	if rows == 0 {
+		return ""
+	}
 	if len(tables) > 3 {
 		return fmt.Sprintf(" in %d tables (rows: %d)", len(tables), rows)
 	}
-	return fmt.Sprintf(" in %s (rows: %d)", strings.Join(slicesx.Map(tables, func(t rowset.Table) string { return cellText(t.Name) }), ", "), rows)
+	names := slicesx.Map(tables, func(t rowset.Table) string { return cellText(t.Name) })
+	return fmt.Sprintf(" in %s (rows: %d)", strings.Join(names, ", "), rows)
 }
 
 // typedText formats typed statements in one line, with their values.

@@ -30,11 +30,8 @@ func (p *Planner) judgeLists(s *sqlcontract.Session) (findings []finding.Finding
 	return findings, nil
 }
 
-// strandedByCell returns a finding if a careful merge by cell would leave an edit in a column that a renamed header has replaced.
+// strandedByCell returns a finding if a merge by cell would leave an edit in a column that a renamed header has replaced.
 func (p *Planner) strandedByCell(s *sqlcontract.Session, rows []Row) ([]finding.Finding, error) {
-	if !p.terms.Careful {
-		return nil, nil
-	}
 	isChecked := map[*sqlcontract.Table]bool{}
 	for _, row := range rows {
 		if row.isPlain || isChecked[row.Table] {

@@ -170,8 +170,10 @@ func changeText(call repo.Call, res repo.Result) string {
 	} else if call.Args[sqlcontract.RowsArg] == nil {
 		return text
 	}
-	if rows, _ := call.Args[sqlcontract.RowsArg].([]byte); res.Changes == nil && (call.Action != "" || len(rows) > 0) {
+	if res.Changes == nil && call.Action != "" {
 		text = human.Plural(int(res.Receipt.Changed), "row") + " changed"
+	} else if rows := ledger.SignedRows(call.Args); res.Changes == nil && rows > 0 { // the receipt of a deploy also counts system rows
+		text = human.Plural(rows, "row") + " changed"
 	}
 	if call.Args[sqlcontract.BaseArg] != nil {
 		text = "new schema, " + text

@@ -115,7 +115,11 @@ func watchAndCommit(a *app, take workcopy.CommitOptions) error {
 
 // mayPass reports whether a commit may succeed later, when a lock is free or somebody has settled a conflict or corrected a line.
 func mayPass(err error) bool {
-	codes := []string{fault.FileInUse, fault.LedgerLocked, fault.LockTimeout, fault.WorkingCopyBehind, fault.ReplayDiffers, fault.UncommittedChanges, fault.ImportRefused}
+	codes := []string{
+		fault.FileInUse, fault.LedgerLocked, fault.LockTimeout,
+		fault.WorkingCopyBehind, fault.ReplayDiffers, fault.UncommittedChanges,
+		fault.ImportRefused,
+	}
 	return slices.ContainsFunc(codes, func(code string) bool { return fault.Is(err, code) })
 }
 

@@ -328,7 +328,9 @@ func sayImported(a *app, j importview.Report) error {
 		a.nextPush()
 	} else if j.Status == "imported" {
 		contract := j.FirstContract()
-		a.Next("aergo query %s · aergo contract show %s", human.ShellWord("SELECT * FROM "+aergosql.Name(contract)+"."+aergosql.Name(j.Tables[0].Table)+" LIMIT 10"), contract)
+		table := aergosql.Name(contract) + "." + aergosql.Name(j.Tables[0].Table)
+		query := human.ShellWord("SELECT * FROM " + table + " LIMIT 10")
+		a.Next("aergo query %s · aergo contract show %s", query, contract)
 	}
 	return a.document(j)
 }

@@ -110,7 +110,8 @@ func (p View) conflictLines(list []repo.Conflict, most int) {
 			units = append(units, c)
 			continue
 		}
-		where := []string{"  " + c.Contract + "." + c.Table, human.KeyTextWith(ledger.RowDiff{Columns: c.KeyNames, Key: c.Key, FirstCell: c.FirstCell}, human.ShortCell), c.Column}
+		row := ledger.RowDiff{Columns: c.KeyNames, Key: c.Key, FirstCell: c.FirstCell}
+		where := []string{"  " + c.Contract + "." + c.Table, human.KeyTextWith(row, human.ShortCell), c.Column}
 		if c.Open() {
 			what := p.sideText(c, c.InOurs, c.Ours) + " | " + p.sideText(c, c.InTheirs, c.Theirs)
 			lines = append(lines, append(where, what, p.conflictWord(c), p.byText(c)))

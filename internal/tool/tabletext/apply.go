@@ -238,9 +238,7 @@ func (a *applier) finish(compile plaindb.Compiler) (_ Result, err error) {
 		return Result{}, err
 	}
 	for _, f := range a.removed {
-		if err := a.edits.dropTable(a.base, f.Table); err != nil {
-			return Result{}, err
-		}
+		a.edits.dropFile(f)
 	}
 	for _, d := range a.drafts {
 		if err := a.edits.writeFile(d, a.Schema); err != nil {

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
-	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/tool/csvfile"
 )
@@ -23,17 +22,14 @@ func (e *edits) applyTo(state *prolly.Map) (*prolly.Map, error) {
 	return state.Apply(e.written)
 }
 
-// dropTable deletes the rows and the layout of a table.
-func (e *edits) dropTable(v plaindb.Version, t *plaindb.Table) error {
-	remove := func(key []byte) { e.deleted = append(e.deleted, prolly.Edit{Key: slices.Clone(key)}) }
-	err := v.Rows.Scan(t.Prefix, wire.KeyPrefixEnd(t.Prefix), func(key, _ []byte) error {
-		remove(key)
-		return nil
-	})
-	if err != nil {
-		return err
+// dropFile deletes the rows and the layout of a file.
+func (e *edits) dropFile(f *storedFile) {
+	for _, row := range f.rows {
+		e.deleted = append(e.deleted, prolly.Edit{Key: append(f.Prefix, row.key...)})
 	}
-	return scanFacts(v, []any{t.Name}, func(key []byte, _ int64, _ property, _ string) { remove(key) })
+	for key := range f.factKeys {
+		e.deleted = append(e.deleted, prolly.Edit{Key: []byte(key)})
+	}
 }
 
 // A fileWriter turns the lines of a draft into rows and facts.

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
@@ -80,17 +81,19 @@ func hashOf(text string) int64 {
 	return int64(binary.BigEndian.Uint64(sum[:]) >> 1)
 }
 
-// scanFacts calls fn for the facts whose keys begin with some cells.
-func scanFacts(v plaindb.Version, start []any, fn func(key []byte, line int64, p property, value string)) error {
+// readLayout returns the facts whose keys begin with some cells, and the state keys of all their rows.
+func readLayout(v plaindb.Version, start ...any) (layout, map[string]bool, error) {
+	l, keys := layout{}, map[string]bool{}
 	if !v.HasTableFiles() {
-		return nil
+		return l, keys, nil
 	}
 	t := v.Table(plaindb.LayoutTable)
 	prefix, err := wire.AppendKey(t.Prefix, start...)
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
-	return v.Rows.Scan(prefix, wire.KeyPrefixEnd(prefix), func(key, value []byte) error {
+
+	err = v.Rows.Scan(prefix, wire.KeyPrefixEnd(prefix), func(key, value []byte) error {
 		keyCells, err := wire.DecodeKey(key[len(t.Prefix):])
 		if err != nil {
 			return err
@@ -103,19 +106,13 @@ func scanFacts(v plaindb.Version, start []any, fn func(key []byte, line int64, p
 		if !isNumber {
 			return fmt.Errorf("%.40q is no line of the table %s", fmt.Sprint(keyCells[1]), plaindb.LayoutTable)
 		}
-		fn(key, line, property{textOf(cells[0], 0), textOf(cells[1], 0)}, textOf(cells[2], 0))
-		return nil
-	})
-}
 
-// readLayout returns the facts whose keys begin with some cells, and the state keys of all their rows.
-func readLayout(v plaindb.Version, start ...any) (layout, map[string]bool, error) {
-	l, keys := layout{}, map[string]bool{}
-	err := scanFacts(v, start, func(key []byte, line int64, p property, value string) {
 		keys[string(key)] = true
+		p := property{column: textOf(cells[0], 0), name: textOf(cells[1], 0)}
 		if _, isKnown := l[line][p]; !isKnown {
-			l.set(line, p, value)
+			l.set(line, p, textOf(cells[2], 0))
 		}
+		return nil
 	})
 	return l, keys, err
 }
@@ -161,4 +158,71 @@ func withAnySeparator(text string, separator byte) string {
 
 func withSeparator(text string, separator byte) string {
 	return strings.ReplaceAll(text, anySeparator, string(separator))
+}
+
+// layoutName returns the name under which a table has its facts. If SQL has renamed the table, that is the name of the only missing one that
+// had its columns.
+func layoutName(v plaindb.Version, t *plaindb.Table) (string, error) {
+	own, _, err := readLayout(v, t.Name, wholeFile)
+	if err != nil || len(own) > 0 || !t.IsFile {
+		return t.Name, err
+	}
+	names, err := tablesInLayout(v)
+	if err != nil {
+		return "", err
+	}
+
+	var former []string
+	for _, name := range names {
+		if v.Table(name) != nil {
+			continue
+		}
+		l, _, err := readLayout(v, name, wholeFile)
+		if err != nil {
+			return "", err
+		}
+		if describesColumnsOf(l[wholeFile], t) {
+			former = append(former, name)
+		}
+	}
+	if len(former) != 1 {
+		return t.Name, nil
+	}
+	return former[0], nil
+}
+
+// tablesInLayout returns the names of the tables that have facts.
+func tablesInLayout(v plaindb.Version) (names []string, err error) {
+	prefix := v.Table(plaindb.LayoutTable).Prefix
+	cursor := v.Rows.Cursor()
+	for from := prefix; ; {
+		isFound, err := cursor.Seek(from, wire.KeyPrefixEnd(prefix))
+		if err != nil || !isFound {
+			return names, err
+		}
+		cells, err := wire.DecodeKey(cursor.Key()[len(prefix):])
+		if err != nil {
+			return nil, err
+		}
+		ofTable, err := wire.AppendKey(prefix, cells[0])
+		if err != nil {
+			return nil, err
+		}
+		names = append(names, textOf(cells[0], 0))
+		from = wire.KeyPrefixEnd(ofTable)
+	}
+}
+
+// describesColumnsOf tells whether the facts of a file name columns, and a table has them all.
+func describesColumnsOf(facts properties, t *plaindb.Table) (namesAny bool) {
+	for p, name := range facts {
+		if p.name != nameProperty {
+			continue
+		}
+		if !slices.ContainsFunc(t.Columns, func(c plaindb.Column) bool { return c.Name == name }) {
+			return false
+		}
+		namesAny = true
+	}
+	return namesAny
 }

@@ -30,7 +30,11 @@ func Tables(v plaindb.Version) (map[string]*plaindb.Table, error) {
 	tables := map[string]*plaindb.Table{}
 	folded := map[string]bool{}
 	for _, t := range v.Tables {
-		l, _, err := readLayout(v, t.Name, wholeFile)
+		name, err := layoutName(v, t)
+		if err != nil {
+			return nil, err
+		}
+		l, _, err := readLayout(v, name, wholeFile)
 		if err != nil {
 			return nil, err
 		}
@@ -160,8 +164,11 @@ func (c *storedColumn) styleIn(facts properties, value any) style {
 // readFile reads the file that a table has.
 func readFile(v plaindb.Version, t *plaindb.Table) (*storedFile, error) {
 	f := &storedFile{Table: t, state: v.Rows}
-	var err error
-	if f.layout, f.factKeys, err = readLayout(v, t.Name); err != nil {
+	name, err := layoutName(v, t)
+	if err != nil {
+		return nil, err
+	}
+	if f.layout, f.factKeys, err = readLayout(v, name); err != nil {
 		return nil, err
 	}
 	if err := checkLayout(f.layout); err != nil {

@@ -170,12 +170,24 @@ func (f stagedFile) writeNext(root *os.Root, data []byte) error {
 	if err := root.MkdirAll(path.Dir(f.Path), 0o777); err != nil {
 		return err
 	}
-	file, err := root.Create(f.nextPath())
+	mode := fs.FileMode(0o666)
+	old, err := root.Stat(f.Path)
+	if err == nil {
+		mode = old.Mode().Perm()
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+
+	file, err := root.OpenFile(f.nextPath(), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
 	if err != nil {
 		return err
 	}
-	if old, missing := root.Stat(f.Path); missing == nil {
-		_ = file.Chmod(old.Mode().Perm()) // some file systems have no modes
+	if old != nil { // the umask may have removed some
+		err := file.Chmod(mode)
+		hasNoModes := errors.Is(err, errors.ErrUnsupported) || errors.Is(err, fs.ErrPermission) // as FAT answers
+		if err != nil && !hasNoModes {
+			return errors.Join(err, file.Close())
+		}
 	}
 	if _, err = file.Write(data); err == nil {
 		err = file.Sync()

@@ -2,6 +2,7 @@ package workingcopy
 
 import (
 	"errors"
+	"os"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/tool/csvfile"
@@ -80,6 +81,9 @@ func (c *Copy) beginAt(head target, force bool) error {
 
 	c.Branch = head.branch // the file goes on counting where it is
 	if c.Kind != SQLiteFile {
+		if _, err := os.Stat(c.File()); err != nil {
+			return fault.New(fault.FileAccess, "", "%w", err)
+		}
 		return nil
 	}
 	if err := checkOpens(c.File()); err != nil {
