@@ -32,7 +32,7 @@ type adhocKey struct {
 // CompileAdhoc gives the contract with the statements as one more action, whose parameters have no types. It
 // stops when the work is more than most.
 func (e *Engine) compileAdhoc(ctx context.Context, c *Contract, text string, args map[string]any, most uint64) (*Contract, error) {
-	key := adhocKey{codeKey{c.Name, c.Code}, text, compiler.Signature(c, args), ir.CompilationOf(c).Once}
+	key := adhocKey{codeKey{name: c.Name, code: c.Code}, text, compiler.Signature(c, args), ir.CompilationOf(c).Once}
 	e.mu.Lock()
 	with := e.adhoc[key]
 	e.mu.Unlock()

@@ -40,7 +40,7 @@ type drawKey struct {
 // drawsOf analyses an action, or ad-hoc statements. A call that cannot run draws nothing.
 func (e *Engine) drawsOf(c *Contract, q Request) *analysis.Draws {
 	action := q.Action
-	key := drawKey{codeKey{c.Name, c.Code}, action}
+	key := drawKey{codeKey{name: c.Name, code: c.Code}, action}
 	e.draws.mu.Lock()
 	d := e.draws.draws[key]
 	e.draws.mu.Unlock()

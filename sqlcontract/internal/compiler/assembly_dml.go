@@ -125,7 +125,7 @@ func (a *assembly) chooseDML(tables []relatedTable, hasTriggers bool) (knownWork
 
 // declareNeeded opens the scratch database. It gets all tables if the contract has other SQL.
 func (a *assembly) declareNeeded(tables map[string]*relatedTable) error {
-	hasOtherSQL := len(a.objects) > 0 || len(a.pending) > 0 || len(a.readRules) > 0 || len(a.contract.Invariants) > 0
+	hasOtherSQL := len(a.objects) > 0 || a.hasCode()
 	var rows []sqlite.SchemaRow
 	for _, p := range a.ordered {
 		if hasOtherSQL || tables[p.tableName].isNeeded {

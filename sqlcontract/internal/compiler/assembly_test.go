@@ -35,6 +35,7 @@ func compareWithWhole(t *testing.T, cache *partCache, source string) *assembly {
 	if !reflect.DeepEqual(a.contract, want) {
 		t.Fatalf("the contracts differ; the work is %d in parts, and %d as a whole:\n%s", Work(a.contract, nil), Work(want, nil), source)
 	}
+	compareLoaded(t, want)
 	return a
 }
 

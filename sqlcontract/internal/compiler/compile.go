@@ -109,6 +109,11 @@ func (c *compiler) code() error {
 	return run(c.functions, c.queries, c.rules, c.checkReadRules, c.ownerRights, c.ownCalls)
 }
 
+// hasCode reports whether code has SQL to prepare against the schema.
+func (c *compiler) hasCode() bool {
+	return len(c.pending) > 0 || len(c.readRules) > 0 || len(c.contract.Invariants) > 0
+}
+
 // compiler has the parser's result and a scratch database for preparing SQL.
 type compiler struct {
 	*parser

@@ -72,9 +72,7 @@ func (c *compiler) openMigration() error {
 // declare gives the scratch database objects that have compiled before.
 func (c *compiler) declare(objects []ir.Object) error {
 	if len(objects) > sqlite.ManyObjects {
-		return c.conn.Declare(slicesx.Map(objects, func(o ir.Object) sqlite.SchemaRow {
-			return sqlite.SchemaRow{Type: o.Type, Name: o.Name, Table: o.Table, SQL: o.SQL}
-		}))
+		return c.conn.Declare(slicesx.Map(objects, schemaRow))
 	}
 	for _, o := range objects {
 		if err := c.conn.Exec(o.SQL); err != nil {

@@ -50,9 +50,7 @@ func (c *compiler) schema() error {
 			return err
 		}
 		c.contract.Schema = append(c.contract.Schema, o.Object)
-		for i := o.from; i < o.to; i++ {
-			c.longest = max(c.longest, c.Tokens[i].LiteralLen())
-		}
+		c.noteLiterals(o)
 	}
 	c.auth = NewAuthorizer(c.contract)
 	c.conn.SetAuthorizer(c.auth.Authorize)

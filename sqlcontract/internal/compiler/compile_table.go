@@ -35,7 +35,12 @@ func (c *compiler) openForSchema() error {
 
 // createObjects creates the parsed objects, and adds them to the contract after those that it has.
 func (c *compiler) createObjects() error {
-	first, ordered := len(c.contract.Schema), c.canonicalOrder()
+	return c.createListed(c.listObjects())
+}
+
+// listObjects adds the parsed objects to the contract as they are written, and returns them in canonical order.
+func (c *compiler) listObjects() []*object {
+	ordered := c.canonicalOrder()
 	for _, o := range ordered {
 		c.noteDeclared(o)
 		c.contract.Schema = append(c.contract.Schema, o.Object)
@@ -45,6 +50,12 @@ func (c *compiler) createObjects() error {
 			c.contract.Tables = append(c.contract.Tables, tableOf(o, c.Line(o.from)))
 		}
 	}
+	return ordered
+}
+
+// createListed creates the last objects of the contract's schema, and completes the schema.
+func (c *compiler) createListed(ordered []*object) error {
+	first := len(c.contract.Schema) - len(ordered)
 	err := c.conn.CreateAll(len(ordered), func(i int) error {
 		if err := c.bindAndCreate(ordered[i]); err != nil {
 			return err
@@ -69,13 +80,22 @@ func (c *compiler) noteDeclared(o *object) {
 
 // bindAndCreate writes the SQL of an object, and runs it.
 func (c *compiler) bindAndCreate(o *object) error {
-	for i := o.from; i < o.to; i++ {
-		c.longest = max(c.longest, c.Tokens[i].LiteralLen())
-	}
+	c.noteLiterals(o)
 	if o.Type == "table" {
 		return c.createTable(o, c.contract.Table(o.Name))
 	}
-	return c.createBound(o)
+	place, err := c.bindObject(o)
+	if err != nil {
+		return err
+	}
+	return c.createObject(o, place)
+}
+
+// noteLiterals updates the length of the longest literal in the schema.
+func (c *compiler) noteLiterals(o *object) {
+	for i := o.from; i < o.to; i++ {
+		c.longest = max(c.longest, c.Tokens[i].LiteralLen())
+	}
 }
 
 // tableOf returns a table with the columns of its definition, but still without its key.
@@ -93,19 +113,19 @@ func tableOf(o *object, line int) *ir.Table {
 	return t
 }
 
-// createBound binds and creates an index, a view or a trigger.
-func (c *compiler) createBound(o *object) error {
+// bindObject writes the SQL of an index, a view or a trigger. place maps an offset in that SQL to the source.
+func (c *compiler) bindObject(o *object) (place func(int) int, err error) {
 	start := c.Tokens[o.from].Start
 	for i := o.from; o.Type == "view" && i < o.to; i++ {
 		if c.Has(i, "INDEXED", "BY") {
-			return c.Fail(fault.InvalidSchema, c.Offset(i), "leave INDEXED BY out, because older blocks have no indexes", "queries could not read the view %s", o.Name)
+			return nil, c.Fail(fault.InvalidSchema, c.Offset(i), "leave INDEXED BY out, because older blocks have no indexes", "queries could not read the view %s", o.Name)
 		}
 	}
 	env := c.env(o.Name)
 	env.Fixed = o.Type == "index"
 	bound, err := sqltype.Bind(o.SQL, env)
 	if err != nil {
-		return c.explainBinding(err, func(off int) int { return start + off })
+		return nil, c.explainBinding(err, func(off int) int { return start + off })
 	}
 	c.noteUses(bound.Uses, func(off int) int { return start + off })
 	if o.SQL = bound.SQL; o.Type != "view" && len(bound.Uses) > 0 {
@@ -115,7 +135,7 @@ func (c *compiler) createBound(o *object) error {
 		compiled := ir.CompilationOf(c.contract)
 		compiled.TriggersScan, compiled.TriggersSpeculate = compiled.TriggersScan || bound.Scans, compiled.TriggersSpeculate || bound.Speculative
 	}
-	return c.createObject(o, func(off int) int { return start + bound.Origin(off) })
+	return func(off int) int { return start + bound.Origin(off) }, nil
 }
 
 // createObject runs the statement that creates an object.
@@ -134,6 +154,17 @@ func (c *compiler) createObject(o *object, place func(int) int) error {
 
 // createTable creates a table, and completes it with what SQLite has read from its constraints.
 func (c *compiler) createTable(o *object, t *ir.Table) error {
+	if err := c.bindTable(o, t); err != nil {
+		return err
+	}
+	if err := c.createObject(o, nil); err != nil {
+		return err
+	}
+	return c.readConstraints(o, t)
+}
+
+// bindTable writes the SQL of a table.
+func (c *compiler) bindTable(o *object, t *ir.Table) error {
 	row := ir.TableRelation(c.contract, t)
 	var list, files []string
 	n := 0
@@ -170,9 +201,11 @@ func (c *compiler) createTable(o *object, t *ir.Table) error {
 		list = append(list, strings.Join(words, " "))
 	}
 	o.SQL = "CREATE TABLE " + aergosql.Name(t.Name) + " (" + strings.Join(append(list, files...), ", ") + ") STRICT, WITHOUT ROWID"
-	if err := c.createObject(o, nil); err != nil {
-		return err
-	}
+	return nil
+}
+
+// readConstraints completes a table that the scratch database has.
+func (c *compiler) readConstraints(o *object, t *ir.Table) error {
 	if err := c.readKey(o, t); err != nil {
 		return err
 	}

@@ -17,6 +17,8 @@
 // contracts (part.go), and assembles a later version from them (assembly.go). It then prepares only what the changes can affect.
 // The result is the same, with the same [Work]. An error always comes from compiling the whole source.
 //
+// A process that only uses a deployed contract calls [Load], which skips the work that proves its tables and indexes valid.
+//
 // The executor must prepare statements under the same conditions as the compiler. So it calls [SetLimits] on each connection, and
 // installs the result of [NewAuthorizer].
 //

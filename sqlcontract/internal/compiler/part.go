@@ -142,8 +142,11 @@ func (p *part) appendMentions(list []ir.Mention, offset int, tables map[string]*
 
 // schemaRows returns the rows of sqlite_schema for a part, without their pages.
 func (p *part) schemaRows() []sqlite.SchemaRow {
-	o := p.object
-	return slices.Concat([]sqlite.SchemaRow{{Type: o.Type, Name: o.Name, Table: o.Table, SQL: o.SQL}}, p.unique)
+	return slices.Concat([]sqlite.SchemaRow{schemaRow(p.object)}, p.unique)
+}
+
+func schemaRow(o ir.Object) sqlite.SchemaRow {
+	return sqlite.SchemaRow{Type: o.Type, Name: o.Name, Table: o.Table, SQL: o.SQL}
 }
 
 // A partCache has recently compiled parts. A full cache is emptied. It is safe for concurrent use.
@@ -183,6 +186,14 @@ func (k *partCache) find(contract string, sections []sqltext.Section) (parts []*
 	}
 	k.put(partKey{contract: contract}, nil)
 	return parts, !isKnown
+}
+
+// knows reports whether find has been asked about a contract.
+func (k *partCache) knows(contract string) bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	_, isKnown := k.parts[partKey{contract: contract}]
+	return isKnown
 }
 
 func (k *partCache) add(contract string, parts []*part) {
