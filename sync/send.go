@@ -150,7 +150,7 @@ type sender struct {
 	side     map[objectstore.Hash]Part // blocks of which a part was sent
 	later    map[objectstore.Hash]bool // blocks of the current head that are still to be sent
 	branches map[objectstore.Hash]bool // whose descriptors were sent
-	mayPack  bool                      // the client reads packed lists
+	mayPack  bool                      // the receiver reads packed lists
 
 	shallow *plan        // nil: all blocks come whole
 	has     branch.Block // whose state the client has

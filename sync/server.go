@@ -140,6 +140,7 @@ func (h *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", answerType)
 	w.Header().Set("X-Accel-Buffering", "no") // nginx would hold back news and verdicts
 	w.Header().Set("Cache-Control", "no-store")
+	w.Header().Set(listsHeader, packedLists) // also in a denial, which precedes the first push to a host
 	w = &patient{w, http.NewResponseController(w), pace{left: frameWait, pause: frameWait}, activity.From(r.Context())}
 	conn := http.NewResponseController(w)
 	place, fetch := strings.CutSuffix(r.URL.Path, "/v1/fetch")
@@ -437,7 +438,7 @@ func (h *Server) fetch(w http.ResponseWriter, a *asked) {
 	if !a.wantsNamings(what.Namings) {
 		what.Namings = nil
 	}
-	q.takesPacked = a.Header.Get(listsHeader) == packedLists
+	q.takesPacked = readsPacked(a.Header)
 	_ = a.conn.Flush() // send the HTTP header now, because reading a long history takes time
 	err = Send(a.Context(), w, what, q)
 	if err == nil {
@@ -516,7 +517,9 @@ func (h *Server) blocks(w http.ResponseWriter, a *asked) {
 	}
 	from := a.stream()
 	defer from.close()
-	verdicts, err := take(a.Context(), NewReader(from))
+	pushed := NewReader(from)
+	pushed.takesPacked = true
+	verdicts, err := take(a.Context(), pushed)
 	if err != nil {
 		h.fails(w, a, err)
 		return

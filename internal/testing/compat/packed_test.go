@@ -1,23 +1,35 @@
 package compat_test
 
 import (
+	"bytes"
 	"fmt"
+	"io"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/testing/proxytest"
 )
 
 const countItems = "query SELECT~count(*),sum(qty)~FROM~shop.item --format csv"
 
 // largeShop makes the ledger shop, whose import and update are large enough for packed lists.
 func largeShop(s shell, flags string) {
+	s.ok("init shop " + flags)
+	fillShop(s)
+}
+
+func fillShop(s shell) {
 	rows := []byte("id,qty,note\n")
 	for id := 1; id <= 2000; id++ {
 		rows = fmt.Appendf(rows, "%d,1,secret-%d-of-an-item\n", id, id)
 	}
 	s.write("item.csv", rows)
-	s.ok("init shop " + flags)
 	s.ok("-C shop import " + s.path("item.csv") + " --as shop --table item --primary-key id --yes")
 	s.ok("-C shop sql --yes UPDATE~shop.item~SET~qty=2")
 }
@@ -59,12 +71,68 @@ func TestPackedListsRaiseTheFolderFormat(t *testing.T) {
 	s.wantFormat("shop", "3")
 }
 
+// pushBranch sends a large update on a new branch of the ledger shop to a server.
+func pushBranch(s shell, name, to string) {
+	s.Helper()
+	s.ok("-C shop switch -c " + name)
+	s.ok("-C shop sql --yes UPDATE~shop.item~SET~qty=qty+1")
+	s.ok("-C shop push " + to + " " + name)
+}
+
+// TestPushedListsTravelPacked also has a proxy hide the server's support after a fetch, as an older server behind it would.
+func TestPushedListsTravelPacked(t *testing.T) {
+	t.Parallel()
+	s := newShell(t)
+	s.ok("init hub --engine 2")
+	s.wantFormat("hub", "2")
+	server := s.daemon("-C hub serve")
+
+	var pushed atomic.Int64
+	var actsOlder atomic.Bool
+	proxy := &httputil.ReverseProxy{}
+	proxy.ModifyResponse = func(r *http.Response) error {
+		if strings.HasSuffix(r.Request.URL.Path, "/v1/blocks") && actsOlder.Load() {
+			r.Header.Del("Aergo-Lists")
+		}
+		return nil
+	}
+	proxy.Rewrite = func(r *httputil.ProxyRequest) {
+		r.SetURL(must(url.Parse(server.url)))
+		r.Out.Host = r.In.Host
+		body := must(io.ReadAll(r.In.Body))
+		pushed.Add(int64(len(body)))
+		r.Out.Body = io.NopCloser(bytes.NewReader(body))
+	}
+	front := proxytest.NewServer(proxy)
+	defer front.Close()
+
+	s.ok("clone " + front.URL + "/hub shop")
+	s.ok("-C shop switch -c work")
+	fillShop(s)
+	s.ok("-C shop push origin work")
+	s.wantFormat("hub", "3")
+
+	pushed.Store(0)
+	pushBranch(s, "packed", "origin")
+	packed := pushed.Swap(0)
+	actsOlder.Store(true)
+	pushBranch(s, "plain", "origin")
+	if plain := pushed.Load() - packed; packed*3 > plain {
+		t.Errorf("a push has %d bytes, and %d when it is repeated unpacked", packed, plain)
+	}
+	s.ok("-C hub verify --full")
+	s.ok("-C hub "+countItems+" --at plain", "2000,8000")
+}
+
 func TestEngine1GetsNoPackedLists(t *testing.T) {
 	t.Parallel()
 	s := newShell(t)
 	largeShop(s, "--engine 1")
 	s.ok("-C shop gc --now")
 	s.ok("clone shop copy")
+	server := s.daemon("-C copy serve")
+	pushBranch(s, "work", server.url+"/copy")
+	server.stop()
 	s.wantFormat("shop", "")
 	s.wantFormat("copy", "")
 }
@@ -88,6 +156,9 @@ func TestLaterReleasesMeetPackedLists(t *testing.T) {
 
 		server = old.daemon("-C served serve")
 		s.ok("clone " + server.url + "/served back")
+		s.ok("-C back switch -c work")
+		s.ok("-C back sql --yes UPDATE~shop.item~SET~note='pushed'")
+		s.ok("-C back push origin work")
 		server.stop()
 		s.ok("-C back "+countItems, "2000,4000")
 		for _, folder := range []string{"served", "bundled", "restored"} {
