@@ -68,6 +68,61 @@ func (db *DB) compact(ctx context.Context, commit sync.Locker, step int, between
 		}
 		stop()
 	}()
+
+	if err := db.awaitFlush(ctx); err != nil {
+		return damage(Hash{}, err)
+	}
+	before, err := pebbleDB(db).SSTables()
+	if err != nil {
+		return damage(Hash{}, err)
+	}
+	if err := db.rewriteTables(ctx, commit, step, between); err != nil {
+		return err
+	}
+
+	// Pebble's own compaction may have been running. It keeps the old blob files, and may fill a level below the last one that
+	// rewriteTables was going to reach. It has ended by now, so a second pass reaches everything.
+	after, err := pebbleDB(db).SSTables()
+	if err != nil {
+		return damage(Hash{}, err)
+	}
+	if !isRewritten(before, after) {
+		if err := db.rewriteTables(ctx, commit, step, between); err != nil {
+			return err
+		}
+	}
+	return damage(Hash{}, db.renewLogs(ctx))
+}
+
+// isRewritten reports whether all earlier entries have reached the lowest level, where deletions take effect, and no earlier blob
+// file is in use. Its arguments are the tables by level.
+func isRewritten(before, after [][]pebble.SSTableInfo) bool {
+	var newest pebble.SeqNum
+	oldBlobs := map[uint64]bool{}
+	for _, table := range slices.Concat(before...) {
+		newest = max(newest, table.LargestSeqNum)
+		for _, blob := range table.GetBlobReferenceFiles() {
+			oldBlobs[uint64(blob)] = true
+		}
+	}
+
+	for level, tables := range after {
+		for _, table := range tables {
+			if level < len(after)-1 && table.SmallestSeqNum <= newest {
+				return false
+			}
+			for _, blob := range table.GetBlobReferenceFiles() {
+				if oldBlobs[uint64(blob)] {
+					return false
+				}
+			}
+		}
+	}
+	return true
+}
+
+// rewriteTables is one pass of compact.
+func (db *DB) rewriteTables(ctx context.Context, commit sync.Locker, step int, between func() error) error {
 	levels, err := pebbleDB(db).SSTables()
 	if err != nil {
 		return damage(Hash{}, err)
@@ -93,7 +148,7 @@ func (db *DB) compact(ctx context.Context, commit sync.Locker, step int, between
 			return damage(Hash{}, cmp.Or(db.health.broken(), err))
 		}
 		if firsts, from = firsts[len(some):], to; len(firsts) == 0 {
-			return damage(Hash{}, db.renewLogs(ctx))
+			return nil
 		}
 		if err := between(); err != nil {
 			return err
@@ -105,17 +160,25 @@ func (db *DB) compact(ctx context.Context, commit sync.Locker, step int, between
 // write over them later. Each flush takes the oldest of them, which haltFS deletes during a compaction.
 func (db *DB) renewLogs(ctx context.Context) error {
 	for range memTables + 2 { // and the present log
-		flushed, err := pebbleDB(db).AsyncFlush()
-		if err != nil {
+		if err := db.awaitFlush(ctx); err != nil {
 			return err
-		}
-		select {
-		case <-flushed:
-		case <-ctx.Done():
-			return cmp.Or(db.health.broken(), ctx.Err())
 		}
 	}
 	return nil
+}
+
+// awaitFlush writes the pending entries to a table.
+func (db *DB) awaitFlush(ctx context.Context) error {
+	flushed, err := pebbleDB(db).AsyncFlush()
+	if err != nil {
+		return err
+	}
+	select {
+	case <-flushed:
+		return nil
+	case <-ctx.Done():
+		return cmp.Or(db.health.broken(), ctx.Err())
+	}
 }
 
 // touch writes some keys again, as they are. Pebble rewrites a table of the lowest level only if a newer key falls into its

@@ -145,6 +145,60 @@ func TestCompactReachesAllTables(t *testing.T) {
 	}
 }
 
+// TestCompactDuringAnotherCompaction: Pebble is moving the first tables of a store to the lowest level when an erasure begins.
+func TestCompactDuringAnotherCompaction(t *testing.T) {
+	t.Parallel()
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	var stallsNext atomic.Bool
+	stalled := make(chan struct{})
+	fs := errorfs.Wrap(vfs.Default, errorfs.InjectorFunc(func(op errorfs.Op) error {
+		if op.Kind == errorfs.OpCreate && strings.HasSuffix(op.Path, ".sst") && stallsNext.Swap(false) {
+			close(stalled)
+			time.Sleep(time.Second)
+		}
+		return nil
+	}))
+	dir := t.TempDir()
+	db, err := Open(dir, Options{FS: fs})
+	check(err)
+
+	var last Hash
+	secret := make([]byte, 80_000)
+	for range 2 {
+		for range 100 {
+			rand.Read(secret)
+			check(db.Update(func(b Batch) (err error) {
+				last, err = b.Put(KindValue, secret)
+				return err
+			}))
+		}
+		check(pebbleDB(db).Flush())
+	}
+	stallsNext.Store(true)
+	other := make(chan error)
+	go func() { other <- pebbleDB(db).Compact(t.Context(), []byte{0}, []byte{0xff}, false) }()
+	<-stalled
+
+	check(db.Update(func(b Batch) error { return b.Erase(last) }))
+	check(db.Compact(t.Context()))
+	check(<-other)
+	check(db.Close())
+	files, err := os.ReadDir(dir)
+	check(err)
+	for _, f := range files {
+		data, err := os.ReadFile(filepath.Join(dir, f.Name()))
+		check(err)
+		if bytes.Contains(data, secret[1000:1032]) {
+			t.Errorf("%s has the erased bytes", f.Name())
+		}
+	}
+}
+
 // TestCompactEndsWhenTheDiskFails: the sync of a new table fails during a compaction. Pebble tries the flush again for ever, and
 // Compact must not wait for it.
 func TestCompactEndsWhenTheDiskFails(t *testing.T) {
