@@ -28,6 +28,7 @@ type Execution struct {
 	drawn    []draw
 
 	used    usage
+	peak    int           // the largest size that its changes have had; a trigger can shrink a row again
 	tier    int           // that its values need
 	price   uint64        // of a step at that tier
 	elapsed time.Duration // see meter.clock
@@ -100,6 +101,7 @@ func (r *run) recordExecution(q *Query, take func(row []any) error) (statementCo
 	}
 
 	x.written, x.counts = slices.Clone(captured.rows), counts
+	x.peak = captured.peak
 	x.used, x.elapsed = r.meter.usage().minus(usedBefore), r.meter.elapsed-elapsedBefore
 	x.reads = step.Reads
 	if step.OneRow && len(x.written) == 1 && r.db.keepsReferences(x.written[0]) {

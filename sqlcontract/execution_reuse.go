@@ -23,11 +23,12 @@ type reusable struct {
 }
 
 // RunReusing is RunIf for a call of ad-hoc statements that have run in a Workspace. executions has the Effect.Execution of each one that
-// writes. The receipt and the rows are those of RunIf, but statements are not run again as long as nothing has changed that they have read.
+// writes. The receipt, the rows and the observed steps are those of RunIf, but statements are not run again as long as nothing has changed
+// that they have read.
 func (s *Session) RunReusing(tx VerifiedTransaction, executions []*Execution, accept func(written []RowChange) (code string)) (Receipt, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.observer == nil && s.block.Price == nil {
+	if s.block.Price == nil {
 		s.reusable = reusable{executions: executions, isFirstUse: s.touched[tx.header.Contract] == nil}
 		defer func() { s.reusable = reusable{} }()
 	}
@@ -66,6 +67,9 @@ func (r *run) isValid(x *Execution, q *Query, earlier rowset.Log) (bool, error) 
 	if x == nil || x.before != earlier || !r.isSelfContained(q) || !r.hasRoomFor(x, q) {
 		return false, nil
 	}
+	if r.trace != nil && x.tier > r.meter.tier { // an observer is told how far the statement gets at this tier
+		return false, nil
+	}
 	if !x.input.equals(r.inputOf(q)) {
 		return false, nil
 	}
@@ -88,8 +92,7 @@ func (r *run) hasRoomFor(x *Execution, q *Query) bool {
 	if m := &r.meter; m.used+x.used.gas+r.workOf(x, q) > m.limit || m.elapsed+x.elapsed > m.maxTime {
 		return false
 	}
-	largestChanges := int(x.used.gas / gasByteWritten)
-	if c := &r.s.capture; c.size+largestChanges > c.most {
+	if c := &r.s.capture; c.size+x.peak > c.most { // a row that the call has already changed adds less
 		return false
 	}
 	if r.seen == nil { // the receipt would have the rows
@@ -176,6 +179,7 @@ func (r *run) reuse(x *Execution, q *Query, take func(row []any) error) error {
 	r.meter.elapsed += x.elapsed
 
 	for _, row := range x.returned {
+		r.trace.row()
 		if err := take(row); err != nil {
 			return err
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
 )
@@ -33,6 +34,7 @@ type reuseTrial struct {
 
 	lastKey  int64  // that was reserved
 	prepared uint64 // the number of transactions, which is the seed of the latest
+	observes bool   // the blocks have an observer
 	reseeds  bool   // the calls are signed with another seed than the statements had
 }
 
@@ -109,6 +111,12 @@ func (x *reuseTrial) outcome(before []VerifiedTransaction, tx VerifiedTransactio
 		x.check(err)
 	}
 
+	var steps []string
+	if x.observes {
+		s.Observe(func(step Step) {
+			steps = append(steps, fmt.Sprintln(step.Gas, step.Rows, step.Changes, step.Again, step.Code))
+		})
+	}
 	receipt, err := s.RunReusing(tx, executions, nil)
 	if !NotAdmitted(err) {
 		x.check(err)
@@ -118,7 +126,7 @@ func (x *reuseTrial) outcome(before []VerifiedTransaction, tx VerifiedTransactio
 	sealed, sealErr := s.Seal()
 	x.check(sealErr)
 	lastKey, _ := receipt.LastInsertID()
-	return fmt.Sprintln(err, receipt.Code, receipt.Gas, matched, lastKey, sealed.State, sealed.Receipts, sealed.Changes, content)
+	return fmt.Sprintln(err, receipt.Code, receipt.Gas, matched, lastKey, sealed.State, sealed.Receipts, sealed.Changes, content, steps)
 }
 
 // reusesLast compares the block that may reuse the executions with one that runs the statements. It reports whether the last one was reused.
@@ -192,6 +200,36 @@ func TestABlockReusesAStatementUnlessItMayNowDoSomethingElse(t *testing.T) {
 	}
 }
 
+func TestAnObserverSeesAReusedStatementAsIfItRan(t *testing.T) {
+	for _, statement := range []string{
+		"UPDATE till SET n = n + 1 RETURNING n",
+		"INSERT INTO visit VALUES (1, 2)",
+		"UPDATE till SET note = '" + strings.Repeat("x", 50_000) + "' WHERE id = 2",
+	} {
+		x := newReuseTrial(t)
+		x.observes = true
+		tx, _ := x.prepare(statement)
+		if !x.reusesLast(nil, tx) {
+			t.Errorf("%.80s was not reused", statement)
+		}
+	}
+}
+
+func TestABlockReusesAStatementOnlyIfItsChangesFit(t *testing.T) {
+	x := newReuseTrial(t)
+	tx, _ := x.prepare("UPDATE till SET n = n + 1")
+	execution := x.executions[0]
+	size := slicesx.Sum(execution.written, func(c RowChange) int { return changeSize(c.Key, c.Old, c.New) })
+	if execution.peak != size {
+		t.Fatalf("the peak is %d bytes, and the changes have %d", execution.peak, size)
+	}
+
+	execution.peak = maxChanges + 1
+	if x.reusesLast(nil, tx) {
+		t.Error("a statement with too many changes was reused")
+	}
+}
+
 func TestABlockExecutesAStatementThatWouldGenerateOtherKeys(t *testing.T) {
 	x := newReuseTrial(t)
 	x.reseeds = true
@@ -245,7 +283,8 @@ func TestReusedStatementsMakeTheSameBlocks(t *testing.T) {
 
 	const rounds = 400
 	reused := 0
-	for range rounds {
+	for round := range rounds {
+		x.observes = round%2 == 0
 		statements := make([]string, 1+random.IntN(4))
 		for i := range statements {
 			statements[i] = randomWrite(random)
