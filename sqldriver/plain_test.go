@@ -217,6 +217,18 @@ func TestPlainSchemaChangesUnderStatement(t *testing.T) {
 	s.stored("SELECT name FROM sqlite_schema WHERE type = 'trigger'", "")
 }
 
+func TestPlainSignsTheRowsOfManyAndRebuiltTables(t *testing.T) {
+	s := newSite(t)
+	conn := s.conn(s.db)
+	for i := range 70 { // more than a connection keeps lookups for
+		s.exec(conn, fmt.Sprintf("CREATE TABLE u%d (id INTEGER PRIMARY KEY, a); INSERT INTO u%[1]d VALUES (1, 'old')", i))
+	}
+
+	s.exec(conn, "DROP TABLE u69; CREATE TABLE u69 (a, id INTEGER PRIMARY KEY); INSERT INTO u69 VALUES ('new', 1)")
+	s.exec(conn, "UPDATE u0 SET a = 'new'")
+	s.stored("SELECT count(*) FROM u0 JOIN u69 USING (id, a) WHERE a = 'new'", "1")
+}
+
 func TestPlainFailedStatementIsAtomic(t *testing.T) {
 	s := newSite(t)
 	s.refused(s.db, "REPLACE INTO t VALUES (1, 1), ('no key', 2)", fault.UnstorableValue)

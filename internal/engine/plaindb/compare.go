@@ -25,6 +25,8 @@ type Comparison struct {
 
 	// IsTyped tells that somebody has edited table files, and no statement has computed the new values.
 	IsTyped bool
+	// Lookups may be nil. It must belong to the connection.
+	Lookups *Lookups
 
 	conn    *sqlite.Conn
 	written *Written    // nil: anything may have changed
@@ -348,11 +350,12 @@ func (c *Comparison) compareKeys(t *Table, keys iter.Seq[[]byte], emit func(key,
 
 // eachRowOf calls fn with the value that the database has for each of some state keys, or with nil.
 func (c *Comparison) eachRowOf(t *Table, keys iter.Seq[[]byte], fn func(key, value []byte) error) error {
-	st, _, err := c.conn.Prepare("SELECT " + t.stored() + t.from() + t.whereKey())
+	sql := "SELECT " + t.stored() + t.from() + t.whereKey()
+	st, err := c.Lookups.take(c.conn, sql)
 	if err != nil {
 		return err
 	}
-	defer st.Finalize()
+	defer c.Lookups.giveBack(sql, st)
 
 	r := rowReader{Table: t}
 	for key := range keys {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -34,6 +35,7 @@ type statements struct {
 	preparing *statement
 	refusal   error             // of the authorizer
 	pragmas   map[string]string // the settings of the connection, for a new file
+	lookups   plaindb.Lookups
 }
 
 const (

@@ -248,7 +248,12 @@ func (c *Conn) compare() (*plaindb.Comparison, error) {
 	if err := cmp.Or(err, c.conn.Exec("SAVEPOINT flush; RELEASE flush")); err != nil {
 		return nil, err
 	}
-	return plaindb.Compare(c.conn, base, c.written, c.db.engine.CompilePlain)
+	changes, err := plaindb.Compare(c.conn, base, c.written, c.db.engine.CompilePlain)
+	if err != nil {
+		return nil, err
+	}
+	changes.Lookups = &c.lookups
+	return changes, nil
 }
 
 // Source returns the source of the database as the open transaction sees it, or "" if that has not written.
