@@ -71,6 +71,34 @@ func inserts(b *bench) {
 	}
 }
 
+// durableInsert measures INSERTs that are each a transaction. The kinds of databases take turns.
+func durableInsert(b *bench) {
+	const turns = 5
+	rows, kinds := cmp.Or(b.count, 2000), []string{"sqlite", "plain"}
+	wall, cpu := map[string][]time.Duration{}, map[string][]time.Duration{}
+	for range turns {
+		for _, kind := range kinds {
+			db := b.database(kind)
+			must(db.Exec(orderTable))
+
+			began, cpuBefore := time.Now(), processTime()
+			for id := range rows {
+				must(db.Exec("INSERT INTO orders VALUES (?, ?, ?)", id, fmt.Sprint("Customer ", id), id%1000))
+			}
+			wall[kind] = append(wall[kind], time.Since(began)/time.Duration(rows))
+			cpu[kind] = append(cpu[kind], (processTime()-cpuBefore)/time.Duration(rows))
+		}
+	}
+
+	report := func(what string, times map[string][]time.Duration) {
+		ours, theirs := median(times["plain"]), median(times["sqlite"])
+		beside := fmt.Sprintf("%.1f times SQLite, %v", ours.Seconds()/theirs.Seconds(), theirs.Round(time.Microsecond))
+		figure(what, ours.Round(time.Microsecond), beside)
+	}
+	report("one durable INSERT into a plain database", wall)
+	report("its CPU time", cpu)
+}
+
 // contended lets eight clients read and then write one row, without retries.
 func contended(b *bench) {
 	const clients, each = 8, 25

@@ -64,6 +64,7 @@ var parts = []part{
 	{"table-files", tableFiles},
 	{"memory", memory},
 	{"inserts", inserts},
+	{"durable-insert", durableInsert},
 	{"contended", contended},
 	{"working-copy", workingCopy},
 	{"proofs", proofs},
