@@ -342,6 +342,41 @@ CREATE ACTION clear() PUBLIC AS BEGIN DELETE FROM row; END;`)
 	s.verify()
 }
 
+// TestTheLastBlockOfALargeChangeStandsForAll reverts, picks and undoes a revert and a restore that have taken several blocks.
+func TestTheLastBlockOfALargeChangeStandsForAll(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	s := begin(t, repo.Options{})
+	s.deploy("", "book", `DIALECT 2;
+CREATE TABLE page (id INTEGER PRIMARY KEY, body BLOB);
+CREATE ACTION fill() PUBLIC AS BEGIN
+  INSERT INTO page WITH RECURSIVE c(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM c WHERE i < 150) SELECT i, zeroblob(60000) FROM c;
+END;`)
+	hasPages := func(after, branch, want string) {
+		t.Helper()
+		s.same("the pages after "+after, s.lines(branch, "SELECT count(*) FROM book.page"), []string{want})
+	}
+	filled := sure(s.Call(ctx, s.key, repo.Call{Contract: "book", Action: "fill", GasLimit: sqlcontract.MaxGas})).Block
+	sure(s.CreateBranch("filled", "main", s.key, false))
+
+	s.revert("", repo.RevertOptions{})
+	sure(s.CherryPick(ctx, s.key, "main", repo.PickOptions{Into: "filled"}))
+	hasPages("the cherry-pick of a revert", "filled", "0")
+
+	if res := s.revert("", repo.RevertOptions{}); !res.IsInParts || res.IsImport || res.Since != filled {
+		t.Errorf("the revert of a revert begins at %s, not %s; in parts: %v; an import: %v", res.Since.Short(), filled.Short(), res.IsInParts, res.IsImport)
+	}
+	hasPages("the revert of a revert", "", "150")
+
+	sure(s.Undo(ctx, s.key, "", 1, ""))
+	hasPages("undoing that", "", "0")
+
+	s.restoreRows(filled.String())
+	s.revert("", repo.RevertOptions{})
+	hasPages("the revert of a restore", "", "0")
+	s.verify()
+}
+
 // TestRevertAcrossVersions reverts a table that later versions left alone. It refuses one that a
 // MIGRATION wrote or a version dropped, even if the table is there again.
 func TestRevertAcrossVersions(t *testing.T) {

@@ -34,9 +34,9 @@ NAME:SECRET. The clone then works under that token, which is stored in your key 
 If SOURCE is the backup of a host, or - for one on standard input, DIR becomes that host.
 
 You need not trust the source: aergo clone verifies every signature, permission and state. It also
-executes the oldest transactions again, for about ten seconds: at most 50,000, of which a large one
-counts once more for each 1,000 gas. It reports how many it has executed. --verify full executes all, and
---verify state none unless a host makes the blocks.
+executes the oldest transactions again, and reports how many: up to 50,000 small ones, or fewer large
+ones, such as those that import about 35,000 rows. --verify full executes all, and --verify state
+none unless a host makes the blocks.
 
 With --at, the current branch is a new one that begins at a block, tag or time. The other branches
 keep their newer blocks.

@@ -21,7 +21,7 @@ func revertCommand(a *app) *cmdline.Command {
 		Action:       a.action(runRevert),
 		TakesMessage: true, Completes: cmdline.Revisions, Copies: cmdline.MustFollow,
 		Description: `Creates a block that undoes the row changes of an earlier block. A..B reverts the blocks of B that
-are not in A. The last block of an import stands for all blocks with its rows.
+are not in A. The last block of an import, revert or restore stands for all blocks with its rows.
 
 If a cell has changed again since the block that you revert, aergo revert reports a conflict and
 creates no block. A counter column (MERGE RULE DELTA) is an exception: the reverted change is
@@ -76,7 +76,7 @@ func sayReverted(a *app, res repo.RevertResult, rev, into string, dry bool) erro
 		a.status = 1
 	}
 	if res.PartOf != "" {
-		a.Note("Warning: block %s may be only a part of an import. To see all of its blocks: aergo log %s", res.Of.Short(), res.PartOf)
+		a.Note("Warning: block %s may be only a part of an import or another large change. To see all of its blocks: aergo log %s", res.Of.Short(), res.PartOf)
 	}
 	if a.JSON {
 		return a.emit(jsonview.RevertOf(res))
@@ -100,10 +100,11 @@ func sayReverted(a *app, res repo.RevertResult, rev, into string, dry bool) erro
 		return nil
 	}
 	what := res.Of.Short()
-	if strings.Contains(rev, "..") {
+	if strings.Contains(rev, "..") || res.IsInParts {
 		what = res.Since.Short() + ".." + what
-	} else if res.IsImport {
-		what = "the import " + res.Since.Short() + ".." + what
+	}
+	if res.IsImport {
+		what = "the import " + what
 	}
 	if res.Block.IsZero() {
 		a.Done("Reverted %s in this replica of %s: %s.", what, into, human.CountSummary(res.Counts))

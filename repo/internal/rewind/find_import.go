@@ -21,9 +21,9 @@ import (
 // has got one by one.
 const longestPause = 5 * time.Second
 
-// ImportAround returns the adjacent blocks of the import to which a block in the history of head belongs, or else only that block. since is the
-// block before them. With guess, it also takes the blocks whose calls have only similar times.
-func ImportAround(l *ledger.Ledger, b, head branch.Block, guess bool) (since objectstore.Hash, last branch.Block, err error) {
+// UnitAround returns the adjacent blocks of the import, revert, restore or SQL transaction to which a block in the history of head belongs, or
+// else only that block. since is the block before them. With guess, it also takes the blocks whose calls have only similar times.
+func UnitAround(l *ledger.Ledger, b, head branch.Block, guess bool) (since objectstore.Hash, last branch.Block, err error) {
 	w := importWalk{ledger: l}
 	if guess {
 		w.pause = longestPause
@@ -89,9 +89,21 @@ func restates(h sqlcontract.Header) bool {
 	return ok
 }
 
-// mayBePart tells whether a call may be one of an import, or restate one.
+// mayBePart tells whether a transaction may be one of several that write the rows of a unit.
 func mayBePart(h sqlcontract.Header) bool {
+	writesRows := h.Kind == sqlcontract.KindPatch || h.HasRowChanges()
+	return mayImport(h) || writesRows && claims.Of(h.Extensions).Unit.IsKnown()
+}
+
+// mayImport tells whether a call may be one of an import, or restate one.
+func mayImport(h sqlcontract.Header) bool {
 	return merge.MayBeImport(h) || hasImportedRows(h) || restates(h)
+}
+
+// EndsWithImport tells whether the last transaction of a block may be a call of an import.
+func EndsWithImport(l *ledger.Ledger, b branch.Block) (bool, error) {
+	calls, err := importWalk{ledger: l}.outerCalls(b)
+	return calls != nil && mayImport(calls.last.Header), err
 }
 
 // hasImportedRows tells whether a call has the row changes of an import that has written with SQL.
@@ -99,7 +111,7 @@ func hasImportedRows(h sqlcontract.Header) bool {
 	return h.HasRowChanges() && h.GasLimit == sqlcontract.MaxGas-importactions.RowsMark
 }
 
-// haveSameUnit tells whether two calls of imports have recorded one unit. They may then be for different contracts.
+// haveSameUnit tells whether two transactions have recorded one unit. They may then be for different contracts.
 func haveSameUnit(a, b sqlcontract.Header) bool {
 	unit := claims.Of(a.Extensions).Unit
 	return mayBePart(a) && mayBePart(b) && unit.IsKnown() && unit == claims.Of(b.Extensions).Unit
@@ -171,7 +183,7 @@ func (w importWalk) outerCalls(b branch.Block) (*outerCalls, error) {
 
 	first, last := txs[0], txs[len(txs)-1]
 	begins, ends := mayBePart(first.Header), mayBePart(last.Header)
-	isBatch := begins && ends && !w.areClose(first.Header, last.Header)
+	isBatch := begins && ends && !w.areClose(first.Header, last.Header) && !haveSameUnit(first.Header, last.Header)
 	if !begins && !ends || isBatch {
 		return nil, nil
 	}
@@ -186,7 +198,7 @@ func (w importWalk) continues(last, next merge.Call, b branch.Block) (bool, erro
 	if haveSameUnit(last.Header, next.Header) {
 		return true, nil
 	}
-	if hasImportedRows(last.Header) || !w.areClose(last.Header, next.Header) || !merge.MayBeImport(next.Header) {
+	if !merge.MayBeImport(last.Header) || hasImportedRows(last.Header) || !w.areClose(last.Header, next.Header) || !merge.MayBeImport(next.Header) {
 		return false, nil
 	}
 
