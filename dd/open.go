@@ -4,6 +4,7 @@ import (
 	"maps"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/personal"
 	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
@@ -59,13 +60,10 @@ func (c OpenContract) openIn(open openContracts, s State) error {
 	if err := checkAccount("owner", c.Owner); err != nil {
 		return fault.Mark(err, fault.InvalidValue, "")
 	}
-	main, _, err := s.BranchNamed(mainBranch)
-	switch {
-	case err != nil:
+	if err := c.checkHasPrice(s); err != nil {
 		return err
-	case main.Price == nil:
-		return fault.New(fault.StrangerRefused, "Deploy the template coin, and set a price: aergo branch price main 1",
-			"contract %s cannot be opened while main has no price, because anybody could fill the ledger for free", c.Contract)
+	}
+	switch {
 	case open[c.Contract] == c.Owner:
 		return fault.New(fault.NoChange, "", "contract %s is open to anybody already", c.Contract)
 	case open[c.Contract] == "" && len(open) == maxOpenContracts:
@@ -73,6 +71,19 @@ func (c OpenContract) openIn(open openContracts, s State) error {
 	}
 	open[c.Contract] = c.Owner
 	return nil
+}
+
+func (c OpenContract) checkHasPrice(s State) error {
+	main, _, err := s.BranchNamed(mainBranch)
+	if err != nil || main.Price != nil {
+		return err
+	}
+	what := "contract " + c.Contract
+	if c == OpenDeploys() {
+		what = "deploys"
+	}
+	return fault.New(fault.StrangerRefused, "Deploy the template coin, and set a price: aergo branch price main 1",
+		"%s cannot be opened while main has no price, because anybody could fill the ledger for free", what)
 }
 
 // OpenContracts returns a new map with the owners of the contracts that are open to anybody, by name.
@@ -83,8 +94,16 @@ func (s State) OpenContracts() (map[string]object.Account, error) {
 	return open, err
 }
 
-// IsOpen reports whether the contract of an owner is open to anybody.
+// IsOpen reports whether the contract of an owner is open to anybody. Personal contracts are open as long as deploys are.
 func (s State) IsOpen(contract string, owner object.Account) (bool, error) {
+	isListed, err := s.isListedAsOpen(contract, owner)
+	if err != nil || isListed || !personal.IsOf(contract, owner) {
+		return isListed, err
+	}
+	return s.HasOpenDeploys()
+}
+
+func (s State) isListedAsOpen(contract string, owner object.Account) (bool, error) {
 	open, _, err := get[openContracts](s, keyOpen())
 	return owner != "" && open[contract] == owner, err
 }

@@ -35,18 +35,26 @@ func (s State) IsTeams() (bool, error) {
 
 // MissingForTeam returns the changes that make the ledger the team's.
 func (s State) MissingForTeam() (changes []Change, err error) {
-	engine, err := s.Engine()
-	if err != nil {
+	if changes, err = s.missingEngines(teamEngine); err != nil {
 		return nil, err
-	}
-	for next := engine + 1; next <= teamEngine; next++ {
-		changes = append(changes, SetEngine{Engine: next})
 	}
 	isGranted, err := s.HasGrant(TeamGrant())
 	if err != nil || isGranted {
 		return changes, err
 	}
 	return append(changes, TeamGrant()), nil
+}
+
+// missingEngines returns the changes that raise the ledger's engine to at least a number.
+func (s State) missingEngines(least uint64) (changes []Change, err error) {
+	engine, err := s.Engine()
+	if err != nil {
+		return nil, err
+	}
+	for next := engine + 1; next <= least; next++ {
+		changes = append(changes, SetEngine{Engine: next})
+	}
+	return changes, nil
 }
 
 // HasGrant reports whether exactly this grant is active.

@@ -100,6 +100,12 @@ func (o Entry) Text(who func(object.Account) string) string {
 	case NameOwner:
 		return "name the owner " + c.Name
 	case OpenContract:
+		switch c {
+		case OpenDeploys():
+			return "let anybody deploy personal contracts"
+		case CloseDeploys():
+			return "close deploys and personal contracts to accounts without a role"
+		}
 		if c.Owner == "" {
 			return fmt.Sprintf("close contract %s to accounts without a role", c.Contract)
 		}

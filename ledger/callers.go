@@ -9,11 +9,13 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/personal"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // Two kinds of accounts call actions although they may not write: callers, who have the role dd.Caller, and strangers, who call a
-// contract that is open to anybody. This file says which of their transactions a block may have.
+// contract that is open to anybody. If deploys are open, both can also deploy their personal contracts. This file says which of their transactions a block may have.
 
 const (
 	// maxStrangerLife is how long after its block a stranger's call may expire. The state remembers the call until then.
@@ -44,6 +46,14 @@ func AdmitsCalls(state dd.State, id branch.ID, merging bool) sqlcontract.CallChe
 }
 
 func checkCall(state dd.State, on dd.Branch, h sqlcontract.Header, at int64, denied error) (stranger bool, err error) {
+	deploys, err := isOpenDeploy(state, h)
+	if err != nil {
+		return false, err
+	}
+	if deploys && on.Name == string(branch.Main) {
+		return true, checkOpenDeploy(state, on, h)
+	}
+
 	if stranger, err = state.IsStranger(h.Account, on.ID); err != nil {
 		return false, err
 	}
@@ -63,28 +73,61 @@ func checkCall(state dd.State, on dd.Branch, h sqlcontract.Header, at int64, den
 		return true, cmp.Or(state.CheckRevokedAs(h.Account), checkPlainCall(h), checkStrangerCall(on, h, at))
 	case member: // only a member may see the accounts that this error names
 		return true, denied
+	case h.Kind == sqlcontract.KindDeploy:
+		return true, fault.New(fault.PermissionDenied, "Ask an admin for the role writer, or for: aergo grant deployer --to anybody",
+			"your account has no role, so it cannot deploy %s", h.Contract)
 	}
 	return true, fault.New(fault.PermissionDenied, "Ask an admin for the role caller or writer.", "your account has no role, and contract %s is not open to anybody", h.Contract)
 }
 
+// isOpenDeploy reports whether a transaction deploys a personal contract of its signer, and the admins allow that to anybody.
+func isOpenDeploy(state dd.State, h sqlcontract.Header) (bool, error) {
+	if h.Kind != sqlcontract.KindDeploy || !personal.IsOf(h.Contract, h.Account) {
+		return false, nil
+	}
+	return state.HasOpenDeploys()
+}
+
+// checkOpenDeploy bounds such a deploy like a stranger's call. It may expire later, because the ledger keeps its source anyway.
+func checkOpenDeploy(state dd.State, on dd.Branch, h sqlcontract.Header) error {
+	if err := state.CheckRevokedAs(h.Account); err != nil {
+		return err
+	}
+	if err := checkReachesNoRows(h); err != nil {
+		return err
+	}
+	if on.Price == nil {
+		return errNoPrice()
+	}
+	return checkStrangerWork(h)
+}
+
 // checkPlainCall refuses everything that could read or write rows in another way than through an action.
 func checkPlainCall(h sqlcontract.Header) error {
-	testsRows := func(p sqlcontract.Precondition) bool { return p.Kind != sqlcontract.CodeIs }
-	var what string
 	switch {
 	case h.Kind != sqlcontract.KindCall:
-		what = "deploy, revert or merge"
+		return errOnlyCalls("deploy, revert or merge")
 	case sqlcontract.IsTyped(h.Action):
-		what = "run SQL statements"
+		return errOnlyCalls("run SQL statements")
 	case sqlcontract.IsSystem(h.Contract):
-		what = "call system contracts"
-	case h.ProposedTo() != "":
-		what = "make proposals"
-	case slices.ContainsFunc(h.Preconditions, testsRows):
-		what = "use preconditions on rows"
-	default:
-		return nil
+		return errOnlyCalls("call system contracts")
 	}
+	return checkReachesNoRows(h)
+}
+
+// checkReachesNoRows refuses the fields of a header with which a signer could read or write rows.
+func checkReachesNoRows(h sqlcontract.Header) error {
+	testsRows := func(p sqlcontract.Precondition) bool { return p.Kind != sqlcontract.CodeIs }
+	switch {
+	case h.ProposedTo() != "":
+		return errOnlyCalls("make proposals")
+	case slices.ContainsFunc(h.Preconditions, testsRows):
+		return errOnlyCalls("use preconditions on rows")
+	}
+	return nil
+}
+
+func errOnlyCalls(what string) error {
 	return fault.New(fault.Restricted, "Call an action, or ask an admin for the role writer.", "your account may only call actions, so it cannot %s", what)
 }
 
@@ -92,9 +135,20 @@ func checkPlainCall(h sqlcontract.Header) error {
 func checkStrangerCall(on dd.Branch, h sqlcontract.Header, at int64) error {
 	switch {
 	case on.Price == nil:
-		return fault.New(fault.StrangerRefused, "An admin can set a price: aergo branch price main 1", "accounts without a role cannot call while main has no price")
+		return errNoPrice()
 	case h.Expiry-at > maxStrangerLife.Milliseconds():
 		return fault.New(fault.StrangerRefused, "Sign the call with an earlier expiry, and check your clock.", "a call of an account without a role must expire within 24 hours")
+	}
+	return checkStrangerWork(h)
+}
+
+func errNoPrice() error {
+	return fault.New(fault.StrangerRefused, "An admin can set a price: aergo branch price main 1", "accounts without a role cannot call while main has no price")
+}
+
+// checkStrangerWork bounds the time and the generated keys of a stranger's transaction.
+func checkStrangerWork(h sqlcontract.Header) error {
+	switch {
 	case h.GasLimit > sqlcontract.DefaultGas:
 		return fault.New(fault.StrangerRefused, "Give the call a lower gas limit.", "a call of an account without a role can have a gas limit of at most %d", sqlcontract.DefaultGas)
 	case !h.HasReservation():
@@ -105,4 +159,34 @@ func checkStrangerCall(on dd.Branch, h sqlcontract.Header, at int64) error {
 		return fault.New(fault.StrangerRefused, "Sign the call without reserved keys.", "an account without a role cannot choose the keys that its call generates")
 	}
 	return err
+}
+
+// IsOpen is the [sqlcontract.Block.IsOpen] of the newest directory.
+func (r *Ledger) IsOpen(contract string, owner objectstore.Account) (bool, error) {
+	directory, err := r.directory.Head()
+	if err != nil {
+		return false, err
+	}
+	return directory.IsOpen(contract, owner)
+}
+
+// DeploysOnlyPersonal reports whether an account may not write on a branch, but may deploy personal contracts there.
+func (r *Ledger) DeploysOnlyPersonal(account objectstore.Account, name string) (bool, error) {
+	directory, err := r.directory.Head()
+	if err != nil {
+		return false, err
+	}
+	isOpen, err := directory.HasOpenDeploys()
+	if err != nil || !isOpen {
+		return false, err
+	}
+	record, err := r.Record(name)
+	if err != nil || record.Name != branch.Main {
+		return false, err
+	}
+	err = dd.Decide(directory, Question(dd.RightWrite, account, record))
+	if IsDenial(err) {
+		return true, nil
+	}
+	return false, err
 }

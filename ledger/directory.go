@@ -43,6 +43,8 @@ type DirectoryInfo struct {
 	Peers      []dd.Peer
 	Notices    []Notice
 	Open       []string // the contracts that anybody can call, sorted
+
+	HasOpenDeploys bool // anybody can deploy and call personal contracts
 }
 
 // DirectoryBranch is a registered branch, with its head in this repository.
@@ -101,6 +103,12 @@ func (r *Ledger) overviewOf(s dd.State) (DirectoryInfo, error) {
 	open, err := s.OpenContracts()
 	if err != nil {
 		return info, err
+	}
+	if info.HasOpenDeploys, err = s.HasOpenDeploys(); err != nil {
+		return info, err
+	}
+	if info.HasOpenDeploys {
+		delete(open, dd.OpenDeploys().Contract)
 	}
 	info.Open = slices.Sorted(maps.Keys(open))
 	info.Notices, err = r.notices(s, info)

@@ -50,7 +50,7 @@ func (r *Ledger) checkMayClone(account objectstore.Account, on branch.Record) er
 func (r *Ledger) CheckHeader(on branch.Record, h sqlcontract.Header) error {
 	switch {
 	case h.Kind == sqlcontract.KindDeploy:
-		return r.For(h.Account).CheckUnrestricted("deploy")
+		return r.checkMayDeploy(h)
 	case h.Kind == sqlcontract.KindPatch:
 		return r.For(h.Account).CheckUnrestricted("revert")
 	case slices.ContainsFunc(h.Preconditions, testsRow):
@@ -70,6 +70,22 @@ func (r *Ledger) CheckHeader(on branch.Record, h sqlcontract.Header) error {
 		return err
 	}
 	return r.checkAwayFromMain(access, state, h.Contract)
+}
+
+// checkMayDeploy refuses the deploy of an account that read rules restrict. A personal contract reaches only what anybody can.
+func (r *Ledger) checkMayDeploy(h sqlcontract.Header) error {
+	state, err := r.directory.Head()
+	if err != nil {
+		return err
+	}
+	isOpen, err := isOpenDeploy(state, h)
+	if err != nil {
+		return err
+	}
+	if isOpen {
+		return checkReachesNoRows(h)
+	}
+	return r.For(h.Account).CheckUnrestricted("deploy")
 }
 
 func testsRow(p sqlcontract.Precondition) bool {

@@ -7,6 +7,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/personal"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/internal/engine/plainrules"
@@ -35,7 +36,7 @@ type Joining struct {
 }
 
 // OutsideTeam returns the contracts of a state that are not the team's, in the order of their names. It leaves out those that cannot
-// join: their owner may grant no role, or they have taken the name of another owner's merge rules.
+// join: they are personal, their owner may grant no role, or they have taken the name of another owner's merge rules.
 func (r *Ledger) OutsideTeam(state objectstore.Hash) (list []Joining, err error) {
 	contracts, err := r.engine.Contracts(state)
 	if err != nil {
@@ -47,7 +48,7 @@ func (r *Ledger) OutsideTeam(state objectstore.Hash) (list []Joining, err error)
 	}
 	for _, name := range slices.Sorted(maps.Keys(contracts)) {
 		owner, ownerOfDatabase := contracts[name].Owner, ownerOfRules(contracts, name)
-		if roles[name].isTeams() || ownerOfDatabase != "" && ownerOfDatabase != owner {
+		if roles[name].isTeams() || personal.Is(name) || ownerOfDatabase != "" && ownerOfDatabase != owner {
 			continue
 		}
 		c, err := r.engine.ContractAt(state, name)
@@ -137,6 +138,9 @@ func (r *Ledger) checkIsTeams(state objectstore.Hash, name string) error {
 	if err != nil || isGiven {
 		return err
 	}
+	if personal.Is(name) {
+		return fault.New(fault.PermissionDenied, "Deploy its source under another name.", "%s is a personal contract, which cannot join the team", name)
+	}
 	return fault.New(fault.PermissionDenied, "", "%s cannot join the team: its owner may grant no role, or it has taken the name of another database's merge rules", name)
 }
 
@@ -201,7 +205,7 @@ func sourceForEditors(c *sqlcontract.Contract) string {
 // joinsTeam reports whether a request is the first deploy of a contract that its signer gives to the team.
 func (r *Ledger) joinsTeam(state objectstore.Hash, q sqlcontract.Request) (bool, error) {
 	contracts, err := r.engine.Contracts(state)
-	if _, exists := contracts[q.Contract]; err != nil || exists {
+	if _, exists := contracts[q.Contract]; err != nil || exists || personal.Is(q.Contract) {
 		return false, err
 	}
 	if database, isStore := plainrules.DatabaseOf(q.Contract); isStore && contracts[database].Owner != "" {

@@ -194,7 +194,7 @@ func (r *Repository) tryDeploy(branch string, request sqlcontract.Request) error
 
 // deployRequest compiles a source and loads its functions, to return their errors in full: a receipt would have only a code.
 func (r *Repository) deployRequest(branch, contract, source string, opts ...DeployOptions) (sqlcontract.Request, error) {
-	q := sqlcontract.Request{Kind: sqlcontract.KindDeploy, Contract: contract, Args: map[string]any{"source": source}, GasLimit: sqlcontract.MaxGas}
+	q := sqlcontract.Request{Kind: sqlcontract.KindDeploy, Contract: contract, Args: map[string]any{"source": source}, GasLimit: sqlcontract.DeployGas(contract)}
 	var modules sqlcontract.Modules
 	for _, o := range opts {
 		if modules = append(modules, o.Modules...); o.Origin != "" {

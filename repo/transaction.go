@@ -431,6 +431,7 @@ func (t *Transaction) inWorkspace(r *Repository, fn func(*sqlcontract.Workspace)
 		from := r.pipeline.Origin(rec.ID, r.slow)
 		block := sqlcontract.Block{Parent: t.state, Branch: rec.ID, Number: uint64(at.Number) + 1, Time: max(at.Time, t.created.UnixMilli()), Engine: t.engine}
 		block.Team = r.ledger.Standing // a workspace can outlive a directory
+		block.IsOpen = r.ledger.IsOpen
 		if err := w.MoveTo(block, t.log, from); err != nil {
 			return err
 		}

@@ -68,6 +68,9 @@ func (d *deploy) do() error {
 	if err := s.checkActsAsOwner(d.old, d.header); err != nil {
 		return err
 	}
+	if err := d.checkPersonal(source); err != nil {
+		return err
+	}
 	if err := d.pre(); err != nil {
 		return err
 	}
@@ -122,10 +125,13 @@ func (d *deploy) do() error {
 	}
 	for i, u := range c.Uses {
 		used, err := s.find(u.Contract)
-		if err == nil {
-			err = s.checkOwner(used, d.ownerOfUse(i, used))
-		}
 		if err != nil {
+			return err
+		}
+		if err := d.checkMayUse(d.name, u.Contract, used); err != nil {
+			return err
+		}
+		if err := s.checkOwner(used, d.ownerOfUse(i, used)); err != nil {
 			return err
 		}
 	}

@@ -133,6 +133,9 @@ func (r *run) target(k *Call) (activation, error) {
 		if err != nil {
 			return inner, err
 		}
+		if err := r.checkMayUse(r.contract.contract.Name, u.Contract, d); err != nil {
+			return inner, err
+		}
 		if d == nil {
 			return inner, fail(fault.NotDeployed, u.Contract)
 		}

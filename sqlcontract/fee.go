@@ -99,6 +99,9 @@ func (s *Session) findPayer(tx VerifiedTransaction) (string, error) {
 	if s.stranger && h.Keyed {
 		next = "Get coins, or call without an idempotency key: the budget for anybody does not pay for one."
 	}
+	if s.stranger && h.Kind == KindDeploy {
+		next = "Get coins, or a sponsor of your own: the budget for anybody does not pay for a deploy."
+	}
 	return "", fault.New(fault.InsufficientFunds, next,
 		"the gas limit %d may cost %s, and neither %s nor a sponsor has that much to pay the fee", h.GasLimit, Coins(most), h.Account)
 }

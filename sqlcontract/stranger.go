@@ -1,10 +1,12 @@
 package sqlcontract
 
+import "github.com/aergo-git/aergo-git/objectstore"
+
 // A CallCheck decides about a transaction whose account may not write, for the reason denied. It returns nil if the account may make
 // this call all the same, in a block of the time at, in ms since 1970. keys are those of VerifiedTransaction.Keys.
 //
-// stranger means that the call is admitted only because its contract is open to anybody. Such a call uses no role of a contract, and
-// the budget of all strangers may pay for it.
+// stranger means that the call is admitted only because its contract is open to anybody. Such a call has rights only in personal
+// contracts, and the budget of all strangers may pay for it.
 type CallCheck func(h Header, keys []byte, at int64, denied error) (stranger bool, err error)
 
 const (
@@ -15,10 +17,17 @@ const (
 )
 
 // debtors returns the names for which the coin is asked to find the payer of the running transaction, in order. The shared budget
-// pays for no idempotency key.
+// pays for nothing that the state must keep for ever: an idempotency key, or the source of a deploy.
 func (s *Session) debtors(h *Header) []string {
-	if s.stranger && !h.Keyed {
+	if s.stranger && !h.Keyed && h.Kind != KindDeploy {
 		return []string{anybody, string(h.Account)}
 	}
 	return []string{string(h.Account)}
+}
+
+// isStrangerWithoutRights reports whether a stranger calls the running contract directly, and can have no rights in it. Otherwise
+// revoking the role writer would not lock out an owner or a manager. The rights in a personal contract depend on no such role.
+func (r *run) isStrangerWithoutRights() bool {
+	isStranger := r.s != nil && r.s.stranger && objectstore.Account(r.caller) == r.account
+	return isStranger && !r.block.isPersonal(r.contract.contract.Name)
 }

@@ -4,13 +4,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/personal"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
-// Engine 3 adds one rule. A contract can be given to the team, and the directory then decides who has its owner's rights and its role
+// In engine 3, a contract can be given to the team, and the directory then decides who has its owner's rights and its role
 // editor. The stored owner never changes. This file says which contracts are the team's, and rights.go what follows from that.
 
 // A Standing is what the directory makes an account in one of the team's contracts.
@@ -40,9 +41,9 @@ const (
 // editorRole is the role that the directory gives in the team's contracts.
 const editorRole = "editor"
 
-// standing is t, also if that is nil.
+// standing is t, also if that is nil. A personal contract is never the team's.
 func (t Team) standing(contract string, account objectstore.Account) (Standing, error) {
-	if t == nil {
+	if t == nil || personal.Is(contract) {
 		return NoTeam, nil
 	}
 	return t(contract, account)

@@ -38,6 +38,9 @@ func directoryShow(a *app, c *ucli.Context, r *repo.Repository) error {
 	if len(d.Open) > 0 {
 		access += "; anybody may call " + strings.Join(d.Open, ", ")
 	}
+	if d.HasOpenDeploys {
+		access += "; anybody may deploy"
+	}
 	producer := "the owner"
 	if len(d.Validators) > 0 {
 		producer = "validators " + a.merges().Approvers(d.Validators)

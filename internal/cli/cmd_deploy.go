@@ -26,6 +26,7 @@ func deployCommand(a *app) *cmdline.Command {
 			&ucli.StringFlag{Name: "origin", Usage: "record that the source came from `URL`, such as the address of a commit"},
 			&ucli.StringSliceFlag{Name: "use", Usage: "let a Solidity contract call a contract of the ledger through an interface: `CONTRACT=INTERFACE`"},
 			&ucli.BoolFlag{Name: "dry-run", Usage: "try the deploy on the stored rows, and change nothing"},
+			serverFlag(),
 		},
 		Action:   a.action(runDeploy),
 		Everyday: 4, TakesMessage: true, Requestable: true, Completes: cmdline.Files,
@@ -41,12 +42,18 @@ both sets of changes are written to NAME.merged.sql.
 
 A .json file is a Solidity contract compiled by solc, Hardhat or Foundry; name=value sets
 constructor arguments. Its functions become actions: balanceOf becomes balance_of. Solidity needs
-the EVM module: docs/how-to/run-solidity.md`,
+the EVM module: docs/how-to/run-solidity.md
+
+If a ledger lets anybody deploy, you need no role, and with --server no clone. The contract is then a
+personal one: its name gets a prefix that only your account can use.`,
 	}
 }
 
 func runDeploy(a *app, c *ucli.Context) error {
 	file, name := c.Args().First(), c.String("name")
+	if err := checkDeployOnServer(a, c); err != nil {
+		return err
+	}
 	if isSolidity(file) {
 		return deploySolidity(a, c, file, cmp.Or(name, evm.Name(solidityName(file))))
 	}
@@ -62,6 +69,9 @@ func runDeploy(a *app, c *ucli.Context) error {
 			return fault.New(fault.InvalidArgument, "aergo deploy "+human.ShellWord(file)+" --name NAME; for a CSV file or an SQLite database: aergo import "+human.ShellWord(file), "%s does not end in .sql, so the contract cannot be named after the file", file)
 		}
 	}
+	if c.IsSet("server") {
+		return deployOnServer(a, c, name, file)
+	}
 	source, modules, err := a.readContract(name, file)
 	if err != nil {
 		return err
@@ -71,6 +81,9 @@ func runDeploy(a *app, c *ucli.Context) error {
 		return err
 	}
 	branch := c.String("branch")
+	if name, err = a.nameToDeploy(r, branch, name); err != nil {
+		return err
+	}
 	return a.putInForce(r, name, branch, source, repo.DeployOptions{Modules: modules}, func() error { return deployOutdated(a, c, r, file, name, source) }, "aergo deploy "+file+" --yes")
 }
 

@@ -21,7 +21,8 @@ them readers or writers. A caller can call actions on registered branches, and r
 An editor is a writer of all branches who also edits the rows of the team's tables.
 
 aergo grant caller --to anybody --contract C lets every account call the PUBLIC actions of C on main,
-which must have a price.
+which must have a price. aergo grant deployer --to anybody lets every account deploy contracts there,
+under names that only this account can use.
 
 A contract defines its own roles, as in ROLE (manager), and its owner grants them with --contract.
 The recipient WHO is an account (ag1…), one of your keys, or another contract that calls this one.

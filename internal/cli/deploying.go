@@ -28,8 +28,7 @@ func (a *app) putInForce(r *repo.Repository, name, branch, source string, with r
 	a.warnOfModule1(name, source)
 	if now, info, err := r.Ledger().Contract(branch, name); err == nil {
 		if now.Source == source {
-			a.Done("Nothing to deploy: %s@%d is the current version and has the same source.", name, info.Version)
-			return a.document(jsonview.Result{Contract: name, Version: info.Version, Status: "unchanged", Plan: []string{}, Changes: []jsonview.Row{}})
+			return a.sayNothingToDeploy(name, info.Version)
 		}
 		if err := outdated(); err != nil {
 			return err
@@ -94,6 +93,11 @@ func (a *app) putInForce(r *repo.Repository, name, branch, source string, with r
 		a.Next("aergo contract show %s · aergo call %s.ACTION name=value…", name, name)
 	}
 	return nil
+}
+
+func (a *app) sayNothingToDeploy(name string, version int) error {
+	a.Done("Nothing to deploy: %s@%d is the current version and has the same source.", name, version)
+	return a.document(jsonview.Result{Contract: name, Version: version, Status: "unchanged", Plan: []string{}, Changes: []jsonview.Row{}})
 }
 
 // adviseProposal tells a user who may not change a contract who can, and how to propose the change.

@@ -36,6 +36,8 @@ func (a *app) changeRole(c *ucli.Context, verb, who string) error {
 		return fault.New(fault.InvalidArgument, "aergo "+form, "--%s WHO is missing", who)
 	case name == anybody && role == string(dd.Caller):
 		return a.changeOpening(verb == "grant", contract, branch)
+	case role == deployer && contract == "":
+		return a.changeOpenDeploys(verb == "grant", name, branch)
 	case contract == "" && role == string(dd.Editor) && branch != "":
 		return fault.New(fault.InvalidArgument, "Leave --branch out.", "the role editor is always for all branches")
 	case contract == "" && role == string(dd.Editor):

@@ -64,3 +64,75 @@ func (a *app) changeOpening(open bool, contract, on string) error {
 	}
 	return a.document(jsonview.RoleChange{Role: string(dd.Caller), Account: anybody, Branches: main, Granted: open, Contract: contract})
 }
+
+// deployer is the role with which grant and revoke open and close deploys. Only anybody can have it.
+const deployer = "deployer"
+
+// changeOpenDeploys lets anybody deploy personal contracts, or ends that.
+func (a *app) changeOpenDeploys(open bool, who, on string) error {
+	const main = string(branch.Main)
+	if who != anybody || on != "" && on != main {
+		return fault.New(fault.InvalidArgument, "A single account deploys with the role writer. For all: aergo grant deployer --to anybody",
+			"the role deployer is only for anybody, and only on main")
+	}
+	r, err := a.openCurrent()
+	if err != nil {
+		return err
+	}
+	state, err := r.Ledger().DD().Head()
+	if err != nil {
+		return err
+	}
+	if open {
+		err = a.openDeploys(state)
+	} else {
+		err = a.closeDeploys(state)
+	}
+	if err != nil {
+		return err
+	}
+	return a.document(jsonview.RoleChange{
+		Role:     deployer,
+		Account:  anybody,
+		Branches: main,
+		Granted:  open,
+	})
+}
+
+func (a *app) openDeploys(state dd.State) error {
+	changes, err := state.MissingForOpenDeploys()
+	if err != nil {
+		return err
+	}
+	if len(changes) == 0 {
+		return fault.New(fault.NoChange, "", "anybody can deploy already")
+	}
+	if _, raisesEngine := changes[0].(dd.SetEngine); raisesEngine {
+		a.Say("The ledger gets engine 3, for good. Release 1.2 and earlier can then only read it.")
+		if err := a.confirm("Continue?", "aergo grant deployer --to anybody --yes"); err != nil {
+			return err
+		}
+	}
+	if err := a.changeAll(changes); err != nil {
+		return err
+	}
+	a.Done("Anybody can deploy personal contracts on main, and call those of others.")
+	a.Say("  They pay the fees, and their contracts can use only those that are open to anybody.")
+	return nil
+}
+
+func (a *app) closeDeploys(state dd.State) error {
+	isOpen, err := state.HasOpenDeploys()
+	if err != nil {
+		return err
+	}
+	if !isOpen {
+		return fault.New(fault.NoChange, "", "deploys are not open to anybody")
+	}
+	if err := a.changeAll([]dd.Change{dd.CloseDeploys()}); err != nil {
+		return err
+	}
+	a.Done("Only accounts with a role can deploy, or call personal contracts.")
+	a.Say("  To keep one open: aergo grant caller --to anybody --contract NAME")
+	return nil
+}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/personal"
 	"github.com/aergo-git/aergo-git/internal/cli/shell"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -32,7 +33,7 @@ func onlyTableNamed(r *repo.Repository, name string, revs ...string) (string, er
 			return "", err
 		}
 		for _, c := range contracts {
-			if t := c.Table(name); t != nil {
+			if t := c.Table(name); t != nil && !personal.Is(c.Name) {
 				found = append(found, c.Name+"."+t.Name)
 			}
 		}

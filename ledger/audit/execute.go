@@ -82,7 +82,8 @@ func (v *run) blockOf(e *execution) (none sqlcontract.Block, _ error) {
 		Parent: e.parent.State, Branch: b.Branch, Number: uint64(b.Number), Time: b.Time, Engine: b.Engine, Margin: margin, Invariants: keep, Price: price,
 		Merge: m != nil, Cells: m != nil && m.Kind == branch.Consistent, Again: m != nil && m.Kind == branch.Picked,
 		May: ledger.Admits(state, rec, m != nil), MayCall: ledger.AdmitsCalls(state, b.Branch, m != nil), MayRestrict: ledger.MayRestrict(state),
-		Team: ledger.TeamOf(state),
+		Team:   ledger.TeamOf(state),
+		IsOpen: state.IsOpen,
 	}, nil
 }
 

@@ -134,7 +134,8 @@ func (p *replay) run() (_ *sqlcontract.Report, err error) {
 		Branch: b.Branch, Number: uint64(b.Number), Time: b.Time, Engine: b.Engine, Margin: margin,
 		Merge: p.merging(), Cells: p.byCells(), Again: p.record.Kind == branch.Picked, Invariants: keep, Price: price,
 		May: ledger.Admits(state, rec, p.merging()), MayCall: ledger.AdmitsCalls(state, b.Branch, p.merging()), MayRestrict: ledger.MayRestrict(state),
-		Team: ledger.TeamOf(state),
+		Team:   ledger.TeamOf(state),
+		IsOpen: state.IsOpen,
 	})
 	if err != nil {
 		return nil, err

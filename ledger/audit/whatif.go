@@ -288,7 +288,8 @@ func (w *whatIf) block(b ranBlock) error {
 	w.run.Next(sqlcontract.Block{
 		Branch: signedFor(b.Header), Number: uint64(b.Number), Time: b.Time, Engine: b.Engine,
 		Merge: b.kind != 0, Cells: b.kind == branch.Consistent, Again: b.kind == branch.Picked, Invariants: w.invariants, Price: w.price,
-		Team: ledger.TeamOf(w.directory),
+		Team:   ledger.TeamOf(w.directory),
+		IsOpen: w.directory.IsOpen,
 		// The recorded block has passed these checks. It only matters who is a stranger.
 		May: func(objectstore.Account, []byte) error { return errAskMayCall },
 		MayCall: func(h sqlcontract.Header, _ []byte, _ int64, _ error) (bool, error) {

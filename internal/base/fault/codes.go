@@ -116,6 +116,7 @@ const (
 	Deadlock               = "AG0458"
 	RowChangesForbidden    = "AG0459"
 	UnsupportedDatabase    = "AG0460"
+	PersonalContract       = "AG0461"
 	NeedsEngine2           = "AG0449"
 	NoLink                 = "AG0470"
 	LinkFrozen             = "AG0471"

@@ -77,6 +77,7 @@ var statuses = map[error]Status{
 	Code(NoSuchAction):                  {SQLState: "42883"},
 	Code(UnknownName):                   {SQLState: "42703"},
 	Code(NotDeployed):                   {HTTP: http.StatusNotFound},
+	Code(PersonalContract):              {SQLState: "42501"},
 	Code(CallerNotAllowed):              {SQLState: "42501"},
 	Code(ArgumentMismatch):              {SQLState: "22023"},
 	Code(RequireFailed):                 {SQLState: "P0001"},

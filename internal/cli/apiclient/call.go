@@ -24,20 +24,29 @@ import (
 // Contract is a contract on a branch of the server.
 type Contract struct {
 	*sqlcontract.Contract
-	owner  objectstore.Account
-	branch jsonview.Branch
+	owner   objectstore.Account
+	version int
+	branch  jsonview.Branch
 }
 
 // Contract reads a contract. The empty branch is main.
 func (c *Client) Contract(ctx context.Context, branch, name string) (Contract, error) {
 	branch = cmp.Or(branch, mainBranch)
-	on, listed := c.branch(branch)
-	if !listed {
-		return Contract{}, fault.New(fault.NoSuchBranch, "Name another one with --branch.", "the server has no branch %s that you may use", branch)
+	on, err := c.usableBranch(branch)
+	if err != nil {
+		return Contract{}, err
 	}
 	contract, err := c.contractAt(ctx, branch, name)
 	contract.branch = on
 	return contract, err
+}
+
+func (c *Client) usableBranch(name string) (jsonview.Branch, error) {
+	on, listed := c.branch(name)
+	if !listed {
+		return on, fault.New(fault.NoSuchBranch, "Name another one with --branch.", "the server has no branch %s that you may use", name)
+	}
+	return on, nil
 }
 
 func (c *Client) branch(name string) (_ jsonview.Branch, listed bool) {
@@ -55,7 +64,11 @@ func (c *Client) contractAt(ctx context.Context, revision, name string) (Contrac
 		return Contract{}, err
 	}
 	compiled, err := sqlcontract.Compile(name, full.Source)
-	return Contract{Contract: compiled, owner: objectstore.Account(full.Owner)}, err
+	return Contract{
+		Contract: compiled,
+		owner:    objectstore.Account(full.Owner),
+		version:  full.Version,
+	}, err
 }
 
 // Receipt is the server's answer to a call.
@@ -102,6 +115,11 @@ func (c *Client) Call(ctx context.Context, contract Contract, call repo.Call, fi
 	if err != nil {
 		return Receipt{}, err
 	}
+	return c.submit(ctx, signed, final, "Repeat the call only if it had an --idempotency-key.")
+}
+
+// submit sends a signed transaction. ifUnknown is the advice if no result arrives.
+func (c *Client) submit(ctx context.Context, signed request.Request, final bool, ifUnknown string) (Receipt, error) {
 	line, err := signed.Encode()
 	if err != nil {
 		return Receipt{}, err
@@ -113,35 +131,55 @@ func (c *Client) Call(ctx context.Context, contract Contract, call repo.Call, fi
 	var receipts [1]Receipt
 	err = c.do(ctx, http.MethodPost, path, []byte(line), &receipts)
 	if fault.Is(err, fault.Unreachable) || errors.Is(err, context.DeadlineExceeded) || final && receipts[0].Waiting {
-		err = fault.New(fault.OutcomeUnknown, "Repeat the call only if it had an --idempotency-key.",
+		err = fault.New(fault.OutcomeUnknown, ifUnknown,
 			"the server has sent no result for transaction %s, which may still be applied", signed.ID().Short())
 	}
 	return receipts[0], err
 }
 
 func (c *Client) sign(contract Contract, call repo.Call) (request.Request, error) {
-	id, err1 := objectstore.ParseHash(c.status.Ledger)
-	branch, err2 := objectstore.ParseHash(contract.branch.ID)
-	if err := cmp.Or(err1, err2); err != nil {
-		return request.Request{}, err
-	}
 	q := sqlcontract.Request{
-		Kind: sqlcontract.KindCall, Ledger: id, Branch: branch, Price: contract.branch.Offer, Stays: contract.branch.Scratch, Created: time.Now(),
-		Contract: contract.Name, Owners: []objectstore.Account{contract.owner}, Action: call.Action, Args: call.Args,
-		Account: objectstore.Account(c.status.Account), Keys: c.status.Keys, GasLimit: call.GasLimit, Message: call.Message,
-	}
-	if c.status.Stranger && contract.branch.Current {
-		q.Expiry = q.Created.Add(ledger.StrangerLife)
+		Kind:     sqlcontract.KindCall,
+		Contract: contract.Name,
+		Owners:   []objectstore.Account{contract.owner},
+		Action:   call.Action,
+		Args:     call.Args,
+		GasLimit: call.GasLimit,
+		Message:  call.Message,
 	}
 	if call.IdempotencyKey != "" {
+		id, err := objectstore.ParseHash(c.status.Ledger)
+		if err != nil {
+			return request.Request{}, err
+		}
 		salt, err := sqlcontract.IdempotencySalt(id, contract.Name, contract.owner, call.Action, call.IdempotencyKey)
 		if err != nil {
 			return request.Request{}, err
 		}
 		q.Salt, q.Keyed = salt, true
 	}
+	return c.signFor(contract.branch, q)
+}
+
+// signFor completes a request for the client's account and for a branch, and signs it.
+func (c *Client) signFor(on jsonview.Branch, q sqlcontract.Request) (_ request.Request, err error) {
+	if q.Ledger, err = objectstore.ParseHash(c.status.Ledger); err != nil {
+		return request.Request{}, err
+	}
+	if q.Branch, err = objectstore.ParseHash(on.ID); err != nil {
+		return request.Request{}, err
+	}
+	q.Account = c.Account()
+	q.Keys = c.status.Keys
+	q.Price = on.Offer
+	q.Stays = on.Scratch
+	q.Created = time.Now()
+	if c.status.Stranger && on.Current && q.Kind == sqlcontract.KindCall {
+		q.Expiry = q.Created.Add(ledger.StrangerLife)
+	}
+
 	anyKeys := func(objectstore.Account, []byte) (bool, error) { return true, nil } // the server checks that they are the account's
-	t, err := sqlcontract.NewVerifier(id).Had(anyKeys).Sign(q, c.conn.Key, nil)
+	t, err := sqlcontract.NewVerifier(q.Ledger).Had(anyKeys).Sign(q, c.conn.Key, nil)
 	if err != nil {
 		return request.Request{}, err
 	}

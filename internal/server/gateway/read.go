@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/personal"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -58,11 +59,11 @@ func (s *Session) checkRead(ctx context.Context, c *Caller, call repo.Call) erro
 		return err
 	}
 	h := sqlcontract.Header{Kind: sqlcontract.KindCall, Account: s.Account, Contract: call.Contract, Action: call.Action}
-	if err := c.whole.CheckHeader(record, h); err != nil || !c.stranger {
+	if err := c.whole.CheckHeader(record, h); err != nil || !c.stranger || personal.IsOf(call.Contract, info.Owner) {
 		return err
 	}
 
-	// A stranger uses no role of a contract, not even through a PUBLIC action. The engine enforces that only in transactions.
+	// A stranger uses no role of any other contract, not even through a PUBLIC action. The engine enforces that only in transactions.
 	privileged := func(a *sqlcontract.Action) bool {
 		return a.ReadOnly && (a.Visibility == sqlcontract.Owner || a.Visibility == sqlcontract.Role)
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/personal"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/affinity"
@@ -102,7 +103,7 @@ func (s *LedgerSchema) Table(schema, name, revision string) *sqltype.Table {
 		return s.tableOf(s.Contract(schema, revision), s.NameAt(schema, name, revision))
 	}
 	for _, c := range s.At(revision) {
-		if t := s.tableOf(c, s.NameAt(c.Name, name, revision)); t != nil {
+		if t := s.tableOf(c, s.NameAt(c.Name, name, revision)); t != nil && !personal.Is(c.Name) {
 			return t
 		}
 	}

@@ -191,6 +191,7 @@ func (b *Builder) applyDirectory(directory dd.State) (err error) {
 		return err
 	}
 	b.block.Team = ledger.TeamOf(directory)
+	b.block.IsOpen = directory.IsOpen
 	b.block.MayCall = ledger.AdmitsCalls(directory, spec.Branch.ID, b.block.Merge)
 	b.block.MayRestrict = func(account objectstore.Account) (string, error) {
 		if spec.Preview && account == spec.PreviewAs { // the dry run of a first deploy makes up its signer

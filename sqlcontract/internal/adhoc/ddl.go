@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/personal"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
@@ -173,7 +174,7 @@ func (s *ddl) find() error {
 	}
 	createsTable := s.command == "CREATE" && s.kind == "table"
 	var names []string
-	for _, name := range list {
+	for _, name := range slices.DeleteFunc(list, personal.Is) {
 		c, _, err := s.state.Contract(name)
 		if err != nil {
 			return err

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/personal"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -31,7 +32,7 @@ type Source interface {
 	HasRelation(name, table string) (bool, error)
 }
 
-// ContractOfTable finds the only contract that has a table.
+// ContractOfTable finds the only contract that has a table. The tables of personal contracts must be named with their contract.
 func ContractOfTable(on Source, table string) (string, error) {
 	names, err := on.Contracts()
 	if err != nil {
@@ -46,6 +47,9 @@ func ContractOfTable(on Source, table string) (string, error) {
 	var found []string
 	for _, name := range names {
 		if name == "aergo_link" || name == "aergo_taken" { // their tables have names that contracts use, too
+			continue
+		}
+		if personal.Is(name) { // anybody could otherwise change what a name means
 			continue
 		}
 		ok, err := on.HasRelation(name, strings.ToLower(table))

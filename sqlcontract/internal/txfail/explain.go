@@ -18,6 +18,7 @@ var reasons = map[string]string{
 	fault.UnsupportedDatabase:    "%s",
 	fault.NotDeployed:            "there is no such contract or action: %s",
 	fault.CallerNotAllowed:       "this account cannot call the action, because of this restriction: %s",
+	fault.PersonalContract:       "this is a personal contract, and %s",
 	fault.Restricted:             "%s",
 	fault.ArgumentMismatch:       "the arguments do not fit: %s",
 	fault.ReentrantCall:          "contract %s was called again while it was running",

@@ -31,6 +31,8 @@ type Directory struct {
 	Peers      []Peer            `json:"peers"`
 	Notices    []Notice          `json:"notices"`
 	Open       []string          `json:"open,omitempty"` // the contracts that anybody can call
+
+	OpenDeploys bool `json:"open_deploys,omitempty"` // anybody can deploy and call personal contracts
 }
 
 // Grant is a role of an account on branches.
@@ -81,7 +83,8 @@ func DirectoryOf(d ledger.DirectoryInfo) Directory {
 	j := Directory{
 		Ledger: ID(d.Ledger), Owner: string(d.Owner), Producer: string(d.Producer), Standbys: Accounts(d.Standbys), Validators: Accounts(d.Validators), Threshold: d.Threshold, Public: d.Public,
 		Engine: d.Engine, Created: Time(d.Created), Block: ID(d.Block), Number: d.Number, Time: Time(d.Time), Open: d.Open,
-		Identities: IdentitiesOf(d.Identities), Grants: slicesx.Map(d.Grants, GrantOf), Branches: []DirectoryBranch{}, Tags: slicesx.Map(d.Tags, TagOf), Peers: PeersOf(d.Peers), Notices: Notices(d.Notices),
+		OpenDeploys: d.HasOpenDeploys,
+		Identities:  IdentitiesOf(d.Identities), Grants: slicesx.Map(d.Grants, GrantOf), Branches: []DirectoryBranch{}, Tags: slicesx.Map(d.Tags, TagOf), Peers: PeersOf(d.Peers), Notices: Notices(d.Notices),
 	}
 	for _, b := range d.Branches {
 		n := DirectoryBranch{

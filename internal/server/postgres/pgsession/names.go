@@ -8,6 +8,7 @@ import (
 
 	"github.com/sqlc-dev/oliphant/ast"
 
+	"github.com/aergo-git/aergo-git/internal/base/personal"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
@@ -83,12 +84,13 @@ func (s *session) Path() (path []string) {
 
 func (s *session) ChosenPath() []string { return s.derived.path }
 
-// beyondPath returns where a name is looked for that the search path lacks: in all contracts, unless somebody has chosen the path.
+// beyondPath returns where a name is looked for that the search path lacks: in all contracts but the personal ones, unless somebody has chosen the path.
 func (s *session) beyondPath(contracts []*sqlcontract.Contract) []string {
 	if s.derived.onlyPath {
 		return nil
 	}
-	return slicesx.Map(contracts, func(c *sqlcontract.Contract) string { return c.Name })
+	names := slicesx.Map(contracts, func(c *sqlcontract.Contract) string { return c.Name })
+	return slices.DeleteFunc(names, personal.Is)
 }
 
 func (s *session) Relation(schema, name, revision string) (r *pgsql.Relation, err error) {
