@@ -213,7 +213,7 @@ func asks(sql string) func(l *ledger.Ledger, x asked) (any, error) {
 var unasked = map[string]string{
 	"they are the tools of the packages that judge and write a ledger": `FileBlocks Files FilesIn FilesOf WantedFiles Store States Now Nodes History DD Engine Verifier Parts PartOf PastOf Load LoadAt Over Provisional Real Forget Index IndexRows Unindexed DistrustIndex
 		Hosted MayAccept ProposedTo AcceptingAccount SigningAccount SignsFor Approver TeamAccount MakesTeamTable SourceToDeploy TeamTables IsOfFormerEditor FirstGrants EditAdvice
-		ActsAsOwner ApproverOf Authority HasEditors IsTeams JoiningFor MayAcceptAt OutsideTeam RightsIn Standing
+		ActsAsOwner ApproverOf Authority DeploysOnlyPersonal HasEditors IsOpen IsTeams JoiningFor MayAcceptAt OutsideTeam RightsIn Standing
 		SignedForTeam CloseMerge ForgetMoves LogMove RemoveBranch WithHeldValues`,
 	"they take what the caller has read": `Bodies RecentBodies Changes EachChange RecentChanges RecentLayouts ContractStates Entry Describe BranchByID DiffTable DiffWith HeadState ContractState TreeOf TreeIn Nearest Judged Ran Since Partial MergeInput Overwritten OverwrittenAgain OverwrittenByCell TakenBack Held PastFor
 		Pins Speaker Remains Counts MayContinue MayMerge Within CutOff Stands Later Behind DirectoryBranches StateFor OtherLine ChosenAt Message TableName BroughtEvents MissingEvents StoredKey DeploysOf RowDiffs

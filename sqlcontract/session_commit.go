@@ -33,6 +33,7 @@ func (s *Session) Commit() error {
 	loads := len(rows) > bulkRows && !slices.ContainsFunc(rows, func(r *rowset.Change) bool { return r.Old != nil })
 	bulk := len(rows) >= prolly.BulkEdits && gcpace.IsShort()
 	for name, db := range s.touched {
+		t.noteUse(db)
 		old := t.open[name]
 		if old != db && old != nil && old.conn == db.conn {
 			old.retire()

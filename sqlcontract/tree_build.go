@@ -39,6 +39,9 @@ func (t *Tree) Build(ctx context.Context, root objectstore.Hash) error {
 		if err := t.buildFile(name); err != nil {
 			return fmt.Errorf("building the tables of contract %s: %w", name, err)
 		}
+		if err := t.closeIdle(); err != nil {
+			return err
+		}
 	}
 	return nil
 }
