@@ -92,6 +92,7 @@ func (a *app) commands() []*cmdline.Command {
 		stampCommand(a),
 		proofCommand(a),
 		licenceCommand(a),
+		marketCommand(a),
 		bundleCommand(a),
 		gitCommand(a),
 		linkCommand(a),

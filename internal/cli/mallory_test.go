@@ -69,6 +69,7 @@ var unguarded = map[string]string{
 	"it makes a call of the user's own, as aergo call does":                                                 `request_redo`,
 	"they list links, or make calls that the engine judges: link.txtar, bridge.TestAccidentsOfOtherBridges": `link link_list link_add link_relay send`,
 	"they read stamps, or make calls and grants that the ledger judges: stamp.txtar, stamp_witness.txtar":   `stamp_now stamp_schedule stamp_list stamp_keep stamp_accept`,
+	"they make calls that the market's contract judges: market.txtar":                                       `market_offer market_buy market_deliver`,
 	"what it signs is judged where it is submitted: repo.TestGive":                                          `give`,
 	"they show what this folder or a clone has, to its reader, or publish what everybody may read":          `git_export git_push git_verify git_import git_allowed-signers`,
 	"they sign with the machine's key, which the hub judges: testdata/script/nodes.txtar":                   `node_join node_leave`,

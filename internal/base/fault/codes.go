@@ -125,6 +125,8 @@ const (
 	LinkRowNotProven       = "AG0474"
 	LinkVersionChanged     = "AG0475"
 	LinkDailyLimit         = "AG0476"
+	NotDelivered           = "AG0480"
+	NotForSale             = "AG0481"
 	BatchPartlyRefused     = "AG0490"
 	InvalidBatchLine       = "AG0491"
 )
@@ -207,6 +209,7 @@ const (
 	LicenceChallengeFailed = "AG0622"
 	LedgerNameChanged      = "AG0623"
 	LedgerNameUnknown      = "AG0624"
+	WrongDelivery          = "AG0625"
 	ReportDiffers          = "AG0630"
 	InvalidStamp           = "AG0631"
 	HistoryRewritten       = "AG0632"

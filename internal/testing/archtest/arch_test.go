@@ -130,6 +130,7 @@ var allowed = map[string]string{
 	"internal/tool/bridge":                "repo sync ledger/proof ledger sqlcontract objectstore internal/engine/definitions",
 	"internal/tool/contracttest":          "internal/server/gateway/preview internal/bft/lightclient internal/base/prolly internal/base/sign internal/base/wire branch repo keys dd sqlcontract objectstore internal/engine/aergosql internal/engine/sqlvalue internal/engine/sqltext",
 	"internal/tool/export":                "repo sqlcontract internal/server/output/jsonview internal/engine/aergosql internal/engine/sqlfunc internal/engine/sqlite internal/engine/sqlvalue internal/server/postgres/pgcopy internal/server/postgres/pgschema internal/server/postgres/pgsql internal/engine/pgvalue internal/engine/sqltype internal/engine/headers internal/server/output/xlsx",
+	"internal/tool/market":                "sqlcontract objectstore internal/base/agefile keys",
 	"internal/tool/migrate":               "repo ledger/audit ledger sqlcontract dd branch objectstore internal/base/prolly internal/base/sign internal/base/wire internal/engine/definitions",
 	"internal/tool/webimport":             "internal/tool/importer internal/tool/tablefile internal/server/web/webui internal/server/web/webui/edit internal/server/web/webui/signing internal/server/gateway internal/server/output/jsonview internal/server/output/human internal/base/fairshare repo sqlcontract objectstore",
 	"internal/tool/csvfile":               "",

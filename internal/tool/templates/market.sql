@@ -8,7 +8,7 @@ OWNER MAY NOT (WRITE);
 CREATE TABLE offer (
   id      TEXT PRIMARY KEY,
   seller  TEXT NOT NULL,
-  what    TEXT NOT NULL,                                     -- such as the address and hash of a contract
+  what    TEXT NOT NULL,                                     -- a description for buyers
   price   INTEGER NOT NULL CHECK (price > 0),                -- billionths of a coin, or cents by invoice
   invoice INTEGER NOT NULL CHECK (invoice IN (0, 1)),        -- 1: paid outside the ledger
   seats   INTEGER NOT NULL CHECK (seats > 0),
@@ -53,6 +53,7 @@ END;
 CREATE ACTION buy(:id TEXT, :offer TEXT, :seller TEXT) PUBLIC AS
 BEGIN
   REQUIRE EXISTS (SELECT 1 FROM offer WHERE id = :offer AND seller = :seller) AND NOT EXISTS (SELECT 1 FROM closed WHERE offer = :offer) ELSE 'this seller has no such offer';
+  REQUIRE NOT EXISTS (SELECT 1 FROM software WHERE offer = :offer) OR EXISTS (SELECT 1 FROM recipient WHERE sale = :id) ELSE 'this offer is software: aergo market buy';
   INSERT INTO sale SELECT :id, id, @caller, 'ordered', @time + wait * 86400000 FROM offer WHERE id = :offer;
   CALL pay(:id, @caller, @contract || '/' || :id);
   EMIT ordered(id => :id, offer => :offer, buyer => @caller);
@@ -62,6 +63,7 @@ END;
 CREATE ACTION deliver(:id TEXT) PUBLIC AS
 BEGIN
   REQUIRE EXISTS (SELECT 1 FROM deal WHERE id = :id AND seller = @caller AND state = 'ordered') ELSE 'you have no such order to deliver';
+  REQUIRE NOT EXISTS (SELECT 1 FROM recipient WHERE sale = :id) OR EXISTS (SELECT 1 FROM parcel WHERE sale = :id) ELSE 'this order is for software: aergo market deliver';
   UPDATE sale SET state = 'delivered', due = @time + (SELECT wait FROM deal WHERE id = :id) * 86400000 WHERE id = :id;
   INSERT INTO licence SELECT id, offer, buyer, seats, @time + days * 86400000 FROM deal WHERE id = :id;
   EMIT delivered(id => :id);
@@ -111,4 +113,48 @@ BEGIN
   FOR d IN (SELECT price FROM deal WHERE id = :id AND NOT invoice) DO
     CALL coin.transfer_from(:from, :to, :d.price);
   END FOR;
+END;
+
+-- Software. These actions add the source of a contract to an offer, a sale and a
+-- delivery. The commands of aergo market call them.
+
+CREATE TABLE software (
+  offer TEXT PRIMARY KEY REFERENCES offer,
+  code  TEXT NOT NULL CHECK (length(code) = 64) -- the hash of the source, in hexadecimal
+) APPEND ONLY;
+-- This row is written just before its sale.
+CREATE TABLE recipient (
+  sale       TEXT PRIMARY KEY CHECK (length(sale) BETWEEN 1 AND 64 AND sale NOT GLOB '*[^A-Za-z0-9-]*'),
+  offer      TEXT NOT NULL REFERENCES software,
+  buyer      TEXT NOT NULL,
+  public_key TEXT NOT NULL CHECK (octet_length(public_key) <= 200)
+) APPEND ONLY;
+CREATE INDEX recipient_buyer ON recipient(buyer, offer);
+CREATE INDEX recipient_offer ON recipient(offer);
+-- The source, encrypted for the recipient's key in the age format.
+CREATE TABLE parcel (
+  sale TEXT PRIMARY KEY REFERENCES recipient,
+  data BLOB NOT NULL CHECK (length(data) <= 1100000)
+) APPEND ONLY;
+
+CREATE ACTION offer_software(:id TEXT, :what TEXT, :price INTEGER, :code TEXT) PUBLIC AS
+BEGIN
+  CALL offer(:id, :what, :price);
+  INSERT INTO software VALUES (:id, :code);
+END;
+
+-- The call names the terms that the buyer has seen. Nobody pays twice for one offer.
+CREATE ACTION buy_software(:id TEXT, :offer TEXT, :seller TEXT, :price INTEGER, :code TEXT, :public_key TEXT) PUBLIC AS
+BEGIN
+  REQUIRE EXISTS (SELECT 1 FROM software JOIN offer ON offer.id = software.offer WHERE offer.id = :offer AND price = :price AND code = :code) ELSE 'no software is offered on these terms';
+  REQUIRE NOT EXISTS (SELECT 1 FROM recipient r JOIN sale ON sale.id = r.sale WHERE r.buyer = @caller AND r.offer = :offer AND state <> 'refunded') ELSE 'you have bought this software already';
+  INSERT INTO recipient VALUES (:id, :offer, @caller, :public_key);
+  CALL buy(:id, :offer, :seller);
+END;
+
+CREATE ACTION deliver_software(:id TEXT, :data BLOB) PUBLIC AS
+BEGIN
+  REQUIRE EXISTS (SELECT 1 FROM recipient r JOIN deal ON deal.id = r.sale WHERE r.sale = :id AND seller = @caller AND state = 'ordered') ELSE 'you have no such order to deliver';
+  INSERT INTO parcel VALUES (:id, :data);
+  CALL deliver(:id);
 END;

@@ -71,3 +71,21 @@ TEST 'by invoice no coin moves, and a closed offer sells no more' AS
   AS ann: CALL close('pro');
   AS bob: CALL buy('s2', 'pro', @ann) FAILS 'this seller has no such offer';
 END;
+
+TEST 'software is paid for once, on the terms of its offer, and comes with a parcel' AS
+  AS ann: CALL offer_software('till', 'A till', 100, 'abababababababababababababababababababababababababababababababab');
+  CALL coin.approve('market', 1000);
+  CALL buy('s1', 'till', @ann) FAILS 'this offer is software: aergo market buy';
+  CALL buy_software('s1', 'till', @ann, 99, 'abababababababababababababababababababababababababababababababab', 'key') FAILS 'no software is offered on these terms';
+  CALL buy_software('s1', 'till', @ann, 100, 'other', 'key') FAILS 'no software is offered on these terms';
+  CALL buy_software('s1', 'till', @ann, 100, 'abababababababababababababababababababababababababababababababab', 'key');
+  CALL buy('s1', 'till', @ann) FAILS 'AG0412';
+  CALL buy_software('s2', 'till', @ann, 100, 'abababababababababababababababababababababababababababababababab', 'key') FAILS 'you have bought this software already';
+  AS ann: CALL deliver('s1') FAILS 'this order is for software: aergo market deliver';
+  AS eve: CALL deliver_software('s1', x'01') FAILS 'you have no such order to deliver';
+  AS ann: CALL deliver_software('s1', x'01');
+  AS ann: CALL deliver_software('s1', x'02') FAILS 'you have no such order to deliver';
+  EXPECT SELECT holder FROM licence = @owner;
+  AS ann: CALL refund('s1');
+  CALL buy_software('s2', 'till', @ann, 100, 'abababababababababababababababababababababababababababababababab', 'key');
+END;

@@ -7,6 +7,9 @@ READ RULE ON sale FOR PUBLIC WHERE offer IN (SELECT id FROM offer WHERE seller =
 READ RULE ON sale FOR ROLE (arbiter) WHERE state = 'disputed';
 READ RULE ON licence FOR PUBLIC WHERE holder = @caller;
 READ RULE ON licence FOR PUBLIC WHERE offer IN (SELECT id FROM offer WHERE seller = @caller);
+READ RULE ON recipient FOR PUBLIC WHERE buyer = @caller;
+READ RULE ON recipient FOR PUBLIC WHERE offer IN (SELECT id FROM offer WHERE seller = @caller);
+READ RULE ON parcel FOR PUBLIC WHERE sale IN (SELECT id FROM sale WHERE buyer = @caller);
 
 CREATE INDEX offer_seller ON offer(seller);
 CREATE INDEX sale_buyer ON sale(buyer);
