@@ -100,6 +100,9 @@ func deployOutdated(a *app, c *ucli.Context, r *repo.Repository, file, name, sou
 		return err
 	}
 	if n := c.Int("replaces"); c.IsSet("replaces") {
+		if n == 0 && j.Version != 0 {
+			return fault.New(fault.DeployOutdated, "Choose another name with --name.", "there is a contract %s already, which this deploy must not replace", name)
+		}
 		if n != j.Version {
 			return fault.New(fault.DeployOutdated, fmt.Sprintf("To see the current version: aergo contract show %s", name), "the current version is %s@%d, not %s@%d, the version that you expected", name, j.Version, name, n)
 		}

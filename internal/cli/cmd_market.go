@@ -44,7 +44,7 @@ delivered, it checks the source against the offer's hash, saves it, and runs aer
 deploy, it releases the coins to the seller. If the delivery is wrong, it complains instead.
 
 Repeat the command to continue a purchase. It pays again only after a refund. --yes confirms both
-the payment and the deploy.`,
+the payment and the deploy. Only with --name does it replace a contract of your ledger.`,
 			},
 			{
 				Name: "deliver", Usage: "send the source to all buyers who wait for it", ArgsUsage: "FILE.sql", Action: inMarket(a, marketDeliver), Completes: cmdline.Files,

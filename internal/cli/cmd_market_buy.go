@@ -50,7 +50,11 @@ func marketBuy(a *app, c *ucli.Context, m remoteMarket) error {
 	}
 
 	origin := fmt.Sprintf("aergo:%s/%s/%s#%s", m.ledger, c.String("contract"), offer.ID, offer.Code)
-	if a.status, err = a.runCommand(c, "deploy", file, "--origin", origin); err != nil {
+	deploy := []string{"deploy", file, "--origin", origin}
+	if !c.IsSet("name") { // the seller has chosen the name, so it must not select one of the buyer's contracts
+		deploy = append(deploy, "--replaces", "0")
+	}
+	if a.status, err = a.runCommand(c, deploy...); err != nil {
 		return err
 	}
 	if a.status != 0 {

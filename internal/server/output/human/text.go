@@ -65,6 +65,7 @@ func Plural(n int, one string) string {
 	switch {
 	case strings.HasSuffix(one, "ch"):
 		many = one + "es"
+	case strings.HasSuffix(one, "ay"), strings.HasSuffix(one, "ey"): // days and keys
 	case strings.HasSuffix(one, "y"):
 		many = one[:len(one)-1] + "ies"
 	}
