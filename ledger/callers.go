@@ -74,10 +74,24 @@ func checkCall(state dd.State, on dd.Branch, h sqlcontract.Header, at int64, den
 	case member: // only a member may see the accounts that this error names
 		return true, denied
 	case h.Kind == sqlcontract.KindDeploy:
-		return true, fault.New(fault.PermissionDenied, "Ask an admin for the role writer, or for: aergo grant deployer --to anybody",
-			"your account has no role, so it cannot deploy %s", h.Contract)
+		return true, explainNoDeploy(state, h)
+	case h.Kind == sqlcontract.KindPatch:
+		return true, fault.New(fault.PermissionDenied, "Ask an admin for the role writer.", "your account has no role, so it cannot revert or merge")
 	}
 	return true, fault.New(fault.PermissionDenied, "Ask an admin for the role caller or writer.", "your account has no role, and contract %s is not open to anybody", h.Contract)
+}
+
+// explainNoDeploy returns the refusal of a stranger's deploy.
+func explainNoDeploy(state dd.State, h sqlcontract.Header) error {
+	isOpen, err := state.HasOpenDeploys()
+	if err != nil {
+		return err
+	}
+	next := "Ask an admin for the role writer, or for: aergo grant deployer --to anybody"
+	if isOpen {
+		next = "Without a role, you can deploy only contracts whose names begin with " + personal.Prefix(h.Account) + ". For more, ask an admin for the role writer."
+	}
+	return fault.New(fault.PermissionDenied, next, "your account has no role, so it cannot deploy %s", h.Contract)
 }
 
 // isOpenDeploy reports whether a transaction deploys a personal contract of its signer, and the admins allow that to anybody.
@@ -99,7 +113,7 @@ func checkOpenDeploy(state dd.State, on dd.Branch, h sqlcontract.Header) error {
 	if on.Price == nil {
 		return errNoPrice()
 	}
-	return checkStrangerWork(h)
+	return checkStrangerWork(h, sqlcontract.MaxOpenDeployGas)
 }
 
 // checkPlainCall refuses everything that could read or write rows in another way than through an action.
@@ -139,7 +153,7 @@ func checkStrangerCall(on dd.Branch, h sqlcontract.Header, at int64) error {
 	case h.Expiry-at > maxStrangerLife.Milliseconds():
 		return fault.New(fault.StrangerRefused, "Sign the call with an earlier expiry, and check your clock.", "a call of an account without a role must expire within 24 hours")
 	}
-	return checkStrangerWork(h)
+	return checkStrangerWork(h, sqlcontract.DefaultGas)
 }
 
 func errNoPrice() error {
@@ -147,10 +161,10 @@ func errNoPrice() error {
 }
 
 // checkStrangerWork bounds the time and the generated keys of a stranger's transaction.
-func checkStrangerWork(h sqlcontract.Header) error {
+func checkStrangerWork(h sqlcontract.Header, maxGas uint64) error {
 	switch {
-	case h.GasLimit > sqlcontract.DefaultGas:
-		return fault.New(fault.StrangerRefused, "Give the call a lower gas limit.", "a call of an account without a role can have a gas limit of at most %d", sqlcontract.DefaultGas)
+	case h.GasLimit > maxGas:
+		return fault.New(fault.StrangerRefused, "Give the call a lower gas limit.", "a call of an account without a role can have a gas limit of at most %d", maxGas)
 	case !h.HasReservation():
 		return nil
 	}

@@ -194,7 +194,7 @@ func (r *Repository) tryDeploy(branch string, request sqlcontract.Request) error
 
 // deployRequest compiles a source and loads its functions, to return their errors in full: a receipt would have only a code.
 func (r *Repository) deployRequest(branch, contract, source string, opts ...DeployOptions) (sqlcontract.Request, error) {
-	q := sqlcontract.Request{Kind: sqlcontract.KindDeploy, Contract: contract, Args: map[string]any{"source": source}, GasLimit: sqlcontract.DeployGas(contract)}
+	q := sqlcontract.Request{Kind: sqlcontract.KindDeploy, Contract: contract, Args: map[string]any{"source": source}, GasLimit: sqlcontract.MaxGas}
 	var modules sqlcontract.Modules
 	for _, o := range opts {
 		if modules = append(modules, o.Modules...); o.Origin != "" {
@@ -202,8 +202,12 @@ func (r *Repository) deployRequest(branch, contract, source string, opts ...Depl
 		}
 	}
 	c, err := r.ledger.Engine().Compile(contract, source)
-	if err != nil || len(c.Functions) == 0 {
+	if err != nil {
 		return q, err
+	}
+	q.GasLimit = sqlcontract.DeployGas(c)
+	if len(c.Functions) == 0 {
+		return q, nil
 	}
 	rec, err := r.ledger.Record(branch)
 	if err != nil {

@@ -95,7 +95,7 @@ func (s *Session) findPayer(tx VerifiedTransaction) (string, error) {
 			return payer, err
 		}
 	}
-	next := "Get coins or a sponsor, or give the call a lower gas limit."
+	next := "Get coins or a sponsor, or give the call a lower gas limit: aergo call CONTRACT.ACTION --gas N"
 	if s.stranger && h.Keyed {
 		next = "Get coins, or call without an idempotency key: the budget for anybody does not pay for one."
 	}

@@ -15,12 +15,19 @@ func PersonalName(account objectstore.Account, name string) string {
 	return personal.Name(account, name)
 }
 
-// DeployGas returns the gas limit for a deploy under a name. A personal contract gets that of a stranger's call.
-func DeployGas(contract string) uint64 {
-	if personal.Is(contract) {
-		return DefaultGas
+// MaxOpenDeployGas is the highest gas limit of a stranger's deploy. It is twice that of a call, because a deploy with modules must have
+// DefaultGas left over.
+const MaxOpenDeployGas = 2 * DefaultGas
+
+// DeployGas returns the gas limit for the deploy of a contract. It is low for a personal one, whose signer must be able to pay for all of it.
+func DeployGas(c *Contract) uint64 {
+	switch {
+	case !personal.Is(c.Name):
+		return MaxGas
+	case len(c.Functions) > 0 || c.EVM != nil:
+		return MaxOpenDeployGas
 	}
-	return MaxGas
+	return DefaultGas
 }
 
 // isPersonal reports whether the rules for personal contracts apply to a name.

@@ -6,9 +6,11 @@ import (
 	"errors"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/personal"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/tool/export"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -144,37 +146,47 @@ func (o ExportOptions) job(ctx context.Context, db DB) (export.Job, Exported, er
 	if err != nil {
 		return export.Job{}, Exported{}, err
 	}
-	contracts, err := contractsAt(l, id.String(), o.Database)
+	contracts, notes, err := o.contractsAt(l, id.String())
 	if err != nil {
 		return export.Job{}, Exported{}, err
 	}
 	job := export.Job{Repo: r, At: id.String(), Contracts: contracts, Only: o.Tables, OriginalHeaders: o.OriginalHeaders}
-	return job, Exported{Block: id, Number: block.Number}, nil
+	return job, Exported{Block: id, Number: block.Number, Notes: notes}, nil
 }
 
-// contractsAt returns the contract with a name, or all contracts if the name is empty.
-func contractsAt(l *ledger.Ledger, block, only string) ([]*sqlcontract.Contract, error) {
-	names := []string{only}
-	if only == "" {
+// contractsAt returns the contract of o.Database, or else all contracts. Personal ones must be named, so that a stranger's deploy cannot
+// change or break an export.
+func (o ExportOptions) contractsAt(l *ledger.Ledger, block string) (contracts []*sqlcontract.Contract, notes []string, err error) {
+	names := []string{o.Database}
+	if o.Database == "" {
 		deployed, err := l.Contracts(block)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		names = slicesx.Map(deployed, func(c ledger.ContractInfo) string { return c.Name })
+		names = slices.DeleteFunc(names, o.leavesOut)
+		if len(names) < len(deployed) && len(o.Tables) == 0 {
+			notes = []string{"personal contracts are left out; to export one, name it"}
+		}
 	}
 	if len(names) == 0 {
-		return nil, fault.New(fault.NoSuchTable, "aergo log", "there are no tables to export, because no contract is deployed")
+		return nil, nil, fault.New(fault.NoSuchTable, "aergo log", "there are no tables to export, because no contract is deployed")
 	}
 
-	var contracts []*sqlcontract.Contract
 	for _, name := range names {
 		c, _, err := l.Contract(block, name)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		contracts = append(contracts, c)
 	}
-	return contracts, nil
+	return contracts, notes, nil
+}
+
+// leavesOut reports whether a contract is a personal one of which o.Tables names no table.
+func (o ExportOptions) leavesOut(contract string) bool {
+	isItsTable := func(table string) bool { return strings.HasPrefix(strings.ToLower(table), contract+".") }
+	return personal.Is(contract) && !slices.ContainsFunc(o.Tables, isItsTable)
 }
 
 // run writes an export, and adds its tables and notes to done.
@@ -186,7 +198,7 @@ func run(ctx context.Context, job export.Job, done Exported) (Exported, error) {
 		return Exported{}, err
 	}
 
-	done.Notes = result.Notes
+	done.Notes = append(done.Notes, result.Notes...)
 	for _, t := range result.Tables {
 		done.Tables = append(done.Tables, ExportedTable{Name: t.Table, Rows: t.Rows, Erased: hasErasedRow[t.Table]})
 	}

@@ -7,6 +7,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/personal"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
@@ -248,6 +249,9 @@ func printActions(a *app, contracts ...*sqlcontract.Contract) error {
 			who := map[sqlcontract.Visibility]string{sqlcontract.Public: "every writer", sqlcontract.Owner: "owner"}[x.Visibility]
 			if x.Visibility == sqlcontract.Role {
 				who = "role " + strings.Join(x.Roles, ", ")
+			}
+			if x.Visibility == sqlcontract.Public && personal.Is(c.Name) {
+				who = anybody
 			}
 			does := "writes"
 			if x.ReadOnly {

@@ -8,6 +8,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/personal"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
@@ -126,8 +127,7 @@ func runDiff(a *app, c *ucli.Context) error {
 
 // selects reports whether the argument TABLE of diff names a table or its contract. An empty argument selects everything.
 func selects(argument, contract, table string) bool {
-	names := []string{contract, table, contract + "." + table}
-	return argument == "" || slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, argument) })
+	return argument == "" || strings.EqualFold(argument, contract) || personal.NamesTable(argument, contract, table)
 }
 
 // printSchema prints changes of schemas. If the output is for a program, they go to standard error.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/personal"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
 	"github.com/aergo-git/aergo-git/internal/cli/shell"
@@ -86,7 +87,7 @@ func tableNamed(r *repo.Repository, rev, name string) string {
 	list, _ := shell.DeployedContracts(r, rev) // after an error the hint may be missing
 	for _, c := range list {
 		for _, t := range c.Tables {
-			if full := c.Name + "." + t.Name; t == c.Table(name) || c.Name == name || full == name {
+			if full := c.Name + "." + t.Name; t == c.Table(name) && !personal.Is(c.Name) || c.Name == name || full == name {
 				return full
 			}
 		}

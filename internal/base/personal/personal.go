@@ -48,3 +48,9 @@ func Name[Account ~string](account Account, name string) string {
 	}
 	return Prefix(account) + name
 }
+
+// NamesTable reports whether a user's text is the name of a table, with or without its contract. The table of a personal contract must be
+// named with it, because anybody could otherwise change what a name means.
+func NamesTable(text, contract, table string) bool {
+	return strings.EqualFold(text, contract+"."+table) || strings.EqualFold(text, table) && !Is(contract)
+}

@@ -39,7 +39,7 @@ func (c *Client) PlanDeploy(ctx context.Context, name, source string, with repo.
 		Kind:     sqlcontract.KindDeploy,
 		Contract: name,
 		Args:     map[string]any{"source": source},
-		GasLimit: sqlcontract.DeployGas(name),
+		GasLimit: sqlcontract.DeployGas(next),
 	}
 	if with.Origin != "" {
 		q.Args[sqlcontract.OriginArg] = with.Origin

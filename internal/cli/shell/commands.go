@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/personal"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
@@ -126,7 +127,7 @@ func (s *Shell) dotTables(args []string) error {
 		}
 		for _, c := range list {
 			t := c.Table(name)
-			if t == nil || contract != "" && contract != c.Name {
+			if t == nil || contract != c.Name && (contract != "" || personal.Is(c.Name)) {
 				continue
 			}
 			for i, col := range t.Columns {

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/personal"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/headers"
@@ -156,7 +157,7 @@ func (e *exporter) choose() (tables []table, err error) {
 	}
 	all := "The tables: " + strings.Join(slicesx.Map(tables, table.fullName), ", ")
 	named := func(t table, name string) bool {
-		return strings.EqualFold(name, t.Name) || strings.EqualFold(name, t.fullName())
+		return personal.NamesTable(name, t.contract.Name, t.Name)
 	}
 	for _, name := range e.Only {
 		if !slices.ContainsFunc(tables, func(t table) bool { return named(t, name) }) {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/personal"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -50,7 +51,7 @@ func (t *Table) mostSimilar(r *repo.Repository, branch string) (contract, table 
 	}
 	best := 0.5
 	for _, info := range all {
-		if !info.Current {
+		if !info.Current || personal.Is(info.Name) {
 			continue
 		}
 		c, _, err := r.Ledger().Contract(branch, info.Name)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/personal"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
@@ -85,9 +86,14 @@ func describeOwnerRights(c *ir.Contract) string {
 	if c.OwnerMay(ir.RightWrite) {
 		may = append(may, "write rows with SQL", "revert what others wrote")
 	}
+
 	last := len(may) - 1
-	if last == 0 {
-		return "The owner may " + may[0] + "."
+	sentence := "The owner may " + may[last] + "."
+	if last > 0 {
+		sentence = "The owner may " + strings.Join(may[:last], ", ") + " and " + may[last] + "."
 	}
-	return "The owner may " + strings.Join(may[:last], ", ") + " and " + may[last] + "."
+	if personal.Is(c.Name) {
+		sentence += " Unless the owner is a writer of the ledger, they can only deploy and call."
+	}
+	return sentence
 }

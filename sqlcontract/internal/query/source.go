@@ -49,7 +49,7 @@ func ContractOfTable(on Source, table string) (string, error) {
 		if name == "aergo_link" || name == "aergo_taken" { // their tables have names that contracts use, too
 			continue
 		}
-		if personal.Is(name) { // anybody could otherwise change what a name means
+		if personal.Is(name) { // see personal.NamesTable
 			continue
 		}
 		ok, err := on.HasRelation(name, strings.ToLower(table))
