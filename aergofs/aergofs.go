@@ -238,12 +238,16 @@ func eachFile(ctx context.Context, r *repo.Repository, rev, from, to string, fn 
 }
 
 // Open opens the bytes of a file. It fails with AG0226 if they are erased, with AG0228 if they are not in this
-// copy, and with AG0603 if the row tells a wrong size: a small upload can name the same chunk a million times.
+// copy, and with AG0603 if the row tells a wrong size: a small upload can name the same chunk a million times. In a server
+// whose ledger spreads its files over the peers, it fetches missing bytes first.
 func Open(r *repo.Repository, f File) (*files.File, error) {
 	if erased, err := r.Ledger().ErasedFile(f.Name); err != nil {
 		return nil, err
 	} else if erased {
 		return nil, fault.New(fault.Erased, "The row and its proofs stay valid.", "file %s was erased from this ledger", f.Path)
+	}
+	if err := r.Files().Fetch(f.Name); err != nil {
+		return nil, err
 	}
 	missing, err := r.Files().Lacks(f.Name)
 	if err == nil && len(missing) > 0 {

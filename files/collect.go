@@ -23,6 +23,11 @@ type Garbage struct {
 // files are removed at once, and their bytes are deleted from the disk. With dry it only counts. Writers wait until Collect is
 // done. names is called while they wait, so a writer that has found a chunk here and called Flush can safely name it.
 func (s *Store) Collect(ctx context.Context, names func() (named, erased []objectstore.Hash, err error), dry bool) (g Garbage, err error) {
+	return s.collect(ctx, names, uint32(s.now().Add(-Unnamed).Unix()), dry)
+}
+
+// collect is Collect. It keeps the unnamed parts that were written after the time old, in seconds since 1970.
+func (s *Store) collect(ctx context.Context, names func() (named, erased []objectstore.Hash, err error), old uint32, dry bool) (g Garbage, err error) {
 	if empty, err := s.Empty(); err != nil || empty {
 		return g, err
 	}
@@ -48,7 +53,7 @@ func (s *Store) Collect(ctx context.Context, names func() (named, erased []objec
 	if err != nil {
 		return g, err
 	}
-	old, recent := uint32(s.now().Add(-Unnamed).Unix()), map[objectstore.Hash]bool{}
+	recent := map[objectstore.Hash]bool{}
 	volumes := map[uint32]*volume{}
 	var dead []objectstore.Hash
 	if err := s.db.ScanIndex(s.key(chunkKey), func(key, value []byte) error {

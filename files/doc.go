@@ -16,6 +16,7 @@
 //   - Whoever reads gets only bytes that have the requested name.
 //   - When Flush returns nil, everything that its Writer wrote survives a crash.
 //   - Collect removes no chunk of a file that its caller names, and none that was written lately.
+//   - Drop removes no chunk of another stored file.
 //
 // # Format
 //

@@ -62,6 +62,7 @@ func (f *File) chunk(i int) ([]byte, error) {
 }
 
 func (f *File) read(i int) ([]byte, error) {
+	f.s.used.add(f.Name, f.s.now())
 	kind, data, err := f.s.Get(f.list[i].ID)
 	if err == nil && (kind != objectstore.KindChunk || len(data) != int(f.list[i].Length)) {
 		err = errors.New("the list of its chunks has a wrong length")

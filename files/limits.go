@@ -31,6 +31,12 @@ const (
 	// touchAfter is the age after which writing a stored chunk again renews its time.
 	touchAfter = time.Hour
 
+	// usedFor is how long Drop leaves a file after its last use.
+	usedFor = 5 * time.Minute
+
+	// dropVolumeSize is the size from which Drop begins a new volume. Most drops remove new files, and so rewrite only that volume.
+	dropVolumeSize = 64 << 20
+
 	// keepFree is the disk space that files leave free for the ledger, or a twentieth of the disk if that is less. A ledger that
 	// cannot write stops.
 	keepFree = 256 << 20

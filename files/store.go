@@ -31,6 +31,9 @@ type Store struct {
 
 	bucket objectstore.Bucket // has all needles, too; nil: only this disk has them
 
+	used  recentUses                                   // see InUse
+	fetch atomic.Pointer[func(objectstore.Hash) error] // see FetchWith
+
 	mu      sync.Mutex                 // serializes writers and guards the following fields
 	volume  uint32                     // to which needles are appended; 0: not known yet
 	end     int64                      // end of the volume, including buffer

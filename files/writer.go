@@ -40,12 +40,12 @@ func (w *Writer) Write(from io.Reader) (Info, error) {
 		list = append(list, c)
 		if len(data) < minChunk { // most files end here
 			c.ID = ChunkID(data)
-			return w.s.put(c.ID, objectstore.KindChunk, data)
+			return w.putChunk(c.ID, data)
 		}
 		data = bytes.Clone(data) // the next chunk is cut meanwhile
 		work.Go(func() error {
 			c.ID = ChunkID(data)
-			return w.s.put(c.ID, objectstore.KindChunk, data)
+			return w.putChunk(c.ID, data)
 		})
 		return ctx.Err()
 	})
@@ -64,6 +64,18 @@ func (w *Writer) Write(from io.Reader) (Info, error) {
 		err = w.s.put(f.Name, objectstore.KindFile, l.Encode())
 	}
 	return f, err
+}
+
+// putChunk stores a chunk of a new file. If another file has it already, that one is not dropped before the new one is named.
+func (w *Writer) putChunk(id objectstore.Hash, data []byte) error {
+	isStored, err := w.s.Has(id)
+	if err != nil {
+		return err
+	}
+	if isStored {
+		w.s.used.add(id, w.s.now())
+	}
+	return w.s.put(id, objectstore.KindChunk, data)
 }
 
 // Put stores a chunk or list that has come from elsewhere, if it has the id.

@@ -72,6 +72,9 @@ func putFiles(batch objectstore.Batch, b branch.Block, by func() (sqlcontract.Tr
 // wantedKey is the prefix of the index keys for files that a received block names and whose bytes have not arrived yet.
 const wantedKey = "wanted-file/"
 
+// NoFilesRef is a ref of a replica that leaves out the bytes of files.
+const NoFilesRef = "no-files"
+
 // WantFile notes that the bytes of a file may be missing here.
 func WantFile(batch objectstore.Batch, name objectstore.Hash) error {
 	return batch.SetIndex(append([]byte(wantedKey), name[:]...), []byte{})

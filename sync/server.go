@@ -85,6 +85,7 @@ type Options struct {
 //	POST /PLACE/v1/files    parts of files
 //	POST /PLACE/v1/lacks    which parts of files the server needs
 //	POST /PLACE/v1/upload   parts of files that the client sends
+//	POST /PLACE/v1/copies   proofs that the server has files
 //	POST /PLACE/v1/watch    what a ledger has, and each change of that
 //
 // It keeps no state but its tokens. Mount it at the root of an HTTPS server.
@@ -148,6 +149,7 @@ func (h *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	of, blocks := strings.CutSuffix(r.URL.Path, "/v1/blocks")
 	at, watch := strings.CutSuffix(r.URL.Path, "/v1/watch")
 	with, council := strings.CutSuffix(r.URL.Path, "/v1/council")
+	keeper, copies := strings.CutSuffix(r.URL.Path, "/v1/copies")
 	switch {
 	case r.Method != http.MethodPost:
 		h.refuse(w, http.StatusNotFound, denied)
@@ -163,6 +165,8 @@ func (h *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		h.answer(w, r, conn, strings.Trim(of, "/"), &h.answers, h.blocks)
 	case council:
 		h.answer(w, r, conn, strings.Trim(with, "/"), &h.answers, h.hear)
+	case copies:
+		h.answer(w, r, conn, strings.Trim(keeper, "/"), &h.answers, h.copies)
 	case watch && r.URL.Query().Get("alive") != "":
 		h.followers.heartbeat(r.URL.Query().Get("alive"), h.Now())
 		deadlines(conn)(firstWait) // package http reads the rest of the request first

@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/peers/keepers"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -83,8 +84,20 @@ func bundleCreate(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
+	checkFiles := func() error {
+		if c.Bool("no-files") {
+			return nil
+		}
+		return checkNoFileElsewhere(r)
+	}
+	if err := checkFiles(); err != nil {
+		return err
+	}
 	bundle := encrypting(func(to io.Writer) error {
-		return r.WriteBundle(a.ctx, to, key, c.String("since"), c.StringSlice("branch"), !c.Bool("no-files"))
+		if err := r.WriteBundle(a.ctx, to, key, c.String("since"), c.StringSlice("branch"), !c.Bool("no-files")); err != nil {
+			return err
+		}
+		return checkFiles() // a server may have dropped files meanwhile
 	}, recipients)
 	var out countingWriter
 	write := func(to io.Writer) error {
@@ -194,8 +207,12 @@ func (o omissions) note(a *app, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	if len(wanted) > 0 && o.files {
-		a.Note("This replica lacks the contents of %s, so %s omits them. To get them first: aergo fetch --files", human.Plural(len(wanted), "file"), o.of)
+	elsewhere, err := keepers.Elsewhere(r)
+	if err != nil {
+		return err
+	}
+	if lacking := max(len(wanted), len(elsewhere)); lacking > 0 && o.files {
+		a.Note("This replica lacks the contents of %s, so %s omits them. To get them first: aergo fetch --files", human.Plural(lacking, "file"), o.of)
 	}
 	isPartial, err := r.Ledger().Partial()
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/repo"
 )
 
 func fetchCommand(a *app) *cmdline.Command {
@@ -29,7 +30,13 @@ skips.`,
 }
 
 func runFetch(a *app, c *ucli.Context) error {
-	did, err := a.fetched(c, nil)
+	var complete func(repo.Source, repo.FetchOptions, *repo.Fetched) error
+	if c.Bool("files") {
+		complete = func(_ repo.Source, _ repo.FetchOptions, did *repo.Fetched) error {
+			return a.fetchFromKeepers(a.repo, did)
+		}
+	}
+	did, err := a.fetched(c, complete)
 	if err != nil {
 		return err
 	}

@@ -43,6 +43,7 @@ unchanged. You must be an admin of all branches, but a peer's account can change
 				Name: "remove", Usage: "remove a peer", ArgsUsage: "NAME", Action: a.inRepo(peersRemove),
 				Requestable: true,
 			},
+			peersCopiesCommand(a),
 		},
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/peers/keepers"
 	"github.com/aergo-git/aergo-git/internal/server/peers/witness"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/repo"
@@ -142,6 +143,13 @@ func runVerify(a *app, c *ucli.Context) error {
 		executed, human.Plural(int(report.Rows), "row"), human.Plural(report.DirBlocks, "directory block"))
 	for _, line := range auditreport.Skipped(report) {
 		a.Say("  %s", line)
+	}
+	elsewhere, err := keepers.Elsewhere(r)
+	if err != nil {
+		return err
+	}
+	if len(elsewhere) > 0 {
+		a.Say("  The contents of %s are not in this replica. To check the copies of the peers: aergo peers copies", human.Plural(len(elsewhere), "file"))
 	}
 	a.sayAcceptedGaps(accepted)
 	a.sayCheckedStamps(stamps)

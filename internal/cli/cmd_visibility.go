@@ -39,7 +39,8 @@ func runVisibility(a *app, c *ucli.Context, r *repo.Repository) error {
 		if err != nil {
 			return err
 		}
-		if want == "public" && slices.ContainsFunc(grants, func(g dd.RoleRecord) bool { return g.Role == dd.Caller }) {
+		isCaller := func(g dd.RoleRecord) bool { return g.Role == dd.Caller && g.Account != dd.CopiesMark }
+		if want == "public" && slices.ContainsFunc(grants, isCaller) {
 			a.Note("In a public ledger, tokens with --no-read and accounts with the role caller can query all that no READ RULE hides.")
 		}
 		if done, err := a.change(r, dd.SetVisibility{Public: want == "public"}); done || err != nil {

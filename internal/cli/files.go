@@ -192,11 +192,18 @@ func (a *app) atRevision(r *repo.Repository, given string) (at *repo.Repository,
 	return a.ahead(r, rev), rev, path, nil
 }
 
-// openFile opens the contents of a file. If this copy lacks them, it fetches them from the origin.
+// openFile opens the contents of a file. If this copy lacks them, it fetches them from their keepers or from the origin.
 func (a *app) openFile(r *repo.Repository, f aergofs.File) (*files.File, error) {
 	in, missing := aergofs.Open(r, f)
 	if !fault.Is(missing, fault.FileIncomplete) {
 		return in, missing
+	}
+	isFetched, err := a.fetchSpreadFile(r, f.Name)
+	if err != nil {
+		return nil, err
+	}
+	if isFetched {
+		return aergofs.Open(r, f)
 	}
 	given, err := a.remoteOr("")
 	if err != nil {

@@ -21,6 +21,9 @@ func (p *Printer) Who(account objectstore.Account) string {
 	if account == dd.ReviewMark {
 		return "(review is required)"
 	}
+	if account == dd.CopiesMark {
+		return "(copies of files)"
+	}
 	if n, ok := p.NameOf(account); ok {
 		return n
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/hook"
 	"github.com/aergo-git/aergo-git/internal/server/host/hostapi"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
+	"github.com/aergo-git/aergo-git/internal/server/peers/keepers"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -75,6 +76,7 @@ func (s *server) openLedger(open func() (Ledger, error)) (service, error) {
 	l.Repository.Node(nil).SetCallTimeout(s.timeouts.call)
 	o := ledgerService{Repository: l.Repository, place: PlaceOf(s.dir), key: cmp.Or(l.Key, machine), closer: l.Close, answering: &answering{}}
 	o.follower = &Follower{repo: o.Repository, Key: o.key, machine: keys.Account(machine), machineKey: machine, log: s.Log}
+	o.keeper = keepers.NewPeer(o.Repository, machine, o.key)
 	o.hooks = newHookRunner(o.Repository, o.key, machine, o.follower.connected, s.Log)
 	o.hooks.Health = s.health
 	if o.sso, err = s.openSSO(o.Repository, o.key); err != nil {
@@ -92,6 +94,7 @@ type ledgerService struct {
 	follower *Follower
 	sso      *sso.Provider // company login; nil if none is configured
 	hooks    *hook.Runner
+	keeper   *keepers.Peer
 
 	answering *answering // the other validators
 }
@@ -133,8 +136,14 @@ func (o ledgerService) gateway(s *server) gateway.Options {
 	}
 }
 
+// keepingNode is a sync.Repository that also proves its copies of files.
+type keepingNode struct {
+	repo.Node
+	*keepers.Peer
+}
+
 func (o ledgerService) handler(s *server) http.Handler {
-	node, answers := o.Node(o.key), s.syncOptions()
+	node, answers := keepingNode{o.Node(o.key), o.keeper}, s.syncOptions()
 	answers.Find = func(place string, key []byte) (sync.Repository, bool) {
 		_, err := gateway.Identify(o.Repository, key)
 		if err != nil && fault.Of(err) == nil {
@@ -173,6 +182,7 @@ func (o ledgerService) work(ctx context.Context, s *server) {
 	follows.Go(func() { o.watchHealth(ctx, s) })
 	follows.Go(func() { o.watchTokenKeys(ctx, s) })
 	follows.Go(func() { o.retryFailed(ctx) })
+	follows.Go(func() { o.keeper.Run(ctx, func(err error) { s.health.Report("keeping copies of files", err) }) })
 	follows.Go(func() { o.deleteOldPreviews(ctx, s) })
 	follows.Go(func() {
 		key := o.key

@@ -6,16 +6,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/peers/gossip"
+	"github.com/aergo-git/aergo-git/internal/server/peers/keepers"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -144,7 +141,7 @@ func (f *Follower) peersOfDirectory() (list []wantedRemote, err error) {
 		return nil, err
 	}
 	for _, p := range peers {
-		if address, err := addressOf(p, f.repo); err == nil {
+		if address, err := keepers.AddressOf(p, f.repo); err == nil {
 			remote := tracking.Remote{Name: p.Name, Address: address.String(), Followed: true}
 			list = append(list, wantedRemote{Remote: remote, machine: p.Account})
 		}
@@ -158,23 +155,6 @@ func (f *Follower) fails(r wantedRemote) bool {
 	link := f.links[r.Address]
 	f.mu.Unlock()
 	return link != nil && link.isDown()
-}
-
-// addressOf gives the address of a peer with the pin of its key.
-func addressOf(p dd.Peer, r *repo.Repository) (at sync.Address, err error) {
-	if len(p.Addresses) == 0 {
-		return at, fault.New(fault.NoSuchEntry, "An admin can add the address: aergo peers add NAME WHO https://HOST:PORT/PATH", "peer %s has no address, so this replica cannot connect to it", p.Name)
-	}
-	if at, err = sync.ParseAddress(p.Addresses[0]); err != nil {
-		return at, err
-	}
-	at.Ledger = r.Ledger().ID()
-	descriptor, err := sign.ParseDescriptor(p.Descriptor)
-	if err != nil {
-		return at, err
-	}
-	at.Server, err = sync.PinOfKey(descriptor.Keys()[0])
-	return at, err
 }
 
 // readerAt returns the account for which a member of the gossip reads the ledger. The gossip key says nothing about that: the member's user

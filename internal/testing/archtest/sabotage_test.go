@@ -107,6 +107,11 @@ var sabotages = []sabotage{
 		{"the network splits and heals", "internal/cli.TestChaos/ledger0@5s", `after \w+: m\d.* (has another head|waits)`}}},
 	{"nobody looks for a machine that has gone", "internal/server/peers/gossip/list.go", "begin(p.address, false)", "if !BROKEN { SAME }", []notice{
 		{"the network splits and heals", "internal/server/peers/gossip.TestPartitionHeals", `sees "\d", not "\d \d \d"`}}},
+	{"a peer drops a file on the proof of one keeper", "internal/base/spread/placement.go", "return !slices.Contains(provers, keeper)",
+		"if BROKEN { return len(provers) == 0 }; SAME", []notice{
+			{"peers drop", "internal/base/spread.TestNoCopyIsLost", `the file has \d copies`}}},
+	{"a drop removes the chunks of other files", "files/drop.go", "lists, err := s.lists()", "SAME\nif BROKEN { lists = nil }", []notice{
+		{"peers drop", "files.TestDrop", "the file that shares its chunks"}}},
 	{"half of the producers are a quorum", "internal/bft/simplex/messages.go", "return (all+faulty)/2 + 1", "if BROKEN { return (all + faulty) / 2 }\nSAME", []notice{
 		{"the network splits between", "internal/bft/simplex.TestWorlds@1s", "FORK"},
 		{"the network splits between", "internal/bft/directory.TestWorlds", "FORK|no quorum has finalized"},

@@ -34,11 +34,11 @@ func (c *FileCheck) Check(q request.Request) error {
 	}
 	here := true
 	for _, f := range named {
-		missing, err := c.files.Lacks(f.Name)
+		isAvailable, err := c.isAvailable(f.Name)
 		if err != nil {
 			return err
 		}
-		here = here && len(missing) == 0
+		here = here && isAvailable
 	}
 	if here {
 		if waits, _, err := request.Has(c.ledger, q.ID()); err != nil || waits { // the request was checked when it was stored
@@ -49,6 +49,28 @@ func (c *FileCheck) Check(q request.Request) error {
 		}
 	}
 	return fault.New(fault.FileIncomplete, "Send the call with its file, from a clone that has the file: aergo submit REQUEST && aergo push", "the call names a file whose contents are not here")
+}
+
+// isAvailable reports whether the bytes of a file are here. If the ledger spreads its files over the peers, it is enough that the
+// sender may read a block that names the file.
+func (c *FileCheck) isAvailable(file objectstore.Hash) (bool, error) {
+	missing, err := c.files.Lacks(file)
+	if err != nil || len(missing) == 0 {
+		return err == nil, err
+	}
+	state, err := c.ledger.DD().Head()
+	if err != nil {
+		return false, err
+	}
+	copies, err := state.Copies()
+	if err != nil || copies == 0 {
+		return false, err
+	}
+	f, err := c.filesFor(c.view, "") // without an account, the files of waiting calls do not count
+	if err != nil {
+		return false, err
+	}
+	return f.mayRead(file)
 }
 
 // mayNameFile fails if a pushed block of an unregistered branch names a file that the pushing account
@@ -86,6 +108,9 @@ func (c *FileCheck) senderHas(named []sqlcontract.File) (bool, error) {
 		parts, err := c.files.Parts(is.Name)
 		if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
 			return false, err
+		}
+		if err != nil && !may { // the list may have been dropped, and then its upload says nothing about the chunks
+			return false, nil
 		}
 		in := unknown
 		if may {

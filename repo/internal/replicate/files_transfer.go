@@ -31,16 +31,13 @@ type fileTarget interface {
 	GiveFiles(ctx context.Context, each func(send func(objectstore.Kind, []byte) error) error) error
 }
 
-// refNoFiles is a ref of a replica that leaves out the bytes of files.
-const refNoFiles = "no-files"
-
 // fetchFiles gets the files that the received blocks name, unless the blocks came with an error.
 func (r *Replica) fetchFiles(ctx context.Context, from Source, o FetchOptions, did *Fetched, err error) error {
 	src, ok := from.(fileSource)
 	if !ok || o.admitBranch != nil || err != nil {
 		return err
 	}
-	without, err := objectstore.Exists(r.ledger.Store().Ref(refNoFiles))
+	without, err := objectstore.Exists(r.ledger.Store().Ref(ledger.NoFilesRef))
 	if err != nil {
 		return err
 	}
@@ -49,7 +46,7 @@ func (r *Replica) fetchFiles(ctx context.Context, from Source, o FetchOptions, d
 		if without {
 			was, is = is, was
 		}
-		if err := r.pipeline.Update(func(b objectstore.Batch) error { return b.SetRef(refNoFiles, was, is) }); err != nil {
+		if err := r.pipeline.Update(func(b objectstore.Batch) error { return b.SetRef(ledger.NoFilesRef, was, is) }); err != nil {
 			return err
 		}
 		without = !without
