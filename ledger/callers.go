@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/personal"
+	"github.com/aergo-git/aergo-git/internal/bft/lightclient"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -57,20 +58,28 @@ func checkCall(state dd.State, on dd.Branch, h sqlcontract.Header, at int64, den
 	if stranger, err = state.IsStranger(h.Account, on.ID); err != nil {
 		return false, err
 	}
+	bringsProof, err := isLinkProof(state, h)
+	if err != nil {
+		return false, err
+	}
+	checkForm := checkPlainCall
+	if bringsProof {
+		checkForm = checkReachesNoRows
+	}
 	if !stranger {
 		err := dd.Decide(state, dd.Question{Account: h.Account, Right: dd.RightCall, Branch: on.ID})
 		if IsDenial(err) {
 			return false, denied
 		}
-		return false, cmp.Or(err, checkPlainCall(h))
+		return false, cmp.Or(err, checkForm(h))
 	}
 	open, err1 := state.IsOpen(h.Contract, h.Owner())
 	member, err2 := state.IsMember(h.Account)
 	switch err := errors.Join(err1, err2); {
 	case err != nil:
 		return true, err
-	case open:
-		return true, cmp.Or(state.CheckRevokedAs(h.Account), checkPlainCall(h), checkStrangerCall(on, h, at))
+	case open, bringsProof:
+		return true, cmp.Or(state.CheckRevokedAs(h.Account), checkForm(h), checkStrangerCall(on, h, at))
 	case member: // only a member may see the accounts that this error names
 		return true, denied
 	case h.Kind == sqlcontract.KindDeploy:
@@ -92,6 +101,16 @@ func explainNoDeploy(state dd.State, h sqlcontract.Header) error {
 		next = "Without a role, you can deploy only contracts whose names begin with " + personal.Prefix(h.Account) + ". For more, ask an admin for the role writer."
 	}
 	return fault.New(fault.PermissionDenied, next, "your account has no role, so it cannot deploy %s", h.Contract)
+}
+
+// isLinkProof reports whether a transaction brings a block of a linked ledger, and the engine takes that from everybody who may call. The
+// link checks the proof, and does not trust its sender.
+func isLinkProof(state dd.State, h sqlcontract.Header) (bool, error) {
+	if h.Kind != sqlcontract.KindCall || h.Contract != sqlcontract.LinkContract || h.Action != "head" {
+		return false, nil
+	}
+	engine, err := state.Engine()
+	return engine >= lightclient.FollowingEngine, err
 }
 
 // isOpenDeploy reports whether a transaction deploys a personal contract of its signer, and the admins allow that to anybody.

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/branch/header"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
@@ -96,22 +97,22 @@ func (r *run) link(ledger objectstore.Hash) (link, error) {
 	return l, err
 }
 
-// guardLink checks the arguments of aergo_link that SQL cannot check.
-func (r *run) guardLink() error {
+// guardLink checks the arguments of aergo_link that SQL cannot check, and returns the action to run.
+func (r *run) guardLink(a *Action) (*Action, error) {
 	switch r.called {
 	case "add":
 		if !ir.ValidName(r.args["name"].(string)) {
-			return fail(fault.ArgumentMismatch, "name")
+			return nil, fail(fault.ArgumentMismatch, "name")
 		}
 		_, err := r.hashArgument("ledger")
 		if err == nil {
 			_, err = r.hashArgument("branch")
 		}
-		return err
+		return a, err
 	case "head":
-		return r.guardHead()
+		return r.guardHead(a)
 	}
-	return nil
+	return a, nil
 }
 
 // hashArgument reads an id. It accepts one spelling, because the text is a key.
@@ -124,33 +125,43 @@ func (r *run) hashArgument(name string) (objectstore.Hash, error) {
 }
 
 // guardHead checks that the signers of a link have published the block that the arguments describe.
-func (r *run) guardHead() error {
+func (r *run) guardHead(a *Action) (*Action, error) {
 	ledger, err := r.hashArgument("ledger")
 	if err != nil {
-		return err
+		return nil, err
 	}
 	l, err := r.link(ledger)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	branch, err := objectstore.ParseHash(l.branch)
 	if err != nil {
-		return fmt.Errorf("reading the branch of link %s: %w", l.name, err)
+		return nil, fmt.Errorf("reading the branch of link %s: %w", l.name, err)
 	}
 	proof := r.args["proof"].([]byte)
 	if r.meter.add(uint64(len(proof)) * gasByteOfHead); r.meter.over() {
-		return fail(fault.OutOfGas, "")
+		return nil, fail(fault.OutOfGas, "")
 	}
-	b, err := lightclient.Terms{Ledger: ledger, Branch: branch, Signers: strings.Split(l.signers, ","), Quorum: l.quorum, Epoch: l.epoch, Began: l.began, Format1: r.block.hashesWork()}.Check(proof)
+
+	terms := lightclient.Terms{Ledger: ledger, Branch: branch, Signers: strings.Split(l.signers, ","), Quorum: l.quorum, Epoch: l.epoch, Began: l.began, Format1: r.block.hashesWork()}
+	isHandover := r.block.Engine >= lightclient.FollowingEngine && lightclient.IsHandover(proof)
+	var b header.Block
+	if isHandover {
+		b, terms, err = terms.Follow(proof)
+	} else {
+		b, err = terms.Check(proof)
+	}
 	switch {
 	case err != nil:
-		return fail(codeNotPublished, err.Error())
+		return nil, fail(codeNotPublished, err.Error())
 	case r.args["number"] != int64(b.Number) || r.args["time"] != b.Time || !SameCell(r.args["block"], b.ID[:]) || !SameCell(r.args["state"], b.State[:]):
-		return fail(codeNotPublished, "another block was published")
+		return nil, fail(codeNotPublished, "another block was published")
 	case int64(b.Number) < l.since:
-		return fail(codeNotPublished, "it is older than the link")
+		return nil, fail(codeNotPublished, "it is older than the link")
+	case isHandover:
+		return r.withHandover(a, terms)
 	}
-	return nil
+	return a, nil
 }
 
 // prove checks the arguments of an action's parameters ROW OF and NO ROW OF, and sets the variables of their columns.

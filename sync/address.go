@@ -125,3 +125,20 @@ func (a Address) String() string {
 	}
 	return text
 }
+
+// AddressOfPeer returns the first address of a peer of a ledger, with the pin of its key.
+func AddressOfPeer(p dd.Peer, ledger objectstore.Hash) (at Address, err error) {
+	if len(p.Addresses) == 0 {
+		return at, fault.New(fault.NoSuchEntry, "An admin can add the address: aergo peers add NAME WHO https://HOST:PORT/PATH", "peer %s has no address, so this replica cannot connect to it", p.Name)
+	}
+	if at, err = ParseAddress(p.Addresses[0]); err != nil {
+		return at, err
+	}
+	at.Ledger = ledger
+	descriptor, err := sign.ParseDescriptor(p.Descriptor)
+	if err != nil {
+		return at, err
+	}
+	at.Server, err = PinOfKey(descriptor.Keys()[0])
+	return at, err
+}

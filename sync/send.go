@@ -30,6 +30,8 @@ type Readable struct {
 	Namings     [][]byte           // signed names of unregistered branches, in the order of their ids
 	// State returns a function that sends the state of a block, or nil if this copy lacks the state.
 	State func(b branch.Block) (SendState, error)
+	// Handovers returns what [Client.Handovers] asks for. It may be nil.
+	Handovers func(id branch.ID, from uint64) ([][]byte, error)
 }
 
 // SendState calls emit with the objects of a state that are not in the state of the block has (zero:

@@ -87,6 +87,7 @@ type Options struct {
 //	POST /PLACE/v1/upload   parts of files that the client sends
 //	POST /PLACE/v1/copies   proofs that the server has files
 //	POST /PLACE/v1/watch    what a ledger has, and each change of that
+//	POST /PLACE/v1/handovers  proofs of the changes of a branch's validators
 //
 // It keeps no state but its tokens. Mount it at the root of an HTTPS server.
 func Handler(o Options) *Server {
@@ -150,6 +151,7 @@ func (h *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	at, watch := strings.CutSuffix(r.URL.Path, "/v1/watch")
 	with, council := strings.CutSuffix(r.URL.Path, "/v1/council")
 	keeper, copies := strings.CutSuffix(r.URL.Path, "/v1/copies")
+	from, handovers := strings.CutSuffix(r.URL.Path, "/v1/handovers")
 	switch {
 	case r.Method != http.MethodPost:
 		h.refuse(w, http.StatusNotFound, denied)
@@ -163,6 +165,8 @@ func (h *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		h.answer(w, r, conn, strings.Trim(to, "/"), &h.answers, h.push)
 	case blocks:
 		h.answer(w, r, conn, strings.Trim(of, "/"), &h.answers, h.blocks)
+	case handovers:
+		h.answer(w, r, conn, strings.Trim(from, "/"), &h.answers, h.handovers)
 	case council:
 		h.answer(w, r, conn, strings.Trim(with, "/"), &h.answers, h.hear)
 	case copies:

@@ -39,7 +39,8 @@ func rowArgument(a *app, r *repo.Repository, action *sqlcontract.Action, given s
 	return fmt.Sprintf("%s=0x%x", name, p.Argument), a.bringHead(here, p)
 }
 
-// provenRow proves a row by its key, [LINK:]VALUE[,VALUE…], or reads the proof in @FILE.
+// provenRow proves a row by its key, [LINK:]VALUE[,VALUE…], and lets the link follow the validators who signed it. Or it reads the
+// proof in @FILE.
 func provenRow(a *app, here bridge.Side, of *sqlcontract.RowOf, value string) (p proof.Parts, err error) {
 	if file, ok := strings.CutPrefix(value, "@"); ok {
 		return a.splitProof(file, proof.Split)
@@ -68,5 +69,17 @@ func provenRow(a *app, here bridge.Side, of *sqlcontract.RowOf, value string) (p
 		return p, err
 	}
 	defer done()
-	return there.Prove(a.ctx, of.Contract, of.Table, key)
+	if p, err = there.Prove(a.ctx, of.Contract, of.Table, key); err != nil {
+		return p, err
+	}
+	handovers, err := here.HandoverCalls(a.ctx, there, p)
+	if err != nil {
+		return p, err
+	}
+	for _, call := range handovers {
+		if err := a.callHead(here, call); err != nil {
+			return p, err
+		}
+	}
+	return p, nil
 }

@@ -49,7 +49,8 @@ the address, for aergo send and aergo call --row.
 
 A link lets contracts accept proven rows from another ledger, but only from the APPEND ONLY tables
 on one of its branches. If that ledger's contract versions or block signers change, the link is
-suspended until you repeat aergo link add.
+suspended until you repeat aergo link add. With engine 3, a link follows by itself each change of
+validators that the former quorum has signed.
 
 --limit caps what a contract accepts from the other ledger per day: coin.sent.amount=500 caps a
 column's sum, and notes.delivery=20 a table's number of rows.`,
@@ -59,6 +60,7 @@ column's sum, and notes.delivery=20 a table's number of rows.`,
 				Rights: usesLinkedLedger,
 				Description: `Completes pending coin transfers between this ledger and the ledgers that it exchanges coins with,
 or refunds them after their deadline. Any writer of both ledgers may run this command, at any time.
+With engine 3, so may anybody to whom the coin is open, and the links follow changes of validators.
 To run it every minute: aergo on "* * * * *" -- aergo link relay
 
 Given proof files, aergo link relay transfers no coins, and only records the other ledger's blocks
@@ -156,11 +158,18 @@ func linkAdd(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
+	follows, err := bridge.Side{Repository: r}.FollowsHandovers()
+	if err != nil {
+		return err
+	}
+	if follows {
+		offers[0] = offers[0].WithoutStandbys()
+	}
 	args, err := offers[0].Link(name, old.Term+1, pins)
 	if err != nil {
 		return err
 	}
-	sayTrust(a, name, offers, pins, old)
+	sayTrust(a, name, offers, pins, old, follows)
 	call := repo.Call{Contract: sqlcontract.LinkContract, Action: "add", Args: args}
 	if a.request != nil {
 		if err := a.ask(r, call); err != nil {
@@ -277,10 +286,13 @@ func coinsOf(offers []proof.Parts) (names []string) {
 }
 
 // sayTrust says whom a link trusts, and what has changed since its last term.
-func sayTrust(a *app, name string, offers []proof.Parts, pins []sqlcontract.Pin, old bridge.Link) {
+func sayTrust(a *app, name string, offers []proof.Parts, pins []sqlcontract.Pin, old bridge.Link, follows bool) {
 	p := offers[0]
 	a.Say("Link %s to branch %s of ledger %s", name, human.Clean(p.Branch), p.Ledger)
 	lines := [][]string{{"  trusts", signersText(a, p.Signers, p.Needed)}}
+	if follows && p.Needed > 0 {
+		lines = append(lines, []string{"  trusts", "their successors, after each change of validators that the former quorum has signed"})
+	}
 	for _, o := range offers {
 		if o.InForce.OwnerMay("WRITE") {
 			lines = append(lines, []string{"  trusts", a.WhoFull(o.Owner) + ", who owns " + o.Contract + " and may write its rows with SQL"})

@@ -5,7 +5,6 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/tool/bridge"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/repo"
@@ -67,10 +66,22 @@ func relayLink(a *app, here bridge.Side, l bridge.Link) (all []bridge.Transfer, 
 				if t.State != bridge.Sent {
 					a.Done("%s", a.transferText(t, way.name))
 				} else if a.Say("  %s", a.transferText(t, way.name)); t.Refused != nil {
-					a.Say("    The transfer is waiting, because %s.", human.Clean(t.Refused.Error()))
+					a.sayWaiting("    ", t.Refused)
 				}
+			}
+			if len(list) == 0 && err == nil {
+				failed = cmp.Or(failed, catchUp(a, way.to, way.from, coin))
 			}
 		}
 	}
 	return all, failed
+}
+
+// catchUp lets the link of one side follow the validators of the other.
+func catchUp(a *app, on, of bridge.Side, coin string) error {
+	changed, err := on.CatchUp(a.ctx, of, coin)
+	if changed {
+		a.Done("Ledger %s now trusts the present validators of ledger %s.", on.Ledger().ID().Short(), of.Ledger().ID().Short())
+	}
+	return err
 }

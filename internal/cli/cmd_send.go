@@ -91,7 +91,7 @@ func runSend(a *app, c *ucli.Context, r *repo.Repository) error {
 	a.Done("%s", a.transferText(t, "to "+name+":"))
 	if why := cmp.Or(t.Refused, away); t.State == bridge.Sent {
 		if why != nil {
-			a.Say("  The transfer is waiting, because %s.", human.Clean(why.Error()))
+			a.sayWaiting("  ", why)
 		}
 		if fault.Is(why, fault.NoRemote) { // the address is unknown
 			a.Next("aergo link add %s ADDRESS · aergo link relay", l.Name)

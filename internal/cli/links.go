@@ -116,9 +116,9 @@ func (a *app) reach(r *repo.Repository, name, address string, l bridge.Link, bra
 // copyOf opens the copy in dir. If there is none, it clones the rows of a branch without their past.
 func (a *app) copyOf(dir string, ledger objectstore.Hash, from repo.Source, branch string) (*repo.Repository, error) {
 	if at, err := repo.Find(dir); err == nil && at == dir {
-		return repo.Open(dir, repo.Options{})
+		return repo.Open(dir, repo.Options{Now: ledgerClock})
 	}
-	r, _, err := repo.Clone(a.ctx, dir, ledger, from, repo.FetchOptions{Branches: []string{branch}, Depth: repo.StateOnly, NoFiles: true}, repo.Options{})
+	r, _, err := repo.Clone(a.ctx, dir, ledger, from, repo.FetchOptions{Branches: []string{branch}, Depth: repo.StateOnly, NoFiles: true}, repo.Options{Now: ledgerClock})
 	if err != nil {
 		_ = os.RemoveAll(dir) // so that the next attempt does not open half a copy
 	}
@@ -136,7 +136,7 @@ func openLinked(r *repo.Repository, dir string) (*repo.Repository, error) {
 	case forward.IsServed(dir):
 		return nil, fault.New(fault.LedgerLocked, "Use the address that the server prints: aergo link add NAME ADDRESS", "aergo serve has the ledger in %s open", dir)
 	}
-	return repo.Open(dir, repo.Options{Bucket: bucket.Open})
+	return repo.Open(dir, repo.Options{Bucket: bucket.Open, Now: ledgerClock})
 }
 
 // bringHead brings the block of a proof to a branch. In a copy, the call waits for aergo push like the call that needs it.
@@ -145,15 +145,24 @@ func (a *app) bringHead(here bridge.Side, p proof.Parts) error {
 	if len(calls) == 0 || err != nil {
 		return err
 	}
+	return a.callHead(here, calls[0])
+}
+
+// callHead makes a call of aergo_link.head. It fails if the call freezes the link.
+func (a *app) callHead(here bridge.Side, call repo.Call) error {
 	key, err := a.key()
 	if err != nil {
 		return err
 	}
-	res, err := a.sending(here.Repository).Call(a.ctx, key, calls[0])
+	call.Branch = here.Branch
+	res, err := a.sending(here.Repository).Call(a.ctx, key, call)
 	if err != nil {
 		return a.callFailed("aergo_link.head", res, err)
 	}
 	for _, e := range res.Receipt.Events {
+		if e.Name != "frozen" {
+			continue
+		}
 		return fault.New(fault.LinkFrozen, "A frozen link accepts no more rows from the other ledger. Keep the proof, and tell the owner of this ledger.", "the link %v is frozen now, because %v", e.Values[0], e.Values[1])
 	}
 	return nil
@@ -195,4 +204,17 @@ func (a *app) transferText(t bridge.Transfer, way string) string {
 		text += "; refunded unless it arrives by " + a.Date(t.Deadline)
 	}
 	return human.Clean(text)
+}
+
+// sayWaiting says why a transfer is waiting and, where relaying again would not help, what does.
+func (a *app) sayWaiting(indent string, why error) {
+	a.Say("%sThe transfer is waiting, because %s.", indent, human.Clean(why.Error()))
+	switch f := fault.Of(why); {
+	case fault.Is(why, fault.InsufficientFunds):
+		a.Say("%sA relay pays fees in both ledgers. Let somebody with coins there relay, or pay for you: aergo call COIN.sponsor account=anybody amount=N", indent)
+	case fault.Is(why, fault.LinkBlockNotPublished):
+		a.Say("%s%s", indent, human.Clean(cmp.Or(f.Next, "If a ledger has new producers, the owner of the other one must agree: aergo link add NAME SOURCE")))
+	case fault.Is(why, fault.PermissionDenied), fault.Is(why, fault.Restricted):
+		a.Say("%sAsk a writer of both ledgers to relay. To let anybody relay, their admins open the coin and run: aergo dd engine 3", indent)
+	}
 }

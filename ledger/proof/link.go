@@ -8,10 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
-	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/bft/lightclient"
 	"github.com/aergo-git/aergo-git/internal/engine/definitions"
@@ -39,8 +37,9 @@ type Parts struct {
 	HasResolveRoles bool                // holders of a role may set values in a merge, without an action
 	IsCoin          bool                // it sends and receives like the template coin
 
-	terms lightclient.Terms
-	fixed bool // see dd.Branch.Fixed
+	terms    lightclient.Terms
+	fixed    bool // see dd.Branch.Fixed
+	standbys int  // how many of the last Signers WithoutStandbys removes
 }
 
 // compiled keeps the contracts of recent proofs, because compiling takes most of the time of Split.
@@ -104,8 +103,7 @@ func split(data []byte, id *objectstore.Hash) (Parts, Proven, error) {
 		h.Epoch, h.Round, h.Seals = f.Certificate.Epoch, f.Certificate.Round, f.Certificate.Sigs
 	}
 	proof, err := wire.Marshal(h)
-	args := map[string]any{"ledger": rep.Ledger.String(), "number": int64(b.Number), "block": b.ID[:], "state": b.State[:], "time": b.Time, "proof": proof}
-	return Parts{Report: rep, Head: args}, in, err
+	return Parts{Report: rep, Head: lightclient.Arguments(b, proof)}, in, err
 }
 
 // signers fills in whom a link has to trust.
@@ -118,12 +116,15 @@ func (p *Parts) signers(in Proven) error {
 	if f := in.File.Final; f != nil {
 		p.Signers, p.Needed = slices.Concat(in.head.Validators.Members, in.head.Validators.Standbys), int(in.head.Validators.Quorum())
 		p.terms.Quorum, p.terms.Epoch = int64(p.Needed), int64(f.Since)
+		if in.head.Block.Engine > 1 {
+			p.standbys = len(in.head.Validators.Standbys)
+		}
 	} else {
 		p.Signers, p.terms.Epoch = []objectstore.Account{in.Statement.Producer}, int64(in.Statement.Epoch)
 		p.terms.Began = lightclient.Began(in.Statement)
 	}
 	for _, a := range p.Signers {
-		keys, err := presentKeys(in.head.State, a)
+		keys, err := lightclient.SignerOf(in.head.State, a)
 		if err != nil {
 			return err
 		}
@@ -132,14 +133,12 @@ func (p *Parts) signers(in Proven) error {
 	return nil
 }
 
-// presentKeys returns the account that the present keys of an account would make.
-func presentKeys(state dd.State, a objectstore.Account) (string, error) {
-	data, err := state.Described(a)
-	if data == nil || err != nil {
-		return string(a), err
-	}
-	d, err := sign.ParseDescriptor(data)
-	return sign.AccountOf(d), err
+// WithoutStandbys returns the parts for a link that follows handovers, as in engine 3, and so needs to trust only the present
+// validators. The standbys stay if the proof's ledger has engine 1, which proves no handovers.
+func (p Parts) WithoutStandbys() Parts {
+	present := len(p.Signers) - p.standbys
+	p.Signers, p.terms.Signers, p.standbys = p.Signers[:present], p.terms.Signers[:present], 0
+	return p
 }
 
 // fromSource fills in the row and its contract from a proof that has the source.

@@ -1,6 +1,6 @@
 // Package lightclient checks what another ledger has published, without that ledger's directory. A [Head] proves a block to
 // somebody who knows the signers of the branch. A [Row] proves a row under the state of a block that is known already. So
-// one head serves many rows.
+// one head serves many rows. A [Handover] proves who signs after a change of validators.
 //
 // The results depend on the bytes and the [Terms] alone. The engine writes the texts of the errors into receipts, so these
 // texts belong to engine 1. docs/formats/link.md describes the bytes.
@@ -80,7 +80,14 @@ var errMalformed = errors.New("it cannot be read")
 // Check verifies an encoded [Head] and returns the proven block.
 func (t Terms) Check(data []byte) (header.Block, error) {
 	var h Head
-	if wire.UnmarshalLimit(data, &h, maxBytes) != nil || len(h.Headers) == 0 || len(h.Headers) > MaxHeaders || len(h.Seals) > maxSeals {
+	if wire.UnmarshalLimit(data, &h, maxBytes) != nil {
+		return header.Block{}, errMalformed
+	}
+	return t.check(h)
+}
+
+func (t Terms) check(h Head) (header.Block, error) {
+	if len(h.Headers) == 0 || len(h.Headers) > MaxHeaders || len(h.Seals) > maxSeals {
 		return header.Block{}, errMalformed
 	}
 	var published, b header.Block

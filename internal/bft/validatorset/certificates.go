@@ -120,5 +120,9 @@ func SetCertificate(l *ledger.Ledger, b objectstore.Batch, id branch.ID, data []
 			return err
 		}
 	}
+	// A shallow replica may lack the headers for a handover.
+	if err := keepHandover(l, b, id, data); err != nil && !errors.Is(err, objectstore.ErrNotFound) {
+		return err
+	}
 	return b.SetRef(refFinal+id.String(), was, data)
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/peers/gossip"
-	"github.com/aergo-git/aergo-git/internal/server/peers/keepers"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sync"
@@ -141,7 +140,7 @@ func (f *Follower) peersOfDirectory() (list []wantedRemote, err error) {
 		return nil, err
 	}
 	for _, p := range peers {
-		if address, err := keepers.AddressOf(p, f.repo); err == nil {
+		if address, err := sync.AddressOfPeer(p, f.repo.Ledger().ID()); err == nil {
 			remote := tracking.Remote{Name: p.Name, Address: address.String(), Followed: true}
 			list = append(list, wantedRemote{Remote: remote, machine: p.Account})
 		}

@@ -66,7 +66,7 @@ func TestStrangersAtEveryEndpoint(t *testing.T) {
 			return fmt.Sprintf("%d %v %s\nafter %d reads", answer.StatusCode, answer.Header, text, r.Ledger().Store().Reads()-before)
 		}
 		for _, what := range []string{
-			"POST /PLACE/v1/fetch \xa1\x01\x01", "POST /PLACE/v1/fetch", "POST /PLACE/v1/push \x0c\x00\x00\x00\x00", "POST /PLACE/v1/blocks", "POST /PLACE/v1/council x", "POST /PLACE/v1/files \x80", "POST /PLACE/v1/lacks \x80", "POST /PLACE/v1/upload", "POST /PLACE/v1/watch",
+			"POST /PLACE/v1/fetch \xa1\x01\x01", "POST /PLACE/v1/fetch", "POST /PLACE/v1/push \x0c\x00\x00\x00\x00", "POST /PLACE/v1/blocks", "POST /PLACE/v1/council x", "POST /PLACE/v1/files \x80", "POST /PLACE/v1/lacks \x80", "POST /PLACE/v1/upload", "POST /PLACE/v1/watch", "POST /PLACE/v1/handovers",
 			"GET /api/v1/PLACE/log", "GET /api/v1/PLACE/events", "POST /api/v1/PLACE/query {}", "POST /api/v1/PLACE/transactions x", "POST /api/v1/PLACE/in/shop.sell {}", "GET /api/v1/PLACE/nothing",
 			"GET /PLACE/", "GET /PLACE/history", "GET /PLACE/tables/shop/item.csv", "GET /PLACE/nothing", "POST /PLACE/sql x",
 			"GET /-/files/PLACE/", "GET /-/files/PLACE/a.txt", "PUT /-/files/PLACE/a.txt x", "PROPFIND /-/files/PLACE/", "DELETE /-/files/PLACE/a.txt",

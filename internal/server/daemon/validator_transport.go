@@ -12,7 +12,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/internal/server/peers/election"
-	"github.com/aergo-git/aergo-git/internal/server/peers/keepers"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
@@ -122,7 +121,7 @@ func (v *validatorTransport) connect(to objectstore.Account, client **sync.Clien
 	if i < 0 {
 		return fault.New(fault.NoSuchEntry, "An admin can add the address to the directory (the ledger's list of identities and peers): aergo peers add NAME WHO https://HOST:PORT/PATH", "the directory has no address for this validator, so this server cannot connect to it")
 	}
-	at, err := keepers.AddressOf(peers[i], v.repo)
+	at, err := sync.AddressOfPeer(peers[i], v.repo.Ledger().ID())
 	if err == nil {
 		*client = &sync.Client{Address: at, Key: v.key, Peer: true}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/definitions"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -109,21 +110,20 @@ func (r relay) deliver() error {
 	if err != nil {
 		return err
 	}
-	var due []*Transfer
-	asleep := false
+	var due, late []*Transfer
 	for i, t := range r.list {
 		switch there, err := r.received(r.to.Branch, t); {
 		case err != nil:
 			return err
 		case there || head.Time.After(t.Deadline):
 		case r.to.Ledger().Now().UnixMilli() > t.Deadline.UnixMilli():
-			asleep = true
+			late = append(late, &r.list[i])
 		default:
 			due = append(due, &r.list[i])
 		}
 	}
-	if asleep {
-		if err := r.to.All(r.ctx, repo.Call{Contract: sqlcontract.LinkContract, Action: "wake"}); err != nil {
+	if len(late) > 0 {
+		if err := r.wake(late); err != nil {
 			return err
 		}
 	}
@@ -138,6 +138,37 @@ func (r relay) deliver() error {
 	_, err = r.claim(r.from, r.to, p, due, key, func(*Transfer) string { return "receive" })
 	return err
 }
+
+// wake makes a block in the other ledger, which proves that some transfers can no longer arrive. An account without a role may only
+// bring proofs there, so it brings the head of the sending ledger. Even a call that fails makes a block.
+func (r relay) wake(late []*Transfer) error {
+	denial := r.to.All(r.ctx, repo.Call{Contract: sqlcontract.LinkContract, Action: "wake"})
+	if !ledger.IsDenial(denial) {
+		return denial
+	}
+	takesProofs, err := r.to.FollowsHandovers()
+	if err != nil {
+		return err
+	}
+	if !takesProofs {
+		return denial
+	}
+	p, err := r.from.Prove(r.ctx, r.coin, "sent", []any{late[0].ID})
+	if err != nil {
+		return err
+	}
+	err = r.to.All(r.ctx, repo.Call{Contract: sqlcontract.LinkContract, Action: "head", Args: p.Head})
+	if !isRefusal(err) {
+		return err
+	}
+	for _, t := range late {
+		t.Refused = err
+	}
+	return nil
+}
+
+// isRefusal reports whether an error is the answer of a ledger, and not a failure of this machine.
+func isRefusal(err error) bool { return fault.Of(err) != nil && !fault.IsLocalFailure(err) }
 
 // settle tells the sending ledger what has arrived, and what can no longer arrive.
 func (r relay) settle() error {
@@ -172,7 +203,7 @@ func (r relay) claim(of, on Side, p proof.Parts, list []*Transfer, key func(*Tra
 	if len(list) == 0 {
 		return nil, nil
 	}
-	if err := on.Bring(r.ctx, p); fault.Of(err) != nil && !fault.IsLocalFailure(err) {
+	if err := on.Follow(r.ctx, of, p); isRefusal(err) {
 		for _, t := range list {
 			t.Refused = err
 		}

@@ -156,7 +156,10 @@ func (s Server) heads(state dd.State, head func(branch.Record) (sync.Head, error
 // readable offers the directories of a ledger and of its origins, and the given heads.
 func readable(l *ledger.Ledger, heads ...sync.Head) sync.Readable {
 	directories := slicesx.Map(l.Parts(), func(p *ledger.Part) *dd.Directory { return p.Directory })
-	return sync.Readable{Store: l.Store(), History: l.History(), Directories: directories, Heads: heads}
+	handovers := func(id branch.ID, from uint64) ([][]byte, error) {
+		return validatorset.Handovers(l, id, from, sync.MaxHandovers)
+	}
+	return sync.Readable{Store: l.Store(), History: l.History(), Directories: directories, Heads: heads, Handovers: handovers}
 }
 
 // addRequests adds the stored requests for branches that the client produces, and the ids of refused requests.

@@ -100,7 +100,7 @@ func TestOneDenial(t *testing.T) {
 	answered(h)
 	h.closeIdle(time.Now().Add(time.Hour))
 	token := greeted(t, url, keyOf("mallory"))
-	for _, what := range []string{"fetch", "push", "blocks", "council", "files", "lacks", "upload", "watch", "nothing", ""} {
+	for _, what := range []string{"fetch", "push", "blocks", "council", "files", "lacks", "upload", "watch", "handovers", "nothing", ""} {
 		for _, body := range []string{"", "\xa1\x01\x01", "nonsense"} {
 			for _, token := range []string{"", token} {
 				answer := func(place string) string {

@@ -13,7 +13,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/spread"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -73,29 +72,12 @@ func (n *Network) Close() {
 // NameOf returns the name of one of the peers.
 func (n *Network) NameOf(peer objectstore.Account) string { return n.links[peer].peer.Name }
 
-// AddressOf returns the address of a peer, with the pin of its key.
-func AddressOf(p dd.Peer, r *repo.Repository) (at sync.Address, err error) {
-	if len(p.Addresses) == 0 {
-		return at, fault.New(fault.NoSuchEntry, "An admin can add the address: aergo peers add NAME WHO https://HOST:PORT/PATH", "peer %s has no address, so this replica cannot connect to it", p.Name)
-	}
-	if at, err = sync.ParseAddress(p.Addresses[0]); err != nil {
-		return at, err
-	}
-	at.Ledger = r.Ledger().ID()
-	descriptor, err := sign.ParseDescriptor(p.Descriptor)
-	if err != nil {
-		return at, err
-	}
-	at.Server, err = sync.PinOfKey(descriptor.Keys()[0])
-	return at, err
-}
-
 // ask runs a request to a peer, and reports whether it has succeeded. The error is a local one; that of the peer stays in its link.
 func (n *Network) ask(ctx context.Context, peer objectstore.Account, request func(*sync.Client) error) (bool, error) {
 	l := n.links[peer]
 	for l.failure == nil {
 		if l.client == nil {
-			at, err := AddressOf(l.peer, n.repo)
+			at, err := sync.AddressOfPeer(l.peer, n.repo.Ledger().ID())
 			if err != nil {
 				l.failure = err
 				break
