@@ -16,7 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
-	"github.com/aergo-git/aergo-git/internal/server/peers/keepers"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -84,20 +84,8 @@ func bundleCreate(a *app, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	checkFiles := func() error {
-		if c.Bool("no-files") {
-			return nil
-		}
-		return checkNoFileElsewhere(r)
-	}
-	if err := checkFiles(); err != nil {
-		return err
-	}
 	bundle := encrypting(func(to io.Writer) error {
-		if err := r.WriteBundle(a.ctx, to, key, c.String("since"), c.StringSlice("branch"), !c.Bool("no-files")); err != nil {
-			return err
-		}
-		return checkFiles() // a server may have dropped files meanwhile
+		return r.WriteBundle(a.ctx, to, key, c.String("since"), c.StringSlice("branch"), !c.Bool("no-files"))
 	}, recipients)
 	var out countingWriter
 	write := func(to io.Writer) error {
@@ -207,7 +195,7 @@ func (o omissions) note(a *app, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	elsewhere, err := keepers.Elsewhere(r)
+	elsewhere, err := ledger.FilesElsewhere(r.Ledger(), r.Files().Lacks)
 	if err != nil {
 		return err
 	}

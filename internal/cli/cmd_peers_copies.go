@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/peers/keepers"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -193,7 +194,7 @@ func pathsInMain(r *repo.Repository) (map[objectstore.Hash]string, error) {
 
 // fetchFromKeepers gets the spread files that a fetch has not brought, and counts them in did.
 func (a *app) fetchFromKeepers(r *repo.Repository, did *repo.Fetched) error {
-	names, err := keepers.Elsewhere(r)
+	names, err := ledger.FilesElsewhere(r.Ledger(), r.Files().Lacks)
 	if err != nil || len(names) == 0 {
 		return err
 	}
@@ -217,7 +218,7 @@ func (a *app) fetchFromKeepers(r *repo.Repository, did *repo.Fetched) error {
 
 // fetchSpreadFile gets a file from the peers, and reports whether it has. Their failures are no error, because the origin may have it.
 func (a *app) fetchSpreadFile(r *repo.Repository, name objectstore.Hash) (bool, error) {
-	isSpread, err := keepers.IsSpread(r.Ledger())
+	isSpread, err := ledger.SpreadsFiles(r.Ledger())
 	if err != nil || !isSpread {
 		return false, err
 	}
@@ -228,14 +229,4 @@ func (a *app) fetchSpreadFile(r *repo.Repository, name objectstore.Hash) (bool, 
 	defer n.Close()
 	lacking, err := n.Fetch(a.ctx, []objectstore.Hash{name})
 	return err == nil && len(lacking) == 0, err
-}
-
-// checkNoFileElsewhere fails if a bundle would lack spread files.
-func checkNoFileElsewhere(r *repo.Repository) error {
-	names, err := keepers.Elsewhere(r)
-	if err != nil || len(names) == 0 {
-		return err
-	}
-	return fault.New(fault.FileIncomplete, "Make the bundle in a clone that is not a peer, after: aergo fetch --files. To leave out the contents, add --no-files.",
-		"the bundle would lack the contents of %s, which are spread over the peers", human.Plural(len(names), "file"))
 }

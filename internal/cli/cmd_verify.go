@@ -14,8 +14,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
-	"github.com/aergo-git/aergo-git/internal/server/peers/keepers"
 	"github.com/aergo-git/aergo-git/internal/server/peers/witness"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -144,7 +144,7 @@ func runVerify(a *app, c *ucli.Context) error {
 	for _, line := range auditreport.Skipped(report) {
 		a.Say("  %s", line)
 	}
-	elsewhere, err := keepers.Elsewhere(r)
+	elsewhere, err := ledger.FilesElsewhere(r.Ledger(), r.Files().Lacks)
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/files"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -41,6 +42,12 @@ func (r *Replica) WriteBundle(ctx context.Context, to io.Writer, key crypto.Sign
 			q.Directory = append(q.Directory, b.Directory)
 		}
 	}
+	if files {
+		if err := r.checkNoFileElsewhere(); err != nil {
+			return err
+		}
+	}
+
 	buffered := bufio.NewWriterSize(to, 1<<20)
 	if err := sync.WriteBundle(ctx, buffered, what, q); err != nil {
 		return err
@@ -49,8 +56,21 @@ func (r *Replica) WriteBundle(ctx context.Context, to io.Writer, key crypto.Sign
 		if err := r.writeFiles(ctx, buffered, sync.Wanted(what.Heads, q), q.Blocks); err != nil {
 			return err
 		}
+		if err := r.checkNoFileElsewhere(); err != nil { // a server may have dropped files meanwhile
+			return err
+		}
 	}
 	return buffered.Flush()
+}
+
+// checkNoFileElsewhere refuses a bundle that would lack files which are spread over the peers.
+func (r *Replica) checkNoFileElsewhere() error {
+	names, err := ledger.FilesElsewhere(r.ledger, r.files.Lacks)
+	if err != nil || len(names) == 0 {
+		return err
+	}
+	return fault.New(fault.FileIncomplete, "Make the bundle in a clone that is not a peer, after: aergo fetch --files. To leave out the contents, add --no-files.",
+		"the bundle would lack the contents of files that are spread over the peers: %d", len(names))
 }
 
 // bundled returns what a key may read. Without a key, that is all that the folder has, also the heads that nobody has published.

@@ -19,63 +19,6 @@ func isComplete(r *repo.Repository, name objectstore.Hash) (bool, error) {
 	return len(missing) == 0, err
 }
 
-// liveFiles returns the files that a block names, in any version and any column, unless they are erased.
-func liveFiles(l *ledger.Ledger) (live []objectstore.Hash, err error) {
-	names, err := l.Files()
-	if err != nil {
-		return nil, err
-	}
-	for _, name := range names {
-		isErased, err := l.ErasedFile(name)
-		if err != nil {
-			return nil, err
-		}
-		if !isErased {
-			live = append(live, name)
-		}
-	}
-	return live, nil
-}
-
-// leftKey is an index key of a replica that has left files to their keepers, and has not got all of them back.
-var leftKey = []byte("left-files")
-
-// IsSpread reports whether the ledger's files are spread, or this replica still lacks some because they were.
-func IsSpread(l *ledger.Ledger) (bool, error) {
-	state, err := l.DD().Head()
-	if err != nil {
-		return false, err
-	}
-	copies, err := state.Copies()
-	if err != nil || copies > 0 {
-		return copies > 0, err
-	}
-	return objectstore.Exists(l.Store().Index(leftKey))
-}
-
-// Elsewhere returns the files whose contents a replica lacks, if IsSpread. Unlike Ledger.WantedFiles, it includes those that a peer
-// has left to their keepers.
-func Elsewhere(r *repo.Repository) (lacking []objectstore.Hash, err error) {
-	isSpread, err := IsSpread(r.Ledger())
-	if err != nil || !isSpread {
-		return nil, err
-	}
-	names, err := liveFiles(r.Ledger())
-	if err != nil {
-		return nil, err
-	}
-	for _, name := range names {
-		isHere, err := isComplete(r, name)
-		if err != nil {
-			return nil, err
-		}
-		if !isHere {
-			lacking = append(lacking, name)
-		}
-	}
-	return lacking, nil
-}
-
 // mainHistory finds the files of main's history. Only these are spread: another branch may be deleted on a keeper, or never reach it.
 type mainHistory struct {
 	ledger *ledger.Ledger
@@ -129,7 +72,7 @@ func takeInventory(n *Network, self objectstore.Account) (inv inventory, err err
 	if err != nil {
 		return inv, err
 	}
-	names, err := liveFiles(l)
+	names, err := ledger.LiveFiles(l)
 	if err != nil {
 		return inv, err
 	}

@@ -64,7 +64,7 @@ func (p *Peer) Run(ctx context.Context, report func(error)) {
 }
 
 func (p *Peer) fetchForReader(ctx context.Context, name objectstore.Hash) error {
-	isSpread, err := IsSpread(p.repo.Ledger())
+	isSpread, err := ledger.SpreadsFiles(p.repo.Ledger())
 	if err != nil || !isSpread {
 		return err
 	}
@@ -84,7 +84,7 @@ func (p *Peer) fetchForReader(ctx context.Context, name objectstore.Hash) error 
 // nothing remains to do. A peer that fails is no error.
 func (p *Peer) settle(ctx context.Context) (isSettled bool, err error) {
 	db := p.repo.Ledger().Store()
-	isSpread, err := IsSpread(p.repo.Ledger())
+	isSpread, err := ledger.SpreadsFiles(p.repo.Ledger())
 	if err != nil {
 		return false, err
 	}
@@ -113,7 +113,7 @@ func (p *Peer) settle(ctx context.Context) (isSettled bool, err error) {
 		return false, err
 	}
 	if n.Copies == 0 && isFilled {
-		return true, db.Update(func(b objectstore.Batch) error { return b.SetIndex(leftKey, nil) })
+		return true, db.Update(func(b objectstore.Batch) error { return ledger.NoteLeftFiles(b, false) })
 	}
 	isLeft, err := p.leave(ctx, n, inv.foreign)
 	return isFilled && isLeft, err
@@ -147,7 +147,7 @@ func (p *Peer) fill(ctx context.Context, n *Network, names []objectstore.Hash) (
 	return len(lacking) == 0, err
 }
 
-// note changes the notes about wanted files. It also sets leftKey, so that settle goes on if the ledger returns to full copies.
+// note changes the notes about wanted files. It also notes that files are left, so that settle goes on if the ledger returns to full copies.
 func (p *Peer) note(names []objectstore.Hash, change func(objectstore.Batch, objectstore.Hash) error) error {
 	return p.repo.Ledger().Store().Update(func(b objectstore.Batch) error {
 		for _, name := range names {
@@ -155,7 +155,7 @@ func (p *Peer) note(names []objectstore.Hash, change func(objectstore.Batch, obj
 				return err
 			}
 		}
-		return b.SetIndex(leftKey, []byte{1})
+		return ledger.NoteLeftFiles(b, true)
 	})
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -218,7 +219,7 @@ func (n *Network) challengeKeepers(ctx context.Context, names []objectstore.Hash
 
 // Count challenges the keepers of all files in main's history.
 func (n *Network) Count(ctx context.Context) ([]Copies, error) {
-	names, err := liveFiles(n.repo.Ledger())
+	names, err := ledger.LiveFiles(n.repo.Ledger())
 	if err != nil {
 		return nil, err
 	}
