@@ -102,6 +102,8 @@ func (o *openChain) foundLedgers() {
 		m.must("contract", "new", "coin")
 		m.must("deploy", "coin.sql", "--yes")
 	}
+	bank.must("contract", "new", "market")
+	bank.must("deploy", "market.sql", "--yes")
 	for _, m := range o.machines[1:5] {
 		bank.must("clone", filepath.Join(o.dir, bank.name), filepath.Join(o.dir, m.name))
 	}
@@ -116,6 +118,8 @@ func (o *openChain) foundLedgers() {
 	bank.must("branch", "protect", "--producers", "m0,m1,m2,m3")
 	bank.must("branch", "price", "main", "1", "--min-stake", "100")
 	bank.must("grant", "caller", "--to", "anybody", "--contract", "coin")
+	bank.must("grant", "caller", "--to", "anybody", "--contract", "market")
+	bank.must("grant", "deployer", "--to", "anybody")
 	for _, m := range o.founders[:3] { // the last one loses the next election
 		bank.must("call", "coin.stake", "--who", "producer="+m.name, "coins=1000")
 	}
@@ -193,13 +197,48 @@ func (o *openChain) coins() int64 {
 	return o.number(o.bank(), held) + o.number(o.shop, held)
 }
 
-// TestAStrangerOnAnOpenChain is the story of an account without a role. After the links are made, no admin changes them.
+const guestbook = `DIALECT 2;
+CREATE TABLE entry (guest TEXT PRIMARY KEY);
+CREATE ACTION sign() PUBLIC AS BEGIN INSERT INTO entry VALUES (@caller); END;
+`
+
+// deployAndOffer lets the stranger deploy a guestbook at the bank, and offer its source. It returns the name of the contract.
+func (o *openChain) deployAndOffer() string {
+	if err := os.WriteFile(filepath.Join(o.dir, o.atBank.name, "guestbook.sql"), []byte(guestbook), 0o600); err != nil {
+		o.Fatal(err)
+	}
+	deployed := o.atBank.must("deploy", "guestbook.sql", "--server", o.address(o.bank()), "--yes")
+	o.atBank.says("on offer", "market", "offer", "guestbook.sql", "--price", "40", "--server", o.address(o.bank()))
+	return regexp.MustCompile(`by_\w+_guestbook`).FindString(deployed)
+}
+
+// newCustomer returns the own ledger of a second account without a role, which has 100 coins at the bank.
+func (o *openChain) newCustomer() *machine {
+	bank := o.bank()
+	bank.must("key", "new", "customer")
+	bank.must("call", "coin.transfer", "to="+o.accountOf("customer"), "amount=100000000000")
+	bank.must("init", filepath.Join(o.dir, "customer"), "--key", "customer")
+	return &machine{
+		chaos: o.chaos,
+		name:  "customer",
+		env:   append([]string{"AERGO_KEY=customer"}, o.env...),
+	}
+}
+
+// TestAStrangerOnAnOpenChain is the story of an account without a role, which deploys, sells and bridges coins across an election. After
+// the links are made, no admin changes them.
 func TestAStrangerOnAnOpenChain(t *testing.T) {
 	tier.Slow(t)
 	o := newOpenChain(t)
 	server := o.founders[1]
 	o.welcomeStranger(server)
+	customer := o.newCustomer()
 	supply := o.coins()
+
+	// A customer orders the stranger's contract before the election, and gets it afterwards.
+	personal := o.deployAndOffer()
+	buy := []string{"market", "buy", "guestbook", "--server", o.address(o.bank()), "--yes"}
+	customer.aergo("AG0480", buy...)
 
 	// The stranger has no coins for the shop's fees yet, until somebody sponsors all strangers there.
 	o.atBank.says("sponsor account=anybody", "send", "50", "coin", "--to", "shop:stranger", "--within", "24h")
@@ -215,6 +254,14 @@ func TestAStrangerOnAnOpenChain(t *testing.T) {
 		const newest = "SELECT max(number) FROM log()"
 		return o.number(server, newest) == o.number(o.bank(), newest)
 	})
+
+	o.atBank.says("Delivered", "market", "deliver", "guestbook.sql", "--server", o.address(server))
+	customer.says("has paid the seller", buy...)
+	customer.says("+1 row in entry", "call", "guestbook.sign")
+	customer.must("call", personal+".sign", "--server", o.address(server))
+	if guests := o.column(server, "SELECT guest FROM "+personal+".entry"); !slices.Equal(guests, []string{o.accountOf("customer")}) {
+		t.Errorf("the stranger's contract has the guests %q", guests)
+	}
 
 	o.atBank.says("arrived", "link", "relay")
 	trusted := o.shop.must("link")

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/personal"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -134,7 +135,8 @@ func (s Side) Prove(ctx context.Context, contract, table string, pk []any) (proo
 	return proof.Split(data, &id)
 }
 
-// Offers proves each contract of the branch that has an APPEND ONLY table, or only the named ones. The proofs have what a link needs.
+// Offers proves each contract of the branch that has an APPEND ONLY table, or only the named ones. A personal contract must be named.
+// The proofs have what a link needs.
 func (s Side) Offers(ctx context.Context, only []string) (list []proof.Parts, err error) {
 	if len(only) == 0 {
 		all, err := s.Ledger().Contracts(s.Branch)
@@ -142,7 +144,9 @@ func (s Side) Offers(ctx context.Context, only []string) (list []proof.Parts, er
 			return nil, err
 		}
 		for _, c := range all {
-			only = append(only, c.Name)
+			if !personal.Is(c.Name) {
+				only = append(only, c.Name)
+			}
 		}
 	}
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(only))) {
