@@ -209,6 +209,9 @@ func (o omissions) note(a *app, r *repo.Repository) error {
 	if isPartial && o.oldBlocks {
 		a.Note("This replica has only the headers of old blocks, and so has %s. To see which: aergo status", o.of)
 	}
+	if isPartial && o.oldBlocks && o.files {
+		a.Note("Earlier versions of files may be missing, too. No archive has them, so back them up in the replica that was archived, or in a complete one.")
+	}
 
 	branches, err := r.Ledger().Branches()
 	for _, b := range branches {

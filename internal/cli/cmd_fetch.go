@@ -57,6 +57,10 @@ func runFetch(a *app, c *ucli.Context) error {
 			a.Done("%s arrived.", human.Plural(did.Blocks, "block"))
 			return a.sayShallow()
 		}
+		if did.NoFiles > 0 {
+			a.Done("This replica has all blocks now, but not all files: %s arrived.", human.Plural(did.Blocks, "block"))
+			return nil
+		}
 		a.Done("This replica is complete now: %s arrived.", human.Plural(did.Blocks, "block"))
 	case did.Blocks+did.Shallow == 0:
 		a.sayNoBlocks(did)

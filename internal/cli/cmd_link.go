@@ -52,8 +52,8 @@ on one of its branches. If that ledger's contract versions or block signers chan
 suspended until you repeat aergo link add. With engine 3, a link follows by itself each change of
 validators that the former quorum has signed.
 
---limit caps what a contract accepts from the other ledger per day: coin.sent.amount=500 caps a
-column's sum, and notes.delivery=20 a table's number of rows.`,
+--limit caps what a contract accepts from the other ledger per day: notes.delivery.sacks=500 caps a
+column's sum, and notes.delivery=20 a table's number of rows. coin.sent.amount=500 means 500 coins.`,
 			},
 			{
 				Name: "relay", Usage: "advance pending coin transfers between linked ledgers", ArgsUsage: "[PROOF…]", Action: a.inRepo(linkRelay),
@@ -263,7 +263,9 @@ func pinsOf(a *app, offers []proof.Parts, old bridge.Link, keep bool) (pins []sq
 		table, column, _ := strings.Cut(table, ".")
 		n, err := strconv.ParseInt(text, 10, 64)
 		if slices.Contains(coinsOf(offers), contract) && column == "amount" {
-			n, err = parseCoins(text)
+			if n, err = parseCoins(text); err != nil {
+				return nil, fault.New(fault.InvalidFlagValue, "For 500 coins a day: --limit "+what+"=500", "the limit of a coin is in coins, not in billionths, and %q is no such amount", text)
+			}
 		}
 		i := slices.IndexFunc(pins, func(p sqlcontract.Pin) bool {
 			return p.Contract == contract && p.Table == table && (column == "" || slices.Contains(strings.Split(p.Columns, ","), column+" INTEGER"))

@@ -23,6 +23,7 @@ func sendCommand(a *app) *cmdline.Command {
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "to", Usage: "send to `LINK:WHO`: an account, or the name of one of your keys"},
 			&ucli.DurationFlag{Name: "within", Value: time.Hour, Usage: "refund the coins unless they arrive within `TIME`"},
+			&ucli.StringFlag{Name: "reference", Usage: "name the transfer `TEXT`, so that repeating the command sends nothing twice"},
 		},
 		TakesMessage: true, Rights: usesLinkedLedger,
 		Description: `Sends coins of the contract COIN to an account on another ledger, and completes the transfer
@@ -64,30 +65,22 @@ func runSend(a *app, c *ucli.Context, r *repo.Repository) error {
 	} else if !fault.Is(away, fault.Unreachable) && !fault.Is(away, fault.NoRemote) && !fault.Is(away, fault.PermissionDenied) {
 		return away
 	}
-	account, err := r.Ledger().AccountFor(here.Key)
+	wanted := bridge.Transfer{
+		Coin:     coin,
+		Ledger:   l.Ledger,
+		Receiver: string(to),
+		Amount:   amount,
+	}
+	t, err := sendOnce(a, here, wanted, cmp.Or(c.String("reference"), rand.Text()), c.Duration("within"))
 	if err != nil {
 		return err
 	}
-	reference := rand.Text()
-	if err := here.All(a.ctx, repo.Call{Contract: coin, Action: "send", Args: map[string]any{
-		"ledger": l.Ledger, "to": string(to), "amount": amount, "seconds": int64(c.Duration("within") / time.Second), "reference": reference,
-	}}); fault.Is(err, fault.Unreachable) || fault.Is(err, fault.OutcomeUnknown) {
-		return fault.New(fault.Of(err).ID, "Before you send again, see whether the coins have left: aergo fetch && aergo status", "%w", err)
-	} else if err != nil {
-		return a.callFailed(coin+".send", repo.Result{}, err)
-	}
-	id := string(account) + ":" + reference
-	list, err := here.Transfers(a.ctx, coin, "id = ?", id)
-	if len(list) == 0 {
-		return cmp.Or(err, error(fault.New(fault.BlockWithheld, "Before you send again: aergo fetch && aergo status", "the server accepted the call, but this replica did not receive its block")))
-	}
 	if away == nil { // from here on the coins have left, so the command must not fail: somebody might run it again
 		var moved []bridge.Transfer
-		if moved, away = bridge.Relay(a.ctx, here, there, coin, id); len(moved) > 0 {
-			list = moved
+		if moved, away = bridge.Relay(a.ctx, here, there, coin, t.ID); len(moved) > 0 {
+			t = moved[0]
 		}
 	}
-	t := list[0]
 	a.Done("%s", a.transferText(t, "to "+name+":"))
 	if why := cmp.Or(t.Refused, away); t.State == bridge.Sent {
 		if why != nil {
@@ -100,6 +93,50 @@ func runSend(a *app, c *ucli.Context, r *repo.Repository) error {
 		}
 	}
 	return a.document(t)
+}
+
+// sendOnce calls the coin's action send, and returns the transfer. The coin accepts each reference of an account once, so the call may be
+// repeated while an earlier one still waits on some server.
+func sendOnce(a *app, here bridge.Side, wanted bridge.Transfer, reference string, within time.Duration) (bridge.Transfer, error) {
+	account, err := here.Ledger().AccountFor(here.Key)
+	if err != nil {
+		return wanted, err
+	}
+	args := map[string]any{
+		"ledger":    wanted.Ledger,
+		"to":        wanted.Receiver,
+		"amount":    wanted.Amount,
+		"seconds":   int64(within / time.Second),
+		"reference": reference,
+	}
+	refusal := here.All(a.ctx, repo.Call{
+		Contract: wanted.Coin,
+		Action:   "send",
+		Args:     args,
+	})
+	list, err := here.Transfers(a.ctx, wanted.Coin, "id = ?", string(account)+":"+reference)
+	if err != nil {
+		return wanted, err
+	}
+
+	repeat := "The coins may still leave. To be sure that they leave only once, repeat the command with --reference " + human.ShellWord(reference) +
+		"\nIf this server is no longer a validator, first choose one that is: aergo remote set-url origin ADDRESS"
+	switch {
+	case len(list) > 0:
+		t := list[0]
+		if t.Ledger != wanted.Ledger || t.Receiver != wanted.Receiver || t.Amount != wanted.Amount {
+			return t, fault.New(fault.AlreadyExists, "Choose another --reference.", "you have used the reference %q for another amount or receiver", reference)
+		}
+		if refusal != nil {
+			a.Note("The transfer with this reference exists, so nothing was sent again.")
+		}
+		return t, nil
+	case fault.Is(refusal, fault.Unreachable), fault.Is(refusal, fault.OutcomeUnknown):
+		return wanted, fault.New(fault.Of(refusal).ID, repeat, "%w", refusal)
+	case refusal != nil:
+		return wanted, a.callFailed(wanted.Coin+".send", repo.Result{}, refusal)
+	}
+	return wanted, fault.New(fault.BlockWithheld, repeat, "the server accepted the call, but this replica did not receive its block")
 }
 
 // coinLink returns a link over which a coin can be sent, and can come back.

@@ -200,7 +200,11 @@ func (a *app) ownSide(r *repo.Repository) (s bridge.Side, done func(), err error
 // transferText describes a transfer. way stands before its receiver: "to shop:", or "from bank to ".
 func (a *app) transferText(t bridge.Transfer, way string) string {
 	text := fmt.Sprintf("%s %s %s%s  %s", coinsText(t.Amount), t.Coin, way, a.Who(objectstore.Account(t.Receiver)), t.State)
-	if t.State == bridge.Sent {
+	switch {
+	case t.State != bridge.Sent:
+	case t.IsReceived:
+		text += " and received; only the confirmation in the sending ledger is missing"
+	default:
 		text += "; refunded unless it arrives by " + a.Date(t.Deadline)
 	}
 	return human.Clean(text)

@@ -269,7 +269,10 @@ func TestAStrangerOnAnOpenChain(t *testing.T) {
 		t.Fatalf("after the election, the shop has the link\n%s", trusted)
 	}
 	o.atShop.must("fetch")
-	o.atShop.says("arrived", "send", "20", "coin", "--to", "bank:stranger")
+	for range 2 { // the coins leave once
+		o.atShop.says("arrived", "send", "20", "coin", "--to", "bank:stranger", "--reference", "home")
+	}
+	o.atShop.aergo("AG0103", "send", "21", "coin", "--to", "bank:stranger", "--reference", "home")
 
 	// Coins for a shop that is down come back after their deadline.
 	o.shop.stop(syscall.SIGKILL)

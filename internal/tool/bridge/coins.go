@@ -34,6 +34,9 @@ type Transfer struct {
 	Deadline time.Time `json:"deadline"`
 	State    string    `json:"state"`
 	Refused  error     `json:"-"` // why a relay could not move it on
+
+	// IsReceived is true if a relay has seen the coins in the other ledger. The state is Sent until the sending ledger has confirmed that.
+	IsReceived bool `json:"-"`
 }
 
 // Coins returns the coins of the branch that the other end of a link has, too.
@@ -185,6 +188,7 @@ func (r relay) settle() error {
 		case err != nil:
 			return err
 		case there:
+			t.IsReceived = true
 			due, actions[t] = append(due, t), "confirm"
 		case p.Time.After(t.Deadline):
 			due, actions[t] = append(due, t), "refund"
@@ -194,7 +198,27 @@ func (r relay) settle() error {
 	for _, t := range done {
 		t.State = map[string]string{"confirm": Arrived, "refund": CameBack}[actions[t]]
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return r.noteSettledByOthers()
+}
+
+// noteSettledByOthers updates the transfers that were refused only because another relay was faster.
+func (r relay) noteSettledByOthers() error {
+	for i, t := range r.list {
+		if t.Refused == nil {
+			continue
+		}
+		settled, err := r.from.Transfers(r.ctx, r.coin, "id = ? AND state <> ?", t.ID, Sent)
+		if err != nil {
+			return err
+		}
+		if len(settled) > 0 {
+			r.list[i] = settled[0]
+		}
+	}
+	return nil
 }
 
 // claim calls an action of the coin on one side for each transfer, with a row of the other side under the block and in the table

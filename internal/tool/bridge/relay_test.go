@@ -12,6 +12,35 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
+// writerAt returns the clone of a writer, who reaches a ledger through a server.
+func writerAt(t *testing.T, of *company) bridge.Side {
+	side := of.Side
+	side.Key = keyOf("writer")
+	of.ok(of.Change(ctx, of.Key, dd.Grant{Role: dd.Writer, Pattern: "main", Account: keys.Account(side.Key)}))
+	server := httptest.NewServer(sync.Handler(sync.Options{Find: func(string, []byte) (sync.Repository, bool) { return of.Node(of.Key), true }}))
+	t.Cleanup(server.Close)
+
+	client := &sync.Client{Address: sync.Address{URL: server.URL + "/shop"}, Key: side.Key}
+	r, _, err := repo.Clone(ctx, t.TempDir(), of.Ledger().ID(), client, repo.FetchOptions{}, repo.Options{Now: of.Ledger().Now})
+	of.ok(err)
+	t.Cleanup(func() { of.ok(r.Close()) })
+	side.Repository, side.Server = r, client
+	return side
+}
+
+func TestTheSlowerOfTwoRelaysReportsWhatHasArrived(t *testing.T) {
+	tier.Slow(t)
+	home, guest := pair(t, coin)
+	home.send("main", guest, 5)
+	slower := writerAt(t, home)
+	sure(bridge.Relay(ctx, home.Side, guest.Side, "coin"))
+
+	list := sure(bridge.Relay(ctx, slower, guest.Side, "coin"))
+	if len(list) != 1 || list[0].State != bridge.Arrived || list[0].Refused != nil || guest.held() != 5 {
+		t.Errorf("the slower relay reports %+v, and the guest holds %d", list, guest.held())
+	}
+}
+
 // TestClaimsShareABlock: a relay makes one block for the head and one for all claims, and each claim has its own answer. A writer
 // who is not the producer sends the claims to the server.
 func TestClaimsShareABlock(t *testing.T) {
@@ -21,16 +50,7 @@ func TestClaimsShareABlock(t *testing.T) {
 		guest.link(home, new(int64(10)))
 		to := guest.Side
 		if who == "writer" {
-			to.Key = keyOf(who)
-			guest.ok(guest.Change(ctx, guest.Key, dd.Grant{Role: dd.Writer, Pattern: "main", Account: keys.Account(to.Key)}))
-			now := guest.Ledger().Now
-			server := httptest.NewServer(sync.Handler(sync.Options{Find: func(string, []byte) (sync.Repository, bool) { return guest.Node(guest.Key), true }}))
-			t.Cleanup(server.Close)
-			client := &sync.Client{Address: sync.Address{URL: server.URL + "/shop"}, Key: to.Key}
-			r, _, err := repo.Clone(ctx, t.TempDir(), guest.Ledger().ID(), client, repo.FetchOptions{}, repo.Options{Now: now})
-			guest.ok(err)
-			t.Cleanup(func() { _ = r.Close() })
-			to.Repository, to.Server = r, client
+			to = writerAt(t, guest)
 		}
 		for _, amount := range []int64{1, 2, 50, 4} { // 50 is more than the link takes in a day
 			home.send("main", guest, amount)
