@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
@@ -167,6 +168,7 @@ func TestBranchesOfSeveralProducersMeet(t *testing.T) {
 			m.fetch(s.asks(at, m.key))
 			until(t, name+" takes part on asia", func() bool { st, err := m.Node(nil).ValidatorStatus(m.head("asia").ID); return err == nil && st != nil })
 		}
+		synctest.Wait() // each machine starts its validator for asia in the background
 		acme := machines["acme"]
 		sale := func(on string, n int64) {
 			t.Helper()
