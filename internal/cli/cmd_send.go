@@ -119,8 +119,11 @@ func sendOnce(a *app, here bridge.Side, wanted bridge.Transfer, reference string
 		return wanted, err
 	}
 
-	repeat := "The coins may still leave. To be sure that they leave only once, repeat the command with --reference " + human.ShellWord(reference) +
-		"\nIf this server is no longer a validator, first choose one that is: aergo remote set-url origin ADDRESS"
+	repeat := strings.Join([]string{
+		"The coins may still leave later. To send them only once, repeat the command with --reference " + human.ShellWord(reference),
+		"If this server is no longer a validator, first choose one that is: aergo remote set-url origin ADDRESS",
+		"To see whether the coins have left so far: aergo fetch && aergo status",
+	}, "\n")
 	switch {
 	case len(list) > 0:
 		t := list[0]
