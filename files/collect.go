@@ -26,8 +26,11 @@ func (s *Store) Collect(ctx context.Context, names func() (named, erased []objec
 	return s.collect(ctx, names, uint32(s.now().Add(-Unnamed).Unix()), dry)
 }
 
+// A fileLister returns the files that a collection keeps, and those that it removes at once.
+type fileLister = func() (named, erased []objectstore.Hash, err error)
+
 // collect is Collect. It keeps the unnamed parts that were written after the time old, in seconds since 1970.
-func (s *Store) collect(ctx context.Context, names func() (named, erased []objectstore.Hash, err error), old uint32, dry bool) (g Garbage, err error) {
+func (s *Store) collect(ctx context.Context, names fileLister, old uint32, dry bool) (g Garbage, err error) {
 	if empty, err := s.Empty(); err != nil || empty {
 		return g, err
 	}

@@ -65,7 +65,19 @@ func (db *DB) Over() *DB {
 // above is Over for a caller that holds commit.
 func (db *DB) above() *DB {
 	o := &over{below: db, batch: pebbleDB(db).NewIndexedBatch(), refs: map[string][]byte{}}
-	return &DB{p: db.p, read: o.batch, over: o, nodeHash: db.nodeHash, whole: db.whole, beforePacking: db.beforePacking, health: db.health, settled: db.settled, witness: db.witness, last: db.last, share: db.share}
+	return &DB{
+		p:             db.p,
+		read:          o.batch,
+		over:          o,
+		nodeHash:      db.nodeHash,
+		whole:         db.whole,
+		beforePacking: db.beforePacking,
+		health:        db.health,
+		settled:       db.settled,
+		witness:       db.witness,
+		last:          db.last,
+		share:         db.share,
+	}
 }
 
 // hold adds a committed batch to the unsaved writes.

@@ -143,7 +143,15 @@ func (r *run) guardHead(a *Action) (*Action, error) {
 		return nil, fail(fault.OutOfGas, "")
 	}
 
-	terms := lightclient.Terms{Ledger: ledger, Branch: branch, Signers: strings.Split(l.signers, ","), Quorum: l.quorum, Epoch: l.epoch, Began: l.began, Format1: r.block.hashesWork()}
+	terms := lightclient.Terms{
+		Ledger:  ledger,
+		Branch:  branch,
+		Signers: strings.Split(l.signers, ","),
+		Quorum:  l.quorum,
+		Epoch:   l.epoch,
+		Began:   l.began,
+		Format1: r.block.hashesWork(),
+	}
 	isHandover := r.block.Engine >= lightclient.FollowingEngine && lightclient.IsHandover(proof)
 	var b header.Block
 	if isHandover {

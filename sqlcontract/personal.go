@@ -4,16 +4,10 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/personal"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
-	"github.com/aergo-git/aergo-git/objectstore"
 )
 
 // A ledger can let anybody deploy personal contracts, whose names begin with a prefix of their owner's account. The rules of engine 3
 // in this file keep such a contract from reaching anything that its owner could not reach without it.
-
-// PersonalName returns the name under which an account deploys a personal contract. A name that is personal already stays as it is.
-func PersonalName(account objectstore.Account, name string) string {
-	return personal.Name(account, name)
-}
 
 // MaxOpenDeployGas is the highest gas limit of a stranger's deploy. It is twice that of a call, because a deploy with modules must have
 // DefaultGas left over.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/base/personal"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
@@ -12,7 +13,7 @@ func TestATreeKeepsFewPersonalContractsOpen(t *testing.T) {
 	tier.Slow(t)
 	const source = "DIALECT 2; CREATE TABLE note (id INTEGER PRIMARY KEY);"
 	w := newAlterWorld(t, source)
-	nameOf := func(i int) string { return PersonalName(w.person("alice").account, fmt.Sprint("n", i)) }
+	nameOf := func(i int) string { return personal.Name(w.person("alice").account, fmt.Sprint("n", i)) }
 	fill := func(i int) {
 		w.deploy("alice", nameOf(i), source)
 		w.write(fmt.Sprintf("INSERT INTO %s.note VALUES (%d), (1000)", nameOf(i), i))

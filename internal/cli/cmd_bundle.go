@@ -210,7 +210,7 @@ func (o omissions) note(a *app, r *repo.Repository) error {
 		a.Note("This replica has only the headers of old blocks, and so has %s. To see which: aergo status", o.of)
 	}
 	if isPartial && o.oldBlocks && o.files {
-		a.Note("Earlier versions of files may be missing, too. No archive has them, so back them up in the replica that was archived, or in a complete one.")
+		a.Note("Unless aergo archive has run in this very replica, it also lacks earlier versions of files. No archive has them, so back them up where they are.")
 	}
 
 	branches, err := r.Ledger().Branches()

@@ -251,7 +251,7 @@ func printActions(a *app, contracts ...*sqlcontract.Contract) error {
 				who = "role " + strings.Join(x.Roles, ", ")
 			}
 			if x.Visibility == sqlcontract.Public && personal.Is(c.Name) {
-				who = anybody
+				who += ", and anybody while deploys are open"
 			}
 			does := "writes"
 			if x.ReadOnly {

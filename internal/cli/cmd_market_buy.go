@@ -123,7 +123,9 @@ func findOrOrder(a *app, c *ucli.Context, m remoteMarket, offer market.Offer) (m
 
 func awaitDelivery(a *app, c *ucli.Context, m remoteMarket, sale market.Sale) (market.Sale, error) {
 	if sale.Waits() && c.Duration("wait") > 0 {
-		_ = a.Out.Flush() // shows the payment before the wait; the flush before the deploy reports a failure
+		if err := flushBeforeNextStep(a); err != nil {
+			return sale, err
+		}
 		a.Note("Waiting for the seller. If you interrupt, repeat the command later.")
 	}
 	sale, err := m.Await(a.ctx, sale, c.Duration("wait"))
@@ -162,7 +164,9 @@ func receiveSource(a *app, m remoteMarket, offer market.Offer, sale market.Sale,
 
 // saleCall returns the command line that calls an action of the market for a sale.
 func saleCall(c *ucli.Context, action string, sale market.Sale) string {
-	return fmt.Sprintf("aergo call %s.%s %s --server %s", c.String("contract"), action, human.ShellWord("id="+human.Clean(sale.ID)), human.ShellWord(c.String("server")))
+	argument := human.ShellWord("id=" + human.Clean(sale.ID))
+	server := human.ShellWord(c.String("server"))
+	return fmt.Sprintf("aergo call %s.%s %s --server %s", c.String("contract"), action, argument, server)
 }
 
 // runCommand runs another command with the same global flags, and returns its exit status. That command prints its own error. It goes
@@ -174,10 +178,18 @@ func (a *app) runCommand(c *ucli.Context, words ...string) (status int, err erro
 			args = append(args, fmt.Sprintf("--%s=%v", name, c.Value(name)))
 		}
 	}
-	if err := a.Out.Flush(); err != nil {
-		return 0, fault.New(fault.OutputFailed, "Repeat the command.", "standard output cannot be written: %w", err)
+	if err := flushBeforeNextStep(a); err != nil {
+		return 0, err
 	}
 	other := newApp(a.ctx, a.stdin, a.stdout, a.Err, [3]bool{a.inTerminal, a.OutTerminal, a.ErrTerminal}, a.env)
 	other.answers = a.answers
 	return other.main(append(args, words...)), nil
+}
+
+// flushBeforeNextStep shows what a purchase has printed so far.
+func flushBeforeNextStep(a *app) error {
+	if err := a.Out.Flush(); err != nil {
+		return fault.New(fault.OutputFailed, "Repeat the command.", "standard output cannot be written: %w", err)
+	}
+	return nil
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 
@@ -131,7 +132,8 @@ func checkCopies(a *app, r *repo.Repository, n *keepers.Network) error {
 
 	var lines [][]string
 	for _, share := range report.Peers {
-		lines = append(lines, []string{human.Clean(share.Name), strconv.Itoa(share.Proved) + " of " + human.Plural(share.Files, "file") + " proved", human.Size(share.Bytes)})
+		proved := fmt.Sprintf("%d of %s proved", share.Proved, human.Plural(share.Files, "file"))
+		lines = append(lines, []string{human.Clean(share.Name), proved, human.Size(share.Bytes)})
 	}
 	a.Columns(lines)
 	if len(report.TooFew) == 0 {

@@ -6,6 +6,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/personal"
 	"github.com/aergo-git/aergo-git/internal/cli/apiclient"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/repo"
@@ -19,7 +20,7 @@ func (a *app) nameToDeploy(r *repo.Repository, branch, name string) (string, err
 	if err != nil || !isLimited {
 		return name, err
 	}
-	return sqlcontract.PersonalName(account, name), nil
+	return personal.Name(account, name), nil
 }
 
 // checkDeployOnServer refuses the forms of deploy that need a clone, if --server is given.
@@ -50,7 +51,7 @@ func deployOnServer(a *app, c *ucli.Context, name, file string) error {
 	defer client.Close()
 	a.onServer = client.Account()
 
-	name = sqlcontract.PersonalName(client.Account(), name)
+	name = personal.Name(client.Account(), name)
 	source, modules, err := a.readContract(name, file)
 	if err != nil {
 		return err

@@ -118,7 +118,12 @@ func (a *app) copyOf(dir string, ledger objectstore.Hash, from repo.Source, bran
 	if at, err := repo.Find(dir); err == nil && at == dir {
 		return repo.Open(dir, repo.Options{Now: ledgerClock})
 	}
-	r, _, err := repo.Clone(a.ctx, dir, ledger, from, repo.FetchOptions{Branches: []string{branch}, Depth: repo.StateOnly, NoFiles: true}, repo.Options{Now: ledgerClock})
+	onlyRows := repo.FetchOptions{
+		Branches: []string{branch},
+		Depth:    repo.StateOnly,
+		NoFiles:  true,
+	}
+	r, _, err := repo.Clone(a.ctx, dir, ledger, from, onlyRows, repo.Options{Now: ledgerClock})
 	if err != nil {
 		_ = os.RemoveAll(dir) // so that the next attempt does not open half a copy
 	}

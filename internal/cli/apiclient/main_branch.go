@@ -57,7 +57,10 @@ func (m Main) unlessAbsent(ctx context.Context, table, key string, refusal error
 	if t == nil || len(t.Key) != 1 {
 		return refusal
 	}
-	rows, err := m.Query(ctx, fmt.Sprintf(`SELECT 1 FROM "%s"."%s" WHERE "%s" = '%s'`, contractName, tableName, t.Columns[t.Key[0]].Name, strings.ReplaceAll(key, "'", "''")))
+	keyColumn := t.Columns[t.Key[0]].Name
+	escapedKey := strings.ReplaceAll(key, "'", "''")
+	sql := fmt.Sprintf(`SELECT 1 FROM "%s"."%s" WHERE "%s" = '%s'`, contractName, tableName, keyColumn, escapedKey)
+	rows, err := m.Query(ctx, sql)
 	if err != nil || len(rows) == 0 {
 		return err
 	}

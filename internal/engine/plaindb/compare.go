@@ -349,13 +349,13 @@ func (c *Comparison) compareKeys(t *Table, keys iter.Seq[[]byte], emit func(key,
 }
 
 // eachRowOf calls fn with the value that the database has for each of some state keys, or with nil.
-func (c *Comparison) eachRowOf(t *Table, keys iter.Seq[[]byte], fn func(key, value []byte) error) error {
+func (c *Comparison) eachRowOf(t *Table, keys iter.Seq[[]byte], fn func(key, value []byte) error) (err error) {
 	sql := "SELECT " + t.stored() + t.from() + t.whereKey()
 	st, err := c.Lookups.take(c.conn, sql)
 	if err != nil {
 		return err
 	}
-	defer c.Lookups.giveBack(sql, st)
+	defer func() { err = cmp.Or(err, c.Lookups.giveBack(sql, st)) }()
 
 	r := rowReader{Table: t}
 	for key := range keys {

@@ -1,6 +1,10 @@
 package plaindb
 
-import "github.com/aergo-git/aergo-git/internal/engine/sqlite"
+import (
+	"errors"
+
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+)
 
 // maxLookups is the number of statements that Lookups keeps.
 const maxLookups = 64
@@ -23,20 +27,27 @@ func (l *Lookups) take(conn *sqlite.Conn, sql string) (*sqlite.Stmt, error) {
 }
 
 // giveBack keeps a statement from take, or frees it.
-func (l *Lookups) giveBack(sql string, st *sqlite.Stmt) {
-	if l == nil || st.Reset() != nil {
-		_ = st.Finalize() // only a callback could fail, and Step has reported that
-		return
+func (l *Lookups) giveBack(sql string, st *sqlite.Stmt) error {
+	if l == nil {
+		return st.Finalize()
 	}
-
-	if len(l.idle) == maxLookups { // some may be for tables that no longer exist
-		for _, old := range l.idle {
-			_ = old.Finalize() // it has been reset
-		}
-		l.idle = nil
+	if err := st.Reset(); err != nil {
+		return errors.Join(err, st.Finalize())
 	}
 	if l.idle == nil {
 		l.idle = map[string]*sqlite.Stmt{}
 	}
 	l.idle[sql] = st
+	if len(l.idle) > maxLookups { // some may be for tables that no longer exist
+		return l.clear()
+	}
+	return nil
+}
+
+func (l *Lookups) clear() (err error) {
+	for _, st := range l.idle {
+		err = errors.Join(err, st.Finalize())
+	}
+	l.idle = nil
+	return err
 }

@@ -142,7 +142,9 @@ func (m *Market) Receive(ctx context.Context, sale Sale, key crypto.Signer) (str
 		return "", m.complain(ctx, sale, "the delivery cannot be decrypted with the key of the order")
 	}
 	if !sale.offer.Names(string(source)) {
-		return "", m.complain(ctx, sale, fmt.Sprintf("the delivery has hash %s, but the offer names %s", codeOf(string(source)).Short(), sale.offer.Code.Short()))
+		code := codeOf(string(source))
+		why := fmt.Sprintf("the delivery has hash %s, but the offer names %s", code.Short(), sale.offer.Code.Short())
+		return "", m.complain(ctx, sale, why)
 	}
 	return string(source), nil
 }
