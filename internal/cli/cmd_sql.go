@@ -48,6 +48,9 @@ for the contract's owner and for roles that the contract names. CREATE, ALTER an
 contract version. CALL shop.sell(sku => 'tea', n => 2) runs an action. Statements between BEGIN and
 COMMIT form one transaction.
 
+On a terminal, an UPDATE or DELETE without WHERE on the main branch of a served or published ledger
+asks first, unless you add --yes.
+
 Without a terminal, aergo sql reads standard input and stops at the first error.`,
 	}
 }
@@ -132,9 +135,18 @@ func (s sqlRun) runStatement(ctx context.Context, r *repo.Repository, st sqlsess
 		}
 	}
 
+	t := s.target(r)
+	if st.Kind == sqlsession.Query || st.Kind == sqlsession.Call {
+		t.Repository = s.a.ahead(r, t.Revision)
+	} else if s.a.hasWaiting(t.Revision) {
+		t.Repository = r.Ahead()
+	}
+	if err := s.confirmWholeWrites(ctx, t, st); err != nil {
+		return err
+	}
+
 	ctx, endProgress := s.a.ProgressOf(ctx, "rows changed")
 	var submitted repo.Result
-	t := s.target(r)
 	t.Submit = func(call repo.Call) (_ repo.Result, err error) {
 		endProgress()
 		submitted, err = s.a.submitOrAsk(r, call)
@@ -142,11 +154,6 @@ func (s sqlRun) runStatement(ctx context.Context, r *repo.Repository, st sqlsess
 			err = s.noteNoReplay(r, call)
 		}
 		return submitted, err
-	}
-	if st.Kind == sqlsession.Query || st.Kind == sqlsession.Call {
-		t.Repository = s.a.ahead(r, t.Revision)
-	} else if s.a.hasWaiting(t.Revision) {
-		t.Repository = r.Ahead()
 	}
 	res, err := s.Session.Run(ctx, t, st)
 	endProgress()

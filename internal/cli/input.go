@@ -15,6 +15,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/notify"
+	"github.com/aergo-git/aergo-git/internal/cli/shell"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
 )
@@ -28,8 +29,8 @@ func (a *app) confirm(question, command string) error {
 		return fault.New(fault.ConfirmationNeeded, command, "this command needs a confirmation, but there is no terminal")
 	}
 	s, err := a.prompt(question + " [y/N]")
-	if err == nil && s != "y" && s != "yes" {
-		return fault.New(fault.Declined, "", "you did not confirm: the answer was no, so nothing was changed")
+	if err == nil && !shell.IsYes(s) {
+		return shell.ErrDeclined
 	}
 	return err
 }

@@ -124,9 +124,19 @@ func (a *app) runWithCopies(command *cmdline.Command, c *ucli.Context) error {
 	// A command that fails may have moved the branch all the same. Its own error comes first.
 	followed := a.eachTrackedDatabase(a.updateCopy)
 	if a.waitingBranch != "" && a.hasOwnWaiting(a.waitingBranch) { // the update of a working copy may have pushed the change
-		a.nextPush()
+		a.sayRepairWaits()
 	}
 	return cmp.Or(failure, followed)
+}
+
+// sayRepairWaits says how a revert or restore reaches the others. On a host it is the exception, because the mistake has reached them at once.
+func (a *app) sayRepairWaits() {
+	if !a.direct() {
+		a.nextPush()
+		return
+	}
+	a.Advised = true
+	a.Say("  Only you have this change. Everybody else sees the rows as they were, until you run: aergo push")
 }
 
 func isPreview(c *ucli.Context) bool { return c.Bool("preview") || c.Bool("dry-run") }

@@ -120,7 +120,16 @@ func (e *editor) read(more bool) (string, error) {
 	if !more {
 		e.typed = e.typed[:0]
 	}
-	prompt := e.prompt(more)
+	line, err := e.readLine(e.prompt(more))
+	if err != nil {
+		return "", err
+	}
+	e.remember(line)
+	return line, nil
+}
+
+// readLine prompts for a line, which does not enter the history.
+func (e *editor) readLine(prompt string) (string, error) {
 	read := func() (string, error) { return e.line.Prompt(prompt, e.s.words) }
 	if e.line == nil {
 		_, _ = io.WriteString(e.s.Err, prompt)
@@ -157,7 +166,6 @@ func (e *editor) read(more bool) (string, error) {
 			case got.err != nil:
 				return "", got.err
 			}
-			e.remember(got.line)
 			return got.line, nil
 		}
 	}

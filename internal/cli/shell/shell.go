@@ -43,9 +43,12 @@ type Shell struct {
 	ledger string // its name, for the prompt
 	quit   bool
 
+	confirmed bool // the user has answered the question of the running statement with yes
+
 	ctx      context.Context  // of the running statement
 	repo     *repo.Repository // nil while the ledger is closed
 	terminal *Terminal        // nil in a script
+	editor   *editor          // nil in a script
 	words    Words            // for Tab, read after each statement
 }
 
@@ -87,13 +90,13 @@ func (s *Shell) RunScript(ctx context.Context, in io.Reader) error {
 // RunTerminal prompts for statements until the user ends the shell.
 func (s *Shell) RunTerminal(ctx context.Context, t Terminal) error {
 	s.terminal = &t
-	e := &editor{s: s, line: t.Editor, plain: bufio.NewReaderSize(t.In, 64<<10)}
-	defer e.close()
+	s.editor = &editor{s: s, line: t.Editor, plain: bufio.NewReaderSize(t.In, 64<<10)}
+	defer s.editor.close()
 	if err := s.release(); err != nil {
 		return err
 	}
 	s.Note("Ledger %s, branch %s. A statement ends with a semicolon; .help shows the commands, .quit ends.", human.Clean(s.ledger), s.Branch)
-	return s.run(ctx, &statements{read: e.read})
+	return s.run(ctx, &statements{read: s.editor.read})
 }
 
 // run runs statements until their end, .quit or an error that ends the shell.
@@ -109,7 +112,7 @@ func (s *Shell) run(ctx context.Context, in *statements) error {
 		if !in.script {
 			st.line = 1 // on a terminal the line number has no meaning
 		}
-		if err := s.execute(ctx, st); err != nil {
+		if err := s.executeAsking(ctx, st); err != nil {
 			if in.script {
 				err = withLine(err, st.line)
 			}
