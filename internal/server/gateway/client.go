@@ -44,8 +44,12 @@ func TokenClient(t token.Token) Client {
 // handshake vouches. If find returns no token and no error, the client is anonymous.
 func Authenticator(find func(r *http.Request, name, secret string) (token.Token, error), handshake func(*http.Request) (key []byte, err error)) func(*http.Request) (Client, error) {
 	return func(r *http.Request) (Client, error) {
-		name, secret, ok := r.BasicAuth()
-		if !ok {
+		name, secret, isBasic := r.BasicAuth()
+		isBearer := false
+		if !isBasic {
+			name, secret, isBearer = token.FromBearer(r.Header.Get("Authorization"))
+		}
+		if !isBasic && !isBearer {
 			key, err := handshake(r)
 			return KeyClient(r, key), err
 		}
@@ -54,6 +58,9 @@ func Authenticator(find func(r *http.Request, name, secret string) (token.Token,
 			return anonymous, fault.New(fault.PermissionDenied, "", "the request was refused, because a page of another site has sent it (protection against cross-site request forgery)")
 		}
 		t, err := find(r, name, secret)
+		if err == nil && t.Name == "" && isBearer { // only Basic credentials may be meant for another server
+			err = token.ErrInvalid
+		}
 		if err != nil {
 			anonymous.Activity.Login(t.Name, activity.OutcomeOf(err))
 		}

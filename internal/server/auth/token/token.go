@@ -13,6 +13,7 @@
 package token
 
 import (
+	"cmp"
 	"crypto/ed25519"
 	"crypto/rand"
 	"crypto/sha256"
@@ -28,6 +29,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 )
 
 // Token is a key that a server keeps for a tool.
@@ -145,6 +147,25 @@ func (dir Folder) Load() ([]Token, error) {
 	return list, nil
 }
 
+// ErrInvalid is the error for a name and a secret that no token has.
+var ErrInvalid error = fault.New(fault.Unauthenticated, "Ask the person who runs the server for a new secret: aergo token edit NAME --new-secret",
+	"the token is not valid: its name or its secret is wrong, or it was revoked")
+
+// AnyName stands for the name of a token if the client has sent only its secret.
+const AnyName = "*"
+
+// bearer matches an Authorization header with SECRET or NAME:SECRET. A session is in hexadecimal, and so does not match.
+var bearer = lazyregexp.New(`^Bearer (?:([^:\s]+):)?([A-Z2-7]{26,})$`)
+
+// FromBearer returns the token in an Authorization header of the scheme Bearer.
+func FromBearer(header string) (name, secret string, ok bool) {
+	m := bearer().FindStringSubmatch(header)
+	if m == nil {
+		return "", "", false
+	}
+	return cmp.Or(m[1], AnyName), m[2], true
+}
+
 // Find returns the token with a name and a secret. Every wrong pair gets the same answer after the same work.
 func Find(store Source, name, secret string) (Token, error) {
 	list, err := store.Load()
@@ -165,15 +186,15 @@ func Match(list []Token, name, secret string) (Token, error) {
 		if t.Name == name {
 			refused.Name = name
 		}
-		if subtle.ConstantTimeCompare(t.Hash, hash[:]) == 1 && t.Name == name {
+		if subtle.ConstantTimeCompare(t.Hash, hash[:]) == 1 && (t.Name == name || name == AnyName) {
 			found = i
 		}
 	}
 	if found < 0 {
-		return refused, fault.New(fault.Unauthenticated, "Ask the person who runs the server for a new secret: aergo token edit NAME --new-secret", "the token is not valid: its name or its secret is wrong, or it was revoked")
+		return refused, ErrInvalid
 	}
 	if t := list[found]; t.Expired() {
-		return refused, fault.New(fault.Unauthenticated, "Ask an admin for: aergo token edit "+name+" --expires 90d", "the token has expired, at %s", t.Expires.UTC().Format(time.RFC3339))
+		return refused, fault.New(fault.Unauthenticated, "Ask an admin for: aergo token edit "+t.Name+" --expires 90d", "the token has expired, at %s", t.Expires.UTC().Format(time.RFC3339))
 	}
 	return list[found], nil
 }

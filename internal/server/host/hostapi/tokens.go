@@ -48,11 +48,17 @@ func (s *Service) cipher() (cipher.AEAD, error) {
 	return cipher.NewGCMWithRandomNonce(block)
 }
 
-// Tokens returns the token with a name of the ledger at a place, if there is one. It opens no ledger.
+// Tokens returns the token with a name of the ledger at a place, if there is one, or all for token.AnyName. It opens no ledger.
 func (s *Service) Tokens(place, name string) ([]token.Token, error) {
 	place, err := s.host.Current(place)
-	if err != nil || !tenant.IsPlace(place) || dd.CheckIdentityName(name) != nil {
+	if err != nil || !tenant.IsPlace(place) {
 		return nil, err
+	}
+	if name == token.AnyName {
+		return s.readTokens(tokenPrefix(place))
+	}
+	if dd.CheckIdentityName(name) != nil {
+		return nil, nil
 	}
 	return s.readTokens(tokenPrefix(place) + name + "/")
 }
