@@ -43,7 +43,8 @@ func (a *app) cloneSource(given string) (string, error) {
 // joinToClone accepts an invitation, and returns the address of its ledger. It leaves a link unused if no clone can follow.
 func (a *app) joinToClone(link string) (string, error) {
 	joined, _, err := a.join(link, "", func(i hosting.Invitation) error {
-		if i.Ledger() == "" || i.Role == dd.Caller {
+		isForDevice := i.Role == "" && len(i.Steps) > 0
+		if i.Ledger() == "" && !isForDevice || i.Role == dd.Caller {
 			return fault.New(fault.InvalidArgument, "It is still valid. To accept it: aergo join LINK", "this invitation is not to a ledger that you can clone")
 		}
 		return nil
@@ -51,8 +52,36 @@ func (a *app) joinToClone(link string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if joined.Clone == "" {
+		if joined.Clone, err = a.onlyLedgerOn(joined.Host); err != nil {
+			return "", err
+		}
+	}
 	a.Say("  The link is used now. To clone again: aergo clone %s", human.ShellWord(human.Clean(joined.Clone)))
 	return joined.Clone, nil
+}
+
+// onlyLedgerOn returns the address of the ledger that the user can read on a host which they have just joined. It fails unless there is one.
+func (a *app) onlyLedgerOn(host string) (string, error) {
+	at, err := a.locateOnHost(host)
+	if err != nil {
+		return "", err
+	}
+	var all hosting.Listing
+	err = a.withHost(at, func(s hostSession) (err error) {
+		all, err = hosting.OpList.Do(a.ctx, s.Client, "")
+		return err
+	})
+	if err != nil {
+		return "", err
+	}
+
+	ledgers := all.Ordinary().Ledgers
+	if len(ledgers) != 1 {
+		return "", fault.New(fault.InvalidArgument, "The link is used now. List the ledgers with aergo db list, then: aergo clone OWNER/NAME",
+			"the link of a device names no ledger, and you can read %d on this host", len(ledgers))
+	}
+	return host + "/" + ledgers[0].Place, nil
 }
 
 // withJoinedHost adds advice to the error of a lookup of DOMAIN:PORT/NAME, if the user has joined a host with this port under another name.

@@ -3,6 +3,7 @@ package cli
 import (
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
@@ -17,6 +18,7 @@ func approveCommand(a *app) *cmdline.Command {
 		Name: "approve", Usage: "approve a merge into a protected branch", ArgsUsage: "SRC", Category: "history",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "into", Usage: "approve for branch `B`, not the current one"},
+			&ucli.BoolFlag{Name: "careful", Usage: "for a merge request: approve its careful merge, in which an overwritten value is a conflict"},
 		},
 		Action:      a.inRepo(runApprove),
 		Requestable: true, Completes: cmdline.Branch, Rights: connects,
@@ -43,7 +45,10 @@ func runApprove(a *app, c *ucli.Context, r *repo.Repository) error {
 		}
 	}
 	if is || a.request == nil && number != 0 {
-		return e.Approve(number)
+		return e.Approve(number, c.Bool("careful"))
+	}
+	if c.Bool("careful") {
+		return fault.New(fault.InvalidChoice, "aergo request approve NUMBER --careful", "--careful applies only to a merge request")
 	}
 	if a.request != nil {
 		if _, err := r.Ledger().Resolve(source); err == nil && a.request.Output != "-" { // ask reports a wrong name

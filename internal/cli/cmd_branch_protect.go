@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
@@ -157,6 +158,9 @@ func protectBranch(a *app, c *ucli.Context, r *repo.Repository) error {
 		return a.emit(jsonview.BranchOf(b))
 	}
 	a.Done("Branch %s is protected: %s.", b.Name, a.protection(b))
+	if c.Int("approvals") > 0 && !b.RequiresReview {
+		a.Say("  Approvals apply only to merges. To refuse direct writes too: aergo branch protect %s --require-review", human.ShellWord(b.Name))
+	}
 	if err := a.sayHandover(r, b); err != nil {
 		return err
 	}

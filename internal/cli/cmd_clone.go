@@ -25,8 +25,9 @@ id is refused later.
 SOURCE can be a Git repository to which aergo push has sent a ledger. The installed git reads it,
 with your Git login. If an HTTP address is not recognized as Git's, write git+https://….
 
-SOURCE can be the link of an invitation to a ledger, which is then accepted as by aergo join. If you
-have joined only one host, OWNER/NAME is enough.
+SOURCE can be the link of an invitation to a ledger, which is then accepted as by aergo join. The
+link of a device also works, if you can read only one ledger. If you have joined only one host,
+OWNER/NAME is enough.
 
 An address can begin with an access token, as in https://NAME:SECRET@HOST/…, or AERGO_TOKEN can have
 NAME:SECRET. The clone then works under that token, which is stored in your key folder.

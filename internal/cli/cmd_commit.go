@@ -44,9 +44,9 @@ unless a flag settles it. As in aergo resolve, "ours" is the branch. --both can 
 
 func runCommit(a *app, c *ucli.Context) error {
 	if paths, err := a.workingCopyPaths(); len(paths) == 0 {
-		next := "aergo call CONTRACT.ACTION NAME=VALUE\nTo edit a plain database as a file in this clone: aergo checkout DATABASE FILE"
+		next := `To give a change a message: aergo sql "UPDATE …" -m TEXT` + "\nTo edit a plain database as a file in this clone: aergo checkout DATABASE FILE"
 		return cmp.Or[error](err, fault.New(fault.UnknownCommand, next,
-			"there is nothing to commit: each call is stored in a block at once, and aergo track has not been given a SQLite file"))
+			"there is nothing to commit: each statement is committed when it runs, and no file is tracked"))
 	}
 	take := workcopy.CommitOptions{TakeBranch: c.Bool("ours"), TakeFile: c.Bool("theirs"), KeepBoth: c.Bool("both")}
 	if _, err := workingcopy.TakeOf(take.TakeBranch, take.TakeFile, take.KeepBoth); err != nil { // once, and not for each file

@@ -66,7 +66,14 @@ func runExport(a *app, c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	return sayExported(a, name, format, done)
+	if err := sayExported(a, name, format, done); err != nil {
+		return err
+	}
+	looksLikeTable := format == export.Folder && len(o.Tables) == 0 && len(done.Tables) > 1 && tableNamed(r, o.At, name) != ""
+	if looksLikeTable {
+		a.Say("  The argument names the output, not a table. To export one table: aergo export %s --table %s", human.ShellWord(name+".csv"), human.ShellWord(name))
+	}
+	return nil
 }
 
 func sayExported(a *app, name string, format export.Format, done tables.Exported) error {

@@ -74,7 +74,7 @@ func runGet(a *app, c *ucli.Context, r *repo.Repository) error {
 	}
 	bar := a.Progress("KB", int(total>>10))
 	defer bar.End()
-	made, left := map[string]bool{}, 0
+	made, left, next := map[string]bool{}, 0, "An erased file cannot be brought back. The other files are written."
 	wrote := func(n int) { bar.Add(n >> 10) }
 	if missing == nil {
 		err, list = writeFile(a, r, f, to, wrote), nil
@@ -97,9 +97,12 @@ func runGet(a *app, c *ucli.Context, r *repo.Repository) error {
 		} else if err != nil {
 			return err
 		}
+		if fault.Is(err, fault.FileAccess) {
+			next = "These files could not be written. To get a file under another name: aergo get PATH FILE"
+		}
 	}
 	if left > 0 {
-		return fault.New(fault.FileAccess, "These files could not be written. To get a file under another name: aergo get PATH FILE", "%d of %d files are not in %s", left, len(list), name)
+		return fault.New(fault.FileAccess, next, "%d of %d files are not in %s", left, len(list), name)
 	}
 	if a.JSON {
 		return a.emit(map[string]any{"file": name, "files": max(1, len(list)), "bytes": total})

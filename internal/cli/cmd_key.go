@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/keyring"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -147,6 +148,26 @@ func keyShow(a *app, c *ucli.Context) error {
 		a.Say("%s", k.Account)
 	default:
 		a.Columns([][]string{{"name", k.Name}, {"account", string(k.Account)}, {"public", k.Line}, {"file", k.Path}})
+		if c.NArg() == 0 {
+			return a.sayOwnNames()
+		}
 	}
 	return nil
+}
+
+// sayOwnNames prints the user's name in the open ledger, or else on each host that they have joined.
+func (a *app) sayOwnNames() error {
+	if a.repo != nil {
+		if name := a.repo.Ledger().NameOf(a.account()); name != "" {
+			a.Note("You are %s in this ledger. To see your roles: aergo access %s", human.Clean(name), human.ShellWord(human.Clean(name)))
+		}
+		return nil
+	}
+	hosts, err := a.knownHosts().read()
+	for _, host := range hosts {
+		if host.Name != "" {
+			a.Note("You have joined %s as %s.", host.URL, human.Clean(host.Name))
+		}
+	}
+	return err
 }

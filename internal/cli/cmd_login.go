@@ -31,10 +31,17 @@ func loginCommand(a *app) *cmdline.Command {
 }
 
 func runLogin(a *app, c *ucli.Context) error {
+	if isInvitation(c.Args().First()) && !c.IsSet("user") {
+		return runJoin(a, c)
+	}
+	host, isHost, err := a.knownHosts().Parse(c.Args().First())
+	if err == nil && isHost && host.Owner == "" && !c.IsSet("user") { // ParseAddress reports an error
+		return a.checkLogin(host)
+	}
+
 	at, err := sync.ParseAddress(c.Args().First())
 	if f := fault.Of(err); f != nil {
-		return fault.New(f.ID, "A host needs no login. Accept an invitation with aergo join LINK, or make a link on a computer that has joined: aergo device add\n"+
-			"For single sign-on, give the address of a ledger. "+f.Next, "%w", err)
+		return fault.New(f.ID, joinAdvice+" "+f.Next, "%w", err)
 	}
 	if err != nil {
 		return err
@@ -65,6 +72,27 @@ func runLogin(a *app, c *ucli.Context) error {
 	}
 	a.Next("aergo clone %s", c.Args().First())
 	return a.document(w)
+}
+
+const joinAdvice = "A host needs no login. Accept an invitation with aergo join LINK, or make a link on a computer that has joined: aergo device add\n" +
+	"For single sign-on, give the address of a ledger."
+
+// checkLogin tells the user who they are on a host. Their key logs them in with each command.
+func (a *app) checkLogin(at hostPlace) error {
+	known, err := a.knownHosts().Get(at.Host)
+	if err != nil {
+		return err
+	}
+	if known.Home == "" {
+		return fault.New(fault.InvalidValue, joinAdvice, "this computer has not joined %s", at.Host.URL)
+	}
+	return a.withHost(at, func(s hostSession) error {
+		if _, err := s.Devices(a.ctx); err != nil {
+			return err
+		}
+		a.Done("You are %s on %s. Your key logs you in with each command.", human.Clean(known.Name), at.Host.URL)
+		return a.document(joinedJSON{Host: at.Host.URL, Owner: known.Home, Name: known.Name})
+	})
 }
 
 // followLoginStep tells the user what to do, and asks for what the server needs.

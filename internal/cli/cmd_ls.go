@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/cli/shell"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -45,10 +46,28 @@ func runLs(a *app, c *ucli.Context, r *repo.Repository) error {
 	}
 	if len(lines) == 0 {
 		a.Say("There are no files. To store one: aergo put FILE /PATH")
-		a.Say(`To list the tables: aergo sql "SHOW TABLES"`)
+		noteTables(a, r, rev)
 	}
 	a.Columns(lines)
 	return nil
+}
+
+// noteTables names the tables at a revision, which Dolt's ls lists.
+func noteTables(a *app, r *repo.Repository, rev string) {
+	contracts, err := shell.DeployedContracts(r, rev)
+	if err != nil {
+		a.Note("The tables cannot be listed: %s", human.Clean(err.Error()))
+		return
+	}
+	var names []string
+	for _, c := range contracts {
+		for _, t := range c.Tables {
+			names = append(names, human.Clean(c.Name+"."+t.Name))
+		}
+	}
+	if len(names) > 0 {
+		a.Note("The tables are:\n  %s", strings.Join(names, "\n  "))
+	}
 }
 
 // lsJSON prints all files below a folder.

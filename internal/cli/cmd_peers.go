@@ -110,7 +110,7 @@ func peersAdd(a *app, c *ucli.Context, r *repo.Repository) error {
 	line := a.peerLine(p)
 	a.Done("%s %s: %s, %s.", line[1], line[0], line[2], line[3])
 	if !there && r.Ledger().CheckRead(p.Account, objectstore.Hash{}) != nil {
-		a.Next("the peer cannot read the ledger yet: aergo grant reader --to %s", p.Account)
+		a.Next("unless the peer joins by an invitation, it needs a role to read the ledger: aergo grant reader --to %s", p.Account)
 	}
 	return a.document(jsonview.PeersOf([]dd.Peer{p})[0])
 }

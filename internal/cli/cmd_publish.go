@@ -19,7 +19,8 @@ func publishCommand(a *app) *cmdline.Command {
 		Flags: []ucli.Flag{&ucli.BoolFlag{Name: "revoke", Usage: "make the blocks with your own key again"}},
 		Description: `The host stores the ledger and makes its blocks, so that merges and invitations take effect without
 your machine. It cannot sign a call or grant a role. It becomes the remote origin. If you have
-joined only one host, OWNER/NAME is enough. The name of a remote stands for its address.
+joined only one host, OWNER/NAME is enough. The name of a remote stands for its address. If you
+are the first admin of the host, a new OWNER becomes an organisation.
 
 At a terminal, the command then offers to make the ledger the team's, as aergo share --team does.`,
 	}

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"os"
+	"strconv"
 	"strings"
 
 	ucli "github.com/urfave/cli/v2"
@@ -10,6 +11,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/forward"
+	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 )
 
@@ -20,9 +23,16 @@ func switchCommand(a *app) *cmdline.Command {
 			&ucli.BoolFlag{Name: "create", Aliases: []string{"c"}, Usage: "create the branch first"},
 			&ucli.BoolFlag{Name: "scratch", Usage: "with -c: make a scratch branch, whose calls can never be merged or published"},
 			mergePolicyFlag(),
+			&ucli.BoolFlag{Name: "request", Usage: "NAME is the number of a merge request: fetch its branch, and switch to it"},
 		},
 		Action:   a.action(runSwitch),
 		Everyday: 11, Completes: cmdline.Branch, Copies: cmdline.Follow,
+		Rights: func(c *ucli.Context) forward.Rights {
+			if c.Bool("request") {
+				return connects(c)
+			}
+			return forward.Rights{}
+		},
 		Description: `To return to the previous branch, run "aergo switch -".`,
 	}
 }
@@ -37,7 +47,35 @@ func runSwitch(a *app, c *ucli.Context) error {
 	if c.IsSet("merge") && !c.Bool("create") {
 		return fault.New(fault.InvalidArgument, "aergo switch -c --merge consistent NAME", "--merge works only with -c")
 	}
+	if c.Bool("request") {
+		return switchToRequest(a, c)
+	}
 	return switchBranch(a, c, c.Args().Slice(), c.Bool("create"))
+}
+
+// switchToRequest makes the branch of a merge request the current one.
+func switchToRequest(a *app, c *ucli.Context) error {
+	number, err := strconv.ParseInt(c.Args().First(), 10, 64)
+	if err != nil || c.Bool("create") {
+		return fault.New(fault.InvalidArgument, "To list them: aergo request", "--request takes the number of a merge request, and creates no branch")
+	}
+	r, err := a.open()
+	if err != nil {
+		return err
+	}
+	if err := a.refresh(); err != nil {
+		return err
+	}
+
+	book, err := mergerequest.Open(r)
+	if err != nil {
+		return err
+	}
+	q, err := book.Get(a.ctx, number)
+	if err != nil {
+		return err
+	}
+	return switchBranch(a, c, []string{q.From}, false)
 }
 
 // switchBranch makes a branch the current one. args are its name and, if it is to be created, optionally where it starts.

@@ -39,6 +39,7 @@ func tokenCommand(a *app) *cmdline.Command {
 			{
 				Name: "new", Usage: "make a token", ArgsUsage: "NAME", Action: a.withTokens(tokenNew),
 				Flags: []ucli.Flag{
+					&ucli.StringFlag{Name: "role", Usage: "give the token the role `R`: reader, writer (calls all that its roles allow) or editor (also writes a team's tables)"},
 					&ucli.StringSliceFlag{Name: "call", Usage: "let the token call the action `CONTRACT.ACTION`; may be repeated. CONTRACT.* allows INSERT, UPDATE and DELETE instead"},
 					&ucli.BoolFlag{Name: "no-read", Usage: "with --call: the token reads nothing but the results of its own calls"},
 					&ucli.BoolFlag{Name: "propose", Usage: "for a bot: the token reads, writes the branches NAME/*, and opens merge requests, but cannot write main"},
@@ -46,8 +47,9 @@ func tokenCommand(a *app) *cmdline.Command {
 					&ucli.StringFlag{Name: "schema", Usage: "let the token create and write the tables of the new contract `NAME`, at the PostgreSQL port"},
 					expires, semantics, locking,
 				},
-				Description: `A token is a name and secret that a client sends as HTTP Basic credentials. The server signs the
-client's calls with the token's own key, so the ledger records the token's name.
+				Description: `A token is a name and secret that a client sends as HTTP Basic credentials, or the secret alone as
+a Bearer token. The server signs the client's calls with the token's own key, so the ledger records
+the token's name.
 
 A new token gets the reader role on the current branch, or writer with --call; aergo grant and
 aergo revoke change its roles. The token can call only the listed actions, which aergo token edit
@@ -153,7 +155,10 @@ func listTokens(a *app, c *ucli.Context, r *repo.Repository, store token.Store) 
 
 func tokenNew(a *app, c *ucli.Context, r *repo.Repository, store token.Store) error {
 	name := c.Args().First()
-	calls := c.StringSlice("call")
+	calls, err := callsOfNewToken(c, r)
+	if err != nil {
+		return err
+	}
 	if c.Bool("propose") {
 		if err := checkProposing(c, r); err != nil {
 			return err

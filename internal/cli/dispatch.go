@@ -41,6 +41,9 @@ func (a *app) dispatch(c *ucli.Context) error {
 		if done, err := a.forward(c.String("repo")); done || err != nil {
 			return err
 		}
+		for _, flag := range a.invocation.Overridden {
+			a.Note("Warning: %s takes one value, so only the last %[1]s is used.", flag)
+		}
 		err := a.tracked(name, func() error { return a.runWithCopies(command, c) })
 		a.copyOrganisation()
 		if err == nil {

@@ -28,11 +28,11 @@ aergo request call shop.sell sku=tea n=3 -o ../signed
 
 // habitWords are what stands for the words in capitals of an answer.
 var habitWords = strings.NewReplacer("CONTRACT.ACTION NAME=VALUE", "shop.sell sku=tea n=1", "CONTRACT.TABLE", "shop.item", "CONTRACT", "shop",
-	"SELECT …", "SELECT 1", "FILE.csv", "../towns.csv --yes", "--table TABLE", "--table item", "BRANCH", "eu", "cherry-pick BLOCK", "cherry-pick side", "BLOCK", "HEAD", "NEW", "new", "QUERY.sql", "../query.sql", "FILE.sql", "../note.sql --yes", "FILE", "../signed",
+	"SELECT …", "SELECT 1", "UPDATE …", "UPDATE item SET price = 1", "FILE.csv", "../towns.csv --yes", "--table TABLE", "--table item", "BRANCH", "eu", "cherry-pick BLOCK", "cherry-pick side", "BLOCK", "HEAD", "NEW", "new", "QUERY.sql", "../query.sql", "FILE.sql", "../note.sql --yes", "FILE", "../signed",
 	"archive REV FILE", "archive main old.bundle", "CALLS", "calls", "OUT", "out", "DIR --origin PATH", "new --origin ../books", "DIR", "new", "FOLDER", ".", "TEXT", "text", " A B", " main eu", " A...B", " main...eu", "[TABLE]", "item", "TX", "$(cat ../tx)", "PATH", "../books", "SOURCE", "../books")
 
 // adviceForScripts begins the answers that need a server or an open merge. The scripts run these commands.
-var adviceForScripts = []string{"aergo push", "aergo request open", "aergo resolve"}
+var adviceForScripts = []string{"aergo push", "aergo request open", "aergo request approve", "aergo request changes", "aergo request comment", "aergo resolve"}
 
 // TestHabits types what people remember of Git, Dolt, psql and sqlite3, and compares
 // the answers with testdata/habits; UPDATE=1 writes them. It does what they say, too:

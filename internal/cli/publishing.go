@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/client"
+	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
@@ -23,6 +24,9 @@ func (a *app) publishAt(r *repo.Repository, at hostPlace) (hostPlace, error) {
 	at.Ledger = r.Ledger().ID()
 	origin := tracking.Remote{Name: tracking.Origin, Address: at.Address().String()}
 	err = a.withHost(at, func(s hostSession) error {
+		if err := a.createMissingOrg(s); err != nil {
+			return err
+		}
 		to := &sync.Client{Address: at.Address(), Key: s.Key}
 		defer to.Close()
 		return s.Publish(a.ctx, r, at.Path(), func() error {
@@ -40,6 +44,28 @@ func (a *app) publishAt(r *repo.Repository, at hostPlace) (hostPlace, error) {
 		remotes = slices.Delete(remotes, i, i+1)
 	}
 	return at, client.SetRemotes(a.repo, append(remotes, origin))
+}
+
+// createMissingOrg creates the organisation of a new ledger, if the host lacks it and lets the user create it. It does not replace one that
+// the user has seen, which a restored host may have lost.
+func (a *app) createMissingOrg(s hostSession) error {
+	if _, isKnown := s.Known.Seen[hosting.OrgOf(s.Owner)]; isKnown || s.Known.Home == "" {
+		return nil
+	}
+	_, denial := hosting.OpPrepare.Do(a.ctx, s.Client, s.Path())
+	if !fault.Is(denial, fault.PermissionDenied) {
+		return denial
+	}
+
+	err := s.CreateOrg(a.ctx, s.Owner)
+	if fault.Is(err, fault.PermissionDenied) {
+		return denial
+	}
+	if err != nil {
+		return err
+	}
+	a.Done("The organisation %s is new, and you are its admin.", s.Owner)
+	return nil
 }
 
 // pushProducer pushes the directory, and the registered branches that the user produces. Until a change of the producer has arrived, the host

@@ -117,8 +117,8 @@ func approvalOf(preview repo.MergeResult, into string) repo.ApprovePreview {
 }
 
 // Approve approves the rows that a merge request changes.
-func (e reviewer) Approve(number int64) error {
-	q, v, err := e.reviewed(number, mergerequest.Approved, false)
+func (e reviewer) Approve(number int64, careful bool) error {
+	q, v, err := e.reviewed(number, mergerequest.Approved, careful)
 	if err == nil {
 		e.ShortVerdicts(v.Preview)
 		err = e.confirm(q, v, "Approve")

@@ -157,6 +157,10 @@ func (a *app) admitToken(r *repo.Repository, t token.Token, branch string, calls
 			list = append(list, dd.Grant{Role: role, Pattern: preview.Folder + "*", Account: account})
 		}
 	}
+	editor := dd.EditorGrant(account)
+	if a.cmd.String("role") == string(dd.Editor) && !roles.HasGrant(grants, editor) {
+		list = append(list, editor)
+	}
 	binding, err := schemaBinding(r.Ledger(), t)
 	if err != nil {
 		return false, err
@@ -189,7 +193,7 @@ func (a *app) keepsRevokedRole(r *repo.Repository, t token.Token, calls, renew b
 		return false, err
 	}
 	isNew := renew && t.Hash == nil && len(grants) == 0
-	asksForRole := a.cmd.IsSet("call") || a.cmd.IsSet("schema") || a.cmd.Bool("propose")
+	asksForRole := a.cmd.IsSet("call") || a.cmd.IsSet("role") || a.cmd.IsSet("schema") || a.cmd.Bool("propose")
 	lacksRole := !hasNeededRole(t, grants, calls) || t.Proposes && len(proposerGrants(t, grants)) > 0
 	return !isNew && !asksForRole && lacksRole, nil
 }

@@ -283,12 +283,21 @@ func utc(t time.Time) string { return t.UTC().Format("2006-01-02 15:04") }
 
 // Skipped lists what a verification could not check.
 func Skipped(report audit.Report) (lines []string) {
-	for _, n := range []struct {
-		n    int
-		what string
-	}{{report.Imported, "blocks imported from format 0; their signatures and rows are valid, and the owner vouches for their rights and results"}, {report.Shallow, "blocks of which this replica has only the headers; their signatures and rights are valid. To get the rest: aergo fetch --unshallow"}, {report.Unjudged, "merges whose choice of calls was not checked, because this replica lacks their source blocks; their signatures are valid, and their results may be wrong"}, {report.Erased, "transactions whose arguments were erased"}, {report.Unexecuted, "blocks executed again only in part, because arguments or rows were erased; the results of the other calls may be wrong"}, {report.WithoutEVM, "blocks not executed again, because this machine lacks the EVM module of their Solidity contracts; their signatures are valid, and their results may be wrong. See: aergo explain AG0446"}, {report.WithoutGas, "blocks whose rows and results are right, but whose gas was not recomputed, because this program was built with another SQLite. See: aergo explain AG0940"}, {report.OtherEngine, "blocks not executed again, because this program does not have their engine; their signatures are valid, and their results may be wrong"}} {
-		if n.n > 0 {
-			lines = append(lines, fmt.Sprintf("%d %s", n.n, n.what))
+	for _, skipped := range []struct {
+		count      int
+		noun, what string
+	}{
+		{report.Imported, "block", "imported from format 0; their signatures and rows are valid, and the owner vouches for their rights and results"},
+		{report.Shallow, "block", "of which this replica has only the headers; their signatures and rights are valid. To get the rest: aergo fetch --unshallow"},
+		{report.Unjudged, "merge", "whose choice of calls was not checked, because this replica lacks their source blocks; their signatures are valid, and their results may be wrong"},
+		{report.Erased, "transaction", "whose arguments were erased"},
+		{report.Unexecuted, "block", "executed again only in part, because arguments or rows were erased; the results of the other calls may be wrong"},
+		{report.WithoutEVM, "block", "not executed again, because this machine lacks the EVM module of their Solidity contracts; their signatures are valid, and their results may be wrong. See: aergo explain AG0446"},
+		{report.WithoutGas, "block", "whose rows and results are right, but whose gas was not recomputed, because this program was built with another SQLite. See: aergo explain AG0940"},
+		{report.OtherEngine, "block", "not executed again, because this program does not have their engine; their signatures are valid, and their results may be wrong"},
+	} {
+		if skipped.count > 0 {
+			lines = append(lines, human.Plural(skipped.count, skipped.noun)+" "+skipped.what)
 		}
 	}
 	if len(report.Unproven) > 0 {

@@ -38,6 +38,9 @@ func PrintCommand(p *render.Printer, verbs []*Command, path []string) (CommandJS
 	var found *Command
 	for _, name := range path {
 		c := FindCommand(level, name)
+		if c == nil && found != nil && found.TakesCommand && FindCommand(verbs, name) != nil {
+			c = FindCommand(verbs, name)
+		}
 		if c == nil {
 			return CommandJSON{}, UnknownCommand(level, where, name)
 		}

@@ -22,6 +22,8 @@ type Invocation struct {
 	Argv []string   // the command line for the flag parser
 	Help bool       // --help or -h was among the flags
 
+	Overridden []string // the command's flags that take one value, and have got different ones
+
 	Request *RequestFlags // the command after aergo request, or nil
 }
 
@@ -121,9 +123,6 @@ func ParseCommandLine(global []ucli.Flag, verbs []*Command, args []string) (Invo
 	}
 	v.descend(verbs, &rest)
 	if len(v.Path) == 0 && len(rest) > 0 { // check the command before its flags, since the flags may be those of another program
-		if err := suggest.ForeignSubcommand(rest); err != nil {
-			return v, err
-		}
 		return v, UnknownCommand(verbs, "aergo", rest[0])
 	}
 
@@ -140,6 +139,9 @@ func ParseCommandLine(global []ucli.Flag, verbs []*Command, args []string) (Invo
 			continue
 		}
 		if first := CanonicalFlag(own, f.name); first != "" {
+			if overrides(own, after, token(first)) {
+				v.Overridden = append(v.Overridden, dashed(first))
+			}
 			after = append(after, token(first))
 		} else if first := CanonicalFlag(global, f.name); first != "" {
 			before = append(before, token(first))
@@ -153,6 +155,16 @@ func ParseCommandLine(global []ucli.Flag, verbs []*Command, args []string) (Invo
 	}
 	v.Argv = append(append(append(v.Argv, after...), "--"), rest...)
 	return v, nil
+}
+
+// overrides tells whether a flag, written as --NAME=VALUE, replaces a text that an earlier one has set.
+func overrides(declared []ucli.Flag, earlier []string, flag string) bool {
+	name := flagName(flag)
+	takesText := slices.ContainsFunc(declared, func(f ucli.Flag) bool {
+		text, is := f.(*ucli.StringFlag)
+		return is && text.Name == name
+	})
+	return takesText && slices.ContainsFunc(earlier, func(other string) bool { return flagName(other) == name && other != flag })
 }
 
 // descend removes the command, and the subcommand if there is one, from the arguments. After aergo

@@ -14,19 +14,18 @@ import (
 // habits are words from Git, Dolt, psql and sqlite3 that are not commands of aergo. Each has an
 // explanation, and the command to use instead.
 var habits = []habit{
-	{"commit add stage begin", "each call is stored in a block at once, so there is nothing to commit", "aergo call CONTRACT.ACTION NAME=VALUE"},
-	{"insert update delete upsert", "only the actions of a contract write rows", "aergo call CONTRACT.ACTION NAME=VALUE"},
+	{"commit add stage begin", "each statement is committed when it runs, and -m gives it a message", `aergo sql "UPDATE …" -m TEXT`},
+	{"insert update delete upsert", "sql runs statements, and call runs the actions of a contract", `aergo sql "UPDATE …" · aergo call CONTRACT.ACTION NAME=VALUE`},
 	{"select with values find", "to read tables write query before the SQL", `aergo query "SELECT …"`},
-	{"co", "switch changes the branch", "aergo switch BRANCH · aergo switch -c NEW"},
 	{"reset", "undo removes blocks that nobody else has, and revert undoes the changes of any block", "aergo undo · aergo revert BLOCK"},
 	{"rollback", "revert undoes the changes of a block, and restore brings back the rows of an earlier time", "aergo revert BLOCK · aergo restore REV"},
-	{"stash", "use a scratch branch for work that you will not publish", "aergo branch NEW --scratch"},
-	{"history shortlog whatchanged notes", "the log keeps all blocks, and blame shows who changed a row", "aergo log · aergo blame CONTRACT.TABLE"},
+	{"stash", "your changes are committed on their branch, so you can switch at any time", "aergo switch BRANCH · aergo switch -c NEW"},
+	{"shortlog whatchanged notes", "the log keeps all blocks, and blame shows who changed a row", "aergo log · aergo blame CONTRACT.TABLE"},
 	{"rev-parse cat-file rev-list merge-base", "show prints a block with its id and calls", "aergo show BLOCK"},
-	{"fsck check constraints", "verify checks the whole ledger", "aergo verify"},
+	{"check constraints", "verify checks the whole ledger", "aergo verify"},
 	{"prune vacuum repack clean", "gc removes unreferenced data", "aergo gc"},
 	{"fork worktree submodule", "init copies a ledger on this machine as a private branch", "aergo init DIR --origin PATH"},
-	{"tables table schema describe desc show dt dn dv di d l", "these commands list the contracts and their tables", "aergo contract list · aergo contract show CONTRACT"},
+	{"tables table schema describe desc show dt dn dv di d l", "sql lists the tables, and the columns of one", `aergo sql "SHOW TABLES" · aergo sql "DESCRIBE CONTRACT.TABLE"`},
 	{"mv cp ls-files ls-tree upload download", "put and get copy files, and ls lists them", "aergo ls"},
 	{"prove", "the command proof proves a row, a transaction or a file", "aergo help proof"},
 	{"dump copy unload", "export writes the tables to files", "aergo export OUT.sqlite · aergo export DIR"},
@@ -37,23 +36,14 @@ var habits = []habit{
 	{"creds account accounts", "an account is made from a key", "aergo key list · aergo key new NAME"},
 	{"read i source", "sql runs the statements of a file", "aergo sql < QUERY.sql"},
 	{"c connect use open attach database databases", "each ledger is a folder, and -C chooses it", "aergo -C FOLDER status"},
-	{"create alter drop truncate", "a new version of a contract changes its tables", "aergo deploy FILE.sql"},
-	{"user users role roles du whoami", "users are keys with names in the directory", "aergo identity list · aergo key show"},
+	{"create alter drop truncate", "sql runs statements, and deploy takes a whole contract", `aergo help sql · aergo deploy FILE.sql`},
+	{"user users member members role roles du", "invite adds a person, and identity lists the names", "aergo help invite · aergo identity list"},
 	{"apply am patch", "submit runs calls that others have signed", "aergo submit FILE"},
 	{"format-patch", "request signs a call that others will run", "aergo request call CONTRACT.ACTION NAME=VALUE -o CALLS"},
 	{"squash amend", "blocks cannot be changed, only reverted", "aergo revert BLOCK"},
 	{"sql-server", "serve --sql accepts SQL clients over the PostgreSQL protocol", "aergo help serve"},
 	{"start server run daemon", "serve keeps a ledger open for other commands; they work without it, too", "aergo help serve"},
 	{"webhook webhooks hook hooks trigger cron", "the command on runs a program or notifies a URL, after an event or on a schedule", `aergo on CONTRACT.EVENT -- PROGRAM · aergo on block URL · aergo on "0 6 * * *" -- PROGRAM`},
-	{"pr mr pull-request merge-request", "request opens and lists merge requests", "aergo request open --title TEXT · aergo request"},
-	{"backup", "a bundle is a backup", "aergo bundle create BACKUP"},
-}
-
-// tableHabits has the same for the subcommands of Dolt's table.
-var tableHabits = []habit{
-	{"import", "import loads a file into a table", "aergo import FILE.csv"},
-	{"export", "export writes tables to files", "aergo export OUT.csv --table TABLE"},
-	{"rm mv cp", "SQL statements change tables", "aergo help sql"},
 }
 
 // identityHabit answers Git's settings of the user's name.
@@ -67,31 +57,36 @@ var flagHabits = map[string][]habit{
 		{"--merges --not", "the graph shows which blocks are merges", "aergo log --graph"},
 		{"-p --patch", "log --stat counts the changed rows, and diff prints them", "aergo log --stat · aergo diff BLOCK~1 BLOCK"},
 		{"--before --until", "a time can be used as a revision, and means the block at that time", "aergo log yesterday"},
-		{"--after", "the flag is --since", "aergo log --since yesterday"},
-		{"--max-count", "the flag is -n", "aergo log -n 5"},
 		{"--grep -S", "grep searches the whole history", "aergo grep TEXT"},
 	},
-	"branch":       {{"-r -v -vv -l --list --show-current", "branch already lists all branches and marks the current one", "aergo branch"}, {"--contains", "log lists the blocks that a branch has and the current one lacks", "aergo log ..BRANCH"}},
-	"commit":       {{"--amend", "blocks cannot be changed, but undo removes those that nobody else has", "aergo undo"}, {"-a -am --all", "commit always signs all changes", "aergo commit -m TEXT"}},
-	"checkout":     {{"-B -t --track --detach", "-b creates a branch, which can begin at any revision", "aergo checkout -b NEW BLOCK"}},
-	"config":       {{"--global --system --local", "all settings belong to one repository; " + identityHabit.why, "aergo config · " + identityHabit.next}},
-	"conflicts":    {{"--ours --theirs", "resolve decides conflicts", "aergo resolve --ours · aergo resolve --theirs"}},
-	"export":       {{"-o --output", "the file needs no flag", "aergo export OUT.sqlite · aergo export OUT.csv --table TABLE"}},
-	"request open": {{"-m --message", "the flag is --title", "aergo request open --title TEXT"}},
+	"branch":    {{"-r -v -vv -l --list --show-current", "branch already lists all branches and marks the current one", "aergo branch"}, {"--contains", "log lists the blocks that a branch has and the current one lacks", "aergo log ..BRANCH"}},
+	"commit":    {{"--amend", "blocks cannot be changed, but undo removes those that nobody else has", "aergo undo"}, {"-a -am --all", "commit always signs all changes", "aergo commit -m TEXT"}},
+	"checkout":  {{"-B -t --track --detach", "-b creates a branch, which can begin at any revision", "aergo checkout -b NEW BLOCK"}},
+	"config":    {{"--global --system --local", "all settings belong to one repository; " + identityHabit.why, "aergo config · " + identityHabit.next}},
+	"conflicts": {{"--ours --theirs", "resolve decides conflicts", "aergo resolve --ours · aergo resolve --theirs"}},
+	"request open": {
+		{"-r --reviewer -a --assignee", "everybody who may review sees the request; name a person in a comment", "aergo request open --title TEXT"},
+		{"-d --draft", "to share a branch without a review, only push it", "aergo push -u"},
+		{"-f --fill", "without --title, the request is named after its branch", "aergo request open"},
+	},
+	"request list": {{"-s --state", "--all also lists those that are closed", "aergo request list --all"}},
+	"approve":      {{"-b --body -m --message", "an approval has no text, but a comment has", "aergo request comment NUMBER TEXT"}},
 	"push":         {{"--mirror --all", "push sends the branches that the server has, and those that you name; a bundle has all branches", "aergo push origin BRANCH · aergo bundle create MIRROR"}},
 	"diff":         {{"--cached --staged", "nothing is staged, because each call is stored in a block at once", "aergo diff BLOCK~1 BLOCK"}},
-	"merge":        {{"-X -s --strategy", "a merge runs the calls again, and --consistent compares cells", "aergo merge BRANCH --dry-run"}},
-	"cherry-pick":  {{"-x -n -e", "the new block always names the transactions that it repeats", "aergo cherry-pick BLOCK"}},
-	"fetch":        {{"--all --tags", "fetch gets all branches and tags of one remote; the command remote lists the remotes", "aergo remote"}},
-	"undo":         {{"--hard --soft", "undo always removes the rows of the blocks, too", "aergo undo"}},
-	"rebase":       {{"-i --interactive", "cherry-pick picks single blocks or calls", "aergo cherry-pick BLOCK"}},
-	"status":       {{"-s --short -sb -b --porcelain", "status is always short; programs can use --json", "aergo status"}},
-	"init":         {{"--bare", "a ledger has no working files that --bare could leave out", "aergo init DIR"}},
-	"tag":          {{"-l --list", "tag without a name lists the tags", "aergo tag"}, {"-s --sign", "every tag is signed", "aergo tag NEW -m TEXT"}, {"-f --force", "a tag never moves, but it can be withdrawn", "aergo tag NEW"}},
-	"revert":       {{"-n --no-commit", "a revert always makes a block; --dry-run only shows it", "aergo revert BLOCK --dry-run"}},
-	"switch":       {{"-C --detach", "you can query an older block without switching to it", `aergo query "SELECT …" --at BLOCK`}},
-	"sql":          {{"-c -e -cmd --command --execute", "the statement needs no flag", `aergo sql "SELECT …"`}},
-	"query":        {{"-c -e -q --command --execute", "the statement needs no flag", `aergo query "SELECT …"`}, {"--csv -csv --markdown -line -column -header", "--format sets how rows are printed", `aergo query "SELECT …" --format csv`}},
+	"merge": {
+		{"-X -s --strategy", "a merge runs the calls again, and --consistent compares cells", "aergo merge BRANCH --dry-run"},
+		{"-d --delete-branch", "the branch stays until you delete it", "aergo push origin --delete BRANCH"},
+	},
+	"cherry-pick": {{"-x -n -e", "the new block always names the transactions that it repeats", "aergo cherry-pick BLOCK"}},
+	"fetch":       {{"--all --tags", "fetch gets all branches and tags of one remote; the command remote lists the remotes", "aergo remote"}},
+	"undo":        {{"--hard --soft", "undo always removes the rows of the blocks, too", "aergo undo"}},
+	"rebase":      {{"-i --interactive", "cherry-pick picks single blocks or calls", "aergo cherry-pick BLOCK"}},
+	"status":      {{"-s --short -sb -b --porcelain", "status is always short; programs can use --json", "aergo status"}},
+	"init":        {{"--bare", "a ledger has no working files that --bare could leave out", "aergo init DIR"}},
+	"tag":         {{"-l --list", "tag without a name lists the tags", "aergo tag"}, {"-s --sign", "every tag is signed", "aergo tag NEW -m TEXT"}, {"-f --force", "a tag never moves, but it can be withdrawn", "aergo tag NEW"}},
+	"revert":      {{"-n --no-commit", "a revert always makes a block; --dry-run only shows it", "aergo revert BLOCK --dry-run"}},
+	"switch":      {{"-C --detach", "you can query an older block without switching to it", `aergo query "SELECT …" --at BLOCK`}},
+	"query":       {{"--markdown -line -column -header", "--format sets how rows are printed", `aergo query "SELECT …" --format csv`}},
 }
 
 // sqlHabits are statements of other databases that the shell does not have, by their first word.
@@ -168,19 +163,6 @@ func ForeignCommand(where, given string) error {
 	for _, h := range habits {
 		if h.answers(word) {
 			return fault.New(fault.UnknownCommand, h.next, "%s has no %s: %s", where, given, h.why)
-		}
-	}
-	return nil
-}
-
-// ForeignSubcommand returns the error for a command line that begins with table and a word in tableHabits; otherwise nil.
-func ForeignSubcommand(words []string) error {
-	if len(words) < 2 || words[0] != "table" {
-		return nil
-	}
-	for _, h := range tableHabits {
-		if h.answers(words[1]) {
-			return fault.New(fault.UnknownCommand, h.next, "there is no command table %s: %s", words[1], h.why)
 		}
 	}
 	return nil

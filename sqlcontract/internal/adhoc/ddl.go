@@ -191,6 +191,9 @@ func (s *ddl) find() error {
 		s.contract = names[0]
 	case len(names) > 1:
 		next := fmt.Sprintf("Name the contract, for instance: %s %s %s.%s …", s.command, strings.ToUpper(s.kind), names[0], s.object)
+		if createsTable {
+			next += fmt.Sprintf("\nOr name a new one, as you must if you may not change these: CREATE TABLE %s.%[1]s …", s.object)
+		}
 		return fault.New(fault.NoSuchEntry, next, "it is not clear which contract is meant: %s", strings.Join(names, ", "))
 	case createsTable:
 		s.contract = firstContract

@@ -267,7 +267,7 @@ func (c *Client) each(ctx context.Context, list []Ledger, fn func(*Directory) er
 			err = fn(d)
 		}
 		if err != nil {
-			failed = errors.Join(failed, fmt.Errorf("%s: %w", l.Place, err))
+			failed = errors.Join(failed, fmt.Errorf("%s: %w", displayName(l.Place), err))
 		}
 	}
 	return failed

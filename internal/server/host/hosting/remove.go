@@ -45,6 +45,10 @@ func (c *Client) Remove(ctx context.Context, owner, who string, confirm func() e
 		plans = append(plans, plan)
 		staysOwner = staysOwner || a.Owner && err != nil
 		needsConfirmation = needsConfirmation || err == nil && (a.Owner || plan.isOwnLeaving())
+		if IsOrg(d.Place) && !a.Owner && fault.Is(err, fault.PermissionDenied) {
+			next := "An admin of the organisation can end the membership: aergo remove " + who
+			return fault.New(fault.PermissionDenied, next, "%s is still a member of the organisation: %w", who, err)
+		}
 		return err
 	})
 	if errors.Is(failed, ErrUnsigned) {

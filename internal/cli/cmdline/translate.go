@@ -1,0 +1,205 @@
+package cmdline
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+)
+
+// A form is a command, or a flag of commands, that help does not list. It either has an equivalent or an error.
+type form struct {
+	commands string // separated by commas; after one, ARGUMENT asks for a further argument, and END for none
+	flags    string // all of its names; empty: the form is the command itself
+
+	// The equivalent:
+	now  string     // replaces the command, for which * stands, and ARGUMENT for its first argument; empty: the command stays
+	flag flagChange // what becomes of the flag
+	to   string     // the name of a renamed flag
+	add  string     // a flag of the equivalent; the user's own flags override it
+
+	othersSign bool // the form is valid only for a change that others must sign, too
+
+	// The error:
+	why, next string
+}
+
+// A flagChange says what becomes of the flag of a form.
+type flagChange int
+
+const (
+	kept         flagChange = iota
+	dropped                 // it is a switch that the equivalent does not take
+	unwrapped               // it is dropped, but the value in --FLAG=VALUE stays as an argument
+	renamed                 // it keeps its value under another name
+	lastArgument            // its value becomes the last argument
+)
+
+// Translate replaces the forms in earlierForms and otherSpellings by their equivalents. It returns any other command line unchanged.
+// Each form applies to the line that the forms before it have left. othersSign is set if an earlier form left the signing to others.
+func Translate(global []ucli.Flag, verbs []*Command, args []string) (_ []string, othersSign bool, err error) {
+	valued := ValuedFlags(global, verbs)
+	valued["lifetime"], valued["detached"], valued["signature"] = true, true, true
+
+	for _, f := range earlierForms {
+		m, ok := f.find(valued, args)
+		if !ok {
+			continue
+		}
+		if f.why != "" {
+			return nil, false, m.removedError()
+		}
+		othersSign = othersSign || f.othersSign
+		if args, err = m.equivalent(); err != nil {
+			return nil, false, err
+		}
+	}
+	args, err = respell(valued, args)
+	return args, othersSign, err
+}
+
+// respell applies otherSpellings, also to the command after aergo help.
+func respell(valued map[string]bool, args []string) (_ []string, err error) {
+	if len(args) > 1 && args[0] == "help" {
+		command, err := respell(valued, args[1:])
+		if err != nil || slices.Equal(command, args[1:]) {
+			return args, err
+		}
+		return append([]string{"--help"}, command...), nil
+	}
+
+	for _, f := range otherSpellings {
+		m, ok := f.find(valued, args)
+		if !ok {
+			continue
+		}
+		if f.why != "" {
+			return nil, fault.New(fault.UnknownCommand, f.next, "there is no command %s: %s", m.command, f.why)
+		}
+		if args, err = m.equivalent(); err != nil {
+			return nil, err
+		}
+	}
+	return args, nil
+}
+
+// A match is a form in a command line.
+type match struct {
+	form
+	args    []string
+	command string // as the line has it
+	words   []int  // the positions of the arguments that are not flags, from the command on
+	at      int    // the position of the flag, if the form has one
+}
+
+// find looks for the form in a command line. valued tells which flags take a value.
+func (f form) find(valued map[string]bool, args []string) (match, bool) {
+	names := strings.Fields(f.flags)
+	hasValue := f.flag == renamed || f.flag == lastArgument
+	words, flags := positions(args, func(name string) bool { return valued[name] || hasValue && slices.Contains(names, name) })
+	command := f.commandIn(args, words)
+	if command == nil {
+		return match{}, false
+	}
+
+	m := match{form: f, args: args, command: strings.Join(command, " "), words: words}
+	for _, m.at = range flags {
+		isOff := !hasValue && strings.HasSuffix(args[m.at], "=false")
+		if slices.Contains(names, flagName(args[m.at])) && !isOff {
+			return m, true
+		}
+	}
+	return m, f.flags == ""
+}
+
+// commandIn returns the words of the form's command with which a command line begins, or nil. words are the positions of the
+// arguments that are not flags.
+func (f form) commandIn(args []string, words []int) []string {
+	for command := range strings.SplitSeq(f.commands, ",") {
+		command, ends := strings.CutSuffix(command, " END")
+		want := strings.Fields(command)
+		hasMore := len(words) > len(want) || slices.Contains(args, "--")
+		if len(words) < len(want) || ends && hasMore {
+			continue
+		}
+		if slices.EqualFunc(want, words[:len(want)], func(w string, i int) bool { return w == args[i] || w == "ARGUMENT" }) {
+			return slices.DeleteFunc(want, func(w string) bool { return w == "ARGUMENT" })
+		}
+	}
+	return nil
+}
+
+// removedError is the error for a form of format 0 that has no equivalent.
+func (m match) removedError() error {
+	if m.flags == "" {
+		return fault.New(fault.UnknownCommand, m.next, "aergo no longer has the command %s: %s", m.command, m.why)
+	}
+	return fault.New(fault.UnknownFlag, m.next, "aergo %s no longer has the flag %s: %s", m.command, dashed(flagName(m.args[m.at])), m.why)
+}
+
+// equivalent returns the command line with the equivalent of the form.
+func (m match) equivalent() ([]string, error) {
+	line := strings.Fields(strings.Replace(cmp.Or(m.now, "*"), "*", m.command, 1) + " " + m.add)
+	replaced := m.words[:len(strings.Fields(m.command))]
+	if at := slices.Index(line, "ARGUMENT"); at >= 0 {
+		line[at] = m.args[m.words[len(replaced)]]
+		replaced = m.words[:len(replaced)+1]
+	}
+
+	var last []string
+	for i := 0; i < len(m.args); i++ {
+		if slices.Contains(replaced, i) {
+			continue
+		}
+		if m.flag == kept || i != m.at {
+			line = append(line, m.args[i])
+			continue
+		}
+
+		name, value, hasValue := strings.Cut(m.args[i], "=")
+		if !hasValue && (m.flag == renamed || m.flag == lastArgument) {
+			if i++; i == len(m.args) {
+				return nil, fault.New(fault.InvalidFlagValue, "", "flag %s needs a value", name)
+			}
+			value = m.args[i]
+		}
+		switch {
+		case m.flag == renamed:
+			line = append(line, dashed(m.to), value)
+		case m.flag == lastArgument:
+			last = []string{value}
+		case m.flag == unwrapped && hasValue:
+			line = append(line, value)
+		case hasValue && value != "true":
+			return nil, fault.New(fault.InvalidFlagValue, "", "flag %s is a switch and takes no value", m.args[i])
+		}
+	}
+
+	if slices.ContainsFunc(last, IsFlag) && !slices.Contains(line, "--") {
+		line = append(line, "--")
+	}
+	return append(line, last...), nil
+}
+
+// positions returns where the arguments and the flags of a command line are, up to "--".
+func positions(args []string, takesValue func(flag string) bool) (words, flags []int) {
+	for i := 0; i < len(args) && args[i] != "--"; i++ {
+		if !IsFlag(args[i]) {
+			words = append(words, i)
+			continue
+		}
+		flags = append(flags, i)
+		if takesValue(flagName(args[i])) && !strings.Contains(args[i], "=") {
+			i++
+		}
+	}
+	return words, flags
+}
+
+func flagName(s string) string {
+	name, _, _ := strings.Cut(strings.TrimLeft(s, "-"), "=")
+	return name
+}
