@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -65,7 +66,7 @@ func (h *History) Forget(b objectstore.Batch, block Block) error {
 	h.mu.Lock()
 	delete(h.new, block.ID)
 	delete(h.old, block.ID)
-	h.last.Store(nil)
+	opaque.Store(&h.last, nil)
 	h.mu.Unlock()
 	return errors.Join(b.Erase(block.ID), b.SetIndex(stateKey(block), nil), b.SetIndex(indexKey(block.ID), nil), SetShallow(b, block.ID, false))
 }

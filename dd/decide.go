@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
@@ -136,7 +137,7 @@ func Decide(s State, q Question) error {
 		return s.decide(q)
 	}
 	asked := access{q.Right, q.Account, q.Creator, q.Branch, q.Salt, q.Name, string(q.Keys)}
-	_, err := kept.allowed.Do(asked, func() (struct{}, error) { return struct{}{}, s.decide(q) })
+	_, err := opaque.MemoOf(&kept.allowed).Do(asked, func() (struct{}, error) { return struct{}{}, s.decide(q) })
 	return err
 }
 

@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/memo"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
@@ -39,7 +39,7 @@ type decoded struct {
 	mu      sync.RWMutex
 	records map[string]any
 
-	allowed memo.Map[access, struct{}] // see Decide
+	allowed opaque.Memo[access, struct{}] // see Decide
 }
 
 // present marks a record that exists but was not decoded.

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -76,12 +77,12 @@ func (s *Store) lists() (names []objectstore.Hash, err error) {
 func (s *Store) InUse(id objectstore.Hash) bool { return s.used.has(id, s.now()) }
 
 // FetchWith sets the function with which Fetch gets a file from other replicas. nil removes it.
-func (s *Store) FetchWith(fetch func(name objectstore.Hash) error) { s.fetch.Store(&fetch) }
+func (s *Store) FetchWith(fetch func(name objectstore.Hash) error) { opaque.Store(&s.fetch, &fetch) }
 
 // Fetch prepares a file for reading. If parts are missing, it calls the function of FetchWith. They may still be missing afterwards.
 func (s *Store) Fetch(name objectstore.Hash) error {
 	s.used.add(name, s.now())
-	fetch := s.fetch.Load()
+	fetch := opaque.Load(&s.fetch)
 	if fetch == nil || *fetch == nil {
 		return nil
 	}

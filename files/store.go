@@ -10,13 +10,13 @@ import (
 	"io/fs"
 	"path/filepath"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -27,12 +27,12 @@ type Store struct {
 	db    *objectstore.DB
 	now   func() time.Time
 	grows int64 // maximum size of a volume
-	own   atomic.Pointer[folderID]
+	own   opaque.Pointer[folderID]
 
 	bucket objectstore.Bucket // has all needles, too; nil: only this disk has them
 
 	used  recentUses                                   // see InUse
-	fetch atomic.Pointer[func(objectstore.Hash) error] // see FetchWith
+	fetch opaque.Pointer[func(objectstore.Hash) error] // see FetchWith
 
 	mu      sync.Mutex                 // serializes writers and guards the following fields
 	volume  uint32                     // to which needles are appended; 0: not known yet
@@ -98,11 +98,11 @@ func decodePlace(b []byte) (p place, err error) {
 
 // key returns a prefix of this folder's index keys. A folder without an id has no index entries, and uses the zero id.
 func (s *Store) key(kind string) []byte {
-	id := s.own.Load()
+	id := opaque.Load(&s.own)
 	if id == nil {
 		id = &folderID{}
 		if err := s.readID(id); err == nil {
-			s.own.Store(id)
+			opaque.Store(&s.own, id)
 		}
 	}
 	return append([]byte(kind), id[:]...)
@@ -122,7 +122,7 @@ func (s *Store) readID(id *folderID) error {
 
 // begin gives the folder an id before anything is written there.
 func (s *Store) begin() error {
-	if s.own.Load() != nil {
+	if opaque.Load(&s.own) != nil {
 		return nil
 	}
 	id := folderID{}
@@ -131,7 +131,7 @@ func (s *Store) begin() error {
 		err = s.makeID(&id)
 	}
 	if err == nil {
-		s.own.Store(&id)
+		opaque.Store(&s.own, &id)
 	}
 	return err
 }

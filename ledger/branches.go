@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -65,7 +66,7 @@ func (r *Ledger) SignedFor(scope []byte) (rec branch.Record) {
 
 // named finds a branch that has a local name by its id. Unless the name is new, it reads no other branch.
 func (r *Ledger) named(id branch.ID) (rec branch.Record, ok bool, err error) {
-	if name, known := r.names.Load(id); known {
+	if name, known := opaque.MapOf(r.names).Load(id); known {
 		if rec, err := r.lookup(name.(branch.Name)); err == nil && rec.ID == id {
 			return rec, true, nil
 		}
@@ -73,7 +74,7 @@ func (r *Ledger) named(id branch.ID) (rec branch.Record, ok bool, err error) {
 	records, err := r.records()
 	for _, rec := range records {
 		if rec.ID == id {
-			r.names.Store(id, rec.Name)
+			opaque.MapOf(r.names).Store(id, rec.Name)
 			return rec, true, nil
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -39,7 +40,7 @@ func (r *Ledger) CutOff(state dd.State, revocation dd.Revocation) ([]objectstore
 	}
 
 	key := cutOffKey(fmt.Sprint(revocation.Account, revocation.Key, listed, stored))
-	return r.cutOff.Do(key, func() ([]objectstore.Hash, error) {
+	return opaque.MemoOf(r.cutOff).Do(key, func() ([]objectstore.Hash, error) {
 		return r.indexedCutOff(key, func() ([]objectstore.Hash, error) {
 			return r.findCutOff(state, revocation, stored, len(stored) == len(listed))
 		})

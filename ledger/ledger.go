@@ -1,13 +1,11 @@
 package ledger
 
 import (
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/base/memo"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -33,12 +31,12 @@ type Ledger struct {
 	owner     objectstore.Account
 	parts     []*Part // this ledger, then its origins
 	recent    *recent
-	mains     *memo.Map[objectstore.Hash, branch.ID]   // cache of rulingBranch, by directory block
-	cutOff    *memo.Map[cutOffKey, []objectstore.Hash] // cache of CutOff
-	ruling    *atomic.Pointer[ruling]                  // cache of AccessOf
-	names     *sync.Map                                // cache of named: the last known name of each branch, by id
-	real      *Ledger                                  // the ledger without provisional blocks, see Provisional; otherwise nil
-	asks      *objectstore.Account                     // the reader, see For; nil means the owner of the folder, who may read everything
+	mains     *opaque.Memo[objectstore.Hash, branch.ID]   // cache of rulingBranch, by directory block
+	cutOff    *opaque.Memo[cutOffKey, []objectstore.Hash] // cache of CutOff
+	ruling    *opaque.Pointer[ruling]                     // cache of AccessOf
+	names     *opaque.Map                                 // cache of named: the last known name of each branch, by id
+	real      *Ledger                                     // the ledger without provisional blocks, see Provisional; otherwise nil
+	asks      *objectstore.Account                        // the reader, see For; nil means the owner of the folder, who may read everything
 }
 
 // New reads the ledger in an open store. If the store has no ledger yet, call Load after one was
@@ -46,7 +44,7 @@ type Ledger struct {
 func New(db *objectstore.DB, now func() time.Time) *Ledger {
 	kept := states.New(db)
 	engine := kept.Engine()
-	return &Ledger{states: kept, recent: &recent{}, names: new(sync.Map), mains: new(memo.Map[objectstore.Hash, branch.ID]), cutOff: new(memo.Map[cutOffKey, []objectstore.Hash]),
+	return &Ledger{states: kept, recent: &recent{}, names: new(opaque.Map), mains: new(opaque.Memo[objectstore.Hash, branch.ID]), cutOff: new(opaque.Memo[cutOffKey, []objectstore.Hash]),
 		now: now, db: db, history: branch.NewHistory(db, db.Index), engine: engine, nodes: prolly.Shared(engine)}
 }
 
@@ -92,7 +90,7 @@ func (r *Ledger) LoadAt(directory *dd.Directory, newest objectstore.Hash) (err e
 	if r.parts, err = partsFrom(r.db, directory, newest); err != nil {
 		return err
 	}
-	r.directory, r.ledger, r.ruling = directory, directory.Ledger(), new(atomic.Pointer[ruling])
+	r.directory, r.ledger, r.ruling = directory, directory.Ledger(), new(opaque.Pointer[ruling])
 	r.owner, r.verifier = r.parts[0].owner, r.parts[0].Verifier
 	return nil
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/memo"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -25,13 +25,13 @@ type ruling struct {
 	refs      int // see objectstore.DB.RefsVersion
 	directory dd.State
 	main      objectstore.Hash // the state of its head, or zero if there are no read rules
-	readers   memo.Map[objectstore.Account, *sqlcontract.Access]
+	readers   opaque.Memo[objectstore.Account, *sqlcontract.Access]
 }
 
 // AccessOf is Access for any account.
 func (r *Ledger) AccessOf(account objectstore.Account) (*sqlcontract.Access, error) {
 	refs, stable := r.db.RefsVersion()
-	if last := r.ruling.Load(); stable && last != nil && last.refs == refs {
+	if last := opaque.Load(r.ruling); stable && last != nil && last.refs == refs {
 		return last.accessOf(r.engine, account)
 	}
 	s, err := r.directory.Head()
@@ -59,7 +59,7 @@ func (r *Ledger) AccessOf(account objectstore.Account) (*sqlcontract.Access, err
 		}
 	}
 	if stable {
-		r.ruling.Store(next)
+		opaque.Store(r.ruling, next)
 	}
 	return next.accessOf(r.engine, account)
 }
@@ -68,7 +68,7 @@ func (g *ruling) accessOf(engine *sqlcontract.Engine, account objectstore.Accoun
 	if g.main.IsZero() {
 		return nil, nil
 	}
-	return g.readers.Do(account, func() (*sqlcontract.Access, error) {
+	return opaque.MemoOf(&g.readers).Do(account, func() (*sqlcontract.Access, error) {
 		if exempt, err := g.directory.ReadsAll(account); exempt || err != nil {
 			return nil, err
 		}
@@ -97,7 +97,7 @@ func (r *Ledger) HasReadRules() (bool, error) {
 
 // rulingState returns the state of main's head, or zero if there can be no read rules.
 func (r *Ledger) rulingState(s dd.State) (state objectstore.Hash, err error) {
-	main, err := r.mains.Do(s.Block().ID, func() (branch.ID, error) { return rulingBranch(s) })
+	main, err := opaque.MemoOf(r.mains).Do(s.Block().ID, func() (branch.ID, error) { return rulingBranch(s) })
 	if main.IsZero() || err != nil {
 		return state, err
 	}

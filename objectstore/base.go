@@ -15,6 +15,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 )
@@ -180,7 +181,7 @@ func (r *remote) writeBase(ctx context.Context, anew bool) (place, error) {
 // notePlace stores the place after a change that no entry has made. The caller holds sending.
 func (r *remote) notePlace() error {
 	at := r.at
-	r.shown.Store(&at)
+	opaque.Store(&r.shown, &at)
 	data, err := wire.Marshal(at)
 	if err != nil {
 		return err
@@ -194,7 +195,7 @@ func (r *remote) notePlace() error {
 func (r *remote) newestBase(ctx context.Context) (name string, stored map[Hash]baseFile, err error) {
 	stored = map[Hash]baseFile{}
 	names, err := r.list(ctx, basePrefix, "")
-	last := baseName(r.shown.Load().Entry)
+	last := baseName(opaque.Load(&r.shown).Entry)
 	if names = slices.DeleteFunc(names, func(name string) bool { return name > last }); err != nil || len(names) == 0 {
 		return "", stored, err
 	}

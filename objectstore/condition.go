@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	tasks "github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 )
 
 // freeSpaceAdvice is the next step when a disk is too full to open a store for writing.
@@ -44,7 +45,7 @@ func (db *DB) WriteFailure() error {
 }
 
 // Damage returns the first damaged file that a read or a compaction has met since the store was opened, or nil.
-func (db *DB) Damage() *CorruptError { return db.health.damaged.Load() }
+func (db *DB) Damage() *CorruptError { return opaque.Load(&db.health.damaged) }
 
 // noteBlobDamage records the damage that a failed read has met in a blob file. Pebble sends no event for it, and names the file only
 // in the error's text.
@@ -63,5 +64,5 @@ func (db *DB) noteBlobDamage(err error) {
 
 // noteDamage records a damaged file for DB.Damage.
 func (h *health) noteDamage(file string, cause error) {
-	h.damaged.CompareAndSwap(nil, &CorruptError{File: file, Err: cause})
+	opaque.CompareAndSwap(&h.damaged, nil, &CorruptError{File: file, Err: cause})
 }

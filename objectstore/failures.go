@@ -5,13 +5,13 @@ import (
 	"context"
 	"errors"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	tasks "github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/base/retry"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 )
@@ -39,7 +39,7 @@ type failures struct {
 	reads  tasks.Board // of this process; the next one reads for itself
 	writes tasks.Board // also of earlier processes
 
-	coldRead atomic.Pointer[func() error] // repeats the last read of a cold file that has failed
+	coldRead opaque.Pointer[func() error] // repeats the last read of a cold file that has failed
 	retrying sync.Once                    // starts remote.retry
 }
 
@@ -91,7 +91,7 @@ func (db *DB) Probe(ctx context.Context) {
 // probe returns whether the bucket has answered.
 func (r *remote) probe(ctx context.Context) bool {
 	ctx = retry.Briefly(ctx)
-	last := r.shown.Load().Entry
+	last := opaque.Load(&r.shown).Entry
 	names, err := r.list(ctx, "log/", entryName(max(last, 1)-1))
 	if err == nil {
 		if _, err = r.object(ctx, entryName(last+1)); errors.Is(err, ErrNotFound) {
@@ -128,7 +128,7 @@ func (r *remote) unanswered(err error, what string) error {
 
 // noteCold records a failed read of a cold file, and how to repeat it.
 func (f *failures) noteCold(err error, again func() error) {
-	f.coldRead.Store(&again)
+	opaque.Store(&f.coldRead, &again)
 	f.reads.Report(coldTask, err)
 }
 
@@ -155,7 +155,7 @@ func (r *remote) retryOnce() {
 		return
 	}
 	if f.reads.Failing(coldTask) {
-		f.reads.Report(coldTask, (*f.coldRead.Load())())
+		f.reads.Report(coldTask, (*opaque.Load(&f.coldRead))())
 	}
 	if f.writes.Err() == nil {
 		return

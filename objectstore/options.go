@@ -19,6 +19,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/gcpace"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 )
 
 // Options say how to open a DB. With the zero value, the store is on disk and cannot read
@@ -201,14 +202,14 @@ func blobDepth(size uint64) int {
 // health collects the errors that Pebble reports about itself. Pebble would log them, and
 // end the process on a fatal one. We keep the error and refuse further work.
 type health struct {
-	damaged atomic.Pointer[CorruptError] // see DB.Damage
+	damaged opaque.Pointer[CorruptError] // see DB.Damage
 
 	// fatal is the first error after which the state is unknown. It is never cleared.
-	fatal atomic.Pointer[error]
+	fatal opaque.Pointer[error]
 	// background is the last error of a flush or compaction; a success clears it.
 	// Meanwhile writes are refused, since they would fill the memory and then block for
 	// ever.
-	background atomic.Pointer[error]
+	background opaque.Pointer[error]
 	// failing passes the first background error to Open, which would otherwise wait for
 	// ever.
 	failing chan error
@@ -258,16 +259,16 @@ func (h *health) Errorf(string, ...any) {}
 // loses it. That is why Commit looks here.
 func (h *health) Fatalf(format string, args ...any) {
 	err := fmt.Errorf(format, args...)
-	h.fatal.CompareAndSwap(nil, &err)
+	opaque.CompareAndSwap(&h.fatal, nil, &err)
 }
 
 func listenerOf(h *health) *pebble.EventListener {
 	note := func(err error) {
 		switch {
 		case err == nil || err.Error() == flushedNothing:
-			h.background.Store(nil)
+			opaque.Store(&h.background, nil)
 		case !errors.Is(err, pebble.ErrCancelledCompaction): // Pebble retries a cancelled compaction
-			h.background.Store(&err)
+			opaque.Store(&h.background, &err)
 			select {
 			case h.failing <- err:
 			default:
@@ -293,7 +294,7 @@ const flushedNothing = "pebble: empty table"
 
 // broken returns the error of every call after a fatal error.
 func (h *health) broken() error {
-	if p := h.fatal.Load(); p != nil {
+	if p := opaque.Load(&h.fatal); p != nil {
 		return fault.MarkOS(fmt.Errorf("%w (%w)", ErrStateUnknown, *p))
 	}
 	return nil
@@ -301,7 +302,7 @@ func (h *health) broken() error {
 
 // stalled returns the error of every write while flushes or compactions fail.
 func (h *health) stalled() error {
-	if p := h.background.Load(); p != nil {
+	if p := opaque.Load(&h.background); p != nil {
 		return fmt.Errorf("nothing was written, because background writes of the store fail. Check the disk: %w", damage(Hash{}, *p))
 	}
 	return nil

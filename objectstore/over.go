@@ -16,7 +16,7 @@ import (
 // over has the unsaved writes of a store that Over returned.
 type over struct {
 	below *DB
-	batch opaque            // an indexed batch: it also reads from the store below
+	batch pebbleValue       // an indexed batch: it also reads from the store below
 	refs  map[string][]byte // value of each written ref in the store below; nil if the ref did not exist
 	long  []pendingList
 
@@ -118,7 +118,7 @@ func (o *over) copyWrites(b *batch) error {
 }
 
 // hold replaces the unsaved writes.
-func (db *DB) hold(batch opaque, refs map[string][]byte, long, received []pendingList) error {
+func (db *DB) hold(batch pebbleValue, refs map[string][]byte, long, received []pendingList) error {
 	old := heldBatch(db.over)
 	db.over.batch, db.over.refs, db.over.long, db.read = batch, refs, long, batch
 	db.over.received = heldListsOf(received)

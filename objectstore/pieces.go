@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 )
 
 // The object of a large file has the bytes of the file, and then the SHA-256 of each piece of the file. The signed base has the
@@ -76,7 +78,7 @@ func (c *coldFS) whole(ctx context.Context, f baseFile) ([]byte, error) {
 type farFile struct {
 	baseFile
 	fs   *coldFS
-	list atomic.Pointer[[]byte] // hashes of the pieces; nil: not read yet
+	list opaque.Pointer[[]byte] // hashes of the pieces; nil: not read yet
 	next atomic.Int64           // the piece after the last request; 0: there was no request
 }
 
@@ -123,7 +125,7 @@ func (f *farFile) part(offset, length int64) ([]byte, error) {
 // piece returns a verified piece. If that needs a request, the request also brings the pieces up to last.
 func (f *farFile) piece(i, last int64) ([]byte, error) {
 	size := int64(f.Size)
-	if f.list.Load() == nil {
+	if opaque.Load(&f.list) == nil {
 		list, err := f.part(size, (size+pieceBytes-1)/pieceBytes*HashSize)
 		if err != nil {
 			return nil, err
@@ -131,7 +133,7 @@ func (f *farFile) piece(i, last int64) ([]byte, error) {
 		if sha256.Sum256(list) != f.Hash {
 			return nil, errOtherBytes
 		}
-		f.list.Store(&list)
+		opaque.Store(&f.list, &list)
 	}
 	if piece := pieces.get(pieceName{f.Object, f.Hash, i}); piece != nil {
 		return piece, nil
@@ -145,7 +147,7 @@ func (f *farFile) piece(i, last int64) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	list, n := *f.list.Load(), i
+	list, n := *opaque.Load(&f.list), i
 	for piece := range slices.Chunk(data, pieceBytes) {
 		if sha256.Sum256(piece) == Hash(list[n*HashSize:]) {
 			pieces.put(pieceName{f.Object, f.Hash, n}, bytes.Clone(piece))

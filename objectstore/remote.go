@@ -12,12 +12,12 @@ import (
 	"maps"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/base/retry"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 )
@@ -81,7 +81,7 @@ type remote struct {
 	cold *coldFS
 	run  []byte
 
-	why atomic.Pointer[error] // why this machine may not write; nil: it has the turn
+	why opaque.Pointer[error] // why this machine may not write; nil: it has the turn
 
 	mu      sync.Mutex // guards waiting
 	waiting []*waiting
@@ -91,7 +91,7 @@ type remote struct {
 	unsure  bool // the entry after at may exist already, or may arrive later
 	looked  time.Time
 
-	shown    atomic.Pointer[place] // copy of at, for readers that do not take the lock
+	shown    opaque.Pointer[place] // copy of at, for readers that do not take the lock
 	replaced bool                  // see DB.Replaced
 	followed followed
 	failures *failures
@@ -206,7 +206,7 @@ func (r *remote) join(db *DB, restored bool) error {
 	}
 	r.replaced = fresh
 	at := r.at
-	r.shown.Store(&at)
+	opaque.Store(&r.shown, &at)
 	if r.New {
 		if err := r.vacant(r.ctx); err != nil {
 			return err
@@ -307,7 +307,7 @@ func (r *remote) store(b *batch, e entry, id Hash, size int, number uint64) erro
 	}
 	if err == nil {
 		r.at = at
-		r.shown.Store(&at)
+		opaque.Store(&r.shown, &at)
 	}
 	return err
 }

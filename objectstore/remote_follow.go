@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/base/retry"
 )
 
@@ -24,7 +25,7 @@ func (db *DB) Follow(ctx context.Context) (err error) {
 	if r == nil || fault.Is(r.writable(), fault.StoreLostWrites) {
 		return nil
 	}
-	if at := r.shown.Load(); at != r.followed.at && r.writable() == nil && !r.cold.missed.Load() { // so nobody else has written
+	if at := opaque.Load(&r.shown); at != r.followed.at && r.writable() == nil && !r.cold.missed.Load() { // so nobody else has written
 		r.followed = followed{at, time.Now()}
 		return nil
 	}
@@ -41,7 +42,7 @@ func (db *DB) Refresh(ctx context.Context) (err error) {
 	}
 	r.failures.retrying.Do(func() { r.beside.Go(r.retry) })
 	defer func() { r.noteRead(err) }()
-	at := r.shown.Load()
+	at := opaque.Load(&r.shown)
 	if (r.cold.missed.Swap(false) || r.writable() != nil && r.cold.grown.Swap(false)) && r.outdated(ctx, *at) {
 		return ErrReplaced
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 )
 
 // Take begins the turn of this machine. Call it before any other use of the store, because it may apply entries of other
@@ -21,7 +22,7 @@ func (db *DB) Take(grant []byte) (err error) {
 	if err := r.take(grant); err != nil {
 		return err
 	}
-	if r.New && r.shown.Load().Base == 0 {
+	if r.New && opaque.Load(&r.shown).Base == 0 {
 		return db.Rebase(r.ctx)
 	}
 	return nil
@@ -45,7 +46,7 @@ func (r *remote) take(grant []byte) error {
 		return err
 	}
 	r.unsure = false
-	r.why.Store(nil)
+	opaque.Store(&r.why, nil)
 	r.noteRead(nil)
 	return nil
 }
@@ -84,7 +85,7 @@ func (db *DB) BucketStatus() (*BucketStatus, error) {
 	}
 	n, err := r.behind()
 	cold, _ := r.cold.tables()
-	return &BucketStatus{Cold: bytesOf(cold), Name: r.Name, Grant: r.shown.Load().Grant, Refused: r.writable(), Behind: r.Behind, Waiting: n}, err
+	return &BucketStatus{Cold: bytesOf(cold), Name: r.Name, Grant: opaque.Load(&r.shown).Grant, Refused: r.writable(), Behind: r.Behind, Waiting: n}, err
 }
 
 // Bucket returns the bucket in which the store is kept, or nil. The name of an object there must not begin with log/, base/, file/ or keys/.
@@ -115,13 +116,13 @@ func (db *DB) PurgeDeleted(ctx context.Context) (locked []string, err error) {
 }
 
 func (r *remote) writable() error {
-	if why := r.why.Load(); why != nil {
+	if why := opaque.Load(&r.why); why != nil {
 		return *why
 	}
 	return nil
 }
 
-func (r *remote) refuse(why error) { r.why.Store(&why) }
+func (r *remote) refuse(why error) { opaque.Store(&r.why, &why) }
 
 func (r *remote) other() error {
 	return fault.New(fault.Fenced, "To write from this machine instead: aergo store take. The other machine can then no longer write.",

@@ -4,12 +4,12 @@ import (
 	"bytes"
 	"context"
 	"slices"
-	gosync "sync"
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/base/txlock"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -24,7 +24,7 @@ const maxHold = 10 * time.Second
 
 // heldTurns has the tasks that pause a branch until the next push of their senders.
 type heldTurns struct {
-	tasks gosync.Map // a *txlock.Task for each turnHolder
+	tasks opaque.Map // a *txlock.Task for each turnHolder
 }
 
 type turnHolder struct {
@@ -34,7 +34,7 @@ type turnHolder struct {
 
 // take returns the task that was held for a sender, or else a new one.
 func (h *heldTurns) take(holder turnHolder) (_ *txlock.Task, wasHeld bool) {
-	if task, isHeld := h.tasks.LoadAndDelete(holder); isHeld {
+	if task, isHeld := opaque.MapOf(&h.tasks).LoadAndDelete(holder); isHeld {
 		return task.(*txlock.Task), true
 	}
 	return new(txlock.Task), false
@@ -43,8 +43,8 @@ func (h *heldTurns) take(holder turnHolder) (_ *txlock.Task, wasHeld bool) {
 // hold keeps the pauses of a task for some time.
 func (h *heldTurns) hold(holder turnHolder, task *txlock.Task, d time.Duration) {
 	task.ResumeAfter(d)
-	h.tasks.Store(holder, task)
-	time.AfterFunc(d, func() { h.tasks.CompareAndDelete(holder, task) })
+	opaque.MapOf(&h.tasks).Store(holder, task)
+	time.AfterFunc(d, func() { opaque.MapOf(&h.tasks).CompareAndDelete(holder, task) })
 }
 
 // withCondition returns a judge that also obeys the condition of a push.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/engine/claims"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -65,7 +66,7 @@ func (r *Repository) AsUnit(ctx context.Context, key crypto.Signer, o UnitOption
 // inNewUnit returns a view whose transactions claim to be one unit.
 func (r *Repository) inNewUnit() (view *Repository, err error) {
 	view = r.view()
-	view.observer.Store(r.observer.Load())
+	opaque.Store(&view.observer, opaque.Load(&r.observer))
 	view.unit, err = r.newUnitID()
 	return view, err
 }

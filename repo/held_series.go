@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
 )
@@ -40,7 +41,7 @@ func (s signer) produceHeld(ctx context.Context, fn func(*Repository) error) (Re
 	}
 
 	view := r.view()
-	view.observer.Store(r.observer.Load())
+	opaque.Store(&view.observer, opaque.Load(&r.observer))
 	view.unitBranch = &s.record
 	view.holding = &heldSeries{head: head.ID, last: head}
 	if err := fn(view); err != nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
@@ -55,7 +56,7 @@ type reviewCheck = func(ctx context.Context, source objectstore.Hash, into strin
 // OnReview sets a function that tells whether a merge would close a merge request. Such a merge adopts work, see MergeOptions.Adopt. The
 // function applies until the repository is closed.
 func (s Node) OnReview(closesRequest func(ctx context.Context, source objectstore.Hash, into string) (bool, error)) {
-	s.onReview.Store(&closesRequest)
+	opaque.Store(&s.onReview, &closesRequest)
 }
 
 // isReviewed tells whether the merge of a source into a branch ends a review.
@@ -77,7 +78,7 @@ func (r *Repository) isReviewed(ctx context.Context, source objectstore.Hash, in
 
 // closesRequest tells whether the merge of a source into a branch would close a merge request.
 func (r *Repository) closesRequest(ctx context.Context, source objectstore.Hash, into branch.Record) (bool, error) {
-	closesRequest := r.onReview.Load()
+	closesRequest := opaque.Load(&r.onReview)
 	if closesRequest == nil || *closesRequest == nil {
 		return false, nil
 	}

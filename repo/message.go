@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -19,7 +20,7 @@ func (r *Repository) WithMessage(text string) *Repository {
 		return r
 	}
 	v := r.view()
-	v.observer.Store(r.observer.Load())
+	opaque.Store(&v.observer, opaque.Load(&r.observer))
 	v.message = text
 	return v
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -70,7 +71,7 @@ func (r *Repository) presentFor(ctx context.Context, rev string) (*Repository, e
 // over returns a view that reads a ledger with provisional blocks.
 func (r *Repository) over(l *ledger.Ledger) *Repository {
 	v := r.view()
-	v.observer.Store(r.observer.Load())
+	opaque.Store(&v.observer, opaque.Load(&r.observer))
 	v.ledger = l
 	return v
 }
@@ -84,7 +85,7 @@ func (r *Repository) live() *Repository {
 		return r
 	}
 	v := r.view()
-	v.observer.Store(r.observer.Load())
+	opaque.Store(&v.observer, opaque.Load(&r.observer))
 	v.ledger = r.ledger.Real()
 	return v
 }

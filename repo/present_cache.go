@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -31,16 +32,16 @@ func (r *Repository) OwnWork(id branch.ID) (request.Queued, error) {
 
 // queued is OwnWork for an open repository.
 func (r *Repository) queued(id branch.ID) (request.Queued, error) {
-	queue, isKnown := r.presents.queues.Load(id)
+	queue, isKnown := opaque.MapOf(&r.presents.queues).Load(id)
 	if !isKnown {
-		queue, _ = r.presents.queues.LoadOrStore(id, &request.Queue{OnlyOwn: true})
+		queue, _ = opaque.MapOf(&r.presents.queues).LoadOrStore(id, &request.Queue{OnlyOwn: true})
 	}
 	return queue.(*request.Queue).Read(r.ledger.Real(), id)
 }
 
 // presentCache keeps the last ledger with provisional blocks.
 type presentCache struct {
-	queues          sync.Map    // a *request.Queue for each branch.ID
+	queues          opaque.Map  // a *request.Queue for each branch.ID
 	isFileDiscarded atomic.Bool // see discardPresentFile
 
 	mu       sync.Mutex // guards the following fields; it is taken before a preview begins

@@ -4,6 +4,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -20,7 +21,7 @@ func (r *Repository) checkHistory(state dd.State, rec branch.Record, head object
 	if err != nil || known.Protection == nil && !state.AnyRevoked() {
 		return err
 	}
-	if checked, ok := r.accepted.Get(rec.ID); ok && checked.directory == state.Block().ID {
+	if checked, ok := opaque.MemoOf(&r.accepted).Get(rec.ID); ok && checked.directory == state.Block().ID {
 		descends, err := ledger.OnLine(r.ledger.History(), checked.block, head)
 		if err != nil || descends {
 			return err
@@ -36,7 +37,7 @@ func (r *Repository) checkHistory(state dd.State, rec branch.Record, head object
 			"branch %s takes no more blocks, because the directory rejects its block #%d %s: %w",
 			rec.Name, rejected.Block.Number, rejected.Block.ID.Short(), rejected.Cause)
 	}
-	r.accepted.Put(rec.ID, acceptedHistory{state.Block().ID, head})
+	opaque.MemoOf(&r.accepted).Put(rec.ID, acceptedHistory{state.Block().ID, head})
 	return nil
 }
 

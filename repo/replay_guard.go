@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -23,7 +24,7 @@ import (
 // made. Other views refuse such calls with AG0750 or AG0751. Use it only for calls that a person has checked.
 func (r *Repository) AllowChanged() *Repository {
 	v := r.view()
-	v.observer.Store(r.observer.Load())
+	opaque.Store(&v.observer, opaque.Load(&r.observer))
 	v.allowChanged = true
 	return v
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/compatmode"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/ledger"
 )
 
@@ -15,7 +16,7 @@ import (
 // guarded returns a view without AllowChanged, which plans a merge as another producer does.
 func (r *Repository) guarded() *Repository {
 	v := r.view()
-	v.observer.Store(r.observer.Load())
+	opaque.Store(&v.observer, opaque.Load(&r.observer))
 	v.allowChanged = false
 	return v
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -532,11 +533,11 @@ type mergeCheck = func(ctx context.Context, source objectstore.Hash, into string
 
 // OnMerge sets a function that can refuse a merge before this replica asks for it or makes it. It applies until the repository is closed.
 func (s Node) OnMerge(check func(ctx context.Context, source objectstore.Hash, into string) error) {
-	s.onMerge.Store(&check)
+	opaque.Store(&s.onMerge, &check)
 }
 
 func (r *Repository) checkMerge(ctx context.Context, source objectstore.Hash, by signer) error {
-	if check := r.onMerge.Load(); check != nil && *check != nil {
+	if check := opaque.Load(&r.onMerge); check != nil && *check != nil {
 		return (*check)(ctx, source, string(by.record.Name))
 	}
 	return nil

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"sync"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -22,11 +22,11 @@ import (
 // package keyrange. If the number depends on the stored rows, the call runs once without a signature to count them.
 
 // nodeKeys has the public keys with which the Nodes of a repository make blocks.
-type nodeKeys struct{ sync.Map }
+type nodeKeys struct{ byBytes opaque.Map }
 
 func (n *nodeKeys) add(key crypto.Signer) {
 	if public, err := keys.PublicKey(key); err == nil { // a key that cannot sign makes no blocks
-		n.LoadOrStore(string(public), keys.Public(public))
+		opaque.MapOf(&n.byBytes).LoadOrStore(string(public), keys.Public(public))
 	}
 }
 
@@ -49,7 +49,7 @@ func (s signer) producesHere(state dd.State) (here bool, err error) {
 		return !here && err == nil
 	}
 	if try(s.account); !here && err == nil && (s.r.sealer == nil || tryKey(nil, s.r.sealer)) {
-		s.r.nodeKeys.Range(tryKey)
+		opaque.MapOf(&s.r.nodeKeys.byBytes).Range(tryKey)
 	}
 	return here, err
 }
@@ -98,7 +98,7 @@ func (r *Repository) validatesHere(id branch.ID) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	for _, key := range r.nodeKeys.Range {
+	for _, key := range opaque.MapOf(&r.nodeKeys.byBytes).Range {
 		node, err := identityOf(state, key.(crypto.Signer))
 		if fault.Of(err) != nil && !fault.IsLocalFailure(err) { // the key is revoked or replaced
 			continue

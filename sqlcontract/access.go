@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -70,7 +71,7 @@ func (e *Engine) Uncovered(main, before, after objectstore.Hash) ([]string, erro
 
 // rulesAt returns the rules of a state. It remembers the last state, which is nearly always main's head.
 func (e *Engine) rulesAt(root objectstore.Hash) (_ *mainRules, err error) {
-	last := e.lastRules.Load()
+	last := opaque.Load(&e.lastRules)
 	if last != nil && last.state.Root() == root {
 		return last, nil
 	}
@@ -80,7 +81,7 @@ func (e *Engine) rulesAt(root objectstore.Hash) (_ *mainRules, err error) {
 	} else if rules.Rules, err = e.readRules(rules.state); err != nil {
 		return nil, fmt.Errorf("finding the read rules: %w", err)
 	}
-	e.lastRules.Store(rules)
+	opaque.Store(&e.lastRules, rules)
 	return rules, nil
 }
 

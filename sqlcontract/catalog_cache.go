@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/base/memo"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
@@ -15,10 +15,10 @@ import (
 )
 
 // activeContracts has the contracts that were looked up in a state, by name. A block without a deploy shares it with its parent.
-type activeContracts = memo.Map[string, *deployed]
+type activeContracts = opaque.Memo[string, *deployed]
 
 func (e *Engine) activeAt(state objectstore.Hash) *activeContracts {
-	active, _ := e.active.Do(state, func() (*activeContracts, error) { return new(activeContracts), nil })
+	active, _ := opaque.MemoOf(&e.active).Do(state, func() (*activeContracts, error) { return new(activeContracts), nil })
 	return active
 }
 
@@ -28,13 +28,13 @@ func (e *Engine) findIn(state *prolly.Map, name string) (*deployed, error) {
 		return nil, nil
 	}
 	active := e.activeAt(state.Root())
-	d, known := active.Get(name)
+	d, known := opaque.MemoOf(active).Get(name)
 	if known {
 		return d, nil
 	}
 	d, err := e.find(state.Get, name, "")
 	if err == nil {
-		active.Put(strings.Clone(name), d)
+		opaque.MemoOf(active).Put(strings.Clone(name), d)
 	}
 	return d, err
 }
@@ -55,7 +55,7 @@ func (e *Engine) mayDeclare(root objectstore.Hash, from get, contract, table str
 		return true, nil
 	}
 	active := e.activeAt(root)
-	if _, isCompiled := active.Get(contract); isCompiled {
+	if _, isCompiled := opaque.MemoOf(active).Get(contract); isCompiled {
 		return true, nil
 	}
 
@@ -64,7 +64,7 @@ func (e *Engine) mayDeclare(root objectstore.Hash, from get, contract, table str
 		contract: strings.Clone(contract),
 		name:     strings.Clone(name),
 	}
-	return e.mentions.Do(key, func() (bool, error) {
+	return opaque.MemoOf(&e.mentions).Do(key, func() (bool, error) {
 		source, err := activeSource(from, contract)
 		return plaindb.Is(source) || strings.Contains(aergosql.Fold(source), name), err
 	})
@@ -79,7 +79,7 @@ func (e *Engine) SharesContracts(a, b objectstore.Hash) bool {
 func (s *Session) passContracts(next *Sealed) {
 	next.deploys = slices.ContainsFunc(s.overlay.Rows(), func(r *rowset.Change) bool { return bytes.HasPrefix(r.Key, contractRows) })
 	if e := s.tree.engine; !next.deploys {
-		e.active.Put(next.State, e.activeAt(s.base.Root()))
+		opaque.MemoOf(&e.active).Put(next.State, e.activeAt(s.base.Root()))
 	}
 }
 

@@ -1,6 +1,10 @@
 package sqlcontract
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
+)
 
 func TestAQueryCompilesOnlyContractsThatContainItsNames(t *testing.T) {
 	w := newWorld(t, "")
@@ -15,7 +19,7 @@ func TestAQueryCompilesOnlyContractsThatContainItsNames(t *testing.T) {
 		t.Errorf("the query gives %q", got)
 	}
 	for contract, want := range map[string]bool{"small": true, "similar": true, "large": false} {
-		if _, isCompiled := w.engine.activeAt(root).Get(contract); isCompiled != want {
+		if _, isCompiled := opaque.MemoOf(w.engine.activeAt(root)).Get(contract); isCompiled != want {
 			t.Errorf("contract %s is compiled: %v", contract, isCompiled)
 		}
 	}

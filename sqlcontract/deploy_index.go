@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
@@ -90,7 +91,7 @@ func (d *deploy) chargeRows(l *statetable.Layout, perRow sqlfunc.Weight) error {
 	last := &d.s.tree.engine.lastIndexed
 	size := &tableSize{state: d.s.base.Root(), prefix: string(l.Prefix)}
 	isChanged := slices.ContainsFunc(d.s.overlay.Rows(), func(r *rowset.Change) bool { return bytes.HasPrefix(r.Key, l.Prefix) })
-	if known := last.Load(); !isChanged && known != nil && known.state == size.state && known.prefix == size.prefix {
+	if known := opaque.Load(last); !isChanged && known != nil && known.state == size.state && known.prefix == size.prefix {
 		for tier := range known.rows {
 			if err := charge(tier, known.rows[tier], known.bytes[tier]); err != nil {
 				return err
@@ -110,7 +111,7 @@ func (d *deploy) chargeRows(l *statetable.Layout, perRow sqlfunc.Weight) error {
 		return charge(tier, 1, uint64(length))
 	})
 	if err == nil && !isChanged {
-		last.Store(size)
+		opaque.Store(last, size)
 	}
 	return err
 }

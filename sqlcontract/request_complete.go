@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -28,7 +29,7 @@ func (e *Engine) complete(rows *prolly.Map, r *Request) error {
 		return err
 	}
 	owner := func(name string) (objectstore.Account, error) {
-		if d, _ := active.Get(name); d != nil && !IsSystem(name) {
+		if d, _ := opaque.MemoOf(active).Get(name); d != nil && !IsSystem(name) {
 			return d.owner, nil
 		}
 		c, ok, err := currentIn(get, name)

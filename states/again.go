@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -46,10 +47,10 @@ func (s *Store) Restore(root, id objectstore.Hash) (objectstore.Kind, []byte, er
 func (s *Store) alone(root objectstore.Hash) (done func()) {
 	made := make(chan struct{})
 	for {
-		other, busy := s.again.LoadOrStore(root, made)
+		other, busy := opaque.MapOf(&s.again).LoadOrStore(root, made)
 		if !busy {
 			return func() {
-				s.again.Delete(root)
+				opaque.MapOf(&s.again).Delete(root)
 				close(made)
 			}
 		}
@@ -59,7 +60,7 @@ func (s *Store) alone(root objectstore.Hash) (done func()) {
 
 // Making reports whether a goroutine is computing this state.
 func (s *Store) Making(root objectstore.Hash) bool {
-	_, busy := s.again.Load(root)
+	_, busy := opaque.MapOf(&s.again).Load(root)
 	return busy
 }
 

@@ -22,6 +22,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -54,7 +55,7 @@ type Store struct {
 	history *branch.History
 	engine  *sqlcontract.Engine
 
-	again  sync.Map   // states that are being computed, by root; see alone
+	again  opaque.Map // states that are being computed, by root; see alone
 	saving sync.Mutex // held while states are written; locked after again
 
 	mu    sync.RWMutex // guards the following fields; locked after saving

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/aergo-git/aergo-git/internal/base/gcpace"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore/object"
 )
@@ -351,7 +352,7 @@ func (a *applier) encode(level int) {
 	}
 	if a.bulk && level == 0 {
 		for i := range a.jobs {
-			a.jobs[i].node.hashes.Store(nil)
+			opaque.Store(&a.jobs[i].node.hashes, nil)
 		}
 	}
 	clear(a.jobs)
@@ -409,6 +410,6 @@ func (a *applier) finish(work []edit) (done bool, result *Map, err error) {
 		}
 	}
 	result = &Map{cache: a.m.cache, id: only.id, from: a.m.from}
-	result.top.Store(only)
+	opaque.Store(&result.top, only)
 	return true, result, nil
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"iter"
 
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -64,7 +65,7 @@ const (
 
 // Unsaved returns how many nodes and bytes, with large values, Write would put now.
 func (m *Map) Unsaved() (nodes int, bytes int64) {
-	if n := m.top.Load(); n != nil {
+	if n := opaque.Load(&m.top); n != nil {
 		_ = writeNode(n, func(objectstore.Hash) bool { return false }, func(_ objectstore.Hash, kind objectstore.Kind, data []byte) error {
 			if kind != objectstore.KindValue {
 				nodes++

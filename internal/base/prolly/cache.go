@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/aergo-git/aergo-git/internal/base/gcpace"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
@@ -168,7 +169,7 @@ func (c *Cache) add(n *node) {
 			data: n.data, level: n.level, count: n.count, id: n.id, total: n.total,
 			prefixEnd: n.prefixEnd, keyEnds: n.keyEnds, valueEnds: n.valueEnds, rests: n.rests, values: n.values,
 		}
-		bare.hashes.Store(n.hashes.Load())
+		opaque.Store(&bare.hashes, opaque.Load(&n.hashes))
 		bare.stored.Store(true)
 		n = bare
 	}

@@ -2,8 +2,8 @@ package prolly
 
 import (
 	"fmt"
-	"sync/atomic"
 
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore/object"
 )
@@ -19,7 +19,7 @@ type Map struct {
 	cache *Cache
 	id    object.Hash
 	from  object.Hash          // state that has the nodes which are not in memory
-	top   atomic.Pointer[node] // root node; nil if the map is empty or not read yet
+	top   opaque.Pointer[node] // root node; nil if the map is empty or not read yet
 }
 
 // EmptyRoot returns the root of an empty map of format 1.
@@ -40,14 +40,14 @@ func (m *Map) IsEmpty() bool { return IsEmpty(m.id) }
 
 // root returns the root node, or nil for an empty map.
 func (m *Map) root() (*node, error) {
-	if n := m.top.Load(); n != nil || m.IsEmpty() {
+	if n := opaque.Load(&m.top); n != nil || m.IsEmpty() {
 		return n, nil
 	}
 	n, err := m.cache.node(m.from, m.id, -1)
 	if err != nil {
 		return nil, err
 	}
-	m.top.Store(n)
+	opaque.Store(&m.top, n)
 	return n, nil
 }
 
@@ -144,7 +144,7 @@ type Put func(id object.Hash, kind object.Kind, data []byte) error
 // stored after the commit, but only if it succeeded. Until then the map keeps the new
 // nodes in memory, and a later Write puts them again.
 func (m *Map) Write(put Put) (stored func(), err error) {
-	n := m.top.Load()
+	n := opaque.Load(&m.top)
 	if n == nil {
 		return func() {}, nil
 	}
@@ -164,7 +164,7 @@ func (m *Map) Write(put Put) (stored func(), err error) {
 // WriteMissing is Write for a series of maps with no commit between them. It skips what has reports as written, with everything
 // below it, so its cost depends on the difference from the earlier maps.
 func (m *Map) WriteMissing(has func(object.Hash) bool, put Put) error {
-	n := m.top.Load()
+	n := opaque.Load(&m.top)
 	if n == nil {
 		return nil
 	}

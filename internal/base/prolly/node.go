@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"sync/atomic"
 
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
@@ -61,7 +62,7 @@ type node struct {
 	stored atomic.Bool
 
 	// hashes caches the tree of hashes, see tree.go. It is nil until needed.
-	hashes atomic.Pointer[hashTree]
+	hashes opaque.Pointer[hashTree]
 }
 
 func kindOf(level int) object.Kind {
@@ -271,7 +272,7 @@ func (n *node) appendItems(dst []item) []item {
 	p := n.prefix()
 	keys := make([]byte, 0, n.count*len(p)+n.values-n.rests)
 	var hashes []object.Hash
-	if h := n.hashes.Load(); h != nil {
+	if h := opaque.Load(&n.hashes); h != nil {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		hashes = h.all

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
@@ -15,16 +16,16 @@ type hashTree struct {
 
 // setHashes gives a new node its tree of hashes, and so its id.
 func (n *node) setHashes(all []object.Hash) {
-	n.hashes.Store(&hashTree{all: all})
+	opaque.Store(&n.hashes, &hashTree{all: all})
 	n.id = n.hash()
 }
 
 // lockHashes returns the tree of hashes, and computes it if necessary. The caller unlocks it.
 func (n *node) lockHashes() *hashTree {
-	if n.hashes.Load() == nil {
-		n.hashes.CompareAndSwap(nil, new(hashTree))
+	if opaque.Load(&n.hashes) == nil {
+		opaque.CompareAndSwap(&n.hashes, nil, new(hashTree))
 	}
-	t := n.hashes.Load()
+	t := opaque.Load(&n.hashes)
 	t.mu.Lock()
 	if t.all == nil {
 		t.all = make([]object.Hash, treeSize(n.count))

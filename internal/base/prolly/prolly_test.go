@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -81,7 +82,7 @@ func TestGoldenVectors(t *testing.T) {
 		v.Maps = append(v.Maps, vm)
 		built[vm.Name] = m
 	}
-	leaf := built["small"].top.Load()
+	leaf := opaque.Load(&built["small"].top)
 	v.Leaf = vectorNode{hex.EncodeToString(leaf.data), leaf.id.String()}
 	for _, u := range []vectorUse{{"large", "row-004321", true, ""}, {"large", "row-004321a", false, ""}, {"large", "zzz", false, ""}, {"small", "row-000007", true, ""}} {
 		d := vectorModel(10_000, false)
@@ -198,7 +199,7 @@ func TestFailedCommitLosesNothing(t *testing.T) {
 		t.Fatalf("%d nodes are still to be written", nodes)
 	}
 	after := mustApply(t, next, []Edit{{[]byte("more"), []byte("y")}})
-	if root := after.top.Load(); root.outside != nil && root.outside[0] != nil {
+	if root := opaque.Load(&after.top); root.outside != nil && root.outside[0] != nil {
 		t.Fatal("a value that is stored is still held in memory")
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/bft/quorum"
 	"github.com/aergo-git/aergo-git/internal/bft/simplex"
@@ -216,11 +217,11 @@ func (n *node) importBlocks(ctx context.Context, last objectstore.Hash, body []b
 	as := Missed
 	if proposed {
 		as = Proposal
-	} else if _, source := n.sources.Load(last); source {
+	} else if _, source := opaque.MapOf(&n.sources).Load(last); source {
 		as = Source
-		if n.sources.CompareAndSwap(last, sourceMissing, sourceChecking) {
+		if opaque.MapOf(&n.sources).CompareAndSwap(last, sourceMissing, sourceChecking) {
 			defer n.arrived.Send()
-			defer n.sources.CompareAndSwap(last, sourceChecking, sourceMissing) // the next refresh decides whether the source is usable
+			defer opaque.MapOf(&n.sources).CompareAndSwap(last, sourceChecking, sourceMissing) // the next refresh decides whether the source is usable
 		}
 	}
 	n.importMu[as].Lock()

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/bft/quorum"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/internal/engine/evm"
@@ -190,7 +191,7 @@ func (n *node) pendingMerges() (ready []request.Status, lacks []objectstore.Hash
 	request.Sort(list)
 	for _, st := range list {
 		id := st.Merging().Source
-		if is, _ := n.sources.Load(id); is == sourceChecking || st.LacksSource() {
+		if is, _ := opaque.MapOf(&n.sources).Load(id); is == sourceChecking || st.LacksSource() {
 			if !id.IsZero() {
 				lacks = append(lacks, id)
 			}
@@ -202,13 +203,13 @@ func (n *node) pendingMerges() (ready []request.Status, lacks []objectstore.Hash
 			} else if missing > 0 {
 				continue
 			}
-			if _, sound := n.finalSources.Load(st.Merging().Source); !sound {
+			if _, sound := opaque.MapOf(&n.finalSources).Load(st.Merging().Source); !sound {
 				if err := validatorset.CheckMerge(l, st.Merging().Source, head); fault.Is(err, fault.NotFinal) {
 					continue
 				} else if err != nil {
 					return nil, nil, err
 				}
-				n.finalSources.Store(st.Merging().Source, true)
+				opaque.MapOf(&n.finalSources).Store(st.Merging().Source, true)
 			}
 		}
 		ready = append(ready, st)
@@ -236,7 +237,7 @@ func (n *node) refreshMerges(ctx context.Context) (forward []request.Request, er
 		if time.Since(n.sourcesRequestedAt) > RoundTime/2 {
 			n.sourcesRequestedAt = time.Now()
 			for _, id := range lacks {
-				if is, _ := n.sources.LoadOrStore(id, sourceMissing); is == sourceChecking {
+				if is, _ := opaque.MapOf(&n.sources).LoadOrStore(id, sourceMissing); is == sourceChecking {
 					n.sendToSet(-1, envelope{Want: id, Has: id})
 				} else {
 					n.requestBlock(n.set.Members, id)
@@ -244,8 +245,8 @@ func (n *node) refreshMerges(ctx context.Context) (forward []request.Request, er
 			}
 		}
 	}
-	n.sources.Range(func(id, is any) bool {
-		if is == sourceMissing && !slices.Contains(lacks, id.(objectstore.Hash)) && n.sources.CompareAndSwap(id, sourceMissing, sourceUsable) {
+	opaque.MapOf(&n.sources).Range(func(id, is any) bool {
+		if is == sourceMissing && !slices.Contains(lacks, id.(objectstore.Hash)) && opaque.MapOf(&n.sources).CompareAndSwap(id, sourceMissing, sourceUsable) {
 			n.sendToSet(-1, envelope{Has: id.(objectstore.Hash)})
 		}
 		return true
@@ -434,7 +435,7 @@ func (n *node) dropCommittedMerge(b objectstore.Batch, block branch.Block) error
 	}
 	id := request.New(request.Merge, rec.Request).ID()
 	n.merges.remove(id)
-	n.sources.Delete(rec.Source)
+	opaque.MapOf(&n.sources).Delete(rec.Source)
 	if rec.Kind != branch.Consistent { // else the request is a transaction of the block, and was deleted as such
 		err = request.Drop(l, b, id)
 	}

@@ -14,8 +14,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/memo"
 	"github.com/aergo-git/aergo-git/internal/base/notify"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/bft/quorum"
 	"github.com/aergo-git/aergo-git/internal/bft/simplex"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
@@ -46,8 +46,8 @@ type node struct {
 	startedMono time.Time // the same moment by the machine's monotonic clock
 
 	backlog    request.Backlog
-	callers    map[objectstore.Hash]chan<- *ledger.Found      // see submission.final; by id of the call
-	blockCalls memo.Map[objectstore.Hash, []objectstore.Hash] // see callsIn
+	callers    map[objectstore.Hash]chan<- *ledger.Found         // see submission.final; by id of the call
+	blockCalls opaque.Memo[objectstore.Hash, []objectstore.Hash] // see callsIn
 	inFlight   inFlight
 
 	units       unitPool
@@ -75,8 +75,8 @@ type node struct {
 	calls               callPool                      // stored at other validators
 	merges              mergePool                     // stored at other validators
 	readyMerges         int                           // number of merges that are ready
-	sources             sync.Map                      // sourceState by id, for the merge sources that the node has asked for
-	finalSources        sync.Map                      // ids of merge sources whose blocks are all final
+	sources             opaque.Map                    // sourceState by id, for the merge sources that the node has asked for
+	finalSources        opaque.Map                    // ids of merge sources whose blocks are all final
 	sourcesRequestedAt  time.Time                     // when the node last asked for merge sources
 	recheckedAt         time.Time                     // when recheckCalls ran last
 	forwarded           map[objectstore.Hash]bool     // requests that were sent to the other validators

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -43,7 +44,7 @@ func (n *node) hasWork() bool {
 
 // callsIn returns the ids of the transactions of a stored block.
 func (n *node) callsIn(id objectstore.Hash) ([]objectstore.Hash, error) {
-	return n.blockCalls.Do(id, func() ([]objectstore.Hash, error) {
+	return opaque.MemoOf(&n.blockCalls).Do(id, func() ([]objectstore.Hash, error) {
 		b, err := n.ledger.History().Read(id)
 		if err != nil {
 			return nil, err

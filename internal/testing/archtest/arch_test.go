@@ -22,7 +22,8 @@ const module = "github.com/aergo-git/aergo-git/"
 var openToAll = []string{
 	"decimal", "internal/base/activity", "internal/base/ahead", "internal/base/atomicfile", "internal/base/fault", "internal/base/gcpace",
 	"internal/base/health", "internal/base/jsontext", "internal/base/lazyregexp", "internal/base/membudget", "internal/base/memo",
-	"internal/base/metadir", "internal/base/notify", "internal/base/personal", "internal/base/progress", "internal/base/slicesx", "internal/base/tempdir",
+	"internal/base/metadir", "internal/base/notify", "internal/base/opaque", "internal/base/personal", "internal/base/progress",
+	"internal/base/slicesx", "internal/base/tempdir",
 }
 
 // allowed lists, for each package, the packages of ours that it may import.
@@ -53,6 +54,7 @@ var allowed = map[string]string{
 	"internal/base/activity":              "internal/base/fairshare",
 	"internal/base/goarg":                 "",
 	"internal/base/memo":                  "",
+	"internal/base/opaque":                "",
 	"internal/base/personal":              "",
 	"internal/base/portable":              "",
 	"internal/base/notify":                "",

@@ -2,10 +2,10 @@ package commit
 
 import (
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -17,7 +17,7 @@ type lane struct {
 	lastBuilt objectstore.Hash // the last block built here, whose state is therefore complete; guarded by building
 	lineage   branch.Lineage   // guarded by building
 
-	readyHead atomic.Pointer[objectstore.Hash] // see Pipeline.readyHead
+	readyHead opaque.Pointer[objectstore.Hash] // see Pipeline.readyHead
 
 	// Pipeline.mu guards the following fields.
 	queues  map[string]*queue // by the producer that signs the blocks

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -119,14 +120,14 @@ func (p *Pipeline) findDonor(l *lane, slow func(why string)) *lane {
 
 // readyHead computes the state of a lane's head if it is missing. It asks the store once for each head, because a head keeps its state.
 func (p *Pipeline) readyHead(l *lane, head branch.Block) error {
-	if ready := l.readyHead.Load(); ready != nil && *ready == head.ID {
+	if ready := opaque.Load(&l.readyHead); ready != nil && *ready == head.ID {
 		return nil
 	}
 	if err := p.ledger.States().Ready(head); err != nil {
 		return err
 	}
 	id := head.ID
-	l.readyHead.Store(&id)
+	opaque.Store(&l.readyHead, &id)
 	return nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/files"
 	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
 )
@@ -40,7 +41,7 @@ type Collector struct {
 	background sync.WaitGroup
 	dropping   sync.Mutex                   // held by Drop, before Pipeline.Exclusive
 	lastCheck  atomic.Int64                 // the block time at which AfterBlock last started collectIfDue, in ms
-	onErase    atomic.Pointer[func() error] // see OnErase
+	onErase    opaque.Pointer[func() error] // see OnErase
 }
 
 // The names of the background tasks, in errors and in Config.FailureFile.
@@ -112,14 +113,14 @@ func (c *Collector) attempt(task string, work func() error) {
 }
 
 // OnErase sets a function that an erasure calls instead of deleting Config.DerivedDir. nil removes it.
-func (c *Collector) OnErase(drop func() error) { c.onErase.Store(&drop) }
+func (c *Collector) OnErase(drop func() error) { opaque.Store(&c.onErase, &drop) }
 
 // dropDerived deletes the data that was derived from the ledger's values.
 func (c *Collector) dropDerived() error {
 	if err := os.RemoveAll(c.remotesDir); err != nil {
 		return err
 	}
-	if drop := c.onErase.Load(); drop != nil && *drop != nil {
+	if drop := opaque.Load(&c.onErase); drop != nil && *drop != nil {
 		return (*drop)()
 	}
 	return os.RemoveAll(c.derivedDir)

@@ -15,7 +15,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/decimal"
-	"github.com/aergo-git/aergo-git/internal/base/memo"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/txlock"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
@@ -27,7 +27,7 @@ import (
 
 // Cache keeps the keys of contracts. The zero value is ready, and is safe for concurrent use.
 type Cache struct {
-	tables memo.Map[version, map[string]*table]
+	tables opaque.Memo[version, map[string]*table]
 }
 
 type version struct {
@@ -44,10 +44,10 @@ type Keys struct {
 // Of returns the keys of a contract, whose own lock is given.
 func (c *Cache) Of(lock txlock.Key, contract *sqlcontract.Contract) Keys {
 	v := version{contract.Name, contract.Code}
-	tables, isKnown := c.tables.Get(v)
+	tables, isKnown := opaque.MemoOf(&c.tables).Get(v)
 	if !isKnown {
 		tables = tablesOf(contract)
-		c.tables.Put(v, tables)
+		opaque.MemoOf(&c.tables).Put(v, tables)
 	}
 	return Keys{lock, tables}
 }

@@ -3,6 +3,7 @@ package access
 import (
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
@@ -53,7 +54,7 @@ type tableVersion struct {
 // filter returns the filter for a table of a contract that a restricts.
 func (a *Access) filter(contract string, t *ir.Table) *filter {
 	key := tableVersion{contract, t}
-	if f, known := a.policy.filters.Get(key); known {
+	if f, known := opaque.MemoOf(&a.policy.filters).Get(key); known {
 		return f
 	}
 	f := &filter{Layout: statetable.NewLayout(contract, t)}
@@ -63,7 +64,7 @@ func (a *Access) filter(contract string, t *ir.Table) *filter {
 	for column, test := range systemTests[contract+"."+t.Name] {
 		f.grants = append(f.grants, grant{columns: allColumns(t), test: test, column: ir.ColumnIndex(t, column)})
 	}
-	a.policy.filters.Put(key, f)
+	opaque.MemoOf(&a.policy.filters).Put(key, f)
 	return f
 }
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/aergo-git/aergo-git/internal/base/memo"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -17,7 +17,7 @@ type Rules struct {
 	pool     *Pool
 	names    []string // of all deployed contracts
 	ruled    []ruledContract
-	policies memo.Map[string, *policy] // by a reader's standings
+	policies opaque.Memo[string, *policy] // by a reader's standings
 }
 
 type ruledContract struct {
@@ -68,10 +68,10 @@ func (r *Rules) For(account objectstore.Account, main *prolly.Map, rightsIn Righ
 			standings = append(standings, s)
 		}
 	}
-	p, known := r.policies.Get(string(standings))
+	p, known := opaque.MemoOf(&r.policies).Get(string(standings))
 	if !known {
 		p = r.newPolicy(standings)
-		r.policies.Put(string(standings), p)
+		opaque.MemoOf(&r.policies).Put(string(standings), p)
 	}
 	if len(p.restricted) == 0 {
 		return nil, nil
@@ -127,7 +127,7 @@ type policy struct {
 	open        map[string]bool         // the contracts of which nothing is hidden
 	restricted  map[string]*restriction // the other contracts of main
 	fingerprint string
-	filters     memo.Map[tableVersion, *filter]
+	filters     opaque.Memo[tableVersion, *filter]
 }
 
 // A restriction is main's version of a contract, with the rules that apply to a reader.

@@ -47,7 +47,7 @@ type template struct {
 // literal is a constant of a statement. Either a parameter of some type has replaced it, or its text has stayed.
 type literal struct {
 	parameter string
-	typ       reflect.Type
+	typ       any // a reflect.Type, which would lead to generic types; see package opaque
 	text      string
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/access"
 )
@@ -14,7 +15,7 @@ const maxVisited = 16
 // Lookup tries to answer a repeated query from a state map, which has no secondary indexes. It returns nil, and has had no effect, unless
 // the query reads only a few rows, gives at most one, and succeeds.
 func (e States) Lookup(ctx context.Context, on *Stored, a *access.Access, sql string, args []any) *Rows {
-	contract, known := e.Cache.contracts.Get(sql)
+	contract, known := opaque.MemoOf(&e.Cache.contracts).Get(sql)
 	if !known || a.Restricts(contract) || strings.Contains(sql, pgvalue.SessionFunction) {
 		return nil
 	} else if pool, _, _ := poolOf(on, contract); pool == nil {

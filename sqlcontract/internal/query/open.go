@@ -11,6 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/membudget"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
@@ -52,7 +53,7 @@ func (e States) Open(ctx context.Context, now func() *Stored, past Past, sql str
 	o, key := &opening{Rows: Rows{ctx: ctx}, original: sql, cache: e.Cache}, keyOf(sql, args)
 	key.unbound = sqltype.SkipsBinding(o.ctx)
 	o.asker = access.Query{Context: ctx, Access: past.Access, Index: e.Index}
-	if contract, known := e.Cache.contracts.Get(sql); known {
+	if contract, known := opaque.MemoOf(&e.Cache.contracts).Get(sql); known {
 		err = with(func(on Source) error { return o.repeat(o.restrict(on), contract, key, args) })
 	}
 	if err == nil && o.prepared == nil {

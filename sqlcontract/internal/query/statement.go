@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/aergo-git/aergo-git/internal/base/memo"
+	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
@@ -87,18 +87,18 @@ const (
 type Cache struct {
 	Evaluators access.Pool
 
-	readers    Readers                  // of state maps; each file of a working tree has its own pool
-	restricted Readers                  // of the tables that read rules filter
-	contracts  memo.Map[string, string] // by the text of a query: the contract whose readers may have its statement
-	analyses   atomic.Uint64            // counts the calls of Analyze
+	readers    Readers                     // of state maps; each file of a working tree has its own pool
+	restricted Readers                     // of the tables that read rules filter
+	contracts  opaque.Memo[string, string] // by the text of a query: the contract whose readers may have its statement
+	analyses   atomic.Uint64               // counts the calls of Analyze
 }
 
 // NewCache returns an empty Cache. Clear it after use, since SQLite's memory is not collected.
-func NewCache() *Cache { return &Cache{contracts: memo.Map[string, string]{Limit: maxKnownTexts}} }
+func NewCache() *Cache { return &Cache{contracts: opaque.Memo[string, string]{Limit: maxKnownTexts}} }
 
 // Clear forgets all queries, and closes the idle connections.
 func (c *Cache) Clear() {
-	c.contracts.Clear()
+	opaque.MemoOf(&c.contracts).Clear()
 	_ = cmp.Or(c.readers.clear(), c.restricted.clear(), c.Evaluators.Clear()) // they have only read
 }
 
@@ -116,7 +116,7 @@ func (o *opening) keep(key statementKey) {
 		delete(kept, other)
 	}
 	kept[key], o.prepared.kept = o.prepared, true
-	o.cache.contracts.Put(key.sql, o.conn.contract.Name)
+	opaque.MemoOf(&o.cache.contracts).Put(key.sql, o.conn.contract.Name)
 }
 
 // repeat opens the query with a kept statement, if the next reader of the contract has it. Otherwise it leaves the query as it is.

@@ -70,13 +70,17 @@ const maxDeltas = 50
 //	b + commit block of a commit
 //	v          what the objects were made from, see Open
 type objects struct {
-	db    *pebble.DB
+	db    any             // see pebbleOf
 	alive context.Context // ends when the disk fails
 
 	mu     sync.Mutex
 	recent map[ID][]byte // contents of the newest objects, as bases for deltas
 	size   int           // of recent, in bytes
 }
+
+// pebbleOf returns the database. If a field or method named its type, the importers of this package would compile Pebble's generic
+// functions again, as package opaque explains.
+func pebbleOf(o *objects) *pebble.DB { return o.db.(*pebble.DB) }
 
 // maxRecent limits objects.recent, in bytes.
 const maxRecent = 16 << 20
@@ -108,7 +112,7 @@ func openObjects(dir string) (*objects, error) {
 
 // flush saves the last writes. Pebble's own Flush would wait for ever on a full disk.
 func (o *objects) flush() error {
-	done, err := o.db.AsyncFlush()
+	done, err := pebbleOf(o).AsyncFlush()
 	if err == nil {
 		select {
 		case <-done:
@@ -119,7 +123,7 @@ func (o *objects) flush() error {
 }
 
 func (o *objects) get(prefix byte, key []byte) ([]byte, error) {
-	value, closer, err := o.db.Get(append([]byte{prefix}, key...))
+	value, closer, err := pebbleOf(o).Get(append([]byte{prefix}, key...))
 	if errors.Is(err, pebble.ErrNotFound) {
 		return nil, nil
 	}
@@ -131,7 +135,7 @@ func (o *objects) get(prefix byte, key []byte) ([]byte, error) {
 }
 
 func (o *objects) set(prefix byte, key, value []byte) error {
-	return cmp.Or(o.db.Set(append([]byte{prefix}, key...), value, pebble.NoSync), context.Cause(o.alive))
+	return cmp.Or(pebbleOf(o).Set(append([]byte{prefix}, key...), value, pebble.NoSync), context.Cause(o.alive))
 }
 
 // clear deletes everything, also the bytes in the files.
@@ -140,7 +144,7 @@ func (o *objects) clear() error {
 	o.recent, o.size = nil, 0
 	o.mu.Unlock()
 	first, last := []byte{0}, []byte{0xff}
-	err := errors.Join(o.db.DeleteRange(first, last, pebble.NoSync), o.db.Compact(o.alive, first, last, false))
+	err := errors.Join(pebbleOf(o).DeleteRange(first, last, pebble.NoSync), pebbleOf(o).Compact(o.alive, first, last, false))
 	return cmp.Or(context.Cause(o.alive), fault.MarkOS(err))
 }
 

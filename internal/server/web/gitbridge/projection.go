@@ -43,7 +43,7 @@ func Open(l *ledger.Ledger, dir string) (*Projection, error) {
 		err = g.forget()
 	}
 	if err != nil {
-		return nil, errors.Join(err, o.db.Close())
+		return nil, errors.Join(err, pebbleOf(o).Close())
 	}
 	return g, nil
 }
@@ -64,7 +64,7 @@ func (g *Projection) forget() error {
 
 // Close closes the folder.
 func (g *Projection) Close() error {
-	return errors.Join(g.objects.flush(), fault.MarkOS(g.objects.db.Close()))
+	return errors.Join(g.objects.flush(), fault.MarkOS(pebbleOf(g.objects).Close()))
 }
 
 // openProjections has the open projections of this process by folder, because Pebble can open a folder only once.
