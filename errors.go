@@ -2,7 +2,6 @@ package aergo
 
 import (
 	"errors"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/client"
@@ -41,18 +40,16 @@ func Hint(err error) string {
 		return "The remote was restored from a backup, and takes no writes until its operator lets it continue. Call DB.Sync again later."
 	}
 
-	namesCommand, namesFlag := strings.Contains(f.Next, "aergo "), strings.Contains(f.Next, " --")
-	namesRoleOfCommand := f.Next == fault.Of(sync.Denied()).Next // a program with waiting writes needs more than a reader's role
-	isForPrograms := f.Next != "" && !namesCommand && !namesFlag && !namesRoleOfCommand && f.ID != fault.MigrationNeeded
+	if advice := adviceByKind[f.Advice().Kind]; advice != "" {
+		return advice
+	}
+
+	namesCommand := fault.NamesCommand(f.Next)
+	namesFlag := fault.NamesFlag(f.Next)
+	isForPrograms := f.Next != "" && !namesCommand && !namesFlag && f.ID != fault.MigrationNeeded
 	isOfImport := f.ID == fault.ImportRefused || f.ID == fault.ImportMismatch
 
 	switch advice := adviceForPrograms[f.ID]; {
-	case strings.HasSuffix(f.Next, ": aergo rejoin"):
-		return "If its operator has restored the host from a backup, call aergo.Rejoin, which follows it and sends the lost writes again."
-	case f.ID == fault.PermissionDenied && strings.Contains(f.Next, "aergo resolve"):
-		return "Take a side with Conflict.TakeOurs or TakeTheirs, and write the value after the merge."
-	case f.ID == fault.ReplayDiffers && strings.Contains(f.Next, "aergo conflicts"):
-		return "Resolve the Conflicts of the result with Settle of DB.Repository, or give the merge up with AbortMerge."
 	case advice != "" && !isForPrograms:
 		return advice
 	case namesFlag && (isOfImport || !namesCommand):
@@ -61,6 +58,14 @@ func Hint(err error) string {
 		return "Close the DB, and use the aergo command in its folder, with --key and the file of your key. " + f.Next
 	}
 	return f.Next
+}
+
+// adviceByKind has the words of the library for the kinds of advice that it can follow.
+var adviceByKind = map[fault.AdviceKind]string{
+	fault.AskForAccess:     adviceForPrograms[fault.PermissionDenied], // a program with waiting writes needs more than a reader's role
+	fault.Rejoin:           "If its operator has restored the host from a backup, call aergo.Rejoin, which follows it and sends the lost writes again.",
+	fault.TakeOneSide:      "Take a side with Conflict.TakeOurs or TakeTheirs, and write the value after the merge.",
+	fault.ResolveConflicts: "Resolve the Conflicts of the result with Settle of DB.Repository, or give the merge up with AbortMerge.",
 }
 
 // adviceForPrograms replaces the advice for users of the command, by the code of the error.

@@ -55,7 +55,7 @@ func (r *Repository) continueShown(ctx context.Context, by signer, p resumedPlan
 	if err := r.noteShown(by.record.ID, res, false); err != nil || !res.HasChanged {
 		return res, err
 	}
-	return res, fault.New(fault.ReplayDiffers, "Look at them, and choose again: aergo conflicts",
+	return res, fault.Advised(fault.ReplayDiffers, fault.Advise(fault.ResolveConflicts, "Look at them, and choose again: aergo conflicts"),
 		"nothing was resolved, because %s has got other values since the conflicts were shown", by.record.Name)
 }
 

@@ -175,7 +175,8 @@ func conflictsError(res MergeResult) error {
 	case slices.ContainsFunc(res.Conflicts, Conflict.CanKeepBoth):
 		next += "\nTo keep both new rows with one number, and renumber one of them: aergo resolve --both"
 	}
-	return fault.New(fault.ReplayDiffers, next, "nothing was merged, because work would be lost: the merge has %s", openConflicts(res.Conflicts))
+	return fault.Advised(fault.ReplayDiffers, fault.Advise(fault.ResolveConflicts, "%s", next),
+		"nothing was merged, because work would be lost: the merge has %s", openConflicts(res.Conflicts))
 }
 
 // stopError words a decision that leaves no way. byCell is the error of the merge by cell, or nil if none was tried.

@@ -462,6 +462,8 @@ func scriptOf(outcomes []merge.Outcome) merge.Script {
 
 // pushConflictsError is the error of a push whose plan has conflicts.
 func pushConflictsError(res MergeResult, name branch.Name) error {
-	return fault.New(fault.ReplayDiffers, "To see the rows and the ways out: aergo conflicts --into "+string(name)+". Then push again. To decide later: aergo merge --abort --into "+string(name),
+	next := fault.Advise(fault.ResolveConflicts, "To see the rows and the ways out: aergo conflicts --into %s. Then push again. "+
+		"To decide later: aergo merge --abort --into %s", name, name)
+	return fault.Advised(fault.ReplayDiffers, next,
 		"your changes of %s stay in this clone, because work would be lost: the push has %s", name, openConflicts(res.Conflicts))
 }

@@ -199,7 +199,7 @@ func (f refusal) asFault() error {
 	for i, line := range next {
 		next[i] = plain(line)
 	}
-	return &Refused{fault.New(f.Code, strings.Join(next, "\n"), "%s", plain(f.Text))}
+	return &Refused{fault.Received(f.Code, strings.Join(next, "\n"), plain(f.Text))}
 }
 
 // Reader reads the answer to a request. It limits and decodes the messages, but does not verify

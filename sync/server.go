@@ -133,7 +133,7 @@ func (b *Busy) Unwrap() error { return b.Why }
 func Denied() error { return denied }
 
 // denied is the answer both if a ledger does not exist and if the client cannot read it.
-var denied = fault.New(fault.PermissionDenied, "Ask the owner of the ledger for the role reader.", "there is no such ledger on this host, or you may not read it")
+var denied = fault.NoSuchLedger()
 
 // answerType is the media type of all answers.
 const answerType = "application/octet-stream"

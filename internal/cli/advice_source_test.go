@@ -45,7 +45,7 @@ type sourceText struct {
 }
 
 // adviceArgument has the position of the advice among the arguments of the functions that take one.
-var adviceArgument = map[string]int{"fault.New": 1, "fault.Mark": 2, "Mark": 2, "a.Next": 0, "a.confirm": 1, "c.refuse": 2, "p.Fail": 2, "c.Fail": 2, "s.Fail": 2}
+var adviceArgument = map[string]int{"fault.New": 1, "fault.Advise": 1, "fault.Mark": 2, "Mark": 2, "a.Next": 0, "a.confirm": 1, "c.refuse": 2, "p.Fail": 2, "c.Fail": 2, "s.Fail": 2}
 
 var formatVerb = lazyregexp.New(`%(\[\d+\])?[-+#.\d]*[a-z]`)
 

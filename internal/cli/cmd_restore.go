@@ -100,10 +100,10 @@ func (a *app) fetchBeforeRestore(r *repo.Repository, rev, into string) (_ string
 
 // withFlagsOfRestore completes advice that ends with another restore, so that this keeps the branch and stays a dry run.
 func (a *app) withFlagsOfRestore(err error, into string, isDryRun bool) error {
-	f := fault.Of(err)
-	if f == nil || f.ID != fault.RevertSchemaChanged || !strings.Contains(f.Next, ": aergo restore ") {
+	if !fault.Advises(err, fault.RestoreOthers) {
 		return err
 	}
+	f := fault.Of(err)
 	next := f.Next + a.intoFlag(into)
 	if isDryRun {
 		next += " --dry-run"

@@ -50,7 +50,7 @@ func (a *app) withRestoreAdvice(refusal error, given string) error {
 
 // isDeniedByHost reports whether the error of a command in a clone says that its host has not found the ledger.
 func (a *app) isDeniedByHost(err error) bool {
-	return rejoin.IsDenial(err) && a.repo != nil && a.hosted()
+	return fault.IsNoSuchLedger(err) && a.repo != nil && a.hosted()
 }
 
 // withOriginRestoreAdvice is withRestoreAdvice for such an error. If the ledger was not deleted, the host may have lost it.

@@ -56,8 +56,8 @@ func (a *app) fail(err error) int {
 	if next != "" {
 		b.WriteString("  " + strings.ReplaceAll(human.CleanLines(next), "\n", "\n  ") + "\n")
 	}
-	if explain := "aergo explain " + code; code != "" && !strings.HasSuffix(next, explain) { // a server's advice can end with it
-		b.WriteString("  " + explain + "\n")
+	if code != "" && next != fault.Explain(code) { // the API of a server sends that as its advice if it has no other
+		b.WriteString("  aergo explain " + code + "\n")
 	}
 	_, _ = io.WriteString(a.Err, b.String())
 	return status

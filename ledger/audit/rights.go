@@ -46,8 +46,9 @@ func MayChooseUnder(
 				"%s may not choose rows of %s.%s that break a constraint", account, contract, table)
 		}
 		if !ok {
-			return fault.New(fault.PermissionDenied, "Choose one side with aergo resolve --ours or --theirs. Or ask the contract's owner, or an account with a role that RESOLVE ROLE names, to set the value."+orRestate,
-				"%s may not set %s.%s.%s to a new value", account, contract, table, c.Column)
+			next := fault.Advise(fault.TakeOneSide, "Choose one side with aergo resolve --ours or --theirs. "+
+				"Or ask the contract's owner, or an account with a role that RESOLVE ROLE names, to set the value.%s", orRestate)
+			return fault.Advised(fault.PermissionDenied, next, "%s may not set %s.%s.%s to a new value", account, contract, table, c.Column)
 		}
 	}
 	return nil

@@ -1,7 +1,8 @@
 // Package fault defines errors for people: what happened, why, and what to do next, with a stable code.
 //
 // Call New where the reason and the next step are known. Packages above only wrap the error (fmt.Errorf with %w), and Of
-// finds it again. codes.go names the codes, and status.go maps them to exit statuses, HTTP statuses and SQLSTATEs.
+// finds it again. Call Advised if an entrance words the next step in its own way, so that it need not search the text.
+// codes.go names the codes, and status.go maps them to exit statuses, HTTP statuses and SQLSTATEs.
 //
 // A failure of this machine, such as a full disk, is never a verdict on a ledger or a request. Mark it with MarkOS or Mark
 // where it happens.
@@ -19,6 +20,8 @@ type Error struct {
 	What string
 	Next string
 	Err  error // the cause; What includes its text if that helps
+
+	advice *Advice // the kind and arguments of Next, if it has any
 }
 
 // New makes an error from a code, what to do next (may be empty), and what happened. what
@@ -32,7 +35,12 @@ func New(id, next, what string, args ...any) *Error {
 	} else if Is(e, NewerFormat) || Is(e, EarlierFormat) {
 		return Of(e)
 	}
-	return &Error{ID: id, What: e.Error(), Next: next, Err: e}
+
+	made := &Error{ID: id, What: e.Error(), Next: next, Err: e}
+	if cause := Of(e); cause != nil && cause.Next == next {
+		made.advice = cause.advice
+	}
+	return made
 }
 
 // Unknown returns the error for a number that the formats keep for later versions, such as ("signature scheme", 3).
@@ -66,7 +74,12 @@ func (e *Error) Class() Class {
 }
 
 // Is makes [errors.Is] match the error with its [Class] and its [Code].
-func (e *Error) Is(target error) bool { return matches(e.ID, target) }
+func (e *Error) Is(target error) bool {
+	if kind, isKind := target.(adviceOfKind); isKind {
+		return e.Advice().Kind == AdviceKind(kind)
+	}
+	return matches(e.ID, target)
+}
 
 // Hint returns what to do next.
 func (e *Error) Hint() string { return e.Next }

@@ -2,18 +2,11 @@ package rejoin
 
 import (
 	"context"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/sync"
 )
-
-// IsDenial reports whether an error says that a host has not found the ledger, which is also its answer to a stranger.
-func IsDenial(err error) bool {
-	return err != nil && strings.Contains(err.Error(), sync.Denied().Error())
-}
 
 // GiveBackMembership sends the directory of a clone to a host that has denied the member access, and reports whether the host lacked it.
 // If that fails, the denial remains the caller's error.

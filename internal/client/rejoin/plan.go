@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 )
@@ -42,7 +43,7 @@ func (p *Plan) compareClone() (err error) {
 		return err
 	}
 	did, err := j.fetchOrigin(false)
-	if IsDenial(err) && GiveBackMembership(j.ctx, j.host, j.clone.Place, j.repo.Ledger()) {
+	if fault.IsNoSuchLedger(err) && GiveBackMembership(j.ctx, j.host, j.clone.Place, j.repo.Ledger()) {
 		j.tellRecovered()
 		did, err = j.fetchOrigin(false)
 	}
@@ -53,7 +54,7 @@ func (p *Plan) compareClone() (err error) {
 
 	j.progress.Fetched(did)
 	failure := cmp.Or(err, did.Err())
-	if IsDenial(failure) {
+	if fault.IsNoSuchLedger(failure) {
 		j.result.Denial = failure
 		return nil
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
+	"github.com/aergo-git/aergo-git/internal/tool/importoption"
 )
 
 var (
@@ -43,7 +44,8 @@ func separator(name string, head []byte) (byte, error) {
 	case len(fit) == 0:
 		return best, nil
 	case fit[0] == ';' && slices.Contains(fit, ',') && looseComma().Match(head[end:]):
-		return 0, fault.New(fault.ImportRefused, "Say which one separates the fields: --separator ';'", "%s: both ';' and ',' separate every line into equally many fields", name)
+		next := fault.Advise(fault.Plain, "To say which one separates the fields, %s.", importoption.Change{Kind: importoption.Separator, Name: "';'"})
+		return 0, fault.Advised(fault.ImportRefused, next, "%s: both ';' and ',' separate every line into equally many fields", name)
 	}
 	return fit[0], nil
 }

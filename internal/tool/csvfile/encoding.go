@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"io"
 	"strings"
 	"unicode/utf16"
@@ -18,6 +17,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
+	"github.com/aergo-git/aergo-git/internal/tool/importoption"
 )
 
 // IsEncoding tells whether Decode knows an encoding. The names are those that browsers know.
@@ -59,7 +59,8 @@ func Decode(from io.Reader, name, encoding string) (io.Reader, error) {
 	}
 	shown, mark := announced(head)
 	if encoding = canonical(encoding); shown != "" && encoding != "" && !strings.HasPrefix(encoding, strings.TrimRight(shown, "lbe")) {
-		return nil, fault.New(fault.ImportRefused, "Leave --encoding out.", "%s begins as %s does, not as %s", name, shown, encoding)
+		next := fault.Advise(fault.Plain, "To read it as it begins, %s.", importoption.Of(importoption.NoEncoding))
+		return nil, fault.Advised(fault.ImportRefused, next, "%s begins as %s does, not as %s", name, shown, encoding)
 	}
 	if _, err := in.Discard(mark); err != nil {
 		return nil, unreadable(name, err)
@@ -97,8 +98,8 @@ func (d lossless) Transform(dst, src []byte, atEOF bool) (written, read int, err
 
 // Text is a file whose bytes are all text in one encoding.
 type Text struct {
-	Head []byte // its beginning, in UTF-8
-	Note string // names the encoding, if that was inferred
+	Head []byte       // its beginning, in UTF-8
+	Note fault.Advice // names the encoding, if that was inferred
 
 	file           io.ReadSeeker
 	name, encoding string
@@ -114,11 +115,13 @@ func OpenText(file io.ReadSeeker, name, stated, likely string) (*Text, error) {
 		return t, err
 	}
 	if stated != "" || t.marked || likely == "" && bad.foreign {
-		return nil, fault.New(fault.ImportRefused, "Save the file as CSV UTF-8, or add --encoding NAME, such as windows-1252, windows-1250, windows-1251, shift_jis, gbk or euc-kr.",
-			"line %d of %s is not UTF-8, and the file's encoding is not clear", bad.line, name)
+		next := fault.Advise(fault.Plain, "Save the file as CSV UTF-8, or %s, such as windows-1252, windows-1250, windows-1251, shift_jis, gbk or euc-kr.",
+			importoption.Of(importoption.Encoding))
+		return nil, fault.Advised(fault.ImportRefused, next, "line %d of %s is not UTF-8, and the file's encoding is not clear", bad.line, name)
 	}
 	if t.encoding = cmp.Or(likely, "windows-1252"); likely == "" {
-		t.Note = fmt.Sprintf("%s is read as Windows-1252; if line %d does not have %.40q, add --encoding NAME", name, bad.line, bad.word)
+		t.Note = fault.Advise(fault.Plain, "%s is read as Windows-1252; if line %d does not have %.40q, %s",
+			name, bad.line, bad.word, importoption.Of(importoption.Encoding))
 	}
 	if bad, err = t.check(); bad.line != 0 { // likely is UTF-8
 		return OpenText(file, name, "", "")

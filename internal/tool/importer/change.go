@@ -11,11 +11,17 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/internal/tool/importoption"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-const nextForUnfit = "Correct the file; nothing was written. To import into a new contract, add --as NAME."
+var nextForUnfit = fault.Advise(fault.Plain, "Correct the file; nothing was written. To import into a new contract, %s.", importoption.Of(importoption.Contract))
+
+// nextForAnyText is the advice for a value that only a column of text can hold.
+func nextForAnyText(column string) fault.Advice {
+	return fault.Advise(fault.Plain, "If the column is to hold any text, %s.", importoption.Change{Kind: importoption.TextColumn, Name: column})
+}
 
 // Change is the next version of a deployed contract. It has the new tables and the new and wider columns of a file, its key, the actions that load them, and the
 // flags that the user has given.
@@ -112,9 +118,9 @@ func (f *File) completeChange(ctx context.Context, r *repo.Repository, o LoadOpt
 	case change.why == "":
 		f.Draft.noteOnce("", "the flags cannot be remembered: %v", err)
 	case change.changesKey: // the file is not at fault
-		return fault.New(fault.ImportMismatch, fault.Of(err).Next, "%v", change.failed(err))
+		return fault.Advised(fault.ImportMismatch, fault.Of(err).Advice(), "%v", change.failed(err))
 	default:
-		return fault.New(fault.ImportMismatch, nextForUnfit, "%v", change.failed(err))
+		return fault.Advised(fault.ImportMismatch, nextForUnfit, "%v", change.failed(err))
 	}
 	return nil
 }
@@ -137,9 +143,9 @@ func (f *File) widen(ctx context.Context, t *Table, change *Change) error {
 			if !ok || f.Draft.Dialect == 1 || col.Scale > 0 || col.stated.Limited || col.Type == "INTEGER" && (col.stated.Kind != sqlvalue.Any || slices.Contains(t.Key, col.Name)) {
 				next := nextForUnfit
 				if t.sheet != nil && f.Draft.Dialect > 1 {
-					next += " If the column is to hold any text, add --type " + col.Name + "=TEXT."
+					next = next.Then(nextForAnyText(col.Name))
 				}
-				return fault.New(fault.ImportMismatch, next, "%s", unfit)
+				return fault.Advised(fault.ImportMismatch, next, "%s", unfit)
 			}
 			col.Type, because[i], why = wide.String(), cmp.Or(because[i], t.place(at)+" has "+short(v.text)), cmp.Or(why, unfit)
 		}

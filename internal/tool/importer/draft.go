@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/headers"
+	"github.com/aergo-git/aergo-git/internal/tool/importoption"
 	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -34,7 +36,14 @@ type Note struct {
 	What string `json:"what"` // "table t", "t.price", or "" for the file
 	Text string `json:"text"`
 
-	aboutType bool // it explains the type of a column in the draft
+	aboutType bool         // it explains the type of a column in the draft
+	advice    fault.Advice // the arguments of Text
+}
+
+// Worded returns the note, with each argument of its text replaced by what word returns for it.
+func (n Note) Worded(word func(arg any) any) string {
+	n.Text = cmp.Or(n.advice.Worded(word), n.Text)
+	return n.String()
 }
 
 func (n Note) String() string {
@@ -45,7 +54,11 @@ func (n Note) String() string {
 }
 
 func (d *Draft) note(what, format string, args ...any) {
-	d.Notes = append(d.Notes, Note{What: what, Text: fmt.Sprintf(format, args...)})
+	d.Notes = append(d.Notes, newNote(what, fault.Advise(fault.Plain, format, args...)))
+}
+
+func newNote(what string, text fault.Advice) Note {
+	return Note{What: what, Text: text.String(), advice: text}
 }
 
 // table returns the table with a name, or nil.
@@ -55,8 +68,9 @@ func (d *Draft) table(name string) *Table {
 
 // noteOnce is note for a step that may be repeated.
 func (d *Draft) noteOnce(what, format string, args ...any) {
-	note := Note{What: what, Text: fmt.Sprintf(format, args...)}
-	if !slices.Contains(d.Notes, note) {
+	note := newNote(what, fault.Advise(fault.Plain, format, args...))
+	isSame := func(earlier Note) bool { return earlier.String() == note.String() }
+	if !slices.ContainsFunc(d.Notes, isSame) {
 		d.Notes = append(d.Notes, note)
 	}
 }
@@ -194,7 +208,9 @@ func (d *Draft) compile(ctx context.Context) error {
 		return ctx.Err()
 	}
 	if _, err := sqlcontract.Compile(d.Contract, d.write(true, true)); err != nil {
-		return fault.New(fault.ImportRefused, "Import some tables only, with --table. If the contract's name is the cause, add --as NAME.", "no contract can be made from %s: %w", d.From, err)
+		next := fault.Advise(fault.Plain, "To import fewer tables, %s. If the contract's name is the cause, %s.",
+			importoption.Of(importoption.SomeTables), importoption.Of(importoption.Contract))
+		return fault.Advised(fault.ImportRefused, next, "no contract can be made from %s: %w", d.From, err)
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/internal/tool/importoption"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -151,7 +152,8 @@ func (f *File) Prepare(ctx context.Context, r *repo.Repository, o LoadOptions) (
 // fit adapts the draft to a deployed contract, which may be nil.
 func (f *File) fit(ctx context.Context, r *repo.Repository, o LoadOptions, c *sqlcontract.Contract) error {
 	if c != nil && c.Plain() != nil {
-		return fault.New(fault.ImportMismatch, "Choose another name with --as, or load the rows into its working copy.", "%s is a plain database, and an import needs a contract", c.Name)
+		next := fault.Advise(fault.Plain, "Load the rows into its working copy, or %s.", importoption.Of(importoption.Contract))
+		return fault.Advised(fault.ImportMismatch, next, "%s is a plain database, and an import needs a contract", c.Name)
 	} else if c != nil && c.Dialect != f.Draft.Dialect {
 		return fault.New(fault.ImportMismatch, "Import the file again.", "the deployed contract %s has dialect %d, and the file was read for dialect %d", c.Name, c.Dialect, f.Draft.Dialect)
 	}
@@ -185,13 +187,13 @@ func (f *File) fit(ctx context.Context, r *repo.Repository, o LoadOptions, c *sq
 				return err
 			}
 		case sheets && !source.mayAddTables() && len(c.Tables) > 0:
-			next := "To name the table, add --table NAME. "
+			next := fault.Advise(fault.Plain, "To name the table, add --table NAME.")
 			if source.isSet {
-				next = "Name each file after its table, or import one file at a time, with --table NAME. "
+				next = fault.Advise(fault.Plain, "Name each file after its table, or import one file at a time, with --table NAME.")
 			} else if len(f.Draft.Tables) > 1 {
-				next = "To import one sheet, add --sheet NAME. "
+				next = fault.Advise(fault.Plain, "To import one sheet, %s.", importoption.Of(importoption.Sheet))
 			}
-			return fault.New(fault.ImportMismatch, next+nextForMismatch,
+			return fault.Advised(fault.ImportMismatch, next.Then(nextForMismatch),
 				"the deployed contract %s does not fit the file: it has no table %s", c.Name, t.Name)
 		case !sheets:
 			return mismatch(c, "it has no table %s", t.Name)
@@ -243,10 +245,11 @@ func storedNames(t *sqlcontract.Table) (list []string) {
 	return list
 }
 
-const nextForMismatch = "To see the contract that the file needs, add --draft. To import into a new contract, add --as NAME."
+var nextForMismatch = fault.Advise(fault.Plain, "To see the contract that the file needs, %s. To import into a new contract, %s.",
+	importoption.Of(importoption.Draft), importoption.Of(importoption.Contract))
 
 func mismatch(c *sqlcontract.Contract, what string, args ...any) error {
-	return fault.New(fault.ImportMismatch, nextForMismatch, "the deployed contract %s does not fit the file: %s", c.Name, fmt.Sprintf(what, args...))
+	return fault.Advised(fault.ImportMismatch, nextForMismatch, "the deployed contract %s does not fit the file: %s", c.Name, fmt.Sprintf(what, args...))
 }
 
 // currentNames returns the names of a file's columns, with the present name for each column that the table has renamed since.
@@ -318,7 +321,7 @@ func (t *Table) fit(d *Draft, c *sqlcontract.Contract, table *sqlcontract.Table,
 		columns[i] = Column{Name: name, Type: kept.Type, Scale: units.Scale(table.Name, name), NotNull: kept.NotNull, field: absent}
 		if !t.mayLack(d, &columns[i], *kept, other) {
 			refusal := mismatch(c, "%s has the columns %s, the file has %s; %s is missing", t.Name, strings.Join(want, ", "), strings.Join(inFile, ", "), name)
-			fault.Of(refusal).Next = t.adviceForLacking(c.Name, name, other) + " " + nextForMismatch
+			fault.Of(refusal).SetAdvice(t.adviceForLacking(c.Name, name, other).Then(nextForMismatch))
 			t.Columns = slices.DeleteFunc(columns, func(c Column) bool { return c.Name == "" || c.field == absent }) // a page shows them
 			return refusal
 		}
@@ -331,10 +334,10 @@ func (c *Column) fit(d *Draft, t *Table, kept sqlcontract.Column, scale int) (wh
 	is := sqlvalue.Of(kept.Type).Kind
 	switch {
 	case c.stated.Kind != sqlvalue.Any && c.kind() != is:
-		return fmt.Sprintf("is %s, not %s as --type says", kept.Type, c.stated)
+		return fmt.Sprintf("is %s, not %s as you have chosen", kept.Type, c.stated)
 	case c.stated.Kind != sqlvalue.Any && d.Dialect == 1 && c.Scale != scale:
 		deployed := Column{Type: kept.Type, Scale: scale}
-		return fmt.Sprintf("is %s, not %s as --type says", deployed.Described(), c.stated)
+		return fmt.Sprintf("is %s, not %s as you have chosen", deployed.Described(), c.stated)
 	case d.Dialect == 1 && kept.Type == "INTEGER" && c.Type == "INTEGER" && scale < c.Scale && c.seen.needed > scale-c.scaled:
 		return fmt.Sprintf("counts in units of %s, the file has %d decimals", strings.TrimPrefix(aergosql.Unit(scale), "in "), c.Scale)
 	case t.sheet != nil, d.Dialect > 1 && is != sqlvalue.Blob: // widen looks at each value

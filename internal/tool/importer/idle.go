@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/personal"
+	"github.com/aergo-git/aergo-git/internal/tool/importoption"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -16,7 +17,8 @@ func (f *File) noteIdleMode(other Other, t *Table) {
 	switch {
 	case !t.Exists:
 	case other == Update && t.Counted():
-		f.Draft.noteOnce(t.Name, "has no key, so no row is updated, and a changed row is added as a new one; to update rows, add --primary-key COL")
+		f.Draft.noteOnce(t.Name, "has no key, so no row is updated, and a changed row is added as a new one; to update rows, %s",
+			importoption.Of(importoption.Key))
 	case other == Append && !t.Counted() && t.Plan.Count(Repeated) > 0:
 		f.Draft.noteOnce(t.Name, "has the key %s, so rows that it has are not added again", strings.Join(t.Key, ", "))
 	}
@@ -35,11 +37,12 @@ func (f *File) noteSimilarTable(r *repo.Repository, o LoadOptions) error {
 		return err
 	}
 
-	flags := "--as " + contract
+	change := importoption.Change{Kind: importoption.Contract, Name: contract}
 	if t.sheet != nil && len(f.Draft.Tables) == 1 {
-		flags += " --table " + table
+		change = importoption.Change{Kind: importoption.Table, Name: contract, Table: table}
 	}
-	f.Draft.noteOnce(t.Name, "becomes a new table, although the file fits %s.%s, which stays as it is; to import into that table, add %s", contract, table, flags)
+	similar := importoption.TableName{Contract: contract, Table: table}
+	f.Draft.noteOnce(t.Name, "becomes a new table, although the file fits %s, which stays as it is; to import into that table, %s", similar, change)
 	return nil
 }
 

@@ -5,7 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/tool/importoption"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -110,18 +112,21 @@ func (t *Table) lacksComputedDefault() bool {
 }
 
 // adviceForLacking returns the ways to import a file that lacks a column.
-func (t *Table) adviceForLacking(contract, column string, other Other) string {
+func (t *Table) adviceForLacking(contract, column string, other Other) fault.Advice {
 	if slices.Contains(t.Key, column) {
-		return "It belongs to the key, which tells the import which row is meant."
+		return fault.Advise(fault.Plain, "It belongs to the key, which tells the import which row is meant.")
 	}
-	drop := "To remove the column: " + sqlCommand(contract, t.Name, "DROP COLUMN "+aergosql.Name(column)) + "."
-	if t.Counted() {
-		return "If a column identifies the rows, add --primary-key COL --update. " + drop
+
+	keep := fault.Advise(fault.Plain, "To leave that column as it is, %s.", importoption.Of(importoption.Update))
+	switch {
+	case t.Counted():
+		keep = fault.Advise(fault.Plain, "If a column identifies the rows, %s.", importoption.Of(importoption.KeyAndUpdate))
+	case other == Skip: // it cannot be combined with --update
+		keep = fault.Advise(fault.Plain, "Add that column to the file, where it may be empty.")
 	}
-	if other == Skip { // it cannot be combined with --update
-		return "Add that column to the file, where it may be empty. " + drop
-	}
-	return "To leave that column as it is, add --update. " + drop
+	command := sqlCommand(contract, t.Name, "DROP COLUMN "+aergosql.Name(column))
+	drop := importoption.Change{Kind: importoption.DropColumn, Name: command}
+	return keep.Then(fault.Advise(fault.Plain, "To remove the column, %s.", drop))
 }
 
 // keepsValues tells whether stored rows keep their values in a column that the file lacks.

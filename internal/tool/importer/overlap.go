@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/internal/tool/importoption"
 	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -129,6 +130,8 @@ func (m *byValues) finish() error {
 	if inPeriod > 0 {
 		why = "the file lacks " + aergosql.Plural(inPeriod, "stored row") + " from " + m.first + " to " + m.last + ", so it may be about something else"
 	}
-	return fault.New(fault.ImportRefused, "If they are the same, add --skip. To store all rows of the file as new ones, add --append.",
+	next := fault.Advise(fault.Plain, "If they are the same, %s. To store all rows of the file as new ones, %s.",
+		importoption.Of(importoption.Skip), importoption.Of(importoption.Append))
+	return fault.Advised(fault.ImportRefused, next,
 		"%s already has %s with the same values as in the file, first %s; %s", m.Name, aergosql.Plural(int(m.matched), "row"), m.place(m.matchedAt), why)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/internal/tool/importoption"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -183,9 +184,9 @@ func (t *Table) checkEmpty(c *Column, at int64, fate Fate) error {
 	case fate == Skipped, c.isComputedDefault, c.keeps && fate != Inserted:
 		return nil
 	case c.keeps:
-		return fault.New(fault.NotNullViolation, nextForUnfit, "%s is a new row, but the file lacks the column %s, which is NOT NULL", t.place(at), c.Name)
+		return fault.Advised(fault.NotNullViolation, nextForUnfit, "%s is a new row, but the file lacks the column %s, which is NOT NULL", t.place(at), c.Name)
 	}
-	return fault.New(fault.NotNullViolation, nextForUnfit, "%s: %s is empty, but the column is NOT NULL", t.place(at), c.Name)
+	return fault.Advised(fault.NotNullViolation, nextForUnfit, "%s: %s is empty, but the column is NOT NULL", t.place(at), c.Name)
 }
 
 // eachStored reads a table of the ledger as the rows of the file are compared with it. Columns whose values stay are NULL, as in the file.
@@ -309,10 +310,14 @@ func (m *byKey) match(at int64, row []any) (Fate, error) {
 		m.Plan.replaced += stored
 		return Updated, nil
 	case m.Columns[0].field == numberOfRow:
-		return 0, fault.New(fault.UniqueViolation, "To add the rows of another database, add --append. For a later version of the same one, add --update or --skip.",
+		next := fault.Advise(fault.Plain, "To add the rows of another database, %s. For a later version of the same one, %s or %s.",
+			importoption.Of(importoption.Append), importoption.Of(importoption.Update), importoption.Of(importoption.Skip))
+		return 0, fault.Advised(fault.UniqueViolation, next,
 			"%s: the table has no key, and %s has other values under this rowid", m.place(at), m.Name)
 	}
-	return 0, fault.New(fault.UniqueViolation, "To replace such rows with those of the file, add --update. To keep them, add --skip.",
+	next := fault.Advise(fault.Plain, "To replace such rows with those of the file, %s. To keep them, %s.",
+		importoption.Of(importoption.Update), importoption.Of(importoption.Skip))
+	return 0, fault.Advised(fault.UniqueViolation, next,
 		"%s: a row of %s with this key is there already, with other values: %s", m.place(at), m.Name, m.keyText(row))
 }
 

@@ -82,10 +82,7 @@ func (d *Draft) noteMissingRules(c *sqlcontract.Contract) {
 		return
 	}
 
-	note := Note{Text: "not added to the deployed contract: " + strings.Join(listByKind(missing), ", ") + ". To see their SQL, add --draft"}
-	if !slices.Contains(d.Notes, note) {
-		d.Notes = append(d.Notes, note)
-	}
+	d.noteOnce("", "not added to the deployed contract: %s. To see their SQL, add --draft", strings.Join(listByKind(missing), ", "))
 }
 
 // addName adds a name to the list of its kind, unless that has it or is full.

@@ -20,6 +20,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/tool/importoption"
 	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -170,6 +171,9 @@ func (s *sheetSource) read(ctx context.Context, d *Draft, t *Table, sheet *table
 	for _, flag := range s.Format.Flags() {
 		err = cmp.Or(err, t.format.Set(flag[0], flag[1]))
 	}
+	if note := t.sheet.EncodingNote; note.String() != "" {
+		d.Notes = append(d.Notes, newNote(s.subjectOfFile(t), note))
+	}
 	for _, note := range t.sheet.Notes {
 		d.note(s.subjectOfFile(t), "%s", note)
 	}
@@ -256,13 +260,15 @@ func (c *Column) findNotation(d *Draft, t *Table, want sqlvalue.Type) (err error
 	}
 	c.notation, err = t.sheet.Notation(c.field, want)
 	if q, ok := errors.AsType[*tablefile.Question](err); ok && want.Kind == sqlvalue.Any {
-		fault.Of(q).Next += " To keep the values as they are written, add --type " + c.Name + "=TEXT."
+		asText := importoption.Change{Kind: importoption.TextColumn, Name: c.Name}
+		f := fault.Of(q)
+		f.SetAdvice(f.Advice().Then(fault.Advise(fault.Plain, "To keep the values as they are written, %s.", asText)))
 	}
 	if err == nil && d.Dialect > 1 {
 		err = t.sheet.CheckCells(c.field, want)
 	}
 	if f := fault.Of(err); fault.Is(err, fault.ImportMismatch) && d.Dialect > 1 {
-		f.Next += " If the column is to hold any text, add --type " + c.Name + "=TEXT."
+		f.SetAdvice(f.Advice().Then(nextForAnyText(c.Name)))
 	}
 	c.wanted, c.guess = want.Kind != sqlvalue.Any, d.newGuess(sqlvalue.Type{})
 	c.unfilled = !c.wanted && d.Dialect > 1 && t.sheet.Empty(c.field)
@@ -287,8 +293,9 @@ func (s *sheetSource) scan(t *Table, fn func(at int64, row []cell) error) error 
 			return err
 		}
 		if row.Fault != "" {
-			return fault.New(fault.ImportRefused, "Correct the line; nothing was written. If a later line names the columns, add --header-row N. If another character separates the fields, add --separator C.",
-				"%s: it %s", t.place(row.Line), row.Fault)
+			next := fault.Advise(fault.Plain, "Correct the line; nothing was written. If a later line names the columns, %s. "+
+				"If another character separates the fields, %s.", importoption.Of(importoption.HeaderRow), importoption.Of(importoption.Separator))
+			return fault.Advised(fault.ImportRefused, next, "%s: it %s", t.place(row.Line), row.Fault)
 		}
 		for i := range t.Columns {
 			if c := &t.Columns[i]; c.field == numberOfRow && !c.isComputedDefault {
@@ -347,7 +354,7 @@ func (s *sheetSource) complete(_ context.Context, d *Draft) error {
 			}
 		}
 		if len(t.Columns) == 1 && t.sheet.Unit == "line" && strings.ContainsFunc(t.Columns[0].From, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }) {
-			d.note(s.subjectOfFile(t), "each line is one field; if a character separates several, add --separator C")
+			d.note(s.subjectOfFile(t), "each line is one field; if a character separates several, %s", importoption.Of(importoption.Separator))
 		}
 		if t.noKey != "" && t.sureAfter == 0 {
 			d.note(t.Name, "%s is not the key, because in some line it %s", t.guessed, t.noKey)

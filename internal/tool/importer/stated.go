@@ -73,7 +73,7 @@ func (o *Options) stateTypes(d *Draft) error {
 			}
 		}
 		if !found {
-			return fault.New(fault.InvalidArgument, "Its columns: "+strings.Join(all, ", "), "%s has no column %q, which --type names", d.From, s.column)
+			return fault.New(fault.InvalidArgument, "Its columns: "+strings.Join(all, ", "), "%s has no column %q, for which you have chosen a type", d.From, s.column)
 		}
 	}
 	return nil

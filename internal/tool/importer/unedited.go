@@ -281,9 +281,7 @@ func (f *File) restoreAltered(ctx context.Context, s *alterationSearch) error {
 		}
 	}
 	for _, text := range s.notes() {
-		if note := (Note{What: s.Name, Text: text}); !slices.Contains(f.Draft.Notes, note) { // a file can be planned several times
-			f.Draft.Notes = append(f.Draft.Notes, note)
-		}
+		f.Draft.noteOnce(s.Name, "%s", text) // a file can be planned several times
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/tool/csvfile"
+	"github.com/aergo-git/aergo-git/internal/tool/importoption"
 )
 
 // A Field is a value as the file has it.
@@ -58,6 +59,9 @@ type Sheet struct {
 	Unit  string   // what the numbers of the lines count: line, row or record
 	Notes []string // what the user should know about how the file is read
 
+	// EncodingNote says which encoding was assumed, and how to choose another. It is empty if the encoding is certain.
+	EncodingNote fault.Advice
+
 	start     func() (nextRecord, error)
 	keys      []string       // of JSON objects, which need no header
 	separator byte           // of a CSV, once it was started
@@ -90,11 +94,10 @@ func Open(in io.ReadSeeker, name string, o Options) ([]*Sheet, error) {
 		return nil, err
 	}
 	if o.Sheet != "" && sheets[0].Name == "" {
-		return nil, fault.New(fault.InvalidArgument, "Leave --sheet out.", "%s has no sheets", name)
+		next := fault.Advise(fault.Plain, "To read the whole file, %s.", importoption.Of(importoption.NoSheet))
+		return nil, fault.Advised(fault.InvalidArgument, next, "%s has no sheets", name)
 	}
-	if text.Note != "" {
-		sheets[0].Notes = append(sheets[0].Notes, text.Note)
-	}
+	sheets[0].EncodingNote = text.Note
 	return sheets, nil
 }
 
@@ -127,7 +130,8 @@ func chooseSheet(names []string, file string, o Options) (string, error) {
 func One(sheets []*Sheet, file string) (*Sheet, error) {
 	if len(sheets) > 1 {
 		names := slicesx.Map(sheets, func(s *Sheet) string { return s.Name })
-		return nil, fault.New(fault.ImportRefused, "Choose one: add --sheet NAME.", "%s has several sheets: %s", file, strings.Join(names, ", "))
+		next := fault.Advise(fault.Plain, "Choose one: %s.", importoption.Of(importoption.Sheet))
+		return nil, fault.Advised(fault.ImportRefused, next, "%s has several sheets: %s", file, strings.Join(names, ", "))
 	}
 	return sheets[0], nil
 }

@@ -53,7 +53,10 @@ func (f *Format) Set(flag, value string) error {
 		}
 		f.Separator = (value + "\x00")[0]
 	case "encoding":
-		f.Encoding, takes, ok = word, "the name of an encoding, such as windows-1250 or euc-kr", csvfile.IsEncoding(word)
+		if !csvfile.IsEncoding(word) {
+			return fault.New(fault.InvalidFlagValue, "", "%q is not the name of an encoding, such as windows-1250 or euc-kr", value)
+		}
+		f.Encoding = word
 	case "decimal-mark":
 		takes = "point or comma"
 		f.DecimalMark, ok = map[string]byte{".": '.', "point": '.', ",": ',', "comma": ','}[word]

@@ -173,7 +173,7 @@ func notes(d *importer.Draft) (list []string) {
 		}
 	}
 	for _, note := range d.Notes {
-		list = append(list, adviceForPage(note.String()))
+		list = append(list, note.Worded(wordForPage))
 	}
 	return list
 }

@@ -1,67 +1,64 @@
 package webimport
 
 import (
-	"strings"
+	"cmp"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui/edit"
 	"github.com/aergo-git/aergo-git/internal/tool/importer"
+	"github.com/aergo-git/aergo-git/internal/tool/importoption"
 )
 
-// controls pairs the importer's advice about flags with the same advice about the controls of pages/import.html.
-var controls = []string{
-	"add --primary-key COL --update", "mark it as the key, and choose “Update them”",
-	"add --primary-key COL", "mark a column as the key",
-	"add --update", "choose “Update them”",
-	"add --skip", "choose “Keep them”",
-	"add --append", "choose “Add all rows again”",
-	"add --as NAME", "enter another name under “Contract”",
-	"with --as", "under “Contract”",
-	"add --header-row N", "set “Header line”",
-	"add --separator C", "set “Separator”",
-	": --separator ';'", " under “Separator”.",
-	"add --encoding NAME", "set “Encoding”",
-	"Leave --encoding out", "Clear “Encoding”",
-	"--encoding takes", "“Encoding” takes",
-	"add --sheet NAME", "set “Sheet”",
-	"Leave --sheet out", "Clear “Sheet”",
-	"as --type says", "as you have chosen",
-	"which --type names", "for which you have chosen a type",
-	"To see the contract that the file needs, add --draft.", "To add a new table, enter another name under “Table”.",
-	"Import some tables only, with --table.", "Import one sheet at a time.",
+// controls has the changes that need no name in the words of pages/import.html.
+var controls = map[importoption.Kind]string{
+	importoption.Key:          "mark a column as the key",
+	importoption.KeyAndUpdate: "mark it as the key, and choose “Update them”",
+	importoption.Update:       "choose “Update them”",
+	importoption.Skip:         "choose “Keep them”",
+	importoption.Append:       "choose “Add all rows again”",
+	importoption.SomeTables:   "import one sheet at a time",
+	importoption.Draft:        "enter another name under “Table”",
+	importoption.HeaderRow:    "set “Header line”",
+	importoption.Separator:    "set “Separator”",
+	importoption.Encoding:     "set “Encoding”",
+	importoption.NoEncoding:   "clear “Encoding”",
+	importoption.Sheet:        "set “Sheet”",
+	importoption.NoSheet:      "clear “Sheet”",
+	importoption.DropColumn:   "open the settings of the table",
 }
 
-var (
-	typeAdvice  = lazyregexp.New(`add --type (\w+)=TEXT`)
-	tableAdvice = lazyregexp.New(`add --as (\w+) --table (\w+)`)
-	namedTable  = lazyregexp.New(`\b(fits|choose) (\w+)\.(\w+)`)
-	sheetAdvice = lazyregexp.New(`add --as ([a-z]\w*)$`)
-	dropAdvice  = lazyregexp.New(`To remove the column: aergo sql '[^']*'\.`)
-)
-
-func adviceForPage(text string) string {
-	text = tableAdvice().ReplaceAllString(text, "choose $1.$2 under “Import into”")
-	text = namedTable().ReplaceAllStringFunc(text, shortenTable)
-	text = sheetAdvice().ReplaceAllString(text, "enter $1 under “Contract”")
-	text = dropAdvice().ReplaceAllString(text, "To remove the column, open the settings of the table.")
-	return typeAdvice().ReplaceAllString(strings.NewReplacer(controls...).Replace(text), "choose the type “Text” for $1")
+// wordForPage returns an argument of the importer's advice in the words of the page.
+func wordForPage(arg any) any {
+	switch arg := arg.(type) {
+	case importoption.TableName:
+		return edit.TableName(arg.Contract, arg.Table)
+	case importoption.Change:
+		return controlFor(arg)
+	}
+	return arg
 }
 
-// shortenTable takes a match of namedTable, and names its table as the page does.
-func shortenTable(match string) string {
-	parts := namedTable().FindStringSubmatch(match)
-	return parts[1] + " " + edit.TableName(parts[2], parts[3])
+func controlFor(change importoption.Change) string {
+	switch change.Kind {
+	case importoption.Contract:
+		return "enter " + cmp.Or(change.Name, "another name") + " under “Contract”"
+	case importoption.Table:
+		return "choose " + edit.TableName(change.Name, change.Table) + " under “Import into”"
+	case importoption.TextColumn:
+		return "choose the type “Text” for " + change.Name
+	}
+	return controls[change.Kind]
 }
 
-// errorForPage rewrites the advice of a refusal, and keeps the words around it, which name the line. Other errors stay as they are.
+// errorForPage words the advice of a refusal for the page, and keeps the message, which names the line. Other errors stay as they are.
 func errorForPage(err error) error {
 	f := fault.Public(err)
 	if f == nil || f != fault.Of(err) {
 		return err
 	}
-	return fault.New(f.ID, fault.ForProtocol(adviceForPage(f.Next), nil), "%s", adviceForPage(err.Error()))
+	next := f.Advice().Worded(wordForPage)
+	return fault.New(f.ID, fault.ForProtocol(next, nil), "%s", err.Error())
 }
 
 // effect says what the import will do with the rows of a table.

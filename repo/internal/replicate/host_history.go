@@ -15,7 +15,7 @@ import (
 // clones. Neither side takes the other's history by the usual rules, because those could undo a removal or an acknowledged write
 // without telling anybody. A clone follows the host only with FetchOptions.FollowHost.
 
-const rejoinAdvice = "If its operator has restored the host from a backup, follow it and send the lost changes again: aergo rejoin"
+var rejoinAdvice = fault.Advise(fault.Rejoin, "If its operator has restored the host from a backup, follow it and send the lost changes again: aergo rejoin")
 
 // hostBranches returns the ids of the registered branches whose blocks a host makes.
 func hostBranches(state dd.State) ([]branch.ID, error) {
@@ -53,7 +53,7 @@ func (r *Replica) takeChain(c chain, did *Fetched, o FetchOptions) error {
 	}
 	if hasParted {
 		did.HostWentBack = true
-		return fault.New(fault.DirectoryFork, rejoinAdvice, "the host has signed two histories of the directory, which has the people and their rights, and each replica has another one")
+		return fault.Advised(fault.DirectoryFork, rejoinAdvice, "the host has signed two histories of the directory, which has the people and their rights, and each replica has another one")
 	}
 	if o.pusher != "" {
 		if err := r.checkKeepsDirectory(c); err != nil {
@@ -115,7 +115,7 @@ func (r *Replica) noteHostBranch(state dd.State, b *FetchedBranch, did *Fetched)
 
 	contradicts := fault.Is(b.Refused, fault.Diverged) || fault.Is(b.Refused, fault.StaleBranch) || fault.Is(b.Refused, fault.BranchEquivocation)
 	if contradicts {
-		b.Refused = fault.New(fault.Of(b.Refused).ID, rejoinAdvice, "%w", b.Refused)
+		b.Refused = fault.Advised(fault.Of(b.Refused).ID, rejoinAdvice, "%w", b.Refused)
 		b.contradictsHost = !hasOlderStatement
 		did.HostWentBack = true
 		return nil

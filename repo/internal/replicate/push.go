@@ -75,7 +75,7 @@ func (r *Replica) PushBlocks(ctx context.Context, key crypto.Signer, to Target, 
 		return did, err
 	}
 	if did.Fetched.contradictsHost() {
-		return did, fault.New(fault.Diverged, rejoinAdvice, "nothing was sent, because the host has another history than it had before")
+		return did, fault.Advised(fault.Diverged, rejoinAdvice, "nothing was sent, because the host has another history than it had before")
 	}
 	ready, err := r.ReadyToPush(key) // includes the calls of blocks that the fetch has just dropped
 	if err != nil {

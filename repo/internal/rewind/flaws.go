@@ -78,7 +78,9 @@ func (r *restorer) checkFile(ctx context.Context, v versions, chosen []*sqlcontr
 
 	flaws = append(flaws, outdated...)
 	if len(flaws) > 0 {
-		r.Flaw = fault.New(fault.RevertSchemaChanged, "Restore the related tables together, or change the later rows first. To restore all tables: aergo restore "+r.to.ID.Short()+" "+v.is.Name,
+		next := fault.Advise(fault.RestoreOthers, "Restore the related tables together, or change the later rows first. "+
+			"To restore all tables: aergo restore %s %s", r.to.ID.Short(), v.is.Name)
+		r.Flaw = fault.Advised(fault.RevertSchemaChanged, next,
 			"nothing was restored, because it would leave %s in a wrong state: %s", v.is.Name, strings.Join(flaws, "; "))
 	}
 	return nil

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -171,10 +170,10 @@ func (r row) newReference(foreign sqlcontract.ForeignKey) (cells []any, err erro
 const keptRowRemark = "A row that somebody has kept in the conflict of a push also counts as newer."
 
 func (k *reusedKeys) refusal(child *table, key []any) error {
-	next := fmt.Sprintf("Give the newer row another key first. Or restore both tables without --deleted, which removes their newer rows: aergo restore %s %s %s",
-		k.to.ID.Short(), k, child)
-	next += "\n" + keptRowRemark + " For such a row, restore from a block after that push."
-	return fault.New(fault.RevertSchemaChanged, next, "nothing was restored, because rows of %s would get another parent: the row %s of %s was deleted, and a newer row has its key",
+	next := fault.Advise(fault.RestoreOthers, "%s For such a row, restore from a block after that push.\n"+
+		"Give the newer row another key first. Or restore both tables without --deleted, which removes their newer rows: aergo restore %s %s %s",
+		keptRowRemark, k.to.ID.Short(), k, child)
+	return fault.Advised(fault.RevertSchemaChanged, next, "nothing was restored, because rows of %s would get another parent: the row %s of %s was deleted, and a newer row has its key",
 		child, keyText(key), k)
 }
 

@@ -79,7 +79,7 @@ func (e *earlierRows) matchColumns(v versions) error {
 			v.is.Name, e.was.Name, e.to.ID.Short(), importactions.RowNumber)
 	}
 	refuse := func(what string) error {
-		return fault.New(fault.RevertSchemaChanged, advice+e.othersAdvice(),
+		return fault.Advised(fault.RevertSchemaChanged, fault.Advise(fault.RestoreOthers, "%s%s", advice, e.othersAdvice()),
 			"the rows of %s.%s cannot be restored: since block %s, %s", v.is.Name, is.Name, e.to.ID.Short(), what)
 	}
 	oldUnits, units := aergosql.UnitsOf(v.was.Source), aergosql.UnitsOf(v.is.Source)
@@ -181,12 +181,12 @@ func (r *restorer) checkMeaning(v versions, e *earlierRows, changes bool) error 
 		if err != nil {
 			return err
 		}
-		next := fmt.Sprintf("To restore it all the same, name the table, beside any contracts: aergo restore %s %s %s",
+		next := fault.Advise(fault.RestoreOthers, "To restore it all the same, name the table, beside any contracts: aergo restore %s %s %s",
 			r.to.ID.Short(), name, strings.Join(others, " "))
 		if r.Deleted {
-			next += " --deleted"
+			next = next.Then(fault.Advise(fault.Plain, "--deleted"))
 		}
-		return fault.New(fault.RevertSchemaChanged, next,
+		return fault.Advised(fault.RevertSchemaChanged, next,
 			"in table %s, %s", name, strings.Join(doubts, "; "))
 	}
 	for _, doubt := range doubts {

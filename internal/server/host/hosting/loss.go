@@ -89,16 +89,16 @@ func (l *Loss) Name() string { return displayName(l.Place) }
 func (l *Loss) needsClient() bool { return len(l.Repeatable)+len(l.Manual) > 0 }
 
 func (l *Loss) refusal() error {
-	return fault.New(fault.VerificationFailed, "Nothing was signed. "+l.d.c.rejoinAdvice(),
+	return fault.Advised(fault.VerificationFailed, l.d.c.rejoinAdvice(),
 		"the host shows an older state of %s than you have seen. It lacks these changes:\n  %s", l.Name(), strings.Join(slices.Concat(l.Repeatable, l.Manual), "\n  "))
 }
 
-func (c *Client) rejoinAdvice() string {
+func (c *Client) rejoinAdvice() fault.Advice {
 	command := "aergo rejoin"
 	if c.Known != nil && c.Known.URL != "" {
 		command += " --on " + c.Known.URL
 	}
-	return "If its operator has restored the host from a backup, follow it and repeat the lost changes: " + command
+	return fault.Advise(fault.Rejoin, "Nothing was signed. If its operator has restored the host from a backup, follow it and repeat the lost changes: %s", command)
 }
 
 // An AbsentLedger is a place that the client knows, and that the host does not show.

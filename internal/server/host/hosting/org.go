@@ -41,11 +41,11 @@ func (c *Client) Org(ctx context.Context, owner string) (*Directory, error) {
 		return nil, err
 	}
 	if !known {
-		next := "Nothing was signed. If the organisation was made again, ask one of its admins for a new invitation."
+		next := fault.Advise(fault.Plain, "Nothing was signed. If the organisation was made again, ask one of its admins for a new invitation.")
 		if pin.Ledger == d.Ledger().String() {
-			next = "Nothing was signed. " + c.rejoinAdvice()
+			next = c.rejoinAdvice()
 		}
-		return nil, fault.New(fault.VerificationFailed, next, "the host shows people and teams of %s that are older or other than those that you know", owner)
+		return nil, fault.Advised(fault.VerificationFailed, next, "the host shows people and teams of %s that are older or other than those that you know", owner)
 	}
 	c.Known.Remember(d.Place, Pin{d.Ledger().String(), d.Block().ID.String()})
 	return d, nil

@@ -249,7 +249,7 @@ func readResponse(host sync.Address, response *http.Response) ([]byte, error) {
 	case response.StatusCode == http.StatusOK:
 		return data, nil
 	case json.Unmarshal(data, &problem) == nil && len(problem.Code) == len(fault.NotHosted):
-		return nil, fault.New(human.Clean(problem.Code), human.CleanLines(problem.Next), "%s", human.CleanLines(problem.What))
+		return nil, fault.Received(human.Clean(problem.Code), human.CleanLines(problem.Next), human.CleanLines(problem.What))
 	case response.StatusCode >= http.StatusInternalServerError:
 		return nil, fault.New(fault.Unreachable, "Try again.", "%s answers with the status %d", host.URL, response.StatusCode)
 	}

@@ -8,7 +8,7 @@ var fieldsForFlags = map[string]string{"--disclose": `"disclose": true`, "--gas"
 // adviceOf returns the advice of an error in a form that a client of the API can follow.
 func adviceOf(f *fault.Error) string {
 	if f.Next == "" {
-		return "To learn more about the error: aergo explain " + f.ID
+		return fault.Explain(f.ID)
 	}
 	return fault.ForProtocol(f.Next, fieldsForFlags)
 }
