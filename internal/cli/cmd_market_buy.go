@@ -181,9 +181,7 @@ func (a *app) runCommand(c *ucli.Context, words ...string) (status int, err erro
 	if err := flushBeforeNextStep(a); err != nil {
 		return 0, err
 	}
-	other := newApp(a.ctx, a.stdin, a.stdout, a.Err, [3]bool{a.inTerminal, a.OutTerminal, a.ErrTerminal}, a.env)
-	other.answers = a.answers
-	return other.main(append(args, words...)), nil
+	return a.runAnother(append(args, words...)), nil
 }
 
 // flushBeforeNextStep shows what a purchase has printed so far.

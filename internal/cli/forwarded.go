@@ -25,9 +25,8 @@ type forwardedCommand struct {
 	taken   chan struct{} // closed when a command reads signals itself
 }
 
-// RunInDaemon runs a command line that has arrived at a daemon's socket, and returns its exit status. It is the
-// [daemon.Config].RunCommand of every server.
-func RunInDaemon(ctx context.Context, t daemon.Target, l *control.Link, signals <-chan os.Signal) int {
+// runInDaemon runs a command line that has arrived at a daemon's socket, and returns its exit status.
+func (p program) runInDaemon(ctx context.Context, t daemon.Target, l *control.Link, signals <-chan os.Signal) int {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if t.Err == nil && forward.IsRelay(l) {
@@ -47,9 +46,9 @@ func RunInDaemon(ctx context.Context, t daemon.Target, l *control.Link, signals 
 		}
 	}()
 	stdin, stdout, stderr := f.user.Streams()
-	a := newApp(ctx, stdin, stdout, stderr, l.Terminals, f.user.Env)
+	a := newApp(ctx, p, stdin, stdout, stderr, l.Terminals, f.user.Env)
 	a.Zone, a.disk, a.keyring, a.forwarded = zoneOf(a.env("TZ")), f.user.Disk(), f.user.Keys(), &f
-	return a.main(l.Args)
+	return p(a, l.Args)
 }
 
 // tracked runs a command. In a daemon, it reports the name and the error; the arguments may be secret.

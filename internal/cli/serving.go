@@ -29,7 +29,7 @@ func (a *app) daemonConfig(set daemon.Settings) daemon.Config {
 		log = slog.New(slog.NewJSONHandler(a.Err, nil))
 	}
 	return daemon.Config{
-		Settings: set, Log: log, Version: thisVersion().Version, Build: build(), RunCommand: RunInDaemon, Test: contracttest.Summary,
+		Settings: set, Log: log, Version: thisVersion().Version, Build: build(), RunCommand: a.program.runInDaemon, Test: contracttest.Summary,
 		Import: webimport.Mount, ReadTyped: tablefile.ReadTyped,
 	}
 }
