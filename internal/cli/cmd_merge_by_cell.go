@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/review"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -26,7 +27,7 @@ func endMerge(a *app, c *ucli.Context) error {
 		if err := r.AbortMerge(into); err != nil {
 			return err
 		}
-		if err := forgetMergingRequest(r.Ledger(), into); err != nil {
+		if err := review.ForgetOpenMerge(r.Ledger(), cmp.Or(into, r.Ledger().Current())); err != nil {
 			return err
 		}
 		a.Done("The merge is aborted. The branch is unchanged.")

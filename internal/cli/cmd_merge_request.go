@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"reflect"
 	"strings"
 
@@ -16,11 +15,7 @@ func requestMerge(a *app, r *repo.Repository, source string, o repo.MergeOptions
 		if a.cmd.IsSet("into") {
 			return errOwnTarget
 		}
-		m, into, err := e.Accept(number, o)
-		if err != nil {
-			return err
-		}
-		return cmp.Or(a.merged(m, m.Source.Short(), into), e.finish(number))
+		return e.Accept(number, o)
 	}
 	if asksHost(a) && a.decides(o.Into) {
 		return a.requestOwnMerge(r, source, o)
@@ -37,10 +32,6 @@ func (a *app) requestOwnMerge(r *repo.Repository, source string, o repo.MergeOpt
 	if !client.Produces(r, a.account(), o.Into) {
 		return a.mergeFrom(r, source, o)
 	}
-	e, err := a.reviews()
-	if err != nil {
-		return err
-	}
 	key, err := a.key()
 	if err != nil {
 		return err
@@ -50,8 +41,18 @@ func (a *app) requestOwnMerge(r *repo.Repository, source string, o repo.MergeOpt
 	if err != nil {
 		return err
 	}
-	m, err := e.Merge(repo.Merge{Source: source, MergeOptions: o})
-	return a.mergedOnRequest(e, m, o.Into, a.branchError(r, source, err))
+	m, err := r.Via(a.watchedOrigin(a.origin())).RequestMerge(a.ctx, key, repo.Merge{Source: source, MergeOptions: o})
+	if err != nil {
+		return a.branchError(r, source, err)
+	}
+	if err := a.merged(m, m.Source.Short(), o.Into); err != nil {
+		return err
+	}
+	e, err := a.reviews()
+	if err != nil {
+		return err
+	}
+	return e.CatchUp()
 }
 
 // asksHost reports whether a command after aergo request is for the host, and not for a file or other signers.

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
+	"github.com/aergo-git/aergo-git/internal/server/review"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sync"
@@ -153,16 +154,20 @@ func (a *app) refresh() error {
 
 // deliver lets the producer run signed requests: this replica, or the origin, which first gets the branches. It fails if one is refused.
 func (a *app) deliver(branches []string, list ...request.Status) ([]repo.Answer, error) {
-	key, err := a.key()
+	clone, err := a.deliveringClone()
 	if err != nil {
 		return nil, err
 	}
-	requests := slicesx.Map(list, func(st request.Status) request.Request { return st.Request })
-	answers, err := a.repo.Via(a.watchedOrigin(a.origin())).Deliver(a.ctx, key, branches, requests...)
+	return clone.Deliver(a.ctx, branches, list...)
+}
+
+// deliveringClone returns the open repository with the user's key and a watchedOrigin.
+func (a *app) deliveringClone() (review.Clone, error) {
+	key, err := a.key()
 	if err != nil {
-		return answers, err
+		return review.Clone{}, err
 	}
-	return answers, a.keepApprovals(requests)
+	return review.Clone{Repository: a.repo, Key: key, Origin: a.watchedOrigin(a.origin()), IsHosted: a.hosted()}, nil
 }
 
 // watchedOrigin notes that the command's change needs a push, unless it goes through an origin.

@@ -1,18 +1,17 @@
 package cli
 
 import (
-	"cmp"
 	"errors"
 	"strconv"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/internal/server/review"
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/request"
 )
 
 // A reviewer works on the merge requests of the open repository.
@@ -50,116 +49,52 @@ func (e reviewer) Number(word string) (int64, bool) {
 	return n, err == nil // after an error the command takes the word as an id, and reports what is wrong with that
 }
 
-// currentRequest is a merge request as the origin has it now.
-type currentRequest struct {
-	mergerequest.Request
-	book *mergerequest.Book
-}
-
 // book returns the newest merge requests. If the server is unreachable, their producer and a command that only reads get those of this replica.
 func (e reviewer) book(onlyReads bool) (*mergerequest.Book, error) {
-	if err := e.app.refresh(); (fault.Is(err, fault.Unreachable) || fault.Is(err, fault.PermissionDenied)) && (onlyReads || e.produces()) {
+	err := e.app.refresh()
+	isCutOff := fault.Is(err, fault.Unreachable) || fault.Is(err, fault.PermissionDenied)
+	if isCutOff && (onlyReads || client.Produces(e.Repo, e.app.account(), mergerequest.Branch)) {
 		e.Note("These are the merge requests as of your last fetch: %s", human.CleanLines(err.Error()))
 	} else if err != nil {
 		return nil, err
 	}
-	book, err := mergerequest.Open(e.Repo)
+	return mergerequest.Open(e.Repo)
+}
+
+// fetchedParticipant is participant after a fetch.
+func (e reviewer) fetchedParticipant() (review.Participant, error) {
+	if _, err := e.book(false); err != nil {
+		return review.Participant{}, err
+	}
+	return e.participant()
+}
+
+// participant returns the user, who is about to take a step.
+func (e reviewer) participant() (review.Participant, error) {
+	clone, err := e.app.deliveringClone()
 	if err != nil {
-		return nil, err
+		return review.Participant{}, err
 	}
-	book.Approvals = e.approvalsOfProducer
-	return book, nil
+	clone.Approvals = e.approvalsOfProducer
+	return review.InClone(clone)
 }
 
-// produces reports whether the user is known to make the blocks of the merge requests.
-func (e reviewer) produces() bool {
-	me, err1 := e.me()
-	state, err2 := e.Ledger.DD().Head()
-	rec, err3 := e.Ledger.Record(mergerequest.Branch)
-	return cmp.Or(err1, err2, err3) == nil && e.Ledger.MayProduce(state, me, rec) == nil
-}
-
-func (e reviewer) get(number int64, onlyReads bool) (q currentRequest, err error) {
-	if q.book, err = e.book(onlyReads); err == nil {
-		q.Request, err = q.book.Get(e.Ctx, number)
-	}
-	return q, err
-}
-
-// me returns the account for which the user signs.
-func (e reviewer) me() (objectstore.Account, error) {
-	key, err := e.app.key()
-	if err != nil {
-		return "", err
-	}
-	return e.Ledger.AccountFor(key)
-}
-
-// may fails unless the user can add an entry to a request.
-func (e reviewer) may(q currentRequest, kind mergerequest.Kind) error {
-	me, err := e.me()
+// run runs a step, and prints the result.
+func (e reviewer) run(step review.Step, done string) error {
+	report, err := step.Run(e.Ctx)
 	if err != nil {
 		return err
 	}
-	return q.book.May(q.Request, kind, me)
-}
-
-func (e reviewer) sign(r *repo.Repository, what repo.RequestBody) (request.Status, error) {
-	key, err := e.app.key()
-	if err != nil {
-		return request.Status{}, err
-	}
-	return r.Ask(e.Ctx, key, what, "")
-}
-
-// send signs a request and delivers it. It fails if the request was refused.
-func (e reviewer) send(what repo.RequestBody, branches ...string) (repo.Answer, error) {
-	st, err := e.sign(e.Repo.WithMessage(""), what)
-	if err != nil {
-		return repo.Answer{}, err
-	}
-	list, err := e.app.withOwnersApprovals(e.Repo, st)
-	if err != nil {
-		return repo.Answer{}, err
-	}
-	answers, err := e.app.deliver(branches, list...)
-	if err != nil {
-		return repo.Answer{}, err
-	}
-	return answers[len(answers)-1], nil
-}
-
-// step sends a call that adds an entry to a request, and prints the result. A number of 0 is that which the call returns.
-func (e reviewer) step(number int64, call repo.Call, done string, branches ...string) error {
-	answer, err := e.send(call, branches...)
-	if err != nil {
-		return err
-	}
-	if answer.Waiting {
-		e.Done("Signed and sent. It waits for the producer of %s, who runs: aergo submit", mergerequest.Branch)
-		return e.app.document(map[string]any{"waiting": true, "request": jsonview.ID(answer.Summary.Transaction)})
-	}
-	if rows := answer.Receipt.Rows; len(rows) > 0 {
-		number, _ = rows[0][0].(int64)
-	}
-	return e.report(number, done)
-}
-
-// stored returns a request as the ledger has it now.
-func (e reviewer) stored(number int64) (mergerequest.Request, error) {
-	book, err := mergerequest.Open(e.Repo)
-	if err != nil {
-		return mergerequest.Request{}, err
-	}
-	return book.Get(e.Ctx, number)
+	return e.report(report, done)
 }
 
 // report says what has happened to a request.
-func (e reviewer) report(number int64, done string) error {
-	q, err := e.stored(number)
-	if err != nil {
-		return err
+func (e reviewer) report(report review.Report, done string) error {
+	if report.Waits {
+		e.Done("Signed and sent. It waits for the producer of %s, who runs: aergo submit", mergerequest.Branch)
+		return e.app.document(map[string]any{"waiting": true, "request": jsonview.ID(report.Entry.Summary.Transaction)})
 	}
+	q := report.Request
 	e.Done("Merge request %d %s: %s", q.Number, done, human.Clean(q.Title))
 	return e.app.document(q)
 }

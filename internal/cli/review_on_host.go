@@ -6,6 +6,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/server/review"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -52,10 +54,23 @@ func (a *app) closeMergedRequests(into string) error {
 	return e.CatchUp()
 }
 
-// mergedOnRequest prints the result of a merge that its producer has made for the user, and closes its merge requests.
-func (a *app) mergedOnRequest(e reviewer, m repo.MergeResult, into string, err error) error {
+// checkMergingRequest fails if the open merge into a branch belongs to a request that is withdrawn, or that asks for another block now.
+func (a *app) checkMergingRequest(l *ledger.Ledger, into string) error {
+	open, isOfRequest, err := review.OpenMergeInto(l, cmp.Or(into, l.Current()))
+	if err != nil || !isOfRequest {
+		return err
+	}
+	e, err := a.reviews()
 	if err != nil {
 		return err
 	}
-	return cmp.Or(a.merged(m, m.Source.Short(), into), e.CatchUp())
+	book, err := e.book(true)
+	if err != nil {
+		return err
+	}
+	q, err := book.Get(a.ctx, open.Number)
+	if err != nil {
+		return err
+	}
+	return open.Check(l, q)
 }

@@ -41,16 +41,21 @@ func (e reviewer) branches(q mergerequest.Request) string {
 
 // Show prints a merge request with its discussion and with what its merge would do or has done.
 func (e reviewer) Show(number int64) error {
-	q, err := e.get(number, true)
+	book, err := e.book(true)
+	if err != nil {
+		return err
+	}
+	book.Approvals = e.approvalsOfProducer
+	q, err := book.Get(e.Ctx, number)
 	if err != nil {
 		return err
 	}
 	if q.IsOpen() {
-		if q.book.Careful, err = e.reviewsCarefully(q.Into, false); err != nil {
+		if book.Careful, err = e.reviewsCarefully(q.Into, false); err != nil {
 			return err
 		}
 	}
-	r, err := q.book.Report(e.Ctx, number, contracttest.Summary)
+	r, err := book.Report(e.Ctx, number, contracttest.Summary)
 	if err != nil {
 		return err
 	}
@@ -79,8 +84,12 @@ func (e reviewer) Show(number int64) error {
 }
 
 // noteUnshared says if the user has edits on the branch of a request that are not part of it.
-func (e reviewer) noteUnshared(q currentRequest) error {
-	hasMore, err := q.book.HasUnsharedEdits(q.Request)
+func (e reviewer) noteUnshared(q mergerequest.Request) error {
+	book, err := mergerequest.Open(e.Repo)
+	if err != nil {
+		return err
+	}
+	hasMore, err := book.HasUnsharedEdits(q)
 	if hasMore {
 		e.Note("Your branch %s has edits that are not pushed, so merge request %d lacks them. To add them: aergo push origin %s",
 			human.Clean(q.From), q.Number, human.ShellWord(q.From))

@@ -2,8 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"strconv"
 
 	ucli "github.com/urfave/cli/v2"
@@ -14,7 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
-	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/internal/server/review"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -88,11 +86,7 @@ func requestNumberIn(c *ucli.Context) (int64, error) {
 
 // Open opens a merge request, or updates the one that the user has for these branches.
 func (e reviewer) Open(from, into, title, description string) error {
-	me, err := e.me()
-	if err != nil {
-		return err
-	}
-	book, err := e.book(false)
+	p, err := e.fetchedParticipant()
 	if err != nil {
 		return err
 	}
@@ -106,7 +100,7 @@ func (e reviewer) Open(from, into, title, description string) error {
 	}
 	e.app.merges().Adopted(signed, false)
 
-	call, number, err := book.Ask(e.Ctx, me, from, into, title, description)
+	step, err := p.Open(e.Ctx, review.Opening{From: from, Into: into, Title: title, Description: description})
 	if err != nil {
 		return err
 	}
@@ -118,11 +112,11 @@ func (e reviewer) Open(from, into, title, description string) error {
 	}
 
 	done := "is open"
-	if number != 0 {
+	if step.Number != 0 {
 		done = "is updated"
 	}
-	err = e.step(number, call, done, from)
-	if fault.Is(err, fault.NotProducer) && !client.Produces(e.Repo, me, from) {
+	err = e.run(step, done)
+	if fault.Is(err, fault.NotProducer) && !client.Produces(e.Repo, e.app.account(), from) {
 		return fault.New(fault.NotProducer, "To take over its work on a branch of your own: aergo switch -c NAME "+human.ShellWord(from)+", then: aergo request open",
 			"somebody else makes the blocks of %s, so you cannot open a merge request for it", from)
 	}
@@ -134,56 +128,47 @@ func (e reviewer) comment(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	q, err := e.get(number, false)
+	p, err := e.fetchedParticipant()
 	if err != nil {
 		return err
 	}
-	call, err := q.book.Comment(q.Request, c.Args().Get(1), c.String("row"))
-	if err := cmp.Or(err, e.may(q, mergerequest.Commented)); err != nil {
+	step, err := p.Comment(e.Ctx, number, c.Args().Get(1), c.String("row"))
+	if err != nil {
 		return err
 	}
-	return e.step(number, call, "has your comment")
-}
-
-// toReview returns the request that a command names, if the user may review it.
-func (e reviewer) toReview(c *ucli.Context) (currentRequest, error) {
-	number, err := requestNumberIn(c)
-	if err != nil {
-		return currentRequest{}, err
-	}
-	q, err := e.get(number, false)
-	if err != nil {
-		return q, err
-	}
-	return q, e.may(q, mergerequest.ChangesRequested)
+	return e.run(step, "has your comment")
 }
 
 func (e reviewer) requestChanges(c *ucli.Context) error {
-	q, err := e.toReview(c)
+	number, err := requestNumberIn(c)
 	if err != nil {
 		return err
 	}
-	call, err := q.RequestChanges(c.Args().Get(1))
+	p, err := e.fetchedParticipant()
 	if err != nil {
 		return err
 	}
-	return e.step(q.Number, call, "has your request for changes")
+	step, err := p.RequestChanges(e.Ctx, number, review.Seen{}, c.Args().Get(1))
+	if err != nil {
+		return err
+	}
+	return e.run(step, "has your request for changes")
 }
 
 func (e reviewer) withdrawReview(c *ucli.Context) error {
-	q, err := e.toReview(c)
+	number, err := requestNumberIn(c)
 	if err != nil {
 		return err
 	}
-	me, err := e.me()
+	p, err := e.fetchedParticipant()
 	if err != nil {
 		return err
 	}
-	call, err := q.WithdrawReview(me)
+	step, err := p.WithdrawReview(e.Ctx, number)
 	if err != nil {
 		return err
 	}
-	return e.step(q.Number, call, "no longer has your review")
+	return e.run(step, "no longer has your review")
 }
 
 func (e reviewer) withdraw(c *ucli.Context) error {
@@ -196,14 +181,15 @@ func (e reviewer) withdraw(c *ucli.Context) error {
 
 // Close refuses or withdraws a merge request.
 func (e reviewer) Close(number int64, how mergerequest.Kind) error {
-	q, err := e.get(number, false)
-	if err == nil {
-		err = e.may(q, how)
-	}
+	p, err := e.fetchedParticipant()
 	if err != nil {
 		return err
 	}
-	return e.step(number, q.Close(how, e.app.message), "is "+string(how))
+	step, err := p.Close(e.Ctx, number, how, e.app.message)
+	if err != nil {
+		return err
+	}
+	return e.run(step, "is "+string(how))
 }
 
 func (e reviewer) enable(*ucli.Context) error {
@@ -244,85 +230,35 @@ func (e reviewer) suggestValidators() error {
 	return nil
 }
 
-// CatchUp signs the steps that follow from a push or a merge, see mergerequest.Book.Due.
+// CatchUp records what follows from a push or a merge in the merge requests, if the ledger has any.
 func (e reviewer) CatchUp() error {
-	return e.catchUp(func(int64) bool { return true })
-}
-
-// catchUp is CatchUp for a command that knows which requests it has merged. It marks those of earlier merges without a message.
-func (e reviewer) catchUp(hasMerged func(number int64) bool) error {
-	book, err := mergerequest.Open(e.Repo)
-	if hasNoRequests(err) {
+	if _, err := mergerequest.Open(e.Repo); review.IsUnavailable(err) {
 		return nil
 	}
+	wasUnpushed := e.app.unpushed
+	p, err := e.participant()
 	if err != nil {
 		return err
 	}
-	me, err := e.me()
-	if err != nil {
-		return err
+	recorded, err := p.CatchUp(e.Ctx)
+	if len(recorded) == 0 {
+		e.app.unpushed = wasUnpushed
 	}
-	steps, err := book.Due(e.Ctx, me)
-	for _, s := range steps {
-		answer, err := e.send(s.Call)
-		if s.Kind == mergerequest.Merged && fault.Is(err, fault.RestoredFolder) { // it counts as merged anyway, and a later push marks it
-			continue
-		}
-		if err != nil {
-			return fmt.Errorf("merge request %d is not marked as %s: %w", s.Number, s.Kind, err)
-		}
-		isNews := s.Kind != mergerequest.Merged || hasMerged(s.Number)
-		if !answer.Waiting && isNews {
-			e.Done("Merge request %d is %s.", s.Number, s.Kind)
-		}
-	}
+	e.sayRecorded(recorded)
 	return err
+}
+
+func (e reviewer) sayRecorded(steps []mergerequest.Step) {
+	for _, s := range steps {
+		e.Done("Merge request %d is %s.", s.Number, s.Kind)
+	}
 }
 
 // sayTooLate names the pushed branches whose last request was merged without their newest blocks.
 func (e reviewer) sayTooLate(sent []repo.SentBranch) error {
-	if len(sent) == 0 {
-		return nil
+	early, err := review.MergedWithout(e.Ctx, e.Repo, sent)
+	for _, q := range early {
+		e.Say("  Merge request %d is merged already. Newer work on %s needs another one: aergo request open", q.Number, human.Clean(q.From))
 	}
-	book, err := mergerequest.Open(e.Repo)
-	if hasNoRequests(err) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	list, err := book.List(e.Ctx)
-	if err != nil {
-		return err
-	}
-
-	last := map[string]mergerequest.Request{}
-	for _, q := range list {
-		if q.Number > last[q.From].Number {
-			last[q.From] = q
-		}
-	}
-	for _, b := range sent {
-		q := last[b.Name]
-		if q.State != string(mergerequest.Merged) || q.Into == "" || b.Deleted || b.Blocks == 0 || q.Source == b.Head.String() {
-			continue
-		}
-		target, err := e.Repo.Ledger().Resolve(q.Into)
-		if err != nil {
-			return err
-		}
-		isMerged, err := ledger.Before(e.Repo.Ledger().History(), b.Head, target) // as after a pull
-		if err != nil {
-			return err
-		}
-		if !isMerged {
-			e.Say("  Merge request %d is merged already. Newer work on %s needs another one: aergo request open", q.Number, human.Clean(b.Name))
-		}
-	}
-	return nil
-}
-
-// hasNoRequests reports whether mergerequest.Open has found none that this program can read. A push works without them.
-func hasNoRequests(err error) bool {
-	return errors.Is(err, mergerequest.ErrNoBook) || errors.Is(err, mergerequest.ErrUnknownContract)
+	return err
 }

@@ -24,9 +24,21 @@ func (s *Session) ownDraft(name string) (rec branch.Record, isOwn bool, err erro
 
 // PublishOwn lets clones fetch the head of a branch, if the client's token has made it.
 func (s *Session) PublishOwn(name string) error {
-	_, isOwn, err := s.ownDraft(name)
+	rec, isOwn, err := s.ownDraft(name)
 	if err != nil || !isOwn {
 		return err
+	}
+	l := s.Repository.Ledger()
+	head, err := branch.Head(l.Store(), rec.ID)
+	if err != nil {
+		return err
+	}
+	published, _, err := l.DD().LatestStatement(rec.ID)
+	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
+		return err
+	}
+	if published.Block == head { // if a clone has pushed it, this server may not sign for it
+		return nil
 	}
 	return s.Node(s.Client.Signer).PublishHead(name)
 }

@@ -53,6 +53,15 @@ func (s *Session) Submit(ctx context.Context, list []request.Request, promised f
 	return s.run(ctx, list, func(ctx context.Context) ([]repo.Answer, error) { return node.Accept(ctx, s.Account, list) })
 }
 
+// SubmitOne is Submit for one request, whose refusal is an error. A call with a failed receipt is none.
+func (s *Session) SubmitOne(ctx context.Context, q request.Request) (repo.Answer, error) {
+	answers, err := s.Submit(ctx, []request.Request{q}, nil)
+	if err != nil {
+		return repo.Answer{}, err
+	}
+	return answers[0], answers[0].Err
+}
+
 // Call signs a call with the key of the client's token, and submits it.
 func (s *Session) Call(ctx context.Context, call repo.Call) (repo.Answer, error) {
 	return s.call(ctx, call, repo.CallOptions{})

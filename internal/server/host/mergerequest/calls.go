@@ -78,17 +78,12 @@ func (b *Book) Comment(q Request, text, row string) (repo.Call, error) {
 	return call("comment", map[string]any{"number": q.Number, "body": text, "path": row}), nil
 }
 
-// Approval returns the call that shows an approval of a preview to the readers of the request.
-func (q Request) Approval(preview repo.MergeResult) repo.Call {
-	return call("approve", map[string]any{"number": q.Number, "source": q.Source, "effect": jsonview.ID(preview.Effect)})
+// Approval returns the call that shows an approval to the readers of the request.
+func (q Request) Approval(effect objectstore.Hash) repo.Call {
+	return call("approve", map[string]any{"number": q.Number, "source": q.Source, "effect": jsonview.ID(effect)})
 }
 
-// Finish returns the call that records that a request is merged.
-func (q Request) Finish() repo.Call {
-	return call("finish", map[string]any{"number": q.Number, "source": q.Source})
-}
-
-// IsFinish reports whether an action is the one that Finish calls.
+// IsFinish reports whether an action is the one that records a merge.
 func IsFinish(contract, action string) bool { return contract == Contract && action == "finish" }
 
 // Close returns the call that ends a request without a merge. how is Refused or Withdrawn.

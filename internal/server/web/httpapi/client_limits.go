@@ -41,7 +41,7 @@ func limitClient(ctx huma.Context, next func(huma.Context)) {
 	switch op.OperationID {
 	case "submit", "submit-prepared": // They wait for a block, and not for somebody's slow queries.
 	case "call", "receive", "preview", "preview-deploy", "preview-end", // the same
-		"create-branch", "open-merge-request", "comment-merge-request", "token-key", "token-sign":
+		"create-branch", "open-merge-request", "comment-merge-request", "close-merge-request", "token-key", "token-sign":
 		if reads := op.OperationID == "call" && c.Account != ""; c.client.Signer == nil && !reads {
 			err = needsToken()
 		} else if strings.HasPrefix(op.OperationID, "preview") && !c.mayPreview(op.OperationID) {

@@ -24,7 +24,7 @@ var groups = []struct{ name, text string }{
 	{"Read", "These operations read the ledger at its head or at any earlier block."},
 	{"Follow", "This operation streams changes as they happen."},
 	{"Write", "These operations call actions and merge branches. Every write is signed, either by the client or by the server on behalf of a token (a name and secret)."},
-	{"Propose", "With these operations a bot proposes changes and takes part in their review. aergo token new NAME --propose makes a token that can use all of them, and cannot write main."},
+	{"Propose", "With these operations a bot proposes changes and takes part in their review. aergo token new NAME --propose makes its token, which has no role on main."},
 	{"Prove", "A proof is a file that anyone can verify offline, given only the ledger id."},
 }
 
@@ -75,7 +75,12 @@ var manual = map[string]entry{
 	"merge-request": {"Propose", `curl URL/merge-requests/1`,
 		"The field merge has the rows that a careful merge would change now, and its conflicts. A merged request has the field outcome instead."},
 	"comment-merge-request": {"Propose", `curl URL/merge-requests/1/comments -u "$TOKEN" -d '{"text": "All checks have passed."}'`, ""},
-	"token-key":             {"Propose", `curl URL/token -u "$TOKEN"`, "aergo clone asks for it when its address has a token."},
+	"approve-merge-request": {"Propose", `curl URL/merge-requests/2/approvals -u "$TOKEN" -d '{"source": "REVIEWED"}'`,
+		"The token needs the role writer on the target: aergo grant writer --to NAME --branch main. If the request has changed since you read it, the route refuses with AG0734. An approval can release a merge that was waiting for it."},
+	"merge-merge-request": {"Propose", `curl URL/merge-requests/2/merge -u "$TOKEN" -d '{"source": "REVIEWED"}'`,
+		"The token needs the role producer on the target. The merge is a careful one, and is refused if it has conflicts. If the request in the response is still open, the merge waits for approvals or for the producer."},
+	"close-merge-request": {"Propose", `curl URL/merge-requests/1/close -u "$TOKEN" -d '{"state": "withdrawn"}'`, ""},
+	"token-key":           {"Propose", `curl URL/token -u "$TOKEN"`, "aergo clone asks for it when its address has a token."},
 	"token-sign": {"Propose", `curl URL/token/signatures -u "$TOKEN" -d '{"purpose": "block", "hash": "` + strings.Repeat("0", 64) + `"}'`,
 		"A clone that was made with a token of --propose gets each of its signatures here, so it can no longer sign once the token has expired or was revoked."},
 	"prove-row": {"Prove", `curl -o row.proof 'URL/proofs/rows/TABLE?key=KEY'`,

@@ -75,6 +75,9 @@ var unasked = map[string]string{
 	"merge-requests":        "it reads the branch merge-requests in the client's view, as the pages do",
 	"merge-request":         "the same",
 	"comment-merge-request": "the same",
+	"approve-merge-request": "the same",
+	"merge-merge-request":   "the same",
+	"close-merge-request":   "the same",
 	"check-proof":           "who has a proof knows what is in it",
 }
 

@@ -253,18 +253,20 @@ func quoted(text string) string {
 
 // sample has the values for the placeholders in curl examples.
 type sample struct {
-	url, contract, table, column, key, value, action, arguments, public, transaction, earlier, source string
+	url, contract, table, column, key, value, action, arguments, public, transaction, earlier, source, reviewed string
 }
 
 var exampleSample = sample{
 	url: exampleURL, contract: "shop", table: "shop.item", column: "sku", key: "tea", value: `"tea"`, action: "sell", arguments: `{"sku": "tea", "n": 2}`,
 	public: "Zsel8QXYZQlFPJ5pRbZ8XkRgz3f2sFqqn9hZlVDSJrQ=", transaction: "f9c5f2b", earlier: "main~1", source: "eu",
+	reviewed: "5b0c7e1d9a4f2386c1e0d7b45a9f3e28716c0d4be5a2f9138c7d60e4b1a5f392",
 }
 
 // in replaces the placeholders in a line.
 func (s sample) in(line string) string {
 	return strings.NewReplacer("URL", s.url, "CONTRACT", s.contract, "TABLE", s.table, "COLUMN", s.column, "KEY", s.key, "VALUE", s.value, "ACTION", s.action,
-		"ARGUMENTS", s.arguments, "PUBLIC", s.public, "TRANSACTION", s.transaction, "EARLIER", s.earlier, "SOURCE", s.source).Replace(line)
+		"ARGUMENTS", s.arguments, "PUBLIC", s.public, "TRANSACTION", s.transaction, "EARLIER", s.earlier, "SOURCE", s.source,
+		"REVIEWED", s.reviewed).Replace(line)
 }
 
 // plain matches ledger names and values that are safe in a shell command.

@@ -130,6 +130,9 @@ func TestCurl(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
+			if op.ID == "approve-merge-request" {
+				s.reviewed = m.askBotToMerge("eu")
+			}
 			if op.ID == "prepare-merge" {
 				if _, err := m.CreateBranch("eu", "main", keyOf("alice"), false); err != nil {
 					t.Fatal(err)
@@ -172,6 +175,24 @@ func (m *market) admitBot() {
 	m.change(dd.Grant{Role: dd.Reader, Pattern: "*", Account: bot})
 	m.change(dd.Grant{Role: dd.Writer, Pattern: "bot/*", Account: bot})
 	m.change(dd.Grant{Role: dd.Writer, Pattern: mergerequest.Branch, Account: bot})
+}
+
+// askBotToMerge lets the bot merge into main, and opens alice's request for a branch. It returns the source of that request.
+func (m *market) askBotToMerge(name string) string {
+	m.Helper()
+	m.change(dd.Grant{Role: dd.Producer, Pattern: "main", Account: accountOf("bot")})
+	book, err := mergerequest.Open(m.Repository)
+	if err != nil {
+		m.Fatal(err)
+	}
+	opening, _, err := book.Ask(ctx, accountOf("alice"), name, "main", "Sales in Europe", "")
+	if err != nil {
+		m.Fatal(err)
+	}
+	if _, err := m.Call(ctx, keyOf("alice"), opening); err != nil {
+		m.Fatal(err)
+	}
+	return opening.Args["source"].(string)
 }
 
 // signed does what a client does between /prepare and /prepared.

@@ -8,10 +8,12 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/gateway/preview"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
-	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/internal/server/review"
+	"github.com/aergo-git/aergo-git/objectstore"
 )
 
 // RequestNumber is the parameter that names a merge request.
@@ -26,6 +28,9 @@ func requestRoutes(api huma.API) {
 	addRoute(api, "POST", "/merge-requests", "open-merge-request", "Open a merge request", openRequest)
 	addRoute(api, "GET", "/merge-requests/{number}", "merge-request", "Get a merge request with a preview of its merge", showRequest)
 	addRoute(api, "POST", "/merge-requests/{number}/comments", "comment-merge-request", "Comment on a merge request", commentOnRequest)
+	addRoute(api, "POST", "/merge-requests/{number}/approvals", "approve-merge-request", "Approve a merge request", approveRequest)
+	addRoute(api, "POST", "/merge-requests/{number}/merge", "merge-merge-request", "Merge a merge request", mergeRequest)
+	addRoute(api, "POST", "/merge-requests/{number}/close", "close-merge-request", "Withdraw or refuse a merge request", closeRequest)
 }
 
 func createBranch(_ context.Context, c *call, in *struct {
@@ -79,11 +84,10 @@ func listRequests(ctx context.Context, c *call, in *struct {
 }
 
 func showRequest(ctx context.Context, c *call, in *RequestNumber) (mergerequest.Report, error) {
-	book, err := mergerequest.Open(c.view)
+	book, err := review.ServedBook(c.Session.Ledger, c.view)
 	if err != nil {
 		return mergerequest.Report{}, err
 	}
-	book.Careful = true // as on the page of the request
 	return book.Report(ctx, in.Number, nil)
 }
 
@@ -95,24 +99,13 @@ func openRequest(ctx context.Context, c *call, in *struct {
 		Description string `json:"description,omitempty"`
 	} `nameHint:"NewMergeRequest"`
 }) (none mergerequest.Request, err error) {
-	book, err := mergerequest.Open(c.view)
+	w := in.Body
+	step, err := c.participant().Open(ctx, review.Opening{From: w.From, Into: w.Into, Title: w.Title, Description: w.Description})
 	if err != nil {
 		return none, err
 	}
-	call, number, err := book.Ask(ctx, c.Account, in.Body.From, cmp.Or(in.Body.Into, string(branch.Main)), in.Body.Title, in.Body.Description)
-	if err != nil {
-		return none, err
-	}
-	if err := c.client.May(call.Contract, call.Action); err != nil {
-		return none, err
-	}
-	if err := book.May(none, mergerequest.Opened, c.Account); err != nil {
-		return none, err
-	}
-	if err := c.PublishOwn(in.Body.From); err != nil {
-		return none, err
-	}
-	return c.addEntry(ctx, number, call)
+	report, err := step.Run(ctx)
+	return report.Request, err
 }
 
 func commentOnRequest(ctx context.Context, c *call, in *struct {
@@ -122,33 +115,87 @@ func commentOnRequest(ctx context.Context, c *call, in *struct {
 		Row  string `json:"row,omitempty" doc:"the row that the comment is about" example:"shop.item[tea]"`
 	} `nameHint:"Comment"`
 }) (none mergerequest.Request, err error) {
-	book, err := mergerequest.Open(c.view)
+	step, err := c.participant().Comment(ctx, in.Number, in.Body.Text, in.Body.Row)
 	if err != nil {
 		return none, err
 	}
-	q, err := book.Get(ctx, in.Number)
-	if err != nil {
-		return none, err
-	}
-	call, err := book.Comment(q, in.Body.Text, in.Body.Row)
-	if err != nil {
-		return none, err
-	}
-	return c.addEntry(ctx, q.Number, call)
+	report, err := step.Run(ctx)
+	return report.Request, err
 }
 
-// addEntry commits a call that adds an entry to a request, and returns the request. A number of 0 is that which the call returns.
-func (c *call) addEntry(ctx context.Context, number int64, call repo.Call) (none mergerequest.Request, err error) {
-	result, err := c.Commit(ctx, call)
+func closeRequest(ctx context.Context, c *call, in *struct {
+	RequestNumber
+	Body struct {
+		State  string `json:"state" enum:"withdrawn,refused" doc:"withdrawn: by its author; refused: by an account that may merge it"`
+		Reason string `json:"reason,omitempty"`
+	} `nameHint:"Closing"`
+}) (none mergerequest.Request, err error) {
+	step, err := c.participant().Close(ctx, in.Number, mergerequest.Kind(in.Body.State), in.Body.Reason)
 	if err != nil {
 		return none, err
 	}
-	if rows := result.Receipt.Rows; len(rows) > 0 {
-		number, _ = rows[0][0].(int64)
-	}
-	book, err := mergerequest.Open(c.view)
+	report, err := step.Run(ctx)
+	return report.Request, err
+}
+
+// Reviewed names what a client has reviewed.
+type Reviewed struct {
+	Source string `json:"source" pattern:"^[0-9a-f]{64}$" doc:"the field merge.source of the request that you have reviewed"`
+}
+
+func approveRequest(ctx context.Context, c *call, in *struct {
+	RequestNumber
+	Body Reviewed
+}) (none mergerequest.Request, err error) {
+	seen, err := c.admitDecision("approve", in.Body)
 	if err != nil {
 		return none, err
 	}
-	return book.Get(ctx, number)
+	approval, err := c.participant().Approve(ctx, in.Number, seen)
+	if err != nil {
+		return none, err
+	}
+	report, err := approval.Run(ctx, review.ApprovalOptions{})
+	return report.Request, err
+}
+
+func mergeRequest(ctx context.Context, c *call, in *struct {
+	RequestNumber
+	Body struct {
+		Reviewed
+		Message string `json:"message,omitempty" doc:"text that explains the merge (default: the number and the title)"`
+	} `nameHint:"Decision"`
+}) (none mergerequest.Request, err error) {
+	seen, err := c.admitDecision("finish", in.Body.Reviewed)
+	if err != nil {
+		return none, err
+	}
+	merge, err := c.participant().Merge(ctx, in.Number, seen)
+	if err != nil {
+		return none, err
+	}
+	report, err := merge.Run(ctx, review.MergeOptions{Message: in.Body.Message})
+	return report.Request, err
+}
+
+// admitDecision fails unless the client is a bot that may record its decision with an action, and returns what it has seen. The token of
+// an application is a writer of main, and must not become a reviewer by that.
+func (c *call) admitDecision(action string, w Reviewed) (seen review.Seen, err error) {
+	if !c.client.Proposes {
+		return seen, fault.New(fault.PermissionDenied, "An admin can make a token for a bot: aergo token new NAME --propose", "this token cannot approve or merge")
+	}
+	if err := c.client.May(mergerequest.Contract, action); err != nil {
+		return seen, err
+	}
+	if c.Upload != nil { // a host takes the write lease
+		if err := c.Upload(0); err != nil {
+			return seen, err
+		}
+	}
+	seen.Subject, err = objectstore.ParseHash(w.Source)
+	return seen, err
+}
+
+func (c *call) participant() review.Participant {
+	return review.OnServer(review.Server{Session: c.Session})
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
-	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/internal/server/review"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -45,13 +45,9 @@ func mergeRequestPage(v *visit) (page, error) {
 	if err != nil {
 		return noPage(v)
 	}
-	book, err := mergerequest.Open(v.repo)
+	book, err := review.ServedBook(v.served, v.repo)
 	if err != nil {
 		return page{}, err
-	}
-	book.Careful = true
-	if key := v.served.Producer; key != nil {
-		book.Approvals = mergerequest.ApprovalsIfProducer(v.served.Repository.Ledger(), keys.Account(key))
 	}
 	report, err := book.Report(v, number, v.Test)
 	if err != nil {

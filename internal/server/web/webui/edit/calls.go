@@ -44,35 +44,28 @@ func callAction(_ context.Context, s *gateway.Session, in callInput) (signing.Ch
 			summary.Fields = append(summary.Fields, signing.Field{p.Name, sqlvalue.CellText(value)})
 		}
 	}
-	return sending(s, call, summary), nil
+	run := func(ctx context.Context, key crypto.Signer) (signing.Result, error) { return send(ctx, s, key, call) }
+	return signing.Change{Summary: summary, Run: run}, nil
 }
 
-// sending returns the change that sends one call.
-func sending(s *gateway.Session, call repo.Call, summary signing.Summary) signing.Change {
-	return signing.Change{Summary: summary, Run: func(ctx context.Context, key crypto.Signer) (signing.Result, error) {
-		res, _, err := send(ctx, s, key, call)
-		return res, err
-	}}
-}
-
-// send is commit for a call that may wait for a producer that is away. It also gives the rows that the call has returned.
-func send(ctx context.Context, s *gateway.Session, key crypto.Signer, call repo.Call) (signing.Result, [][]any, error) {
+// send is commit for a call that may wait for a producer that is away.
+func send(ctx context.Context, s *gateway.Session, key crypto.Signer, call repo.Call) (signing.Result, error) {
 	a, err := s.Call(ctx, call)
 	if err := cmp.Or(err, a.Err); err != nil {
-		return signing.Result{}, nil, err
+		return signing.Result{}, err
 	}
 	if a.Waiting {
-		return signing.Result{Text: "Signed.", Warning: "It waits for the producer of the branch."}, nil, nil
+		return signing.Result{Text: "Signed.", Warning: "It waits for the producer of the branch."}, nil
 	}
 	res := signing.Result{Text: resultText(a.Result), Transaction: a.Transaction.String(), Warning: publish(s, key, call.Branch)}
 	if a.Receipt.Status == sqlcontract.StatusOK {
-		return res, a.Receipt.Rows, nil
+		return res, nil
 	}
 	next := "No row has changed."
 	if a.Receipt.Code == fault.CallerNotAllowed && a.Call != nil {
 		next = cmp.Or(s.MissingRole(a), next)
 	}
-	return res, nil, &fault.Error{ID: a.Receipt.Code, What: sqlcontract.Explain(a.Receipt), Next: next}
+	return res, &fault.Error{ID: a.Receipt.Code, What: sqlcontract.Explain(a.Receipt), Next: next}
 }
 
 // resultText reports a successful call, with the rows that it has returned.

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/headers"
 	"github.com/aergo-git/aergo-git/internal/engine/mergechoice"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
@@ -39,7 +38,7 @@ func readChoices(s *gateway.Session, into string, seen objectstore.Hash, inputs 
 	}
 
 	places := newPlaceNamer(s.View.Ledger(), into)
-	choices := []request.Choice{} // not nil, so that a conflict leaves no open merge on the server
+	var choices []request.Choice
 	for _, in := range inputs {
 		choice, err := mergechoice.Parse(s.View.Ledger(), into, in.Path, in.Take, in.Value)
 		if err != nil {
@@ -115,37 +114,16 @@ func TableName(contract, table string) string {
 	return contract + "." + table
 }
 
-// adoptRequest gives a merge the kind and the choices of the stored request whose rows a page has shown, and adds these choices to the summary.
-func adoptRequest(s *gateway.Session, id objectstore.Hash, what *repo.Merge, summary *signing.Summary) error {
-	stored, err := request.Stored(s.Repository.Ledger(), id)
-	if errors.Is(err, objectstore.ErrNotFound) { // the page has shown the merge for which nobody has asked yet
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	st, err := request.Look(s.View.Ledger(), stored)
-	if err != nil {
-		return err
-	}
-	asked := st.Merging()
-	if asked.Source.String() != what.Source || st.Branch != what.Into {
-		return errOutdated
-	}
-
-	what.Consistent, what.Automatic, what.Strict = asked.ByCell, !asked.ByCell, asked.Strict
-	places := newPlaceNamer(s.View.Ledger(), what.Into)
-	for _, c := range st.Chosen {
-		choice := request.Choice{Contract: c.Contract, Table: c.Table, Key: slicesx.Map(c.Key, sqlvalue.CellText), Column: c.Column, Take: c.Take, Value: c.Value}
-		what.Choices = append(what.Choices, choice)
-
-		in := choiceInput{Path: choice.String(), Take: c.Take.String()}
-		if c.Value != nil {
-			in.Value = new(sqlvalue.CellText(c.Value))
+// describeStored describes the choices that somebody has made earlier.
+func describeStored(choices []request.Choice, places placeNamer) (fields []signing.Field) {
+	for _, choice := range choices {
+		in := choiceInput{Path: choice.String(), Take: choice.Take.String()}
+		if choice.Value != nil {
+			in.Value = new(sqlvalue.CellText(choice.Value))
 		}
-		summary.Fields = append(summary.Fields, in.describe(choice, places))
+		fields = append(fields, in.describe(choice, places))
 	}
-	return nil
+	return fields
 }
 
 // BothOptions returns the words and the labels of the choices that lose neither of two new rows. It has none if they do not apply to a

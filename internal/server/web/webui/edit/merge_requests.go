@@ -3,20 +3,40 @@ package edit
 import (
 	"context"
 	"crypto"
-	"errors"
 	"fmt"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/review"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui/signing"
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/request"
 )
 
 var errOutdated = fault.New(fault.MergeRequestOutdated, "Load the page again, and review its rows.", "nothing was signed, because the branch has changed since this page showed it")
+
+// participant returns the person of a session.
+func participant(s *gateway.Session) review.Participant {
+	return review.OnServer(review.Server{Session: s, Queues: true})
+}
+
+// stepping returns the change that runs a step.
+func stepping(step review.Step, summary signing.Summary) signing.Change {
+	run := func(ctx context.Context, _ crypto.Signer) (signing.Result, error) {
+		report, err := step.Run(ctx)
+		return resultOfStep(report), err
+	}
+	return signing.Change{Summary: summary, Run: run}
+}
+
+func resultOfStep(report review.Report) signing.Result {
+	if report.Waits {
+		return signing.Result{Text: "Signed.", Warning: "It waits for the producer of the branch."}
+	}
+	return signing.Result{Text: resultText(report.Entry.Result), Transaction: jsonview.ID(report.Entry.Transaction)}
+}
 
 type openInput struct {
 	comparison
@@ -25,48 +45,35 @@ type openInput struct {
 
 // openRequest opens a merge request, or updates the author's open one.
 func openRequest(ctx context.Context, s *gateway.Session, in openInput) (signing.Change, error) {
-	book, err := mergerequest.Open(s.View)
+	opening := review.Opening{From: in.From, Into: in.Into, Title: in.Title, Description: in.Description, Head: in.Source}
+	step, err := participant(s).Open(ctx, opening)
 	if err != nil {
 		return signing.Change{}, err
-	}
-	call, number, err := book.Ask(ctx, s.Account, in.From, in.Into, in.Title, in.Description)
-	if err != nil {
-		return signing.Change{}, err
-	}
-	if call.Args["source"] != in.Source.String() {
-		return signing.Change{}, errOutdated
 	}
 	summary := in.describe("Open a merge request", false)
-	if number != 0 {
-		summary.Title = fmt.Sprint("Update request ", number)
+	if step.Number != 0 {
+		summary.Title = fmt.Sprint("Update request ", step.Number)
 	}
 	summary.Fields = append(summary.Fields, filledIn(signing.Field{"Title", in.Title}, signing.Field{"Description", in.Description})...)
-	run := func(ctx context.Context, key crypto.Signer) (signing.Result, error) {
-		return sendOpening(ctx, s, key, call, number)
-	}
+	run := func(ctx context.Context, _ crypto.Signer) (signing.Result, error) { return runOpening(ctx, step) }
 	return signing.Change{Summary: summary, Run: run}, nil
 }
 
 // openRequestFor opens or updates the request for a branch that the same change has just written.
-func openRequestFor(ctx context.Context, s *gateway.Session, key crypto.Signer, from, into, title string) (signing.Result, error) {
-	book, err := mergerequest.Open(s.Repository) // the session's view does not have the new blocks
+func openRequestFor(ctx context.Context, s *gateway.Session, from, into, title string) (signing.Result, error) {
+	step, err := participant(s).Open(ctx, review.Opening{From: from, Into: into, Title: title})
 	if err != nil {
 		return signing.Result{}, err
 	}
-	call, number, err := book.Ask(ctx, s.Account, from, into, title, "")
-	if err != nil {
-		return signing.Result{}, err
-	}
-	return sendOpening(ctx, s, key, call, number)
+	return runOpening(ctx, step)
 }
 
-// sendOpening sends a call of Book.Ask, and leads to the page of its request.
-func sendOpening(ctx context.Context, s *gateway.Session, key crypto.Signer, call repo.Call, number int64) (signing.Result, error) {
-	res, rows, err := send(ctx, s, key, call)
-	if number != 0 {
+// runOpening runs a step, and leads to the page of its request.
+func runOpening(ctx context.Context, step review.Step) (signing.Result, error) {
+	report, err := step.Run(ctx)
+	res := resultOfStep(report)
+	if number := report.Request.Number; number != 0 {
 		res.Page = fmt.Sprint("merge-requests/", number)
-	} else if len(rows) > 0 {
-		res.Page = fmt.Sprint("merge-requests/", rows[0][0])
 	}
 	return res, err
 }
@@ -76,32 +83,15 @@ type numbered struct {
 	Number int64 `json:",string"`
 }
 
-// find returns the merge request, if the session may add an entry of a kind to it.
-func (n numbered) find(ctx context.Context, s *gateway.Session, kind mergerequest.Kind) (*mergerequest.Book, mergerequest.Request, error) {
-	book, err := mergerequest.Open(s.View)
-	if err != nil {
-		return nil, mergerequest.Request{}, err
-	}
-	q, err := book.Get(ctx, n.Number)
-	if err != nil {
-		return nil, q, err
-	}
-	return book, q, book.May(q, kind, s.Account)
-}
-
 type commentInput struct {
 	numbered
 	Body, Path string
 }
 
 func commentOnRequest(ctx context.Context, s *gateway.Session, in commentInput) (signing.Change, error) {
-	book, q, err := in.find(ctx, s, mergerequest.Commented)
-	if err != nil {
-		return signing.Change{}, err
-	}
-	call, err := book.Comment(q, in.Body, in.Path)
+	step, err := participant(s).Comment(ctx, in.Number, in.Body, in.Path)
 	fields := filledIn(signing.Field{"Your comment", in.Body}, signing.Field{"About", in.Path})
-	return sending(s, call, signing.Summary{Title: fmt.Sprint("Comment on request ", q.Number), Fields: fields}), err
+	return stepping(step, signing.Summary{Title: fmt.Sprint("Comment on request ", in.Number), Fields: fields}), err
 }
 
 type changesInput struct {
@@ -110,22 +100,14 @@ type changesInput struct {
 }
 
 func requestChanges(ctx context.Context, s *gateway.Session, in changesInput) (signing.Change, error) {
-	q, err := in.current(ctx, s, mergerequest.ChangesRequested)
-	if err != nil {
-		return signing.Change{}, err
-	}
-	call, err := q.RequestChanges(in.Body)
-	summary := signing.Summary{Title: fmt.Sprint("Ask for changes of request ", q.Number), Fields: []signing.Field{{"What should change", in.Body}}}
-	return sending(s, call, summary), err
+	step, err := participant(s).RequestChanges(ctx, in.Number, in.seen(), in.Body)
+	summary := signing.Summary{Title: fmt.Sprint("Ask for changes of request ", in.Number), Fields: []signing.Field{{"What should change", in.Body}}}
+	return stepping(step, summary), err
 }
 
 func withdrawReview(ctx context.Context, s *gateway.Session, in decision) (signing.Change, error) {
-	_, q, err := in.find(ctx, s, mergerequest.ReviewWithdrawn)
-	if err != nil {
-		return signing.Change{}, err
-	}
-	call, err := q.WithdrawReview(s.Account)
-	return sending(s, call, signing.Summary{Title: fmt.Sprint("Withdraw your review of request ", q.Number)}), err
+	step, err := participant(s).WithdrawReview(ctx, in.Number)
+	return stepping(step, signing.Summary{Title: fmt.Sprint("Withdraw your review of request ", in.Number)}), err
 }
 
 type closeInput struct {
@@ -136,9 +118,9 @@ type closeInput struct {
 // closeRequest returns the planner that ends a request without a merge.
 func closeRequest(verb string, how mergerequest.Kind) signing.Planner {
 	return signing.Typed(func(ctx context.Context, s *gateway.Session, in closeInput) (signing.Change, error) {
-		_, q, err := in.find(ctx, s, how)
-		summary := signing.Summary{Title: fmt.Sprint(verb, " request ", q.Number), Fields: filledIn(signing.Field{"Reason", in.Body})}
-		return sending(s, q.Close(how, in.Body), summary), err
+		step, err := participant(s).Close(ctx, in.Number, how, in.Body)
+		summary := signing.Summary{Title: fmt.Sprint(verb, " request ", in.Number), Fields: filledIn(signing.Field{"Reason", in.Body})}
+		return stepping(step, summary), err
 	})
 }
 
@@ -151,37 +133,22 @@ type decision struct {
 	Choices  []choiceInput
 }
 
-// current is find for a request that must still be as the page has shown it.
-func (d decision) current(ctx context.Context, s *gateway.Session, kind mergerequest.Kind) (mergerequest.Request, error) {
-	book, q, err := d.find(ctx, s, kind)
-	if err != nil {
-		return q, err
-	}
-	subject, _, err := book.Subject(ctx, q)
-	if err == nil && (subject != d.Source.String() || q.Into != d.Into) {
-		err = errOutdated
-	}
-	return q, err
+func (d decision) seen() review.Seen {
+	return review.Seen{Subject: d.Source, Into: d.Into, Review: d.Review}
 }
 
 func approveRequest(ctx context.Context, s *gateway.Session, in decision) (signing.Change, error) {
-	q, err := in.current(ctx, s, mergerequest.Approved)
-	if err != nil {
-		return signing.Change{}, err
+	approval, err := participant(s).Approve(ctx, in.Number, in.seen())
+	run := func(ctx context.Context, _ crypto.Signer) (signing.Result, error) {
+		report, err := approval.Run(ctx, review.ApprovalOptions{})
+		return resultOfStep(report), err
 	}
-	run := func(ctx context.Context, key crypto.Signer) (signing.Result, error) {
-		if err := approve(ctx, s, key, in.approval()); err != nil {
-			return signing.Result{}, err
-		}
-		res, _, err := send(ctx, s, key, q.Approval(repo.MergeResult{Effect: in.Effect}))
-		return res, err
-	}
-	return signing.Change{Summary: in.describe(fmt.Sprint("Approve request ", q.Number), false), Run: run}, nil
+	return signing.Change{Summary: in.describe(fmt.Sprint("Approve request ", in.Number), false), Run: run}, err
 }
 
 // finishRequest merges a request. If the preview has an effect to approve, the person approves that first.
 func finishRequest(ctx context.Context, s *gateway.Session, in decision) (signing.Change, error) {
-	q, err := in.current(ctx, s, mergerequest.Merged)
+	merge, err := participant(s).Merge(ctx, in.Number, in.seen())
 	if err != nil {
 		return signing.Change{}, err
 	}
@@ -189,91 +156,27 @@ func finishRequest(ctx context.Context, s *gateway.Session, in decision) (signin
 	if !in.Effect.IsZero() {
 		verb = "Approve and merge"
 	}
-	summary := in.describe(fmt.Sprint(verb, " request ", q.Number), in.Disclose)
+	summary := in.describe(fmt.Sprint(verb, " request ", in.Number), in.Disclose)
 	summary.Fields = append(summary.Fields, filledIn(signing.Field{"Message", in.Message})...)
 	choices, err := readChoices(s, in.Into, in.Target, in.Choices, &summary)
 	if err != nil {
 		return signing.Change{}, err
 	}
-	what := in.merge(repo.MergeOptions{NoFF: true, Disclose: in.Disclose}, choices)
-	if err := adoptRequest(s, in.Request, &what, &summary); err != nil {
+	stored, err := merge.StoredChoices()
+	if err != nil {
 		return signing.Change{}, err
 	}
+	summary.Fields = append(summary.Fields, describeStored(stored, newPlaceNamer(s.View.Ledger(), in.Into))...)
 
-	run := func(ctx context.Context, key crypto.Signer) (signing.Result, error) {
-		waits, err := in.mergeNow(ctx, s, key, what)
-		if waits {
+	o := review.MergeOptions{MergeOptions: repo.MergeOptions{Disclose: in.Disclose}, Message: in.Message, Choices: choices}
+	run := func(ctx context.Context, _ crypto.Signer) (signing.Result, error) {
+		report, err := merge.Run(ctx, o)
+		if report.Waits {
 			return signing.Result{Text: "Signed.", Warning: "Your merge is signed. It waits for an approval, or for the producer of " + in.Into + "."}, nil
 		}
-		if err != nil && !fault.Is(err, fault.RequestDone) { // an approval may have released the merge already
-			return signing.Result{}, err
-		}
-		res, _, err := send(ctx, s, key, q.Finish())
-		return res, err
+		return signing.Result{Text: "Done."}, in.withFurtherConflicts(s.View.Ledger(), err)
 	}
 	return signing.Change{Summary: summary, Run: run}, nil
-}
-
-// mergeNow has the producer make the merge of a request, unless it waits for an approval or for the producer.
-func (d decision) mergeNow(ctx context.Context, s *gateway.Session, key crypto.Signer, what repo.Merge) (waits bool, err error) {
-	signed, err := d.sign(ctx, s, key, what, d.Message)
-	if err != nil {
-		return false, err
-	}
-	if err := d.dropEarlierRequests(s, signed.Merging().Branch); err != nil {
-		return false, err
-	}
-	if err := d.approveProposals(ctx, s, key, signed); err != nil {
-		return false, errors.Join(err, s.Repository.Drop(signed.ID))
-	}
-
-	waits, err = submitSigned(ctx, s, signed)
-	if err != nil {
-		return false, errors.Join(err, s.Repository.Drop(signed.ID))
-	}
-	return waits, nil
-}
-
-// dropEarlierRequests deletes the person's waiting requests for the same merge. Their approval would release these first, without the message.
-func (d decision) dropEarlierRequests(s *gateway.Session, target branch.ID) error {
-	waiting, err := request.Merges(s.Repository.Ledger(), target)
-	if err != nil {
-		return err
-	}
-	for _, st := range waiting {
-		if st.Account != s.Account || st.Merging().Source != d.Source {
-			continue
-		}
-		if err := s.Repository.Drop(st.ID); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// approveProposals approves the proposals of a signed merge, if it has any. If the person has chosen or restated something, the effect is
-// not the one that the page has computed. Then they approve what follows from their choices on the head that they saw.
-func (d decision) approveProposals(ctx context.Context, s *gateway.Session, key crypto.Signer, signed request.Status) error {
-	source := signed.Merging().Source
-	if source == d.Source && len(d.Choices) == 0 {
-		if d.Effect.IsZero() {
-			return nil
-		}
-		return approve(ctx, s, key, d.approval())
-	}
-
-	if _, err := s.Repository.Keep(signed.Request); err != nil { // the preview needs its kind and choices
-		return err
-	}
-	m, err := s.View.Merge(ctx, nil, source.String(), repo.MergeOptions{Into: d.Into, DryRun: true, AsRequested: true, Careful: true})
-	if err != nil || len(m.Proposals) == 0 {
-		return err
-	}
-	if m.Target != d.Target {
-		return errOutdated
-	}
-	chosen := reviewed{comparison{d.From, d.Into, source}, branch.Review{Target: m.Target, Request: m.Request, Effect: m.Effect}}
-	return approve(ctx, s, key, chosen.approval())
 }
 
 // filledIn returns the fields that have a value.

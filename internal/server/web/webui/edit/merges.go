@@ -8,11 +8,11 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/gateway/preview"
+	"github.com/aergo-git/aergo-git/internal/server/review"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui/signing"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/request"
 )
 
 // comparison names the two sides of the merge that a page has shown. Later blocks of From are not part of it.
@@ -30,32 +30,10 @@ func (c comparison) describe(title string, disclose bool) signing.Summary {
 	return summary
 }
 
-// merge returns the request for the merge, which is always a careful one.
-func (c comparison) merge(o repo.MergeOptions, choices []request.Choice) repo.Merge {
-	o.Into, o.Careful = c.Into, true
-	return repo.Merge{Source: c.Source.String(), MergeOptions: o, Choices: choices}
-}
-
-// sign signs the request for the merge. It may restate edits on a branch of the person, which the session's view could not create.
-func (c comparison) sign(ctx context.Context, s *gateway.Session, key crypto.Signer, what repo.Merge, message string) (request.Status, error) {
-	if _, err := s.View.Ledger().Record(c.Into); err != nil {
-		return request.Status{}, err
-	}
-	if err := s.Repository.Ledger().CheckRead(s.Account, c.Source); err != nil {
-		return request.Status{}, err
-	}
-	signed, err := s.Repository.WithMessage(message).Ask(ctx, key, what, s.Account)
-	return signed, c.withFurtherConflicts(s.View.Ledger(), err)
-}
-
 // reviewed identifies the preview that a page has shown. An approval is void for any other.
 type reviewed struct {
 	comparison
 	branch.Review
-}
-
-func (r reviewed) approval() repo.ApprovePreview {
-	return repo.ApprovePreview{Approve: repo.Approve{Source: r.Source.String(), Into: r.Into}, Review: r.Review}
 }
 
 type mergeInput struct {
@@ -77,19 +55,19 @@ func askForMerge(_ context.Context, s *gateway.Session, in mergeInput) (signing.
 	if err != nil {
 		return signing.Change{}, err
 	}
-	what := in.merge(repo.MergeOptions{Consistent: in.ByCell, Automatic: !in.ByCell, NoFF: in.Number != 0, Disclose: in.Disclose}, choices)
+	o := repo.MergeOptions{Into: in.Into, Consistent: in.ByCell, Automatic: !in.ByCell, NoFF: in.Number != 0, Disclose: in.Disclose}
 
 	run := func(ctx context.Context, key crypto.Signer) (signing.Result, error) {
-		signed, err := in.sign(ctx, s, key, what, "")
+		signed, err := review.Server{Session: s}.SignMerge(ctx, in.Source, repo.Merge{MergeOptions: o, Choices: choices}, "")
 		if err != nil {
-			return signing.Result{}, err
+			return signing.Result{}, in.withFurtherConflicts(s.View.Ledger(), err)
 		}
-		waiting, err := submitSigned(ctx, s, signed)
+		answer, err := s.SubmitOne(ctx, signed.Request)
 		if err != nil {
 			return signing.Result{}, err
 		}
 		res := signing.Result{Text: "You have asked for this merge.", Warning: publish(s, key, in.Into)}
-		if isRestated := signed.Merging().Source != in.Source; waiting && isRestated { // the comparison lists only the requests for its own source
+		if isRestated := signed.Merging().Source != in.Source; answer.Waiting && isRestated { // the comparison lists only the requests for its own source
 			res.Page = "requests"
 		}
 		return res, nil
@@ -125,43 +103,17 @@ func rebaseBranch(_ context.Context, s *gateway.Session, in mergeInput) (signing
 		if in.Number == 0 {
 			return res, nil
 		}
-		_, err := openRequestFor(ctx, s, key, in.From, in.Into, "")
+		_, err := openRequestFor(ctx, s, in.From, in.Into, "")
 		return res, err
 	}
 	return signing.Change{Summary: summary, Run: run}, nil
 }
 
 func approveMerge(_ context.Context, s *gateway.Session, in reviewed) (signing.Change, error) {
-	run := func(ctx context.Context, key crypto.Signer) (signing.Result, error) {
-		err := approve(ctx, s, key, in.approval())
+	approval := repo.ApprovePreview{Approve: repo.Approve{Source: in.Source.String(), Into: in.Into}, Review: in.Review}
+	run := func(ctx context.Context, _ crypto.Signer) (signing.Result, error) {
+		err := participant(s).ApproveBlock(ctx, approval)
 		return signing.Result{Text: "You have approved it."}, err
 	}
 	return signing.Change{Summary: in.describe("Approve this merge", false), Run: run}, nil
-}
-
-// approve signs an approval, and submits it.
-func approve(ctx context.Context, s *gateway.Session, key crypto.Signer, what repo.ApprovePreview) error {
-	signed, err := s.View.Ask(ctx, key, what, s.Account)
-	if err != nil {
-		return err
-	}
-	approvals, err := s.View.WithOwnersApprovals(ctx, key, signed)
-	if err != nil {
-		return err
-	}
-	for _, approval := range approvals {
-		if _, err := submitSigned(ctx, s, approval); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// submitSigned runs a merge or an approval, unless it has to wait for approvals or for the producer.
-func submitSigned(ctx context.Context, s *gateway.Session, signed request.Status) (waiting bool, err error) {
-	answers, err := s.Submit(ctx, []request.Request{signed.Request}, nil)
-	if err != nil {
-		return false, err
-	}
-	return answers[0].Waiting, answers[0].Err
 }

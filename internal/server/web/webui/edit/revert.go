@@ -115,7 +115,7 @@ func (in revertInput) revertForReview(ctx context.Context, s *gateway.Session, k
 		res.Page = page.String()
 		return res, nil
 	}
-	opened, err := openRequestFor(ctx, s, key, name, target.Name, human.Subject(in.Message))
+	opened, err := openRequestFor(ctx, s, name, target.Name, human.Subject(in.Message))
 	if refusal := fault.Public(err); refusal != nil {
 		return res, fault.New(refusal.ID, "Open the request on the page Branches.", "the revert is on the branch %s, but its request was not opened: %s", name, refusal.What)
 	}

@@ -83,11 +83,11 @@ func changeDirectory(ctx context.Context, s *gateway.Session, key crypto.Signer,
 		if err != nil {
 			return signing.Result{}, err
 		}
-		waiting, err := submitSigned(ctx, s, signed)
+		answer, err := s.SubmitOne(ctx, signed.Request)
 		if err != nil {
 			return signing.Result{}, err
 		}
-		if waiting {
+		if answer.Waiting {
 			result = signing.Result{Text: "Signed.", Warning: "Signed, but not in effect yet. The page Requests says for whom it waits."}
 		}
 	}

@@ -136,7 +136,7 @@ func TestTheAuthorResolvesAnImportAfterItsReview(t *testing.T) {
 		t.Error("the request does not ask for the review first")
 	}
 
-	o.does("alice", "finish-request", o.shown(oneOfEach), "cannot review their own")
+	o.does("alice", "finish-request", o.shown(oneOfEach), "nobody has approved your merge request")
 	o.does("carol", "approve-request", o.shown(nil), "Done")
 	if review := o.review(); len(review.Approved) != 1 {
 		t.Errorf("the request is approved by %v", review.Approved)

@@ -1,0 +1,154 @@
+package review
+
+import (
+	"context"
+	"crypto"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
+)
+
+// A Clone is a replica whose user has the key. The caller fetches before a step.
+type Clone struct {
+	Repository *repo.Repository
+	Key        crypto.Signer
+	Origin     repo.Origin
+	IsHosted   bool // a host makes the blocks, and the origin is a server
+	// Approvals is [mergerequest.Book.Approvals].
+	Approvals func(into string, source objectstore.Hash) ([]objectstore.Account, error)
+}
+
+// InClone returns the user of a clone.
+func InClone(c Clone) (Participant, error) {
+	account, err := c.Repository.Ledger().AccountFor(c.Key)
+	return Participant{account: account, route: c, keepsMerges: c.IsHosted}, err
+}
+
+func (c Clone) view() *repo.Repository { return c.Repository }
+
+func (c Clone) book() (*mergerequest.Book, error) {
+	book, err := mergerequest.Open(c.Repository)
+	if err != nil {
+		return nil, err
+	}
+	book.Approvals = c.Approvals
+	return book, nil
+}
+
+func (c Clone) call(ctx context.Context, call repo.Call, branches []string) (repo.Answer, error) {
+	return c.send(ctx, call, branches)
+}
+
+func (c Clone) approve(ctx context.Context, what repo.ApprovePreview) error {
+	_, err := c.send(ctx, what, nil)
+	return err
+}
+
+func (c Clone) send(ctx context.Context, what repo.RequestBody, branches []string) (repo.Answer, error) {
+	signed, err := signWithOwners(ctx, c.Repository.WithMessage(""), c.Key, what)
+	if err != nil {
+		return repo.Answer{}, err
+	}
+	answers, err := c.Deliver(ctx, branches, signed...)
+	if err != nil {
+		return repo.Answer{}, err
+	}
+	return answers[len(answers)-1], nil
+}
+
+// Deliver is [repo.Repository.Deliver]. It also keeps the approvals that a host has accepted, see [SentApprovals].
+func (c Clone) Deliver(ctx context.Context, branches []string, list ...request.Status) ([]repo.Answer, error) {
+	requests := slicesx.Map(list, func(st request.Status) request.Request { return st.Request })
+	answers, err := c.Repository.Via(c.Origin).Deliver(ctx, c.Key, branches, requests...)
+	if err != nil || !c.IsHosted {
+		return answers, err
+	}
+	return answers, keepApprovals(c.Repository.Ledger(), requests)
+}
+
+// resume sends the user's own waiting merge again, which a restored host may have lost. Restated edits no longer show what they overwrite,
+// so it fails if only the present merge is careful.
+func (c Clone) resume(ctx context.Context, m reviewedMerge) (none objectstore.Hash, err error) {
+	source, number := m.review.Preview.Source, m.request.Number
+	if isRestated := source.String() != m.request.Source; !isRestated {
+		return none, nil
+	}
+	kept, err := request.Kept(c.Repository.Ledger())
+	if err != nil {
+		return none, err
+	}
+	own := slicesx.Find(kept, func(st request.Status) bool {
+		return st.Request.Kind == request.Merge && st.Ready && st.Merging().Source == source
+	})
+	if m.what.Careful && !own.Merging().Terms.Careful {
+		next := fmt.Sprintf("Whoever has made that merge can cancel it: aergo request reject ID. "+
+			"To complete it instead: aergo request merge %d", number)
+		if own.Ready {
+			next = "Cancel that merge first: aergo request reject " + own.ID.Short()
+		}
+		return none, fault.New(fault.InvalidChoice, next, "an earlier merge has signed the changes of merge request %d again, so --careful cannot check them", number)
+	}
+
+	if !own.Ready || !c.IsHosted || len(m.review.Approved) >= m.review.Needed {
+		return none, nil
+	}
+	answers, err := c.Deliver(ctx, nil, own)
+	if err != nil {
+		return none, err
+	}
+	return answers[0].Block, nil
+}
+
+func (c Clone) merge(ctx context.Context, m reviewedMerge) (result repo.MergeResult, waits bool, err error) {
+	result, err = c.mergeSource(ctx, m)
+	if failure := noteOpenMerge(c.Repository.Ledger(), m.request, m.review.Preview.Source); failure != nil {
+		return result, false, errors.Join(err, failure)
+	}
+	return result, false, err
+}
+
+// mergeSource merges the source of a request. A fetch skips a branch that the user has deleted here, so the merge would try to push it, which
+// only its creator may do. That branch is then fetched again.
+func (c Clone) mergeSource(ctx context.Context, m reviewedMerge) (repo.MergeResult, error) {
+	name := m.request.From
+	r := c.Repository.WithMessage(m.message).Via(c.Origin)
+	result, denial := r.RequestMerge(ctx, c.Key, m.what)
+	if fault.Is(denial, fault.NotProducer) && c.IsHosted { // the merge has tried to push the source
+		next := "The host lacks blocks of " + name + ", as after a restore from a backup. " +
+			"When its author has run aergo rejoin and aergo push, run aergo request merge again."
+		return result, fault.New(fault.NotProducer, next, "%w", denial)
+	}
+	if !fault.Is(denial, fault.PermissionDenied) || c.Origin.Use == nil {
+		return result, denial
+	}
+	branches, err := c.Repository.Ledger().Branches()
+	if err != nil {
+		return result, err
+	}
+	if slices.ContainsFunc(branches, func(b ledger.Branch) bool { return b.Name == name }) {
+		return result, denial
+	}
+
+	err = c.Origin.Use(func(from repo.Target, o repo.FetchOptions) error {
+		o.Branches = []string{name}
+		_, err := c.Repository.Fetch(ctx, from, o)
+		return err
+	})
+	if err != nil {
+		return result, errors.Join(denial, err)
+	}
+	return r.RequestMerge(ctx, c.Key, m.what)
+}
+
+// replaceRef gives a local ref a value, or deletes it if that is nil.
+func replaceRef(l *ledger.Ledger, name string, value []byte) error {
+	return l.Store().Update(func(b objectstore.Batch) error { return objectstore.ReplaceRef(b, l.Store(), name, value) })
+}
