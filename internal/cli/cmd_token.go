@@ -336,6 +336,9 @@ func issueToken(a *app, r *repo.Repository, store token.Store, t token.Token, ac
 	} else {
 		a.Done("Token %s can read, and call %s.", t.Name, what)
 	}
+	if a.cmd.String("role") == string(dd.Editor) {
+		a.Say("  It is an editor of the team's tables.")
+	}
 	if i := slices.IndexFunc(calls, token.WritesRows); i >= 0 {
 		a.Say("  %s allows INSERT, UPDATE and DELETE. Each action needs its own --call.", calls[i])
 	}

@@ -19,6 +19,7 @@ var otherSpellings = []form{
 	{commands: "request review", flags: "comment c", flag: dropped, now: "request comment"},
 	{commands: "request review", why: "each kind of review has its own command", next: "aergo request approve NUMBER · aergo request changes NUMBER TEXT · aergo request comment NUMBER TEXT"},
 	{commands: "request comment,request changes", flags: "body b message m", flag: lastArgument},
+	{commands: "request merge", flags: "merge", flag: dropped, add: "--no-ff"},
 	{commands: "request close", now: "request withdraw"},
 	{commands: "request reject,request withdraw", flags: "comment c", flag: renamed, to: "message"},
 
