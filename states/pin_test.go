@@ -26,12 +26,12 @@ func TestAPinnedStateStaysInMemory(t *testing.T) {
 	root, err := r.Ledger().StateOf("main")
 	must(root, err)
 	held := r.Ledger().States()
-	held.Limit(100_000)
+	setLimit(held, 100_000)
 	survives := func() bool {
 		for i := range 20 {
 			call("count", i+1)
 		}
-		whole, err := held.Whole(root)
+		whole, err := held.HasState(root)
 		must(whole, err)
 		return whole
 	}

@@ -22,14 +22,14 @@ func TestShedFreesOnlyWhatIsStored(t *testing.T) {
 	must(r.Deploy(t.Context(), key, "", "notes", notes))
 	must(r.Call(t.Context(), key, repo.Call{Contract: "notes", Action: "fill", Args: map[string]any{"n": int64(300)}}))
 	s := r.Ledger().States()
-	before := s.Held()
-	if s.Shed(); s.Held() != before {
-		t.Errorf("of %d bytes that are not stored, %d are left", before, s.Held())
+	before := heldBytes(s)
+	if s.Shed(); heldBytes(s) != before {
+		t.Errorf("of %d bytes that are not stored, %d are left", before, heldBytes(s))
 	}
 	must(nil, s.Save())
 	must(audit.Verify(t.Context(), r.Ledger(), audit.Options{}))
-	before = s.Held()
-	if s.Shed(); s.Held() >= before/2 {
-		t.Errorf("of %d bytes after a verification, %d are left", before, s.Held())
+	before = heldBytes(s)
+	if s.Shed(); heldBytes(s) >= before/2 {
+		t.Errorf("of %d bytes after a verification, %d are left", before, heldBytes(s))
 	}
 }

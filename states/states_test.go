@@ -57,7 +57,7 @@ func TestOldStatesDoNotFillTheMemory(t *testing.T) {
 		r, err = repo.Open(dir, repo.Options{ReadOnly: readOnly})
 		must(err)
 		held := r.Ledger().States()
-		held.Limit(limit)
+		setLimit(held, limit)
 		for i := range blocks {
 			rows, err := r.Query(ctx, fmt.Sprint("main~", i), "SELECT sum(n) FROM notes.note")
 			must(err)
@@ -65,7 +65,7 @@ func TestOldStatesDoNotFillTheMemory(t *testing.T) {
 				t.Fatalf("%d blocks back: %v, %v", i, rows.Values(), rows.Err())
 			}
 			must(errors.Join(rows.Err(), rows.Close()))
-			if n := held.Held(); n > 2*limit {
+			if n := heldBytes(held); n > 2*limit {
 				t.Fatalf("read-only %v, after %d old states %d bytes are held; the limit is %d", readOnly, i+1, n, limit)
 			}
 		}
@@ -107,7 +107,7 @@ func TestOldStatesBackwards(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if there, err := states.Whole(b.State); err != nil {
+		if there, err := states.HasState(b.State); err != nil {
 			t.Fatal(err)
 		} else if !there {
 			replays++
@@ -146,7 +146,7 @@ func TestVerifiedBlocksDoNotFillTheMemory(t *testing.T) {
 	if err := errors.Join(err, e); err != nil {
 		t.Fatal(err)
 	}
-	if n := r.Ledger().States().Told(); n == 0 || n > 200 {
+	if n := toldBlocks(r.Ledger().States()); n == 0 || n > 200 {
 		t.Errorf("%d blocks are remembered", n)
 	}
 	if err := r.Close(); err != nil {
@@ -171,8 +171,8 @@ func TestCallsDoNotWaitForTheWriteOfStates(t *testing.T) {
 		t.Fatal(err)
 	}
 	held := r.Ledger().States()
-	held.Limit(held.Held() * 3 / 4)
-	done := held.Saving()
+	setLimit(held, heldBytes(held)*3/4)
+	done := pretendSaving(held)
 	answer := make(chan error)
 	go func() { answer <- call("one", 7) }()
 	select {

@@ -1,4 +1,4 @@
-package plainmerge
+package plainmerge_test
 
 import (
 	"slices"
@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/engine/plainmerge"
 )
 
 // tags are the tables of an application whose sides both create a tag.
@@ -16,9 +17,9 @@ CREATE TABLE folder (id INTEGER PRIMARY KEY, parent REFERENCES folder, name, mad
 func TestAColumnWithoutAForeignKeyCannotFollowAJoinedRow(t *testing.T) {
 	ours := "INSERT INTO label VALUES ('0b9f6c1e-77aa', 'home', 'May')"
 	theirs := "INSERT INTO label VALUES ('5d21e8c4-90b3', 'home', 'May'); INSERT INTO tag VALUES (1, 'paint', '5d21e8c4-90b3')"
-	merged := must(Merge(Input{
-		Base: versionOf(t, tags), Ours: Side{versionOf(t, tags+ours), NoHistory{}}, Theirs: Side{versionOf(t, tags+theirs), NoHistory{}},
-		Compile: plaindb.Parse, Choose: func(Conflict) Choice { return Choice{Take: TakeBoth} },
+	merged := must(plainmerge.Merge(plainmerge.Input{
+		Base: versionOf(t, tags), Ours: plainmerge.Side{versionOf(t, tags+ours), plainmerge.NoHistory{}}, Theirs: plainmerge.Side{versionOf(t, tags+theirs), plainmerge.NoHistory{}},
+		Compile: plaindb.Parse, Choose: func(plainmerge.Conflict) plainmerge.Choice { return plainmerge.Choice{Take: plainmerge.TakeBoth} },
 	}))
 
 	if len(merged.Problems) != 1 || !strings.HasPrefix(merged.Problems[0], "tag.made has the key 5d21e8c4-90b3") {
@@ -58,14 +59,14 @@ func TestJoinedRows(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			bothRowsAndTheirCells := func(c Conflict) Choice {
+			bothRowsAndTheirCells := func(c plainmerge.Conflict) plainmerge.Choice {
 				if c.CanKeepBoth {
-					return Choice{Take: TakeBoth}
+					return plainmerge.Choice{Take: plainmerge.TakeBoth}
 				}
-				return Choice{Take: TakeTheirs}
+				return plainmerge.Choice{Take: plainmerge.TakeTheirs}
 			}
-			merged := must(Merge(Input{
-				Base: versionOf(t, tags), Ours: Side{versionOf(t, tags+c.ours), NoHistory{}}, Theirs: Side{versionOf(t, tags+c.theirs), NoHistory{}},
+			merged := must(plainmerge.Merge(plainmerge.Input{
+				Base: versionOf(t, tags), Ours: plainmerge.Side{versionOf(t, tags+c.ours), plainmerge.NoHistory{}}, Theirs: plainmerge.Side{versionOf(t, tags+c.theirs), plainmerge.NoHistory{}},
 				Compile: plaindb.Parse, Choose: bothRowsAndTheirCells,
 			}))
 

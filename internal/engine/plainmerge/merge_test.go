@@ -1,4 +1,4 @@
-package plainmerge
+package plainmerge_test
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/engine/plainmerge"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
 
@@ -76,17 +77,17 @@ func TestMerge(t *testing.T) {
 	const families = "SELECT name, code, what FROM customer JOIN card USING (id) JOIN likes ON customer = id ORDER BY id"
 	for name, c := range map[string]struct {
 		ours, theirs string
-		take         Take
+		take         plainmerge.Take
 		query, want  string
 		conflicts    int
 		finding      string
 	}{
 		"two rows with one key are a conflict": {ours: joins("cat"), theirs: joins("dan"), conflicts: 1},
 		"keys that consist of a number follow it": {
-			ours: joins("cat"), theirs: joins("dan"), take: TakeBoth, query: families, want: "cat|of cat|tea dan|of dan|tea",
+			ours: joins("cat"), theirs: joins("dan"), take: plainmerge.TakeBoth, query: families, want: "cat|of cat|tea dan|of dan|tea",
 		},
 		"equal rows with one number are a conflict": {ours: joins("cat"), theirs: joins("cat"), conflicts: 1},
-		"a side makes one row of them":              {ours: joins("cat"), theirs: joins("cat"), take: TakeOurs, query: families, want: "cat|of cat|tea"},
+		"a side makes one row of them":              {ours: joins("cat"), theirs: joins("cat"), take: plainmerge.TakeOurs, query: families, want: "cat|of cat|tea"},
 		"equal rows of migrations are one row": {
 			ours: "CREATE TABLE a (b);" + joins("cat"), theirs: "CREATE TABLE a (b);" + joins("cat"), query: families, want: "cat|of cat|tea",
 		},
@@ -108,7 +109,7 @@ func TestMerge(t *testing.T) {
 			ours: "DELETE FROM log WHERE who = 'a'; UPDATE log SET n = 1 WHERE who = 'c'; VACUUM", theirs: "UPDATE log SET n = 2 WHERE who = 'c'", conflicts: 1,
 		},
 		"a row that has moved up and was edited is still one row": {
-			ours: "UPDATE log SET rowid = 9, n = 1 WHERE who = 'c'", theirs: "UPDATE log SET n = 2 WHERE who = 'c'", take: TakeTheirs,
+			ours: "UPDATE log SET rowid = 9, n = 1 WHERE who = 'c'", theirs: "UPDATE log SET n = 2 WHERE who = 'c'", take: plainmerge.TakeTheirs,
 			query: "SELECT n FROM log WHERE who = 'c'", want: "2",
 		},
 		"edits of different columns of a row without a key merge": {
@@ -132,9 +133,9 @@ func TestMerge(t *testing.T) {
 		"a child of a deleted row": {ours: "DELETE FROM customer WHERE id = 2", theirs: "INSERT INTO likes VALUES (2, 'tea')", finding: "row 2 of customer"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			merged := must(Merge(Input{
-				Base: versionOf(t, shop), Ours: Side{versionOf(t, shop+c.ours), NoHistory{}}, Theirs: Side{versionOf(t, shop+c.theirs), NoHistory{}},
-				Compile: plaindb.Parse, Choose: func(Conflict) Choice { return Choice{Take: c.take} },
+			merged := must(plainmerge.Merge(plainmerge.Input{
+				Base: versionOf(t, shop), Ours: plainmerge.Side{versionOf(t, shop+c.ours), plainmerge.NoHistory{}}, Theirs: plainmerge.Side{versionOf(t, shop+c.theirs), plainmerge.NoHistory{}},
+				Compile: plaindb.Parse, Choose: func(plainmerge.Conflict) plainmerge.Choice { return plainmerge.Choice{Take: c.take} },
 			}))
 
 			findings := strings.Join(slices.Concat(merged.Obstacles, merged.Problems, merged.Orphans), "; ")

@@ -1,4 +1,4 @@
-package plainmerge
+package plainmerge_test
 
 import (
 	"fmt"
@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/engine/plainmerge"
 	"github.com/aergo-git/aergo-git/internal/engine/plainrules"
 )
 
@@ -37,7 +38,7 @@ func TestRules(t *testing.T) {
 		ours, theirs string
 		hasNoRules   bool // otherwise the proposed ones are accepted
 		followed     []string
-		take         Take
+		take         plainmerge.Take
 		query, want  string
 		conflicts    int
 		finding      string
@@ -76,24 +77,24 @@ func TestRules(t *testing.T) {
 		},
 		"children follow a hidden rowid": {ours: addsWord("tea"), theirs: addsWord("jam"), query: links, want: "jam|jam tea|tea"},
 		"a new child of a deleted row asks about that row": {
-			ours: "DELETE FROM item; DELETE FROM list", theirs: "INSERT INTO item VALUES (2, 1, 'new')", take: TakeTheirs, query: items, want: "old|new",
+			ours: "DELETE FROM item; DELETE FROM list", theirs: "INSERT INTO item VALUES (2, 1, 'new')", take: plainmerge.TakeTheirs, query: items, want: "old|new",
 		},
 		"the deletion gives the child up": {
-			ours: "DELETE FROM item; DELETE FROM list", theirs: "INSERT INTO item VALUES (2, 1, 'new')", take: TakeOurs, query: items, want: "",
+			ours: "DELETE FROM item; DELETE FROM list", theirs: "INSERT INTO item VALUES (2, 1, 'new')", take: plainmerge.TakeOurs, query: items, want: "",
 		},
 		"also if its number is taken": {
 			ours: "DELETE FROM list; UPDATE item SET list_id = NULL; INSERT INTO item VALUES (2, NULL, 'own')", theirs: "INSERT INTO item VALUES (2, 1, 'new')",
-			take: TakeOurs, query: "SELECT name FROM item", want: "old own",
+			take: plainmerge.TakeOurs, query: "SELECT name FROM item", want: "old own",
 		},
 
 		"without rules, two new rows are a conflict": {
 			hasNoRules: true, ours: "INSERT INTO list (name) VALUES ('work')", theirs: addsList("home"), conflicts: 1,
 		},
 		"suspected columns do not follow unless somebody accepts them": {
-			hasNoRules: true, ours: addsList("work"), theirs: addsList("home"), take: TakeBoth, query: items, want: "work|home old|old work|work",
+			hasNoRules: true, ours: addsList("work"), theirs: addsList("home"), take: plainmerge.TakeBoth, query: items, want: "work|home old|old work|work",
 		},
 		"accepted ones follow": {
-			hasNoRules: true, followed: []string{"list"}, ours: addsList("work"), theirs: addsList("home"), take: TakeBoth, query: items, want: "home|home old|old work|work",
+			hasNoRules: true, followed: []string{"list"}, ours: addsList("work"), theirs: addsList("home"), take: plainmerge.TakeBoth, query: items, want: "home|home old|old work|work",
 		},
 		"a hidden rowid to which a suspect points is not renumbered unasked": {
 			hasNoRules: true, ours: addsWord("tea"), theirs: addsWord("jam"), conflicts: 1,
@@ -106,15 +107,15 @@ func TestRules(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			in := Input{
-				Base: versionOf(t, planner), Ours: Side{versionOf(t, planner+c.ours), NoHistory{}}, Theirs: Side{versionOf(t, planner+c.theirs), NoHistory{}},
-				Compile: plaindb.Parse, Followed: c.followed, Choose: func(Conflict) Choice { return Choice{Take: c.take} },
+			in := plainmerge.Input{
+				Base: versionOf(t, planner), Ours: plainmerge.Side{versionOf(t, planner+c.ours), plainmerge.NoHistory{}}, Theirs: plainmerge.Side{versionOf(t, planner+c.theirs), plainmerge.NoHistory{}},
+				Compile: plaindb.Parse, Followed: c.followed, Choose: func(plainmerge.Conflict) plainmerge.Choice { return plainmerge.Choice{Take: c.take} },
 			}
 			if !c.hasNoRules {
 				fromZero := plainrules.Rule{Column: plainrules.Column{Table: "word", Name: "use_count"}, Kind: plainrules.DeltaFromZero}
 				in.Rules = plainrules.Propose(in.Base.Schema, nil).With(fromZero)
 			}
-			merged := must(Merge(in))
+			merged := must(plainmerge.Merge(in))
 
 			findings := strings.Join(slices.Concat(merged.Obstacles, merged.Problems, merged.Orphans), "; ")
 			if (findings == "") != (c.finding == "") || !strings.Contains(findings, c.finding) {
@@ -135,14 +136,14 @@ func TestRules(t *testing.T) {
 
 func TestARuleFollowsARenamedColumn(t *testing.T) {
 	const pages = "CREATE TABLE page (id INTEGER PRIMARY KEY, hits); INSERT INTO page VALUES (1, 5), (2, 20), (3, 30), (4, 40);"
-	in := Input{
+	in := plainmerge.Input{
 		Base:    versionOf(t, pages),
-		Ours:    Side{versionOf(t, pages+"ALTER TABLE page RENAME hits TO n; UPDATE page SET n = 6 WHERE id = 1"), NoHistory{}},
-		Theirs:  Side{versionOf(t, pages+"UPDATE page SET hits = 7 WHERE id = 1"), NoHistory{}},
+		Ours:    plainmerge.Side{versionOf(t, pages+"ALTER TABLE page RENAME hits TO n; UPDATE page SET n = 6 WHERE id = 1"), plainmerge.NoHistory{}},
+		Theirs:  plainmerge.Side{versionOf(t, pages+"UPDATE page SET hits = 7 WHERE id = 1"), plainmerge.NoHistory{}},
 		Compile: plaindb.Parse,
 		Rules:   plainrules.Rules{{Column: plainrules.Column{Table: "page", Name: "hits"}, Kind: plainrules.Delta}},
 	}
-	if got := rowsOf(t, must(Merge(in)).Version, "SELECT n FROM page WHERE id = 1"); got != "8" {
+	if got := rowsOf(t, must(plainmerge.Merge(in)).Version, "SELECT n FROM page WHERE id = 1"); got != "8" {
 		t.Errorf("the counter is %s", got)
 	}
 }
@@ -150,21 +151,21 @@ func TestARuleFollowsARenamedColumn(t *testing.T) {
 func TestChoicesLeaveNoOrphanOfATextKey(t *testing.T) {
 	const schema = `CREATE TABLE list (id TEXT PRIMARY KEY); INSERT INTO list VALUES ('home');
 		CREATE TABLE item (id TEXT PRIMARY KEY, list_id TEXT);`
-	in := Input{
+	in := plainmerge.Input{
 		Base:    versionOf(t, schema),
-		Ours:    Side{versionOf(t, schema+"DELETE FROM list"), NoHistory{}},
-		Theirs:  Side{versionOf(t, schema+"INSERT INTO item VALUES ('milk', 'home')"), NoHistory{}},
+		Ours:    plainmerge.Side{versionOf(t, schema+"DELETE FROM list"), plainmerge.NoHistory{}},
+		Theirs:  plainmerge.Side{versionOf(t, schema+"INSERT INTO item VALUES ('milk', 'home')"), plainmerge.NoHistory{}},
 		Compile: plaindb.Parse,
 	}
 	in.Rules = plainrules.Propose(in.Base.Schema, nil)
-	in.Choose = func(c Conflict) Choice {
+	in.Choose = func(c plainmerge.Conflict) plainmerge.Choice {
 		if c.Table == "list" {
-			return Choice{Take: TakeOurs}
+			return plainmerge.Choice{Take: plainmerge.TakeOurs}
 		}
-		return Choice{Take: TakeTheirs}
+		return plainmerge.Choice{Take: plainmerge.TakeTheirs}
 	}
 
-	if merged := must(Merge(in)); len(merged.Orphans) != 1 {
+	if merged := must(plainmerge.Merge(in)); len(merged.Orphans) != 1 {
 		t.Errorf("the orphans are %q", merged.Orphans)
 	}
 }

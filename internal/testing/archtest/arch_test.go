@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -229,14 +230,26 @@ var allowed = map[string]string{
 // positions has the positions of all parsed files.
 var positions = token.NewFileSet()
 
-// files yields every Go file of the module that is not a test, with its
-// package's path inside the module. It reads the tree in this process: a test
-// that shells out would be cached over changes.
+// files returns the Go files of the module that are not tests, by their package's path inside the module. The tests share them.
 func files(t *testing.T) map[string][]*ast.File {
 	t.Helper()
-	root, err := filepath.Abs("../../..")
+	found, err := parsedModule()
 	if err != nil {
 		t.Fatal(err)
+	}
+	if len(found) < 5 {
+		t.Fatalf("found %d packages only: this test reads the wrong tree", len(found))
+	}
+	return found
+}
+
+var parsedModule = sync.OnceValues(parseModule)
+
+// parseModule reads the tree in this process: a test that shells out would be cached over changes.
+func parseModule() (map[string][]*ast.File, error) {
+	root, err := filepath.Abs("../../..")
+	if err != nil {
+		return nil, err
 	}
 	found := map[string][]*ast.File{}
 	err = filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
@@ -268,13 +281,7 @@ func files(t *testing.T) map[string][]*ast.File {
 		found[dir] = append(found[dir], f)
 		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(found) < 5 {
-		t.Fatalf("found %d packages only: this test reads the wrong tree", len(found))
-	}
-	return found
+	return found, err
 }
 
 func TestImportDirection(t *testing.T) {

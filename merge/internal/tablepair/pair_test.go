@@ -1,10 +1,11 @@
-package tablepair
+package tablepair_test
 
 import (
 	"errors"
 	"slices"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/merge/internal/tablepair"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -19,9 +20,9 @@ func itemTable(t *testing.T, columns string) *sqlcontract.Table {
 }
 
 // migratedItem is a table in which the target has renamed label, dropped colour, made size a number, and added stock.
-func migratedItem(t *testing.T) *Pair {
+func migratedItem(t *testing.T) *tablepair.Pair {
 	t.Helper()
-	return &Pair{
+	return &tablepair.Pair{
 		Contract: "shop",
 		There:    itemTable(t, "label TEXT, colour TEXT, size TEXT"),
 		Here:     itemTable(t, "size INTEGER, title TEXT, stock INTEGER DEFAULT 5"),

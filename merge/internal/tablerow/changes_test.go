@@ -1,10 +1,11 @@
-package tablerow
+package tablerow_test
 
 import (
 	"strings"
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -37,8 +38,8 @@ func TestTheNetChangeOfTwoTransactions(t *testing.T) {
 		{"a row that comes and goes is nothing", "a:>1", "a:1>", ""},
 		{"a replaced row is updated", "a:1>", "a:>2", "a:1>2"},
 	} {
-		got := Net(changesOf(t, c.first), changesOf(t, c.second))
-		if !SameChanges(got, changesOf(t, c.want)) {
+		got := tablerow.Net(changesOf(t, c.first), changesOf(t, c.second))
+		if !tablerow.SameChanges(got, changesOf(t, c.want)) {
 			t.Errorf("%s: got %v", c.story, got)
 		}
 	}
@@ -59,7 +60,7 @@ func TestOnlyMeaningfulChoicesAreEncoded(t *testing.T) {
 		{"a side with a value", choices{{Key: a, Column: "price", Take: model.Ours, Value: int64(7)}}, "a value for a column"},
 		{"a value that is no cell", choices{{Key: a, Column: "price", Take: model.Value, Value: struct{}{}}}, "which no cell has"},
 	} {
-		data, err := EncodeChoices(c.list)
+		data, err := tablerow.EncodeChoices(c.list)
 		if c.refusal != "" {
 			if err == nil || !strings.Contains(err.Error(), c.refusal) {
 				t.Errorf("%s: got %v, want %q", c.story, err, c.refusal)
@@ -69,7 +70,7 @@ func TestOnlyMeaningfulChoicesAreEncoded(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", c.story, err)
 		}
-		if decoded, err := DecodeChoices(data); err != nil || len(decoded) != len(c.list) {
+		if decoded, err := tablerow.DecodeChoices(data); err != nil || len(decoded) != len(c.list) {
 			t.Errorf("%s: decoded %v, %v", c.story, decoded, err)
 		}
 	}

@@ -1,4 +1,4 @@
-package waiting
+package waiting_test
 
 import (
 	"crypto/ed25519"
@@ -11,6 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/waiting"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -79,7 +80,7 @@ func TestAPlanIncludesTheArrivedStepsThatWaitingOnesNeed(t *testing.T) {
 		{"the needed step still waits", "a", "bc", map[rune]string{'c': "b"}, ""},
 	} {
 		w := work{t, c.needs}
-		needed, err := NeededSteps(w.steps(c.landed), w.steps(c.waiting))
+		needed, err := waiting.NeededSteps(w.steps(c.landed), w.steps(c.waiting))
 		if err != nil || namesOf(needed) != c.want {
 			t.Errorf("%s: got %q, %v; want %q", c.story, namesOf(needed), err, c.want)
 		}
@@ -93,11 +94,11 @@ func TestArrivedAndWaitingStepsReturnToTheOrderOfTheirAuthor(t *testing.T) {
 		{"c", "abd", "abcd"},
 	} {
 		w := work{t: t}
-		var landed []DatedStep
+		var landed []waiting.DatedStep
 		for _, name := range c.landed {
-			landed = append(landed, DatedStep{w.step(name), w.header(name).Created})
+			landed = append(landed, waiting.DatedStep{w.step(name), w.header(name).Created})
 		}
-		all, err := InOrderOfCreation(landed, w.steps(c.waiting))
+		all, err := waiting.InOrderOfCreation(landed, w.steps(c.waiting))
 		if err != nil || namesOf(all) != c.want {
 			t.Errorf("%q and %q: got %q, %v; want %q", c.landed, c.waiting, namesOf(all), err, c.want)
 		}
@@ -115,7 +116,7 @@ func TestRequestsOutsideAPlanKeepTheirPlaces(t *testing.T) {
 		for _, name := range c.requests {
 			list = append(list, request.Status{ID: idOf(name)})
 		}
-		SortLike(work{t: t}.steps(c.steps), list)
+		waiting.SortLike(work{t: t}.steps(c.steps), list)
 
 		var got []byte
 		for _, st := range list {
@@ -128,7 +129,7 @@ func TestRequestsOutsideAPlanKeepTheirPlaces(t *testing.T) {
 }
 
 func TestFailingWorkCountsAsPlannedOnlyWhileItsReplacementWaits(t *testing.T) {
-	judged := JudgedWork{Planned: []objectstore.Hash{idOf('a')}, Excluded: []objectstore.Hash{idOf('x')}}
+	judged := waiting.JudgedWork{Planned: []objectstore.Hash{idOf('a')}, Excluded: []objectstore.Hash{idOf('x')}}
 	w := work{t: t}
 	if got := judged.MadeOnHead(w.steps("axb")); !slices.Equal(got, []objectstore.Hash{idOf('a'), idOf('x')}) {
 		t.Errorf("while the replacement waits: got %v", got)
@@ -139,10 +140,10 @@ func TestFailingWorkCountsAsPlannedOnlyWhileItsReplacementWaits(t *testing.T) {
 }
 
 // editsOf reads edits such as "a:row=new". An edit without a value deletes its row.
-func editsOf(text string) (rows []EditedRow) {
+func editsOf(text string) (rows []waiting.EditedRow) {
 	for _, edit := range strings.Fields(text) {
 		key, value, _ := strings.Cut(edit[2:], "=")
-		rows = append(rows, EditedRow{EditedKey: EditedKey{idOf(rune(edit[0])), key}, New: []byte(value)})
+		rows = append(rows, waiting.EditedRow{EditedKey: waiting.EditedKey{idOf(rune(edit[0])), key}, New: []byte(value)})
 	}
 	return rows
 }
@@ -159,7 +160,7 @@ func TestALaterStepDiffersIfHiddenWorkChangesWhichRowsItMeets(t *testing.T) {
 		{"the hidden step has made the same change", "b:1=x", "a:1=x", false},
 		{"its author has seen the earlier step", "a:1=x b:1=y", "a:1=x", false},
 	} {
-		got := StepsWithOtherRows(editsOf(c.meant), editsOf(c.made), work{t: t}.steps("b"))
+		got := waiting.StepsWithOtherRows(editsOf(c.meant), editsOf(c.made), work{t: t}.steps("b"))
 		want := map[objectstore.Hash]bool{}
 		if c.differs {
 			want[idOf('b')] = true

@@ -1,8 +1,10 @@
-package adhoc
+package adhoc_test
 
 import (
 	"strings"
 	"testing"
+
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/adhoc"
 )
 
 // FuzzParseCall holds that the SELECT for the arguments has each expression where the statement has it.
@@ -11,7 +13,7 @@ func FuzzParseCall(f *testing.F) {
 	f.Add("\n\n CALL a.b(é => 'ü\n', \"n\" =>2, [x],`y`); /* ; */ -- x")
 	f.Add("call a.b(1;")
 	f.Fuzz(func(t *testing.T, text string) {
-		c, err := ParseCall(text)
+		c, err := adhoc.ParseCall(text)
 		if err != nil || c == nil || len(c.Names) == 0 {
 			return
 		}

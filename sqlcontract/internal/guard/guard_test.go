@@ -1,4 +1,4 @@
-package guard
+package guard_test
 
 import (
 	"errors"
@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/guard"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
@@ -70,10 +71,10 @@ func must(t testing.TB, err error) {
 }
 
 // publicRules returns the rules for an account without roles.
-func publicRules(t testing.TB) Rules {
+func publicRules(t testing.TB) guard.Rules {
 	c, err := compiled()
 	must(t, err)
-	r := Rules{Contract: c, Hidden: map[*ir.Table][]ir.ReadRule{}}
+	r := guard.Rules{Contract: c, Hidden: map[*ir.Table][]ir.ReadRule{}}
 	for _, table := range c.Tables {
 		if rules := c.ReadRulesOn(table); rules != nil {
 			r.Hidden[table] = slices.DeleteFunc(rules, func(rule ir.ReadRule) bool { return rule.For != ir.Public })
