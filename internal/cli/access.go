@@ -1,11 +1,8 @@
 package cli
 
 import (
-	"slices"
-
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -39,12 +36,6 @@ func (a *app) orLocal(onHost ucli.ActionFunc, local func(*app, *repo.Repository,
 
 // namesHost is the RunsLocally of such a command. With --on it needs no repository.
 func namesHost(c *ucli.Context) bool { return c.IsSet("on") }
-
-// grantsOf returns the roles of an account on branches.
-func grantsOf(r *repo.Repository, account objectstore.Account) ([]dd.RoleRecord, error) {
-	list, err := r.Ledger().Grants()
-	return slices.DeleteFunc(list, func(g dd.RoleRecord) bool { return g.Account != account }), err
-}
 
 // accessHere returns all that an account has in the open ledger.
 func (a *app) accessHere(r *repo.Repository, account objectstore.Account) (hosting.Access, error) {

@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/tool/roles"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -156,7 +157,7 @@ func withContractRoles(a *app, action ucli.ActionFunc) ucli.ActionFunc {
 			} else if rules != nil {
 				a.Say("In this ledger: restricted by read rules, so no role allows cloning, branching, proposing, approving or merging")
 			}
-			is, _, err := a.accessOf(a.repo, account)
+			is, _, err := roles.AccessOf(a.ctx, a.repo, account)
 			for _, role := range is.ContractRoles {
 				a.Say("In this ledger: role %s of contract %s, on %s", role.Role, role.Contract, strings.Join(role.Branches, ", "))
 			}

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
@@ -228,7 +229,7 @@ func branchDocument(a *app, r *repo.Repository, name string) error {
 }
 
 func appointProducer(a *app, c *ucli.Context, r *repo.Repository) error {
-	at, err := pinRevision(r, c.String("at"))
+	at, err := client.PinRevision(r, c.String("at"))
 	if err != nil {
 		return err
 	}

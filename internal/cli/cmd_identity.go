@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/tool/roles"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -126,7 +127,7 @@ func identityDocument(a *app, r *repo.Repository, i dd.Identity) error {
 	if err != nil {
 		return err
 	}
-	grants, err := grantsOf(r, i.Account)
+	grants, err := roles.GrantsOf(r, i.Account)
 	if err != nil {
 		return err
 	}
@@ -141,7 +142,7 @@ func identityShow(a *app, c *ucli.Context, r *repo.Repository) error {
 	if a.JSON {
 		return identityDocument(a, r, i)
 	}
-	grants, err := grantsOf(r, i.Account)
+	grants, err := roles.GrantsOf(r, i.Account)
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger/audit"
@@ -172,7 +173,7 @@ func lastBlocks(c *ucli.Context, r *repo.Repository) (map[string]string, error) 
 		if !ok || name == "" || rev == "" {
 			return nil, fault.New(fault.InvalidFlagValue, "aergo identity revoke bob 3de3f1fa --last main=51d7af0", "--last takes BRANCH=BLOCK, not %q", text)
 		}
-		block, err := pinRevision(r, rev)
+		block, err := client.PinRevision(r, rev)
 		if err != nil {
 			return nil, err
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/tool/roles"
 	"github.com/aergo-git/aergo-git/keys"
 )
 
@@ -97,7 +98,7 @@ func runInvite(a *app, c *ucli.Context, s hostSession) error {
 		return err
 	}
 	if linked {
-		a.invitee = invitee{Invited: who, ledger: d.Ledger(), account: keys.Account(once)}
+		a.invitee = roles.Invitee{Ledger: d.Ledger(), Account: keys.Account(once), Role: who.Role, Until: who.Expires}
 		return printInvitation(a, s, d, who, once)
 	}
 	a.Done("%s is %s, and keeps any other role. No link is needed, because %[1]s has joined before.", who.Name, hosting.Position(who.Role, d.Place))

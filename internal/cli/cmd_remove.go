@@ -70,7 +70,7 @@ func localRemove(a *app, r *repo.Repository, who string, account objectstore.Acc
 	if err != nil {
 		return err
 	}
-	grants, err := grantsOf(r, account)
+	grants, err := roles.GrantsOf(r, account)
 	if err != nil {
 		return err
 	}

@@ -1,12 +1,8 @@
 package cli
 
 import (
-	"slices"
-
-	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/request"
-	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // planExport gives the user's waiting imports and commits the plan of a push before they leave in a file. Their producer refuses them if
@@ -33,31 +29,10 @@ func (a *app) planExport(r *repo.Repository) error {
 	return nil
 }
 
-// branchesToPlan returns the branches for which the user has waiting changes that set whole rows.
-func (a *app) branchesToPlan(r *repo.Repository) (branches []string, err error) {
+// branchesToPlan is client.BranchesToPlan for the user, if their changes wait for another producer.
+func (a *app) branchesToPlan(r *repo.Repository) ([]string, error) {
 	if !a.queues() {
 		return nil, nil
 	}
-	kept, err := request.Kept(r.Ledger())
-	if err != nil {
-		return nil, err
-	}
-
-	for _, st := range kept {
-		isOwnWork := st.Ready && st.Request.HasTransactions() && a.signsFor(st.Account)
-		if !isOwnWork || slices.Contains(branches, st.Branch) {
-			continue
-		}
-		for _, t := range st.Request.Transactions() {
-			h, err := sqlcontract.DecodeHeader(t.Data)
-			if err != nil {
-				return nil, err
-			}
-			if merge.MayBeImport(h) || h.HasRowChanges() {
-				branches = append(branches, st.Branch)
-				break
-			}
-		}
-	}
-	return branches, nil
+	return client.BranchesToPlan(r.Ledger(), a.account())
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
@@ -50,7 +51,7 @@ func requestRedo(a *app, c *ucli.Context, r *repo.Repository) error {
 	case !a.signsFor(st.Account):
 		return fault.New(fault.InvalidChoice, "Ask its author.", "request %s is not yours", id)
 	case st.Problem == nil:
-		return canStillRunError(st)
+		return client.CanStillRunError(st)
 	}
 
 	if err := checkNeedsNoStored(r.Ledger(), st); err != nil {
@@ -124,56 +125,24 @@ func (a *app) redoWaiting(r *repo.Repository, from string) error {
 		return fault.New(fault.InvalidChoice, "Create one first: aergo switch -c NAME "+human.ShellWord(from)+"~0",
 			"the changes that wait for %s can move only to another branch of your own", from)
 	}
-	waiting, err := a.movableWork(r, from)
+	work, err := client.MovableWork(r.Ledger(), a.account(), from)
 	if err != nil {
 		return err
 	}
-	if len(waiting) == 0 {
+	if len(work.Requests) == 0 {
 		return fault.New(fault.NoSuchRequest, "To list the requests: aergo request", "no change of yours waits for %s", from)
 	}
 
-	work := stuckWork{waiting, from, from}
-	if err := work.checkStart(r, to); err != nil {
+	if err := work.CheckStart(r, to); err != nil {
 		return err
 	}
-	if err := a.moveStuckWork(r, work, to.Name); err != nil {
+	if err := a.moveStuckWork(r, stuckWork{work, from}, to.Name); err != nil {
 		return err
 	}
 	a.Note("If you have passed on a file of these requests, nobody may submit it now, or they could run twice.")
-	a.Done("Moved %s from %s to %s.", human.Plural(len(waiting), "change"), from, to.Name)
+	a.Done("Moved %s from %s to %s.", human.Plural(len(work.Requests), "change"), from, to.Name)
 	a.Next("to hand them over without a server: aergo bundle create FILE")
-	return a.document(map[string]any{"branch": to.Name, "moved": len(waiting)})
-}
-
-// movableWork returns the user's changes that wait for a branch, oldest first. It fails if a server is known to keep one that can still run.
-func (a *app) movableWork(r *repo.Repository, on string) ([]request.Status, error) {
-	kept, err := request.Kept(r.Ledger())
-	if err != nil {
-		return nil, err
-	}
-
-	var list []request.Status
-	for _, st := range kept {
-		isOwnChange := st.Branch == on && st.Request.HasTransactions() && a.signsFor(st.Account)
-		isDecided := st.Ran() || fault.Is(st.Problem, fault.Rejected)
-		if !isOwnChange || isDecided {
-			continue
-		}
-		isSent, err := request.Sent(r.Ledger(), st.ID)
-		if err != nil {
-			return nil, err
-		}
-		if isSent && st.Problem == nil {
-			return nil, canStillRunError(st)
-		}
-		list = append(list, st)
-	}
-	return list, nil
-}
-
-func canStillRunError(st request.Status) error {
-	id := st.ID.Short()
-	return fault.New(fault.InvalidChoice, "Withdraw it first: aergo request reject "+id, "request %s can still run, so the change would be made twice", id)
+	return a.document(map[string]any{"branch": to.Name, "moved": len(work.Requests)})
 }
 
 // redoGroup runs the call that replaces a unit or a deploy, and prints the result.

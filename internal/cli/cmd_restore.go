@@ -88,7 +88,7 @@ func (a *app) fetchBeforeRestore(r *repo.Repository, rev, into string) (_ string
 
 	countsFromHead := strings.ContainsAny(rev, "~^") && !strings.ContainsAny(rev, "@#")
 	if countsFromHead { // a time is not pinned, because the fetch may bring its block
-		pinned, isWaiting, err := a.pinInPresent(r, rev, into)
+		pinned, isWaiting, err := client.PinInPresent(a.ctx, r, rev, into)
 		if err != nil || isWaiting { // no fetched block comes after a waiting change
 			return rev, err
 		}

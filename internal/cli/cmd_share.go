@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/tool/roles"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -51,7 +52,7 @@ func runShare(a *app, c *ucli.Context) error {
 	if c.Bool("team") {
 		return a.shareWithTeam(r, names)
 	}
-	done, err := a.sending(r).UpdateTeam(a.ctx, key, repo.TeamOptions{Share: names, ShareAll: len(names) == 0})
+	done, err := roles.Share(a.ctx, a.sending(r), key, names)
 	if err != nil {
 		return err
 	}

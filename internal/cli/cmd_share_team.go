@@ -6,29 +6,19 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/internal/tool/roles"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// A teamPlan is what aergo share --team would do.
-type teamPlan struct {
-	changes  []dd.Change // make the ledger a team's
-	joining  []ledger.Joining
-	staying  []ledger.Joining // with their owners
-	consents []string
-}
-
 // shareWithTeam is aergo share --team. consents names contracts of the user that have rules of their own.
 func (a *app) shareWithTeam(r *repo.Repository, consents []string) error {
-	plan, err := a.planTeam(r, consents)
+	plan, err := roles.PlanTeam(a.ahead(r, string(branch.Main)).Ledger(), a.account(), consents)
 	if err != nil {
 		return err
 	}
 	var done repo.TeamUpdate
-	if len(plan.changes)+len(plan.joining) == 0 {
+	if len(plan.Changes)+len(plan.Joining) == 0 {
 		a.Say("The ledger and its tables are the team's already.")
 		a.sayStaying(plan)
 	} else {
@@ -41,54 +31,21 @@ func (a *app) shareWithTeam(r *repo.Repository, consents []string) error {
 			return err
 		}
 	}
-	return a.document(shareRecord(done, namesOfJoining(plan.staying)))
+	return a.document(shareRecord(done, roles.ContractsOf(plan.Staying)))
 }
 
-func (a *app) planTeam(r *repo.Repository, consents []string) (plan teamPlan, err error) {
-	l := a.ahead(r, string(branch.Main)).Ledger()
-	directory, err := l.DD().Head()
-	if err != nil {
-		return plan, err
-	}
-	if plan.changes, err = directory.MissingForTeam(); err != nil {
-		return plan, err
-	}
-	if len(plan.changes) > 0 {
-		if err := dd.Decide(directory, dd.Question{Account: a.account(), Right: dd.RightAdmin, Name: "*"}); err != nil {
-			return plan, err
-		}
-	}
-
-	plan.consents = consents
-	if plan.joining, err = l.JoiningFor(a.account(), nil, consents); err != nil {
-		return plan, err
-	}
-	state, err := l.StateOf(string(branch.Main))
-	if err != nil {
-		return plan, err
-	}
-	outside, err := l.OutsideTeam(state)
-	joins := namesOfJoining(plan.joining)
-	plan.staying = slices.DeleteFunc(outside, func(j ledger.Joining) bool { return slices.Contains(joins, j.Contract) })
-	return plan, err
-}
-
-func namesOfJoining(list []ledger.Joining) []string {
-	return slicesx.Map(list, func(j ledger.Joining) string { return j.Contract })
-}
-
-func (a *app) sayTeamPlan(plan teamPlan) {
-	if len(plan.changes) > 0 {
+func (a *app) sayTeamPlan(plan roles.TeamPlan) {
+	if len(plan.Changes) > 0 {
 		a.Say("This makes the ledger the team's:")
 		a.Say("  Admins manage its tables and editors write them, as soon as they have the role.")
 		a.Say("  New tables are the team's too.")
 		a.Say("  Every merge stops before it overwrites somebody's change.")
 		a.Say("  The ledger gets engine 3, for good. Release 1.2 and earlier can then only read it.")
 	}
-	if len(plan.joining) > 0 {
-		a.Say("The team gets %s.", strings.Join(namesOfJoining(plan.joining), ", "))
+	if len(plan.Joining) > 0 {
+		a.Say("The team gets %s.", strings.Join(roles.ContractsOf(plan.Joining), ", "))
 	}
-	for _, j := range plan.joining {
+	for _, j := range plan.Joining {
 		if j.NeedsConsent {
 			a.Say("  In %s, every admin may then do what its owner may, and editors write the rows unless its rules forbid that.", j.Contract)
 		}
@@ -100,8 +57,8 @@ func (a *app) sayTeamPlan(plan teamPlan) {
 	a.sayStaying(plan)
 }
 
-func (a *app) sayStaying(plan teamPlan) {
-	for _, j := range plan.staying {
+func (a *app) sayStaying(plan roles.TeamPlan) {
+	for _, j := range plan.Staying {
 		if j.NeedsConsent {
 			a.Say("%s has rules of its own, and stays with its owner (%s), who can consent: aergo share --team %[1]s", j.Contract, a.Who(j.Owner))
 		} else {
@@ -110,22 +67,22 @@ func (a *app) sayStaying(plan teamPlan) {
 	}
 }
 
-func (a *app) runTeamPlan(r *repo.Repository, plan teamPlan) (done repo.TeamUpdate, err error) {
+func (a *app) runTeamPlan(r *repo.Repository, plan roles.TeamPlan) (done repo.TeamUpdate, err error) {
 	key, err := a.key()
 	if err != nil {
 		return done, err
 	}
-	if len(plan.changes) > 0 {
-		if err := a.changeAll(plan.changes); err != nil {
+	if len(plan.Changes) > 0 {
+		if err := a.changeAll(plan.Changes); err != nil {
 			return done, err
 		}
 	}
 	a.teamUpdated = true
-	if done, err = a.sending(r).UpdateTeam(a.ctx, key, repo.TeamOptions{Consents: plan.consents}); err != nil {
+	if done, err = plan.MoveTables(a.ctx, a.sending(r), key); err != nil {
 		return done, fmt.Errorf("the ledger is the team's, but its tables are not yet; run aergo share --team again: %w", err)
 	}
 
-	if len(plan.changes) > 0 {
+	if len(plan.Changes) > 0 {
 		a.Done("The ledger is the team's.")
 	} else {
 		a.Done("The team has %s.", strings.Join(done.Shared, ", "))
@@ -144,7 +101,7 @@ func (a *app) offerTeam(r *repo.Repository) (isTeams bool, err error) {
 	if !a.inTerminal || a.JSON || a.cmd.Bool("yes") {
 		return false, nil
 	}
-	plan, err := a.planTeam(r, nil)
+	plan, err := roles.PlanTeam(a.ahead(r, string(branch.Main)).Ledger(), a.account(), nil)
 	if err != nil {
 		return false, err
 	}

@@ -117,7 +117,7 @@ func switchBranch(a *app, c *ucli.Context, args []string, create bool) error {
 		if err != nil {
 			return err
 		}
-		if plan.start, err = stuck.start(r, plan.start); err != nil {
+		if plan.start, err = stuck.Start(r, plan.start); err != nil {
 			return err
 		}
 		if _, err := a.createBranch(r, plan); err != nil {

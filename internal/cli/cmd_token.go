@@ -22,6 +22,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/hook"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/tool/roles"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -138,7 +139,7 @@ func listTokens(a *app, c *ucli.Context, r *repo.Repository, store token.Store) 
 	records, lines := []tokenJSON{}, [][]string{}
 	for _, t := range list {
 		records = append(records, tokenOf(t))
-		grants, err := grantsOf(r, t.Account())
+		grants, err := roles.GrantsOf(r, t.Account())
 		if err != nil {
 			return err
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/auth/token"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/tool/roles"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -26,7 +27,7 @@ func removeToken(a *app, r *repo.Repository, store token.Store, t token.Token) e
 		return err
 	}
 	name := t.Name
-	grants, err := grantsOf(r, t.Account())
+	grants, err := roles.GrantsOf(r, t.Account())
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/cli/keyring"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/tool/roles"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -64,9 +65,9 @@ type app struct {
 	waitingBranch string // for which the command has stored a change; runWithCopies says how to send it
 	pushDeclined  bool   // see deliverForBranch
 
-	onlyAskedHost bool    // the command has worked on a host, so the clone lacks its changes
-	teamUpdated   bool    // see updateTeamAfter
-	invitee       invitee // gets the roles of the team's tables before joining
+	onlyAskedHost bool          // the command has worked on a host, so the clone lacks its changes
+	teamUpdated   bool          // see updateTeamAfter
+	invitee       roles.Invitee // gets the roles of the team's tables before joining
 }
 
 // A program runs a command line in a context, and returns its exit status. It knows all commands, so a family of commands gets it

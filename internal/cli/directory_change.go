@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/tool/roles"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -42,7 +43,7 @@ func (a *app) changeBy(r *repo.Repository, key crypto.Signer, as objectstore.Acc
 	case !st.Ready:
 		return true, a.leave(r, "", st)
 	}
-	if !changesAdmins(change) {
+	if !roles.ChangesAdmins(change) {
 		return a.runChange(r, key, st, change)
 	}
 	return a.runChangeOfAdmins(r, key, st, change)

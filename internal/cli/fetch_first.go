@@ -1,22 +1,12 @@
 package cli
 
 import (
-	"errors"
-	"io/fs"
-	"os"
-	"slices"
-
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
-	"github.com/aergo-git/aergo-git/keys"
-	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -32,7 +22,7 @@ func (a *app) fetchFirst(r *repo.Repository) (fetched bool, err error) {
 		return failed == nil, failed
 	}
 
-	current, err := a.makesAllBlocks(r)
+	current, err := client.MakesAllBlocks(r, a.account(), a.forwarded != nil)
 	if err != nil {
 		return false, err
 	}
@@ -62,50 +52,8 @@ func (a *app) tryFetchFirst() (fetched bool, err error) {
 	return false, nil
 }
 
-// pinRevision returns the block that a revision names before a fetch, so that main~1 stays the block that the user has seen. A
-// revision that names nothing yet is returned unchanged, because the fetch may bring its block.
-func pinRevision(r *repo.Repository, rev string) (string, error) {
-	if rev == "" {
-		return "", nil
-	}
-	block, err := r.Ledger().Resolve(rev)
-	if fault.Of(err).Class() == fault.ClassNotFound {
-		return rev, nil
-	}
-	return block.String(), err
-}
-
-// pinInPresent is pinRevision for a revision that counts the waiting changes of a branch. isWaiting tells that it names one of them.
-func (a *app) pinInPresent(r *repo.Repository, rev, branch string) (pinned string, isWaiting bool, err error) {
-	present, err := r.Present(a.ctx, branch)
-	if err != nil {
-		return "", false, err
-	}
-	pinned, err = pinRevision(present, rev)
-	if err != nil || pinned == rev {
-		return pinned, false, err
-	}
-
-	_, err = r.Ledger().Resolve(pinned)
-	if fault.Of(err).Class() == fault.ClassNotFound {
-		return pinned, true, nil
-	}
-	return pinned, false, err
-}
-
 func (a *app) noteNotFetched(cause error) {
 	a.Note("The command uses the blocks of this replica, because the newest ones cannot be fetched: %s", human.CleanLines(cause.Error()))
-}
-
-// makesAllBlocks reports whether the user or the server key of this folder produces every registered branch. A validator is current
-// only while its daemon runs.
-func (a *app) makesAllBlocks(r *repo.Repository) (bool, error) {
-	own, others, err := a.registeredBranches(r)
-	if err != nil {
-		return false, err
-	}
-	isOutdated := func(b dd.Branch) bool { return b.Together() && a.forwarded == nil }
-	return len(others) == 0 && !slices.ContainsFunc(own, isOutdated), nil
 }
 
 // validatesBranch reports whether the daemon that runs the command is a validator of the branch that a revision names.
@@ -113,45 +61,5 @@ func (a *app) validatesBranch(r *repo.Repository, rev string) (bool, error) {
 	if a.forwarded == nil {
 		return false, nil
 	}
-	if rev == "" || ledger.CountsFromHead(rev) {
-		rev = r.Ledger().Current()
-	}
-	own, _, err := a.registeredBranches(r)
-	if err != nil {
-		return false, err
-	}
-	return slices.ContainsFunc(own, func(b dd.Branch) bool { return b.Together() && string(b.Name) == rev }), nil
-}
-
-// registeredBranches returns the branches whose blocks the user or the server key of this folder makes, and the others.
-func (a *app) registeredBranches(r *repo.Repository) (own, others []dd.Branch, err error) {
-	accounts := []objectstore.Account{a.account()}
-	_, err = os.Stat(metadir.Path(r.Dir(), "machine"))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, nil, err
-	}
-	if err == nil {
-		machine, err := repo.MachineKey(r.Dir())
-		if err != nil {
-			return nil, nil, err
-		}
-		accounts = append(accounts, keys.Account(machine))
-	}
-
-	state, err := r.Ledger().DD().Head()
-	if err != nil {
-		return nil, nil, err
-	}
-	registered, err := state.Branches()
-	if err != nil {
-		return nil, nil, err
-	}
-	for _, b := range registered {
-		if b.MadeBy(accounts...) {
-			own = append(own, b)
-		} else {
-			others = append(others, b)
-		}
-	}
-	return own, others, nil
+	return client.Validates(r, a.account(), rev)
 }

@@ -2,10 +2,9 @@ package cli
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/review"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -17,20 +16,11 @@ func (a *app) resendApprovals() error {
 		return err
 	}
 	var lacking []request.Status
-	err = a.withOwnHost(func(s hostSession) error {
-		for _, st := range open {
-			counted, err := hosting.OpApprovals.Do(a.ctx, s.Client, hosting.Merging{Place: s.Path(), Into: st.Branch, Source: st.Approval().Approval.Source})
-			if err != nil {
-				return err
-			}
-			if !slices.Contains(counted, st.Account) {
-				lacking = append(lacking, st)
-			}
-		}
-		return nil
+	err = a.withOwnHost(func(s hostSession) (err error) {
+		lacking, err = client.LostApprovals(a.ctx, s.Client, s.Path(), open)
+		return err
 	})
-	cannotTell := fault.Is(err, fault.InvalidArgument) || fault.Is(err, fault.NoSuchBranch) // it is older, or shows the user no merge requests
-	if cannotTell {
+	if fault.Is(err, fault.InvalidArgument) || fault.Is(err, fault.NoSuchBranch) { // the host is older, or shows the user no merge requests
 		return nil
 	}
 	if err != nil {

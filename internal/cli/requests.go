@@ -11,6 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -287,18 +288,13 @@ func (a *app) keptRequest(r *repo.Repository, prefix string) (request.Status, er
 	return request.Status{}, fault.New(fault.NoSuchRequest, "Write more digits of the id: aergo request --json prints it in full.", "%d requests begin with %s", len(kept), prefix)
 }
 
+const serverHasRequest = "A server has %s already, so its producer can still run it."
+
 // dropRequest deletes a stored request, and warns if a server still has it.
 func (a *app) dropRequest(r *repo.Repository, id objectstore.Hash) error {
-	sent, err := request.Sent(r.Ledger(), id)
-	if err != nil {
-		return err
+	isOnServer, err := client.DropRequest(r, id)
+	if isOnServer {
+		a.Note(serverHasRequest, id.Short())
 	}
-	_, refused, err := request.Has(r.Ledger(), id)
-	if err != nil {
-		return err
-	}
-	if sent && !refused {
-		a.Note("A server has %s already, so its producer can still run it.", id.Short())
-	}
-	return r.Drop(id)
+	return err
 }

@@ -207,9 +207,11 @@ func (a *app) changeRoleOn(r *repo.Repository, verb, role, pattern string, accou
 		return err
 	}
 
-	teams, err := a.teamsBehind(r, grant)
-	if err != nil {
-		return err
+	teams := ""
+	if a.direct() {
+		if teams, err = roles.TeamsBehind(r, grant); err != nil {
+			return err
+		}
 	}
 	if verb == "grant" && teams != "" {
 		if changes, err = a.detachFromTeams(state, grant, changes); err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/internal/tool/roles"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -37,7 +38,7 @@ func (a *app) revoking(r *repo.Repository, account objectstore.Account, revoke f
 
 func (a *app) revoked(r *repo.Repository, account objectstore.Account) (did jsonview.Revoked, held hosting.Holdings, err error) {
 	did = jsonview.Revoked{Pending: a.requested, Unpushed: []string{}}
-	if did.Remaining, held, err = a.accessOf(r, account); err != nil || !a.unpushed {
+	if did.Remaining, held, err = roles.AccessOf(a.ctx, r, account); err != nil || !a.unpushed {
 		return did, held, err
 	}
 	remotes, err := a.readRemotes()
@@ -47,37 +48,6 @@ func (a *app) revoked(r *repo.Repository, account objectstore.Account) (did json
 		}
 	}
 	return did, held, err
-}
-
-// accessOf reads the roles of an account from the directory, and its holdings from the heads of all branches. An account that the team holds has
-// neither: what is left to it is the admins'.
-func (a *app) accessOf(r *repo.Repository, account objectstore.Account) (is jsonview.Access, held hosting.Holdings, err error) {
-	is = jsonview.Access{Roles: []jsonview.BranchRole{}, ContractRoles: []jsonview.ContractRole{}}
-	state, err := r.Ledger().DD().Head()
-	if err != nil {
-		return is, held, err
-	}
-	is.Public = state.Public()
-	isHeld, err := state.IsHeldByTeam(account)
-	if err != nil || isHeld {
-		return is, held, err
-	}
-
-	is.Owner = account == state.Owner()
-	if _, is.Revoked, err = state.Revoked(account, nil); err != nil {
-		return is, held, err
-	}
-	grants, err := grantsOf(r, account)
-	if err != nil {
-		return is, held, err
-	}
-	for _, g := range grants {
-		is.Roles = append(is.Roles, jsonview.BranchRole{Role: string(g.Shown().Role), Branches: g.Shown().Pattern})
-	}
-
-	held, err = hosting.HoldingsIn(a.ctx, r, account)
-	is.ContractRoles, is.Unchecked = append(is.ContractRoles, held.ContractRoles...), held.Unchecked
-	return is, held, err
 }
 
 // sayLeftBehind names the contracts and the work of an account that has lost its last role.

@@ -10,8 +10,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/client"
-	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/tool/roles"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -21,14 +21,7 @@ import (
 // The roles of the team's tables follow the directory only when somebody signs for their owners. This file does that after a command, and
 // tells people what still waits.
 
-// invitee is the person whom the command has invited to a ledger with a link.
-type invitee struct {
-	hosting.Invited
-	ledger  objectstore.Hash
-	account objectstore.Account
-}
-
-// updateTeamAfter runs repo.Repository.UpdateTeam after a command that has succeeded. A failure is only a warning, because the command
+// updateTeamAfter runs roles.Follow after a command that has succeeded. A failure is only a warning, because the command
 // has done what was asked, and the next one tries again.
 func (a *app) updateTeamAfter(command *cmdline.Command) {
 	mergesOnHost := command.Name == "merge" && asksHost(a) // its source may bring a role that has been revoked since
@@ -51,20 +44,15 @@ func (a *app) updateTeam() error {
 	if err != nil {
 		return err
 	}
-	var o repo.TeamOptions
-	becomesEditor := a.invitee.Role == dd.Editor || a.invitee.Role == dd.Admin
-	if becomesEditor && a.invitee.ledger == r.Ledger().ID() {
-		o.Invited = []ledger.Invitee{{Account: a.invitee.account, Until: a.invitee.Expires}}
-	}
 
 	command := a.invocation.Name()
 	a.atOnce = a.atOnce || command == "push"
-	done, err := a.sending(r).UpdateTeam(a.ctx, key, o)
+	done, err := roles.Follow(a.ctx, a.sending(r), key, a.invitee)
 	if err != nil {
 		return err
 	}
 	a.sayTeamUpdate(done, a.Note)
-	if a.namesEditors() || len(o.Invited) > 0 || command == "remove" {
+	if a.namesEditors() || a.invitee.BecomesEditor(r.Ledger()) || command == "remove" {
 		a.sayLeftToOwners(done)
 	}
 	return nil
@@ -87,7 +75,7 @@ func (a *app) teamRepository() (*repo.Repository, error) {
 		return nil, nil
 	}
 
-	hasTeam, err := a.hasTeam()
+	hasTeam, err := roles.HasTeam(a.repo.Ledger(), a.account())
 	if err != nil || !hasTeam {
 		return nil, err
 	}
@@ -102,7 +90,7 @@ func (a *app) refreshForTeam() (isCurrent bool, err error) {
 		}
 		return false, nil
 	}
-	hasTeam, err := a.hasTeam()
+	hasTeam, err := roles.HasTeam(a.repo.Ledger(), a.account())
 	if err != nil || !hasTeam && !a.namesEditors() {
 		return false, err
 	}
@@ -121,20 +109,6 @@ func (a *app) refreshForWrite() error {
 		return failed
 	}
 	return nil // a change of the user's own branch needs no host, and any other meets this error again when it is sent
-}
-
-// hasTeam reports whether the open ledger has editors, or an account that the user holds.
-func (a *app) hasTeam() (bool, error) {
-	hasEditors, err := a.repo.Ledger().HasEditors()
-	if err != nil || hasEditors {
-		return hasEditors, err
-	}
-	directory, err := a.repo.Ledger().DD().Head()
-	if err != nil {
-		return false, err
-	}
-	held, err := directory.HeldBy(a.account())
-	return len(held) > 0, err
 }
 
 // sayTeamUpdate prints what an update has changed.
@@ -167,37 +141,11 @@ func (a *app) sayLeftToOwners(done repo.TeamUpdate) {
 
 // waitingRoleLines returns the lines of status about the team's tables that an editor cannot write yet.
 func (a *app) waitingRoleLines(r *repo.Repository, account objectstore.Account) (lines [][]string, err error) {
-	l := r.Ledger()
-	team, err := l.TeamAccount()
-	if err != nil || team == "" {
-		return nil, err
-	}
-	tables, err := tablesOfMain(l)
-	if fault.Of(err) != nil && !fault.IsLocalFailure(err) { // this replica lacks main or its rows
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-
+	tables, err := roles.AwaitedTables(r.Ledger(), account)
 	for _, t := range tables {
-		signs, err := l.SignsFor(account, t.Owner)
-		if err != nil {
-			return nil, err
-		}
-		if t.IsShared && t.Awaits(account) && !signs {
-			lines = append(lines, []string{"  waiting", "you can edit " + t.Name + " after the next pull or push of " + l.Approver(t.Owner)})
-		}
+		lines = append(lines, []string{"  waiting", "you can edit " + t.Name + " after the next pull or push of " + r.Ledger().Approver(t.Owner)})
 	}
-	return lines, nil
-}
-
-func tablesOfMain(l *ledger.Ledger) ([]ledger.TeamTable, error) {
-	state, err := l.StateOf(string(branch.Main))
-	if err != nil {
-		return nil, err
-	}
-	return l.TeamTables(state)
+	return lines, err
 }
 
 // noteOwnTables says that the tables of a new contract stay the user's, if the ledger has a team for which the user does not sign.

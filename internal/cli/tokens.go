@@ -145,7 +145,7 @@ func (a *app) admitToken(r *repo.Repository, t token.Token, branch string, calls
 	case i.Account != account:
 		return false, nameTakenError(r, t, i.Account)
 	}
-	grants, err := grantsOf(r, account)
+	grants, err := roles.GrantsOf(r, account)
 	if err != nil {
 		return false, err
 	}
@@ -188,7 +188,7 @@ func hasNeededRole(t token.Token, grants []dd.RoleRecord, calls bool) bool {
 // keepsRevokedRole reports whether an admin has revoked the role that a token needs, and the command does not ask for it again with --call.
 // A token without a secret and without roles gets its role with a secret, which renew asks for.
 func (a *app) keepsRevokedRole(r *repo.Repository, t token.Token, calls, renew bool) (bool, error) {
-	grants, err := grantsOf(r, t.Account())
+	grants, err := roles.GrantsOf(r, t.Account())
 	if err != nil {
 		return false, err
 	}
@@ -208,7 +208,7 @@ func checkNameIsFree(r *repo.Repository, t token.Token) error {
 }
 
 func nameTakenError(r *repo.Repository, t token.Token, holder objectstore.Account) error {
-	roles, err := grantsOf(r, holder)
+	roles, err := roles.GrantsOf(r, holder)
 	if err != nil {
 		return err
 	}

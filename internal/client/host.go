@@ -5,12 +5,14 @@ import (
 	"crypto"
 	"errors"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -86,4 +88,18 @@ func (h Host) DemandsCarefulPush(ctx context.Context) (bool, error) {
 		return !fault.Is(err, fault.PermissionDenied), nil
 	}
 	return isCareful, err
+}
+
+// LostApprovals returns those of some sent approvals that a host does not count for the ledger at a place.
+func LostApprovals(ctx context.Context, c *hosting.Client, place string, sent []request.Status) (lost []request.Status, err error) {
+	for _, st := range sent {
+		counted, err := hosting.OpApprovals.Do(ctx, c, hosting.Merging{Place: place, Into: st.Branch, Source: st.Approval().Approval.Source})
+		if err != nil {
+			return nil, err
+		}
+		if !slices.Contains(counted, st.Account) {
+			lost = append(lost, st)
+		}
+	}
+	return lost, nil
 }

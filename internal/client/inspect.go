@@ -6,9 +6,11 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // This file has the questions about a replica and its results that the command and package rejoin share.
@@ -41,4 +43,35 @@ func ExcludesForSigner(m repo.MergeResult) bool {
 // IsOwnFailure reports whether a fetch has failed because of this machine or its user.
 func IsOwnFailure(ctx context.Context, err error) bool {
 	return fault.Of(err) == nil || fault.IsLocalFailure(err) || ctx.Err() != nil
+}
+
+// BranchesToPlan returns the branches for which an account has waiting changes that set whole rows.
+func BranchesToPlan(l *ledger.Ledger, account objectstore.Account) (branches []string, err error) {
+	kept, err := request.Kept(l)
+	if err != nil {
+		return nil, err
+	}
+	for _, st := range kept {
+		if !st.Ready || !st.Request.HasTransactions() || slices.Contains(branches, st.Branch) {
+			continue
+		}
+		isOwn, err := l.SignsFor(account, st.Account)
+		if err != nil {
+			return nil, err
+		}
+		if !isOwn {
+			continue
+		}
+		for _, t := range st.Request.Transactions() {
+			h, err := sqlcontract.DecodeHeader(t.Data)
+			if err != nil {
+				return nil, err
+			}
+			if merge.MayBeImport(h) || h.HasRowChanges() {
+				branches = append(branches, st.Branch)
+				break
+			}
+		}
+	}
+	return branches, nil
 }

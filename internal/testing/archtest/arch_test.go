@@ -32,11 +32,11 @@ var openToAll = []string{
 // a new package gets its rule here first.
 var allowed = map[string]string{
 	".":                                   "internal/tool/mergerules internal/engine/mergechoice internal/engine/plainrules internal/base/compatmode internal/engine/sqltext internal/base/lockmode branch dd keys ledger ledger/proof merge objectstore repo request sqlcontract sqldriver sync internal/base/goarg internal/base/portable internal/base/sign internal/base/tracking internal/engine/aergosql internal/engine/importactions internal/engine/rowset internal/engine/sqlvalue internal/server/host/mergerequest internal/client internal/client/rejoin internal/server/host/hosting internal/base/txlock internal/tool/roles internal/base/timeformat ledger/audit",
-	"internal/client":                     "branch ledger objectstore repo request sync internal/base/tracking internal/base/txlock internal/server/host/hosting",
+	"internal/client":                     "dd keys merge sqlcontract internal/server/output/human branch ledger objectstore repo request sync internal/base/tracking internal/base/txlock internal/server/host/hosting",
 	"internal/client/gitremote":           "branch dd files keys ledger ledger/audit ledger/change objectstore repo request sync internal/base/gitstore internal/base/wire",
 	"internal/base/gitstore":              "internal/base/agefile internal/base/wire",
 	"internal/client/rejoin":              "branch ledger merge objectstore repo request sqlcontract sync internal/base/wire internal/client internal/engine/sqltype internal/server/host/hosting internal/server/host/mergerequest internal/server/output/human",
-	"internal/tool/roles":                 "sqlcontract dd ledger objectstore repo",
+	"internal/tool/roles":                 "branch request internal/base/sign internal/server/host/hosting internal/server/output/jsonview sqlcontract dd ledger objectstore repo",
 	"decimal":                             "",
 	"internal/base/metadir":               "",
 	"internal/base/fault":                 "",
@@ -315,6 +315,24 @@ func TestImportDirection(t *testing.T) {
 					t.Errorf("%s imports %s, which its rule does not allow", pkg, rest)
 				}
 			}
+		}
+	}
+}
+
+// TestCommandsArrangeNoExchangeOrReview holds that the steps which several entrances share have no second implementation in the command.
+func TestCommandsArrangeNoExchangeOrReview(t *testing.T) {
+	below := []string{"PushWork", "UpdateTeam", "MayMerge"}
+	for pkg, list := range files(t) {
+		if !strings.HasPrefix(pkg+"/", "internal/cli/") {
+			continue
+		}
+		for _, f := range list {
+			ast.Inspect(f, func(n ast.Node) bool {
+				if used, ok := n.(*ast.SelectorExpr); ok && slices.Contains(below, used.Sel.Name) {
+					t.Errorf("%s uses %s: call package client, roles or review instead", positions.Position(used.Pos()), used.Sel.Name)
+				}
+				return true
+			})
 		}
 	}
 }

@@ -1,4 +1,4 @@
-// Package roles plans grants and revocations, for the command and for package aergo.
+// Package roles plans grants and revocations, and keeps the team's keys and tables in line with them, for the command and for package aergo.
 package roles
 
 import (

@@ -1,4 +1,4 @@
-package cli
+package client
 
 import (
 	"fmt"
@@ -15,13 +15,13 @@ import (
 // author never saw, and no merge could notice that.
 
 // outdatedBase returns the base of the oldest change, or zero if a head has no newer block of its branch.
-func (w stuckWork) outdatedBase(r *repo.Repository, head objectstore.Hash) (objectstore.Hash, error) {
+func (w StuckWork) outdatedBase(r *repo.Repository, head objectstore.Hash) (objectstore.Hash, error) {
 	var none objectstore.Hash
-	base, err := r.BaseOf(w.requests[0].Request)
+	base, err := r.BaseOf(w.Requests[0].Request)
 	if err != nil || base.IsZero() {
 		return none, err
 	}
-	from, err := r.Ledger().Branch(w.branch)
+	from, err := r.Ledger().Branch(w.Branch)
 	if err != nil {
 		return none, err
 	}
@@ -38,12 +38,12 @@ func (w stuckWork) outdatedBase(r *repo.Repository, head objectstore.Hash) (obje
 	return none, nil
 }
 
-// start returns the revision at which a new branch for the work begins. That is the usual one, unless the work is older.
-func (w stuckWork) start(r *repo.Repository, usual string) (string, error) {
-	if len(w.requests) == 0 {
+// Start returns the revision at which a new branch for the work begins. That is the usual one, unless the work is older.
+func (w StuckWork) Start(r *repo.Repository, usual string) (string, error) {
+	if len(w.Requests) == 0 {
 		return usual, nil
 	}
-	from, err := r.Ledger().Branch(w.branch)
+	from, err := r.Ledger().Branch(w.Branch)
 	if err != nil {
 		return "", err
 	}
@@ -54,18 +54,18 @@ func (w stuckWork) start(r *repo.Repository, usual string) (string, error) {
 	return base.String(), nil
 }
 
-// checkStart fails if a branch has blocks that the author of the work had not seen.
-func (w stuckWork) checkStart(r *repo.Repository, to ledger.Branch) error {
+// CheckStart fails if a branch has blocks that the author of the work had not seen.
+func (w StuckWork) CheckStart(r *repo.Repository, to ledger.Branch) error {
 	base, err := w.outdatedBase(r, to.Head)
 	if err != nil || base.IsZero() {
 		return err
 	}
-	next := fmt.Sprintf("Begin a branch there: aergo switch -c NAME %s, then: aergo request redo %s", base.Short(), human.ShellWord(w.branch))
+	next := fmt.Sprintf("Begin a branch there: aergo switch -c NAME %s, then: aergo request redo %s", base.Short(), human.ShellWord(w.Branch))
 	return fault.New(fault.InvalidChoice, next, "your changes were made on block %s, and could overwrite the newer values that %s has", base.Short(), to.Name)
 }
 
 // checkHasBase fails if a branch lacks the block on which one of the changes was made.
-func (w stuckWork) checkHasBase(r *repo.Repository, st request.Status, name string) error {
+func (w StuckWork) checkHasBase(r *repo.Repository, st request.Status, name string) error {
 	base, err := r.BaseOf(st.Request)
 	if err != nil || base.IsZero() {
 		return err
@@ -78,7 +78,7 @@ func (w stuckWork) checkHasBase(r *repo.Repository, st request.Status, name stri
 	if err != nil || hasBase {
 		return err
 	}
-	next := fmt.Sprintf("Run: aergo rebase %s --careful, then: aergo request redo %s", base.Short(), human.ShellWord(w.branch))
+	next := fmt.Sprintf("Run: aergo rebase %s --careful, then: aergo request redo %s", base.Short(), human.ShellWord(w.Branch))
 	return fault.New(fault.StateConflict, next, "you are on branch %s, but request %s and the later ones still wait, because they were made on the newer block %s",
 		name, st.ID.Short(), base.Short())
 }
