@@ -11,6 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
@@ -166,6 +167,7 @@ func Summary(at contracts, b Body, receipt sqlcontract.Receipt) CallSummary {
 	s := CallSummary{Transaction: b.Id, Text: b.Text(at), Account: b.Header.Account, Status: receipt.Status, Code: receipt.Code,
 		Gas: receipt.Gas, Changed: receipt.Changed, Message: b.Header.Message(), Proposed: b.Header.ProposedTo() != ""}
 	s.Restated, s.InPart = merge.Restated(receipt), merge.RestatedInPart(receipt)
+	s.IsAction = callsAction(at, b.Header)
 	if receipt.Status != sqlcontract.StatusOK {
 		s.Reason = sqlcontract.Explain(receipt)
 		if at != nil {
@@ -178,6 +180,19 @@ func Summary(at contracts, b Body, receipt sqlcontract.Receipt) CallSummary {
 		s.Reason = "it is valid only in its own merge, and the work behind it is merged separately"
 	}
 	return s
+}
+
+// callsAction tells whether a transaction calls a hand-written action. To be fast, it knows the actions of an import by their names.
+func callsAction(at contracts, h sqlcontract.Header) bool {
+	if h.Kind != sqlcontract.KindCall || h.HasRowChanges() || sqlcontract.IsTyped(h.Action) {
+		return false
+	}
+	load, mayBeGenerated := importactions.LoadActionBeside(h.Action)
+	if !mayBeGenerated || at == nil {
+		return true
+	}
+	c, _, _, err := at.Contract(h.Contract)
+	return err != nil || c.Action(load) == nil // the receipt says why there is no contract
 }
 
 func KindName(k sqlcontract.TransactionKind) string {

@@ -91,6 +91,7 @@ type CallSummary struct {
 	SignedBy    objectstore.Account // the admin who has signed for Account, if the team holds that and a block has the transaction
 	Restated    bool                // it is excluded, but another transaction has brought its change; see sqlcontract.Original
 	InPart      bool                // it is restated, but some or all of its values may not have arrived
+	IsAction    bool                // it calls a hand-written action, and is no SQL, import, deploy or other work on ordinary tables
 }
 
 // BlockInfo is a block with all its transactions.

@@ -24,7 +24,7 @@ import (
 
 const (
 	// conflictsVersion must change with the layout of storedConflicts, and with the conflicts that a plan finds.
-	conflictsVersion = 3
+	conflictsVersion = 4
 	// maxConflictsAge limits the life of a file, because a plan also depends on the clock.
 	maxConflictsAge = time.Hour
 

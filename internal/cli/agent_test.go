@@ -72,7 +72,7 @@ func TestAgent(t *testing.T) {
 	if got := run(0, "key", "list"); !strings.Contains(got, "agent:alice") {
 		t.Errorf("key list: %s", got)
 	}
-	if got := run(0, "status", "--key", "agent:alice"); !strings.Contains(got, "agent:alice  ag1") {
+	if got := run(0, "status", "--verbose", "--key", "agent:alice"); !strings.Contains(got, "agent:alice  ag1") {
 		t.Errorf("status: %s", got)
 	}
 	run(0, "verify", "--full")

@@ -66,7 +66,7 @@ func TestTeamTablesInBrowsers(t *testing.T) {
 	cat.imports(shop, "item", "sku,price\ntea,400\n", "1 row")
 	cat.does("she signs for the team", finds(teamNotice+"[hidden]"))
 	m.runs("dan/shop", "pull")
-	m.reads("cat for the-team", "dan/shop", "log")
+	m.reads("cat for the-team", "dan/shop", "log", "--verbose")
 	m.runs("dan/shop", "sql", "UPDATE stock.item SET price = 410")
 
 	ben.joins(cat.invitesAs(shop, "ben", "editor"), clicks(declineRecovery))

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -234,7 +235,7 @@ func TestBrowser(t *testing.T) {
 	const price = `form[data-action="shop.set_price"]`
 	clerk.does("the clerk learns how to get a role", types(price+` input[name=sku]`, "tea"), types(price+` input[name=price]`, "1"), submits(price), sees(price+" output", "aergo grant manager --contract shop"))
 
-	if log := aergo("log", "-n", "3"); !strings.Contains(log, "shop.sell(sku=tea, n=3) by anna") {
+	if log := aergo("log", "-n", "3"); !regexp.MustCompile(`  anna .*ran shop\.sell\(sku=tea, n=3\)`).MatchString(log) {
 		t.Error(log)
 	}
 	owner.does("the owner sees who has sold", chromedp.Navigate(host+"/shop/"), sees(".log", "anna ran shop.sell(sku=tea, n=3)"))

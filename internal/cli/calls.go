@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto"
 	"errors"
+	"fmt"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -27,7 +28,8 @@ func (a *app) submitCall(r *repo.Repository, key crypto.Signer, call repo.Call) 
 	var report sqlcontract.Report
 	r.Observe(report.Observe)
 	name := call.Contract
-	if !sqlcontract.IsTyped(call.Action) && call.Action != "" { // the user has just typed the statement
+	isAction := !sqlcontract.IsTyped(call.Action) && call.Action != ""
+	if isAction { // otherwise the user has just typed the statement
 		name += "." + call.Action
 	}
 	res, done, err := a.runCall(r, key, call)
@@ -45,7 +47,11 @@ func (a *app) submitCall(r *repo.Repository, key crypto.Signer, call repo.Call) 
 	if format != "table" {
 		tell = a.Note // standard output is for rows
 	}
-	tell("%s %s  %s%s  %s  gas %d%s", a.Paint("32", "✓"), name, ranIn(res), a.onBranch(res.Branch), changeText(call, res), res.Receipt.Gas, feeText(res.Receipt)+repeated)
+	cost := feeText(res.Receipt)
+	if isAction || cost != "" {
+		cost = fmt.Sprintf("  gas %d%s", res.Receipt.Gas, cost)
+	}
+	tell("%s %s  %s%s  %s%s", a.Paint("32", "✓"), name, ranIn(res), a.onBranch(res.Branch), changeText(call, res), cost+repeated)
 	for _, e := range res.Receipt.Events {
 		tell("  %s", render.EventText(e))
 	}
@@ -166,7 +172,7 @@ func (a *app) callReadOnly(r *repo.Repository, rev string, call repo.Call) error
 func changeText(call repo.Call, res repo.Result) string {
 	text := human.ChangeSummary(res.Changes)
 	if call.IsGroup() {
-		return human.Plural(int(res.Receipt.Changed), "row") + " changed, signed as several transactions"
+		return human.Plural(int(res.Receipt.Changed), "row") + " changed, signed in several parts"
 	} else if call.Args[sqlcontract.RowsArg] == nil {
 		return text
 	}

@@ -152,11 +152,13 @@ func (a *app) clone(c *ucli.Context) error {
 	if a.JSON || did.Err() != nil {
 		return a.document(jsonview.FetchedOf(r.Ledger().ID(), did))
 	}
-	executed := human.Plural(did.Transactions, "transaction")
-	if did.Executed > 0 {
-		executed += fmt.Sprintf(", %d of them re-executed", did.Executed)
+	executed := ""
+	if did.Executed > 0 && did.Executed == did.Transactions {
+		executed = ", all re-executed"
+	} else if did.Executed > 0 {
+		executed = fmt.Sprintf(", %d of %d changes re-executed", did.Executed, did.Transactions)
 	}
-	a.Done("Ledger %s cloned into %s: %s, %s.  id %s", r.Ledger().ID().Short(), given, human.Plural(did.Blocks, "block"), executed, jsonview.ID(r.Ledger().ID()))
+	a.Done("Ledger %s cloned into %s: %s%s.  id %s", r.Ledger().ID().Short(), given, human.Plural(did.Blocks, "block"), executed, jsonview.ID(r.Ledger().ID()))
 	if err := a.sayShallow(); err != nil {
 		return err
 	}

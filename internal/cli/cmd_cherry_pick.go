@@ -122,7 +122,12 @@ func pickedLines(a *app, m repo.MergeResult, into string, dry bool) error {
 		a.Say("Dry run, this would happen: %s.", mergeview.WouldBe(m))
 		return nil
 	}
-	a.merges().Verdicts(m)
+	m = a.merges().WithRows(m)
+	if dry {
+		a.merges().Changes(m, "the same command with --json")
+	}
+	a.merges().Arrived(m)
+	a.merges().ShortVerdicts(m)
 	for _, c := range m.Skipped {
 		a.Say("  %s by %s  skipped: %s", human.Clean(c.Text), a.Who(c.Account), mergeview.Reason(c))
 	}
@@ -138,9 +143,9 @@ func pickedLines(a *app, m repo.MergeResult, into string, dry bool) error {
 		a.merges().Losses(m, false)
 		a.Say("Dry run, this would happen: %s%s.", mergeview.Tally(m), left(m))
 	case m.Block.IsZero() && len(m.Skipped) > 0:
-		a.Say("All transactions were skipped or excluded, so no block was made.")
+		a.Say("All changes were skipped or excluded, so no block was made.")
 	case m.Block.IsZero():
-		a.Say("All transactions were excluded, so no block was made.")
+		a.Say("All changes were excluded, so no block was made.")
 		a.merges().Losses(m, false)
 	default:
 		a.merges().DoneVerdicts("Block "+m.Block.Short(), into, m)

@@ -1,7 +1,7 @@
 package cli
 
 import (
-	"maps"
+	"cmp"
 	"slices"
 	"strings"
 
@@ -10,12 +10,12 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/personal"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/logview"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -33,8 +33,9 @@ func diffCommand(a *app) *cmdline.Command {
 		Description: `aergo diff A B and A..B compare the schemas and rows of two revisions. A...B prints what B changed
 since the merge base. A single revision is compared with the current branch. TABLE, such as
 shop.item, limits the comparison to one table. Without arguments, it prints the uncommitted changes
-of working copies. If there is no working copy, it prints the changes that wait for aergo push. With
---format csv or md, the changes of schemas go to standard error.`,
+of working copies. If there is no working copy, it prints the changes that wait for aergo push, or
+else those of the current branch, or on main those of the last block. With --format csv or md, the
+changes of schemas go to standard error.`,
 	}
 }
 
@@ -45,18 +46,12 @@ func runDiff(a *app, c *ucli.Context) error {
 	}
 	from, to, table, sinceBase := c.Args().Get(0), c.Args().Get(1), c.Args().Get(2), false
 	if c.NArg() == 0 {
-		copies, err := a.workingCopyPaths()
-		if err != nil {
+		if from, err = defaultDiff(a, c, r); err != nil {
 			return err
 		}
-		leavesWaiting, err := a.leavesWaiting()
-		if err != nil {
-			return err
-		}
-		if len(copies) > 0 || leavesWaiting || !a.hasWaiting("") {
+		if from == "" {
 			return diffUncommitted(a, c)
 		}
-		from = r.Ledger().Current() + "~0"
 	}
 	if r, err = a.openPresent(); err != nil {
 		return err
@@ -122,7 +117,38 @@ func runDiff(a *app, c *ucli.Context) error {
 	if listed, err := printDiff(a, c, rows, len(schema) > 0); !listed || !sinceBase {
 		return err
 	}
-	return diffCalls(a, r, x, y)
+	return diffAuthors(a, r, cmp.Or(from, r.Ledger().Current())+".."+y.String())
+}
+
+// defaultDiff returns what diff compares without arguments, or "" for the working copies.
+func defaultDiff(a *app, c *ucli.Context, r *repo.Repository) (string, error) {
+	copies, err := a.workingCopyPaths()
+	if err != nil || len(copies) > 0 {
+		return "", err
+	}
+	leavesWaiting, err := a.leavesWaiting()
+	if err != nil || leavesWaiting {
+		return "", err
+	}
+	if a.hasWaiting("") {
+		return r.Ledger().Current() + "~0", nil
+	}
+
+	here, err := r.Ledger().Branch("")
+	if err != nil {
+		return "", err
+	}
+	isForProgram := a.JSON || c.Bool("exit-code") || c.IsSet("format") // it would take the result for uncommitted changes
+	if isForProgram || here.Number == 0 {
+		return "", nil
+	}
+	upstream, hasUpstream := upstreamOf(r.Ledger(), here)
+	revisions := here.Name + "~1.." + here.Name
+	if hasUpstream {
+		revisions = upstream.Name + "..." + here.Name
+	}
+	a.Note("Nothing is uncommitted, so this is: aergo diff %s", revisions)
+	return revisions, nil
 }
 
 // selects reports whether the argument TABLE of diff names a table or its contract. An empty argument selects everything.
@@ -210,30 +236,17 @@ func printDiff(a *app, c *ucli.Context, rows rowSource, schemaDiffers bool) (lis
 	return shown > 0 && !c.Bool("files") && err == nil, err
 }
 
-// diffCalls prints the number of calls between the revisions. If the log lists all of them, it also
-// prints their signers.
-func diffCalls(a *app, r *repo.Repository, base, head objectstore.Hash) error {
-	calls, authors, all := 0, map[string]bool{}, true
-	err := r.Ledger().Log(a.ctx, head.String(), true, 0, func(e ledger.Entry) error {
-		if e.ID == base {
-			return fault.ErrEnough
-		}
-		calls += e.Transactions
-		all = all && e.Transactions == len(e.Calls)
-		for _, c := range e.Calls {
-			authors[a.Signer(c.Account, c.SignedBy)] = true
-		}
-		return nil
-	})
-	if fault.Enough(err) != nil {
+// diffAuthors says how many changes a range has, and who has made them.
+func diffAuthors(a *app, r *repo.Repository, blocks string) error {
+	log, err := logview.New(a.ctx, &a.Printer, r, false)
+	if err != nil {
 		return err
 	}
-	if by := slices.Sorted(maps.Keys(authors)); all && len(by) > 0 {
-		a.Say("  (%s by %s)", human.Plural(calls, "call"), strings.Join(by, ", "))
-	} else {
-		a.Say("  (%s)", human.Plural(calls, "call"))
+	text, err := log.Authors(a.ctx, blocks)
+	if text != "" {
+		a.Say("  (%s)", text)
 	}
-	return nil
+	return err
 }
 
 // diffFiles prints the files among changed rows.

@@ -48,9 +48,9 @@ func importCommand(a *app) *cmdline.Command {
 		Rights: func(c *ucli.Context) forward.Rights {
 			return forward.Rights{Imports: c.Args().Slice()}
 		},
-		Description: `Generates a contract (a SQL schema) from the tables of a file, and shows the types, the first rows,
-the sums, and what it changes or omits. After confirmation, the command deploys the contract and
-loads the rows as signed calls. To resume, repeat the command.
+		Description: `Shows the columns of a file's tables with their types, first values and sums, and what the import
+changes or omits. After confirmation, the command creates the tables in a contract (a SQL schema),
+and loads the rows. To resume, repeat the command.
 
 FILE is CSV, xlsx, JSON, JSON Lines, an SQLite database, or the plain output of pg_dump or dolt dump.
 If a value such as 1.200 or 03/04/2026 has two readings, the command asks, or names the flag that
@@ -322,7 +322,7 @@ func sayImported(a *app, j importview.Report) error {
 	}
 	a.Done("%s.", j.Result(a.onBranch(j.Branch)))
 	if j.Calls == 0 && j.Deployed > 0 {
-		a.Say("  No row has changed, but the import has deployed a new version of %s.", j.Contract)
+		a.Say("  No row has changed, but the import has changed the schema of %s.", j.Contract)
 	}
 	if j.Waits {
 		a.nextPush()
@@ -330,7 +330,7 @@ func sayImported(a *app, j importview.Report) error {
 		contract := j.FirstContract()
 		table := aergosql.Name(contract) + "." + aergosql.Name(j.Tables[0].Table)
 		query := human.ShellWord("SELECT * FROM " + table + " LIMIT 10")
-		a.Next("aergo query %s · aergo contract show %s", query, contract)
+		a.Next("aergo query %s · aergo log", query)
 	}
 	return a.document(j)
 }
@@ -424,27 +424,24 @@ func importPlan(a *app, r *repo.Repository, file *importer.File, branch string, 
 	if err != nil {
 		return j, err
 	}
-	text := "Contract " + j.Contract + " is deployed already and matches the file."
+	importview.PrintNotes(&a.Printer, file.Draft)
 	if !file.IsDeployed() {
 		plan, err := r.Plan(a.ctx, branch, j.Contract, file.Draft.Source())
 		if err != nil {
 			return j, err
 		}
-		if plan.New {
-			if err := a.noteOwnTables(r.Ledger(), j.Contract); err != nil {
-				return j, err
-			}
-		}
-		if text, j.Plan = plan.String(), planLines(plan); len(j.Files) == 0 {
-			a.Say("%s\n-- Each table gets the actions add_, change_, remove_ and load_. To see the whole contract, add --draft.\n", human.CleanLines(file.Draft.Schema()))
+		j.Plan = planLines(plan)
+		if !plan.New {
+			importview.PrintSchemaPlan(&a.Printer, plan)
+		} else if err := a.noteOwnTables(r.Ledger(), j.Contract); err != nil {
+			return j, err
 		}
 	} else if skipsChange && needsChange && file.Change.IsRequired() {
-		text = "You may not deploy contract " + j.Contract + ", so it stays as it is."
+		a.Say("You may not change the schema of %s, so it stays as it is.", j.Contract)
 	} else if needsChange && !skipsChange {
-		text, j.Plan = file.Change.Plan.String(), planLines(file.Change.Plan)
+		j.Plan = planLines(file.Change.Plan)
+		importview.PrintSchemaPlan(&a.Printer, file.Change.Plan)
 	}
-	importview.PrintNotes(&a.Printer, file.Draft)
-	a.Say("%s", strings.TrimSpace(human.CleanLines(text)))
 	for _, t := range file.Draft.Tables {
 		importview.PrintPlan(&a.Printer, j.Contract, t)
 	}

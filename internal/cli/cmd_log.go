@@ -11,31 +11,37 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/logview"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 func logCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "log", Usage: "list blocks, or the changes of rows", ArgsUsage: "[REV|A..B|TABLE [KEY…]]", Category: "work",
+		Name: "log", Usage: "list who has changed what, or the changes of rows", ArgsUsage: "[REV|A..B|TABLE [KEY…]]", Category: "work",
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "graph", Usage: "draw how the branches are connected"},
 			&ucli.BoolFlag{Name: "all", Usage: "show the blocks of all branches"},
-			&ucli.BoolFlag{Name: "oneline", Usage: "print one line for each block, without its list of calls"},
-			&ucli.BoolFlag{Name: "stat", Usage: "print how many rows each block changed"},
+			&ucli.BoolFlag{Name: "oneline", Usage: "as in Git; with --verbose, leave out the lists of calls"},
+			&ucli.BoolFlag{Name: "verbose", Aliases: []string{"v"}, Usage: "print each block with its number, time, whole message and calls"},
+			&ucli.BoolFlag{Name: "patch", Aliases: []string{"p"}, Usage: "print the changed rows"},
+			&ucli.BoolFlag{Name: "stat", Usage: "print how many rows each change has in each table"},
 			&ucli.StringFlag{Name: "author", Usage: "show only blocks with a call that `WHO` signed"},
 			&ucli.StringFlag{Name: "since", Usage: "leave out blocks of revision `REV`, or blocks before a time: yesterday, 2026-11-01"},
 			&ucli.BoolFlag{Name: "first-parent", Usage: "leave out the blocks of merged branches"},
-			&ucli.IntFlag{Name: "limit", Aliases: []string{"n"}, Usage: "show `N` blocks; short form: -5"},
+			&ucli.IntFlag{Name: "limit", Aliases: []string{"n"}, Usage: "show `N` changes; short form: -5"},
 			&ucli.BoolFlag{Name: "full-id", Usage: "print ids in full"},
 		},
 		Action:   a.action(runLog),
 		Everyday: 9, Completes: cmdline.Revisions,
-		Description: `Blocks are listed newest first. A..B prints the blocks of B that are not in A.
+		Description: `Each change has one line, the newest first. All blocks of an import or a merge are one change, with
+the id of the last one. --verbose, --author and --json list single blocks. A..B prints what B has
+and A does not.
 
 Given a table, or a row's key, aergo log prints each row change: time, author, call, and old and new
 values. If a merge has signed a change again, it names the author and who merged, and --author matches
@@ -88,51 +94,70 @@ func logBlocks(a *app, c *ucli.Context, r *repo.Repository, rev string, limit in
 		}
 		rev = "--all"
 	}
-	l := &blockLog{app: a, filter: logFilter{r: r}, limit: limit, stat: c.Bool("stat"), oneline: c.Bool("oneline"), full: c.Bool("full-id"), firstParent: c.Bool("first-parent")}
-	if c.Bool("graph") && !a.JSON {
-		l.graph = &render.Graph{}
-	}
-	if rev, err = l.filter.since(c.String("since"), rev); err != nil {
+	filter := logFilter{r: r}
+	if rev, err = filter.since(c.String("since"), rev); err != nil {
 		return err
 	}
 	if who := c.String("author"); who != "" {
-		if l.filter.author, err = a.accountOf(who); err != nil {
+		if filter.author, err = a.accountOf(who); err != nil {
 			return err
 		}
 	}
-	if rev == "" && !a.JSON {
-		waiting, err := a.waiting(r, "")
-		if err != nil {
-			return err
-		}
-		if len(waiting) > 0 { // a follower gets blocks meanwhile, so both parts of the log use one head
-			head, err := r.Ledger().Resolve("")
-			if err != nil {
-				return err
-			}
-			if waiting, err = waitingAfter(r.Ledger(), head, waiting); err != nil {
-				return err
-			}
-			rev = head.String()
-		}
-		for _, w := range slices.Backward(waiting) {
-			a.Say("%s  %s", a.Paint("33", "waiting"), waitingLine(a, w))
-			if !l.oneline {
-				a.SayMessage("", w.Summary.Message)
-			}
-		}
-	}
-	err = fault.Enough(r.Ledger().Log(a.ctx, rev, l.firstParent, 0, l.block))
-	if l.shallow {
-		a.Note("This replica has only the headers of older blocks%s. To get their transactions: aergo fetch --unshallow", archivesText(r.Ledger()))
-	}
-	if err == nil && l.shown == 0 {
-		a.Note("No block matches.")
+
+	if a.JSON {
+		err = logEntries(a, filter, rev, c.Bool("first-parent"), limit)
+	} else {
+		err = logChanges(a, c, filter, rev, limit)
 	}
 	if fault.Is(err, fault.NoSuchObject) {
 		if full := tableNamed(r, "", rev); full != "" {
 			return fault.New(fault.NoSuchObject, "For the changes of a table: aergo log "+full, "%w", err)
 		}
+	}
+	return err
+}
+
+// logEntries prints a line of JSON for each block.
+func logEntries(a *app, filter logFilter, rev string, firstParent bool, limit int) error {
+	shown := 0
+	return fault.Enough(filter.r.Ledger().Log(a.ctx, rev, firstParent, 0, func(e ledger.Entry) error {
+		isShown, err := filter.shows(e)
+		if err != nil || !isShown {
+			return err
+		}
+		if err := a.emitLine(jsonview.EntryOf(e)); err != nil {
+			return err
+		}
+		if shown++; shown == limit {
+			return fault.ErrEnough
+		}
+		return nil
+	}))
+}
+
+// logChanges prints the log for people.
+func logChanges(a *app, c *ucli.Context, filter logFilter, rev string, limit int) (err error) {
+	r := filter.r
+	l := &changeLog{app: a, flags: c, filter: filter, limit: limit}
+	if c.Bool("graph") {
+		l.graph = &render.Graph{}
+	}
+	if rev == "" {
+		if rev, err = l.printWaiting(); err != nil {
+			return err
+		}
+	}
+
+	log, err := logview.New(a.ctx, &a.Printer, r, c.Bool("verbose") || filter.author != "")
+	if err != nil {
+		return err
+	}
+	err = log.Each(a.ctx, rev, c.Bool("first-parent"), l.print)
+	if l.shallow {
+		a.Note("This replica has only the headers of older blocks%s. To get their transactions: aergo fetch --unshallow", archivesText(r.Ledger()))
+	}
+	if err == nil && l.shown == 0 {
+		a.Note("No block matches.")
 	}
 	return err
 }
@@ -155,64 +180,123 @@ func waitingAfter(l *ledger.Ledger, head objectstore.Hash, calls []repo.Answer) 
 	return waiting, nil
 }
 
-// blockLog prints the blocks of a log.
-type blockLog struct {
+// changeLog prints the changes of a log.
+type changeLog struct {
 	*app
-	filter      logFilter
-	graph       *render.Graph // nil without --graph
-	firstParent bool
-	stat, full  bool
-	oneline     bool
-	limit       int
+	flags  *ucli.Context
+	filter logFilter
+	graph  *render.Graph // nil without --graph
+	limit  int
 
 	shown   int
 	shallow bool // a printed block has only its header here
 }
 
-// block prints a block, if the filter shows it, with its calls and its part of the graph.
-func (l *blockLog) block(e ledger.Entry) error {
-	var node, margin string
-	var below []string
-	if l.graph != nil { // the graph also needs the blocks that are not printed
-		var joins []string
-		joins, node, below = l.graph.Row(e.ID, e.Parents, l.firstParent)
-		for _, j := range joins {
-			l.Say("%s", j)
-		}
-		margin = l.graph.Margin()
+// printWaiting prints the work that waits for a push, and returns the revision that follows it.
+func (l *changeLog) printWaiting() (string, error) {
+	r := l.filter.r
+	waiting, err := l.waiting(r, "")
+	if err != nil || len(waiting) == 0 {
+		return "", err
 	}
-	ok, err := l.filter.shows(e)
-	switch {
-	case err != nil:
-		return err
-	case !ok:
-		for _, line := range below {
-			l.Say("%s", line)
-		}
-		return nil
-	case l.JSON:
-		err = l.emitLine(jsonview.EntryOf(e))
-	default:
-		l.entry(e, node, margin, below)
-		l.shallow = l.shallow || e.Shallow
-		if l.stat && len(e.Parents) > 0 && !e.Shallow {
-			err = logStat(l.app, l.filter.r, e, margin)
+	head, err := r.Ledger().Resolve("") // a follower gets blocks meanwhile, so both parts of the log use one head
+	if err != nil {
+		return "", err
+	}
+	if waiting, err = waitingAfter(r.Ledger(), head, waiting); err != nil {
+		return "", err
+	}
+
+	for _, w := range slices.Backward(waiting) {
+		l.Say("%s  %s", l.Paint("33", "waiting"), waitingLine(l.app, w))
+		if !l.flags.Bool("oneline") {
+			l.SayMessage("", w.Summary.Message)
 		}
 	}
-	if l.shown++; err == nil && l.shown == l.limit {
-		return fault.ErrEnough
-	}
-	return err
+	return head.String(), nil
 }
 
-// logStat counts the rows that a block changed.
-func logStat(a *app, r *repo.Repository, e ledger.Entry, margin string) error {
-	var rows []ledger.RowDiff
-	err := r.Ledger().Diff(a.ctx, e.Parents[0].String(), e.ID.String(), func(d ledger.RowDiff) error {
-		rows = append(rows, d)
+// print prints a change, if the filter shows it, and its part of the graph.
+func (l *changeLog) print(c logview.Change) error {
+	var node, margin string
+	var joins, below []string
+	if l.graph != nil { // the graph also needs the changes that are not printed
+		joins, node, below = l.graph.Row(c.Block, c.Parents, l.flags.Bool("first-parent"))
+		margin = l.graph.Margin()
+	}
+	isShown, err := l.filter.shows(c.Newest)
+	if err != nil {
+		return err
+	}
+
+	for _, line := range joins {
+		l.Say("%s", line)
+	}
+	if isShown {
+		format := logview.Format{FullID: l.flags.Bool("full-id"), Verbose: l.flags.Bool("verbose")}
+		format.Print(&l.Printer, c, node, margin)
+	}
+	for _, line := range below {
+		l.Say("%s", line)
+	}
+	if !isShown {
 		return nil
+	}
+
+	l.shallow = l.shallow || c.Newest.Shallow
+	if l.flags.Bool("verbose") && !l.flags.Bool("oneline") {
+		l.printCalls(c, margin)
+	}
+	if err := l.printRows(c, margin); err != nil {
+		return err
+	}
+	if l.shown++; l.shown == l.limit {
+		return fault.ErrEnough
+	}
+	return nil
+}
+
+// printCalls prints the whole message of a block, and its first calls.
+func (l *changeLog) printCalls(change logview.Change, margin string) {
+	e := change.Newest
+	if human.Subject(e.Message) != human.MessageLines(e.Message) { // otherwise the first line has it
+		l.SayMessage(margin, e.Message)
+	}
+	for _, c := range e.Calls {
+		if e.Transactions == 1 && isInSentence(c, change.Sentences[0].Text) {
+			continue
+		}
+		l.Say("%s  %s", margin, l.callLine(c, e.Producer))
+		if c.Message != e.Message {
+			l.SayMessage(margin+"  ", c.Message)
+		}
+	}
+	if more := e.Transactions - len(e.Calls); more > 0 && !e.Shallow {
+		l.Say("%s  … %d more: aergo show %s", margin, more, e.ID.Short())
+	}
+}
+
+// isInSentence reports whether the sentence about a block says all about its only call.
+func isInSentence(c ledger.CallSummary, sentence string) bool {
+	isPlain := c.Status == sqlcontract.StatusOK && !c.Proposed && c.SignedBy == ""
+	return isPlain && strings.Contains(sentence, c.Text)
+}
+
+// printRows prints what --patch and --stat add to a change.
+func (l *changeLog) printRows(c logview.Change, margin string) error {
+	listsRows, countsRows := l.flags.Bool("patch"), l.flags.Bool("stat")
+	if !listsRows && !countsRows || len(c.Parents) == 0 || c.Newest.Shallow {
+		return nil
+	}
+	rows := rowSource(func(fn func(ledger.RowDiff) error) error {
+		return l.filter.r.Ledger().Diff(l.ctx, c.Parents[0].String(), c.Block.String(), fn)
 	})
-	a.Say("%s  %s", margin, human.ChangeSummary(rows))
+	list := func(page []ledger.RowDiff) { l.merges().RowLines(margin+"  ", page) }
+
+	counts, _, err := rows.inPages(func(d ledger.RowDiff) bool { return listsRows && !d.Internal }, list)
+	if err == nil && countsRows {
+		l.Say("%s  %s", margin, human.CountSummary(counts))
+	}
 	return err
 }
 
@@ -256,66 +340,4 @@ func (f *logFilter) shows(e ledger.Entry) (bool, error) {
 		calls = b.Calls
 	}
 	return slices.ContainsFunc(calls, func(c ledger.CallSummary) bool { return c.Account == f.author || c.SignedBy == f.author }), nil
-}
-
-// entry prints a block and, below it, the graph's lines and its calls.
-func (l *blockLog) entry(e ledger.Entry, node, margin string, below []string) {
-	line := node + l.headline(e)
-	message := e.Message
-	if message == "" && hasSoleCall(e) {
-		message = e.Calls[0].Message
-	}
-	if l.oneline && message != "" {
-		line += "  " + human.Subject(message)
-	}
-	l.Say("%s", line)
-	for _, line := range below {
-		l.Say("%s", line)
-	}
-	if l.oneline {
-		return
-	}
-
-	l.SayMessage(margin, e.Message)
-	for _, c := range e.Calls {
-		if !hasSoleCall(e) {
-			l.Say("%s  %s", margin, l.callLine(c, e.Producer))
-		}
-		if c.Message != e.Message { // also for the sole call of a cherry-pick
-			l.SayMessage(margin+"  ", c.Message)
-		}
-	}
-	if more := e.Transactions - len(e.Calls); more > 0 && !e.Shallow {
-		l.Say("%s  … %d more: aergo show %s", margin, more, e.ID.Short())
-	}
-}
-
-// headline returns the first line of a block.
-func (l *blockLog) headline(e ledger.Entry) string {
-	name := e.ID.Short()
-	if l.full {
-		name = e.ID.String()
-	}
-	refs := ""
-	if len(e.Refs) > 0 {
-		refs = "  (" + human.Clean(strings.Join(e.Refs, ", ")) + ")"
-	}
-	head := l.Paint("33", name) + "  #" + strconv.FormatUint(e.Number, 10) + "  " + l.Date(e.Time) + "  " + l.Who(e.Producer) + l.Paint("36", refs) + "  "
-
-	switch {
-	case len(e.Parents) == 0:
-		return head + "start of the ledger"
-	case len(e.Parents) == 2:
-		return head + "merge of " + e.Parents[1].Short()
-	case e.Shallow:
-		return head + human.Plural(e.Transactions, "transaction") + ", not in this replica"
-	case hasSoleCall(e):
-		return head + l.callLine(e.Calls[0], e.Producer)
-	}
-	return head + human.Plural(e.Transactions, "transaction")
-}
-
-// hasSoleCall reports whether a block has one call, which its first line shows.
-func hasSoleCall(e ledger.Entry) bool {
-	return len(e.Parents) == 1 && !e.Shallow && e.Transactions == 1 && len(e.Calls) == 1
 }

@@ -54,7 +54,7 @@ func namesTable(a *app, r *repo.Repository, args []string) bool {
 
 // logRows prints the changes of a table's rows, newest first.
 func logRows(a *app, c *ucli.Context, r *repo.Repository, args []string, limit int) error {
-	for _, flag := range []string{"graph", "oneline", "all", "stat", "first-parent", "since"} {
+	for _, flag := range []string{"graph", "oneline", "all", "stat", "first-parent", "since", "verbose"} {
 		if c.IsSet(flag) {
 			return fault.New(fault.InvalidArgument, "aergo log "+args[0], "--%s applies to blocks, but %s is a table", flag, args[0])
 		}

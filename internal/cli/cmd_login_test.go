@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -65,7 +66,7 @@ func TestLoginInBrowser(t *testing.T) {
 	laptop.does("Chris logs in, and is back where he wanted to be", clicks("#to"), clicks("[data-login] p button:enabled"), sees(`form[data-action="shop.sell"] button:enabled`, "Sign"))
 	const form = `form[data-action="shop.sell"]`
 	laptop.does("Chris sells", types(form+` input[name=sku]`, "tea"), types(form+` input[name=n]`, "3"), submits(form), sees(form+" output", "✓ Done"))
-	if log := aergo("log", "-n", "1"); !strings.Contains(log, "shop.sell(sku=tea, n=3) by chris") {
+	if log := aergo("log", "-n", "1"); !regexp.MustCompile(`  chris .*ran shop\.sell\(sku=tea, n=3\)`).MatchString(log) {
 		t.Error(log)
 	}
 	phone.does("Chris logs in with a second device", chromedp.Navigate(host+"/shop/"), clicks("[data-login] p button:enabled"), sees("#refused", "you are chris in this ledger already, on another device"))

@@ -153,7 +153,7 @@ func previewRestore(a *app, res repo.RestoreResult, into string) {
 	for _, table := range res.Created {
 		a.Say("+ table %s, with its indexes and triggers", human.Clean(table))
 	}
-	a.sayFirstRows(res.Changes, res.Counts)
+	a.merges().Reverted(res.Changes, res.Counts, "aergo diff "+human.ShellWord(into)+" "+res.To.ID.Short())
 	for _, note := range res.Notes {
 		a.Say("%s", human.Clean(note))
 	}

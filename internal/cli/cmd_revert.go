@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -83,15 +84,11 @@ func sayReverted(a *app, res repo.RevertResult, rev, into string, dry bool) erro
 	}
 	if len(res.Conflicts) > 0 {
 		a.merges().ConflictLines(res.Conflicts)
-		a.Say("%s: these rows were changed later, or the contract does not allow the old values. No block was made.", human.Plural(len(res.Conflicts), "conflict"))
+		a.Say("%s: these rows were changed later, or the schema does not allow the old values. No block was made.", human.Plural(len(res.Conflicts), "conflict"))
 		a.Note("Revert the later changes first, or edit the rows yourself. A merge can be such a change, if it has replaced a parent row.")
 		return nil
 	}
-	if len(res.Changes) < res.Counts.Rows() {
-		a.sayFirstRows(res.Changes, res.Counts)
-	} else {
-		a.merges().DiffLines(res.Changes)
-	}
+	a.merges().Reverted(res.Changes, res.Counts, allRowsCommand(res.Block, dry))
 	for _, name := range res.Altered {
 		a.Say("~ schema of %s", human.Clean(name))
 	}
@@ -113,4 +110,15 @@ func sayReverted(a *app, res repo.RevertResult, rev, into string, dry bool) erro
 	}
 	a.Done("Reverted %s in block %s on %s: %s.", what, res.Block.Short(), into, human.CountSummary(res.Counts))
 	return nil
+}
+
+// allRowsCommand returns the command that lists all rows of a revert. block is zero unless it has made one.
+func allRowsCommand(block objectstore.Hash, dry bool) string {
+	switch {
+	case dry:
+		return "the same command with --json"
+	case block.IsZero():
+		return "aergo diff"
+	}
+	return "aergo log -p -n 1 " + block.Short()
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
@@ -11,10 +12,12 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/logview"
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -27,7 +30,8 @@ func showCommand(a *app) *cmdline.Command {
 		},
 		Action: a.inRepo(runShow), ShowsWaiting: true,
 		Completes: cmdline.Revisions,
-		Description: `For a transaction, prints the call, result, changed rows, events, and each statement's effect and
+		Description: `For a block, prints who has changed what, its transactions, and the first changed rows.
+For a transaction, prints the call, result, changed rows, events, and each statement's effect and
 cost. The statement details require a replay, which is skipped if slow, unless you add --trace.`,
 	}
 }
@@ -83,12 +87,16 @@ func showBlock(a *app, b ledger.BlockInfo) error {
 		}
 		return a.emit(j)
 	}
-	lines := [][]string{
-		{"block", jsonview.ID(b.ID)},
-		{"number", strconv.FormatUint(b.Number, 10) + " on " + human.Clean(b.Branch)},
-		{"time", a.Date(b.Time)},
-		{"producer", a.WhoFull(b.Producer)},
+	changes, err := changeLines(a, b.ID)
+	if err != nil {
+		return err
 	}
+	lines := append([][]string{{"block", jsonview.ID(b.ID)}}, changes...)
+	lines = append(lines,
+		[]string{"number", strconv.FormatUint(b.Number, 10) + " on " + human.Clean(b.Branch)},
+		[]string{"time", a.Date(b.Time)},
+		[]string{"producer", a.WhoFull(b.Producer)},
+	)
 	for _, p := range b.Parents {
 		lines = append(lines, []string{"parent", jsonview.ID(p)})
 	}
@@ -104,7 +112,7 @@ func showBlock(a *app, b ledger.BlockInfo) error {
 	if b.Merge != nil {
 		a.Say("merge %s: %s", b.Merge.Kind, verdictCounts(*b.Merge))
 		if len(b.Parents) > 1 && len(b.Merge.Verdicts) == 0 && b.Merge.Patch.IsZero() {
-			a.Say("  This block only joins the histories. Restated edits are in the blocks before it: aergo log %s", b.ID.Short())
+			a.Say("  This block only joins the histories. Restated edits are in the blocks before it: aergo log -v %s", b.ID.Short())
 		}
 		if len(b.Merge.Approved) > 0 {
 			a.Say("  approved by %s", a.merges().Approvers(b.Merge.Approved))
@@ -117,6 +125,9 @@ func showBlock(a *app, b ledger.BlockInfo) error {
 		if unknown != "" {
 			a.Say("  This replica cannot tell which values were overwritten: %s.", human.CleanLines(unknown))
 		}
+		if err := a.merges().RowsOfBlock(b.Parents[0], b.ID, m.Overwritten); err != nil {
+			return err
+		}
 		return a.merges().Overwritten(m, "This "+map[bool]string{true: "cherry-pick", false: "merge"}[len(b.Parents) == 1]+" overwrote", b.Branch, "aergo show "+b.ID.Short()+" --json")
 	}
 	for _, c := range b.Calls {
@@ -125,7 +136,27 @@ func showBlock(a *app, b ledger.BlockInfo) error {
 			a.SayMessage("  ", c.Message)
 		}
 	}
-	return nil
+	if len(b.Parents) == 0 {
+		return nil
+	}
+	return a.merges().RowsOfBlock(b.Parents[0], b.ID, nil)
+}
+
+// changeLines says who has done what in a block.
+func changeLines(a *app, block objectstore.Hash) (lines [][]string, err error) {
+	log, err := logview.New(a.ctx, &a.Printer, a.repo, false)
+	if err != nil {
+		return nil, err
+	}
+	sentences, err := log.Describe(block)
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range sentences {
+		s.Message = "" // it is printed in full
+		lines = append(lines, []string{"change", strings.TrimSpace(s.Person + " " + logview.Text(s))})
+	}
+	return lines, nil
 }
 
 // verdictCounts counts the verdicts of a merge block. It counts restated transactions apart from the excluded ones.

@@ -5,30 +5,29 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strconv"
+	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/health"
-	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/client"
-	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/internal/tool/workingcopy"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/request"
 )
 
 func statusCommand(a *app) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "status", Usage: "show the current branch and what to do next", Category: "work",
+		Flags:    []ucli.Flag{&ucli.BoolFlag{Name: "verbose", Aliases: []string{"v"}, Usage: "also show the owner, your key, the contracts, the remote, the size and the settings"}},
 		Action:   a.orInHost(a.inRepo(statusOf), withStore(hostStatus)),
 		Everyday: 8, ActsOnServer: true,
-		Description: `It compares the branch with the remote as that was at the last fetch or push, and uses no network.
+		Description: `Says where you are, what waits, your open merge requests, the tables with conflicts, and problems.
+It compares the branch with the remote as that was at the last fetch or push, and uses no network.
 In the folder of a host, it names each ledger that cannot take writes.`,
 	}
 }
@@ -82,120 +81,79 @@ func statusOf(a *app, c *ucli.Context, r *repo.Repository) error {
 		}
 		return a.emit(statusJSON{j, transfers, problems, copies, branch.PlacesOf(archives), careful, remote, absent})
 	}
+
+	list := statusList{isVerbose: c.Bool("verbose")}
+	list.addSetup(a, s, plain)
+	for _, c := range copies {
+		list.add("file", c.String())
+	}
+	list.addRemote(remote, s)
+	if err := list.addWaiting(a, r, s); err != nil {
+		return err
+	}
+	number, err := list.addRequests(a, r, s.Branch)
+	if err != nil {
+		return err
+	}
+	if err := list.addMerge(a, r, s); err != nil {
+		return err
+	}
+	list.lines = slices.Concat(list.lines, absenceLines(a, absent), linkLines(a, links, transfers), problemLines(a, problems))
+	list.addStorage(a, s, storeProblems, archives)
+	if err := list.addRules(a, r, s, careful); err != nil {
+		return err
+	}
+
+	if err := sayPosition(a, r, s, list.isVerbose); err != nil {
+		return err
+	}
+	a.Columns(list.lines)
+	sayNextSteps(a, s, next, number)
+	return nil
+}
+
+// sayNextSteps prints the result of nextSteps for people. request is the open merge request of the branch, or 0.
+func sayNextSteps(a *app, s repo.Status, next []string, request int64) {
+	last := len(next) - 1
+	switch {
+	case request > 0 && s.Merging.IsZero():
+		next[last] = fmt.Sprintf("aergo request show %d", request)
+	case len(s.Contracts) == 0:
+		next[last] = "aergo import FILE · " + next[last]
+	case next[last] == contractAdvice(s.Contracts[0].Name): // only compiling it would tell whether it has actions of its own
+		next[last] = "aergo log · aergo sql · aergo switch -c NAME"
+	}
+	for _, steps := range next {
+		a.NextOf(strings.Split(steps, " · ")...)
+	}
+}
+
+func contractAdvice(name string) string {
+	return "aergo contract show " + name + " · aergo call " + name + ".ACTION name=value… · aergo log"
+}
+
+// sayPosition prints the branch and the ledger. Scripts take the ids of the block and of the ledger from these lines.
+func sayPosition(a *app, r *repo.Repository, s repo.Status, isVerbose bool) error {
+	text := fmt.Sprintf("On branch %s, block %s", s.Branch.Name, s.Branch.Head.Short())
+	if isVerbose {
+		text += fmt.Sprintf(" (number %d, %s)", s.Branch.Number, a.Date(s.Branch.Time))
+	}
+	if upstream, hasUpstream := upstreamOf(r.Ledger(), s.Branch); hasUpstream && s.Shallow == nil {
+		ahead, err := r.Ledger().History().Only(s.Branch.Head, upstream.Head)
+		if err != nil {
+			return err
+		}
+		if len(ahead) > 0 {
+			text += fmt.Sprintf(", %d ahead of %s", len(ahead), upstream.Name)
+		}
+	}
+	a.Say("%s.", text)
+
 	dir := s.Dir
 	if filepath.Base(dir) == ".aergo" {
 		dir = filepath.Dir(dir)
 	}
-	a.Say("On branch %s, block %s (number %d, %s).", s.Branch.Name, s.Branch.Head.Short(), s.Branch.Number, a.Date(s.Branch.Time))
-	lines := [][]string{
-		{"  ledger", filepath.Base(dir) + "  " + s.Ledger.String()},
-		{"  owner", a.WhoFull(s.Owner)},
-	}
-	if o := s.Origin; o != nil {
-		where := "block " + o.Block.Short() + " (number " + strconv.FormatUint(o.Number, 10) + ") of " + o.Ledger.String()
-		lines = append(lines, []string{"  origin", where})
-	}
-	if account == "" {
-		lines = append(lines, []string{"  key", a.chosenKey() + " (missing or locked)"})
-	} else {
-		lines = append(lines, []string{"  key", a.chosenKey() + "  " + string(account)})
-	}
-	for _, k := range s.Contracts {
-		kind := "  contract"
-		if plain(k.Name) {
-			kind = "  database"
-		}
-		lines = append(lines, []string{kind, nameVersion(k) + "  by " + a.Who(k.Owner)})
-	}
-	for _, c := range copies {
-		lines = append(lines, []string{"  file", c.String()})
-	}
-	waitingRoles, err := a.waitingRoleLines(r, account)
-	if err != nil {
-		return err
-	}
-	lines = append(lines, waitingRoles...)
-	lines = append(lines, remoteLines(remote, s)...)
-	lines = append(lines, aliasLines(s.Branch, account)...)
-	ahead, err := aheadText(a, r)
-	if err != nil {
-		return err
-	}
-	if ahead != "" {
-		lines = append(lines, []string{"  ahead", ahead})
-	}
-	stuck := slices.DeleteFunc(keptIn(r), func(st request.Status) bool { return !a.isStuck(st) })
-	if len(stuck) > 0 {
-		lines = append(lines, []string{"  stuck", human.Plural(len(stuck), "change") + " of yours cannot run: aergo request"})
-	}
-	lines = append(lines, absenceLines(a, absent)...)
-	own, err := request.For(r.Ledger(), account)
-	if err != nil {
-		return err
-	}
-	if len(own) > 0 {
-		lines = append(lines, []string{"  requests", human.Plural(len(own), "request") + " waiting for you to run: aergo submit"})
-	}
-	lines = append(lines, linkLines(a, links, transfers)...)
-	behind, err := behindText(a, r, s.Branch)
-	if err != nil {
-		return err
-	}
-	if behind != "" {
-		lines = append(lines, []string{"  behind", behind})
-	}
-	for _, err := range s.Unusual {
-		lines = append(lines, []string{"  unusual", a.Paint("33", "!") + " " + fault.Of(err).ID + " " + human.Clean(err.Error()) + ": aergo dd show"})
-	}
-	if s.Branches > 1 {
-		lines = append(lines, []string{"  branches", human.Plural(s.Branches, "branch") + ": aergo branch"})
-	}
-	lines = append(lines, []string{"  size", fmt.Sprintf("%s: blocks %s, states %s, working trees %s", human.Size(s.Size.Blocks+s.Size.States+s.Size.Trees), human.Size(s.Size.Blocks), human.Size(s.Size.States), human.Size(s.Size.Trees))})
-	if s.Elsewhere != nil {
-		lines = append(lines, []string{"  store", storeText(s.Elsewhere, storeProblems)})
-	}
-	lines = append(lines, problemLines(a, problems)...)
-	if s.Shallow != nil {
-		lines = append(lines, []string{"  shallow", shallowText(s.Shallow, archives)})
-	}
-	for _, archive := range archives {
-		lines = append(lines, []string{"  archive", archive.Place})
-	}
-	for _, row := range s.Erasing {
-		lines = append(lines, []string{"  to erase", human.Clean(row.Text()) + " is not erased until a call changes or deletes the row on each branch"})
-	}
-	if !s.Merging.IsZero() {
-		way := " by cell, with open conflicts"
-		if s.MergingEdits {
-			way = ", not completed yet"
-		}
-		lines = append(lines, []string{"  merging", "block " + s.Merging.Short() + way + "; calls are possible meanwhile"})
-	}
-	if s.Together != nil {
-		lines = append(lines, []string{"  final", togetherText(a, s)}, []string{"  sitting", seatsText(a, s.Together)})
-		lines = append(lines, conductLines(a, s.Together)...)
-	}
-	if s.Branch.Protection != nil {
-		text := a.protection(s.Branch)
-		if together, err := validatorset.Active(r.Ledger(), s.Branch.ID); err != nil {
-			return err
-		} else if together && len(s.Branch.Protection.Council) == 0 {
-			text += " after the handover, which is pending"
-		}
-		lines = append(lines, []string{"  protected", text})
-	} else if s.Branch.Policy != "" {
-		lines = append(lines, []string{"  merges", s.Branch.Policy + " by default"})
-	}
-	if careful {
-		lines = append(lines, []string{"  careful", "every merge in this replica is a careful one: aergo config " + carefulSetting})
-	}
-	if s.Branch.Scratch {
-		lines = append(lines, []string{"  scratch", "calls on this branch can never be merged or published"})
-	}
-	a.Columns(lines)
-	for _, n := range next {
-		a.Next("%s", n)
-	}
+	a.Say("  ledger %s %s", filepath.Base(dir), s.Ledger)
 	return nil
 }
 
@@ -290,8 +248,7 @@ func nextSteps(s repo.Status, hasKey, mayMerge, isHosted, hasTableFiles bool, pl
 	case plain(s.Contracts[0].Name):
 		next = append(next, "aergo checkout "+s.Contracts[0].Name+" FILE · aergo diff · aergo commit -m TEXT · aergo log")
 	default:
-		name := s.Contracts[0].Name
-		next = append(next, "aergo contract show "+name+" · aergo call "+name+".ACTION name=value… · aergo log")
+		next = append(next, contractAdvice(s.Contracts[0].Name))
 	}
 	return next
 }

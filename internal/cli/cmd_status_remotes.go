@@ -12,16 +12,21 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// behindText says how many blocks the upstream of b has gained since the last merge into b; "" if none.
-func behindText(a *app, r *repo.Repository, b ledger.Branch) (string, error) {
-	l := r.Ledger()
-	up, err := l.Upstream(b)
-	if err != nil || up.ID == b.ID {
-		return "", nil //nolint:nilerr // it began in another ledger, or the branch is deleted
+// upstreamOf returns the branch from which b has started. There is none if it began in another ledger, or if that branch is deleted.
+func upstreamOf(l *ledger.Ledger, b ledger.Branch) (upstream ledger.Branch, exists bool) {
+	record, err := l.Upstream(b)
+	if err != nil || record.ID == b.ID {
+		return upstream, false
 	}
-	there, err := l.Branch(string(up.Name))
-	if err != nil {
-		return "", nil //nolint:nilerr // deleted
+	upstream, err = l.Branch(string(record.Name))
+	return upstream, err == nil
+}
+
+// behindText says how many blocks the upstream of b has gained since the last merge into b; "" if none.
+func behindText(l *ledger.Ledger, b ledger.Branch) (string, error) {
+	there, hasUpstream := upstreamOf(l, b)
+	if !hasUpstream {
+		return "", nil
 	}
 	bases, err := l.History().MergeBases(there.Head, b.Head)
 	if err != nil || len(bases) == 0 || bases[0] == there.Head {
@@ -32,9 +37,9 @@ func behindText(a *app, r *repo.Repository, b ledger.Branch) (string, error) {
 		return "", err
 	}
 	if there.Number <= uint64(base.Number) { // it has merged a longer branch
-		return fmt.Sprintf("%s has new blocks: aergo merge %[1]s", up.Name), nil
+		return fmt.Sprintf("%s has new blocks: aergo merge %[1]s", there.Name), nil
 	}
-	return fmt.Sprintf("%s is %s ahead: aergo merge %s", up.Name, human.Plural(int(there.Number-uint64(base.Number)), "block"), up.Name), nil
+	return fmt.Sprintf("%s is %s ahead: aergo merge %s", there.Name, human.Plural(int(there.Number-uint64(base.Number)), "block"), there.Name), nil
 }
 
 // absence is what aergo status says about the user's other machines.

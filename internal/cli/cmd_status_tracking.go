@@ -105,18 +105,17 @@ func (s *remoteStatus) compare(l *ledger.Ledger, b ledger.Branch, there tracking
 	return nil
 }
 
-// peerLines is remoteLines for a branch that was compared with peers.
-func peerLines(s *remoteStatus, b ledger.Branch) [][]string {
-	lines := [][]string{{"  peers", human.Plural(s.Peers, "peer") + " connected"}}
+// addPeers is addRemote for a branch that was compared with peers.
+func (l *statusList) addPeers(s *remoteStatus, b ledger.Branch) {
+	l.detail("peers", human.Plural(s.Peers, "peer")+" connected")
 	switch {
 	case s.LacksBranch && !b.Scratch && !b.LocalOnly && !b.Deleted:
-		lines = append(lines, []string{"  ahead", "the peers do not have this branch: aergo push -u"})
+		l.add("ahead", "the peers do not have this branch: aergo push -u")
 	case s.BehindBlocks > 0:
-		lines = append(lines, []string{"  behind", "a peer has " + human.Plural(s.BehindBlocks, "block") + " that this branch does not have: aergo pull"})
+		l.add("behind", "a peer has "+human.Plural(s.BehindBlocks, "block")+" that this branch does not have: aergo pull")
 	case s.AheadBlocks > 0:
-		lines = append(lines, []string{"  ahead", human.Plural(s.AheadBlocks, "block") + " that no peer has yet"})
+		l.add("ahead", human.Plural(s.AheadBlocks, "block")+" that no peer has yet")
 	}
-	return lines
 }
 
 // aliasLines explains the name of a branch that cannot have its own.
@@ -128,19 +127,22 @@ func aliasLines(b ledger.Branch, user objectstore.Account) [][]string {
 	return [][]string{{"  name", "another branch is called " + wanted + " too. To give yours a new name: aergo branch -m NEW"}}
 }
 
-// remoteLines names the remote, and says in which blocks the current branch differs from it.
-func remoteLines(s *remoteStatus, status repo.Status) [][]string {
+// addRemote names the remote, and says in which blocks the current branch differs from it.
+func (l *statusList) addRemote(s *remoteStatus, status repo.Status) {
 	if s == nil {
-		return nil
+		return
 	}
 	if s.Peers > 0 {
-		return peerLines(s, status.Branch)
+		l.addPeers(s, status.Branch)
+		return
 	}
 	b, name := status.Branch, human.Clean(s.Name)
-	lines := [][]string{{"  remote", name + "  " + human.Clean(tracking.SourceOf(s.Address))}}
+	remote := name + "  " + human.Clean(tracking.SourceOf(s.Address))
 	isPrivateBranch := status.Origin != nil // its remote is usually another ledger
 	if !s.Compared && !isPrivateBranch {
-		lines[0][1] += "  not compared yet: aergo fetch " + name
+		l.add("remote", remote+"  not compared yet: aergo fetch "+name)
+	} else {
+		l.detail("remote", remote)
 	}
 
 	push := ""
@@ -148,16 +150,15 @@ func remoteLines(s *remoteStatus, status repo.Status) [][]string {
 		push = ": aergo push " + name + " " + b.Name
 	}
 	if s.LacksBranch && !b.Scratch && !b.LocalOnly && !b.Deleted {
-		lines = append(lines, []string{"  ahead", name + " does not have this branch" + push})
+		l.add("ahead", name+" does not have this branch"+push)
 	}
 	if s.BehindBlocks > 0 {
 		push = "" // the remote would refuse it before the pull
 	}
 	if s.AheadBlocks > 0 {
-		lines = append(lines, []string{"  ahead", fmt.Sprintf("%s that %s/%s does not have%s", human.Plural(s.AheadBlocks, "block"), name, s.Branch, push)})
+		l.add("ahead", fmt.Sprintf("%s that %s/%s does not have%s", human.Plural(s.AheadBlocks, "block"), name, s.Branch, push))
 	}
 	if s.BehindBlocks > 0 {
-		lines = append(lines, []string{"  behind", fmt.Sprintf("%s/%s has %s that this branch does not have: aergo pull %[1]s", name, s.Branch, human.Plural(s.BehindBlocks, "block"))})
+		l.add("behind", fmt.Sprintf("%s/%s has %s that this branch does not have: aergo pull %[1]s", name, s.Branch, human.Plural(s.BehindBlocks, "block")))
 	}
-	return lines
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/importview"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
@@ -34,7 +35,12 @@ func (a *app) putInForce(r *repo.Repository, name, branch, source string, with r
 			return err
 		}
 	}
-	a.Say("%s", strings.TrimSpace(human.CleanLines(plan.String())))
+	isStatement := command == ""
+	if isStatement {
+		importview.PrintSchemaPlan(&a.Printer, plan)
+	} else {
+		a.Say("%s", strings.TrimSpace(human.CleanLines(plan.String())))
+	}
 	if err := plan.Forbidden(); err != nil {
 		return err
 	}
@@ -48,7 +54,7 @@ func (a *app) putInForce(r *repo.Repository, name, branch, source string, with r
 		a.Done("Dry run: the deploy would succeed, and all stored rows fit the contract. Nothing was changed.")
 		return a.document(jsonview.Result{Contract: name, Plan: planLines(plan), Class: plan.Summary(), Status: "planned", Changes: []jsonview.Row{}})
 	}
-	if command != "" {
+	if !isStatement {
 		if err := a.confirm("Deploy?", command); err != nil {
 			return err
 		}
@@ -88,10 +94,12 @@ func (a *app) putInForce(r *repo.Repository, name, branch, source string, with r
 	if infoErr != nil {
 		return infoErr
 	}
-	a.Done("Deployed %s@%d in %s%s.", name, info.Version, ranIn(res), a.onBranch(res.Branch))
-	if command != "" {
-		a.Next("aergo contract show %s · aergo call %s.ACTION name=value…", name, name)
+	if isStatement {
+		a.Done("The schema is now %s@%d, in %s%s.", name, info.Version, ranIn(res), a.onBranch(res.Branch))
+		return nil
 	}
+	a.Done("Deployed %s@%d in %s%s.", name, info.Version, ranIn(res), a.onBranch(res.Branch))
+	a.Next("aergo contract show %s · aergo call %s.ACTION name=value…", name, name)
 	return nil
 }
 

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -135,7 +136,7 @@ func TestFirefox(t *testing.T) {
 	f.clicks(form + " button:enabled")
 	f.clicks("dialog.sign [value=sign]")
 	f.element(form+" output", "✓ Done")
-	if log := aergo("log", "-n", "1"); !strings.Contains(log, "shop.sell(sku=tea, n=3) by anna") {
+	if log := aergo("log", "-n", "1"); !regexp.MustCompile(`  anna .*ran shop\.sell\(sku=tea, n=3\)`).MatchString(log) {
 		t.Error(log)
 	}
 	aergo("verify", "--full")

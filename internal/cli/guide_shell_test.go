@@ -107,7 +107,7 @@ func (s *stage) setUp(line string) {
 
 var (
 	killJob      = lazyregexp.New(`^kill (-9 )?%(\d)$`)
-	showsFailure = lazyregexp.New(`^✗|^ERROR:|\n✗ AG|  CONFLICT  `)
+	showsFailure = lazyregexp.New(`^✗|^ERROR:|\n✗ AG|  CONFLICT(  |\n)`)
 )
 
 // play runs the command of a step and returns its output. The error is a failure that the page does not show.

@@ -135,6 +135,8 @@ func (a *app) merged(m repo.MergeResult, source, into string) (err error) {
 	if a.JSON {
 		return a.emitMerge(m, into)
 	}
+	m = a.merges().WithRows(m)
+	a.sayArrived(m)
 	a.merges().ShortVerdicts(m)
 	older := into
 	if m.Restarted {
@@ -151,13 +153,12 @@ func (a *app) merged(m repo.MergeResult, source, into string) (err error) {
 	case m.Kind == "fast-forward":
 		a.Done("%s moved to block %s of %s (fast-forward).", into, m.Block.Short(), source)
 	case m.Restarted:
-		a.Done("Merge block %s on %s, whose own calls now follow those of %s: %s.", m.Block.Short(), into, source, mergeview.Tally(m))
+		a.merges().Result(fmt.Sprintf("Merge block %s on %s, on top of %s", m.Block.Short(), into, source), mergeview.Tally(m))
 		a.merges().Losses(m, true)
 	default:
 		what := "Merge block " + m.Block.Short()
-		if slices.ContainsFunc(m.Verdicts, func(v ledger.Verdict) bool { return v.Restated }) {
-			what = fmt.Sprintf("Merge block %s, after the restated edits,", m.Block.Short())
-		} else if m.Blocks > 1 {
+		restates := slices.ContainsFunc(m.Verdicts, func(v ledger.Verdict) bool { return v.Restated })
+		if m.Blocks > 1 && !restates {
 			what = fmt.Sprintf("%d merge blocks, the last one %s,", m.Blocks, m.Block.Short())
 		}
 		a.merges().DoneVerdicts(what, into, m)
@@ -167,6 +168,13 @@ func (a *app) merged(m repo.MergeResult, source, into string) (err error) {
 	}
 	_, err = a.joined(m, into)
 	return err
+}
+
+// sayArrived prints the rows of a merge. The merge of a merge request has shown them already, before its question.
+func (a *app) sayArrived(m repo.MergeResult) {
+	if a.request == nil {
+		a.merges().Arrived(m)
+	}
 }
 
 // emitMerge prints a completed merge as JSON.
@@ -192,6 +200,7 @@ func (a *app) byCells(m repo.MergeResult, into string) error {
 	if len(m.Conflicts) > 0 {
 		a.merges().TakenBack(m, into) // without conflicts, the merge has already listed them and asked for confirmation
 	}
+	a.sayArrived(m)
 	a.merges().Verdicts(m)
 	all := "aergo diff " + m.Target.Short() + " " + m.Block.Short()
 	if m.Block.IsZero() {
@@ -201,7 +210,7 @@ func (a *app) byCells(m repo.MergeResult, into string) error {
 		return err
 	}
 	if len(m.Conflicts) == 0 {
-		a.Done("Merge block %s on %s: %s by cell, %s.", m.Block.Short(), into, human.Plural(m.Rows, "row"), human.CountSummary(m.Counts))
+		a.merges().Result(fmt.Sprintf("Merge block %s on %s, three-way", m.Block.Short(), into), human.CountSummary(m.Counts))
 		_, err := a.joined(m, into)
 		return err
 	}
@@ -241,6 +250,8 @@ func (a *app) settled(r *repo.Repository, m repo.MergeResult, into string) error
 		a.Done("%s has all these changes already. The merge is closed without a block.", into)
 		return nil
 	}
+	m = a.merges().WithRows(m)
+	a.merges().Arrived(m)
 	older := into
 	if m.Restarted {
 		older = "the upstream"

@@ -86,7 +86,7 @@ func (a *app) retryAdvice(source, into string) (string, error) {
 	if a.cmd.Bool("adopt") {
 		command += " --adopt"
 	}
-	return fmt.Sprintf("An earlier merge has excluded %s of %s. To try again: %s", human.Plural(len(excluded), "call"), source, command), nil
+	return fmt.Sprintf("An earlier merge has excluded %s of %s. To try again: %s", human.Plural(len(excluded), "change"), source, command), nil
 }
 
 // sayUpToDate says that a merge has nothing to bring. A user who wants to adopt or adapt work also learns what has become of it.

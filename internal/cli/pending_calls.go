@@ -66,7 +66,7 @@ func (a *app) nextPush() {
 		return
 	}
 	if a.sends() {
-		a.Say("  The call is sent to the producer automatically, and the producer can still refuse it. To see its block: aergo log")
+		a.Say("  The change is sent to the producer automatically, and the producer can still refuse it. To see its block: aergo log")
 		return
 	}
 	a.Next("%s", cmp.Or(a.sendBy(), "aergo push"))
@@ -114,7 +114,7 @@ func (a *app) onTheWay(last objectstore.Hash) (string, error) {
 		return "They are sent when their conflicts are resolved: aergo conflicts", nil
 	}
 	if a.sends() {
-		return "The server sends such calls to the producer.", nil
+		return "The server sends them to the producer.", nil
 	}
 	if sent, err := request.Sent(a.realLedger(), last); !sent || err != nil { // a push sends them in order
 		return "", err
@@ -136,9 +136,9 @@ func aheadText(a *app, r *repo.Repository) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	text := human.Plural(len(waiting), "call") + " not yet in a block: " + a.sendBy()
+	text := human.Plural(len(waiting), "change") + " not yet in a block: " + a.sendBy()
 	if how != "" {
-		text = human.Plural(len(waiting), "call") + " not yet in a block. " + how
+		text = human.Plural(len(waiting), "change") + " not yet in a block. " + how
 	}
 	if fail > 0 {
 		text += fmt.Sprintf(" (%d would fail now: aergo push --dry-run)", fail)

@@ -70,7 +70,7 @@ func (a *app) shownPresent(r *repo.Repository, revisions ...string) (*repo.Repos
 		if err != nil {
 			return nil, err
 		}
-		a.Note("The result includes %s not yet in a block. %s", human.Plural(len(waiting), "call"), cmp.Or(how, "To send them to the producer: "+a.sendBy()))
+		a.Note("The result includes %s not yet in a block. %s", human.Plural(len(waiting), "change"), cmp.Or(how, "To send them to the producer: "+a.sendBy()))
 		a.toldAhead = true
 		if err := a.warnOfOmittedCalls(present.Ledger(), rev, len(waiting)); err != nil {
 			return nil, err

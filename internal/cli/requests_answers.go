@@ -20,8 +20,15 @@ func (a *app) answered(answers []repo.Answer, dry bool) error {
 	sum := jsonview.Submission{Verdicts: make([]jsonview.Answer, len(answers))}
 	blocks, on := 0, ""
 	earlier := 0 // merges that were made before, and are in none of these blocks
+	unlisted := 0
 	for i, s := range answers {
-		v := a.answer(s, dry)
+		v, text := a.describeAnswer(s, dry)
+		isPlainEdit := v.Verdict == "included" && len(v.Differs) == 0 && s.Merge == nil && !s.Summary.IsAction && !s.Block.IsZero()
+		if isPlainEdit && i >= mergeview.MaxVerdicts {
+			unlisted++
+		} else {
+			a.Say("%s", text)
+		}
 		sum.Verdicts[i] = v
 		a.chosen(s.Chosen)
 		if s.Merge != nil && !a.JSON {
@@ -49,6 +56,9 @@ func (a *app) answered(answers []repo.Answer, dry bool) error {
 			blocks++
 		}
 	}
+	if unlisted > 0 {
+		a.Say("  … and %s more. To list all: aergo log", human.Grouped(unlisted))
+	}
 	if err := a.document(sum); err != nil {
 		return err
 	}
@@ -73,7 +83,14 @@ func (a *app) answered(answers []repo.Answer, dry bool) error {
 
 // answer prints the result of one request and returns its record.
 func (a *app) answer(s repo.Answer, dry bool) jsonview.Answer {
-	j := jsonview.Answer{
+	record, text := a.describeAnswer(s, dry)
+	a.Say("%s", text)
+	return record
+}
+
+// describeAnswer returns the record of one request's result, and its lines for people.
+func (a *app) describeAnswer(s repo.Answer, dry bool) (j jsonview.Answer, text string) {
+	j = jsonview.Answer{
 		Verdict: "included", Request: jsonview.ID(s.Summary.Transaction), Call: s.Summary.Text, Account: string(s.Summary.Account),
 		Gas: s.Receipt.Gas, Changes: jsonview.Rows(s.Changes), Directory: s.Operation.Number,
 	}
@@ -120,21 +137,21 @@ func (a *app) answer(s repo.Answer, dry bool) jsonview.Answer {
 		j.Differs = jsonview.DiffersOf(*s.Ahead, s.Receipt.Said)
 	}
 	if j.Code == "" {
-		a.Say("%s", strings.TrimRight("  "+a.Paint("32", "✓")+" "+what+"  "+where, " "))
+		text = strings.TrimRight("  "+a.Paint("32", "✓")+" "+what+"  "+where, " ")
 		if len(j.Differs) > 0 {
-			a.Say("      Warning: the result has changed since the call was signed: %s", human.DiffersText(j.Differs))
+			text += "\n      Warning: the result has changed since the call was signed: " + human.DiffersText(j.Differs)
 		}
-		return j
+		return j, text
 	}
 	reason := human.Clean(j.Reason)
 	if s.Err != nil { // unlike the text of a contract, an error can have several lines
 		reason = indented(j.Reason)
 	}
-	a.Say("  %s %s  %s: %s [%s]", a.Paint("31", "✗"), what, j.Verdict, reason, j.Code)
+	text = fmt.Sprintf("  %s %s  %s: %s [%s]", a.Paint("31", "✗"), what, j.Verdict, reason, j.Code)
 	if j.Next != "" {
-		a.Say("      %s", indented(j.Next))
+		text += "\n      " + indented(j.Next)
 	}
-	return j
+	return j, text
 }
 
 // indented cleans a text, and indents its later lines so that they stay below their request.

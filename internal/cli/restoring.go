@@ -5,8 +5,6 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/server/output/human"
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -24,16 +22,5 @@ func withRestoreFlags(own ucli.Flag) []ucli.Flag {
 		own,
 		&ucli.StringFlag{Name: "into", Usage: "on branch `B`, not the current one"},
 		&ucli.BoolFlag{Name: "dry-run", Usage: "show what would happen, and change nothing"},
-	}
-}
-
-// shownRows is the length of a list that only gives an impression.
-const shownRows = 20
-
-// sayFirstRows prints the first of the counted rows.
-func (a *app) sayFirstRows(rows []ledger.RowDiff, all ledger.ChangeCounts) {
-	a.merges().DiffLines(rows[:min(len(rows), shownRows)])
-	if more := all.Rows() - shownRows; more > 0 {
-		a.Say("  … and %s more", human.Grouped(more))
 	}
 }

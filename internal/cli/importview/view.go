@@ -9,11 +9,13 @@ import (
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/internal/tool/importer"
 	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // maxLeftOut is how many lines that are no rows are printed one by one.
@@ -137,17 +139,46 @@ func PrintNotes(p *render.Printer, d *importer.Draft) {
 	}
 }
 
+// PrintSchemaPlan prints how an import or an SQL statement changes a schema. It leaves out harmless changes of generated actions.
+func PrintSchemaPlan(p *render.Printer, plan sqlcontract.Plan) {
+	var lines []string
+	for _, e := range plan.Entries {
+		name, isAction := strings.CutPrefix(e.What, "action ")
+		_, mayBeGenerated := importactions.LoadActionBeside(name)
+		if !isAction || !mayBeGenerated || e.Class != sqlcontract.PlanSafe {
+			lines = append(lines, e.String())
+		}
+	}
+	for _, sentence := range plan.Disclosures {
+		lines = append(lines, "! "+sentence)
+	}
+	if plan.Skipped != "" {
+		lines = append(lines, "! "+plan.Skipped)
+	}
+	if summary := plan.Summary(); summary != sqlcontract.PlanSafe.String() {
+		lines = append(lines, summary)
+	}
+
+	if len(lines) > 0 {
+		p.Say("Schema of %s:\n  %s", human.Clean(plan.Contract), strings.Join(slicesx.Map(lines, human.Clean), "\n  "))
+	}
+}
+
 // PrintPlan prints a line for each column of a table with its type, its first values and its sum. For an existing table it then prints the
 // rows that change, and their numbers.
 func PrintPlan(p *render.Printer, contract string, t *importer.Table) {
 	j := tableOf(contract, t)
-	p.Say("  %s for table %s, key %s", human.Plural(int(t.Rows), "row"), human.Clean(t.Name), human.Clean(strings.Join(t.Key, ", ")))
+	table := "table " + human.Clean(t.Name)
+	if !t.Exists {
+		table = "the new " + table
+	}
+	p.Say("%s for %s, key %s", human.Plural(int(t.Rows), "row"), table, human.Clean(strings.Join(t.Key, ", ")))
 	var lines [][]string
 	for i, c := range j.Columns {
 		if !t.Columns[i].InFile() {
 			continue
 		}
-		line := append([]string{"    " + human.Clean(c.Name), c.Type}, slicesx.Map(t.Plan.Samples, func(row []any) string { return human.ShortCell(row[i]) })...)
+		line := append([]string{"  " + human.Clean(c.Name), c.Type}, slicesx.Map(t.Plan.Samples, func(row []any) string { return human.ShortCell(row[i]) })...)
 		if c.Sum != nil {
 			line = append(line, "sum "+c.Sum.String())
 		}
@@ -213,7 +244,7 @@ func (r Report) Result(onBranch string) string {
 	if r.Waits {
 		place = "this replica"
 	}
-	return fmt.Sprintf("%s imported into %s, %s in %s%s", human.Plural(int(r.Rows), "row"), r.Contract, human.Plural(r.Calls, "call"), place, onBranch) +
+	return fmt.Sprintf("%s imported into %s, in %s%s", human.Plural(int(r.Rows), "row"), r.Contract, place, onBranch) +
 		counted(r.Repeated, "existed already") + counted(r.Updated, "had other values and were updated") + counted(r.Skipped, "had other values and were kept") +
 		counted(r.Deleted-r.Cascaded, "deleted") + counted(r.Cascaded, "deleted in tables that refer to them") +
 		counted(r.Ignored, "NOT stored, because the contract's load action ignored them")

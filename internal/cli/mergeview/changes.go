@@ -1,8 +1,7 @@
 package mergeview
 
 import (
-	"strings"
-
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -12,17 +11,24 @@ import (
 )
 
 // DiffLines prints a line for each row: table, key and changes.
-func (p View) DiffLines(rows []ledger.RowDiff) {
-	var lines [][]string
+func (p View) DiffLines(rows []ledger.RowDiff) { p.RowLines("", rows) }
+
+// RowLines is DiffLines with a margin before each line.
+func (p View) RowLines(margin string, rows []ledger.RowDiff) {
 	rows, note := human.WithoutInternal(rows)
-	for _, r := range rows {
-		mark, text, _ := strings.Cut(p.RowText(r), " ")
-		parts := strings.SplitN(text, "  ", 3)
-		lines = append(lines, append([]string{mark + " " + r.Contract + "." + parts[0]}, parts[1:]...))
+	for _, line := range p.alignedRows(rows) {
+		p.Say("%s%s", margin, line)
 	}
-	if p.Columns(lines); note != "" {
-		p.Say("  %s", note)
+	if note != "" {
+		p.Say("%s  %s", margin, note)
 	}
+}
+
+func (p View) alignedRows(rows []ledger.RowDiff) []string {
+	return human.Aligned(slicesx.Map(rows, func(row ledger.RowDiff) []string {
+		mark, values := p.RowValues(row)
+		return []string{mark + " " + human.TableName(row.Contract, row.Table), human.KeyTextWith(row, human.ShortCell), values}
+	}))
 }
 
 // Overwritten prints the first changes of branch into that a merge, cherry-pick or rebase overwrites, and their authors. does is
@@ -39,7 +45,7 @@ func (p View) Overwritten(m repo.MergeResult, does, into, all string) error {
 			return err
 		}
 		mark, values := p.RowValues(row)
-		line := []string{"  " + mark + " " + row.Contract + "." + row.Table, human.KeyTextWith(row, human.ShortCell), values}
+		line := []string{"  " + mark + " " + human.TableName(row.Contract, row.Table), human.KeyTextWith(row, human.ShortCell), values}
 		if known {
 			what := "old value set"
 			if row.Old == nil {
@@ -54,10 +60,8 @@ func (p View) Overwritten(m repo.MergeResult, does, into, all string) error {
 		}
 		lines = append(lines, line)
 	}
-	p.Columns(lines)
-	if more := len(m.Overwritten) - len(lines); more > 0 {
-		p.Say("  … and %d more. To list all: %s", more, all)
-	}
+	p.Fitted(continuation, lines)
+	p.omitted(len(m.Overwritten)-len(lines), all)
 	return nil
 }
 

@@ -5,13 +5,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // Command is the command with which the user merges: aergo merge, or aergo request merge.
@@ -33,17 +32,24 @@ func ContinueCommand(m repo.MergeResult) string {
 // SidesOfPush says whose values the sides of a push's conflicts are, because most people would call their own changes ours.
 func (p View) SidesOfPush(conflicts []repo.Conflict) {
 	if slices.ContainsFunc(conflicts, func(c repo.Conflict) bool { return len(c.Unit) == 0 }) {
-		p.Say("  Your waiting changes are merged into the branch. So --theirs keeps your values, and --ours gives them up.")
+		p.Say("  Your waiting changes are merged into the branch.")
+		p.Say("  So --theirs keeps your values, and --ours gives them up.")
 	}
 	if slices.ContainsFunc(conflicts, renumbersRow) {
-		p.Say("  Where two rows have only their number in common, --both keeps both, and renumbers yours.")
+		p.Say("  Where two rows share only their number, --both keeps both, and renumbers yours.")
 	}
 }
 
 func renumbersRow(c repo.Conflict) bool { return c.CanKeepBoth() && !c.JoinsRows() }
 
-// joinAdvice is the next step for two new rows with one UNIQUE value.
-const joinAdvice = "make one row of the two, with the children of both: aergo resolve --both"
+// The next steps of an open merge. joinAdvice is for two new rows with one UNIQUE value.
+const (
+	joinAdvice = "make one row of the two, with the children of both: aergo resolve --both"
+	takeOurs   = "aergo resolve --ours"
+	takeTheirs = "aergo resolve --theirs"
+	setValue   = "aergo resolve --set PATH=VALUE"
+	abort      = "aergo merge --abort"
+)
 
 func (p View) ConflictNext(m repo.MergeResult) {
 	if m.OfPush {
@@ -55,38 +61,38 @@ func (p View) ConflictNext(m repo.MergeResult) {
 		return
 	}
 	if i := slices.IndexFunc(list, repo.Conflict.Sum); i >= 0 && m.ByCellBecause != "" { // a replay is known to give wrong rows
-		p.Next("set the sum that keeps the changes of both sides: aergo resolve --set %s · aergo merge --abort", human.ShellWord(jsonview.ConflictPath(list[i])+"=VALUE"))
+		p.NextOf("set the sum that keeps the changes of both sides: aergo resolve --set "+human.ShellWord(jsonview.ConflictPath(list[i])+"=VALUE"), abort)
 		return
 	} else if i >= 0 {
-		p.Next("to keep the changes of both sides, run the calls again: aergo merge --abort, then %s %s --automatic. To choose values: aergo resolve", Command(m), m.Source.Short())
+		replay := fmt.Sprintf("to keep the changes of both sides, replay them: %s, then %s %s --automatic", abort, Command(m), m.Source.Short())
+		p.NextOf(replay, "to choose values: aergo resolve")
 		return
 	}
 	i := slices.IndexFunc(list, repo.Conflict.Resolvable)
 	if i < 0 {
-		p.Next("correct the rows with a call on this branch, and run %s · aergo merge --abort", ContinueCommand(m))
+		p.NextOf("correct the rows on this branch, and run "+ContinueCommand(m), abort)
 		return
 	}
 	if slices.ContainsFunc(list, repo.Conflict.JoinsRows) {
-		p.Next("%s · aergo resolve --ours · aergo resolve --theirs · aergo resolve --set PATH=VALUE · aergo merge --abort", joinAdvice)
+		p.NextOf(joinAdvice, takeOurs, takeTheirs, setValue, abort)
 		return
 	}
 	if slices.ContainsFunc(list, renumbersRow) {
-		p.Next("keep both rows, and renumber one: aergo resolve --both · aergo resolve --ours · aergo resolve --theirs · aergo merge --abort")
+		p.NextOf("keep both rows, and renumber one: aergo resolve --both", takeOurs, takeTheirs, abort)
 		return
 	}
 	if !list[i].Open() {
-		p.Next("aergo resolve --ours · aergo resolve --theirs · aergo resolve --set PATH=VALUE · aergo merge --abort")
+		p.NextOf(takeOurs, takeTheirs, setValue, abort)
 		return
 	}
 	path := list[i].Contract + "." + list[i].Table
 	if list[i].Column != "" {
 		path += "." + list[i].Column
 	}
-	p.Next("aergo resolve · aergo resolve --theirs %s · aergo merge --abort", human.ShellWord(path))
+	p.NextOf("aergo resolve", takeTheirs+" "+human.ShellWord(path), abort)
 }
 
-// ConflictLines prints each conflict: where, base → ours | base → theirs, and
-// who did what on each side.
+// ConflictLines prints the first conflicts. Each has its place and its old value, and below that the value and the author of each side.
 func (p View) ConflictLines(list []repo.Conflict) { p.conflictLines(list, maxConflicts) }
 
 // UndecidedRows prints the conflicts of a merge for somebody who approves it.
@@ -102,34 +108,21 @@ func (p View) UndecidedRows(m repo.MergeResult) {
 func (p View) AllConflictLines(list []repo.Conflict) { p.conflictLines(list, len(list)) }
 
 func (p View) conflictLines(list []repo.Conflict, most int) {
-	var lines [][]string
 	var units []repo.Conflict
-	values := map[int]string{} // below a line
 	for _, c := range list[:min(len(list), most)] {
 		if isAboutUnit(c) {
 			units = append(units, c)
 			continue
 		}
-		row := ledger.RowDiff{Columns: c.KeyNames, Key: c.Key, FirstCell: c.FirstCell}
-		where := []string{"  " + c.Contract + "." + c.Table, human.KeyTextWith(row, human.ShortCell), c.Column}
-		if c.Open() {
-			what := p.sideText(c, c.InOurs, c.Ours) + " | " + p.sideText(c, c.InTheirs, c.Theirs)
-			lines = append(lines, append(where, what, p.conflictWord(c), p.byText(c)))
-			if c.Column == "" && len(c.Columns) > 0 && (c.InOurs || c.InTheirs) {
-				values[len(lines)-1] = valuesText(c)
-			}
-			continue
-		}
-		lines = append(lines, append(where, strings.TrimSpace(RowCells(c.Columns, c.Merged)), p.conflictWord(c), p.byText(c)))
+		p.stack("", append(placeOf(c), conflictWord(c)), c, sidesOf(c))
 	}
-	p.ColumnsWithNotes(lines, values)
 	for _, c := range units {
 		p.unitConflict(c)
 	}
 	p.omitted(len(list)-most, "add --json; for an open merge, aergo conflicts")
 }
 
-func (p View) conflictWord(c repo.Conflict) string {
+func conflictWord(c repo.Conflict) string {
 	word := "CONFLICT"
 	switch {
 	case !c.Open():
@@ -141,60 +134,6 @@ func (p View) conflictWord(c repo.Conflict) string {
 		word += " (" + c.Kind + ")"
 	}
 	return word
-}
-
-// sideText shows how one side changed a cell: "400 → 450".
-func (p View) sideText(c repo.Conflict, in bool, cells []any) string {
-	before, after := "absent", "absent"
-	switch {
-	case c.BaseUnknown:
-		before = "?"
-	case c.InBase:
-		before = CellsText(c, c.Base)
-	}
-	if in {
-		after = CellsText(c, cells)
-	}
-	if c.Column == "" && in && c.InBase && !slices.EqualFunc(c.Base, cells, sqlcontract.SameCell) {
-		return "changed"
-	}
-	if c.Kind == "row" && c.Column == "" && !in && !c.InBase && !c.BaseUnknown { // choosing this side removes the other one's new row
-		return "absent"
-	}
-	if before == after {
-		return "kept"
-	}
-	return before + " → " + after
-}
-
-func CellsText(c repo.Conflict, cells []any) string {
-	if c.Column != "" && len(cells) == 1 {
-		return human.ShortCell(cells[0])
-	}
-	return "present"
-}
-
-func RowCells(names []string, cells []any) string {
-	var b strings.Builder
-	for i, v := range cells {
-		fmt.Fprintf(&b, " %s=%s", names[i], human.ShortCell(v))
-	}
-	return b.String()
-}
-
-func (p View) byText(c repo.Conflict) string {
-	side := func(list []ledger.CallSummary) string {
-		if len(list) == 0 {
-			return "-"
-		}
-		last := list[len(list)-1]
-		s := fmt.Sprintf("%s by %s", human.Clean(last.Text), p.Signer(last.Account, last.SignedBy))
-		if len(list) > 1 {
-			s += fmt.Sprintf(" and %d more", len(list)-1)
-		}
-		return s
-	}
-	return "ours: " + side(c.OursBy) + " · theirs: " + side(c.TheirsBy)
 }
 
 // SumText gives both sides of a sum with their differences: "ours 85 (-15), theirs 70 (-30)".
@@ -217,17 +156,17 @@ func (p View) SideEffects(m repo.MergeResult) {
 		if len(e.Cells) == 0 {
 			continue
 		}
-		side, fate := "ours", "These changes stay, although the call's value was not chosen"
+		side, fate := "ours", "These changes stay, although its value was not chosen"
 		if e.Theirs {
 			side = "theirs"
 		}
 		switch {
 		case e.Withdrawn:
-			fate = "The call is discarded, so the merge removes these changes too"
+			fate = "It is discarded, so the merge removes these changes too"
 		case len(m.Conflicts) > 0:
 			fate = "These changes have no conflict"
 		}
-		p.Say("  %s (%s) has changed more. %s:", human.Clean(e.Call.Text), side, fate)
+		p.Fitted("  ", [][]string{{fmt.Sprintf("  %s (%s) has changed more.", render.Cut(human.Clean(e.Call.Text), maxCallText), side), fate + ":"}})
 		for _, c := range e.Cells[:min(len(e.Cells), maxSideEffects)] {
 			what := human.ShortCell(c.Old) + " → " + human.ShortCell(c.New)
 			if c.Deleted {

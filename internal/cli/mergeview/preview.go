@@ -2,13 +2,16 @@ package mergeview
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/mattn/go-runewidth"
 
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -27,11 +30,16 @@ func WouldBe(m repo.MergeResult) string {
 	if len(m.Conflicts) > 0 {
 		conflicts = human.Plural(len(m.Conflicts), "conflict")
 	}
-	return fmt.Sprintf("%s by cell, %s, %s", human.Plural(m.Rows, "row"), human.CountSummary(m.Counts), conflicts)
+	return fmt.Sprintf("three-way, %s, %s", human.CountSummary(m.Counts), conflicts)
 }
 
 // callCounts prints a line with the calls of the source and their signers.
 func (p View) callCounts(list []repo.CallCount) {
+	if !slices.ContainsFunc(list, func(c repo.CallCount) bool { return c.IsAction }) {
+		p.authors(list)
+		return
+	}
+
 	const most = 6
 	total := 0
 	var parts []string
@@ -51,6 +59,15 @@ func (p View) callCounts(list []repo.CallCount) {
 	}
 	if total > 0 {
 		p.Say("  (%s: %s)", human.Plural(total, "call"), strings.Join(parts, ", "))
+	}
+}
+
+// authors prints a line with the signers of the source's edits.
+func (p View) authors(list []repo.CallCount) {
+	names := slicesx.Map(list, func(c repo.CallCount) string { return p.Who(c.Account) })
+	slices.Sort(names)
+	if len(names) > 0 {
+		p.Say("  (changes by %s)", strings.Join(slices.Compact(names), ", "))
 	}
 }
 
@@ -82,7 +99,7 @@ func (p View) Preview(m repo.MergeResult, source string, o repo.MergeOptions) er
 	if len(m.Conflicts) == 0 || m.Kind == "consistent" { // otherwise the verdicts depend on the choices
 		p.ShortVerdicts(m)
 	}
-	p.Changes(m, all)
+	p.changes(m, m.Overwritten, all)
 	if m.Kind == "fast-forward" {
 		p.Say("Dry run: %s would move to block %s of %s (fast-forward).", o.Into, m.Source.Short(), source)
 		p.callCounts(m.Calls)
@@ -94,7 +111,7 @@ func (p View) Preview(m repo.MergeResult, source string, o repo.MergeOptions) er
 		return err
 	}
 	if !o.Strict && len(m.Overwritten) > 0 && m.Kind != "consistent" {
-		p.Say("  To exclude calls that have another effect here, add --strict.")
+		p.Say("  To exclude what has another effect here, add --strict.")
 	}
 	if client.ExcludesForSigner(m) && !o.Adopt {
 		p.Say("  If you trust the work whose signer may not write here, you can sign it yourself: add --adopt.")
@@ -102,7 +119,7 @@ func (p View) Preview(m repo.MergeResult, source string, o repo.MergeOptions) er
 	p.Losses(m, false)
 	p.Say("Dry run, this would happen: %s.", WouldBe(m))
 	if !m.Part.IsZero() {
-		p.Say("This merge needs several blocks. The first one merges the transactions of %s up to block %s, and the others follow automatically.", source, m.Part.Short())
+		p.Say("This merge needs several blocks. The first one merges %s up to block %s, and the others follow automatically.", source, m.Part.Short())
 	}
 	p.callCounts(m.Calls)
 	if m.Kind == "consistent" {
@@ -120,17 +137,21 @@ func (p View) upToDate(m repo.MergeResult, source, into string) error {
 	if hasBlocks {
 		p.Say("%s already has all blocks of %s.", into, source)
 	} else {
-		p.Say("There is nothing to merge: the transactions of %s have failed or were excluded there, or %s has their changes.", source, into)
+		p.Say("There is nothing to merge: the changes of %s have failed or were excluded there, or %s has them.", source, into)
 	}
 	return nil
 }
 
 // Changes prints the schemas and the first rows that a merge changes on its target. all is the command that lists all.
-func (p View) Changes(m repo.MergeResult, all string) {
+func (p View) Changes(m repo.MergeResult, all string) { p.changes(m, nil, all) }
+
+// changes is Changes without the overwritten values that the caller lists.
+func (p View) changes(m repo.MergeResult, overwritten []ledger.RowDiff, all string) {
 	p.SchemaLines(m.Schema)
-	p.DiffLines(m.Changes[:min(len(m.Changes), maxChanges)])
+	p.DiffLines(withoutOverwritten(m.Changes[:min(len(m.Changes), maxChanges)], overwritten))
 	p.omitted(m.Counts.Rows()-maxChanges, all)
 	if len(m.Conflicts) > 0 && m.Kind != "consistent" && !m.Source.IsZero() {
-		p.Say("The merged rows depend on the choices. To see all that the source has changed: aergo diff %s...%s", m.Target.Short(), m.Source.Short())
+		p.Say("The merged rows depend on the choices.")
+		p.Say("To see all that the source has changed: aergo diff %s...%s", m.Target.Short(), m.Source.Short())
 	}
 }

@@ -14,61 +14,57 @@ import (
 
 func isAboutUnit(c repo.Conflict) bool { return len(c.Unit) > 0 }
 
-const migrateAgain = "    If you leave it out, you can run it again after the merge, on the merged rows."
+const migrateAgain = "If you leave it out, you can run it again after the merge, on the merged rows."
 
 // unitConflict prints a conflict about a whole SQL transaction or import, with some of its rows and the ways out.
 func (p View) unitConflict(c repo.Conflict) {
 	first := c.Unit[0]
 	id := first.Transaction.Short()
-	p.Say("  transaction %s by %s  CONFLICT (%s)", id, p.Who(first.Account), c.Kind)
-	for _, line := range strings.Split(c.Text, "\n") {
-		p.Say("    %s", human.Clean(strings.TrimSpace(line)))
+	p.Say("change %s by %s  CONFLICT (%s)", id, p.Who(first.Account), c.Kind)
+	for line := range strings.Lines(c.Text) {
+		p.Wrapped("  ", human.Clean(strings.TrimSpace(line)))
 	}
-
-	var rows [][]string
 	for _, row := range c.Rows {
-		where := []string{"    " + row.Contract + "." + row.Table, human.KeyTextWith(ledger.RowDiff{Columns: row.KeyNames, Key: row.Key}, human.ShortCell)}
-		rows = append(rows, append(where, valuesText(row), p.byText(row)))
+		p.stack("  ", placeOf(row), row, slices.DeleteFunc(sidesOf(row), side.isEmpty))
 	}
-	p.Columns(rows)
 
 	if c.JoinsRows() {
-		p.Say("    To %s", joinAdvice)
+		p.Say("  To %s", joinAdvice)
 	}
 	if len(c.Unit) > 1 {
 		if c.OfImport {
-			p.Say("    Its parts: %s", partsText(c.Unit))
+			p.Say("  Its parts: %s", partsText(c.Unit))
 		}
-		p.Say("    To leave out its %d parts: aergo resolve --leave-out %s", len(c.Unit), id)
+		p.Say("  To leave out its %d parts: aergo resolve --leave-out %s", len(c.Unit), id)
 	} else {
-		p.Say("    To leave it out: aergo resolve --leave-out %s", id)
+		p.Say("  To leave it out: aergo resolve --leave-out %s", id)
 	}
 	if c.IfAccepted != "" {
-		p.Say("    To merge it and %s: aergo resolve --accept %s", human.Clean(c.IfAccepted), id)
+		p.Say("  To merge it and %s: aergo resolve --accept %s", human.Clean(c.IfAccepted), id)
 	}
 	switch merge.FindingKind(c.Kind) {
 	case merge.Omitted, merge.Misplaced:
-		p.Say("    If you leave it out and still need its change, make that again afterwards.")
+		p.Wrapped("  ", "If you leave it out and still need its change, make that again afterwards.")
 	case merge.Split:
 		if c.OfImport {
-			p.Say("    To merge the parts that succeed: aergo resolve --accept %s", id)
+			p.Say("  To merge the parts that succeed: aergo resolve --accept %s", id)
 		}
 	case merge.Dropped:
-		p.Say("    To merge it and lose these values: aergo resolve --accept %s", id)
-		p.Say(migrateAgain)
+		p.Say("  To merge it and lose these values: aergo resolve --accept %s", id)
+		p.Wrapped("  ", migrateAgain)
 	case merge.Stale:
-		p.Say("    If its changes are still right: aergo resolve --accept %s", id)
-		p.Say(migrateAgain)
+		p.Say("  If its changes are still right: aergo resolve --accept %s", id)
+		p.Wrapped("  ", migrateAgain)
 	case merge.Doubled:
-		p.Say("    If they are other rows all the same: aergo resolve --accept %s", id)
-		p.Say("    If both sides have added the same rows, leave it out, and import its file again with --skip after the merge.")
-		p.Say("    If both have corrected or deleted one row, accept it, and delete the unwanted version after the merge.")
+		p.Say("  If they are other rows all the same: aergo resolve --accept %s", id)
+		p.Wrapped("  ", "If both sides have added the same rows, leave it out, and import its file again with --skip after the merge.")
+		p.Wrapped("  ", "If both have corrected or deleted one row, accept it, and delete the unwanted version after the merge.")
 	case merge.Invalid:
 		if len(c.Rows) == 0 || c.JoinsRows() {
-			p.Say("    To merge it, correct this on one of the branches, and merge again.")
+			p.Wrapped("  ", "To merge it, correct this on one of the branches, and merge again.")
 			return
 		}
-		p.Say("    To merge it with a valid value: aergo resolve --set PATH=VALUE")
+		p.Say("  To merge it with a valid value: aergo resolve --set PATH=VALUE")
 	}
 }
 
@@ -84,25 +80,6 @@ func partsText(unit []ledger.CallSummary) string {
 	return human.Clean(strings.Join(names, ", "))
 }
 
-// valuesText shows the cells of a conflict on each side that has its row.
-func valuesText(c repo.Conflict) string {
-	cells := func(values []any) string {
-		if c.IsLine && len(values) > 0 { // without its position
-			return RowCells(c.Columns[1:], values[1:])
-		}
-		return RowCells(c.Columns, values)
-	}
-
-	var sides []string
-	if c.InOurs {
-		sides = append(sides, "ours:"+cells(c.Ours))
-	}
-	if c.InTheirs {
-		sides = append(sides, "theirs:"+cells(c.Theirs))
-	}
-	return strings.Join(sides, " | ")
-}
-
 // HasOtherKey tells whether a transaction is excluded because its table has got another primary key.
 func HasOtherKey(v ledger.Verdict) bool {
 	return !v.Included && merge.HasOtherKey(v.Reason)
@@ -116,24 +93,25 @@ func (p View) Losses(m repo.MergeResult, isDone bool) {
 	switch {
 	case m.Losses == 0 || len(m.Conflicts) > 0:
 	case slices.ContainsFunc(m.Verdicts, HasOtherKey):
-		p.Say("The table has another primary key here. --careful brings a statement that still makes the same changes. Make any other edit again.")
+		p.Wrapped("", "The table has another primary key here. --careful brings a statement that still makes the same changes. Make any other edit again.")
 	case isDone && m.Included == 0 && client.ExcludesForSigner(m): // a careful merge does not bring that work either
 	case isDone:
-		p.Say("Next time, add --careful. A merge then adapts an edit that would not arrive, and asks before a value is lost.")
+		p.Wrapped("", "Next time, add --careful. A merge then adapts an edit that would not arrive, and asks before a value is lost.")
 		if slices.ContainsFunc(m.Verdicts, func(v ledger.Verdict) bool { return v.NoEffect }) {
-			p.Say("No later merge brings an edit that has changed nothing here. If you need its change, make it again.")
+			p.Wrapped("", "No later merge brings an edit that has changed nothing here. If you need its change, make it again.")
 		}
 	default:
-		p.Say("  To adapt the edits that would not arrive, and to be asked before a value is lost, add --careful.")
+		p.Wrapped("  ", "To adapt the edits that would not arrive, and to be asked before a value is lost, add --careful.")
 	}
 }
 
 // unitsNext prints the next steps for conflicts that are all about units.
 func (p View) unitsNext(m repo.MergeResult) {
 	first := m.Conflicts[slices.IndexFunc(m.Conflicts, isAboutUnit)].Unit[0]
+	leaveOut := "aergo resolve --leave-out " + first.Transaction.Short()
 	if slices.ContainsFunc(m.Conflicts, repo.Conflict.JoinsRows) {
-		p.Next("%s · aergo resolve --leave-out %s · aergo merge --abort", joinAdvice, first.Transaction.Short())
+		p.NextOf(joinAdvice, leaveOut, abort)
 		return
 	}
-	p.Next("aergo resolve --leave-out %s · correct the rows, and run %s · aergo merge --abort", first.Transaction.Short(), ContinueCommand(m))
+	p.NextOf(leaveOut, "correct the rows, and run "+ContinueCommand(m), abort)
 }

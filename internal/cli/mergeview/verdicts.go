@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -18,11 +19,11 @@ import (
 // Notes prints what the user may not expect: the policy that chose the kind of merge,
 // approvals, and who can read the source after it.
 func (p View) Notes(m repo.MergeResult, source string, dry bool) {
-	if how := map[string]string{"automatic": "Automatic", "consistent": "Consistent merge (by cell)"}[m.Kind]; m.Policy != "" && how != "" {
+	if how := map[string]string{"automatic": "Automatic", "consistent": "Consistent merge"}[m.Kind]; m.Policy != "" && how != "" {
 		p.Say("%s, by the policy of branch %s.", how, m.Policy)
 	}
 	if m.ByCellBecause != "" {
-		p.Say("Consistent merge (by cell): %s.", m.ByCellBecause)
+		p.Wrapped("", "Consistent merge: "+m.ByCellBecause+".")
 	}
 	p.NewRowids(m)
 	if len(m.Void) > 0 && len(m.Adopted) > 0 {
@@ -90,15 +91,24 @@ func (p View) proposals(list []repo.Proposal) {
 	}
 }
 
-// DoneVerdicts prints how many transactions the block of a merge or cherry-pick has included.
+// DoneVerdicts prints the result of a merge or cherry-pick. block names what it has made.
 func (p View) DoneVerdicts(block, into string, m repo.MergeResult) {
-	tail := ""
-	if m.Excluded > 0 {
-		tail = " Excluded transactions changed nothing here."
+	p.Result(block+" on "+into, Tally(m))
+	if countVerdicts(m, isExcluded) > 0 {
+		p.Say("What was excluded has changed nothing here.")
 	}
-	p.Done("%s on %s: %s.%s", block, into, Tally(m), tail)
 	p.deletedTwice(m.Verdicts, into)
 	p.Losses(m, true)
+}
+
+// Result prints a success with its numbers, which get lines of their own if they are many.
+func (p View) Result(success, numbers string) {
+	if render.Fits("✓ " + success + ": " + numbers + ".") {
+		p.Done("%s: %s.", success, numbers)
+		return
+	}
+	p.Done("%s:", success)
+	p.Wrapped("  ", numbers+".")
 }
 
 // deletedTwice says how many of the excluded transactions were not needed.
@@ -113,7 +123,8 @@ func (p View) deletedTwice(verdicts []ledger.Verdict, into string) {
 // NewRowids names the tables in which a merge renumbers rows.
 func (p View) NewRowids(m repo.MergeResult) {
 	for _, table := range m.NewRowids {
-		p.Say("Both branches have used the same numbers in %s. The rows of the source are renumbered, with all that refers to them.", human.Clean(table))
+		p.Say("Both branches have used the same numbers in %s.", human.Clean(table))
+		p.Say("  The rows of the source are renumbered, with all that refers to them.")
 	}
 	if len(m.NewRowids) > 0 && !m.Block.IsZero() && !m.Target.IsZero() {
 		p.Say("  To see the new numbers: aergo diff %s %s", m.Target.Short(), m.Block.Short())
@@ -123,14 +134,14 @@ func (p View) NewRowids(m repo.MergeResult) {
 // ShortVerdicts prints the first verdicts of a merge, and counts the rest.
 func (p View) ShortVerdicts(m repo.MergeResult) {
 	defer p.renumbered(m.Verdicts)
-	if len(m.Verdicts) <= MaxVerdicts {
-		p.Verdicts(m)
+	listed := listedVerdicts(m)
+	p.verdictLines(listed[:min(len(listed), MaxVerdicts)])
+	if len(listed) <= MaxVerdicts {
 		return
 	}
+
 	restates := slices.ContainsFunc(m.Verdicts, func(v ledger.Verdict) bool { return v.Restated })
-	rest := m.Verdicts[MaxVerdicts:]
-	m.Verdicts = m.Verdicts[:MaxVerdicts]
-	p.Verdicts(m)
+	rest := listed[MaxVerdicts:]
 	counts := map[string]int{}
 	for _, v := range rest {
 		what := jsonview.VerdictWord(v)
@@ -153,7 +164,7 @@ func (p View) ShortVerdicts(m repo.MergeResult) {
 	case m.Block.IsZero():
 		p.Say("  After the merge, aergo show BLOCK lists all of them.")
 	case restates || m.Blocks > 1:
-		p.Next("to find the blocks that list them: aergo log %s", m.Block.Short())
+		p.Next("to find the blocks that list them: aergo log -v %s", m.Block.Short())
 	default:
 		p.Next("to list all: aergo show %s", m.Block.Short())
 	}
@@ -167,28 +178,60 @@ func (p View) renumbered(list []ledger.Verdict) {
 	}
 	i := slices.IndexFunc(list, func(v ledger.Verdict) bool { return v.Different && slices.ContainsFunc(v.Changes, numbered) })
 	if i >= 0 && slices.ContainsFunc(list[i+1:], func(v ledger.Verdict) bool { return v.Included }) {
-		p.Say("Check the calls after %s: it adds other rows here than on its source branch. If these rows get different keys here, later calls may refer to the wrong rows.", human.Clean(list[i].Text))
+		p.Say("Check the changes after %s: it adds other rows here than on its source branch.", human.Clean(list[i].Text))
+		p.Say("  If these rows get different keys here, later ones may refer to the wrong rows.")
 	}
 }
 
-// Tally counts the verdicts of a merge.
+// Tally counts what a merge has brought and what it has excluded: the calls of hand-written actions, or else the rows.
 func Tally(m repo.MergeResult) string {
-	needless := 0
-	for _, v := range m.Verdicts {
-		if v.IsNeedless && v.Included {
-			needless++
-		}
+	excluded := countVerdicts(m, isExcluded)
+	needless := countVerdicts(m, func(v ledger.Verdict) bool { return v.IsNeedless && v.Included })
+	included := len(m.Verdicts) - excluded - needless
+
+	text := human.CountSummary(m.Counts)
+	if hasActions(m) || len(m.Counts) == 0 && included > 0 {
+		text = fmt.Sprintf("%d included", included)
 	}
-	text := fmt.Sprintf("%d included, %d excluded", m.Included-needless, m.Excluded)
+	if excluded > 0 || hasActions(m) {
+		text += fmt.Sprintf(", %d excluded", excluded)
+	}
 	if needless > 0 {
 		text += fmt.Sprintf(", %d not needed", needless)
+	}
+	if resolved := countVerdicts(m, func(v ledger.Verdict) bool { return v.InPart }); resolved > 0 && isToldByRows(m) {
+		text += fmt.Sprintf(", %d resolved", resolved)
 	}
 	return text
 }
 
-// Verdicts prints for each transaction of a merge whether it was included.
-func (p View) Verdicts(m repo.MergeResult) {
-	p.Columns(slicesx.Map(m.Verdicts, func(v ledger.Verdict) []string { return []string{"  " + human.Clean(v.Text), verdictText(v)} }))
+func countVerdicts(m repo.MergeResult, is func(ledger.Verdict) bool) int {
+	return slicesx.Sum(m.Verdicts, func(v ledger.Verdict) int { return ledger.Rank(is(v)) })
+}
+
+// isExcluded reports whether a transaction is left out. That is not so if the merge has signed its change again, as far as it was chosen.
+func isExcluded(v ledger.Verdict) bool { return !v.Included && !v.Restated && !v.CallSummary.Restated }
+
+// Verdicts is ShortVerdicts without a limit.
+func (p View) Verdicts(m repo.MergeResult) { p.verdictLines(listedVerdicts(m)) }
+
+// listedVerdicts returns the verdicts that say something which the changed rows do not.
+func listedVerdicts(m repo.MergeResult) []ledger.Verdict {
+	if !isToldByRows(m) {
+		return m.Verdicts
+	}
+	differingRows := slicesx.Sum(m.Verdicts, func(v ledger.Verdict) int { return ledger.Rank(v.Different) * max(int(v.Changed), 1) })
+	onlyOverwrite := differingRows <= len(m.Overwritten) // that has a list of its own
+	return slices.DeleteFunc(slices.Clone(m.Verdicts), func(v ledger.Verdict) bool {
+		hasArrived := !isExcluded(v) && !v.NoEffect && !v.IsNeedless
+		return hasArrived && (!v.Different || onlyOverwrite)
+	})
+}
+
+func (p View) verdictLines(list []ledger.Verdict) {
+	p.Fitted(continuation, slicesx.Map(list, func(v ledger.Verdict) []string {
+		return []string{render.Cut("  "+human.Clean(v.Text), render.Width), verdictText(v)}
+	}))
 }
 
 func verdictText(v ledger.Verdict) string {
@@ -201,12 +244,12 @@ func verdictText(v ledger.Verdict) string {
 		return "included, signed again"
 	case v.IsNeedless:
 		return "not needed: its change is here already, or was reverted"
-	case v.InPart && v.Included:
-		return "restated; in its conflicts, only what was chosen arrives"
-	case v.Restated && v.Included:
-		return "included, restated for the rows of this branch"
-	case !v.Included:
+	case isExcluded(v):
 		return Refusal(v.CallSummary)
+	case v.InPart:
+		return "resolved: only what was chosen arrives"
+	case v.Restated || !v.Included:
+		return "included, adapted to the rows of this branch"
 	case v.NoEffect:
 		return "included, but it changes nothing here"
 	case v.Different:
@@ -221,7 +264,11 @@ func (p View) Receipts(m ledger.Merged) {
 	for _, v := range m.Verdicts {
 		p.Say("  %s  %s", v.Transaction.Short(), human.Clean(v.Text))
 		p.SayMessage("         ", v.Message)
-		p.Say("           %s", verdictText(v))
+		if v.Included {
+			p.Say("           %s", verdictText(v))
+		} else {
+			p.Say("           %s", Refusal(v.CallSummary))
+		}
 		p.Say("           by %s, from block %s, %s, gas %d", p.Who(v.Account), v.From.Short(), human.Plural(int(v.Changed), "row"), v.Gas)
 	}
 }

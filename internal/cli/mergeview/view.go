@@ -6,6 +6,7 @@ import (
 	"context"
 
 	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
 )
 
@@ -13,10 +14,17 @@ import (
 const (
 	MaxVerdicts    = 20
 	maxOverwritten = 10
-	maxChanges     = 50
+	maxChanges     = 50 // rows of a preview
+	maxArrived     = 20 // rows of a finished merge, revert or block
 	maxConflicts   = 50
 	maxSideEffects = 5 // cells of one call
 )
+
+// maxCallText is how many columns the text of a call gets within a sentence.
+const maxCallText = 50
+
+// continuation begins the lines on which a line that is too wide continues.
+const continuation = "      "
 
 // A View prints the merges of one ledger.
 type View struct {
@@ -32,6 +40,6 @@ func (p View) omitted(n int, how string) {
 	if n > 0 && how == "" {
 		p.Say("    … and %d more", n)
 	} else if n > 0 {
-		p.Say("  … and %d more. To list all: %s", n, how)
+		p.Say("  … and %s more. To list all: %s", human.Grouped(n), how)
 	}
 }

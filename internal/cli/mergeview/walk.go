@@ -9,11 +9,9 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/notify"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/mergechoice"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -94,29 +92,11 @@ func (p View) Walk(terminal io.Reader, into string, list []repo.Conflict) ([]req
 
 // showConflict prints one conflict on several lines.
 func (p View) showConflict(c repo.Conflict, chosen *request.Choice, n, of int) {
-	side := func(in bool, cells []any) string {
-		switch {
-		case !in:
-			return "absent"
-		case c.Column != "":
-			return CellsText(c, cells)
-		}
-		return strings.TrimSpace(RowCells(c.Columns, cells))
-	}
-	by := func(list []ledger.CallSummary) string {
-		parts := slicesx.Map(list, func(x ledger.CallSummary) string { return human.Clean(x.Text) + " by " + p.Who(x.Account) })
-		return strings.Join(parts, ", ")
-	}
-	base := side(c.InBase, c.Base)
-	if c.BaseUnknown {
-		base = "?"
-	}
-	head := fmt.Sprintf("%d/%d  %s  %s", n, of, human.Clean(jsonview.ConflictPath(c)), c.Kind)
+	heading := []string{fmt.Sprintf("%d/%d", n, of), human.Clean(jsonview.ConflictPath(c)), c.Kind}
 	if c.Rule != "" {
-		head += "  (MERGE RULE " + c.Rule + ")"
+		heading = append(heading, "(MERGE RULE "+c.Rule+")")
 	}
-	p.Say("%s", head)
-	p.Columns([][]string{{"  base", base}, {"  ours", side(c.InOurs, c.Ours), by(c.OursBy)}, {"  theirs", side(c.InTheirs, c.Theirs), by(c.TheirsBy)}})
+	p.stack("", heading, c, sidesOf(c))
 	if c.Sum() {
 		p.Say("  Taking one side discards the change of the other side: %s. To keep both: aergo merge SRC --automatic", SumText(c))
 	}

@@ -55,7 +55,6 @@ var flagHabits = map[string][]habit{
 	"log": {
 		{"--pretty --decorate --reverse", "log prints the newest block first, with its branches and tags", "aergo log --oneline"},
 		{"--merges --not", "the graph shows which blocks are merges", "aergo log --graph"},
-		{"-p --patch", "log --stat counts the changed rows, and diff prints them", "aergo log --stat · aergo diff BLOCK~1 BLOCK"},
 		{"--before --until", "a time can be used as a revision, and means the block at that time", "aergo log yesterday"},
 		{"--grep -S", "grep searches the whole history", "aergo grep TEXT"},
 	},

@@ -20,6 +20,16 @@ func originComment(table string) *regexp.Regexp {
 	return regexp.MustCompile(`(?m)^(-- \d+ rows? of .*?\.)( The key .*)?\n((?:--.*\n)*CREATE TABLE "?` + regexp.QuoteMeta(table) + `"? \()`)
 }
 
+// OriginOf returns what the comment of an import names as the origin of a table's rows, such as client.csv, or "".
+func OriginOf(source, table string) string {
+	match := originComment(table).FindStringSubmatch(source)
+	if match == nil {
+		return ""
+	}
+	_, origin, _ := strings.Cut(match[1], " of ")
+	return strings.TrimSuffix(origin, ".")
+}
+
 // RenameInComments returns a source that remembers the flags of a table under its new name.
 func RenameInComments(source, from, to string) string {
 	return strings.Replace(source, "\n"+FormatPrefix(from), "\n"+FormatPrefix(to), 1)

@@ -240,3 +240,10 @@ func list(indent int, text string, columns []Column) string {
 func (t Table) ActionName(verb string) string { return verb + "_" + t.suffix() }
 
 func (t Table) suffix() string { return cmp.Or(t.Suffix, aergosql.Fold(t.Name)) }
+
+// LoadActionBeside returns load_T for the name of any action that an import generates for a table T.
+func LoadActionBeside(action string) (load string, ok bool) {
+	verb, suffix, _ := strings.Cut(action, "_")
+	_, ok = byVerb[verb]
+	return "load_" + suffix, ok
+}

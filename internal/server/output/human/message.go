@@ -15,3 +15,16 @@ func Subject(message string) string {
 func MessageLines(message string) string {
 	return CleanLines(strings.ReplaceAll(strings.TrimSpace(message), "\r\n", "\n"))
 }
+
+// BriefCall returns a call for a line of the log. Arguments that would fill the line, such as imported rows, are left out.
+func BriefCall(call string) string {
+	fits := func(args string) bool { return len(args) <= 70 && !strings.Contains(args, "=[[") }
+	name, args, _ := strings.Cut(call, "(")
+	if strings.Contains(name, " ") || fits(args) {
+		return call
+	}
+	if first, _, _ := strings.Cut(args, ", "); fits(first) {
+		return name + "(" + first + ", …)"
+	}
+	return name + "(…)"
+}

@@ -96,6 +96,14 @@ func CountSummary(tables ledger.ChangeCounts) string {
 	return strings.Join(parts, ", ")
 }
 
+// TableName returns CONTRACT.TABLE, or only the table if its contract has the same name.
+func TableName(contract, table string) string {
+	if contract == table {
+		return table
+	}
+	return contract + "." + table
+}
+
 // KeyText is a row's key: "sku=tea" or "id=7 account=1".
 func KeyText(r ledger.RowDiff) string { return KeyTextWith(r, Cell) }
 

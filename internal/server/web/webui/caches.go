@@ -2,8 +2,8 @@ package webui
 
 import (
 	"github.com/aergo-git/aergo-git/internal/base/memo"
+	"github.com/aergo-git/aergo-git/internal/server/output/changelog"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui/browse"
-	"github.com/aergo-git/aergo-git/internal/server/web/webui/changelog"
 )
 
 // caches has the results that visits share. Each key names the ledger, the state or block, and the reader, so no entry becomes stale.

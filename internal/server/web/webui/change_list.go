@@ -1,15 +1,13 @@
 package webui
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
-	"github.com/aergo-git/aergo-git/internal/server/output/human"
-	"github.com/aergo-git/aergo-git/internal/server/web/webui/changelog"
+	"github.com/aergo-git/aergo-git/internal/server/output/changelog"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -130,20 +128,15 @@ func (v *visit) changeReader() (*changelog.Reader, error) {
 	return changelog.NewReader(v.Ledger, v.served.Repository.Ledger(), v.caches.blocks, v.reader)
 }
 
-// words returns the names that the visitor knows. A merge is named after the oldest of some requests that has asked for it.
+// words returns the names that the visitor knows.
 func (v *visit) words(requests []mergerequest.Request) changelog.Words {
-	source := func(block objectstore.Hash, into string) string {
-		for _, q := range slices.Backward(requests) {
-			if q.Source == block.String() && q.Into == into {
-				return fmt.Sprintf("request %d, %s", q.Number, human.Subject(q.Title))
-			}
-		}
+	branchOf := func(block objectstore.Hash) string {
 		if name := v.From(block.String()); name != short(block.String()) {
-			return "the branch " + name
+			return name
 		}
-		return "a branch"
+		return ""
 	}
-	return changelog.Words{Person: v.Who, Table: v.TableLabel, Number: thousands, Call: briefCall, Source: source}
+	return changelog.Words{Person: v.Who, Table: v.TableLabel, BranchOf: branchOf, Requests: requests}
 }
 
 // Cause says who has changed a row with a transaction of a block, in the words of the history.

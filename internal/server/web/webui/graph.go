@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/internal/server/web/webui/changelog"
+	"github.com/aergo-git/aergo-git/internal/server/output/changelog"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 

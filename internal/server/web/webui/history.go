@@ -76,16 +76,3 @@ func (v *visit) log(branch, from string, lines int) (Log, error) {
 	l.Next = next()
 	return l, err
 }
-
-// briefCall returns a call for a line of the log. Arguments that would fill the line, such as imported rows, are left out.
-func briefCall(call string) string {
-	fits := func(args string) bool { return len(args) <= 70 && !strings.Contains(args, "=[[") }
-	name, args, _ := strings.Cut(call, "(")
-	if strings.Contains(name, " ") || fits(args) {
-		return call
-	}
-	if first, _, _ := strings.Cut(args, ", "); fits(first) {
-		return name + "(" + first + ", …)"
-	}
-	return name + "(…)"
-}

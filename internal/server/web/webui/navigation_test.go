@@ -120,17 +120,3 @@ func TestStaticFilesAreCompressed(t *testing.T) {
 		t.Errorf("%d bytes, %v", len(text), err)
 	}
 }
-
-func TestBriefCall(t *testing.T) {
-	long := strings.Repeat("x", 80)
-	for _, c := range []struct{ call, want string }{
-		{"shop.sell(sku=tea, n=1)", "shop.sell(sku=tea, n=1)"},
-		{"shop.load_item(rows=[[1,2]])", "shop.load_item(…)"},
-		{"aergofs.put(path=/a, version=" + long + ")", "aergofs.put(path=/a, …)"},
-		{"shop: INSERT INTO t VALUES (" + long + ")", "shop: INSERT INTO t VALUES (" + long + ")"},
-	} {
-		if got := briefCall(c.call); got != c.want {
-			t.Errorf("got %s, want %s", got, c.want)
-		}
-	}
-}

@@ -48,7 +48,7 @@ func (v *visit) hasRoomFor(values ...[]any) bool {
 var templates = sync.OnceValue(func() map[string]*template.Template {
 	base := template.Must(template.New("base").Funcs(template.FuncMap{
 		"short": short, "base": path.Base, "size": func(n int64) string { return thousands(n) + " bytes" }, "when": when, "minute": func(t time.Time) string { return t.Local().Format(minute) }, "cellChanges": cellChanges, "proposalGroups": proposalGroups, "schema": schemaOf, "field": fieldOf, "plural": plural, "title": title, "qr": drawCode,
-		"grouped": func(n uint64) string { return thousands(int64(n)) }, "brief": briefCall, "subject": human.Subject, "lines": human.MessageLines, "disk": horde.Size, "coins": sqlcontract.Coins, "style": checkStyle, "script": checkScript,
+		"grouped": func(n uint64) string { return thousands(int64(n)) }, "brief": human.BriefCall, "subject": human.Subject, "lines": human.MessageLines, "disk": horde.Size, "coins": sqlcontract.Coins, "style": checkStyle, "script": checkScript,
 		"list": func(v ...any) []any { return v }, "add": func(a, b int) int { return a + b }, "sub": func(a, b int) int { return a - b },
 		"thousands": thousands, "right": rightAligned, "has": func(list []string, s string) bool { return slices.Contains(list, s) },
 	}).ParseFS(files, "pages/base.html", "pages/partials/*.html"))

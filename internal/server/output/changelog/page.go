@@ -29,6 +29,12 @@ func (l Line) Excludes() bool {
 	return slices.ContainsFunc(l.changes, func(c Change) bool { return c.excluded > 0 })
 }
 
+// IsMerge reports whether the line has merged a branch.
+func (l Line) IsMerge() bool { return l.changes[0].kind == merged }
+
+// lead returns the index of the change that the line is about.
+func (l Line) lead() int { return max(0, slices.IndexFunc(l.changes, Change.needsSetup)) }
+
 // A Page is a part of a history. Each line comes before its parents.
 type Page struct {
 	Lines []Line
@@ -274,8 +280,7 @@ func (l *Line) joinImport(earlier content) bool {
 // joinSetup adds the deploy with which the line's import or file has begun.
 func (l *Line) joinSetup(earlier content) bool {
 	first := l.changes[0]
-	needsSetup := first.kind == imported || first.kind == savedFile
-	if !needsSetup || !prepare(earlier.changes, first) {
+	if !first.needsSetup() || !prepare(earlier.changes, first) {
 		return false
 	}
 	l.changes = slices.Concat(earlier.changes, l.changes)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
+	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -16,10 +17,9 @@ import (
 type Words struct {
 	Person func(account string) string
 	Table  func(contractAndTable string) string
-	Number func(int64) string
-	Call   func(text string) string // shortens the text of a call
-	// Source names what a merge into a branch has brought, such as "the branch may".
-	Source func(block objectstore.Hash, into string) string
+	// BranchOf returns the name of the branch on which a block was made, or "" if the reader cannot know it.
+	BranchOf func(block objectstore.Hash) string
+	Requests []mergerequest.Request // the merged ones, the newest first
 }
 
 // A Sentence says who has done what.
@@ -33,31 +33,82 @@ type Sentence struct {
 
 // Line describes a line. Its import or its file comes first, because the other changes only prepare that.
 func (w Words) Line(l Line) Sentence {
-	lead := max(0, slices.IndexFunc(l.changes, func(c Change) bool { return c.kind == imported || c.kind == savedFile }))
-	main := l.changes[lead]
-	s := w.sentence(main, w.phrase(main, l.Branch))
-
-	isProposedByRequest := main.kind == merged && strings.Replace(s.Message, ":", ",", 1) == "Merge "+w.Source(main.source, l.Branch)
-	if isProposedByRequest { // it only repeats the sentence
-		s.Message = ""
-	}
-
-	rowsAreDetail := slices.Contains([]kind{merged, picked, deployed, action}, main.kind)
-	if rowsAreDetail && main.rows.total() > 0 {
-		s.Details = append(s.Details, w.rows(main.rows))
-	}
-	if main.excluded > 0 {
-		s.Details = append(s.Details, w.count(main.excluded, "call")+" left out")
-	}
+	lead := l.lead()
+	s := w.change(l, lead)
 	for i, c := range l.changes {
 		if i != lead {
-			s.Details = append(s.Details, w.detail(c, main, l.Branch))
+			s.Details = append(s.Details, w.detail(c, l.changes[lead], l.Branch))
 		}
 	}
 	if l.more > 0 {
 		s.Details = append(s.Details, "and "+w.count(l.more, "more call"))
 	}
 	return s
+}
+
+// Changes describes each change of a line by itself, but not those that only prepare or complete an import.
+func (w Words) Changes(l Line) []Sentence {
+	lead := l.lead()
+	sentences := []Sentence{w.change(l, lead)}
+	for i, c := range l.changes {
+		if i != lead && !c.setsUp(l.changes[lead]) {
+			sentences = append(sentences, w.change(l, i))
+		}
+	}
+	if l.more > 0 {
+		sentences = append(sentences, Sentence{Text: "and " + w.count(l.more, "more call")})
+	}
+	return sentences
+}
+
+// change describes the change at an index of a line.
+func (w Words) change(l Line, index int) Sentence {
+	c := l.changes[index]
+	if c.kind == imported && l.changes[0].contract == c.contract {
+		c.origin = l.changes[0].origin
+	}
+	s := w.sentence(c, w.phrase(c, l.Branch))
+	if upstream := w.pulledBranch(l); upstream != "" { // its rows are those of the branch itself, once more
+		s, c.rows = w.sentence(c, "updated "+l.Branch+" from "+upstream), rowCounts{}
+	}
+
+	isProposedByRequest := c.kind == merged && strings.Replace(s.Message, ":", ",", 1) == "Merge "+w.source(c.source, l.Branch)
+	if isProposedByRequest { // it only repeats the sentence
+		s.Message = ""
+	}
+
+	if c.excluded > 0 {
+		s.Details = append(s.Details, w.count(c.excluded, "call")+" left out")
+	}
+	rowsAreDetail := slices.Contains([]kind{merged, picked, deployed, action}, c.kind)
+	if rowsAreDetail && c.rows.total() > 0 {
+		s.Details = append(s.Details, w.rows(c.rows))
+	}
+	return s
+}
+
+// pulledBranch returns the upstream of a merge that has replayed its own branch on top of that, as a pull does. Otherwise it returns "".
+func (w Words) pulledBranch(l Line) string {
+	if !l.IsMerge() || w.BranchOf(l.changes[0].source) != l.Branch {
+		return ""
+	}
+	if upstream := w.BranchOf(l.Parents[0]); upstream != l.Branch {
+		return upstream
+	}
+	return ""
+}
+
+// source names what a merge into a branch has brought: the oldest request that has asked for it, or else its branch.
+func (w Words) source(block objectstore.Hash, into string) string {
+	for _, q := range slices.Backward(w.Requests) {
+		if q.Source == block.String() && q.Into == into {
+			return fmt.Sprintf("request %d, %s", q.Number, human.Subject(q.Title))
+		}
+	}
+	if name := w.BranchOf(block); name != "" {
+		return "the branch " + name
+	}
+	return "a branch"
 }
 
 // Cell describes a change of one row, which needs no numbers and no table.
@@ -105,7 +156,7 @@ func (w Words) detail(c, main Change, branch string) string {
 // fileMessage is the message that the import page proposes.
 var fileMessage = lazyregexp.New(`^Import (.{1,90}\.[A-Za-z]\w{1,6})$`)
 
-// file returns the name of an imported file, if the message has it. Nothing else in a block does.
+// file returns the name of an imported file, if the message has it.
 func (c Change) file() string {
 	match := fileMessage().FindStringSubmatch(c.message)
 	if c.kind != imported || match == nil {
@@ -137,7 +188,7 @@ func (w Words) phrase(c Change, branch string) string {
 	case reverted:
 		return "reverted a change: " + w.rows(c.rows)
 	case merged:
-		return "merged " + w.Source(c.source, branch)
+		return "merged " + w.source(c.source, branch)
 	case picked:
 		return "copied changes from another branch"
 	case began:
@@ -189,11 +240,15 @@ func (w Words) editPhrase(c Change) string {
 }
 
 func (w Words) importPhrase(c Change) string {
-	start := "imported " + cmp.Or(c.file(), "a file") + " into "
+	file := cmp.Or(c.file(), human.Subject(c.origin), "a file")
 	if c.rows.uncounted > 0 || len(c.rows.tables) == 0 {
-		return start + c.contract + ": " + w.count(c.rows.total(), "row")
+		return "imported " + file + " into " + c.contract + ": " + w.count(c.rows.total(), "row")
 	}
-	return start + w.rows(c.rows)
+	first := c.rows.tables[0]
+	if namesTable := strings.HasPrefix(file, first.Table+"."); namesTable && len(c.rows.tables) == 1 {
+		return "imported " + file + ": " + countsOf(first)
+	}
+	return "imported " + file + " into " + w.rows(c.rows)
 }
 
 func (w Words) rolePhrase(c Change) string {
@@ -210,7 +265,7 @@ func (w Words) rolePhrase(c Change) string {
 
 func (w Words) calls(c Change) string {
 	if c.calls == 1 {
-		return w.Call(c.subject)
+		return human.BriefCall(c.subject)
 	}
 	return c.contract + "." + c.action + " " + w.count(c.calls, "time")
 }
@@ -229,15 +284,20 @@ func (w Words) rows(r rowCounts) string {
 	}
 	var tables []string
 	for _, t := range r.tables {
-		var parts []string
-		for i, n := range []int{t.Added, t.Changed, t.Removed} {
-			if n > 0 {
-				parts = append(parts, w.Number(int64(n))+" "+[]string{"new", "changed", "removed"}[i])
-			}
-		}
-		tables = append(tables, w.tableOf(t)+": "+strings.Join(parts, ", "))
+		tables = append(tables, w.tableOf(t)+": "+countsOf(t))
 	}
 	return list(tables, "; ")
+}
+
+// countsOf returns counts such as "20 new, 15 changed".
+func countsOf(t ledger.TableCount) string {
+	var parts []string
+	for i, n := range []int{t.Added, t.Changed, t.Removed} {
+		if n > 0 {
+			parts = append(parts, human.Grouped(n)+" "+[]string{"new", "changed", "removed"}[i])
+		}
+	}
+	return strings.Join(parts, ", ")
 }
 
 func (w Words) tableOf(t ledger.TableCount) string {
@@ -247,7 +307,7 @@ func (w Words) tableOf(t ledger.TableCount) string {
 	return w.Table(t.Contract + "." + t.Table)
 }
 
-func (w Words) count(n int, one string) string { return w.Number(int64(n)) + " " + noun(n, one) }
+func (w Words) count(n int, one string) string { return human.Grouped(n) + " " + noun(n, one) }
 
 func noun(n int, one string) string {
 	if n == 1 {

@@ -30,6 +30,8 @@ func (b *blockCalls) addSchema(c *Change, position int) error {
 		return isAction && (s.Sign == "+" || earlier.IsOfImport(name)) && (s.Sign == "-" || later.IsOfImport(name))
 	})
 
+	c.origin = originOf(c.schema, after.Source)
+
 	// A table with another layout stores each row anew, although no value has changed.
 	c.rows.tables = slices.DeleteFunc(slices.Clone(c.rows.tables), func(t ledger.TableCount) bool {
 		if before == nil || t.Contract != after.Name {
@@ -43,6 +45,20 @@ func (b *blockCalls) addSchema(c *Change, position int) error {
 		return old != nil && !sqlcontract.SameLayout(old, table)
 	})
 	return nil
+}
+
+// originOf returns the file from which an import has drafted all new tables of a deploy, or "".
+func originOf(changes []sqlcontract.SchemaChange, source string) string {
+	var origins []string
+	for _, s := range changes {
+		if s.Sign == "+" && s.What == "table "+s.Table && len(origins) < maxNames {
+			origins = append(origins, importactions.OriginOf(source, s.Table))
+		}
+	}
+	if origins = slices.Compact(origins); len(origins) != 1 {
+		return ""
+	}
+	return origins[0]
 }
 
 // versionsAround returns the contract of a successful deploy before and after it. before is nil for its first version.

@@ -45,6 +45,7 @@ type Change struct {
 
 	rows   rowCounts
 	schema []sqlcontract.SchemaChange
+	origin string // the file from which a deploy has drafted its tables
 	signed span
 
 	source   objectstore.Hash // of a merge
@@ -90,6 +91,14 @@ func (c Change) isAlike(other Change) bool {
 func (c Change) hasOriginOf(other Change) bool {
 	return c.person == other.person && c.contract == other.contract && c.message == other.message
 }
+
+// setsUp reports whether a change is a deploy or a role that an import or a saved file has needed.
+func (c Change) setsUp(other Change) bool {
+	isSetup := c.kind == deployed || c.kind == granted
+	return isSetup && !c.failed && other.needsSetup() && c.contract == other.contract
+}
+
+func (c Change) needsSetup() bool { return c.kind == imported || c.kind == savedFile }
 
 // followedBy returns a change together with a later one.
 func (c Change) followedBy(later Change) Change {

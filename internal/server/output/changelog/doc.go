@@ -1,7 +1,7 @@
 // Package changelog says who changed what in a history, in the words of its users.
 //
 // A [Reader] turns each block into a few [Change] values. [Reader.Page] joins the blocks of one import or one merge into one [Line], and
-// leaves out bookkeeping. [Words] puts a line into sentences.
+// leaves out bookkeeping. A [Stream] makes the lines for the terminal. [Words] puts a line into sentences.
 //
 // # Invariants
 //

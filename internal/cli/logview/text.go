@@ -1,0 +1,72 @@
+package logview
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/mattn/go-runewidth"
+
+	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/server/output/changelog"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+)
+
+// minText is how many columns a sentence and its message each keep, however long the rest of their line is.
+const minText = 20
+
+// Text returns a sentence with its message, but without its person: "Moved": changed 1 row of client.
+func Text(s changelog.Sentence) string {
+	text := human.Clean(strings.Join(append([]string{s.Text}, s.Details...), "; "))
+	if s.Message != "" {
+		text = `"` + s.Message + `": ` + text
+	}
+	if s.Failed {
+		text = "✗ " + text
+	}
+	return text
+}
+
+// ShortText is Text for a line of which some columns are used already. The message is shortened first, so that it cannot hide the change.
+func ShortText(s changelog.Sentence, used int) string {
+	room := max(render.Width-used, 2*minText)
+	excess := runewidth.StringWidth(Text(s)) - room
+	if excess > 0 {
+		s.Message = render.Cut(s.Message, max(runewidth.StringWidth(s.Message)-excess, room-minText-minText/2, minText))
+	}
+	return render.Cut(Text(s), room)
+}
+
+// A Format says what the first lines of a change have.
+type Format struct {
+	FullID  bool
+	Verbose bool // the number and the time of the block; nothing is shortened
+}
+
+// Print prints a line for each sentence of a change. node and margin are the parts of a graph before the first line and the others.
+func (f Format) Print(p *render.Printer, c Change, node, margin string) {
+	id, refs := c.Block.Short(), ""
+	if f.FullID {
+		id = c.Block.String()
+	}
+	when := ""
+	if f.Verbose {
+		when = fmt.Sprintf("#%d  %s  ", c.Newest.Number, p.Date(c.Newest.Time))
+	}
+	if len(c.Newest.Refs) > 0 {
+		refs = "(" + human.Clean(strings.Join(c.Newest.Refs, ", ")) + ")  "
+	}
+
+	for _, s := range c.Sentences {
+		person := runewidth.FillRight(cmp.Or(s.Person, "-"), personColumns) + "  "
+		text := Text(s)
+		if !f.Verbose && !f.FullID {
+			text = ShortText(s, runewidth.StringWidth(node+id+"  "+person+refs))
+		}
+		p.Say("%s%s  %s%s%s%s", node, p.Paint("33", id), when, person, p.Paint("36", refs), text)
+		node, id, when, refs = margin, strings.Repeat(" ", len(id)), strings.Repeat(" ", len(when)), ""
+	}
+}
+
+// personColumns aligns the sentences of people with short names. A log is printed while it is read, so the longest name is unknown.
+const personColumns = 5
