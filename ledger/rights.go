@@ -25,7 +25,9 @@ func (r *Ledger) MayProduce(s dd.State, a objectstore.Account, rec branch.Record
 
 // NotAlone returns the error for a block that a single producer makes on a branch with several producers.
 func NotAlone(rec branch.Record) error {
-	return fault.New(fault.NotProducer, "Send calls, deploys and reverts to the validators with aergo push. For a merge: aergo request merge SRC, then aergo push. A cherry-pick must run on the server of a validator.", "%w", Together(rec.Name))
+	next := fault.Advise(fault.MakeRequest, "Send calls, deploys and reverts to the validators with aergo push. "+
+		"For a merge: aergo request merge SRC, then aergo push. A cherry-pick must run on the server of a validator.")
+	return fault.Advised(fault.NotProducer, next, "%w", Together(rec.Name))
 }
 
 // Together is the cause in the error of NotAlone. It is the name of the branch.

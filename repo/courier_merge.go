@@ -112,7 +112,7 @@ func waitingMergeError(l *ledger.Ledger, preview MergeResult, st request.Status)
 		}
 	}
 	next := "To see what it needs: aergo merge " + source + " --into " + st.Branch + " --preview." + cancel +
-		"\nIf it has a merge request, a colleague approves it with: aergo request approve NUMBER" +
+		"\nIf it has a merge request, a colleague approves it with: aergo request approve " + fault.RequestNumber +
 		"\nAn approval does not cover the edits that were signed again after it, as for a conflict."
 	return fault.New(fault.ApprovalsMissing, next,
 		"%w: it waits on the server for approvals, or for the producer of %s", errMergeWaits, st.Branch)

@@ -38,9 +38,9 @@ func (r *Repository) checkBringsWork(res MergeResult, into branch.Name, o runnin
 		why = fmt.Sprintf("%s [%s]", first.Reason, first.Code)
 	}
 	next := fmt.Sprintf("Its author can run aergo rebase %s --careful on their branch, correct the work, and push it.\n"+
-		"To close the request without its work: aergo request reject NUMBER", into)
+		"To close the request without its work: aergo request reject %s", into, fault.RequestNumber)
 	if !o.Careful {
-		next = "To adapt the edits, or to decide about each of them: aergo request merge NUMBER --careful\n" + next
+		next = "To adapt the edits, or to decide about each of them: aergo request merge " + fault.RequestNumber + " --careful\n" + next
 	}
 	return fault.New(fault.CallsExcluded, next,
 		"the merge request stays open, because none of its changes would arrive on %s. The first is %s: %s", into, first.Text, why)

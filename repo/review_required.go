@@ -104,7 +104,8 @@ func (d *draft) checkReviewed(state dd.State, kind branch.MergeKind, source obje
 	for _, author := range authors {
 		others := slices.DeleteFunc(slices.Clone(reviewers), func(a objectstore.Account) bool { return a == author })
 		if missing = max(need, 1) - len(others); missing > 0 {
-			next := fmt.Sprintf("Ask a colleague for: aergo request approve NUMBER. Without a merge request: aergo approve %s --into %s", source.Short(), d.record.Name)
+			next := fmt.Sprintf("Ask a colleague for: aergo request approve %s. Without a merge request: aergo approve %s --into %s",
+				fault.RequestNumber, source.Short(), d.record.Name)
 			return missing, fault.New(fault.ApprovalsMissing, next, "%s requires review, and %s cannot review their own changes in block %s",
 				d.record.Name, nameOf(state, author), source.Short())
 		}

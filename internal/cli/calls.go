@@ -113,9 +113,12 @@ func (a *app) askProducer(err error, command string) error {
 		return err // none of its producers can run the command for the user
 	}
 	if a.pushes() {
-		return fault.New(fault.NotProducer, "aergo request "+command+", then aergo push. Or work on a branch of your own: aergo switch -c NAME", "%w", err)
+		next := fault.Advise(fault.MakeRequest, "aergo request %s, then aergo push. Or work on a branch of your own: aergo switch -c NAME", command)
+		return fault.Advised(fault.NotProducer, next, "%w", err)
 	}
-	return fault.New(fault.NotProducer, "Ask its producer: aergo request "+command+" -o FILE, and send FILE to the producer, who runs: aergo submit FILE. Or work on a branch of your own: aergo switch -c NAME", "%w", err)
+	next := fault.Advise(fault.MakeRequest, "Ask its producer: aergo request %s -o FILE, and send FILE to the producer, who runs: aergo submit FILE. "+
+		"Or work on a branch of your own: aergo switch -c NAME", command)
+	return fault.Advised(fault.NotProducer, next, "%w", err)
 }
 
 // ownBranchAdvice is askProducer for a change that can neither wait here nor be requested, such as a commit in the clone of a folder.

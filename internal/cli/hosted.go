@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"crypto"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
@@ -69,7 +68,7 @@ func (a *app) deniedByHost() error {
 
 // hostAdvice says how to go on after a command that only the producer of a branch can run, if that is a host.
 func (a *app) hostAdvice(err error) error {
-	if !fault.Is(err, fault.NotProducer) || a.repo == nil || !a.hosted() || strings.Contains(fault.Of(err).Next, "aergo request") {
+	if !fault.Is(err, fault.NotProducer) || a.repo == nil || !a.hosted() || fault.Advises(err, fault.MakeRequest) {
 		return err
 	}
 	return fault.New(fault.NotProducer, "Run the command on a branch of your own: aergo switch -c NAME. Then: aergo request merge NAME --into main", "%w", err)

@@ -39,7 +39,9 @@ func (a *app) decides(into string) bool {
 
 // openRequestAdvice is the error of a merge on a host for somebody who may not decide it.
 func openRequestAdvice(source, into string, denied error) error {
-	return fault.New(fault.NotProducer, "Open a merge request: aergo request open "+cmp.Or(human.ShellWord(source), "BRANCH")+" --into "+into+" --title TEXT", "%w", denied)
+	source = cmp.Or(human.ShellWord(source), "BRANCH")
+	next := fault.Advise(fault.MakeRequest, "Open a merge request: aergo request open %s --into %s --title TEXT", source, into)
+	return fault.Advised(fault.NotProducer, next, "%w", denied)
 }
 
 // closeMergedRequests closes the merge requests that a merge by another producer has brought into a branch.

@@ -117,8 +117,8 @@ func (e reviewer) Open(from, into, title, description string) error {
 	}
 	err = e.run(step, done)
 	if fault.Is(err, fault.NotProducer) && !client.Produces(e.Repo, e.app.account(), from) {
-		return fault.New(fault.NotProducer, "To take over its work on a branch of your own: aergo switch -c NAME "+human.ShellWord(from)+", then: aergo request open",
-			"somebody else makes the blocks of %s, so you cannot open a merge request for it", from)
+		next := fault.Advise(fault.MakeRequest, "To take over its work on a branch of your own: aergo switch -c NAME %s, then: aergo request open", human.ShellWord(from))
+		return fault.Advised(fault.NotProducer, next, "somebody else makes the blocks of %s, so you cannot open a merge request for it", from)
 	}
 	return err
 }

@@ -1,6 +1,10 @@
 package fault
 
-import "errors"
+import (
+	"errors"
+	"strconv"
+	"strings"
+)
 
 // NoSuchLedger returns the error for a ledger that does not exist or that the client may not read. A server must not tell the two apart.
 // Its code and its text belong to the protocols, because a client recognises it by them.
@@ -26,3 +30,20 @@ func IsNoSuchLedger(err error) bool {
 type adviceOfKind AdviceKind
 
 func (adviceOfKind) Error() string { return "an error with a kind of advice" }
+
+// RequestNumber stands in an advice for the number of a merge request. The producer that refuses a merge does not know that number,
+// and its refusal may reach the client as text.
+const RequestNumber = "NUMBER"
+
+// WithRequestNumber returns err with a number in place of each [RequestNumber] of its advice.
+func WithRequestNumber(err error, number int64) error {
+	f := Of(err)
+	if f == nil {
+		return err
+	}
+	next := strings.ReplaceAll(f.Next, RequestNumber, strconv.FormatInt(number, 10))
+	if next == f.Next {
+		return err
+	}
+	return New(f.ID, next, "%w", err)
+}

@@ -124,7 +124,7 @@ func (c Clone) mergeSource(ctx context.Context, m reviewedMerge) (repo.MergeResu
 	if fault.Is(denial, fault.NotProducer) && c.IsHosted { // the merge has tried to push the source
 		next := "The host lacks blocks of " + name + ", as after a restore from a backup. " +
 			"When its author has run aergo rejoin and aergo push, run aergo request merge again."
-		return result, fault.New(fault.NotProducer, next, "%w", denial)
+		return result, fault.Advised(fault.NotProducer, fault.Advise(fault.MakeRequest, "%s", next), "%w", denial)
 	}
 	if !fault.Is(denial, fault.PermissionDenied) || c.Origin.Use == nil {
 		return result, denial

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
@@ -190,10 +189,7 @@ func (m reviewedMerge) withAdvice(err error) error {
 	number := m.request.Number
 	if fault.Is(err, fault.ApprovalsMissing) && m.review.Needed > 0 && mergerequest.Restates(m.review.Preview) {
 		next := fmt.Sprintf("You have signed the changes again, so earlier approvals do not cover them. Ask a colleague for: aergo request approve %d", number)
-		err = fault.New(fault.ApprovalsMissing, next, "%w", err)
-	} else if f := fault.Of(err); f != nil && strings.Contains(f.Next, " NUMBER") { // the producer does not know which merge request this is
-		next := strings.ReplaceAll(f.Next, " NUMBER", fmt.Sprintf(" %d", number))
-		err = fault.New(f.ID, next, "%w", err)
+		return fault.New(fault.ApprovalsMissing, next, "%w", err)
 	}
-	return err
+	return fault.WithRequestNumber(err, number)
 }
