@@ -130,7 +130,7 @@ func FuzzComplete(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, line string) {
-		a := newApp(context.Background(), (*app).main, nil, io.Discard, io.Discard, [3]bool{}, func(string) string { return "/nowhere" })
+		a := newApp(context.Background(), (*app).runCommandLine, nil, io.Discard, io.Discard, [3]bool{}, func(string) string { return "/nowhere" })
 		if strings.Contains(line, "-C") || strings.Contains(line, "repo") {
 			return // folders of this machine are not the test's business
 		}
