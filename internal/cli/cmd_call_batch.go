@@ -454,7 +454,7 @@ func (b *batch) finish(err error) error {
 		return fmt.Errorf("the batch ended after %s: %w", human.Plural(b.sum.Applied+b.sum.Repeated+b.sum.Refused, "line"), err)
 	case b.sum.Refused > 0:
 		sum := fault.New(fault.BatchPartlyRefused, "The refused lines are in this file, each with its line number and error: "+b.refused.path, "%s of %d %s refused", human.Plural(b.sum.Refused, "line"), b.sum.Lines, human.Were(b.sum.Refused))
-		if b.first.error != nil {
+		if b.first.err != nil {
 			return refused{sum, b.first.why, strings.TrimRight("  first, "+b.first.Error()+"\n"+b.first.text, " \n")}
 		}
 		return sum

@@ -38,7 +38,7 @@ func (a *app) fail(err error) int {
 	}
 	if a.JSON {
 		j := jsonview.Error{Code: code, What: what, Next: next, Exit: status}
-		if why.error != nil {
+		if why.err != nil {
 			j.Why = jsonview.RefusalOf(&why.why)
 		}
 		a.writeJSON(a.Err, jsonview.ErrorDocument{Error: j})

@@ -13,12 +13,14 @@ import (
 
 // refused is the error of a refused call, with the values and rows that explain the refusal.
 type refused struct {
-	error
+	err error
 	why  sqlcontract.Refusal
 	text string // the explanation as text for this user
 }
 
-func (r refused) Unwrap() error { return r.error }
+func (r refused) Error() string { return r.err.Error() }
+
+func (r refused) Unwrap() error { return r.err }
 
 // watched collects why transactions are refused, by transaction.
 type watched map[objectstore.Hash]*sqlcontract.Refusal
