@@ -163,7 +163,7 @@ func (l *statusList) addStorage(a *app, s repo.Status, storeProblems []health.Pr
 		l.add("shallow", shallowText(s.Shallow, archives))
 	}
 	for _, archive := range archives {
-		l.detail("archive", archive.Place)
+		l.add("archive", archive.Place)
 	}
 	for _, row := range s.Erasing {
 		l.add("to erase", human.Clean(row.Text())+" is not erased until a call changes or deletes the row on each branch")

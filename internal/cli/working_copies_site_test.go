@@ -59,7 +59,7 @@ func (s site) aergo(args ...string) string {
 
 func (s site) refuses(because string, args ...string) {
 	s.Helper()
-	if out, ok := s.try(args...); ok || !strings.Contains(out, because) {
+	if out, ok := s.try(args...); ok || !strings.Contains(strings.ReplaceAll(out, "\n  ", " "), because) { // a long sentence is wrapped
 		s.Fatalf("aergo %s must fail with %q:\n%s", strings.Join(args, " "), because, out)
 	}
 }

@@ -3,6 +3,7 @@ package logview
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/mattn/go-runewidth"
@@ -12,12 +13,14 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 )
 
-// minText is how many columns a sentence and its message each keep, however long the rest of their line is.
-const minText = 20
+// minText is how many columns a sentence keeps, however long the rest of its line is.
+const minText = 24
 
 // Text returns a sentence with its message, but without its person: "Moved": changed 1 row of client.
 func Text(s changelog.Sentence) string {
-	text := human.Clean(strings.Join(append([]string{s.Text}, s.Details...), "; "))
+	details := slices.Clone(s.Details)
+	slices.Reverse(details) // what a merge has left out comes before its rows, which may be cut off
+	text := human.Clean(strings.Join(append([]string{s.Text}, details...), "; "))
 	if s.Message != "" {
 		text = `"` + s.Message + `": ` + text
 	}
@@ -27,12 +30,13 @@ func Text(s changelog.Sentence) string {
 	return text
 }
 
-// ShortText is Text for a line of which some columns are used already. The message is shortened first, so that it cannot hide the change.
+// ShortText is Text for a line of which some columns are used already. A long message cannot hide the change.
 func ShortText(s changelog.Sentence, used int) string {
-	room := max(render.Width-used, 2*minText)
+	room := max(render.Width-used, minText)
 	excess := runewidth.StringWidth(Text(s)) - room
 	if excess > 0 {
-		s.Message = render.Cut(s.Message, max(runewidth.StringWidth(s.Message)-excess, room-minText-minText/2, minText))
+		longest := max(room-minText-len(`"": `), minText/2)
+		s.Message = render.Cut(s.Message, max(runewidth.StringWidth(s.Message)-excess, longest))
 	}
 	return render.Cut(Text(s), room)
 }

@@ -187,7 +187,8 @@ func (p View) renumbered(list []ledger.Verdict) {
 func Tally(m repo.MergeResult) string {
 	excluded := countVerdicts(m, isExcluded)
 	needless := countVerdicts(m, func(v ledger.Verdict) bool { return v.IsNeedless && v.Included })
-	included := len(m.Verdicts) - excluded - needless
+	resolved := countVerdicts(m, func(v ledger.Verdict) bool { return v.InPart && !isExcluded(v) })
+	included := len(m.Verdicts) - excluded - needless - resolved
 
 	text := human.CountSummary(m.Counts)
 	if hasActions(m) || len(m.Counts) == 0 && included > 0 {
@@ -199,7 +200,7 @@ func Tally(m repo.MergeResult) string {
 	if needless > 0 {
 		text += fmt.Sprintf(", %d not needed", needless)
 	}
-	if resolved := countVerdicts(m, func(v ledger.Verdict) bool { return v.InPart }); resolved > 0 && isToldByRows(m) {
+	if resolved > 0 {
 		text += fmt.Sprintf(", %d resolved", resolved)
 	}
 	return text

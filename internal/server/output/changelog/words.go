@@ -77,12 +77,12 @@ func (w Words) change(l Line, index int) Sentence {
 		s.Message = ""
 	}
 
-	if c.excluded > 0 {
-		s.Details = append(s.Details, w.count(c.excluded, "call")+" left out")
-	}
 	rowsAreDetail := slices.Contains([]kind{merged, picked, deployed, action}, c.kind)
 	if rowsAreDetail && c.rows.total() > 0 {
 		s.Details = append(s.Details, w.rows(c.rows))
+	}
+	if c.excluded > 0 {
+		s.Details = append(s.Details, w.count(c.excluded, "call")+" left out")
 	}
 	return s
 }
