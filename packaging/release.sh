@@ -92,7 +92,7 @@ program() {
   local bundled=(internal/server/web/webui/static/lib/*.LICENSE.txt)
   local to=$work/$name file=aergo kind=tar.gz
   [ "$GOOS" != windows ] || file=aergo.exe kind=zip
-  cli=$(go list ./internal/cli)
+  cli=$(go list ./internal/cli/command)
   go build -trimpath -buildvcs=false -ldflags "-s -w -X $cli.releaseVersion=v$VERSION -X $cli.releaseRevision=${commit:0:7}" -o "$to/$file" ./cmd/aergo
   cp -r LICENSE ./*.md docs examples internal/cli/completion "$to"
   cp --parents clients/aergo.* bench/RESULTS.md evm/README.md packaging/README.md "$to" # the docs link to them

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 )
 
@@ -26,7 +27,7 @@ var (
 	bareFlag     = lazyregexp.New(`(?:^|[\s("'])(--[a-z][a-z-]*[a-z])\b`)
 	plainWord    = lazyregexp.New(`^[a-z']+$`)
 
-	allCommands = sync.OnceValue(func() []*cmdline.Command { return (&app{}).commands() })
+	allCommands = sync.OnceValue(func() []*cmdline.Command { return commands(&command.Context{}) })
 )
 
 // splitAdvice splits a text into the aergo commands that it names, and the flags that it names outside of any command.

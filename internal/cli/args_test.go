@@ -16,13 +16,14 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 )
 
 func TestFlagsStandAnywhere(t *testing.T) {
-	a := &app{}
+	a := &command.Context{}
 	for _, c := range []struct{ line, want string }{
 		{"query SELECT --at main~3", "aergo query --at=main~3 -- SELECT"},
 		{"--at=main~3 query SELECT", "aergo query --at=main~3 -- SELECT"},
@@ -40,7 +41,7 @@ func TestFlagsStandAnywhere(t *testing.T) {
 		{"-y", "aergo --yes --"},
 		{"--version", "aergo --version --"},
 	} {
-		v, err := cmdline.ParseCommandLine(flags.Global(), a.commands(), strings.Fields(c.line))
+		v, err := cmdline.ParseCommandLine(flags.Global(), commands(a), strings.Fields(c.line))
 		got := strings.Join(v.Argv, " ")
 		if strings.Contains(c.want, "proof --output") { // the family has no flag of its own
 			if !fault.Is(err, "AG0111") {
@@ -58,7 +59,7 @@ func TestFlagsStandAnywhere(t *testing.T) {
 		"query --json=maybe": "AG0112",
 		"init --branch x":    "AG0111",
 	} {
-		if _, err := cmdline.ParseCommandLine(flags.Global(), a.commands(), strings.Fields(line)); !fault.Is(err, code) {
+		if _, err := cmdline.ParseCommandLine(flags.Global(), commands(a), strings.Fields(line)); !fault.Is(err, code) {
 			t.Errorf("%s: %v, not %s", line, err, code)
 		}
 	}
@@ -85,7 +86,7 @@ func TestOneArity(t *testing.T) {
 		}
 	}
 	check("global", flags.Global())
-	for _, c := range (&app{}).commands() {
+	for _, c := range commands(&command.Context{}) {
 		check(c.Name, c.Flags)
 		for _, s := range c.Subcommands {
 			check(c.Name+" "+s.Name, s.Flags)

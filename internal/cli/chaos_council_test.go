@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/bft/validator"
+	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
 )
 
@@ -37,7 +38,7 @@ func joinChaos() {
 		return
 	}
 	ahead, _ := strconv.Atoi(os.Getenv(clockAhead))
-	ledgerClock = func() time.Time {
+	command.LedgerClock = func() time.Time {
 		info, err := os.Stat(file)
 		if err != nil {
 			panic(err)

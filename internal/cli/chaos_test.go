@@ -21,6 +21,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/cli/shared/serving"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
 )
 
@@ -136,7 +137,7 @@ func (m *machine) start() {
 		m.Fatal(err)
 	}
 	line, err := bufio.NewReader(out).ReadBytes('\n')
-	var told servingJSON
+	var told serving.ServingJSON
 	if err := errors.Join(err, json.Unmarshal(line, &told)); err != nil {
 		m.Fatalf("%s does not start: %v", m.name, err)
 	}

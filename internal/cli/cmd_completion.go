@@ -11,6 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/internal/cli/complete"
 	"github.com/aergo-git/aergo-git/internal/cli/shell"
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
@@ -26,7 +27,7 @@ var completionScripts embed.FS
 
 var shells = [...]string{"bash", "zsh", "fish", "powershell"}
 
-func completionCommand(a *app) *cmdline.Command {
+func completionCommand(a *command.Context) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "completion", Usage: "print the script that completes commands with the Tab key", ArgsUsage: "bash|zsh|fish|powershell", Category: "care",
 		Action: func(c *ucli.Context) error {
@@ -51,22 +52,22 @@ Tab completes commands, flags, error codes, and names in your ledger.`,
 	}
 }
 
-// complete prints the candidates. It never returns an error, because a shell cannot show one after
+// printCompletions prints the candidates. It never returns an error, because a shell cannot show one after
 // Tab.
-func (a *app) complete(global []ucli.Flag, verbs []*cmdline.Command, line string) error {
+func printCompletions(a *command.Context, global []ucli.Flag, verbs []*cmdline.Command, line string) error {
 	defer func() { _ = recover() }()
 	t := complete.Parse(global, verbs, line)
-	a.dir = t.Flags["C"]
-	a.invocation.Path = []*cmdline.Command{{Name: completeVerb}}
-	if done, err := a.forward(t.Flags["repo"]); done || err != nil {
+	a.Dir = t.Flags["C"]
+	a.Invocation.Path = []*cmdline.Command{{Name: completeVerb}}
+	if done, err := forwardToDaemon(a, t.Flags["repo"]); done || err != nil {
 		return nil
 	}
-	a.completer(global, verbs).Write(a.Out, t)
+	completer(a, global, verbs).Write(a.Out, t)
 	return nil
 }
 
-func (a *app) completer(global []ucli.Flag, verbs []*cmdline.Command) *complete.Completer {
-	return &complete.Completer{Global: global, Commands: verbs, Shells: shells[:], Keys: a.keyring, Ledger: a.ledgerWords, Codes: func() map[string]string {
+func completer(a *command.Context, global []ucli.Flag, verbs []*cmdline.Command) *complete.Completer {
+	return &complete.Completer{Global: global, Commands: verbs, Shells: shells[:], Keys: a.Keyring, Ledger: func(dir string, rev string) shell.Words { return ledgerWords(a, dir, rev) }, Codes: func() map[string]string {
 		codes := map[string]string{}
 		for code, e := range explanations() {
 			codes[code] = e.Means
@@ -77,18 +78,18 @@ func (a *app) completer(global []ucli.Flag, verbs []*cmdline.Command) *complete.
 
 // ledgerWords reads the names in the ledger of this command line. It writes nothing and does not
 // wait: if another process uses the ledger, it returns no names.
-func (a *app) ledgerWords(dir, rev string) shell.Words {
+func ledgerWords(a *command.Context, dir, rev string) shell.Words {
 	found := make(chan shell.Words, 1)
 	go func() {
 		defer func() { _ = recover() }()
 		w := shell.Words{}
 		defer func() { found <- w }()
 		var r *repo.Repository
-		if a.forwarded != nil {
-			r = a.forwarded.Repository
+		if a.Forwarded != nil {
+			r = a.Forwarded.Repository
 		} else {
 			var err error
-			if r, err = repo.Open(a.path(cmp.Or(dir, ".")), repo.Options{Wait: time.Nanosecond, ReadOnly: true}); err != nil {
+			if r, err = repo.Open(a.Path(cmp.Or(dir, ".")), repo.Options{Wait: time.Nanosecond, ReadOnly: true}); err != nil {
 				return
 			}
 			defer func() { _ = r.Close() }()
@@ -104,8 +105,8 @@ func (a *app) ledgerWords(dir, rev string) shell.Words {
 	select {
 	case w := <-found:
 		return w
-	case <-time.After(completeWithin):
-	case <-a.ctx.Done():
+	case <-time.After(command.CompleteWithin):
+	case <-a.Ctx.Done():
 	}
 	return shell.Words{}
 }

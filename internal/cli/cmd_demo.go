@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/tempdir"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/tool/templates"
 )
@@ -49,20 +50,20 @@ type demoJSON struct {
 	Output  string `json:"output"`
 }
 
-func demoCommand(a *app) *cmdline.Command {
+func demoCommand(a *command.Context) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "demo", Usage: "run a short demonstration", Category: "start",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "keep", Usage: "run in the new folder `DIR`, and keep it"},
 			&ucli.BoolFlag{Name: "network", Usage: "show three peers on this machine, which go on when the first one stops"},
 		},
-		Action:      a.action(runDemo),
+		Action:      a.Action(runDemo),
 		RunsLocally: cmdline.Always,
 	}
 }
 
-func runDemo(a *app, c *ucli.Context) error {
-	dir := a.path(c.String("keep"))
+func runDemo(a *command.Context, c *ucli.Context) error {
+	dir := a.Path(c.String("keep"))
 	if dir == "" || !c.IsSet("keep") {
 		tmp, err := tempdir.New("demo")
 		if err != nil {
@@ -108,7 +109,7 @@ func newFolder(dir string) error {
 }
 
 // demoEnv returns the environment of a person in the demo, whose keys are below dir.
-func (a *app) demoEnv(dir string) func(string) string {
+func demoEnv(a *command.Context, dir string) func(string) string {
 	return func(name string) string {
 		switch name {
 		case "AERGO_KEYS":
@@ -116,12 +117,12 @@ func (a *app) demoEnv(dir string) func(string) string {
 		case "AERGO_KEY", compatmode.Variable:
 			return ""
 		}
-		return a.env(name)
+		return a.Env(name)
 	}
 }
 
 // sayDemoStep prints a command of the demo, after the remark that explains it.
-func (a *app) sayDemoStep(remark, prompt, line string) {
+func sayDemoStep(a *command.Context, remark, prompt, line string) {
 	if remark != "" {
 		a.Say("%s", a.Paint("2", "# "+remark))
 	}
@@ -131,7 +132,7 @@ func (a *app) sayDemoStep(remark, prompt, line string) {
 
 // playDemo runs the commands of the script in this process. It fails if a command has another exit
 // status than the script expects.
-func playDemo(a *app, dir string) error {
+func playDemo(a *command.Context, dir string) error {
 	contract, err := templates.Files.ReadFile("shop.sql")
 	if err != nil {
 		return fmt.Errorf("reading the demo's contract: %w", err)
@@ -139,11 +140,11 @@ func playDemo(a *app, dir string) error {
 	if err := os.WriteFile(filepath.Join(dir, "shop.sql"), contract, 0o644); err != nil {
 		return fmt.Errorf("writing the demo's contract: %w", err)
 	}
-	env := a.demoEnv(dir)
+	env := demoEnv(a, dir)
 	at := dir
 	var steps []demoJSON
 	for _, step := range demoScript {
-		a.sayDemoStep(step.remark, "", step.line)
+		sayDemoStep(a, step.remark, "", step.line)
 		args := human.ShellWords(step.line)
 		if args[0] == "cd" {
 			at = filepath.Join(at, args[1])
@@ -154,17 +155,17 @@ func playDemo(a *app, dir string) error {
 		var told strings.Builder
 		var out io.Writer = &told
 		if !a.JSON {
-			out = a.stdout
+			out = a.Stdout
 		}
-		code := Run(a.ctx, args, strings.NewReader(""), out, out, env)
+		code := Run(a.Ctx, args, strings.NewReader(""), out, out, env)
 		if code != step.exit {
 			return fault.New(fault.Bug, "", "the demo's command %q ended with status %d, not %d", step.line, code, step.exit)
 		}
-		if a.ctx.Err() != nil {
-			return a.ctx.Err()
+		if a.Ctx.Err() != nil {
+			return a.Ctx.Err()
 		}
 		steps = append(steps, demoJSON{step.line, code, told.String()})
 		a.Say("")
 	}
-	return a.document(steps)
+	return a.Document(steps)
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/notify"
+	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 )
 
@@ -66,14 +67,14 @@ var networkScript = []networkStep{
 
 // networkDemo is a run of networkScript. Its servers run in this process, so none can outlive it.
 type networkDemo struct {
-	*app
+	a       *command.Context
 	dir     string
 	link    string            // of the last invitation
 	servers map[string]func() // stops the server of a person
 }
 
-func playNetworkDemo(a *app, dir string) error {
-	d := &networkDemo{app: a, dir: dir, servers: map[string]func(){}}
+func playNetworkDemo(a *command.Context, dir string) error {
+	d := &networkDemo{a: a, dir: dir, servers: map[string]func(){}}
 	defer func() {
 		for _, stop := range d.servers {
 			stop()
@@ -82,10 +83,10 @@ func playNetworkDemo(a *app, dir string) error {
 	var steps []demoJSON
 	for _, step := range networkScript {
 		line := strings.Replace(step.line, demoLink, d.link, 1)
-		a.sayDemoStep(step.remark, step.who, line)
+		sayDemoStep(a, step.remark, step.who, line)
 		output, err := d.play(step, line)
-		if a.ctx.Err() != nil {
-			return a.ctx.Err()
+		if a.Ctx.Err() != nil {
+			return a.Ctx.Err()
 		}
 		if err != nil {
 			return err
@@ -93,7 +94,7 @@ func playNetworkDemo(a *app, dir string) error {
 		a.Say("%s", output)
 		steps = append(steps, demoJSON{Command: line, Output: output})
 	}
-	return a.document(steps)
+	return a.Document(steps)
 }
 
 // play runs the command line of a step, and returns its output.
@@ -113,7 +114,7 @@ func (d *networkDemo) play(step networkStep, line string) (string, error) {
 	expected := regexp.MustCompile(step.until)
 	for began := time.Now(); ; {
 		var told strings.Builder
-		status := d.runAs(d.ctx, step.who, line, &told, &told)
+		status := d.runAs(d.a.Ctx, step.who, line, &told, &told)
 		output := told.String()
 		if status == 0 && expected.MatchString(output) {
 			if _, rest, isInvitation := strings.Cut(output, "aergo clone "); isInvitation {
@@ -121,7 +122,7 @@ func (d *networkDemo) play(step networkStep, line string) (string, error) {
 			}
 			return output, nil
 		}
-		if status != 0 || time.Since(began) > demoTimeout || !notify.Sleep(d.ctx, 100*time.Millisecond) {
+		if status != 0 || time.Since(began) > demoTimeout || !notify.Sleep(d.a.Ctx, 100*time.Millisecond) {
 			return "", fault.New(fault.Bug, "", "the demo's command %q has another result than expected:\n%s", step.line, output)
 		}
 	}
@@ -135,12 +136,12 @@ func (d *networkDemo) runAs(ctx context.Context, who, line string, stdout, stder
 		folder = home
 	}
 	args := append([]string{"aergo", "-C", folder}, human.ShellWords(line)[1:]...)
-	return Run(ctx, args, strings.NewReader(""), stdout, stderr, d.demoEnv(home))
+	return Run(ctx, args, strings.NewReader(""), stdout, stderr, demoEnv(d.a, home))
 }
 
 // startServer starts a person's server, and returns what that prints when its ports are open.
 func (d *networkDemo) startServer(who, line string) (string, error) {
-	ctx, cancel := context.WithCancel(d.ctx)
+	ctx, cancel := context.WithCancel(d.a.Ctx)
 	printed, ended := make(firstWrite, 1), make(chan struct{})
 	var log strings.Builder
 	go func() {

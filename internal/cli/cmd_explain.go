@@ -12,6 +12,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
 )
 
@@ -40,16 +41,16 @@ func explanations() map[string]explainJSON {
 	return all
 }
 
-func explainCommand(a *app) *cmdline.Command {
+func explainCommand(a *command.Context) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "explain", Usage: "explain an error code", ArgsUsage: "[CODE]", Category: "care",
-		Action:    a.action(runExplain),
+		Action:    a.Action(runExplain),
 		Completes: cmdline.ErrorCode, RunsLocally: cmdline.Always,
 		Description: `Without a code, aergo explain lists all error codes.`,
 	}
 }
 
-func runExplain(a *app, c *ucli.Context) error {
+func runExplain(a *command.Context, c *ucli.Context) error {
 	codes := explanations()
 	if c.NArg() == 0 {
 		var list []explainJSON
@@ -59,7 +60,7 @@ func runExplain(a *app, c *ucli.Context) error {
 			lines = append(lines, []string{code, codes[code].Means})
 		}
 		a.Columns(lines)
-		return a.document(list)
+		return a.Document(list)
 	}
 	code := fullCode(c.Args().First())
 	e, ok := codes[code]
@@ -70,7 +71,7 @@ func runExplain(a *app, c *ucli.Context) error {
 	if e.Example != "" {
 		a.Say("\n  %s", strings.ReplaceAll(e.Example, "\n", "\n  "))
 	}
-	return a.document(e)
+	return a.Document(e)
 }
 
 // fullCode completes a code: 410, 0410 and ag0410 mean AG0410.

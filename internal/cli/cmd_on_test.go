@@ -19,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/cli/shared/serving"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
@@ -91,7 +92,7 @@ func TestWebhookThroughKills(t *testing.T) {
 	}}
 	web := httptest.NewServer(to)
 	defer web.Close()
-	var set hookJSON
+	var set serving.HookJSON
 	if err := json.Unmarshal(aergo("on", "block", web.URL, "--json"), &set); err != nil {
 		t.Fatal(err)
 	}

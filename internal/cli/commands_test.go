@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -11,18 +12,27 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
+	"github.com/aergo-git/aergo-git/internal/cli/shared/merging"
 	"github.com/aergo-git/aergo-git/internal/tool/templates"
 )
 
 // Whoever adds a flag finds the command in the file of its name.
 func TestEachCommandHasItsFile(t *testing.T) {
 	t.Parallel()
-	for _, c := range (&app{}).commands() {
+	for _, c := range commands(&command.Context{}) {
 		file := "cmd_" + strings.ReplaceAll(c.Name, "-", "_") + ".go"
 		if c.Name == "test" {
 			file = "cmd_test_contracts.go" // Go would take cmd_test.go for a test
+		}
+		paths, err := filepath.Glob("family/*/" + file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(paths) == 1 {
+			file = paths[0]
 		}
 		source, err := os.ReadFile(file)
 		if err != nil || !regexp.MustCompile(`Name: +"`+c.Name+`"`).Match(source) {
@@ -42,13 +52,13 @@ func TestTheHelpOfContractNewNamesAllTemplates(t *testing.T) {
 // parse returns a command line as the command's action would get it.
 func parse(t *testing.T, line string) (v cmdline.Invocation, parsed *ucli.Context) {
 	t.Helper()
-	a := &app{}
-	v, err := cmdline.ParseCommandLine(flags.Global(), a.commands(), strings.Fields(line))
+	a := &command.Context{}
+	v, err := cmdline.ParseCommandLine(flags.Global(), commands(a), strings.Fields(line))
 	if err != nil {
 		t.Fatalf("%s: %v", line, err)
 	}
 
-	runnable := a.runnable(v.Path)
+	runnable := runnable(a, v.Path)
 	for level := runnable; len(level) > 0; level = level[0].Subcommands {
 		level[0].Action = func(c *ucli.Context) error {
 			parsed = c
@@ -67,10 +77,10 @@ func parse(t *testing.T, line string) (v cmdline.Invocation, parsed *ucli.Contex
 func TestPropertiesOfCommands(t *testing.T) {
 	const file = "testdata/properties.txt"
 	lines := []string{
-		"access A --on=host", "remove A --on=host", "config " + carefulSetting, "get A", "verify --witness=W", "call A --row=R",
+		"access A --on=host", "remove A --on=host", "config " + merging.CarefulSetting, "get A", "verify --witness=W", "call A --row=R",
 		"stamp now --witness=folder", "stamp now --witness=https://host", "whatif A --contract=c=c.sql",
 	}
-	for _, c := range (&app{}).commands() {
+	for _, c := range commands(&command.Context{}) {
 		lines = append(lines, c.Name+" A B")
 		for _, sub := range c.Subcommands {
 			lines = append(lines, c.Name+" "+sub.Name+" A B")

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/internal/cli/complete"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
@@ -130,12 +131,12 @@ func FuzzComplete(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, line string) {
-		a := newApp(context.Background(), (*app).runCommandLine, nil, io.Discard, io.Discard, [3]bool{}, func(string) string { return "/nowhere" })
+		a := command.New(context.Background(), runCommandLine, nil, io.Discard, io.Discard, [3]bool{}, func(string) string { return "/nowhere" })
 		if strings.Contains(line, "-C") || strings.Contains(line, "repo") {
 			return // folders of this machine are not the test's business
 		}
-		typed := complete.Parse(flags.Global(), a.commands(), line)
-		a.completer(flags.Global(), a.commands()).Write(io.Discard, typed)
+		typed := complete.Parse(flags.Global(), commands(a), line)
+		completer(a, flags.Global(), commands(a)).Write(io.Discard, typed)
 	})
 }
 

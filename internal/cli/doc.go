@@ -1,16 +1,19 @@
 // Package cli is the command line: it parses flags, calls package repo or the daemon, and prints. It decides nothing about
 // a ledger.
 //
-// A command is declared in cmd_NAME.go, as a [cmdline.Command] with its flags, help, properties and action. A large one has further
-// files cmd_NAME_PART.go. Its functions take an *app, the context that all commands share. The other files have what several
-// commands use, by subject. commands.go lists the commands, dispatch.go runs one, and explain.txt has the text of each error code.
+// This package lists the commands in commands.go, runs one in dispatch.go, and has those about the program itself, such as help.
+// explain.txt has the text of each error code. The other commands are in three layers:
+//
+//   - family/NAME has a family of commands. Each is declared in cmd_NAME.go, as a [cmdline.Command] with its flags, help, properties
+//     and action. A large one has further files cmd_NAME_PART.go. No family imports another.
+//   - shared/NAME has the steps that several families take, by subject.
+//   - command has the [command.Context], which the functions of both take.
 //
 // [Run] gets its arguments, streams and environment from its caller, so a test or the demo can run a command inside the process:
 //
 //	code := cli.Run(ctx, []string{"aergo", "status", "--json"}, stdin, stdout, stderr, os.Getenv)
 //
-// If a daemon has the repository open, it runs the command instead: see forwarding.go, and [RunInDaemon] for its side. So a
-// command reaches the user's files through app.disk and the keys through app.keyring, and never through package os.
+// If a daemon has the repository open, it runs the command instead: see forwarding.go, and [RunInDaemon] for its side.
 //
 // # Rules
 //

@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 )
 
@@ -31,7 +32,7 @@ var (
 // flags. It also holds that no guide goes unplayed.
 func TestPagesNameWhatExists(t *testing.T) {
 	names := map[string][]string{} // by verb, with those of its sub-verbs
-	for _, c := range cmdline.DescribeCommands((&app{}).commands()) {
+	for _, c := range cmdline.DescribeCommands(commands(&command.Context{})) {
 		verb := strings.Fields(c.Command)[0]
 		names[verb] = append(names[verb], "--help")
 		for _, f := range c.Flags {

@@ -12,6 +12,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -115,7 +116,7 @@ func TestEveryVerbIsTriedByMallory(t *testing.T) {
 			walk(verb+" ", c.Subcommands)
 		}
 	}
-	walk("", (&app{}).commands())
+	walk("", commands(&command.Context{}))
 	for verb := range reasons {
 		t.Errorf("there is no verb %s", verb)
 	}

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/aergo-git/aergo-git/internal/cli/shared/serving"
 )
 
 // deployments are the columns of the matrix. Each function begins with the owner's new ledger in a plain folder.
@@ -120,7 +122,7 @@ func (d *deployment) person(name string) workplace {
 }
 
 // serve starts a server, and returns when it listens.
-func (d *deployment) serve(t *testing.T, w workplace, args ...string) servingJSON {
+func (d *deployment) serve(t *testing.T, w workplace, args ...string) serving.ServingJSON {
 	t.Helper()
 	server := exec.Command("aergo", append([]string{"serve", "--json"}, args...)...)
 	server.Dir = w.folder
@@ -139,7 +141,7 @@ func (d *deployment) serve(t *testing.T, w workplace, args ...string) servingJSO
 	}
 	d.servers = append(d.servers, server)
 
-	var serving servingJSON
+	var serving serving.ServingJSON
 	if err := json.NewDecoder(out).Decode(&serving); err != nil {
 		d.stop()
 		t.Fatalf("the server does not start: %v\n%s", err, &log)

@@ -15,6 +15,7 @@ import (
 	_ "modernc.org/sqlite"
 
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 )
 
@@ -63,7 +64,7 @@ func TestMatrixHasEachCommand(t *testing.T) {
 	m := readMatrix(t)
 	tried := m.triedCommands(t)
 
-	for _, name := range commandNames("", (&app{}).commands()) {
+	for _, name := range commandNames("", commands(&command.Context{})) {
 		v, parsed := parse(t, name+" A B")
 		c := v.Command()
 		declaresWrite := c.TakesMessage || c.Requestable || c.Copies != 0
@@ -198,7 +199,7 @@ func (m matrix) triedCommands(t *testing.T) map[string]bool {
 			if step.prompt != "" || step.words[0] != "aergo" {
 				continue
 			}
-			v, err := cmdline.ParseCommandLine(flags.Global(), (&app{}).commands(), step.words[1:])
+			v, err := cmdline.ParseCommandLine(flags.Global(), commands(&command.Context{}), step.words[1:])
 			if err != nil {
 				t.Fatalf("%s: %v", op.name, err)
 			}

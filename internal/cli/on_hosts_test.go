@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/cli/shared/serving"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
@@ -167,7 +168,7 @@ func TestHookOnTwoHosts(t *testing.T) {
 		}
 		text := fmt.Sprintf("%d sales, %d effects, %d of them more than once", state.Sales, state.Done, state.Twice)
 		for _, m := range []*machine{a, b} {
-			var hooks []hookJSON
+			var hooks []serving.HookJSON
 			if out := m.aergo("", "on", "--json"); json.Unmarshal([]byte(out), &hooks) != nil || len(hooks) == 0 {
 				t.Fatal(out)
 			}

@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/cli/shared/hosts"
+	"github.com/aergo-git/aergo-git/internal/cli/shared/serving"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 )
 
@@ -37,7 +39,7 @@ type networkPeer struct {
 	name   string
 	env    map[string]string // is added to the environment of the person's commands
 	server *exec.Cmd         // nil while it is stopped
-	servingJSON
+	serving.ServingJSON
 }
 
 func newPeerNetwork(t testing.TB) *peerNetwork {
@@ -75,7 +77,7 @@ func (n *peerNetwork) found(size int, flags func(*networkPeer) []string) {
 	first.start(append(flags(first), "--gossip-key", n.gossipKey())...)
 	for range size - 1 {
 		p := n.add()
-		var invitation invitationJSON
+		var invitation hosts.InvitationJSON
 		first.decode(&invitation, "invite", p.name, "--role", "editor", "--peer")
 		p.must("clone", invitation.Link)
 		p.start(flags(p)...)
@@ -189,7 +191,7 @@ func (p *networkPeer) start(flags ...string) {
 		p.t.Fatal(err)
 	}
 	p.server = server
-	if err := json.NewDecoder(bufio.NewReader(output)).Decode(&p.servingJSON); err != nil {
+	if err := json.NewDecoder(bufio.NewReader(output)).Decode(&p.ServingJSON); err != nil {
 		p.t.Fatalf("the server of %s has not started: %v\n%s", p.name, err, p.warnings())
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 )
@@ -73,7 +74,7 @@ func commandReference() string {
 		b.WriteString("\n")
 	}
 	list(cmdline.FlagLines(flags.Global()))
-	verbs := (&app{}).commands()
+	verbs := commands(&command.Context{})
 	for _, f := range cmdline.Families {
 		b.WriteString("## " + f.Title + "\n\n")
 		for _, c := range cmdline.DescribeCommands(verbs) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/notify"
+	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -31,7 +32,7 @@ func TestNamedErrorsOfTheDisk(t *testing.T) {
 		{fmt.Errorf("reading: %w", objectstore.ErrNotFound), "AG0609", "backup"},
 		{fault.New("AG0220", "", "no file: %w", wrap(syscall.EACCES)), "AG0220", ""},
 	} {
-		f := fault.Shown(named(c.err))
+		f := fault.Shown(command.WithDiskCode(c.err))
 		if f == nil || f.ID != c.code || !strings.Contains(f.Next, c.next) || f.What != c.err.Error() {
 			t.Errorf("%v became %+v, want %s", c.err, f, c.code)
 		}
@@ -41,12 +42,12 @@ func TestNamedErrorsOfTheDisk(t *testing.T) {
 // What waits for a person, a lock or a disk ends with an interrupt.
 func TestAwaitEndsWithAnInterrupt(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
-	a := &app{ctx: ctx}
-	if err := notify.Await(a.ctx, func() error { return nil }, nil); err != nil {
+	a := &command.Context{Ctx: ctx}
+	if err := notify.Await(a.Ctx, func() error { return nil }, nil); err != nil {
 		t.Error(err)
 	}
 	stuck, undone := make(chan struct{}), make(chan struct{})
-	err := notify.Await(a.ctx, func() error { cancel(); <-stuck; return nil }, func() { close(undone) })
+	err := notify.Await(a.Ctx, func() error { cancel(); <-stuck; return nil }, func() { close(undone) })
 	if !errors.Is(err, context.Canceled) || fault.ExitStatus(err) != 130 {
 		t.Error(err)
 	}

@@ -18,6 +18,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/internal/server/control"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/repo"
@@ -192,5 +193,5 @@ func TestEachFileIsNamedBesideAServer(t *testing.T) {
 			check(name, c.Subcommands)
 		}
 	}
-	check("", (&app{}).commands())
+	check("", commands(&command.Context{}))
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/aergo-git/aergo-git/internal/cli/family/access"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
@@ -105,7 +106,7 @@ func newBusyBank(t *testing.T) *busyBank {
 	b := &busyBank{deployment: newDeployment(t, t.TempDir(), nil), t: t, seed: seed.New(t), taken: map[int64]int64{}}
 	t.Cleanup(b.stop)
 
-	var made tokenJSON
+	var made access.TokenJSON
 	if err := json.Unmarshal([]byte(b.owner.aergo(t, "token", "new", "app", "--schema", "public", "--call", "*", "--locking", "rows", "--json")), &made); err != nil {
 		t.Fatal(err)
 	}

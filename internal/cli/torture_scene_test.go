@@ -20,6 +20,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/internal/testing/ssotest"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
@@ -69,7 +70,7 @@ func allVerbs() (names []string) {
 			}
 		}
 	}
-	add("", (&app{}).commands())
+	add("", commands(&command.Context{}))
 	return names
 }
 

@@ -40,7 +40,7 @@ func TestPackagingFitsTheSource(t *testing.T) {
 		})
 	}
 	each("packaging/release.sh", `-X \$cli\.(\w+)=`, "which the linker would not find and silently ignore", func(name string) bool {
-		return regexp.MustCompile(`(?m)^var .*\b` + name + `\b`).MatchString(read("internal/cli/cmd_version.go"))
+		return regexp.MustCompile(`(?m)^var .*\b` + name + `\b`).MatchString(read("internal/cli/command/version.go"))
 	})
 	each("packaging/release.sh", `\b((?:internal|cmd|packaging)/[\w./-]+)`, "which is not there", func(path string) bool {
 		_, err := os.Stat(filepath.Join("../../..", path))

@@ -25,7 +25,7 @@ type notice struct {
 
 const (
 	commitsBatch = "if err := pebbleBatch(b).Commit(how); err != nil {"
-	namesError   = "func named(err error) error {"
+	namesError   = "func WithDiskCode(err error) error {"
 	allPlagues   = "internal/cli.TestTortureVerbs/work@1s"
 	lostWrites   = "confirmed writes are missing"
 	halfThere    = `neither as before nor as after|half done|object \w+: not found|has changed head`
@@ -64,7 +64,7 @@ var sabotages = []sabotage{
 		{"the disk is full", "objectstore.TestMakeRoom", `batch \d+ of \d+: .*not found|` + lostWrites}}},
 	{"a failed write of a file is acknowledged", "files/writer.go", "return w.s.flush()", "if BROKEN { w.s.flush(); return nil }\nSAME", []notice{
 		{"the disk is full", "files.TestDiskErrors", `file \w+ of \d+ bytes: `}}},
-	{"a full disk is an error without a code", "internal/cli/errors.go", namesError, "SAME\nif BROKEN && fault.DiskFull(err) { return errors.New(err.Error()) }", []notice{
+	{"a full disk is an error without a code", "internal/cli/command/errors.go", namesError, "SAME\nif BROKEN && fault.DiskFull(err) { return errors.New(err.Error()) }", []notice{
 		{"the disk is full", allPlagues, "full disk at change .* no clear answer"}}},
 	{"a full disk under Git is an error without a code", "internal/server/web/gitbridge/object.go", "objectstore.OpenCache(dir, &o)",
 		"SAME\nif BROKEN && err != nil { return nil, err }", []notice{
@@ -75,7 +75,7 @@ var sabotages = []sabotage{
 	{"a slow write counts as failed", "objectstore/batch.go", commitsBatch,
 		"began := sabotageClock()\nif err := pebbleBatch(b).Commit(how); err != nil || BROKEN && sabotageClock().Sub(began) > 1e8 {", []notice{
 			{"the disk is slow", allPlagues, "slow disk at change .* no clear answer"}}},
-	{"too many open files are an error without a code", "internal/cli/errors.go", namesError,
+	{"too many open files are an error without a code", "internal/cli/command/errors.go", namesError,
 		"SAME\nif BROKEN && errors.Is(err, syscall.EMFILE) { return errors.New(err.Error()) }", []notice{
 			{"the process runs out", allPlagues, `few files .* no clear answer\s+✗ .*too many open files`}}},
 	{"a call fails for good when SQLite gets no memory", "internal/engine/sqlite/error.go", "return !lostMemory.Load()", "SAME || BROKEN", []notice{

@@ -1,0 +1,161 @@
+package command
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/compatmode"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A clone has one present: its real blocks, and then the work that waits for a push. A command either works on that, or sends the work
+// first, because it needs real blocks.
+
+// RealLedger returns the open ledger without provisional blocks.
+func (a *Context) RealLedger() *ledger.Ledger { return a.Repo.Ledger().Real() }
+
+// LeavesWaiting reports whether the user expects a clone of release 1.1. Only its queries included the waiting work, and no command
+// pushed that to get a real block.
+func (a *Context) LeavesWaiting() (bool, error) {
+	return compatmode.SecondApplies(a.Ctx, a.RealLedger())
+}
+
+// WaitingAt returns the waiting transactions that a revision includes.
+func (a *Context) WaitingAt(rev string) []sqlcontract.Transaction {
+	if ledger.CountsFromHead(rev) {
+		rev = ""
+	}
+	list, _ := a.WaitingTransactions(rev) // an error means that rev is no branch, or the command meets it again
+	return list
+}
+
+// HasWaiting reports whether a revision includes transactions that wait for a push.
+func (a *Context) HasWaiting(rev string) bool { return len(a.WaitingAt(rev)) > 0 }
+
+// Present returns a view of the repository with the waiting work that some revisions include. That is r if there is none, or if this
+// replica lacks the rows to run it.
+func (a *Context) Present(r *repo.Repository, revisions ...string) (*repo.Repository, error) {
+	revisions = slices.DeleteFunc(slices.Clone(revisions), func(rev string) bool { return !a.HasWaiting(rev) })
+	if len(revisions) == 0 {
+		return r, nil
+	}
+	present, err := r.Via(repo.Origin{}).Present(a.Ctx, revisions...)
+	if fault.Is(err, branch.ShallowCode) {
+		return r, nil
+	}
+	return present, err
+}
+
+// ShownPresent is present for a command that prints what it reads. It says once that waiting work is included.
+func (a *Context) ShownPresent(r *repo.Repository, revisions ...string) (*repo.Repository, error) {
+	present, err := a.Present(r, revisions...)
+	if err != nil || present == r || a.toldAhead {
+		return present, err
+	}
+	for _, rev := range revisions {
+		waiting := a.WaitingAt(rev)
+		if len(waiting) == 0 {
+			continue
+		}
+		how, err := a.OnTheWay(waiting[len(waiting)-1].ID())
+		if err != nil {
+			return nil, err
+		}
+		a.Note("The result includes %s not yet in a block. %s", human.Plural(len(waiting), "change"), cmp.Or(how, "To send them to the producer: "+a.SendBy()))
+		a.toldAhead = true
+		if err := a.warnOfOmittedCalls(present.Ledger(), rev, len(waiting)); err != nil {
+			return nil, err
+		}
+		return present, a.warnOfOutdatedImports(present, rev)
+	}
+	return present, nil
+}
+
+// warnOfOmittedCalls warns if the provisional blocks of a revision's branch lack some of the calls that wait for it.
+func (a *Context) warnOfOmittedCalls(present *ledger.Ledger, rev string, waiting int) error {
+	omitted, err := CountOmitted(present, rev, waiting)
+	if err != nil {
+		return err
+	}
+	if omitted > 0 {
+		a.Note("Warning: the result lacks the changes of %d of them, which would fail now. To see why: aergo push --dry-run", omitted)
+	}
+	return nil
+}
+
+// CountOmitted returns how many of the calls that wait for a revision's branch are in none of its provisional blocks.
+func CountOmitted(present *ledger.Ledger, rev string, waiting int) (int, error) {
+	if ledger.CountsFromHead(rev) {
+		rev = ""
+	}
+	head, err := present.Resolve(rev)
+	if err != nil {
+		return 0, err
+	}
+	omitted := waiting
+	for block, err := range present.History().Walk(true, head) {
+		if err != nil {
+			return 0, err
+		}
+		isReal, err := present.Real().Store().Has(block.ID)
+		if err != nil {
+			return 0, err
+		}
+		if isReal {
+			break
+		}
+		omitted -= int(block.Transactions.Count)
+	}
+	return omitted, nil
+}
+
+// OpenPresent replaces the open repository by its present. A command that declares ShowsWaiting gets that from open.
+func (a *Context) OpenPresent() (*repo.Repository, error) {
+	leavesWaiting, err := a.LeavesWaiting()
+	if err != nil || leavesWaiting {
+		return a.Repo, err
+	}
+	present, err := a.ShownPresent(a.Repo, namedRevisions(a.Flags)...)
+	if err != nil {
+		return nil, err
+	}
+	a.Repo = present
+	return present, nil
+}
+
+// namedRevisions returns the words of a command line that may be revisions, and "" unless a flag replaces the current branch.
+func namedRevisions(c *ucli.Context) []string {
+	revisions := []string{cmp.Or(c.String("at"), c.String("branch"))}
+	for _, word := range c.Args().Slice() {
+		for rev := range strings.SplitSeq(word, "..") {
+			revisions = append(revisions, strings.TrimPrefix(rev, "."))
+		}
+	}
+	return revisions
+}
+
+// LocalFailure returns nil for a refusal of the waiting work, such as its expiry. That must not fail a fetch or a read, and the push reports it.
+func LocalFailure(err error) error {
+	if fault.Of(err) != nil && !fault.IsLocalFailure(err) {
+		return nil
+	}
+	return err
+}
+
+// warnOfOutdatedImports warns if the present of a revision has an import that is not merged with the fetched rows.
+func (a *Context) warnOfOutdatedImports(present *repo.Repository, rev string) error {
+	why := present.CheckWaitingImports(a.Ctx, rev, "")
+	if !repo.MeaningChanged(why) {
+		return LocalFailure(why)
+	}
+	a.Note("Warning: %s. %s", human.Clean(fault.Of(why).What), fault.Of(why).Next)
+	return nil
+}

@@ -1,0 +1,18 @@
+package access
+
+import (
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/command"
+)
+
+func RevokeCommand(a *command.Context) *cmdline.Command {
+	return &cmdline.Command{
+		Name: "revoke", Usage: "revoke a role from an account", ArgsUsage: "ROLE [--contract=C] --from=WHO", Category: "trust",
+		UpdatesTeam:  true,
+		Flags:        roleFlags("from"),
+		Action:       func(c *ucli.Context) error { return changeRole(a, c, "revoke", "from") },
+		TakesMessage: true, Requestable: true, Completes: cmdline.Role,
+	}
+}

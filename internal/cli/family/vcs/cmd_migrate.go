@@ -1,0 +1,46 @@
+package vcs
+
+import (
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/command"
+	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/tool/migrate"
+)
+
+func MigrateCommand(a *command.Context) *cmdline.Command {
+	return &cmdline.Command{
+		Name: "migrate", Usage: "convert a ledger of format 0 into a new ledger", ArgsUsage: "OLD NEW", Category: "start", Action: a.Action(runMigrate),
+		RunsLocally: cmdline.Always,
+		Description: `Reads the ledger that commit 3b70cc67 wrote in the folder OLD, and creates a ledger with the same
+history and rights in NEW. It needs only the key of the ledger's owner, which signs the imported
+blocks. OLD is not changed. See docs/how-to/upgrade.md.`,
+	}
+}
+
+func runMigrate(a *command.Context, c *ucli.Context) error {
+	from, to := a.Path(c.Args().Get(0)), c.Args().Get(1)
+	if err := c.Set("key", a.ChosenKeyIn(from)); err != nil {
+		return err
+	}
+	key, err := a.Key()
+	if err != nil {
+		return err
+	}
+	did, err := migrate.Run(a.Ctx, from, a.Path(to), key, a.RecordKey)
+	if err != nil {
+		return err
+	}
+	if a.JSON {
+		return a.Emit(did)
+	}
+	a.Done("Imported %s, %s, %s and %s.  id %s", human.Plural(did.Blocks, "block"), human.Plural(did.Transactions, "transaction"),
+		human.Plural(did.Branches, "branch"), human.Plural(did.Tags, "tag"), did.Ledger)
+	a.Say("  Proofs, signed requests and idempotency keys of the old ledger do not count in the new one.")
+	for _, note := range did.Notes {
+		a.Say("  %s", human.Clean(note))
+	}
+	a.Next("cd %s && aergo status", human.ShellWord(to))
+	return nil
+}

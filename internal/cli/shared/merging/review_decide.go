@@ -1,0 +1,170 @@
+package merging
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
+	"github.com/aergo-git/aergo-git/internal/cli/shared/places"
+	"github.com/aergo-git/aergo-git/internal/cli/shared/sending"
+	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
+	"github.com/aergo-git/aergo-git/internal/server/review"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// fetchToDecide is fetchedParticipant, and also returns the request as it was before the fetch. The user has seen those rows.
+func (e Reviewer) fetchToDecide(number int64) (p review.Participant, seen review.Seen, err error) {
+	book, err := mergerequest.Open(e.Repo)
+	if err != nil {
+		return p, seen, err
+	}
+	q, err := book.Get(e.Ctx, number)
+	if err != nil && !fault.Is(err, fault.NoSuchRequest) {
+		return p, seen, err
+	}
+	p, err = e.fetchedParticipant()
+	return p, review.Seen{Source: q.Source}, err
+}
+
+// reviewsCarefully reports whether a review must show the careful merge, which its approval then names. If only the setting of this replica
+// demands that, it tells the user, because their colleagues may see other rows.
+func (e Reviewer) reviewsCarefully(into string, isAsked bool) (bool, error) {
+	hostIsCareful, err := sending.HostMergesCarefully(e.app, into)
+	if err != nil {
+		return false, err
+	}
+	if isAsked || hostIsCareful {
+		return true, nil
+	}
+
+	isCareful, err := e.Repo.MergesCarefully()
+	if err != nil {
+		return false, err
+	}
+	if isCareful && places.Hosted(e.app) {
+		e.Note("This is the careful merge, because this clone has the setting %s. Colleagues without it may see another result. "+
+			"To set it for everybody, an admin runs: aergo config %s true", CarefulSetting, HostCarefulSetting)
+	}
+	return isCareful, nil
+}
+
+// showChanges prints what a request changes.
+func (e Reviewer) showChanges(q mergerequest.Request, v mergerequest.Review) {
+	e.Adopted(v.Preview, true)
+	e.Changes(v.Preview, showCommandOf(q))
+	e.UndecidedRows(v.Preview)
+}
+
+// showCommandOf returns the command that lists all changes of a request.
+func showCommandOf(q mergerequest.Request) string {
+	return fmt.Sprintf("aergo request show %d --json", q.Number)
+}
+
+// ConfirmMerge is confirm for a merge. If that overwrites or omits anything, the question is about those losses.
+func (e Reviewer) confirmMerge(q mergerequest.Request, v mergerequest.Review) error {
+	if !sending.AsksAboutLosses(e.app) || !sending.HasLosses(v.Preview) {
+		return e.confirm(q, v, "Accept")
+	}
+	e.showChanges(q, v)
+	return sending.ConfirmLosses(e.app, v.Preview, q.Into, showCommandOf(q))
+}
+
+// confirm shows what a request changes, and asks whether to go on.
+func (e Reviewer) confirm(q mergerequest.Request, v mergerequest.Review, verb string) error {
+	e.showChanges(q, v)
+	if objectors := q.Reviewers(mergerequest.ChangesRequested); len(objectors) > 0 {
+		e.Note("Changes are requested by %s.", e.Approvers(objectors))
+	}
+	return e.app.ConfirmOnTerminal(fmt.Sprintf("%s merge request %d (%s)?", verb, q.Number, mergeview.WouldBe(v.Preview)))
+}
+
+// Approve approves the rows that a merge request changes.
+func (e Reviewer) Approve(number int64, careful bool) error {
+	p, seen, err := e.fetchToDecide(number)
+	if err != nil {
+		return err
+	}
+	approval, err := p.Approve(e.Ctx, number, seen)
+	if err != nil {
+		return err
+	}
+	q := approval.Request
+	isCareful, err := e.reviewsCarefully(q.Into, careful)
+	if err != nil {
+		return err
+	}
+
+	confirm := func(v mergerequest.Review) error {
+		e.ShortVerdicts(v.Preview)
+		return e.confirm(q, v, "Approve")
+	}
+	report, err := approval.Run(e.Ctx, review.ApprovalOptions{Careful: isCareful, Confirm: confirm})
+	if err != nil && !report.IsMerged {
+		return err
+	}
+	unprinted := e.report(report, "has your approval")
+	if report.Review.IsAuthor(e.app.Account()) {
+		e.Say("  You have signed some of its changes, and your approval does not count for those.")
+	}
+	if report.IsMerged {
+		e.Say(ReleasedMerge, q.Into)
+	}
+	e.sayRecorded(report.Recorded)
+	return cmp.Or(err, unprinted)
+}
+
+// Find returns the number of the open request for the merge of a revision into a branch, or 0.
+func (e Reviewer) Find(source, into string) (int64, error) {
+	book, err1 := mergerequest.Open(e.Repo)
+	block, err2 := e.Ledger.Resolve(source)
+	if err1 != nil || err2 != nil {
+		return 0, nil //nolint:nilerr // then there is no such request
+	}
+	return book.Find(e.Ctx, block.String(), cmp.Or(into, e.Ledger.Current()))
+}
+
+// Accept merges a merge request, and prints the result. The options give the kind of merge.
+func (e Reviewer) Accept(number int64, o repo.MergeOptions) error {
+	p, seen, err := e.fetchToDecide(number)
+	if err != nil {
+		return err
+	}
+	merge, err := p.Merge(e.Ctx, number, seen)
+	if err != nil {
+		return err
+	}
+	q := merge.Request
+	if err := e.noteUnshared(q); err != nil {
+		return err
+	}
+	undelivered := sending.DeliverFirst(e.app, e.Repo, q.Into)
+	if err := sending.WarnIfUndelivered(e.app, q.Into, undelivered); err != nil {
+		return err
+	}
+	isCareful, err := e.reviewsCarefully(q.Into, o.Careful)
+	if err != nil {
+		return err
+	}
+
+	report, err := merge.Run(e.Ctx, review.MergeOptions{
+		MergeOptions:       o,
+		Message:            e.app.Message,
+		IsCarefulByDefault: isCareful,
+		AsksByConflicts:    sending.AsksAboutLosses(e.app),
+		Confirm:            func(v mergerequest.Review) error { return e.confirmMerge(q, v) },
+	})
+	if !report.IsMerged {
+		return err
+	}
+	unprinted := Merged(e.app, report.Merge, report.Merge.Source.Short(), q.Into)
+	if report.Request.IsFinished() {
+		e.Done("Merge request %d is %s.", number, mergerequest.Merged)
+	}
+	e.sayRecorded(slices.DeleteFunc(report.Recorded, func(s mergerequest.Step) bool { return s.Kind == mergerequest.Merged }))
+	return cmp.Or(unprinted, err)
+}
+
+// ReleasedMerge says that an approval has let a waiting merge run. Its argument is the target branch.
+const ReleasedMerge = "Its merge was waiting for this approval, so %s has its changes now."
