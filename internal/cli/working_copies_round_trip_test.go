@@ -168,5 +168,5 @@ func TestRefusalsNameTheCause(t *testing.T) {
 	}
 	s.must(os.WriteFile(s.file, []byte("name,price\ntea,4\n"), 0o600))
 	s.refuses("not a database", "track", s.file)
-	s.refuses("aergo call", "commit")
+	s.refuses("aergo sql", "commit")
 }

@@ -188,5 +188,5 @@ func TestReadOnlyTracksNothing(t *testing.T) {
 	s.refuses("read", "checkout", "app", "--force", "--read-only")
 	s.aergo("track", "--stop", "app")
 	s.aergo("checkout", "app", filepath.Join(t.TempDir(), "out.db"), "--read-only")
-	s.refuses("aergo call", "commit")
+	s.refuses("aergo sql", "commit")
 }

@@ -82,7 +82,11 @@ func (b *Batch) open(ctx context.Context, file io.ReadSeeker, o Options) error {
 	if err != nil {
 		return err
 	}
-	b.Count, b.LeftOut, b.Notes = int(table.Count), table.LeftOut, slices.Concat(table.Notes, importview.LeftOut(table.LeftOut, table.Unit), notes)
+	b.Count, b.LeftOut = int(table.Count), table.LeftOut
+	if note := table.EncodingNote.String(); note != "" {
+		b.Notes = []string{note}
+	}
+	b.Notes = slices.Concat(b.Notes, table.Notes, importview.LeftOut(table.LeftOut, table.Unit), notes)
 	if len(b.Unused) > 0 {
 		b.Notes = append(b.Notes, fmt.Sprintf("No argument of %s takes these columns, so they are left out: %s.", o.Call, strings.Join(slicesx.Map(b.Unused, strconv.Quote), ", ")))
 	}
