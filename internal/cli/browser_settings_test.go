@@ -4,7 +4,7 @@ package cli
 func (u browserUser) changesSettings() {
 	u.Helper()
 	u.arrives("she reads the history", u.opensTab("history"), sees(".log", "merged request 1, New price "+markup), sees(".log", "ben changed 1 row of item"),
-		sees(".log", "imported a file into item: 2 new"), until(`document.querySelectorAll(".log li").length == 4`))
+		sees(".log", "imported prices "+markup+".csv into item: 2 new"), until(`document.querySelectorAll(".log li").length == 4`))
 
 	const key, review, create = "form[data-change=change-key]", "form[data-change=require-review]", "form[data-change=create-branch]"
 	opensTable := inOrder(u.opensTab("tables"), u.opens(`main a[href*="/tables/stock/item"]`))
