@@ -3,6 +3,7 @@ package ledger
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
@@ -207,8 +208,13 @@ func (r *Ledger) EditAdvice(state objectstore.Hash, contract string, account obj
 	if err != nil {
 		return "", err
 	}
-	if isTeams, err := r.IsTeams(); err != nil || isTeams {
-		return teamAdvice(rights, r.Called(account)), err
+	isTeams, err := r.IsTeams()
+	if err != nil {
+		return "", err
+	}
+	if isTeams {
+		admins, err := r.adminNames()
+		return teamAdvice(rights, r.Called(account), admins), err
 	}
 	editors, err := r.teamEditors(state, nil)
 	if err != nil {
@@ -234,8 +240,31 @@ func (r *Ledger) EditAdvice(state objectstore.Hash, contract string, account obj
 	return "an admin can make you an editor of the team's tables: " + grant + "\nyou can write " + t.Name + " when " + share, nil
 }
 
+// adminNames returns the names of the admins who are people.
+func (r *Ledger) adminNames() (names []string, err error) {
+	directory, err := r.directory.Head()
+	if err != nil {
+		return nil, err
+	}
+	admins, err := directory.Admins()
+	if err != nil {
+		return nil, err
+	}
+	for _, admin := range admins {
+		isHeld, err := directory.IsHeldByTeam(admin)
+		if err != nil {
+			return nil, err
+		}
+		if !isHeld {
+			names = append(names, r.Called(admin))
+		}
+	}
+	slices.Sort(names)
+	return names, nil
+}
+
 // teamAdvice is EditAdvice in a team's ledger.
-func teamAdvice(rights sqlcontract.Rights, who string) string {
+func teamAdvice(rights sqlcontract.Rights, who string, admins []string) string {
 	c := rights.Contract()
 	switch {
 	case sqlcontract.HasOwnRules(c):
@@ -245,6 +274,6 @@ func teamAdvice(rights sqlcontract.Rights, who string) string {
 	case rights.IsEditor:
 		return "only an admin can call this action\nyou can propose the change on a branch: aergo switch -c NAME"
 	}
-	return "an admin can make you an editor of the team's tables: aergo grant editor --to " + who +
+	return "you are not an editor; an admin (" + strings.Join(admins, ", ") + ") can make you one: aergo grant editor --to " + who +
 		"\na writer can also propose the change on a branch: aergo switch -c NAME"
 }

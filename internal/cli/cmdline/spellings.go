@@ -44,6 +44,10 @@ var otherSpellings = []form{
 	{commands: "merge,pull,revert", flags: "no-edit", flag: dropped},
 	{commands: "conflicts resolve", now: "resolve"},
 	{commands: "remote rm", now: "remote remove"},
+	{commands: "protect,unprotect", now: "branch *"},
+	{commands: "branch protect", flags: "reviews", value: "0", flag: dropped, add: "--approvals=0 --require-review=false"},
+	{commands: "branch protect", flags: "reviews", value: "1", flag: dropped, add: "--approvals=0 --require-review"}, // merging is a review
+	{commands: "branch protect", flags: "reviews", flag: renamed, to: "approvals", add: "--require-review"},
 
 	{commands: "backup END,backup add,backup sync,backup sync-url,backup list,backup remove,backup restore", why: "a backup is a file that you name, and clone restores it", next: "aergo bundle create BACKUP"},
 	{commands: "backup verify", now: "bundle verify"},
@@ -54,6 +58,12 @@ var otherSpellings = []form{
 	{commands: "auth login", now: "login"},
 	{commands: "key create", now: "key new"},
 	{commands: "org new", now: "org create"},
+	{commands: "member list,member ls,members list,members END,member END", now: "access"},
+	{commands: "member add,members add", now: "invite"},
+	{commands: "member remove,member rm,members remove", now: "remove"},
+	{commands: "member set,members set", flags: "role", flag: lastArgument},
+	{commands: "member set ARGUMENT,members set ARGUMENT", now: "grant --only --to ARGUMENT"},
+	{commands: "token rotate", now: "token edit", add: "--new-secret"},
 	{commands: "token create,token add", now: "token new"},
 	{commands: "token delete,token remove,token rm", now: "token revoke"},
 	{commands: "device delete,device revoke,device rm", now: "device remove"},

@@ -14,6 +14,7 @@ import (
 type form struct {
 	commands string // separated by commas; after one, ARGUMENT asks for a further argument, and END for none
 	flags    string // all of its names; empty: the form is the command itself
+	value    string // of the flag; empty: any
 
 	// The equivalent:
 	now  string     // replaces the command, for which * stands, and ARGUMENT for its first argument; empty: the command stays
@@ -32,7 +33,7 @@ type flagChange int
 
 const (
 	kept         flagChange = iota
-	dropped                 // it is a switch that the equivalent does not take
+	dropped                 // the equivalent does not take it; it is a switch, unless the form names its value
 	unwrapped               // it is dropped, but the value in --FLAG=VALUE stays as an argument
 	renamed                 // it keeps its value under another name
 	lastArgument            // its value becomes the last argument
@@ -57,33 +58,62 @@ func Translate(global []ucli.Flag, verbs []*Command, args []string) (_ []string,
 			return nil, false, err
 		}
 	}
-	args, err = respell(valued, args)
+	if command, asksForHelp := helpTopic(valued, args); asksForHelp {
+		args, err = respellHelp(valued, args, command)
+		return args, othersSign, err
+	}
+
+	args, refused, err := respell(valued, args)
+	if refused.why != "" {
+		return nil, false, fault.New(fault.UnknownCommand, refused.next, "there is no command %s: %s", refused.command, refused.why)
+	}
 	return args, othersSign, err
 }
 
-// respell applies otherSpellings, also to the command after aergo help.
-func respell(valued map[string]bool, args []string) (_ []string, err error) {
-	if len(args) > 1 && args[0] == "help" {
-		command, err := respell(valued, args[1:])
-		if err != nil || slices.Equal(command, args[1:]) {
-			return args, err
-		}
-		return append([]string{"--help"}, command...), nil
+// helpTopic returns a command line without the word help, and whether it has that command or the flag --help.
+func helpTopic(valued map[string]bool, args []string) (command []string, asksForHelp bool) {
+	words, flags := positions(args, func(name string) bool { return valued[name] })
+	if len(words) > 0 && args[words[0]] == "help" {
+		return slices.Concat(args[:words[0]], args[words[0]+1:]), true
 	}
+	return args, slices.ContainsFunc(flags, func(i int) bool { return flagName(args[i]) == "help" || flagName(args[i]) == "h" })
+}
 
+// respellHelp returns the line that shows the help of a command's equivalent, or else that of the command which its error advises.
+// If the command is in no other spelling, it returns args.
+func respellHelp(valued map[string]bool, args, command []string) ([]string, error) {
+	withArguments := slices.Concat(command, []string{"ARGUMENT", "ARGUMENT"}) // some forms need them, and help ignores them
+	for _, line := range [][]string{command, withArguments} {
+		equivalent, refused, err := respell(valued, line)
+		if err != nil {
+			return nil, err
+		}
+		if refused.why != "" {
+			advised, _ := helpTopic(valued, strings.Fields(refused.next)[1:])
+			equivalent = slices.Concat(advised, equivalent)
+		}
+		if !slices.Equal(equivalent, line) {
+			return append([]string{"--help"}, equivalent...), nil
+		}
+	}
+	return args, nil
+}
+
+// respell applies otherSpellings. It stops at a form that has no equivalent, and returns that too.
+func respell(valued map[string]bool, args []string) (_ []string, refused match, err error) {
 	for _, f := range otherSpellings {
 		m, ok := f.find(valued, args)
 		if !ok {
 			continue
 		}
 		if f.why != "" {
-			return nil, fault.New(fault.UnknownCommand, f.next, "there is no command %s: %s", m.command, f.why)
+			return args, m, nil
 		}
 		if args, err = m.equivalent(); err != nil {
-			return nil, err
+			return nil, match{}, err
 		}
 	}
-	return args, nil
+	return args, match{}, nil
 }
 
 // A match is a form in a command line.
@@ -98,7 +128,7 @@ type match struct {
 // find looks for the form in a command line. valued tells which flags take a value.
 func (f form) find(valued map[string]bool, args []string) (match, bool) {
 	names := strings.Fields(f.flags)
-	hasValue := f.flag == renamed || f.flag == lastArgument
+	hasValue := f.takesValue()
 	words, flags := positions(args, func(name string) bool { return valued[name] || hasValue && slices.Contains(names, name) })
 	command := f.commandIn(args, words)
 	if command == nil {
@@ -108,11 +138,22 @@ func (f form) find(valued map[string]bool, args []string) (match, bool) {
 	m := match{form: f, args: args, command: strings.Join(command, " "), words: words}
 	for _, m.at = range flags {
 		isOff := !hasValue && strings.HasSuffix(args[m.at], "=false")
-		if slices.Contains(names, flagName(args[m.at])) && !isOff {
+		if slices.Contains(names, flagName(args[m.at])) && !isOff && (f.value == "" || f.value == m.flagValue()) {
 			return m, true
 		}
 	}
 	return m, f.flags == ""
+}
+
+// takesValue reports whether the flag of the form has a value.
+func (f form) takesValue() bool { return f.flag == renamed || f.flag == lastArgument || f.value != "" }
+
+// flagValue returns the value of the form's flag, or "" if the line ends before it.
+func (m match) flagValue() string {
+	if _, value, isJoined := strings.Cut(m.args[m.at], "="); isJoined || m.at+1 == len(m.args) {
+		return value
+	}
+	return m.args[m.at+1]
 }
 
 // commandIn returns the words of the form's command with which a command line begins, or nil. words are the positions of the
@@ -160,7 +201,7 @@ func (m match) equivalent() ([]string, error) {
 		}
 
 		name, value, hasValue := strings.Cut(m.args[i], "=")
-		if !hasValue && (m.flag == renamed || m.flag == lastArgument) {
+		if !hasValue && m.takesValue() {
 			if i++; i == len(m.args) {
 				return nil, fault.New(fault.InvalidFlagValue, "", "flag %s needs a value", name)
 			}
@@ -173,7 +214,7 @@ func (m match) equivalent() ([]string, error) {
 			last = []string{value}
 		case m.flag == unwrapped && hasValue:
 			line = append(line, value)
-		case hasValue && value != "true":
+		case hasValue && value != "true" && !m.takesValue():
 			return nil, fault.New(fault.InvalidFlagValue, "", "flag %s is a switch and takes no value", m.args[i])
 		}
 	}

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"io/fs"
@@ -79,8 +80,9 @@ type Refused struct {
 	Err  error
 	Why  sqlcontract.Refusal
 	Text string // the explanation as text for this user
+	What string // replaces the text of Err, unless it is empty
 }
 
-func (r Refused) Error() string { return r.Err.Error() }
+func (r Refused) Error() string { return cmp.Or(r.What, r.Err.Error()) }
 
 func (r Refused) Unwrap() error { return r.Err }

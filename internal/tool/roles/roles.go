@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -35,11 +36,11 @@ func GrantChanges(state dd.State, g dd.Grant) ([]dd.Change, error) {
 	return append(changes, dd.EditorGrant(g.Account)), nil
 }
 
-// RevokeChanges returns the changes that revoke a role. A former editor is still a writer, and a former writer is no editor.
+// RevokeChanges returns the changes that revoke a role. A former writer is no editor.
 func RevokeChanges(state dd.State, g dd.Grant) ([]dd.Change, error) {
 	editor := dd.EditorGrant(g.Account)
 	if g.Role == dd.Editor {
-		return []dd.Change{dd.Revoke(editor)}, nil
+		return editorRevocations(state, g.Account)
 	}
 	if g.Role != dd.Writer || g.Pattern != "*" {
 		return []dd.Change{dd.Revoke(g)}, nil
@@ -53,6 +54,105 @@ func RevokeChanges(state dd.State, g dd.Grant) ([]dd.Change, error) {
 		return []dd.Change{dd.Revoke(editor), dd.Revoke(g)}, nil
 	}
 	return []dd.Change{dd.Revoke(g)}, nil
+}
+
+// editorRevocations returns the changes that end the role editor. In a team's ledger they leave a reader, unless another role of the account
+// needs the role writer. Elsewhere they leave a writer.
+func editorRevocations(state dd.State, account objectstore.Account) ([]dd.Change, error) {
+	editor := dd.EditorGrant(account)
+	changes := []dd.Change{dd.Revoke(editor)}
+	isTeams, err := state.IsTeams()
+	if err != nil || !isTeams {
+		return changes, err
+	}
+	held, err := state.RolesOf(account)
+	if err != nil {
+		return nil, err
+	}
+
+	writer := dd.Grant{Role: dd.Writer, Pattern: "*", Account: account}
+	needsWriter := slices.ContainsFunc(held, func(r dd.RoleRecord) bool {
+		_, contract := r.Grant().OfContract()
+		return r.Role == dd.Admin || contract != ""
+	})
+	if needsWriter || !HasGrant(held, editor) || !HasGrant(held, writer) {
+		return changes, nil
+	}
+	if reader := (dd.Grant{Role: dd.Reader, Pattern: "*", Account: account}); !HasGrant(held, reader) {
+		changes = append(changes, reader)
+	}
+	return append(changes, dd.Revoke(writer)), nil
+}
+
+// OnlyChanges returns the changes after which an account has the grants of an invitation with a role, and no others.
+func OnlyChanges(state dd.State, g dd.Grant) (changes []dd.Change, err error) {
+	if g.Account == state.Owner() || g.Account == state.Producer() {
+		return nil, fault.New(fault.StateConflict, "", "the owner of a ledger and the producer of its directory cannot be limited to one role")
+	}
+	wanted, err := hosting.GrantsFor(g.Role, g.Account)
+	if err != nil {
+		return nil, err
+	}
+	held, err := state.RolesOf(g.Account)
+	if err != nil {
+		return nil, err
+	}
+	if g.Role == dd.Editor {
+		if changes, err = state.MissingTeamAccount(); err != nil {
+			return nil, err
+		}
+	}
+
+	for _, grant := range wanted {
+		if !HasGrant(held, grant) {
+			changes = append(changes, grant)
+		}
+	}
+	var admins []dd.Change // last, because other admins may have to sign them, and the signer may lose the role
+	for _, record := range held {
+		switch {
+		case slices.Contains(wanted, record.Grant()):
+		case record.Role == dd.Admin:
+			admins = append(admins, dd.Revoke(record.Grant()))
+		default:
+			changes = append(changes, dd.Revoke(record.Grant()))
+		}
+	}
+	return append(changes, admins...), nil
+}
+
+// HigherRole returns the highest role for a person that the account of a grant has on the same branches, if that is above the grant's.
+// Otherwise it returns "".
+func HigherRole(state dd.State, g dd.Grant) (dd.Role, error) {
+	ranks := []dd.Role{dd.Reader, dd.Writer, dd.Editor, dd.Producer, dd.Admin}
+	held, err := state.RolesOf(g.Account)
+	if err != nil || !slices.Contains(ranks, g.Role) {
+		return "", err
+	}
+	for _, role := range slices.Backward(ranks[slices.Index(ranks, g.Role)+1:]) {
+		isHeld := slices.ContainsFunc(held, func(r dd.RoleRecord) bool { return r.Shown().Role == role && r.Shown().Pattern == g.Pattern })
+		if isHeld {
+			return role, nil
+		}
+	}
+	return "", nil
+}
+
+// IsTeamReader reports whether a ledger is a team's, and reader is the highest role of an account for all its branches.
+func IsTeamReader(l *ledger.Ledger, account objectstore.Account) (bool, error) {
+	state, err := l.DD().Head()
+	if err != nil {
+		return false, err
+	}
+	if isTeams, err := state.IsTeams(); err != nil || !isTeams {
+		return false, err
+	}
+	reader := dd.Grant{Role: dd.Reader, Pattern: "*", Account: account}
+	if isReader, err := state.HasGrant(reader); err != nil || !isReader {
+		return false, err
+	}
+	higher, err := HigherRole(state, reader)
+	return higher == "", err
 }
 
 // HasGrant reports whether one of some roles comes from a grant.

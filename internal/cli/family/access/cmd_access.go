@@ -24,12 +24,20 @@ import (
 // AccessCommand returns aergo access for the ledgers of an organisation.
 func AccessCommand(a *command.Context) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "access", Usage: "show what a person may do, and who has allowed it", ArgsUsage: "WHO", Category: "trust", Flags: []ucli.Flag{hosts.OnFlag("HOST/OWNER")},
-		Action:      withContractRoles(a, orLocal(a, hosts.InHostSession(a, hostedAccess), localAccess)),
+		Name: "access", Usage: "list everybody's roles, or show all that a person may do", ArgsUsage: "[WHO]", Category: "trust", Flags: []ucli.Flag{hosts.OnFlag("HOST/OWNER")},
+		Action: func(c *ucli.Context) error {
+			if c.NArg() == 0 {
+				return listAccess(a, c)
+			}
+			return withContractRoles(a, orLocal(a, hosts.InHostSession(a, hostedAccess), localAccess))(c)
+		},
 		RunsLocally: namesHost,
-		Description: `Lists roles, teams and devices. An admin also sees roles of contracts, owned contracts, tokens and
-unmerged work. On a host, the list covers the ledgers of the organisation in which you have a role.
-Elsewhere it covers this ledger.`,
+		Description: `Without WHO, lists everybody who has a role in this ledger. Outside of a ledger, or with --on, it
+lists the people of the organisation, as aergo team does.
+
+With WHO, lists roles, teams and devices. An admin also sees roles of contracts, owned contracts,
+tokens and unmerged work. On a host, the list covers the ledgers of the organisation in which you
+have a role. Elsewhere it covers this ledger.`,
 	}
 }
 

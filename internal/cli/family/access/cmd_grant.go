@@ -10,7 +10,7 @@ import (
 func GrantCommand(a *command.Context) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "grant", Usage: "grant an account a role in a contract or on branches", ArgsUsage: "ROLE [--contract=C] --to=WHO", Category: "trust",
-		Flags:        roleFlags("to"),
+		Flags:        append(roleFlags("to"), &ucli.BoolFlag{Name: "only", Usage: "also revoke the account's other roles on branches, as to make an editor or admin a reader"}),
 		Action:       func(c *ucli.Context) error { return changeRole(a, c, "grant", "to") },
 		TakesMessage: true, Requestable: true, Completes: cmdline.Role,
 		UpdatesTeam: true,

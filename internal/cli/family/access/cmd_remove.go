@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
@@ -45,10 +46,7 @@ func runRemove(a *command.Context, c *ucli.Context, s hosts.HostSession) error {
 	if c.IsSet("on") && s.Name != "" {
 		return fault.New(fault.InvalidArgument, "Name the organisation: --on "+s.Host.URL+"/"+s.Owner+". For one ledger, run in its clone: aergo revoke ROLE --from WHO", "remove ends the access to all ledgers of an organisation")
 	}
-	confirm := func() error {
-		question := fmt.Sprintf("Remove %s from %s, and give all that %[1]s owns to the other admins for good?", who, s.Owner)
-		return a.Confirm(question, "aergo remove "+human.ShellWord(who)+" --yes")
-	}
+	confirm := func(will hosting.Consequences) error { return confirmRemoval(a, who, s.Owner, will) }
 	done, err := s.Remove(a.Ctx, s.Owner, who, confirm)
 	if len(done) == 0 {
 		return err
@@ -60,6 +58,22 @@ func runRemove(a *command.Context, c *ucli.Context, s hosts.HostSession) error {
 		a.Say("  %s", human.Clean(line))
 	}
 	return cmp.Or(a.Document(done), err)
+}
+
+// confirmRemoval names the tokens that a removal revokes, and asks. Without a terminal, only a handover needs --yes.
+func confirmRemoval(a *command.Context, who, owner string, will hosting.Consequences) error {
+	if len(will.Tokens) > 0 && !a.JSON {
+		a.Note("This revokes the tokens whose secrets %s has seen: %s.", who, human.Clean(strings.Join(will.Tokens, ", ")))
+		a.Note("  Their programs stop until another admin makes tokens with new names: aergo token new NAME")
+	}
+	switch {
+	case will.HandsOver:
+		question := fmt.Sprintf("Remove %s from %s, and give all that %[1]s owns to the other admins for good?", who, owner)
+		return a.Confirm(question, "aergo remove "+human.ShellWord(who)+" --yes")
+	case len(will.Tokens) > 0:
+		return a.ConfirmOnTerminal(fmt.Sprintf("Remove %s from %s?", who, owner))
+	}
+	return nil
 }
 
 func localRemove(a *command.Context, r *repo.Repository, who string, account objectstore.Account) error {

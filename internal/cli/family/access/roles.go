@@ -40,6 +40,8 @@ func changeRole(a *command.Context, c *ucli.Context, verb, who string) error {
 	switch {
 	case name == "":
 		return fault.New(fault.InvalidArgument, "aergo "+form, "--%s WHO is missing", who)
+	case c.Bool("only") && (c.IsSet("contract") || c.IsSet("branch") || a.Request != nil || name == anybody):
+		return fault.New(fault.InvalidChoice, "aergo grant ROLE --to WHO --only", "--only sets the role of one account in the whole ledger, and cannot be requested")
 	case name == anybody && role == string(dd.Caller):
 		return changeOpening(a, verb == "grant", contract, branch)
 	case role == deployer && contract == "":
@@ -95,11 +97,23 @@ func changeTeamRole(a *command.Context, verb, branch, contract, role string, acc
 		return false, nil
 	}
 
-	if done, err := rights.Change(a, a.Repo, change); done || err != nil {
+	onlyReads, err := roles.IsTeamReader(a.Repo.Ledger(), account)
+	if err != nil {
+		return true, err
+	}
+	changes := []dd.Change{change}
+	becomesWriter := grants && onlyReads // without that, the role of the contract would allow nothing
+	if becomesWriter {
+		changes = append(changes, dd.Grant{Role: dd.Writer, Pattern: "*", Account: account})
+	}
+	if done, err := rights.Changes(a, a.Repo, changes); done || err != nil {
 		return true, err
 	}
 	has := map[string]string{"grant": "has", "revoke": "no longer has"}[verb]
 	a.Done("%s the role %s of %s, on all branches.", a.WhoDoes(account, has), role, contract)
+	if becomesWriter {
+		a.Say("  This includes the role writer, which also allows proposing and approving changes.")
+	}
 	return true, a.Document(jsonview.RoleChange{Role: role, Account: string(account), Branches: "contract " + contract, Granted: grants})
 }
 
@@ -188,13 +202,16 @@ func changeDirectoryRole(a *command.Context, c *ucli.Context, verb, role, name s
 	if err != nil {
 		return err
 	}
-	if verb == "revoke" {
-		return revoking(a, r, account, func() error { return changeRoleOn(a, r, verb, role, pattern, account) })
+	if verb == "grant" {
+		if err := readmit(a, r, account); err != nil {
+			return err
+		}
 	}
-	if err := readmit(a, r, account); err != nil {
-		return err
+	change := func() error { return changeRoleOn(a, r, verb, role, pattern, account) }
+	if verb == "revoke" || c.Bool("only") {
+		return revoking(a, r, account, change)
 	}
-	return changeRoleOn(a, r, verb, role, pattern, account)
+	return change()
 }
 
 // changeRoleOn grants or revokes a role on the branches of a pattern.
@@ -207,6 +224,8 @@ func changeRoleOn(a *command.Context, r *repo.Repository, verb, role, pattern st
 	changesFor, what := roles.GrantChanges, "now"
 	if verb == "revoke" {
 		changesFor, what = roles.RevokeChanges, "no longer"
+	} else if a.Flags.Bool("only") {
+		changesFor = roles.OnlyChanges
 	}
 	changes, err := changesFor(state, grant)
 	if err != nil {
@@ -226,10 +245,19 @@ func changeRoleOn(a *command.Context, r *repo.Repository, verb, role, pattern st
 	}
 
 	newcomer := verb == "grant" && dd.Role(role) == dd.Reader && ledger.MayRead(state, account, nil) != nil
-	if done, err := rights.Changes(a, r, changes); done || err != nil {
+	done, err := rights.Changes(a, r, changes)
+	if err != nil {
 		return err
 	}
-	a.Done("%s %s %s of %s.", a.WhoDoes(account, "is"), what, role, human.Branches(pattern))
+	if !done {
+		a.Done("%s %s %s of %s.", a.WhoDoes(account, "is"), what, role, human.Branches(pattern))
+	}
+	if verb == "grant" && pattern == "*" && !a.Flags.Bool("only") {
+		err = noteHigherRole(a, state, grant)
+	}
+	if done || err != nil {
+		return err
+	}
 	if verb == "revoke" && teams != "" {
 		a.Say("  The role came from the team %s, which %s is still in. Only aergo team grant, or aergo team add with this name, gives it again.",
 			human.Clean(teams), a.Who(account))
@@ -238,6 +266,15 @@ func changeRoleOn(a *command.Context, r *repo.Repository, verb, role, pattern st
 		a.Note("  Now visible to %s: the whole history of these branches, including merged blocks, and the names and rights of all people and branches.", a.Who(account))
 	}
 	return a.Document(jsonview.RoleChange{Role: role, Account: string(account), Branches: pattern, Granted: verb == "grant"})
+}
+
+// noteHigherRole tells a user who may have meant a demotion that a grant takes nothing away.
+func noteHigherRole(a *command.Context, state dd.State, g dd.Grant) error {
+	higher, err := roles.HigherRole(state, g)
+	if higher != "" && !a.JSON {
+		a.Note("  The role %s stays. To take it away: aergo grant %s --to %s --only", higher, g.Role, human.ShellWord(a.Flags.String("to")))
+	}
+	return err
 }
 
 // holderOf finds the account that gets a role. who is an account, the name of a key, or a contract

@@ -20,7 +20,7 @@ import (
 
 func ApproveCommand(a *command.Context) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "approve", Usage: "approve a merge into a protected branch", ArgsUsage: "SRC", Category: "history",
+		Name: "approve", Usage: "approve a merge into a protected branch", ArgsUsage: "[SRC]", Category: "history",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "into", Usage: "approve for branch `B`, not the current one"},
 			&ucli.BoolFlag{Name: "careful", Usage: "for a merge request: approve its careful merge, in which an overwritten value is a conflict"},
@@ -29,7 +29,8 @@ func ApproveCommand(a *command.Context) *cmdline.Command {
 		Requestable: true, Completes: cmdline.Branch, Rights: places.Connects,
 		Description: `Prints the rows that merging SRC would change on the target branch, and signs your approval of that
 effect. A new block on SRC requires a new approval. New blocks on the target require one only if
-they change the merge's effect. You cannot approve your own merge.
+they change the merge's effect. You cannot approve your own merge. Without SRC, you approve the open
+merge request of the current branch.
 
 aergo merge counts only the approvals stored in this replica. To approve a merge of the branch SRC
 that runs on another machine, write your approval to a file: aergo request -o FILE approve SRC`,
@@ -39,12 +40,14 @@ that runs on another machine, write your approval to a file: aergo request -o FI
 func runApprove(a *command.Context, c *ucli.Context, r *repo.Repository) error {
 	source := c.Args().First()
 	what := repo.Approve{Source: source, Into: c.String("into")}
-	e, number, is := numbered(a, source)
+	e, number, is, err := namedRequest(a)
+	if err != nil {
+		return err
+	}
 	if is && c.IsSet("into") {
 		return errOwnTarget
 	}
 	if !is && a.Request == nil {
-		var err error
 		if number, err = e.Find(source, what.Into); err != nil {
 			return err
 		}

@@ -78,7 +78,8 @@ func runMerge(a *command.Context, c *ucli.Context) error {
 	if noFF && c.Bool("ff-only") {
 		return fault.New(fault.InvalidChoice, "aergo merge SRC --ff-only", "--ff-only makes no block, so it cannot be used with --no-ff, --squash or a message")
 	}
-	if c.Args().First() == "" {
+	meansCurrentRequest := a.Request != nil && c.NArg() == 0 && !c.Bool("dry-run")
+	if c.Args().First() == "" && !meansCurrentRequest {
 		return fault.New(fault.InvalidArgument, "aergo merge SRC", "the name of the branch to merge is empty")
 	}
 	r, err := a.Open()

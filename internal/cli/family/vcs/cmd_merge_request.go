@@ -15,7 +15,10 @@ import (
 
 // requestMerge is aergo request merge. A host merges at once for somebody who may merge. For others, the request becomes a merge request.
 func requestMerge(a *command.Context, r *repo.Repository, source string, o repo.MergeOptions) error {
-	e, number, is := numbered(a, source)
+	e, number, is, err := namedRequest(a)
+	if err != nil {
+		return err
+	}
 	if is {
 		if a.Flags.IsSet("into") {
 			return errOwnTarget

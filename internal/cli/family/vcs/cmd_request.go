@@ -27,7 +27,8 @@ func RequestCommand(a *command.Context) *cmdline.Command {
 		Flags:  []ucli.Flag{as, &ucli.BoolFlag{Name: "unsigned", Usage: "do not sign the request; only others will sign it"}, output},
 		Rights: places.Connects, TakesCommand: true,
 		Description: `A merge request asks for the review of a branch, and has a number. Besides the commands above:
-aergo request approve NUMBER approves its rows, and aergo request merge NUMBER merges it.
+aergo request approve NUMBER approves its rows, and aergo request merge NUMBER merges it. Without
+NUMBER, a command means the open merge request of the current branch.
 
 aergo request COMMAND signs a command without running it, for when several people must sign or
 someone else must run it. Others sign it with aergo request sign, and the branch's producer (its
@@ -42,7 +43,7 @@ To request a consistent (three-way) merge that has conflicts, run aergo request 
 --consistent, then aergo resolve, then aergo request merge --continue.`,
 		Subcommands: append(reviewCommands(func() (merging.Reviewer, error) { return merging.Reviews(a) }), []*cmdline.Command{
 			{
-				Name: "show", Usage: "show what a request or merge request will do, and who has signed it", ArgsUsage: "NUMBER|ID|FILE", Action: a.InRepo(requestShow),
+				Name: "show", Usage: "show what a request or merge request will do, and who has signed it", ArgsUsage: "[NUMBER|ID|FILE]", Action: a.InRepo(requestShow),
 				Rights: places.Connects,
 				Description: `For an open merge request, prints what its merge would do. For a merged one, prints the transactions
 that did not arrive, and the values that the merge overwrote. --json prints all of them, and a
@@ -109,7 +110,11 @@ func requestList(a *command.Context, c *ucli.Context) error {
 }
 
 func requestShow(a *command.Context, c *ucli.Context, r *repo.Repository) error {
-	if e, number, is := numbered(a, c.Args().First()); is {
+	e, number, is, err := namedRequest(a)
+	if err != nil {
+		return err
+	}
+	if is {
 		return e.Show(number)
 	}
 	list, err := requests(a, r, c.Args().First())

@@ -22,6 +22,22 @@ func numbered(a *command.Context, word string) (e merging.Reviewer, number int64
 	return e, number, is
 }
 
+// namedRequest is numbered for the first argument. A command without arguments means the open merge request of the current branch.
+func namedRequest(a *command.Context) (e merging.Reviewer, number int64, is bool, err error) {
+	if a.Flags.NArg() > 0 {
+		e, number, is = numbered(a, a.Flags.Args().First())
+		return e, number, is, nil
+	}
+	if a.Request != nil && !a.Request.IsEmpty() {
+		return e, 0, false, fault.New(fault.InvalidArgument, "aergo help request", "an argument is missing after %s", a.Invocation.FullName())
+	}
+	if e, err = merging.Reviews(a); err != nil {
+		return e, 0, false, err
+	}
+	number, err = e.Current()
+	return e, number, true, err
+}
+
 // decides reports whether the user may merge into a registered branch.
 func decides(a *command.Context, into string) bool {
 	state, err1 := a.Repo.Ledger().DD().Head()

@@ -45,22 +45,22 @@ merge request for the same branches, this updates it. If your devices have chang
 the changes, this command signs them again.`,
 		},
 		{
-			Name: "comment", Usage: "comment on a merge request", ArgsUsage: "NUMBER TEXT", Action: action(merging.Reviewer.Comment),
+			Name: "comment", Usage: "comment on a merge request", ArgsUsage: "[NUMBER] TEXT", Action: action(merging.Reviewer.Comment),
 			Flags:  []ucli.Flag{&ucli.StringFlag{Name: "row", Usage: "the comment is about the row `PATH`, such as 'shop.item[tea]'"}},
 			Rights: places.Connects,
 		},
 		{
-			Name: "changes", Usage: "ask the author of a merge request for changes", ArgsUsage: "NUMBER TEXT", Action: action(merging.Reviewer.RequestChanges),
+			Name: "changes", Usage: "ask the author of a merge request for changes", ArgsUsage: "[NUMBER] TEXT", Action: action(merging.Reviewer.RequestChanges),
 			Rights: places.Connects,
 			Description: `This replaces your approval. If the target requires review or approvals, the request cannot be merged
 until its branch is edited, or you approve it or run aergo request unapprove.`,
 		},
 		{
-			Name: "unapprove", Usage: "withdraw your approval, or your request for changes", ArgsUsage: "NUMBER", Action: action(merging.Reviewer.WithdrawReview),
+			Name: "unapprove", Usage: "withdraw your approval, or your request for changes", ArgsUsage: "[NUMBER]", Action: action(merging.Reviewer.WithdrawReview),
 			Rights: places.Connects,
 		},
 		{
-			Name: "withdraw", Usage: "withdraw your merge request", ArgsUsage: "NUMBER", Action: action(merging.Reviewer.Withdraw),
+			Name: "withdraw", Usage: "withdraw your merge request", ArgsUsage: "[NUMBER]", Action: action(merging.Reviewer.Withdraw),
 			TakesMessage: true, Rights: places.Connects,
 		},
 		{

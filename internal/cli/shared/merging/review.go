@@ -2,6 +2,7 @@ package merging
 
 import (
 	"errors"
+	"slices"
 	"strconv"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -50,6 +51,27 @@ func (e Reviewer) Number(word string) (int64, bool) {
 		_, err = book.Get(e.Ctx, n)
 	}
 	return n, err == nil // after an error the command takes the word as an id, and reports what is wrong with that
+}
+
+// Current returns the number of the open merge request of the current branch. It does not fetch, so that a later step can tell
+// whether the request has changed since the user saw it.
+func (e Reviewer) Current() (int64, error) {
+	var list []mergerequest.Request
+	book, err := mergerequest.Open(e.Repo)
+	if err == nil {
+		list, err = book.List(e.Ctx)
+	}
+	if err != nil && !errors.Is(err, mergerequest.ErrNoBook) {
+		return 0, err
+	}
+
+	name := e.Ledger.Current()
+	list = slices.DeleteFunc(list, func(q mergerequest.Request) bool { return !q.IsOpen() || q.From != name })
+	if len(list) != 1 {
+		return 0, fault.New(fault.InvalidArgument, "To list the requests: aergo request",
+			"an argument is missing, and the branch %s has %s", name, human.Plural(len(list), "open merge request"))
+	}
+	return list[0].Number, nil
 }
 
 // Book returns the newest merge requests. If the server is unreachable, their producer and a command that only reads get those of this replica.

@@ -15,12 +15,29 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func requestNumberIn(c *ucli.Context) (int64, error) {
+// numberIn returns the number in the first argument. Without arguments it returns that of the current branch's request.
+func (e Reviewer) numberIn(c *ucli.Context) (int64, error) {
+	if c.NArg() == 0 {
+		return e.Current()
+	}
 	n, err := strconv.ParseInt(c.Args().First(), 10, 64)
 	if err != nil {
 		return 0, fault.New(fault.InvalidArgument, "To list them: aergo request", "%q is not the number of a merge request", c.Args().First())
 	}
 	return n, nil
+}
+
+// numberAndText reads the arguments [NUMBER] TEXT.
+func (e Reviewer) numberAndText(c *ucli.Context) (number int64, text string, err error) {
+	number, err = e.numberIn(c)
+	switch {
+	case c.NArg() > 1:
+		return number, c.Args().Get(1), err
+	case err == nil:
+		return 0, "", fault.New(fault.InvalidArgument, "aergo request "+c.Command.Name+" NUMBER TEXT", "an argument is missing after the number %d", number)
+	}
+	number, err = e.Current()
+	return number, c.Args().First(), err
 }
 
 // Open opens a merge request, or updates the one that the user has for these branches.
@@ -64,7 +81,7 @@ func (e Reviewer) Open(from, into, title, description string) error {
 
 // Comment adds a comment to a merge request.
 func (e Reviewer) Comment(c *ucli.Context) error {
-	number, err := requestNumberIn(c)
+	number, text, err := e.numberAndText(c)
 	if err != nil {
 		return err
 	}
@@ -72,7 +89,7 @@ func (e Reviewer) Comment(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	step, err := p.Comment(e.Ctx, number, c.Args().Get(1), c.String("row"))
+	step, err := p.Comment(e.Ctx, number, text, c.String("row"))
 	if err != nil {
 		return err
 	}
@@ -81,7 +98,7 @@ func (e Reviewer) Comment(c *ucli.Context) error {
 
 // RequestChanges asks the author of a merge request for changes.
 func (e Reviewer) RequestChanges(c *ucli.Context) error {
-	number, err := requestNumberIn(c)
+	number, text, err := e.numberAndText(c)
 	if err != nil {
 		return err
 	}
@@ -89,7 +106,7 @@ func (e Reviewer) RequestChanges(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	step, err := p.RequestChanges(e.Ctx, number, review.Seen{}, c.Args().Get(1))
+	step, err := p.RequestChanges(e.Ctx, number, review.Seen{}, text)
 	if err != nil {
 		return err
 	}
@@ -98,7 +115,7 @@ func (e Reviewer) RequestChanges(c *ucli.Context) error {
 
 // WithdrawReview withdraws the user's approval or request for changes.
 func (e Reviewer) WithdrawReview(c *ucli.Context) error {
-	number, err := requestNumberIn(c)
+	number, err := e.numberIn(c)
 	if err != nil {
 		return err
 	}
@@ -115,7 +132,7 @@ func (e Reviewer) WithdrawReview(c *ucli.Context) error {
 
 // Withdraw closes the user's own merge request.
 func (e Reviewer) Withdraw(c *ucli.Context) error {
-	number, err := requestNumberIn(c)
+	number, err := e.numberIn(c)
 	if err != nil {
 		return err
 	}

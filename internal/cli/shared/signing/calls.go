@@ -39,6 +39,9 @@ func SubmitCall(a *command.Context, r *repo.Repository, key crypto.Signer, call 
 	if done {
 		return res, err
 	}
+	if err != nil && !isAction {
+		return res, explainedWrite(a, CallFailed(a, name, res, err), report.Refusal, call.Contract)
+	}
 	if err != nil {
 		return res, Explained(a, CallFailed(a, name, res, err), report.Refusal, a.Account())
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/sending"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/tool/roles"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -43,6 +44,31 @@ func Explained(a *command.Context, err error, f *sqlcontract.Refusal, caller obj
 		e.Next = "" // GasAdvice knows the command
 	}
 	return command.Refused{Err: err, Why: *f, Text: Why(a, *f, caller)}
+}
+
+// explainedWrite is Explained for an SQL statement. If the user may not write an ordinary table, it speaks of editors, and not of actions.
+func explainedWrite(a *command.Context, err error, f *sqlcontract.Refusal, contract string) error {
+	lacksRole := f != nil && f.Code == fault.CallerNotAllowed && f.Caller == ""
+	if !lacksRole && !fault.Is(err, fault.PermissionDenied) {
+		return Explained(a, err, f, a.Account())
+	}
+	advice := EditAdvice(a, contract, a.Account())
+	if advice == "" {
+		return Explained(a, err, f, a.Account())
+	}
+
+	what := "nothing was written, because you may not write " + contract
+	if lacksRole {
+		return command.Refused{Err: err, Why: *f, Text: Why(a, *f, a.Account()), What: what}
+	}
+	onlyReads, failed := roles.IsTeamReader(a.Repo.Ledger(), a.Account())
+	if failed != nil {
+		return errors.Join(err, failed)
+	}
+	if !onlyReads {
+		return err
+	}
+	return fault.New(fault.PermissionDenied, advice, "%s", what)
 }
 
 // Why formats the explanation of a refusal for a terminal. caller is the account that was refused.

@@ -148,7 +148,9 @@ func (dir Folder) Load() ([]Token, error) {
 }
 
 // ErrInvalid is the error for a name and a secret that no token has.
-var ErrInvalid error = fault.New(fault.Unauthenticated, "Ask the person who runs the server for a new secret: aergo token edit NAME --new-secret",
+var ErrInvalid error = fault.New(fault.Unauthenticated,
+	"Ask an admin for a new secret: aergo token edit NAME --new-secret. If the token was revoked, or a person who knew it has left, "+
+		"ask for a token with a new name: aergo token new NAME",
 	"the token is not valid: its name or its secret is wrong, or it was revoked")
 
 // AnyName stands for the name of a token if the client has sent only its secret.

@@ -160,7 +160,7 @@ func (c caller) actOnHost(client *hosting.Client, a pageAction) (pageResult, err
 	case "restore":
 		return pageResult{Go: "/"}, c.restore(a.Place)
 	case "remove":
-		done, err := client.Remove(c.ctx, owner, a.Name, func() error { return nil }) // the page has asked
+		done, err := client.Remove(c.ctx, owner, a.Name, func(hosting.Consequences) error { return nil }) // the page has asked
 		text := strings.Join(hosting.Summary(a.Name, done), " ")
 		if f := fault.Public(err); f != nil {
 			err = fault.New(f.ID, f.Next+" "+text, "%v", err)

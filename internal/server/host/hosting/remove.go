@@ -29,22 +29,38 @@ func (r Removal) isEmpty() bool {
 	return !r.Invitation && len(r.Roles)+len(r.Tokens)+len(r.ContractRoles)+len(r.Contracts)+len(r.Remaining) == 0
 }
 
+// Consequences are the effects of a removal that a new invitation does not undo.
+type Consequences struct {
+	HandsOver bool     // the client removes itself or the owner of a ledger
+	Tokens    []string // that are revoked, each as "NAME of LEDGER"
+}
+
+func (c *Consequences) add(plan *ledgerRemoval) {
+	c.HandsOver = c.HandsOver || plan.access.Owner || plan.isOwnLeaving()
+	for _, name := range plan.result.Tokens {
+		c.Tokens = append(c.Tokens, name+" of "+plan.d.Place)
+	}
+}
+
 // ErrUnsigned is the error of a key that signs later, as that of a browser does. The method has changed nothing that it cannot repeat.
 var ErrUnsigned = errors.New("the signature has not arrived yet")
 
 // Remove ends all access of a person to the ledgers of an owner, and hands what they own to the team. It does all that it can, and the error
 // names each ledger in which access may remain. But if the person owns a ledger and cannot be removed from it, nothing changes.
 //
-// If the client removes itself or the owner of a ledger, confirm is called before anything is sent.
-func (c *Client) Remove(ctx context.Context, owner, who string, confirm func() error) (done []Removal, err error) {
+// confirm is called before anything is sent.
+func (c *Client) Remove(ctx context.Context, owner, who string, confirm func(Consequences) error) (done []Removal, err error) {
 	var plans []*ledgerRemoval
-	var staysOwner, needsConfirmation bool
+	var staysOwner bool
+	var consequences Consequences
 	list, failed := c.eachAccess(ctx, owner, who, func(d *Directory, a Access) error {
 		plan := &ledgerRemoval{d: d, who: who, access: a}
 		err := plan.sign(ctx)
 		plans = append(plans, plan)
 		staysOwner = staysOwner || a.Owner && err != nil
-		needsConfirmation = needsConfirmation || err == nil && (a.Owner || plan.isOwnLeaving())
+		if err == nil {
+			consequences.add(plan)
+		}
 		if IsOrg(d.Place) && !a.Owner && fault.Is(err, fault.PermissionDenied) {
 			next := "An admin of the organisation can end the membership: aergo remove " + who
 			return fault.New(fault.PermissionDenied, next, "%s is still a member of the organisation: %w", who, err)
@@ -57,10 +73,8 @@ func (c *Client) Remove(ctx context.Context, owner, who string, confirm func() e
 	if staysOwner {
 		return nil, refuseRemoval(ctx, who, plans, failed)
 	}
-	if needsConfirmation {
-		if err := confirm(); err != nil {
-			return nil, err
-		}
+	if err := confirm(consequences); err != nil {
+		return nil, err
 	}
 
 	for _, plan := range orgLast(plans) {

@@ -65,6 +65,9 @@ func (b *blockCalls) describe(positions []int) (content, error) {
 				return content{}, err
 			}
 		}
+		if slices.ContainsFunc(all.changes, change.completesSharing) {
+			continue
+		}
 		if known < 0 {
 			all.changes = append(all.changes, change)
 		} else {

@@ -98,6 +98,19 @@ func (c Change) setsUp(other Change) bool {
 	return isSetup && !c.failed && other.needsSetup() && c.contract == other.contract
 }
 
+// givesToTeam reports whether a change is the grant that makes a contract the team's.
+func (c Change) givesToTeam() bool {
+	return c.kind == granted && !c.failed && c.calls == 1 && c.subject == sqlcontract.TeamRole && c.grantee == sqlcontract.TeamHolder
+}
+
+// completesSharing reports whether a change is the deploy that lets the editors write a contract, after a grant has given that to the team.
+func (c Change) completesSharing(grant Change) bool {
+	changesMore := slices.ContainsFunc(c.schema, func(s sqlcontract.SchemaChange) bool {
+		return s.Sign != "+" || s.What != "ROLE (editor) MAY WRITE"
+	})
+	return grant.givesToTeam() && c.hasOriginOf(grant) && c.kind == deployed && !c.failed && !changesMore && c.rows.total() == 0
+}
+
 func (c Change) needsSetup() bool { return c.kind == imported || c.kind == savedFile }
 
 // followedBy returns a change together with a later one.

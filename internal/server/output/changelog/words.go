@@ -252,6 +252,9 @@ func (w Words) importPhrase(c Change) string {
 }
 
 func (w Words) rolePhrase(c Change) string {
+	if c.givesToTeam() {
+		return "gave " + c.contract + " to the team"
+	}
 	if c.calls > 1 || c.subject == "" {
 		verb := map[kind]string{granted: "granted ", revoked: "revoked "}[c.kind]
 		return verb + w.count(c.calls, "role") + " in " + cmp.Or(c.contract, "a contract")

@@ -35,7 +35,11 @@ func Handler(g *gateway.Gateway) http.Handler {
 	doc := describe(api.OpenAPI())
 	all := newSharedLimits()
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
-		writeError(w, &problem{status: http.StatusNotFound, Code: fault.InvalidArgument, What: "there is no operation " + r.Method + " " + r.URL.Path, Next: seeReference})
+		next := seeReference
+		if r.URL.Path == "/sql" {
+			next = "POST /query reads with SQL, and POST /calls writes by calling an action. " + next
+		}
+		writeError(w, &problem{status: http.StatusNotFound, Code: fault.InvalidArgument, What: "there is no operation " + r.Method + " " + r.URL.Path, Next: next})
 	})
 	return AnyOrigin(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		c := &call{gateway: g, conn: http.NewResponseController(w), sharedLimits: all, sender: fairshare.Sender(r)}
