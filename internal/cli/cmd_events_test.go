@@ -13,7 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
-const Bell = `DIALECT 1;
+const bell = `DIALECT 1;
 CREATE TABLE n (id INTEGER PRIMARY KEY);
 CREATE ACTION ring(:id INTEGER) PUBLIC AS BEGIN INSERT INTO n VALUES (:id); EMIT rung(id => :id); END;
 `
@@ -24,7 +24,7 @@ func TestEventsFollow(t *testing.T) {
 	tier.Slow(t)
 	home := t.TempDir()
 	dir := filepath.Join(home, "bell")
-	if err := os.WriteFile(filepath.Join(home, "bell.sql"), []byte(Bell), 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(home, "bell.sql"), []byte(bell), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	env := func(name string) string {

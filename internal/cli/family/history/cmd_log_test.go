@@ -3,12 +3,16 @@ package history
 import (
 	"testing"
 
-	"github.com/aergo-git/aergo-git/internal/cli/cli"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
+
+const bell = `DIALECT 1;
+CREATE TABLE n (id INTEGER PRIMARY KEY);
+CREATE ACTION ring(:id INTEGER) PUBLIC AS BEGIN INSERT INTO n VALUES (:id); END;
+`
 
 // TestWaitingAfter: blocks arrive while aergo log runs. A call waits exactly if the printed blocks do not have it.
 func TestWaitingAfter(t *testing.T) {
@@ -23,7 +27,7 @@ func TestWaitingAfter(t *testing.T) {
 	r, err := repo.Init(t.TempDir(), key, repo.Options{})
 	must(err)
 	defer r.Close()
-	_, err = r.Deploy(t.Context(), key, "", "bell", cli.Bell)
+	_, err = r.Deploy(t.Context(), key, "", "bell", bell)
 	must(err)
 	var calls []repo.Answer
 	var blocks []objectstore.Hash
