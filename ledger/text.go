@@ -178,6 +178,7 @@ func Summary(at contracts, b Body, receipt sqlcontract.Receipt) CallSummary {
 	}
 	if b.Header.OfMerge() && receipt.Code == merge.StaleCode && receipt.Said.Text == "" {
 		s.Reason = "it is valid only in its own merge, and the work behind it is merged separately"
+		s.IsOfEarlierMerge = true
 	}
 	return s
 }

@@ -92,6 +92,8 @@ type CallSummary struct {
 	Restated    bool                // it is excluded, but another transaction has brought its change; see sqlcontract.Original
 	InPart      bool                // it is restated, but some or all of its values may not have arrived
 	IsAction    bool                // it calls a hand-written action, and is no SQL, import, deploy or other work on ordinary tables
+
+	IsOfEarlierMerge bool // it is excluded only because it is the result of an earlier merge, whose work is merged separately
 }
 
 // BlockInfo is a block with all its transactions.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -64,9 +65,30 @@ func (d *draft) keepKeysOfMain(source objectstore.Hash, conflicts []Conflict) er
 		}
 		if contract.Plain() == nil {
 			conflicts[i].renumbers, conflicts[i].rival = false, nil
+			conflicts[i].BothNeedsRebase = true
 		}
 	}
 	return nil
+}
+
+// RebaseForBoth says why a merge cannot keep both rows, and how to keep them. It is empty unless a conflict has BothNeedsRebase.
+func RebaseForBoth(conflicts []Conflict) string {
+	needsRebase := func(c Conflict) bool { return c.BothNeedsRebase || RebaseForBoth(c.Rows) != "" }
+	if !slices.ContainsFunc(conflicts, needsRebase) {
+		return ""
+	}
+	return "A merge can renumber only its source's row, but rows of main keep their keys.\n" +
+		"To keep both rows, move yours instead: aergo rebase main --careful"
+}
+
+// noTwoRowsError is the error of a choice of merge.Both that applies to no conflict.
+func noTwoRowsError(conflicts []Conflict) error {
+	if next := RebaseForBoth(conflicts); next != "" {
+		return fault.New(fault.NoSuchConflict, next, "a merge of main into a branch cannot keep both rows")
+	}
+	next := "To list the open conflicts: aergo conflicts. To keep two rows whose key is no number, run aergo resolve --ours, " +
+		"and after the merge insert or import the other row under another key."
+	return fault.New(fault.NoSuchConflict, next, "no conflict is about two new rows with one number or one UNIQUE value")
 }
 
 // KeptTable returns the table of the row to which merge.Both applies. For a unit, that is the first of its Rows which it can join.

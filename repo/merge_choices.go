@@ -51,7 +51,7 @@ func (m MergeResult) matchChoices(more []request.Choice) (list []merge.Choice, l
 			}
 		}
 		if !found && want.Take == merge.Both {
-			return nil, nil, fault.New(fault.NoSuchConflict, nextForTwoRows, "no conflict is about two new rows with one number or one UNIQUE value")
+			return nil, nil, noTwoRowsError(m.Conflicts)
 		}
 		if !found {
 			forced, err := m.forceValue(want)
@@ -64,10 +64,6 @@ func (m MergeResult) matchChoices(more []request.Choice) (list []merge.Choice, l
 	slices.Reverse(list) // of two choices for a row the more specific one, which came first, stays
 	return withLater(nil, list), lost, nil
 }
-
-const nextForTwoRows = "To list the open conflicts: aergo conflicts. To keep two rows whose key is no number, take --ours, " +
-	"and after the merge insert or import the other row under another key.\n" +
-	"In a contract, the rows of main keep their keys. To renumber or join yours instead: aergo merge --abort, then aergo rebase main --careful"
 
 // conflictIndex finds the conflicts that a choice may match, so that a choice for each of many conflicts takes linear time.
 type conflictIndex struct {
@@ -288,7 +284,7 @@ func (m MergeResult) forceValue(want request.Choice) (merge.Choice, error) {
 		return merge.Choice{}, fault.New(fault.NoSuchConflict, "To leave it out: aergo resolve --leave-out "+id+". For the other ways: aergo conflicts",
 			"taking this side does not settle the conflict about transaction %s, because it cannot arrive as its author meant it", id)
 	}
-	return merge.Choice{}, fault.New(fault.NoSuchConflict, "To list the open conflicts: aergo conflicts", "no open conflict matches %s", want)
+	return merge.Choice{}, fault.New(fault.NoSuchConflict, "To list the open conflicts: aergo conflicts", "no open conflict matches %s", want.Short())
 }
 
 // withLater returns choices together with later ones, which replace those for the same cell or row.

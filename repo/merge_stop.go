@@ -68,7 +68,7 @@ func rowPath(row merge.Row) string {
 	if len(row.Conflicts) > 0 && row.Conflicts[0].Column != merge.WholeRow {
 		path.Column = row.Table.Names(row.Table.Values)[row.Conflicts[0].Column]
 	}
-	return path.String()
+	return path.Short()
 }
 
 // addFindings adds the findings of a script to a result as conflicts: one for each cell or row that collides, and one for each unit with other

@@ -517,7 +517,7 @@ func conflictPaths(list []Conflict) string {
 	const most = 5
 	var names []string
 	for _, c := range list[:min(most, len(list))] {
-		name := choiceAt(c).String()
+		name := choiceAt(c).Short()
 		if !c.Open() {
 			name += " (" + c.Kind + ")"
 		}

@@ -56,6 +56,14 @@ func (w Choice) String() string {
 	return s
 }
 
+// Short is String for people: the path of a row or a cell lacks the contract if that has the name of the table. aergo resolve accepts it.
+func (w Choice) Short() string {
+	if w.Key == nil || w.Contract != w.Table {
+		return w.String()
+	}
+	return strings.TrimPrefix(w.String(), w.Contract+".")
+}
+
 // ParsePath parses the path of a choice: shop.item[tea,1].price, or a shorter path such as shop.item.
 func ParsePath(path string) (Choice, error) {
 	bad := func() (Choice, error) {

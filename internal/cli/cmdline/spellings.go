@@ -43,6 +43,7 @@ var otherSpellings = []form{
 	{commands: "branch END", flags: "v vv", flag: dropped},
 	{commands: "merge,pull,revert", flags: "no-edit", flag: dropped},
 	{commands: "conflicts resolve", now: "resolve"},
+	{commands: "checkout", flags: "ours theirs", now: "resolve"},
 	{commands: "remote rm", now: "remote remove"},
 	{commands: "protect,unprotect", now: "branch *"},
 	{commands: "branch protect", flags: "reviews", value: "0", flag: dropped, add: "--approvals=0 --require-review=false"},

@@ -42,16 +42,15 @@ func (a *Context) Fail(err error) int {
 		return status
 	}
 	var b strings.Builder
-	b.WriteString("✗ ")
 	if code != "" {
-		b.WriteString(code + " ")
+		what = code + " " + what
 	}
-	b.WriteString(human.CleanLines(what) + "\n")
+	b.WriteString(a.WrapError("✗ "+human.CleanLines(what)) + "\n")
 	if strings.TrimSpace(why.Text) != "" {
 		b.WriteString(why.Text + "\n")
 	}
 	if next != "" {
-		b.WriteString("  " + strings.ReplaceAll(human.CleanLines(next), "\n", "\n  ") + "\n")
+		b.WriteString(a.WrapError("  "+strings.ReplaceAll(human.CleanLines(next), "\n", "\n  ")) + "\n")
 	}
 	if code != "" && next != fault.Explain(code) { // the API of a server sends that as its advice if it has no other
 		b.WriteString("  aergo explain " + code + "\n")

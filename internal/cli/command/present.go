@@ -69,7 +69,7 @@ func (a *Context) ShownPresent(r *repo.Repository, revisions ...string) (*repo.R
 		if err != nil {
 			return nil, err
 		}
-		a.Note("The result includes %s not yet in a block. %s", human.Plural(len(waiting), "change"), cmp.Or(how, "To send them to the producer: "+a.SendBy()))
+		a.Note("The result includes %s not yet in a block. %s", human.Plural(len(waiting), "change"), cmp.Or(how, "To send your work: "+a.SendBy()))
 		a.toldAhead = true
 		if err := a.warnOfOmittedCalls(present.Ledger(), rev, len(waiting)); err != nil {
 			return nil, err

@@ -17,6 +17,19 @@ func hasActions(m repo.MergeResult) bool {
 	return slices.ContainsFunc(m.Verdicts, func(v ledger.Verdict) bool { return v.IsAction })
 }
 
+// isOfTables reports whether the source of a merge is known to have only work on ordinary tables. How that is merged is no news to its user.
+func isOfTables(m repo.MergeResult) bool {
+	return len(m.Calls) > 0 && !slices.ContainsFunc(m.Calls, func(c repo.CallCount) bool { return c.IsAction })
+}
+
+// withoutEarlierMerges removes from a merge of edits the verdicts about the results of earlier merges. They are never run again.
+func withoutEarlierMerges(m repo.MergeResult) repo.MergeResult {
+	if !hasActions(m) {
+		m.Verdicts = slices.DeleteFunc(slices.Clone(m.Verdicts), func(v ledger.Verdict) bool { return v.IsOfEarlierMerge })
+	}
+	return m
+}
+
 // isToldByRows reports whether the changed rows of a merge stand for the edits that have simply arrived.
 func isToldByRows(m repo.MergeResult) bool { return !hasActions(m) && len(m.Counts) > 0 }
 

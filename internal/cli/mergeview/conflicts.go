@@ -61,7 +61,7 @@ func (p View) ConflictNext(m repo.MergeResult) {
 		return
 	}
 	if i := slices.IndexFunc(list, repo.Conflict.Sum); i >= 0 && m.ByCellBecause != "" { // a replay is known to give wrong rows
-		p.NextOf("set the sum that keeps the changes of both sides: aergo resolve --set "+human.ShellWord(jsonview.ConflictPath(list[i])+"=VALUE"), abort)
+		p.NextOf("set the sum that keeps the changes of both sides: aergo resolve --set "+human.ShellWord(Path(list[i])+"=VALUE"), abort)
 		return
 	} else if i >= 0 {
 		replay := fmt.Sprintf("to keep the changes of both sides, replay them: %s, then %s %s --automatic", abort, Command(m), m.Source.Short())
@@ -89,7 +89,18 @@ func (p View) ConflictNext(m repo.MergeResult) {
 	if list[i].Column != "" {
 		path += "." + list[i].Column
 	}
+	if list[i].Contract == list[i].Table { // without a key, the short form could also name the contract
+		path = Path(list[i])
+	}
 	p.NextOf("aergo resolve", takeTheirs+" "+human.ShellWord(path), abort)
+}
+
+// Path returns the path of a conflict for people, as request.Choice.Short does.
+func Path(c repo.Conflict) string {
+	if c.Contract != c.Table {
+		return jsonview.ConflictPath(c)
+	}
+	return strings.TrimPrefix(jsonview.ConflictPath(c), c.Contract+".")
 }
 
 // ConflictLines prints the first conflicts. Each has its place and its old value, and below that the value and the author of each side.
@@ -97,7 +108,7 @@ func (p View) ConflictLines(list []repo.Conflict) { p.conflictLines(list, maxCon
 
 // UndecidedRows prints the conflicts of a merge for somebody who approves it.
 func (p View) UndecidedRows(m repo.MergeResult) {
-	p.ConflictLines(m.Conflicts)
+	p.Between(m).ConflictLines(m.Conflicts)
 	if len(m.Conflicts) > 0 {
 		p.Say("Whoever merges can take either side in these conflicts, and your approval covers that.")
 		p.Say("If the merge must sign the edits again, a branch that needs approvals needs them once more.")
@@ -114,12 +125,15 @@ func (p View) conflictLines(list []repo.Conflict, most int) {
 			units = append(units, c)
 			continue
 		}
-		p.stack("", append(placeOf(c), conflictWord(c)), c, sidesOf(c))
+		p.stack("", append(placeOf(c), conflictWord(c)), c, p.sidesOf(c))
 	}
 	for _, c := range units {
 		p.unitConflict(c)
 	}
 	p.omitted(len(list)-most, "add --json; for an open merge, aergo conflicts")
+	for line := range strings.Lines(repo.RebaseForBoth(list)) {
+		p.Say("%s", strings.TrimSpace(line))
+	}
 }
 
 func conflictWord(c repo.Conflict) string {
@@ -174,7 +188,7 @@ func (p View) SideEffects(m repo.MergeResult) {
 			} else if c.Path.Column == "" {
 				what = "inserted"
 			}
-			p.Say("    %s  %s", human.Clean(c.Path.String()), what)
+			p.Say("    %s  %s", human.Clean(c.Path.Short()), what)
 		}
 		p.omitted(len(e.Cells)-maxSideEffects, "")
 	}

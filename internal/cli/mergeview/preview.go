@@ -30,6 +30,9 @@ func WouldBe(m repo.MergeResult) string {
 	if len(m.Conflicts) > 0 {
 		conflicts = human.Plural(len(m.Conflicts), "conflict")
 	}
+	if isOfTables(m) {
+		return human.CountSummary(m.Counts) + ", " + conflicts
+	}
 	return fmt.Sprintf("three-way, %s, %s", human.CountSummary(m.Counts), conflicts)
 }
 
@@ -105,7 +108,7 @@ func (p View) Preview(m repo.MergeResult, source string, o repo.MergeOptions) er
 		p.callCounts(m.Calls)
 		return nil
 	}
-	p.ConflictLines(m.Conflicts)
+	p.Between(m).ConflictLines(m.Conflicts)
 	p.SideEffects(m)
 	if err := p.Overwritten(m, "This merge would overwrite", o.Into, all); err != nil {
 		return err

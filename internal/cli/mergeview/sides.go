@@ -2,11 +2,15 @@ package mergeview
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -17,13 +21,54 @@ const maxColumns = 6
 // A side is what one branch has in a conflict.
 type side struct {
 	name   string
+	branch string
 	hasRow bool
 	cells  []any
 	calls  []ledger.CallSummary
 }
 
-func sidesOf(c repo.Conflict) []side {
-	return []side{{"ours  ", c.InOurs, c.Ours, c.OursBy}, {"theirs", c.InTheirs, c.Theirs, c.TheirsBy}}
+// Between returns a view that labels the sides of a merge's conflicts with their branches, if each side is the head of one.
+func (p View) Between(m repo.MergeResult) View {
+	if len(m.Conflicts) == 0 {
+		return p
+	}
+	branches, err := p.Ledger.Branches()
+	if err != nil {
+		p.Note("The branches of the two sides cannot be named: %s", human.CleanLines(err.Error()))
+		return p
+	}
+	target, source := p.branchAt(m.Target, branches), p.branchAt(m.Source, branches)
+	if target != "" && source != "" {
+		p.target, p.source = target, source
+	}
+	return p
+}
+
+// branchAt returns the branch whose head is a block. Of several it takes the current one or main, and otherwise none.
+func (p View) branchAt(head objectstore.Hash, branches []ledger.Branch) string {
+	var names []string
+	for _, b := range branches {
+		if b.Head == head {
+			names = append(names, b.Name)
+		}
+	}
+	for _, name := range names {
+		if len(names) == 1 || name == p.Ledger.Current() {
+			return name
+		}
+	}
+	if slices.Contains(names, string(branch.Main)) {
+		return string(branch.Main)
+	}
+	return ""
+}
+
+func (p View) sidesOf(c repo.Conflict) []side {
+	ours, theirs := p.target, p.source
+	if c.OursIsSource() {
+		ours, theirs = theirs, ours
+	}
+	return []side{{"ours", ours, c.InOurs, c.Ours, c.OursBy}, {"theirs", theirs, c.InTheirs, c.Theirs, c.TheirsBy}}
 }
 
 func (s side) isEmpty() bool { return !s.hasRow && len(s.calls) == 0 }
@@ -47,13 +92,18 @@ func (p View) stack(margin string, heading []string, c repo.Conflict, sides []si
 	if len(c.Merged) > 0 {
 		p.Fitted(margin+continuation, [][]string{{margin + "  merged", namedCells(c.Columns, c.Merged)}})
 	}
-	var lines [][]string
+	var lines, labelled [][]string
 	for _, s := range sides {
-		line := []string{margin + "  " + s.name}
+		cells := p.authorOf(s.calls)
 		if hasValues {
-			line = append(line, sideText(c, s))
+			cells = slices.Insert(cells, 0, sideText(c, s))
 		}
-		lines = append(lines, append(line, p.authorOf(s.calls)...))
+		lines = append(lines, append([]string{fmt.Sprintf("%s  %-6s", margin, s.name)}, cells...))
+		labelled = append(labelled, append([]string{fmt.Sprintf("%s  %s (%s)", margin, s.name, human.Clean(s.branch))}, cells...))
+	}
+	isTooWide := func(line string) bool { return !render.Fits(line) }
+	if p.target != "" && !slices.ContainsFunc(human.Aligned(labelled), isTooWide) {
+		lines = labelled
 	}
 	p.Fitted(margin+continuation, lines)
 }

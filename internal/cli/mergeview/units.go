@@ -25,7 +25,7 @@ func (p View) unitConflict(c repo.Conflict) {
 		p.Wrapped("  ", human.Clean(strings.TrimSpace(line)))
 	}
 	for _, row := range c.Rows {
-		p.stack("  ", placeOf(row), row, slices.DeleteFunc(sidesOf(row), side.isEmpty))
+		p.stack("  ", placeOf(row), row, slices.DeleteFunc(p.sidesOf(row), side.isEmpty))
 	}
 
 	if c.JoinsRows() {

@@ -22,7 +22,7 @@ func (p View) Notes(m repo.MergeResult, source string, dry bool) {
 	if how := map[string]string{"automatic": "Automatic", "consistent": "Consistent merge"}[m.Kind]; m.Policy != "" && how != "" {
 		p.Say("%s, by the policy of branch %s.", how, m.Policy)
 	}
-	if m.ByCellBecause != "" {
+	if m.ByCellBecause != "" && !isOfTables(m) {
 		p.Wrapped("", "Consistent merge: "+m.ByCellBecause+".")
 	}
 	p.NewRowids(m)
@@ -94,7 +94,7 @@ func (p View) proposals(list []repo.Proposal) {
 // DoneVerdicts prints the result of a merge or cherry-pick. block names what it has made.
 func (p View) DoneVerdicts(block, into string, m repo.MergeResult) {
 	p.Result(block+" on "+into, Tally(m))
-	if countVerdicts(m, isExcluded) > 0 {
+	if countVerdicts(withoutEarlierMerges(m), isExcluded) > 0 {
 		p.Say("What was excluded has changed nothing here.")
 	}
 	p.deletedTwice(m.Verdicts, into)
@@ -123,7 +123,8 @@ func (p View) deletedTwice(verdicts []ledger.Verdict, into string) {
 // NewRowids names the tables in which a merge renumbers rows.
 func (p View) NewRowids(m repo.MergeResult) {
 	for _, table := range m.NewRowids {
-		p.Say("Both branches have used the same numbers in %s.", human.Clean(table))
+		contract, name, _ := strings.Cut(table, ".")
+		p.Say("Both branches have used the same numbers in %s.", human.Clean(human.TableName(contract, name)))
 		p.Say("  The rows of the source are renumbered, with all that refers to them.")
 	}
 	if len(m.NewRowids) > 0 && !m.Block.IsZero() && !m.Target.IsZero() {
@@ -185,6 +186,7 @@ func (p View) renumbered(list []ledger.Verdict) {
 
 // Tally counts what a merge has brought and what it has excluded: the calls of hand-written actions, or else the rows.
 func Tally(m repo.MergeResult) string {
+	m = withoutEarlierMerges(m)
 	excluded := countVerdicts(m, isExcluded)
 	needless := countVerdicts(m, func(v ledger.Verdict) bool { return v.IsNeedless && v.Included })
 	resolved := countVerdicts(m, func(v ledger.Verdict) bool { return v.InPart && !isExcluded(v) })
@@ -218,6 +220,7 @@ func (p View) Verdicts(m repo.MergeResult) { p.verdictLines(listedVerdicts(m)) }
 
 // listedVerdicts returns the verdicts that say something which the changed rows do not.
 func listedVerdicts(m repo.MergeResult) []ledger.Verdict {
+	m = withoutEarlierMerges(m)
 	if !isToldByRows(m) {
 		return m.Verdicts
 	}

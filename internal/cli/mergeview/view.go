@@ -33,6 +33,8 @@ type View struct {
 	Ledger *ledger.Ledger
 
 	Approval string // the command that approves the merge, if that is not aergo approve
+
+	target, source string // the branches of a merge's sides, if both are known; see Between
 }
 
 // omitted says how many lines were left out, if any, and how to list all.

@@ -92,11 +92,11 @@ func (p View) Walk(terminal io.Reader, into string, list []repo.Conflict) ([]req
 
 // showConflict prints one conflict on several lines.
 func (p View) showConflict(c repo.Conflict, chosen *request.Choice, n, of int) {
-	heading := []string{fmt.Sprintf("%d/%d", n, of), human.Clean(jsonview.ConflictPath(c)), c.Kind}
+	heading := []string{fmt.Sprintf("%d/%d", n, of), human.Clean(Path(c)), c.Kind}
 	if c.Rule != "" {
 		heading = append(heading, "(MERGE RULE "+c.Rule+")")
 	}
-	p.stack("", heading, c, sidesOf(c))
+	p.stack("", heading, c, p.sidesOf(c))
 	if c.Sum() {
 		p.Say("  Taking one side discards the change of the other side: %s. To keep both: aergo merge SRC --automatic", SumText(c))
 	}

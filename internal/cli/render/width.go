@@ -24,17 +24,20 @@ func (p *Printer) Wrapped(margin, text string) {
 		p.Say("%s%s", margin, text)
 		return
 	}
-	words := strings.Split(text, " ")
-	line := margin + words[0]
+	p.Say("%s", fill(strings.Split(text, " "), margin, margin, Width))
+}
+
+// fill joins words into lines of some columns. The first line begins with first, and the others with margin.
+func fill(words []string, first, margin string, columns int) string {
+	lines := []string{first + words[0]}
 	for _, word := range words[1:] {
-		if Fits(line + " " + word) {
-			line += " " + word
-			continue
+		if longer := lines[len(lines)-1] + " " + word; runewidth.StringWidth(longer) <= columns {
+			lines[len(lines)-1] = longer
+		} else {
+			lines = append(lines, margin+word)
 		}
-		p.Say("%s", line)
-		line = margin + word
 	}
-	p.Say("%s", line)
+	return strings.Join(lines, "\n")
 }
 
 // Fitted is Columns for rows that may be too wide. The cells that do not fit continue on lines that begin with margin.

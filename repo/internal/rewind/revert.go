@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -142,8 +143,7 @@ func (r *reverter) changedTables() (tables []*table, err error) {
 			return err
 		}
 		if sqlcontract.IsSystem(contract) {
-			return fault.New(fault.NotRevertible, r.systemAdvice(contract, key)+" To revert other transactions: "+r.singleCommand()+".",
-				"block %s changed the system contract %s, and a revert cannot change it", r.Last.ID.Short(), contract)
+			return r.systemError(contract, key)
 		} else if prefix, err = wire.AppendKey(nil, contract, name); err != nil {
 			return err
 		}
@@ -274,6 +274,16 @@ func (r *reverter) withStaleIndexes(ctx context.Context, tables []*table) (list 
 	return list, nil
 }
 
+// systemError is the error for a changed row of a system contract.
+func (r *reverter) systemError(contract string, key []any) error {
+	what := "the system contract " + contract
+	if contract == contractsTable {
+		what = fmt.Sprint("the schema of ", key[0])
+	}
+	next := r.systemAdvice(contract, key) + "\nTo revert a single change: " + r.singleCommand()
+	return fault.New(fault.NotRevertible, strings.TrimSpace(next), "block %s changed %s, and a revert cannot change it", r.Last.ID.Short(), what)
+}
+
 // systemAdvice names the command that undoes a change of a system contract's row.
 func (r *reverter) systemAdvice(contract string, key []any) string {
 	switch contract {
@@ -282,11 +292,11 @@ func (r *reverter) systemAdvice(contract string, key []any) string {
 		if v, _ := r.l.Engine().Plain(r.Last.State, name); v.Source != "" {
 			return fmt.Sprintf("A tracked database stays in the ledger. To stop tracking its file: aergo track --stop %s.", name)
 		}
-		return fmt.Sprintf("The block has changed the tables or actions of %s, as an import does for a new or wider column.\n"+
-			"To bring back earlier rows or a dropped table: aergo restore %s CONTRACT.TABLE\n"+
+		return fmt.Sprintf("An import also changes the schema, if it has a new or wider column.\n"+
+			"To bring back earlier rows or a dropped table: aergo restore %s TABLE\n"+
 			"Before that restore, add a dropped column again with ALTER TABLE, and change a type back with ALTER COLUMN … TYPE.\n"+
 			"If a number has only got more decimals, change its type back after the restore.\n"+
-			"To return to an earlier version deploy its source: aergo contract show NAME@VERSION prints it.", name, r.Since.ID.Short())
+			"If you have deployed it from a file, deploy the earlier version of that file.", r.Since.ID.Short())
 	case "aergo_role":
 		return "Revoke the role, or grant it again: aergo revoke ROLE --from WHO --contract C."
 	case sqlcontract.LinkContract:

@@ -332,8 +332,10 @@ func sayImported(a *command.Context, j importview.Report) error {
 	if j.Waits {
 		sending.NextPush(a)
 	} else if j.Status == "imported" {
-		contract := j.FirstContract()
-		table := aergosql.Name(contract) + "." + aergosql.Name(j.Tables[0].Table)
+		table := aergosql.Name(j.Tables[0].Table)
+		if only, err := command.OnlyTableNamed(a.Repo, j.Tables[0].Table, j.Branch); err != nil || only == "" { // the full name is always right
+			table = aergosql.Name(j.FirstContract()) + "." + table
+		}
 		query := human.ShellWord("SELECT * FROM " + table + " LIMIT 10")
 		a.Next("aergo query %s · aergo log", query)
 	}

@@ -9,6 +9,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/tracking"
@@ -56,7 +57,8 @@ A pushed request (a signed change that waits to be run) never runs twice. If the
 create the branch's blocks, it keeps the request for the machine that can. The request is then
 reported as "waiting", and the next push checks again.
 
-A new branch is sent only if you name it, or add -u. Later pushes then send its new blocks.
+A new branch is sent if you name it, or add -u. Later pushes then send its new blocks. On a team's
+ledger (aergo share --team), a push to origin also sends the current branch without that.
 If you renamed a branch, aergo push renames it on the server. :BRANCH is short for --delete, and
 +BRANCH for --force. The push fails if any branch or request is rejected.
 
@@ -198,8 +200,37 @@ func pushArguments(a *command.Context, c *ucli.Context, r *repo.Repository) (sou
 		names, mark = []string{r.Ledger().Current()}, "+"
 	case c.Bool("force"):
 		mark = "+"
+	case len(names) == 0 && !c.Bool("tags") && cmp.Or(source, tracking.Origin) == tracking.Origin:
+		if names, err = newBranchOfTeam(a, r); err != nil {
+			return "", nil, err
+		}
 	}
 	return source, slicesx.Map(names, func(name string) string { return mark + name }), nil
+}
+
+// newBranchOfTeam returns the name of the current branch if the ledger is a team's, and its origin lacked the branch at the last fetch or
+// push. Otherwise the list is empty.
+func newBranchOfTeam(a *command.Context, r *repo.Repository) ([]string, error) {
+	isTeams, err := r.Ledger().IsTeams()
+	if err != nil || !isTeams {
+		return nil, err
+	}
+	origin, err := places.RemoteNamed(a, tracking.Origin)
+	if err != nil || origin.Address == "" {
+		return nil, err
+	}
+	heads, err := tracking.ReadHeads(r.Ledger().Store(), tracking.SourceOf(origin.Address))
+	if err != nil {
+		return nil, err
+	}
+	b, err := r.Ledger().Branch("")
+	if err != nil {
+		return nil, err
+	}
+	if _, isThere := heads[b.ID]; isThere || b.Scratch || b.Name == string(branch.Main) {
+		return nil, nil
+	}
+	return []string{b.Name}, nil
 }
 
 // upstreamBranches returns the branches of push -u: the named ones, or else the current one.

@@ -1,7 +1,6 @@
 package vcs
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -47,10 +46,12 @@ unless a flag settles it. As in aergo resolve, "ours" is the branch. --both can 
 }
 
 func runCommit(a *command.Context, c *ucli.Context) error {
-	if paths, err := sending.WorkingCopyPaths(a); len(paths) == 0 {
-		next := `To give a change a message: aergo sql "UPDATE …" -m TEXT` + "\nTo edit a plain database as a file in this clone: aergo checkout DATABASE FILE"
-		return cmp.Or[error](err, fault.New(fault.UnknownCommand, next,
-			"there is nothing to commit: each statement is committed when it runs, and no file is tracked"))
+	paths, err := sending.WorkingCopyPaths(a)
+	if err != nil {
+		return err
+	}
+	if len(paths) == 0 {
+		return commitWithoutFiles(a)
 	}
 	take := workcopy.CommitOptions{TakeBranch: c.Bool("ours"), TakeFile: c.Bool("theirs"), KeepBoth: c.Bool("both")}
 	if _, err := workingcopy.TakeOf(take.TakeBranch, take.TakeFile, take.KeepBoth); err != nil { // once, and not for each file
@@ -66,6 +67,18 @@ func runCommit(a *command.Context, c *ucli.Context) error {
 	}
 	a.Done("Nothing to commit.")
 	return a.Document(unchangedFile)
+}
+
+// commitWithoutFiles succeeds only after a merge, which a user of Git completes with a commit.
+func commitWithoutFiles(a *command.Context) error {
+	if r, err := a.Open(); err == nil { // otherwise there is nothing to commit either
+		current := r.Ledger().Current()
+		if done, err := sayCompleteMerge(a, r, current, current); done || err != nil {
+			return err
+		}
+	}
+	next := `To give a change a message: aergo sql "UPDATE …" -m TEXT` + "\nTo edit a plain database as a file in this clone: aergo checkout DATABASE FILE"
+	return fault.New(fault.UnknownCommand, next, "there is nothing to commit: each statement is committed when it runs, and no file is tracked")
 }
 
 func commitAll(a *command.Context, take workcopy.CommitOptions) (signed bool, err error) {

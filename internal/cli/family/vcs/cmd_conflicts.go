@@ -24,7 +24,7 @@ func ConflictsCommand(a *command.Context) *cmdline.Command {
 			if err != nil {
 				return err
 			}
-			return openState(a, m, a.Merges().AllConflictLines)
+			return openState(a, m, a.Merges().Between(m).AllConflictLines)
 		},
 		ExtraArgument: func(c *ucli.Context) error {
 			return fault.New(fault.InvalidArgument, "aergo conflicts · aergo resolve", "unexpected argument %q: conflicts lists all conflicts, and resolve decides them", c.Args().First())

@@ -70,20 +70,35 @@ func endMerge(a *command.Context, c *ucli.Context) error {
 	return settledAndClosed(a, r, m, target.Into)
 }
 
-// saySettledMerge says so if the last resolve has completed the merge into a branch by a request, which leaves nothing to continue.
+// saySettledMerge says so if the last resolve has completed the merge into a branch, which leaves nothing to continue.
 func saySettledMerge(a *command.Context, r *repo.Repository, into string) (done bool, err error) {
 	block, err := r.SettledMerge(into)
-	if err != nil || block.IsZero() {
+	if err != nil {
 		return false, err
 	}
-	made, err := r.Ledger().Block(block.String())
+	if block.IsZero() {
+		return sayCompleteMerge(a, r, into, into)
+	}
+	return sayCompleteMerge(a, r, into, block.String())
+}
+
+// sayCompleteMerge says so if a branch has no open merge, and a revision of it is a merge block.
+func sayCompleteMerge(a *command.Context, r *repo.Repository, into, rev string) (done bool, err error) {
+	_, isOpen, err := r.Ledger().OpenMerge(into)
+	if err != nil || isOpen {
+		return false, err
+	}
+	made, err := r.Ledger().Block(rev)
 	if err != nil {
 		return false, err
 	}
 	if made.Merge == nil {
 		return false, nil
 	}
-	a.Done("Merge block %s on %s was made when you resolved the last conflict.", block.Short(), into)
+	a.Done("The last merge is complete: block %s on %s.", made.ID.Short(), into)
+	if a.Message != "" {
+		a.Note("That block is signed already, so it does not get your message.")
+	}
 	return true, a.Document(jsonview.MergeOf(repo.MergeResult{Merged: *made.Merge}))
 }
 
@@ -133,7 +148,7 @@ func settled(a *command.Context, r *repo.Repository, m repo.MergeResult, into st
 	}
 	done := m.Kind == "up to date" || m.Kind == "picked" && m.Included == 0 && len(m.Conflicts) == 0
 	if m.Block.IsZero() && !done {
-		return openState(a, m, a.Merges().ConflictLines)
+		return openState(a, m, a.Merges().Between(m).ConflictLines)
 	}
 	into = cmp.Or(into, r.Ledger().Current())
 	if a.JSON {

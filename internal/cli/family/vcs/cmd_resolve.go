@@ -37,7 +37,8 @@ func ResolveCommand(a *command.Context) *cmdline.Command {
 		TakesMessage: true, Copies: cmdline.MustFollow,
 		Rights: places.Connects,
 		Description: `PATH selects the merge conflicts to resolve: shop.item[tea].price is a cell, shop.item.price a
-column, shop.item a table, and shop a whole contract. The most specific PATH applies. Quote a key
+column, shop.item a table, and shop a whole contract. As in SQL, you can leave out the contract
+if only one has the table: item[tea].price. The most specific PATH applies. Quote a key
 value that contains a comma, ], = or a quote: '["a,b",1]'. aergo conflicts --json prints each PATH.
 
 Without PATH, --ours and --theirs resolve all conflicts. Without --ours, --theirs or --set, the
@@ -101,7 +102,11 @@ func runResolve(a *command.Context, c *ucli.Context, r *repo.Repository) error {
 		}
 	} else if side != 0 {
 		for _, p := range c.Args().Slice() {
-			choice, err := request.ParsePath(p)
+			path, err := fullPath(r, into, p)
+			if err != nil {
+				return err
+			}
+			choice, err := request.ParsePath(path)
 			if err != nil {
 				return err
 			}
@@ -122,14 +127,14 @@ func runResolve(a *command.Context, c *ucli.Context, r *repo.Repository) error {
 		if value == "NULL" {
 			a.Note("For --set, NULL is a text of four letters. For an empty cell: aergo resolve --set-null %s", human.ShellWord(path))
 		}
-		choice, err := mergechoice.Set(r.Ledger(), into, path, &value)
+		choice, err := choiceOfValue(r, into, path, &value)
 		if err != nil {
 			return err
 		}
 		choices = append(choices, choice)
 	}
 	for _, path := range c.StringSlice("set-null") {
-		choice, err := mergechoice.Set(r.Ledger(), into, path, nil)
+		choice, err := choiceOfValue(r, into, path, nil)
 		if err != nil {
 			return err
 		}
@@ -153,7 +158,7 @@ func runResolve(a *command.Context, c *ucli.Context, r *repo.Repository) error {
 				return err
 			}
 		}
-		if choices, err = a.Merges().Walk(a.Stdin, into, open.Conflicts); err != nil {
+		if choices, err = a.Merges().Between(open).Walk(a.Stdin, into, open.Conflicts); err != nil {
 			return err
 		}
 	}
@@ -175,12 +180,21 @@ func runResolve(a *command.Context, c *ucli.Context, r *repo.Repository) error {
 	m, err := sending.Sending(a, r).Settle(listingContext(a), key, into, choices...)
 	if m.HasChanged && fault.Is(err, fault.ReplayDiffers) {
 		a.Note("Nothing was resolved, because the branch has got other values since the conflicts were shown. Choose again.")
-		return openState(a, m, a.Merges().AllConflictLines)
+		return openState(a, m, a.Merges().Between(m).AllConflictLines)
 	}
 	if err != nil {
 		return err
 	}
 	return settledAndClosed(a, r, m, into)
+}
+
+// choiceOfValue returns the choice that sets a cell. nil means NULL.
+func choiceOfValue(r *repo.Repository, into, path string, value *string) (request.Choice, error) {
+	path, err := fullPath(r, into, path)
+	if err != nil {
+		return request.Choice{}, err
+	}
+	return mergechoice.Set(r.Ledger(), into, path, value)
 }
 
 // choicesWhere returns the choices of resolve --where.

@@ -4,7 +4,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
-	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -17,7 +16,7 @@ func confirmSums(a *command.Context, m repo.MergeResult, choices []request.Choic
 		return err
 	}
 	for _, c := range lost[:min(len(lost), mostSums)] {
-		a.Note("%s has MERGE RULE DELTA: %s. Taking one side discards the change of the other side.", human.Clean(jsonview.ConflictPath(c)), mergeview.SumText(c))
+		a.Note("%s has MERGE RULE DELTA: %s. Taking one side discards the change of the other side.", human.Clean(mergeview.Path(c)), mergeview.SumText(c))
 	}
 	if len(lost) > mostSums {
 		a.Note("and %s more", human.Grouped(len(lost)-mostSums))

@@ -34,12 +34,16 @@ func undoResolve(a *command.Context, c *ucli.Context, r *repo.Repository) error 
 		return err
 	}
 	a.Done("%s undone.", human.Plural(total, "choice"))
-	return openState(a, m, a.Merges().ConflictLines)
+	return openState(a, m, a.Merges().Between(m).ConflictLines)
 }
 
 // undoChoices removes the choices for a path, or else the choice for the transaction whose id begins like that.
 func undoChoices(r *repo.Repository, into, path string) (int, error) {
-	about, err := request.ParsePath(path)
+	full, err := fullPath(r, into, path)
+	if err != nil {
+		return 0, err
+	}
+	about, err := request.ParsePath(full)
 	if err != nil {
 		return 0, err
 	}

@@ -188,7 +188,7 @@ func byCells(a *command.Context, m repo.MergeResult, into string) error {
 		_, err := Joined(a, m, into)
 		return err
 	}
-	a.Merges().ConflictLines(m.Conflicts)
+	a.Merges().Between(m).ConflictLines(m.Conflicts)
 	a.Merges().SideEffects(m)
 	a.Say("%s. The merge waits until they are resolved; the branch is unchanged.", human.Plural(len(m.Conflicts), "conflict"))
 	a.Merges().ConflictNext(m)

@@ -63,7 +63,7 @@ func ShowStop(a *command.Context, m repo.MergeResult, record any, err error) err
 		return cmp.Or(a.Emit(record), err)
 	}
 
-	a.Merges().ConflictLines(m.Conflicts)
+	a.Merges().Between(m).ConflictLines(m.Conflicts)
 	canAdopt := cmdline.CanonicalFlag(a.Flags.Command.Flags, "adopt") != "" && !a.Flags.Bool("adopt")
 	if canAdopt && client.ExcludesForSigner(m) {
 		way := "add --adopt"

@@ -73,7 +73,11 @@ func Answered(a *command.Context, answers []repo.Answer, dry bool) error {
 		if blocks > 1 {
 			where = fmt.Sprintf("%d blocks, the last one %s", blocks, sum.Block[:7])
 		}
-		a.Done("%s%s: %d included, %d failed, %d not admitted.", where, signing.OnBranch(a, on), sum.Included-earlier, sum.Failed, sum.NotAdmitted)
+		counts := fmt.Sprintf("%d included", sum.Included-earlier)
+		if refused > 0 {
+			counts += fmt.Sprintf(", %d failed, %d not admitted", sum.Failed, sum.NotAdmitted)
+		}
+		a.Done("%s%s: %s.", where, signing.OnBranch(a, on), counts)
 	}
 	if refused > 0 {
 		return fault.New(fault.BatchPartlyRefused, "The lines above give the reason for each, and the remedy.", "%d of %s %s refused", refused, human.Plural(n, "request"), human.Were(refused))

@@ -5,6 +5,7 @@ import (
 	"crypto"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -57,7 +58,11 @@ func SubmitCall(a *command.Context, r *repo.Repository, key crypto.Signer, call 
 	if isAction || cost != "" {
 		cost = fmt.Sprintf("  gas %d%s", res.Receipt.Gas, cost)
 	}
-	tell("%s %s  %s%s  %s%s", a.Paint("32", "✓"), name, RanIn(res), OnBranch(a, res.Branch), changeText(call, res), cost+repeated)
+	changes := changeText(call, res)
+	if !slices.ContainsFunc(res.Changes, func(row ledger.RowDiff) bool { return row.Table != name }) { // the line begins with the table
+		changes = strings.ReplaceAll(changes, " in "+name, "")
+	}
+	tell("%s %s  %s%s  %s%s", a.Paint("32", "✓"), name, RanIn(res), OnBranch(a, res.Branch), changes, cost+repeated)
 	for _, e := range res.Receipt.Events {
 		tell("  %s", render.EventText(e))
 	}
