@@ -183,6 +183,7 @@ func (r *Repository) completeByRequest(ctx context.Context, to courier, by signe
 type askedMerge struct {
 	Source objectstore.Hash `cbor:"1,keyasint,omitzero"`
 	Block  objectstore.Hash `cbor:"2,keyasint,omitzero"` // set in place of Source when the last choice has completed the merge
+	Head   objectstore.Hash `cbor:"3,keyasint,omitzero"` // in place of Block if this replica has made the block itself
 }
 
 func askedMergeRef(id branch.ID) string { return "asked-merge/" + id.String() }
@@ -237,8 +238,8 @@ func (r *Repository) needsOwnRequest(by signer, source objectstore.Hash) (bool, 
 	return asked.Source != source, err
 }
 
-// SettledMerge returns the block of the merge that the last choice of Settle has requested, if no other merge was opened since. It is zero
-// otherwise. Continuing such a merge has nothing left to do.
+// SettledMerge returns the block of the merge that the last choice of Settle has completed, if no other merge was opened since. A block that
+// this replica has made must also still be the head. The result is zero otherwise. Continuing such a merge has nothing left to do.
 func (r *Repository) SettledMerge(into string) (objectstore.Hash, error) {
 	rec, err := r.ledger.Record(into)
 	if err != nil {
@@ -249,5 +250,12 @@ func (r *Repository) SettledMerge(into string) (objectstore.Hash, error) {
 		return objectstore.Hash{}, err
 	}
 	asked, err := askedMergeOf(r.ledger, rec.ID)
-	return asked.Block, err
+	if err != nil || asked.Head.IsZero() {
+		return asked.Block, err
+	}
+	head, err := branch.Head(r.ledger.Store(), rec.ID)
+	if err != nil || head != asked.Head {
+		return objectstore.Hash{}, err
+	}
+	return head, nil
 }

@@ -246,7 +246,7 @@ func (r *Repository) mergeByCellInstead(ctx context.Context, by signer, first Me
 	cells.canRestate = slices.Contains(d.Ways, merge.Restate)
 	because := d.Findings[0].Text
 	if d.Findings[0].AboutEdit() {
-		because = "without it, " + d.lines[0]
+		because = "in a replay, " + d.lines[0]
 	}
 	ignoresChoice := fault.New(fault.NotMergeableByCell, "", "a merge by cell would ignore a choice")
 	if !d.AboutEdits() {

@@ -69,11 +69,10 @@ func runCommit(a *command.Context, c *ucli.Context) error {
 	return a.Document(unchangedFile)
 }
 
-// commitWithoutFiles succeeds only after a merge, which a user of Git completes with a commit.
+// commitWithoutFiles succeeds only right after a resolved merge, which a user of Git completes with a commit.
 func commitWithoutFiles(a *command.Context) error {
 	if r, err := a.Open(); err == nil { // otherwise there is nothing to commit either
-		current := r.Ledger().Current()
-		if done, err := sayCompleteMerge(a, r, current, current); done || err != nil {
+		if done, err := saySettledMerge(a, r, r.Ledger().Current()); done || err != nil {
 			return err
 		}
 	}

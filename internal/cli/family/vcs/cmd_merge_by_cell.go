@@ -73,22 +73,10 @@ func endMerge(a *command.Context, c *ucli.Context) error {
 // saySettledMerge says so if the last resolve has completed the merge into a branch, which leaves nothing to continue.
 func saySettledMerge(a *command.Context, r *repo.Repository, into string) (done bool, err error) {
 	block, err := r.SettledMerge(into)
-	if err != nil {
+	if err != nil || block.IsZero() {
 		return false, err
 	}
-	if block.IsZero() {
-		return sayCompleteMerge(a, r, into, into)
-	}
-	return sayCompleteMerge(a, r, into, block.String())
-}
-
-// sayCompleteMerge says so if a branch has no open merge, and a revision of it is a merge block.
-func sayCompleteMerge(a *command.Context, r *repo.Repository, into, rev string) (done bool, err error) {
-	_, isOpen, err := r.Ledger().OpenMerge(into)
-	if err != nil || isOpen {
-		return false, err
-	}
-	made, err := r.Ledger().Block(rev)
+	made, err := r.Ledger().Block(block.String())
 	if err != nil {
 		return false, err
 	}

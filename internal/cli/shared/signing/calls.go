@@ -5,7 +5,6 @@ import (
 	"crypto"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -58,10 +57,7 @@ func SubmitCall(a *command.Context, r *repo.Repository, key crypto.Signer, call 
 	if isAction || cost != "" {
 		cost = fmt.Sprintf("  gas %d%s", res.Receipt.Gas, cost)
 	}
-	changes := changeText(call, res)
-	if !slices.ContainsFunc(res.Changes, func(row ledger.RowDiff) bool { return row.Table != name }) { // the line begins with the table
-		changes = strings.ReplaceAll(changes, " in "+name, "")
-	}
+	changes := changeText(call, res, name)
 	tell("%s %s  %s%s  %s%s", a.Paint("32", "✓"), name, RanIn(res), OnBranch(a, res.Branch), changes, cost+repeated)
 	for _, e := range res.Receipt.Events {
 		tell("  %s", render.EventText(e))
@@ -184,8 +180,8 @@ func CallReadOnly(a *command.Context, r *repo.Repository, rev string, call repo.
 }
 
 // changeText says what a call has changed, and how that was signed.
-func changeText(call repo.Call, res repo.Result) string {
-	text := human.ChangeSummary(res.Changes)
+func changeText(call repo.Call, res repo.Result, subject string) string {
+	text := human.ChangeSummaryAfter(subject, res.Changes)
 	if call.IsGroup() {
 		return human.Plural(int(res.Receipt.Changed), "row") + " changed, signed in several parts"
 	} else if call.Args[sqlcontract.RowsArg] == nil {

@@ -47,16 +47,21 @@ func InternalNote(counts ledger.ChangeCounts) string {
 const maxNamedTables = 6
 
 // ChangeSummary summarises changed rows: "+1 row in item, 2 rows changed in account".
-func ChangeSummary(rows []ledger.RowDiff) string {
+func ChangeSummary(rows []ledger.RowDiff) string { return ChangeSummaryAfter("", rows) }
+
+// ChangeSummaryAfter is ChangeSummary for a line that begins with a name. If only a table of that name has changed, it is not repeated.
+func ChangeSummaryAfter(subject string, rows []ledger.RowDiff) string {
 	var counts ledger.ChangeCounts
 	for _, r := range rows {
 		counts.Add(r)
 	}
-	return CountSummary(counts)
+	return countSummary(subject, counts)
 }
 
 // CountSummary is ChangeSummary for counted rows. Like WithoutInternal, it leaves out full-text indexes and statistics.
-func CountSummary(tables ledger.ChangeCounts) string {
+func CountSummary(tables ledger.ChangeCounts) string { return countSummary("", tables) }
+
+func countSummary(subject string, tables ledger.ChangeCounts) string {
 	type count struct{ added, changed, removed int }
 	counts := map[string]count{}
 	var order []string
@@ -79,15 +84,18 @@ func CountSummary(tables ledger.ChangeCounts) string {
 	}
 	var parts []string
 	for _, t := range order {
-		c := counts[t]
+		c, where := counts[t], " in "+t
+		if len(order) == 1 && t == subject {
+			where = ""
+		}
 		if c.added > 0 {
-			parts = append(parts, fmt.Sprintf("+%s in %s", Plural(c.added, "row"), t))
+			parts = append(parts, "+"+Plural(c.added, "row")+where)
 		}
 		if c.changed > 0 {
-			parts = append(parts, fmt.Sprintf("%s changed in %s", Plural(c.changed, "row"), t))
+			parts = append(parts, Plural(c.changed, "row")+" changed"+where)
 		}
 		if c.removed > 0 {
-			parts = append(parts, fmt.Sprintf("-%s in %s", Plural(c.removed, "row"), t))
+			parts = append(parts, "-"+Plural(c.removed, "row")+where)
 		}
 	}
 	if len(parts) == 0 {
