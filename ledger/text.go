@@ -163,6 +163,11 @@ func (b Body) text(at contracts) string {
 	return CallText(b.Header.Contract, b.Header.Action, action, b.Args)
 }
 
+// IsOfEarlierMerge reports whether a merge has excluded a transaction only because it is the result of an earlier merge.
+func (b Body) IsOfEarlierMerge(receipt sqlcontract.Receipt) bool {
+	return b.Header.OfMerge() && receipt.Code == merge.StaleCode && receipt.Said.Text == ""
+}
+
 func Summary(at contracts, b Body, receipt sqlcontract.Receipt) CallSummary {
 	s := CallSummary{Transaction: b.Id, Text: b.Text(at), Account: b.Header.Account, Status: receipt.Status, Code: receipt.Code,
 		Gas: receipt.Gas, Changed: receipt.Changed, Message: b.Header.Message(), Proposed: b.Header.ProposedTo() != ""}
@@ -176,7 +181,7 @@ func Summary(at contracts, b Body, receipt sqlcontract.Receipt) CallSummary {
 			}
 		}
 	}
-	if b.Header.OfMerge() && receipt.Code == merge.StaleCode && receipt.Said.Text == "" {
+	if b.IsOfEarlierMerge(receipt) {
 		s.Reason = "it is valid only in its own merge, and the work behind it is merged separately"
 		s.IsOfEarlierMerge = true
 	}

@@ -53,7 +53,7 @@ func forwardToDaemon(a *command.Context, dir string) (done bool, err error) {
 	return true, err
 }
 
-// RunInDaemon gives the command line to a daemon, and serves its requests until the command has run.
+// runInDaemon gives the command line to a daemon, and serves its requests until the command has run.
 func runInDaemon(a *command.Context, c net.Conn, repository string) (status int, err error) {
 	declared := a.Invocation.Command()
 	signals := make(chan os.Signal, 1)

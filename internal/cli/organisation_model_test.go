@@ -292,7 +292,7 @@ func (d *orgDevice) notePull(l *orgLedger) {
 	l.updateEditors(d.person)
 }
 
-// SignsFor returns the account of a device, or nil if it is removed. No rule allows anything for nil, because it has no grants.
+// signsFor returns the account of a device, or nil if it is removed. No rule allows anything for nil, because it has no grants.
 func (d *orgDevice) signsFor() *orgAccount {
 	if d.isRemoved {
 		return nil

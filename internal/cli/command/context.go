@@ -28,7 +28,7 @@ type Context struct {
 	Stdin      io.Reader
 	Stdout     io.Writer // standard output without the buffer of the printer
 	InTerminal bool
-	answers    *bufio.Reader // of stdin, see prompt
+	answers    *bufio.Reader // of stdin, see Prompt
 
 	Program    Program            // runs another command line
 	Args       []string           // the command line
@@ -52,21 +52,21 @@ type Context struct {
 	OnServer objectstore.Account // the user's account in the ledger of --server
 	TokenKey string              // the name of the key that stands for the access token of aergo clone
 
-	OthersSign bool // see earlierForm
+	OthersSign bool // see cmdline.Translate
 
-	toldAhead bool        // see ahead
+	toldAhead bool        // the command has said that its result includes waiting work
 	Requested bool        // the command has left a request that has not run
 	Changed   []dd.Change // what the command has applied to the directory, or requested
-	Held      *[]any      // see extended
+	Held      *[]any      // see Extended
 	AtOnce    bool        // the command's changes go to any origin without a push, and not only to a host
 	Recovery  HostRecovery
 	Unpushed  bool // the command has changed rights or run requests, and has not pushed them
 
-	WaitingBranch string // for which the command has stored a change; RunWithCopies says how to send it
-	PushDeclined  bool   // see DeliverForBranch
+	WaitingBranch string // for which the command has stored a change; copies.RunWithCopies says how to send it
+	PushDeclined  bool   // see sending.DeliverForBranch
 
 	OnlyAskedHost bool          // the command has worked on a host, so the clone lacks its changes
-	TeamUpdated   bool          // see UpdateTeamAfter
+	TeamUpdated   bool          // see rights.UpdateTeamAfter
 	Invitee       roles.Invitee // gets the roles of the team's tables before joining
 }
 

@@ -102,7 +102,7 @@ func (p View) Preview(m repo.MergeResult, source string, o repo.MergeOptions) er
 	if len(m.Conflicts) == 0 || m.Kind == "consistent" { // otherwise the verdicts depend on the choices
 		p.ShortVerdicts(m)
 	}
-	p.changes(m, m.Overwritten, all)
+	p.Changes(m, m.Overwritten, all)
 	if m.Kind == "fast-forward" {
 		p.Say("Dry run: %s would move to block %s of %s (fast-forward).", o.Into, m.Source.Short(), source)
 		p.callCounts(m.Calls)
@@ -146,10 +146,8 @@ func (p View) upToDate(m repo.MergeResult, source, into string) error {
 }
 
 // Changes prints the schemas and the first rows that a merge changes on its target. all is the command that lists all.
-func (p View) Changes(m repo.MergeResult, all string) { p.changes(m, nil, all) }
-
-// changes is Changes without the overwritten values that the caller lists.
-func (p View) changes(m repo.MergeResult, overwritten []ledger.RowDiff, all string) {
+// It leaves out the overwritten values that the caller lists.
+func (p View) Changes(m repo.MergeResult, overwritten []ledger.RowDiff, all string) {
 	p.SchemaLines(m.Schema)
 	p.DiffLines(withoutOverwritten(m.Changes[:min(len(m.Changes), maxChanges)], overwritten))
 	p.omitted(m.Counts.Rows()-maxChanges, all)

@@ -107,7 +107,7 @@ func withPullAdvice(a *command.Context, err error) error {
 	return fault.New(f.ID, strings.TrimSpace(f.Next+"\nIf a colleague has just added it: aergo pull"), "%w", err)
 }
 
-// LineEditor returns an editor for the user's terminal, or nil if that does not support editing.
+// lineEditor returns an editor for the user's terminal, or nil if that does not support editing.
 func lineEditor(a *command.Context) shell.LineEditor {
 	if a.Forwarded != nil {
 		return a.Forwarded.User.LineEditor()
@@ -219,7 +219,7 @@ func (s sqlRun) target(r *repo.Repository) sqlsession.Target {
 	return t
 }
 
-// FindAction fails if a CALL names no action, and suggests a similar name.
+// findAction fails if a CALL names no action, and suggests a similar name.
 func (s sqlRun) findAction(r *repo.Repository, st sqlsession.Statement) error {
 	c, err := sqlcontract.ParseCall(st.Text)
 	if err == nil {

@@ -128,7 +128,7 @@ func pickedLines(a *command.Context, m repo.MergeResult, into string, dry bool) 
 	}
 	m = a.Merges().WithRows(m)
 	if dry {
-		a.Merges().Changes(m, "the same command with --json")
+		a.Merges().Changes(m, nil, "the same command with --json")
 	}
 	a.Merges().Arrived(m)
 	a.Merges().ShortVerdicts(m)

@@ -20,7 +20,7 @@ func showApproved(a *command.Context, r *repo.Repository, source, into string) {
 		a.Note("The merge is not possible yet: %s", human.CleanLines(err.Error()))
 		return
 	}
-	a.Merges().Changes(m, "aergo merge "+m.Source.Short()+" --preview --json")
+	a.Merges().Changes(m, nil, "aergo merge "+m.Source.Short()+" --preview --json")
 	a.Merges().UndecidedRows(m)
 }
 

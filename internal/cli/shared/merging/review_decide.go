@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/shared/sending"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/review"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -50,10 +51,10 @@ func (e Reviewer) reviewsCarefully(into string, isAsked bool) (bool, error) {
 	return isCareful, nil
 }
 
-// showChanges prints what a request changes.
-func (e Reviewer) showChanges(q mergerequest.Request, v mergerequest.Review) {
+// showChanges prints what a request changes, without the overwritten values that the caller lists.
+func (e Reviewer) showChanges(q mergerequest.Request, v mergerequest.Review, overwritten []ledger.RowDiff) {
 	e.Adopted(v.Preview, true)
-	e.Changes(v.Preview, showCommandOf(q))
+	e.Changes(v.Preview, overwritten, showCommandOf(q))
 	e.UndecidedRows(v.Preview)
 }
 
@@ -62,18 +63,23 @@ func showCommandOf(q mergerequest.Request) string {
 	return fmt.Sprintf("aergo request show %d --json", q.Number)
 }
 
-// ConfirmMerge is confirm for a merge. If that overwrites or omits anything, the question is about those losses.
+// confirmMerge is confirm for a merge. If that overwrites or omits anything, the question is about those losses.
 func (e Reviewer) confirmMerge(q mergerequest.Request, v mergerequest.Review) error {
-	if !sending.AsksAboutLosses(e.app) || !sending.HasLosses(v.Preview) {
-		return e.confirm(q, v, "Accept")
+	if sending.AsksAboutLosses(e.app) && sending.HasLosses(v.Preview) {
+		e.showChanges(q, v, v.Preview.Overwritten)
+		return sending.ConfirmLosses(e.app, v.Preview, q.Into, showCommandOf(q))
 	}
-	e.showChanges(q, v)
-	return sending.ConfirmLosses(e.app, v.Preview, q.Into, showCommandOf(q))
+
+	var listedLater []ledger.RowDiff
+	if !e.app.InTerminal { // nobody is asked, and the result lists them
+		listedLater = v.Preview.Overwritten
+	}
+	e.showChanges(q, v, listedLater)
+	return e.confirm(q, v, "Accept")
 }
 
-// confirm shows what a request changes, and asks whether to go on.
+// confirm asks whether to go on with a request whose changes are shown.
 func (e Reviewer) confirm(q mergerequest.Request, v mergerequest.Review, verb string) error {
-	e.showChanges(q, v)
 	if objectors := q.Reviewers(mergerequest.ChangesRequested); len(objectors) > 0 {
 		e.Note("Changes are requested by %s.", e.Approvers(objectors))
 	}
@@ -98,6 +104,7 @@ func (e Reviewer) Approve(number int64, careful bool) error {
 
 	confirm := func(v mergerequest.Review) error {
 		e.ShortVerdicts(v.Preview)
+		e.showChanges(q, v, nil)
 		return e.confirm(q, v, "Approve")
 	}
 	report, err := approval.Run(e.Ctx, review.ApprovalOptions{Careful: isCareful, Confirm: confirm})

@@ -130,7 +130,8 @@ func (r *Reader) mergeIn(calls *blockCalls, positions []int) (Change, error) {
 	}
 	for _, position := range positions {
 		receipt := adoptions.Explain(calls.receipts[position])
-		if receipt.Status == sqlcontract.StatusExcluded && !merge.Restated(receipt) {
+		hasArrivedOtherwise := merge.Restated(receipt) || calls.bodies[position].IsOfEarlierMerge(receipt)
+		if receipt.Status == sqlcontract.StatusExcluded && !hasArrivedOtherwise {
 			change.excluded++
 		}
 		change.rows = change.rows.plus(calls.rowsOf(position))
