@@ -66,6 +66,7 @@ var otherSpellings = []form{
 	{commands: "member set ARGUMENT,members set ARGUMENT", now: "grant --only --to ARGUMENT"},
 	{commands: "token rotate", now: "token edit", add: "--new-secret"},
 	{commands: "token create,token add", now: "token new"},
+	{commands: "token new", flags: "write", flag: dropped, add: "--role=editor"},
 	{commands: "token delete,token remove,token rm", now: "token revoke"},
 	{commands: "device delete,device revoke,device rm", now: "device remove"},
 }

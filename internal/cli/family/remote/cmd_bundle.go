@@ -105,6 +105,9 @@ func bundleCreate(a *command.Context, c *ucli.Context, r *repo.Repository) error
 	}
 	a.Done("%s written, %d KB.", c.Args().First(), (out.Bytes+999)/1000)
 	places.SayEncrypted(a, recipients)
+	if places.Hosted(a) {
+		a.Say("  It has what this clone has fetched. The host may have newer changes: aergo fetch")
+	}
 	if n := len(places.KeptIn(r)); n > 0 {
 		a.Say("  A bundle has blocks only. To send the %s of this replica, too: aergo request -o FILE", human.Plural(n, "request"))
 	}
