@@ -20,7 +20,7 @@ mkdir bin
 PATH=$work/bin:$PATH
 tar -xzf "$source"/dist/*_linux_amd64.tar.gz
 ln -s "$work"/*_linux_amd64/aergo bin/native
-awk -f "$source/packaging/tutorial.awk" "${TUTORIAL:-$(echo "$source"/docs/tutorial/*.md)}" >tutorial.sh
+awk -f "$source/packaging/tutorial.awk" "${TUTORIAL:-$source/docs/tutorial/your-first-contract.md}" >tutorial.sh
 
 for target in ${TARGETS:-windows/amd64 linux/arm64}; do
   printf '\n== %s\n' "$target"

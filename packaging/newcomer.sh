@@ -93,7 +93,7 @@ server 'set +eu; . /usr/share/bash-completion/bash_completion; _completion_loade
   COMP_LINE="aergo cherr" COMP_POINT=11 _aergo aergo; test "$COMPREPLY" = cherry-pick'
 
 step "The tutorial"
-awk -f packaging/tutorial.awk "${TUTORIAL:-$(echo docs/tutorial/*.md)}" >"$work/server/home/ann/tutorial.sh"
+awk -f packaging/tutorial.awk "${TUTORIAL:-docs/tutorial/your-first-contract.md}" >"$work/server/home/ann/tutorial.sh"
 server 'bash tutorial.sh'
 
 step "The service as a host"
