@@ -75,12 +75,15 @@ func TestThePackageIsSmallAndDocumented(t *testing.T) {
 	}
 }
 
-func TestGuideHasTheLinesOfThePage(t *testing.T) {
-	rest := strings.ReplaceAll(string(must(os.ReadFile("guide_test.go"))), "show(", "fmt.Println(")
-	for line := range strings.Lines(strings.Join(blocksOf("docs/how-to/embed.md", "go"), "")) {
-		var isThere bool
-		if _, rest, isThere = strings.Cut(rest, strings.TrimSpace(line)); !isThere {
-			t.Fatalf("TestGuide lacks this line of the page: %s", line)
+func TestGuideHasTheLinesOfThePages(t *testing.T) {
+	source := strings.ReplaceAll(string(must(os.ReadFile("guide_test.go"))), "show(", "fmt.Println(")
+	for _, page := range []string{"how-to/embed.md", "how-to/embed-sync.md", "how-to/embed-restore.md", "how-to/embed-contract.md", "reference/library.md"} {
+		rest := source
+		for line := range strings.Lines(strings.Join(blocksOf("docs/"+page, "go"), "")) {
+			var isThere bool
+			if _, rest, isThere = strings.Cut(rest, strings.TrimSpace(line)); !isThere {
+				t.Fatalf("TestGuide lacks this line of %s: %s", page, line)
+			}
 		}
 	}
 }
@@ -98,7 +101,7 @@ func connectTo(t *testing.T, handler http.Handler) *http.Client {
 }
 
 func TestGuide(t *testing.T) {
-	schema := files("shop.sql", blocksOf("docs/how-to/embed.md", "sql")[0])
+	schema := files("shop.sql", blocksOf("docs/how-to/embed-contract.md", "sql")[0])
 	t.Chdir(t.TempDir())
 	mux, vanKey := http.NewServeMux(), must(keys.New(nil))
 	vanPublicKey := keys.PublicLine(vanKey, "van")

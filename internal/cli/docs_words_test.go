@@ -16,10 +16,13 @@ import (
 
 // playedElsewhere are the guides that TestDocs does not play, and what does.
 var playedElsewhere = map[string]string{
-	"embed.md":       "guide_test.go",
-	"embed-repo.md":  "examples/embed/guide_test.go",
-	"embed-files.md": "the examples of the packages tables and workcopy",
-	"install.md":     "the test of a release",
+	"embed.md":          "guide_test.go",
+	"embed-sync.md":     "guide_test.go",
+	"embed-restore.md":  "guide_test.go",
+	"embed-contract.md": "guide_test.go",
+	"embed-repo.md":     "examples/embed/guide_test.go",
+	"embed-files.md":    "the examples of the packages tables and workcopy",
+	"install.md":        "the test of a release",
 }
 
 var (
