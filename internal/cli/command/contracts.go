@@ -127,3 +127,9 @@ const (
 func (a *Context) DefaultEngine() uint64 {
 	return compatmode.Of(a.Ctx).DefaultEngine(sqlcontract.LatestEngine)
 }
+
+// IsPlainDatabase reports whether a name is that of a plain database on the current branch, such as that of a tracked file.
+func IsPlainDatabase(r *repo.Repository, name string) bool {
+	c, _, err := r.Ledger().Contract("", name)
+	return err == nil && c.Plain() != nil
+}

@@ -59,7 +59,7 @@ func runCheckout(a *command.Context, c *ucli.Context) error {
 	isBranch := err == nil || name == "-"
 
 	switch {
-	case isPlainDatabase(r, name):
+	case command.IsPlainDatabase(r, name):
 		if isBranch {
 			a.Note("%s is a plain database, and also a branch. To change the branch: aergo switch %[1]s", name)
 		}

@@ -11,12 +11,6 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// isPlainDatabase reports whether the current branch has a plain database with a name.
-func isPlainDatabase(r *repo.Repository, name string) bool {
-	c, _, err := r.Ledger().Contract("", name)
-	return err == nil && c.Plain() != nil
-}
-
 var unchangedFile = map[string]string{"status": "unchanged"}
 
 type copyJSON struct {

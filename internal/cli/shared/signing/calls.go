@@ -58,6 +58,10 @@ func SubmitCall(a *command.Context, r *repo.Repository, key crypto.Signer, call 
 		cost = fmt.Sprintf("  gas %d%s", res.Receipt.Gas, cost)
 	}
 	changes := changeText(call, res, name)
+	isRowChanges := !call.IsGroup() && call.Args[sqlcontract.RowsArg] != nil
+	if isRowChanges && !command.IsPlainDatabase(r, call.Contract) { // a plain database has no other kind of change
+		changes += ", signed as row changes"
+	}
 	tell("%s %s  %s%s  %s%s", a.Paint("32", "✓"), name, RanIn(res), OnBranch(a, res.Branch), changes, cost+repeated)
 	for _, e := range res.Receipt.Events {
 		tell("  %s", render.EventText(e))
@@ -195,7 +199,7 @@ func changeText(call repo.Call, res repo.Result, subject string) string {
 	if call.Args[sqlcontract.BaseArg] != nil {
 		text = "new schema, " + text
 	}
-	return text + ", signed as row changes"
+	return text
 }
 
 // SubmitOrAsk signs and runs a call, and prints the result. The result is empty if the call is only requested.
