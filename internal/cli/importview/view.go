@@ -155,7 +155,7 @@ func PrintSchemaPlan(p *render.Printer, plan sqlcontract.Plan) {
 	if plan.Skipped != "" {
 		lines = append(lines, "! "+plan.Skipped)
 	}
-	if summary := plan.Summary(); summary != sqlcontract.PlanSafe.String() {
+	if summary := plan.Summary(); len(lines) > 0 || summary != sqlcontract.PlanSafe.String() {
 		lines = append(lines, summary)
 	}
 

@@ -124,28 +124,47 @@ func (p View) Reverted(rows []ledger.RowDiff, counts ledger.ChangeCounts, all st
 	p.firstRows(rows, moreRows(counts), all)
 }
 
-// withoutOverwritten removes the rows of which the list of overwritten values shows all changes.
-func withoutOverwritten(rows, overwritten []ledger.RowDiff) []ledger.RowDiff {
-	listed := map[[2]string]bool{} // by row and column; a whole row has no column
+// A cellName names a cell of a row, or with an empty column the whole row.
+type cellName struct {
+	row    string
+	column string
+}
+
+// withoutOverwritten removes from rows the changes that the list of overwritten values shows.
+func withoutOverwritten(rows, overwritten []ledger.RowDiff) (rest []ledger.RowDiff) {
+	listed := map[cellName]bool{}
 	for _, row := range overwritten[:min(len(overwritten), maxOverwritten)] {
 		for _, cell := range changedCells(row) {
 			listed[cell] = true
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(rows), func(row ledger.RowDiff) bool {
+
+	for _, row := range rows {
 		cells := changedCells(row)
-		return len(cells) > 0 && !slices.ContainsFunc(cells, func(cell [2]string) bool { return !listed[cell] })
-	})
+		hasOthers := slices.ContainsFunc(cells, func(cell cellName) bool { return !listed[cell] })
+		if len(cells) > 0 && !hasOthers {
+			continue
+		}
+		row.Old = slices.Clone(row.Old)
+		for _, cell := range cells {
+			i := slices.Index(row.Columns, cell.column)
+			if listed[cell] && i >= 0 && i < min(len(row.Old), len(row.New)) {
+				row.Old[i] = row.New[i]
+			}
+		}
+		rest = append(rest, row)
+	}
+	return rest
 }
 
-func changedCells(row ledger.RowDiff) (cells [][2]string) {
+func changedCells(row ledger.RowDiff) (cells []cellName) {
 	name := row.Contract + "." + row.Table + " " + human.KeyText(row)
 	if row.Old == nil || row.New == nil {
-		return [][2]string{{name, ""}}
+		return []cellName{{row: name}}
 	}
 	for i := len(row.Key); i < len(row.Columns); i++ {
 		if !human.SameCell(row, i) {
-			cells = append(cells, [2]string{name, row.Columns[i]})
+			cells = append(cells, cellName{row: name, column: row.Columns[i]})
 		}
 	}
 	return cells

@@ -167,8 +167,7 @@ func SumText(c repo.Conflict) string {
 func (p View) SideEffects(m repo.MergeResult) {
 	for _, e := range m.SideEffects[:min(len(m.SideEffects), MaxVerdicts)] {
 		e.Cells = slices.DeleteFunc(slices.Clone(e.Cells), func(c repo.ChangedCell) bool { return c.Path.Table == plaindb.LayoutTable })
-		isExpected := !e.Call.IsAction && !e.Withdrawn // the other cells of an edit merge by themselves
-		if len(e.Cells) == 0 || isExpected {
+		if len(e.Cells) == 0 {
 			continue
 		}
 		side, fate := "ours", "These changes stay, although its value was not chosen"

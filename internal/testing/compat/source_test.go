@@ -27,7 +27,22 @@ import (
 //	aergo-sim: -seed:Uint64                             a flag of package flag
 
 // printers are the functions that print their last argument as JSON.
-var printers = []string{"emit", "emitLine", "document", "writeJSON", "(*encoding/json.Encoder).Encode"}
+var printers = []string{"Emit", "EmitLine", "Document", "WriteJSON", "(*encoding/json.Encoder).Encode"}
+
+// isOfCommands reports whether a package has commands, or their shared steps.
+func isOfCommands(p *packages.Package) bool {
+	rest, isBelow := strings.CutPrefix(p.PkgPath+"/", modulePath+"/internal/cli/")
+	layer, _, _ := strings.Cut(rest, "/")
+	return isBelow && slices.Contains([]string{"", "command", "family", "shared"}, layer)
+}
+
+// labelOf returns the label of a declaration. The packages of the commands count as one, so code can move between them and keep its label.
+func labelOf(p *packages.Package, name string) string {
+	if isOfCommands(p) {
+		return "cli." + strings.ToLower(name[:1]) + name[1:]
+	}
+	return p.Name + "." + name
+}
 
 func sourceLines(module []*packages.Package) (lines []string) {
 	add := func(label string, words ...string) {
@@ -59,10 +74,10 @@ func sourceLines(module []*packages.Package) (lines []string) {
 			ast.Inspect(file, func(n ast.Node) bool {
 				switch n := n.(type) {
 				case *ast.FuncDecl:
-					function = p.Name + "." + n.Name.Name + "()"
+					function = labelOf(p, n.Name.Name) + "()"
 				case *ast.TypeSpec:
 					if t := p.TypesInfo.TypeOf(n.Name); strings.Contains(t.Underlying().String(), `"json:`) {
-						add(p.Name+"."+n.Name.Name, fieldsOf("json", "", t, nil)...)
+						add(labelOf(p, n.Name.Name), fieldsOf("json", "", t, nil)...)
 					}
 					for _, format := range []string{"toml", "cbor"} {
 						if t := p.TypesInfo.TypeOf(n.Name); strings.Contains(t.Underlying().String(), `"`+format+":") && p.Name != "control" { // its socket joins only equal versions
@@ -78,7 +93,7 @@ func sourceLines(module []*packages.Package) (lines []string) {
 						}
 					}
 				case *ast.AssignStmt: // a map may be printed later
-					if literal, ok := n.Rhs[0].(*ast.CompositeLit); ok && p.Name == "cli" && len(literal.Elts) > 0 && p.TypesInfo.TypeOf(literal).String() == "map[string]any" {
+					if literal, ok := n.Rhs[0].(*ast.CompositeLit); ok && isOfCommands(p) && len(literal.Elts) > 0 && p.TypesInfo.TypeOf(literal).String() == "map[string]any" {
 						add(function, wordsOf(literal)...)
 					}
 				case *ast.BasicLit:
@@ -93,7 +108,7 @@ func sourceLines(module []*packages.Package) (lines []string) {
 					f, _ := typeutil.Callee(p.TypesInfo, n).(*types.Func)
 					switch {
 					case f == nil || f.Pkg() == nil || len(n.Args) == 0:
-					case p.Name == "cli" && slices.Contains(printers, f.Name()), slices.Contains(printers, f.FullName()):
+					case isOfCommands(p) && slices.Contains(printers, f.Name()), slices.Contains(printers, f.FullName()):
 						add(function, wordsOf(n.Args[len(n.Args)-1])...)
 					case strings.HasPrefix(f.FullName(), "(*net/http.ServeMux).Handle") && strings.Contains(text(n.Args[0]), "/-/"):
 						add("route", strings.ReplaceAll(text(n.Args[0]), " ", ","))

@@ -75,7 +75,7 @@ func TestTurns(t *testing.T) {
 		patience, waits := short, true
 		switch op.OperationID {
 		case "submit", "submit-prepared", "call", "receive", "preview", "preview-deploy", "preview-end",
-			"create-branch", "open-merge-request", "comment-merge-request", "token-key", "token-sign":
+			"create-branch", "open-merge-request", "comment-merge-request", "close-merge-request", "token-key", "token-sign":
 			patience, waits = long, false
 		case "events":
 			continue
