@@ -2,6 +2,9 @@ package objectstore_test
 
 import (
 	"bytes"
+	"context"
+	"math/rand/v2"
+	"sync/atomic"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -57,5 +60,47 @@ func TestABucketGetsNoPackedList(t *testing.T) {
 	for _, root := range []objectstore.Hash{before, after} {
 		_, _, err := db.Get(root)
 		ok(err)
+	}
+}
+
+// countingBucket adds up the bytes that it is given.
+type countingBucket struct {
+	storetest.Memory
+	uploaded atomic.Int64
+}
+
+func (b *countingBucket) Create(ctx context.Context, name string, data []byte) error {
+	b.uploaded.Add(int64(len(data)))
+	return b.Memory.Create(ctx, name, data)
+}
+
+func TestAListThatWasPackedIsUploadedOnce(t *testing.T) {
+	ok := func(err error) {
+		if t.Helper(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	const size = 1 << 20
+	incompressible := make([]byte, size)
+	_, err := rand.NewChaCha8([32]byte{}).Read(incompressible)
+	ok(err)
+	list := objectstore.ListOf([]objectstore.Leaf{{Data: []byte("large"), Beside: incompressible}})
+
+	o := objectstore.Options{FS: vfs.NewMem(), BeforePacking: func() error { return nil }}
+	db, err := objectstore.Open("store", o)
+	ok(err)
+	ok(db.Update(func(b objectstore.Batch) error { return list.Put(b, objectstore.KindChangeList, true) }))
+	ok(db.Close())
+
+	bucket := &countingBucket{}
+	o.Remote = machine("one", bucket)
+	o.Remote.New = true
+	db, err = objectstore.Open("store", o)
+	ok(err)
+	ok(db.Take([]byte("by alice")))
+	ok(db.Close())
+
+	if uploaded := bucket.uploaded.Load(); uploaded < size || uploaded > size*3/2 {
+		t.Errorf("%d bytes were uploaded for a list of %d", uploaded, size)
 	}
 }

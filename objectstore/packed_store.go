@@ -1,6 +1,7 @@
 package objectstore
 
 import (
+	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -93,8 +94,9 @@ func (db *DB) storedPieces(list Hash, count int) iter.Seq2[[]byte, error] {
 	}
 }
 
-// unpackAll stores each packed list in the form that release 1.2 reads. Nobody else uses the store meanwhile.
-func (db *DB) unpackAll() error {
+// unpackAll stores each packed list in the form that release 1.2 reads, and removes the packed form from the files, so that it is not
+// uploaded. Nobody else uses the store meanwhile.
+func (db *DB) unpackAll(ctx context.Context) error {
 	var roots []Hash
 	err := db.scan(spacePacked, "", func(key, _ []byte) error {
 		var root Hash
@@ -113,7 +115,10 @@ func (db *DB) unpackAll() error {
 			return fmt.Errorf("unpack list %s: %w", root.Short(), err)
 		}
 	}
-	return db.deletePieces("")
+	if err := db.deletePieces(""); err != nil {
+		return err
+	}
+	return db.compact(ctx, &db.commit, 0, nil)
 }
 
 func (db *DB) unpackList(root Hash) error {

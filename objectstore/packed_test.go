@@ -223,7 +223,7 @@ func TestASnapshotAsksBeforeItsFirstPackedEntry(t *testing.T) {
 func TestUnpackedStoreHasOnlyEarlierForms(t *testing.T) {
 	bothSizes(t, func(s *longStory, _ *vfs.MemFS) {
 		s.ok(s.db.Update(s.put))
-		s.ok(s.db.unpackAll())
+		s.ok(s.db.unpackAll(t.Context()))
 		s.want(s.db, s.data, len(s.data) > longList)
 		s.wantNothingPacked()
 	})

@@ -214,7 +214,7 @@ func (r *remote) join(db *DB, restored bool) error {
 		if err := pebbleDB(db).DeleteRange([]byte{spaceQueue}, []byte{spaceQueue + 1}, pebble.Sync); err != nil {
 			return damage(Hash{}, err)
 		}
-		if err := db.unpackAll(); err != nil {
+		if err := db.unpackAll(r.ctx); err != nil {
 			return err
 		}
 	}
