@@ -142,6 +142,14 @@ func (l *orgLedger) revoke(a *orgAccount, grant string) {
 	if grant == "writer" {
 		delete(l.grants[a], "editor")
 	}
+
+	becomesReader := l.isTeams && grant == "editor" && l.has(a, "writer") && !l.isAdmin(a)
+	if becomesReader {
+		delete(l.grants[a], "writer")
+	}
+	if becomesReader && !l.has(a, "reader") {
+		l.grant(a, "reader", grantedDirectly)
+	}
 }
 
 // noteRoleGiven shares the older tables of the admin who brings the first editor.

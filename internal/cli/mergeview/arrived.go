@@ -19,12 +19,7 @@ func hasActions(m repo.MergeResult) bool {
 
 // isOfTables reports whether the source of a merge is known to have only work on ordinary tables. How that is merged is no news to its user.
 func isOfTables(m repo.MergeResult) bool {
-	return len(m.Calls) > 0 && !countsActions(m)
-}
-
-// countsActions reports whether a preview has counted a call of a hand-written action in the source.
-func countsActions(m repo.MergeResult) bool {
-	return slices.ContainsFunc(m.Calls, func(c repo.CallCount) bool { return c.IsAction })
+	return len(m.Calls) > 0 && !slices.ContainsFunc(m.Calls, func(c repo.CallCount) bool { return c.IsAction })
 }
 
 // withoutEarlierMerges removes from a merge of edits the verdicts about the results of earlier merges. They are never run again.

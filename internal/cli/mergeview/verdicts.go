@@ -22,7 +22,7 @@ func (p View) Notes(m repo.MergeResult, source string, dry bool) {
 	if how := map[string]string{"automatic": "Automatic", "consistent": "Consistent merge"}[m.Kind]; m.Policy != "" && how != "" {
 		p.Say("%s, by the policy of branch %s.", how, m.Policy)
 	}
-	if m.ByCellBecause != "" && countsActions(m) {
+	if m.ByCellBecause != "" && !isOfTables(m) {
 		p.Wrapped("", "Consistent merge: "+m.ByCellBecause+".")
 	}
 	p.NewRowids(m)
