@@ -67,13 +67,23 @@ func printCompletions(a *command.Context, global []ucli.Flag, verbs []*cmdline.C
 }
 
 func completer(a *command.Context, global []ucli.Flag, verbs []*cmdline.Command) *complete.Completer {
-	return &complete.Completer{Global: global, Commands: verbs, Shells: shells[:], Keys: a.Keyring, Ledger: func(dir string, rev string) shell.Words { return ledgerWords(a, dir, rev) }, Codes: func() map[string]string {
-		codes := map[string]string{}
-		for code, e := range explanations() {
-			codes[code] = e.Means
-		}
-		return codes
-	}}
+	return &complete.Completer{
+		Global:   global,
+		Commands: verbs,
+		Shells:   shells[:],
+		Keys:     a.Keyring,
+		Ledger:   func(dir, rev string) shell.Words { return ledgerWords(a, dir, rev) },
+		Codes:    meaningsOfCodes,
+	}
+}
+
+// meaningsOfCodes returns what each error code means.
+func meaningsOfCodes() map[string]string {
+	codes := map[string]string{}
+	for code, e := range explanations() {
+		codes[code] = e.Means
+	}
+	return codes
 }
 
 // ledgerWords reads the names in the ledger of this command line. It writes nothing and does not

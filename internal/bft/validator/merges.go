@@ -246,8 +246,13 @@ func (n *node) refreshMerges(ctx context.Context) (forward []request.Request, er
 		}
 	}
 	opaque.MapOf(&n.sources).Range(func(id, is any) bool {
-		if is == sourceMissing && !slices.Contains(lacks, id.(objectstore.Hash)) && opaque.MapOf(&n.sources).CompareAndSwap(id, sourceMissing, sourceUsable) {
-			n.sendToSet(-1, envelope{Has: id.(objectstore.Hash)})
+		source := id.(objectstore.Hash)
+		if is != sourceMissing || slices.Contains(lacks, source) {
+			return true
+		}
+		isFirstToNotice := opaque.MapOf(&n.sources).CompareAndSwap(id, sourceMissing, sourceUsable)
+		if isFirstToNotice {
+			n.sendToSet(-1, envelope{Has: source})
 		}
 		return true
 	})

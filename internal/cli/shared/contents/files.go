@@ -17,7 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// InSight fails unless a path leads to a file that the user sees in his folder or below it. Others may have written a batch, and
+// InSight fails unless a path leads to a file that the user sees in their folder or below it. Others may have written a batch, and
 // must not get keys or other files of this machine.
 func InSight(a *command.Context, file string) error {
 	if a.Forwarded != nil {
