@@ -17,11 +17,11 @@ func (f *File) sources(l *ledger.Ledger) (loading, whole string, err error) {
 	if bare := f.Draft.withoutRules(); inForce != "" && len(f.Draft.rules) > 0 && inForce == bare.loading() {
 		loading, whole = inForce, bare.Source() // the import was begun by a release that translated no rules
 	}
-	team, err := l.TeamAccount()
+	hasEditors, err := l.HasEditors()
 	if err != nil {
 		return "", "", err
 	}
-	if inForce == "" && team != "" || importactions.IsShared(inForce) {
+	if inForce == "" && hasEditors || importactions.IsShared(inForce) {
 		return importactions.Share(loading), importactions.Share(whole), nil
 	}
 	return loading, whole, nil
