@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Fetches an exchange rate and prints a call of feed.report. See docs/how-to/coins-and-links.md.
+"""Fetches an exchange rate and prints a call of feed.report. See docs/how-to/report-exchange-rates.md.
 
 Usage: rate.py PAIR URL KEY...
 The KEYs lead to the rate in the JSON response: "rates USD" reads {"rates": {"USD": 1.0834}}.
