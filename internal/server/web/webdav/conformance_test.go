@@ -56,7 +56,7 @@ func TestOnlyWindowsMaySetProperties(t *testing.T) {
 	}
 }
 
-// TestJudgesLitmus runs the WebDAV test suite. It may fail only where docs/how-to/keep-files.md says so.
+// TestJudgesLitmus runs the WebDAV test suite. It may fail only where docs/reference/files.md says so.
 func TestJudgesLitmus(t *testing.T) {
 	tier.Needs(t)
 	if _, err := exec.LookPath("litmus"); err != nil && os.Getenv("AERGO_REQUIRE_ALL_JUDGES") == "" {
