@@ -89,7 +89,7 @@ applications: ## unmodified applications run on working copies, the Go driver an
 	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run TestApplication -v ./internal/cli ./internal/server/postgres/pgwire ./internal/server/postgres/pgcatalog
 	go -C examples/orm test -count=1 ./...
 
-outside: ## builds examples/van in a module of its own, which fetches the last commit from a Git URL; checks the size of a minimal program
+outside: ## fetches the last commit from a Git URL; the installed command plays the README, and a module of its own runs examples/van
 	packaging/outside.sh
 
 regression: ## the tests of others, on the SQL port and on PostgreSQL 15: make regression POSTGRESQL_TESTS=src/test/regress/sql DJANGO_SOURCE=DIR
@@ -292,13 +292,13 @@ scale: ## new cost tables for aergo-sim, and the real run that checks them; Linu
 release: ## archives, Debian packages, OCI images, client libraries, SBOMs and signed checksums in dist/: make release VERSION=1.0.0 KEY=FILE
 	packaging/release.sh
 
-newcomer: ## installs dist/ on two bare Debian machines, plays the tutorial, serves and clones; as root, some minutes
+newcomer: ## installs dist/ on two bare Debian machines, plays the README and the tutorials, serves and clones; as root, some minutes
 	packaging/newcomer.sh
 
 container: ## serves from the OCI image in dist/, as its user; as root, with skopeo and umoci
 	packaging/container.sh
 
-abroad: ## the tutorial, a server and clones with the programs in dist/ for Windows and arm64; needs Wine 10 and qemu-user
+abroad: ## the tutorial on contracts, a server and clones with the programs in dist/ for Windows and arm64; needs Wine 10 and qemu-user
 	packaging/abroad.sh
 
 ci: ## all tests, the linters and the type checkers; .ci/setup installs what they need

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs the programs in dist/ for other systems on Linux on amd64: Windows under Wine, and arm64 under QEMU. Each plays
-# the demo and the tutorial, and then exchanges ledgers with the program for this machine, which must get the same results.
+# the demo and the tutorial on contracts, and then exchanges ledgers with the program for this machine, which must get the same results.
 #
 #   TARGETS  runs only these, such as windows/amd64
 set -euo pipefail
@@ -20,7 +20,6 @@ mkdir bin
 PATH=$work/bin:$PATH
 tar -xzf "$source"/dist/*_linux_amd64.tar.gz
 ln -s "$work"/*_linux_amd64/aergo bin/native
-awk -f "$source/packaging/tutorial.awk" "${TUTORIAL:-$source/docs/tutorial/your-first-contract.md}" >tutorial.sh
 
 for target in ${TARGETS:-windows/amd64 linux/arm64}; do
   printf '\n== %s\n' "$target"
@@ -43,7 +42,7 @@ for target in ${TARGETS:-windows/amd64 linux/arm64}; do
 
   aergo version | grep "$target"
   aergo demo </dev/null
-  bash "$work/tutorial.sh" </dev/null
+  "$source/packaging/play.sh" "$source/docs/tutorial/your-first-contract.md"
   native -C shop verify --full
 
   # Each program clones from the other one and pushes a call, which the other one runs.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A new user on two bare Debian machines without Go follows docs/how-to/install.md and the tutorial, starts the
+# A new user on two bare Debian machines without Go follows docs/how-to/install.md, the README and the tutorials, starts the
 # service under systemd, and works with it from the second machine. The script reads the commands from those pages.
 #
 # Run it as root, after make release with a KEY. It needs mmdebstrap, systemd-nspawn and ip, and changes nothing outside
@@ -30,7 +30,7 @@ end() {
 }
 trap end EXIT
 
-# server and laptop run a script as the user ann, in her home folder.
+# server and laptop run a script as the user ann, in that user's home folder.
 as_ann=(setpriv --reuid ann --regid ann --init-groups --reset-env env LANG=C.UTF-8 bash -euo pipefail -c)
 server() { nsenter --all --target "$init" "${as_ann[@]}" "cd; $1" </dev/null; }
 laptop() { ip netns exec laptop unshare --pid --fork --root "$work/laptop" --mount-proc "${as_ann[@]}" "cd; $1" </dev/null; }
@@ -92,9 +92,12 @@ server 'dpkg --verify aergo-git | (! grep .); test "$(systemctl is-enabled aergo
 server 'set +eu; . /usr/share/bash-completion/bash_completion; _completion_loader aergo
   COMP_LINE="aergo cherr" COMP_POINT=11 _aergo aergo; test "$COMPREPLY" = cherry-pick'
 
-step "The tutorial"
-awk -f packaging/tutorial.awk "${TUTORIAL:-docs/tutorial/your-first-contract.md}" >"$work/server/home/ann/tutorial.sh"
-server 'bash tutorial.sh'
+step "The README and the tutorials, as the package has installed them"
+install -m755 packaging/play.sh "$work/server/usr/local/bin/play"
+for story in README.md docs/tutorial/your-first-ledger.md; do
+  server "export HOME=\$(mktemp -d); cd; play /usr/share/doc/aergo-git/$story"
+done
+server 'play /usr/share/doc/aergo-git/docs/tutorial/your-first-contract.md' # the next steps use its ledger
 
 step "The service as a host"
 server "$(page 'For many ledgers')"
