@@ -119,11 +119,13 @@ var notServed = map[string]string{
 	"rejected_history":    "a daemon needs half a second to notice that a problem has ended",
 	"report":              "a daemon writes, so --read-only is refused",
 	"private_branch":      "aergo init --origin reads the origin's store itself",
-	"mallory_verbs":       "the test itself opens the repository",
 }
 
 // startsDaemon matches a line of a script that starts a daemon of its own.
 var startsDaemon = regexp.MustCompile(`(?m)^[^#\n]*(aergo( -C \S+)? (serve|follow|node)\b|serve\.sh)`)
+
+// opensRepository matches a line of a script with the command only.
+var opensRepository = regexp.MustCompile(`(?m)^only `)
 
 // quickServed are the scripts that together use all that a daemon asks a command for: keys, files of
 // each kind, standard input, the editor of the shell. make served plays all others, too.
@@ -155,6 +157,9 @@ func TestScriptsServed(t *testing.T) {
 		}
 		if startsDaemon.Match(script) {
 			e.T().Skip("no daemon here: it starts its own")
+		}
+		if opensRepository.Match(script) {
+			e.T().Skip("no daemon here: the test itself opens the repository")
 		}
 		list := filepath.Join(t.TempDir(), name)
 		e.Setenv(servedBy, list)
