@@ -73,7 +73,11 @@ func (c *Copy) commitBehind(head target, changes *plaindb.Comparison, submit Sub
 	if err != nil {
 		return err
 	}
-	merged, err := c.mergeWithChoices(in, take)
+	merged, settled, err := c.mergeWithChoices(in, take)
+	if err != nil {
+		return err
+	}
+	oneSided, err := listConflicts(settled)
 	if err != nil {
 		return err
 	}
@@ -82,6 +86,9 @@ func (c *Copy) commitBehind(head target, changes *plaindb.Comparison, submit Sub
 	}
 	if err := c.sign(head, plaindb.Between(head.Version, merged.Version), own, submit); err != nil {
 		return err
+	}
+	if len(settled) > 0 { // the branch may have got further conflicts since the user has seen them
+		c.set.User.Warn(fmt.Sprintf("the choice of one side has settled %s of %s: %s", human.Plural(len(settled), "conflict"), c.Path, oneSided))
 	}
 	c.warnOfNewKeys(merged)
 	return nil
@@ -97,22 +104,36 @@ func (c *Copy) warnOfNewKeys(merged plainmerge.Result) {
 	}
 }
 
-// mergeWithChoices merges the file with the branch. If a choice keeps two rows, and columns look like references to them, the user says
-// whether these follow.
-func (c *Copy) mergeWithChoices(in plainmerge.Input, take Take) (plainmerge.Result, error) {
+// mergeWithChoices merges the file with the branch. settled are the conflicts in which a choice has taken one side.
+func (c *Copy) mergeWithChoices(in plainmerge.Input, take Take) (merged plainmerge.Result, settled []plainmerge.Conflict, err error) {
+	type place struct {
+		row    string
+		column int
+	}
+	isSettled := map[place]bool{}
 	var kept []string // tables
 	in.Choose = func(conflict plainmerge.Conflict) plainmerge.Choice {
 		choice := take.choose(conflict)
+		at := place{string(conflict.Key), conflict.Column}
+		takesSide := choice.Take == plainmerge.TakeOurs || choice.Take == plainmerge.TakeTheirs
+		if takesSide && !isSettled[at] {
+			isSettled[at] = true
+			settled = append(settled, conflict)
+		}
 		if choice.Take == plainmerge.TakeBoth && !slices.Contains(kept, conflict.Table) {
 			kept = append(kept, conflict.Table)
 		}
 		return choice
 	}
-	merged, err := plainmerge.Merge(in)
-	if err != nil || len(kept) == 0 || len(merged.Conflicts) > 0 {
-		return merged, err
+	merged, err = plainmerge.Merge(in)
+	if err == nil && len(kept) > 0 && len(merged.Conflicts) == 0 {
+		merged, err = c.mergeWithSuspects(in, merged, kept)
 	}
+	return merged, settled, err
+}
 
+// mergeWithSuspects repeats a merge if the user says that the columns which look like references to some tables follow their rows.
+func (c *Copy) mergeWithSuspects(in plainmerge.Input, merged plainmerge.Result, kept []string) (plainmerge.Result, error) {
 	var columns []string
 	for _, suspect := range plainrules.Suspects(merged.Schema, in.Rules) {
 		if slices.Contains(kept, suspect.Parent.Table) {
@@ -198,17 +219,26 @@ func (c *Copy) repairAdvice() string {
 	return fmt.Sprintf("Correct the file, and commit again. To see its changes: aergo diff\nTo discard them: aergo checkout %s %s --force", c.Name, c.word())
 }
 
-// maxNamedConflicts is the number of conflicts that an error names.
+// maxNamedConflicts is the number of conflicts that a message names.
 const maxNamedConflicts = 5
 
-func (c *Copy) conflictsError(merged plainmerge.Result) error {
+// listConflicts describes the first conflicts of a list.
+func listConflicts(conflicts []plainmerge.Conflict) (string, error) {
 	var places []string
-	for _, conflict := range merged.Conflicts[:min(len(merged.Conflicts), maxNamedConflicts)] {
+	for _, conflict := range conflicts[:min(len(conflicts), maxNamedConflicts)] {
 		text, err := conflictText(conflict)
 		if err != nil {
-			return err
+			return "", err
 		}
 		places = append(places, text)
+	}
+	return strings.Join(places, "; "), nil
+}
+
+func (c *Copy) conflictsError(merged plainmerge.Result) error {
+	places, err := listConflicts(merged.Conflicts)
+	if err != nil {
+		return err
 	}
 
 	next := "To keep the values of the file: aergo commit --theirs\nTo keep those of the branch: aergo commit --ours"
@@ -218,7 +248,7 @@ func (c *Copy) conflictsError(merged plainmerge.Result) error {
 	case slices.ContainsFunc(merged.Conflicts, func(x plainmerge.Conflict) bool { return x.CanKeepBoth }):
 		next = "To keep both rows, and renumber that of the file: aergo commit --both\n" + next
 	}
-	return fault.New(fault.WorkingCopyBehind, next, "%s has %s with the branch: %s", c.Path, human.Plural(len(merged.Conflicts), "conflict"), strings.Join(places, "; "))
+	return fault.New(fault.WorkingCopyBehind, next, "%s has %s with the branch: %s", c.Path, human.Plural(len(merged.Conflicts), "conflict"), places)
 }
 
 // lacksValue reports whether a conflict is about a new column that is NOT NULL, and for which neither side has a value.

@@ -18,7 +18,7 @@ func SayTeamPlan(a *command.Context, plan roles.TeamPlan) {
 		a.Say("This makes the ledger the team's:")
 		a.Say("  Admins manage its tables and editors write them, as soon as they have the role.")
 		a.Say("  New tables are the team's too.")
-		a.Say("  Every merge stops before it overwrites somebody's change.")
+		a.Say("  Every merge stops before it discards somebody's change.")
 		a.Say("  The ledger gets engine 3, for good. Release 1.2 and earlier can then only read it.")
 	}
 	if len(plan.Joining) > 0 {

@@ -65,3 +65,25 @@ func (s *Stream) Finish() []Line {
 	s.lines = nil
 	return finished
 }
+
+// JoinsAny reports whether two of the newest blocks in the first-parent history of head share a line.
+func (r *Reader) JoinsAny(head objectstore.Hash, blocks int) (bool, error) {
+	stream, err := r.NewStream(false)
+	if err != nil {
+		return false, err
+	}
+	for b, err := range r.view.History().Walk(true, head) {
+		if err != nil || blocks == 0 {
+			return false, err
+		}
+		_, begins, err := stream.Add(b)
+		if err != nil {
+			return false, err
+		}
+		if !begins {
+			return true, nil
+		}
+		blocks--
+	}
+	return false, nil
+}
