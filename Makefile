@@ -276,7 +276,7 @@ EXPRESSIONS ?= 100000
 expressions: ## PostgreSQL 15 judges EXPRESSIONS random expressions over the types of dialect 2
 	AERGO_REQUIRE_ALL_JUDGES=1 AERGO_EXPRESSIONS=$(EXPRESSIONS) go test -count=1 -timeout 1h -run 'SameAsPostgreSQL|GeneratedStatements' -v ./internal/engine/sqlvalue ./internal/engine/pgvalue ./sqlcontract ./internal/server/postgres/pgwire
 
-CROSS = -count=1 -run 'Vectors|Golden' ./internal/base/wire ./internal/base/prolly ./internal/base/sign ./internal/engine/wasm ./internal/engine/function ./internal/engine/sqlvalue ./dd ./sqlcontract ./repo ./internal/testing/corpus ./internal/server/web/gitbridge ./internal/tool/bridge
+CROSS = -count=1 -run 'Vectors|Golden' ./internal/base/wire ./internal/base/prolly ./internal/base/sign ./internal/engine/wasm ./internal/engine/function ./internal/engine/sqlvalue ./dd ./sqlcontract ./repo ./internal/testing/corpus ./internal/server/web/gitbridge ./internal/tool/bridge $(FROZEN)
 cross: ## golden vectors on other processors, a big-endian one too; needs qemu-user, takes some minutes
 	GOOS=linux GOARCH=s390x go test -exec qemu-s390x $(CROSS)
 	GOOS=linux GOARCH=arm64 go test -exec qemu-aarch64 $(CROSS)
