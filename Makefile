@@ -162,7 +162,9 @@ released-replication: $(patsubst %,$(COMMITS)/%/bin/aergo,$(FIRST_RELEASE) $(LAT
 	  go test -count=1 -run 'TestReplicateWithRelease|TestTheFirstReleaseMeets|TestLaterReleasesMeet' -v $(FROZEN)
 
 .PHONY: released-upgrade
-released-upgrade: $(COMMITS)/3e22f973/bin/aergo ## upgrades a host of release 1.2, and makes its ledger the team's
+released-upgrade: $(patsubst %,$(COMMITS)/%/bin/aergo,3e22f973 $(FIRST_RELEASE) $(LATER_RELEASES)) ## continues the hosts, open merges and waiting work of each release; makes a ledger of release 1.2 the team's
+	AERGO_FIRST_RELEASE=$(COMMITS)/$(FIRST_RELEASE) AERGO_LATER_RELEASES='$(LATER_RELEASES:%=$(COMMITS)/%)' \
+	  go test -count=1 -run 'Test(Hosts|OpenMerges|WaitingWork)OfEveryRelease' -v $(FROZEN)
 	ln -sf aergo $<-1.2
 	PATH='$(<D)':"$$PATH" go test -count=1 -v -run TestScripts/team_upgrade ./internal/cli
 

@@ -144,19 +144,29 @@ func (s shell) ok(line string, want ...string) string {
 // server is a running aergo serve.
 type server struct {
 	url, metrics string // such as http://localhost:1234
+	output       string // the file that has all that it has printed
 	stop         func() // ends the server, and waits for it
 }
 
 // daemon runs a line that starts a server, and adds the flags that make it listen on free ports.
 func (s shell) daemon(line string) server {
 	s.Helper()
+	return s.daemonAt("localhost:0", line)
+}
+
+// daemonAt is daemon for a server that listens at a given address.
+func (s shell) daemonAt(address, line string) server {
+	s.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
-	in, out := io.Pipe()
+	pipe, out := io.Pipe()
+	output := must(os.CreateTemp(s.TempDir(), "output"))
+	s.Cleanup(func() { check(output.Close()) })
+	in := io.TeeReader(pipe, output)
 	go func() {
-		s.start(ctx, line+" --listen localhost:0 --metrics 127.0.0.1:0", out, out)
+		s.start(ctx, line+" --listen "+address+" --metrics 127.0.0.1:0", out, out)
 		_ = out.Close()
 	}()
-	var v server
+	v := server{output: output.Name()}
 	var printed strings.Builder
 	for lines := bufio.NewScanner(in); (v.url == "" || v.metrics == "") && lines.Scan(); {
 		fmt.Fprintln(&printed, lines.Text())
@@ -173,6 +183,32 @@ func (s shell) daemon(line string) server {
 		s.Fatalf("aergo %s did not start:\n%s", line, &printed)
 	}
 	return v
+}
+
+// printedBy waits until a server has printed a match of a pattern, and returns the first group of that match.
+func (s shell) printedBy(v server, pattern string) (group string) {
+	s.Helper()
+	expression := regexp.MustCompile(pattern)
+	s.await("the server prints "+pattern, func() bool {
+		match := expression.FindSubmatch(must(os.ReadFile(v.output)))
+		if match != nil {
+			group = string(match[1])
+		}
+		return match != nil
+	})
+	return group
+}
+
+// await waits for a condition, and ends the test if it does not hold within a minute.
+func (s shell) await(what string, holds func() bool) {
+	s.Helper()
+	deadline := time.Now().Add(time.Minute)
+	for !holds() {
+		if time.Now().After(deadline) {
+			s.Fatalf("a minute has passed, and this has not happened: %s", what)
+		}
+		time.Sleep(50 * time.Millisecond)
+	}
 }
 
 // inside gives fn the ledger of a folder.
