@@ -437,7 +437,7 @@ func bodyRuns(w *world, action int, a args, limit uint64) (runs bool) {
 func TestGasFit(t *testing.T) {
 	var limit uint64
 	if fmt.Sscan(os.Getenv("AERGO_GASFIT"), &limit); limit == 0 {
-		t.Skip("measures for minutes and asserts no time: for who changes the gas table; runs with AERGO_GASFIT set to the gas of each run, 50000 say (TestFitIsWhole holds its list always)")
+		t.Skip("measures for minutes and asserts no time: for who changes the gas table; runs with AERGO_GASFIT set to the gas of each run, 1000000 say (TestFitIsWhole holds its list always)")
 	}
 	only := regexp.MustCompile(os.Getenv("AERGO_GASFIT_ONLY"))
 	var list []shape
