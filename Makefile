@@ -266,7 +266,7 @@ sabotage: ## breaks each promise of that page on purpose, and wants its tests to
 
 .PHONY: gas
 gas: ## measures the time that a unit of gas buys, for each kind of statement
-	AERGO_GASFIT=50000 go test -count=1 -timeout 0 -v -run TestGasFit ./sqlcontract
+	AERGO_GASFIT=1000000 go test -count=1 -timeout 0 -v -run TestGasFit ./sqlcontract
 
 services: ## 20 hooks on two hosts that fail, for SOAK (1h has the end of summer time); ten nodes with 1,000 ledgers
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'TestHookOnTwoHosts|TestHorde' -v ./internal/cli ./internal/server/host/horde
@@ -286,6 +286,10 @@ cross: ## golden vectors on other processors, a big-endian one too; needs qemu-u
 
 bench: ## figures, with ratios against named alternatives of the same run
 	go run ./bench
+
+.PHONY: results
+results: $(COMMITS)/3e22f973/bin/aergo ## measures bench/RESULTS.md again, in about an hour on a quiet machine; run make evm first, and let DOLT name that program
+	AERGO_OTHER=$< bench/results.sh
 
 scale: ## new cost tables for aergo-sim, and the real run that checks them; Linux, some minutes
 	AERGO_TABLES=internal/tool/sim/tables.json go run ./bench costs scale 10000

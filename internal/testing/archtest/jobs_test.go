@@ -10,7 +10,7 @@ import (
 )
 
 // notLong has the targets of the Makefile that check nothing, or whose checks are part of CI or of another target.
-const notLong = "build frontend freeze bench scale release long " +
+const notLong = "build frontend freeze bench results scale release long " +
 	"ci quick test stories race-short frontend-check released-stories released-replication released-upgrade"
 
 // TestEveryCheckHasAJob fails for a new target of the Makefile until make long runs it.
