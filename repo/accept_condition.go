@@ -2,6 +2,7 @@ package repo
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -88,7 +89,15 @@ func (ac *acceptor) withCondition(judge sync.Judge) sync.Judge {
 
 // whileHeadsAre calls run unless a head of a condition has moved. It pauses the writers of the branches that this server produces.
 func (ac *acceptor) whileHeadsAre(ctx context.Context, condition sync.Condition, run func() error) error {
-	byBranch := func(a, b sync.PlannedHead) int { return bytes.Compare(a.Branch[:], b.Branch[:]) }
+	rank := func(p sync.PlannedHead) int {
+		if ac.ledger.SignedFor(p.Branch[:]).Name == branch.MergeRequests { // see pauseMergeRequests
+			return 1
+		}
+		return 0
+	}
+	byBranch := func(a, b sync.PlannedHead) int {
+		return cmp.Or(rank(a)-rank(b), bytes.Compare(a.Branch[:], b.Branch[:]))
+	}
 	hasMoved := false
 	for _, p := range slices.SortedFunc(slices.Values(condition.Heads), byBranch) { // so two pushes never wait for each other
 		mayWrite, produces, err := ac.rightsOn(p.Branch)

@@ -3,6 +3,8 @@ package repo
 import (
 	"context"
 
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/txlock"
 )
 
@@ -33,6 +35,27 @@ func (s signer) pauseWriters(ctx context.Context, isDryRun bool) (_ context.Cont
 		endStep()
 		endTask()
 	}, nil
+}
+
+// pauseMergeRequests keeps new entries out of the merge requests, so that the check of [Node.OnMerge] holds until the merge has its blocks.
+// A task pauses that branch after all others.
+func (r *Repository) pauseMergeRequests(ctx context.Context, into branch.Record) (endStep func(), err error) {
+	state, err := r.ledger.DD().Head()
+	if err != nil {
+		return nil, err
+	}
+	_, takesRequests, err := state.Branch(into.ID)
+	if err != nil || !takesRequests {
+		return func() {}, err
+	}
+	requests, err := r.ledger.Record(branch.MergeRequests)
+	if fault.Is(err, fault.NoSuchBranch) {
+		return func() {}, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	return r.locks.Pause(ctx, requests.ID)
 }
 
 // newLinkTask returns the task for one round of a link. A writer keeps its locks until the link has brought the producer's answer, so the link

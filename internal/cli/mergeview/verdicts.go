@@ -27,9 +27,9 @@ func (p View) Notes(m repo.MergeResult, source string, dry bool) {
 	}
 	p.NewRowids(m)
 	if len(m.Void) > 0 && len(m.Adopted) > 0 {
-		p.Say("The approval of %s is void, because it does not cover the changes as the merge would sign them again.", p.Approvers(m.Void))
+		p.Say("%s is void, because it does not cover the changes as the merge would sign them again.", p.ApprovalOf(m.Void))
 	} else if len(m.Void) > 0 {
-		p.Say("The approval of %s is void, because the merge would now change other rows than were reviewed, or the source has new blocks.", p.Approvers(m.Void))
+		p.Say("%s is void, because the merge would now change other rows than were reviewed, or the source has new blocks.", p.ApprovalOf(m.Void))
 	}
 	if m.Missing > 0 {
 		p.Say("Needs %s more: %s", human.Plural(m.Missing, "approval"), cmp.Or(p.Approval, "aergo approve "+source))
@@ -292,4 +292,13 @@ func (p View) Approvers(accounts []objectstore.Account) string {
 	names := slicesx.Map(accounts, p.Who)
 	slices.Sort(names)
 	return strings.Join(names, ", ")
+}
+
+// ApprovalOf returns the beginning of a sentence about the approval of some accounts.
+func (p View) ApprovalOf(accounts []objectstore.Account) string {
+	names := p.Approvers(accounts)
+	if names == "you" {
+		return "Your approval"
+	}
+	return "The approval of " + names
 }

@@ -24,6 +24,7 @@ type board struct {
 	*server
 	ann, ben, cat user
 	commandsIn    string // the folder of all commands that take a step; empty: the clone of each person
+	beforeSigning func() // runs when a page has checked a step, and asks for a signature; may be nil
 }
 
 func newBoard(t *testing.T) *board {
@@ -67,7 +68,7 @@ func (b *board) look(u user, number int) (shown mergerequest.Request) {
 	return shown
 }
 
-// A reviewStep is open, comment, approve, merge, withdraw or refuse.
+// A reviewStep is open, comment, approve, changes, unreview, merge, withdraw or refuse.
 type reviewStep struct {
 	by    user
 	verb  string
@@ -88,6 +89,7 @@ func (b *board) stepByCommand(s reviewStep) string {
 		"open":    {"open", s.from},
 		"comment": {"comment", number, "Why?"},
 		"refuse":  {"reject", number},
+		"changes": {"changes", number, "Less tea."},
 	}[s.verb]
 	if args == nil {
 		args = []string{s.verb, number}
@@ -138,6 +140,11 @@ func (b *board) stepByPages(s reviewStep) string {
 		input["body"] = "Why?"
 	case "approve":
 		maps.Copy(input, comparisonOf(s.shown))
+	case "changes":
+		input["body"] = "Less tea."
+		return b.changeInBrowser(s.by, "changes-request", input)
+	case "unreview":
+		return b.changeInBrowser(s.by, "unapprove-request", input)
 	case "merge":
 		name = "finish"
 		maps.Copy(input, comparisonOf(s.shown))
@@ -187,6 +194,9 @@ func (b *board) changeInBrowser(u user, name string, input fields) (code string)
 		case event.Digest != "":
 			events = json.NewDecoder(post(path, b.encode(fields{"input": input, "confirmed": event.Digest})))
 		case event.Sign.ID != "":
+			if b.beforeSigning != nil {
+				b.beforeSigning()
+			}
 			post("/-/signature/"+event.Sign.ID, ed25519.Sign(u.Key, event.Sign.Message))
 		default:
 			return event.Error.Code + event.Result.Warning

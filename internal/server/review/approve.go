@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -50,6 +51,9 @@ func (a Approval) Run(ctx context.Context, o ApprovalOptions) (Report, error) {
 		return Report{}, err
 	}
 	report, err := p.step(q.Number, q.Approval(approval.Effect)).Run(ctx)
+	if fault.Is(err, fault.MergeRequestClosed) {
+		return report, err
+	}
 	if err != nil {
 		return report, fmt.Errorf("your approval is stored and valid, but the merge request does not list it yet: %w", err)
 	}
@@ -57,6 +61,10 @@ func (a Approval) Run(ctx context.Context, o ApprovalOptions) (Report, error) {
 
 	if report.Request.State != string(mergerequest.Merged) {
 		return report, nil
+	}
+	report.HasReleased, err = mergerequest.MergeRestsOn(p.route.view().Ledger(), v.Preview.Source, q.Into, p.account)
+	if err != nil {
+		return report, err
 	}
 	return p.recordMerge(ctx, report)
 }

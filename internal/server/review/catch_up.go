@@ -11,7 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// CatchUp signs the entries that follow from a push or a merge, see [mergerequest.Book.Due]. It returns those that are in a block by then,
+// CatchUp signs the entries that follow from a push or a merge, see [mergerequest.Book.Due]. It returns those that have taken effect by then,
 // also beside an error.
 func (p Participant) CatchUp(ctx context.Context) (recorded []mergerequest.Step, err error) {
 	book, err := p.route.book()
@@ -50,14 +50,17 @@ func (p Participant) recordMerge(ctx context.Context, report Report) (_ Report, 
 }
 
 func (p Participant) record(ctx context.Context, step mergerequest.Step) (isRecorded bool, err error) {
-	answer, err := p.route.call(ctx, step.Call, nil)
+	report, err := p.step(step.Number, step.Call).Run(ctx)
+	if fault.Is(err, fault.MergeRequestClosed) { // somebody else has been faster
+		return false, nil
+	}
 	if step.Kind == mergerequest.Merged && fault.Is(err, fault.RestoredFolder) { // it counts as merged anyway, and a later push marks it
 		return false, nil
 	}
 	if err != nil {
 		return false, fmt.Errorf("merge request %d is not marked as %s: %w", step.Number, step.Kind, err)
 	}
-	return !answer.Waiting, nil
+	return !report.Waits, nil
 }
 
 // IsUnavailable reports whether [mergerequest.Open] has found no requests that this program can read. A push works without them.

@@ -74,6 +74,23 @@ func (c Clone) Deliver(ctx context.Context, branches []string, list ...request.S
 	return answers, keepApprovals(c.Repository.Ledger(), requests)
 }
 
+// DeliverInterrupted sends the participant's steps that have stayed in their clone because its host did not answer.
+func (p Participant) DeliverInterrupted(ctx context.Context) error {
+	c, isClone := p.route.(Clone)
+	if !isClone || !c.IsHosted {
+		return nil
+	}
+	kept, err := request.Kept(c.Repository.Ledger())
+	if err != nil {
+		return err
+	}
+	steps := slices.DeleteFunc(kept, func(st request.Status) bool {
+		return !st.Ready || st.Account != p.account || st.Branch != mergerequest.Branch || st.Request.Kind != request.Transaction
+	})
+	_, err = c.Deliver(ctx, nil, steps...)
+	return err
+}
+
 // resume sends the user's own waiting merge again, which a restored host may have lost. Restated edits no longer show what they overwrite,
 // so it fails if only the present merge is careful.
 func (c Clone) resume(ctx context.Context, m reviewedMerge) (none objectstore.Hash, err error) {

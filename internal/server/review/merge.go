@@ -76,6 +76,7 @@ func (m Merge) Run(ctx context.Context, o MergeOptions) (report Report, err erro
 	if err != nil {
 		return report, err
 	}
+	ctx = mergerequest.Deciding(ctx, q.Number, report.Review.Preview.Source)
 	block, err := p.route.resume(ctx, planned)
 	if err != nil {
 		return report, err
@@ -84,7 +85,7 @@ func (m Merge) Run(ctx context.Context, o MergeOptions) (report Report, err erro
 		report.Merge = report.Review.Preview
 		report.Merge.Block = block
 		report.Merge.Missing = 0
-		return p.recordMerge(ctx, report)
+		return m.record(ctx, report)
 	}
 
 	if err := m.admit(report.Review, o); err != nil {
@@ -95,7 +96,29 @@ func (m Merge) Run(ctx context.Context, o MergeOptions) (report Report, err erro
 	if err != nil || report.Waits {
 		return report, planned.withAdvice(err)
 	}
-	return p.recordMerge(ctx, report)
+	return m.record(ctx, report)
+}
+
+// record records the merge that was made. It then fails if the producer has missed an entry against it.
+func (m Merge) record(ctx context.Context, report Report) (Report, error) {
+	report.IsMerged = true
+	book, err := m.by.route.book()
+	if err != nil {
+		return report, err
+	}
+	now, err := book.Get(ctx, m.Request.Number)
+	if err != nil {
+		return report, err
+	}
+	opposition := book.CheckUnopposed(now)
+	if now.IsAbandoned() {
+		if _, err := m.by.record(ctx, m.Request.Finish()); err != nil {
+			return report, errors.Join(opposition, err)
+		}
+	}
+
+	report, err = m.by.recordMerge(ctx, report)
+	return report, cmp.Or(opposition, err)
 }
 
 // plan returns the merge that gives the rows of a review.

@@ -57,10 +57,11 @@ type Report struct {
 	Waits bool
 
 	// Only an approval and a merge set the following fields.
-	Review   mergerequest.Review // as it was before the step
-	IsMerged bool                // the step has made or released the merge
-	Merge    repo.MergeResult    // of a merge that the participant has decided
-	Recorded []mergerequest.Step // by [Participant.CatchUp] after the merge
+	Review      mergerequest.Review // as it was before the step
+	IsMerged    bool                // the target has the request now
+	HasReleased bool                // the merge rests on the approval
+	Merge       repo.MergeResult    // of a merge that the participant has decided
+	Recorded    []mergerequest.Step // by [Participant.CatchUp] after the merge
 }
 
 var errOutdated = fault.New(fault.MergeRequestOutdated, "Load it again, and review its rows.",

@@ -19,7 +19,7 @@ type Step struct {
 	branches []string // which the readers of the entry need
 }
 
-// Run signs and delivers the entry.
+// Run signs and delivers the entry. It fails if the request was merged or closed first.
 func (s Step) Run(ctx context.Context) (report Report, err error) {
 	report.Entry, err = s.by.route.call(ctx, s.call, s.branches)
 	if err != nil {
@@ -34,8 +34,15 @@ func (s Step) Run(ctx context.Context) (report Report, err error) {
 	if number == 0 {
 		number, _ = report.Entry.Receipt.Rows[0][0].(int64) // the contract cannot change
 	}
-	report.Request, err = s.by.stored(ctx, number)
-	return report, err
+	book, err := s.by.route.book()
+	if err != nil {
+		return report, err
+	}
+	report.Request, err = book.Get(ctx, number)
+	if err != nil || report.Waits {
+		return report, err
+	}
+	return report, book.CheckTookEffect(report.Request, report.Entry.Result)
 }
 
 // An Opening asks for the merge of a branch.

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/shared/merging"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/places"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/signing"
+	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -102,7 +103,11 @@ func runApprove(a *command.Context, c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	if isMerged && !wasMerged {
-		a.Say(merging.ReleasedMerge, p.Branch)
+		hasReleased, err := mergerequest.MergeRestsOn(r.Ledger(), p.Source, p.Branch, a.Account())
+		if err != nil {
+			return err
+		}
+		merging.SayMergedAfterApproval(a, p.Branch, hasReleased)
 	} else {
 		a.Next("aergo merge %s --into %s", source, p.Branch)
 	}

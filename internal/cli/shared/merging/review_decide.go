@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/places"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/sending"
@@ -116,7 +117,7 @@ func (e Reviewer) Approve(number int64, careful bool) error {
 		e.Say("  You have signed some of its changes, and your approval does not count for those.")
 	}
 	if report.IsMerged {
-		e.Say(ReleasedMerge, q.Into)
+		SayMergedAfterApproval(e.app, q.Into, report.HasReleased)
 	}
 	e.sayRecorded(report.Recorded)
 	return cmp.Or(err, unprinted)
@@ -173,5 +174,11 @@ func (e Reviewer) Accept(number int64, o repo.MergeOptions) error {
 	return cmp.Or(unprinted, err)
 }
 
-// ReleasedMerge says that an approval has let a waiting merge run. Its argument is the target branch.
-const ReleasedMerge = "Its merge was waiting for this approval, so %s has its changes now."
+// SayMergedAfterApproval says that a branch has what the user has just approved. hasReleased tells that the merge rests on that.
+func SayMergedAfterApproval(a *command.Context, into string, hasReleased bool) {
+	if hasReleased {
+		a.Say("Its merge was waiting for this approval, so %s has its changes now.", into)
+		return
+	}
+	a.Say("Somebody has merged it meanwhile, so %s has its changes now.", into)
+}

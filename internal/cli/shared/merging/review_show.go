@@ -120,7 +120,7 @@ func (e Reviewer) review(r mergerequest.Report) error {
 		e.Say("%s", strings.TrimRight(human.CleanLines(c.Diff), "\n"))
 	}
 	if len(r.Review.Lapsed) > 0 {
-		e.Say("The approval of %s no longer counts: their key or role has changed, or the server has lost it.", e.Approvers(r.Review.Lapsed))
+		e.Say("%s no longer counts: the key or role has changed, or the server has lost it.", e.ApprovalOf(r.Review.Lapsed))
 	}
 	if objectors := r.Reviewers(mergerequest.ChangesRequested); len(objectors) > 0 {
 		e.Say("Changes are requested by %s.", e.Approvers(objectors))

@@ -46,6 +46,9 @@ func (e Reviewer) Open(from, into, title, description string) error {
 	if err != nil {
 		return err
 	}
+	if err := p.DeliverInterrupted(e.Ctx); err != nil { // one of them may open this request
+		return err
+	}
 	key, err := e.app.Key()
 	if err != nil {
 		return err

@@ -302,6 +302,14 @@ func (b *Book) apply(q *Request, e Entry, height uint64) error {
 	if fault.Of(err) != nil && !fault.Local(err) {
 		return nil
 	}
+	if err == nil && e.Kind.opposesMerge() {
+		isLate, err := b.wasMergedBefore(*q, height)
+		lacksHistory := fault.Of(err) != nil && !fault.Local(err)
+		if !lacksHistory && (err != nil || isLate) {
+			return err
+		}
+	}
+
 	e.height = height
 	q.Entries = append(q.Entries, e)
 	switch e.Kind {
@@ -325,15 +333,19 @@ func (b *Book) directoryAt(height uint64) (dd.State, error) {
 	if height > b.head.Number {
 		return b.l.DD().Head()
 	}
-	id, err := b.l.History().AtNumber(b.head.Head, branch.Number(height))
-	if err != nil {
-		return dd.State{}, err
-	}
-	block, err := b.l.History().Read(id)
+	block, err := b.blockAt(height)
 	if err != nil {
 		return dd.State{}, err
 	}
 	return b.l.DD().At(block.Directory)
+}
+
+func (b *Book) blockAt(height uint64) (branch.Block, error) {
+	id, err := b.l.History().AtNumber(b.head.Head, branch.Number(height))
+	if err != nil {
+		return branch.Block{}, err
+	}
+	return b.l.History().Read(id)
 }
 
 // allowed has the rules of the life cycle.
@@ -341,7 +353,7 @@ func (b *Book) allowed(q Request, e Entry, directory func() (dd.State, error)) e
 	switch own := e.Author == q.Author; {
 	case e.Kind == Opened || e.Kind == Commented:
 		return nil
-	case q.closed || !q.IsOpen() && e.Kind != Merged:
+	case q.IsFinished() || !q.IsOpen() && e.Kind != Merged: // a merge is a fact, also after a refusal
 		return q.closedError()
 	case (e.Kind == Updated || e.Kind == Withdrawn) && !own:
 		return fault.New(fault.PermissionDenied, fmt.Sprintf("To refuse it: aergo request reject %d", q.Number), "only %s, who opened merge request %d, can change or withdraw it", b.l.Called(q.Author), q.Number)

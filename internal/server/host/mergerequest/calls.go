@@ -98,6 +98,11 @@ type Step struct {
 	Call   repo.Call
 }
 
+// Finish returns the step that records the merge of a request.
+func (q Request) Finish() Step {
+	return Step{q.Number, Merged, call("finish", map[string]any{"number": q.Number, "source": q.Source})}
+}
+
 // Due returns the steps that record what follows from the branches, and that an account can sign: its open requests name the heads of their
 // branches, and merged requests get their last entry.
 func (b *Book) Due(ctx context.Context, by objectstore.Account) (steps []Step, err error) {
@@ -106,19 +111,20 @@ func (b *Book) Due(ctx context.Context, by objectstore.Account) (steps []Step, e
 		return nil, err
 	}
 	for _, q := range list {
-		kind, action := Merged, "finish"
-		if q.IsOpen() {
-			kind, action = Updated, "amend"
-		}
-		if kind == Updated && q.Source == q.named {
+		if q.closed || q.IsOpen() && q.Source == q.named {
 			continue
 		}
-		refusal := cmp.Or(b.allowed(q, Entry{Kind: kind, Author: by}, b.l.DD().Head), b.May(q, Commented, by))
+		step := q.Finish()
+		if q.IsOpen() {
+			step.Kind = Updated
+			step.Call.Action = "amend"
+		}
+		refusal := cmp.Or(b.allowed(q, Entry{Kind: step.Kind, Author: by}, b.l.DD().Head), b.May(q, Commented, by))
 		if refusal != nil && fault.Of(refusal) == nil {
 			return nil, refusal
 		}
 		if refusal == nil {
-			steps = append(steps, Step{q.Number, kind, call(action, map[string]any{"number": q.Number, "source": q.Source})})
+			steps = append(steps, step)
 		}
 	}
 	return steps, nil

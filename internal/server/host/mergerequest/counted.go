@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
@@ -52,6 +53,40 @@ func ApprovalsIfProducer(l *ledger.Ledger, accounts ...objectstore.Account) func
 		}
 		return StoredApprovals(l, into, source)
 	}
+}
+
+// MergeRestsOn reports whether the block that has merged a source into a branch records an approval that an account has signed.
+func MergeRestsOn(l *ledger.Ledger, source objectstore.Hash, into string, approver objectstore.Account) (bool, error) {
+	target, err := l.Record(into)
+	if err != nil {
+		return false, err
+	}
+	landing, err := landingOf(l, target.ID, source)
+	if err != nil || landing.MergeRecord.IsZero() {
+		return false, err
+	}
+	record, err := branch.ReadMergeRecord(l.Store(), landing.MergeRecord)
+	if err != nil {
+		return false, err
+	}
+	if slices.ContainsFunc(record.Approvals, func(a branch.Approval) bool { return a.Account == approver }) {
+		return true, nil
+	}
+
+	acceptance, err := record.Acceptance()
+	if err != nil {
+		return false, err
+	}
+	for _, data := range acceptance.Approvals {
+		signed, err := dd.DecodeApproval(data)
+		if err != nil {
+			return false, err
+		}
+		if isOwn, err := l.SignsFor(approver, signed.Approval.Account); err != nil || isOwn {
+			return isOwn, err
+		}
+	}
+	return false, nil
 }
 
 // lapsed returns those of the approvers of a source whose approvals the producer of the target does not count.

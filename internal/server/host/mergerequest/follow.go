@@ -71,20 +71,12 @@ func (b *Book) continuesAfterMerge(q Request, head objectstore.Hash) (bool, erro
 	if err != nil || !isMerged {
 		return false, err
 	}
-	target, err := branch.Head(b.l.Store(), q.target)
-	if err != nil {
-		return false, err
-	}
-	id, err := firstWith(history, target, hashOf(q.named))
-	if err != nil {
-		return false, err
-	}
-	landing, err := history.Read(id)
+	landing, err := landingOf(b.l, q.target, hashOf(q.named))
 	if err != nil {
 		return false, err
 	}
 
-	later, err := history.Only(head, id)
+	later, err := history.Only(head, landing.ID)
 	if err != nil || len(later) == 0 {
 		return false, err
 	}

@@ -38,6 +38,9 @@ func EnforceRefusals(r *repo.Repository) {
 
 // checkMerge fails if the requests into a branch stand against the merge of a block.
 func (b *Book) checkMerge(ctx context.Context, source objectstore.Hash, into string) error {
+	if err := b.checkNotAbandoned(ctx, source); err != nil {
+		return err
+	}
 	if err := b.checkNotSuperseded(ctx, source, into); err != nil {
 		return err
 	}
