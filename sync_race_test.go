@@ -249,3 +249,45 @@ func TestAChildArrivesAfterItsParentHasOvertakenIt(t *testing.T) {
 	wantValue(t, office, "van", "SELECT status FROM tour WHERE id = 1")
 	n.wantSame(van)
 }
+
+// The choice joins the commits of the plain database, which were made before and after the sales.
+func TestASaleThatNoLongerFitsIsRefusedAlone(t *testing.T) {
+	for _, moment := range []string{"before the sync", "during the choice", "before the push"} {
+		t.Run(moment, func(t *testing.T) {
+			n := &racingNetwork{office: newOffice(t)}
+			n.write = sync.OnceFunc(func() { exec(n.DB, "CALL shop.sell('tea', 5)") })
+			must(n.Database("app").Exec("CREATE TABLE note (id TEXT PRIMARY KEY, author TEXT); INSERT INTO note VALUES ('motto', '')"))
+			options := n.options(n.hire(aergo.Editor))
+			options.HTTPClient = &http.Client{Transport: n}
+			options.Resolve = func(c aergo.Conflict) aergo.Choice {
+				if moment == "during the choice" {
+					n.write()
+				}
+				return c.TakeOurs()
+			}
+			van := open(t, "", options)
+
+			must(van.Database("app").Exec("UPDATE note SET author = 'van'"))
+			exec(van, "CALL shop.sell('rice', 1)")
+			addNote(van, "van", 1)
+			exec(van, "CALL shop.sell('tea', 8)")
+			addNote(van, "van", 2)
+			must(n.Database("app").Exec("UPDATE note SET author = 'office'"))
+			n.races = 1
+			if moment == "before the sync" {
+				n.write()
+			}
+
+			synced, err := van.Sync(ctx)
+			wantError(t, err, aergo.ErrRefused)
+			wantCounts(t, synced, "2 delivered, 1 refused, 0 waiting, 0 conflicts")
+			if refused := synced.Refused[0].Write; refused != "shop.sell(n=8, sku='tea')" {
+				t.Errorf("the sync has refused %s", refused)
+			}
+			wantNotes(t, n.DB, "van", 3)
+			wantTea(t, n.DB, "stock", "5")
+			wantValue(t, n.SQL(), "9", "SELECT stock FROM shop.item WHERE sku = 'rice'")
+			n.wantSame(van)
+		})
+	}
+}

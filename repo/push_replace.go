@@ -54,7 +54,7 @@ func (r *Repository) replaceWork(ctx context.Context, by signer, work draftedWor
 	if err != nil {
 		return 0, err
 	}
-	successors, err := request.InOrder(next.lists)
+	successors, err := waiting.RequestsOf(r.ledger, work.onto, next.lists)
 	if err != nil {
 		return 0, err
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
@@ -82,5 +83,66 @@ func SortLike(steps []request.Step, list []request.Status) {
 	slices.Sort(places)
 	for i, place := range places {
 		list[place] = sorted[i]
+	}
+}
+
+// RequestsOf is request.InOrder for lists that will run on a block, but it keeps the order only within each of their queues. The joined
+// commits of a plain database wait at the place of the first one. So they overtake the calls between them, whose fate they must not share.
+func RequestsOf(l *ledger.Ledger, block objectstore.Hash, lists [][]sqlcontract.Transaction) (requests []request.Request, err error) {
+	queues, err := queuesOf(l, block, lists)
+	if err != nil {
+		return nil, err
+	}
+	for _, queue := range queues {
+		ordered, err := request.InOrder(queue)
+		if err != nil {
+			return nil, err
+		}
+		requests = append(requests, ordered...)
+	}
+	return requests, nil
+}
+
+// queuesOf divides lists into queues that do not depend on each other. Each plain database has its own, because its commits need only
+// one another. All contracts share one. A list that belongs to two queues makes them one.
+func queuesOf(l *ledger.Ledger, block objectstore.Hash, lists [][]sqlcontract.Transaction) ([][][]sqlcontract.Transaction, error) {
+	const ofContracts = 0
+	queueOf := map[string]int{}             // by the name of a contract or a plain database
+	contracts := make([]string, len(lists)) // one of each list
+	for i, members := range lists {
+		for _, t := range members {
+			h, err := sqlcontract.DecodeHeader(t.Data)
+			if err != nil {
+				return nil, err
+			}
+			if _, isKnown := queueOf[h.Contract]; !isKnown {
+				isPlain, err := IsPlainAt(l, block, h.Contract)
+				if err != nil {
+					return nil, err
+				}
+				queueOf[h.Contract] = ofContracts
+				if isPlain {
+					queueOf[h.Contract] = len(queueOf)
+				}
+			}
+			contracts[i] = cmp.Or(contracts[i], h.Contract)
+			joinQueues(queueOf, queueOf[h.Contract], queueOf[contracts[i]])
+		}
+	}
+
+	queues := make([][][]sqlcontract.Transaction, len(queueOf)+1)
+	for i, members := range lists {
+		queue := queueOf[contracts[i]]
+		queues[queue] = append(queues[queue], members)
+	}
+	return queues, nil
+}
+
+// joinQueues gives two queues the lower one of their numbers, so that the queue of the contracts keeps its own.
+func joinQueues(queueOf map[string]int, a, b int) {
+	for name, queue := range queueOf {
+		if queue == max(a, b) {
+			queueOf[name] = min(a, b)
+		}
 	}
 }
