@@ -139,3 +139,19 @@ func TestASyncKeepsBothRowsOfAContract(t *testing.T) {
 		})
 	}
 }
+
+// Both tables count in the range of the branch, so sqlite_sequence remembers for the deleted note the number that the joined tag loses.
+func TestTheCounterOfSQLiteIsNoReferenceToAJoinedRow(t *testing.T) {
+	db := newShop(t)
+	app := db.Database("app", "foreign_keys = ON")
+	must(app.Exec(`CREATE TABLE tag (id INTEGER PRIMARY KEY AUTOINCREMENT, name TEXT UNIQUE);
+		CREATE TABLE note (id INTEGER PRIMARY KEY AUTOINCREMENT, tag INTEGER REFERENCES tag)`))
+	draft := must(db.Branch(ctx, "draft")).Database("app", "foreign_keys = ON")
+	for _, side := range []*sql.DB{app, draft} {
+		must(side.Exec("INSERT INTO tag (name) VALUES ('home'); INSERT INTO note (tag) SELECT id FROM tag"))
+	}
+	must(draft.Exec("DELETE FROM note"))
+
+	must(db.Merge(ctx, "draft", aergo.Conflict.KeepBoth))
+	wantValue(t, app, "home", "SELECT group_concat(name) FROM tag JOIN note ON note.tag = tag.id")
+}

@@ -77,18 +77,19 @@ func (c *Comparison) EachShown(fn func(RowChange) error) error {
 
 // HasSameWork is Equal, except that the rows of the statistics and the counters may differ.
 func (v Version) HasSameWork(other Version) (bool, error) {
-	return v.equalsExcept(other, hasNoWork)
+	return v.equalsExcept(other, (*Table).IsOfSQLite)
 }
 
 // HasSameContent is HasSameWork, except that the full-text indexes which can be rebuilt may differ too.
 func (v Version) HasSameContent(other Version) (bool, error) {
 	return v.equalsExcept(other, func(t *Table) bool {
 		canRebuild := func(index *Virtual) bool { return index.Root != nil && slices.Contains(index.Index, t) }
-		return hasNoWork(t) || slices.ContainsFunc(v.Virtual, canRebuild)
+		return t.IsOfSQLite() || slices.ContainsFunc(v.Virtual, canRebuild)
 	})
 }
 
-func hasNoWork(t *Table) bool { return isStatistics(t.Name) || t.Name == sequenceTable }
+// IsOfSQLite tells whether SQLite keeps the table for itself, with statistics or counters. Its rows are nobody's work, and refer to no others.
+func (t *Table) IsOfSQLite() bool { return isStatistics(t.Name) || t.Name == sequenceTable }
 
 func (v Version) equalsExcept(other Version, mayDiffer func(*Table) bool) (bool, error) {
 	if v.Source != other.Source {

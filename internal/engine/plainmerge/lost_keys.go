@@ -38,7 +38,7 @@ func isRare(key any) bool {
 
 // checkLostKeys notes a problem if a merged row has a lost key. A table that counts in the same range has such numbers of its own.
 func (m *merger) checkLostKeys(t *table, e *entry, merged row) {
-	if len(m.lost) == 0 || t.Derived || e.rows[theirs] == nil {
+	if len(m.lost) == 0 || t.Derived || t.IsOfSQLite() || e.rows[theirs] == nil {
 		return
 	}
 	for i := range t.width() {
