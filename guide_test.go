@@ -2,7 +2,6 @@ package aergo_test
 
 import (
 	"context"
-	"database/sql"
 	"errors"
 	"fmt"
 	"go/ast"
@@ -207,10 +206,7 @@ func TestGuide(t *testing.T) {
 
 	_, err = db.SQL().ExecContext(ctx, "INSERT INTO shop.item VALUES (?, ?, ?)", "tea", 400, 10)
 	check(err)
-	err = db.Update(ctx, func(tx *sql.Tx) error {
-		_, err := tx.ExecContext(ctx, "CALL shop.sell(?, ?)", "tea", 2)
-		return err
-	})
+	_, err = db.SQL().ExecContext(ctx, "CALL shop.sell(?, ?)", "tea", 2)
 	check(err)
 	err = db.SQL().QueryRowContext(ctx, "SELECT stock FROM shop.item AS OF 'main~1'").Scan(&stock)
 	check(err)
