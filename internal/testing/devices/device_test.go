@@ -207,7 +207,7 @@ func (d *Device) sync() (isComplete bool, err error) {
 	}
 	// A write that collides with a hidden one stays, and the next sync has its conflict.
 	meetsHiddenWrite := d.Storage == inPlain && strings.Contains(fmt.Sprint(err), "has changed its rows since BEGIN")
-	if errors.Is(err, aergo.ErrNetwork) || meetsHiddenWrite {
+	if errors.Is(err, aergo.ErrNetwork) || meetsHiddenWrite || isSoldOut(err) { // a sale that stays would keep the device from settling
 		return false, nil
 	}
 	if err != nil || d.Storage != inFile {
@@ -223,9 +223,9 @@ func (d *Device) syncByLibrary() error {
 	if err == nil {
 		d.hasUnmerged.Store(false)
 	}
-	isGivenUp := func(r aergo.Refusal) bool { return !r.Waiting }
+	isGivenUp := func(r aergo.Refusal) bool { return !r.Waiting && !isRefusedSale(r) }
 	if len(synced.Conflicts) > 0 || slices.ContainsFunc(synced.Refused, isGivenUp) {
-		return fmt.Errorf("work is left behind: %v", err)
+		return fmt.Errorf("work is left behind: %d conflicts, %d refusals", len(synced.Conflicts), len(synced.Refused))
 	}
 	return err
 }

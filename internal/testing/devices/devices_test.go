@@ -175,6 +175,7 @@ func (f *fleet) createLedger() {
 	}
 	_, err = transact(f.office.handle(db), Write{Statements: statements})
 	f.check(err)
+	f.check(createShop(db))
 
 	for _, p := range f.devices {
 		key, err := keys.LoadOrCreate(p.keyFile())
@@ -205,6 +206,12 @@ func (f *fleet) readReplica(p *process, head string) []string {
 	block, err := db.Repository().Ledger().Resolve("main")
 	f.check(err)
 	f.wantSame("the branch of "+p.Name, []string{block.String()}, []string{head})
+
+	var sales []Sale
+	for _, seller := range f.all {
+		sales = append(sales, seller.writer.sales...)
+	}
+	f.check(checkSales(db.SQL(), sales))
 
 	lines := f.read(p.handle(db))
 	if p.Storage == inFile {

@@ -10,4 +10,6 @@
 // A writer changes only the rows that it has inserted, so their final values do not depend on the order of delivery. The exceptions are a
 // counter, in which each writer has its own digits, and a contested cell, to which each write appends a token. Only such a token can be
 // given up, or a write that was made while a conflict hid an earlier one. The device records such a choice before it makes it.
+//
+// Between these writes, all six sell scarce articles by calling a contract. A sale that comes too late is refused, and no other write with it.
 package devices

@@ -128,6 +128,7 @@ type writer struct {
 	drawn   int
 	tableOf map[string]table // of the rows that are no children, by tag
 	writes  []*Write
+	sales   []Sale
 }
 
 // counterBase is more than the number of writes of one writer.

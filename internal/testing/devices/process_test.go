@@ -99,6 +99,9 @@ func (p *process) work() error {
 		if err := p.step(); err != nil {
 			return err
 		}
+		if err := p.maybeSell(); err != nil {
+			return err
+		}
 	}
 	p.network.isOffline.Store(false)
 	p.network.losesResponse.Store(false)
@@ -130,6 +133,13 @@ func (p *process) step() error {
 		return p.beginSync()
 	}
 	return await(p.beginWrite())
+}
+
+func (p *process) maybeSell() error {
+	if p.random.IntN(5) > 0 {
+		return nil
+	}
+	return await(p.client.Go("Device.Sell", p.writer.drawSale(p.random), nil, nil))
 }
 
 func (p *process) beginWrite() *rpc.Call {
