@@ -266,7 +266,7 @@ sabotage: ## breaks each promise of that page on purpose, and wants its tests to
 
 .PHONY: gas
 gas: ## measures the time that a unit of gas buys, for each kind of statement
-	AERGO_GASFIT=1000000 go test -count=1 -timeout 0 -v -run TestGasFit ./sqlcontract
+	AERGO_GASFIT=3000000 go test -count=1 -timeout 0 -v -run TestGasFit ./sqlcontract
 
 services: ## 20 hooks on two hosts that fail, for SOAK (1h has the end of summer time); ten nodes with 1,000 ledgers
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'TestHookOnTwoHosts|TestHorde' -v ./internal/cli ./internal/server/host/horde

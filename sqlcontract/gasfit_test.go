@@ -432,12 +432,12 @@ func bodyRuns(w *world, action int, a args, limit uint64) (runs bool) {
 
 // TestGasFit prints what a unit of gas takes in microseconds of one core, for each allowed function
 // and shape of a statement, worst first, and how many times as much that is as everyday transfers
-// take. It asserts nothing about time. AERGO_GASFIT is the gas of each run (1000000 say);
+// take. It asserts nothing about time. AERGO_GASFIT is the gas of each run (3000000 say);
 // AERGO_GASFIT_ONLY a regular expression on the names.
 func TestGasFit(t *testing.T) {
 	var limit uint64
 	if fmt.Sscan(os.Getenv("AERGO_GASFIT"), &limit); limit == 0 {
-		t.Skip("measures for minutes and asserts no time: for who changes the gas table; runs with AERGO_GASFIT set to the gas of each run, 1000000 say (TestFitIsWhole holds its list always)")
+		t.Skip("measures for minutes and asserts no time: for who changes the gas table; runs with AERGO_GASFIT set to the gas of each run, 3000000 say (TestFitIsWhole holds its list always)")
 	}
 	only := regexp.MustCompile(os.Getenv("AERGO_GASFIT_ONLY"))
 	var list []shape
@@ -462,7 +462,8 @@ func TestGasFit(t *testing.T) {
 		for _, s := range part {
 			i := slices.IndexFunc(part, func(x shape) bool { return x.body == s.body })
 			best := result{name: s.name}
-			if strings.HasPrefix(s.body, "FOR ") && !bodyRuns(w, i, s.args, limit) {
+			measuresLoopRows := strings.Fields(s.name)[0] == "for"
+			if strings.HasPrefix(s.body, "FOR ") && !measuresLoopRows && !bodyRuns(w, i, s.args, limit) {
 				t.Errorf("%s: the rows of its FOR take all gas, and the body never runs", s.name)
 			}
 			var took float64
