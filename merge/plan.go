@@ -105,7 +105,7 @@ func (p *Planner) Decide(s *sqlcontract.Session, part objectstore.Hash, outcomes
 	}
 	replaysUndone := p.terms.FirstRelease || p.terms.SecondRelease
 	if s.MergesSchemas() && !replaysUndone && !p.guard.Skip {
-		if err := p.judge.Undone(); err != nil {
+		if err := p.judge.Undone(s); err != nil {
 			return Decision{}, err
 		}
 	}

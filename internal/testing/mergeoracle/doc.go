@@ -73,6 +73,11 @@
 // new_rows_test.go lets main and two branches or clones insert rows with colliding numbers and UNIQUE values, and keeps both each time. It
 // does so in a contract, and in a plain database with foreign keys or with merge rules. Each child must end under its own parent.
 //
+// # Reverted calls
+//
+// reverted_calls_test.go lets two sides sell items, often in equal quantities, and revert sales or reverts. After each way of joining them, and
+// after merging again or back, the stock must follow from the sales that are in effect.
+//
 // # Settings
 //
 //	AERGO_HISTORIES=5000     plays so many histories in a folder, of a tracked file and of the shop, and a fifth as many in each other deployment

@@ -17,7 +17,7 @@ import (
 
 // stepsSinceRestored returns the steps that a restore undoes according to its claim. They come after the restored block, and share a row
 // with the restore, directly or through one another. isComplete is false if there are none, or if one of them must run in any case, as a
-// call or a deploy must.
+// deploy must.
 func (w *Work) stepsSinceRestored(restore *Step, earlier []*Step) (undone []*Step, isComplete bool, err error) {
 	later, err := w.stepsAfter(restore.Claims.Restores, earlier)
 	if err != nil {
@@ -99,7 +99,7 @@ func (w *Work) inferUndoneSteps(restore *Step, earlier []*Step) (edits []*Step, 
 		switch {
 		case !isUndone && step.mayUndo() && len(parts) < mostRestoreParts:
 			parts = append(parts, step)
-		case looksLikeWork, isUndone && !step.canBeCancelled():
+		case looksLikeWork, isUndone && !step.changesOnlyRows():
 			return nil, false, nil
 		case isUndone:
 			edits = append(edits, step)

@@ -16,7 +16,7 @@ import (
 // beginning at CancellingGroups. Its last two functions tell whether the target has made a revert that concerns a step.
 
 // CancellingGroups returns the groups of steps that together have changed nothing on the source. Each ends with a revert or a restore, and
-// has the edits that it has undone before that. The search goes from the newest step backwards, so that a revert which was itself reverted
+// has the steps that it has undone before that. The search goes from the newest step backwards, so that a revert which was itself reverted
 // cancels nothing.
 func (w *Work) CancellingGroups(steps []*Step) (groups [][]*Step, err error) {
 	isReverted, isGrouped := map[objectstore.Hash]bool{}, map[*Step]bool{}
@@ -54,8 +54,13 @@ func (step *Step) mayUndo() bool {
 	return step.Header.IsRevert() || hasRows && !restates
 }
 
-// canBeCancelled tells whether a step may be left out together with its revert: it is an edit or a commit that changes only rows.
+// canBeCancelled tells whether a step may be left out together with a revert that declares to undo it.
 func (step *Step) canBeCancelled() bool {
+	return step.changesOnlyRows() || step.IsCall() || step.Class == Action && step.DeclaresUndo()
+}
+
+// changesOnlyRows tells whether a step is an edit or a commit that changes only rows.
+func (step *Step) changesOnlyRows() bool {
 	return step.EditsRows() || step.Class == Tracked && step.Header.Kind == sqlcontract.KindCall
 }
 
@@ -129,7 +134,7 @@ func (w *Work) isCopiedFrom(edits, steps []*Step) bool {
 	return false
 }
 
-// RevertedSteps returns the edits among the steps that a revert names, in their order. isComplete is false if it names anything else.
+// RevertedSteps returns the steps that a revert names, in their order. isComplete is false if it names anything else.
 func (w *Work) RevertedSteps(revert *Step) (edits []*Step, isComplete bool) {
 	return w.namedSteps(revert.Header.TakenBack())
 }

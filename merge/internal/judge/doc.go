@@ -5,7 +5,7 @@
 //
 //   - For each step: [Judge.Included] if it has run, [Judge.Excluded] if it has failed, [Judge.Known] if the target has had it already, or
 //     [Judge.Stopped] if the guard has stopped it.
-//   - After the last step: [Judge.Files] for the plain databases, and [Judge.Undone] for the edits that the source has reverted.
+//   - After the last step: [Judge.Files] for the plain databases, and [Judge.Undone] for the edits and calls that the source has reverted.
 //   - [Judge.Conclude] adds the findings about whole units, and returns all of them. [Judge.Traits] then tells the planner which other ways
 //     to merge are safe. After a merge by cell, [Judge.ConcludeByCell] takes the place of Conclude.
 //

@@ -46,6 +46,9 @@ func (j *Judge) LostContracts(s *sqlcontract.Session, e *incoming.Step, receipt 
 	if !j.Source.IsRevert(e.Header) || e.Args == nil || !doesNotFit {
 		return nil, nil
 	}
+	if basis, err := j.BasisOf(s, e); err != nil || basis.IsExcluded {
+		return nil, err
+	}
 	edits, isComplete := j.Source.RevertedSteps(e)
 	hasArrived := func(edit *incoming.Step) bool { return j.progressOfUnit(edit.Unit).missed == nil }
 	if isComplete && !slices.ContainsFunc(edits, hasArrived) { // so there is nothing to correct

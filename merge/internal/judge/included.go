@@ -16,6 +16,9 @@ import (
 
 // Included judges a step that has run. here has the changes of its replay.
 func (j *Judge) Included(s *sqlcontract.Session, e *incoming.Step, here []sqlcontract.RowChange) error {
+	p := j.progressOf(e)
+	p.hasRun, p.here = true, here
+
 	if err := j.judgeReassignedKeys(e, here); err != nil {
 		return err
 	}

@@ -14,6 +14,9 @@ type stepProgress struct {
 	failure sqlcontract.Receipt // why its change does not arrive, see Judge.Miss
 	doubles int                 // see judgeDoubles
 
+	here []sqlcontract.RowChange // the changes of its replay
+
+	hasRun         bool // its replay has succeeded
 	isKnown        bool // the target has a verdict on it already
 	hasNoMigration bool // it is a deploy that has run without a MIGRATION block
 	hasOtherEffect bool // it changes other rows or values than on the source

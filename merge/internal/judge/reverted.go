@@ -1,11 +1,15 @@
 package judge
 
 import (
+	"bytes"
+	"maps"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/merge/internal/finding"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/merge/model"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // This file has two checks for an edit that only one side has reverted. Both run after the last step.
@@ -33,10 +37,15 @@ func (j *Judge) judgeReverted(u *incoming.Unit) error {
 }
 
 // Undone adds a finding for each group of edits that a revert has cancelled on the source, if the replay of one of its steps has lost
-// something or has had another effect than on the source, or if the revert has failed.
-func (j *Judge) Undone() error {
+// something or has had another effect than on the source, or if the revert has failed. A call often has another effect, so a group with one
+// also gets a finding if it leaves a change behind.
+func (j *Judge) Undone(s *sqlcontract.Session) error {
+	steps := j.Source.InOrder
 	isHarmful := map[*incoming.Step]bool{}
-	for _, e := range j.Source.Steps {
+	for _, e := range steps {
+		if err := j.judgeBasis(s, e); err != nil {
+			return err
+		}
 		if j.progressOf(e).hasOtherEffect || j.comparer.HasTwin(e) || j.leavesRevertedEdit(e) {
 			isHarmful[e] = true
 		}
@@ -46,22 +55,40 @@ func (j *Judge) Undone() error {
 			isHarmful[f.Step] = true
 		}
 	}
-	if len(isHarmful) == 0 {
+	mayRevertCall := slices.ContainsFunc(steps, (*incoming.Step).IsCall) && slices.ContainsFunc(steps, (*incoming.Step).DeclaresUndo)
+	if len(isHarmful) == 0 && !mayRevertCall {
 		return nil
 	}
 
-	steps := j.Source.InOrder
 	groups, err := j.Source.CancellingGroups(steps)
 	if err != nil {
 		return err
 	}
 	for _, group := range groups {
 		isKnown := slices.ContainsFunc(group, j.IsKnown)
-		if !isKnown && slices.ContainsFunc(group, func(e *incoming.Step) bool { return isHarmful[e] }) {
+		doesHarm := slices.ContainsFunc(group, func(e *incoming.Step) bool { return isHarmful[e] })
+		if slices.ContainsFunc(group, (*incoming.Step).IsCall) && !j.Terms.OnlyReplay {
+			doesHarm = doesHarm || j.leavesChange(group)
+		}
+		if !isKnown && doesHarm {
 			j.Add(group[0], finding.Finding{Kind: model.Dependent, Text: "was undone on its branch, but its revert would not undo it on " + j.Terms.Target})
 		}
 	}
 	return nil
+}
+
+// leavesChange tells whether the replay of some steps has left a row otherwise than it has found it.
+func (j *Judge) leavesChange(group []*incoming.Step) bool {
+	before, after := map[string][]byte{}, map[string][]byte{}
+	for _, e := range group {
+		for _, c := range tablerow.OnlyData(j.progressOf(e).here) {
+			if _, isSeen := before[string(c.Key)]; !isSeen {
+				before[string(c.Key)] = c.Old
+			}
+			after[string(c.Key)] = c.New
+		}
+	}
+	return !maps.EqualFunc(before, after, bytes.Equal)
 }
 
 // leavesRevertedEdit tells whether a step is a revert that has failed, although an edit that it names has arrived.

@@ -74,6 +74,9 @@ func (r *Restater) bringNew(step *incoming.Step) error {
 			return r.bringRepeated(step)
 		}
 	}
+	if isSkipped, err := r.skipBaseless(step); err != nil || isSkipped {
+		return err
+	}
 	if err := r.placeRows(step); err != nil {
 		return err
 	}
@@ -101,7 +104,13 @@ func (r *Restater) bringByReplay(step *incoming.Step) error {
 	if err != nil && !isStopped && !isDeclined {
 		return err
 	}
-	if err == nil && !outcome.IsExcluded() {
+	hasVerdict := err == nil
+	if hasVerdict {
+		if err := r.noteNeedsCancelled(step, outcome); err != nil {
+			return err
+		}
+	}
+	if hasVerdict && !outcome.IsExcluded() {
 		return r.addAndJudge(step, outcome)
 	}
 
@@ -116,6 +125,10 @@ func (r *Restater) bringByReplay(step *incoming.Step) error {
 		return r.bringStopped(step, stop.Cause)
 	case isDeclined:
 		return r.bringChanged(step, here)
+	}
+
+	if isSkipped, err := r.skipRevertOfCall(step); err != nil || isSkipped {
+		return err
 	}
 	return r.bringExcluded(step, outcome)
 }

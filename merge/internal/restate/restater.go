@@ -44,8 +44,9 @@ type Restater struct {
 	isUnguarded bool // while a step runs that the guard has checked already, or that a person has accepted
 
 	// What is decided about steps and units:
-	accepts            map[*incoming.Unit]bool   // by the units that have a choice: false leaves the unit out
-	cancelled          map[objectstore.Hash]bool // the edits and reverts that are left out together, so that their rows stay as they are
+	accepts            map[*incoming.Unit]bool           // by the units that have a choice: false leaves the unit out
+	cancelled          map[objectstore.Hash]bool         // the edits and reverts that are left out together, so that their rows stay as they are
+	cancelledBefore    map[*incoming.Step]*incoming.Step // the cancelled call that was in effect when a step ran on the source
 	adoptions          map[objectstore.Hash]*adoption
 	stepChoices        map[*incoming.Step]stepChoices
 	unconvertedDefault map[*incoming.Step]bool // the step inserts a default that the target has converted since
@@ -84,7 +85,8 @@ func New(earlier Stages, s *sqlcontract.Session, in model.Restating, replay Repl
 	r := &Restater{
 		Stages: earlier, resolver: newResolver(in.Choices), session: s, input: in, replay: replay,
 		cancelled: map[objectstore.Hash]bool{}, restatedRows: map[string]bool{},
-		stepChoices: map[*incoming.Step]stepChoices{}, unconvertedDefault: map[*incoming.Step]bool{},
+		cancelledBefore: map[*incoming.Step]*incoming.Step{},
+		stepChoices:     map[*incoming.Step]stepChoices{}, unconvertedDefault: map[*incoming.Step]bool{},
 		accepts: map[*incoming.Unit]bool{}, brought: map[string]bool{}, declinedDeletions: map[string]bool{}, rejoined: map[string]bool{},
 		declinedCells: map[string][]tablerow.CellChange{}, adoptions: map[objectstore.Hash]*adoption{}, readDeletions: map[objectstore.Hash]bool{},
 		returnedByMove: map[string]bool{}, movedAndDeleted: map[string]bool{},

@@ -1,10 +1,12 @@
 package restate
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/merge/internal/finding"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
+	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/merge/model"
 )
 
@@ -12,7 +14,7 @@ import (
 // restated, the revert might no longer fit, and the mistake would arrive without it. Therefore findCancelled, before the first step, leaves edits
 // out together with the revert that undoes them completely. Any other revert is replayed, and bringExcludedRevert decides if it fails.
 
-// findCancelled marks each revert and the edits that it undoes completely as cancelled, unless the target has one of them.
+// findCancelled marks each revert and the steps that it undoes completely as cancelled, unless the target has one of them.
 func (r *Restater) findCancelled(steps []*incoming.Step) error {
 	groups, err := r.Source.CancellingGroups(steps)
 	if err != nil {
@@ -25,6 +27,11 @@ func (r *Restater) findCancelled(steps []*incoming.Step) error {
 		}
 		for _, step := range group {
 			r.cancelled[step.ID] = r.cancelled[step.ID] || areNew
+		}
+		if call := slices.IndexFunc(group, (*incoming.Step).IsCall); areNew && call >= 0 {
+			for _, between := range steps[group[call].Index+1 : group[len(group)-1].Index] {
+				r.cancelledBefore[between] = group[call]
+			}
 		}
 	}
 	return nil
@@ -43,6 +50,54 @@ func (r *Restater) areNewToTarget(steps []*incoming.Step) (bool, error) {
 		}
 	}
 	return true, nil
+}
+
+// skipBaseless leaves out a revert whose originals the target has excluded, and makes a conflict of one that would undo a missing call. It
+// tells whether it has decided about the step.
+func (r *Restater) skipBaseless(step *incoming.Step) (bool, error) {
+	basis, err := r.Judge.BasisOf(r.session, step)
+	if err != nil {
+		return false, err
+	}
+	if basis.IsExcluded {
+		r.addNeedless(step)
+		return true, nil
+	}
+	staysExcluded := !r.Terms.Careful && len(step.Header.TakenBack()) > 0 // see history.Past.Revertible
+	if basis.MissingCall == nil || staysExcluded || r.accepts[step.Unit] {
+		return false, nil
+	}
+	r.Judge.AddBaseless(step, basis.MissingCall)
+	return true, r.excludeAsMissing(step)
+}
+
+// skipRevertOfCall makes a conflict of a call that has arrived, although its revert has failed. A merge of the revert's rows would offer only
+// wrong values. It tells whether it has decided about the revert.
+func (r *Restater) skipRevertOfCall(revert *incoming.Step) (bool, error) {
+	basis, err := r.Judge.BasisOf(r.session, revert)
+	if err != nil || basis.ArrivedCall == nil || r.accepts[basis.ArrivedCall.Unit] {
+		return false, err
+	}
+	r.Judge.AddUnreverted(basis.ArrivedCall)
+	return true, r.excludeAsMissing(revert)
+}
+
+// noteNeedsCancelled makes a conflict of a call that has run between a cancelled call and its revert, and now changes other rows. It may have
+// read what the cancelled call wrote.
+func (r *Restater) noteNeedsCancelled(step *incoming.Step, o model.Outcome) error {
+	cancelled := r.cancelledBefore[step]
+	if cancelled == nil || !step.IsCall() {
+		return nil
+	}
+	there, err := step.Changes()
+	if err != nil {
+		return err
+	}
+	if !maps.Equal(tablerow.KeysOf(tablerow.OnlyData(there)), tablerow.KeysOf(tablerow.OnlyData(o.Changes))) {
+		text := "fails or changes other rows here, and may depend on the call " + cancelled.ID.Short() + ", which is left out with its revert"
+		r.Judge.Add(step, finding.Finding{Kind: model.Dependent, Text: text})
+	}
+	return nil
 }
 
 // bringExcludedRevert decides about a revert that has failed. It restates the rows of one that concerns a single contract.
@@ -91,8 +146,7 @@ func (r *Restater) noteLostRevert(revert *incoming.Step) bool {
 	for _, step := range edits {
 		bringsEdit := func(o model.Outcome) bool { return o.Transaction.ID() == step.ID && len(o.Changes) > 0 }
 		if slices.ContainsFunc(r.Script.Outcomes, bringsEdit) {
-			text := "was reverted, but would arrive without its revert, which does not fit the rows of " + r.Terms.Target
-			r.Judge.Add(step, finding.Finding{Kind: model.Dependent, Text: text})
+			r.Judge.AddUnreverted(step)
 			return true
 		}
 	}
