@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
@@ -27,7 +28,8 @@ const (
 )
 
 // TestAnOrganisationsLife plays random histories of an organisation with two ledgers on a real host. People join, get and lose roles,
-// teams and devices, make tables and tokens, leave and return. After each step some of them try to read, call, edit, change a schema and
+// teams and devices, make tables and tokens, leave and return. Some of these changes run at the same time.
+// After each step some of them try to read, call, edit, change a schema and
 // invite: in a clone, over HTTP and at the SQL port. What organisation_model_test.go allows must work. All else must fail, and change nothing.
 //
 // AERGO_LIVES sets the number of histories; make organisations draws 200.
@@ -62,7 +64,8 @@ type orgLife struct {
 	host       string // its URL
 	sqlAddress string
 
-	numbers  int // given to names and rows so far
+	numbers  int        // given to names and rows so far
+	noting   sync.Mutex // guards commands while two commands race
 	commands []string
 	probes   map[bool]int // counted by whether they were allowed
 }
@@ -160,6 +163,8 @@ func (o *orgLife) found(link string) {
 func (o *orgLife) addressOf(l *orgLedger) string { return o.host + "/" + orgName + "/" + l.name }
 
 func (o *orgLife) note(format string, args ...any) {
+	o.noting.Lock()
+	defer o.noting.Unlock()
 	o.commands = append(o.commands, fmt.Sprintf(format, args...))
 }
 

@@ -37,7 +37,8 @@ func (o *orgLife) step() (*orgAccount, *orgLedger) {
 			o.addToTeam, o.removeFromTeam, o.grantToTeam, o.revokeFromTeam, o.grantDirectly, o.revokeDirectly,
 			o.addDevice, o.removeDevice, o.replaceLostDevices,
 			o.createTable, o.createTable, o.shareTable, o.createToken, o.mergeProposal, o.mergeProposal,
-			o.removePerson, o.removeFounder, o.inviteLeaver)
+			o.removePerson, o.removeFounder, o.inviteLeaver,
+			o.changeSimultaneously, o.changeSimultaneously, o.changeSimultaneously)
 	}
 }
 

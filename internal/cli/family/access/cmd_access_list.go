@@ -30,7 +30,7 @@ func listAccess(a *command.Context, c *ucli.Context) error {
 		return err
 	}
 	if !inLedger || c.IsSet("on") {
-		return inOrg(a, listTeams)(c)
+		return hosts.InHostSession(a, inOrg(listTeams))(c)
 	}
 
 	r, err := sending.OpenCurrent(a)

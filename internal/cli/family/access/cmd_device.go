@@ -26,10 +26,10 @@ func DeviceCommand(a *command.Context) *cmdline.Command {
 		Subcommands: []*cmdline.Command{
 			{Name: "list", Usage: "list your devices", Flags: on, Action: hosts.InHostSession(a, listDevices)},
 			{
-				Name: "add", Usage: "make a link for another computer or a browser", Action: hosts.InHostSession(a, addDevice),
+				Name: "add", Usage: "make a link for another computer or a browser", Action: hosts.ChangingDevices(a, addDevice),
 				Flags: append(on, &ucli.BoolFlag{Name: "open", Usage: "open the link in your browser"}),
 			},
-			{Name: "remove", Usage: "end the access of a lost or old device", ArgsUsage: "ID", Flags: on, Action: hosts.InHostSession(a, removeDevice)},
+			{Name: "remove", Usage: "end the access of a lost or old device", ArgsUsage: "ID", Flags: on, Action: hosts.ChangingDevices(a, removeDevice)},
 		},
 	}
 }

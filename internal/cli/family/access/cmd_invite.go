@@ -49,7 +49,7 @@ func invite(a *command.Context, c *ucli.Context) error {
 	if c.Bool("peer") {
 		return invitePeer(a, c)
 	}
-	return hosts.InHostSession(a, runInvite)(c)
+	return hosts.ChangingOrg(a, runInvite)(c)
 }
 
 // invitedPerson reads the name, the role and the expiry of an invitation from the command line.

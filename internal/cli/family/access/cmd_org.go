@@ -20,7 +20,8 @@ func OrgCommand(a *command.Context) *cmdline.Command {
 
 func createOrg(a *command.Context, c *ucli.Context, s hosts.HostSession) error {
 	name := c.Args().First()
-	if err := s.CreateOrg(a.Ctx, name); err != nil {
+	create := func() error { return s.CreateOrg(a.Ctx, name) }
+	if err := s.Exclusively(a.Ctx, "", create); err != nil {
 		return err
 	}
 	a.Done("You are the admin of the organisation %s.", name)

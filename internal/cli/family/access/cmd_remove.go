@@ -28,7 +28,7 @@ func RemoveCommand(a *command.Context) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "remove", Usage: "end all access of a person", ArgsUsage: "WHO", Category: "trust", Flags: []ucli.Flag{hosts.OnFlag("HOST/OWNER")},
 		UpdatesTeam: true,
-		Action:      orLocal(a, hosts.InHostSession(a, runRemove), localRemove),
+		Action:      orLocal(a, hosts.ChangingOrg(a, runRemove), localRemove),
 		RunsLocally: namesHost,
 		Description: `On a host, this ends the roles, teams and invitations of a person in all ledgers of the
 organisation, and revokes the tokens whose secrets they were shown. Elsewhere it revokes their roles

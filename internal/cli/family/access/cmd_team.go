@@ -19,33 +19,36 @@ import (
 
 func TeamCommand(a *command.Context) *cmdline.Command {
 	org, ledger := []ucli.Flag{hosts.OnFlag("HOST/OWNER")}, []ucli.Flag{hosts.OnFlag("HOST/OWNER/NAME")}
+	list := hosts.InHostSession(a, inOrg(listTeams))
+	changeMembers := hosts.ChangingOrg(a, inOrg(setMembers))
+	changeTeamsRole := hosts.ChangingOrg(a, inOrg(setRole))
 	return &cmdline.Command{
-		Name: "team", Usage: "manage the teams of an organisation", ArgsUsage: "[list]", Category: "trust", Flags: org, Action: inOrg(a, listTeams),
+		Name: "team", Usage: "manage the teams of an organisation", ArgsUsage: "[list]", Category: "trust", Flags: org, Action: list,
 		RunsLocally: cmdline.Always,
 		Description: `A team gives several people the same role in several ledgers. Each command signs the change in every
 ledger that it concerns, so you must be an admin of these and of the organisation.`,
 		Subcommands: []*cmdline.Command{
-			{Name: "list", Usage: "list the people and teams", Flags: org, Action: inOrg(a, listTeams)},
+			{Name: "list", Usage: "list the people and teams", Flags: org, Action: list},
 			{
 				Name: "add", Usage: "add people to a team, which is created if it is new", ArgsUsage: "TEAM PERSON…",
-				Flags: org, Action: inOrg(a, setMembers), UpdatesTeam: true,
+				Flags: org, Action: changeMembers, UpdatesTeam: true,
 			},
-			{Name: "remove", Usage: "take people out of a team", ArgsUsage: "TEAM PERSON…", Flags: org, Action: inOrg(a, setMembers), UpdatesTeam: true},
-			{Name: "grant", Usage: "give a team a role in this ledger", ArgsUsage: "TEAM ROLE", Flags: ledger, Action: inOrg(a, setRole), UpdatesTeam: true},
-			{Name: "revoke", Usage: "end the role of a team in this ledger", ArgsUsage: "TEAM", Flags: ledger, Action: inOrg(a, setRole), UpdatesTeam: true},
+			{Name: "remove", Usage: "take people out of a team", ArgsUsage: "TEAM PERSON…", Flags: org, Action: changeMembers, UpdatesTeam: true},
+			{Name: "grant", Usage: "give a team a role in this ledger", ArgsUsage: "TEAM ROLE", Flags: ledger, Action: changeTeamsRole, UpdatesTeam: true},
+			{Name: "revoke", Usage: "end the role of a team in this ledger", ArgsUsage: "TEAM", Flags: ledger, Action: changeTeamsRole, UpdatesTeam: true},
 		},
 	}
 }
 
 // inOrg makes an action that first reads the directory of the organisation.
-func inOrg(a *command.Context, fn func(*command.Context, *ucli.Context, hosts.HostSession, *hosting.Directory) error) ucli.ActionFunc {
-	return hosts.InHostSession(a, func(a *command.Context, c *ucli.Context, s hosts.HostSession) error {
+func inOrg(fn func(*command.Context, *ucli.Context, hosts.HostSession, *hosting.Directory) error) hosts.SessionAction {
+	return func(a *command.Context, c *ucli.Context, s hosts.HostSession) error {
 		org, err := s.Org(a.Ctx, s.Owner)
 		if err != nil {
 			return err
 		}
 		return fn(a, c, s, org)
-	})
+	}
 }
 
 func listTeams(a *command.Context, _ *ucli.Context, s hosts.HostSession, org *hosting.Directory) error {

@@ -42,7 +42,7 @@ func TokenCommand(a *command.Context) *cmdline.Command {
 		Subcommands: []*cmdline.Command{
 			{Name: "list", Usage: "list the tokens", Action: serving.WithTokens(a, listTokens)},
 			{
-				Name: "new", Usage: "make a token", ArgsUsage: "NAME", Action: serving.WithTokens(a, tokenNew),
+				Name: "new", Usage: "make a token", ArgsUsage: "NAME", Action: serving.WithTokens(a, givingAccess(tokenNew)),
 				Flags: []ucli.Flag{
 					&ucli.StringFlag{Name: "role", Usage: "give the token the role `R`: reader, writer (calls all that its roles allow) or editor (also writes a team's tables)"},
 					&ucli.StringSliceFlag{Name: "call", Usage: "let the token call the action `CONTRACT.ACTION`; may be repeated. CONTRACT.* allows INSERT, UPDATE and DELETE instead"},
@@ -72,7 +72,7 @@ With --locking rows, transactions on different rows do not wait for each other. 
 PostgreSQL's isolation levels, and can deadlock.`,
 			},
 			{
-				Name: "edit", Usage: "change what a token may call, or its secret", ArgsUsage: "NAME", Action: serving.WithTokens(a, tokenEdit),
+				Name: "edit", Usage: "change what a token may call, or its secret", ArgsUsage: "NAME", Action: serving.WithTokens(a, givingAccess(tokenEdit)),
 				Flags: []ucli.Flag{
 					&ucli.StringSliceFlag{Name: "call", Usage: "let the token call the action `CONTRACT.ACTION`, and no others; may be repeated"},
 					&ucli.BoolFlag{Name: "new-secret", Usage: "give the token a new secret; the old one stops working immediately"},
@@ -156,6 +156,15 @@ func listTokens(a *command.Context, c *ucli.Context, r *repo.Repository, store t
 	}
 	a.Columns(lines)
 	return a.Document(records)
+}
+
+type tokenAction = func(*command.Context, *ucli.Context, *repo.Repository, token.Store) error
+
+// givingAccess keeps an action apart from a removal, which would miss the new secret.
+func givingAccess(fn tokenAction) tokenAction {
+	return func(a *command.Context, c *ucli.Context, r *repo.Repository, store token.Store) error {
+		return hosts.ChangingLedger(a, func() error { return fn(a, c, r, store) })
+	}
 }
 
 func tokenNew(a *command.Context, c *ucli.Context, r *repo.Repository, store token.Store) error {

@@ -202,16 +202,19 @@ func changeDirectoryRole(a *command.Context, c *ucli.Context, verb, role, name s
 	if err != nil {
 		return err
 	}
-	if verb == "grant" {
+	change := func() error { return changeRoleOn(a, r, verb, role, pattern, account) }
+	if verb == "revoke" {
+		return revoking(a, r, account, change)
+	}
+	return hosts.ChangingLedger(a, func() error {
 		if err := readmit(a, r, account); err != nil {
 			return err
 		}
-	}
-	change := func() error { return changeRoleOn(a, r, verb, role, pattern, account) }
-	if verb == "revoke" || c.Bool("only") {
-		return revoking(a, r, account, change)
-	}
-	return change()
+		if c.Bool("only") {
+			return revoking(a, r, account, change)
+		}
+		return change()
+	})
 }
 
 // changeRoleOn grants or revokes a role on the branches of a pattern.

@@ -15,6 +15,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/places"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
@@ -130,8 +131,11 @@ func OnFlag(what string) ucli.Flag {
 	return &ucli.StringFlag{Name: "on", Usage: "use `" + what + "`, and not that of the current folder"}
 }
 
+// SessionAction is the part of a command that runs in a session.
+type SessionAction func(*command.Context, *ucli.Context, HostSession) error
+
 // InHostSession makes an action that runs in a session with the place of --on.
-func InHostSession(a *command.Context, fn func(*command.Context, *ucli.Context, HostSession) error) ucli.ActionFunc {
+func InHostSession(a *command.Context, fn SessionAction) ucli.ActionFunc {
 	return func(c *ucli.Context) error {
 		at, err := LocateOnHost(a, c.String("on"))
 		if err != nil {
@@ -143,6 +147,38 @@ func InHostSession(a *command.Context, fn func(*command.Context, *ucli.Context, 
 			return fn(a, c, s)
 		})
 	}
+}
+
+// ChangingOrg is InHostSession for an action that changes rights. No other such action runs in the organisation meanwhile.
+func ChangingOrg(a *command.Context, fn SessionAction) ucli.ActionFunc {
+	return InHostSession(a, func(a *command.Context, c *ucli.Context, s HostSession) error {
+		return s.Exclusively(a.Ctx, s.Owner, func() error { return fn(a, c, s) })
+	})
+}
+
+// ChangingDevices is ChangingOrg for all organisations of the user.
+func ChangingDevices(a *command.Context, fn SessionAction) ucli.ActionFunc {
+	return InHostSession(a, func(a *command.Context, c *ucli.Context, s HostSession) error {
+		return s.Exclusively(a.Ctx, "", func() error { return fn(a, c, s) })
+	})
+}
+
+// ChangingLedger runs fn, which gives access to the open ledger. In a clone of a host, it does so as ChangingOrg does.
+func ChangingLedger(a *command.Context, fn func() error) error {
+	if !Direct(a) || a.Request != nil {
+		return fn()
+	}
+	hasRun := false
+	err := WithOwnHost(a, func(s HostSession) error {
+		return s.Exclusively(a.Ctx, s.Owner, func() error {
+			hasRun = true
+			return fn()
+		})
+	})
+	if !hasRun && fault.Of(err) != nil { // fn may work offline, and otherwise it meets the same error
+		return fn()
+	}
+	return err
 }
 
 // OwnDirectory returns the directory of the session's ledger, or that of its organisation if it names no ledger.

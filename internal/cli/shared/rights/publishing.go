@@ -60,7 +60,7 @@ func createMissingOrg(a *command.Context, s hosts.HostSession) error {
 		return denial
 	}
 
-	err := s.CreateOrg(a.Ctx, s.Owner)
+	err := s.Exclusively(a.Ctx, "", func() error { return s.CreateOrg(a.Ctx, s.Owner) })
 	if fault.Is(err, fault.PermissionDenied) {
 		return denial
 	}

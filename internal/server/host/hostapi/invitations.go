@@ -175,6 +175,12 @@ func (c caller) join(j hosting.Joining) error {
 	if err := cmp.Or(checkProducerKey(c.host), c.eachStep(i, j, func(repo.Node, ...dd.SignedOperation) error { return nil })); err != nil {
 		return err
 	}
+	if i.Role == "" && len(i.Steps) > 0 {
+		if err := c.checkDeviceLink(i); err != nil {
+			return err
+		}
+	}
+
 	won := false
 	if j.Owner == hosting.FirstOwner {
 		won, err = c.becomeAdmin(i, j)
@@ -188,6 +194,29 @@ func (c caller) join(j hosting.Joining) error {
 		return err
 	}
 	return c.end(i)
+}
+
+// checkDeviceLink refuses the link for a device of somebody who has lost all roles since.
+func (c caller) checkDeviceLink(i stored) error {
+	for _, step := range i.Steps {
+		place, err := c.placeOfStep(step)
+		if err != nil {
+			return err
+		}
+		hasRole := false
+		err = c.ledgers.Write(place, func(node repo.Node) error {
+			state, err := node.Ledger().DD().Head()
+			if err != nil {
+				return err
+			}
+			hasRole, err = state.HasRole(step.Account)
+			return err
+		})
+		if err != nil || hasRole {
+			return err
+		}
+	}
+	return hosting.ErrInvitation
 }
 
 // eachStep calls apply with the operations that each ledger of an invitation still needs.

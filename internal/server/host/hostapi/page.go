@@ -86,7 +86,7 @@ func (c caller) page(a pageAction) (pageResult, error) {
 	}
 	var wanted []signature
 	own, other := browserKey{c.key, a.Signatures, &wanted}, browserKey{a.Other, a.Signatures, &wanted}
-	result, err := c.act(c.client(own, [32]byte(a.Seed), time.UnixMilli(a.Time)), a, other)
+	result, err := c.actInOrder(c.client(own, [32]byte(a.Seed), time.UnixMilli(a.Time)), a, other)
 	if len(wanted) > 0 {
 		return pageResult{Sign: wanted}, nil
 	}
@@ -99,6 +99,23 @@ func (c caller) client(key crypto.Signer, seed [32]byte, now time.Time) *hosting
 		return c.run(operation, request) // always as the caller, who has proven only one key
 	}
 	return &hosting.Client{Send: send, Key: key, Seed: seed, Now: now, Single: c.host == nil}
+}
+
+// actInOrder is act, with the lease that an action needs if it changes rights.
+func (c caller) actInOrder(client *hosting.Client, a pageAction, other crypto.Signer) (result pageResult, err error) {
+	act := func() (err error) {
+		result, err = c.act(client, a, other)
+		return err
+	}
+	switch a.Action {
+	case "invite", "remove", "follow-admins":
+		err = client.Exclusively(c.ctx, hosting.OwnerOf(a.Place), act)
+	case "device", "add-device", "remove-device":
+		err = client.Exclusively(c.ctx, "", act)
+	default:
+		err = act()
+	}
+	return result, err
 }
 
 func (c caller) act(client *hosting.Client, a pageAction, other crypto.Signer) (pageResult, error) {

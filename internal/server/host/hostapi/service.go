@@ -45,6 +45,7 @@ type Service struct {
 	ledgers    ledgers
 	records    tenant.Records
 	host       *tenant.Host // nil on a server with one ledger
+	leases     *leases      // nil without host
 	operations map[string]func(c caller, request []byte) (any, error)
 }
 
@@ -71,6 +72,10 @@ type caller struct {
 func New(h *tenant.Host) *Service {
 	s := newService(hosted{h}, h.Records)
 	s.host = h
+	s.leases = newLeases()
+	handle(s, hosting.OpLease, caller.lease)
+	handle(s, hosting.OpRenewLease, void(caller.renewLease))
+	handle(s, hosting.OpEndLease, void(caller.endLease))
 	handle(s, hosting.OpPrepare, caller.prepare)
 	handle(s, hosting.OpCreate, void(caller.create))
 	handle(s, hosting.OpProduce, void(caller.produce))

@@ -27,6 +27,11 @@
 // (see [dd.State.HandToTeam]). It is then no person any more: it is not listed, and nobody gets it back. Each change that the client sends also
 // keeps the keys of these accounts equal to those of the admins, in the same directory block.
 //
+// # Simultaneous commands
+//
+// A command reads and writes several directories, one after the other. So a caller that changes people, teams or devices does all of that
+// within [Client.Exclusively]. [Client.Create], [Client.Publish] and [Client.Join] take the lease themselves.
+//
 // # A restored host
 //
 // A client keeps the directories that it has seen ([Copies]). A host that lacks their newest blocks gets them back. If it has made others in

@@ -51,7 +51,7 @@ func (c *Client) Join(ctx context.Context, i Invitation, once crypto.Signer, nam
 		j.Keys, pins[s.Place], err = append(j.Keys, op), pin, errors.Join(err, failed)
 	}
 	if err == nil {
-		_, err = OpJoin.Do(ctx, &Client{Send: c.Send, Key: once}, j)
+		err = c.sendJoining(ctx, j, once)
 	}
 	if err != nil {
 		return i, err
@@ -72,6 +72,18 @@ func (c *Client) Join(ctx context.Context, i Invitation, once crypto.Signer, nam
 		return i, err
 	}
 	return i, c.rememberJoined(ctx, i)
+}
+
+// sendJoining lets the host use an invitation while no other command changes its ledgers.
+func (c *Client) sendJoining(ctx context.Context, j Joining, once crypto.Signer) error {
+	request := LeaseRequest{
+		Owner:   j.Owner,
+		Joining: true,
+	}
+	return c.withLease(ctx, once, request, func() error {
+		_, err := OpJoin.Do(ctx, &Client{Send: c.Send, Key: once}, j)
+		return err
+	})
 }
 
 // rememberJoined keeps the directory of the organisation that the client has joined. Until an admin reads it, nobody else has a copy

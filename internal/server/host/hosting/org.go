@@ -118,11 +118,15 @@ func (c *Client) Create(ctx context.Context, place string) (id objectstore.Hash,
 	if _, err := c.prepare(ctx, place); err != nil {
 		return id, err
 	}
-	me, err := c.founder(ctx, OwnerOf(place))
-	if err != nil {
-		return id, err
-	}
-	return c.create(ctx, place, me)
+	err = c.Exclusively(ctx, OwnerOf(place), func() error {
+		me, err := c.founder(ctx, OwnerOf(place))
+		if err != nil {
+			return err
+		}
+		id, err = c.create(ctx, place, me)
+		return err
+	})
+	return id, err
 }
 
 // prepare checks that the client can have an ordinary ledger at a place, and returns the key of the host.

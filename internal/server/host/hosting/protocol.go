@@ -83,6 +83,10 @@ const (
 	OpUnfinished    Operation[Named, []dd.SignedOperation] = "unfinished" // of the removal of a person
 	OpPutUnfinished Operation[Unfinished, None]            = "put-unfinished"
 
+	OpLease      Operation[LeaseRequest, Lease] = "lease"
+	OpRenewLease Operation[Lease, None]         = "renew-lease"
+	OpEndLease   Operation[Lease, None]         = "end-lease"
+
 	OpInvite     Operation[SignedInvitation, None]   = "invite"
 	OpInvited    Operation[string, []Invited]        = "invited"
 	OpUninvite   Operation[Named, bool]              = "uninvite"   // returns whether there was an invitation

@@ -42,20 +42,23 @@ func (c *Client) Publish(ctx context.Context, r *repo.Repository, place string, 
 	if err := push(); err != nil { // first, so that a refusal leaves the ledger as it was
 		return err
 	}
-	me, err := c.founder(ctx, OwnerOf(place))
-	if !appointed { // the host gets all blocks while the client is still their producer
-		for _, step := range []func() error{
-			func() error { return mergerequest.Enable(ctx, r, c.Key) }, push,
-			func() error { return c.handOver(l, me, host, apply) }, push,
-		} {
-			if err == nil {
-				err = step()
+	err = c.Exclusively(ctx, OwnerOf(place), func() error { // only now, because the first push may take long
+		me, err := c.founder(ctx, OwnerOf(place))
+		if !appointed { // the host gets all blocks while the client is still their producer
+			for _, step := range []func() error{
+				func() error { return mergerequest.Enable(ctx, r, c.Key) }, push,
+				func() error { return c.handOver(l, me, host, apply) }, push,
+			} {
+				if err == nil {
+					err = step()
+				}
 			}
 		}
-	}
-	if err == nil {
-		_, err = OpProduce.Do(ctx, c, place)
-	}
+		if err == nil {
+			_, err = OpProduce.Do(ctx, c, place)
+		}
+		return err
+	})
 	if err == nil {
 		c.Known.Remember(place, Pin{Ledger: l.ID().String()})
 	}
