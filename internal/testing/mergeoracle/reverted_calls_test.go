@@ -26,7 +26,8 @@ func TestRevertedCallsCountNowhere(t *testing.T) {
 	tier.Slow(t)
 	forEachSeed(t, historyCount(t, 36, 1), func(seed uint64) {
 		w, where := ways[seed%uint64(len(ways))], inFolder
-		if w.command == pushCommand {
+		isRequested := w.command == mergeCommand && seed/uint64(len(ways))%3 == 0
+		if w.command == pushCommand || isRequested {
 			where = onServer
 		}
 		s := stall{driver: newDriver(t.Context(), where, t.TempDir()), random: rand.New(rand.NewPCG(seed, 0))}
@@ -44,7 +45,7 @@ type stall struct {
 }
 
 func (s stall) play(w way) error {
-	if err := s.begin(); err != nil {
+	if err := s.begin(w); err != nil {
 		return err
 	}
 	soldOnMain, err := s.trade("main")
@@ -97,14 +98,14 @@ func (s stall) play(w way) error {
 	return err
 }
 
-func (s stall) begin() error {
+func (s stall) begin(w way) error {
 	if err := s.open(""); err != nil {
 		return err
 	}
 	if err := s.deploy(stallSource); err != nil {
 		return err
 	}
-	if s.deployment == inFolder {
+	if w.command != pushCommand {
 		return s.createBranch("b")
 	}
 	return s.addClone("b")

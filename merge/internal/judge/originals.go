@@ -98,7 +98,7 @@ func (j *Judge) judgeBasis(s *sqlcontract.Session, revert *incoming.Step) error 
 	hasRun := j.progressOf(revert).hasRun
 	staysExcluded := !hasRun && revert.Header.IsRevert() && !j.Terms.IsWaiting // other failures lead to a merge of its rows
 	switch {
-	case !hasRun && basis.ArrivedCall != nil && !j.Terms.OnlyReplay:
+	case !hasRun && basis.ArrivedCall != nil:
 		j.AddUnreverted(basis.ArrivedCall)
 	case basis.MissingCall != nil && !staysExcluded:
 		j.AddBaseless(revert, basis.MissingCall)
