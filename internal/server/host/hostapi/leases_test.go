@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log/slog"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -80,4 +81,25 @@ func TestACommandFailsIfItHasLostItsLease(t *testing.T) {
 	if !fault.Is(err, fault.StateConflict) {
 		t.Fatalf("got %v", err)
 	}
+}
+
+// A member keeps the lease for good. The admin's removal still runs, and reports that it may be incomplete.
+func TestNobodyPreventsARemovalByKeepingTheLease(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		isTaken := func(context.Context, crypto.Signer, string, []byte) ([]byte, error) { return []byte("{}"), nil }
+		admin := &hosting.Client{Send: isTaken}
+		began := time.Now()
+		var waited time.Duration
+
+		err := admin.Exclusively(t.Context(), "acme", func() error {
+			waited = time.Since(began)
+			return nil
+		})
+		if waited <= hosting.LeaseLife || waited > time.Minute {
+			t.Errorf("the removal has run after %v", waited)
+		}
+		if !errors.Is(err, hosting.ErrLeaseLost) {
+			t.Errorf("the removal has ended with %v", err)
+		}
+	})
 }
