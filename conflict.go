@@ -47,6 +47,7 @@ type Conflict struct {
 
 	// Reason is empty if the sides merely have different values. Otherwise it names the constraint that their rows break together, or
 	// says why a transaction cannot arrive as its author meant it. Taking the side that lacks such a transaction leaves all of it out.
+	// That choice decides nothing if the merge or the sync has joined separate commits of a plain database, because all would be lost.
 	// In a sync it begins with "at the remote", and its word "here" means the remote.
 	Reason string
 	// Writes has the statements of that transaction with all their values, so that you can write them again in another way. Each entry
@@ -123,6 +124,8 @@ type resolution struct {
 	leftOut   []string                  // their texts
 	undecided []Conflict                // of the last round
 	hasStored bool                      // the open merge has choices of this resolution
+
+	hasKeptJoined bool // in the last round, a choice was refused because it would leave out joined commits
 }
 
 // A question is a conflict between two heads, with the choice for it.
@@ -175,7 +178,7 @@ func (s *resolution) choose(open repo.MergeResult) (choices []request.Choice, er
 	writes := &writeReader{ledger: s.db.repo.Ledger(), branch: s.branch}
 	suspects := mergechoice.NewSuspects(s.db.repo.Ledger(), open.Target, open.Source)
 
-	s.undecided = nil
+	s.undecided, s.hasKeptJoined = nil, false
 	round := map[string]bool{}
 	keepsBoth := false
 	for _, found := range withOneRivalEach(open.Conflicts) {
@@ -266,6 +269,10 @@ func (s *resolution) ask(found repo.Conflict, conflict Conflict) (_ request.Choi
 	choice, isDecided, err := found.Choose(given.take, given.value)
 	if err != nil {
 		return request.Choice{}, false, unusableValueError(err)
+	}
+	if found.IsJoined && choice.Take == merge.Ours {
+		s.hasKeptJoined = true
+		return request.Choice{}, false, nil
 	}
 	choice.FollowsReferences = given.followsReferences
 	return choice, isDecided, nil
@@ -370,6 +377,11 @@ func (s *resolution) undecidedError() error {
 			"Make another choice, or first remove the cause on the target: " +
 			"change the rows that are in the way, or grant the role that is missing. " +
 			"If a migration has made a write impossible, give it up with TakeOurs in a merge or TakeTheirs in a sync, and make it again."
+	}
+	if s.hasKeptJoined {
+		next = "Separate commits have been joined, and a resolver cannot leave them out, because that would give up unrelated writes too. " +
+			"Change the rows that are in the way on the target or at the remote, and try again. In a merge, you can also correct the source. " +
+			"To give up all of Conflict.Writes, use Settle of DB.Repository."
 	}
 	if slices.ContainsFunc(conflicts, func(c Conflict) bool { return c.CanKeepBoth }) {
 		next += " Conflict.KeepBoth keeps two new rows with one number, and joins two with one UNIQUE value."

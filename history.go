@@ -87,6 +87,7 @@ func entryOf(present *ledger.Ledger, block ledger.Entry) (Entry, error) {
 //
 // If one of the rows has changed again since, or a constraint forbids its earlier values, Revert fails with [ErrConflict] and changes
 // nothing. It then returns the conflicts, in which Ours is the present row, and Theirs is what the revert would have made of it.
+// If a plain database would break a constraint, such as a foreign key, the list may be empty, and the error names the cause.
 func (db *DB) Revert(ctx context.Context, revisions string) ([]Conflict, error) {
 	end, err := db.beginWrite(ctx)
 	if err != nil {

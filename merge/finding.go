@@ -54,6 +54,7 @@ type Finding struct {
 	Receipt     sqlcontract.Receipt             // of Transaction, if that is excluded
 	Unit        []Pick                          // all transactions of its unit
 	OfImport    bool                            // that unit is an import
+	IsJoined    bool                            // a merge or a push has made that unit of separate commits of a plain database
 	// Rows has some of the rows concerned, with their conflicts.
 	Rows []Row
 	// Collision tells that a Choice for the only conflict in Rows settles the finding. Any other finding needs a UnitChoice.
@@ -86,6 +87,7 @@ func publish(found []finding.Finding) (findings []Finding) {
 				picks[u] = u.Picks()
 			}
 			next.Transaction, next.Unit = f.Step.Transaction, picks[u]
+			next.IsJoined = u.IsJoined
 			next.OfImport = u.Imports() && !f.Collision
 		}
 		findings = append(findings, next)

@@ -142,7 +142,7 @@ func (d *draft) unitConflict(findings []merge.Finding) Conflict {
 	gravest := slices.MinFunc(findings, func(a, b merge.Finding) int { return slices.Index(order, a.Kind) - slices.Index(order, b.Kind) })
 	c := Conflict{Kind: string(gravest.Kind), Contract: gravest.Transaction.Header().Contract, Code: fault.ReplayDiffers}
 	c.Text, c.OfImport = firstLines(d.findingLines(findings)), gravest.OfImport
-	c.IfAccepted = ifAccepted(findings)
+	c.IfAccepted, c.IsJoined = ifAccepted(findings), gravest.IsJoined
 	for _, p := range gravest.Unit {
 		c.Unit = append(c.Unit, d.summary(p.Transaction, succeeded))
 	}

@@ -136,6 +136,10 @@ func (m *merger) mergeCell(t *table, e *entry, key []byte, i int, rows [3]row) a
 	case t.isEditOfOldKey(e, rows, i), t.mayBeClearedBeforeConversion(rows, i):
 		m.FollowsRows = true
 	case slices.Contains(e.doubtedLinks, i) && !sameCell(o, th):
+		if conflict := t.cellConflict(key, i, rows); e.takesDeadLink(m.choiceFor(conflict), i) {
+			m.Conflicts = append(m.Conflicts, conflict)
+			return o
+		}
 	case verdict == cellmerge.Untouched:
 		return o
 	case verdict == cellmerge.Arrives:

@@ -10,6 +10,7 @@ type doubts struct {
 	doubtedLinks []int       // the slots that refer to a parent which the other side has moved or deleted
 	needsChoice  bool        // if the row is new, it does not stay unasked
 	chosenCells  map[int]any // of a new row, by slot
+	deadLinks    [3][]int    // for each side, the slots that refer to a parent which a choice has deleted; see Input.AsksAboutOrphans
 }
 
 // parentsOfChanges returns the rows of a table to which the changed rows of a side refer, or have referred.
@@ -81,7 +82,7 @@ func (key foreignKey) redirect(version int, child, result row) {
 func (m *merger) questionChildren(t *table) error {
 	for _, side := range sides {
 		for _, key := range t.foreignKeys {
-			t.noteDoubtedLinks(key, side)
+			m.noteDoubtedLinks(t, key, side)
 		}
 		for _, e := range t.entries {
 			isNew := e.stays && !e.isChosen && e.isInsertedBy(side)
@@ -97,7 +98,7 @@ func (m *merger) questionChildren(t *table) error {
 }
 
 // noteDoubtedLinks finds the references that a side has begun to make to a row which the other side no longer has under that key.
-func (t *table) noteDoubtedLinks(key foreignKey, side int) {
+func (m *merger) noteDoubtedLinks(t *table, key foreignKey, side int) {
 	other := opposite(side)
 	hasMoved := func(parent *entry) bool {
 		isDecided := parent.hasTwoKeys || parent.isJoined
@@ -115,7 +116,11 @@ func (t *table) noteDoubtedLinks(key foreignKey, side int) {
 		if parent == nil || id == linkID(e.rows[base], key.from) {
 			continue
 		}
-		if hasMoved(parent) || mayBeGone(parent) && e.isInsertedBy(side) {
+		isDead := m.AsksAboutOrphans && mayBeGone(parent) && !parent.stays && !parent.mayBeDeleted
+		if isDead {
+			e.deadLinks[side] = append(e.deadLinks[side], key.from...)
+		}
+		if isDead || hasMoved(parent) || mayBeGone(parent) && e.isInsertedBy(side) {
 			isKept := !hasMoved(parent) && parent.stays && !parent.mayBeDeleted
 			e.needsChoice = e.needsChoice || !isKept
 			e.doubtedLinks = append(e.doubtedLinks, key.from...)
@@ -144,10 +149,23 @@ func (m *merger) questionNewRow(t *table, e *entry, side int) error {
 		m.addProblem("a trigger has counted the new row of %s, so change its values after the merge", t.Name)
 	}
 	isAsked := e.needsChoice || m.choiceFor(conflict).Take != 0
-	if isAsked && !hasOtherParent {
-		m.dispute(e, conflict)
+	if !isAsked || hasOtherParent {
+		return nil
+	}
+
+	m.dispute(e, conflict)
+	keepsOrphan := e.stays && !e.mayBeDeleted && len(e.deadLinks[side]) > 0
+	if keepsOrphan { // that choice contradicts the one about the parent, so it settles nothing
+		e.stays, e.mayBeDeleted = side == ours, true
+		m.Conflicts = append(m.Conflicts, conflict)
 	}
 	return nil
+}
+
+// takesDeadLink tells whether the choice for a slot refers to a parent that another choice has deleted. It settles nothing then.
+func (d doubts) takesDeadLink(choice Choice, slot int) bool {
+	return choice.Take == TakeOurs && slices.Contains(d.deadLinks[ours], slot) ||
+		choice.Take == TakeTheirs && slices.Contains(d.deadLinks[theirs], slot)
 }
 
 // withChosenCells sets the chosen cells in a row, and returns it.

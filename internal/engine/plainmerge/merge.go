@@ -28,6 +28,8 @@ type Input struct {
 	Earlier Memory
 	// Careful asks about a new row if it is unknown whether that is a deleted one under another key.
 	Careful bool
+	// AsksAboutOrphans makes a deleted row to which the other side has begun to refer a conflict, instead of a flaw of the result.
+	AsksAboutOrphans bool
 
 	// Rules are the accepted merge rules of the database.
 	Rules plainrules.Rules

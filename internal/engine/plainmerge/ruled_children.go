@@ -9,13 +9,12 @@ import (
 // counter with a rule has no trigger that would say what it counts. This file finds the parents that need a question for these reasons.
 
 // parentsOfNewChildren returns the rows of a table that a side has deleted, and to which the other side has begun to refer by a rule.
+// With Input.AsksAboutOrphans, a foreign key counts too.
 func (m *merger) parentsOfNewChildren(t *table) map[*entry]bool {
 	isParent := map[*entry]bool{}
-	if !t.hasRuledChildren {
-		return isParent
-	}
+	isAsked := func(key foreignKey) bool { return key.isRuled || m.AsksAboutOrphans }
 	for _, child := range m.tables {
-		for _, key := range filter(child.foreignKeysTo(t), func(key foreignKey) bool { return key.isRuled }) {
+		for _, key := range filter(child.foreignKeysTo(t), isAsked) {
 			for _, side := range sides {
 				for _, parent := range child.newParentsOn(side, key) {
 					if parent.isDeletedBy(opposite(side)) {

@@ -111,6 +111,7 @@ func (m *Merger) mergeInput(f *File, base, source objectstore.Hash) (in plainmer
 	}
 	in.Ours.Version, in.Compile, in.Careful = f.Ours, m.Past.Engine.CompilePlain, m.Terms.Careful
 	in.Rules, in.Followed, in.TheirKeysAreShared = f.rules, f.Followed, m.Terms.MergesMain
+	in.AsksAboutOrphans = f.AsksAboutOrphans
 	err = m.addHistories(&in, f, base, source)
 	return in, err
 }
@@ -171,6 +172,7 @@ func (m *Merger) PickInput(f *File, e *incoming.Step) (in plainmerge.Input, err 
 	in.Ours.Version, in.Earlier, in.Careful = f.Present, f.Learned, m.Terms.Careful
 	in.Ours.History = pickHistory{target, m.HistoryOf(block, m.Past.Target), f.written}
 	in.Compile, in.Rules, in.Followed = m.Past.Engine.CompilePlain, f.rules, f.Followed
+	in.AsksAboutOrphans = f.AsksAboutOrphans
 	return in, nil
 }
 

@@ -99,6 +99,8 @@ type File struct {
 	rules    plainrules.Rules
 	Followed []string // see plainmerge.Input
 
+	AsksAboutOrphans bool // see plainmerge.Input
+
 	HasLeftOut bool // an earlier merge on the source has left out a commit of the target, so its commits are merged one by one
 
 	cursor       fileCursor                        // cache of Merger.versionIn

@@ -15,6 +15,7 @@ import (
 type Unit struct {
 	Steps            []*Step
 	Classes          [Deployment + 1]bool // of the steps
+	IsJoined         bool                 // a merge or a push has made it of commits that were written separately
 	recordsMigration bool                 // it writes to the table in which a migration tool lists its migrations
 }
 

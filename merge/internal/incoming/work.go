@@ -1,6 +1,8 @@
 package incoming
 
 import (
+	"slices"
+
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/engine/claims"
 	"github.com/aergo-git/aergo-git/merge/internal/facts"
@@ -80,6 +82,7 @@ func (w *Work) stepsOf(picks []model.Pick, positions []int) ([]*Step, error) {
 // Join puts some steps into one new unit, so that a choice about one applies to all. That unit has no Classes, and is not added to Units.
 func (w *Work) Join(steps []*Step) {
 	whole := &Unit{Steps: steps}
+	whole.IsJoined = slices.ContainsFunc(steps, func(step *Step) bool { return step.Unit.IsJoined || step.Unit != steps[0].Unit })
 	for _, step := range steps {
 		step.Unit = whole
 	}

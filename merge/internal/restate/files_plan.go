@@ -53,6 +53,8 @@ func (r *Restater) chooseFiles() error {
 			continue
 		}
 
+		markJoinedByPush(f.Steps)
+		f.AsksAboutOrphans = r.hasJoinedCommits(f)
 		if f.isPicked, err = r.needsSingleCommits(f); err != nil {
 			return err
 		}
@@ -118,6 +120,29 @@ func (r *Restater) continuesTarget(f *restatedFile) (bool, error) {
 		return false, err
 	}
 	return present.Equal(merged.Version)
+}
+
+// markJoinedByPush marks the commits in which a push has joined several waiting ones. It has put an empty commit before them for each of
+// the others, and has given one time to all parts of the result.
+func markJoinedByPush(steps []*incoming.Step) {
+	for i := 1; i < len(steps); i++ {
+		before, step := steps[i-1], steps[i]
+		rows, hasRows := before.Args[sqlcontract.RowsArg].([]byte)
+		followsEmpty := before.Header.HasRowChanges() && hasRows && len(rows) == 0
+		isNextPart := before.Unit.IsJoined && before.Header.Created == step.Header.Created
+		step.Unit.IsJoined = step.Unit.IsJoined || followsEmpty || isNextPart
+	}
+}
+
+// hasJoinedCommits tells whether leaving out a commit of a file may give up others too. This merge joins them unless they are waiting or
+// picked, and an earlier one may have done so. An orphan must then be a conflict of its row, and not of the commits.
+func (r *Restater) hasJoinedCommits(f *restatedFile) bool {
+	mayStandForSeveral := func(step *incoming.Step) bool {
+		_, restates := step.Header.Restates()
+		return restates || step.Unit.IsJoined
+	}
+	joinsNow := len(f.Steps) > 1 && !r.Terms.IsWaiting && !r.Terms.Source.IsZero()
+	return joinsNow || slices.ContainsFunc(f.Steps, mayStandForSeveral)
 }
 
 // needsSingleCommits tells whether the commits of a file are merged one by one. If waiting commits would break the file together, that shows
