@@ -18,11 +18,16 @@ type Write struct {
 	MovedFrom   []byte // the earlier state key of an inserted row that a merge has renumbered
 }
 
-// WritesSince returns a function that lists the changes of a row which the target has and a block lacks, the newest first. The past needs its Guard.
+// WritesSince returns a function that lists the changes of a row which the target has and a block lacks, the newest first. A
+// deletion that a revert or a restore has undone is left out, and the return of its row is no insertion. The past needs its Guard.
 func (p *Past) WritesSince(block objectstore.Hash) func(key []byte) ([]Write, error) {
 	line := lineage.NewSide(p.reader(), p.Guard.blocks, p.Guard.facts, block, false)
 	return func(key []byte) ([]Write, error) {
 		writes, err := line.WritesBeside(block, key)
+		if err != nil {
+			return nil, err
+		}
+		writes, err = line.WithoutUndoneDeletions(writes)
 		return slicesx.Map(writes, func(w lineage.Write) Write {
 			return Write{Transaction: w.Id, Inserts: w.Inserts(), Value: w.New, IsKnown: w.IsKnown, MovedFrom: w.MovedFrom}
 		}), err

@@ -48,6 +48,7 @@
 // AUTOINCREMENT come from random ranges, so they differ in each run.
 //
 // Further histories have no foreign key. Merge rules then say that a bill refers to its customer, and that new rows with one number both stay.
+// In others, people delete rows by mistake before an edit, and revert or restore them. That must change the result of no merge.
 //
 // # Related tables
 //

@@ -230,6 +230,11 @@ func (h *fileHistory) playStep(s step) error {
 			return err
 		}
 	}
+	if h.undoes {
+		if err := h.deleteAndUndo(s); err != nil {
+			return err
+		}
+	}
 	return h.commit(e)
 }
 

@@ -14,6 +14,7 @@ import (
 type story struct {
 	tracksFile bool // it is about a tracked SQLite file, and not about a contract
 	hasRules   bool // that file declares no foreign key, and has merge rules instead
+	undoes     bool // people delete rows of that file by mistake, and revert or restore them
 
 	seed     uint64
 	careful  bool

@@ -43,7 +43,7 @@ func (m *Merger) HistoryOf(head, base objectstore.Hash) lineHistory {
 }
 
 // HasInserted tells whether the line's row under a key is another one than that of the base. An insertion by a rename does not make it so,
-// and one by a merge only if the two rows have different origins.
+// and one by a merge, a revert or a restore only if the two rows have different origins.
 func (h lineHistory) HasInserted(key []byte) (bool, error) {
 	insert, err := h.lastInsert(key)
 	switch {
@@ -56,7 +56,11 @@ func (h lineHistory) HasInserted(key []byte) (bool, error) {
 	if isRename, err := h.isRename(*insert); err != nil || isRename {
 		return false, err
 	}
-	if !insert.Restores() {
+	deletion, err := h.Line.UndoneDeletion(*insert)
+	if err != nil {
+		return false, err
+	}
+	if deletion == nil && !insert.Restores() {
 		return true, nil
 	}
 	return h.Line.HaveOtherOrigins(h.base, insert.Block, key)
@@ -123,8 +127,7 @@ func (h lineHistory) HasReceived(key []byte) (hasReceived bool, err error) {
 		}
 		for _, write := range slices.Backward(inBlock[string(key)]) {
 			if write.Inserts() {
-				isRename, err := h.isRename(write)
-				hasReceived = isRename || write.Restores()
+				hasReceived, err = h.isReceived(write)
 				return false, err
 			}
 			if write.Header.Kind != sqlcontract.KindPatch || len(b.Parents) < 2 {
@@ -138,6 +141,19 @@ func (h lineHistory) HasReceived(key []byte) (hasReceived bool, err error) {
 		return true, nil
 	})
 	return hasReceived, history.Lacking(err)
+}
+
+// isReceived is HasReceived for the last insertion under a key. The row of the base is not received if it only comes back.
+func (h lineHistory) isReceived(insert lineage.Write) (bool, error) {
+	isRename, err := h.isRename(insert)
+	if err != nil || isRename || !insert.Restores() {
+		return isRename, err
+	}
+	deletion, err := h.Line.UndoneDeletion(insert)
+	if err != nil || deletion == nil {
+		return true, err
+	}
+	return h.Line.HaveOtherOrigins(h.base, insert.Block, insert.Key)
 }
 
 // HasEdited tells whether an unseen commit, other than a deploy or a copy, has written the row under a key.

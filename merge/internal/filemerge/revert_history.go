@@ -96,7 +96,10 @@ func (h laterHistory) writesOn(head objectstore.Hash, key []byte) (writes []line
 		}
 		return true, nil
 	})
-	return writes, history.Lacking(err)
+	if err != nil {
+		return nil, history.Lacking(err)
+	}
+	return line.WithoutUndoneDeletions(writes)
 }
 
 // sourceOf returns the merged block from which a write before head has taken its row, or zero. A row that the merge has renumbered has

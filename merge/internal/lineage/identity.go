@@ -77,13 +77,17 @@ func (s *Side) HaveOtherOrigins(a, b objectstore.Hash, key []byte) (bool, error)
 	return !second.IsZero() && first != second, err
 }
 
-// Origin returns the transaction that has first inserted the row which a block has under a key. It follows the row through merges and
-// rebuilds. The result is zero if this replica lacks that history.
+// Origin returns the transaction that has first inserted the row which a block has under a key. It follows the row through merges,
+// rebuilds, reverts and restores. The result is zero if this replica lacks that history.
 func (s *Side) Origin(block objectstore.Hash, key []byte) (objectstore.Hash, error) {
 	head := block
 	for visited := map[objectstore.Hash]bool{}; ; {
 		insert, err := s.LastWrite(block, key, Write.Inserts)
-		if insert == nil {
+		if err != nil {
+			return objectstore.Hash{}, err
+		}
+		insert, err = s.firstInsertion(insert)
+		if err != nil || insert == nil {
 			return objectstore.Hash{}, err
 		}
 		if visited[insert.Id] {

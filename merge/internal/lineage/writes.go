@@ -37,6 +37,7 @@ type Writer struct {
 	Raw      sqlcontract.Transaction
 	Header   sqlcontract.Header
 	text     *sqltype.Usage // nil until it is needed
+	undone   *undone        // nil until it is needed
 }
 
 // Restores tells whether a merge has made the transaction, so that it only repeats the changes of others.
@@ -178,7 +179,7 @@ func (s *Side) writesOf(by *Writer, changes []sqlcontract.RowChange) (writes []W
 }
 
 // WritesOfRow returns the writes that have given the row under a key of a block its values since it was inserted, newest first. It follows
-// the row back through the moves that merges have recorded.
+// the row back through the moves that merges have recorded, and through the deletions that were undone.
 func (s *Side) WritesOfRow(block objectstore.Hash, key []byte) (life []Write, err error) {
 	var move *Writer // the transaction that has taken the row away from the key
 	for key != nil {
@@ -205,6 +206,14 @@ func (s *Side) WritesOfRow(block objectstore.Hash, key []byte) (life []Write, er
 			return life, history.Lacking(err)
 		}
 		block, key, move = insertion.Block, insertion.MovedFrom, insertion.Writer
+
+		deletion, err := s.UndoneDeletion(insertion)
+		if err != nil {
+			return nil, err
+		}
+		if key == nil && deletion != nil {
+			block, key, move = deletion.Block, deletion.Key, deletion.Writer
+		}
 	}
 	return life, nil
 }

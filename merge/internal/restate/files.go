@@ -138,7 +138,8 @@ func (r *Restater) pickChoice(f *restatedFile, step *incoming.Step, c plainmerge
 }
 
 // bringCommitsUpTo brings the commits up to a step, if the next one has another author, so that each value keeps its author. It also does so if
-// later work was made on that version, which its own plan will need. If the version has a finding, its changes come with the next ones.
+// later work was made on that version, which its own plan will need, and after a revert or a restore, whose claim tells later merges which
+// rows have come back. If the version has a finding, its changes come with the next ones.
 func (r *Restater) bringCommitsUpTo(f *restatedFile, step *incoming.Step) error {
 	i := slices.Index(f.Steps, step)
 	if f.isRefused || i == len(f.Steps)-1 {
@@ -150,7 +151,7 @@ func (r *Restater) bringCommitsUpTo(f *restatedFile, step *incoming.Step) error 
 	if err != nil {
 		return err
 	}
-	endsVersion := next != author || isNeeded[step.Header.Once()]
+	endsVersion := next != author || isNeeded[step.Header.Once()] || step.Claims.Undoes()
 	if !endsVersion || f.Steps[i+1].Block == step.Block {
 		return nil
 	}
