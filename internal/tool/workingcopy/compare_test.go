@@ -45,7 +45,13 @@ func (s *shop) check(err error) {
 	}
 }
 
-func (s *shop) Warn(text string)                 { s.Error(text) }
+// Warn expects only the report of the conflicts that TakeFile has settled.
+func (s *shop) Warn(text string) {
+	if !strings.HasPrefix(text, "the choice of one side has settled") {
+		s.Error(text)
+	}
+}
+
 func (s *shop) ConfirmEmptied(_, _ string) error { return nil }
 
 func (s *shop) AcceptsSuspects([]string) (bool, error) { return false, nil }
