@@ -74,13 +74,7 @@ func TestARowThatARevertHasBroughtBackIsTheSameRow(t *testing.T) {
 					hasAsked := false
 					keep := func(c aergo.Conflict) aergo.Choice {
 						hasAsked = true
-						switch {
-						case c.CanKeepBoth:
-							return c.KeepBoth()
-						case c.Ours == nil:
-							return c.TakeTheirs()
-						}
-						return c.TakeOurs()
+						return giveUpNoRow(c)
 					}
 					o := newOffice(t)
 					must(o.Database("app").Exec(`CREATE TABLE task (id INTEGER PRIMARY KEY, title TEXT, done INTEGER, owner TEXT);
@@ -106,4 +100,84 @@ func TestARowThatARevertHasBroughtBackIsTheSameRow(t *testing.T) {
 			}
 		}
 	}
+}
+
+// giveUpNoRow keeps two rivals, and otherwise chooses the side that still has the row.
+func giveUpNoRow(c aergo.Conflict) aergo.Choice {
+	switch {
+	case c.CanKeepBoth:
+		return c.KeepBoth()
+	case c.Ours == nil:
+		return c.TakeTheirs()
+	}
+	return c.TakeOurs()
+}
+
+// The office never gets the blocks in which the first clone has made its edits, so only a claim can tell which row comes back.
+func TestARowThatACloneHasBroughtBackIsTheSameRowForOtherClones(t *testing.T) {
+	tier.Slow(t)
+	const (
+		remove = "DELETE FROM task WHERE id = 2"
+		rename = "UPDATE task SET title = 'z' WHERE id = 2"
+		finish = "UPDATE task SET done = 1 WHERE id = 2"
+		reuse  = "INSERT INTO task VALUES (2, 'new', 0, 'y')"
+	)
+	stories := []struct {
+		name, office, first, second string
+		want                        string
+		asksSecond                  bool
+	}{
+		{"two edits", remove, rename, finish, "z1x", false},
+		{"an edit of most cells", remove, rename + "; UPDATE task SET owner = 'y' WHERE id = 2", finish, "z1y", false},
+		{"a second deletion", remove, rename, remove, "z0x", true},
+		{"a new child", remove, rename, "INSERT INTO note VALUES (1, 2)", "z0x", false},
+		{"another row in between", remove + "; " + reuse + "; " + remove, rename, finish, "z1x", false},
+		{"a renumbered row beside it", remove + "; INSERT INTO task VALUES (3, 'c', 0, 'x')", rename + "; INSERT INTO task VALUES (3, 'd', 0, 'x')", finish, "c0x d0x z1x", false},
+		{"a new row under the key", remove + "; INSERT INTO task VALUES (3, 'c', 0, 'x')", remove + "; " + reuse + "; INSERT INTO task VALUES (3, 'd', 0, 'x')", finish, "b1x c0x d0x new0y", true},
+	}
+
+	for _, s := range stories {
+		for _, key := range []string{"INTEGER PRIMARY KEY", "INTEGER PRIMARY KEY AUTOINCREMENT"} {
+			t.Run(s.name+"/"+key, func(t *testing.T) {
+				o := newOffice(t)
+				must(o.Database("app").Exec(`CREATE TABLE task (id ` + key + `, title TEXT, done INTEGER, owner TEXT);
+					CREATE TABLE note (id INTEGER PRIMARY KEY, task INTEGER REFERENCES task (id));
+					INSERT INTO task VALUES (1, 'a', 0, 'x'), (2, 'b', 0, 'x')`))
+				hasAsked := false
+				first := o.editor(giveUpNoRow)
+				second := o.editor(func(c aergo.Conflict) aergo.Choice {
+					hasAsked = true
+					return giveUpNoRow(c)
+				})
+
+				play(o.DB, "main", s.office)
+				play(first, "main", s.first)
+				play(second, "main", s.second)
+				must(first.Sync(ctx))
+				must(second.Sync(ctx))
+
+				wantValue(t, o.Database("app"), s.want, "SELECT group_concat(title || done || owner, ' ' ORDER BY title) FROM task WHERE id > 1")
+				if hasAsked != s.asksSecond {
+					t.Errorf("the second clone has a conflict: %v, want %v", hasAsked, s.asksSecond)
+				}
+				check(o.Verify(ctx))
+			})
+		}
+	}
+}
+
+func TestARevertAfterARenumberedWriteBringsBackTheSameRow(t *testing.T) {
+	o := newOffice(t)
+	play(o.DB, "main", "CREATE TABLE task (id INTEGER PRIMARY KEY, title TEXT, done INTEGER); INSERT INTO task VALUES (1, 'a', 0), (2, 'b', 0)")
+	first := o.editor(aergo.Conflict.KeepBoth)
+	second := o.editor(expectNoConflict(t))
+	play(second, "main", "UPDATE task SET done = 1 WHERE id = 1")
+	play(first, "main", "DELETE FROM task WHERE id = 1")
+	must(first.Sync(ctx))
+
+	play(first, "main", "INSERT INTO task VALUES (3, 'van', 0); revert 1; UPDATE task SET title = 'z' WHERE id = 1")
+	play(o.DB, "main", "INSERT INTO task VALUES (3, 'office', 0)")
+	must(first.Sync(ctx))
+	must(second.Sync(ctx))
+	wantValue(t, o.Database("app"), "z1,b0,office0,van0", "SELECT group_concat(title || done ORDER BY id) FROM task")
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/txlock"
+	"github.com/aergo-git/aergo-git/internal/engine/claims"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -217,6 +218,11 @@ func (p Plain) Call(c *plaindb.Comparison, owner *txlock.Owner, signed func(id o
 	call.claims.IsTyped = c.IsTyped
 	if fits {
 		if call.claims.Rows, err = rowtrace.ClaimOfPlain(p.key.Contract, c.Moves(), step.Rows); err != nil {
+			return call, false, err
+		}
+	}
+	if fits && step.Source == "" && c.ReturnsFrom != nil {
+		if call.claims.Returns, err = claims.ReturnsIn(step.Rows, c.ReturnsFrom); err != nil {
 			return call, false, err
 		}
 	}

@@ -18,6 +18,7 @@ const (
 	rowsKey     = 23
 	typedKey    = 25
 	listKey     = 27
+	returnsKey  = 29
 )
 
 // A Unit is a random id that the transactions of one SQL transaction, import, revert or restore share.
@@ -32,6 +33,7 @@ type Set struct {
 	Reverts  []object.Hash // the ids that a patch would have in its header
 	Restores object.Hash   // the block whose rows come back
 	Rows     Rows          // of signed row changes
+	Returns  []Return      // of row changes that a merge has signed
 	IsTyped  bool          // the rows come from table files, and no statement has computed them
 
 	// ReplacesList tells that the transaction belongs to an import whose file has all rows of its tables.
@@ -45,6 +47,7 @@ func Of(e wire.Extensions) Set {
 		Reverts:  read[[]object.Hash](e, revertsKey),
 		Restores: read[object.Hash](e, restoresKey),
 		Rows:     read[Rows](e, rowsKey),
+		Returns:  ReturnsOf(e),
 		IsTyped:  read[bool](e, typedKey),
 
 		ReplacesList: read[bool](e, listKey),
@@ -56,7 +59,7 @@ func (s Set) Undoes() bool { return len(s.Reverts) > 0 || !s.Restores.IsZero() }
 
 // IsEmpty tells whether the set claims nothing.
 func (s Set) IsEmpty() bool {
-	return !s.Unit.IsKnown() && !s.Undoes() && len(s.Rows) == 0 && !s.IsTyped && !s.ReplacesList
+	return !s.Unit.IsKnown() && !s.Undoes() && len(s.Rows) == 0 && len(s.Returns) == 0 && !s.IsTyped && !s.ReplacesList
 }
 
 // AddTo returns the extensions of a transaction with the claims added.
@@ -73,6 +76,9 @@ func (s Set) AddTo(e wire.Extensions) (_ wire.Extensions, err error) {
 	}
 	if len(s.Rows) > 0 {
 		values[rowsKey] = s.Rows
+	}
+	if len(s.Returns) > 0 {
+		values[returnsKey] = s.Returns
 	}
 	if s.IsTyped {
 		values[typedKey] = true

@@ -17,6 +17,7 @@ import (
 
 func TestEncoding(t *testing.T) {
 	set := claims.Set{Unit: claims.Unit{1}, Reverts: []object.Hash{{2}}, Restores: object.Hash{3}, Rows: claims.Rows{{From: 1, To: 2}, {From: 3, IsIndirect: true}}}
+	set.Returns = []claims.Return{{Position: 2, Block: object.Hash{4}}}
 	choices := claims.Choices{1: {0, 2}}
 	e, err := set.AddTo(nil)
 	if err != nil {
@@ -32,6 +33,7 @@ func TestEncoding(t *testing.T) {
 		19: "81582002" + strings.Repeat("00", 31),
 		21: "582003" + strings.Repeat("00", 31),
 		23: "82830102f4830300f5",
+		29: "818202582004" + strings.Repeat("00", 31),
 	} {
 		if got := hex.EncodeToString(e[key]); got != want {
 			t.Errorf("extension %d is %s, want %s", key, got, want)
@@ -48,7 +50,7 @@ func TestMalformedClaimsAreUnknown(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		e := wire.Extensions{11: data, 17: data, 19: data, 21: data, 23: data}
+		e := wire.Extensions{11: data, 17: data, 19: data, 21: data, 23: data, 29: data}
 		if !claims.Of(e).IsEmpty() || claims.ChoicesOf(e) != nil {
 			t.Errorf("a %T counts as a claim", value)
 		}

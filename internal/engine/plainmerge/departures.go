@@ -125,13 +125,9 @@ func (r Result) ClaimOfMoves(from plaindb.Version, step plaindb.Step) (claims.Ro
 		newKeys[string(key)] = r.movedTo[string(key)] // nil for a deleted row
 	}
 
-	tables, err := rowset.Decode(step.Rows)
+	changes, err := rowset.Changes(step.Rows)
 	if err != nil {
 		return nil, err
-	}
-	var changes []rowset.Change
-	for _, table := range tables {
-		changes = append(changes, table.Rows...)
 	}
 	return claims.RowsOf(changes, newKeys), nil
 }

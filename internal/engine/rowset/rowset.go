@@ -117,6 +117,18 @@ func Decode(data []byte) ([]Table, error) {
 	})
 }
 
+// Changes returns the rows of all tables of a set, in their order.
+func Changes(data []byte) (changes []Change, err error) {
+	tables, err := Decode(data)
+	if err != nil {
+		return nil, err
+	}
+	for _, table := range tables {
+		changes = append(changes, table.Rows...)
+	}
+	return changes, nil
+}
+
 // Outline checks a set as Decode does. It returns its tables without their rows, and the number of rows by the names of the tables.
 func Outline(data []byte) (tables []Table, rows map[string]int, err error) {
 	rows = map[string]int{}

@@ -84,7 +84,9 @@ func (c *Copy) commitBehind(head target, changes *plaindb.Comparison, submit Sub
 	if err := c.checkMerged(merged, in); err != nil {
 		return err
 	}
-	if err := c.sign(head, plaindb.Between(head.Version, merged.Version), own, submit); err != nil {
+	mergedChanges := plaindb.Between(head.Version, merged.Version)
+	mergedChanges.ReturnsFrom = c.blockWithRow
+	if err := c.sign(head, mergedChanges, own, submit); err != nil {
 		return err
 	}
 	if len(settled) > 0 { // the branch may have got further conflicts since the user has seen them
@@ -92,6 +94,15 @@ func (c *Copy) commitBehind(head target, changes *plaindb.Comparison, submit Sub
 	}
 	c.warnOfNewKeys(merged)
 	return nil
+}
+
+// blockWithRow returns the block of the file's base, or zero if the base has no row under a key.
+func (c *Copy) blockWithRow(key []byte) (objectstore.Hash, error) {
+	_, isInBase, err := c.base.Rows.Get(key)
+	if err != nil || !isInBase {
+		return objectstore.Hash{}, err
+	}
+	return objectstore.ParseHash(c.Block)
 }
 
 // warnOfNewKeys names the tables in which a commit has given rows of the file other keys. Nobody sees a hidden rowid.

@@ -116,6 +116,37 @@ func (f *Reader) Claimed(at Location, h sqlcontract.Header) (*Change, error) {
 	if len(rows) == 0 {
 		return nil, nil
 	}
+	list, err := f.claimable(at, h)
+	if err != nil {
+		return nil, err
+	}
+	return FromClaim(rows, list), nil
+}
+
+// Returned returns the deleted rows that a merge claims to bring back with some row changes. For each state key, it has a block with that row.
+func (f *Reader) Returned(at Location, h sqlcontract.Header) (map[string]objectstore.Hash, error) {
+	returns := claims.ReturnsOf(h.Extensions)
+	if len(returns) == 0 {
+		return nil, nil
+	}
+	list, err := f.claimable(at, h)
+	if err != nil {
+		return nil, err
+	}
+
+	blocks := map[string]objectstore.Hash{}
+	for _, row := range returns {
+		fits := row.Position > 0 && row.Position <= uint32(len(list)) && len(list[row.Position-1].Old) == 0
+		if !fits {
+			return nil, nil
+		}
+		blocks[string(list[row.Position-1].Key)] = row.Block
+	}
+	return blocks, nil
+}
+
+// claimable returns the changes of a transaction among which its claims count positions.
+func (f *Reader) claimable(at Location, h sqlcontract.Header) ([]sqlcontract.RowChange, error) {
 	list, err := f.blocks.Changes(at.Block, at.Position)
 	if err != nil {
 		return nil, err
@@ -124,7 +155,7 @@ func (f *Reader) Claimed(at Location, h sqlcontract.Header) (*Change, error) {
 	if err != nil {
 		return nil, err
 	}
-	return FromClaim(rows, slices.DeleteFunc(byContract[h.Contract], tablerow.IsFee)), nil
+	return slices.DeleteFunc(byContract[h.Contract], tablerow.IsFee), nil
 }
 
 // MayMoveRows tells whether the facts about a transaction can show a changed key.

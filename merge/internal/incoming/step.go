@@ -68,7 +68,7 @@ func (step *Step) AsWritten() *Step { return cmp.Or(step.Original, step) }
 // RestatedClaims returns the claims of a step that also hold for a transaction with its merged change.
 func (step *Step) RestatedClaims() claims.Set {
 	kept := step.Claims
-	kept.Rows = nil // they are positions among other changes
+	kept.Rows, kept.Returns = nil, nil // they are positions among other changes
 	if !kept.Undoes() {
 		kept.Reverts = step.Header.TakenBack()
 	}

@@ -13,24 +13,28 @@ import (
 )
 
 // Main deletes task 7 by mistake, and reverts that. The revert inserts a row, but that is still the task which a branch has edited
-// meanwhile. A revert names what it takes back, and a restore names its block. This file finds the undone deletion from these facts.
+// meanwhile. A revert names what it takes back, and a restore names its block. So does a merge that brings a row back. This file finds
+// the undone deletion from these facts.
 
-// undone is what a transaction says that it takes back.
+// undone is what a write says that it takes back.
 type undone struct {
 	named    map[objectstore.Hash]bool // the transactions and blocks of a revert
-	restored objectstore.Hash          // the block of a restore
+	restored objectstore.Hash          // the block whose row comes back
 }
 
-func (by *Writer) undoes() *undone {
-	if by.undone == nil {
-		claimed := claims.Of(by.Header.Extensions)
-		named := slices.Concat(by.Header.TakenBack(), by.Header.Undoes(), claimed.Reverts)
-		by.undone = &undone{named: slicesx.Set(named), restored: claimed.Restores}
+func (write Write) undoes() *undone {
+	if !write.returnsFrom.IsZero() {
+		return &undone{restored: write.returnsFrom}
 	}
-	return by.undone
+	if write.undone == nil {
+		claimed := claims.Of(write.Header.Extensions)
+		named := slices.Concat(write.Header.TakenBack(), write.Header.Undoes(), claimed.Reverts)
+		write.undone = &undone{named: slicesx.Set(named), restored: claimed.Restores}
+	}
+	return write.undone
 }
 
-// UndoneDeletion returns the deletion of the row that a revert or a restore has inserted again. It returns nil for any other write.
+// UndoneDeletion returns the deletion of the row that a revert, a restore or a merge has inserted again. It returns nil for any other write.
 func (s *Side) UndoneDeletion(insert Write) (*Write, error) {
 	undoes := insert.undoes()
 	if !insert.Inserts() || len(undoes.named) == 0 && undoes.restored.IsZero() {
@@ -39,7 +43,7 @@ func (s *Side) UndoneDeletion(insert Write) (*Write, error) {
 
 	var named, equal *Write // a merge may have made the deletion under an id that the revert does not name
 	err := s.eachWriteBefore(insert, func(write Write) (bool, error) {
-		isUndone, err := s.takesBack(insert.Writer, write.Writer)
+		isUndone, err := s.takesBack(insert, write.Writer)
 		if err != nil {
 			return false, err
 		}
@@ -61,11 +65,12 @@ func (s *Side) UndoneDeletion(insert Write) (*Write, error) {
 	return equal, err
 }
 
-// takesBack tells whether a transaction says that it undoes an earlier one.
-func (s *Side) takesBack(later, earlier *Writer) (bool, error) {
+// takesBack tells whether a write says that it undoes an earlier transaction.
+func (s *Side) takesBack(later Write, earlier *Writer) (bool, error) {
 	undoes := later.undoes()
-	_, isCopy := later.Header.Restates() // it may stand for other commits beside the restore
-	if undoes.restored.IsZero() || isCopy {
+	_, isCopy := later.Header.Restates()
+	mayBeOtherCommit := isCopy && later.returnsFrom.IsZero() // a copy may stand for other commits beside the restore
+	if undoes.restored.IsZero() || mayBeOtherCommit {
 		return undoes.named[earlier.Id] || undoes.named[earlier.OriginalID()] || undoes.named[earlier.Block], nil
 	}
 
@@ -96,8 +101,23 @@ func (s *Side) eachWriteBefore(later Write, visit func(Write) (bool, error)) err
 	return history.Lacking(err)
 }
 
-// firstInsertion follows an insertion back through the deletions that were undone. It returns nil if this replica lacks that history.
-func (s *Side) firstInsertion(insert *Write) (*Write, error) {
+// InsertedIn returns the block that has first inserted the row which a block has under a key, on its first-parent line. It returns zero if
+// this replica lacks that history.
+func (s *Side) InsertedIn(block objectstore.Hash, key []byte) (objectstore.Hash, error) {
+	insert, err := s.firstInsertion(block, key)
+	if err != nil || insert == nil {
+		return objectstore.Hash{}, err
+	}
+	return insert.Block, nil
+}
+
+// firstInsertion follows the row that a block has under a key back through the deletions that were undone. It returns nil if this replica
+// lacks that history.
+func (s *Side) firstInsertion(block objectstore.Hash, key []byte) (*Write, error) {
+	insert, err := s.LastWrite(block, key, Write.Inserts)
+	if err != nil {
+		return nil, err
+	}
 	for insert != nil {
 		deletion, err := s.UndoneDeletion(*insert)
 		if err != nil || deletion == nil {

@@ -24,6 +24,8 @@ type Write struct {
 	copiesOtherValues bool   // the source has run the same statement, but that has copied other values there
 	IsKnown           bool   // the source has its transaction, or the one that it restates
 	isRebuild         bool   // it copies the row from a table that was dropped afterwards
+
+	returnsFrom objectstore.Hash // a block with the deleted row, if a merge has recorded that it brings that row back
 }
 
 // Inserts tells whether the row was missing before the write.
@@ -155,16 +157,21 @@ func (s *Side) WritesIn(b branch.Block) (map[string][]Write, error) {
 // writesOf returns the writes of a transaction. If a merge has recorded that it gives the key of one row to another, the change under that
 // key is two writes, a deletion and an insertion.
 func (s *Side) writesOf(by *Writer, changes []sqlcontract.RowChange) (writes []Write, err error) {
+	at := facts.Location{Block: by.Block, Position: by.Position}
+	returned, err := s.facts.Returned(at, by.Header)
+	if err != nil {
+		return nil, err
+	}
 	var recorded *facts.Change
 	if by.Restores() {
-		recorded, err = s.facts.Claimed(facts.Location{Block: by.Block, Position: by.Position}, by.Header)
+		recorded, err = s.facts.Claimed(at, by.Header)
 		if err != nil {
 			return nil, err
 		}
 	}
 
 	for _, c := range changes {
-		write := Write{RowChange: c, Writer: by}
+		write := Write{RowChange: c, Writer: by, returnsFrom: returned[string(c.Key)]}
 		before, after := recorded.Before(c.Key), recorded.After(c.Key)
 		if before != nil && after != nil && before != after {
 			writes = append(writes, Write{RowChange: sqlcontract.RowChange{Key: c.Key, Old: c.Old}, Writer: by})

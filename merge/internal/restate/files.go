@@ -156,11 +156,11 @@ func (r *Restater) bringCommitsUpTo(f *restatedFile, step *incoming.Step) error 
 		return nil
 	}
 
-	merged, _, err := r.Files.Merge(f.File, step.Block, r.fileChoice)
+	merged, in, err := r.Files.Merge(f.File, step.Block, r.fileChoice)
 	if err != nil || len(merged.Conflicts)+len(merged.Obstacles)+len(merged.Renumbered) > 0 || merged.RenumbersOurs() {
 		return err
 	}
-	_, err = r.advanceFile(f, step, merged)
+	_, err = r.advanceFile(f, step, in.Base, merged)
 	return err
 }
 
@@ -226,7 +226,7 @@ func (r *Restater) concludeFile(f *restatedFile, step *incoming.Step, merged pla
 	for _, table := range merged.Renumbered {
 		r.Script.Renumbered = append(r.Script.Renumbered, f.Name+"."+table)
 	}
-	failure, err := r.advanceFile(f, step, merged)
+	failure, err := r.advanceFile(f, step, in.Base, merged)
 	if failure.Code != "" && len(merged.Conflicts) == 0 {
 		r.addUnacceptable(step, finding.Finding{Kind: model.Invalid, Text: "cannot be merged with the rows of " + r.Terms.Target, Receipt: failure})
 	}
@@ -292,13 +292,13 @@ func (r *Restater) fileChoice(c plainmerge.Conflict) plainmerge.Choice {
 
 // advanceFile brings a file to a merged version, so that later merges can tell its rows apart. If rows of the target get other numbers, the
 // transaction records that. Otherwise, a row that gives its key to another one is deleted first.
-func (r *Restater) advanceFile(f *restatedFile, step *incoming.Step, merged plainmerge.Result) (failure sqlcontract.Receipt, err error) {
+func (r *Restater) advanceFile(f *restatedFile, step *incoming.Step, base plaindb.Version, merged plainmerge.Result) (failure sqlcontract.Receipt, err error) {
 	commit, moves, err := commitWithMoves(f, merged)
 	if err != nil {
 		return failure, err
 	}
 	if moves != nil {
-		return r.signCommit(f, step, commit, moves)
+		return r.signCommit(f, step, base, commit, moves)
 	}
 
 	cleared, err := merged.WithoutReplaced(f.Present)
@@ -306,10 +306,10 @@ func (r *Restater) advanceFile(f *restatedFile, step *incoming.Step, merged plai
 		return failure, err
 	}
 	// The engine refuses this step if rows still refer to the key. The next one then makes the whole change, and reports any other failure.
-	if _, err := r.signVersion(f, step, cleared); err != nil {
+	if _, err := r.signVersion(f, step, base, cleared); err != nil {
 		return failure, err
 	}
-	return r.signVersion(f, step, merged.Version)
+	return r.signVersion(f, step, base, merged.Version)
 }
 
 // commitWithMoves returns the transaction that leads to a merged version, and the claim of the rows that it renumbers. moves is nil if
@@ -327,13 +327,13 @@ func commitWithMoves(f *restatedFile, merged plainmerge.Result) (commit plaindb.
 }
 
 // signVersion signs the transactions that bring a file to a version.
-func (r *Restater) signVersion(f *restatedFile, step *incoming.Step, to plaindb.Version) (failure sqlcontract.Receipt, err error) {
+func (r *Restater) signVersion(f *restatedFile, step *incoming.Step, base, to plaindb.Version) (failure sqlcontract.Receipt, err error) {
 	commits, err := plaindb.StepsBetween(f.Present, to)
 	if err != nil {
 		return failure, err
 	}
 	for _, commit := range commits {
-		if failure, err = r.signCommit(f, step, commit, nil); err != nil || failure.Code != "" {
+		if failure, err = r.signCommit(f, step, base, commit, nil); err != nil || failure.Code != "" {
 			return failure, err
 		}
 	}
@@ -341,13 +341,18 @@ func (r *Restater) signVersion(f *restatedFile, step *incoming.Step, to plaindb.
 }
 
 // signCommit makes the request for one transaction of a file, and adds it to the last step of the script. It names step as its original.
-func (r *Restater) signCommit(f *restatedFile, step *incoming.Step, commit plaindb.Step, moves claims.Rows) (sqlcontract.Receipt, error) {
+// base is the version from which the commits were merged.
+func (r *Restater) signCommit(f *restatedFile, step *incoming.Step, base plaindb.Version, commit plaindb.Step, moves claims.Rows) (sqlcontract.Receipt, error) {
 	request, err := r.commitRequest(step, commit)
 	if err != nil {
 		return sqlcontract.Receipt{}, err
 	}
 	claimed := step.RestatedClaims()
 	claimed.Rows = moves
+	claimed.Returns, err = r.Files.ClaimOfReturns(f.File, step, base, commit)
+	if err != nil {
+		return sqlcontract.Receipt{}, err
+	}
 	request.Claims = claimed
 	made, failure, err := r.runAll([]sqlcontract.Request{request})
 	if err != nil || failure.Code != "" {
