@@ -16,8 +16,11 @@ type Return struct {
 // ReturnsOf reads only the claim of returned rows.
 func ReturnsOf(e wire.Extensions) []Return { return read[[]Return](e, returnsKey) }
 
-// ReturnsIn makes that claim for some encoded row changes. returnsFrom gets the key of each inserted row, and gives zero for a new one.
-func ReturnsIn(rows []byte, returnsFrom func(key []byte) (object.Hash, error)) (returns []Return, err error) {
+// ReturnsFrom gives a block with the deleted row that an insertion under a key brings back. It gives zero for a new row.
+type ReturnsFrom func(key []byte) (object.Hash, error)
+
+// ReturnsIn makes the claim of returned rows for some encoded row changes.
+func ReturnsIn(rows []byte, returnsFrom ReturnsFrom) (returns []Return, err error) {
 	changes, err := rowset.Changes(rows)
 	if err != nil {
 		return nil, err

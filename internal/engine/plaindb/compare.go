@@ -14,9 +14,9 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/affinity"
+	"github.com/aergo-git/aergo-git/internal/engine/claims"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
-	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // A Comparison finds what has changed in a SQLite database since a stored version. Its connection must stay in one transaction.
@@ -26,8 +26,8 @@ type Comparison struct {
 
 	// IsTyped tells that somebody has edited table files, and no statement has computed the new values.
 	IsTyped bool
-	// ReturnsFrom gives a block with the deleted row that an insertion under a key brings back, or zero. It may be nil.
-	ReturnsFrom func(key []byte) (object.Hash, error)
+	// ReturnsFrom tells which insertions bring back deleted rows. It may be nil.
+	ReturnsFrom claims.ReturnsFrom
 	// Lookups may be nil. It must belong to the connection.
 	Lookups *Lookups
 
