@@ -137,10 +137,11 @@ func TestEngine1GetsNoPackedLists(t *testing.T) {
 	s.wantFormat("copy", "")
 }
 
-// TestLaterReleasesMeetPackedLists checks that they refuse the folder, and get the ledger in every other way.
+// TestLaterReleasesMeetPackedLists checks that releases 1.1 and 1.2 refuse the folder, and get the ledger in every other way.
 func TestLaterReleasesMeetPackedLists(t *testing.T) {
 	sources, _ := built(t, "AERGO_LATER_RELEASES", "released")
-	for source := range strings.FieldsSeq(sources) {
+	withoutPackedLists := strings.Fields(sources)[:2]
+	for _, source := range withoutPackedLists {
 		s := newShell(t)
 		old := s.with(filepath.Join(source, "bin", "aergo"))
 		largeShop(s, "--engine 2")
