@@ -70,9 +70,11 @@ func mergeBehind(b *bench) {
 	edits := itemUpdates(rowsOfMain+9, rowsOfMain+9, "qty = qty + 5")[rowsOfMain:]
 	edits = append(edits, "UPDATE item SET qty = qty + 5 WHERE id = 1")
 	for _, schema := range stockSchemas {
-		o := newStock(b, cmp.Or(os.Getenv("AERGO_OTHER"), bin), "table", schema.sql, 1000)
-		o.commitApart(edits, itemUpdates(commits, rowsOfMain, "qty = qty + 1"))
-		o.compareMerges(bin, fmt.Sprintf("10 edits, %d commits behind, %s", commits, schema.name))
+		compareMerges(bin, fmt.Sprintf("10 edits, %d commits behind, %s", commits, schema.name), func(program string) orders {
+			o := newStock(b, program, "table", schema.sql, 1000)
+			o.commitApart(edits, itemUpdates(commits, rowsOfMain, "qty = qty + 1"))
+			return o
+		})
 	}
 }
 
@@ -84,20 +86,29 @@ func mergeLarge(b *bench) {
 		edits = append(edits, fmt.Sprintf("UPDATE item SET qty = qty + 5 WHERE id BETWEEN %d AND %d", from, from+99))
 	}
 	for _, schema := range stockSchemas {
-		o := newStock(b, cmp.Or(os.Getenv("AERGO_OTHER"), bin), "table", schema.sql, rows)
-		o.commitApart(edits, itemUpdates(10, 10, "qty = qty + 1"))
-		o.compareMerges(bin, fmt.Sprintf("%d rows, %s", rows, schema.name))
+		compareMerges(bin, fmt.Sprintf("%d rows, %s", rows, schema.name), func(program string) orders {
+			o := newStock(b, program, "table", schema.sql, rows)
+			o.commitApart(edits, itemUpdates(10, 10, "qty = qty + 1"))
+			return o
+		})
 	}
 }
 
-// compareMerges lets a program take turns with the one that has made the ledger.
-func (o orders) compareMerges(bin, what string) {
+// compareMerges lets a program take turns with the one that AERGO_OTHER names. Each prepares a ledger of its own, because an earlier release
+// cannot open a folder with packed lists.
+func compareMerges(bin, what string, prepare func(program string) orders) {
+	own, otherProgram := prepare(bin), os.Getenv("AERGO_OTHER")
+	var other orders
+	if otherProgram != "" {
+		other = prepare(otherProgram)
+	}
+
 	for _, kind := range []string{"automatic", "careful"} {
 		var ours, others []time.Duration
 		for range costRuns {
-			ours = append(ours, o.mergeWork(bin, "--"+kind))
-			if o.bin != bin {
-				others = append(others, o.mergeWork(o.bin, "--"+kind))
+			ours = append(ours, own.mergeWork("--"+kind))
+			if otherProgram != "" {
+				others = append(others, other.mergeWork("--"+kind))
 			}
 		}
 		beside := "AERGO_OTHER: not here"
@@ -109,8 +120,7 @@ func (o orders) compareMerges(bin, what string) {
 }
 
 // mergeWork returns the cost of merging work into a new branch of main.
-func (o orders) mergeWork(bin, flag string) time.Duration {
-	o.bin = bin
+func (o orders) mergeWork(flag string) time.Duration {
 	o.command("branch", "into", "main")
 	o.command("sql", "--branch", "into", "INSERT INTO total VALUES (2, 0)") // this also fills the branch's working tree
 	merged := o.command("merge", "work", "--into", "into", flag)

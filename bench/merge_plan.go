@@ -2,13 +2,9 @@ package main
 
 import (
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"runtime"
 	"time"
 
-	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -21,46 +17,7 @@ func plans(b *bench) {
 		l.planWithBackfill()
 		l.planWithRestating()
 		check(l.Close())
-		l.besideRelease(b)
 	}
-}
-
-// besideRelease compares the command's merge without findings with that of release 1.1, which has no plan. AERGO_1_1 names its program.
-// Both programs work in the closed book, and take turns.
-func (l *book) besideRelease(b *bench) {
-	const what, runs = "aergo merge of the same SQL, without findings", 7
-	released := os.Getenv("AERGO_1_1")
-	if released == "" {
-		figure(what, "", "release 1.1: not here")
-		return
-	}
-
-	keyFile := filepath.Join(b.fresh(), "owner.key")
-	check(keys.Save(keyFile, l.key, "", nil))
-	env := append(os.Environ(), "AERGO_KEY="+keyFile, "HOME="+b.fresh())
-	ours := shell{bin: build(b), dir: l.Dir(), env: env}
-	theirs := shell{bin: released, dir: l.Dir(), env: env}
-
-	var with, without []time.Duration
-	for i := range runs {
-		with = append(with, mergeTime(ours, fmt.Sprint("ours", i)))
-		without = append(without, mergeTime(theirs, fmt.Sprint("theirs", i)))
-	}
-	ratio := fmt.Sprintf("%.2f times the CPU time of release 1.1", median(with).Seconds()/median(without).Seconds())
-	figure(what, median(with).Round(time.Millisecond), ratio)
-}
-
-// mergeTime returns the CPU time of a command that merges the branch prices into a new branch.
-func mergeTime(s shell, into string) time.Duration {
-	s.run("branch", into, "main")
-	s.run("sql", "--branch", into, "INSERT INTO shop.item (id, price) VALUES (-1, 0)")
-
-	cmd := exec.Command(s.bin, "merge", "prices", "--into", into)
-	cmd.Dir, cmd.Env, cmd.Stderr = s.dir, s.env, os.Stderr
-	check(cmd.Run())
-
-	s.run("branch", "-D", into)
-	return cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 }
 
 // A mergeCost is the CPU time and the allocated memory of one merge.
