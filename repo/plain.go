@@ -221,8 +221,8 @@ func (p Plain) Call(c *plaindb.Comparison, owner *txlock.Owner, signed func(id o
 			return call, false, err
 		}
 	}
-	if fits && step.Source == "" && c.ReturnsFrom != nil {
-		if call.claims.Returns, err = claims.ReturnsIn(step.Rows, c.ReturnsFrom); err != nil {
+	if fits && step.Source == "" && c.Deleted != nil {
+		if call.claims.Returns, err = claims.ReturnsIn(step.Rows, c.Deleted); err != nil {
 			return call, false, err
 		}
 	}

@@ -16,11 +16,14 @@ type Return struct {
 // ReturnsOf reads only the claim of returned rows.
 func ReturnsOf(e wire.Extensions) []Return { return read[[]Return](e, returnsKey) }
 
-// ReturnsFrom gives a block with the deleted row that an insertion under a key brings back. It gives zero for a new row.
-type ReturnsFrom func(key []byte) (object.Hash, error)
+// DeletedRows tells which insertions bring back deleted rows.
+type DeletedRows interface {
+	// BlockWith returns a block with the row that an insertion under a key brings back. It returns zero for a new row.
+	BlockWith(key []byte) (object.Hash, error)
+}
 
 // ReturnsIn makes the claim of returned rows for some encoded row changes.
-func ReturnsIn(rows []byte, returnsFrom ReturnsFrom) (returns []Return, err error) {
+func ReturnsIn(rows []byte, deleted DeletedRows) (returns []Return, err error) {
 	changes, err := rowset.Changes(rows)
 	if err != nil {
 		return nil, err
@@ -29,7 +32,7 @@ func ReturnsIn(rows []byte, returnsFrom ReturnsFrom) (returns []Return, err erro
 		if len(c.Old) > 0 {
 			continue
 		}
-		block, err := returnsFrom(c.Key)
+		block, err := deleted.BlockWith(c.Key)
 		if err != nil {
 			return nil, err
 		}

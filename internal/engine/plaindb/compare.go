@@ -26,8 +26,8 @@ type Comparison struct {
 
 	// IsTyped tells that somebody has edited table files, and no statement has computed the new values.
 	IsTyped bool
-	// ReturnsFrom tells which insertions bring back deleted rows. It may be nil.
-	ReturnsFrom claims.ReturnsFrom
+	// Deleted is nil unless the changes may bring back deleted rows.
+	Deleted claims.DeletedRows
 	// Lookups may be nil. It must belong to the connection.
 	Lookups *Lookups
 

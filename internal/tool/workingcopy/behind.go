@@ -85,7 +85,7 @@ func (c *Copy) commitBehind(head target, changes *plaindb.Comparison, submit Sub
 		return err
 	}
 	mergedChanges := plaindb.Between(head.Version, merged.Version)
-	mergedChanges.ReturnsFrom = c.blockWithRow
+	mergedChanges.Deleted = rowsOfBase{c}
 	if err := c.sign(head, mergedChanges, own, submit); err != nil {
 		return err
 	}
@@ -96,13 +96,15 @@ func (c *Copy) commitBehind(head target, changes *plaindb.Comparison, submit Sub
 	return nil
 }
 
-// blockWithRow returns the block of the file's base, or zero if the base has no row under a key.
-func (c *Copy) blockWithRow(key []byte) (objectstore.Hash, error) {
-	_, isInBase, err := c.base.Rows.Get(key)
+// rowsOfBase is the claims.DeletedRows of a file that is behind. A commit inserts a row of the file's base only if the branch has deleted it.
+type rowsOfBase struct{ file *Copy }
+
+func (r rowsOfBase) BlockWith(key []byte) (objectstore.Hash, error) {
+	_, isInBase, err := r.file.base.Rows.Get(key)
 	if err != nil || !isInBase {
 		return objectstore.Hash{}, err
 	}
-	return objectstore.ParseHash(c.Block)
+	return objectstore.ParseHash(r.file.Block)
 }
 
 // warnOfNewKeys names the tables in which a commit has given rows of the file other keys. Nobody sees a hidden rowid.

@@ -7,6 +7,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/merge/internal/history"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
+	"github.com/aergo-git/aergo-git/merge/internal/lineage"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -19,15 +20,11 @@ func (m *Merger) ClaimOfReturns(f *File, step *incoming.Step, base plaindb.Versi
 	if changesSchema := copied.Source != ""; changesSchema {
 		return nil, nil
 	}
-	hasUndos := slices.ContainsFunc(f.Steps, mayUndoDeletion)
-
-	return claims.ReturnsIn(copied.Rows, func(key []byte) (objectstore.Hash, error) {
-		_, isInBase, err := base.Rows.Get(key)
-		isNew := !isInBase && !hasUndos // so its history need not be read
-		if err != nil || isNew {
-			return objectstore.Hash{}, err
-		}
-		return m.sharedInsertion(step.Block, key)
+	return claims.ReturnsIn(copied.Rows, sharedRows{
+		source:   m.HistoryOf(step.Block, m.Past.Target).Line,
+		target:   m.Past,
+		base:     base,
+		hasUndos: slices.ContainsFunc(f.Steps, mayUndoDeletion),
 	})
 }
 
@@ -35,16 +32,29 @@ func mayUndoDeletion(step *incoming.Step) bool {
 	return step.RestatedClaims().Undoes() || len(step.Claims.Returns) > 0
 }
 
-// sharedInsertion returns the block that has inserted the source's row under a key, or zero if the target lacks that block.
-func (m *Merger) sharedInsertion(source objectstore.Hash, key []byte) (objectstore.Hash, error) {
-	block, err := m.HistoryOf(source, m.Past.Target).Line.InsertedIn(source, key)
+// sharedRows is the claims.DeletedRows of a copy. It knows the rows of the source that come from a block which the target has too.
+type sharedRows struct {
+	source   *lineage.Side
+	target   *history.Past
+	base     plaindb.Version
+	hasUndos bool // the source may have brought back rows that the base lacks
+}
+
+func (r sharedRows) BlockWith(key []byte) (objectstore.Hash, error) {
+	_, isInBase, err := r.base.Rows.Get(key)
+	isNew := !isInBase && !r.hasUndos // so its history need not be read
+	if err != nil || isNew {
+		return objectstore.Hash{}, err
+	}
+
+	block, err := r.source.InsertedIn(r.source.Past.Target, key)
 	if history.IsUnavailable(err) { // a merge needs no claim
 		return objectstore.Hash{}, nil
 	}
 	if err != nil || block.IsZero() {
 		return objectstore.Hash{}, err
 	}
-	isShared, err := m.Past.History.IsAncestor(block, m.Past.Target)
+	isShared, err := r.target.History.IsAncestor(block, r.target.Target)
 	if err != nil || !isShared {
 		return objectstore.Hash{}, history.Lacking(err)
 	}
