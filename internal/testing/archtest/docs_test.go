@@ -34,6 +34,7 @@ func documents(t *testing.T) map[string]string {
 	read("CHANGELOG.md")
 	read("SECURITY.md")
 	read("CONTRIBUTING.md")
+	read("bench/RESULTS.md")
 	for _, dir := range []string{"docs", "examples"} {
 		err := filepath.WalkDir(filepath.Join(root, dir), func(path string, d fs.DirEntry, err error) error {
 			if err == nil && strings.HasSuffix(path, ".md") {
