@@ -20,7 +20,8 @@ type rewinder struct {
 	resumable bool // running it again completes it, so validators may get it in parts
 	makePlan  func(*draft) (*rewind.Plan, error)
 	whole     bool   // even a large plan must not run in parts
-	seen      uint64 // the number of the head, if the transactions will wait in this replica
+	queues    bool   // the transactions will wait in this replica
+	seen      uint64 // the number of the head, if they will wait
 
 	rewound
 }
@@ -59,7 +60,8 @@ func (w *rewinder) run(ctx context.Context) error {
 			return struct{}{}, w.repeat(1, func() error { return w.produce(ctx) })
 		},
 		request: func(to courier) (struct{}, error) {
-			w.whole = to.queues() || !w.resumable
+			w.queues = to.queues()
+			w.whole = w.queues || !w.resumable
 			return struct{}{}, w.repeat(requestAttempts, func() error { return w.request(ctx, to) })
 		},
 	})
@@ -139,6 +141,11 @@ func (w *rewinder) try(ctx context.Context, d *draft) (err error) {
 
 // runStep signs a step, and runs it in a draft.
 func (w *rewinder) runStep(d *draft, s rewind.Step) error {
+	if w.queues {
+		if err := w.r.placeLast(w.record.ID, &s.Request.Created); err != nil {
+			return err
+		}
+	}
 	p, err := d.prepareCall(s.Request, preparation{})
 	if err != nil {
 		return err
