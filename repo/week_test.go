@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/merge"
@@ -210,10 +211,13 @@ func (w *week) merge(s *story, source, into string, o repo.MergeOptions) bool {
 	dry.DryRun = true
 	preview, previewErr := s.Merge(ctx, s.key, source, dry)
 	m, err := s.Merge(ctx, s.key, source, o)
-	if code(err) != code(previewErr) {
-		w.Fatalf("the preview gives %v, and the merge %v", previewErr, err)
+	chosen := w.hasOpenMerge(s, into)
+	if chosen && fault.Is(err, fault.ReplayDiffers) { // a plan reports its open conflicts as an error too, and its preview only lists them
+		err = nil
 	}
-	chosen := len(m.Conflicts) > 0
+	if code(err) != code(previewErr) || len(m.Conflicts) != len(preview.Conflicts) {
+		w.Fatalf("the preview gives %v with %d conflicts, and the merge %v with %d", previewErr, len(preview.Conflicts), err, len(m.Conflicts))
+	}
 	for round := 0; err == nil && len(m.Conflicts) > 0 && round < 5; round++ {
 		side := merge.Ours + merge.Side(w.rng.IntN(2))
 		w.note("  resolve %s", side)
@@ -242,6 +246,14 @@ func (w *week) merge(s *story, source, into string, o repo.MergeOptions) bool {
 	}
 	w.checkReplay(s, m, after)
 	return true
+}
+
+func (w *week) hasOpenMerge(s *story, branch string) bool {
+	record, err := s.Ledger().Record(branch)
+	w.must(err)
+	_, _, isOpen, err := s.Ledger().Opened(record.ID)
+	w.must(err)
+	return isOpen
 }
 
 // stopped checks that an operation has stopped for a reason that users are told of, and has changed nothing.
