@@ -52,6 +52,11 @@ const unneeded verdict = "an error in an unneeded part"
 
 var skippable = regexp.MustCompile(`NULL|CASE|coalesce|AND|OR |IN `)
 
+// hasUnneededPart tells whether a statement may leave a part uncomputed. An UPDATE that finds no row needs none of its values.
+func hasUnneededPart(sql, detail string) bool {
+	return skippable.MatchString(sql) || strings.Contains(detail, " UPDATE 0]")
+}
+
 // docs/reference/postgresql.md lists this difference: a zero has no sign in a text.
 const unsignedZero verdict = "a zero without its sign"
 
@@ -86,7 +91,7 @@ func TestGeneratedStatements(t *testing.T) {
 		w.agree("BEGIN")
 		sql := generate(random, "S", 4)
 		v, detail := w.compare(sql)
-		if v != sameAnswer && strings.Contains(detail, "SQLSTATE 22") && skippable.MatchString(sql) {
+		if v != sameAnswer && strings.Contains(detail, "SQLSTATE 22") && hasUnneededPart(sql, detail) {
 			v = unneeded
 		}
 		if v == silent && differsBySignOfZero(detail) {
