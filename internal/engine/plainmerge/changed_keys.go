@@ -1,12 +1,9 @@
 package plainmerge
 
 import (
-	"bytes"
-	"errors"
 	"maps"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/infer"
 )
 
@@ -182,77 +179,6 @@ func (m *merger) newKeys(
 		}
 	}
 	return newKeys, isRecorded, nil
-}
-
-// followKeys follows some keys of the base through the commits of a side. It returns the last key of each row that one of them has removed.
-func (m *merger) followKeys(t *table, side int, keys []string) (last map[string]string, isRecorded map[string]bool, err error) {
-	commits, err := m.histories[side].Commits()
-	if err != nil {
-		return nil, nil, err
-	}
-	origins := map[string]string{} // by the key that each row has so far
-	for _, key := range keys {
-		origins[key] = key
-	}
-
-	last, isRecorded = map[string]string{}, map[string]bool{}
-	for i := range commits {
-		removed, err := t.keysRemovedBy(side, &commits[i])
-		if err != nil && !errors.Is(err, wire.ErrErased) { // nobody can compare an erased row
-			return nil, nil, err
-		}
-		arrived := map[string]string{} // a row may take the key that another one leaves
-		for from, to := range removed {
-			origin, isFollowed := origins[from]
-			if !isFollowed {
-				continue
-			}
-			_, hasMovedBefore := last[origin]
-			isRecorded[origin] = commits[i].Moves != nil && to != from && (!hasMovedBefore || isRecorded[origin])
-			delete(origins, from)
-			arrived[to], last[origin] = origin, to
-		}
-		maps.Copy(origins, arrived)
-	}
-	return last, isRecorded, nil
-}
-
-// keysRemovedBy returns the new key for each one that a commit has removed. A deleted row keeps its key, under which it may come back.
-func (t *table) keysRemovedBy(side int, c *Commit) (map[string]string, error) {
-	old, new, err := t.rowsChangedBy(side, c)
-	if err != nil {
-		return nil, err
-	}
-	onlyIn := func(rows, others map[string]row) (list []infer.Row) {
-		for _, end := range slices.Sorted(maps.Keys(rows)) {
-			if others[end] == nil {
-				list = append(list, t.evidence(rows[end]))
-			}
-		}
-		return list
-	}
-
-	removed, keys := onlyIn(old, new), map[string]string{}
-	for _, r := range removed {
-		keys[r.Key] = r.Key
-	}
-	if c.Moves != nil && len(new) > 0 {
-		prefix := t.formIn(side, c.After).Prefix
-		for end, r := range old {
-			newEnd, hasMoved := bytes.CutPrefix(c.Moves[string(prefix)+end], prefix)
-			if moved := new[string(newEnd)]; hasMoved && moved != nil {
-				keys[t.keyID(r)] = t.keyID(moved)
-			}
-		}
-		return keys, nil
-	}
-
-	for _, change := range infer.KeyChanges(removed, onlyIn(new, old)) {
-		if change.Evidence != infer.Unknown {
-			keys[change.From[0]] = change.To[0]
-		}
-	}
-	return keys, nil
 }
 
 // separateReusedKeys finds the rows that the other side has edited, if a side has changed their key and has given the old one to another

@@ -80,6 +80,7 @@ type Commit struct {
 
 	IsCopy   bool // a merge has signed it in the place of other commits
 	IsShared bool // the other side has it too
+	IsInBase bool // the base has it too, so a merge has brought it
 	IsTyped  bool // it has the edits of table files
 
 	Original *Commit // of a copy; nil if this replica lacks it

@@ -64,6 +64,16 @@ func TestThirdBranchFollowsRenumberedRow(t *testing.T) {
 	}
 }
 
+// In this history, a merge of main renumbers a row of a branch, and both sides then edit the row of main that has taken its number.
+func TestBothSidesEditTheRowThatHasTakenANumber(t *testing.T) {
+	tier.Slow(t)
+	n := newNotebook(t.Context(), 102147747174613)
+	err := n.play()
+	if err := errors.Join(err, n.close()); err != nil {
+		t.Errorf("%v\n%s", err, strings.Join(n.log, "\n"))
+	}
+}
+
 // A notebook has tags and notes. Site 0 is main, and the others are its branches or its clones. Each site edits only its own column of a tag.
 type notebook struct {
 	ctx        context.Context

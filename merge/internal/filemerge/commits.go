@@ -26,8 +26,8 @@ type lineCommit struct {
 	position int
 	original objectstore.Hash // the transaction that it restates, or itself
 
-	isCopy, isShared bool // see plainmerge.Commit
-	header           sqlcontract.Header
+	isCopy, isShared, isInBase bool // see plainmerge.Commit
+	header                     sqlcontract.Header
 }
 
 // addHistories gives the input of a merge the histories of the target and of a source since a merge base, and tells it whether they have
@@ -127,7 +127,7 @@ func (m *Merger) commitsOn(f *File, line []branch.Block, base, other objectstore
 			c := lineCommit{block: b.ID, position: position, original: by.OriginalID(), header: by.Header}
 			c.isCopy = by.Restores() && !by.Header.IsRevert()
 			if by.Header.Contract == f.Name {
-				if c.isShared, err = hasRunOnlyIn(inOther, inBase, c.original); err != nil {
+				if err := c.lookUp(inOther, inBase); err != nil {
 					return nil, err
 				}
 			}
@@ -137,20 +137,21 @@ func (m *Merger) commitsOn(f *File, line []branch.Block, base, other objectstore
 	return commits, nil
 }
 
-// hasRunOnlyIn tells whether the first of two histories has the effect of a transaction, and the second one has not.
-func hasRunOnlyIn(first, second *history.Past, tx objectstore.Hash) (bool, error) {
-	isInFirst, err := first.HasRun(tx)
-	if err != nil || !isInFirst {
-		return false, err
+// lookUp notes whether the other side has the effect of a commit, and whether it has had that since the base.
+func (c *lineCommit) lookUp(inOther, inBase *history.Past) error {
+	isInOther, err := inOther.HasRun(c.original)
+	if err != nil || !isInOther {
+		return err
 	}
-	isInSecond, err := second.HasRun(tx)
-	return !isInSecond, err
+	c.isInBase, err = inBase.HasRun(c.original)
+	c.isShared = !c.isInBase
+	return err
 }
 
 // withVersions reads the versions of some commits. The transactions that restate one commit together count as one.
 func (m *Merger) withVersions(f *File, commits []lineCommit) (list []plainmerge.Commit, err error) {
 	for i, c := range commits {
-		commit := plainmerge.Commit{IsCopy: c.isCopy, IsShared: c.isShared, IsTyped: claims.Of(c.header.Extensions).IsTyped}
+		commit := plainmerge.Commit{IsCopy: c.isCopy, IsShared: c.isShared, IsInBase: c.isInBase, IsTyped: claims.Of(c.header.Extensions).IsTyped}
 		if commit.Before, err = m.versionIn(f, c.block, c.position); err != nil {
 			return nil, err
 		}

@@ -66,16 +66,21 @@ func (h lineHistory) HasInserted(key []byte) (bool, error) {
 	return h.Line.HaveOtherOrigins(h.base, insert.Block, key)
 }
 
-// lastInsert returns the newest insertion under a key that the base has not seen, or nil.
+// lastInsert returns the newest insertion under a key, or nil if the base has seen all of them. The newest one may be a copy of the base's
+// own insertion, which a merge has put in the place of a row of the line.
 func (h lineHistory) lastInsert(key []byte) (*lineage.Write, error) {
 	if isPossible, err := h.mayHaveInserted(key); err != nil || !isPossible {
 		return nil, err
 	}
-	writes, err := h.Line.UnseenWrites(h.base, key)
-	if i := slices.IndexFunc(writes, lineage.Write.Inserts); err == nil && i >= 0 {
-		return &writes[i], nil
+	writes, err := h.Line.WritesBeside(h.base, key)
+	if err != nil {
+		return nil, err
 	}
-	return nil, err
+	isUnseenInsert := func(write lineage.Write) bool { return write.Inserts() && !write.IsKnown }
+	if !slices.ContainsFunc(writes, isUnseenInsert) {
+		return nil, nil
+	}
+	return &writes[slices.IndexFunc(writes, lineage.Write.Inserts)], nil
 }
 
 // isRename tells whether an insertion only brings a row from the old name of its table: its deploy has deleted a row with the same primary key.
