@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/merge/internal/facts"
 	"github.com/aergo-git/aergo-git/merge/internal/history"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
+	"github.com/aergo-git/aergo-git/merge/internal/lineage"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -168,6 +169,8 @@ func (l *accountLedger) TargetWrites(key []byte) (list []*account.Transaction, e
 	if err != nil {
 		return nil, err
 	}
+	// A transaction that has given the key to another row has two writes under it, but is listed once.
+	writes = slices.CompactFunc(writes, func(a, b lineage.Write) bool { return a.Id == b.Id })
 	for _, w := range slices.Backward(writes) {
 		t := l.storedTransaction(facts.Location{Block: w.Block, Position: w.Position}, w.Raw, w.Header)
 		if w.IsKnown {

@@ -3,11 +3,9 @@ package repo
 import (
 	"slices"
 
-	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/merge/model"
-	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 )
 
@@ -34,41 +32,6 @@ func (index conflictIndex) takesBothFor(c Conflict, want request.Choice) bool {
 // JoinsRows reports whether merge.Both makes one row of the two, because they have one UNIQUE value.
 func (c Conflict) JoinsRows() bool {
 	return c.rival != nil || slices.ContainsFunc(c.Rows, Conflict.JoinsRows)
-}
-
-// mergesMain tells whether a source is a block of main, and the draft belongs to another branch.
-func (d *draft) mergesMain(source objectstore.Hash) (bool, error) {
-	if source.IsZero() || d.record.Name == branch.Main {
-		return false, nil
-	}
-	main, err := d.r.ledger.Record(string(branch.Main))
-	if err != nil {
-		return false, err
-	}
-	block, err := d.r.ledger.History().Read(source)
-	return block.Branch == main.ID, err
-}
-
-// keepKeysOfMain withdraws the choice merge.Both from the conflicts of contracts if it would give a row of main another key. That key would
-// reach main when the branch is merged, and the edits of all other branches would then mean the wrong row.
-func (d *draft) keepKeysOfMain(source objectstore.Hash, conflicts []Conflict) error {
-	if mergesMain, err := d.mergesMain(source); err != nil || !mergesMain {
-		return err
-	}
-	for i, c := range conflicts {
-		if !c.renumbers && c.rival == nil {
-			continue
-		}
-		contract, _, _, err := d.Session().Contract(c.Contract)
-		if err != nil {
-			return err
-		}
-		if contract.Plain() == nil {
-			conflicts[i].renumbers, conflicts[i].rival = false, nil
-			conflicts[i].BothNeedsRebase = true
-		}
-	}
-	return nil
 }
 
 // RebaseForBoth says why a merge cannot keep both rows, and how to keep them. It is empty unless a conflict has BothNeedsRebase.
@@ -99,12 +62,17 @@ func (c Conflict) KeptTable() (contract, table string) {
 	return c.Contract, c.Table
 }
 
+// keyOfKeptRow returns the state key that the row to which merge.Both applies has on the source.
+func (c Conflict) keyOfKeptRow() []byte {
+	if c.rival != nil {
+		return c.rival
+	}
+	return c.key
+}
+
 // choiceForBoth returns what merge.Both means for a conflict about a row that CanKeepBoth.
 func (c Conflict) choiceForBoth(want request.Choice) merge.Choice {
-	choice := merge.Choice{Key: c.key, Take: merge.Both}
-	if c.rival != nil {
-		choice.Key = c.rival
-	}
+	choice := merge.Choice{Key: c.keyOfKeptRow(), Take: merge.Both}
 	if want.FollowsReferences {
 		choice.Value = model.FollowReferences
 	}

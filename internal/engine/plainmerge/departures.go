@@ -28,6 +28,12 @@ type departures struct {
 	hasGuesses bool // the change of a key was inferred from values
 }
 
+// mayMoveOurs tells whether an earlier merge on a side may have given a row of ours another key. The merge must then look for that row even
+// if ours has not used it.
+func (m *merger) mayMoveOurs(t *table, side int) bool {
+	return side == theirs && m.HasCopies && !t.hasNoKey()
+}
+
 // noteDepartures notes the rows of ours that are deleted, or get another key.
 func (m *merger) noteDepartures(t *table) error {
 	isNumbered := t.numberSlot() == 0

@@ -257,7 +257,7 @@ func (m *merger) pairRows(t *table, side int, stored [][3]row) (*pairing, error)
 
 	isKept := map[int64]bool{} // the numbers under which the side seems to have the row of the base
 	hasOldChild := m.parentsOfOldChildren(t, side)
-	mayMoveOurs := side == theirs && m.HasCopies && !t.hasNoKey() // the signer records that, see departures.go
+	mayMoveOurs := m.mayMoveOurs(t, side)
 	for _, all := range updates {
 		if all[opposite(side)] == nil && hasOldChild[numberOf(all[base])] && !t.areUnrelated(all[base], all[side]) {
 			isKept[numberOf(all[base])] = true

@@ -125,7 +125,7 @@ func (m *merger) findEarlierJoins(t *table) error {
 	}
 	for _, side := range sides {
 		isUsed := func(other *table) bool { return other.changed[opposite(side)] && other.dependsOn(t, map[*table]bool{}) }
-		if !slices.ContainsFunc(m.tables, isUsed) {
+		if !m.mayMoveOurs(t, side) && !slices.ContainsFunc(m.tables, isUsed) {
 			continue
 		}
 		search := joinSearch{merger: m, table: t, side: side}

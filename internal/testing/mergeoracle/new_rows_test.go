@@ -52,10 +52,11 @@ func TestNewRowsKeepTheirChildren(t *testing.T) {
 	}
 }
 
-// In these histories, a branch renumbers a row of main, that number reaches main, and a third branch has used the old one.
+// In these histories, a branch renumbers or joins a row of main, that number reaches main, and a third branch has used the old one. In the
+// last one, two rows swap their numbers.
 func TestThirdBranchFollowsRenumberedRow(t *testing.T) {
 	tier.Slow(t)
-	for _, seed := range []uint64{236059126520847, 236059126520961} {
+	for _, seed := range []uint64{236059126520847, 236059126520961, 72509517640925, 72509517640747, 167588965399257} {
 		n := newNotebook(t.Context(), seed)
 		err := n.play()
 		if err := errors.Join(err, n.close()); err != nil {
@@ -80,6 +81,7 @@ type notebook struct {
 	random     *rand.Rand
 	kind       notebookKind
 	usesClones bool
+	isMeshed   bool // its branches also merge each other
 
 	sites  []*aergo.DB
 	server *httptest.Server
@@ -91,7 +93,7 @@ const notebookSites = 3
 
 func newNotebook(ctx context.Context, seed uint64) *notebook {
 	random := rand.New(rand.NewPCG(seed, 0))
-	return &notebook{ctx: ctx, random: random, kind: notebookKind(seed % 3), usesClones: seed%2 == 0, want: map[string]string{}}
+	return &notebook{ctx: ctx, random: random, kind: notebookKind(seed % 3), usesClones: seed%2 == 0, isMeshed: seed%5 == 4, want: map[string]string{}}
 }
 
 func (n *notebook) play() error {
@@ -274,7 +276,7 @@ func (n *notebook) exchange(site int, _ string) error {
 	if n.usesClones || n.random.IntN(2) == 0 {
 		return n.deliver(site)
 	}
-	err := n.receive(site)
+	err := n.receiveFromAny(site)
 	if n.kind == inContract && errors.Is(err, aergo.ErrConflict) {
 		return n.deliver(site)
 	}
@@ -297,6 +299,17 @@ func (n *notebook) receive(site int) error {
 	}
 	n.log = append(n.log, fmt.Sprintf("site %d merges main", site))
 	_, err := n.sites[site].Merge(n.ctx, "main", n.resolve)
+	return err
+}
+
+// receiveFromAny merges main, or in a meshed notebook perhaps the other branch.
+func (n *notebook) receiveFromAny(site int) error {
+	if !n.isMeshed || n.random.IntN(2) == 0 {
+		return n.receive(site)
+	}
+	other := notebookSites - site
+	n.log = append(n.log, fmt.Sprintf("site %d merges site %d", site, other))
+	_, err := n.sites[site].Merge(n.ctx, n.sites[other].BranchName(), n.resolve)
 	return err
 }
 

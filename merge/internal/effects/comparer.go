@@ -48,7 +48,7 @@ func NewComparer(s incoming.Sides, pairs *tablepair.Matcher) *Comparer {
 		Sides: s, pairs: pairs, decisions: newDecisions(),
 		twins: map[string]tablerow.Row{}, agreed: map[string][]tablerow.Row{}, converted: map[string]bool{}, rekeyed: map[string]bool{},
 		hasTwin: map[*incoming.Step]bool{}, newKeys: map[*incoming.Step]map[string][]byte{},
-		placedRows: placedRows{placements: tablerow.NewPlacements(), usesPlaced: map[*incoming.Step]bool{}},
+		placedRows: newPlacedRows(),
 		copies:     copies{carriers: map[CarrierName]*carrier{}, copied: map[tablerow.StoredColumn]map[string]tablerow.Row{}},
 	}
 }

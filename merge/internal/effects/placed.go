@@ -16,10 +16,15 @@ import (
 // placedRows has the placements that hold for the present step.
 type placedRows struct {
 	placements tablerow.Placements
+	lost       tablerow.Placements // the target has other rows under both of their keys, so no step can follow them
 	usesPlaced map[*incoming.Step]bool
 }
 
-// RecallPlacements adds the rows that earlier merges have placed, unless either side has given their keys to other rows since.
+func newPlacedRows() placedRows {
+	return placedRows{placements: tablerow.NewPlacements(), lost: tablerow.NewPlacements(), usesPlaced: map[*incoming.Step]bool{}}
+}
+
+// RecallPlacements adds the rows that earlier merges have placed, unless the source has given their keys to other rows since.
 func (comp *Comparer) RecallPlacements() error {
 	if isPossible, err := comp.mayHavePlaced(); err != nil || !isPossible {
 		return history.Lacking(err)
@@ -37,18 +42,35 @@ func (comp *Comparer) RecallPlacements() error {
 		if err != nil {
 			return err
 		}
-		holdsPlace, err := comp.Target.HoldsPlace(row)
-		if err != nil {
-			return err
-		}
-		if !holdsPlace || insert == nil || insert.Id != row.By {
+		if insert == nil || insert.Id != row.By {
 			continue
 		}
-		if err := comp.Place(row.KeyThere, row.Placement); err != nil {
+		if err := comp.recall(row); err != nil {
 			return err
 		}
 	}
+
+	for key := range comp.placements.ByKey { // merges into several branches may have placed one row
+		delete(comp.lost.ByKey, key)
+	}
 	return nil
+}
+
+// recall adds a row that an earlier merge has placed, or notes that it is lost.
+func (comp *Comparer) recall(row lineage.PlacedRow) error {
+	holdsPlace, err := comp.Target.HoldsPlace(row)
+	if err != nil {
+		return err
+	}
+	if holdsPlace {
+		return comp.Place(row.KeyThere, row.Placement)
+	}
+
+	meansOtherRow, err := comp.Target.HaveOtherOrigins(comp.Target.Source, comp.Past.Target, row.KeyThere)
+	if err != nil || !meansOtherRow {
+		return err
+	}
+	return comp.lost.Add(row.KeyThere, row.Placement)
 }
 
 // mayHavePlaced saves most merges from reading the target's history. It is false only if the target has neither merged the source before, nor
@@ -86,43 +108,56 @@ func (p placedRows) PlaceOf(key []byte) []byte { return p.placements.ByKey[strin
 
 // ForgetReplaced undoes Place for the keys under which a step inserts other rows.
 func (p placedRows) ForgetReplaced(e *incoming.Step) error {
-	if len(p.placements.ByKey) == 0 {
+	if len(p.placements.ByKey)+len(p.lost.ByKey) == 0 {
 		return nil
 	}
 	changes, err := e.Changes()
 	for _, c := range changes {
 		if len(c.Old) == 0 {
 			delete(p.placements.ByKey, string(c.Key))
+			delete(p.lost.ByKey, string(c.Key))
 		}
 	}
 	return err
 }
 
-// NotePlacedRows finds out whether an edit uses a placed row: it changes that row or one of its children. A sweeping statement finds such
-// rows by itself, so it uses only those that it inserts.
-func (comp *Comparer) NotePlacedRows(s *sqlcontract.Session, e *incoming.Step) error {
-	if len(comp.placements.ByKey) == 0 || !e.EditsRows() {
-		return nil
+// NotePlacedRows finds out whether an edit uses a placed row.
+func (comp *Comparer) NotePlacedRows(s *sqlcontract.Session, e *incoming.Step) (err error) {
+	comp.usesPlaced[e], err = comp.usesRowOf(s, e, comp.placements)
+	return err
+}
+
+// UsesLostRow tells whether an edit uses a placed row whose place another row has taken.
+func (comp *Comparer) UsesLostRow(s *sqlcontract.Session, e *incoming.Step) (bool, error) {
+	return comp.usesRowOf(s, e, comp.lost)
+}
+
+// usesRowOf tells whether an edit changes one of some placed rows, or one of their children. A sweeping statement finds such rows by
+// itself, so it uses only those that it inserts.
+func (comp *Comparer) usesRowOf(s *sqlcontract.Session, e *incoming.Step, rows tablerow.Placements) (bool, error) {
+	if len(rows.ByKey) == 0 || !e.EditsRows() {
+		return false, nil
 	}
 	changes, err := e.Changes()
 	if err != nil {
-		return err
+		return false, err
 	}
 
 	for _, change := range tablerow.OnlyData(changes) {
 		pair, err := comp.pairs.Of(s, e, change.Key)
 		if err != nil {
-			return err
+			return false, err
 		}
-		insertsPlaced := len(change.Old) == 0 && comp.IsPlaced(change.Key)
+		_, isPlaced := rows.ByKey[string(change.Key)]
+		insertsPlaced := len(change.Old) == 0 && isPlaced
 		if pair == nil || e.Sweeps() && !insertsPlaced {
 			continue
 		}
-		if comp.usesPlaced[e], err = comp.placements.Concern(s, pair.There, change); err != nil || comp.usesPlaced[e] {
-			return err
+		if isUsed, err := rows.Concern(s, pair.There, change); err != nil || isUsed {
+			return isUsed, err
 		}
 	}
-	return nil
+	return false, nil
 }
 
 // UsesPlacedRow returns what NotePlacedRows has found for a step.

@@ -20,11 +20,19 @@ import (
 // model.Both for them, and follows it by placing the branch's row: on its rival, which is the target's new row with that UNIQUE value, or
 // else under a new number. Package effects then lets the row's edits and children follow. Package plainmerge does all that for files.
 
+// stopAtLostRow excludes a step with a finding if it uses a placed row that it cannot follow. Its key would mean another row.
+func (r *Restater) stopAtLostRow(step *incoming.Step) (isStopped bool, err error) {
+	usesLostRow, err := r.Comparer.UsesLostRow(r.session, step)
+	if err != nil || !usesLostRow {
+		return false, err
+	}
+	text := "uses a row that an earlier merge has kept under another key, but " + r.Terms.Target + " no longer has it there"
+	r.addUnacceptable(step, finding.Finding{Kind: model.Misplaced, Text: text})
+	return true, r.excludeAsMissing(step)
+}
+
 // placeRows places the new rows of a step for which somebody has chosen model.Both, and notes whether the step uses a placed row.
 func (r *Restater) placeRows(step *incoming.Step) error {
-	if err := r.Comparer.ForgetReplaced(step); err != nil {
-		return err
-	}
 	pending, err := r.keptInsertions(step)
 	if err != nil {
 		return err

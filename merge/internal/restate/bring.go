@@ -77,6 +77,12 @@ func (r *Restater) bringNew(step *incoming.Step) error {
 	if isSkipped, err := r.skipBaseless(step); err != nil || isSkipped {
 		return err
 	}
+	if err := r.Comparer.ForgetReplaced(step); err != nil {
+		return err
+	}
+	if isStopped, err := r.stopAtLostRow(step); err != nil || isStopped {
+		return err
+	}
 	if err := r.placeRows(step); err != nil {
 		return err
 	}
