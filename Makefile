@@ -257,7 +257,7 @@ TORTURE = Torture|Killed|Kills|Power|Crash|Damage|Disk|MakeRoom|Clock|TimesThatJ
 torture: ## kills, power cuts, bad disks, bit rot, wrong clocks, limits and partitions, for SOAK each; all output is in bin/torture.log
 	@mkdir -p bin
 	AERGO_SOAK=$(SOAK) go test -count=1 -p 1 -timeout 0 -v -run '$(TORTURE)' ./keys ./objectstore ./files ./dd ./sync ./repo \
-	  ./internal/bft/simplex ./internal/server/peers/gossip ./internal/server/hook ./internal/server/web/httpapi ./internal/server/web/gitbridge ./internal/cli 2>&1 | tee bin/torture.log | grep --line-buffered -E '^(--- |ok|FAIL|panic)|counted:'
+	  ./internal/bft/simplex ./internal/server/peers/gossip ./internal/server/hook ./internal/server/web/httpapi ./internal/server/web/gitbridge ./internal/cli 2>&1 | tee bin/torture.log | grep --text --line-buffered -E '^(--- |ok|FAIL|panic)|counted:'
 	@! grep -q '^FAIL' bin/torture.log
 
 sabotage: ## breaks each promise of that page on purpose, and wants its tests to fail; also plants faults in sync and in the planner of merges

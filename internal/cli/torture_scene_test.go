@@ -302,7 +302,7 @@ func (s *scene) restore(p picture) {
 
 var (
 	// stored matches what is judged by opening the ledger, and caches.
-	stored = lazyregexp.New(`^bucket/|^[^/]+\.git/|/\.aergo/(db[^/]*/|index/|work/|files/|git/|links/[^/]+/[^/]+/|user$)`)
+	stored = lazyregexp.New(`^bucket/|^[^/]+\.git/|/\.aergo/(db[^/]*/|index/|work/|files/|git/|git-remotes/|links/[^/]+/[^/]+/|user$)`)
 	// random matches what differs between two runs of a command.
 	random = lazyregexp.New(`(?s)-----BEGIN.*-----END|[\w+/=-]{16,}|\d{4}-\d\d-\d\dT[\d:.+Z-]+`)
 )
