@@ -166,11 +166,28 @@ func Engine(t *testing.T) (address string) {
 			t.Fatalf("the S3 engine does not answer: %v", err)
 		}
 	}
+	awaitWrites(t, client, "ledgers")
 	Isolate(t, "http://"+at)
 	for name, value := range map[string]string{"AWS_ACCESS_KEY_ID": id, "AWS_SECRET_ACCESS_KEY": secret} {
 		t.Setenv(name, value)
 	}
 	return "s3://ledgers"
+}
+
+// awaitWrites returns when a bucket takes objects. SeaweedFS creates buckets at once, but no volume in its first ten seconds.
+func awaitWrites(t *testing.T, client *minio.Client, bucket string) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), startWait)
+	defer cancel()
+
+	const probe = "probe"
+	content := strings.NewReader(strings.Repeat(probe, 200_000)) // a small object needs no volume
+	if _, err := client.PutObject(ctx, bucket, probe, content, content.Size(), minio.PutObjectOptions{}); err != nil {
+		t.Fatalf("the S3 engine takes no object: %v", err)
+	}
+	if err := client.RemoveObject(ctx, bucket, probe, minio.RemoveObjectOptions{}); err != nil {
+		t.Fatalf("the S3 engine removes no object: %v", err)
+	}
 }
 
 // Isolate hides the user's AWS settings from a test and its processes, switches the metadata service off, and sends the requests
