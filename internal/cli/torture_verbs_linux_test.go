@@ -34,8 +34,12 @@ var plagues = map[string]func(at int, rng *rand.Rand) plague{
 		return plague{before: func(n int, _ fileChange) syscall.Errno { return errnoIf(n == at, syscall.EIO) }}
 	},
 	"slow disk": func(at int, rng *rand.Rand) plague {
-		return plague{before: func(n int, _ fileChange) syscall.Errno {
-			if time.Sleep(time.Duration(rng.IntN(1000)) * time.Microsecond); n == at && tortureLength() > 0 {
+		return plague{before: func(n int, c fileChange) syscall.Errno {
+			time.Sleep(time.Duration(rng.IntN(1000)) * time.Microsecond)
+			if commitsBatch := c.call == "sync" && strings.HasSuffix(c.path, ".log"); commitsBatch && tortureLength() > 0 {
+				time.Sleep(150 * time.Millisecond) // the drawn change is seldom one of these
+			}
+			if n == at && tortureLength() > 0 {
 				time.Sleep(time.Duration(rng.IntN(1<<(8+rng.IntN(7)))) * time.Millisecond) // up to 16 seconds
 			}
 			return 0
