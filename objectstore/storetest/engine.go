@@ -174,19 +174,20 @@ func Engine(t *testing.T) (address string) {
 	return "s3://ledgers"
 }
 
-// awaitWrites returns when a bucket takes objects. SeaweedFS creates buckets at once, but no volume in its first ten seconds.
+// awaitWrites returns when a bucket takes objects. A new SeaweedFS takes the first one at once, and then holds all writes for 15 seconds.
 func awaitWrites(t *testing.T, client *minio.Client, bucket string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), startWait)
 	defer cancel()
 
-	const probe = "probe"
-	content := strings.NewReader(strings.Repeat(probe, 200_000)) // a small object needs no volume
-	if _, err := client.PutObject(ctx, bucket, probe, content, content.Size(), minio.PutObjectOptions{}); err != nil {
-		t.Fatalf("the S3 engine takes no object: %v", err)
-	}
-	if err := client.RemoveObject(ctx, bucket, probe, minio.RemoveObjectOptions{}); err != nil {
-		t.Fatalf("the S3 engine removes no object: %v", err)
+	for _, name := range []string{"first", "second"} {
+		content := strings.NewReader(name)
+		if _, err := client.PutObject(ctx, bucket, name, content, content.Size(), minio.PutObjectOptions{}); err != nil {
+			t.Fatalf("the S3 engine takes no object: %v", err)
+		}
+		if err := client.RemoveObject(ctx, bucket, name, minio.RemoveObjectOptions{}); err != nil {
+			t.Fatalf("the S3 engine removes no object: %v", err)
+		}
 	}
 }
 
