@@ -7,16 +7,19 @@ import (
 	"testing"
 
 	"golang.org/x/sys/windows"
+
+	"github.com/aergo-git/aergo-git/internal/cli/command"
+	"github.com/aergo-git/aergo-git/internal/cli/shared/contents"
 )
 
 // A path can have a drive without a root, or a root without a drive. Neither is below the folder of -C.
 func TestPathsOnWindows(t *testing.T) {
-	a := &app{dir: `D:\books`}
+	a := &command.Context{Dir: `D:\books`}
 	for given, want := range map[string]string{
 		`a.sql`: `D:\books\a.sql`, `\tmp\a.sql`: `D:\tmp\a.sql`, `/tmp/a.sql`: `D:\tmp\a.sql`,
 		`C:\a.sql`: `C:\a.sql`, `C:a.sql`: `C:a.sql`, `\\host\share\a.sql`: `\\host\share\a.sql`,
 	} {
-		if got := a.path(given); got != want {
+		if got := a.Path(given); got != want {
 			t.Errorf("%s is %s, not %s", given, got, want)
 		}
 	}
@@ -34,8 +37,8 @@ func TestShortNamesOnWindows(t *testing.T) {
 		t.Fatal(err)
 	}
 	short := filepath.Base(windows.UTF16ToString(name)) // .ssh on a disk without short names
-	a := &app{dir: dir, env: os.Getenv}
-	if err := a.inSight(short + "/id_ed25519"); err == nil {
+	a := &command.Context{Dir: dir, Env: os.Getenv}
+	if err := contents.InSight(a, short+"/id_ed25519"); err == nil {
 		t.Errorf("a batch can name a file in %s", short)
 	}
 }
