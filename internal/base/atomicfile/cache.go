@@ -44,7 +44,7 @@ func (c *Cache[T]) Load(dir string) (none T, _ error) {
 		return last.value, nil
 	}
 	now := parsed[T]{path: last.path, seen: time.Now()}
-	info, err := os.Stat(last.path)
+	info, err := Identify(last.path)
 	if err == nil && isSame(last.info, info) || known && last.data == nil && os.IsNotExist(err) {
 		last.seen = now.seen
 		c.files.Put(dir, last)
@@ -76,6 +76,17 @@ func (c *Cache[T]) Replace(dir string, data []byte, mode fs.FileMode) error {
 		time.Sleep(lease)
 	}
 	return err
+}
+
+// Identify is os.Stat for a result that os.SameFile compares later. On Windows, os.Stat leaves the identity of the file to the first comparison,
+// which would then find the file that has replaced it.
+func Identify(path string) (fs.FileInfo, error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return nil, err
+	}
+	os.SameFile(info, info) // reads the identity now
+	return info, nil
 }
 
 func isSame(was, is fs.FileInfo) bool {

@@ -34,6 +34,24 @@ func TestCacheSeesEveryChange(t *testing.T) {
 	}
 }
 
+func TestAnIdentifiedFileDiffersFromItsReplacement(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "file")
+	var versions []os.FileInfo
+	for _, text := range []string{"a", "b"} {
+		if err := Replace(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		info, err := Identify(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		versions = append(versions, info)
+	}
+	if os.SameFile(versions[0], versions[1]) {
+		t.Error("the replacement is taken for the first file")
+	}
+}
+
 func TestCacheSeesReplaceAtOnce(t *testing.T) {
 	parse := func(data []byte) (int, error) { return len(data), nil }
 	dir, writer, reader := t.TempDir(), &Cache[int]{Name: "file", Parse: parse}, &Cache[int]{Name: "file", Parse: parse}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
@@ -170,7 +171,7 @@ func (h *Host) conditionOf(place string, r *repo.Repository) condition {
 
 	if found := r.Ledger().Store().Damage(); found != nil {
 		c.damaged = damagedFile{path: found.File, err: fault.Mark(found, fault.Damaged, restoreAdvice)}
-		c.damaged.info, _ = os.Stat(found.File) // a missing file is found again when the ledger is opened
+		c.damaged.info, _ = atomicfile.Identify(found.File) // a missing file is found again when the ledger is opened
 	} else if old.damaged.isUnchanged() {
 		c.damaged = old.damaged
 	}
@@ -310,7 +311,7 @@ func (h *Host) filesStampOf(place string) filesStamp {
 		}
 	}
 
-	info, err := os.Stat(database)
+	info, err := atomicfile.Identify(database)
 	if err != nil {
 		return filesStamp{}
 	}
