@@ -154,6 +154,8 @@ func (j *judge) compare(subject, sql, got, want string) {
 		j.refusals[subject]++
 	case strings.HasPrefix(subject, "jsonb_object_agg") && got == "ERROR 22023" && want == "ERROR 22P05": // a NULL key, and a NUL in a value
 		j.refusals[subject]++
+	case strings.HasPrefix(subject, "oidvector") && got == "ERROR 22P02" && strings.ContainsAny(sql, "\t\n\v\f\r"): // frozen with engine 2
+		j.refusals[subject]++
 	case fromLibrary.MatchString(subject) && err1 == nil && err2 == nil && math.Nextafter(x, y) == y:
 		j.neighbours[subject]++
 	case !j.reported[subject]:

@@ -56,7 +56,7 @@ func ParseFor(script string, spend func(bytes int) error) ([]Parsed, error) {
 	}
 	standard, revisions := cutRevisions(script, scanned.Tokens)
 	tree, err := parseTree(standard, scanned.Tokens)
-	if err != nil && strings.HasSuffix(strings.ToUpper(err.Error()), `"IS"`) && chainedTests().MatchString(script) {
+	if err != nil && hasChainedTests(scanned.Tokens) {
 		return nil, pgvalue.Unsupported("IS after another IS without parentheses")
 	} else if err != nil {
 		return nil, syntaxError(script, err)
@@ -93,8 +93,26 @@ func (p Parsed) Part(n *ast.Node) Parsed {
 	return p
 }
 
-// chainedTests matches a form that PostgreSQL takes, and the parser does not.
-var chainedTests = lazyregexp.New(`(?i)\bIS\s+(NOT\s+)?(NULL|TRUE|FALSE|UNKNOWN)\s+IS\b`)
+// hasChainedTests finds a form such as x IS NULL IS TRUE, which PostgreSQL takes, and the parser does not. The parser's error does not tell,
+// because in a subquery it names an earlier token.
+func hasChainedTests(tokens []*ast.ScanToken) bool {
+	isOneOf := func(i int, kinds ...ast.Token) bool {
+		return i < len(tokens) && slices.Contains(kinds, tokens[i].Token)
+	}
+	for i, token := range tokens {
+		if token.Token != ast.Token_IS {
+			continue
+		}
+		value := i + 1
+		if isOneOf(value, ast.Token_NOT) {
+			value++
+		}
+		if isOneOf(value, ast.Token_NULL_P, ast.Token_TRUE_P, ast.Token_FALSE_P, ast.Token_UNKNOWN) && isOneOf(value+1, ast.Token_IS) {
+			return true
+		}
+	}
+	return false
+}
 
 // escapeString matches the start of a string in which a backslash has a meaning.
 var escapeString = lazyregexp.New(`(?i)\bE'`)

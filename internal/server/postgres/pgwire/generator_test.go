@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/server/postgres/pgsql"
 	"github.com/aergo-git/aergo-git/internal/testing/pgtest"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
 )
@@ -50,7 +51,7 @@ var grammar = map[string]string{
 // SQL leaves open whether a part is computed that the result does not need, so its error may come on only one side.
 const unneeded verdict = "an error in an unneeded part"
 
-var skippable = regexp.MustCompile(`NULL|CASE|coalesce|AND|OR |IN `)
+var skippable = regexp.MustCompile(`NULL|CASE|coalesce|AND|OR |IN |ANY |ALL \(`)
 
 // hasUnneededPart tells whether a statement may leave a part uncomputed. An UPDATE that finds no row needs none of its values.
 func hasUnneededPart(sql, detail string) bool {
@@ -104,5 +105,15 @@ func TestGeneratedStatements(t *testing.T) {
 	}
 	if t.Log("counted:", counts); counts[sameAnswer] < 9*counts[refusal] || counts[sameAnswer] < 200*counts[unneeded] {
 		t.Error("too many statements are refused, or fail on only one side")
+	}
+}
+
+// The parser lacks this form, and in a subquery its own error would name another token.
+func TestAnISAfterAnotherIsRefusedByName(t *testing.T) {
+	for _, sql := range []string{"SELECT 1 IS NULL IS NOT TRUE", "SELECT * FROM (SELECT (1 IS NOT NULL /* */ IS TRUE)::int) q"} {
+		_, err := pgsql.Parse(sql)
+		if err == nil || !strings.Contains(err.Error(), "IS after another IS") {
+			t.Errorf("%s gives %v", sql, err)
+		}
 	}
 }
