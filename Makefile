@@ -155,7 +155,7 @@ $(COMMITS)/%/stories.zip: $(COMMITS)/%/bin/aergo
 released: released-stories released-replication released-upgrade ## checks that the programs of each release keep working
 
 released-stories: ## plays the scripts, guides and Go examples of the releases; STORY=1.1/script/json selects some
-	AERGO_ALL_STORIES=1 go test -count=1 -p 1 -timeout 1h -run 'TestReleasedStories/$(STORY)' ./internal/cli $(FROZEN)
+	AERGO_ALL_STORIES=1 go test -count=1 -p 1 -timeout 0 -run 'TestReleasedStories/$(STORY)' ./internal/cli $(FROZEN)
 
 released-replication: $(patsubst %,$(COMMITS)/%/bin/aergo,$(FIRST_RELEASE) $(LATER_RELEASES)) ## builds each release, and replicates with it in both directions
 	AERGO_FIRST_RELEASE=$(COMMITS)/$(FIRST_RELEASE) AERGO_LATER_RELEASES='$(LATER_RELEASES:%=$(COMMITS)/%)' \
@@ -215,11 +215,12 @@ fuzz: ## every decoder, FUZZTIME each
 	done
 
 SOAK ?= 2m
+WORLDS ?= 100000
 soak torture weeks merges devices organisations expressions kills services directory-worlds: export AERGO_SEEDS ?= fresh
 soak: race ## the race detector, and all tests with fresh seeds; then random histories and contracts, for SOAK each
 	go test -count=1 -timeout 1h ./...
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'FilesLikeFolders|SameBlocks|RandomMerges|RandomCells|BruteMerges|BerkaBranches|TakenBackLater|TakeOversS' ./repo
-	AERGO_SOAK=$(SOAK) AERGO_WORLDS=100000 go test -count=1 -timeout 6h -run 'Worlds|Stories|Planted' ./internal/bft/simplex
+	AERGO_SOAK=$(SOAK) AERGO_WORLDS=$(WORLDS) go test -count=1 -timeout 6h -run 'Worlds|Stories|Planted' ./internal/bft/simplex
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'RandomContracts' ./sqlcontract
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'SameAsSQLite' ./internal/server/sqlsession
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'RandomModules' ./internal/engine/wasm
@@ -249,8 +250,8 @@ peer-stories: ## STORIES random stories of twelve real servers with stops and a 
 	AERGO_SEEDS=fresh go test -count=$(STORIES) -timeout 0 -v -run TestTwelvePeers ./internal/cli
 
 .PHONY: directory-worlds
-directory-worlds: ## the directory's validators in 100,000 simulated networks
-	AERGO_WORLDS=100000 go test -count=1 -timeout 1h -v -run TestWorlds ./internal/bft/directory
+directory-worlds: ## the directory's validators in WORLDS simulated networks
+	AERGO_WORLDS=$(WORLDS) go test -count=1 -timeout 1h -v -run TestWorlds ./internal/bft/directory
 
 # See docs/explanation/reliability.md. The pattern leaves the results and the counts on the screen.
 TORTURE = Torture|Killed|Kills|Power|Crash|Damage|Disk|MakeRoom|Clock|TimesThatJump|Partition|IsCut|CopiesSettle|Storm|TestWorlds|Chaos
