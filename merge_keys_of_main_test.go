@@ -2,11 +2,14 @@ package aergo_test
 
 import (
 	"errors"
+	"fmt"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
 	aergo "github.com/aergo-git/aergo-git"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
+	"github.com/aergo-git/aergo-git/keys"
 )
 
 const (
@@ -98,6 +101,89 @@ func TestAChildStopsIfItsRenumberedParentIsGone(t *testing.T) {
 	must(main.Merge(ctx, "draft", aergo.Conflict.TakeOurs))
 	wantValue(t, main.SQL(), "report under work", tagsOfNotes)
 	wantValue(t, main.SQL(), "work, cars, trip", "SELECT group_concat(name, ', ' ORDER BY id) FROM tag")
+}
+
+// A branch takes a tag of another branch under a new number. Main gets that tag with its old number, and then merges the first branch, which
+// gives it the new one. A third branch or a clone still uses the old number, which now belongs to another tag.
+func TestLaterWorkFollowsARowOfMainThatABranchHasRenumbered(t *testing.T) {
+	tier.Slow(t)
+	deliveries := map[string]func(t *testing.T, main *aergo.DB) (third *aergo.DB, deliver func() error){
+		"a branch": func(t *testing.T, main *aergo.DB) (*aergo.DB, func() error) {
+			return must(main.Branch(ctx, "third")), func() error {
+				_, err := main.Merge(ctx, "third", keepBothOrStop)
+				return err
+			}
+		},
+		"a clone": func(t *testing.T, main *aergo.DB) (*aergo.DB, func() error) {
+			server := httptest.NewServer(main.Handler())
+			t.Cleanup(server.Close)
+			key := must(keys.New(nil))
+			check(main.Grant(ctx, keys.PublicLine(key, ""), aergo.Editor))
+			clone := open(t, "", aergo.Options{Key: key, Remote: server.URL + "/ledger"})
+			return clone, func() error {
+				synced, err := clone.Sync(ctx)
+				if err == nil && len(synced.Conflicts) > 0 {
+					return aergo.ErrConflict
+				}
+				return err
+			}
+		},
+	}
+
+	for name, newThird := range deliveries {
+		for _, isReused := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, ", the new number is reused: ", isReused), func(t *testing.T) {
+				main := open(t, "", aergo.Options{})
+				exec(main, tagsAndNotes)
+				draft, other := must(main.Branch(ctx, "draft")), must(main.Branch(ctx, "other"))
+				exec(draft, "INSERT INTO tag VALUES (1, 'cars')")
+				exec(other, "INSERT INTO tag VALUES (1, 'home')")
+				must(draft.Merge(ctx, "other", keepBothOrStop))
+				must(main.Merge(ctx, "other", expectNoConflict(t)))
+
+				third, deliver := newThird(t, main)
+				exec(third, "INSERT INTO note VALUES (1, 1, 'rent')")
+				must(main.Merge(ctx, "draft", expectNoConflict(t)))
+				if isReused {
+					exec(main, "DELETE FROM tag WHERE name = 'home'")
+					exec(main, "INSERT INTO tag VALUES (2, 'pets')")
+					if err := deliver(); !errors.Is(err, aergo.ErrConflict) {
+						t.Errorf("the delivery returns %v, and should stop at the note", err)
+					}
+					wantValue(t, main.SQL(), "0", "SELECT count(*) FROM note")
+					return
+				}
+
+				check(deliver())
+				wantValue(t, main.SQL(), "2", "SELECT id FROM tag WHERE name = 'home'")
+				wantValue(t, main.SQL(), "rent under home", tagsOfNotes)
+			})
+		}
+	}
+}
+
+// A branch is merged into another one, which renumbers its tag. It takes over that number, and is the first to reach main.
+func TestARowThatHasHadTwoKeysArrivesOnce(t *testing.T) {
+	tier.Slow(t)
+	main := open(t, "", aergo.Options{})
+	exec(main, tagsAndNotes)
+	feature, develop := must(main.Branch(ctx, "feature")), must(main.Branch(ctx, "develop"))
+	exec(main, "INSERT INTO tag VALUES (9, 'trip')")
+	exec(develop, "INSERT INTO tag VALUES (1, 'cars')")
+	exec(feature, "INSERT INTO tag VALUES (1, 'home')")
+	exec(feature, "INSERT INTO note VALUES (1, 1, 'rent')")
+	must(develop.Merge(ctx, "feature", keepBothOrStop))
+	must(feature.Merge(ctx, "develop", expectNoConflict(t)))
+
+	_, err := main.Merge(ctx, "feature", keepBothOrStop)
+	if !errors.Is(err, aergo.ErrConflict) || !strings.Contains(err.Error(), "under both keys") {
+		t.Fatalf("the merge returns %v, and should stop at the tag", err)
+	}
+
+	must(main.Merge(ctx, "develop", expectNoConflict(t)))
+	must(main.Merge(ctx, "feature", expectNoConflict(t)))
+	wantValue(t, main.SQL(), "rent under home", tagsOfNotes)
+	wantValue(t, main.SQL(), "cars, home, trip", "SELECT group_concat(name, ', ' ORDER BY id) FROM tag")
 }
 
 func keepBothOrStop(c aergo.Conflict) aergo.Choice { return c.KeepBoth() }

@@ -54,6 +54,20 @@ func (h *History) foot(id objectstore.Hash) (objectstore.Hash, node, error) {
 	return id, n, err
 }
 
+// LastMerge returns the newest block with two parents on the first-parent chain of a head, or zero if it has none.
+func (h *History) LastMerge(head objectstore.Hash) (objectstore.Hash, error) {
+	for {
+		foot, n, err := h.foot(head)
+		switch {
+		case err != nil || len(n.parents) == 0:
+			return objectstore.Hash{}, err
+		case len(n.parents) > 1:
+			return foot, nil
+		}
+		head = n.parents[0]
+	}
+}
+
 // above fills in entries for all stretches that have blocks of this generation or higher.
 func (p *past) above(generation uint64) error {
 	for len(p.feet) > 0 && p.feet[0].generation > generation {

@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/merge/internal/restate"
 	"github.com/aergo-git/aergo-git/merge/internal/verdict"
 	"github.com/aergo-git/aergo-git/merge/model"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -63,6 +64,8 @@ type Finding struct {
 	IfAccepted string
 
 	Differences []Difference // for Differs, Refused, Undone and Erased
+	// MergeFirst is a block of the source that ends a finding of the kind TwoKeys if the target merges it first. It may be zero.
+	MergeFirst objectstore.Hash
 }
 
 // AboutEdit tells whether the finding is about one edit, and not about the replay as a whole.

@@ -21,12 +21,23 @@ import (
 //   - If the branch is merged again, its edits that use the row are restated, and follow it.
 //   - If main is merged into the branch, a merge by cell gives the branch the keys of main.
 //   - A merge by cell cannot follow the row, so it stops if the branch has used it again.
+//
+// A branch can also give another key to a row that main has or gets later, and that key then reaches main with the branch. Every other branch
+// or clone that still has the old key is then in the position of the first branch above.
 
 // decideByPlacedRows returns the decision for a replay if the two sides have a row under different keys. d has the findings so far.
 func (p *Planner) decideByPlacedRows(s *sqlcontract.Session, d Decision) (_ Decision, isDecided bool, err error) {
-	if !s.MergesSchemas() || !p.judgesEdits() || p.guard.Skip || p.terms.IsWaiting {
+	if !s.MergesSchemas() || !p.judgesEdits() || p.guard.Skip {
 		return d, false, nil
 	}
+	twice, err := p.insertedUnderBothKeys()
+	if err != nil {
+		return d, false, err
+	}
+	if twice != nil {
+		return Decision{Findings: []Finding{*twice}}, true, nil
+	}
+
 	edits, err := p.editsOfPlacedRows(s)
 	if err != nil {
 		return d, false, err
@@ -39,7 +50,7 @@ func (p *Planner) decideByPlacedRows(s *sqlcontract.Session, d Decision) (_ Deci
 		return d, true, nil
 	}
 
-	if p.terms.Source.IsZero() || p.terms.Restart {
+	if p.terms.Source.IsZero() || p.terms.Restart || p.terms.IsWaiting {
 		return d, false, nil
 	}
 	rows, err := p.sides.Target.RowsPlacedOnSource()
@@ -61,6 +72,52 @@ func (p *Planner) decideByPlacedRows(s *sqlcontract.Session, d Decision) (_ Deci
 	return d, true, nil
 }
 
+// insertedUnderBothKeys returns a finding if the source has inserted a row, and has then merged a branch which had placed that row. A replay
+// would insert it under each of its keys. That does not happen once the target has the placement.
+func (p *Planner) insertedUnderBothKeys() (*Finding, error) {
+	if p.terms.Source.IsZero() {
+		return nil, nil
+	}
+	rows, err := p.sides.Target.ClaimsOfSource()
+	if err != nil || len(rows) == 0 {
+		return nil, err
+	}
+	blocks, err := p.past.History.Only(p.terms.Source, p.past.Target)
+	if err != nil {
+		return nil, err
+	}
+
+	position := map[objectstore.Hash]int{} // in the replay
+	for i, block := range blocks {
+		position[block] = i
+	}
+	for _, row := range slices.Backward(rows) {
+		original := p.sides.Source.Steps[row.By]
+		if original == nil || p.judge.IsKnown(original) || position[original.Block] > position[row.ClaimedIn] {
+			continue
+		}
+		f := twoKeysFinding(row, ", and the source has had it under both keys")
+		f.MergeFirst, err = p.endOfLine(blocks[position[row.ClaimedIn]:])
+		return &f, err
+	}
+	return nil, nil
+}
+
+// endOfLine returns the last of some blocks, in the order of a replay, that follows the first one by first parents.
+func (p *Planner) endOfLine(blocks []objectstore.Hash) (objectstore.Hash, error) {
+	end := blocks[0]
+	for _, id := range blocks[1:] {
+		block, err := p.past.History.Read(id)
+		if err != nil {
+			return end, err
+		}
+		if len(block.Parents) > 0 && block.Parents[0] == end {
+			end = id
+		}
+	}
+	return end, nil
+}
+
 // editsOfPlacedRows returns a finding for each edit of the source that uses a row which an earlier merge has placed.
 func (p *Planner) editsOfPlacedRows(s *sqlcontract.Session) (findings []finding.Finding, err error) {
 	source := p.sides.Source
@@ -77,7 +134,11 @@ func (p *Planner) editsOfPlacedRows(s *sqlcontract.Session) (findings []finding.
 		if err := p.comparer.NotePlacedRows(s, step); err != nil {
 			return nil, err
 		}
-		if p.comparer.UsesPlacedRow(step) {
+		usesLostRow, err := p.comparer.UsesLostRow(s, step)
+		if err != nil {
+			return nil, err
+		}
+		if usesLostRow || p.comparer.UsesPlacedRow(step) {
 			findings = append(findings, finding.Finding{Kind: Misplaced, Step: step, Text: "uses a row that an earlier merge has kept under another key"})
 		}
 	}

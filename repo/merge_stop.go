@@ -187,6 +187,10 @@ func (r *Repository) stopError(d *detour, by signer, source objectstore.Hash, by
 		return excludedError(d.verdicts)
 	case first.Kind == merge.Orphaned:
 		return orphanedError(d, by, source)
+	case !first.MergeFirst.IsZero():
+		next := "First bring the branch that has given the row its new key to the target, as far as the source has it: aergo merge " +
+			first.MergeFirst.Short() + "\nThen try again."
+		return fault.New(fault.ReplayDiffers, next, "nothing was merged: %s", first.Text)
 	case first.Kind == merge.TwoKeys && byCell == nil:
 		next := "Merge the branch that has the old key into the other one, or rebase it onto that. Its edits then follow the row."
 		return fault.New(fault.ReplayDiffers, next, "nothing was merged: %s", first.Text)

@@ -52,6 +52,47 @@ func TestNewRowsKeepTheirChildren(t *testing.T) {
 	}
 }
 
+// TestNewBranchesFollowRenumberedRows plays the same histories in a contract, with branches that merge each other and are replaced by new ones
+// once main has merged them. So a branch can give another number to a row that reaches main, and a later branch, with its old one.
+func TestNewBranchesFollowRenumberedRows(t *testing.T) {
+	tier.Slow(t)
+	var finished atomic.Int64
+	count := historyCount(t, 12, 1)
+	forEachSeed(t, count, func(seed uint64) {
+		if playWithNewBranches(t, seed) {
+			finished.Add(1)
+		}
+	})
+
+	t.Logf("%d of %d histories have finished without a stop", finished.Load(), count)
+	if finished.Load() < int64(count/4) {
+		t.Error("most histories stop, so they check too little")
+	}
+}
+
+// In the first history, main and a branch each give a row of a third branch a number of their own. In the next two, a branch has had a note
+// under two numbers. In the last one, it has a tag under the number that another branch has given to it.
+func TestRowsThatSeveralBranchesHaveNumbered(t *testing.T) {
+	tier.Slow(t)
+	for _, seed := range []uint64{55237574945370, 55237574945456, 55237574945479, 55237574945794} {
+		playWithNewBranches(t, seed)
+	}
+}
+
+func playWithNewBranches(t *testing.T, seed uint64) (hasFinished bool) {
+	n := newNotebook(t.Context(), seed)
+	n.kind, n.usesClones, n.isMeshed, n.renewsBranches = inContract, false, true, true
+	err := n.play()
+	hasFinished = err == nil
+	if errors.Is(err, aergo.ErrConflict) {
+		err = n.checkMain()
+	}
+	if err := errors.Join(err, n.close()); err != nil {
+		t.Errorf("AERGO_SEED=%d: %v\n%s", seed, err, strings.Join(n.log, "\n"))
+	}
+	return hasFinished
+}
+
 // In these histories, a branch renumbers or joins a row of main, that number reaches main, and a third branch has used the old one. In the
 // last one, two rows swap their numbers.
 func TestThirdBranchFollowsRenumberedRow(t *testing.T) {
@@ -82,6 +123,8 @@ type notebook struct {
 	kind       notebookKind
 	usesClones bool
 	isMeshed   bool // its branches also merge each other
+
+	renewsBranches bool // a site starts a new branch when main has merged its last one
 
 	sites  []*aergo.DB
 	server *httptest.Server
@@ -290,7 +333,17 @@ func (n *notebook) deliver(site int) (err error) {
 	} else {
 		_, err = n.sites[0].Merge(n.ctx, n.sites[site].BranchName(), n.resolve)
 	}
-	return err
+	if err != nil || !n.renewsBranches {
+		return err
+	}
+
+	next, err := n.sites[0].Branch(n.ctx, fmt.Sprint("step", len(n.log)))
+	if err != nil {
+		return err
+	}
+	last := n.sites[site]
+	n.sites[site] = next
+	return last.Close()
 }
 
 func (n *notebook) receive(site int) error {
@@ -327,8 +380,24 @@ func (n *notebook) resolve(c aergo.Conflict) aergo.Choice {
 	return aergo.Choice{}
 }
 
+// checkMain is for a history that has stopped. Main may lack notes, but those that it has must have their tags.
+func (n *notebook) checkMain() error {
+	tags, err := n.pairs(0, tagsOfNotes)
+	if err != nil {
+		return err
+	}
+	for body, tag := range tags {
+		if tag != n.want[body] {
+			return fmt.Errorf("main has the note %s under %s, and not under %s", body, tag, n.want[body])
+		}
+	}
+	return nil
+}
+
+const tagsOfNotes = "SELECT body, coalesce(name, 'no tag') FROM note LEFT JOIN tag ON tag.id = tag_id"
+
 func (n *notebook) check(site int) error {
-	query := "SELECT body, coalesce(name, 'no tag') FROM note LEFT JOIN tag ON tag.id = tag_id"
+	query := tagsOfNotes
 	for column := range notebookSites {
 		query += fmt.Sprintf(" UNION ALL SELECT name || '%d', site%[1]d FROM tag WHERE site%[1]d IS NOT NULL", column)
 	}

@@ -16,7 +16,7 @@ import (
 // placedRows has the placements that hold for the present step.
 type placedRows struct {
 	placements tablerow.Placements
-	lost       tablerow.Placements // the target has other rows under both of their keys, so no step can follow them
+	lost       tablerow.Placements // the target has other rows under their keys, and no step can follow them
 	usesPlaced map[*incoming.Step]bool
 }
 
@@ -38,7 +38,7 @@ func (comp *Comparer) RecallPlacements() error {
 		isEarlier := func(write lineage.Write) bool {
 			return write.Inserts() && (write.Id == row.By || comp.Source.Steps[write.Id] == nil)
 		}
-		insert, err := comp.Target.LastWrite(comp.Target.Source, row.KeyThere, isEarlier)
+		insert, err := comp.Target.LastWrite(row.HeadThere, row.KeyThere, isEarlier)
 		if err != nil {
 			return err
 		}
@@ -46,6 +46,16 @@ func (comp *Comparer) RecallPlacements() error {
 			continue
 		}
 		if err := comp.recall(row); err != nil {
+			return err
+		}
+	}
+
+	apart, err := comp.Target.RowsPlacedApart()
+	if err != nil {
+		return err
+	}
+	for _, row := range apart {
+		if err := comp.lost.Add(row.Key, row.Placement); err != nil {
 			return err
 		}
 	}
@@ -66,19 +76,31 @@ func (comp *Comparer) recall(row lineage.PlacedRow) error {
 		return comp.Place(row.KeyThere, row.Placement)
 	}
 
-	meansOtherRow, err := comp.Target.HaveOtherOrigins(comp.Target.Source, comp.Past.Target, row.KeyThere)
+	meansOtherRow, err := comp.Target.HasOtherRowAtOldKey(row)
 	if err != nil || !meansOtherRow {
 		return err
 	}
 	return comp.lost.Add(row.KeyThere, row.Placement)
 }
 
-// mayHavePlaced saves most merges from reading the target's history. It is false only if the target has neither merged the source before, nor
-// restated one of its steps. A push leaves no placed row behind, because the clone then has the target's keys.
+// mayHavePlaced saves most merges from reading the target's history. It is false only if the target has taken over no keys in a merge by cell,
+// has not merged the source before, and has restated none of its steps. A push leaves no placed row behind, because the clone then has the
+// target's keys.
 func (comp *Comparer) mayHavePlaced() (bool, error) {
-	if comp.Terms.IsWaiting || comp.Terms.Source.IsZero() || comp.Terms.Restart {
-		return !comp.Terms.IsWaiting, nil
+	if comp.Target.Source.IsZero() {
+		return false, nil
 	}
+	hasMerged, err := comp.Past.HasMergedByCell(comp.Target.Source)
+	if err != nil && !history.IsUnavailable(err) { // PlacedRows could not read the claims of that history either
+		return false, err
+	}
+	if hasMerged || comp.Terms.IsWaiting {
+		return hasMerged, nil
+	}
+	if comp.Terms.Source.IsZero() || comp.Terms.Restart {
+		return true, nil
+	}
+
 	bases, err := comp.Past.History.MergeBases(comp.Terms.Source, comp.Past.Target)
 	if err != nil {
 		return false, err

@@ -38,6 +38,32 @@ func (p *Past) EachMerge(head, other objectstore.Hash, fn func(branch.Block, bra
 	return nil
 }
 
+// HasMergedByCell tells whether the first-parent chain of the target has a merge by cell that another block lacks. It reads only merges.
+func (p *Past) HasMergedByCell(other objectstore.Hash) (bool, error) {
+	for head := p.Target; ; {
+		id, err := p.History.LastMerge(head)
+		if err != nil || id.IsZero() {
+			return false, err
+		}
+		isSeen, err := p.History.IsAncestor(id, other)
+		if err != nil || isSeen {
+			return false, err
+		}
+		b, err := p.History.Read(id)
+		if err != nil {
+			return false, err
+		}
+		record, err := branch.ReadMergeRecord(p.Store, b.MergeRecord)
+		if err != nil {
+			return false, err
+		}
+		if record.Kind == branch.Consistent {
+			return true, nil
+		}
+		head = b.Parents[0]
+	}
+}
+
 // Settled returns the state keys of the rows for which a person has chosen in a merge that the source has and the target lacks. If
 // those choices were erased, it returns the rows that the merge has changed.
 func (p *Past) Settled(source objectstore.Hash) (map[string]bool, error) {

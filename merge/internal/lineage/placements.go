@@ -52,19 +52,56 @@ func (s *Side) InsertionOf(key []byte) (*ChangePosition, error) {
 // A PlacedRow is a row of the source that an earlier merge has placed on the target.
 type PlacedRow struct {
 	tablerow.Placement
-	KeyThere []byte           // its state key on the source
-	By       objectstore.Hash // the transaction that has inserted it there
+	KeyThere  []byte           // its state key on the source
+	By        objectstore.Hash // the transaction that has inserted it there
+	ClaimedIn objectstore.Hash // the block whose record has the claim
+	// HeadThere is the source, or the branch from which a merge by cell has given it the row. Only PlacedRows sets it.
+	HeadThere objectstore.Hash
 
-	claim PlacementClaim
+	claim      PlacementClaim
+	insertedIn objectstore.Hash // the block of By
 }
 
-// PlacedRows returns the rows of the source that merges on the target have placed, unless the source has seen those merges. It skips a claim
-// that is malformed, or whose blocks this replica lacks.
-func (s *Side) PlacedRows() (rows []PlacedRow, err error) {
+// PlacedRows returns the rows of the source that merges on the target have placed, unless the source has seen those merges.
+func (s *Side) PlacedRows() ([]PlacedRow, error) {
+	return s.claimedRows(func(row *PlacedRow) (bool, error) {
+		head, err := s.headThatHasFilled(s.Source, row.KeyThere, row.insertedIn)
+		if err != nil {
+			return false, err
+		}
+		row.HeadThere = head
+		insert, err := s.LastWrite(head, row.KeyThere, func(write Write) bool { return write.Id == row.By })
+		return insert != nil, err
+	})
+}
+
+// RowsPlacedOnSource is PlacedRows for the rows of the target that merges on the source have placed.
+func (s *Side) RowsPlacedOnSource() ([]PlacedRow, error) { return s.otherSide().PlacedRows() }
+
+// ClaimsOfSource returns all rows that merges on the source have placed, unless the target has seen those merges.
+func (s *Side) ClaimsOfSource() ([]PlacedRow, error) {
+	return s.otherSide().claimedRows(func(*PlacedRow) (bool, error) { return true, nil })
+}
+
+// RowsPlacedApart returns the rows that merges on the source have placed, and that have reached the target in a restatement of its own. The
+// target has other rows under their keys on the source.
+func (s *Side) RowsPlacedApart() ([]PlacedRow, error) {
+	return s.otherSide().claimedRows(func(row *PlacedRow) (bool, error) {
+		isRestated, err := s.Past.HasRestated(row.By)
+		if err != nil || !isRestated || row.Joins {
+			return false, err
+		}
+		return s.HaveOtherOrigins(s.Source, s.Past.Target, row.Key)
+	})
+}
+
+// claimedRows returns the selected rows of the claims that the target has and the source lacks. It skips a claim that is malformed, or
+// whose blocks this replica lacks.
+func (s *Side) claimedRows(selects func(*PlacedRow) (bool, error)) (rows []PlacedRow, err error) {
 	if s.Source.IsZero() {
 		return nil, nil
 	}
-	err = s.Past.EachMerge(s.Past.Target, s.Source, func(_ branch.Block, record branch.MergeRecord) error {
+	err = s.Past.EachMerge(s.Past.Target, s.Source, func(b branch.Block, record branch.MergeRecord) error {
 		var claims map[uint64][]PlacementClaim
 		data := record.Extensions[PlacementsExtension]
 		if data == nil || record.Kind != branch.Picked || wire.Unmarshal(data, &claims) != nil {
@@ -72,11 +109,12 @@ func (s *Side) PlacedRows() (rows []PlacedRow, err error) {
 		}
 		for i, v := range record.Verdicts {
 			for _, claim := range claims[uint64(i)] {
-				row, err := s.placedRow(v, claim)
+				row, err := s.placedRow(v, claim, selects)
 				if err != nil && !history.IsUnavailable(err) {
 					return err
 				}
 				if row != nil {
+					row.ClaimedIn = b.ID
 					rows = append(rows, *row)
 				}
 			}
@@ -89,11 +127,8 @@ func (s *Side) PlacedRows() (rows []PlacedRow, err error) {
 	return rows, err
 }
 
-// RowsPlacedOnSource is PlacedRows for the rows of the target that merges on the source have placed.
-func (s *Side) RowsPlacedOnSource() ([]PlacedRow, error) { return s.otherSide().PlacedRows() }
-
-// placedRow returns the row of a claim, or nil if the claim does not fit, or the source has never had that row.
-func (s *Side) placedRow(v branch.Verdict, claim PlacementClaim) (*PlacedRow, error) {
+// placedRow returns the row of a claim, or nil if the claim does not fit, or the row is not selected.
+func (s *Side) placedRow(v branch.Verdict, claim PlacementClaim, selects func(*PlacedRow) (bool, error)) (*PlacedRow, error) {
 	ran, err := s.Past.Find(v.Block, v.Transaction)
 	if err != nil {
 		return nil, err
@@ -103,14 +138,12 @@ func (s *Side) placedRow(v branch.Verdict, claim PlacementClaim) (*PlacedRow, er
 		return nil, err
 	}
 	key := changes[claim.Row].Key
-	insert, err := s.LastWrite(s.Source, key, func(write Write) bool { return write.Id == v.Transaction })
-	if insert == nil {
-		return nil, err
-	}
-
-	row := &PlacedRow{KeyThere: key, By: v.Transaction, claim: claim}
+	row := &PlacedRow{KeyThere: key, By: v.Transaction, claim: claim, insertedIn: v.Block}
 	row.Joins, row.Follows = claim.Rival != nil, claim.Follows
 	if row.Key, err = s.placeOf(key, claim); row.Key == nil {
+		return nil, err
+	}
+	if isSelected, err := selects(row); err != nil || !isSelected {
 		return nil, err
 	}
 	return row, nil
@@ -148,7 +181,11 @@ func inOneTable(a, b []byte) bool {
 
 // HoldsPlace tells whether no other row has taken the place of a placed row on the target.
 func (s *Side) HoldsPlace(row PlacedRow) (bool, error) {
-	insert, err := s.LastWrite(s.Past.Target, row.Key, Write.Inserts)
+	head, err := s.headThatHasFilled(s.Past.Target, row.Key, row.ClaimedIn)
+	if err != nil {
+		return false, err
+	}
+	insert, err := s.LastWrite(head, row.Key, Write.Inserts)
 	if insert == nil {
 		return false, err
 	}
@@ -156,4 +193,54 @@ func (s *Side) HoldsPlace(row PlacedRow) (bool, error) {
 		return insert.Block == rival.Block && insert.Position == int(rival.Transaction), nil
 	}
 	return insert.OriginalID() == row.By, nil
+}
+
+// HasOtherRowAtOldKey tells whether the target is known to have another row under the key that the source uses for a placed row.
+func (s *Side) HasOtherRowAtOldKey(row PlacedRow) (bool, error) {
+	head, err := s.headThatHasFilled(s.Past.Target, row.KeyThere, row.ClaimedIn)
+	if err != nil {
+		return false, err
+	}
+	return s.HaveOtherOrigins(row.HeadThere, head, row.KeyThere)
+}
+
+// headThatHasFilled returns the block whose first-parent history tells which row a head has under a key. That is the head itself, unless a
+// merge by cell has brought the block wanted, and has written the key. Such a merge takes over the keys of its source.
+func (s *Side) headThatHasFilled(head objectstore.Hash, key []byte, wanted objectstore.Hash) (objectstore.Hash, error) {
+	mayFill := func(write Write) bool { return write.Inserts() || write.Header.Kind == sqlcontract.KindPatch }
+	for from := head; ; {
+		write, err := s.LastWrite(from, key, mayFill)
+		if write == nil || write.Header.Kind != sqlcontract.KindPatch {
+			return head, err
+		}
+		block, err := s.Past.History.Read(write.Block)
+		if err != nil {
+			return head, err
+		}
+		bringsWanted, err := s.hasMerged(block, wanted)
+		if err != nil {
+			return head, err
+		}
+
+		switch {
+		case bringsWanted:
+			head, from = block.Parents[1], block.Parents[1]
+		case write.Inserts():
+			return head, nil
+		default:
+			from = block.Parents[0]
+		}
+	}
+}
+
+// hasMerged tells whether a block is the merge that has added another block to its branch.
+func (s *Side) hasMerged(block branch.Block, other objectstore.Hash) (bool, error) {
+	if len(block.Parents) < 2 {
+		return false, nil
+	}
+	wasThere, err := s.Past.History.IsAncestor(other, block.Parents[0])
+	if err != nil || wasThere {
+		return false, err
+	}
+	return s.Past.History.IsAncestor(other, block.Parents[1])
 }
