@@ -95,7 +95,8 @@ func (p Parsed) Part(n *ast.Node) Parsed {
 
 // hasChainedTests finds a form such as x IS NULL IS TRUE, which PostgreSQL takes, and the parser does not. The parser's error does not tell,
 // because in a subquery it names an earlier token.
-func hasChainedTests(tokens []*ast.ScanToken) bool {
+func hasChainedTests(scanned []*ast.ScanToken) bool {
+	tokens := slices.DeleteFunc(slices.Clone(scanned), isComment)
 	isOneOf := func(i int, kinds ...ast.Token) bool {
 		return i < len(tokens) && slices.Contains(kinds, tokens[i].Token)
 	}

@@ -60,7 +60,6 @@ func withSubstitutes(script string, tokens []*ast.ScanToken) (_ string, words ma
 	if !found {
 		return script, nil
 	}
-	isComment := func(t *ast.ScanToken) bool { return t.Token == ast.Token_SQL_COMMENT || t.Token == ast.Token_C_COMMENT }
 	tokens = append(slices.DeleteFunc(slices.Clone(tokens), isComment), &ast.ScanToken{Token: ';'})
 
 	text, words := []byte(script), map[string]string{}
@@ -109,4 +108,8 @@ func restoreNames(m protoreflect.Message, words map[string]string) {
 			m.Set(field, protoreflect.ValueOfString(words[v.String()]))
 		}
 	}
+}
+
+func isComment(t *ast.ScanToken) bool {
+	return t.Token == ast.Token_SQL_COMMENT || t.Token == ast.Token_C_COMMENT
 }
