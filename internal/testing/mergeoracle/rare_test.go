@@ -73,6 +73,7 @@ func TestRareHistories(t *testing.T) {
 		"a deleted row whose counter a choice has set":                       20018135462420,
 		"a merge back after the loss of a backfill was accepted":             218805591768537,
 		"an accepted edit of a column that only its own branch has":          176437056285800,
+		"opposite choices of a row, and then edits of both":                  133252042433450,
 	}
 	playAll(t, inFolder.story, seeds)
 }
@@ -81,16 +82,17 @@ func TestRareHistories(t *testing.T) {
 func TestRarePushes(t *testing.T) {
 	tier.Slow(t)
 	playAll(t, onServer.story, map[string]uint64{
-		"a plain push that overwrites a cell":                        49,
-		"a requested merge whose choice leaves its only edit out":    34,
-		"a refused edit that builds on a migration which has landed": 90,
-		"an edit after a rebuild that meets other rows, but as many": 5034,
-		"two imports that deploy the same actions":                   5089,
-		"a deploy for another version with the same number":          5114,
-		"an accepted deploy that cannot run":                         209848253260985,
-		"a requested merge whose edit changes nothing":               150700155428213,
-		"a waiting edit whose block has the number of a migration":   175410690132698,
-		"a merge back after a rebuild, a rename and a choice":        142647809852469,
+		"a plain push that overwrites a cell":                           49,
+		"a requested merge whose choice leaves its only edit out":       34,
+		"a refused edit that builds on a migration which has landed":    90,
+		"an edit after a rebuild that meets other rows, but as many":    5034,
+		"two imports that deploy the same actions":                      5089,
+		"a deploy for another version with the same number":             5114,
+		"an accepted deploy that cannot run":                            209848253260985,
+		"a requested merge whose edit changes nothing":                  150700155428213,
+		"a waiting edit whose block has the number of a migration":      175410690132698,
+		"a merge back after a rebuild, a rename and a choice":           142647809852469,
+		"a waiting deletion of a row whose key is reused after a fetch": 91167234655782,
 	})
 	playAll(t, onHost.story, map[string]uint64{
 		"a picked edit of a row that a pull has put in the place of the target's": 274807814598448,

@@ -130,7 +130,7 @@ func (c *statementComparer) noteStranger(r RowStates) error {
 	var isOther bool
 	switch {
 	case !r.onSource:
-		isOther, err = c.Target.WasReused(c.step.ID, c.step.Block, r.Key)
+		isOther, err = c.meantDeletedRow(r.Key)
 	case r.differsInUntouchedCell(), c.signsAgain[c.step] && r.Base != nil: // the guard finds most reused keys, but not in a rebuilt table
 		isOther, err = c.isReusedNumber(c.step, r)
 	default:
@@ -140,4 +140,13 @@ func (c *statementComparer) noteStranger(r RowStates) error {
 		c.Stranger = []tablerow.Row{tablerow.InConflict(r.Row(), model.KindKey)}
 	}
 	return err
+}
+
+// meantDeletedRow tells whether a statement that finds no row under a key in its own block was written for a row that has had that key.
+func (c *statementComparer) meantDeletedRow(key []byte) (bool, error) {
+	wasReused, err := c.Target.WasReused(c.step.ID, c.step.Block, key)
+	if err != nil || wasReused || !c.Terms.IsWaiting {
+		return wasReused, err
+	}
+	return c.Target.HasReusedFreeKey(c.step.Block, key) // a clone keeps no block in which its waiting work has run before a fetch
 }

@@ -67,6 +67,19 @@ func (s *Side) WasReused(tx, block objectstore.Hash, key []byte) (bool, error) {
 	return false, nil
 }
 
+// HasReusedFreeKey is IsReused for the row that a block has last had under a key, if that row is deleted there.
+func (s *Side) HasReusedFreeKey(block objectstore.Hash, key []byte) (bool, error) {
+	last, err := s.LastWrite(block, key, func(Write) bool { return true })
+	if last == nil || len(last.New) > 0 {
+		return false, err
+	}
+	deleting, err := s.Past.History.Read(last.Block)
+	if err != nil {
+		return false, err
+	}
+	return s.IsReused(deleting.Parents[0], key)
+}
+
 // HaveOtherOrigins tells whether two blocks are known to have different rows under a key.
 func (s *Side) HaveOtherOrigins(a, b objectstore.Hash, key []byte) (bool, error) {
 	first, err := s.Origin(a, key)

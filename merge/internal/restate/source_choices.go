@@ -183,7 +183,12 @@ func (r *Restater) resolveLast(row tablerow.Row) (tablerow.Row, error) {
 	last := r.Script.Steps[len(r.Script.Steps)-1]
 	rows := []tablerow.Row{row}
 	_, err := r.resolve(r.Source.Steps[last.Transaction.ID()], rows)
-	return rows[0], err
+	if err != nil {
+		return row, err
+	}
+	row = rows[0]
+	row.Ours, err = tablerow.Decode(row.Table, row.Stored) // the conflict may have offered the row as the target's head has it
+	return row, err
 }
 
 // keepNewChoices keeps the values here wherever somebody has chosen in this merge, because the newer choice wins.

@@ -48,7 +48,7 @@ func (r *Restater) settledRow(key []byte) (tablerow.Row, error) {
 	if err != nil {
 		return row, err
 	}
-	dropsValues, err := r.replacesWithLoss(row)
+	dropsValues, err := r.replacesWithLoss(row, seen, present)
 	if err != nil {
 		return row, err
 	}
@@ -60,6 +60,9 @@ func (r *Restater) settledRow(key []byte) (tablerow.Row, error) {
 	case isDeleted:
 		row.Merged = nil
 	case (isNewOnTarget || dropsValues) && r.keepsOtherRow(row):
+		if seen != nil && present != nil && !r.hasComputedIn(row) { // edits of the source's row may have reached the target's meanwhile
+			row.Ours, row.Merged = present, slices.Clone(present)
+		}
 		row = tablerow.InConflict(row, model.KindKey)
 	case tablerow.Same(seen, present) && (row.Ours == nil || row.Theirs == nil): // only the source decides whether the row exists
 		row.Merged = row.Theirs
@@ -88,14 +91,16 @@ func (r *Restater) takeSourceCells(row *tablerow.Row, there *sqlcontract.Table, 
 	return nil
 }
 
-// replacesWithLoss tells whether the source has chosen another row than the target's, and has columns that the target lacks.
-func (r *Restater) replacesWithLoss(row tablerow.Row) (bool, error) {
+// replacesWithLoss tells whether the source has chosen another row than the target's, which cannot simply take its place. That is so if the
+// target has edited its own row since, or lacks columns of the source.
+func (r *Restater) replacesWithLoss(row tablerow.Row, seen, present []any) (bool, error) {
 	there, err := r.Target.TableOnSource(row)
 	if there == nil || row.Ours == nil || row.Theirs == nil {
 		return false, err
 	}
 	isMissingHere := func(at int) bool { return tablerow.CellOf(row.Table, there.Columns[at]) < 0 }
-	if !slices.ContainsFunc(there.Values, isMissingHere) {
+	isEdited := seen != nil && present != nil && !tablerow.Same(seen, present)
+	if !isEdited && !slices.ContainsFunc(there.Values, isMissingHere) {
 		return false, nil
 	}
 	return r.Target.HaveOtherOrigins(r.Terms.Source, r.Past.Target, row.Key)
