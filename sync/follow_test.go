@@ -30,6 +30,7 @@ type world struct {
 	links [][2]int        // who calls whom
 	cut   map[[2]int]bool // connections that carry nothing, and say nothing of it
 	sent  int             // messages
+	told  int             // those of them that carry news
 }
 
 type node struct {
@@ -132,6 +133,9 @@ func (p call) Watch(ctx context.Context, tell func(News)) error {
 	return watching(ctx, p.there.moved, p.there.news, func(n *News) error {
 		err := p.here.carry(ctx, p.there, p.here)
 		if err == nil && n != nil {
+			p.here.world.mu.Lock()
+			p.here.told++
+			p.here.world.mu.Unlock()
 			tell(*n)
 		}
 		return err
@@ -260,7 +264,7 @@ func settles(t *testing.T, seed uint64) {
 		}
 		// Silence costs nothing but the ticks.
 		w.mu.Lock()
-		before := w.sent
+		before, toldBefore := w.sent, w.told
 		w.mu.Unlock()
 		for range 60 {
 			time.Sleep(time.Minute)
@@ -269,6 +273,9 @@ func settles(t *testing.T, seed uint64) {
 		w.mu.Lock()
 		if quiet := w.sent - before; quiet > len(w.links)*int(time.Hour/tick) {
 			t.Errorf("AERGO_SEED=%d: %d messages in an hour without news", seed, quiet)
+		}
+		if told := w.told - toldBefore; told > 0 {
+			t.Errorf("AERGO_SEED=%d: news was sent %d times in an hour without any", seed, told)
 		}
 		w.mu.Unlock()
 		end()
@@ -348,7 +355,7 @@ func TestPlantedBugs(t *testing.T) {
 		t.Skip("it compiles the package for each rule: AERGO_SOAK=1 go test ./sync -run TestPlantedBugs")
 	}
 	for _, rule := range []struct{ what, file, is, becomes string }{
-		{"connect again after a loss", "follow.go", "for pause := shortPause; ; pause = min(2*pause, longPause) {\n\t\tworked", "for pause := shortPause; pause == shortPause; pause = 2 * pause {\n\t\tworked"},
+		{"connect again after a loss", "follow.go", "for pause := shortPause; ; pause = l.longer(pause) {\n\t\tworked", "for pause := shortPause; pause == shortPause; pause = 2 * pause {\n\t\tworked"},
 		{"look for changes before settling", "follow.go", "err := l.Settle(ctx, &there, anew)", "err := l.Settle(ctx, &there, anew)\n\t\t\tmoved = l.Moved()"},
 		{"settle after each change here", "follow.go", "case <-moved:", "case <-func() <-chan struct{} { _ = moved; return nil }():"},
 		{"try again what could not be settled", "follow.go", "again = time.After(time.Until(retry))", "_ = again"},
