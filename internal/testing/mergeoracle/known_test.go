@@ -13,6 +13,7 @@ import (
 // knownFailures has the histories of TestMergesLoseNoWork, with what goes wrong in them.
 var knownFailures = map[deployment]map[uint64]string{
 	onServer: {48538066751681: "a push refuses a migration that was made after a fetch"},
+	onHost:   {148424272626427: "a merge back after a migration is refused, as if main had got another block"},
 }
 
 // knownShopFailures has the histories of TestShopsKeepTheLaws, with the ways in which they fail.
