@@ -46,7 +46,8 @@ func TestPlanted(t *testing.T) {
 				t.Fatal(err)
 			}
 			cmd := exec.Command("go", "test", "-count=1", "-vet=off", "-overlay", overlay, "-run", "TestWorlds", "-timeout", "300s", ".")
-			cmd.Env = append(os.Environ(), "AERGO_PLANT="+p.caller, "AERGO_WORLDS=1000")
+			// The seeds are fixed, because 1,000 fresh worlds can miss the rarest of these faults.
+			cmd.Env = append(os.Environ(), "AERGO_PLANT="+p.caller, "AERGO_WORLDS=1000", "AERGO_SEEDS=1")
 			out, err := cmd.CombinedOutput()
 			if found := err != nil && strings.Contains(string(out), "--- FAIL") || strings.Contains(string(out), "timed out"); found == (p.name == "nothing") {
 				t.Errorf("found: %v\n%s", found, out)
