@@ -161,6 +161,9 @@ func (o *oracle) judge(s story) {
 }
 
 func (s story) commandToRepeat() string {
+	if s.undoes {
+		return fmt.Sprintf("AERGO_SEED=%d go test ./internal/testing/mergeoracle -run UndoneDeletionsOfFiles", s.seed)
+	}
 	if s.hasRules {
 		return fmt.Sprintf("AERGO_SEED=%d go test ./internal/testing/mergeoracle -run RulesOfFiles", s.seed)
 	}
