@@ -254,10 +254,12 @@ func settles(t *testing.T, seed uint64) {
 				break
 			}
 		}
-		// Whoever is connected hears of a new block at once.
+		// Whoever is connected hears of a new block at once, even if its producer is just fetching a block of the other branch.
 		time.Sleep(most)
 		for range 5 {
-			w.makes(0, 1+w.n(5))
+			for range 1 + w.n(5) {
+				w.makes(w.n(branches), 1)
+			}
 			if time.Sleep(time.Second); !w.alike() {
 				t.Errorf("AERGO_SEED=%d: a new block is not everywhere after a second", seed)
 			}
