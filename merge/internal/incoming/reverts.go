@@ -46,11 +46,11 @@ func (w *Work) CancellingGroups(steps []*Step) (groups [][]*Step, err error) {
 	return groups, nil
 }
 
-// mayUndo tells whether a step could be a revert or a restore. Any row changes could, because a clone signs its reverts in that form,
-// unless a merge has made them.
+// mayUndo tells whether a step could be a revert or a restore. Any row changes of a contract could, because a clone signs its reverts in
+// that form, unless a merge has made them. Other row changes must claim it.
 func (step *Step) mayUndo() bool {
 	_, restates := step.Header.Restates()
-	hasRows := step.Class == SignedRows || step.Class == Action && step.Header.HasRowChanges() && step.Claims.Undoes()
+	hasRows := step.Class == SignedRows || step.Header.HasRowChanges() && step.Claims.Undoes()
 	return step.Header.IsRevert() || hasRows && !restates
 }
 
