@@ -110,13 +110,27 @@ func (h lineHistory) hasKeptOwnRow(key []byte) (bool, error) {
 	}
 	var inserts [2]objectstore.Hash
 	for i, block := range []objectstore.Hash{h.Line.Past.Target, h.base} {
-		last, err := h.Line.LastWrite(block, key, func(write lineage.Write) bool { return write.Inserts() || write.Header.OfMerge() })
-		if last == nil || last.Restores() {
+		insert, err := h.ownInsertion(block, key)
+		if insert == nil {
 			return false, err
 		}
-		inserts[i] = last.Id
+		inserts[i] = insert.Id
 	}
 	return inserts[0] != inserts[1], nil
+}
+
+// ownInsertion returns the write with which the line of a block has made its row under a key, or nil if a merge has brought that row. A
+// revert or a restore makes no new row.
+func (h lineHistory) ownInsertion(block objectstore.Hash, key []byte) (*lineage.Write, error) {
+	last, err := h.Line.LastWrite(block, key, func(write lineage.Write) bool { return write.Inserts() || write.Header.OfMerge() })
+	if last == nil || last.Restores() {
+		return nil, err
+	}
+	first, err := h.Line.FirstInsertion(block, key)
+	if first == nil || first.Restores() {
+		return nil, err
+	}
+	return first, nil
 }
 
 // HasReceived tells whether a merge or a rename has brought the line's row under a key. It searches the unseen blocks, newest first.

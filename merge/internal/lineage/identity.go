@@ -95,7 +95,7 @@ func (s *Side) HaveOtherOrigins(a, b objectstore.Hash, key []byte) (bool, error)
 func (s *Side) Origin(block objectstore.Hash, key []byte) (objectstore.Hash, error) {
 	head := block
 	for visited := map[objectstore.Hash]bool{}; ; {
-		insert, err := s.firstInsertion(block, key)
+		insert, err := s.FirstInsertion(block, key)
 		if err != nil || insert == nil {
 			return objectstore.Hash{}, err
 		}

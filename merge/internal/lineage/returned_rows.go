@@ -104,16 +104,16 @@ func (s *Side) eachWriteBefore(later Write, visit func(Write) (bool, error)) err
 // InsertedIn returns the block that has first inserted the row which a block has under a key, on its first-parent line. It returns zero if
 // this replica lacks that history.
 func (s *Side) InsertedIn(block objectstore.Hash, key []byte) (objectstore.Hash, error) {
-	insert, err := s.firstInsertion(block, key)
+	insert, err := s.FirstInsertion(block, key)
 	if err != nil || insert == nil {
 		return objectstore.Hash{}, err
 	}
 	return insert.Block, nil
 }
 
-// firstInsertion follows the row that a block has under a key back through the deletions that were undone. It returns nil if this replica
+// FirstInsertion follows the row that a block has under a key back through the deletions that were undone. It returns nil if this replica
 // lacks that history.
-func (s *Side) firstInsertion(block objectstore.Hash, key []byte) (*Write, error) {
+func (s *Side) FirstInsertion(block objectstore.Hash, key []byte) (*Write, error) {
 	insert, err := s.LastWrite(block, key, Write.Inserts)
 	if err != nil {
 		return nil, err
