@@ -31,6 +31,9 @@ type Row struct {
 	independence tablerow.Independence // see IsIndependent
 }
 
+// IsTwoRows tells whether each side has inserted its own row under this generated key. No choice may mix their cells.
+func (r Row) IsTwoRows() bool { return r.collided }
+
 // Change gives the change of the row on our side. ok is false if the row stays as it is.
 func (r Row) Change() (c sqlcontract.RowChange, ok bool, err error) {
 	if tablerow.Same(r.Ours, r.Merged) {

@@ -77,7 +77,7 @@ func columnsOfBrokenIndexes(schema *plaindb.Schema, t *plaindb.Table, named []st
 }
 
 // takeColumns returns the choices that give some columns of some rows the values of a side. It takes a whole row if that loses no other
-// edit, or if the side or the result lacks it. It returns nil if the choices would change nothing.
+// edit, if the side or the result lacks it, or if each side has its own row under that key. It returns nil if the choices would change nothing.
 func takeColumns(rows []*merge.Row, columns map[string][]string, side merge.Side) (choices []merge.Choice) {
 	changes := false
 	for _, row := range rows {
@@ -104,7 +104,7 @@ func takeColumns(rows []*merge.Row, columns map[string][]string, side merge.Side
 				hasOtherEdit = true
 			}
 		}
-		if !hasOtherEdit {
+		if !hasOtherEdit || row.IsTwoRows() {
 			taken = []merge.Choice{whole}
 		}
 		choices = append(choices, taken...)

@@ -13,6 +13,17 @@ func TestUndoneDeletionsOfFilesLoseNoWork(t *testing.T) {
 	judgeAll(t, newFileStoryWithUndos, historyCount(t, 6, 1))
 }
 
+func TestRareHistoriesWithUndos(t *testing.T) {
+	tier.Needs(t, "sqlite3")
+	playAll(t, newFileStoryWithUndos, map[string]uint64{
+		"a restored row in commits that are merged one by one":            109507551867850,
+		"a restored row after a dropped column was left out":              47626398280989,
+		"an edit of a row that the source has deleted and restored":       52274119592688,
+		"a deletion against an edit, of a row that the base has restored": 52274119592760,
+		"a choice about a foreign key after a choice between two rows":    47626398281159,
+	})
+}
+
 // newFileStoryWithUndos has only merges, because a rebase may stop at a deletion before it comes to the revert.
 func newFileStoryWithUndos(seed uint64) story {
 	s := newFileStory(seed)

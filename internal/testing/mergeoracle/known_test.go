@@ -16,15 +16,6 @@ var knownFailures = map[deployment]map[uint64]string{
 	onHost:   {148424272626427: "a merge back after a migration is refused, as if main had got another block"},
 }
 
-// knownUndoFailures has the histories of TestUndoneDeletionsOfFilesLoseNoWork, with what goes wrong in them.
-var knownUndoFailures = map[uint64]string{
-	109507551867850: "a conflict shows a restored row as deleted, and it stays although the deletion is chosen",
-	47626398280989:  "a conflict shows a restored row as deleted, and it stays although the deletion is chosen",
-	52274119592688:  "a conflict shows a restored row as deleted, and keeping the edited row doubles it",
-	52274119592760:  "the edit of a restored row wins against its deletion without a question",
-	47626398281159:  "a choice about a foreign key gives a kept row the parent of the rejected row with its key",
-}
-
 // knownShopFailures has the histories of TestShopsKeepTheLaws, with the ways in which they fail.
 var knownShopFailures = map[uint64]string{
 	258308531391717: "merge plain",                            // a merge back asks again, after a migration and two changes of one key
@@ -79,17 +70,6 @@ func TestKnownFailuresStillFail(t *testing.T) {
 
 	for seed := range knownShopFailures {
 		o.checkStillFails(seed)
-	}
-}
-
-func TestKnownFailuresOfUndosStillFail(t *testing.T) {
-	tier.Slow(t)
-	tier.Needs(t, "sqlite3")
-	o := &oracle{t: t}
-	for seed := range knownUndoFailures {
-		if o.play(newFileStoryWithUndos(seed)).err == nil {
-			t.Errorf("remove %d from knownUndoFailures, because it passes", seed)
-		}
 	}
 }
 
