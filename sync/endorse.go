@@ -44,7 +44,7 @@ func (h *Server) endorse(w http.ResponseWriter, r *http.Request) {
 		data, err = wire.Marshal(signature)
 	}
 	if err != nil {
-		h.fails(w, &asked{}, err)
+		h.fails(w, &asked{Request: r}, err)
 		return
 	}
 	_, _ = w.Write(data)

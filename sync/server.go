@@ -7,6 +7,7 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -70,7 +71,7 @@ type Options struct {
 	// Ending ends when the server stops, so that clients who watch a ledger can go. nil: never.
 	Ending context.Context
 	// Failed is called if an answer was cut off by an error of this machine or of the connection.
-	// It may be nil.
+	// The error matches context.Canceled if the client has disconnected. It may be nil.
 	Failed func(place string, err error)
 }
 
@@ -416,8 +417,20 @@ func (h *Server) fails(w http.ResponseWriter, a *asked, err error) {
 		h.refuse(w, http.StatusBadRequest, f)
 		return
 	}
-	h.Failed(a.place, err)
+	h.reportFailure(a, err)
+	if a.Context().Err() != nil {
+		h.refuse(w, http.StatusServiceUnavailable, fault.New(fault.Unreachable, "Try again.", "the request was cancelled"))
+		return
+	}
 	h.refuse(w, http.StatusInternalServerError, fault.New(fault.Unreachable, "Try again later.", "the server has a problem with its disk or memory"))
+}
+
+// reportFailure calls Failed. It adds the cancellation of the request to the error, which may only speak of a broken pipe.
+func (h *Server) reportFailure(a *asked, err error) {
+	if cancelled := a.Context().Err(); cancelled != nil && !errors.Is(err, cancelled) {
+		err = fmt.Errorf("%w: %w", cancelled, err)
+	}
+	h.Failed(a.place, err)
 }
 
 func (h *Server) fetch(w http.ResponseWriter, a *asked) {
@@ -553,7 +566,7 @@ func (h *Server) blocks(w http.ResponseWriter, a *asked) {
 // completes ends an answer so that the client notices if it was cut off.
 func (h *Server) completes(a *asked, err error) {
 	if err != nil {
-		h.Failed(a.place, err)
+		h.reportFailure(a, err)
 		panic(http.ErrAbortHandler)
 	}
 }

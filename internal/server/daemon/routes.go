@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"net/http"
@@ -119,8 +120,12 @@ func (s *server) tokenKey(r *http.Request) ([]byte, error) {
 	return client.Key, err
 }
 
-// logFailure logs an internal error of a request.
+// logFailure logs why a request got no complete response. It is no error of this server if the client has disconnected.
 func (s *server) logFailure(place string, err error) {
+	if errors.Is(err, context.Canceled) {
+		s.Log.Info("a request was cancelled", "place", place, "cause", err)
+		return
+	}
 	s.Log.Error("a response was cut off", "place", place, "error", err)
 }
 
