@@ -18,7 +18,7 @@ type Peer = replicate.Peer
 // is the producer, the link runs them. A refused request comes back with the reason, and request.Kept lists it.
 //
 // Edits that have waited in this replica are planned as by [Repository.PushWork]. What a plan keeps here is reported once, and is sent when
-// its conflicts are resolved.
+// its conflicts are resolved, or new blocks have ended them.
 //
 // The node's key authenticates the link to the other replica; with a nil key the link is anonymous and only
 // fetches. The link calls tell with the result of each fetch and push; tell may be nil.

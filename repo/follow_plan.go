@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -15,7 +16,8 @@ import (
 )
 
 // A link gives the edits that have waited in this replica the plan of a push. It does not plan the calls of actions alone, because a push sends
-// them in any case. It plans again only when the waiting work has changed, or its conflicts are resolved.
+// them in any case. It plans again only when the waiting work has changed, when its conflicts are resolved, or when a
+// new block may have ended them.
 
 // workMadeHere returns the transactions and units among some requests that were made in this replica, and that no server has.
 func (p linkRequests) workMadeHere(list []request.Status) ([]request.Status, error) {
@@ -51,7 +53,15 @@ func (p linkRequests) planAndSend(ctx context.Context, offered []request.Status)
 	if err != nil {
 		return Fetched{}, nil, err
 	}
-	if p.outbox.holdsExactly(work) {
+	heads, err := p.headsOf(work) // before the plan, so that a block which arrives meanwhile leads to another one
+	if err != nil {
+		return Fetched{}, nil, err
+	}
+	hasOutdatedConflicts, err := p.hasOutdatedConflicts(heads)
+	if err != nil {
+		return Fetched{}, nil, err
+	}
+	if p.outbox.holdsExactly(work) && !hasOutdatedConflicts {
 		isHeld := slicesx.Set(idsOf(work))
 		return p.send(ctx, slices.DeleteFunc(slices.Clone(offered), func(st request.Status) bool { return isHeld[st.ID] }))
 	}
@@ -83,9 +93,44 @@ func (p linkRequests) planAndSend(ctx context.Context, offered []request.Status)
 	if news := p.unreported(x.planned); len(news.Answers)+len(news.Plans) > 0 {
 		p.tell(news)
 	}
-	p.outbox.hold(x.planned.held)
+	p.outbox.hold(x.planned.held, heads)
 	p.changed.Send() // for AwaitForwarded
 	return x.did.Fetched, retry, errors.Join(err, p.reportAnswers(x.did, retry))
+}
+
+// headsOf returns the present heads of the branches of some requests.
+func (p linkRequests) headsOf(work []request.Status) (map[branch.ID]objectstore.Hash, error) {
+	heads := map[branch.ID]objectstore.Hash{}
+	for _, st := range work {
+		id := st.Request.BranchID()
+		if _, isRead := heads[id]; isRead {
+			continue
+		}
+		head, err := branch.Head(p.ledger.Store(), id)
+		if err != nil {
+			return nil, err
+		}
+		heads[id] = head
+	}
+	return heads, nil
+}
+
+// hasOutdatedConflicts reports whether a branch with open conflicts of a push has moved since the link's last plan. A branch whose
+// conflicts the user has put off with an abort does not count, because a plan would open them again.
+func (p linkRequests) hasOutdatedConflicts(heads map[branch.ID]objectstore.Hash) (bool, error) {
+	for id, head := range heads {
+		if p.outbox.plannedHead(id) == head {
+			continue
+		}
+		plan, _, err := openPlanOf(p.ledger, id)
+		if err != nil {
+			return false, err
+		}
+		if plan.Operation == opPush {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 // planOthersWork plans the edits that were made here with other keys than the link's. The link cannot sign for them, so their work stays here

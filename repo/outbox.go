@@ -5,6 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -18,9 +19,10 @@ type outbox struct {
 	// linkWaiters counts the running calls of AwaitForwarded.
 	linkWaiters atomic.Int32
 
-	mu      sync.Mutex                // guards the following fields; it is taken after the turn
-	awaited map[objectstore.Hash]bool // the requests whose authors wait for the producer's answer now
-	held    map[objectstore.Hash]bool // the requests that the last plan of a link has kept here
+	mu      sync.Mutex                     // guards the following fields; it is taken after the turn
+	awaited map[objectstore.Hash]bool      // the requests whose authors wait for the producer's answer now
+	held    map[objectstore.Hash]bool      // the requests that the last plan of a link has kept here
+	heads   map[branch.ID]objectstore.Hash // of their branches, when that plan began
 }
 
 func newOutbox() outbox {
@@ -79,10 +81,11 @@ func (o *outbox) hasWaiters() bool {
 	return len(o.awaited) > 0 || o.linkWaiters.Load() > 0
 }
 
-// hold replaces the held requests.
-func (o *outbox) hold(list []request.Status) {
+// hold replaces the held requests, and the heads on which they were planned.
+func (o *outbox) hold(list []request.Status, heads map[branch.ID]objectstore.Hash) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	o.heads = heads
 	o.held = map[objectstore.Hash]bool{}
 	for _, st := range list {
 		o.held[st.ID] = true
@@ -102,6 +105,13 @@ func (o *outbox) isHeld(id objectstore.Hash) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.held[id]
+}
+
+// plannedHead returns the head of a branch before the last plan of a link, or zero.
+func (o *outbox) plannedHead(id branch.ID) objectstore.Hash {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.heads[id]
 }
 
 // holdsExactly reports whether a list has the held requests and no others.

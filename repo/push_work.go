@@ -342,7 +342,7 @@ func (r *Repository) settlePush(ctx context.Context, by signer, choices []reques
 
 	res.Waits = len(res.Conflicts) == 0
 	if res.Waits {
-		r.outbox.hold(nil) // a link plans the work again
+		r.outbox.hold(nil, nil) // a link plans the work again
 	}
 	if !res.Waits && res.Source != p.open.Source {
 		return res, r.openPushConflicts(ctx, by, res, startMerge(MergeOptions{Careful: p.Careful}))

@@ -36,7 +36,7 @@ automatically, and also connects to some servers listed by aergo peers. If the r
 branch, send it once with aergo push.
 
 Edits that have waited in this replica are checked as by aergo push. What it would keep here stays,
-and is logged once. After aergo resolve it is sent automatically.`,
+and is logged once. It is sent automatically after aergo resolve, or if new blocks end its conflicts.`,
 	}
 }
 
