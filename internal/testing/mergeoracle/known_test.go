@@ -16,6 +16,11 @@ var knownFailures = map[deployment]map[uint64]string{
 	onHost:   {148424272626427: "a merge back after a migration is refused, as if main had got another block"},
 }
 
+// knownUndoFailures has the histories of TestUndoneDeletionsOfFilesLoseNoWork, with what goes wrong in them.
+var knownUndoFailures = map[uint64]string{
+	224240421945820: "a crosswise merge takes a restored row for a new one, and stops without a conflict to resolve",
+}
+
 // knownShopFailures has the histories of TestShopsKeepTheLaws, with the ways in which they fail.
 var knownShopFailures = map[uint64]string{
 	258308531391717: "merge plain",                            // a merge back asks again, after a migration and two changes of one key
@@ -70,6 +75,17 @@ func TestKnownFailuresStillFail(t *testing.T) {
 
 	for seed := range knownShopFailures {
 		o.checkStillFails(seed)
+	}
+}
+
+func TestKnownFailuresOfUndosStillFail(t *testing.T) {
+	tier.Slow(t)
+	tier.Needs(t, "sqlite3")
+	o := &oracle{t: t}
+	for seed := range knownUndoFailures {
+		if o.play(newFileStoryWithUndos(seed)).err == nil {
+			t.Errorf("remove %d from knownUndoFailures, because it passes", seed)
+		}
 	}
 }
 
