@@ -5,11 +5,11 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"unicode"
 	"unicode/utf8"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -33,7 +33,7 @@ const (
 
 // Check fails unless the place can be shown to a person as the argument of a command.
 func (a Archive) Check() error {
-	unprintable := func(r rune) bool { return !unicode.IsPrint(r) || r == utf8.RuneError }
+	unprintable := func(r rune) bool { return !unicode15.IsPrint(r) || r == utf8.RuneError }
 	if a.Place == "" || a.Place[0] == '-' || len(a.Place) > maxPlace || strings.ContainsFunc(a.Place, unprintable) {
 		return fault.New(fault.InvalidArgument, "Choose another name.", "the name of an archive must be printable, have 1 to %d bytes, and not begin with a hyphen", maxPlace)
 	}

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 )
 
 // Name is the local name of a branch. Others know a branch by its ID until the directory
@@ -31,7 +32,7 @@ func ParseName(s string) (Name, error) {
 	if len(s) > MaxName {
 		return bad("it has more than 100 characters")
 	}
-	if s == "HEAD" || Name(s) != Main && strings.EqualFold(s, string(Main)) {
+	if s == "HEAD" || Name(s) != Main && unicode15.EqualFold(s, string(Main)) {
 		return bad("it would be taken for HEAD or main")
 	}
 	for _, c := range []byte(s) {

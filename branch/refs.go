@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/memo"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -112,7 +113,7 @@ func Branches(refs objectstore.Refs) ([]Record, error) {
 // InOtherCase returns the name of a branch that differs from name only in case, or "".
 func InOtherCase(refs objectstore.Refs, name string) (other Name, err error) {
 	err = refs.Refs(refBranch, func(ref string, _ []byte) error {
-		if has := ref[len(refBranch):]; has != name && strings.EqualFold(has, name) {
+		if has := ref[len(refBranch):]; has != name && unicode15.EqualFold(has, name) {
 			other = Name(has)
 		}
 		return nil

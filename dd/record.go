@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore/object"
 )
@@ -163,7 +164,7 @@ func covering(target string) []string {
 // CheckIdentityName checks the name of an identity: the rule is that of branches, but
 // without "/" and capitals. It must not look like an account.
 func CheckIdentityName(name string) error {
-	if err := checkName(name); err != nil || strings.Contains(name, "/") || strings.HasPrefix(name, "ag1") || name != strings.ToLower(name) {
+	if err := checkName(name); err != nil || strings.Contains(name, "/") || strings.HasPrefix(name, "ag1") || name != unicode15.ToLower(name) {
 		return fault.New(fault.InvalidValue, "use a name like bob or berlin-till-2",
 			"%q is not a valid name for an identity: only a-z, 0-9 and . _ - are allowed, beginning with a letter or digit, but not with ag1", name)
 	}
@@ -213,7 +214,7 @@ func branchID(ledger object.Hash, creator object.Account, salt object.Hash) (obj
 
 // checkName checks the name of a branch or tag.
 func checkName(name string) error {
-	good := name != "" && len(name) <= maxName && !strings.Contains(name, "..") && name != "HEAD" && (name == mainBranch || !strings.EqualFold(name, mainBranch))
+	good := name != "" && len(name) <= maxName && !strings.Contains(name, "..") && name != "HEAD" && (name == mainBranch || !unicode15.EqualFold(name, mainBranch))
 	for _, c := range []byte(name) {
 		good = good && (c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || strings.IndexByte("._/-", c) >= 0)
 	}

@@ -2,10 +2,10 @@ package dd
 
 import (
 	"fmt"
-	"strings"
 	"unicode/utf8"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
@@ -92,11 +92,11 @@ func (s State) CheckNewName(name string) error {
 }
 
 func (s State) checkCapitals(name string) error {
-	if name == strings.ToLower(name) {
+	if name == unicode15.ToLower(name) {
 		return nil
 	}
 	if err := s.needsEngine2("a capital letter in a name"); fault.Is(err, fault.NeedsEngine2) {
-		return fault.New(fault.InvalidRefName, "Write "+strings.ToLower(name)+". "+fault.Of(err).Next, "%q is not a valid name: %v", name, err)
+		return fault.New(fault.InvalidRefName, "Write "+unicode15.ToLower(name)+". "+fault.Of(err).Next, "%q is not a valid name: %v", name, err)
 	} else if err != nil {
 		return err
 	}

@@ -6,10 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"unicode"
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -86,7 +86,7 @@ func (f *Refusal) check() error {
 		return nil
 	}
 	for _, text := range []string{f.Text, f.Next} {
-		if len(text) > maxReason || strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) && r != '\n' }) {
+		if len(text) > maxReason || strings.ContainsFunc(text, func(r rune) bool { return !unicode15.IsPrint(r) && r != '\n' }) {
 			return errors.New("the text of its refusal is not valid")
 		}
 	}
@@ -108,7 +108,7 @@ func RefusalOf(err error) *Refusal {
 	}
 	plain := func(s string) string {
 		s = strings.Map(func(r rune) rune {
-			if !unicode.IsPrint(r) && r != '\n' {
+			if !unicode15.IsPrint(r) && r != '\n' {
 				return -1
 			}
 			return r

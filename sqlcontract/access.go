@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/access"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/deployplan"
@@ -110,7 +111,7 @@ func (e *Engine) readRules(state *prolly.Map) (*access.Rules, error) {
 
 // mayHaveReadRules saves compiling most contracts.
 func mayHaveReadRules(source string) bool {
-	_, rest, _ := strings.Cut(strings.ToUpper(source), "READ")
+	_, rest, _ := strings.Cut(unicode15.ToUpper(source), "READ")
 	return strings.Contains(rest, "RULE")
 }
 

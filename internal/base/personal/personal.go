@@ -7,7 +7,11 @@
 // somebody else. The rule belongs to engine 3, and cannot change.
 package personal
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
+)
 
 const (
 	marker        = "by_"
@@ -52,5 +56,5 @@ func Name[Account ~string](account Account, name string) string {
 // NamesTable reports whether a user's text is the name of a table, with or without its contract. The table of a personal contract must be
 // named with it, because anybody could otherwise change what a name means.
 func NamesTable(text, contract, table string) bool {
-	return strings.EqualFold(text, contract+"."+table) || strings.EqualFold(text, table) && !Is(contract)
+	return unicode15.EqualFold(text, contract+"."+table) || unicode15.EqualFold(text, table) && !Is(contract)
 }

@@ -1,12 +1,12 @@
 package aergosql
 
-import "strings"
+import "github.com/aergo-git/aergo-git/internal/base/unicode15"
 
 // checkFence refuses constructs that the authorizer does not see but the words show.
 func (s *Source) checkFence() error {
 	for i, t := range s.Tokens {
 		if t.Kind == Quoted && s.Op(i+1, ".") {
-			if err := s.checkPrefix(i, strings.ToUpper(s.Text[t.Start+1:t.End-1])); err != nil {
+			if err := s.checkPrefix(i, unicode15.ToUpper(s.Text[t.Start+1:t.End-1])); err != nil {
 				return err
 			}
 		}

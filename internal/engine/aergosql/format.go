@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 )
 
 // Format lays out a contract or a file of tests: keywords in capitals, two blanks for
@@ -75,7 +77,7 @@ func (f *formatter) read(name, text string) error {
 				x.text = strings.TrimRight(s, " \t\r\f\v")
 			}
 			if t.Kind == Word && !(len(f.list) > 0 && f.list[len(f.list)-1].text == ".") { // :row.end is a name
-				x.upper = strings.ToUpper(s)
+				x.upper = unicode15.ToUpper(s)
 			}
 			f.list = append(f.list, x)
 			lines, blank = 0, false
@@ -485,7 +487,7 @@ func EqualTokens(a, b string) error {
 	same := len(x.list) == len(y.list)
 	for i := 0; same && i < len(x.list); i++ {
 		p, q := x.list[i], y.list[i]
-		same = p.kind == q.kind && p.comment == q.comment && (p.text == q.text || p.kind == Word && strings.EqualFold(p.text, q.text))
+		same = p.kind == q.kind && p.comment == q.comment && (p.text == q.text || p.kind == Word && unicode15.EqualFold(p.text, q.text))
 	}
 	if !same {
 		return fmt.Errorf("the file was not formatted, because that would change its meaning")

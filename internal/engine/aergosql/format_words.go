@@ -1,6 +1,6 @@
 package aergosql
 
-import "strings"
+import "github.com/aergo-git/aergo-git/internal/base/unicode15"
 
 // keywords capitalizes keywords: SQLite's reserved words, which cannot be names, and
 // AERGOSQL's own words where the grammar expects them. Other words, such as DESC or the type
@@ -91,7 +91,7 @@ func statementWord(w string) bool {
 // ReservedWord tells whether SQLite refuses the word, in any case, as a name without quotes
 // (https://sqlite.org/lang_keywords.html; parse.y lists the keywords that may be names).
 func ReservedWord(w string) bool {
-	switch strings.ToUpper(w) {
+	switch unicode15.ToUpper(w) {
 	case "ADD", "ALL", "ALTER", "AND", "AS", "AUTOINCREMENT", "BETWEEN", "CASE", "CHECK", "COLLATE", "COMMIT", "CONSTRAINT", "CREATE", "DEFAULT",
 		"DEFERRABLE", "DELETE", "DISTINCT", "DROP", "ELSE", "ESCAPE", "EXCEPT", "EXISTS", "FOREIGN", "FROM", "GROUP", "HAVING", "IN", "INDEX",
 		"INSERT", "INTERSECT", "INTO", "IS", "ISNULL", "JOIN", "LIMIT", "NOT", "NOTHING", "NOTNULL", "NULL", "ON", "OR", "ORDER", "PRIMARY",

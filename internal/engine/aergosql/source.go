@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 )
 
 // Error codes of texts that are refused by their words alone.
@@ -42,7 +43,7 @@ func DialectOf(text string) int {
 			text = text[n:]
 			k, n = Next(text)
 		}
-		if !strings.EqualFold(text[:n], word) {
+		if !unicode15.EqualFold(text[:n], word) {
 			return 1
 		}
 		text = text[n:]
@@ -255,7 +256,7 @@ func (s *Source) Upper(i int) string {
 	if i < 0 || i >= len(s.Tokens) || s.Tokens[i].Kind != Word || s.Op(i-1, ".") {
 		return ""
 	}
-	return strings.ToUpper(s.Val(i))
+	return unicode15.ToUpper(s.Val(i))
 }
 
 // Has tells whether the tokens from i on are these words, which are in upper case.

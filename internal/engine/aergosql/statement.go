@@ -2,13 +2,14 @@ package aergosql
 
 import (
 	"slices"
-	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 )
 
 // Verb returns the word, in upper case, that tells what a statement does: its first token, or the INSERT, REPLACE, UPDATE or DELETE
 // after its WITH clause. token returns the text of a token, and "" after the last one.
 func Verb(token func(i int) string) string {
-	first := strings.ToUpper(token(0))
+	first := unicode15.ToUpper(token(0))
 	for i, depth := 1, 0; first == "WITH" && token(i) != ""; i++ {
 		switch word := token(i); {
 		case word == "(":
@@ -16,7 +17,7 @@ func Verb(token func(i int) string) string {
 		case word == ")":
 			depth--
 		case depth == 0 && token(i-1) == ")":
-			switch word = strings.ToUpper(word); word {
+			switch word = unicode15.ToUpper(word); word {
 			case "INSERT", "REPLACE", "UPDATE", "DELETE":
 				return word
 			case "SELECT", "VALUES":
@@ -39,8 +40,8 @@ type Splitter struct {
 
 // Ends takes the text of the next token, and reports whether it is the semicolon that ends a statement.
 func (s *Splitter) Ends(token string) bool {
-	is := func(word string) bool { return strings.EqualFold(token, word) }
-	closed := strings.EqualFold(s.last, "END") && (s.before == ";" || strings.EqualFold(s.before, "BEGIN"))
+	is := func(word string) bool { return unicode15.EqualFold(token, word) }
+	closed := unicode15.EqualFold(s.last, "END") && (s.before == ";" || unicode15.EqualFold(s.before, "BEGIN"))
 	switch {
 	case token == ";" && (!s.inBody || closed):
 		*s = Splitter{}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 )
 
 // Kind is the class of a token. The classes follow SQLite's own tokenizer (tokenize.c,
@@ -88,7 +89,7 @@ func scan(src string, casts bool) iter.Seq[Token] {
 			if casts && (k == Variable || k == Bad) {
 				k, n = beforeCast(src[at:], k, n)
 			}
-			if k == Variable && strings.HasPrefix(src[at:], "$$") && strings.EqualFold(before, "SCRIPT") && strings.EqualFold(last, "AS") {
+			if k == Variable && strings.HasPrefix(src[at:], "$$") && unicode15.EqualFold(before, "SCRIPT") && unicode15.EqualFold(last, "AS") {
 				k, n = script(src[at:])
 			}
 			if k != Space {

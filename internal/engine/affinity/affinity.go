@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 )
 
 // Escape begins the text that stands for a value which is no cell: +Inf, -Inf, -0, or x and the hexadecimal bytes of a text that is not UTF-8, has
@@ -62,7 +64,7 @@ func IsLoose(typ string) bool { return strings.HasPrefix(typ, loose) }
 
 // Of returns the affinity of a declared type, by the rules of https://sqlite.org/datatype3.html.
 func Of(declared string) Type {
-	declared = strings.ToUpper(declared)
+	declared = unicode15.ToUpper(declared)
 	has := func(part string) bool { return strings.Contains(declared, part) }
 	switch {
 	case has("INT"):

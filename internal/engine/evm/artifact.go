@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 )
 
 // Artifact is a contract or an interface, as a Solidity compiler wrote it.
@@ -118,7 +119,7 @@ func valid(params []param) bool {
 
 // Name turns a name of Solidity into one of AERGOSQL: balanceOf becomes balance_of.
 func Name(solidity string) string {
-	name := strings.ToLower(wordStart.ReplaceAllString(solidity, "$1${3}_$2$4"))
+	name := unicode15.ToLower(wordStart.ReplaceAllString(solidity, "$1${3}_$2$4"))
 	name = strings.Trim(strings.ReplaceAll(name, "$", "_"), "_")
 	if name != "" && name[0] <= '9' {
 		name = "n" + name

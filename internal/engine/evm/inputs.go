@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 )
 
 // Inputs has the parameters of a Solidity function, by their names in its action. It converts what people write to SQL values
@@ -60,9 +62,9 @@ func (in Inputs) Text(name, text string) string { return in[name].text(text) }
 
 func (p param) text(text string) string {
 	switch {
-	case p.Type == "bool" && strings.EqualFold(text, "true"):
+	case p.Type == "bool" && unicode15.EqualFold(text, "true"):
 		return "1"
-	case p.Type == "bool" && strings.EqualFold(text, "false"):
+	case p.Type == "bool" && unicode15.EqualFold(text, "false"):
 		return "0"
 	}
 	return text

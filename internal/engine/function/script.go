@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/wasm"
 )
 
@@ -169,7 +170,7 @@ func CutCharacter(source string, args []any, result any) bool {
 	}
 	return !slices.ContainsFunc(append([]any{source}, args...), func(input any) bool {
 		_, isBlob := input.([]byte)
-		text := strings.ToLower(fmt.Sprint(input))
+		text := unicode15.ToLower(fmt.Sprint(input))
 		return isBlob || strings.Contains(text, "\ufffd") || strings.Contains(text, "fffd") || strings.Contains(text, "65533")
 	})
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
@@ -136,7 +137,7 @@ func (a Action) parameters() (list []parameter) {
 		if !plainType().MatchString(typ) {
 			return nil
 		}
-		typ = strings.NewReplacer(" ( ", "(", " , ", ",", " )", ")").Replace(strings.ToUpper(typ))
+		typ = strings.NewReplacer(" ( ", "(", " , ", ",", " )", ")").Replace(unicode15.ToUpper(typ))
 		list = append(list, parameter{name: name, typ: typ, isOptional: isOptional, hasDefault: isOptional && fallback != "null"})
 	}
 	return list

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
@@ -75,7 +76,7 @@ func (actions Actions) IsOfImport(name string) bool {
 // forEditors returns the text of an action with the role Editor in place of OWNER.
 func (a Action) forEditors() string {
 	tokens := aergosql.Split(a.Text)
-	word := func(i int) string { return strings.ToUpper(a.Text[tokens[i].Start:tokens[i].End]) }
+	word := func(i int) string { return unicode15.ToUpper(a.Text[tokens[i].Start:tokens[i].End]) }
 	for i := 0; i+2 < len(tokens); i++ {
 		if word(i) == "OWNER" && word(i+1) == "AS" && word(i+2) == "BEGIN" {
 			return a.Text[:tokens[i].Start] + editorRole + a.Text[tokens[i].End:]

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
 
@@ -39,7 +40,7 @@ func (t Sized) formatArray(cells []any, zone string) (string, error) {
 			return "NULL"
 		}
 		text, err := t.element().Output(cells[i], zone)
-		if c.check(err); text == "" || strings.EqualFold(text, "NULL") || strings.ContainsAny(text, `{},"\`+blanks) {
+		if c.check(err); text == "" || unicode15.EqualFold(text, "NULL") || strings.ContainsAny(text, `{},"\`+blanks) {
 			return `"` + elementEscapes.Replace(text) + `"`
 		}
 		return text
@@ -132,7 +133,7 @@ func cutElement(text string) (element any, rest string, ok bool) {
 			value = append(value, b)
 		default:
 			word := string(value[:max(escaped, len(bytes.TrimRight(value, blanks)))])
-			if escaped == 0 && strings.EqualFold(word, "NULL") {
+			if escaped == 0 && unicode15.EqualFold(word, "NULL") {
 				return nil, text[i:], true
 			}
 			return word, text[i:], word != ""

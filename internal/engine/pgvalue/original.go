@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
@@ -105,8 +106,8 @@ func (r *restorer) list(depth int) (items []string) {
 			token = synonyms[lower(token)]
 		case r.peek() == "(" && synonyms[lower(token)+"()"] != "":
 			token = synonyms[lower(token)+"()"]
-		case r.peek() == ")" && castNames[strings.ToUpper(token)] != "" && before == "as":
-			token = castNames[strings.ToUpper(token)]
+		case r.peek() == ")" && castNames[unicode15.ToUpper(token)] != "" && before == "as":
+			token = castNames[unicode15.ToUpper(token)]
 		case token == "::":
 			_, name := r.take()
 			token += cmp.Or(castNames[name], lower(name))

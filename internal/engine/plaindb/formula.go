@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/affinity"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
@@ -79,7 +80,7 @@ func listAfter(keyword, sql string) (items []string, rest string) {
 	for i := 1; i < len(tokens); i++ {
 		word, previous := sql[tokens[i].Start:tokens[i].End], tokens[i-1]
 		if depth == 0 {
-			if word == "(" && (keyword == "" || strings.EqualFold(sql[previous.Start:previous.End], keyword)) {
+			if word == "(" && (keyword == "" || unicode15.EqualFold(sql[previous.Start:previous.End], keyword)) {
 				depth, first = 1, i+1
 			}
 			continue

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/affinity"
 )
 
@@ -12,9 +13,9 @@ var quotedText = lazyregexp.New(`^('([^']|'')*'|"[^"]*")$`)
 // constant returns the cell of a DEFAULT that is a literal, and otherwise nil. Rows leave it out, so ADD COLUMN changes none of them.
 func constant(a affinity.Type, sql string) any {
 	switch {
-	case strings.EqualFold(sql, "true"):
+	case unicode15.EqualFold(sql, "true"):
 		return a.Parse("1")
-	case strings.EqualFold(sql, "false"):
+	case unicode15.EqualFold(sql, "false"):
 		return a.Parse("0")
 	case affinity.IsNumber(sql):
 		return a.Parse(sql)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/affinity"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
@@ -77,12 +78,12 @@ func varies(function string) bool {
 func callsOutsideDefault(sql, function string) bool {
 	words, depth := wordsOf(sql), 0
 	for i := 1; i < len(words)-1; i++ {
-		switch inDefault := depth > 0 || strings.EqualFold(words[i-1], "DEFAULT"); {
+		switch inDefault := depth > 0 || unicode15.EqualFold(words[i-1], "DEFAULT"); {
 		case inDefault && words[i] == "(":
 			depth++
 		case depth > 0 && words[i] == ")":
 			depth--
-		case !inDefault && strings.EqualFold(unquote(words[i]), function) && (words[i+1] == "(" || strings.HasPrefix(aergosql.Fold(words[i]), "current_")):
+		case !inDefault && unicode15.EqualFold(unquote(words[i]), function) && (words[i+1] == "(" || strings.HasPrefix(aergosql.Fold(words[i]), "current_")):
 			return true
 		}
 	}

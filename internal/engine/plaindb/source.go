@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
@@ -102,8 +103,8 @@ func (d *definition) add(sql string, words []string) {
 		}
 	} else if words[0] == "ROWID" {
 		d.byRowid[aergosql.Fold(unquote(words[2]))] = true
-	} else if strings.EqualFold(words[0], "CREATE") {
-		if len(words) > 3 && (strings.EqualFold(words[1], "UNIQUE") || strings.EqualFold(words[1], "VIRTUAL")) {
+	} else if unicode15.EqualFold(words[0], "CREATE") {
+		if len(words) > 3 && (unicode15.EqualFold(words[1], "UNIQUE") || unicode15.EqualFold(words[1], "VIRTUAL")) {
 			words = words[1:]
 		}
 		if kind := aergosql.Fold(words[1]); slices.Contains([]string{"table", "index", "view", "trigger"}, kind) {

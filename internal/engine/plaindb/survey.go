@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlitepage"
@@ -185,7 +185,7 @@ func (t *Table) hasOrdinaryKey(conn *sqlite.Conn) (bool, error) {
 	err = conn.Each("SELECT cid, coll FROM pragma_index_xinfo(?1) WHERE key", func(row *sqlite.Stmt) error {
 		i := int(row.ColumnInt64(0))
 		columns = append(columns, i)
-		hasOtherCollation = hasOtherCollation || i < 0 || !strings.EqualFold(row.ColumnText(1), t.Columns[i].Collation)
+		hasOtherCollation = hasOtherCollation || i < 0 || !unicode15.EqualFold(row.ColumnText(1), t.Columns[i].Collation)
 		return nil
 	}, index)
 	return slices.Equal(columns, t.Key) && !hasOtherCollation, err

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/affinity"
@@ -63,7 +64,7 @@ func (t *Table) ForbidsTwin(values []any) bool {
 
 // KeyIsCollated reports whether a column of the key has a collation, under which different texts are equal.
 func (t *Table) KeyIsCollated() bool {
-	return slices.ContainsFunc(t.Key, func(i int) bool { return !strings.EqualFold(cmp.Or(t.Columns[i].Collation, "BINARY"), "BINARY") })
+	return slices.ContainsFunc(t.Key, func(i int) bool { return !unicode15.EqualFold(cmp.Or(t.Columns[i].Collation, "BINARY"), "BINARY") })
 }
 
 // HasAutoincrement reports whether the key has AUTOINCREMENT.
@@ -97,7 +98,7 @@ func readTable(conn *sqlite.Conn, o sqlite.SchemaRow, byRowid bool) (*Table, err
 	withoutRowid, strict := optionsOf(o.SQL)
 	err := conn.Each("PRAGMA table_xinfo("+quote(t.Name)+")", func(row *sqlite.Stmt) error {
 		c := Column{Name: row.ColumnText(1), Declared: row.ColumnText(2), NotNull: row.ColumnInt64(3) != 0, Generated: row.ColumnInt64(6) != 0}
-		if c.Type = affinity.Of(c.Declared); strict && strings.EqualFold(c.Declared, "ANY") {
+		if c.Type = affinity.Of(c.Declared); strict && unicode15.EqualFold(c.Declared, "ANY") {
 			c.Type = affinity.Blob
 		}
 		collation, counts, err := conn.Collation(t.Name, c.Name)

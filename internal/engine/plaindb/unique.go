@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
@@ -40,9 +41,9 @@ func (t *Table) UniqueValues(row []any) (texts []string, err error) {
 func collated(cell any, collation string) any {
 	text, isText := cell.(string)
 	switch {
-	case isText && strings.EqualFold(collation, "NOCASE"):
+	case isText && unicode15.EqualFold(collation, "NOCASE"):
 		return aergosql.Fold(text)
-	case isText && strings.EqualFold(collation, "RTRIM"):
+	case isText && unicode15.EqualFold(collation, "RTRIM"):
 		return strings.TrimRight(text, " ")
 	}
 	return cell

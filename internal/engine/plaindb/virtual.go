@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
@@ -33,7 +34,7 @@ var builtinTokenizer = lazyregexp.New(`^\W*(porter\W*$|(porter\W+)?(unicode61|as
 // virtualOf returns nil unless an object is a virtual table.
 func virtualOf(o sqlite.SchemaRow) *Virtual {
 	const create = "CREATE VIRTUAL "
-	if len(o.SQL) < len(create) || !strings.EqualFold(o.SQL[:len(create)], create) {
+	if len(o.SQL) < len(create) || !unicode15.EqualFold(o.SQL[:len(create)], create) {
 		return nil
 	}
 	v := &Virtual{Name: o.Name}

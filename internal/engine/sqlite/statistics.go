@@ -3,10 +3,11 @@ package sqlite
 import (
 	"fmt"
 	"math"
-	"strings"
 	"unsafe"
 
 	sqlite3 "modernc.org/sqlite/lib"
+
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 )
 
 // TableStatistics describes the rows of a table. It is estimated from a fixed number of pages, so its cost does not depend on the
@@ -134,12 +135,12 @@ func (c *Conn) storedTable(schema, name string) *sqlite3.TTable {
 	}
 	db := deref[sqlite3.Tsqlite3](c.db)
 	for _, attached := range unsafe.Slice(deref[sqlite3.TDb](db.FaDb), db.FnDb) {
-		if attached.FpSchema == 0 || !strings.EqualFold(cString(attached.FzDbSName), schema) {
+		if attached.FpSchema == 0 || !unicode15.EqualFold(cString(attached.FzDbSName), schema) {
 			continue
 		}
 		for at := deref[sqlite3.TSchema](attached.FpSchema).FtblHash.Ffirst; at != 0; at = deref[sqlite3.THashElem](at).Fnext {
 			table := deref[sqlite3.TTable](deref[sqlite3.THashElem](at).Fdata)
-			if table.FeTabType == sqlite3.TABTYP_NORM && strings.EqualFold(cString(table.FzName), name) {
+			if table.FeTabType == sqlite3.TABTYP_NORM && unicode15.EqualFold(cString(table.FzName), name) {
 				return table
 			}
 		}
@@ -158,7 +159,7 @@ func describeIndex(table *sqlite3.TTable, index *sqlite3.TIndex) IndexStatistics
 	x := IndexStatistics{Name: cString(index.FzName), Primary: index.Ftnum == table.Ftnum, Partial: index.FpPartIdxWhere != 0}
 	collations := unsafe.Slice(deref[uintptr](index.FazColl), index.FnKeyCol)
 	for i, column := range unsafe.Slice(deref[int16](index.FaiColumn), index.FnKeyCol) {
-		collation := strings.ToUpper(cString(collations[i]))
+		collation := unicode15.ToUpper(cString(collations[i]))
 		x.Columns = append(x.Columns, columnName(table, column))
 		x.Folded = x.Folded || collation == "NOCASE" || collation == "RTRIM"
 	}

@@ -4,6 +4,7 @@ import (
 	"encoding/hex"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
@@ -31,7 +32,7 @@ func Significant(sql string) []string {
 func InSchema(sql, schema string) string {
 	words := 0
 	for _, t := range aergosql.Split(sql) {
-		switch word := strings.ToUpper(sql[t.Start:t.End]); {
+		switch word := unicode15.ToUpper(sql[t.Start:t.End]); {
 		case words < 2, t.Kind == aergosql.Word && (word == "IF" || word == "NOT" || word == "EXISTS"):
 			words++ // skip IF NOT EXISTS
 		default:
@@ -56,7 +57,7 @@ func Literal(x string, k aergosql.Kind, minus bool) (v any, ok bool) {
 		b, err := hex.DecodeString(x[2 : len(x)-1])
 		return b, err == nil
 	case aergosql.Word:
-		switch strings.ToUpper(x) {
+		switch unicode15.ToUpper(x) {
 		case "NULL":
 			return nil, true
 		case "TRUE":

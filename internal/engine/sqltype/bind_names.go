@@ -3,8 +3,8 @@ package sqltype
 import (
 	"cmp"
 	"slices"
-	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
@@ -70,7 +70,7 @@ func fieldsOf(columns []Column) []field {
 func (b *binder) find(fields []field, name string) (field, bool) {
 	if b.spend(1 + len(fields)) {
 		for i := range fields {
-			if strings.EqualFold(fields[i].name, name) {
+			if unicode15.EqualFold(fields[i].name, name) {
 				return fields[i], true
 			}
 		}

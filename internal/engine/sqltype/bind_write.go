@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
@@ -73,7 +74,7 @@ func (b *binder) written(t *rangeTable, names []name) (list []*Column) {
 	for _, n := range names {
 		c := &Column{}
 		for i := 0; i < len(all) && b.spend(1); i++ {
-			if strings.EqualFold(all[i].Name, n.text) {
+			if unicode15.EqualFold(all[i].Name, n.text) {
 				c = &all[i]
 				if t.table != nil && !b.describing {
 					b.uses = append(b.uses, Use{Start: n.start, End: n.end, Table: t.table, Column: c.Name, Written: true})
@@ -141,7 +142,7 @@ func (b *binder) supplied(s *statement, t *Table) (names, defaults string) {
 		return "", ""
 	}
 	for _, c := range t.Columns {
-		if c.Supplied && b.spend(len(s.columns)) && !slices.ContainsFunc(s.columns, func(n name) bool { return strings.EqualFold(n.text, c.Name) }) {
+		if c.Supplied && b.spend(len(s.columns)) && !slices.ContainsFunc(s.columns, func(n name) bool { return unicode15.EqualFold(n.text, c.Name) }) {
 			names, defaults = names+", "+aergosql.Name(c.Name), defaults+", "+cmp.Or(c.Default, "NULL")
 		}
 	}

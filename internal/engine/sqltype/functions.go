@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
@@ -108,7 +109,7 @@ func (b *binder) function(e *expr, in *scope) value {
 				b.argument(v, s.params[min(i, len(s.params)-1)])
 			}
 		}
-		if e.text == "unixepoch" && len(args) > 1 && strings.Contains(strings.ToLower(b.sql[e.start:e.end]), "subsec") {
+		if e.text == "unixepoch" && len(args) > 1 && strings.Contains(unicode15.ToLower(b.sql[e.start:e.end]), "subsec") {
 			return value{typ: Real}
 		}
 		return value{typ: s.result, float: s.result == Real}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
@@ -87,7 +88,7 @@ func LockingOf(sql string) Locking {
 // mayLock reports whether a text has the word FOR. It is much quicker than splitting the text into tokens.
 func mayLock(sql string) bool {
 	for i := 1; i+3 < len(sql); i++ {
-		if sql[i]|0x20 == 'f' && sql[i+3] < '0' && strings.EqualFold(sql[i:i+3], "for") {
+		if sql[i]|0x20 == 'f' && sql[i+3] < '0' && unicode15.EqualFold(sql[i:i+3], "for") {
 			return true
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
@@ -61,7 +62,7 @@ func (l Locking) LimitQuery(s *LockingSelect) Excerpt {
 	for i := l.tokenAt(part.start); i < l.tokenAt(part.end); i++ {
 		t := l.tokens[i]
 		depth += l.nesting(i)
-		if depth == 0 && strings.EqualFold(l.SQL[t.Start:t.End], "OFFSET") {
+		if depth == 0 && unicode15.EqualFold(l.SQL[t.Start:t.End], "OFFSET") {
 			l.copyTo(&x, span{part.start, t.Start})
 			x.SQL, part.start = x.SQL+",", t.End
 		}

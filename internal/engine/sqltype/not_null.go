@@ -2,7 +2,8 @@ package sqltype
 
 import (
 	"slices"
-	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 )
 
 // NotNull has the places where a parameter is written to a NOT NULL column or compared with one. There, a nil slice
@@ -61,6 +62,6 @@ func isNotNullBlob(e *expr) bool {
 		return false
 	}
 	return slices.ContainsFunc(read.table.table.Columns, func(c Column) bool {
-		return c.NotNull && c.Type == Blob && strings.EqualFold(c.Name, read.column)
+		return c.NotNull && c.Type == Blob && unicode15.EqualFold(c.Name, read.column)
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
@@ -305,7 +306,7 @@ func (b *binder) checkGroups(a *arm, in *scope, r *relation, order []*expr) {
 		switch {
 		case e == nil, !b.spend(len(e.reads) * len(in.tables)), known.has(e.reads), isAggregate(e), texts[b.normalized(e)]:
 		case e.kind == columnExpr && e.table.text == "" && slices.ContainsFunc(in.aliases, func(f field) bool {
-			return strings.EqualFold(f.name, e.text) && f.at != e && slices.Equal(f.at.reads, e.reads)
+			return unicode15.EqualFold(f.name, e.text) && f.at != e && slices.Equal(f.at.reads, e.reads)
 		}):
 		case e.kind == columnExpr, e.kind == starExpr, e.query != nil:
 			at := slices.IndexFunc(e.reads, func(r columnRead) bool { return !known.has([]columnRead{r}) })

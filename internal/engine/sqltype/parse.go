@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
@@ -101,7 +102,7 @@ func (p *parser) peek(n int) (aergosql.Kind, string) {
 // sees tells whether these keywords or operators come next.
 func (p *parser) sees(words ...string) bool {
 	for i, word := range words {
-		if _, text := p.peek(i); len(text) != len(word) || !strings.EqualFold(text, word) {
+		if _, text := p.peek(i); len(text) != len(word) || !unicode15.EqualFold(text, word) {
 			return false
 		}
 	}
@@ -195,7 +196,7 @@ func (p *parser) alias() string {
 		return p.aliasName()
 	}
 	_, second := p.peek(2)
-	if !p.seesName(0) || p.sees("INDEXED") || p.sees("WINDOW") && strings.EqualFold(second, "AS") ||
+	if !p.seesName(0) || p.sees("INDEXED") || p.sees("WINDOW") && unicode15.EqualFold(second, "AS") ||
 		slices.ContainsFunc(joinWords, func(word string) bool { return p.sees(word) }) {
 		return ""
 	}

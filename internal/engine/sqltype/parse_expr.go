@@ -3,8 +3,8 @@ package sqltype
 import (
 	"cmp"
 	"slices"
-	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
@@ -50,7 +50,7 @@ func (p *parser) above(level int) *expr {
 			e.span = p.since(start)
 		}
 		_, text := p.peek(0)
-		op := strings.ToUpper(text)
+		op := unicode15.ToUpper(text)
 		if levels[op] <= level || op == "AT" && !p.sees("AT", "TIME", "ZONE") {
 			return e
 		}
@@ -62,7 +62,7 @@ func (p *parser) above(level int) *expr {
 func (p *parser) operator(op string, left *expr) *expr {
 	start := p.offset()
 	if p.at++; op == "NOT" {
-		op = strings.ToUpper(p.written())
+		op = unicode15.ToUpper(p.written())
 	}
 	e := &expr{kind: operatorExpr, text: op, head: p.since(start), args: []*expr{left}}
 	switch op {
@@ -242,7 +242,7 @@ func (p *parser) function() *expr {
 	e.distinct = p.accept("DISTINCT")
 	p.accept("ALL")
 	switch _, second := p.peek(1); {
-	case e.text == "extract" && strings.EqualFold(second, "FROM"):
+	case e.text == "extract" && unicode15.EqualFold(second, "FROM"):
 		field := p.name()
 		from := p.name()
 		e.syntax = []span{from.span}

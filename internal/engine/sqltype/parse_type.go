@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
@@ -33,9 +34,9 @@ func (p *parser) knownType() sqlvalue.Type {
 // typeName reads a type. The kind is Any for an unknown name.
 func (p *parser) typeName() sqlvalue.Type {
 	start := p.offset()
-	words := strings.ToUpper(p.written())
+	words := unicode15.ToUpper(p.written())
 	if words == "DOUBLE" && p.accept("PRECISION") || words == "CHARACTER" && p.accept("VARYING") {
-		words = strings.ToUpper(strings.Join(strings.Fields(p.sql[start:p.since(start).end]), " "))
+		words = unicode15.ToUpper(strings.Join(strings.Fields(p.sql[start:p.since(start).end]), " "))
 	}
 	var numbers []int
 	if p.accept("(") {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
@@ -264,7 +265,7 @@ func (s *survey) canIndex(e equation) bool {
 	return e.key.isOperator("COLLATE") || !mentionsCollation(s.text(e.key.span)) || s.isNumeric(e.value)
 }
 
-func mentionsCollation(sql string) bool { return strings.Contains(strings.ToUpper(sql), "COLLATE") }
+func mentionsCollation(sql string) bool { return strings.Contains(unicode15.ToUpper(sql), "COLLATE") }
 
 // materialize replaces a table by a subquery that has the keys of the equations as columns.
 func (s *survey) materialize(a *boundArm, t *rangeTable, equations []equation) {

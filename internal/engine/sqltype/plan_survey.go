@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
@@ -138,7 +139,7 @@ func (s *survey) isColumn(e *expr) bool {
 
 // isNegated reports whether an operator such as IN or BETWEEN has a NOT.
 func (s *survey) isNegated(e *expr) bool {
-	return strings.HasPrefix(strings.ToUpper(s.text(e.head)), "NOT")
+	return strings.HasPrefix(unicode15.ToUpper(s.text(e.head)), "NOT")
 }
 
 func (e *expr) isOperator(names ...string) bool {

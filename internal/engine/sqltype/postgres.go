@@ -2,9 +2,9 @@ package sqltype
 
 import (
 	"context"
-	"strings"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
@@ -26,7 +26,7 @@ func NeedsBinding(sql string, schema Schema) bool {
 				return true
 			}
 		}
-		if text == "::" || strings.EqualFold(previous, "DEFAULT") && !strings.EqualFold(text, "VALUES") {
+		if text == "::" || unicode15.EqualFold(previous, "DEFAULT") && !unicode15.EqualFold(text, "VALUES") {
 			return true
 		}
 		previous = text

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 )
 
 var realText = regexp.MustCompile(`^[-+]?((\d+\.?\d*|\.\d+)([eE][-+]?\d+)?|(?i:inf|infinity))$`)
@@ -18,7 +20,7 @@ func Parse(text string, t Type) (any, bool) {
 	trimmed := strings.Trim(text, " \t\r\n\f\v")
 	switch t {
 	case Bool:
-		at := slices.Index([]string{"f", "t", "false", "true", "n", "y", "no", "yes", "off", "on", "0", "1"}, strings.ToLower(trimmed))
+		at := slices.Index([]string{"f", "t", "false", "true", "n", "y", "no", "yes", "off", "on", "0", "1"}, unicode15.ToLower(trimmed))
 		return int64(at % 2), at >= 0
 	case Integer:
 		n, err := strconv.ParseInt(trimmed, 10, 64)

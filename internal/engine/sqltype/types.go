@@ -1,8 +1,7 @@
 package sqltype
 
 import (
-	"strings"
-
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
 
@@ -79,7 +78,7 @@ func OfKind(k sqlvalue.Kind) Type {
 }
 
 // Named returns the type of a column that is declared with this type, such as INTEGER or DECIMAL(12,2).
-func Named(name string) Type { return OfKind(sqlvalue.Of(strings.ToUpper(name)).Kind) }
+func Named(name string) Type { return OfKind(sqlvalue.Of(unicode15.ToUpper(name)).Kind) }
 
 // Column is a column of a table or a result, or a parameter of a routine.
 type Column struct {

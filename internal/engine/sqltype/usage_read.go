@@ -2,8 +2,8 @@ package sqltype
 
 import (
 	"slices"
-	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 )
@@ -192,7 +192,7 @@ func (u *Usage) addAssignments(s *statement) {
 // settingOf returns how a statement gives a column a value.
 func settingOf(s *statement, column string, value *expr) setting {
 	readsOld := func(e *expr) bool {
-		return namesStored(e, column) || e.kind == paramExpr && strings.EqualFold(e.text, "@time")
+		return namesStored(e, column) || e.kind == paramExpr && unicode15.EqualFold(e.text, "@time")
 	}
 	if !containsExpr(readsOld, value) {
 		return assigns

@@ -2,8 +2,8 @@ package sqltype
 
 import (
 	"slices"
-	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
@@ -114,5 +114,5 @@ func (c assignedCell) isSummandOf(e *expr) bool {
 }
 
 func readsBlockTime(e *expr) bool {
-	return e.kind == paramExpr && strings.EqualFold(e.text, "@time") || slices.ContainsFunc(e.args, readsBlockTime)
+	return e.kind == paramExpr && unicode15.EqualFold(e.text, "@time") || slices.ContainsFunc(e.args, readsBlockTime)
 }

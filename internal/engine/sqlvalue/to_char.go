@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 )
 
 // written is what to_char writes: a moment, or the microseconds of a time or interval.
@@ -114,11 +116,11 @@ func (w written) field(format string) (text, rest string, ok bool) {
 		format = format[2:]
 	}
 	for _, p := range patterns {
-		if len(format) < len(p.name) || !strings.EqualFold(format[:len(p.name)], p.name) {
+		if len(format) < len(p.name) || !unicode15.EqualFold(format[:len(p.name)], p.name) {
 			continue
 		}
 		name := format[:len(p.name)]
-		isUpper, isLower := name == strings.ToUpper(name), name == lower(name)
+		isUpper, isLower := name == unicode15.ToUpper(name), name == lower(name)
 		if p.number == nil && p.word == nil || p.dated && w.kind == Interval || !isUpper && !isLower && name != p.name {
 			break
 		}
@@ -129,7 +131,7 @@ func (w written) field(format string) (text, rest string, ok bool) {
 			return string(appendPadded(nil, p.number(w), p.width)), format[len(name):], true
 		}
 		if text = fmt.Sprintf("%-*s", p.width, p.word(w)); isUpper {
-			text = strings.ToUpper(text)
+			text = unicode15.ToUpper(text)
 		} else if isLower {
 			text = lower(text)
 		}

@@ -24,7 +24,7 @@ var openToAll = []string{
 	"decimal", "internal/base/activity", "internal/base/ahead", "internal/base/atomicfile", "internal/base/fault", "internal/base/gcpace",
 	"internal/base/health", "internal/base/jsontext", "internal/base/lazyregexp", "internal/base/membudget", "internal/base/memo",
 	"internal/base/metadir", "internal/base/notify", "internal/base/opaque", "internal/base/personal", "internal/base/progress",
-	"internal/base/slicesx", "internal/base/tempdir",
+	"internal/base/slicesx", "internal/base/tempdir", "internal/base/unicode15",
 }
 
 // allowed lists, for each package, the packages of ours that it may import.
@@ -66,6 +66,7 @@ var allowed = map[string]string{
 	"internal/base/jsontext":              "",
 	"internal/base/tempdir":               "",
 	"internal/base/lazyregexp":            "",
+	"internal/base/unicode15":             "",
 	"internal/testing/overload":           "",
 	"internal/testing/mergeoracle":        "",
 	"internal/testing/devices":            "",

@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
@@ -104,7 +105,7 @@ func (c *CallStatement) literal(e []aergosql.Token) (v any, ok bool) {
 	case last.Kind == aergosql.String && len(e) == 1:
 		return sqltext.Literal(text, last.Kind, false)
 	}
-	return nil, strings.EqualFold(text, "NULL")
+	return nil, unicode15.EqualFold(text, "NULL")
 }
 
 func (c *CallStatement) word(t aergosql.Token) string { return c.Text[t.Start:t.End] }
@@ -112,7 +113,7 @@ func (c *CallStatement) word(t aergosql.Token) string { return c.Text[t.Start:t.
 // ParseCall parses a CALL. It returns nil for any other statement.
 func ParseCall(text string) (*CallStatement, error) {
 	if text != "" {
-		if kind, n := aergosql.Next(text); kind == aergosql.Word && !strings.EqualFold(text[:n], "CALL") {
+		if kind, n := aergosql.Next(text); kind == aergosql.Word && !unicode15.EqualFold(text[:n], "CALL") {
 			return nil, nil // without reading the rest
 		}
 	}
@@ -129,7 +130,7 @@ func ParseCall(text string) (*CallStatement, error) {
 	if !namesAction || !tokens.Op(tokens.End-1, ")") {
 		return nil, malformedCall("CALL needs contract.action and arguments in parentheses")
 	}
-	c := &CallStatement{Contract: strings.ToLower(tokens.Val(1)), Action: strings.ToLower(tokens.Val(3)), Text: text}
+	c := &CallStatement{Contract: unicode15.ToLower(tokens.Val(1)), Action: unicode15.ToLower(tokens.Val(3)), Text: text}
 
 	tokens.Next = firstArgument
 	if err := c.readArguments(tokens); err != nil {
@@ -163,7 +164,7 @@ func (c *CallStatement) readArguments(tokens *sqltext.Cursor) error {
 
 		name, expression := "", start
 		if start+2 < end && sqltext.IsArrow(tokens.Source, start+1) {
-			name = strings.ToLower(strings.TrimPrefix(tokens.Val(start), ":"))
+			name = unicode15.ToLower(strings.TrimPrefix(tokens.Val(start), ":"))
 			expression = start + 3
 		}
 		if expression == end {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/personal"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
@@ -59,7 +60,7 @@ func (s *ddl) read() error {
 	if s.Has(0, "CREATE", "UNIQUE") {
 		i++
 	}
-	s.kind = strings.ToLower(s.Upper(i))
+	s.kind = unicode15.ToLower(s.Upper(i))
 	if !slices.Contains([]string{"table", "index", "view", "trigger"}, s.kind) || s.command == "ALTER" && s.kind != "table" && (s.kind != "index" || s.engine < 2) {
 		next := "in the source of a contract you can write everything else: aergo contract show NAME"
 		switch s.Upper(i) {
@@ -190,7 +191,7 @@ func (s *ddl) find() error {
 	case len(names) == 1:
 		s.contract = names[0]
 	case len(names) > 1:
-		next := fmt.Sprintf("Name the contract, for instance: %s %s %s.%s …", s.command, strings.ToUpper(s.kind), names[0], s.object)
+		next := fmt.Sprintf("Name the contract, for instance: %s %s %s.%s …", s.command, unicode15.ToUpper(s.kind), names[0], s.object)
 		if createsTable {
 			next += fmt.Sprintf("\nOr name a new one, as you must if you may not change these: CREATE TABLE %s.%[1]s …", s.object)
 		}
@@ -371,7 +372,7 @@ func (s *ddl) options() (end int, err error) {
 		for s.Op(i, ",") || s.Has(i, "DEFAULT") || s.Has(i, "CHARACTER") {
 			i++
 		}
-		switch value := strings.ToLower(s.Val(i + 2)); {
+		switch value := unicode15.ToLower(s.Val(i + 2)); {
 		case !s.Op(i+1, "=") || i+2 >= s.end-1:
 			return s.end, nil
 		case s.Has(i, "COLLATE") && strings.HasSuffix(value, "_bin"), slices.Contains(storageOptions, s.Upper(i)):

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
@@ -48,7 +49,7 @@ func (s *ddl) extend() bool {
 
 // addition returns the table that a statement adds or adds to, and the text that it replaces or appends. after is "" if it does anything else.
 func (s *ddl) addition() (table, before, after string) {
-	o := slicesx.Find(s.old.Schema, func(o ir.Object) bool { return strings.EqualFold(o.Name, s.object) })
+	o := slicesx.Find(s.old.Schema, func(o ir.Object) bool { return unicode15.EqualFold(o.Name, s.object) })
 	switch {
 	case s.command == "CREATE" && s.kind == "table" && o.Name == "":
 		after, _ = s.created()

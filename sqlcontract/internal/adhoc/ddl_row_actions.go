@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
@@ -36,7 +37,7 @@ func retypeRowActions(ed *sqltext.Editor, table *ir.Table, column ir.Column, to 
 			element := ed.Has(i, "VALUE") && ed.Op(i+1, "->>")
 			switch {
 			case verb != "load":
-				if strings.EqualFold(ed.Val(i), ":"+column.Name) && isOld(i+1) {
+				if unicode15.EqualFold(ed.Val(i), ":"+column.Name) && isOld(i+1) {
 					ed.Replace(i+1, ed.TypeEnd(i+1), to)
 				}
 			case element && ed.Has(i+3, "AS"):

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
@@ -188,7 +189,7 @@ func canonicalType(written string) (string, error) {
 		if n, err := strconv.Atoi(word); err == nil {
 			numbers = append(numbers, n)
 		} else if !strings.Contains("(,)", word) {
-			words = append(words, strings.ToUpper(word))
+			words = append(words, unicode15.ToUpper(word))
 		}
 	}
 	name := strings.Join(words, " ")

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
@@ -51,7 +52,7 @@ func hasObjectWith(c *ir.Contract, t *ir.Table, words ...string) bool {
 		if aergosql.Fold(x.Table) != aergosql.Fold(t.Name) {
 			return false
 		}
-		hasWord := func(word string) bool { return strings.Contains(strings.ToUpper(x.SQL), word) }
+		hasWord := func(word string) bool { return strings.Contains(unicode15.ToUpper(x.SQL), word) }
 		return x.Type == "trigger" || slices.ContainsFunc(words, hasWord)
 	})
 }

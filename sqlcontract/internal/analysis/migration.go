@@ -2,9 +2,9 @@ package analysis
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
@@ -129,7 +129,7 @@ func writtenValues(t *ir.Table, c sqltext.Copy, text string, w words) (values ma
 			depth--
 		case depth == 0 && w[i] == "where":
 			end = i
-		case (w[i] == "set" || w[i] == ",") && slices.ContainsFunc(t.KeyNames(), func(key string) bool { return strings.EqualFold(key, w.at(i+1)) }):
+		case (w[i] == "set" || w[i] == ",") && slices.ContainsFunc(t.KeyNames(), func(key string) bool { return unicode15.EqualFold(key, w.at(i+1)) }):
 			return nil, false
 		}
 	}

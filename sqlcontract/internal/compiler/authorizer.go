@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
@@ -75,7 +76,7 @@ func (a *Authorizer) Authorize(action sqlite.Action, arg1, arg2, db, _ string) s
 		return a.deny(aergosql.Fold(arg2), "the function "+aergosql.Fold(arg2)+" is not allowed: "+why, next)
 	case sqlite.ActionRead:
 		if arg1 == "json_each" || arg1 == "json_tree" {
-			if !strings.EqualFold(arg2, "rowid") {
+			if !unicode15.EqualFold(arg2, "rowid") {
 				return sqlite.Allow
 			}
 		}
@@ -107,7 +108,7 @@ func (a *Authorizer) Authorize(action sqlite.Action, arg1, arg2, db, _ string) s
 			return sqlite.Allow
 		}
 	}
-	return a.deny("", strings.ToUpper(action.String())+" is not allowed in a contract", "docs/reference/aergosql.md lists the allowed statements")
+	return a.deny("", unicode15.ToUpper(action.String())+" is not allowed in a contract", "docs/reference/aergosql.md lists the allowed statements")
 }
 
 // AllowOldTables allows statements to read tables of the previous version; nil forbids it again.

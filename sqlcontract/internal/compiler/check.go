@@ -5,9 +5,9 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"unicode"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
@@ -74,7 +74,7 @@ type diagnostic struct {
 // wrong.
 func (ch *checker) report(off int, code, next, what string) {
 	if code == fault.UnknownName && slices.ContainsFunc(strings.FieldsFunc(what, func(r rune) bool {
-		return r != '_' && !unicode.IsLetter(r) && !unicode.IsDigit(r)
+		return r != '_' && !unicode15.IsLetter(r) && !unicode15.IsDigit(r)
 	}), func(word string) bool { return ch.removed[word] }) {
 		return
 	}
@@ -173,7 +173,7 @@ func (ch *checker) repairTable(i, from, to int) bool {
 			return here != "" && ch.Replace(d.From+1, ch.TypeEnd(d.From+1), here) || ch.Replace(d.From, d.To, ch.column(d))
 		}
 	}
-	if len(list) == 0 || list[0].Constraint || slices.ContainsFunc(ch.Tokens[from:to], func(t aergosql.Token) bool { return strings.EqualFold(ch.Text[t.Start:t.End], "PRIMARY") }) {
+	if len(list) == 0 || list[0].Constraint || slices.ContainsFunc(ch.Tokens[from:to], func(t aergosql.Token) bool { return unicode15.EqualFold(ch.Text[t.Start:t.End], "PRIMARY") }) {
 		return false
 	}
 	return ch.Replace(list[0].From, list[0].To, ch.column(list[0])+" PRIMARY KEY")
@@ -201,7 +201,7 @@ func (ch *checker) column(d sqltext.Definition) string {
 // repairBodyStatement removes the statement around token i from an action. For an IF it replaces only the
 // condition.
 func (ch *checker) repairBodyStatement(i, from, to int) bool {
-	begin := slices.IndexFunc(ch.Tokens[from:to], func(t aergosql.Token) bool { return strings.EqualFold(ch.Text[t.Start:t.End], "BEGIN") }) + from
+	begin := slices.IndexFunc(ch.Tokens[from:to], func(t aergosql.Token) bool { return unicode15.EqualFold(ch.Text[t.Start:t.End], "BEGIN") }) + from
 	if begin < from || i <= begin {
 		return false
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
@@ -62,7 +63,7 @@ func (c *compiler) query(p *pending) error {
 		}
 	}
 	from, to := c.tokens(p)
-	if c.Dialect < 2 && !c.auth.Once || strings.Contains(strings.ToUpper(p.q.SQL), "WITH") {
+	if c.Dialect < 2 && !c.auth.Once || strings.Contains(unicode15.ToUpper(p.q.SQL), "WITH") {
 		c.steps += uint64(len(p.q.SQL)) * uint64(len(p.q.SQL)) / workLength
 	}
 	c.auth.noOwnFunctions = p.use == useCheck // a new version could change a function behind a protected INVARIANT

@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
@@ -152,7 +153,7 @@ func (c *compiler) layout(o *object) error {
 		pk, _ := r[4].(int64)
 		hidden, _ := r[5].(int64)
 		at := c.find(o, name)
-		col := ir.Column{Name: name, Type: strings.ToUpper(declared), NotNull: notNull != 0, Generated: hidden != 0}
+		col := ir.Column{Name: name, Type: unicode15.ToUpper(declared), NotNull: notNull != 0, Generated: hidden != 0}
 		if n, ok := aergosql.PlainName(name); !ok || n != name {
 			return c.Fail(fault.InvalidSchema, at, "use a-z, 0-9 and _, at most 63 characters", "%s cannot be the name of a column", name)
 		} else if n == "rowid" || n == "oid" || n == "_rowid_" {
@@ -225,7 +226,7 @@ func (c *compiler) readForeignKeys(o *object, t *ir.Table) error {
 	for _, r := range rows { // pragma_foreign_key_list has a row for each column; rows of one key are together
 		text := func(i int) string { s, _ := r[i].(string); return s }
 		parent := aergosql.Fold(text(1))
-		if !c.isPart && !slices.ContainsFunc(c.objects, func(x *object) bool { return x.Type == "table" && strings.EqualFold(x.Name, parent) }) {
+		if !c.isPart && !slices.ContainsFunc(c.objects, func(x *object) bool { return x.Type == "table" && unicode15.EqualFold(x.Name, parent) }) {
 			return c.Fail(fault.UnknownName, c.find(o, parent), "a FOREIGN KEY can refer only to tables of the same contract", "no such table: %s%s", parent, aergosql.DidYouMean(parent, c.tableNames()))
 		}
 		if r[0] != id {

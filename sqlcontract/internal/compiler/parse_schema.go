@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
@@ -36,7 +37,7 @@ func (p *parser) create() error {
 		p.i++
 		return p.function(start)
 	case "TABLE", "INDEX", "VIEW", "TRIGGER":
-		kind = strings.ToLower(w)
+		kind = unicode15.ToLower(w)
 	case "UNIQUE":
 		p.i++
 		if !p.is("INDEX") {
@@ -63,7 +64,7 @@ func (p *parser) create() error {
 	}
 	o := &object{Object: ir.Object{Type: kind, Name: name, Table: name}, from: start}
 	for _, other := range p.objects {
-		if strings.EqualFold(other.Name, name) {
+		if unicode15.EqualFold(other.Name, name) {
 			return p.Fail(fault.InvalidSchema, p.Tokens[at].Start, "choose another name", "there is already a %s %s, in line %d", other.Type, name, p.Line(other.from))
 		}
 	}
@@ -72,7 +73,7 @@ func (p *parser) create() error {
 	}
 	for i := o.from; i < o.to; i++ {
 		if p.Tokens[i].Kind == aergosql.Variable {
-			return p.Fail(fault.InvalidSchema, p.Tokens[i].Start, "only actions have parameters and values such as @caller", "a CREATE %[2]s cannot use the parameter %[1]s", p.Val(i), strings.ToUpper(kind))
+			return p.Fail(fault.InvalidSchema, p.Tokens[i].Start, "only actions have parameters and values such as @caller", "a CREATE %[2]s cannot use the parameter %[1]s", p.Val(i), unicode15.ToUpper(kind))
 		}
 	}
 	o.SQL = p.rewriteCountAll(o.from, o.to)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
@@ -103,7 +104,7 @@ func (c *plainComparison) table(old, new *plaindb.Table, change plaindb.SchemaCh
 			c.column(new, column, is[at])
 			continue
 		}
-		hasSuccessor := i < len(is) && placeOfColumn(was, is[i].Name) < 0 && strings.EqualFold(column.Declared, is[i].Declared)
+		hasSuccessor := i < len(is) && placeOfColumn(was, is[i].Name) < 0 && unicode15.EqualFold(column.Declared, is[i].Declared)
 		if !hasSuccessor {
 			c.add(new.Name, "-", what)
 			continue
@@ -133,7 +134,7 @@ func (c *plainComparison) table(old, new *plaindb.Table, change plaindb.SchemaCh
 // column compares two versions of a column of table t.
 func (c *plainComparison) column(t *plaindb.Table, old, new plaindb.Column) {
 	what := "column " + t.Name + "." + new.Name
-	if !strings.EqualFold(old.Declared, new.Declared) {
+	if !unicode15.EqualFold(old.Declared, new.Declared) {
 		c.add(t.Name, "~", what+", "+cmp.Or(old.Declared, "no type")+" becomes "+cmp.Or(new.Declared, "no type"))
 	}
 	if !ir.SameCell(old.Default, new.Default) {
@@ -168,7 +169,7 @@ func declaredColumns(t *plaindb.Table) []plaindb.Column {
 }
 
 func placeOfColumn(columns []plaindb.Column, name string) int {
-	return slices.IndexFunc(columns, func(c plaindb.Column) bool { return strings.EqualFold(c.Name, name) })
+	return slices.IndexFunc(columns, func(c plaindb.Column) bool { return unicode15.EqualFold(c.Name, name) })
 }
 
 // keyPlaces returns the places of the key's columns among the declared ones.

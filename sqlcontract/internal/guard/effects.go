@@ -2,8 +2,8 @@ package guard
 
 import (
 	"slices"
-	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
@@ -58,7 +58,7 @@ func (r Rules) allCascades(table string) []string {
 func (r Rules) triggered(table string) []string {
 	var written []string
 	for _, o := range r.Contract.Schema {
-		if o.Type != "trigger" || !strings.EqualFold(o.Table, table) {
+		if o.Type != "trigger" || !unicode15.EqualFold(o.Table, table) {
 			continue
 		}
 		sql := sqltext.NewEditor("", o.SQL)

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
@@ -25,7 +25,7 @@ func CallMismatch(k *Call, from, to *Action) string {
 	case to.Constructor:
 		return "it is a CONSTRUCTOR, which runs only at the first deploy"
 	case k.Use != nil && (to.Visibility == Owner || to.Visibility == Private):
-		return "it is " + strings.ToUpper(to.Visibility.String()) + ", so other contracts cannot call it"
+		return "it is " + unicode15.ToUpper(to.Visibility.String()) + ", so other contracts cannot call it"
 	case from.ReadOnly && !to.ReadOnly:
 		return "the READONLY action " + from.Name + " can call only READONLY actions"
 	case k.Into != "" && len(to.Returns) != 1:

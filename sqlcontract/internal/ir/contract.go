@@ -3,10 +3,10 @@ package ir
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -160,7 +160,7 @@ func (c *Contract) Table(name string) *Table {
 
 // sameName tells whether a name stands for one that a contract declares.
 func sameName(c *Contract, declared, name string) bool {
-	return len(declared) == len(name) && (declared == name || (c.Dialect > 1 || c.Plain() != nil) && strings.EqualFold(declared, name))
+	return len(declared) == len(name) && (declared == name || (c.Dialect > 1 || c.Plain() != nil) && unicode15.EqualFold(declared, name))
 }
 
 // FindObject returns the schema object of a type and name, or nil.

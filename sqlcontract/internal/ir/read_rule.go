@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
@@ -93,7 +94,7 @@ func (r ReadRule) String() string {
 	if len(r.Columns) > 0 {
 		s += " (" + aergosql.Names(r.Columns...) + ")"
 	}
-	s += " FOR " + strings.ToUpper(r.For.String())
+	s += " FOR " + unicode15.ToUpper(r.For.String())
 	if r.For == Role {
 		s += " (" + strings.Join(r.Roles, ", ") + ")"
 	}

@@ -3,6 +3,7 @@ package probe
 import (
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
@@ -21,7 +22,7 @@ func StatementText(st *ir.Statement, source string) string {
 			continue
 		}
 		if k == aergosql.Word {
-			switch strings.ToUpper(word) {
+			switch unicode15.ToUpper(word) {
 			case "CASE":
 				cases++
 			case "END":
@@ -33,7 +34,7 @@ func StatementText(st *ir.Statement, source string) string {
 		}
 		blank = false
 		b.WriteString(word)
-		if word == ";" || cases <= 0 && k == aergosql.Word && (st.If != nil && strings.EqualFold(word, "THEN") || st.For != nil && strings.EqualFold(word, "DO")) {
+		if word == ";" || cases <= 0 && k == aergosql.Word && (st.If != nil && unicode15.EqualFold(word, "THEN") || st.For != nil && unicode15.EqualFold(word, "DO")) {
 			break
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -65,11 +66,11 @@ func (o *opening) tablesAsOf(e States, now func() *Stored, past Past) error {
 	}
 	sql := []byte(o.original)
 	for i := 2; i < len(toks); i++ {
-		if toks[i].Kind != aergosql.String || !strings.EqualFold(text(i-1), "OF") || !strings.EqualFold(text(i-2), "AS") {
+		if toks[i].Kind != aergosql.String || !unicode15.EqualFold(text(i-1), "OF") || !unicode15.EqualFold(text(i-2), "AS") {
 			continue
 		}
 		first := i - 3 // the first token of the table's name
-		if first < 0 || nameOf(o.original, toks[first]) == "" || strings.EqualFold(text(first), "SYSTEM_TIME") {
+		if first < 0 || nameOf(o.original, toks[first]) == "" || unicode15.EqualFold(text(first), "SYSTEM_TIME") {
 			return fail(i-2, fault.New(fault.InvalidQuery, "For example: FROM shop.stock AS OF 'main~1'", "AS OF must follow the name of a table or view"))
 		}
 		if past.State == nil {
@@ -122,7 +123,7 @@ func tableAsOf(n int) string { return fmt.Sprintf("@%d", n) }
 
 // aliasAt tells whether the token after a table of a FROM is the table's alias, or AS.
 func aliasAt(sql string, t aergosql.Token) bool {
-	word := strings.ToUpper(sql[t.Start:t.End])
+	word := unicode15.ToUpper(sql[t.Start:t.End])
 	switch word {
 	case "AS":
 		return true
@@ -143,7 +144,7 @@ func (t oldTable) nameThen(now *Stored) (oldTable, error) {
 	if is == nil || was == nil || is.Table(t.name) == nil {
 		return t, cmp.Or(err1, err2)
 	}
-	if then := was.TableStoredAs(is.Table(t.name).StoredAs()); then != nil && !strings.EqualFold(then.Name, t.name) {
+	if then := was.TableStoredAs(is.Table(t.name).StoredAs()); then != nil && !unicode15.EqualFold(then.Name, t.name) {
 		t.contract, t.name = contract, aergosql.Fold(then.Name)
 	}
 	return t, nil

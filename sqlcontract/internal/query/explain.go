@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 )
@@ -18,7 +19,7 @@ type explanation struct {
 func explanationIn(ctx context.Context, sql string) *explanation {
 	const word = "EXPLAIN"
 	start := strings.TrimSpace(sql)
-	hasWord := len(start) > len(word) && strings.EqualFold(start[:len(word)], word)
+	hasWord := len(start) > len(word) && unicode15.EqualFold(start[:len(word)], word)
 	hasComment := strings.HasPrefix(start, "--") || strings.HasPrefix(start, "/*")
 	if !hasWord && !hasComment || sqltype.SkipsBinding(ctx) {
 		return nil

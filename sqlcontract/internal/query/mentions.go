@@ -3,6 +3,7 @@ package query
 import (
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
@@ -41,7 +42,7 @@ func (m *Mentions) add(sql string) {
 		}
 		m.names[name] = true
 
-		selectsAll := sql[t.Start:t.End] == "*" && (next == "," || strings.EqualFold(next, "FROM"))
+		selectsAll := sql[t.Start:t.End] == "*" && (next == "," || unicode15.EqualFold(next, "FROM"))
 		comparesWithTable := name == "in" && next != "("
 		m.allColumns = m.allColumns || selectsAll || comparesWithTable || name == "natural"
 	}
@@ -49,7 +50,7 @@ func (m *Mentions) add(sql string) {
 
 // Has reports whether the query may name a table, view or column.
 func (m *Mentions) Has(name string) bool {
-	return m == nil || m.names[strings.ToLower(name)] || strings.ContainsAny(name, "\"'`") // a query doubles such quotes
+	return m == nil || m.names[unicode15.ToLower(name)] || strings.ContainsAny(name, "\"'`") // a query doubles such quotes
 }
 
 // HasColumn reports whether the query may read the column with a name, in any table that it names.

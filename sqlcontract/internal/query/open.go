@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/membudget"
 	"github.com/aergo-git/aergo-git/internal/base/opaque"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/rowset"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
@@ -404,9 +405,9 @@ func nameOf(sql string, t aergosql.Token) string {
 	s := sql[t.Start:t.End]
 	switch t.Kind {
 	case aergosql.Word:
-		return strings.ToLower(s)
+		return unicode15.ToLower(s)
 	case aergosql.Quoted, aergosql.String: // SQLite accepts a text as a name, too
-		return strings.ToLower(s[1 : len(s)-1])
+		return unicode15.ToLower(s[1 : len(s)-1])
 	}
 	return ""
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/personal"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/unicode15"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/access"
@@ -52,7 +53,7 @@ func ContractOfTable(on Source, table string) (string, error) {
 		if personal.Is(name) { // see personal.NamesTable
 			continue
 		}
-		ok, err := on.HasRelation(name, strings.ToLower(table))
+		ok, err := on.HasRelation(name, unicode15.ToLower(table))
 		if err != nil {
 			return "", err
 		}

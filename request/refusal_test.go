@@ -1,0 +1,17 @@
+package request_test
+
+import (
+	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/request"
+)
+
+// A client of release 1.2 rejects an answer whose refusal has a character that Unicode 15 lacks, such as the emoji U+1FAE9.
+func TestARefusalHasOnlyCharactersThatEarlierReleasesAccept(t *testing.T) {
+	why := fault.New(fault.RequireFailed, "", "sold out 😀\U0001FAE9")
+
+	if got, want := request.RefusalOf(why).Text, "sold out 😀"; got != want {
+		t.Errorf("the refusal says %+q instead of %+q", got, want)
+	}
+}
