@@ -77,9 +77,9 @@ judges: engines languages evm ## PostgreSQL's tools, rclone, litmus, LibreOffice
 	AERGO_REQUIRE_ALL_JUDGES=1 AERGO_REQUIRE_JUDGES=1 go test -count=1 -run 'TestJudges|TestQuestions' -v ./internal/server/postgres/pgwire ./internal/server/auth/sso ./internal/server/hook/stdwebhook ./internal/server/web/webdav ./internal/tool/importer
 
 .PHONY: logins
-OIDC_PROVIDER = bin/oidc-provider-9.16.1
+OIDC_PROVIDER = bin/oidc-provider-9.17.0
 $(OIDC_PROVIDER)/node_modules:
-	npm install --silent --ignore-scripts --no-audit --no-fund --prefix $(OIDC_PROVIDER) oidc-provider@9.16.1
+	npm install --silent --ignore-scripts --no-audit --no-fund --prefix $(OIDC_PROVIDER) oidc-provider@9.17.0
 
 logins: $(OIDC_PROVIDER)/node_modules ## Chromium and aergo login at the certified oidc-provider, with and without its optional parts; needs npm
 	AERGO_OIDC_PROVIDER=1 AERGO_REQUIRE_JUDGES=1 NODE_PATH=$(CURDIR)/$< go test -vet=off -count=1 -run TestLoginsAtACertifiedProvider -v ./internal/cli
@@ -140,11 +140,11 @@ FIRST_RELEASE = 8e4403e7
 LATER_RELEASES = 7b43f767 3e22f973 945b9420
 COMMITS ?= $(HOME)/.cache/aergo/commits
 
-# The source of a commit with its program. This needs the Git history.
+# The source of a commit with its program, which is built with the Go that its release script names. This needs the Git history.
 $(COMMITS)/%/bin/aergo:
 	git cat-file -e '$*^{commit}' || { echo 'This clone lacks commit $*. Get the history: git fetch --unshallow'; exit 1; }
 	rm -rf $(COMMITS)/$* && mkdir -p $(COMMITS)/$* && git archive $* | tar -x -C $(COMMITS)/$*
-	go -C $(COMMITS)/$* build -o bin/aergo ./cmd/aergo
+	cd $(COMMITS)/$* && env "$$(grep -o 'GOTOOLCHAIN=go[0-9.]*' packaging/release.sh)" go build -o bin/aergo ./cmd/aergo
 
 # The scripts, guides and Go examples of a commit, with the files that they read.
 $(COMMITS)/%/stories.zip: $(COMMITS)/%/bin/aergo

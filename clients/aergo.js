@@ -1,5 +1,5 @@
 /**
- * Use a ledger of aergo-git from a browser, or from Node 20.19 and later, without any other package.
+ * Use a ledger of aergo-git from a browser, or from Node 26 and later, without any other package.
  *
  *     import { connect, Key } from 'aergo-git'                        // or from a copy of this file, './aergo.mjs'
  *

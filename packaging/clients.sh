@@ -60,7 +60,7 @@ npm_package() {
   "version": "$version",
   "description": "$summary",
   "license": "Apache-2.0",
-  "engines": { "node": ">=20.19" },
+  "engines": { "node": ">=26" },
   "main": "./aergo.cjs",
   "types": "./aergo.d.cts",
   "exports": {

@@ -19,7 +19,7 @@ roots=/usr/share/ca-certificates/mozilla # without the authorities that were add
 : "${TARGETS:=linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64 evm clients}"
 
 # The commit decides all bytes. No setting of this machine may count, and an empty variable would let go env -w count.
-export GOTOOLCHAIN=go1.26.8 CGO_ENABLED=0 GOFLAGS=-mod=readonly GOWORK=off GOEXPERIMENT=, GOFIPS140=off GOAMD64=v1 GOARM64=v8.0 LC_ALL=C TZ=UTC
+export GOTOOLCHAIN=go1.27.5 CGO_ENABLED=0 GOFLAGS=-mod=readonly GOWORK=off GOEXPERIMENT=, GOFIPS140=off GOAMD64=v1 GOARM64=v8.0 LC_ALL=C TZ=UTC
 unset GOOS GOARCH GZIP TAR_OPTIONS ZIP ZIPOPT
 umask 022
 SOURCE_DATE_EPOCH=$(git log -1 --no-show-signature --format=%ct)
@@ -186,13 +186,14 @@ END
 
 # evm builds the EVM modules. The LGPL asks for their source, so the archive has the source of all that they link.
 evm() {
-  local name=aergo-git-evm_$VERSION
+  local name=aergo-git-evm_$VERSION toolchain
   local to=$work/$name
   AERGO_EVM=$to go -C evm run ./install >/dev/null
   cp evm/COPYING* "$to"
   cp -r evm "$to/source"
   go -C "$to/source" mod vendor
-  GOOS=wasip1 GOARCH=wasm linked evm >"$work/linked"
+  toolchain=$(sed -n 's/^const toolchain = "\(.*\)"$/\1/p' evm/install/main.go) # the modules have their own version of Go
+  GOTOOLCHAIN=$toolchain GOOS=wasip1 GOARCH=wasm linked evm >"$work/linked"
   notices <"$work/linked" >"$to/THIRD-PARTY-NOTICES"
   awk '{print "golang", $1, $2}' "$work/linked" | sbom aergo-git-evm "$to/$(cat evm/SHA256).wasm" >"$work/dist/$name.cdx.json"
   pack "$name" tar.gz

@@ -20,7 +20,7 @@ func CheckSQLite() error {
 		return nil
 	}
 	return fault.Mark(fmt.Errorf("this program was built with another SQLite (%.32s) than engine 1 needs (%.32s), so it computes other gas", sqlite.Source, engineSQLite),
-		fault.WrongSQLite, "Use a release of aergo, or build the program with modernc.org/sqlite v1.61.1 and modernc.org/libc v1.79.0: see docs/how-to/embed.md.")
+		fault.WrongSQLite, "Use a release of aergo, or build the program with modernc.org/sqlite v1.64.0 and modernc.org/libc v1.80.1: see docs/how-to/embed.md.")
 }
 
 // CheckSQLiteFor is CheckSQLite for the blocks of an engine. Any SQLite can run engine 2, but see Session.DependsOnSQLite.

@@ -12,12 +12,12 @@ import (
 var oldest = map[string]string{
 	"git":      "2.39",
 	"mypy":     "2.3",
-	"node":     "18.0",
+	"node":     "26.0",
 	"python3":  "3.9",
 	"redocly":  "2.0",
 	"sqlite3":  "3.40",
 	"stubtest": "2.3",
-	"tsc":      "5.9",
+	"tsc":      "7.1",
 }
 
 var versionNumber = regexp.MustCompile(`\d+\.\d+`)

@@ -2,11 +2,10 @@ package tablefile
 
 import (
 	"bytes"
+	tokens "encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"io"
-
-	tokens "github.com/go-json-experiment/json/jsontext"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/jsontext"

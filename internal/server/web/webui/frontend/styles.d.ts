@@ -1,0 +1,2 @@
+// esbuild bundles an imported style sheet. It exports nothing.
+declare module "*.css" {}
