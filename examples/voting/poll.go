@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"time"
 
+	//lint:ignore SA1019 The ballots need the blind signatures of RFC 9474, and circl has no successor to them.
 	"github.com/cloudflare/circl/blindsign/blindrsa"
 )
 

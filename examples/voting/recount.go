@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/ledger/audit"
+	//lint:ignore SA1019 The ballots need the blind signatures of RFC 9474, and circl has no successor to them.
 	"github.com/cloudflare/circl/blindsign/blindrsa"
 )
 

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/keys"
+	//lint:ignore SA1019 The ballots need the blind signatures of RFC 9474, and circl has no successor to them.
 	"github.com/cloudflare/circl/blindsign/blindrsa"
 )
 
