@@ -136,6 +136,10 @@ func playRandom(s site, random *rand.Rand) {
 		if (query == "COMMIT" || strings.HasPrefix(query, "RELEASE")) && strings.Contains(want, "FOREIGN KEY") { // a failed commit ends our transaction
 			s.exec(theirs, "ROLLBACK")
 		}
+		// Our connections plan without the samples of STAT4. The plan decides which rows an UPDATE OR FAIL changes before it fails.
+		if query == "ANALYZE" {
+			s.exec(theirs, "DELETE FROM sqlite_stat4; ANALYZE sqlite_schema")
+		}
 	}
 	// Statistics and the segments of an index depend on when SQLite reloads its schema, so only the ledger must have the same.
 	const internal, unstored = "*_*", "sqlite_s[ce]*"
