@@ -94,7 +94,8 @@ func (m *merger) questionReturnedRows(lives [3][]*life, present [3]map[string]*e
 	for _, side := range sides {
 		for _, l := range lives[side] {
 			e, first := present[side][l.end], l.values[0].by
-			isOwnInsert := l.before == nil && !first.IsShared && !first.IsCopy && !first.isMigration()
+			isOnBothSides := first.IsShared || first.IsInBase
+			isOwnInsert := l.before == nil && !isOnBothSides && !first.IsCopy && !first.isMigration()
 			if m.SharesCommits && isOwnInsert && e != nil && e.isDeletedBy(opposite(side)) {
 				e.isUnmatched, m.FollowsRows = true, true
 			}

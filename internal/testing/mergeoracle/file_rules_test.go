@@ -14,6 +14,13 @@ func TestRulesOfFilesLoseNoWork(t *testing.T) {
 	judgeAll(t, newFileStoryWithRules, historyCount(t, 6, 1))
 }
 
+func TestRareHistoriesWithRules(t *testing.T) {
+	tier.Needs(t, "sqlite3")
+	playAll(t, newFileStoryWithRules, map[string]uint64{
+		"a crosswise merge of a row that one side has renumbered": 267234804045371,
+	})
+}
+
 func newFileStoryWithRules(seed uint64) story {
 	s := newFileStory(seed)
 	s.hasRules = true
