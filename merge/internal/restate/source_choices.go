@@ -24,7 +24,8 @@ import (
 //   - RestoreSource runs if the source contains the target, and the result still differs from the source.
 
 // repeatChoices gives the settled rows the values that a step of an earlier merge has given them on the source. So later steps find what
-// their authors saw, and the choices stay even if one of these steps is left out.
+// their authors saw, and the choices stay even if one of these steps is left out. The value of an earlier step that is left out does not
+// arrive this way.
 func (r *Restater) repeatChoices(step *incoming.Step) error {
 	if len(r.Script.Steps) == 0 {
 		return nil
@@ -41,10 +42,14 @@ func (r *Restater) repeatChoices(step *incoming.Step) error {
 			return nil
 		}
 		row, err := r.withEarlierChoice(states)
-		if err == nil && !tablerow.Same(row.Merged, row.Ours) {
+		if err != nil {
+			return tablerow.IgnoreUnreadable(err)
+		}
+		keepOut(&row, r.Judge.MissedUpdates(states.Key))
+		if !tablerow.Same(row.Merged, row.Ours) {
 			rows = append(rows, row)
 		}
-		return tablerow.IgnoreUnreadable(err)
+		return nil
 	})
 	if err != nil {
 		return err
@@ -162,7 +167,7 @@ func (r *Restater) restoreRows(settled lineage.SettledRows) (restored bool, err 
 			}
 		} else {
 			r.keepNewChoices(&row)
-			r.keepDeclinedOut(&row)
+			keepOut(&row, r.declinedCells[key])
 		}
 
 		switch {
@@ -203,13 +208,13 @@ func (r *Restater) keepNewChoices(row *tablerow.Row) {
 	}
 }
 
-// keepDeclinedOut takes the values of edits that the target has left out before out of Merged.
-func (r *Restater) keepDeclinedOut(row *tablerow.Row) {
+// keepOut takes the values of changes that are left out, in this merge or in an earlier one, out of Merged.
+func keepOut(row *tablerow.Row, leftOut []tablerow.CellChange) {
 	if row.Merged == nil {
 		return
 	}
 	row.Merged = slices.Clone(row.Merged)
-	for _, declined := range r.declinedCells[string(row.Key)] {
+	for _, declined := range leftOut {
 		i := tablerow.CellOf(row.Table, declined.Column)
 		switch {
 		case i < 0 || !sqlcontract.SameCell(row.Merged[i], declined.New):
