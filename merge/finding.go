@@ -36,7 +36,7 @@ const (
 // These kinds are about the replay as a whole.
 const (
 	Unfit     = model.Unfit     // signed row changes do not fit the rows of the target
-	Differs   = model.Differs   // the source contains the target, but the replay gives other rows than the source has
+	Differs   = model.Differs   // the source contains the target or has a merge by cell, and the replay gives other rows than it has
 	Refused   = model.Refused   // like Differs, because the target refuses one of the transactions
 	Undone    = model.Undone    // the replay would undo the choices of a merge on the source
 	Erased    = model.Erased    // it would lose the rows of calls whose arguments were erased

@@ -152,6 +152,7 @@ func (p *Planner) Decide(s *sqlcontract.Session, part objectstore.Hash, outcomes
 	case p.canOnlyReplay(s): // no way is left, so the merge stops
 	case p.judge.Traits().RestatesFile, len(inLists) > 0:
 		d.Ways = []Way{Restate}
+	case departure != nil && p.wouldBypassRefusal(*departure, outcomes): // the merge stops
 	case departure != nil:
 		d.Ways, err = p.waysToRowsOfSource(*departure, len(losses) > 0)
 	case len(losses) > 0:

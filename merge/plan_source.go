@@ -20,7 +20,7 @@ import (
 //   - signed row changes, which are a conflict where they do not fit
 //   - the rows of calls that cannot run, because another row of theirs was erased
 //   - the rows whose conflicts somebody has settled on the source
-//   - the cells in which it would undo a merge by cell on the source (plan_overwritten.go)
+//   - the rows that it cannot reproduce, because they come from a merge by cell on the source (plan_source_by_cell.go)
 //   - all rows, if the source contains the target's head and has left out none of its work
 
 // compareWithSource returns a finding if the outcomes of a replay up to the block part are not what the source shows, or nil.
@@ -108,7 +108,7 @@ func (p *Planner) compareRows(s *sqlcontract.Session, source branch.Block, outco
 	if mustEqualSource && !sameOrder && source.ID != p.terms.Source {
 		return &Finding{Kind: Differs, Text: "the source has merged " + p.terms.Target + ", and is too large to check that a replay gives its rows"}, nil
 	}
-	if !mustEqualSource && len(settled)+len(erased) == 0 && !hasPatch(outcomes) {
+	if !mustEqualSource && len(settled)+len(erased) == 0 && !p.sourceHasPatch(outcomes) {
 		return nil, nil
 	}
 
@@ -122,11 +122,8 @@ func (p *Planner) compareRows(s *sqlcontract.Session, source branch.Block, outco
 	if undone := among(rows, settled); len(undone) > 0 {
 		return &Finding{Kind: Undone, Text: "conflicts were settled on the source, and a replay would undo that", Differences: undone}, nil
 	}
-	if len(rows) == 0 {
-		return nil, nil
-	}
-	if !mustEqualSource {
-		return p.revivalFinding(source.ID, rows, outcomes)
+	if !mustEqualSource || len(rows) == 0 {
+		return p.undoneMergeByCell(source.ID, rows, outcomes)
 	}
 
 	departure := &Finding{Kind: Differs, Differences: rows}
@@ -155,7 +152,7 @@ func (p *Planner) settledKeys(s *sqlcontract.Session, part objectstore.Hash) (ma
 
 // runsInOrderOfSource tells whether the source simply continues from the head of the target, without a merge by cell.
 func (p *Planner) runsInOrderOfSource(outcomes []Outcome) (bool, error) {
-	if hasPatch(outcomes) || p.terms.Contained.IsZero() {
+	if p.sourceHasPatch(outcomes) || p.terms.Contained.IsZero() {
 		return false, nil
 	}
 	return p.past.History.OnLine(p.terms.Contained, p.terms.Source)

@@ -216,3 +216,30 @@ func (w *week) checkCallsStay(s *story, was objectstore.Hash, branch string, m r
 		}
 	}
 }
+
+// checkIdleTarget checks that a target without work of its own has the rows of its source after a merge. Such a target has the rows and the
+// calls of the only merge base. If the source has merged that base instead of continuing from it, its calls run in another order.
+func (w *week) checkIdleTarget(s *story, target, source objectstore.Hash, after string) {
+	bases, err := s.Ledger().History().MergeBases(target, source)
+	w.must(err)
+	if wasErased := w.read == nil; len(bases) != 1 || wasErased {
+		return
+	}
+	continuesBase, err := s.Ledger().History().OnLine(bases[0], source)
+	w.must(err)
+	if !continuesBase || w.rows(s, bases[0].String()) != w.rows(s, target.String()) {
+		return
+	}
+
+	inBase, inTarget := s.Ledger().PastOf(bases[0]), s.Ledger().PastOf(target)
+	for id := range w.judge.calls {
+		wasInBase, err := inBase.Counts(id)
+		w.must(err)
+		isInTarget, err := inTarget.Counts(id)
+		w.must(err)
+		if wasInBase != isInTarget {
+			return
+		}
+	}
+	w.same("the rows of a target without work of its own", after, w.rows(s, source.String()))
+}

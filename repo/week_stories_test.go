@@ -83,6 +83,10 @@ func TestRareWeeks(t *testing.T) {
 		5447: "a merge by cell would undo a call that a rebase of its source has excluded",
 		6754: "a rebased branch and its sibling have the same calls in different orders",
 		9247: "a rebase loses a call that a merge by cell has brought",
+
+		279368400411644: "a replay would skip a call that a merge by cell has brought, and another branch has excluded",
+		214759251183021: "a call is left out whose value somebody had chosen on the source",
+		222275308928247: "a merge restates a source that has a merge by cell",
 	} {
 		t.Run(story, func(t *testing.T) {
 			w := newWeek(t, seed)

@@ -22,8 +22,8 @@ import (
 
 // TestATeamsWeek draws the work of three people, each with a clone, and of the owner, who merges on the server. After each step it checks:
 //
-//  1. A source that contains the target's head gives its own rows, or the merge stops. No call is undone silently. Merges in both
-//     directions make two branches equal.
+//  1. A source that contains the target's head, or all of its calls, gives its own rows, or the merge stops. No call is undone
+//     silently. Merges in both directions make two branches equal.
 //  2. The preview has the rows that change, and lists each overwritten value that both heads had. A call without an effect is marked.
 //  3. A settled conflict stays settled through both kinds of merge, and through a rebase.
 //  4. A pushed name means the pushed work, and a deleted one nothing.
@@ -41,19 +41,24 @@ func TestATeamsWeek(t *testing.T) {
 		if os.Getenv("AERGO_SEED") == "" && soak() == 0 {
 			t.Parallel()
 		}
-		w := newWeek(t, seed)
-		t.Cleanup(func() {
-			if t.Failed() {
-				t.Log("the week:\n" + strings.Join(w.steps, "\n"))
-			}
-		})
-		for range 30 {
-			w.step()
-		}
-		if seed%8 == 0 {
-			w.server.verify()
+		// Package testing keeps a parallel test, and the replicas in its cleanups, until the last week has ended. It drops this inner one.
+		t.Run("week", func(t *testing.T) { playWeek(t, seed) })
+	})
+}
+
+func playWeek(t *testing.T, seed uint64) {
+	w := newWeek(t, seed)
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Log("the week:\n" + strings.Join(w.steps, "\n"))
 		}
 	})
+	for range 30 {
+		w.step()
+	}
+	if seed%8 == 0 {
+		w.server.verify()
+	}
 }
 
 type week struct {
@@ -241,6 +246,7 @@ func (w *week) merge(s *story, source, into string, o repo.MergeOptions) bool {
 		w.same("the rows of a source that contains the target", after, theirs)
 	}
 	if !chosen {
+		w.checkIdleTarget(s, was.Head, from.Head, after)
 		w.checkPreview(s, preview, before, theirs, after)
 		w.checkCallsStay(s, was.Head, into, m)
 	}

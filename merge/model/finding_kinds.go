@@ -21,7 +21,7 @@ const (
 // These kinds are about the replay as a whole.
 const (
 	Unfit     FindingKind = "unfit"     // signed row changes do not fit the rows of the target
-	Differs   FindingKind = "differs"   // the source contains the target, but the replay gives other rows than the source has
+	Differs   FindingKind = "differs"   // the source contains the target or has a merge by cell, and the replay gives other rows than it has
 	Refused   FindingKind = "refused"   // like Differs, because the target refuses one of the transactions
 	Undone    FindingKind = "undone"    // the replay would undo the choices of a merge on the source
 	Erased    FindingKind = "erased"    // it would lose the rows of calls whose arguments were erased

@@ -70,6 +70,15 @@ func Candidates(history *branch.History, blocks []LineBlock) ([]Entry, error) {
 	return succeeded, nil
 }
 
+// AllEntries is NewEntries with the transactions whose last execution has not succeeded. It does not set Entry.Contracts.
+func AllEntries(history *branch.History, source, target objectstore.Hash) ([]Entry, error) {
+	blocks, err := ReadLine(history, source, target)
+	if err != nil {
+		return nil, err
+	}
+	return lastExecutions(history, blocks, Chain(blocks))
+}
+
 // lastExecutions lists each transaction once, where it first appears, but with the block and the result of its last execution. The
 // last execution on the line counts. If only other lines have run the transaction, the one in the latest block counts.
 func lastExecutions(history *branch.History, blocks []LineBlock, line map[objectstore.Hash]bool) ([]Entry, error) {
