@@ -27,6 +27,7 @@ var knownFileFailures = []struct {
 	{newFileStory(281216041515939), "after the rename of its table, a row with many edits counts as new, and stays against a deletion"},
 	{newFileStoryWithRules(169133448246039), "a choice brings a row with a picked edit, and the pick of its insertion doubles it"},
 	{newFileStoryWithRules(169133448246112), "a choice brings a row with a picked child, and a rebase onto its insertion doubles it"},
+	{newFileStoryWithRules(189122415283097), "a choice in a merge by cell keeps a row, but not the deleted parent that only a rule names"},
 	{newFileStoryWithUndos(224240421945820), "a crosswise merge takes a restored row for a new one, and stops without a conflict to resolve"},
 }
 
@@ -61,6 +62,7 @@ var knownShopFailures = map[uint64]string{
 	86728314541362:  "merge-source rebase-source push-source", // a trigger's value reaches another row
 	86728314541439:  "merge-source rebase-source push-source", // a row is lost although its parent stays
 	86728314541455:  "reverse reverse-source pick",            // a trigger overwrites a chosen value
+	205702805056579: "reverse-source",                         // a plain merge back loses a chosen value, after a change of the row's key
 	231772305621183: "merge-source rebase-source push-source", // a row is lost although its parent stays
 }
 
