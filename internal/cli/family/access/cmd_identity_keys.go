@@ -1,6 +1,8 @@
 package access
 
 import (
+	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -111,21 +113,40 @@ func keysInWords(threshold, n int) string {
 
 // useKey makes a new key the default key of this repository if it replaced the default key.
 func useKey(a *command.Context, r *repo.Repository, name string) error {
-	file := command.RecordedKey(r.Dir())
-	old, err := os.ReadFile(file)
-	usual := err == nil && filepath.Base(name) == name && !a.Flags.IsSet("key") && a.Env("AERGO_KEY") == ""
-	if usual {
-		_, err = a.Keyring.Find(name)
-	}
-	if !usual || err != nil {
-		a.Next("sign with the new key from now on: --key K, or set AERGO_KEY")
+	const advice = "sign with the new key from now on: --key K, or set AERGO_KEY"
+	if filepath.Base(name) != name || a.Flags.IsSet("key") || a.Env("AERGO_KEY") != "" {
+		a.Next(advice)
 		return nil
 	}
+
+	file := command.RecordedKey(r.Dir())
+	old, err := os.ReadFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		a.Next(advice)
+		return nil
+	}
+	if err != nil {
+		return keyNotChanged(name, err)
+	}
+
+	_, err = a.Keyring.Find(name)
+	if fault.Is(err, fault.FileAccess) {
+		return keyNotChanged(name, err)
+	}
+	if err != nil { // the user has given a public key or an account, which cannot sign
+		a.Next(advice)
+		return nil
+	}
+
 	if err := atomicfile.Replace(file, []byte(name+"\n"), 0o644); err != nil {
-		return fault.New(fault.FileAccess, "From now on add --key "+name, "the default key of this repository cannot be changed: %w", err)
+		return keyNotChanged(name, err)
 	}
 	a.Say("  This repository now signs with key %s, no longer with %s.", name, human.Clean(strings.TrimSpace(string(old))))
 	return nil
+}
+
+func keyNotChanged(name string, cause error) error {
+	return fault.New(fault.FileAccess, "From now on add --key "+name, "the default key of this repository cannot be changed: %w", cause)
 }
 
 // identityNamed finds an identity by name or account.
