@@ -87,6 +87,9 @@ func (b *binder) arm(a *arm, in *scope, order []*expr, compound bool) *relation 
 		if e.kind != columnExpr || e.table.text != "" || !alias && !compound { // otherwise it names a result column
 			b.keys([]*expr{e}, in)
 		}
+		if !compound { // the terms of a compound are always result columns
+			b.preventOrdinal(e)
+		}
 	}
 	for i := 0; a.distinct && i < len(r.fields); i++ {
 		b.checkMerged(r.fields[i].value)
@@ -114,6 +117,7 @@ func (b *binder) clauses(a *arm, in *scope) {
 	}
 	for _, e := range a.groups {
 		b.checkMerged(b.keys([]*expr{e}, in))
+		b.preventOrdinal(e)
 	}
 	for _, w := range a.windows {
 		b.window(w, in)
@@ -127,6 +131,31 @@ func (b *binder) keys(list []*expr, in *scope) (last value) {
 		b.ignore(last)
 	}
 	return last
+}
+
+// preventOrdinal keeps SQLite from taking a condition in ORDER BY or GROUP BY for the number of a column. Replayed SQL stays as it
+// is, because its results and its gas are released.
+func (b *binder) preventOrdinal(term *expr) {
+	if !b.Replayed && !b.describing && mayFoldToInteger(term) {
+		b.surround(term.span, " (0+(", "))")
+	}
+}
+
+// mayFoldToInteger tells whether SQLite's parser may replace a bound expression by 0 or 1. It does that with a test of a literal for
+// NULL, and with a conjunction that has a false operand.
+func mayFoldToInteger(e *expr) bool {
+	isConstant := func(operand *expr) bool { return len(operand.reads) == 0 || mayFoldToInteger(operand) }
+	switch {
+	case e.isOperator("COLLATE", "+", "-") && len(e.args) == 1:
+		return mayFoldToInteger(e.args[0])
+	case e.isOperator("IS", "ISNULL"):
+		return isConstant(e.args[0])
+	case e.isOperator("IN"):
+		return len(e.args) == 1 // nothing is in an empty list
+	case e.isOperator("AND"):
+		return slices.ContainsFunc(e.args, isConstant)
+	}
+	return false
 }
 
 // items binds a select list, and adds its aliases to the scope. named tells that the items can have aliases.
