@@ -3,6 +3,7 @@ package plaindb
 import (
 	"cmp"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/affinity"
@@ -30,6 +31,9 @@ func FuzzParse(f *testing.F) {
 		f.Add(sql)
 	}
 	f.Fuzz(func(t *testing.T, sql string) {
+		if !utf8.ValidString(sql) {
+			t.Skip("a source comes from a transaction or from definitionOf, and both refuse other text than UTF-8")
+		}
 		s, err := Parse("app", Empty+sql)
 		if fault.Is(err, fault.UnsupportedDatabase) {
 			return
