@@ -110,6 +110,7 @@ func codeIn(refusal string) string {
 
 func (b *board) stepByAPI(s reviewStep) string {
 	path, body := fmt.Sprint("/", s.shown.Number), fields{}
+	want := ""
 	switch s.verb {
 	case "open":
 		path, body["from"] = "", s.from
@@ -119,12 +120,13 @@ func (b *board) stepByAPI(s reviewStep) string {
 		path, body["source"] = path+"/approvals", s.shown.Source
 	case "merge":
 		path, body["source"] = path+"/merge", s.shown.Source
+		want = `"state":"merged"` // a merge that waits for an approval leaves the request open
 	case "withdraw":
 		path, body["state"] = path+"/close", "withdrawn"
 	case "refuse":
 		path, body["state"] = path+"/close", "refused"
 	}
-	_, err := b.ask(b.Context(), s.by, "POST", "/api/v1/LEDGER/merge-requests"+path, string(b.encode(body)), "")
+	_, err := b.ask(b.Context(), s.by, "POST", "/api/v1/LEDGER/merge-requests"+path, string(b.encode(body)), want)
 	if err == nil {
 		return ""
 	}
