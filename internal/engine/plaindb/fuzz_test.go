@@ -3,7 +3,6 @@ package plaindb
 import (
 	"cmp"
 	"testing"
-	"unicode/utf8"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/affinity"
@@ -26,14 +25,12 @@ func FuzzParse(f *testing.F) {
 		"ROWID KEY \"t\";\nCREATE TABLE t (a PRIMARY KEY DEFAULT (random()) CHECK (a > 0));\nCREATE UNIQUE INDEX i ON t (lower(a)) WHERE a -- why\n;\n",
 		"CREATE TABLE t (a ANY, b INT, PRIMARY KEY (b, a)) STRICT, WITHOUT ROWID;\nCREATE VIEW v AS SELECT 1;\nCREATE TRIGGER t AFTER INSERT ON t BEGIN SELECT 1; END;\n",
 		"CREATE VIRTUAL TABLE f USING fts5 (a, content = '');\nCREATE TABLE 'f_data'(id INTEGER PRIMARY KEY, block BLOB);\nCREATE TABLE sqlite_stat1(tbl,idx,stat);\n",
+		"CREATE TABLE t (a DEFAULT '\xd2');\n",
 		"PRAGMA user_version = wal;\n", "PRAGMA user_version = 9999999999;\n", "CREATE TABLE IF NOT EXISTS t (a);\n", "CREATE TABLE temp.t (a);\n", "CREATE TABLE t AS SELECT 1;\n",
 	} {
 		f.Add(sql)
 	}
 	f.Fuzz(func(t *testing.T, sql string) {
-		if !utf8.ValidString(sql) {
-			t.Skip("a source comes from a transaction or from definitionOf, and both refuse other text than UTF-8")
-		}
 		s, err := Parse("app", Empty+sql)
 		if fault.Is(err, fault.UnsupportedDatabase) {
 			return

@@ -79,6 +79,9 @@ func readDefinition(source string) (definition, error) {
 	if len(source) > maxSource {
 		return d, unsupported("", "the schema has %d bytes, and a plain database can have %d", len(source), maxSource)
 	}
+	if !utf8.ValidString(source) {
+		return d, unsupported("", "the schema is not UTF-8")
+	}
 	for rest := strings.TrimPrefix(source, Empty); rest != ""; {
 		var sql string
 		sql, rest = aergosql.FirstStatement(rest)
