@@ -221,7 +221,6 @@ func (s bftAdapter) CheckMerge(ctx context.Context, b branch.Block) error {
 
 func (s bftAdapter) Advance(id objectstore.Hash, certificate []byte, then func(before objectstore.Hash) error) error {
 	r := s.r
-	defer r.changed.Send()
 	defer r.pipeline.Exclusive()()
 	head, err := branch.Head(r.ledger.Store(), s.rec.ID)
 	if err != nil {
@@ -244,5 +243,6 @@ func (s bftAdapter) Advance(id objectstore.Hash, certificate []byte, then func(b
 	if err := b.Commit(); err != nil {
 		return err
 	}
+	defer r.changed.Send() // a signal without a change would make the validator repeat a failed commit at once
 	return then(head)
 }

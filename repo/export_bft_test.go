@@ -57,3 +57,20 @@ func (r *Repository) MayBring(id objectstore.Hash) error {
 	}
 	return bftAdapter{r: r}.CheckMerge(context.Background(), b)
 }
+
+// AdvanceSignals tells a seat of r that a block of main is final, and reports whether that has woken those who wait for a change.
+func (r *Repository) AdvanceSignals(id objectstore.Hash) (bool, error) {
+	rec, err := r.ledger.Record("main")
+	if err != nil {
+		return false, err
+	}
+	seat := bftAdapter{r: r, rec: rec}
+	changed := seat.Changed()
+	err = seat.Advance(id, nil, func(objectstore.Hash) error { return nil })
+	select {
+	case <-changed:
+		return true, err
+	default:
+		return false, err
+	}
+}
