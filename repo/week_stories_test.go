@@ -1,10 +1,14 @@
 package repo_test
 
 import (
+	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
+	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // pickedEarly makes two calls on ben/b, and picks the second into ben/a.
@@ -71,6 +75,38 @@ func TestAnOpenBranchKeepsARowUntilItMergesTheDeletion(t *testing.T) {
 	}
 }
 
+// The revert makes dan's merge restate main, so it signs the value that cara has chosen. He may not write rows, which makes that a proposal.
+func TestAChosenValueThatAWritersMergeRepeatsNeedsTheOwner(t *testing.T) {
+	t.Parallel()
+	w := newWeek(t, 1)
+	cara, dan := w.people[1], w.people[2]
+	w.call(cara.story, "cara/a", weekCall{"limit", 3, 102})
+	w.call(w.server, "main", weekCall{"limit", 3, 101})
+	w.fetch(cara)
+	sure(cara.Merge(ctx, cara.key, "main", repo.MergeOptions{Into: "cara/a", Consistent: true, Keep: true}))
+	sure(cara.Settle(ctx, cara.key, "cara/a", request.Choice{Take: merge.Theirs}))
+	w.call(w.server, "main", weekCall{"spend", 1, 1})
+	w.land(cara, "cara/a", repo.MergeOptions{NoFF: true})
+	w.call(dan.story, "dan/a", weekCall{"spend", 1, 3})
+	w.call(w.server, "main", weekCall{"spend", 1, 5})
+	w.revert()
+	w.fetch(dan)
+	w.merge(dan.story, "main", "dan/a", repo.MergeOptions{})
+
+	_, err := dan.Merge(ctx, dan.key, "dan/a", repo.MergeOptions{Into: "dan/b"})
+	if code(err) != "AG0558" || !strings.Contains(fault.Of(err).Next, "must merge it into a shared branch first") {
+		t.Fatalf("the merge into dan's other branch: %v", err)
+	}
+
+	want := w.rows(dan.story, "dan/a")
+	w.push(dan, "dan/a")
+	sure(w.server.Merge(ctx, w.server.key, "dan/a", repo.MergeOptions{Into: "main"}))
+	w.fetch(dan)
+	sure(dan.Merge(ctx, dan.key, "main", repo.MergeOptions{Into: "dan/b"}))
+	w.same("the rows after the advice of the error", w.rows(dan.story, "dan/b"), want)
+	w.server.verify()
+}
+
 func TestRareWeeks(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
@@ -87,6 +123,7 @@ func TestRareWeeks(t *testing.T) {
 		279368400411644: "a replay would skip a call that a merge by cell has brought, and another branch has excluded",
 		214759251183021: "a call is left out whose value somebody had chosen on the source",
 		222275308928247: "a merge restates a source that has a merge by cell",
+		227012742039437: "a writer's merge signs a chosen value as a proposal, which cannot go to their other branch",
 	} {
 		t.Run(story, func(t *testing.T) {
 			w := newWeek(t, seed)

@@ -220,6 +220,10 @@ func (w *week) merge(s *story, source, into string, o repo.MergeOptions) bool {
 	if chosen && fault.Is(err, fault.ReplayDiffers) { // a plan reports its open conflicts as an error too, and its preview only lists them
 		err = nil
 	}
+	if s != w.server && slices.ContainsFunc(preview.Proposals, lacksApproval) { // the owner approves by merging
+		w.checkAwaitsApproval(s, into, was.Head, preview.Proposals, err)
+		return false
+	}
 	if code(err) != code(previewErr) || len(m.Conflicts) != len(preview.Conflicts) {
 		w.Fatalf("the preview gives %v with %d conflicts, and the merge %v with %d", previewErr, len(preview.Conflicts), err, len(m.Conflicts))
 	}
@@ -252,6 +256,23 @@ func (w *week) merge(s *story, source, into string, o repo.MergeOptions) bool {
 	}
 	w.checkReplay(s, m, after)
 	return true
+}
+
+func lacksApproval(p repo.Proposal) bool { return p.AcceptedBy == "" }
+
+// checkAwaitsApproval checks a writer's merge whose preview lists a proposal without an approval: it must stop, and change nothing. All
+// actions of a week are public, so only the rows that an earlier merge of a writer has signed can be proposals.
+func (w *week) checkAwaitsApproval(s *story, branch string, head objectstore.Hash, proposals []repo.Proposal, err error) {
+	w.Helper()
+	w.note("  stopped: %v", err)
+	if code(err) != "AG0558" || s.head(branch).Head != head {
+		w.Fatalf("%s has moved, or a proposal has not stopped the merge: %v", branch, err)
+	}
+	for _, p := range proposals {
+		if p.IsAction || p.Account == s.Ledger().Owner() {
+			w.Fatalf("%s needs no approval, but is a proposal", p.Text)
+		}
+	}
 }
 
 func (w *week) hasOpenMerge(s *story, branch string) bool {
