@@ -10,6 +10,7 @@ import (
 func TestRareHistories(t *testing.T) {
 	tier.Slow(t)
 	seeds := map[string]uint64{
+		"a merge back of chosen rows, after a conversion was left out":       229905815952871,
 		"a chosen value, and then a rebuild of its table":                    24862,
 		"a rebuild in a source that contains the target":                     23033,
 		"a restated import meets a moved column":                             22099,

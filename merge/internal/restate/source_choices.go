@@ -168,6 +168,9 @@ func (r *Restater) restoreRows(settled lineage.SettledRows) (restored bool, err 
 		} else {
 			r.keepNewChoices(&row)
 			keepOut(&row, r.declinedCells[key])
+			if err := r.keepOutExcluded(&row); err != nil {
+				return false, err
+			}
 		}
 
 		switch {
@@ -224,6 +227,32 @@ func keepOut(row *tablerow.Row, leftOut []tablerow.CellChange) {
 			row.Merged[i] = row.Ours[i]
 		}
 	}
+}
+
+// keepOutExcluded keeps the target's value in each cell that differs only by edits which earlier merges have excluded. No conflict was about
+// such a cell, so its value on the source is no choice.
+func (r *Restater) keepOutExcluded(row *tablerow.Row) error {
+	if row.Merged == nil || row.Ours == nil || tablerow.Same(row.Merged, row.Ours) {
+		return nil
+	}
+	excluded, err := r.Target.ExcludedCells(*row)
+	if err != nil {
+		return err
+	}
+
+	undone := slices.Clone(row.Merged)
+	for _, change := range excluded {
+		i := tablerow.CellOf(row.Table, change.Column)
+		if i >= 0 && sqlcontract.SameCell(undone[i], change.New) {
+			undone[i] = change.Old
+		}
+	}
+	for i, value := range undone {
+		if sqlcontract.SameCell(value, row.Ours[i]) {
+			row.Merged[i] = value
+		}
+	}
+	return nil
 }
 
 // restoreByContract makes the changes of settled rows, in one transaction for each contract.
