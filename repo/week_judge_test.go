@@ -197,7 +197,8 @@ func (w *week) checkPreview(s *story, p repo.MergeResult, before, theirs, after 
 	w.same("the rows that the preview showed", w.judged(), after)
 }
 
-// checkCallsStay checks that each call which was in effect at the head was is so still, or is named by the result or by a choice.
+// checkCallsStay checks that each call which was in effect at the head was is so still, or is named by the result or by a choice. A
+// call and its revert cancel out, so they may leave together, but neither may leave alone.
 func (w *week) checkCallsStay(s *story, was objectstore.Hash, branch string, m repo.MergeResult) {
 	before, after := s.Ledger().PastOf(was), s.Ledger().PastOf(s.head(branch).Head)
 	for id, sql := range w.judge.calls {
@@ -211,6 +212,18 @@ func (w *week) checkCallsStay(s *story, was objectstore.Hash, branch string, m r
 		has, err := after.Counts(id)
 		w.must(err)
 		named := slices.ContainsFunc(slices.Concat(m.Verdicts, m.TakenBack), func(v ledger.Verdict) bool { return v.Transaction == id })
+		if revert, isReverted := w.revertOf[id]; isReverted {
+			hadRevert, err := before.Counts(revert)
+			w.must(err)
+			hasRevert, err := after.Counts(revert)
+			w.must(err)
+			if hadRevert && has != hasRevert && !named {
+				w.Fatalf("only one of %s and its revert is still in effect: %s", id.Short(), sql)
+			}
+			if hadRevert {
+				continue
+			}
+		}
 		if !has && !named {
 			w.Fatalf("%s was undone silently: %s", id.Short(), sql)
 		}

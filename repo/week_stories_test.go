@@ -99,10 +99,9 @@ func TestAChosenValueThatAWritersMergeRepeatsNeedsTheOwner(t *testing.T) {
 	}
 
 	want := w.rows(dan.story, "dan/a")
-	w.push(dan, "dan/a")
-	sure(w.server.Merge(ctx, w.server.key, "dan/a", repo.MergeOptions{Into: "main"}))
+	w.land(dan, "dan/a", repo.MergeOptions{})
 	w.fetch(dan)
-	sure(dan.Merge(ctx, dan.key, "main", repo.MergeOptions{Into: "dan/b"}))
+	w.merge(dan.story, "main", "dan/b", repo.MergeOptions{})
 	w.same("the rows after the advice of the error", w.rows(dan.story, "dan/b"), want)
 	w.server.verify()
 }
@@ -123,6 +122,7 @@ func TestRareWeeks(t *testing.T) {
 		279368400411644: "a replay would skip a call that a merge by cell has brought, and another branch has excluded",
 		214759251183021: "a call is left out whose value somebody had chosen on the source",
 		222275308928247: "a merge restates a source that has a merge by cell",
+		60838012609427:  "a merge by cell brings a source that has left out a call together with its revert",
 		227012742039437: "a writer's merge signs a chosen value as a proposal, which cannot go to their other branch",
 	} {
 		t.Run(story, func(t *testing.T) {

@@ -72,8 +72,9 @@ type week struct {
 	read   map[replicaBlock]string // the rows that were queried; nil after an erasure, which changes what old blocks show
 	// disputed has the calls that were made before a side was chosen in a conflict. The choice may have dropped them.
 	disputed map[objectstore.Hash]bool
-	choices  int // how often a side was chosen
-	serial   int // makes names and prices unique
+	revertOf map[objectstore.Hash]objectstore.Hash // the reverts of single calls, by call
+	choices  int                                   // how often a side was chosen
+	serial   int                                   // makes names and prices unique
 }
 
 // A person works in a clone, on two branches.
@@ -85,6 +86,7 @@ type person struct {
 
 func newWeek(t *testing.T, seed uint64) *week {
 	w := &week{T: t, rng: rand.New(rand.NewPCG(seed, 45)), engine: min(1+seed%4, 2), disputed: map[objectstore.Hash]bool{}, read: map[replicaBlock]string{}}
+	w.revertOf = map[objectstore.Hash]objectstore.Hash{}
 	w.server, w.judge = begin(t, weekOptions(seed, w.engine)), newWeekJudge(t)
 	w.server.deploy("", "app", weekContract())
 	for _, c := range []weekCall{{"join", 1, "Person-1x"}, {"join", 2, "Person-2x"}, {"join", 3, "Person-3x"}, {"order", 1, 1}, {"order", 2, 2}} {
@@ -348,6 +350,14 @@ func (w *week) revert() {
 		return
 	}
 	w.same("the rows after a revert", w.rows(w.server, "main"), earlier)
+
+	reverted, err := w.server.Ledger().Block(was.String())
+	w.must(err)
+	reverting, err := w.server.Ledger().Block(res.Block.String())
+	w.must(err)
+	if len(reverted.Calls) == 1 && len(reverting.Calls) == 1 {
+		w.revertOf[reverted.Calls[0].Transaction] = reverting.Calls[0].Transaction
+	}
 }
 
 // recreate throws a branch away, and begins it again under the same name.
