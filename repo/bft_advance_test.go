@@ -16,7 +16,7 @@ func TestAFailedCommitDoesNotWakeTheValidator(t *testing.T) {
 	sure(s.Exec(ctx, s.key, "fork", "INSERT INTO shop.item VALUES ('tea', 400, 10, NULL)"))
 	sure(s.Exec(ctx, s.key, "main", "INSERT INTO shop.item VALUES ('jam', 300, 10, NULL)"))
 
-	isWoken, err := s.AdvanceSignals(s.head("fork").Head)
+	isWoken, err := repo.AdvanceSignals(s.Repository, s.head("fork").Head)
 	if err == nil || !strings.Contains(err.Error(), "is not above the head") {
 		t.Fatalf("the commit of a fork: %v", err)
 	}

@@ -59,7 +59,7 @@ func (r *Repository) MayBring(id objectstore.Hash) error {
 }
 
 // AdvanceSignals tells a seat of r that a block of main is final, and reports whether that has woken those who wait for a change.
-func (r *Repository) AdvanceSignals(id objectstore.Hash) (bool, error) {
+func AdvanceSignals(r *Repository, id objectstore.Hash) (bool, error) {
 	rec, err := r.ledger.Record("main")
 	if err != nil {
 		return false, err
