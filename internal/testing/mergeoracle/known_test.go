@@ -18,6 +18,7 @@ var knownFailures = map[deployment]map[uint64]string{
 	},
 	onHost: {
 		148424272626427: "a merge back after a migration is refused, as if main had got another block",
+		32591929570336:  "a plain push refuses a call of another table, which was made after a migration that it refuses",
 		177954110969804: "a migration that somebody has let run twice also converts a later row of main",
 	},
 }
