@@ -135,6 +135,19 @@ func (n columnName) isIn(v plaindb.Version) bool {
 	return t != nil && (n.column == "" || !lacksColumn(t, n.column))
 }
 
+// arrivalIn returns the commit that has first given a side the column. It is nil if the side had the column before its commits, or never.
+func (n columnName) arrivalIn(commits []Commit) *Commit {
+	for _, c := range commits {
+		if n.isIn(c.Before) {
+			return nil
+		}
+		if n.isIn(c.After) {
+			return &c
+		}
+	}
+	return nil
+}
+
 // after returns the name after some migrations. isKept is false if one of them drops it.
 func (n columnName) after(migrations []migration) (_ columnName, isKept bool) {
 	for _, step := range migrations {

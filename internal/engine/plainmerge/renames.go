@@ -181,7 +181,7 @@ func successorOf(old, new plaindb.Version, was *plaindb.Table) (successor *plain
 func (p tablePair) places() (places []int) {
 	for from, at := range p.was.Values {
 		was := p.was.Columns[at]
-		to := slices.IndexFunc(p.is.Values, func(at int) bool { return sameName(p.is.Columns[at].Name, was.Name) })
+		to := valueIndex(p.is, was.Name)
 		switch {
 		case was.Hidden:
 			to = -1

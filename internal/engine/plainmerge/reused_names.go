@@ -18,7 +18,7 @@ func (m *merger) findReusedNames(t *table) (err error) {
 	}
 	was := t.in[base]
 	for _, side := range sides {
-		t.reused[side], err = reusedNames(tablePair{m.Base, m.versions[side], was.Table, t.in[side].Table})
+		t.reused[side], err = m.reusedNamesOn(side, t)
 		if err != nil {
 			return err
 		}
@@ -42,6 +42,60 @@ func (m *merger) findReusedNames(t *table) (err error) {
 	}
 	t.in[base].slots = slots
 	return nil
+}
+
+// reusedNamesOn returns the renames of a side after which a name means another column.
+//
+// A side that has added the column b, and has then got the column a from a merge, has b where the base has a. That looks like RENAME a TO b
+// and ADD a. Its commits show that it had b first, so only what it has done since it got a counts.
+func (m *merger) reusedNamesOn(side int, t *table) (confirmed []plaindb.Renaming, err error) {
+	version, is := m.versions[side], t.in[side].Table
+	found, err := reusedNames(tablePair{m.Base, version, t.in[base].Table, is})
+	if err != nil || len(found) == 0 {
+		return nil, err
+	}
+	commits, err := m.histories[side].Commits()
+	if err != nil {
+		return nil, err
+	}
+
+	for _, r := range found {
+		arrival := columnName{is.Name, r.Column}.arrivalIn(commits)
+		if arrival == nil || !(columnName{is.Name, r.To}).isIn(arrival.Before) {
+			confirmed = append(confirmed, r)
+			continue
+		}
+		since, err := renamesLike(r, tablePair{arrival.After, version, arrival.After.Table(is.Name), is})
+		if err != nil {
+			return nil, err
+		}
+		confirmed = append(confirmed, since...)
+	}
+	return confirmed, nil
+}
+
+// renamesLike returns what a pair of tables shows of a suspected rename: the rename itself if the values have moved, or else another one
+// after which the name means another column.
+func renamesLike(r plaindb.Renaming, p tablePair) ([]plaindb.Renaming, error) {
+	from, to := valueIndex(p.was, r.Column), valueIndex(p.is, r.To)
+	if from < 0 || to < 0 {
+		return []plaindb.Renaming{r}, nil // a change of the key hides the values
+	}
+	hasMoved, err := hasValuesOf(p, from, to)
+	if err != nil {
+		return nil, err
+	}
+	if hasMoved {
+		return []plaindb.Renaming{r}, nil
+	}
+
+	others, err := reusedNames(p)
+	return slices.DeleteFunc(others, func(other plaindb.Renaming) bool { return !sameName(other.Column, r.Column) }), err
+}
+
+// valueIndex returns the index of a column among the values of a table, or -1.
+func valueIndex(t *plaindb.Table, name string) int {
+	return slices.IndexFunc(t.Values, func(at int) bool { return sameName(t.Columns[at].Name, name) })
 }
 
 // checkReusedNames notes an obstacle if the name of a column means another column on each side, and rows have been written under the old meaning.
