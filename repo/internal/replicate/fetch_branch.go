@@ -281,13 +281,18 @@ func (r *Replica) tryMoveHead(in *receiver, h sync.Head, is *FetchedBranch) erro
 	} else if e = r.moveHead(in, h, is); e == nil && is.Refused == nil {
 		return in.receiveGitTag(h)
 	}
-	if e == nil || fault.IsLocalFailure(e) {
+	if e == nil {
+		return nil
+	}
+
+	// A canceled fetch saves its verified blocks. It must not save a head statement without the head, because the branch would count as outdated.
+	if err := back(); err != nil {
+		return errors.Join(e, err)
+	}
+	if fault.IsLocalFailure(e) {
 		return e
 	}
 	is.Refused = e
-	if err := back(); err != nil {
-		return err
-	}
 	return in.adviseOnTwoHistories(is, h)
 }
 

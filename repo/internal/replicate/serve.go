@@ -344,9 +344,7 @@ func (s Server) head(state dd.State, rec branch.Record) (h sync.Head, err error)
 		h.Begin = rec.From
 	}
 	var now branch.Block
-	if now, h.Certificate, err = certifiedHead(l, state, rec); err == nil {
-		err = l.MayContinue(state, rec, now)
-	}
+	now, h.Certificate, err = checkedHead(l, state, rec)
 	if fault.Is(err, fault.BranchBehind) { // show the head, so that a replica with the missing blocks sends them
 		h.Block = now.ID
 		return h, nil
@@ -407,6 +405,23 @@ func (s Server) head(state dd.State, rec branch.Record) (h sync.Head, err error)
 func isDiskUnwritable(err error) bool {
 	f := fault.Shown(err)
 	return f != nil && f.ID == fault.DiskUnwritable
+}
+
+// checkedHead is certifiedHead with the error of Ledger.MayContinue. A fetch can store a later head with its statement between the two
+// reads, so a branch is behind only if its head has not moved.
+func checkedHead(l *ledger.Ledger, state dd.State, rec branch.Record) (branch.Block, []byte, error) {
+	var behind objectstore.Hash
+	for {
+		head, certificate, err := certifiedHead(l, state, rec)
+		if err != nil {
+			return head, certificate, err
+		}
+		err = l.MayContinue(state, rec, head)
+		if !fault.Is(err, fault.BranchBehind) || head.ID == behind {
+			return head, certificate, err
+		}
+		behind = head.ID
+	}
 }
 
 // certifiedHead returns the head of a branch with the certificate for that head, although the producers may move both meanwhile.
