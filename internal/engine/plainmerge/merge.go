@@ -137,20 +137,41 @@ type Conflict struct {
 	CanKeepBoth        bool   // the two rows have a number or a UNIQUE value in common, so TakeBoth settles the conflict
 	Joins              bool   // they have a UNIQUE value in common
 
-	links []int // the value cells that a cascade may change
+	columns []slot // of the value cells, in a conflict about a whole row
+	links   []int  // the value cells that a cascade may change
 }
 
-// Continues tells whether the conflict is about a further change of the row that they have had in an earlier one.
+// Continues tells whether the conflict is about a further change of the row that they have had in an earlier one. The schema may have changed
+// meanwhile: a renamed column keeps its place, and the others keep their names when columns are added or dropped.
 func (c Conflict) Continues(earlier Conflict) bool {
-	if c.Base == nil || len(c.Base) != len(earlier.Theirs) {
+	if c.Base == nil || earlier.Theirs == nil {
 		return false
 	}
+	byPlace := func(i int) int { return i }
+	if len(c.Base) == len(earlier.Theirs) && c.startsFrom(earlier.Theirs, byPlace) {
+		return true
+	}
+
+	byName := func(i int) int {
+		return slices.IndexFunc(earlier.columns, func(s slot) bool { return sameName(s.Name, c.columns[i].Name) })
+	}
+	return c.startsFrom(earlier.Theirs, byName)
+}
+
+// startsFrom tells whether the base agrees with a row in the columns that both have. placeOf returns the index of a cell in that row, or -1.
+func (c Conflict) startsFrom(cells []any, placeOf func(int) int) bool {
+	hasCommonColumn := false
 	for i, cell := range c.Base {
-		if !sameCell(cell, earlier.Theirs[i]) && !slices.Contains(c.links, i) {
+		at := placeOf(i)
+		if at < 0 {
+			continue
+		}
+		if !sameCell(cell, cells[at]) && !slices.Contains(c.links, i) {
 			return false
 		}
+		hasCommonColumn = true
 	}
-	return true
+	return hasCommonColumn || len(c.Base) == 0 // a table may have only its key
 }
 
 // Lossless returns the choice that gives up no row. It is zero if there is none.

@@ -165,7 +165,7 @@ func (t *table) conflictAbout(here, there *entry) (c Conflict, err error) {
 	}
 	c = Conflict{Table: t.Name, Column: WholeRow, TwoRows: here != there || rows[base] == nil}
 	c.Base, c.Ours, c.Theirs = t.values(rows[base]), t.values(rows[ours]), t.values(rows[theirs])
-	c.links = t.linkedValues()
+	c.columns, c.links = t.slots[len(t.Key):t.width()], t.linkedValues()
 
 	named := rows[theirs]
 	if named == nil {

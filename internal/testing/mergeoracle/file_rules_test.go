@@ -17,7 +17,8 @@ func TestRulesOfFilesLoseNoWork(t *testing.T) {
 func TestRareHistoriesWithRules(t *testing.T) {
 	tier.Needs(t, "sqlite3")
 	playAll(t, newFileStoryWithRules, map[string]uint64{
-		"a crosswise merge of a row that one side has renumbered": 267234804045371,
+		"a crosswise merge of a row that one side has renumbered":          267234804045371,
+		"a chosen deletion, and then an edit that comes with a new column": 37187680894514,
 	})
 }
 

@@ -32,7 +32,6 @@ var knownFileFailures = []struct {
 	{newFileStoryWithRules(169133448246039), "a choice brings a row with a picked edit, and the pick of its insertion doubles it"},
 	{newFileStoryWithRules(169133448246112), "a choice brings a row with a picked child, and a rebase onto its insertion doubles it"},
 	{newFileStoryWithRules(189122415283097), "a choice in a merge by cell keeps a row, but not the deleted parent that only a rule names"},
-	{newFileStoryWithRules(37187680894514), "a merge back brings a kept row against a choice, after a dropped column was left out"},
 	{newFileStoryWithUndos(224240421945820), "a crosswise merge takes a restored row for a new one, and stops without a conflict to resolve"},
 }
 
