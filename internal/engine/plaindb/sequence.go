@@ -272,3 +272,9 @@ func (c *Comparison) isGivenOut(t *Table, seq int64) (bool, error) {
 
 // HasSequences reports whether a table has AUTOINCREMENT.
 func (s *Schema) HasSequences() bool { return s.Table(sequenceTable) != nil }
+
+// IsCounter reports whether a state key is that of a stored AUTOINCREMENT counter.
+func IsCounter(key []byte) bool {
+	cells, err := wire.DecodeKey(key)
+	return err == nil && len(cells) > 1 && cells[1] == sequenceTable
+}

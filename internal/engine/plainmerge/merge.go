@@ -214,6 +214,8 @@ type Result struct {
 	MissesIndex bool
 	// Counts tells that a side has changed a table with a counter, and a table whose triggers add to that.
 	Counts bool
+	// MayNeedRuledParent tells that an open choice may keep a row whose deleted parent only a rule names. A merge by cell would not bring it back.
+	MayNeedRuledParent bool
 	// Renumbered has the tables in which rows of theirs have got other numbers.
 	Renumbered []string
 	// Ruled has the conflicts of cells that rules have decided.
@@ -236,6 +238,7 @@ func (r *Result) Add(next Result) {
 	r.FollowsRows = r.FollowsRows || next.FollowsRows
 	r.Combines = r.Combines || next.Combines
 	r.Counts = r.Counts || next.Counts
+	r.MayNeedRuledParent = r.MayNeedRuledParent || next.MayNeedRuledParent
 	r.MissesIndex = r.MissesIndex || next.MissesIndex
 }
 
@@ -336,6 +339,7 @@ func (m *merger) merge() (Result, error) {
 
 	// A merge by cell would apply the choices neither to the counters, nor to a row under its other key.
 	m.Combines = m.Combines || m.Counts && m.hasDisputes || m.hasChangedKeys && len(m.Conflicts) > 0
+	m.MayNeedRuledParent = len(m.Conflicts)+len(m.Orphans) > 0 && m.deletesRuledParent()
 	return m.Result, nil
 }
 

@@ -46,3 +46,24 @@ func (m *merger) keepParentsOf(t *table, deleter int) {
 		}
 	}
 }
+
+// deletesRuledParent tells whether a side has deleted a row together with a parent that only a rule names.
+func (m *merger) deletesRuledParent() bool {
+	for _, t := range m.tables {
+		for _, key := range filter(t.foreignKeys, func(key foreignKey) bool { return key.isRuled }) {
+			if t.hasDeletedWithParent(ours, key) || t.hasDeletedWithParent(theirs, key) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (t *table) hasDeletedWithParent(deleter int, key foreignKey) bool {
+	keeper := opposite(deleter)
+	parents := key.parentsOn(keeper)
+	return slices.ContainsFunc(t.entries, func(e *entry) bool {
+		parent := parents[linkID(e.rows[keeper], key.from)]
+		return parent != nil && parent.isDeletedBy(deleter) && e.isDeletedBy(deleter)
+	})
+}

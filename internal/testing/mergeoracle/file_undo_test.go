@@ -21,6 +21,7 @@ func TestRareHistoriesWithUndos(t *testing.T) {
 		"an edit of a row that the source has deleted and restored":       52274119592688,
 		"a deletion against an edit, of a row that the base has restored": 52274119592760,
 		"a choice about a foreign key after a choice between two rows":    47626398281159,
+		"a picked deletion and its restore, with AUTOINCREMENT":           76372838671864,
 	})
 }
 

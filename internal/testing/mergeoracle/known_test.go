@@ -31,9 +31,6 @@ var knownFileFailures = []struct {
 	{newFileStory(281216041515939), "after the rename of its table, a row with many edits counts as new, and stays against a deletion"},
 	{newFileStoryWithRules(169133448246039), "a choice brings a row with a picked edit, and the pick of its insertion doubles it"},
 	{newFileStoryWithRules(169133448246112), "a choice brings a row with a picked child, and a rebase onto its insertion doubles it"},
-	{newFileStoryWithRules(189122415283097), "a choice in a merge by cell keeps a row, but not the deleted parent that only a rule names"},
-	{newFileStoryWithRules(59269856354006), "a plain merge goes by cell, and keeps a row without the deleted parent that only a rule names"},
-	{newFileStoryWithUndos(76372838671864), "a picked deletion has stored the counter of AUTOINCREMENT, so its restore does not cancel it, and doubles a kept row"},
 	{newFileStoryWithUndos(224240421945820), "a crosswise merge takes a restored row for a new one, and stops without a conflict to resolve"},
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/merge/internal/history"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -154,7 +155,7 @@ func (w *Work) namedSteps(named []objectstore.Hash) (edits []*Step, isComplete b
 }
 
 // cancelsOut reports whether some steps together have left each row of the source as it was. No other step may have changed one of these
-// rows between them.
+// rows between them. The counters of AUTOINCREMENT do not matter, because no revert or restore lowers them.
 func (w *Work) cancelsOut(group []*Step) (bool, error) {
 	net := map[string]sqlcontract.RowChange{}
 	for _, step := range group {
@@ -166,6 +167,9 @@ func (w *Work) cancelsOut(group []*Step) (bool, error) {
 			return false, err
 		}
 		for _, c := range tablerow.OnlyData(changes) {
+			if plaindb.IsCounter(c.Key) {
+				continue
+			}
 			if earlier, isChanged := net[string(c.Key)]; isChanged {
 				if !bytes.Equal(earlier.New, c.Old) {
 					return false, nil

@@ -99,7 +99,7 @@ func doesNotFit(o model.Outcome) bool {
 // needsRestating tells whether a merge by cell is no good for commits that do not fit. Rows that break a constraint together are left to it,
 // because a choice can settle them there, unless a trigger may have counted them.
 func needsRestating(merged plainmerge.Result, origins []plaindb.Version) (bool, error) {
-	if merged.FollowsRows || merged.MissesIndex || len(merged.Problems) > 0 {
+	if merged.FollowsRows || merged.MissesIndex || merged.MayNeedRuledParent || len(merged.Problems) > 0 {
 		return true, nil
 	}
 	if merged.Counts && len(merged.Obstacles) == 0 {
