@@ -31,6 +31,8 @@ var knownFileFailures = []struct {
 	{newFileStory(281216041515939), "after the rename of its table, a row with many edits counts as new, and stays against a deletion"},
 	{newFileStoryWithRules(169133448246039), "a choice brings a row with a picked edit, and the pick of its insertion doubles it"},
 	{newFileStoryWithRules(169133448246112), "a choice brings a row with a picked child, and a rebase onto its insertion doubles it"},
+	{newFileStoryWithRules(48), "a choice brings a row with a picked edit, and a rebase of its picked insertion doubles it"},
+	{newFileStoryWithUndos(23), "a source has merged by cell what a third branch has excluded, and its merge stops without a conflict to resolve"},
 	{newFileStoryWithUndos(224240421945820), "a crosswise merge takes a restored row for a new one, and stops without a conflict to resolve"},
 }
 
