@@ -41,6 +41,9 @@ type Follower struct {
 	log         *slog.Logger
 	ctx         context.Context
 
+	// refreshing is held from reading the wanted replicas until their links are set, so that an older list cannot replace a newer one.
+	refreshing gosync.Mutex
+
 	mu    gosync.Mutex
 	links map[string]*followedRemote // by address
 	ended gosync.WaitGroup
@@ -117,6 +120,9 @@ func (f *Follower) watchDirectory(ctx context.Context, changed chan<- struct{}) 
 
 // Refresh starts and stops links after the list of followed replicas has changed.
 func (f *Follower) Refresh() {
+	f.refreshing.Lock()
+	defer f.refreshing.Unlock()
+
 	wanted, err := f.wanted()
 	f.mu.Lock()
 	defer f.mu.Unlock()
