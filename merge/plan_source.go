@@ -22,6 +22,8 @@ import (
 //   - the rows whose conflicts somebody has settled on the source
 //   - the rows that it cannot reproduce, because they come from a merge by cell on the source (plan_source_by_cell.go)
 //   - all rows, if the source contains the target's head and has left out none of its work
+//
+// Nor may a transaction that the source has given up change further rows (plan_revived.go).
 
 // compareWithSource returns a finding if the outcomes of a replay up to the block part are not what the source shows, or nil.
 func (p *Planner) compareWithSource(s *sqlcontract.Session, part objectstore.Hash, outcomes []Outcome) (*Finding, error) {
@@ -58,8 +60,14 @@ func (p *Planner) compareWithSource(s *sqlcontract.Session, part objectstore.Has
 	}
 
 	departure, err := p.compareRows(s, source, outcomes)
-	if departure == nil || err != nil {
+	if err != nil {
 		return nil, err
+	}
+	if departure == nil && p.isSettled { // all rows equal those of the source
+		return nil, nil
+	}
+	if departure == nil {
+		return p.revivedTransaction(source.ID, outcomes)
 	}
 	if p.tolerates(s, *departure, outcomes) {
 		return nil, nil
