@@ -72,7 +72,7 @@ type week struct {
 	read   map[replicaBlock]string // the rows that were queried; nil after an erasure, which changes what old blocks show
 	// disputed has the calls that were made before a side was chosen in a conflict. The choice may have dropped them.
 	disputed map[objectstore.Hash]bool
-	revertOf map[objectstore.Hash]objectstore.Hash // the reverts of single calls, by call
+	revertOf map[objectstore.Hash]objectstore.Hash // the revert of each call's block, by call
 	choices  int                                   // how often a side was chosen
 	serial   int                                   // makes names and prices unique
 }
@@ -355,8 +355,11 @@ func (w *week) revert() {
 	w.must(err)
 	reverting, err := w.server.Ledger().Block(res.Block.String())
 	w.must(err)
-	if len(reverted.Calls) == 1 && len(reverting.Calls) == 1 {
-		w.revertOf[reverted.Calls[0].Transaction] = reverting.Calls[0].Transaction
+	if len(reverting.Calls) != 1 {
+		return
+	}
+	for _, call := range reverted.Calls {
+		w.revertOf[call.Transaction] = reverting.Calls[0].Transaction
 	}
 }
 
