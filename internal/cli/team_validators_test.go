@@ -48,7 +48,7 @@ type teamMember struct {
 	roles map[string]bool
 }
 
-func (m *teamMember) reads() bool      { return m.roles["writer"] || m.roles["admin"] }
+func (m *teamMember) reads() bool      { return m.roles["reader"] || m.roles["writer"] || m.roles["admin"] }
 func (m *teamMember) seesAll() bool    { return m.roles["admin"] }
 func (m *teamMember) writesRows() bool { return m.roles["editor"] || m.roles["admin"] }
 func (m *teamMember) alters() bool     { return m.roles["admin"] }
@@ -135,10 +135,13 @@ func (v *validatedTeam) changeRole(m *teamMember) {
 	if !m.roles["admin"] { // an admin stays a writer
 		roles = append(roles, "writer")
 	}
+	role := "writer"
 	if m.roles["writer"] {
-		v.toggle(m, roles[v.random.IntN(len(roles))])
-	} else {
-		v.toggle(m, "writer")
+		role = roles[v.random.IntN(len(roles))]
+	}
+	v.toggle(m, role)
+	if role == "editor" && !m.writesRows() { // a former editor is a reader, unless they are an admin
+		m.roles["writer"], m.roles["reader"] = false, true
 	}
 	if v.random.IntN(3) == 0 {
 		v.toggle(v.token, "editor")
