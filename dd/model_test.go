@@ -18,7 +18,7 @@ type ruleModel struct {
 	key       map[string]int          // number of the person's present key
 	admins    map[string]bool         // of *
 	delegates map[string]bool         // admins of eu/*
-	readers   map[string]bool         // of eu/x
+	grantors  map[modelGrant]string   // who has made each grant
 	gone      map[string]bool         // revoked accounts
 	dead      map[string]map[int]bool // revoked keys
 	producer  string
@@ -28,6 +28,9 @@ type ruleModel struct {
 	peers     map[string]int // address of the person's machine, by number
 	branch    string         // name of the only branch besides main; "-" if it was deleted
 }
+
+// modelGrant is a role of a person. Its kind is admin (of *), delegate (admin of eu/*) or reader (of eu/x).
+type modelGrant struct{ kind, person string }
 
 // attempt is one operation that somebody tries.
 type attempt struct {
@@ -74,6 +77,26 @@ func (m *ruleModel) rules(person, name string) bool {
 	return m.admins[person] || m.delegates[person] && name[:3] == "eu/"
 }
 
+// mayGrant reports whether a person is an admin of the pattern on which a kind of role is granted.
+func (m *ruleModel) mayGrant(person, kind string) bool {
+	return m.admins[person] || m.delegates[person] && kind != "admin"
+}
+
+// grant reports whether an attempt may grant its role and, if so, records the author as its grantor.
+// An admin may repeat a grant only if its grantor is no longer an admin.
+func (m *ruleModel) grant(a attempt) bool {
+	if !m.mayGrant(a.author, a.kind) || m.gone[a.person] {
+		return false
+	}
+
+	role := modelGrant{a.kind, a.person}
+	if grantor, granted := m.grantors[role]; granted && m.mayGrant(grantor, a.kind) {
+		return false
+	}
+	m.grantors[role] = a.author
+	return true
+}
+
 // try reports whether an attempt is allowed and, if so, applies it to the model.
 func (m *ruleModel) try(a attempt) bool {
 	if !m.signs(a.author, a.key) {
@@ -86,7 +109,7 @@ func (m *ruleModel) try(a attempt) bool {
 	p := a.person
 	switch a.kind {
 	case "admin":
-		if m.admins[p] || m.gone[p] {
+		if !m.grant(a) {
 			return false
 		}
 		m.admins[p] = true
@@ -95,6 +118,7 @@ func (m *ruleModel) try(a attempt) bool {
 			return false
 		}
 		delete(m.admins, p)
+		delete(m.grantors, modelGrant{"admin", p})
 	case "threshold":
 		if a.n < 1 || a.n > m.live() {
 			return false
@@ -128,15 +152,12 @@ func (m *ruleModel) try(a attempt) bool {
 			m.branch = "-" // for ever
 		}
 	case "delegate":
-		if !m.admins[a.author] && !m.delegates[a.author] || m.delegates[p] || m.gone[p] {
+		if !m.grant(a) {
 			return false
 		}
 		m.delegates[p] = true
 	case "reader":
-		if !m.admins[a.author] && !m.delegates[a.author] || m.readers[p] || m.gone[p] {
-			return false
-		}
-		m.readers[p] = true
+		return m.grant(a)
 	case "keys":
 		if !m.mayHave(a, a.n) {
 			return false
@@ -290,8 +311,9 @@ func TestTheRulesAreWhatTheModelSays(t *testing.T) {
 	rng := rand.New(rand.NewPCG(seed, 3))
 	yes, no, allowed := 0, 0, map[string]int{}
 	for range 12 {
-		m := &ruleModel{key: map[string]int{}, admins: map[string]bool{"alice": true}, delegates: map[string]bool{}, readers: map[string]bool{},
-			gone: map[string]bool{}, dead: map[string]map[int]bool{}, producer: "alice", threshold: 1, engine: 1, peers: map[string]int{}}
+		m := &ruleModel{key: map[string]int{}, admins: map[string]bool{"alice": true}, delegates: map[string]bool{},
+			grantors: map[modelGrant]string{{"admin", "alice"}: "alice"},
+			gone:     map[string]bool{}, dead: map[string]map[int]bool{}, producer: "alice", threshold: 1, engine: 1, peers: map[string]int{}}
 		genesis := must(genesisOf("alice").Encode())
 		s := stateOf(genesis)
 		chain := []SealedBlock{must(seal(s.Block().Header, seals{}, descriptor("alice"), signers("alice")))}
