@@ -61,8 +61,8 @@ func (s State) mayName(q Question) error {
 	return s.signsForNoOther(account, d.Keys()[0])
 }
 
-// overrules reports whether an admin grants a role that a registrar has already granted. The grant then belongs to the admin,
-// and the registrar cannot revoke it.
+// overrules reports whether an admin repeats the grant of somebody who is now no admin, such as a registrar or a former admin. The grant
+// then belongs to the admin, and a registrar cannot revoke it.
 func (s State) overrules(by object.Account, given RoleRecord) (bool, error) {
 	is, err := s.holds(by, given.Pattern, Admin)
 	if !is || err != nil {

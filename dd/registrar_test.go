@@ -53,6 +53,17 @@ func TestARegistrarEnrollsPeople(t *testing.T) {
 	}
 }
 
+func TestAnAdminRepeatsTheGrantOfAFormerAdmin(t *testing.T) {
+	w := staff(t)
+	reads := Grant{Reader, "eu/*", account("carol")}
+	w.ok(w.do("bob", reads))
+	w.refused("AG0707", w.do("alice", reads))
+
+	w.ok(w.do("alice", Revoke{Admin, "eu/*", account("bob")}))
+	w.ok(w.do("alice", reads))
+	w.refused("AG0707", w.do("alice", reads))
+}
+
 func TestARegistrarDoesNothingElse(t *testing.T) {
 	w := staff(t)
 	main, _, err := w.head().BranchNamed("main")
