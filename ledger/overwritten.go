@@ -21,7 +21,8 @@ import (
 // value with the key of its row, or a row that one side deleted. Sums to which both sides add are
 // not listed, see merge.Unlike. bases are the merge bases. l has the layouts after all outcomes.
 func (r *Ledger) Overwritten(bases []objectstore.Hash, l Layouts, outcomes []merge.Outcome) ([]RowDiff, error) {
-	rows, known := map[string]*overwriting{}, map[objectstore.Hash][]objectstore.Hash{}
+	rows := map[string]*overwriting{}
+	seen := r.newSeenBases(bases)
 	for _, o := range outcomes {
 		if o.Converts {
 			continue
@@ -31,14 +32,12 @@ func (r *Ledger) Overwritten(bases []objectstore.Hash, l Layouts, outcomes []mer
 			if moved[key] {
 				continue
 			}
-			if _, ok := known[o.Block]; !ok {
-				var err error
-				if known[o.Block], err = r.basesKnownTo(o.Block, bases); err != nil {
+			if rows[key] == nil { // the first call has seen the least
+				known, err := seen.by(o)
+				if err != nil {
 					return nil, err
 				}
-			}
-			if rows[key] == nil { // the first call has seen the least
-				rows[key] = &overwriting{bases: known[o.Block]}
+				rows[key] = &overwriting{bases: known}
 			}
 			rows[key].columns = append(rows[key].columns, columns...)
 		}
@@ -95,19 +94,6 @@ func (l Layouts) Across(n int) func(contract, table string) (before, after *sqlc
 		}
 		return before, after, err
 	}
-}
-
-// basesKnownTo returns the newest blocks among the merge bases and their ancestors that a block of the source has. A call that is older
-// than a merge from the target has not seen what that merge brought.
-func (r *Ledger) basesKnownTo(block objectstore.Hash, bases []objectstore.Hash) (known []objectstore.Hash, err error) {
-	for _, base := range bases {
-		list, err := r.history.MergeBases(block, base)
-		if err != nil {
-			return nil, err
-		}
-		known = append(known, list...)
-	}
-	return known, nil
 }
 
 // OverwrittenAgain is Overwritten for re-executed transactions that were not compared with their source yet: in a cherry-pick, a

@@ -123,6 +123,7 @@ func TestRareWeeks(t *testing.T) {
 		214759251183021: "a call is left out whose value somebody had chosen on the source",
 		222275308928247: "a merge restates a source that has a merge by cell",
 		279413019769858: "an update runs a deletion again that was given up in a conflict",
+		98541347327747:  "a call that reaches main through another branch overwrites a value that its author has not seen",
 		175246014783159: "the calls of a reverted merge leave a branch together with their revert",
 		60838012609427:  "a merge by cell brings a source that has left out a call together with its revert",
 		227012742039437: "a writer's merge signs a chosen value as a proposal, which cannot go to their other branch",
