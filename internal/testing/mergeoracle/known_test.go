@@ -36,12 +36,6 @@ var knownFileFailures = []struct {
 	{newFileStoryWithUndos(224240421945820), "a crosswise merge takes a restored row for a new one, and stops without a conflict to resolve"},
 }
 
-// knownNotebookFailures has the histories of TestNewRowsKeepTheirChildren, with what goes wrong in them.
-var knownNotebookFailures = map[uint64]string{
-	// Side.WritesOfOriginals reads the changes of a merge without the moves that it has recorded, so a swap of two numbers looks like two edits.
-	19574837839389: "a note gets another tag, after one merge has swapped the numbers of two tags and another has renumbered them",
-}
-
 // knownShopFailures has the histories of TestShopsKeepTheLaws, with the ways in which they fail.
 var knownShopFailures = map[uint64]string{
 	258308531391717: "merge plain",                            // a merge back asks again, after a migration and two changes of one key
@@ -108,19 +102,6 @@ func TestKnownFailuresOfFilesStillFail(t *testing.T) {
 	for _, known := range knownFileFailures {
 		if o.play(known.story).err == nil {
 			t.Errorf("move %d from knownFileFailures to the rare histories, because this fault is gone: %s", known.story.seed, known.fault)
-		}
-	}
-}
-
-func TestKnownFailuresOfNotebooksStillFail(t *testing.T) {
-	tier.Slow(t)
-	for seed, fault := range knownNotebookFailures {
-		n := newNotebook(t.Context(), seed)
-		if n.play() == nil {
-			t.Errorf("move %d from knownNotebookFailures to TestThirdBranchFollowsRenumberedRow, because this fault is gone: %s", seed, fault)
-		}
-		if err := n.close(); err != nil {
-			t.Error(err)
 		}
 	}
 }

@@ -94,10 +94,10 @@ func playWithNewBranches(t *testing.T, seed uint64) (hasFinished bool) {
 }
 
 // In these histories, a branch renumbers or joins a row of main, that number reaches main, and a third branch has used the old one. In the
-// last one, two rows swap their numbers.
+// last two, two rows swap their numbers, and in the last one a further merge renumbers them again.
 func TestThirdBranchFollowsRenumberedRow(t *testing.T) {
 	tier.Slow(t)
-	for _, seed := range []uint64{236059126520847, 236059126520961, 72509517640925, 72509517640747, 167588965399257} {
+	for _, seed := range []uint64{236059126520847, 236059126520961, 72509517640925, 72509517640747, 167588965399257, 19574837839389} {
 		n := newNotebook(t.Context(), seed)
 		err := n.play()
 		if err := errors.Join(err, n.close()); err != nil {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/merge/internal/history"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // A merge can restate several commits of a plain database as a single new commit, here called a copy. The copy names only the last of them
@@ -24,20 +25,12 @@ func (s *Side) WritesOfOriginals(copied Write) (map[string][]Write, error) {
 
 	writes := map[string][]Write{}
 	for _, tx := range originals {
-		block, position, err := s.Past.FirstExecution(tx)
+		made, err := s.firstWritesOf(tx)
 		if err != nil {
 			return nil, err
 		}
-		if block.IsZero() {
-			continue
-		}
-		changes, err := s.Blocks.Changes(block, position)
-		if err != nil {
-			return nil, err
-		}
-		by := &Writer{Id: tx, Block: block, Position: position}
-		for _, c := range changes {
-			writes[string(c.Key)] = append(writes[string(c.Key)], Write{RowChange: c, Writer: by})
+		for _, write := range made {
+			writes[string(write.Key)] = append(writes[string(write.Key)], write)
 		}
 	}
 
@@ -46,6 +39,27 @@ func (s *Side) WritesOfOriginals(copied Write) (map[string][]Write, error) {
 	}
 	s.originals[copied.Id] = writes
 	return writes, nil
+}
+
+// firstWritesOf returns the writes of a transaction's first execution, or none if this replica lacks it.
+func (s *Side) firstWritesOf(tx objectstore.Hash) ([]Write, error) {
+	block, position, err := s.Past.FirstExecution(tx)
+	if err != nil || block.IsZero() {
+		return nil, err
+	}
+	execution, err := s.Past.Find(block, tx)
+	if err != nil {
+		return nil, err
+	}
+	header, err := sqlcontract.DecodeHeader(execution.Header)
+	if err != nil {
+		return nil, err
+	}
+	changes, err := s.Blocks.Changes(block, position)
+	if err != nil {
+		return nil, err
+	}
+	return s.writesOf(&Writer{Id: tx, Block: block, Position: position, Header: header}, changes)
 }
 
 // originalsOf returns the commits for which a copy stands, in their order.
