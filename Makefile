@@ -137,7 +137,7 @@ engines: ## ledgers on other S3 engines, behind a proxy that spoils requests
 # See docs/reference/compatibility.md. The package is found by a file of its own, so it may move.
 FROZEN = ./$(dir $(shell find internal -name frozen_test.go))
 FIRST_RELEASE = 8e4403e7
-LATER_RELEASES = 7b43f767 3e22f973 1e0995f6
+LATER_RELEASES = 7b43f767 3e22f973 634e2403
 COMMITS ?= $(HOME)/.cache/aergo/commits
 
 # The source of a commit with its program, which is built with the Go that its release script names. This needs the Git history.
