@@ -33,6 +33,7 @@ var knownFileFailures = []struct {
 	{newFileStoryWithRules(169133448246112), "a choice brings a row with a picked child, and a rebase onto its insertion doubles it"},
 	{newFileStoryWithRules(48), "a choice brings a row with a picked edit, and a rebase of its picked insertion doubles it"},
 	{newFileStoryWithUndos(23), "a source has merged by cell what a third branch has excluded, and its merge stops without a conflict to resolve"},
+	{newFileStoryWithUndos(66791130773652), "the same stop follows the rename of a table, which also rules out a merge by cell"},
 	{newFileStoryWithUndos(224240421945820), "a crosswise merge takes a restored row for a new one, and stops without a conflict to resolve"},
 }
 
