@@ -121,7 +121,7 @@ func (t tapped) Write(b []byte) (int, error) {
 type machine struct {
 	*List
 	keys string // its file
-	log  *bytes.Buffer
+	log  *lockedBuffer
 	at   string // where it answers; the test may change it
 }
 
@@ -138,7 +138,7 @@ func key(t *testing.T) string {
 // start begins machine number n, whose URL is https://10.0.0.n:7070.
 func (c *cables) start(t *testing.T, n int, keyFile string, join ...string) *machine {
 	t.Helper()
-	m := &machine{keys: filepath.Join(t.TempDir(), "keys"), log: &bytes.Buffer{}, at: fmt.Sprintf("10.0.0.%d:7946", n)}
+	m := &machine{keys: filepath.Join(t.TempDir(), "keys"), log: &lockedBuffer{}, at: fmt.Sprintf("10.0.0.%d:7946", n)}
 	copyKeys(t, keyFile, m.keys)
 	private, err := keys.New(nil)
 	if err != nil {
@@ -147,7 +147,7 @@ func (c *cables) start(t *testing.T, n int, keyFile string, join ...string) *mac
 	m.List, err = Join(Options{
 		Member: Member{Account: keys.Account(private), URL: "https://:7070", Pin: ours.Pin{byte(n), 's', 'e', 'c', 'r', 'e', 't'}, Version: "v1.2.3-test"},
 		Join:   join, KeyFile: m.keys,
-		Log:     slog.New(slog.NewTextHandler(&locked{w: m.log}, nil)),
+		Log:     slog.New(slog.NewTextHandler(m.log, nil)),
 		Network: func() (memberlist.NodeAwareTransport, error) { return c.open(m.at), nil },
 	})
 	if err != nil {
@@ -157,16 +157,22 @@ func (c *cables) start(t *testing.T, n int, keyFile string, join ...string) *mac
 	return m
 }
 
-// locked is a writer for several goroutines.
-type locked struct {
-	mu sync.Mutex
-	w  *bytes.Buffer
+// lockedBuffer is a log that a test can read while a machine still writes to it.
+type lockedBuffer struct {
+	mu   sync.Mutex
+	text bytes.Buffer
 }
 
-func (l *locked) Write(b []byte) (int, error) {
+func (l *lockedBuffer) Write(b []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.w.Write(b)
+	return l.text.Write(b)
+}
+
+func (l *lockedBuffer) String() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.String()
 }
 
 func copyKeys(t *testing.T, from, to string) {
