@@ -1,4 +1,4 @@
-DIALECT 1;
+DIALECT 2;
 
 -- The files of a ledger that have a path. Their bytes lie beside it, under their hash.
 -- This is a contract like others: its owner may deploy a version with stricter rules.
