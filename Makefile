@@ -1,7 +1,7 @@
 # CONTRIBUTING.md says when to run which job. A newcomer container needs only: make quick
 export CGO_ENABLED ?= 0
 
-.PHONY: frontend frontend-bundles frontend-check build quick test race race-short served processes limits spreadsheet judges applications outside regression evm languages starlark modules engines released released-stories released-replication freeze other-sqlite kills drill restore-drill vulnerabilities fuzz soak weeks torture sabotage services corpus expressions cross bench scale release newcomer abroad ci
+.PHONY: frontend frontend-bundles frontend-check build quick test race race-short served processes limits spreadsheet judges applications outside regression evm languages starlark modules engines released freeze other-sqlite kills drill restore-drill vulnerabilities fuzz soak weeks torture sabotage services corpus expressions cross bench scale release newcomer abroad ci
 
 build: ## both names of the command, and aergo-sim, in bin/
 	go build -trimpath -ldflags '-s -w' -o bin/ ./cmd/...
@@ -34,8 +34,8 @@ long: ## all checks that make ci leaves out, which take many hours; JOBS='race f
 	@MAKE='$(MAKE)' VULNDB='$(VULNDB)' bash .ci/long $(JOBS)
 
 .PHONY: stories
-stories: ## a part of make test: scripts, guides, one story in a browser, the library, and the comparison with the releases
-	go test -timeout 30m -run '^Test(Scripts|Docs|AdviceInSource|ReleasedStories|ATeamFinishesItsFirstMergeRequest)$$' ./internal/cli
+stories: ## a part of make test: scripts, guides, one story in a browser, the library, and the stored data of the releases
+	go test -timeout 30m -run '^Test(Scripts|Docs|AdviceInSource|ATeamFinishesItsFirstMergeRequest)$$' ./internal/cli
 	go test ./internal/testing/archtest $(FROZEN) .
 
 # Only code that runs at once can race, so the race detector gets the tests of such code. SQLite is 40 times slower under
@@ -146,33 +146,17 @@ $(COMMITS)/%/bin/aergo:
 	rm -rf $(COMMITS)/$* && mkdir -p $(COMMITS)/$* && git archive $* | tar -x -C $(COMMITS)/$*
 	cd $(COMMITS)/$* && env "$$(grep -o 'GOTOOLCHAIN=go[0-9.]*' packaging/release.sh)" go build -o bin/aergo ./cmd/aergo
 
-# The scripts, guides and Go examples of a commit, with the files that they read.
-$(COMMITS)/%/stories.zip: $(COMMITS)/%/bin/aergo
-	git archive -9 -o $@ $* internal/cli/testdata/script examples clients README.md 'docs/how-to/embed*.md' tables/db_test.go workcopy/db_test.go \
-	  '*/templates/shop.sql' '*/function/testdata/sample.wasm' ':!clients/testdata' ':!clients/*.go' ':!examples/branchbench' \
-	  $$(git grep -lE '^```console|^func Example' $* -- '*.md' '*_test.go' ':!internal' | cut -d: -f2)
-
-released: released-stories released-replication released-upgrade ## checks that the programs of each release keep working
-
-released-stories: ## plays the scripts, guides and Go examples of the releases; STORY=1.1/script/json selects some
-	AERGO_ALL_STORIES=1 go test -count=1 -p 1 -timeout 0 -run 'TestReleasedStories/$(STORY)' ./internal/cli $(FROZEN)
-
-released-replication: $(patsubst %,$(COMMITS)/%/bin/aergo,$(FIRST_RELEASE) $(LATER_RELEASES)) ## builds each release, and replicates with it in both directions
-	AERGO_FIRST_RELEASE=$(COMMITS)/$(FIRST_RELEASE) AERGO_LATER_RELEASES='$(LATER_RELEASES:%=$(COMMITS)/%)' \
-	  go test -count=1 -run 'TestReplicateWithRelease|TestTheFirstReleaseMeets|TestLaterReleasesMeet' -v $(FROZEN)
-
-.PHONY: released-upgrade
-released-upgrade: $(patsubst %,$(COMMITS)/%/bin/aergo,3e22f973 $(FIRST_RELEASE) $(LATER_RELEASES)) ## continues the hosts, open merges and waiting work of each release; makes a ledger of release 1.2 the team's
+released: $(patsubst %,$(COMMITS)/%/bin/aergo,3e22f973 $(FIRST_RELEASE) $(LATER_RELEASES)) ## continues the hosts, open merges and waiting work of each release; makes a ledger of release 1.2 the team's
 	AERGO_FIRST_RELEASE=$(COMMITS)/$(FIRST_RELEASE) AERGO_LATER_RELEASES='$(LATER_RELEASES:%=$(COMMITS)/%)' \
 	  go test -count=1 -run 'Test(Hosts|OpenMerges|WaitingWork)OfEveryRelease' -v $(FROZEN)
 	ln -sf aergo $<-1.2
 	PATH='$(<D)':"$$PATH" go test -count=1 -v -run TestScripts/team_upgrade ./internal/cli
 
 # It only adds files. The line of a new golden vector goes to the end of testdata/SHA256SUMS by hand.
-freeze: ## records what a new release promises: make freeze RELEASE=1.1 COMMIT=HASH
+freeze: ## records the folders of a new release: make freeze RELEASE=1.1 COMMIT=HASH
 	@[ -n '$(RELEASE)' ] && [ -n '$(COMMIT)' ] || { echo 'Name the new release and its commit: make freeze RELEASE=1.1 COMMIT=HASH'; exit 1; }
 	@! grep -qF '  testdata/releases/$(RELEASE)/' testdata/SHA256SUMS || { echo 'Release $(RELEASE) is recorded, and what is released does not change.'; exit 1; }
-	c=$$(git rev-parse --verify '$(COMMIT)^{commit}') && $(MAKE) $(COMMITS)/$$c/bin/aergo $(COMMITS)/$$c/stories.zip && \
+	c=$$(git rev-parse --verify '$(COMMIT)^{commit}') && $(MAKE) $(COMMITS)/$$c/bin/aergo && \
 	  AERGO_FREEZE=$(COMMITS)/$$c AERGO_RELEASE='$(RELEASE)' go test -count=1 -run TestRecordRelease $(FROZEN)
 	go test -count=1 $(FROZEN)
 

@@ -70,7 +70,6 @@ var allowed = map[string]string{
 	"internal/testing/overload":           "",
 	"internal/testing/mergeoracle":        "",
 	"internal/testing/devices":            "",
-	"internal/testing/released":           "",
 	"internal/testing/proxytest":          "",
 	"internal/testing/tally":              "",
 	"internal/testing/seed":               "",

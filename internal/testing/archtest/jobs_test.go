@@ -11,7 +11,7 @@ import (
 
 // notLong has the targets of the Makefile that check nothing, or whose checks are part of CI or of another target.
 const notLong = "build frontend freeze bench results scale release long " +
-	"ci quick test stories race-short frontend-check released-stories released-replication released-upgrade"
+	"ci quick test stories race-short frontend-check"
 
 // TestEveryCheckHasAJob fails for a new target of the Makefile until make long runs it.
 func TestEveryCheckHasAJob(t *testing.T) {

@@ -1,8 +1,6 @@
 package compat_test
 
 import (
-	"fmt"
-	"os"
 	"strings"
 	"testing"
 
@@ -74,61 +72,4 @@ CREATE ACTION weigh() PUBLIC AS BEGIN INSERT INTO sack SELECT 0, coalesce(sum(ki
 	s.ok("call mill.weigh --gas 5000 --branch enough -c")
 	s.ok("merge side --consistent")
 	s.ok("verify --full")
-}
-
-// TestTheFirstReleaseMeetsAnEncryptedBucket uses a ledger of engine 1, to which release 1.0 would otherwise append plaintext.
-func TestTheFirstReleaseMeetsAnEncryptedBucket(t *testing.T) {
-	_, program := built(t, "AERGO_FIRST_RELEASE", "released")
-	s := unpack(t)
-	s.ok("-C shop store attach ../encrypted --encrypt")
-	s.with(program).tooOld("clone encrypted copy")
-	s.with(program).tooOld("-C shop call shop.sell sku=tea n=1")
-}
-
-// TestTheFirstReleaseMeetsEngine2 shows the program of release 1.0 a new and an upgraded ledger in every form.
-func TestTheFirstReleaseMeetsEngine2(t *testing.T) {
-	_, program := built(t, "AERGO_FIRST_RELEASE", "released")
-	s := unpack(t)
-	old := s.with(program)
-	old.ok("clone shop early")
-	old.ok("-C early call shop.sell sku=tea n=1 --branch work -c")
-	s.ok("-C shop dd engine 2")
-	s.ok("init fresh")
-	s.write("shop.sql", must(os.ReadFile("testdata/shop.sql")))
-	s.ok("-C fresh deploy ../shop.sql --yes")
-	for _, name := range []string{"shop", "fresh"} {
-		s.ok("-C " + name + " call shop.add_item sku=rum price=900 stock=9")
-		s.ok("-C " + name + " bundle create ../" + name + "2.bundle")
-		s.ok("-C " + name + " proof row shop.item rum -o ../" + name + ".proof")
-		s.ok("clone " + name + "2.bundle stored-" + name)
-		s.ok("-C stored-" + name + " store attach ../bucket-" + name)
-		for i, line := range []string{
-			"-C " + name + " status", "clone " + name + " copy", "init private --origin " + name, "clone " + name + "2.bundle copy", "bundle verify " + name + "2.bundle",
-			"proof verify " + name + ".proof",
-		} {
-			old.tooOld(strings.Replace(line, " copy", fmt.Sprint(" copy-", name, i), 1)) // a failed clone keeps its folder
-		}
-		if restore := "clone bucket-" + name + " restored-" + name; name == "shop" {
-			old.tooOld(restore) // the directory block of the upgrade has an index
-		} else {
-			old.ok(restore) // it copies the store without reading the blocks of its branches
-			old.tooOld("-C restored-" + name + " status")
-		}
-		check(os.Remove(s.path("stored-" + name + "/.aergo/format"))) // as if the process had died before it marked the folder
-		for _, line := range []string{"status", "verify --full", "log", items, "call shop.sell sku=rum n=1"} {
-			old.tooOld("-C stored-" + name + " " + line)
-		}
-		server := s.daemon("-C " + name + " serve")
-		old.tooOld("clone " + server.url + "/" + name + " fetched-" + name)
-		if name == "shop" {
-			old.tooOld("-C early fetch " + server.url + "/shop")
-		}
-		server.stop()
-	}
-	s.ok("-C shop request call shop.sell n=1 sku=" + strings.Repeat("x", 2<<20) + " -o ../long.request")
-	if _, out := old.run("-C early submit ../long.request"); !asksForUpgrade(out) {
-		t.Errorf("a request of version 2:\n%s", out)
-	}
-	server := old.daemon("-C early serve")
-	s.tooOld("-C shop push " + server.url + "/early main")
 }

@@ -23,7 +23,7 @@ func TestFreezeEngine2(t *testing.T) {
 		s.write(name, must(os.ReadFile("testdata/"+name)))
 	}
 	s.changeFile("app.db", "CREATE TABLE note (id INTEGER PRIMARY KEY, body); INSERT INTO note VALUES (1, 'plain'), (2, 2.5)")
-	s.play(func(string, []byte) {}, "story2.txt")
+	s.play("story2.txt")
 	r := must(repo.Open(s.path("firm"), repo.Options{}))
 	s.write("firm.id", []byte(r.Ledger().ID().String()))
 	s.write("firm.head", []byte(must(r.Ledger().Resolve("main")).String()))

@@ -1,4 +1,4 @@
-// Package compat_test holds the promise of docs/reference/compatibility.md: this program reads what release 1.0
+// Package compat_test holds the promise of docs/reference/compatibility.md: this program reads what every release
 // wrote, and refuses politely what a later version writes.
 package compat_test
 
@@ -63,7 +63,6 @@ type shell struct {
 	*testing.T
 	dir     string
 	program string // the file of another build; empty: this code, in this process
-	engine1 bool   // new ledgers get engine 1, so that the first release can use them
 }
 
 // with returns a shell that runs another build in the same folder.
@@ -102,9 +101,6 @@ func (s shell) run(line string) (int, string) {
 
 // start runs a line until it ends or ctx does, and returns its exit status.
 func (s shell) start(ctx context.Context, line string, stdout, stderr io.Writer) int {
-	if s.engine1 && strings.HasPrefix(line, "init ") {
-		line += " --engine 1"
-	}
 	args := append([]string{"aergo", "-C", ""}, strings.Fields(line)...)
 	for i := range args {
 		args[i] = strings.ReplaceAll(args[i], "~", " ")

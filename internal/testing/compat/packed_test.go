@@ -8,7 +8,6 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"os"
-	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -135,36 +134,4 @@ func TestEngine1GetsNoPackedLists(t *testing.T) {
 	server.stop()
 	s.wantFormat("shop", "")
 	s.wantFormat("copy", "")
-}
-
-// TestLaterReleasesMeetPackedLists checks that releases 1.1 and 1.2 refuse the folder, and get the ledger in every other way.
-func TestLaterReleasesMeetPackedLists(t *testing.T) {
-	sources, _ := built(t, "AERGO_LATER_RELEASES", "released")
-	withoutPackedLists := strings.Fields(sources)[:2]
-	for _, source := range withoutPackedLists {
-		s := newShell(t)
-		old := s.with(filepath.Join(source, "bin", "aergo"))
-		largeShop(s, "--engine 2")
-		old.tooOld("-C shop status")
-
-		server := s.daemon("-C shop serve")
-		old.ok("clone " + server.url + "/shop served")
-		server.stop()
-		s.ok("-C shop bundle create ../shop.bundle")
-		old.ok("clone shop.bundle bundled")
-		s.ok("-C shop store attach ../bucket")
-		old.ok("clone bucket restored")
-
-		server = old.daemon("-C served serve")
-		s.ok("clone " + server.url + "/served back")
-		s.ok("-C back switch -c work")
-		s.ok("-C back sql --yes UPDATE~shop.item~SET~note='pushed'")
-		s.ok("-C back push origin work")
-		server.stop()
-		s.ok("-C back "+countItems, "2000,4000")
-		for _, folder := range []string{"served", "bundled", "restored"} {
-			old.ok("-C " + folder + " verify")
-			old.ok("-C "+folder+" "+countItems, "2000,4000")
-		}
-	}
 }

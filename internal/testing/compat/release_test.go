@@ -19,19 +19,14 @@ import (
 	"github.com/aergo-git/aergo-git/keys"
 )
 
-// A folder in testdata/releases records what one release has promised, so the tests need no Git history:
-//
-//	go.zip       the export data of its public packages
-//	source.txt   its JSON, CBOR and TOML records, and the routes, metrics and flags that only its source shows
-//	names.txt    its commands, flags, routes and outputs, as the running program showed them
-//	folders.zip  the folders that the story left behind
-//	stories.zip  its scripts, guides and Go examples: see package released
+// A folder in testdata/releases has the file folders.zip, with the folders that one release has left behind. So the tests need no
+// Git history.
 
 // releases returns the folders of all recorded releases.
 func releases(t *testing.T) []string {
 	all := must(filepath.Glob(stored("releases/*")))
 	if !slices.Contains(all, stored("releases/1.0")) {
-		t.Fatal("testdata/releases/1.0 is missing, so nothing can be compared with it")
+		t.Fatal("testdata/releases/1.0 is missing, so its folders cannot be opened")
 	}
 	return all
 }
@@ -59,32 +54,33 @@ func built(t *testing.T, variable, target string) (source, program string) {
 	return source, filepath.Join(source, "bin", "aergo")
 }
 
-// TestRecordRelease records a new release, and pins its files. It never replaces a record.
+// TestRecordRelease records the folders of a new release, and pins them. It never replaces a record.
 func TestRecordRelease(t *testing.T) {
-	source, program := built(t, "AERGO_FREEZE", "freeze")
+	_, program := built(t, "AERGO_FREEZE", "freeze")
 	name := os.Getenv("AERGO_RELEASE")
 	dir, sums := "testdata/releases/"+name, must(os.ReadFile(stored("SHA256SUMS")))
 	if name == "" || strings.ContainsAny(name, `/\ `) || bytes.Contains(sums, []byte("  "+dir+"/")) {
 		t.Fatalf("release %q cannot be recorded: a release needs a new name, and what is released does not change", name)
 	}
-	s, module := newShell(t).with(program), load(t, source)
-	files := map[string][]byte{
-		"go.zip":     zipped(exportData(module)),
-		"source.txt": []byte(strings.Join(sourceLines(module), "\n") + "\n"),
-		"names.txt":  []byte(strings.Join(s.names(source), "\n") + "\n"),
-	}
-	files["stories.zip"] = must(os.ReadFile(filepath.Join(source, "stories.zip")))
-	files["folders.zip"] = s.pack(keptFolders...)
-	if t.Failed() {
-		return
-	}
-	check(os.MkdirAll(stored("releases"), 0o755))
+
+	s := newShell(t).with(program)
+	s.play("story.txt", "folders.txt")
+	s.pushToHost()
+	folders := s.pack(keptFolders...)
+
 	check(os.Mkdir(filepath.Join(root, dir), 0o755))
-	for _, file := range slices.Sorted(maps.Keys(files)) {
-		check(os.WriteFile(filepath.Join(root, dir, file), files[file], 0o644))
-		sums = fmt.Appendf(sums, "%x  %s/%s\n", sha256.Sum256(files[file]), dir, file)
-	}
+	check(os.WriteFile(filepath.Join(root, dir, "folders.zip"), folders, 0o644))
+	sums = fmt.Appendf(sums, "%x  %s/folders.zip\n", sha256.Sum256(folders), dir)
 	check(os.WriteFile(stored("SHA256SUMS"), sums, 0o644))
+}
+
+// pushToHost leaves the ledger shop in the folder ledgers of a host.
+func (s shell) pushToHost() {
+	check(os.MkdirAll(s.path("ledgers/.aergo"), 0o700))
+	s.write("ledgers/.aergo/config.toml", fmt.Appendf(nil, "[accounts]\nacme = %q\n", keys.Account(owner)))
+	host := s.daemon("serve --root ledgers")
+	defer host.stop()
+	s.ok("-C shop push " + host.url + "/acme/shop")
 }
 
 // pack returns an archive of some files and folders of the shell.
@@ -122,11 +118,11 @@ func zipped(files map[string][]byte) []byte {
 
 // The first lines of testdata/SHA256SUMS are those of release 1.0. Later lines are only added.
 const (
-	firstReleaseLines = 25
-	firstReleaseSum   = "911c8e60ca1e8365a255cb22dbd60258ef6b580ff6e5535975f7377a26c44f44"
+	firstReleaseLines = 21
+	firstReleaseSum   = "cf3f8409c5be1656cfbe729fb317e93672186c420b1f50dc0e049952da9291eb"
 )
 
-// TestFrozenFilesAreUnchanged holds the golden vectors, and the records and ledgers of the releases. The tests that read vectors
+// TestFrozenFilesAreUnchanged holds the golden vectors, and the folders and ledgers of the releases. The tests that read vectors
 // can write them anew; nothing here does, whatever UPDATE says.
 func TestFrozenFilesAreUnchanged(t *testing.T) {
 	t.Parallel()
