@@ -129,6 +129,14 @@ func (r *Repository) appendAsOwner(state dd.State, key crypto.Signer, changes []
 // ownDirectoryBlocks returns how many blocks the directory of a private branch has got since InitPrivate.
 func ownDirectoryBlocks(state dd.State) (uint64, error) {
 	blocks := state.Block().Number
+	isTeams, err := state.IsTeams()
+	if err != nil {
+		return 0, err
+	}
+	if isTeams { // the block of giveToTeam
+		blocks--
+	}
+
 	wasImported, err := state.IsHeldByTeam(state.Owner())
 	if err != nil || !wasImported || blocks < importBlocks {
 		return blocks, err

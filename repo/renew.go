@@ -49,11 +49,6 @@ func Renew(ctx context.Context, dir string, key crypto.Signer, from From, o Opti
 	if err := renewable(r.ledger); err != nil {
 		return nil, did, err
 	}
-	if engine, err := r.ledger.CurrentEngine(); err != nil {
-		return nil, did, err
-	} else if engine >= sqlcontract.LatestEngine { // its calls may need that engine, even if the origin lacks it
-		o.Engine = engine
-	}
 	meta := filepath.Join(r.dir, metaDir)
 	next := filepath.Join(meta, "next")
 	if err := os.RemoveAll(next); err != nil {

@@ -16,7 +16,6 @@ import (
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // peoplePattern is the pattern on which everybody in an organisation has a role.
@@ -143,7 +142,6 @@ func (c *Client) create(ctx context.Context, place string, me Person) (id object
 		return id, err
 	}
 	r, err := repo.InMemory(c.Key, repo.Options{
-		Engine: sqlcontract.LatestEngine, // hosting needs it, whatever the default is
 		Random: rand.NewChaCha8(c.random("ledger", place)),
 		Now:    func() time.Time { return c.Now },
 	})
