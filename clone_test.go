@@ -255,7 +255,7 @@ func TestTheBranchOfALeaverIsAdoptedOrStaysAsItIs(t *testing.T) {
 			exec(o.DB, "CALL shop.sell('rice', 1)")
 		}
 
-		must(o.Repository().Merge(ctx, o.Key(), "tour", repo.MergeOptions{Into: "main", Adopt: true, Careful: true}))
+		must(o.Repository().Merge(ctx, o.Key(), "tour", repo.MergeOptions{Into: "main", Adopt: true}))
 		wantTea(t, o.DB, "stock", "8")
 		must(o.Merge(ctx, "tour", nil))
 	}

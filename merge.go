@@ -64,7 +64,7 @@ func (db *DB) Merge(ctx context.Context, source string, resolve func(Conflict) C
 	}
 	defer func() { err = errors.Join(err, db.abortOpenMerge()) }()
 
-	o := repo.MergeOptions{Into: db.branch, Careful: true, Keep: true, Brief: true}
+	o := repo.MergeOptions{Into: db.branch, Keep: true, Brief: true}
 	if err := db.checkSigners(ctx, source, o); err != nil {
 		return Merged{}, err
 	}
@@ -90,7 +90,7 @@ func (db *DB) checkSigners(ctx context.Context, source string, o repo.MergeOptio
 		return err
 	}
 	return fault.New(fault.PermissionDenied,
-		"Review that work with DB.DiffBranch. To bring it under your own signature, call Merge of DB.Repository with the options Adopt and Careful.",
+		"Review that work with DB.DiffBranch. To bring it under your own signature, call Merge of DB.Repository with the option Adopt.",
 		"nothing was merged, because the source has %s", preview.Adopted[0].Text(db.repo.Ledger().Called))
 }
 

@@ -357,7 +357,7 @@ func TestAnAdoptedSaleIsNoRefusalWhenItComesBack(t *testing.T) {
 	exec(van, "CALL shop.sell('tea', 6)")
 	must(van.Sync(ctx))
 	check(o.Revoke(ctx, keys.PublicLine(key, ""), aergo.Writer))
-	must(o.Repository().Merge(ctx, o.Key(), "main", repo.MergeOptions{Into: "trial", Adopt: true, Careful: true}))
+	must(o.Repository().Merge(ctx, o.Key(), "main", repo.MergeOptions{Into: "trial", Adopt: true}))
 	exec(o.DB, "CALL shop.sell('tea', 1)")
 
 	must(o.Merge(ctx, "trial", nil))

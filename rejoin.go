@@ -55,7 +55,7 @@ func Rejoin(ctx context.Context, db *DB, confirm func(plan string) bool) (Rejoin
 	rand.Read(host.Seed[:])
 
 	clone := &rejoin.Clone{
-		Repository: db.repo, Remote: db.remote, Options: db.fetchOptions(), Careful: true,
+		Repository: db.repo, Remote: db.remote, Options: db.fetchOptions(),
 		Address: db.remote.Address.String(), Place: host.Locate(ctx, place, l.ID()),
 	}
 	notes := &rejoinNotes{ledger: l}

@@ -124,7 +124,7 @@ func (db *DB) sync(ctx context.Context) (Synced, error) {
 
 	clone := client.Clone{Repository: db.repo, Key: db.Key(), Remote: db.remote}
 	report, stop := clone.Sync(ctx, client.Options{
-		PushOptions:  repo.PushOptions{FetchOptions: db.fetchOptions(), Careful: true, Resolve: run.resolvePlan},
+		PushOptions:  repo.PushOptions{FetchOptions: db.fetchOptions(), Resolve: run.resolvePlan},
 		Branch:       db.branch,
 		CompleteJoin: run.completeReconciling,
 	})

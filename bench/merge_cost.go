@@ -103,27 +103,25 @@ func compareMerges(bin, what string, prepare func(program string) orders) {
 		other = prepare(otherProgram)
 	}
 
-	for _, kind := range []string{"automatic", "careful"} {
-		var ours, others []time.Duration
-		for range costRuns {
-			ours = append(ours, own.mergeWork("--"+kind))
-			if otherProgram != "" {
-				others = append(others, other.mergeWork("--"+kind))
-			}
+	var ours, others []time.Duration
+	for range costRuns {
+		ours = append(ours, own.mergeWork())
+		if otherProgram != "" {
+			others = append(others, other.mergeWork())
 		}
-		beside := "AERGO_OTHER: not here"
-		if others != nil {
-			beside = fmt.Sprintf("%.2f times the CPU time of AERGO_OTHER", median(ours).Seconds()/median(others).Seconds())
-		}
-		figure(what+", "+kind, median(ours).Round(time.Millisecond), beside)
 	}
+	beside := "AERGO_OTHER: not here"
+	if others != nil {
+		beside = fmt.Sprintf("%.2f times the CPU time of AERGO_OTHER", median(ours).Seconds()/median(others).Seconds())
+	}
+	figure(what, median(ours).Round(time.Millisecond), beside)
 }
 
 // mergeWork returns the cost of merging work into a new branch of main.
-func (o orders) mergeWork(flag string) time.Duration {
+func (o orders) mergeWork() time.Duration {
 	o.command("branch", "into", "main")
 	o.command("sql", "--branch", "into", "INSERT INTO total VALUES (2, 0)") // this also fills the branch's working tree
-	merged := o.command("merge", "work", "--into", "into", flag)
+	merged := o.command("merge", "work", "--into", "into", "--careful")     // AERGO_OTHER may need the flag
 	o.command("branch", "-D", "into")
 	return merged.cpu
 }
@@ -134,7 +132,7 @@ func resolving(b *bench) {
 	for _, part := range []string{"table", "file"} {
 		o := newStock(b, bin, part, stockTables, conflicts)
 		o.commitApart(itemUpdates(conflicts, conflicts, "name = 'theirs'"), itemUpdates(conflicts, conflicts, "name = 'ours'"))
-		for _, opening := range [][]string{{"merge", "work", "--careful"}, {"cherry-pick", "..work", "--careful"}} {
+		for _, opening := range [][]string{{"merge", "work"}, {"cherry-pick", "..work"}} {
 			o.stopsAt(conflicts, opening...)
 			var queries, lists, choices []time.Duration
 			for i := range costRuns {

@@ -30,13 +30,13 @@ func (c mergeCost) perRow(rows int) string {
 	return fmt.Sprintf("%.1f us of CPU and %d bytes allocated per row", float64(c.cpu.Microseconds())/float64(rows), c.bytes/uint64(rows))
 }
 
-// cheapestMerge merges source carefully into several new branches of target, and returns the costs of the fastest merge.
+// cheapestMerge merges source into several new branches of target, and returns the costs of the fastest merge.
 func (l *book) cheapestMerge(source, target string, isRight func(repo.MergeResult) bool) mergeCost {
 	const runs = 3
 	var lowest mergeCost
 	for i := range runs {
 		l.price++
-		o := repo.MergeOptions{Into: fmt.Sprint("into", l.price), Careful: true, Brief: true}
+		o := repo.MergeOptions{Into: fmt.Sprint("into", l.price), Brief: true}
 		must(l.CreateBranch(o.Into, target, l.key, false))
 		l.sql(o.Into, "INSERT INTO item (id, price) VALUES (-1, 0);") // this also fills the branch's working tree
 
@@ -81,7 +81,7 @@ func replayed(m repo.MergeResult) bool { return m.Kind == "automatic" && !m.Verd
 func (l *book) planWithoutFindings() {
 	l.sqlOnAllRows("prices", "price = 7000")
 	planned := l.cheapestMerge("prices", "main", replayed)
-	figure(fmt.Sprintf("careful merge of SQL on %d rows", l.rows), planned.perRow(l.rows), "")
+	figure(fmt.Sprintf("merge of SQL on %d rows", l.rows), planned.perRow(l.rows), "")
 }
 
 // planWithBackfill merges statements that compute from rows which the target has changed, all of them.

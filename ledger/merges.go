@@ -287,7 +287,7 @@ func (r *Ledger) RetryCommand(rec branch.Record) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return "aergo cherry-pick " + start.ID.Short() + ".." + string(rec.Name) + " --careful", nil
+	return "aergo cherry-pick " + start.ID.Short() + ".." + string(rec.Name) + "", nil
 }
 
 // lastInherited returns the newest block up to the beginning of a branch that was not made on it. That is the beginning itself, unless the

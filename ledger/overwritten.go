@@ -45,7 +45,7 @@ func (r *Ledger) Overwritten(bases []objectstore.Hash, l Layouts, outcomes []mer
 	if len(rows) == 0 {
 		return nil, nil
 	}
-	for position, o := range outcomes {
+	for _, o := range outcomes {
 		for _, c := range o.Changes {
 			row := rows[string(c.Key)]
 			if row == nil {
@@ -55,12 +55,6 @@ func (r *Ledger) Overwritten(bases []objectstore.Hash, l Layouts, outcomes []mer
 				row.Key, row.Old = c.Key, c.Old
 			}
 			row.New = c.New
-			if o.Loses && row.loss.Key == nil && o.Unlike[string(c.Key)] != nil {
-				row.loss = c
-				row.tablesOfLoss = func(contract, table string) (before, after *sqlcontract.Table, err error) {
-					return l.Tables(contract, table, position)
-				}
-			}
 		}
 	}
 	return r.overwritten(rows, l.Across(len(outcomes)))
@@ -68,7 +62,7 @@ func (r *Ledger) Overwritten(bases []objectstore.Hash, l Layouts, outcomes []mer
 
 // movedRows returns the state keys of the rows that a transaction deletes, and inserts under another key with the same values.
 func movedRows(o merge.Outcome) map[string]bool {
-	if len(o.Unlike) == 0 || o.Loses {
+	if len(o.Unlike) == 0 {
 		return nil
 	}
 	inserted := map[string]bool{}
@@ -137,11 +131,10 @@ func (r *Ledger) OverwrittenIn(block objectstore.Hash) ([]RowDiff, error) {
 	return r.CompareMerge(block, nil)
 }
 
-// Compared sets Different, NoEffect and Doubles in the verdicts about outcomes that were compared with their source.
+// Compared sets Different and NoEffect in the verdicts about outcomes that were compared with their source.
 func Compared(verdicts []Verdict, outcomes []merge.Outcome) {
 	for i := range min(len(verdicts), len(outcomes)) {
-		verdicts[i].Different, verdicts[i].NoEffect = outcomes[i].HasOtherEffect(), outcomes[i].NoEffect
-		verdicts[i].Doubles = outcomes[i].Doubles
+		verdicts[i].Different, verdicts[i].NoEffect = outcomes[i].Different, outcomes[i].NoEffect
 	}
 }
 
@@ -253,11 +246,6 @@ type overwriting struct {
 	sqlcontract.RowChange
 	columns []string
 	bases   []objectstore.Hash // whose values the source has seen
-
-	// loss is the first change that overwrites the row. It is listed if the effect hides it, as when a counter is reset and then
-	// counted down to the value that it had.
-	loss         sqlcontract.RowChange
-	tablesOfLoss bothSides
 }
 
 func (r *Ledger) overwritten(rows map[string]*overwriting, tables bothSides) ([]RowDiff, error) {
@@ -271,12 +259,6 @@ func (r *Ledger) overwritten(rows map[string]*overwriting, tables bothSides) ([]
 		values, err := r.overwrittenBy(row.RowChange, row, tables)
 		if err != nil {
 			return nil, err
-		}
-		isBack := len(row.loss.New) == 0 && len(row.Old) > 0 && len(row.New) > 0 // it is deleted, and inserted with the target's values
-		if len(values) == 0 && !isBack {
-			if values, err = r.overwrittenBy(row.loss, row, row.tablesOfLoss); err != nil {
-				return nil, err
-			}
 		}
 		if err := noteFormerNames(values, row.Key, tables); err != nil {
 			return nil, err

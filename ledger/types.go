@@ -197,5 +197,4 @@ type Verdict struct {
 
 	IsNeedless   bool // see merge.Outcome.IsNeedless; not set for a recorded merge
 	DeletesTwice bool // see merge.Outcome.DeletesTwice; not set for a recorded merge
-	Doubles      int  // see merge.Outcome.Doubles; not set for a recorded merge
 }

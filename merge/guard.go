@@ -61,7 +61,7 @@ type Guard struct {
 	importChecks
 
 	// isReused, which a plan sets, tells whether the target has given the key of a deleted row to another one, although it did not generate it.
-	isReused  func(h sqlcontract.Header, block objectstore.Hash, key []byte) (bool, error)
+	isReused  func(block objectstore.Hash, key []byte) (bool, error)
 	rowReader *lineage.Side     // see rowHistory
 	restater  *restate.Restater // nil unless a plan restates edits in the session
 
@@ -93,7 +93,6 @@ type Stop struct {
 	Cause       string
 	Overwrites  bool // it belongs to an import, and would lose the work of others or its own
 
-	byPlan bool // only Guard.isReused has found the cause
 }
 
 // NewGuard returns a guard for a block on past.Target.
@@ -153,8 +152,6 @@ type checkedCall struct {
 	from     viewpoint
 	versions []sqlcontract.ContractVersion // on the target
 	moved    []movedRow
-
-	reusesChosenKey bool // see Guard.isReused
 }
 
 // run runs a call unless its basis does not hold. It first checks the contracts, and then the keys. Whether a call uses a wrong key shows
@@ -208,7 +205,6 @@ func (g *Guard) run(s *sqlcontract.Session, c *checkedCall, accept func([]sqlcon
 		return receipt, failed
 	}
 	if errors.Is(err, sqlcontract.ErrDeclined) && stop.Cause != "" {
-		stop.byPlan = c.reusesChosenKey
 		g.Stopped = append(g.Stopped, stop)
 	}
 	return receipt, err

@@ -39,14 +39,14 @@ func (g *Guard) reusedKey(c *checkedCall, refers map[string]bool) (string, error
 		if !u.existed && !g.senderInserted(c, table, key) {
 			continue
 		}
-		generated, err := g.generatesAgain(c, *u.inserted)
-		if err == nil && !generated && g.isReused != nil {
-			c.reusesChosenKey, err = g.isReused(c.Header(), c.from.block, []byte(key))
+		isReused, err := g.generatesAgain(c, *u.inserted)
+		if err == nil && !isReused && g.isReused != nil {
+			isReused, err = g.isReused(c.from.block, []byte(key))
 		}
 		if err != nil {
 			return "", err
 		}
-		if generated || c.reusesChosenKey {
+		if isReused {
 			return fmt.Sprintf("it refers to the row of %s with the key %s, but here that row was deleted, and call %s has given the key to a new row",
 				table, tablerow.KeyText(cells), u.inserted.row.By.Short()), nil
 		}

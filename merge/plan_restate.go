@@ -6,7 +6,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/merge/internal/finding"
 	"github.com/aergo-git/aergo-git/merge/internal/restate"
 	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -22,7 +21,6 @@ type Script struct {
 	Outcomes []Outcome // one for each step
 	// Findings has the conflicts that need a choice, or else a finding about the whole result. With findings, the script must not run.
 	Findings []Finding
-	Listed   []Finding
 	// Renumbered has the tables in which rows of the source get other numbers.
 	Renumbered []string
 	// Adopted has the signer of each adopted transaction.
@@ -72,7 +70,7 @@ func (p *Planner) replayerFor(s *sqlcontract.Session, onto branch.ID) restate.Re
 // concludeScript returns the script of a restater with its findings. It asks first about conflicts, then about the rows of the source, and
 // then about the laws.
 func (p *Planner) concludeScript(s *sqlcontract.Session, r *restate.Restater, in Restating) (Script, error) {
-	conflicts, listed, err := r.Conclude()
+	conflicts, err := r.Conclude()
 	if err != nil {
 		return Script{}, err
 	}
@@ -83,37 +81,34 @@ func (p *Planner) concludeScript(s *sqlcontract.Session, r *restate.Restater, in
 		if err != nil {
 			return Script{}, err
 		}
-		if departure != nil && len(listed) == 0 {
-			return scriptOf(r.Script, []Finding{*departure}, nil), nil
-		}
-		if departure != nil { // the listed losses are its cause, and a choice about each is the way out
-			conflicts, listed = listed, nil
+		if departure != nil {
+			return scriptOf(r.Script, []Finding{*departure}), nil
 		}
 	}
 
 	if len(conflicts) == 0 {
 		decided := decisions{choices: in.Choices, units: slices.Concat(in.Units, r.StepsBeyondLaws()), ruled: r.RuledCells()}
-		if conflicts, err = p.accountFor(s, r.Script.Outcomes, listed, decided); err != nil {
+		if conflicts, err = p.accountFor(s, r.Script.Outcomes, decided); err != nil {
 			return Script{}, err
 		}
 	}
 	if len(conflicts) == 0 {
-		return scriptOf(r.Script, p.unmetDemands(r.Script.Outcomes), listed), nil
+		return scriptOf(r.Script, p.unmetDemands(r.Script.Outcomes)), nil
 	}
 	if err := r.MarkIndependent(conflicts); err != nil {
 		return Script{}, err
 	}
-	return scriptOf(r.Script, publish(conflicts), listed), nil
+	return scriptOf(r.Script, publish(conflicts)), nil
 }
 
-func scriptOf(draft restate.Script, findings []Finding, listed []finding.Finding) Script {
+func scriptOf(draft restate.Script, findings []Finding) Script {
 	var steps []ScriptStep
 	for _, s := range draft.Steps {
 		steps = append(steps, ScriptStep{Pick: s.Pick, Included: s.Included, Requests: s.Requests, planned: s})
 	}
 	return Script{
 		Steps: steps, Outcomes: draft.Outcomes, Renumbered: draft.Renumbered, Adopted: draft.Adopted,
-		Findings: findings, Listed: publish(listed),
+		Findings: findings,
 	}
 }
 

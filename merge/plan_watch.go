@@ -46,10 +46,9 @@ func (p *Planner) expectCandidates(candidates []history.Entry, verified []sqlcon
 	return p.expectPicks(picks, positions)
 }
 
-// refersToReusedKey tells whether a transaction of a block knew another row under a key than the target has. Only a careful merge asks
-// that of the call of an action.
-func (p *Planner) refersToReusedKey(h sqlcontract.Header, block objectstore.Hash, key []byte) (bool, error) {
-	if block.IsZero() || !p.terms.Careful && !MayBeEdit(h) {
+// refersToReusedKey tells whether a transaction of a block knew another row under a key than the target has.
+func (p *Planner) refersToReusedKey(block objectstore.Hash, key []byte) (bool, error) {
+	if block.IsZero() {
 		return false, nil
 	}
 	return p.sides.Target.IsReused(block, key)
@@ -86,14 +85,7 @@ func (p *Planner) observeStop(s *sqlcontract.Session, tx objectstore.Hash) error
 	step := p.sides.Source.Steps[tx]
 	stop := p.guard.Stopped[len(p.guard.Stopped)-1]
 	if step.Class != incoming.Action && !p.guard.Skip {
-		f := finding.Finding{Kind: Misplaced, Text: "would have another meaning: " + stop.Cause}
-		// With this cause, a plain merge tries no other way, and fails. But if the source has the target's head, the two versions of the
-		// row have met there already, so its rows are the result.
-		sourceHasTarget := !p.terms.Contained.IsZero()
-		if !stop.byPlan && !sourceHasTarget {
-			f.Cause = finding.OtherMeaning
-		}
-		p.judge.Add(step, f)
+		p.judge.Add(step, finding.Finding{Kind: Misplaced, Text: "would have another meaning: " + stop.Cause})
 	}
 	return p.judge.Stopped(s, step, stop.Code)
 }

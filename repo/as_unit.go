@@ -20,7 +20,7 @@ type UnitOptions struct {
 	// MergesWhole records the unit in its transactions, so that a later merge brings its deploys, statements and imported rows together or
 	// not at all.
 	MergesWhole bool
-	// ReplacesList also records that the unit gives tables without a key all their rows. A careful merge then keeps a row once if both sides
+	// ReplacesList also records that the unit gives tables without a key all their rows. A merge then keeps a row once if both sides
 	// have added it. It needs MergesWhole.
 	ReplacesList bool
 }

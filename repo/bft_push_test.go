@@ -63,7 +63,7 @@ func TestValidatorsWriteAfterThePlanOfAPush(t *testing.T) {
 					t.Fatal(err)
 				}
 
-				did, plans, err := clone.PushWork(ctx, clone.key, to, repo.PushOptions{Careful: true})
+				did, plans, err := clone.PushWork(ctx, clone.key, to, repo.PushOptions{})
 				if err != nil || did.Err() != nil {
 					t.Fatal(err, did.Err())
 				}

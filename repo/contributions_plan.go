@@ -16,7 +16,7 @@ import (
 )
 
 // The push of a contribution is planned on the blocks that the server has, while the creator of the branch may have newer ones. So the
-// creator plans it again. Only its author can restate it, so it is returned unless a careful merge would replay it as it is. The same
+// creator plans it again. Only its author can restate it, so it is returned unless a merge would replay it as it is. The same
 // holds for the producer of a registered branch, if the work has waited in a Git repository.
 
 // isUnregistered reports whether the waiting work of a branch goes to its creator.
@@ -29,8 +29,8 @@ func isUnregistered(l *ledger.Ledger, id branch.ID) (bool, error) {
 	return !isRegistered, err
 }
 
-// returnsCollisions reports whether the producer of a branch is known to plan this replica's work again. A push then plans carefully, and signs
-// the work for the head of its plan. Otherwise the producer would return it for the same cause.
+// returnsCollisions reports whether the producer of a branch is known to plan this replica's work again. A push then signs the work
+// for the head of its plan. Otherwise the producer would return it for the same cause.
 func returnsCollisions(l *ledger.Ledger, id branch.ID) (bool, error) {
 	return request.HasReturnedAny(l, id)
 }
@@ -186,7 +186,7 @@ func (r *Repository) checkReplays(ctx context.Context, work contributedWork) err
 
 	by := r.provisionalSigner(work.on)
 	by.account = work.author
-	res, _, err := r.planDraftedWork(ctx, by, work.draftedWork, startMerge(MergeOptions{Careful: true}))
+	res, _, err := r.planDraftedWork(ctx, by, work.draftedWork, startMerge(MergeOptions{}))
 	if err != nil || len(res.Conflicts) == 0 && !res.restates {
 		return err
 	}

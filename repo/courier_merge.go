@@ -123,7 +123,7 @@ func withPreview(m, preview MergeResult) MergeResult {
 	if m.Target != preview.Target {
 		return m
 	}
-	m.Overwritten, m.Rows, m.Changes, m.Counts, m.Losses = preview.Overwritten, preview.Rows, preview.Changes, preview.Counts, preview.Losses
+	m.Overwritten, m.Rows, m.Changes, m.Counts = preview.Overwritten, preview.Rows, preview.Changes, preview.Counts
 
 	previewed := map[objectstore.Hash]ledger.Verdict{}
 	for _, v := range preview.Verdicts {
@@ -132,7 +132,7 @@ func withPreview(m, preview MergeResult) MergeResult {
 	for i := range m.Verdicts {
 		v := &m.Verdicts[i]
 		if p, ok := previewed[v.Transaction]; ok && p.Included == v.Included {
-			v.Different, v.NoEffect, v.DeletesTwice, v.Doubles = p.Different, p.NoEffect, p.DeletesTwice, p.Doubles
+			v.Different, v.NoEffect, v.DeletesTwice = p.Different, p.NoEffect, p.DeletesTwice
 		}
 	}
 	return m

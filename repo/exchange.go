@@ -49,10 +49,6 @@ type exchange struct {
 
 // beginExchange waits until nobody else plans or sends waiting work. The caller calls end.
 func (r *Repository) beginExchange(ctx context.Context, key crypto.Signer, to Target, o PushOptions) (*exchange, error) {
-	o, err := o.withPolicy(ctx, r.ledger)
-	if err != nil {
-		return nil, err
-	}
 	x := &exchange{r: r, key: key, to: to, options: o}
 	rand.Read(x.sender[:]) // not from Options.Random, whose bytes decide the ids of transactions
 
@@ -235,8 +231,7 @@ func (x *exchange) completeAnswers() error {
 		if why := stranded[st.ID]; why != nil {
 			a.Err = why
 		} else if isNotAdmitted && x.r.staysIfRefused(st.Request) {
-			hasMetOtherRows := fault.Is(a.Err, fault.SerializationFailure) // the next plan sees them
-			a.Err = staysError(a.Err, st.ID, hasMetOtherRows)
+			a.Err = staysError(a.Err, st.ID)
 		}
 	}
 	return err

@@ -2,7 +2,6 @@ package repo
 
 import (
 	"context"
-	"reflect"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -50,15 +49,9 @@ func (x *exchange) planOwnWork(ctx context.Context, ready []request.Status) (pus
 	if err != nil {
 		return push, err
 	}
-	isAlwaysCareful, err := r.MergesCarefully()
+	ready, overwriting, err := r.withoutOverwriting(ctx, ready)
 	if err != nil {
 		return push, err
-	}
-	var overwriting []Answer
-	if x.options.Careful || isAlwaysCareful {
-		if ready, overwriting, err = r.withoutOverwriting(ctx, ready); err != nil {
-			return push, err
-		}
 	}
 	if ready, push.failing, err = r.withoutStranded(waiting.NewNeedLookup(r.ledger), ready); err != nil {
 		return push, err
@@ -148,12 +141,8 @@ func (r *Repository) holdBack(ctx context.Context, by signer, p *PlannedWork, pu
 // prepare plans the signer's work, and lets PushOptions.Resolve decide its conflicts.
 func (x *exchange) prepare(ctx context.Context, by signer) (PlannedWork, error) {
 	o := x.options
-	if o.Confirm != nil {
-		o.Confirm = x.confirmOnce
-	}
-
 	for hasChosen := false; ; hasChosen = true {
-		p, err := x.r.prepareWork(ctx, by, o)
+		p, err := x.r.prepareWork(ctx, by)
 		p.restates = p.restates || hasChosen
 		if err == nil {
 			err = x.r.noteShown(by.record.ID, p.MergeResult, x.isLink)
@@ -174,17 +163,6 @@ func (x *exchange) prepare(ctx context.Context, by signer) (PlannedWork, error) 
 			return p, nil
 		}
 	}
-}
-
-// confirmOnce calls PushOptions.Confirm, unless that has accepted the same losses in the previous try.
-func (x *exchange) confirmOnce(p PlannedWork) error {
-	for _, earlier := range x.planned.plans {
-		hasSameLosses := earlier.Losses == p.Losses && reflect.DeepEqual(earlier.Overwritten, p.Overwritten)
-		if earlier.Branch == p.Branch && earlier.Err == nil && hasSameLosses {
-			return nil
-		}
-	}
-	return x.options.Confirm(p)
 }
 
 // keepFindings adds what the plan of an earlier try has found, and this one cannot find again, because that work was replaced or refused.

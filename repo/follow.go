@@ -28,9 +28,6 @@ func (s Node) Follow(to Peer, tell func(Pushed)) *sync.Link {
 
 // FollowOptions say what a link sends.
 type FollowOptions struct {
-	// Careful and Policy are those of [PushOptions], for the edits that have waited.
-	Careful bool
-	Policy  func(context.Context) (isCareful bool, err error)
 	// Recipient is for a replica that the user has not chosen. It returns the account for which that replica reads the ledger. The link
 	// then sends only the blocks and requests that this account may read, and none while it is unknown. In any case it runs the
 	// requests that wait there for its key, and returns those that it refuses.

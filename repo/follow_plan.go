@@ -67,7 +67,7 @@ func (p linkRequests) planAndSend(ctx context.Context, offered []request.Status)
 	}
 
 	p.yieldToSender(ctx)
-	x, err := p.beginExchange(ctx, p.key, p.to, PushOptions{Careful: p.plans.Careful, Policy: p.plans.Policy})
+	x, err := p.beginExchange(ctx, p.key, p.to, PushOptions{})
 	if err != nil {
 		return Fetched{}, nil, err
 	}
@@ -80,9 +80,7 @@ func (p linkRequests) planAndSend(ctx context.Context, offered []request.Status)
 	retry := map[objectstore.Hash]error{}
 	x.isLink = true
 	x.refused = p.storingRefusals(retry)
-	x.narrow = func(ctx context.Context, push *plannedPush) error {
-		return p.planOthersWork(ctx, push, x.options.Careful)
-	}
+	x.narrow = p.planOthersWork
 	err = x.run(ctx, ready)
 	isRefused := map[objectstore.Hash]bool{} // in the last try, because an earlier refusal may have led to a new plan
 	for _, a := range x.did.Answers {
@@ -135,7 +133,7 @@ func (p linkRequests) hasOutdatedConflicts(heads map[branch.ID]objectstore.Hash)
 
 // planOthersWork plans the edits that were made here with other keys than the link's. The link cannot sign for them, so their work stays here
 // unless it can be sent as it is.
-func (p linkRequests) planOthersWork(ctx context.Context, push *plannedPush, isCareful bool) error {
+func (p linkRequests) planOthersWork(ctx context.Context, push *plannedPush) error {
 	own, err := p.ledger.AccountFor(p.key)
 	if err != nil {
 		return err
@@ -162,7 +160,7 @@ func (p linkRequests) planOthersWork(ctx context.Context, push *plannedPush, isC
 			return err
 		}
 		by.account, by.choosers = st.Account, []objectstore.Account{st.Account}
-		plan, err := p.planWork(ctx, by, startMerge(MergeOptions{DryRun: true, Careful: isCareful}))
+		plan, err := p.planWork(ctx, by, startMerge(MergeOptions{DryRun: true}))
 		if err != nil {
 			return err
 		}

@@ -176,7 +176,7 @@ var methods = []method{
 	{"Deploy", "AG0502", func(s *story, k crypto.Signer) error { _, err := s.Deploy(ctx, k, "main", "shop", shop); return err }},
 	{"Rebase", "AG05", func(s *story, k crypto.Signer) error { _, err := s.Rebase(ctx, k, "main", "late", false); return err }},
 	{"RebaseWith", "AG05", func(s *story, k crypto.Signer) error {
-		_, err := s.RebaseWith(ctx, k, "main", repo.RebaseOptions{Into: "late", Careful: true})
+		_, err := s.RebaseWith(ctx, k, "main", repo.RebaseOptions{Into: "late"})
 		return err
 	}},
 	{"CherryPick", "AG0502", func(s *story, k crypto.Signer) error {
@@ -223,7 +223,7 @@ var methods = []method{
 // harmless are the methods that no right is asked for, and why not.
 var harmless = map[string]string{
 	"it reads what is here, and who reads the folder asks nobody": `AwaitForwarded BucketStatus CannotProduce CannotSign CannotStore WriteSnapshot QueueLength ValidatorStatus Elsewhere Names Ahead IsAhead Waiting Begin CallReadOnly Carried Close ConflictsWhere Dir GitDir Inspect Ledger
-		BaseOf Brief CheckWaitingImports MergesCarefully Offline OwnWaiting OwnWork ParsedCall PlanWork Present PresentForStatement SettledMerge Via
+		BaseOf Brief CheckWaitingImports TakesSource Offline OwnWaiting OwnWork ParsedCall PlanWork Present PresentForStatement SettledMerge Via
 		AllowChanged FullProofs LinkProofs Failed RetryFailed Observe OnErase OnMerge OnReview Outdated NeedsTransaction Plain Sealing Plan PlanPush PlanPushTo PushRequests MustPublish Query RowsAffected Status Together Typed Verify Watch With WithMessage WithoutQueue WithPromises`,
 	"only the producer's key can: TestABranchBelongsToItsCreator in webui/edit":                    `PublishHead`,
 	"it signs only ballots, and the directory says whose count: TestFourCompaniesShareABranch":     `RunValidator Sit`,
@@ -231,7 +231,7 @@ var harmless = map[string]string{
 	"it is CreateBranch, or makes a branch that never leaves this replica; mallory.txtar tries it": `CreateOwnBranch`,
 	"it asks the directory for the role admin; team_private_branch.txtar lets an editor try it":    `TrackOrigin`,
 	"it changes what only this repository has: names, a setting, an open merge, what is kept of files": `AbortMerge Archive Collect DeleteBranch Drop
-		RenameBranch SetCallTimeout SetCarefulMerges Switch SwitchAt Unsettle`,
+		RenameBranch SetCallTimeout SetTakesSource Switch SwitchAt Unsettle`,
 	"it keeps what has been verified, and its signers are asked for":                                                  `Fetch FetchFile FollowBucket Keep KeepGitTag NoteFile Refresh TakeBackDirectory TakeDirectory`,
 	"it asks the right to read for whoever asks":                                                                      `As Files Hear Judge Moved Node Readable ReadableByPeer Reconfigured Take Unpublished WriteBundle`,
 	"it executes blocks that are here, to note that they are right":                                                   `ExecuteBranch`,

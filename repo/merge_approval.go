@@ -2,6 +2,7 @@ package repo
 
 import (
 	"context"
+	"crypto/sha256"
 	"slices"
 	"time"
 
@@ -133,6 +134,9 @@ func previewOf(st request.Status) runningMerge {
 	return o
 }
 
+// usualReview is another name for the usual merge, which stored approvals can have in the place of a request.
+var usualReview = objectstore.Hash(sha256.Sum256([]byte("aergo-git careful merge")))
+
 // requestSeen returns the request that an approver saw, which is empty for the usual merge. found is false if the request is gone. An
 // approval of engine 1 does not name it, so its time decides.
 func requestSeen(a dd.Approval, asked []request.Status) (st request.Status, found bool) {
@@ -141,7 +145,7 @@ func requestSeen(a dd.Approval, asked []request.Status) (st request.Status, foun
 			return st, true
 		}
 	}
-	return request.Status{ID: a.Request}, a.Request.IsZero() || a.Request == carefulReview
+	return request.Status{}, a.Request.IsZero() || a.Request == usualReview
 }
 
 // partlyMerged tells whether the last merge before a head has brought a part of a source.
@@ -189,9 +193,7 @@ func (r *Repository) effectOn(ctx context.Context, by signer, head, source objec
 	asked := startMerge(MergeOptions{DryRun: true, NoFF: true, Consistent: o.Consistent, Strict: o.Strict})
 	asked.choices, asked.choicesAt = sides, head
 	tries := []runningMerge{usual, asked}
-	if st.ID == carefulReview {
-		tries[0].Careful = true
-	} else if !st.ID.IsZero() {
+	if !st.ID.IsZero() {
 		tries, viewer.choosers = []runningMerge{previewOf(st)}, []objectstore.Account{st.Account}
 	}
 	for _, try := range tries {

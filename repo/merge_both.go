@@ -41,7 +41,7 @@ func RebaseForBoth(conflicts []Conflict) string {
 		return ""
 	}
 	return "A merge can renumber only its source's row, but rows of main keep their keys.\n" +
-		"To keep both rows, move yours instead: aergo rebase main --careful"
+		"To keep both rows, move yours instead: aergo rebase main"
 }
 
 // noTwoRowsError is the error of a choice of merge.Both that applies to no conflict.

@@ -91,8 +91,8 @@ func upToDateResult(l *ledger.Ledger, source string, rec branch.Record) (res Mer
 
 // requestMerge signs the request for a merge, and waits for the producer's answer.
 //
-// A producer refuses a request that would lose an edit, if the branch has moved meanwhile or if it makes only careful merges. Then the merge is
-// planned once more, carefully, so that the user gets the merge or its conflicts.
+// A producer refuses a request that would lose an edit, because the branch has moved meanwhile. Then the merge is planned once more,
+// so that the user gets the merge or its conflicts.
 func (r *Repository) requestMerge(ctx context.Context, to courier, by signer, m Merge) (MergeResult, error) {
 	res, err := r.requestMergeOnce(ctx, to, by, m)
 	refused, isRefused := errors.AsType[refusedPlan](err)
@@ -101,12 +101,11 @@ func (r *Repository) requestMerge(ctx context.Context, to courier, by signer, m 
 	}
 
 	if r.slow != nil {
-		r.slow("The producer of " + m.Into + " has refused the merge as it was planned. It is planned again, as with --careful.")
+		r.slow("The producer of " + m.Into + " has refused the merge as it was planned. It is planned again.")
 	}
 	if err := r.Refresh(ctx); err != nil {
 		return res, errors.Join(refused, err)
 	}
-	m.Careful = true
 	return r.requestMergeOnce(ctx, to, by, m)
 }
 

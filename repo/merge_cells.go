@@ -36,7 +36,7 @@ func (d *draft) mergeCells(ctx context.Context, res *MergeResult, o runningMerge
 	}
 	in := d.r.ledger.MergeInput(directory, d.record, res.Source, d.Parent().ID)
 	in.Compact = compact
-	terms, err := d.terms(ctx, res.Source, o)
+	terms, err := d.terms(res.Source, o)
 	if err != nil {
 		return err
 	}

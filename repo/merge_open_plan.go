@@ -34,7 +34,7 @@ const (
 // openPlan is stored beside a ledger.OpenMerge.
 type openPlan struct {
 	Operation    operation          `cbor:"1,keyasint"`
-	Careful      bool               `cbor:"2,keyasint,omitempty"`
+	Unused       bool               `cbor:"2,keyasint,omitempty"` // stored plans can have this key
 	Disclose     bool               `cbor:"3,keyasint,omitempty"`
 	AllOrNothing bool               `cbor:"4,keyasint,omitempty"`
 	Upstream     string             `cbor:"5,keyasint,omitempty"` // of a rebase or a pull, as the user has named it
@@ -127,7 +127,7 @@ func (r *Repository) concludePlan(ctx context.Context, by signer, res MergeResul
 	case !res.planned: // the merge by cell is open already
 		return r.cacheOpened(ctx, by, res)
 	}
-	plan.Careful, plan.Disclose, plan.AllOrNothing, plan.Adopt = o.Careful, o.Disclose, o.AllOrNothing, o.Adopt
+	plan.Disclose, plan.AllOrNothing, plan.Adopt = o.Disclose, o.AllOrNothing, o.Adopt
 	if err := r.saveMerge(by.record.ID, ledger.OpenMerge{Source: source, Account: by.choosers[0]}, nil, &plan); err != nil {
 		return err
 	}
@@ -205,7 +205,7 @@ func (r *Repository) withoutStaleChoices(by signer, open ledger.OpenMerge, choic
 func (p resumedPlan) options(by signer, dryRun bool) runningMerge {
 	o := startMerge(MergeOptions{
 		Into: string(by.record.Name), DryRun: dryRun, NoFF: true, Automatic: true, Keep: true,
-		Careful: p.Careful, Disclose: p.Disclose, AllOrNothing: p.AllOrNothing, Adopt: p.Adopt, Update: p.Operation == opUpdate,
+		Disclose: p.Disclose, AllOrNothing: p.AllOrNothing, Adopt: p.Adopt, Update: p.Operation == opUpdate,
 	})
 	o.resumes, o.resolved = true, resolutions{cells: p.cells, units: p.Units}
 	return o

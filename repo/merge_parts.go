@@ -39,7 +39,7 @@ func (d *draft) replayFitting(ctx context.Context, source objectstore.Hash, o ru
 		if err := d.checkPart(part.ID, source, o); err != nil {
 			return record, nil, nil, err
 		}
-		past, planner, err := d.plannedPast(ctx, source, o)
+		past, planner, err := d.plannedPast(source, o)
 		if err != nil {
 			return record, nil, nil, err
 		}

@@ -11,8 +11,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// manyEdits has six statements on the branch work, and blocks with room for one of them. The last one collides with main.
-func manyEdits(t *testing.T) *story {
+// manyEdits has six statements on the branch work, and blocks with room for one of them. The last one edits row 0, and main
+// writes the row idOnMain.
+func manyEdits(t *testing.T, idOnMain int) *story {
 	s := begin(t, repo.Options{})
 	s.execOn("", "CREATE TABLE d.t (id INTEGER PRIMARY KEY, x TEXT)")
 	s.execOn("", "INSERT INTO d.t VALUES (0, 'old')")
@@ -21,7 +22,7 @@ func manyEdits(t *testing.T) *story {
 		s.execOn("work", fmt.Sprintf("INSERT INTO d.t VALUES (%d, 'new')", id))
 	}
 	s.execOn("work", "UPDATE d.t SET x = 'work' WHERE id = 0")
-	s.execOn("", "UPDATE d.t SET x = 'main' WHERE id = 0")
+	s.execOn("", fmt.Sprintf("INSERT INTO d.t VALUES (%d, 'main') ON CONFLICT (id) DO UPDATE SET x = 'main'", idOnMain))
 	s.SetBudget(1, 1)
 	return s
 }
@@ -44,15 +45,15 @@ func (s *story) hasEdits(branch, want string) {
 func TestAFindingInTheLastBlockStopsAllBlocks(t *testing.T) {
 	commands := map[string]func(s *story, dryRun bool) (repo.MergeResult, error){
 		"merge": func(s *story, dryRun bool) (repo.MergeResult, error) {
-			return s.Merge(ctx, s.key, "work", repo.MergeOptions{Careful: true, DryRun: dryRun})
+			return s.Merge(ctx, s.key, "work", repo.MergeOptions{DryRun: dryRun})
 		},
 		"cherry-pick": func(s *story, dryRun bool) (repo.MergeResult, error) {
-			return s.CherryPick(ctx, s.key, "..work", repo.PickOptions{Careful: true, DryRun: dryRun})
+			return s.CherryPick(ctx, s.key, "..work", repo.PickOptions{DryRun: dryRun})
 		},
 	}
 	for name, command := range commands {
 		t.Run(name, func(t *testing.T) {
-			s := manyEdits(t)
+			s := manyEdits(t, 0)
 			if preview, err := command(s, true); err != nil || len(preview.Conflicts) != 1 {
 				t.Fatalf("the preview has %d conflicts: %v", len(preview.Conflicts), err)
 			}
@@ -74,16 +75,16 @@ func TestAFindingInTheLastBlockStopsAllBlocks(t *testing.T) {
 
 // TestEditsInSeveralBlocksMoveTheHeadOnce: nobody sees a part of them, and one entry of the reflog undoes them.
 func TestEditsInSeveralBlocksMoveTheHeadOnce(t *testing.T) {
-	s := manyEdits(t)
+	s := manyEdits(t, 6)
 	before, err := s.Ledger().Reflog()
 	if err != nil {
 		t.Fatal(err)
 	}
 	m := s.merge("work", "", repo.MergeOptions{})
-	if m.Blocks != 6 || m.Included != 6 || m.Losses != 1 {
-		t.Errorf("%d blocks, %d included, %d losses", m.Blocks, m.Included, m.Losses)
+	if m.Blocks != 6 || m.Included != 6 {
+		t.Errorf("%d blocks, %d included", m.Blocks, m.Included)
 	}
-	s.hasEdits("main", "6|work")
+	s.hasEdits("main", "7|work")
 
 	after, err := s.Ledger().Reflog()
 	if err != nil || len(after) != len(before)+1 {
@@ -150,43 +151,26 @@ func (s *story) hasCounters(want string) {
 	}
 }
 
-// TestAResetCounterIsNeverLostUnnoticed has an ORM write back an old count, which a sale then lowers to the target's value.
-func TestAResetCounterIsNeverLostUnnoticed(t *testing.T) {
-	sellOnBothSides := func(t *testing.T) *story {
-		s := twoCounters(t)
-		s.execOn("", "UPDATE d.t SET n = n - 1 WHERE id = 1")
-		s.execOn("work", "UPDATE d.t SET x = 'work', n = 10 WHERE id = 1")
-		s.execOn("work", "UPDATE d.t SET n = n - 1 WHERE id = 1")
-		return s
+// TestAResetCounterKeepsBothSales has an ORM write back an old count, which a sale then lowers to the target's value.
+func TestAResetCounterKeepsBothSales(t *testing.T) {
+	s := twoCounters(t)
+	s.execOn("", "UPDATE d.t SET n = n - 1 WHERE id = 1")
+	s.execOn("work", "UPDATE d.t SET x = 'work', n = 10 WHERE id = 1")
+	s.execOn("work", "UPDATE d.t SET n = n - 1 WHERE id = 1")
+	if _, err := s.Merge(ctx, s.key, "work", repo.MergeOptions{}); err != nil {
+		t.Fatal(err)
 	}
-
-	t.Run("a plain merge lists the value", func(t *testing.T) {
-		s := sellOnBothSides(t)
-		res, err := s.Merge(ctx, s.key, "work", repo.MergeOptions{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if len(res.Overwritten) != 1 || fmt.Sprint(res.Overwritten[0].Old, res.Overwritten[0].New) != "[1 9] [1 10]" {
-			t.Errorf("it lists %v, want the reset from 9 to 10", res.Overwritten)
-		}
-	})
-	t.Run("a careful merge keeps both sales", func(t *testing.T) {
-		s := sellOnBothSides(t)
-		if _, err := s.Merge(ctx, s.key, "work", repo.MergeOptions{Careful: true}); err != nil {
-			t.Fatal(err)
-		}
-		s.hasCounters("1:work:8 2:old:10")
-	})
+	s.hasCounters("1:work:8 2:old:10")
 }
 
 func TestARowStaysDeletedIfItsDeletionWasPickedFirst(t *testing.T) {
 	s := twoCounters(t)
 	s.execOn("work", "INSERT INTO d.t VALUES (3, 'draft', 1)")
 	s.execOn("work", "DELETE FROM d.t WHERE id >= 2")
-	if _, err := s.CherryPick(ctx, s.key, "work", repo.PickOptions{Careful: true}); err != nil {
+	if _, err := s.CherryPick(ctx, s.key, "work", repo.PickOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.Merge(ctx, s.key, "work", repo.MergeOptions{Careful: true}); err != nil {
+	if _, err := s.Merge(ctx, s.key, "work", repo.MergeOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	s.hasCounters("1:old:10")

@@ -46,9 +46,6 @@ func (r *Repository) restateMerge(ctx context.Context, by signer, first MergeRes
 	if len(res.Conflicts) > 0 {
 		return res, nil
 	}
-	if err := r.checkBringsWork(res, by.record.Name, o); err != nil {
-		return res, err
-	}
 	if protected {
 		return r.restateAndLand(ctx, by, res, o)
 	}
@@ -83,7 +80,7 @@ func (r *Repository) planRestating(ctx context.Context, by signer, first MergeRe
 			return res, merge.Script{}, err
 		}
 	}
-	_, planner, err := d.plannedPast(ctx, res.Source, o)
+	_, planner, err := d.plannedPast(res.Source, o)
 	if err != nil {
 		return res, merge.Script{}, err
 	}
@@ -180,7 +177,7 @@ func (d *draft) describeScript(script merge.Script, res *MergeResult, o runningM
 	}
 	ledger.Compared(res.Verdicts, replayed)
 	res.NewRowids = script.Renumbered
-	if res.Losses = len(script.Listed); !o.DryRun {
+	if !o.DryRun {
 		return nil
 	}
 	res.effect = merge.Effect{Rows: merge.Net(script.Outcomes), State: d.Parent().State, Time: d.Time()}

@@ -41,10 +41,9 @@ type mergeChoices struct {
 
 // mergeReview has what a merge needs to know about approvals and merge requests.
 type mergeReview struct {
-	forReview     bool            // the result needs its effect
-	isReviewed    bool            // see Repository.isReviewed
-	closesRequest bool            // see Repository.closesRequest; a dry run does not set it
-	running       *request.Status // the request itself, if it may not be stored
+	forReview  bool            // the result needs its effect
+	isReviewed bool            // see Repository.isReviewed
+	running    *request.Status // the request itself, if it may not be stored
 }
 
 // mergeProgress has what the earlier steps of a merge have decided or made.

@@ -207,7 +207,7 @@ func (r *Repository) stopError(d *detour, by signer, source objectstore.Hash, by
 		next := "Let the merge follow the rows: aergo merge SRC --automatic\nIf a merge is open, end it first: aergo merge --abort"
 		return fault.New(fault.ReplayDiffers, next, "nothing was merged: %s", first.Text)
 	case first.Kind == merge.Doubled && !first.AboutEdit():
-		next := "To decide about each import: aergo merge SRC --automatic --careful. To keep all rows: aergo merge SRC --consistent --allow-changed"
+		next := "To decide about each import: aergo merge SRC --automatic. To keep all rows: aergo merge SRC --consistent --allow-changed"
 		return fault.New(fault.ReplayDiffers, next, "nothing was merged: %s", first.Text)
 	case first.AboutEdit():
 		return fault.New(fault.ReplayDiffers, lossAdvice(d, by), "nothing was merged, because work would be lost:\n  %s", firstLines(d.lines))
@@ -235,8 +235,8 @@ func lossAdvice(d *detour, by signer) string {
 	case d.isEngine1:
 		return "On engine 2 these are conflicts that you can resolve. An admin can upgrade the ledger: aergo dd engine 2"
 	case by.onRequest || by.mergeRequest != nil:
-		return fmt.Sprintf("Fetch, and ask for the merge again with --careful. If it changes the schema, the contract's owner must make that merge.\n"+
-			"Or resolve this on the source first: aergo rebase %s --careful", by.record.Name)
+		return fmt.Sprintf("Fetch, and ask for the merge again. If it changes the schema, the contract's owner must make that merge.\n"+
+			"Or resolve this on the source first: aergo rebase %s", by.record.Name)
 	}
 	return "To merge these edits, or to resolve them as conflicts, ask for no other kind of merge: aergo merge SRC --automatic"
 }

@@ -45,7 +45,7 @@ func (r *Repository) CheckWaitingImports(ctx context.Context, name, contract str
 		"an import into %s waits in this clone, and others have changed its rows since, so the clone does not show them merged", outdated)
 }
 
-// MergeWaitingImports restates the waiting work of a key on a branch as a careful push would, so that [Repository.CheckWaitingImports] passes.
+// MergeWaitingImports restates the waiting work of a key on a branch as a push would, so that [Repository.CheckWaitingImports] passes.
 // It changes nothing if the work needs no restating, or if its author has to decide something.
 func (r *Repository) MergeWaitingImports(ctx context.Context, key crypto.Signer, name string) (isMerged bool, err error) {
 	r = r.live()
@@ -66,13 +66,12 @@ func (r *Repository) MergeWaitingImports(ctx context.Context, key crypto.Signer,
 	if err != nil || hasOpenConflicts {
 		return false, err
 	}
-	plan, err := r.planWork(ctx, by, startMerge(MergeOptions{DryRun: true, Careful: true}))
-	needsAuthor := plan.Err != nil || plan.Losses > 0
-	if err != nil || needsAuthor || !plan.restates {
+	plan, err := r.planWork(ctx, by, startMerge(MergeOptions{DryRun: true}))
+	if err != nil || plan.Err != nil || !plan.restates {
 		return false, err
 	}
 
-	plan, err = r.prepareWork(ctx, by, PushOptions{Careful: true})
+	plan, err = r.prepareWork(ctx, by)
 	return err == nil && plan.Err == nil, err
 }
 

@@ -12,8 +12,8 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// An edit that comes from a peer may have waited on its way, so no plan has seen the head on which it would run. If merges are careful
-// here, its producer plans it like a contribution, and refuses it if it collides.
+// An edit that comes from a peer may have waited on its way, so no plan has seen the head on which it would run. So its producer
+// plans it like a contribution, and refuses it if it collides.
 
 // isUnplannedEdit reports whether a request is such an edit, given the context in which it has arrived.
 func (r *Repository) isUnplannedEdit(ctx context.Context, q request.Request) (bool, error) {
@@ -21,11 +21,7 @@ func (r *Repository) isUnplannedEdit(ctx context.Context, q request.Request) (bo
 	if !sync.IsPeer(ctx) || len(condition.Heads) > 0 || q.Refused != nil || !waiting.IsEditRequest(q) {
 		return false, nil
 	}
-	isCareful, err := r.MergesCarefully()
-	if err != nil || !isCareful {
-		return false, err
-	}
-	err = r.ledger.For(q.Account()).CheckUnrestricted("plan its changes") // the refusal would name hidden rows
+	err := r.ledger.For(q.Account()).CheckUnrestricted("plan its changes") // the refusal would name hidden rows
 	if fault.Of(err) != nil && !fault.IsLocalFailure(err) {
 		return false, nil
 	}

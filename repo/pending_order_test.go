@@ -67,7 +67,7 @@ func TestWaitingWritesKeepTheirOrderWhenTheClockGoesBack(t *testing.T) {
 			}
 
 			ahead.Store(int64(time.Hour))
-			pushed, plans, err := r.clone.PushWork(ctx, r.clone.key, r.to, repo.PushOptions{Careful: true})
+			pushed, plans, err := r.clone.PushWork(ctx, r.clone.key, r.to, repo.PushOptions{})
 			if err != nil || pushed.Err() != nil || r.clone.waiting() > 0 {
 				t.Fatalf("the push gives %v and %v, with the plans %+v", err, pushed.Err(), plans)
 			}

@@ -36,7 +36,7 @@ func (r *Repository) cherryPickByRequest(ctx context.Context, to courier, by sig
 		return res, err
 	}
 
-	isSimple := !res.restates && !r.mayNeedAllowance(ctx, res) && res.Left == 0 && len(res.Verdicts) <= maxRequestedPicks
+	isSimple := !res.restates && !r.allowChanged && res.Left == 0 && len(res.Verdicts) <= maxRequestedPicks
 	switch {
 	case len(res.Conflicts) > 0:
 		return res, r.openRequestedPick(ctx, ask, res, o)
@@ -48,7 +48,7 @@ func (r *Repository) cherryPickByRequest(ctx context.Context, to courier, by sig
 		return r.requestPick(ctx, by, res)
 	}
 	return r.pickBeside(ctx, to, by, res, func(side signer) (MergeResult, error) {
-		return r.pickChosen(ctx, side, res.picked, o.forRevision(rev), startMerge(MergeOptions{Disclose: true, Careful: o.Careful, Adopt: o.Adopt}))
+		return r.pickChosen(ctx, side, res.picked, o.forRevision(rev), startMerge(MergeOptions{Disclose: true, Adopt: o.Adopt}))
 	})
 }
 
@@ -76,7 +76,7 @@ func (r *Repository) openRequestedPick(ctx context.Context, ask signer, res Merg
 	if err := r.noteAskedMerge(ask.record.ID, askedMerge{Source: source}); err != nil {
 		return err
 	}
-	return r.concludePlan(ctx, ask, res, source, pickPlan(res.picked), startMerge(MergeOptions{Disclose: o.Disclose, Careful: o.Careful, Adopt: o.Adopt}))
+	return r.concludePlan(ctx, ask, res, source, pickPlan(res.picked), startMerge(MergeOptions{Disclose: o.Disclose, Adopt: o.Adopt}))
 }
 
 // requestPick asks the validators for the cherry-pick of a dry run.

@@ -295,7 +295,7 @@ func checkVerdict(l *ledger.Ledger, st request.Status, v sync.Verdict, e *change
 func serverTooOld(st request.Status) error {
 	if st.Request.Kind == request.Merge {
 		return fault.New(fault.NewerFormat, "Upgrade the server, or merge without the option.",
-			"nothing was written, because the server is too old to merge with --careful, --all-or-nothing or --ff-only on request")
+			"nothing was written, because the server is too old to merge with, --all-or-nothing or --ff-only on request")
 	}
 	next := fmt.Sprintf("Upgrade the server, and run: aergo push\nOr drop the request with aergo request drop %s, make the change on a branch of your own, and merge that.", st.ID.Short())
 	return fault.New(fault.NewerFormat, next, "nothing was written, because the server is too old to commit several transactions together")

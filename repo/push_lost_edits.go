@@ -17,7 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// The transactions of dropped blocks are sent again as they were signed, so no plan restates them. A careful push still must not let them
+// The transactions of dropped blocks are sent again as they were signed, so no plan restates them. A push still must not let them
 // overwrite or reach what the branch has got in their place.
 
 // withoutOverwriting takes such transactions out of a push, stores them as refused, and returns the answers to them.

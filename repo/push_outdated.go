@@ -71,7 +71,7 @@ func firstStepsOn(l *ledger.Ledger, id branch.ID, block objectstore.Hash, steps 
 	return steps[:n], nil
 }
 
-// replayAfter plans a careful merge of later steps, as their author has seen them, into the result of a replacement. isNeeded tells that
+// replayAfter plans a merge of later steps, as their author has seen them, into the result of a replacement. isNeeded tells that
 // the merge includes all of them without a loss, while an ordinary block would refuse one.
 func (r *Repository) replayAfter(ctx context.Context, by signer, first replacement, steps []request.Step) (replay merge.Script, isNeeded bool, err error) {
 	blocks := r.newProvisionalBlocks()
@@ -89,14 +89,14 @@ func (r *Repository) replayAfter(ctx context.Context, by signer, first replaceme
 	view := blocks.r
 	ask := view.provisionalSigner(by.record)
 	ask.choosers = []objectstore.Account{by.account}
-	o := startMerge(MergeOptions{DryRun: true, Careful: true})
+	o := startMerge(MergeOptions{DryRun: true})
 	o.pushes, o.onto = true, target.ID
 	start := MergeResult{Merged: ledger.Merged{Source: source.ID, Bases: []objectstore.Hash{base}}}
-	res, all, err := view.planReplay(ctx, ask, start, o)
+	_, all, err := view.planReplay(ctx, ask, start, o)
 	if _, isDetour := detourOf(err); isDetour {
 		return replay, false, nil
 	}
-	if err != nil || res.Losses > 0 {
+	if err != nil {
 		return replay, false, err
 	}
 

@@ -61,11 +61,6 @@ func (r *Repository) planPush(ctx context.Context, by signer, o runningMerge) (t
 	if err != nil {
 		return total, err
 	}
-	mayBeReturned, err := returnsCollisions(r.ledger, by.record.ID)
-	if err != nil {
-		return total, err
-	}
-	o.Careful = o.Careful || mayBeReturned
 
 	for done := 0; ; {
 		work, found, err := r.nextStage(ctx, by, total.Target, done)
@@ -183,9 +178,7 @@ func (r *Repository) planWholeUnits(ctx context.Context, by signer, work drafted
 	}
 }
 
-// planStage is planDraftedWork, but leaves no edit behind that could not be finished later. A refused edit is planned again on the block on
-// which it was made. If it needs earlier work there, and this plan replaces that work, the plan is a careful one, so the author decides now.
-// The same holds if the replacement would take along an edit that needs a refused one.
+// planStage is planDraftedWork, but restates all edits for a producer that would return them otherwise, see returnsCollisions.
 func (r *Repository) planStage(ctx context.Context, by signer, work draftedWork, o runningMerge) (MergeResult, merge.Script, error) {
 	mayBeReturned, err := returnsCollisions(r.ledger, by.record.ID)
 	if err != nil {
@@ -196,41 +189,7 @@ func (r *Repository) planStage(ctx context.Context, by signer, work draftedWork,
 	if mayBeReturned && slices.ContainsFunc(script.Steps, merge.ScriptStep.MayBeEdit) {
 		res.restates = true
 	}
-	replacesWork := res.restates && len(res.Conflicts) == 0
-	if err != nil || o.Careful || !replacesWork {
-		return res, script, err
-	}
-
-	isStranded, err := r.excludesDependentEdit(ctx, by.record, work.base, script)
-	if err != nil {
-		return res, script, err
-	}
-	skipsNeeded, err := waiting.ExcludesNeededEdit(script)
-	if err != nil || !isStranded && !skipsNeeded {
-		return res, script, err
-	}
-	o.Careful = true
-	return r.planDraftedWork(ctx, by, work, o)
-}
-
-// excludesDependentEdit reports whether a script excludes an edit without a choice, and that edit does not run on the base by itself.
-func (r *Repository) excludesDependentEdit(ctx context.Context, rec branch.Record, base objectstore.Hash, script merge.Script) (bool, error) {
-	blocks := r.newProvisionalBlocks()
-	defer blocks.release()
-	for _, step := range script.Steps {
-		if step.Included || step.IsSettled() || !waiting.IsEditHeader(step.Transaction.Header()) {
-			continue
-		}
-		alone := request.Step{ID: step.Transaction.ID(), Transactions: []sqlcontract.Transaction{step.Transaction.Raw()}}
-		last, err := blocks.run(ctx, rec, base, []request.Step{alone})
-		if err != nil {
-			return false, err
-		}
-		if last.ID == base {
-			return true, nil
-		}
-	}
-	return false, nil
+	return res, script, err
 }
 
 // addStage adds the result of the next stage to that of a push. Of two verdicts about one transaction it keeps the later one, unless the
@@ -239,7 +198,6 @@ func (m *MergeResult) addStage(next MergeResult) {
 	earlier := m.Verdicts
 	m.addPart(next)
 	m.restates = m.restates || next.restates
-	m.Losses += next.Losses
 
 	positions := map[objectstore.Hash]int{}
 	verdicts := slices.Clone(earlier)
@@ -420,7 +378,7 @@ func (r *Repository) planReplay(ctx context.Context, by signer, res MergeResult,
 	d.Session().LiftLimits()
 	res.Target, res.head = d.Parent().ID, d.Head()
 
-	past, planner, err := d.plannedPast(ctx, res.Source, o)
+	past, planner, err := d.plannedPast(res.Source, o)
 	if err != nil {
 		return res, none, err
 	}
@@ -444,7 +402,6 @@ func (r *Repository) planReplay(ctx context.Context, by signer, res MergeResult,
 	if !decision.Replays() {
 		return res, none, d.detour(decision, &res)
 	}
-	res.Losses = len(decision.Listed)
 	ledger.Compared(res.Verdicts, outcomes)
 	if res.Overwritten, err = r.ledger.Overwritten(res.Bases, layouts, outcomes); err != nil {
 		return res, none, err

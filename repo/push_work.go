@@ -19,35 +19,9 @@ import (
 type PushOptions struct {
 	FetchOptions
 	Branches []string // as for Push
-	// Careful treats an edit that would overwrite a value, or that would not arrive, as a conflict. See [MergeOptions.Careful].
-	Careful bool
-	// Confirm gets the plan of a branch before anything of it is sent, if that has Losses. Its error keeps the work here. It may be nil.
-	Confirm func(PlannedWork) error
-	// Interactive tells that a person decides about every value that the push would overwrite. Confirm then also gets a plan in which only
-	// the calls of actions overwrite values. A plan with conflicts becomes a careful one, because Confirm sees nothing that follows a choice.
-	Interactive bool
-	// Policy tells whether the producer demands careful plans. It is asked only if requests wait, and may be nil.
-	Policy func(context.Context) (isCareful bool, err error)
 	// Resolve gets a plan with open conflicts. It resolves all of them by calling Settle with the given context, and the push goes on. Its
 	// error keeps the work here, and becomes that of the plan. It may be nil.
 	Resolve func(context.Context, PlannedWork) error
-}
-
-// withPolicy returns the options after Policy has been asked.
-func (o PushOptions) withPolicy(ctx context.Context, l *ledger.Ledger) (PushOptions, error) {
-	if o.Careful || o.Policy == nil {
-		return o, nil
-	}
-	hasRequests := false
-	err := request.Each(l, func(objectstore.Hash, []byte) error {
-		hasRequests = true
-		return nil
-	})
-	if err != nil || !hasRequests {
-		return o, err
-	}
-	o.Careful, err = o.Policy(ctx)
-	return o, err
 }
 
 // PlannedWork is the plan for the transactions that wait for the producer of one branch. Its verdicts are about those that were made
@@ -57,8 +31,6 @@ type PlannedWork struct {
 	Branch string
 	// Err says why none of the transactions are sent, or is nil. With Conflicts, Settle resolves them.
 	Err error
-
-	isCareful bool
 }
 
 // Blocker returns the id of the one request that Err is about, or zero. The others can be sent without it.
@@ -120,7 +92,7 @@ func (r *Repository) pushWork(ctx context.Context, key crypto.Signer, to Target,
 }
 
 // PlanWork returns the plans that PushWork would make on the heads that this replica has. It changes nothing.
-func (r *Repository) PlanWork(ctx context.Context, key crypto.Signer, careful bool) ([]PlannedWork, error) {
+func (r *Repository) PlanWork(ctx context.Context, key crypto.Signer) ([]PlannedWork, error) {
 	r = r.live()
 	kept, err := request.Kept(r.ledger)
 	if err != nil {
@@ -133,7 +105,7 @@ func (r *Repository) PlanWork(ctx context.Context, key crypto.Signer, careful bo
 
 	var plans []PlannedWork
 	for _, by := range signers {
-		p, err := r.planWork(ctx, by, startMerge(MergeOptions{DryRun: true, Careful: careful}))
+		p, err := r.planWork(ctx, by, startMerge(MergeOptions{DryRun: true}))
 		if err != nil {
 			return plans, err
 		}
@@ -197,7 +169,7 @@ func (r *Repository) signersOfWork(key crypto.Signer, list []request.Status) ([]
 
 // planWork is planPush, but the result has the reason if the work cannot be sent. It returns only local errors.
 func (r *Repository) planWork(ctx context.Context, by signer, o runningMerge) (PlannedWork, error) {
-	p := PlannedWork{Branch: string(by.record.Name), isCareful: o.Careful}
+	p := PlannedWork{Branch: string(by.record.Name)}
 	p.MergeResult, p.Err = r.planPush(ctx, by, o)
 	switch {
 	case fault.Is(p.Err, branch.ShallowCode): // this replica lacks the rows, so only the producer can judge
@@ -210,30 +182,17 @@ func (r *Repository) planWork(ctx context.Context, by signer, o runningMerge) (P
 	return p, nil
 }
 
-// prepareWork plans the signer's work for a push, and opens its conflicts. It replaces the work only after its losses are confirmed, because no
-// later plan would find them again.
-func (r *Repository) prepareWork(ctx context.Context, by signer, o PushOptions) (PlannedWork, error) {
+// prepareWork plans the signer's work for a push, and opens its conflicts.
+func (r *Repository) prepareWork(ctx context.Context, by signer) (PlannedWork, error) {
 	open, isOpen, err := r.openPush(by)
 	if err != nil {
 		return PlannedWork{}, err
 	}
-	options := startMerge(MergeOptions{DryRun: true, Careful: o.Careful || open.Careful})
+	options := startMerge(MergeOptions{DryRun: true})
 	options.resolved = resolutions{cells: open.cells, units: open.Units}
 	p, err := r.planWork(ctx, by, options)
 	if err != nil {
 		return p, err
-	}
-	if o.Interactive && len(p.Conflicts) > 0 && !options.Careful {
-		options.Careful = true
-		p, err = r.planWork(ctx, by, options)
-		if err != nil {
-			return p, err
-		}
-	}
-
-	needsConsent := p.Losses > 0 || o.Interactive && len(p.Overwritten) > 0
-	if p.Err == nil && needsConsent && o.Confirm != nil {
-		p.Err = o.Confirm(p)
 	}
 	if p.Err == nil && p.restates {
 		options.DryRun = false
@@ -308,7 +267,7 @@ func (r *Repository) openPushConflicts(ctx context.Context, by signer, res Merge
 		o.resolved = resolutions{}
 	}
 	open := ledger.OpenMerge{Source: res.Source, Seen: res.Target, Account: by.account}
-	plan := &openPlan{Operation: opPush, Careful: o.Careful, Units: o.resolved.units}
+	plan := &openPlan{Operation: opPush, Units: o.resolved.units}
 	if err := r.saveMerge(by.record.ID, open, o.resolved.cells, plan); err != nil {
 		return err
 	}
@@ -345,7 +304,7 @@ func (r *Repository) settlePush(ctx context.Context, by signer, choices []reques
 		r.outbox.hold(nil, nil) // a link plans the work again
 	}
 	if !res.Waits && res.Source != p.open.Source {
-		return res, r.openPushConflicts(ctx, by, res, startMerge(MergeOptions{Careful: p.Careful}))
+		return res, r.openPushConflicts(ctx, by, res, startMerge(MergeOptions{}))
 	}
 	if id := res.unacceptable; !res.Waits && !id.IsZero() {
 		return res, fault.New(fault.ReplayDiffers, "Leave it out, and make the change again if it is still needed: aergo resolve --leave-out "+id.Short(),
@@ -400,23 +359,23 @@ func (r *Repository) failingEdits(ctx context.Context, by signer, steps []reques
 		if a.Receipt.Code == fault.DeployDoesNotCompile { // only the summary names the column or table that is gone
 			why = fault.New(a.Receipt.Code, "", "%s", a.Summary.Reason)
 		}
-		failing[id] = Answer{Err: staysError(why, id, !isUnplanned[id] && !p.isCareful), Call: a.Call}
+		failing[id] = Answer{Err: staysError(why, id), Call: a.Call}
 	}
 	return failing, err
 }
 
-// staysError adds to the refusal of an edit how its author can finish it. isConflict tells that a careful push opens it as a conflict.
-func staysError(why error, id objectstore.Hash, isConflict bool) error {
+// staysError adds to the refusal of an edit how its author can finish it.
+func staysError(why error, id objectstore.Hash) error {
 	f := fault.Of(why)
 	if f == nil || MeaningChanged(why) || lacksNeeded(why) {
 		return why
 	}
-	way := "To see its rows and the ways out: aergo push --careful."
-	if !isConflict {
-		way = "Remove the cause, and run: aergo push."
+	giveUp := " To give it up: aergo request drop " + id.Short()
+	if f.ID == fault.SerializationFailure { // it has met other rows, which the next plan sees
+		return fault.New(f.ID, "It stays in this clone. To see its rows and the ways out: aergo push."+giveUp, "%s", f.What)
 	}
-	next := "It stays in this clone. " + way + " To give it up: aergo request drop " + id.Short()
-	if !isConflict && f.Next != "" {
+	next := "It stays in this clone. Remove the cause, and run: aergo push." + giveUp
+	if f.Next != "" {
 		next = f.Next + "\n" + next
 	}
 	return fault.New(f.ID, next, "%s", f.What)

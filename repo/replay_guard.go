@@ -138,7 +138,7 @@ func (d *draft) runSigned(t sqlcontract.VerifiedTransaction) (sqlcontract.Receip
 		"If it is still right and the producer is a person, not a host, the sender can run aergo request -o FILE, "+
 		"and the producer aergo submit FILE --allow-changed.", t.ID().Short())
 	if merge.MayBeEdit(t.Header()) && d.Session().MergesSchemas() {
-		next = "Its sender can first try to adapt it: aergo push --careful. If that fails:\n" + next
+		next = "Its sender can first try to adapt it: aergo push. If that fails:\n" + next
 	}
 	return receipt, fault.New(c.Code, next, "%s would have another meaning than when it was made: %s", c.Text, c.Reason)
 }

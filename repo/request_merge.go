@@ -93,9 +93,6 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 	if len(res.Conflicts) > 0 {
 		return request.Request{}, m.openForRequest(ctx, r, by, res, o)
 	}
-	if err := r.checkAsksForWork(ctx, res, by.record, o); err != nil {
-		return request.Request{}, err
-	}
 	if mayUseSideBranch := m.shown != nil && !terms.FastForward; mayUseSideBranch {
 		if res.isAllowed, err = r.needsAllowance(ctx, by, res, o); err != nil {
 			return request.Request{}, err
@@ -113,7 +110,7 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 
 	if m.shown != nil {
 		*m.shown = res
-		terms.Careful, terms.AllOrNothing = o.Careful, o.AllOrNothing
+		terms.AllOrNothing = o.AllOrNothing
 	}
 	if res.needsSideBranch() {
 		if res, o, err = r.restateForRequest(ctx, m.key, by, res, o); err != nil {
@@ -153,7 +150,7 @@ func (m Merge) checkRestates(ctx context.Context, r *Repository, by signer, res 
 	if m.key != nil {
 		return r.checkMayRestate(ctx, by, res, o)
 	}
-	next := fmt.Sprintf("Merge in the pages, or in a clone: aergo request merge %s --into %s --careful\n%s Then ask again.",
+	next := fmt.Sprintf("Merge in the pages, or in a clone: aergo request merge %s --into %s\n%s Then ask again.",
 		res.Source.Short(), by.record.Name, "Or the author can "+rebaseAdvice(by.record.Name))
 	return fault.New(fault.ReplayDiffers, next, "a replay would lose edits, and one prepared request cannot restate them, because that takes several signatures:\n  %s", firstLines(res.reasons))
 }
@@ -238,10 +235,6 @@ func (m Merge) preview(ctx context.Context, r *Repository, by signer) (res Merge
 	case isPlan && plan.Operation != opMerge:
 		err = fault.New(fault.InvalidChoice, "aergo merge --continue", "only a merge can be requested, and the open conflicts are those of a rebase or a cherry-pick")
 	case isPlan:
-		if m.Careful && !plan.Careful { // the further conflicts belong to the open merge
-			plan.Careful = true
-			err = r.saveMerge(by.record.ID, plan.open, plan.cells, &plan.openPlan)
-		}
 		o, source = plan.options(by, true), plan.open.Source.String()
 	default:
 		o.Consistent, o.Disclose = true, true // the merge could only open if the user allowed this
@@ -323,7 +316,7 @@ func (m Merge) openForRequest(ctx context.Context, r *Repository, by signer, res
 	} else if m.Source != "" {
 		var plan *openPlan
 		if res.planned {
-			plan = &openPlan{Operation: opMerge, Careful: o.Careful, Disclose: o.Disclose, AllOrNothing: o.AllOrNothing, Adopt: o.Adopt}
+			plan = &openPlan{Operation: opMerge, Disclose: o.Disclose, AllOrNothing: o.AllOrNothing, Adopt: o.Adopt}
 		}
 		if err := checkNoOpenMerge(r.ledger, by.record); err != nil {
 			return err
@@ -415,7 +408,7 @@ func (r *Repository) runMerge(ctx context.Context, producer crypto.Signer, st re
 func optionsOf(m request.Merging) runningMerge {
 	o := startMerge(MergeOptions{
 		Consistent: m.ByCell, Automatic: !m.ByCell, Strict: m.Strict, NoFF: m.NoFF, Disclose: m.Disclose,
-		Careful: m.Terms.Careful, AllOrNothing: m.Terms.AllOrNothing, FFOnly: m.Terms.FastForward,
+		AllOrNothing: m.Terms.AllOrNothing, FFOnly: m.Terms.FastForward,
 	})
 	o.requested = true
 	o.choices, o.choicesAt = m.Choices, m.Target

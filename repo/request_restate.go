@@ -33,7 +33,7 @@ func (m MergeResult) needsSideBranch() bool { return m.restates || m.isAllowed }
 
 // rebaseAdvice is the way to restate that needs no right on the target. It ends a sentence about the author of the source.
 func rebaseAdvice(target branch.Name) string {
-	return fmt.Sprintf("run on the source: aergo rebase %s --careful, and push it.", target)
+	return fmt.Sprintf("run on the source: aergo rebase %s, and push it.", target)
 }
 
 // checkRestatable tells whether the signer's branch is protected, so that it takes restated edits only through a merge. It fails if that merge
@@ -135,7 +135,7 @@ func (r *Repository) restateAndLand(ctx context.Context, by signer, planned Merg
 
 // landingOptions returns the options for the merge of a side branch. The plan has checked who may read the source.
 func landingOptions(o runningMerge) runningMerge {
-	return startMerge(MergeOptions{Into: o.Into, Automatic: true, NoFF: true, Disclose: true, Careful: o.Careful, Brief: o.Brief})
+	return startMerge(MergeOptions{Into: o.Into, Automatic: true, NoFF: true, Disclose: true, Brief: o.Brief})
 }
 
 // restateForRequest restates a source beside the signer's branch, and returns the preview of the merge that lands it.

@@ -299,7 +299,7 @@ func (s *story) asksForSales(name string) request.Request {
 func (s *story) checkTerms() {
 	s.Helper()
 	first, second := s.asksForSales("first"), s.asksForSales("second")
-	if a := s.answerTo(first.With(request.Terms{Careful: true, AllOrNothing: true, FastForward: true})); a.Err != nil || a.Merge == nil {
+	if a := s.answerTo(first.With(request.Terms{AllOrNothing: true, FastForward: true})); a.Err != nil || a.Merge == nil {
 		s.Errorf("a merge that meets its terms: %+v", a)
 	}
 	if a := s.answerTo(second.With(request.Terms{FastForward: true})); code(a.Err) != fault.NotFastForward {
@@ -321,11 +321,8 @@ func TestTermsOfARequestedMerge(t *testing.T) {
 	s.execOn("edit", "UPDATE notes.note SET body = 'theirs' WHERE id = 1")
 	q := s.askedBy(s.key, repo.Merge{Source: "edit", MergeOptions: repo.MergeOptions{Into: "main", Disclose: true}})
 	s.execOn("main", "UPDATE notes.note SET body = 'ours' WHERE id = 1")
-	if a := s.answerTo(q.With(request.Terms{Careful: true})); code(a.Err) != fault.ReplayDiffers {
-		t.Errorf("a careful merge that would overwrite a value: %+v", a)
-	}
-	if a := s.answerTo(q); a.Err != nil || a.Merge == nil {
-		t.Errorf("the same merge without terms: %+v", a)
+	if a := s.answerTo(q); code(a.Err) != fault.ReplayDiffers {
+		t.Errorf("a merge that would overwrite a value: %+v", a)
 	}
 	s.verify()
 }

@@ -209,7 +209,7 @@ func (s *Status) readMerge(l *ledger.Ledger, state dd.State) (err error) {
 		text string
 	}{
 		{m.ByCell, "by cell"}, {m.Strict, "strictly"}, {len(s.Chosen) == 1, "with 1 choice"}, {len(s.Chosen) > 1, fmt.Sprintf("with %d choices", len(s.Chosen))},
-		{m.Terms.Careful, "carefully"}, {m.Terms.AllOrNothing, "all or nothing"}, {m.Terms.FastForward, "only if the branch has not moved on"},
+		{m.Terms.AllOrNothing, "all or nothing"}, {m.Terms.FastForward, "only if the branch has not moved on"},
 		{m.Disclose, "and show it to accounts that cannot read it now"},
 	} {
 		if how.is {
@@ -221,7 +221,7 @@ func (s *Status) readMerge(l *ledger.Ledger, state dd.State) (err error) {
 		{Name: "strict", Value: m.Strict}, {Name: "no_ff", Value: m.NoFF}, {Name: "disclose", Value: m.Disclose},
 	}
 	if t := m.Terms; t != (Terms{}) {
-		s.fields = append(s.fields, dd.Field{Name: "careful", Value: t.Careful}, dd.Field{Name: "all_or_nothing", Value: t.AllOrNothing}, dd.Field{Name: "ff_only", Value: t.FastForward})
+		s.fields = append(s.fields, dd.Field{Name: "all_or_nothing", Value: t.AllOrNothing}, dd.Field{Name: "ff_only", Value: t.FastForward})
 	}
 	return nil
 }

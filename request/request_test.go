@@ -137,7 +137,7 @@ func FuzzDecode(f *testing.F) {
 	f.Add(line(f, request.Approval, "data")[:20])
 	f.Add(merging(f, request.Merging{Version: 1, Account: account, ByCell: true, Disclose: true}))
 	f.Add(merging(f, request.Merging{Version: 1, Account: account, Strict: true, NoFF: true}))
-	for _, r := range []request.Request{unit(f, "a", "b", "c"), request.New(request.Merge, []byte("data")).With(request.Terms{Careful: true})} {
+	for _, r := range []request.Request{unit(f, "a", "b", "c"), request.New(request.Merge, []byte("data")).With(request.Terms{AllOrNothing: true})} {
 		text, err := r.Encode()
 		if err != nil {
 			f.Fatal(err)

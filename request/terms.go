@@ -3,7 +3,7 @@ package request
 // Terms are further conditions of a requested merge. Nobody signs them, and the merge record does not have them. They can only make a
 // producer refuse a merge that it would otherwise make.
 type Terms struct {
-	Careful      bool `cbor:"1,keyasint,omitempty"` // an edit that would overwrite a value of the target, or not arrive, is a conflict
+	Unused       bool `cbor:"1,keyasint,omitempty"` // stored requests can have this key, which demands what every merge does
 	AllOrNothing bool `cbor:"2,keyasint,omitempty"` // refuse with AG0753 if a transaction would be excluded
 	FastForward  bool `cbor:"3,keyasint,omitempty"` // refuse with AG0754 unless the head of the target is an ancestor of the source
 }
@@ -11,7 +11,7 @@ type Terms struct {
 // With returns a request of the kind Merge with the terms added to those that it has. A request with terms has version 2.
 func (r Request) With(t Terms) Request {
 	had := r.terms()
-	t = Terms{Careful: t.Careful || had.Careful, AllOrNothing: t.AllOrNothing || had.AllOrNothing, FastForward: t.FastForward || had.FastForward}
+	t = Terms{AllOrNothing: t.AllOrNothing || had.AllOrNothing, FastForward: t.FastForward || had.FastForward}
 	if t != (Terms{}) {
 		r.Terms = &t
 		r.Version = r.leastVersion()

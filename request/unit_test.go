@@ -80,8 +80,8 @@ func TestVersion2(t *testing.T) {
 	if r := merge.With(request.Terms{}); r.Version != 1 || r.Terms != nil {
 		t.Errorf("without terms: %+v", r)
 	}
-	joined, err := reparse(t, merge.With(request.Terms{Careful: true}).And(merge.With(request.Terms{FastForward: true})).And(merge))
-	if err != nil || joined.ID() != merge.ID() || *joined.Terms != (request.Terms{Careful: true, FastForward: true}) {
+	joined, err := reparse(t, merge.With(request.Terms{AllOrNothing: true}).And(merge.With(request.Terms{FastForward: true})).And(merge))
+	if err != nil || joined.ID() != merge.ID() || *joined.Terms != (request.Terms{AllOrNothing: true, FastForward: true}) {
 		t.Errorf("three copies together: %+v, %v", joined, err)
 	}
 
@@ -90,7 +90,7 @@ func TestVersion2(t *testing.T) {
 		"a unit of version 1":       changed(unit(t, "a", "b"), func(r *request.Request) { r.Version = 1 }),
 		"a unit that is cut off":    changed(unit(t, "a", "b"), func(r *request.Request) { r.Data = r.Data[:len(r.Data)-1] }),
 		"a unit with further bytes": changed(unit(t, "a", "b"), func(r *request.Request) { r.Data = append(r.Data, 0) }),
-		"a unit with terms":         unit(t, "a", "b").With(request.Terms{Careful: true}),
+		"a unit with terms":         unit(t, "a", "b").With(request.Terms{AllOrNothing: true}),
 		"terms in version 1":        changed(joined, func(r *request.Request) { r.Version = 1 }),
 		"empty terms":               changed(joined, func(r *request.Request) { r.Terms = &request.Terms{} }),
 		"a call of version 2":       changed(unit(t, "a"), func(r *request.Request) { r.Version = 2 }),

@@ -109,7 +109,7 @@ func (v *van) reads(db *sql.DB, query string, want int) {
 
 func (v *van) push() {
 	v.Helper()
-	did, plans, err := v.clone.Offline().PushWork(v.Context(), v.key, v.peer, repo.PushOptions{Careful: true})
+	did, plans, err := v.clone.Offline().PushWork(v.Context(), v.key, v.peer, repo.PushOptions{})
 	v.ok(err)
 	v.ok(did.Err())
 	for _, p := range plans {
@@ -256,7 +256,7 @@ func TestExpiredWorkIsReported(t *testing.T) {
 	if err := db.QueryRow(w.read).Scan(new(int)); !fault.Is(err, fault.Expired) {
 		t.Errorf("a read gets %v", err)
 	}
-	did, _, err := v.clone.Offline().PushWork(t.Context(), v.key, v.peer, repo.PushOptions{Careful: true})
+	did, _, err := v.clone.Offline().PushWork(t.Context(), v.key, v.peer, repo.PushOptions{})
 	v.ok(err)
 	if len(did.Answers) != 1 || !fault.Is(did.Answers[0].Err, fault.Expired) || did.Err() == nil {
 		t.Errorf("the push answers %+v", did.Answers)

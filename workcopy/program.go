@@ -85,7 +85,6 @@ func (p *program) Deliver(_, database string) error {
 	return fault.New(fault.StateConflict, "Sync, and try again.", "the file was not written, because changes of %s that are not its commits wait for a sync", database)
 }
 
-// PlanWork is careful, because nobody can be asked whether a value may be overwritten.
 func (p *program) PlanWork(file *workingcopy.Copy) error {
 	if err := p.checkKey(); err != nil {
 		return err
@@ -94,7 +93,7 @@ func (p *program) PlanWork(file *workingcopy.Copy) error {
 	if err != nil {
 		return err
 	}
-	plan, err := database.PlanWork(p.ctx, p.key, repo.PushOptions{Careful: true})
+	plan, err := database.PlanWork(p.ctx, p.key, repo.PushOptions{})
 	if err != nil {
 		return err
 	}

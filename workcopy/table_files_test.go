@@ -147,7 +147,7 @@ func (m *team) mergeBothWays(first int) {
 	var results []string
 	for _, person := range []int{first, 1 - first} {
 		db := m.people[person]
-		o := repo.MergeOptions{Into: db.branch, Careful: m.random.IntN(2) == 0}
+		o := repo.MergeOptions{Into: db.branch}
 		done, err := db.r.Merge(m.Context(), db.key, m.people[1-person].branch, o)
 		m.must(fmt.Sprintf("merge %+v", o), done, err)
 		results = append(results, m.visit(person))

@@ -123,7 +123,7 @@ func (r *replica) gorm() *gorm.DB {
 
 // push returns all that keeps work from arriving as it was made.
 func (r *replica) push() error {
-	did, plans, err := r.Offline().PushWork(r.Context(), r.key, r.peer, repo.PushOptions{Careful: true})
+	did, plans, err := r.Offline().PushWork(r.Context(), r.key, r.peer, repo.PushOptions{})
 	for _, p := range plans {
 		err = errors.Join(err, p.Err)
 	}

@@ -15,7 +15,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
-	"github.com/aergo-git/aergo-git/internal/cli/shared/merging"
 	"github.com/aergo-git/aergo-git/internal/tool/templates"
 )
 
@@ -77,7 +76,7 @@ func parse(t *testing.T, line string) (v cmdline.Invocation, parsed *ucli.Contex
 func TestPropertiesOfCommands(t *testing.T) {
 	const file = "testdata/properties.txt"
 	lines := []string{
-		"access A --on=host", "remove A --on=host", "config " + merging.CarefulSetting, "get A", "verify --witness=W", "call A --row=R",
+		"access A --on=host", "remove A --on=host", "config merge.careful", "get A", "verify --witness=W", "call A --row=R",
 		"stamp now --witness=folder", "stamp now --witness=https://host", "whatif A --contract=c=c.sql",
 	}
 	for _, c := range commands(&command.Context{}) {

@@ -1,7 +1,6 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"crypto"
 
@@ -60,17 +59,8 @@ func (c Clone) Push(ctx context.Context, o Options) (report Report, err error) {
 // Follow returns a link that exchanges with a remote whenever one of the two has changed. key signs, and may differ from the one with which the
 // remote is connected. tell gets the report of each transfer. recipient is that of [repo.FollowOptions].
 func Follow(r *repo.Repository, key crypto.Signer, remote *sync.Client, recipient func() (objectstore.Account, bool), tell func(Report)) *sync.Link {
-	policy := func(ctx context.Context) (bool, error) {
-		origin, err := OriginOf(r)
-		if err != nil {
-			return false, err
-		}
-		address := cmp.Or(origin, remote.Address.String()) // a peer only relays to the origin
-		host := Host{Ledger: r.Ledger(), Address: address, Key: remote.Key}
-		return host.DemandsCarefulPush(ctx)
-	}
 	report := func(did repo.Pushed) { tell(Report{Pushed: did}) }
-	return r.Node(key).FollowWith(remote, repo.FollowOptions{Policy: policy, Recipient: recipient}, report)
+	return r.Node(key).FollowWith(remote, repo.FollowOptions{Recipient: recipient}, report)
 }
 
 // IsDraftOf reports whether an account has created a branch for itself, so that it makes the blocks of that branch in any replica.

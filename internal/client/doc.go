@@ -9,10 +9,10 @@
 //
 // The entrances differ only in their options:
 //
-//	               Careful     Policy       conflicts   SignsAgain
-//	aergo push     by a flag   the host's   stay open   yes
-//	aergo follow   no          the host's   stay open   no
-//	DB.Sync        always                   Resolve     no
+//	               conflicts                SignsAgain
+//	aergo push     stay open, or Resolve    yes
+//	aergo follow   stay open                no
+//	DB.Sync        Resolve                  no
 //
 // All of them deliver waiting work in one loop, which plans, signs and sends until the plan has seen the producer's head. That loop needs the
 // locks and the signer of the repository, so it is in repo/exchange.go.

@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/request"
@@ -52,42 +50,6 @@ func (h Host) Ask(ask func(c *hosting.Client, place string) error) error {
 	send, done := hosting.Dial(host)
 	defer done()
 	return ask(&hosting.Client{Send: send, Key: h.Key}, place)
-}
-
-// MergesCarefully reports whether the host makes the merges into a branch, and makes only careful ones.
-func (h Host) MergesCarefully(ctx context.Context, into string) (isCareful bool, err error) {
-	isHosted, err := h.Ledger.Hosted()
-	if err != nil || !isHosted {
-		return false, err
-	}
-	state, err := h.Ledger.DD().Head()
-	if err != nil {
-		return false, err
-	}
-	target, isRegistered, err := state.BranchNamed(into)
-	if err != nil || !isRegistered || target.Producer != state.Producer() {
-		return false, err
-	}
-
-	err = h.Ask(func(c *hosting.Client, place string) (err error) {
-		isCareful, err = hosting.OpCareful.Do(ctx, c, hosting.Switch{Place: place})
-		return err
-	})
-	lacksSetting := fault.Is(err, fault.InvalidArgument) || fault.Is(err, fault.NotHosted) // the server is older, or is no host
-	if lacksSetting || errors.Is(err, ErrCannotAsk) {
-		return false, nil
-	}
-	return isCareful, err
-}
-
-// DemandsCarefulPush is the host's [repo.PushOptions.Policy].
-func (h Host) DemandsCarefulPush(ctx context.Context) (bool, error) {
-	isCareful, err := h.MergesCarefully(ctx, string(branch.Main))
-	if fault.Of(err) != nil && !fault.IsLocalFailure(err) {
-		// The push probably meets the same failure, and has better advice. If it gets through, it must not get round the setting.
-		return !fault.Is(err, fault.PermissionDenied), nil
-	}
-	return isCareful, err
 }
 
 // LostApprovals returns those of some sent approvals that a host does not count for the ledger at a place.

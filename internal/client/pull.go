@@ -37,7 +37,7 @@ type Pull struct {
 
 // Reconcile joins a branch with its other head, if the fetch has found that the two have diverged and the user makes its blocks.
 // Otherwise it returns nil. In its conflicts, Ours is the source of the fetch.
-func (p Pull) Reconcile(ctx context.Context, name string, careful bool) (*repo.MergeResult, error) {
+func (p Pull) Reconcile(ctx context.Context, name string) (*repo.MergeResult, error) {
 	i := slices.IndexFunc(p.Fetched.Branches, func(b repo.FetchedBranch) bool {
 		return b.Name == name && fault.Is(b.Refused, fault.Diverged)
 	})
@@ -50,7 +50,7 @@ func (p Pull) Reconcile(ctx context.Context, name string, careful bool) (*repo.M
 	}
 
 	b := &p.Fetched.Branches[i]
-	merged, err := p.Repository.ReconcileWith(ctx, key, p.From, *b, p.Options, repo.MergeOptions{Careful: careful})
+	merged, err := p.Repository.ReconcileWith(ctx, key, p.From, *b, p.Options, repo.MergeOptions{})
 	if errors.Is(err, b.Refused) { // it is reported with the other branches
 		return nil, nil
 	}

@@ -153,7 +153,7 @@ func (run *syncRun) noteLostWrites(branches []repo.FetchedBranch) {
 		if b.Left == nil || b.Left.Lost == 0 {
 			continue
 		}
-		next := fmt.Sprintf("To sign them again: aergo switch -c rescued %s~0, then: aergo cherry-pick ..%s --adopt --careful\n"+
+		next := fmt.Sprintf("To sign them again: aergo switch -c rescued %s~0, then: aergo cherry-pick ..%s --adopt\n"+
 			"Then sync and merge that branch. Do so before aergo gc removes the blocks. This error is not repeated.", b.Name, b.Left.Head.Short())
 		run.report.Problems = append(run.report.Problems, fault.New(fault.StateConflict, next,
 			"the remote has lost blocks of %s up to %s, and %d of their writes or merges cannot be sent again, as those of a revoked key cannot",

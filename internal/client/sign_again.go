@@ -44,7 +44,7 @@ func SignAgain(ctx context.Context, r *repo.Repository, key crypto.Signer, name,
 	if fault.Of(err) == nil && err != nil || fault.IsLocalFailure(err) {
 		return none, err
 	}
-	isLossless := err == nil && tried.Excluded+tried.Losses+len(tried.Conflicts) == 0
+	isLossless := err == nil && tried.Excluded+len(tried.Conflicts) == 0
 	if !isLossless || len(tried.Adopted) == 0 {
 		return none, nil
 	}

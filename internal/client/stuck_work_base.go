@@ -78,7 +78,7 @@ func (w StuckWork) checkHasBase(r *repo.Repository, st request.Status, name stri
 	if err != nil || hasBase {
 		return err
 	}
-	next := fmt.Sprintf("Run: aergo rebase %s --careful, then: aergo request redo %s", base.Short(), human.ShellWord(w.Branch))
+	next := fmt.Sprintf("Run: aergo rebase %s, then: aergo request redo %s", base.Short(), human.ShellWord(w.Branch))
 	return fault.New(fault.StateConflict, next, "you are on branch %s, but request %s and the later ones still wait, because they were made on the newer block %s",
 		name, st.ID.Short(), base.Short())
 }

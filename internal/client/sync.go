@@ -84,7 +84,7 @@ func (run *syncRun) pull(ctx context.Context) (repo.Fetched, error) {
 func (run *syncRun) continueFetch(ctx context.Context, fetched *repo.Fetched) error {
 	key := func() (crypto.Signer, error) { return run.Key, nil }
 	p := Pull{Repository: run.Repository, Key: key, From: run.Remote, Options: run.options.FetchOptions, Fetched: fetched}
-	joined, err := p.Reconcile(ctx, run.options.Branch, run.options.Careful)
+	joined, err := p.Reconcile(ctx, run.options.Branch)
 	if err != nil && (joined == nil || !HasStopped(*joined, err)) {
 		return err
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 // orRestate is the way for an account that only signs for the owner, such as an admin of a team.
-const orRestate = "\nIf you have asked for a consistent merge and may write the table, abort it, and run: aergo merge SRC --careful" +
+const orRestate = "\nIf you have asked for a consistent merge and may write the table, abort it, and run: aergo merge SRC" +
 	"\nIf aergo request lists an earlier merge of this work, abort this one, cancel that with aergo request reject ID, and merge again."
 
 // MayChoose is MayChooseUnder in a ledger that is not a team's.

@@ -21,14 +21,8 @@ type Outcome struct {
 	IsNeedless  bool                    // it counts as restated, because the target has its change already, or because a revert cancels it
 	Adopted     bool                    // it is restated only because of its signer, so Changes are those of a replay
 	Converts    bool                    // it is a step of a migration, and the plan has found that it loses no value of the target
-	Loses       bool                    // the plan has found that it overwrites a value or omits a change, and the merge only lists that
-	Doubles     int                     // the number of its new rows that a finding of the kind Doubled is about
 	Compared
 }
-
-// HasOtherEffect tells whether the transaction does something else on the target than its author saw. Equal values can hide that from
-// the comparison, but not from the plan.
-func (o Outcome) HasOtherEffect() bool { return o.Different || o.Loses }
 
 // IsExcluded tells whether the transaction has no effect on the target.
 func (o Outcome) IsExcluded() bool { return o.Code == branch.Excluded }

@@ -21,7 +21,7 @@ func AllowChanged() ucli.Flag {
 
 // Careful returns the flag --careful.
 func Careful() ucli.Flag {
-	return &ucli.BoolFlag{Name: "careful", Usage: "treat an edit that would overwrite a value, or would not arrive, as a conflict"}
+	return &ucli.BoolFlag{Name: "careful", Usage: "stop at conflicts, even if the setting merge.careful is false"}
 }
 
 // Adopt returns the flag --adopt.

@@ -119,7 +119,6 @@ func (p View) Preview(m repo.MergeResult, source string, o repo.MergeOptions) er
 	if client.ExcludesForSigner(m) && !o.Adopt {
 		p.Say("  If you trust the work whose signer may not write here, you can sign it yourself: add --adopt.")
 	}
-	p.Losses(m, false)
 	p.Say("Dry run, this would happen: %s.", WouldBe(m))
 	if !m.Part.IsZero() {
 		p.Say("This merge needs several blocks. The first one merges %s up to block %s, and the others follow automatically.", source, m.Part.Short())

@@ -4,8 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
@@ -83,26 +81,6 @@ func partsText(unit []ledger.CallSummary) string {
 // HasOtherKey tells whether a transaction is excluded because its table has got another primary key.
 func HasOtherKey(v ledger.Verdict) bool {
 	return !v.Included && merge.HasOtherKey(v.Reason)
-}
-
-// Losses tells of the careful merge, if the result has an edit that overwrites a value or does not arrive.
-func (p View) Losses(m repo.MergeResult, isDone bool) {
-	if rows := slicesx.Sum(m.Verdicts, func(v ledger.Verdict) int { return v.Doubles }); rows > 0 && len(m.Conflicts) == 0 {
-		p.Say("Warning: in a table without a key, both sides have added or replaced the same %s. The merge has both versions.", human.Plural(rows, "row"))
-	}
-	switch {
-	case m.Losses == 0 || len(m.Conflicts) > 0:
-	case slices.ContainsFunc(m.Verdicts, HasOtherKey):
-		p.Wrapped("", "The table has another primary key here. --careful brings a statement that still makes the same changes. Make any other edit again.")
-	case isDone && m.Included == 0 && client.ExcludesForSigner(m): // a careful merge does not bring that work either
-	case isDone:
-		p.Wrapped("", "Next time, add --careful. A merge then adapts an edit that would not arrive, and asks before a value is lost.")
-		if slices.ContainsFunc(m.Verdicts, func(v ledger.Verdict) bool { return v.NoEffect }) {
-			p.Wrapped("", "No later merge brings an edit that has changed nothing here. If you need its change, make it again.")
-		}
-	default:
-		p.Wrapped("  ", "To adapt the edits that would not arrive, and to be asked before a value is lost, add --careful.")
-	}
 }
 
 // unitsNext prints the next steps for conflicts that are all about units.

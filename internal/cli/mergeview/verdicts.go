@@ -98,7 +98,6 @@ func (p View) DoneVerdicts(block, into string, m repo.MergeResult) {
 		p.Say("What was excluded has changed nothing here.")
 	}
 	p.deletedTwice(m.Verdicts, into)
-	p.Losses(m, true)
 }
 
 // Result prints a success with its numbers, which get lines of their own if they are many.

@@ -40,7 +40,7 @@ func (j *rejoining) restoreBase(h *lostHistory) error {
 		return nil
 	}
 
-	how := repo.RebaseOptions{Into: h.Branch, Careful: true, DryRun: true}
+	how := repo.RebaseOptions{Into: h.Branch, DryRun: true}
 	preview, err := j.repo.RebaseWith(j.ctx, j.host.Key, onto.String(), how)
 	if err != nil && client.IsOwnFailure(j.ctx, err) {
 		return err
@@ -64,7 +64,7 @@ func (j *rejoining) restoreBase(h *lostHistory) error {
 // would assume that their author had seen that.
 func (j *rejoining) planOnNewBase(h *lostHistory) error {
 	own := h.base.ID.String() + ".." + h.Head.String()
-	plan, err := j.repo.CherryPick(j.ctx, j.host.Key, own, repo.PickOptions{Into: h.Branch, Careful: true, DryRun: true})
+	plan, err := j.repo.CherryPick(j.ctx, j.host.Key, own, repo.PickOptions{Into: h.Branch, DryRun: true})
 	if fault.Is(err, fault.NothingToPick) {
 		return nil
 	}
@@ -125,7 +125,7 @@ func (h *lostHistory) restoredAt(l *ledger.Ledger, b ledger.Branch) (objectstore
 // reportMissingBase says that a branch stays at the rows of the backup. That is a loss only if it has changes of its own.
 func (j *rejoining) reportMissingBase(h *lostHistory, upstream ledger.Branch) {
 	lack := fmt.Sprintf("%s lacks some lost changes of %s on which it was built", h.Branch, upstream.Name)
-	advice := fmt.Sprintf("When %[1]s has its changes again: aergo rebase %[1]s --into %[2]s --careful",
+	advice := fmt.Sprintf("When %[1]s has its changes again: aergo rebase %[1]s --into %[2]s",
 		human.ShellWord(upstream.Name), human.ShellWord(h.Branch))
 	if len(h.changes) == 0 {
 		j.warn("Branch %s. %s", human.Clean(lack), advice)

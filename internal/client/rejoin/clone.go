@@ -94,7 +94,7 @@ func (j *rejoining) restoreSources() error {
 			j.result.HasNamedGaps = true
 			j.tell("  The host lacks the branch of merge request %d, by %s. To give it back, its author runs: aergo rejoin",
 				q.Number, j.progress.Who(q.Author))
-			j.tell("  If the author has left, an admin whose clone has the branch can still run: aergo request merge %d --careful", q.Number)
+			j.tell("  If the author has left, an admin whose clone has the branch can still run: aergo request merge %d", q.Number)
 			continue
 		}
 		hasSource, err := j.branchHasSource(q)
@@ -404,7 +404,7 @@ func (j *rejoining) describeMergedRequest(q mergerequest.Request, block branch.B
 	} else if needsAuthor && isMember {
 		when = "When " + j.progress.Who(q.Author) + " has run aergo rejoin and has updated it"
 	}
-	return fmt.Sprintf("the merge of request %d, which is open again. %s: aergo request merge %[1]d --careful", q.Number, when), nil
+	return fmt.Sprintf("the merge of request %d, which is open again. %s: aergo request merge %[1]d", q.Number, when), nil
 }
 
 // describeMergedBranch names a dropped merge by the branch of this clone that it has brought. Without one, it returns "".
@@ -423,7 +423,7 @@ func (j *rejoining) describeMergedBranch(into ledger.Branch, block branch.Block)
 			return "", err
 		}
 		if isOfBlock && !into.Registered {
-			return fmt.Sprintf("the merge of branch %s. To repeat it: aergo merge %s --into %s --careful",
+			return fmt.Sprintf("the merge of branch %s. To repeat it: aergo merge %s --into %s",
 				b.Name, human.ShellWord(b.Name), human.ShellWord(into.Name)), nil
 		}
 		if isOfBlock {

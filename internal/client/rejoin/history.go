@@ -205,12 +205,8 @@ func (j *rejoining) planMerge(h *lostHistory) error {
 	if err != nil || h.Copy == "" {
 		return err
 	}
-	isCareful, err := j.mergesCarefully(h.Branch)
-	if err != nil {
-		return err
-	}
 
-	plan, err := j.repo.Merge(j.ctx, nil, h.Copy, repo.MergeOptions{Into: h.Branch, DryRun: true, Automatic: true, Careful: isCareful})
+	plan, err := j.repo.Merge(j.ctx, nil, h.Copy, repo.MergeOptions{Into: h.Branch, DryRun: true, Automatic: true})
 	if err != nil && client.IsOwnFailure(j.ctx, err) {
 		return err
 	}
@@ -303,7 +299,7 @@ func (j *rejoining) copyToBranch(h *lostHistory) (isComplete bool, err error) {
 	return false, j.noteNoCopy(h, refusal)
 }
 
-// leaveOutRemovedPeople takes their changes out of the copy, with those that depend on them, and reports whether there are any. A careful
+// leaveOutRemovedPeople takes their changes out of the copy, with those that depend on them, and reports whether there are any. A
 // cherry-pick stops at such a change instead of excluding it.
 func (j *rejoining) leaveOutRemovedPeople(h *lostHistory, revision string, o repo.PickOptions) (found bool, err error) {
 	o.DryRun, o.SkipChanged = true, false
@@ -358,7 +354,7 @@ func (h *lostHistory) leaveOutDependents(verdicts []ledger.Verdict) (found bool)
 // adviseAdoption says how to bring the changes that the copy has excluded.
 func (j *rejoining) adviseAdoption(h *lostHistory) {
 	advice := fmt.Sprintf("To sign again the work of removed people, and what builds on it: aergo switch -c NAME %s, then: "+
-		"aergo cherry-pick %s..%s --adopt --careful", human.ShellWord(h.Branch), h.fork.Short(), h.Head.Short())
+		"aergo cherry-pick %s..%s --adopt", human.ShellWord(h.Branch), h.fork.Short(), h.Head.Short())
 	if !slices.Contains(j.result.waysOut, advice) {
 		j.result.waysOut = append(j.result.waysOut, advice)
 	}

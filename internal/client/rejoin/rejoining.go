@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
-	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -19,7 +17,6 @@ type Clone struct {
 	Options    repo.FetchOptions
 	Address    string // of the ledger
 	Place      string // the present OWNER/NAME of the ledger
-	Careful    bool   // plan the lost changes as a careful merge, even if the host does not demand that
 }
 
 // A rejoining is the state of one run.
@@ -55,18 +52,4 @@ func (j *rejoining) push(list ...request.Request) ([]repo.Answer, error) {
 		err = did.Err()
 	}
 	return did.Answers, err
-}
-
-// mergesCarefully reports whether the lost changes of a branch need the plan of a careful merge.
-func (j *rejoining) mergesCarefully(into string) (bool, error) {
-	if j.clone.Careful {
-		return true, nil
-	}
-	host := client.Host{Ledger: j.repo.Ledger(), Address: j.clone.Address, Key: j.host.Key}
-	isCareful, err := host.MergesCarefully(j.ctx, into)
-	if err != nil && !client.IsOwnFailure(j.ctx, err) {
-		j.warn("The host has not said whether it makes only careful merges, so this command does not follow that setting: %s", human.CleanLines(err.Error()))
-		return false, nil
-	}
-	return isCareful, err
 }

@@ -98,7 +98,7 @@ func (j *rejoining) concludeLoss(h *lostHistory) error {
 	}
 	if h.isOwn {
 		start := cmp.Or(h.base.ID, h.fork)
-		j.result.waysOut = append(j.result.waysOut, fmt.Sprintf("To bring the changes of %[1]s again, after any rebase above: aergo cherry-pick %[2]s..%[3]s --into %[1]s --careful",
+		j.result.waysOut = append(j.result.waysOut, fmt.Sprintf("To bring the changes of %[1]s again, after any rebase above: aergo cherry-pick %[2]s..%[3]s --into %[1]s",
 			human.ShellWord(h.Branch), start.Short(), h.Head.Short()))
 	}
 	j.result.waysOut = append(j.result.waysOut, fmt.Sprintf("To read the lost blocks of %s, until aergo gc removes them: aergo log %s", h.Branch, h.Head.Short()))
@@ -166,9 +166,9 @@ func readLostOrCopy(l *ledger.Ledger, target ledger.Branch, note lossNote, copie
 // mergeAdvice says how to merge the copy of a lost history, and how to give it up.
 func mergeAdvice(source string, target ledger.Branch) string {
 	into := human.ShellWord(target.Name)
-	command := fmt.Sprintf("aergo merge %s --into %s --careful", source, into)
+	command := fmt.Sprintf("aergo merge %s --into %s", source, into)
 	if target.Registered {
-		command = fmt.Sprintf("aergo request open %s --into %s --title restored\nThen an admin runs: aergo request merge NUMBER --careful", source, into)
+		command = fmt.Sprintf("aergo request open %s --into %s --title restored\nThen an admin runs: aergo request merge NUMBER", source, into)
 	}
 	return fmt.Sprintf("To have %[1]s merged: %[2]s\nTo give it up: aergo branch -D %[1]s", source, command)
 }

@@ -120,22 +120,18 @@ func (m *merger) findSuccessors(t *table, side int) (map[*entry]*entry, error) {
 		if t.KeyIsRowid() && change.Evidence != infer.Equal { // a similar row under a new number is what an ordinary insertion gives
 			continue
 		}
-		m.doubtNewRows(t, side, entriesOf(change.From, old), entriesOf(change.To, new))
+		m.doubtNewRows(side, entriesOf(change.From, old), entriesOf(change.To, new))
 	}
 	return successors, nil
 }
 
 // doubtNewRows marks the new rows of a side that may be old rows which the other side has deleted.
-func (m *merger) doubtNewRows(t *table, side int, old, new []*entry) {
-	deleted := filter(old, func(e *entry) bool { return e.isDeletedBy(opposite(side)) })
-	if len(deleted) == 0 {
+func (m *merger) doubtNewRows(side int, old, new []*entry) {
+	if !slices.ContainsFunc(old, func(e *entry) bool { return e.isDeletedBy(opposite(side)) }) {
 		return
 	}
 	for _, e := range new {
-		isOnlyCopy := len(deleted) == 1 && !t.KeyIsRowid() && t.evidence(e.rows[side]).IsCopyOf(t.evidence(deleted[0].rows[base]))
-		if m.Careful || isOnlyCopy {
-			e.needsChoice, m.FollowsRows = true, true
-		}
+		e.needsChoice, m.FollowsRows = true, true
 	}
 }
 

@@ -26,8 +26,6 @@ type Input struct {
 	IsPick bool
 	// Earlier has what the merges of the commits before a picked one have learned.
 	Earlier Memory
-	// Careful asks about a new row if it is unknown whether that is a deleted one under another key.
-	Careful bool
 	// AsksAboutOrphans makes a deleted row to which the other side has begun to refer a conflict, instead of a flaw of the result.
 	AsksAboutOrphans bool
 

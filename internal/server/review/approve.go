@@ -20,8 +20,6 @@ type Approval struct {
 
 // ApprovalOptions say how an approval is made.
 type ApprovalOptions struct {
-	// Careful approves the careful merge.
-	Careful bool
 	// Confirm can refuse the approval before anything is signed. It may be nil.
 	Confirm func(mergerequest.Review) error
 }
@@ -36,7 +34,7 @@ func (p Participant) Approve(ctx context.Context, number int64, seen Seen) (Appr
 // that merge.
 func (a Approval) Run(ctx context.Context, o ApprovalOptions) (Report, error) {
 	p, q := a.by, a.Request
-	v, err := p.review(ctx, q, a.seen, o.Careful || p.isCareful)
+	v, err := p.review(ctx, q, a.seen)
 	if err != nil {
 		return Report{}, err
 	}

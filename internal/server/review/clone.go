@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -91,10 +90,9 @@ func (p Participant) DeliverInterrupted(ctx context.Context) error {
 	return err
 }
 
-// resume sends the user's own waiting merge again, which a restored host may have lost. Restated edits no longer show what they overwrite,
-// so it fails if only the present merge is careful.
+// resume sends the user's own waiting merge again, which a restored host may have lost.
 func (c Clone) resume(ctx context.Context, m reviewedMerge) (none objectstore.Hash, err error) {
-	source, number := m.review.Preview.Source, m.request.Number
+	source := m.review.Preview.Source
 	if isRestated := source.String() != m.request.Source; !isRestated {
 		return none, nil
 	}
@@ -105,15 +103,6 @@ func (c Clone) resume(ctx context.Context, m reviewedMerge) (none objectstore.Ha
 	own := slicesx.Find(kept, func(st request.Status) bool {
 		return st.Request.Kind == request.Merge && st.Ready && st.Merging().Source == source
 	})
-	if m.what.Careful && !own.Merging().Terms.Careful {
-		next := fmt.Sprintf("Whoever has made that merge can cancel it: aergo request reject ID. "+
-			"To complete it instead: aergo request merge %d", number)
-		if own.Ready {
-			next = "Cancel that merge first: aergo request reject " + own.ID.Short()
-		}
-		return none, fault.New(fault.InvalidChoice, next, "an earlier merge has signed the changes of merge request %d again, so --careful cannot check them", number)
-	}
-
 	if !own.Ready || !c.IsHosted || len(m.review.Approved) >= m.review.Needed {
 		return none, nil
 	}

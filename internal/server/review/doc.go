@@ -10,7 +10,6 @@
 // The entrances differ only in these points:
 //
 //	                       command                  pages      API
-//	careful merge          by a flag or a setting   always     always
 //	conflicts              stay open in the clone   choices    refused
 //	the producer is away   the entry waits          it waits   it is refused
 //	a merge that waits     is an error              Waits      Waits

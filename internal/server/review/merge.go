@@ -32,11 +32,6 @@ type MergeOptions struct {
 	Message string
 	// Choices settle conflicts, as in repo.Merge.
 	Choices []request.Choice
-	// IsCarefulByDefault tells that a setting demands the careful merge. Unlike Careful, it does not refuse an earlier merge that has
-	// restated the request.
-	IsCarefulByDefault bool
-	// AsksByConflicts makes a merge with conflicts a careful one, so that a person also decides about its losses.
-	AsksByConflicts bool
 	// Confirm can refuse a merge without conflicts before anything is signed. It may be nil.
 	Confirm func(mergerequest.Review) error
 }
@@ -62,12 +57,7 @@ func (p Participant) Merge(ctx context.Context, number int64, seen Seen) (Merge,
 func (m Merge) Run(ctx context.Context, o MergeOptions) (report Report, err error) {
 	p, q := m.by, m.Request
 	report.Request = q
-	isCareful := o.Careful || o.IsCarefulByDefault || p.isCareful
-	report.Review, err = p.review(ctx, q, m.seen, isCareful)
-	if err == nil && !isCareful && o.AsksByConflicts && len(report.Review.Preview.Conflicts) > 0 {
-		isCareful = true
-		report.Review, err = p.review(ctx, q, m.seen, isCareful)
-	}
+	report.Review, err = p.review(ctx, q, m.seen)
 	if err != nil {
 		return report, err
 	}
@@ -91,7 +81,6 @@ func (m Merge) Run(ctx context.Context, o MergeOptions) (report Report, err erro
 	if err := m.admit(report.Review, o); err != nil {
 		return report, err
 	}
-	planned.what.Careful = isCareful
 	report.Merge, report.Waits, err = p.route.merge(ctx, planned)
 	if err != nil || report.Waits {
 		return report, planned.withAdvice(err)

@@ -17,7 +17,6 @@ import (
 type Participant struct {
 	account     objectstore.Account
 	route       route
-	isCareful   bool // each review shows the careful merge
 	keepsMerges bool // the producer stores a merge until it has its approvals
 }
 
@@ -111,12 +110,11 @@ func (p Participant) stored(ctx context.Context, number int64) (mergerequest.Req
 }
 
 // review computes what the merge of a request would do. It fails if there is no preview.
-func (p Participant) review(ctx context.Context, q mergerequest.Request, seen Seen, isCareful bool) (none mergerequest.Review, err error) {
+func (p Participant) review(ctx context.Context, q mergerequest.Request, seen Seen) (none mergerequest.Review, err error) {
 	book, err := p.route.book()
 	if err != nil {
 		return none, err
 	}
-	book.Careful = isCareful
 	v, err := book.Review(ctx, q)
 	if err != nil {
 		return none, err

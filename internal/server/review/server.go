@@ -22,7 +22,7 @@ type Server struct {
 
 // OnServer returns the client of a session.
 func OnServer(s Server) Participant {
-	return Participant{account: s.Session.Account, route: s, isCareful: true, keepsMerges: true}
+	return Participant{account: s.Session.Account, route: s, keepsMerges: true}
 }
 
 // ServedBook returns the merge requests in a view of a served ledger, with the reviews that the participants on that server get.
@@ -31,7 +31,6 @@ func ServedBook(served gateway.Ledger, view *repo.Repository) (*mergerequest.Boo
 	if err != nil {
 		return nil, err
 	}
-	book.Careful = true
 	if served.Producer != nil {
 		book.Approvals = mergerequest.ApprovalsIfProducer(served.Repository.Ledger(), keys.Account(served.Producer))
 	}
@@ -96,7 +95,6 @@ func (s Server) SignMerge(ctx context.Context, source objectstore.Hash, what rep
 	}
 
 	what.Source = source.String()
-	what.Careful = true
 	if what.Choices == nil { // a conflict must leave no open merge on the server
 		what.Choices = []request.Choice{}
 	}
@@ -160,7 +158,7 @@ func (s Server) approveProposals(ctx context.Context, m reviewedMerge, signed re
 	if _, err := s.Session.Repository.Keep(signed.Request); err != nil { // the preview needs its kind and choices
 		return err
 	}
-	o := repo.MergeOptions{Into: m.what.Into, DryRun: true, AsRequested: true, Careful: true}
+	o := repo.MergeOptions{Into: m.what.Into, DryRun: true, AsRequested: true}
 	chosen, err := s.view().Merge(ctx, nil, source.String(), o)
 	if err != nil || len(chosen.Proposals) == 0 {
 		return err

@@ -78,7 +78,7 @@ func (d *Device) writeByCommand(w Write) error {
 
 func (d *Device) syncByCommand() error {
 	if d.Entrance == byPush {
-		_, err := d.command("push", "--careful")
+		_, err := d.command("push")
 		if !fault.Is(err, fault.ReplayDiffers) {
 			return err
 		}

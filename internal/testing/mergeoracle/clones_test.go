@@ -61,7 +61,7 @@ func (d *driver) deliverEdit(branch string) error {
 	}
 	if d.deployment == onServer {
 		d.note("aergo push")
-		if _, err := d.push(branch, true); err != nil {
+		if _, err := d.push(branch); err != nil {
 			return failf(refused, "the push of an edit of the newest head: %v", err)
 		}
 	}
@@ -74,9 +74,9 @@ func (d *driver) deliverEdit(branch string) error {
 }
 
 // push pushes the waiting work of a clone, and returns its plan. A refused request counts as excluded, because the push lists it.
-func (d *driver) push(clone string, careful bool) (repo.MergeResult, error) {
+func (d *driver) push(clone string) (repo.MergeResult, error) {
 	r, _ := d.locate(clone)
-	did, plans, err := r.PushWork(d.ctx, d.key, d.origin, repo.PushOptions{Careful: careful})
+	did, plans, err := r.PushWork(d.ctx, d.key, d.origin, repo.PushOptions{})
 	if err != nil {
 		return repo.MergeResult{}, err
 	}
@@ -92,11 +92,11 @@ func (d *driver) push(clone string, careful bool) (repo.MergeResult, error) {
 }
 
 // previewPush returns the plan that a push would have.
-func (d *driver) previewPush(clone string, careful bool) (repo.MergeResult, error) {
+func (d *driver) previewPush(clone string) (repo.MergeResult, error) {
 	if err := d.fetch(clone); err != nil {
 		return repo.MergeResult{}, err
 	}
-	plans, err := d.clones[clone].PlanWork(d.ctx, d.key, careful)
+	plans, err := d.clones[clone].PlanWork(d.ctx, d.key)
 	if err != nil {
 		return repo.MergeResult{}, err
 	}
@@ -119,10 +119,9 @@ func (d *driver) settlePush(o operation, choice request.Choice) (repo.MergeResul
 	}
 
 	d.note("%s", o)
-	pushed, err := d.push(o.revision, o.careful)
+	pushed, err := d.push(o.revision)
 	pushed.Verdicts = append(pushed.Verdicts, settled.Verdicts...)
 	pushed.Overwritten = append(pushed.Overwritten, settled.Overwritten...)
-	pushed.Losses += settled.Losses
 	return pushed, err
 }
 

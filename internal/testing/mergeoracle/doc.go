@@ -27,14 +27,11 @@
 //   - A unit takes effect once or not at all. Additions sum, a migration converts a value once, and payments create no money.
 //   - Every choice that a conflict offers finishes the merge, and gives the chosen values.
 //   - Few merges stop although no intentions collide.
-//   - An edit that a push refuses stays in its clone, and a careful push can finish it. After a push, the clone shows main.
+//   - A push without conflicts leaves no edit in its clone. After a push, the clone shows main.
 //   - The ledger passes full verification.
 //
-// A third of the histories merge without the option Careful. There a SQL statement may overwrite a value or match no row, and a whole
-// SQL transaction may be excluded, if the result lists it. An import may do none of these.
-//
-// The calls of actions keep their verdicts in every merge. A cell is not checked for the rest of its history once SQL was allowed to
-// overwrite it, or a choice has changed it that holds on one branch only: one in a cherry-pick, or one about a whole unit.
+// The calls of actions keep their verdicts in every merge. A cell is not checked for the rest of its history once a choice has changed it
+// that holds on one branch only: one in a cherry-pick, or one about a whole unit.
 //
 // # Tracked files
 //
@@ -58,7 +55,7 @@
 // Two branches edit rows, upsert, and change or swap keys. They also migrate and revert. A transaction may write several tables.
 // Each row stores its identity in a column that nobody edits.
 //
-// The branches are joined by a careful merge in each direction, a plain merge, a rebase, a cherry-pick and a push. A join that asks is
+// The branches are joined by a merge in each direction, a rebase, a cherry-pick and a push. A join that asks is
 // played twice, so that each side wins all choices once. These laws are checked:
 //
 //   - Each row exists once, and has its own parent and the values that people gave it. A collision needs a question.
@@ -66,7 +63,7 @@
 //   - A stop changes nothing, the offered choices finish the join, and they hold.
 //   - Merging again, or back, asks nothing and gives the same rows.
 //
-// If a plain merge lists a loss, only its totals and its distinct identities are checked. Needless questions are counted, but have no bound.
+// Needless questions are counted, but have no bound.
 // A failure is shortened to a script that runs in an empty folder. known_test.go lists the histories that are known to fail.
 //
 // # New rows

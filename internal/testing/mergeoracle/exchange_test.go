@@ -15,7 +15,6 @@ type exchange struct {
 	step      step
 	random    *rand.Rand
 	operation operation
-	careful   bool // as in the story, except for the push of refused edits
 
 	target, source branch    // before the exchange
 	brought        knowledge // all that the source knows, or the unit that is picked
@@ -25,7 +24,7 @@ type exchange struct {
 }
 
 func (h *history) newExchange(s step) *exchange {
-	e := &exchange{history: h, step: s, random: h.randomFor(s), careful: h.careful, target: h.state[s.branch], source: h.state[s.source]}
+	e := &exchange{history: h, step: s, random: h.randomFor(s), target: h.state[s.branch], source: h.state[s.source]}
 	e.brought = e.source.known
 	return e
 }
@@ -33,7 +32,7 @@ func (h *history) newExchange(s step) *exchange {
 // play runs the command of the step, and checks its result. It reports whether the work has arrived.
 func (e *exchange) play() (finished bool, err error) {
 	s := e.step
-	e.operation = operation{command: s.command, revision: s.source, into: s.branch, careful: e.careful}
+	e.operation = operation{command: s.command, revision: s.source, into: s.branch}
 	remark := ""
 	if s.command == pickCommand {
 		picked := e.drawPick()
@@ -144,8 +143,8 @@ func (e *exchange) handleStop(stop error) (finished bool, err error) {
 		return false, failf(needlessStop, "%s (%v)", describeAll(e.result.Conflicts), stop)
 	}
 
-	// A merge that would undo what the source has excluded stops as it always has, unless it is careful and that is a whole edit.
-	undoesExcluded := e.disagreeOnPayment() || e.sharesIncompleteUnit() || !e.careful && len(e.disputed()) > 0
+	// A merge that would undo what the source has excluded stops without a conflict, unless that is a whole edit.
+	undoesExcluded := e.disagreeOnPayment() || e.sharesIncompleteUnit()
 	switch {
 	case isGuarded(stop) || undoesExcluded && len(e.result.Conflicts) == 0:
 		e.counts[guarded]++

@@ -62,17 +62,11 @@ func (e *exchange) optionalUnits() []*unit {
 		}
 
 		isUndecided := slices.Contains(disputed, u) || slices.Contains(e.decisions.accepted, u)
-		if isUndecided || e.mayBeExcluded(u) || slices.ContainsFunc(all, u.missesCopyBy) {
+		if isUndecided || slices.ContainsFunc(all, u.missesCopyBy) {
 			optional = append(optional, u)
 		}
 	}
 	return optional
-}
-
-// mayBeExcluded reports whether the result lists the unit as excluded.
-// Model: a plain merge may lose SQL that it lists.
-func (e *exchange) mayBeExcluded(u *unit) bool {
-	return !e.careful && u.isSQL() && e.hasVerdict(u, isExcluded)
 }
 
 func (e *exchange) hasVerdict(u *unit, matches func(ledger.Verdict) bool) bool {
@@ -90,7 +84,7 @@ func (e *exchange) isExcused(d difference, k knowledge, s sheet) bool {
 	if isConverted(d, k, s) || e.isDroppedKnowingly(d, k, s) || isCopyOfDropped(d, k) {
 		return true
 	}
-	return e.leavesOutChoice(d) || outlivesDiscardedEdit(d, k) || e.isListed(d, k, s) || e.isVerdictOfCall(d, k, s)
+	return e.leavesOutChoice(d) || outlivesDiscardedEdit(d, k) || e.isVerdictOfCall(d, k, s)
 }
 
 // leavesOutChoice reports whether a chosen value has not arrived, because a person has left out the restated edit that carries it.
@@ -199,7 +193,6 @@ func (e *exchange) keepsOwnSum(d difference) bool {
 }
 
 // isVerdictOfCall reports whether the difference comes from a call of take that has found no row, or another row under its key.
-// Calls keep their verdicts even in a careful merge.
 // Model: a call runs again, with the arguments that it had.
 func (e *exchange) isVerdictOfCall(d difference, k knowledge, s sheet) bool {
 	if d.missing != nil && d.missing.writer.form == asCall {
@@ -226,55 +219,6 @@ func (e *exchange) isAccepted(s slot) bool {
 	return e.decisions.unbounded || slices.ContainsFunc(e.decisions.accepted, func(u *unit) bool { return u.covers(s) })
 }
 
-// isListed reports whether a merge that is not careful may cause the difference: SQL that somebody wrote has caused it, and the result says so.
-// Model: a plain merge lets the source's SQL win, and lists the collision.
-func (e *exchange) isListed(d difference, k knowledge, s sheet) bool {
-	if e.careful {
-		return false
-	}
-	if d.row == nil {
-		return slices.ContainsFunc(k.list(), func(u *unit) bool { return u.form == asSteps && u.covers(d.slot) && e.mayBeExcluded(u) })
-	}
-
-	l, rowIsThere := s.lineOf(d.row)
-	if !rowIsThere && d.missing != nil && e.matchedNothing(d.missing.writer) {
-		return true
-	}
-	if !e.listsOverwriteAt(d.row.key) {
-		return d.column != nil && e.listsAssignment(slot{d.row, d.column, holds}, k, l)
-	}
-	return slices.ContainsFunc(k.inEffect(), func(u *unit) bool {
-		value, assigns := u.assigns[slot{d.row, d.column, holds}]
-		if !rowIsThere { // after the listed overwrite, the row is as the author of its deletion knew it
-			return u.isSQL() && (u.deletes(d.row) || assigns)
-		}
-		if !u.isSQL() || !assigns {
-			return false
-		}
-		shown := l.cells[d.column]
-		return d.column.kind == counterColumn || value == shown || e.isReplaced(value, shown)
-	})
-}
-
-// listsAssignment reports whether the result counts a loss, and marks a statement that assigns the cell. It lists no value if the statement
-// finds its own result, or writes back one that the target has never had.
-// Released: a plain merge lists such a statement as having another effect, and completes.
-func (e *exchange) listsAssignment(cell slot, k knowledge, l line) bool {
-	return e.result.Losses > 0 && slices.ContainsFunc(k.inEffect(), func(u *unit) bool {
-		value, assigns := u.assigns[cell]
-		isShown := cell.column.kind == counterColumn || value == l.cells[cell.column]
-		return assigns && isShown && e.matchedNothing(u)
-	})
-}
-
-func (e *exchange) matchedNothing(u *unit) bool {
-	return u.isSQL() && e.hasVerdict(u, hasOtherEffect)
-}
-
 func hasOtherEffect(v ledger.Verdict) bool {
 	return v.NoEffect || v.Different
-}
-
-func (e *exchange) listsOverwriteAt(key int) bool {
-	return slices.ContainsFunc(e.result.Overwritten, func(r ledger.RowDiff) bool { return r.Table == "t" && number(text(r.Key[0])) == key })
 }

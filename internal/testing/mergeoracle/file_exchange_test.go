@@ -37,7 +37,7 @@ type fileExchange struct {
 func (h *fileHistory) newExchange(s step) *fileExchange {
 	return &fileExchange{
 		fileHistory: h, random: h.randomFor(s), source: s.source, target: h.state[s.branch], brought: h.state[s.source].known,
-		operation: operation{command: s.command, revision: s.source, into: s.branch, careful: h.careful},
+		operation: operation{command: s.command, revision: s.source, into: s.branch},
 	}
 }
 

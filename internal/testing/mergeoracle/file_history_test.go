@@ -105,7 +105,8 @@ const databaseName = "app"
 // newFileStory draws the steps of a history with a tracked file. Step 1 creates the file.
 func newFileStory(seed uint64) story {
 	random := rand.New(rand.NewPCG(seed, 0))
-	s := story{seed: seed, deployment: inFolder, tracksFile: true, careful: random.IntN(2) == 0}
+	random.IntN(2) // the stories of the pinned seeds begin after this draw
+	s := story{seed: seed, deployment: inFolder, tracksFile: true}
 	s.branches = []string{"main", "one", "two"}[:2+random.IntN(2)]
 
 	for i := range 10 + random.IntN(10) {

@@ -20,8 +20,8 @@ func TestRareHistoriesWithRules(t *testing.T) {
 		"a crosswise merge of a row that one side has renumbered":          267234804045371,
 		"a chosen deletion, and then an edit that comes with a new column": 37187680894514,
 		"a kept row whose deleted parent only a rule names":                8530920422435,
-		"such a row in a careful merge":                                    189122415283097,
-		"such a row in a merge that is not careful":                        59269856354006,
+		"such a row in one history":                                        189122415283097,
+		"such a row in another history":                                    59269856354006,
 	})
 }
 

@@ -17,7 +17,6 @@ type story struct {
 	undoes     bool // people delete rows of that file by mistake, and revert or restore them
 
 	seed     uint64
-	careful  bool
 	imported bool // an import makes the table
 	takes    bool // the contract has an action that lowers a counter
 	branches []string
@@ -41,7 +40,8 @@ type step struct {
 // newStory draws rounds of edits and commands. Other branches exchange work only with main.
 func newStory(seed uint64) story {
 	random := rand.New(rand.NewPCG(seed, 0))
-	s := story{deployment: inFolder, seed: seed, careful: random.IntN(3) > 0, imported: random.IntN(5) < 2}
+	random.IntN(3) // the stories of the pinned seeds begin after this draw
+	s := story{deployment: inFolder, seed: seed, imported: random.IntN(5) < 2}
 	s.branches = oneOf(random, []string{"work"}, []string{"work"}, []string{"work"}, []string{"work", "side"})
 	s.migrations = oneOf(random, 0, 20, 40)
 	s.calls = oneOf(random, 0, 0, 35)

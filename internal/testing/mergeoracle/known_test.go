@@ -18,7 +18,7 @@ var knownFailures = map[deployment]map[uint64]string{
 	},
 	onHost: {
 		148424272626427: "a merge back after a migration is refused, as if main had got another block",
-		32591929570336:  "a plain push refuses a call of another table, which was made after a migration that it refuses",
+		32591929570336:  "a push refuses a call of another table, which was made after a migration that it refuses",
 		177954110969804: "a migration that somebody has let run twice also converts a later row of main",
 	},
 }
@@ -39,9 +39,9 @@ var knownFileFailures = []struct {
 
 // knownShopFailures has the histories of TestShopsKeepTheLaws, with the ways in which they fail.
 var knownShopFailures = map[uint64]string{
-	258308531391717: "merge plain",                            // a merge back asks again, after a migration and two changes of one key
-	80653657212618:  "merge-source",                           // a plain merge back loses a chosen value that a trigger has written
-	80653657213442:  "reverse",                                // a plain merge back keeps the total of a sale that it excludes
+	258308531391717: "merge",                                  // a merge back asks again, after a migration and two changes of one key
+	80653657212618:  "merge-source",                           // a merge back loses a chosen value that a trigger has written
+	80653657213442:  "reverse",                                // a merge back keeps the total of a sale that it excludes
 	80653657215368:  "merge-source rebase-source push-source", // a row returns by an INSERT, whose trigger assigns a cell
 	167132256193289: "reverse pick",                           // a row is lost although its parent stays
 	167132256193633: "reverse pick",                           // a value is overwritten without a question
@@ -68,7 +68,7 @@ var knownShopFailures = map[uint64]string{
 	86728314541362:  "merge-source rebase-source push-source", // a trigger's value reaches another row
 	86728314541439:  "merge-source rebase-source push-source", // a row is lost although its parent stays
 	86728314541455:  "reverse reverse-source pick",            // a trigger overwrites a chosen value
-	205702805056579: "reverse-source",                         // a plain merge back loses a chosen value, after a change of the row's key
+	205702805056579: "reverse-source",                         // a merge back loses a chosen value, after a change of the row's key
 	231772305621183: "merge-source rebase-source push-source", // a row is lost although its parent stays
 }
 

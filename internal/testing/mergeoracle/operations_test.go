@@ -26,7 +26,6 @@ type operation struct {
 	command  command
 	revision string
 	into     string
-	careful  bool
 	dryRun   bool
 }
 
@@ -35,9 +34,6 @@ func (o operation) String() string {
 	if o.command == pullCommand || o.command == pushCommand {
 		text = "aergo " + string(o.command)
 	}
-	if o.careful {
-		text += " --careful"
-	}
 	return text
 }
 
@@ -45,19 +41,19 @@ func (d *driver) run(o operation) (repo.MergeResult, error) {
 	switch o.command {
 	case pushCommand:
 		if o.dryRun {
-			return d.previewPush(o.revision, o.careful)
+			return d.previewPush(o.revision)
 		}
-		return d.push(o.revision, o.careful)
+		return d.push(o.revision)
 	case rebaseCommand:
-		options := repo.RebaseOptions{Into: o.into, DryRun: o.dryRun, Careful: o.careful}
+		options := repo.RebaseOptions{Into: o.into, DryRun: o.dryRun}
 		result, err := d.repo.RebaseWith(d.ctx, d.key, o.revision, options)
 		return result.MergeResult, err
 	case pickCommand:
-		options := repo.PickOptions{Into: o.into, DryRun: o.dryRun, Careful: o.careful}
+		options := repo.PickOptions{Into: o.into, DryRun: o.dryRun}
 		return d.repo.CherryPick(d.ctx, d.key, o.revision, options)
 	}
 
-	options := repo.MergeOptions{Into: o.into, DryRun: o.dryRun, Careful: o.careful, Update: o.command == pullCommand}
+	options := repo.MergeOptions{Into: o.into, DryRun: o.dryRun, Update: o.command == pullCommand}
 	return d.repo.Merge(d.ctx, d.key, o.revision, options)
 }
 

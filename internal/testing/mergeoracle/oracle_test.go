@@ -39,7 +39,6 @@ type tally map[string]int
 const (
 	exchanges     = "merges, pulls, rebases, cherry-picks and pushes"
 	pushes        = "pushes"
-	pushedAgain   = "pushes whose refused edits were then pushed carefully"
 	stops         = "stops"
 	needlessStops = "needless stops"
 	guarded       = "stops by the older guards, which open no merge"
@@ -148,7 +147,7 @@ func (o *oracle) judge(s story) {
 		return
 	}
 	if earlier >= maxReports {
-		o.t.Errorf("AERGO_SEED=%d (careful: %t): %s", s.seed, s.careful, kind)
+		o.t.Errorf("AERGO_SEED=%d: %s", s.seed, kind)
 		return
 	}
 

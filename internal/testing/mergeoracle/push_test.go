@@ -86,7 +86,7 @@ func (h *history) playFetch(s step) error {
 	return nil
 }
 
-// playPush merges the waiting work of a clone into main. Work that stays in the clone is pushed carefully, or given up.
+// playPush merges the waiting work of a clone into main. Work that stays in the clone is given up.
 func (h *history) playPush(s step) error {
 	e := h.newExchange(s)
 	finished, err := e.play()
@@ -95,47 +95,25 @@ func (h *history) playPush(s step) error {
 	}
 
 	if finished {
-		if err := e.finishRefused(); err != nil || h.beyondModel {
+		if err := e.checkNoEditStays(); err != nil {
 			return err
 		}
 	}
 	return h.resetClone(s.source)
 }
 
-// finishRefused checks the edits that a push has left in its clone. It may follow the advice to push them carefully.
-func (e *exchange) finishRefused() error {
+// checkNoEditStays fails if a push without conflicts has left edits in its clone.
+func (e *exchange) checkNoEditStays() error {
 	waiting, err := e.waitingTransactions(e.step.source)
 	if err != nil {
 		return err
 	}
 	e.noteRestated(waiting)
 	waiting = slices.DeleteFunc(waiting, func(t ledger.Body) bool { return e.units[t.Id] != nil && e.units[t.Id].form == asCall })
-
-	for _, u := range e.arriving() {
-		isRefused := !e.state["main"].known.units[u] && e.mayBeExcluded(u) && !e.decisions.isAbout(u)
-		stays := slices.ContainsFunc(waiting, func(t ledger.Body) bool { return e.units[t.Id] == u })
-		if isRefused && !stays {
-			return failf(lostWork, "step %d was refused, and has not stayed in its clone", u.step)
-		}
+	if len(waiting) > 0 {
+		return failf(deadEnd, "a push has no conflict, but leaves %d transactions in the clone", len(waiting))
 	}
-
-	switch {
-	case len(waiting) == 0:
-		return nil
-	case e.careful:
-		return failf(deadEnd, "a careful push has no conflict, but leaves %d transactions in the clone", len(waiting))
-	case e.random.IntN(3) == 0:
-		return nil
-	}
-
-	e.counts[pushedAgain]++
-	again := e.newExchange(e.step)
-	again.careful = true
-	finished, err := again.play()
-	if err != nil || !finished || e.beyondModel {
-		return err
-	}
-	return again.finishRefused()
+	return nil
 }
 
 // resetClone gives up what still waits in a clone, which must then show main.

@@ -107,7 +107,7 @@ func TestRarePushes(t *testing.T) {
 func TestRareShopHistories(t *testing.T) {
 	tier.Slow(t)
 	for name, seed := range map[string]uint64{
-		"a plain merge back restores a sale, whose trigger counts":        258308531391505,
+		"a merge back restores a sale, whose trigger counts":              258308531391505,
 		"a swap and a deletion hide a sale that a choice should keep":     258308531392061,
 		"an edit of a deleted row, whose key an equal row has taken":      108045676306158,
 		"a chosen deletion of a row whose key follows its parent":         258308531391192,

@@ -57,7 +57,7 @@ func (s stall) play(w way) error {
 		return err
 	}
 
-	o := operation{command: w.command, revision: "b", into: "main", careful: !w.isPlain}
+	o := operation{command: w.command, revision: "b", into: "main"}
 	first, second := soldOnMain, soldOnB
 	switch {
 	case w.command == rebaseCommand:
@@ -82,7 +82,7 @@ func (s stall) play(w way) error {
 
 	if o.command != pushCommand {
 		other := map[string]string{"main": "b", "b": "main"}[o.into]
-		if err := s.check(operation{command: mergeCommand, revision: other, into: o.into, careful: o.careful}, want); err != nil {
+		if err := s.check(operation{command: mergeCommand, revision: other, into: o.into}, want); err != nil {
 			return err
 		}
 		for item := range stallItems {
@@ -90,7 +90,7 @@ func (s stall) play(w way) error {
 				return nil
 			}
 		}
-		if err := s.check(operation{command: mergeCommand, revision: o.into, into: other, careful: o.careful}, want); err != nil {
+		if err := s.check(operation{command: mergeCommand, revision: o.into, into: other}, want); err != nil {
 			return err
 		}
 	}

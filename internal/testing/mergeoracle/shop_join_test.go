@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -20,14 +19,12 @@ type way struct {
 	name           string
 	command        command
 	target, source string
-	isPlain        bool
 	sourceWins     bool // each choice takes the side of the source, if that is offered
 }
 
 var ways = []way{
 	{name: "merge", command: mergeCommand, target: "a", source: "b"},
 	{name: "reverse", command: mergeCommand, target: "b", source: "a"},
-	{name: "plain", command: mergeCommand, target: "a", source: "b", isPlain: true},
 	{name: "rebase", command: rebaseCommand, target: "a", source: "b"},
 	{name: "pick", command: pickCommand, target: "b", source: "a"},
 	{name: "push", command: pushCommand, target: "a", source: "b"},
@@ -106,7 +103,7 @@ const maxShopChoices = 20
 
 // prepare gives the join a branch of its own, so that one ledger serves several joins.
 func (j *join) prepare() error {
-	j.operation = operation{command: j.command, revision: j.source, into: "by-" + j.way.String(), careful: !j.isPlain}
+	j.operation = operation{command: j.command, revision: j.source, into: "by-" + j.way.String()}
 	start := j.target
 	switch j.command {
 	case pushCommand:
@@ -260,17 +257,10 @@ func (j *join) checkResult(result repo.MergeResult) error {
 
 	expected := j.expectation()
 	expected.overwritten = result.Overwritten
-	if j.isPlain && listsLoss(result) {
-		return expected.checkTotals(got)
-	}
 	if err := expected.check(got); err != nil {
 		return fmt.Errorf("%w\nThe result is:\n%s", err, got)
 	}
 	return j.checkRepetition(got)
-}
-
-func listsLoss(result repo.MergeResult) bool {
-	return result.Losses > 0 || slices.ContainsFunc(result.Verdicts, func(v ledger.Verdict) bool { return isExcluded(v) || hasOtherEffect(v) })
 }
 
 // checkRepetition merges again, and merges back. A choice in a cherry-pick, or about a unit, holds only on its own branch.
@@ -289,7 +279,7 @@ func (j *join) checkRepetition(joined shop) error {
 		return nil
 	}
 
-	back := operation{command: mergeCommand, revision: again.into, into: again.into + "-back", careful: again.careful}
+	back := operation{command: mergeCommand, revision: again.into, into: again.into + "-back"}
 	if err := j.switchToNew(back.into, again.revision); err != nil {
 		return err
 	}
@@ -299,7 +289,7 @@ func (j *join) checkRepetition(joined shop) error {
 	return j.checkChoicesHold(again, joined)
 }
 
-// checkChoicesHold merges back without the option careful, into a branch that has got unrelated work. That may stop, but not undo a choice.
+// checkChoicesHold merges back into a branch that has got unrelated work. That may stop, but not undo a choice.
 func (j *join) checkChoicesHold(forth operation, joined shop) error {
 	if j.counts[choices] == 0 {
 		return nil

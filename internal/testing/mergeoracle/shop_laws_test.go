@@ -203,7 +203,7 @@ func (e expectation) checkCell(f field, got shop) error {
 }
 
 // isListedReference reports whether the result lists the row of a foreign key as overwritten.
-// Released: if SET NULL reaches a reference that is new on the target, even a careful merge only lists it.
+// Released: if SET NULL reaches a reference that is new on the target, a merge only lists it.
 func (e expectation) isListedReference(f field, got shop) bool {
 	return f.column == "customer" && slices.ContainsFunc(e.overwritten, func(r ledger.RowDiff) bool {
 		return r.Table == f.row.table() && text(r.Key[0]) == got[field{f.row, "id"}]

@@ -274,7 +274,7 @@ func (p *parser) merge() (statement, error) {
 	}
 	m := merge{source: name, included: -1, excluded: -1}
 	m.strict = p.Take("STRICT")
-	m.careful = p.Take("CAREFUL")
+	p.Take("CAREFUL") // demands what every merge does
 	if !p.Take("EXPECT") {
 		return m, nil
 	}

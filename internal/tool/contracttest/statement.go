@@ -32,7 +32,7 @@ type (
 	switchTo  struct{ name string }
 	merge     struct {
 		source             string
-		strict, careful    bool
+		strict             bool
 		included, excluded int // -1: no expectation
 	}
 	grant struct {
@@ -224,7 +224,7 @@ func (m merge) run(w *world) error {
 	}
 	// Always make a merge block: the counted transactions must not depend on whether the target has
 	// a new block.
-	res, err := w.repo.Merge(w.ctx, w.owner, w.real(m.source), repo.MergeOptions{Into: w.real(w.branch), Strict: m.strict, Careful: m.careful, NoFF: true})
+	res, err := w.repo.Merge(w.ctx, w.owner, w.real(m.source), repo.MergeOptions{Into: w.real(w.branch), Strict: m.strict, NoFF: true})
 	if len(res.Conflicts) > 0 {
 		return w.failed(w.step.off, "the merge stops, because it has conflicts:\n  %s", preview.ConflictLines(res.Conflicts))
 	}

@@ -43,7 +43,7 @@ func (d *departure) involves(selects func(*Transaction) bool) bool {
 	return d.by != nil && selects(d.by) || slices.ContainsFunc(d.source, isSelected) || slices.ContainsFunc(d.session, isSelected)
 }
 
-// isListed applies if the merge lists a transaction that writes the cell as excluded, or lists its loss.
+// isListed applies if the merge lists a transaction that writes the cell as excluded.
 func isListed(d *departure) (bool, error) {
 	return d.involves(func(t *Transaction) bool { return t.Fate == Listed }), nil
 }

@@ -82,7 +82,7 @@ type Fate int
 
 const (
 	Arrives Fate = iota
-	Listed       // the merge lists it as excluded, or lists a loss of it
+	Listed       // the merge lists it as excluded
 	Decided      // somebody has left out its unit, or has accepted what that loses
 	Shared       // the other side has a verdict on it already
 )

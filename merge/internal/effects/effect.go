@@ -60,9 +60,9 @@ func (x *Effect) ChangesRows() bool {
 // Finding returns the finding about the troubled rows.
 func (x *Effect) Finding() finding.Finding {
 	if x.Overwrites {
-		return finding.Finding{Kind: model.Overwritten, Cause: finding.Overwrite, Text: "would overwrite values that its author never saw", Rows: x.Troubled}
+		return finding.Finding{Kind: model.Overwritten, Text: "would overwrite values that its author never saw", Rows: x.Troubled}
 	}
-	return finding.Finding{Kind: model.Omitted, Cause: finding.MissedChange, Text: "would not bring all of its changes", Rows: x.Troubled}
+	return finding.Finding{Kind: model.Omitted, Text: "would not bring all of its changes", Rows: x.Troubled}
 }
 
 func (x *Effect) noteFormerKey(key []byte) {

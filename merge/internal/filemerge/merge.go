@@ -109,7 +109,7 @@ func (m *Merger) mergeInput(f *File, base, source objectstore.Hash) (in plainmer
 	if in.LaterNumbers, err = m.laterNumbers(f); err != nil {
 		return in, err
 	}
-	in.Ours.Version, in.Compile, in.Careful = f.Ours, m.Past.Engine.CompilePlain, m.Terms.Careful
+	in.Ours.Version, in.Compile = f.Ours, m.Past.Engine.CompilePlain
 	in.Rules, in.Followed, in.TheirKeysAreShared = f.rules, f.Followed, m.Terms.MergesMain
 	in.AsksAboutOrphans = f.AsksAboutOrphans
 	err = m.addHistories(&in, f, base, source)
@@ -169,7 +169,7 @@ func (m *Merger) PickInput(f *File, e *incoming.Step) (in plainmerge.Input, err 
 
 	target := m.HistoryOf(m.Past.Target, block)
 	target.commits = sync.OnceValues(func() ([]plainmerge.Commit, error) { return m.commitsOfTarget(f, block) })
-	in.Ours.Version, in.Earlier, in.Careful = f.Present, f.Learned, m.Terms.Careful
+	in.Ours.Version, in.Earlier = f.Present, f.Learned
 	in.Ours.History = pickHistory{target, m.HistoryOf(block, m.Past.Target), f.written}
 	in.Compile, in.Rules, in.Followed = m.Past.Engine.CompilePlain, f.rules, f.Followed
 	in.AsksAboutOrphans = f.AsksAboutOrphans

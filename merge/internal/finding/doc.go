@@ -1,4 +1,2 @@
-// Package finding describes what is wrong with a merge, and has the one table that says whether the merge stops for it or lists it.
-//
-// See [Finding.Stops].
+// Package finding describes what is wrong with a merge. A merge signs nothing while it has a finding that no choice settles.
 package finding

@@ -9,9 +9,8 @@ import (
 
 // A Finding is one reason why a merge is not what the authors of its source meant.
 type Finding struct {
-	Kind  model.FindingKind
-	Cause Cause  // zero if every merge stops for it
-	Text  string // a phrase; for a step it follows the step's name: "would run twice"
+	Kind model.FindingKind
+	Text string // a phrase; for a step it follows the step's name: "would run twice"
 
 	Step    *incoming.Step      // nil if the finding is about the merge as a whole
 	Receipt sqlcontract.Receipt // of Step, if that is excluded

@@ -49,8 +49,7 @@ func (step *Step) EditsRows() bool {
 	return step.Class == AdHoc || step.Class == Imported || step.Class == SignedRows
 }
 
-// IsGenerated tells whether an import or a merge has made a step in its author's place. Even a plain merge must ask before it loses such a
-// step, because there is no SQL of a person that could win.
+// IsGenerated tells whether an import or a merge has made a step in its author's place.
 func (step *Step) IsGenerated() bool {
 	_, restates := step.Header.Restates()
 	return step.Class == Imported || step.Class == SignedRows && (restates || step.Header.GasLimit == sqlcontract.MaxGas-importactions.RowsMark)

@@ -35,7 +35,7 @@ func (j *Judge) judgeAgreedCells(e *incoming.Step, changes []sqlcontract.RowChan
 
 	if len(rows) > 0 {
 		text := "would overwrite a value that " + j.Terms.Target + " has set too"
-		j.Add(e, finding.Finding{Kind: model.Dropped, Cause: finding.AgreedCell, Text: text, Rows: rows})
+		j.Add(e, finding.Finding{Kind: model.Dropped, Text: text, Rows: rows})
 	}
 	return nil
 }
@@ -129,6 +129,6 @@ func (j *Judge) judgeTwins(e *incoming.Step, changes []sqlcontract.RowChange) er
 		u.repeatedBy, u.repeated = e, rows
 		return nil
 	}
-	j.Add(e, finding.Finding{Kind: model.Dropped, Cause: finding.DeletedTwin, Text: "would delete a row that " + j.Terms.Target + " has inserted too", Rows: rows})
+	j.Add(e, finding.Finding{Kind: model.Dropped, Text: "would delete a row that " + j.Terms.Target + " has inserted too", Rows: rows})
 	return nil
 }

@@ -26,7 +26,6 @@ func (j *Judge) ConcludeByCell(s *sqlcontract.Session, merged Patch) ([]finding.
 	if err := j.judgeExcludedDeploys(); err != nil {
 		return nil, err
 	}
-	minded, _ := j.sortFindings()
 
 	emptied, err := j.emptiedByCell(merged.Rows)
 	if err != nil {
@@ -45,7 +44,7 @@ func (j *Judge) ConcludeByCell(s *sqlcontract.Session, merged Patch) ([]finding.
 		return nil, err
 	}
 	invalid, err := j.invalidByCell(s, merged.Changes)
-	return slices.Concat(minded, emptied, reused, copies, doubles, invalid), err
+	return slices.Concat(j.findings, emptied, reused, copies, doubles, invalid), err
 }
 
 // judgeExcludedDeploys finds an excluded deploy whose unit has other steps on the source. The patch would bring their rows without it.

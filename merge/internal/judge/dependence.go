@@ -54,7 +54,7 @@ func (j *Judge) MissingInserterOf(changes []sqlcontract.RowChange) *incoming.Ste
 }
 
 // missMoves records the keys that a missing edit has handed from one row to another, as id = id + 1 does. They now mean another row on the
-// source than here. In a careful merge, it records the new key of every moved row.
+// source than here. It also records the new key of every moved row.
 func (j *Judge) missMoves(e *incoming.Step) error {
 	if !e.EditsRows() || e.Args == nil {
 		return nil
@@ -64,9 +64,7 @@ func (j *Judge) missMoves(e *incoming.Step) error {
 		return err
 	}
 	for _, row := range change.Moved() {
-		if change.Before(row.To) != nil || j.Terms.Careful { // a choice could bring the row a second time
-			j.missed.HandedOver[string(row.To)] = e
-		}
+		j.missed.HandedOver[string(row.To)] = e // a choice could bring the row a second time
 		if change.After(row.From) != nil {
 			j.missed.HandedOver[string(row.From)] = e
 		}

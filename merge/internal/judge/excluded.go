@@ -1,7 +1,6 @@
 package judge
 
 import (
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/merge/internal/finding"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
 	"github.com/aergo-git/aergo-git/merge/internal/verdict"
@@ -73,7 +72,7 @@ func (j *Judge) HasArrived(s *sqlcontract.Session, e *incoming.Step) (bool, erro
 // finding, because its author must run it again.
 func (j *Judge) addArrived(e *incoming.Step, receipt sqlcontract.Receipt) {
 	if j.Terms.IsWaiting && !verdict.IsRefusal(receipt.Code) && !verdict.IsStale(receipt.Code) {
-		j.Add(e, finding.Finding{Kind: model.Twice, Cause: finding.DoneAlready, Text: "makes a change that " + j.Terms.Target + " has already", Receipt: receipt})
+		j.Add(e, finding.Finding{Kind: model.Twice, Text: "makes a change that " + j.Terms.Target + " has already", Receipt: receipt})
 	}
 }
 
@@ -91,34 +90,10 @@ func (j *Judge) judgeLostEdit(s *sqlcontract.Session, e *incoming.Step, receipt 
 		return err
 	}
 
-	isAvoidable, err := j.conflictsInGeneratedActions(s, e, receipt) // then the finding has no cause, so a plain merge stops too
-	if err != nil {
-		return err
-	}
 	f := finding.Finding{Kind: model.Omitted, Text: "would be excluded", Receipt: receipt}
-	switch {
-	case refused:
-		f.Cause = finding.Refusal
-	case !isAvoidable:
-		f.Cause = finding.Failure
-	}
 	if verdict.IsStale(receipt.Code) {
 		f.Kind = model.Stale
 	}
 	j.Add(e, f)
 	return j.Miss(s, e, receipt)
-}
-
-// conflictsInGeneratedActions tells whether a deploy is excluded only because imports on both sides have generated the actions of a table
-// again, as when each adds a column. The two schemas can then still be merged.
-func (j *Judge) conflictsInGeneratedActions(s *sqlcontract.Session, e *incoming.Step, receipt sqlcontract.Receipt) (bool, error) {
-	if e.Class != incoming.Deployment || receipt.Code != fault.DeployOutdated || !s.MergesSchemas() || j.Terms.OnlyReplay {
-		return false, nil
-	}
-	v, err := j.Source.VersionsOfDeploy(s, e)
-	if err != nil || v == nil || !v.MayRepeat() {
-		return false, err
-	}
-	_, merges, err := j.Past.Engine.MergeImported(v.Before, v.Ours, v.After)
-	return merges, err
 }

@@ -15,7 +15,7 @@ import (
 
 // The branch reverts a wrong update of a hundred rows, and main has changed one of them since. A revert applies whole, and only to the
 // values that it expects. So it is excluded, and the mistake stays in all other rows. Unlike the failure of an ordinary call, that loses a
-// person's correction. This file reports it, so that a careful merge brings the rows like those of an edit, or stops.
+// person's correction. This file reports it, so that a merge brings the rows like those of an edit, or stops.
 
 // ExcludedCall judges a call or a revert that has failed.
 func (j *Judge) ExcludedCall(s *sqlcontract.Session, e *incoming.Step, receipt sqlcontract.Receipt) error {
@@ -29,9 +29,9 @@ func (j *Judge) ExcludedCall(s *sqlcontract.Session, e *incoming.Step, receipt s
 	}
 
 	if isSecond {
-		j.Add(e, finding.Finding{Kind: model.Omitted, Cause: finding.LostRevert, Text: "reverts a change that " + j.Terms.Target + " has reverted already"})
+		j.Add(e, finding.Finding{Kind: model.Omitted, Text: "reverts a change that " + j.Terms.Target + " has reverted already"})
 	} else if len(contracts) > 0 {
-		j.Add(e, finding.Finding{Kind: model.Omitted, Cause: finding.LostRevert, Text: "would be excluded", Receipt: receipt})
+		j.Add(e, finding.Finding{Kind: model.Omitted, Text: "would be excluded", Receipt: receipt})
 	}
 	return j.Miss(s, e, receipt)
 }

@@ -52,7 +52,7 @@ func (j *Judge) judgeFile(s *sqlcontract.Session, f *filemerge.File, outcomes []
 	if slices.ContainsFunc(outcomes, doesNotFit) {
 		restates, err := needsRestating(merged, origins)
 		traits := j.Traits()
-		skipsCalls := j.Terms.Careful && traits.NeedsReplay // a merge by cell would not run the source's other steps on the target's rows
+		skipsCalls := traits.NeedsReplay // a merge by cell would not run the source's other steps on the target's rows
 		spoilsEdits := traits.ReusesKey || traits.recomputes
 		j.traits.RestatesFile = j.traits.RestatesFile || restates || skipsCalls || spoilsEdits || f.HasLeftOut
 		return err

@@ -34,7 +34,6 @@ func (j *Judge) NoteList(list lists.List) (hasSettled bool) {
 	j.findings = slices.DeleteFunc(j.findings, func(f finding.Finding) bool {
 		isSettled := list.IsMatched && f.Kind == model.Doubled && f.Step.Contract() == list.Contract && f.Step.Table == aergosql.Fold(list.Table.Name)
 		if isSettled {
-			j.progressOf(f.Step).doubles = 0
 			hasSettled = true
 		}
 		return isSettled
@@ -59,7 +58,8 @@ func (j *Judge) judgeImport(s *sqlcontract.Session, e *incoming.Step, x *effects
 // judgeDoubles finds the new rows of an import that equal unseen rows of the target. It also records in the unit to which tables the
 // import adds rows, for the removals that follow. here has the changes of the step.
 func (j *Judge) judgeDoubles(s *sqlcontract.Session, e *incoming.Step, here []sqlcontract.RowChange) error {
-	p, u := j.progressOf(e), j.progressOfUnit(e.Unit)
+	u := j.progressOfUnit(e.Unit)
+	doubles := 0
 	var unseen tablerow.Counts
 	for _, change := range here {
 		if len(change.Old) > 0 {
@@ -85,15 +85,15 @@ func (j *Judge) judgeDoubles(s *sqlcontract.Session, e *incoming.Step, here []sq
 		}
 		if digest := tablerow.Digest(table, cells); unseen[digest] > 0 {
 			unseen[digest]--
-			p.doubles++
+			doubles++
 		} else {
 			u.noteOwnRow(e.Table, unseen)
 		}
 	}
 
-	if p.doubles > 0 {
-		text := fmt.Sprintf("would add %s with the same values as rows that %s has got meanwhile", aergosql.Plural(p.doubles, "row"), j.Terms.Target)
-		j.Add(e, finding.Finding{Kind: model.Doubled, Cause: finding.DoubledRows, Text: text})
+	if doubles > 0 {
+		text := fmt.Sprintf("would add %s with the same values as rows that %s has got meanwhile", aergosql.Plural(doubles, "row"), j.Terms.Target)
+		j.Add(e, finding.Finding{Kind: model.Doubled, Text: text})
 	}
 	return nil
 }
@@ -117,13 +117,12 @@ func (j *Judge) judgeNeedlessRemoval(s *sqlcontract.Session, e *incoming.Step) e
 	}
 	hasOtherRows, addsRows := j.progressOfUnit(e.Unit).hasOtherRows[e.Table]
 	if addsRows && hasOtherRows() {
-		j.progressOf(e).doubles++
-		j.Add(e, finding.Finding{Kind: model.Doubled, Cause: finding.DoubledRows, Text: "replaces a row that " + j.Terms.Target + " has replaced too, so both versions would stay"})
+		j.Add(e, finding.Finding{Kind: model.Doubled, Text: "replaces a row that " + j.Terms.Target + " has replaced too, so both versions would stay"})
 		return nil
 	}
 	if addsRows {
 		text := "may replace a row that " + j.Terms.Target + " has deleted, and its new version would arrive"
-		j.Add(e, finding.Finding{Kind: model.Doubled, Cause: finding.DoubledRows, Text: text})
+		j.Add(e, finding.Finding{Kind: model.Doubled, Text: text})
 		return nil
 	}
 
@@ -140,7 +139,7 @@ func (j *Judge) judgeNeedlessRemoval(s *sqlcontract.Session, e *incoming.Step) e
 		return err
 	}
 	text := "deletes a row that " + j.Terms.Target + " may have replaced, and its new version would stay"
-	j.Add(e, finding.Finding{Kind: model.Doubled, Cause: finding.DoubledRows, Text: text})
+	j.Add(e, finding.Finding{Kind: model.Doubled, Text: text})
 	return nil
 }
 
@@ -152,9 +151,9 @@ func (j *Judge) judgeContestedRemoval(e *incoming.Step, x *effects.Effect) {
 	}
 }
 
-// doublesByCell is judgeDoubles for a careful merge by cell that has not been compared with a replay.
+// doublesByCell is judgeDoubles for a merge by cell that has not been compared with a replay.
 func (j *Judge) doublesByCell(s *sqlcontract.Session, changes []sqlcontract.RowChange) ([]finding.Finding, error) {
-	if !j.Terms.Careful || j.Terms.CanRestate {
+	if j.Terms.CanRestate {
 		return nil, nil
 	}
 	for _, change := range changes {

@@ -87,21 +87,13 @@ func (j *Judge) judgeEffect(s *sqlcontract.Session, e *incoming.Step, x *effects
 	case x.Stranger != nil:
 		j.Add(e, finding.Finding{Kind: model.Misplaced, Text: "would change another row that has the same key", Rows: x.Stranger})
 	case x.IsTangled:
-		j.addTangled(e)
+		j.Add(e, j.TangledFinding())
 	case missesConversion:
-		f := finding.Finding{Kind: model.Omitted, Text: "would insert a default that " + j.Terms.Target + " has converted in the other rows"}
-		if !s.MergesSchemas() {
-			f.Cause = finding.DefaultOnEngine1
-		}
-		j.Add(e, f)
+		j.Add(e, finding.Finding{Kind: model.Omitted, Text: "would insert a default that " + j.Terms.Target + " has converted in the other rows"})
 	case x.OtherParent:
-		j.Add(e, finding.Finding{Kind: model.Misplaced, Cause: finding.OtherParent, Text: "would not give a row the parent that its author did"})
+		j.Add(e, finding.Finding{Kind: model.Misplaced, Text: "would not give a row the parent that its author did"})
 	case len(x.Troubled) > 0:
-		f := x.Finding()
-		if x.MissesMoved && e.Class == incoming.AdHoc && e.SQL().Upserts {
-			f.Cause = 0 // the row would exist twice, so a plain merge stops too
-		}
-		j.Add(e, f)
+		j.Add(e, x.Finding())
 	case x.SkipsUnfit && e.Class == incoming.AdHoc && !e.Sweeps():
 		j.AddSkipped(e, x)
 	}
@@ -110,7 +102,7 @@ func (j *Judge) judgeEffect(s *sqlcontract.Session, e *incoming.Step, x *effects
 
 // AddSkipped records that a step arrives without one of its rows, which has no form on the target.
 func (j *Judge) AddSkipped(e *incoming.Step, x *effects.Effect) {
-	j.Add(e, finding.Finding{Kind: model.Omitted, Cause: finding.MissedChange, Text: "would not change one of its rows: " + x.Unfit})
+	j.Add(e, finding.Finding{Kind: model.Omitted, Text: "would not change one of its rows: " + x.Unfit})
 }
 
 // addRepeated records that the target has the change of a step already, in another transaction. Restating skips such a step.
@@ -184,7 +176,7 @@ func (j *Judge) judgeHiddenCollisions(s *sqlcontract.Session, e *incoming.Step, 
 func (j *Judge) judgeStatement(s *sqlcontract.Session, e *incoming.Step, x *effects.Effect) error {
 	sql := e.SQL()
 	if x.EmptyLookup != "" {
-		j.Add(e, finding.Finding{Kind: model.Stale, Cause: finding.EmptyLookup, Text: "would store NULL in " + x.EmptyLookup + ", because a subquery finds no value"})
+		j.Add(e, finding.Finding{Kind: model.Stale, Text: "would store NULL in " + x.EmptyLookup + ", because a subquery finds no value"})
 	}
 	j.comparer.AddCarrier(effects.CarrierName{Contract: e.Contract(), Text: sql}, x.Differing)
 	j.comparer.NoteRekeyed(x.Differing)

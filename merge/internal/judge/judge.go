@@ -1,6 +1,8 @@
 package judge
 
 import (
+	"slices"
+
 	"github.com/aergo-git/aergo-git/merge/internal/effects"
 	"github.com/aergo-git/aergo-git/merge/internal/filemerge"
 	"github.com/aergo-git/aergo-git/merge/internal/finding"
@@ -57,7 +59,7 @@ func (j *Judge) Known(s *sqlcontract.Session, e *incoming.Step) error {
 	j.NoteKnown(e)
 	rows, err := j.comparer.UndoneRows(s, e)
 	if len(rows) > 0 {
-		j.Add(e, finding.Finding{Kind: model.Omitted, Cause: finding.PickedEarly, Text: "was picked before earlier edits, which would undo it", Rows: rows})
+		j.Add(e, finding.Finding{Kind: model.Omitted, Text: "was picked before earlier edits, which would undo it", Rows: rows})
 	}
 	return err
 }
@@ -68,58 +70,44 @@ func (j *Judge) Stopped(s *sqlcontract.Session, e *incoming.Step, code string) e
 	return j.Miss(s, e, sqlcontract.Receipt{Code: code})
 }
 
-// Conclude judges the units and the result as a whole, after the last step. It returns the findings that stop the merge, and those that the
-// merge only lists.
-func (j *Judge) Conclude(s *sqlcontract.Session, outcomes []model.Outcome) (minded, listed []finding.Finding, err error) {
+// Conclude judges the units and the result as a whole, after the last step. It returns all findings.
+func (j *Judge) Conclude(s *sqlcontract.Session, outcomes []model.Outcome) ([]finding.Finding, error) {
 	for _, u := range j.Source.Units {
 		j.judgeUnit(j.progressOfUnit(u))
 		if err := j.judgeReverted(u); err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 	}
 	if err := j.judgeInvalidValues(s, outcomes); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if j.Terms.IsPick() {
 		if err := j.judgeSelection(); err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 	}
-	j.markOutcomes(outcomes)
-	minded, listed = j.sortFindings()
-	return minded, listed, nil
+	j.markConversions(outcomes)
+	j.traits.NeedsReplay = j.traits.NeedsReplay || slices.ContainsFunc(j.findings, rulesOutByCell)
+	return slices.Clone(j.findings), nil
 }
 
-// markOutcomes copies to each outcome what the report of a merge shows about its step: Outcome.Converts, Outcome.Loses and Outcome.Doubles.
-func (j *Judge) markOutcomes(outcomes []model.Outcome) {
-	hasFinding, loses := map[*incoming.Unit]bool{}, map[*incoming.Step]bool{}
+// markConversions sets Outcome.Converts, which the report of a merge shows.
+func (j *Judge) markConversions(outcomes []model.Outcome) {
+	hasFinding := map[*incoming.Unit]bool{}
 	for _, f := range j.findings {
-		e := f.Step
-		hasFinding[e.Unit] = true
-		loses[e] = loses[e] || f.IsListedIfPlain(j.Terms) && (f.Kind == model.Overwritten || f.Kind == model.Omitted || f.Kind == model.Twice)
+		hasFinding[f.Step.Unit] = true
 	}
 	for i, o := range outcomes {
 		e := j.Source.Steps[o.Transaction.ID()]
 		if e == nil {
 			continue
 		}
-		outcomes[i].Doubles = j.progressOf(e).doubles
-		outcomes[i].Loses = loses[e] && !o.IsExcluded()
 		outcomes[i].Converts = !hasFinding[e.Unit] && (j.progressOf(e).hasNoMigration || e.Class == incoming.AdHoc && e.Unit.Migrates())
 	}
 }
 
-// sortFindings separates the findings that stop the merge from those that it only lists. A finding that stops it also rules out a merge by
-// cell, unless it is only about cells, for which that merge has conflicts of its own.
-func (j *Judge) sortFindings() (minded, listed []finding.Finding) {
-	for _, f := range j.findings {
-		if !f.Stops(j.Terms) {
-			listed = append(listed, f)
-			continue
-		}
-		minded = append(minded, f)
-		onlyCells := f.Kind == model.Overwritten || f.Step.Unit.Imports() && (f.Kind == model.Omitted || f.Kind == model.Split)
-		j.traits.NeedsReplay = j.traits.NeedsReplay || !onlyCells
-	}
-	return minded, listed
+// rulesOutByCell is false for a finding that is only about cells, because a merge by cell has conflicts of its own for these.
+func rulesOutByCell(f finding.Finding) bool {
+	onlyCells := f.Kind == model.Overwritten || f.Step.Unit.Imports() && (f.Kind == model.Omitted || f.Kind == model.Split)
+	return !onlyCells
 }

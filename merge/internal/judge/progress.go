@@ -12,7 +12,6 @@ import (
 // A stepProgress is what a replay has done with a step.
 type stepProgress struct {
 	failure sqlcontract.Receipt // why its change does not arrive, see Judge.Miss
-	doubles int                 // see judgeDoubles
 
 	here []sqlcontract.RowChange // the changes of its replay
 

@@ -21,11 +21,7 @@ func (j *Judge) judgeRetyped(s *sqlcontract.Session, e *incoming.Step) error {
 	rows, err := j.UnfitRows(s, e)
 	if len(rows) > 0 {
 		text := fmt.Sprintf("would give a column a type that changes values which its author never saw on %s", j.Terms.Target)
-		f := finding.Finding{Kind: model.Dropped, Text: text, Rows: rows}
-		if !e.Unit.Imports() {
-			f.Cause = finding.ChangedType
-		}
-		j.Add(e, f)
+		j.Add(e, finding.Finding{Kind: model.Dropped, Text: text, Rows: rows})
 	}
 	return err
 }

@@ -29,7 +29,7 @@ func (j *Judge) judgeReverted(u *incoming.Unit) error {
 		if !block.IsZero() {
 			text := "does not run again, because " + j.Terms.Target + " has run it and reverted it. " +
 				"To bring it back, revert " + block.Short() + " there"
-			j.Add(e, finding.Finding{Kind: model.Omitted, Cause: finding.RevertedHere, Text: text})
+			j.Add(e, finding.Finding{Kind: model.Omitted, Text: text})
 			return nil
 		}
 	}
@@ -51,7 +51,7 @@ func (j *Judge) Undone(s *sqlcontract.Session) error {
 		}
 	}
 	for _, f := range j.findings {
-		if f.IsListedIfPlain(j.Terms) && !j.Terms.OnlyReplay {
+		if !j.Terms.OnlyReplay {
 			isHarmful[f.Step] = true
 		}
 	}

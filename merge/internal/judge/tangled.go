@@ -20,13 +20,6 @@ func (j *Judge) TangledFinding() finding.Finding {
 	return finding.Finding{Kind: model.Misplaced, Text: "gives rows one another's keys, but " + j.Terms.Target + " has changed, moved or deleted one of them"}
 }
 
-// addTangled adds the finding about a tangled step that has run.
-func (j *Judge) addTangled(e *incoming.Step) {
-	f := j.TangledFinding()
-	f.Cause = finding.TangledKeys
-	j.Add(e, f)
-}
-
 // judgeHiddenEdits adds a finding if the moves of a step hide its edit of a row, and the target lacks that row.
 func (j *Judge) judgeHiddenEdits(s *sqlcontract.Session, e *incoming.Step) error {
 	if e.Class != incoming.AdHoc || e.Sweeps() {
@@ -42,7 +35,7 @@ func (j *Judge) judgeHiddenEdits(s *sqlcontract.Session, e *incoming.Step) error
 			return err
 		}
 		if !exists {
-			j.addTangled(e)
+			j.Add(e, j.TangledFinding())
 			return nil
 		}
 	}

@@ -19,11 +19,7 @@ func (j *Judge) judgeUnit(u *unitProgress) {
 	findsSchemaInPlace := u.Classes[incoming.Deployment] && !u.changesCode && !u.isAcceptedRepeat
 	switch {
 	case u.repeatedBy != nil:
-		f := finding.Finding{Kind: model.Twice, Text: "would change values that have its result already", Rows: u.repeated}
-		if !u.Migrates() {
-			f.Cause = finding.Repetition
-		}
-		j.Add(u.repeatedBy, f)
+		j.Add(u.repeatedBy, finding.Finding{Kind: model.Twice, Text: "would change values that have its result already", Rows: u.repeated})
 	case findsSchemaInPlace && u.replacesRows != nil && u.missed == nil:
 		j.Add(u.replacesRows, finding.Finding{Kind: model.Twice, Text: "belongs to a migration whose schema " + j.Terms.Target + " has already"})
 	case u.missed != nil && u.changed != nil:

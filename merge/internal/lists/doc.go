@@ -3,7 +3,7 @@
 // An import knows rows only by their keys, and columns only by their names. That misleads a merge in two ways:
 //
 //   - A list without a key is numbered, and --replace deletes a corrected line and inserts it under a new number. If both sides do so, the steps
-//     leave both versions. A careful merge therefore matches the lines by their values (numbered.go, successors.go).
+//     leave both versions. A merge therefore matches the lines by their values (numbered.go, successors.go).
 //   - A renamed header becomes a new column, and the old one stays. The other side's edits then reach only the old column. The contract
 //     records which column the new one replaces, and any merge reads the two as one (renamed.go).
 //

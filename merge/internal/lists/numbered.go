@@ -19,12 +19,12 @@ import (
 // errUnmatched ends the matching of a list. The judge then asks about whole imports.
 var errUnmatched = errors.New("the lines cannot be matched")
 
-// isReplacedList tells whether the merge is careful, and the source has written a numbered table only as a whole list. Equal rows that two
+// isReplacedList tells whether the source has written a numbered table only as a whole list. Equal rows that two
 // people have appended may be two payments. A row that other rows or triggers depend on cannot simply take the place of another one.
 func (m *merger) isReplacedList() (bool, error) {
 	isNumbered := tablerow.IsNumbered(m.Table)
 	generatesKey := len(m.Table.Key) == 1 && m.Table.Columns[m.Table.Key[0]].HasComputedDefault()
-	if !m.Terms.Careful || m.isCherryPick() || !isNumbered && !generatesKey || tablerow.IsParentTable(m.contract, m.Table) {
+	if m.isCherryPick() || !isNumbered && !generatesKey || tablerow.IsParentTable(m.contract, m.Table) {
 		return false, nil
 	}
 	if slices.ContainsFunc(m.contract.Schema, func(o sqlcontract.Object) bool { return o.Type == "trigger" }) {

@@ -14,7 +14,7 @@ import (
 // Say that the branch runs UPDATE goods SET price = 6 WHERE id = 7:
 //
 //   - If main has deleted row 7 and given its number to a new row, the guard stops the step: bringStopped.
-//   - If main has set another price, the step succeeds with another change, which a careful merge examines: bringChanged.
+//   - If main has set another price, the step succeeds with another change, which the merge examines: bringChanged.
 //   - If main has renamed the column, the step fails: bringExcluded.
 
 // bringStopped decides about a step that the guard has stopped, because a key means another row here.
@@ -134,7 +134,7 @@ func (r *Restater) bringExcluded(step *incoming.Step, o model.Outcome) error {
 	}
 	if r.Comparer.IsConverted(step) {
 		text := "could be converted, but its author lacks the role to write " + step.Contract()
-		r.Judge.Add(step, finding.Finding{Kind: model.Omitted, Cause: finding.Refusal, Text: text})
+		r.Judge.Add(step, finding.Finding{Kind: model.Omitted, Text: text})
 	}
 	return r.addAndJudge(step, o)
 }
@@ -158,33 +158,12 @@ func (r *Restater) restateExcluded(step *incoming.Step, o model.Outcome, isIdle 
 		return r.excludeUndecided(step, o)
 	}
 
-	mustArrive, err := r.mustNotBeLost(step, o)
-	if err != nil {
-		return err
-	}
 	needsItsSQL := step.Class == incoming.AdHoc && (step.SQL().Calls || step.Unit.Migrates() && !r.accepts[step.Unit])
 	hasNothingToRestate := step.Class == incoming.AdHoc && isIdle && !r.Terms.IsWaiting
-	if !mustArrive || needsItsSQL || hasNothingToRestate {
+	if needsItsSQL || hasNothingToRestate {
 		return r.addAndJudge(step, o)
 	}
 	return r.restateFromSource(step, &o)
-}
-
-// mustNotBeLost tells whether the merge has to look after a failed edit. Otherwise a plain merge excludes it and lists it.
-func (r *Restater) mustNotBeLost(step *incoming.Step, o model.Outcome) (bool, error) {
-	wasSettled, err := r.Comparer.ChangesSettledRow(step)
-	if err != nil {
-		return false, err
-	}
-	needsKeptParent, err := r.Comparer.RefersToSettledRow(r.session, step)
-	if err != nil {
-		return false, err
-	}
-
-	isWanted := r.Terms.Careful || r.accepts[step.Unit]
-	followsChoice := wasSettled || needsKeptParent || r.Comparer.UsesPlacedRow(step)
-	hasOtherParts := len(step.Unit.Steps) > 1
-	return isWanted || followsChoice || step.IsGenerated() || o.Conflicting() || hasOtherParts, nil
 }
 
 // bringArrived decides about a waiting step that fails although the target has all that it would bring. An import is done then. The author

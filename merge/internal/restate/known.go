@@ -15,7 +15,7 @@ import (
 // cherry-pick. A repeated step has none, but the target has its change in another transaction, such as a restatement.
 //
 // Skipping them is not always enough. The branch sets a price to 5 and then to 6, and main has picked only the second edit. If the first one
-// arrives now, a careful merge writes the second again, or the price would end as 5.
+// arrives now, the merge writes the second again, or the price would end as 5.
 
 // bringKnown skips a step on which the target has a verdict. If earlier steps of this merge have undone its changes, it writes them again.
 func (r *Restater) bringKnown(step *incoming.Step) error {
@@ -24,7 +24,7 @@ func (r *Restater) bringKnown(step *incoming.Step) error {
 		return err
 	}
 	mayBeUndone := len(r.Script.Steps) > 0
-	if !mayBeUndone || !r.Terms.Careful && !step.IsGenerated() {
+	if !mayBeUndone {
 		return nil
 	}
 	rows, err := r.Comparer.UndoneRows(r.session, step)

@@ -33,14 +33,10 @@ func (r *Restater) tryReplay(step *incoming.Step) (o model.Outcome, here []sqlco
 	if err != nil {
 		return o, nil, err
 	}
-	mayDiffer, err := r.mayDifferFromSource(step)
-	if err != nil {
-		return o, nil, err
-	}
 
 	o, err = r.run(step, func(written []sqlcontract.RowChange) string {
 		here = tablerow.OnlyChanged(written)
-		if !mustCompare && (mayDiffer || tablerow.SameChanges(there, here)) {
+		if !mustCompare && tablerow.SameChanges(there, here) {
 			return ""
 		}
 		return sqlcontract.Decline
@@ -59,20 +55,6 @@ func (r *Restater) mustCompareRows(step *incoming.Step, there []sqlcontract.RowC
 		return false, err
 	}
 	return usesTakenKey || r.unconvertedDefault[step] || r.Comparer.Redirects(step, there) || r.concerns(there) || step.MayBringBack(there), nil
-}
-
-// mayDifferFromSource tells whether a step may stay with other changes than there. A plain merge lets SQL do so, unless it would delete
-// a row that a choice on the source has kept, or insert a second copy of a row that the target has moved.
-func (r *Restater) mayDifferFromSource(step *incoming.Step) (bool, error) {
-	deletesKeptRow, err := r.Comparer.HasRevokedDeletion(r.session, step)
-	if err != nil {
-		return false, err
-	}
-	if step.Class != incoming.AdHoc || r.Terms.Careful || deletesKeptRow {
-		return false, nil
-	}
-	doublesRow, err := r.Comparer.UpsertsMovedRow(r.session, step)
-	return !doublesRow, err
 }
 
 // bringUnguarded runs a step that the guard has checked already, or that a person has accepted, and adds it to the script.

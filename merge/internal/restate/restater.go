@@ -146,10 +146,10 @@ func (r *Restater) BringAll(ctx context.Context) (hasRestored bool, err error) {
 	return hasRestored, r.mergeLists()
 }
 
-// Conclude returns the conflicts that no choice settles, and the losses that the merge only lists.
-func (r *Restater) Conclude() (conflicts, listed []finding.Finding, err error) {
+// Conclude returns the conflicts that no choice settles.
+func (r *Restater) Conclude() ([]finding.Finding, error) {
 	if err := r.judgeChildren(); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if len(r.openCollisions()) == 0 { // later steps have ended those conflicts
 		for _, failed := range r.deferred {
@@ -157,9 +157,9 @@ func (r *Restater) Conclude() (conflicts, listed []finding.Finding, err error) {
 		}
 	}
 
-	stopping, listed, err := r.Judge.Conclude(r.session, r.Script.Outcomes)
+	stopping, err := r.Judge.Conclude(r.session, r.Script.Outcomes)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	stopping = slices.DeleteFunc(stopping, func(f finding.Finding) bool {
 		_, isChosen := r.accepts[f.Step.Unit]
@@ -167,9 +167,9 @@ func (r *Restater) Conclude() (conflicts, listed []finding.Finding, err error) {
 	})
 
 	if err := r.addSeenBases(); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	return append(r.openCollisions(), stopping...), listed, nil
+	return append(r.openCollisions(), stopping...), nil
 }
 
 // HasBroughtRow tells whether a restated edit has inserted the row under a state key. The restater may be nil.

@@ -63,8 +63,7 @@ func (r *Restater) skipBaseless(step *incoming.Step) (bool, error) {
 		r.addNeedless(step)
 		return true, nil
 	}
-	staysExcluded := !r.Terms.Careful && len(step.Header.TakenBack()) > 0 // see history.Past.Revertible
-	if basis.MissingCall == nil || staysExcluded || r.accepts[step.Unit] {
+	if basis.MissingCall == nil || r.accepts[step.Unit] {
 		return false, nil
 	}
 	r.Judge.AddBaseless(step, basis.MissingCall)
@@ -105,9 +104,6 @@ func (r *Restater) bringExcludedRevert(step *incoming.Step, o model.Outcome) err
 	if r.noteLostRevert(step) { // the conflict is about its edit
 		r.addAsItRan(step, o)
 		return r.Judge.Miss(r.session, step, o.Receipt)
-	}
-	if !r.Terms.Careful && step.Header.IsRevert() { // row changes that do not fit stop every push
-		return r.addAndJudge(step, o)
 	}
 
 	contracts, err := r.Judge.LostContracts(r.session, step, o.Receipt)

@@ -155,9 +155,9 @@ func (r *Restater) mayShareChildren(parent string) (bool, error) {
 }
 
 // findTakenNumber finds a waiting import whose new row in a table without a key has the number of another new row. A choice between
-// the two would lose one of them, so the conflict is about the whole import. A careful push numbers the lines of a replaced list afresh, see lists.go.
+// the two would lose one of them, so the conflict is about the whole import. A push numbers the lines of a replaced list afresh, see lists.go.
 func (r *Restater) findTakenNumber(step *incoming.Step, effect *effects.Effect) (f finding.Finding, isFound bool) {
-	if r.Terms.Careful && step.Claims.ReplacesList {
+	if step.Claims.ReplacesList {
 		return f, false
 	}
 	isTaken := func(row tablerow.Row) bool { return tablerow.IsNumbered(row.Table) && row.SharesNumber() }

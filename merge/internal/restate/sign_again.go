@@ -58,7 +58,7 @@ func (r *Restater) bringSignedAgain(
 	if err != nil {
 		return false, err
 	}
-	if followsMoves && effect.Stranger == nil && r.Terms.Careful {
+	if followsMoves && effect.Stranger == nil {
 		return true, r.restateFromSource(step, nil)
 	}
 

@@ -12,7 +12,7 @@ import (
 
 const twoDirectoriesAdvice = `If the server was restored from an older backup, an admin there repeats the lost changes of rights, and keeps its history:
 aergo dd producer WHO --after BLOCK, with the present producer and the newest block in aergo dd log.
-Then run in each clone: aergo pull, and then: aergo push --careful`
+Then run in each clone: aergo pull, and then: aergo push`
 
 // checkKeepsDirectory refuses a pushed chain that would replace blocks of the directory without a decision of the admins. The server would
 // give up the revocations in these blocks.

@@ -15,7 +15,7 @@ import (
 // Each method of a Node that can fail counts as a write, unless it is listed here.
 const (
 	reading = `AwaitForwarded BaseOf Begin BucketStatus CallReadOnly CannotProduce CannotSign CannotStore Carried CheckWaitingImports Conflicts ConflictsWhere PeekConflicts Elsewhere Failed
-		MayWriteRows MergesCarefully MustPublish Names NextKey Outdated ParsedCall Plain Plan PlanPush PlanPushTo PlanWork Present PresentForStatement Query Recipients
+		MayWriteRows TakesSource MustPublish Names NextKey Outdated ParsedCall Plain Plan PlanPush PlanPushTo PlanWork Present PresentForStatement Query Recipients
 		Refresh RowsAffected SettledMerge Status Together Typed ValidatorStatus Verify Waiting OwnWaiting OwnWork Watch WriteSnapshot`
 	// A server runs these for its readers. They may publish a head or reserve keys, but change no row and no branch.
 	serving = "Ask KeyCounter ProveConsistency ProveRow ProveTransaction Readable ReadableByPeer SignCall SignFor WithOwnersApprovals WriteBundle"

@@ -22,7 +22,7 @@ func ShareCommand(a *command.Context) *cmdline.Command {
 		Action: a.Action(runShare), Completes: cmdline.Contracts, TakesMessage: true,
 		Description: `With --team, the tables of the ledger become the team's, now and in future. Each admin may then do
 what their owner may, each editor writes their rows, and a change of a role takes effect at once.
-Every merge becomes a careful one. The ledger gets engine 3, so release 1.2 can then only read it.
+The ledger gets engine 3, so release 1.2 can then only read it.
 The command shows its plan first. A contract with actions or rules of its own joins the team only
 if its owner names it.
 

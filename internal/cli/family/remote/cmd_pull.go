@@ -62,8 +62,7 @@ func runPull(a *command.Context, c *ucli.Context) error {
 	did, err := fetched(a, c, func(from repo.Source, o repo.FetchOptions, did *repo.Fetched) (err error) {
 		p := client.Pull{Repository: flags.View(c, a.Repo), Key: a.Key, From: from, Options: o, Fetched: did}
 		if !c.Bool("ff-only") {
-			isCareful := c.Bool("careful") || sending.AsksAboutLosses(a) // this merge has no dry run, so it asks by opening conflicts
-			joined, err = p.Reconcile(a.Ctx, a.Repo.Ledger().Current(), isCareful)
+			joined, err = reconcile(a, p)
 		}
 		if err != nil {
 			return err
@@ -85,6 +84,17 @@ func runPull(a *command.Context, c *ucli.Context) error {
 		return mergePulled(a, c, did, joined)
 	}
 	return a.Extended(func() (any, error) { return pulled{records}, mergePulled(a, c, did, joined) })
+}
+
+// reconcile merges the two heads of the current branch, if the fetch has found another one. Otherwise its result is nil.
+func reconcile(a *command.Context, p client.Pull) (*repo.MergeResult, error) {
+	current := a.Repo.Ledger().Current()
+	joined, err := p.Reconcile(a.Ctx, current)
+	if joined == nil {
+		return nil, err
+	}
+	answered, err := sending.AnswerConflicts(a, p.Repository, current, *joined, err)
+	return &answered, err
 }
 
 // pulled has the fields that the record of a pull gets if it has run changes of colleagues.
@@ -126,11 +136,7 @@ func mergePulled(a *command.Context, c *ucli.Context, did repo.Fetched, joined *
 
 // pullBranch merges a fetched branch into the current one.
 func pullBranch(a *command.Context, c *ucli.Context, source string, isUpstream bool) error {
-	isCareful, err := merging.IsCarefulWith(a, source)
-	if err != nil {
-		return err
-	}
-	o := repo.MergeOptions{Into: a.Repo.Ledger().Current(), NoFF: a.Message != "", FFOnly: c.Bool("ff-only"), Update: isUpstream, Careful: isCareful}
+	o := repo.MergeOptions{Into: a.Repo.Ledger().Current(), NoFF: a.Message != "", FFOnly: c.Bool("ff-only"), Update: isUpstream}
 	return merging.MergeFrom(a, flags.View(c, a.Repo), source, o)
 }
 

@@ -48,10 +48,10 @@ no remote is named origin, SOURCE gets that name. While aergo serve runs here, a
 stands in for an origin that is missing or does not answer. An admin's push of a private ledger to a
 host that gossips admits that host, so that it can keep the ledger current.
 
-Your waiting changes are checked like a merge into the newest head. The push lists the values that it
-overwrites. If it would bring half of a transaction or import, or a change that depends on a refused
-one, it stops with conflicts for aergo resolve. --careful also stops before an overwrite. A refused
-edit stays in this clone.
+Your waiting changes are checked like a merge into the newest head. If an edit would
+overwrite a value that you have not seen, or would not arrive whole, the push stops with conflicts
+for aergo resolve. It lists the values that calls of actions overwrite. A refused edit stays in this
+clone.
 
 A pushed request (a signed change that waits to be run) never runs twice. If the server cannot
 create the branch's blocks, it keeps the request for the machine that can. The request is then

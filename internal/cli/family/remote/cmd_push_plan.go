@@ -54,13 +54,7 @@ func pushDry(a *command.Context, r *repo.Repository, key crypto.Signer, source s
 	if plan.Files > 0 {
 		a.Say("  %s would be sent.", human.Plural(plan.Files, "file"))
 	}
-	isCareful := a.Flags.Bool("careful")
-	if !isCareful && len(kept) > 0 {
-		if isCareful, err = sending.HostDemandsCarefulPush(a, a.Ctx); err != nil {
-			return err
-		}
-	}
-	plans, err := r.PlanWork(a.Ctx, key, isCareful)
+	plans, err := r.PlanWork(a.Ctx, key)
 	if err != nil {
 		return err
 	}

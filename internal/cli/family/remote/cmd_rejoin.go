@@ -35,7 +35,7 @@ after the host's newer ones. If they conflict with those or would overwrite thei
 is refused, the rest stays on a new branch for you to merge.
 
 The command fails if something could not be repeated, and names it. That includes your changes of
-host.merge.careful, of archiving and of tokens. Run it in each of your clones.`,
+archiving and of tokens. Run it in each of your clones.`,
 	}
 }
 

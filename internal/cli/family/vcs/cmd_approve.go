@@ -3,7 +3,6 @@ package vcs
 import (
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/command"
@@ -24,7 +23,6 @@ func ApproveCommand(a *command.Context) *cmdline.Command {
 		Name: "approve", Usage: "approve a merge into a protected branch", ArgsUsage: "[SRC]", Category: "history",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "into", Usage: "approve for branch `B`, not the current one"},
-			&ucli.BoolFlag{Name: "careful", Usage: "for a merge request: approve its careful merge, in which an overwritten value is a conflict"},
 		},
 		Action:      a.InRepo(runApprove),
 		Requestable: true, Completes: cmdline.Branch, Rights: places.Connects,
@@ -54,10 +52,7 @@ func runApprove(a *command.Context, c *ucli.Context, r *repo.Repository) error {
 		}
 	}
 	if is || a.Request == nil && number != 0 {
-		return e.Approve(number, c.Bool("careful"))
-	}
-	if c.Bool("careful") {
-		return fault.New(fault.InvalidChoice, "aergo request approve NUMBER --careful", "--careful applies only to a merge request")
+		return e.Approve(number)
 	}
 	if a.Request != nil {
 		if _, err := r.Ledger().Resolve(source); err == nil && a.Request.Output != "-" { // ask reports a wrong name

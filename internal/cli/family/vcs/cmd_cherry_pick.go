@@ -55,7 +55,7 @@ that a merge left out.`,
 func runCherryPick(a *command.Context, c *ucli.Context) error {
 	rev := c.Args().First()
 	o := repo.PickOptions{Into: c.String("into"), Transactions: c.StringSlice("tx"), Contract: c.String("contract"),
-		DryRun: c.Bool("dry-run"), Empty: c.Bool("allow-empty"), Disclose: c.Bool("disclose"), SkipChanged: c.Bool("skip-changed"), Careful: c.Bool("careful"),
+		DryRun: c.Bool("dry-run"), Empty: c.Bool("allow-empty"), Disclose: c.Bool("disclose"), SkipChanged: c.Bool("skip-changed"),
 		Adopt: c.Bool("adopt")}
 	if o.SkipChanged && c.Bool("allow-changed") {
 		return fault.New(fault.InvalidChoice, "aergo cherry-pick ..SRC --skip-changed", "--skip-changed cannot be used with --allow-changed")
@@ -84,18 +84,11 @@ func runCherryPick(a *command.Context, c *ucli.Context) error {
 		}
 	}
 	r = sending.Sending(a, r)
-	if !o.DryRun && sending.AsksAboutLosses(a) {
-		dry := o
-		dry.DryRun = true
-		tried, err := r.CherryPick(a.Ctx, key, rev, dry)
-		if err != nil {
-			return merging.WithRetryAdvice(a, a.BranchError(r, rev, err), lastOfRange(rev), into)
-		}
-		if err := sending.ConfirmLosses(a, tried, into, "the same command with --dry-run --json"); err != nil {
-			return err
-		}
+	r = flags.View(c, r)
+	m, err := r.CherryPick(a.Ctx, key, rev, o)
+	if !o.DryRun {
+		m, err = sending.AnswerConflicts(a, r, into, m, err)
 	}
-	m, err := flags.View(c, r).CherryPick(a.Ctx, key, rev, o)
 	if err != nil {
 		return merging.ShowStop(a, m, jsonview.MergeOf(m), merging.WithRetryAdvice(a, a.BranchError(r, rev, err), lastOfRange(rev), into))
 	}
@@ -144,13 +137,11 @@ func pickedLines(a *command.Context, m repo.MergeResult, into string, dry bool) 
 	}
 	switch {
 	case dry:
-		a.Merges().Losses(m, false)
 		a.Say("Dry run, this would happen: %s%s.", mergeview.Tally(m), left(m))
 	case m.Block.IsZero() && len(m.Skipped) > 0:
 		a.Say("All changes were skipped or excluded, so no block was made.")
 	case m.Block.IsZero():
 		a.Say("All changes were excluded, so no block was made.")
-		a.Merges().Losses(m, false)
 	default:
 		a.Merges().DoneVerdicts("Block "+m.Block.Short(), into, m)
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/command"
-	"github.com/aergo-git/aergo-git/internal/cli/shared/merging"
+	"github.com/aergo-git/aergo-git/internal/cli/shared/sending"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/serving"
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
@@ -22,17 +22,16 @@ func ConfigCommand(a *command.Context) *cmdline.Command {
 		Name: "config", Usage: "show or change the settings of this repository", ArgsUsage: "[NAME [VALUE]]", Category: "care",
 		Description: "Prints the settings as TOML, or the one named NAME, such as serve.listen. With VALUE it changes the\n" +
 			"setting; '' removes it. They are in .aergo/config.toml. A flag of a command takes precedence.\n\n" +
-			"Two settings are stored with the blocks instead, and are true or false. With merge.careful, every merge,\n" +
-			"pull, rebase and cherry-pick in this replica runs as with --careful, also a merge that others ask for.\n" +
-			"host.merge.careful is the same setting on the host of this ledger, where an admin can change it.\n" +
-			"Each clone follows it when it pulls, pushes or rebases.",
+			"merge.careful is stored with the blocks instead, and is true by default: a conflict then waits for\n" +
+			"aergo resolve. If it is false, your merge, pull, push, rebase and cherry-pick in this replica answer each\n" +
+			"conflict as aergo resolve --theirs does, unless you add --careful. Servers and programs ignore it.",
 		Action:      a.Action(runConfig),
-		RunsLocally: func(c *ucli.Context) bool { return c.Args().First() != merging.CarefulSetting },
+		RunsLocally: func(c *ucli.Context) bool { return c.Args().First() != sending.CarefulSetting },
 	}
 }
 
 func runConfig(a *command.Context, c *ucli.Context) error {
-	if name := c.Args().First(); name == merging.CarefulSetting || name == merging.HostCarefulSetting {
+	if c.Args().First() == sending.CarefulSetting {
 		return configCareful(a, c)
 	}
 	if err := suggest.ForeignSetting(c.Args().First()); err != nil {
@@ -53,7 +52,7 @@ func runConfig(a *command.Context, c *ucli.Context) error {
 		_, err := a.Out.WriteString(s.Text())
 		return err
 	}
-	names := []string{merging.CarefulSetting, merging.HostCarefulSetting}
+	names := []string{sending.CarefulSetting}
 	for _, x := range s.List() {
 		name := "serve." + x.Name
 		names = append(names, name)

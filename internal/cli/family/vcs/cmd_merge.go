@@ -49,9 +49,8 @@ column declares combines the changes. Without a rule, the cell is a conflict, an
 for aergo resolve.
 
 SQL statements, imports and deploys are checked before anything is signed. The merge stops with
-conflicts (AG0752) if it would bring half of a transaction or import, drop unseen values, or run a
-migration twice. --careful also stops if an edit would overwrite a value or would not arrive, and
-brings an edit across a rename. Without it, the merge lists these, and asks first on a terminal.
+conflicts (AG0752) if one of them would overwrite or drop values that its author has not seen, would
+not arrive whole, or would run twice. It brings an edit across a rename.
 
 Work is excluded if its author may not write here, or has changed keys since. With --adopt you sign
 it again, and the history names its author. The merge of a merge request does that by itself,
@@ -93,7 +92,7 @@ func runMerge(a *command.Context, c *ucli.Context) error {
 	source, into := c.Args().First(), cmp.Or(c.String("into"), r.Ledger().Current())
 	o := repo.MergeOptions{
 		Into: into, NoFF: noFF, FFOnly: c.Bool("ff-only"), AllOrNothing: c.Bool("all-or-nothing"), Strict: c.Bool("strict"),
-		Consistent: c.Bool("consistent") || c.Bool("squash"), Automatic: c.Bool("automatic"), Disclose: c.Bool("disclose"), Careful: c.Bool("careful"),
+		Consistent: c.Bool("consistent") || c.Bool("squash"), Automatic: c.Bool("automatic"), Disclose: c.Bool("disclose"),
 		Adopt: c.Bool("adopt"),
 	}
 	if c.Bool("dry-run") {

@@ -2,18 +2,13 @@ package vcs
 
 import (
 	"github.com/aergo-git/aergo-git/internal/cli/command"
-	"github.com/aergo-git/aergo-git/internal/cli/shared/sending"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
 // previewMerge is merge --preview: it shows what the merge would do, and writes nothing.
 func previewMerge(a *command.Context, r *repo.Repository, source string, o repo.MergeOptions) error {
-	hostIsCareful, err := sending.HostMergesCarefully(a, o.Into)
-	if err != nil {
-		return err
-	}
-	o.DryRun, o.Brief, o.Careful = true, !a.JSON, o.Careful || hostIsCareful
+	o.DryRun, o.Brief = true, !a.JSON
 	p, err := r.Merge(a.Ctx, nil, source, o)
 	if err != nil {
 		return a.BranchError(r, source, err)

@@ -45,10 +45,6 @@ func requestOwnMerge(a *command.Context, r *repo.Repository, source string, o re
 		return err
 	}
 	o.NoFF = true // the merge block records who has asked for it
-	o, err = merging.ConfirmMerge(a, r, key, source, o)
-	if err != nil {
-		return err
-	}
 	m, err := r.Via(hosts.WatchedOrigin(a, hosts.Origin(a))).RequestMerge(a.Ctx, key, repo.Merge{Source: source, MergeOptions: o})
 	if err != nil {
 		return a.BranchError(r, source, err)

@@ -1,6 +1,7 @@
 package vcs
 
 import (
+	"crypto"
 	"fmt"
 
 	ucli "github.com/urfave/cli/v2"
@@ -49,11 +50,7 @@ func runRebase(a *command.Context, c *ucli.Context) error {
 			return err
 		}
 	}
-	isCareful, err := merging.IsCarefulWith(a, upstream)
-	if err != nil {
-		return err
-	}
-	o := repo.RebaseOptions{Into: c.String("into"), DryRun: true, Careful: isCareful}
+	o := repo.RebaseOptions{Into: c.String("into"), DryRun: true}
 	res, err := r.RebaseWith(a.Ctx, key, upstream, o)
 	if err != nil {
 		return a.BranchError(r, upstream, err)
@@ -70,10 +67,12 @@ func runRebase(a *command.Context, c *ucli.Context) error {
 			return err
 		}
 		o.DryRun = false
-		if res, err = r.RebaseWith(a.Ctx, key, upstream, o); err != nil {
+		res, err = rebase(a, r, key, upstream, o)
+		if err != nil {
 			return merging.ShowStop(a, res.MergeResult, jsonview.RebaseOf(res), err)
 		}
 	}
+	stops = len(res.Conflicts) > 0
 	if stops {
 		a.Status = 1
 	}
@@ -102,28 +101,36 @@ func runRebase(a *command.Context, c *ucli.Context) error {
 		what += ": " + mergeview.Tally(res.MergeResult)
 	}
 	if c.Bool("dry-run") {
-		a.Merges().Losses(res.MergeResult, false)
 		a.Say("Dry run, this would happen: %s.", what)
 		return nil
 	}
 	a.Done("%s.", what)
-	a.Merges().Losses(res.MergeResult, true)
 	a.Merges().Notes(res.MergeResult, upstream, false)
 	a.Say("The old head was %s. To keep it under another name: aergo branch NAME %s", res.From.Short(), res.From.Short())
 	_, err = merging.Joined(a, res.MergeResult, res.Branch)
 	return err
 }
 
-// confirmRebase asks before a rebase undoes calls of the branch, or overwrites values of the upstream.
-func confirmRebase(a *command.Context, tried repo.RebaseResult, upstream string) error {
-	switch {
-	case len(tried.Conflicts) > 0:
-		return nil
-	case tried.Excluded > 0:
-		question := fmt.Sprintf("%s of %s will be undone. Continue?", human.Plural(tried.Excluded, "call"), tried.Branch)
-		return a.Confirm(question, "aergo rebase "+human.ShellWord(upstream)+" --into "+human.ShellWord(tried.Branch)+" --yes")
-	case sending.HasLosses(tried.MergeResult) && sending.AsksAboutLosses(a):
-		return sending.ConfirmLossCount(a, tried.MergeResult)
+// rebase makes the rebase, and follows the setting merge.careful if that has conflicts.
+func rebase(a *command.Context, r *repo.Repository, key crypto.Signer, upstream string, o repo.RebaseOptions) (repo.RebaseResult, error) {
+	res, stop := r.RebaseWith(a.Ctx, key, upstream, o)
+	if len(res.Conflicts) == 0 {
+		return res, stop
 	}
-	return nil
+	answered, err := sending.AnswerConflicts(a, r, o.Into, res.MergeResult, stop)
+	res.MergeResult = answered
+	if err != nil {
+		return res, err
+	}
+	res.To, err = r.Ledger().Resolve(res.Branch)
+	return res, err
+}
+
+// confirmRebase asks before a rebase undoes calls of the branch.
+func confirmRebase(a *command.Context, tried repo.RebaseResult, upstream string) error {
+	if len(tried.Conflicts) > 0 || tried.Excluded == 0 {
+		return nil
+	}
+	question := fmt.Sprintf("%s of %s will be undone. Continue?", human.Plural(tried.Excluded, "call"), tried.Branch)
+	return a.Confirm(question, "aergo rebase "+human.ShellWord(upstream)+" --into "+human.ShellWord(tried.Branch)+" --yes")
 }

@@ -19,7 +19,7 @@ func planExport(a *command.Context, r *repo.Repository) error {
 	}
 
 	for _, name := range branches {
-		plan, err := r.PrepareWork(a.Ctx, key, name, repo.PushOptions{Confirm: func(plan repo.PlannedWork) error { return sending.ConfirmPush(a, plan) }, Interactive: sending.AsksAboutLosses(a)})
+		plan, err := r.PrepareWork(a.Ctx, key, name, sending.PushOptions(a))
 		if err != nil {
 			return err
 		}

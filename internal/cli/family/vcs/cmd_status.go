@@ -68,7 +68,7 @@ func statusOf(a *command.Context, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	careful, err := r.MergesCarefully()
+	takesSource, err := r.TakesSource()
 	if err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func statusOf(a *command.Context, c *ucli.Context, r *repo.Repository) error {
 		if j.Store != nil && len(storeProblems) > 0 {
 			j.Store.Problem = cmp.Or(j.Store.Problem, storeProblems[0].Code, fault.StoreUnreachable)
 		}
-		return a.Emit(statusJSON{j, transfers, problems, statuses, branch.PlacesOf(archives), careful, remote, absent})
+		return a.Emit(statusJSON{j, transfers, problems, statuses, branch.PlacesOf(archives), !takesSource, remote, absent})
 	}
 
 	list := statusList{isVerbose: c.Bool("verbose")}
@@ -104,7 +104,7 @@ func statusOf(a *command.Context, c *ucli.Context, r *repo.Repository) error {
 	}
 	list.lines = slices.Concat(list.lines, absenceLines(a, absent), linkLines(a, links, transfers), serving.ProblemLines(a, problems))
 	list.addStorage(a, s, storeProblems, archives)
-	if err := list.addRules(a, r, s, careful); err != nil {
+	if err := list.addRules(a, r, s, takesSource); err != nil {
 		return err
 	}
 

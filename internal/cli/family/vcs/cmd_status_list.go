@@ -13,7 +13,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/internal/cli/logview"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
-	"github.com/aergo-git/aergo-git/internal/cli/shared/merging"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/places"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/rights"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/sending"
@@ -176,14 +175,14 @@ func (l *statusList) addStorage(a *command.Context, s repo.Status, storeProblems
 }
 
 // addRules adds who makes the blocks of the branch, and how it is merged.
-func (l *statusList) addRules(a *command.Context, r *repo.Repository, s repo.Status, isCareful bool) error {
+func (l *statusList) addRules(a *command.Context, r *repo.Repository, s repo.Status, takesSource bool) error {
 	if s.Together != nil {
 		l.add("final", togetherText(a, s))
 		l.add("sitting", seatsText(a, s.Together))
 		l.lines = append(l.lines, conductLines(a, s.Together)...)
 	}
-	if isCareful {
-		l.detail("careful", "every merge in this replica is a careful one: aergo config "+merging.CarefulSetting)
+	if takesSource {
+		l.add("conflicts", "get the side theirs without a question. To be asked: aergo config "+sending.CarefulSetting+" true")
 	}
 	if s.Branch.Scratch {
 		l.add("scratch", "changes on this branch can never be merged or published")

@@ -2,23 +2,19 @@ package merging
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/command"
-	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
 	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
 // A branch records each verdict once, so a second merge brings nothing that the first one has excluded. This file names the cherry-pick that does.
 
-// AdviseRetry says how to bring the edits that a finished merge has excluded, and the work that it has excluded because of its signer.
+// AdviseRetry says how to bring the work that a finished merge has excluded because of its signer.
 func AdviseRetry(a *command.Context, m repo.MergeResult, into string) error {
-	isNeeded := func(v ledger.Verdict) bool { return !v.Included && !v.DeletesTwice }
-	if m.Excluded == 0 || !slices.ContainsFunc(m.Verdicts, isNeeded) {
+	if !client.ExcludesForSigner(m) {
 		return nil
 	}
 	if m.Kind == "fast-forward" { // that only shows the verdicts of other merges
@@ -33,16 +29,7 @@ func AdviseRetry(a *command.Context, m repo.MergeResult, into string) error {
 		pick, where = "aergo switch -c NAME "+human.ShellWord(into)+", then: "+pick, ""
 	}
 
-	switch {
-	case client.ExcludesForSigner(m):
-		a.Say("If you trust the work whose signer may not write here, you can sign it yourself: %s --adopt%s", pick, where)
-	case slices.ContainsFunc(m.Verdicts, mergeview.HasOtherKey) && len(m.Adopted) == 0:
-		a.Say("To try that now: %s --careful%s", pick, where)
-	case m.Losses > 0 && len(m.Adopted) > 0:
-		a.Say("To try to adapt the excluded edits now: %s --careful --adopt%s", pick, where)
-	case m.Losses > 0:
-		a.Say("To try to adapt the excluded edits now: %s --careful%s", pick, where)
-	}
+	a.Say("If you trust the work whose signer may not write here, you can sign it yourself: %s --adopt%s", pick, where)
 	return nil
 }
 
@@ -90,7 +77,7 @@ func retryAdvice(a *command.Context, source, into string) (string, error) {
 	return fmt.Sprintf("An earlier merge has excluded %s of %s. To try again: %s", human.Plural(len(excluded), "change"), source, command), nil
 }
 
-// sayUpToDate says that a merge has nothing to bring. A user who wants to adopt or adapt work also learns what has become of it.
+// sayUpToDate says that a merge has nothing to bring. A user who wants to adopt work also learns what has become of it.
 func sayUpToDate(a *command.Context, m repo.MergeResult, source, into string) error {
 	a.Say("%s already has all blocks of %s.", into, source)
 	hasLastBlock, err := a.Repo.Ledger().History().IsAncestor(m.Source, m.Target)
@@ -100,7 +87,7 @@ func sayUpToDate(a *command.Context, m repo.MergeResult, source, into string) er
 	if !hasLastBlock {
 		a.Say("  That does not count its last blocks, which bring no new change.")
 	}
-	if !a.Flags.Bool("adopt") && !a.Flags.Bool("careful") {
+	if !a.Flags.Bool("adopt") {
 		return nil
 	}
 	advice, err := retryAdvice(a, source, into)

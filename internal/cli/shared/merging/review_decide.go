@@ -8,7 +8,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
-	"github.com/aergo-git/aergo-git/internal/cli/shared/places"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/sending"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/review"
@@ -30,28 +29,6 @@ func (e Reviewer) fetchToDecide(number int64) (p review.Participant, seen review
 	return p, review.Seen{Source: q.Source}, err
 }
 
-// reviewsCarefully reports whether a review must show the careful merge, which its approval then names. If only the setting of this replica
-// demands that, it tells the user, because their colleagues may see other rows.
-func (e Reviewer) reviewsCarefully(into string, isAsked bool) (bool, error) {
-	hostIsCareful, err := sending.HostMergesCarefully(e.app, into)
-	if err != nil {
-		return false, err
-	}
-	if isAsked || hostIsCareful {
-		return true, nil
-	}
-
-	isCareful, err := e.Repo.MergesCarefully()
-	if err != nil {
-		return false, err
-	}
-	if isCareful && places.Hosted(e.app) {
-		e.Note("This is the careful merge, because this clone has the setting %s. Colleagues without it may see another result. "+
-			"To set it for everybody, an admin runs: aergo config %s true", CarefulSetting, HostCarefulSetting)
-	}
-	return isCareful, nil
-}
-
 // showChanges prints what a request changes, without the overwritten values that the caller lists.
 func (e Reviewer) showChanges(q mergerequest.Request, v mergerequest.Review, overwritten []ledger.RowDiff) {
 	e.Adopted(v.Preview, true)
@@ -64,13 +41,8 @@ func showCommandOf(q mergerequest.Request) string {
 	return fmt.Sprintf("aergo request show %d --json", q.Number)
 }
 
-// confirmMerge is confirm for a merge. If that overwrites or omits anything, the question is about those losses.
+// confirmMerge is confirm for a merge.
 func (e Reviewer) confirmMerge(q mergerequest.Request, v mergerequest.Review) error {
-	if sending.AsksAboutLosses(e.app) && sending.HasLosses(v.Preview) {
-		e.showChanges(q, v, v.Preview.Overwritten)
-		return sending.ConfirmLosses(e.app, v.Preview, q.Into, showCommandOf(q))
-	}
-
 	var listedLater []ledger.RowDiff
 	if !e.app.InTerminal { // nobody is asked, and the result lists them
 		listedLater = v.Preview.Overwritten
@@ -88,7 +60,7 @@ func (e Reviewer) confirm(q mergerequest.Request, v mergerequest.Review, verb st
 }
 
 // Approve approves the rows that a merge request changes.
-func (e Reviewer) Approve(number int64, careful bool) error {
+func (e Reviewer) Approve(number int64) error {
 	p, seen, err := e.fetchToDecide(number)
 	if err != nil {
 		return err
@@ -98,17 +70,13 @@ func (e Reviewer) Approve(number int64, careful bool) error {
 		return err
 	}
 	q := approval.Request
-	isCareful, err := e.reviewsCarefully(q.Into, careful)
-	if err != nil {
-		return err
-	}
 
 	confirm := func(v mergerequest.Review) error {
 		e.ShortVerdicts(v.Preview)
 		e.showChanges(q, v, nil)
 		return e.confirm(q, v, "Approve")
 	}
-	report, err := approval.Run(e.Ctx, review.ApprovalOptions{Careful: isCareful, Confirm: confirm})
+	report, err := approval.Run(e.Ctx, review.ApprovalOptions{Confirm: confirm})
 	if err != nil && !report.IsMerged {
 		return err
 	}
@@ -151,17 +119,11 @@ func (e Reviewer) Accept(number int64, o repo.MergeOptions) error {
 	if err := sending.WarnIfUndelivered(e.app, q.Into, undelivered); err != nil {
 		return err
 	}
-	isCareful, err := e.reviewsCarefully(q.Into, o.Careful)
-	if err != nil {
-		return err
-	}
 
 	report, err := merge.Run(e.Ctx, review.MergeOptions{
-		MergeOptions:       o,
-		Message:            e.app.Message,
-		IsCarefulByDefault: isCareful,
-		AsksByConflicts:    sending.AsksAboutLosses(e.app),
-		Confirm:            func(v mergerequest.Review) error { return e.confirmMerge(q, v) },
+		MergeOptions: o,
+		Message:      e.app.Message,
+		Confirm:      func(v mergerequest.Review) error { return e.confirmMerge(q, v) },
 	})
 	if !report.IsMerged {
 		return err

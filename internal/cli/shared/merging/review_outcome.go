@@ -87,7 +87,7 @@ func (e Reviewer) sayRetry(r mergerequest.Report) {
 		e.Say("  Its own branch had excluded %d of them before, as in a pull. Make such a change again if it is still needed.", o.OnSource)
 	}
 	if before := o.Target; !before.IsZero() && len(o.Excluded) > o.OnSource {
-		e.Say("  To try again on a new branch: aergo switch -c NAME %s, then: aergo cherry-pick %s..%s --careful", human.ShellWord(r.Into), before.Short(), r.Source[:7])
+		e.Say("  To try again on a new branch: aergo switch -c NAME %s, then: aergo cherry-pick %s..%s", human.ShellWord(r.Into), before.Short(), r.Source[:7])
 		e.Say("  If a change still does not fit, make it again there.")
 	}
 }

@@ -46,15 +46,6 @@ func (e Reviewer) Show(number int64) error {
 		return err
 	}
 	book.Approvals = e.approvalsOfProducer
-	q, err := book.Get(e.Ctx, number)
-	if err != nil {
-		return err
-	}
-	if q.IsOpen() {
-		if book.Careful, err = e.reviewsCarefully(q.Into, false); err != nil {
-			return err
-		}
-	}
 	r, err := book.Report(e.Ctx, number, contracttest.Summary)
 	if err != nil {
 		return err
@@ -71,7 +62,7 @@ func (e Reviewer) Show(number int64) error {
 	}
 	if r.IsOpen() {
 		e.Say("")
-		if err := e.noteUnshared(q); err != nil {
+		if err := e.noteUnshared(r.Request); err != nil {
 			return err
 		}
 		return e.review(r)

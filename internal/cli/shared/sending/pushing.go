@@ -15,14 +15,6 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-// ConfirmPush asks on a terminal before a push overwrites or omits edits.
-func ConfirmPush(a *command.Context, plan repo.PlannedWork) error {
-	if !AsksAboutLosses(a) {
-		return nil
-	}
-	return ConfirmLosses(a, plan.MergeResult, plan.Branch, "aergo push --dry-run --json")
-}
-
 // SayPlans prints what the waiting work overwrites, and its conflicts. It returns the reasons why work stays here.
 func SayPlans(a *command.Context, plans []repo.PlannedWork, dry bool) error {
 	var held []error
@@ -46,19 +38,8 @@ func SayPlans(a *command.Context, plans []repo.PlannedWork, dry bool) error {
 		if err := a.Merges().Overwritten(p.MergeResult, does, p.Branch, "aergo push --dry-run --json"); err != nil {
 			return err
 		}
-		sayLossesOfPush(a, p.MergeResult, dry)
 	}
 	return errors.Join(held...)
-}
-
-// sayLossesOfPush names the edits that are sent with another effect. Only those that stay here can still be pushed carefully.
-func sayLossesOfPush(a *command.Context, plan repo.MergeResult, dry bool) {
-	if plan.Losses > 0 {
-		differing := plan
-		differing.Verdicts = slices.DeleteFunc(slices.Clone(plan.Verdicts), func(v ledger.Verdict) bool { return !v.Different && !v.NoEffect })
-		a.Merges().ShortVerdicts(differing)
-	}
-	a.Merges().Losses(plan, !dry && plan.Excluded == 0)
 }
 
 // SayWhatWaits ends the resolution of a push's conflicts. The choices may have given up all waiting changes of the branch.
@@ -93,7 +74,7 @@ func WithoutJustStranded(kept []request.Status, answers []repo.Answer) []request
 // PlanRecords returns the records of the plans that have something to say.
 func PlanRecords(a *command.Context, plans []repo.PlannedWork) (records []jsonview.PushedWork, err error) {
 	for _, p := range plans {
-		if p.Losses+len(p.Overwritten)+len(p.Conflicts) == 0 {
+		if len(p.Overwritten)+len(p.Conflicts) == 0 {
 			continue
 		}
 		record := jsonview.PushedWork{Branch: p.Branch, Merge: jsonview.MergeOf(p.MergeResult)}

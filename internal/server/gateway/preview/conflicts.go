@@ -25,9 +25,9 @@ func Merge(ctx context.Context, r *repo.Repository, user crypto.Signer, source s
 	return res.Verdicts, refuseConflicts(r, o.Into, res.Conflicts, err)
 }
 
-// RebaseChoosing rebases a branch of a user carefully, with choices for all its conflicts. If any remain, the branch stays as it was.
+// RebaseChoosing rebases a branch of a user, with choices for all its conflicts. If any remain, the branch stays as it was.
 func RebaseChoosing(ctx context.Context, r *repo.Repository, user crypto.Signer, name, onto string, choices []request.Choice) error {
-	res, err := r.RebaseWith(ctx, user, onto, repo.RebaseOptions{Into: name, Careful: true})
+	res, err := r.RebaseWith(ctx, user, onto, repo.RebaseOptions{Into: name})
 	if len(res.Conflicts) == 0 || len(choices) == 0 || !fault.Is(err, fault.ReplayDiffers) {
 		return refuseConflicts(r, name, res.Conflicts, err)
 	}

@@ -27,13 +27,13 @@ func Reset(ctx context.Context, r *repo.Repository, user crypto.Signer, name, to
 // Rebase lets an unregistered branch of a user begin at another block, and runs its calls again there. If both sides have changed
 // a contract, the tables and columns that the branch has added are added again. It returns the verdicts about the calls. After
 // an error the branch is as it was. Conflicts are an error, as in [Merge].
-func Rebase(ctx context.Context, r *repo.Repository, user crypto.Signer, name, onto string, careful bool) (list []ledger.Verdict, err error) {
-	res, err := r.RebaseWith(ctx, user, onto, repo.RebaseOptions{Into: name, DryRun: true, Careful: careful})
+func Rebase(ctx context.Context, r *repo.Repository, user crypto.Signer, name, onto string) (list []ledger.Verdict, err error) {
+	res, err := r.RebaseWith(ctx, user, onto, repo.RebaseOptions{Into: name, DryRun: true})
 	if err == nil && len(res.Conflicts) > 0 {
 		return nil, conflictsError(res.Conflicts)
 	}
 	if err == nil && !slices.ContainsFunc(res.Verdicts, outdated) {
-		res, err = r.RebaseWith(ctx, user, onto, repo.RebaseOptions{Into: name, Careful: careful})
+		res, err = r.RebaseWith(ctx, user, onto, repo.RebaseOptions{Into: name})
 		return res.Verdicts, refuseConflicts(r, name, res.Conflicts, err)
 	}
 	if err != nil && !fault.Is(err, fault.NotRebasable) {
@@ -41,7 +41,7 @@ func Rebase(ctx context.Context, r *repo.Repository, user crypto.Signer, name, o
 	}
 	err = restart(r, user, name, onto, func(next string) error {
 		// The new branch gets the name of the old one, and so its readers.
-		how := repo.MergeOptions{Into: next, Automatic: true, Disclose: true, DryRun: true, Careful: careful}
+		how := repo.MergeOptions{Into: next, Automatic: true, Disclose: true, DryRun: true}
 		tried, err := r.Merge(ctx, user, name, how)
 		if err != nil {
 			return err

@@ -33,22 +33,6 @@ func (c caller) apply(changes hosting.Changes) error {
 	})
 }
 
-// careful reads or changes whether every merge that the host makes in a ledger is a careful one.
-func (c caller) careful(setting hosting.Switch) (isCareful bool, err error) {
-	if setting.To == nil {
-		err = c.member(setting.Place, func(_ string, s *gateway.Session) (err error) {
-			isCareful, err = s.Repository.MergesCarefully()
-			return err
-		})
-		return isCareful, err
-	}
-
-	err = c.admin(setting.Place, func(place string, _ *gateway.Session) error {
-		return c.ledgers.Write(place, func(n repo.Node) error { return n.SetCarefulMerges(*setting.To) })
-	})
-	return *setting.To, err
-}
-
 // check fails unless the host can apply operations, and the caller has signed them.
 func (c caller) check(place string, s *gateway.Session, ops []dd.SignedOperation) error {
 	state, err := s.Repository.Ledger().DD().Head()

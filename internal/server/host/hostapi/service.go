@@ -89,7 +89,6 @@ func New(h *tenant.Host) *Service {
 	handle(s, hosting.OpPutToken, void(caller.putToken))
 	handle(s, hosting.OpSQLPort, caller.sqlPort)
 	handle(s, hosting.OpPassword, caller.passwordID)
-	handle(s, hosting.OpCareful, caller.careful)
 	handle(s, hosting.OpWebhooks, caller.webhooks)
 	handle(s, hosting.OpPutWebhook, caller.putWebhook)
 	handle(s, hosting.OpRemoveWebhook, void(caller.removeWebhook))

@@ -71,7 +71,6 @@ const (
 	OpPutToken  Operation[TokenChange, None]     = "put-token"
 	OpSQLPort   Operation[string, int]           = "sql-port" // for PostgreSQL's protocol, or 0
 	OpPassword  Operation[string, string]        = "password" // returns the PasswordID of the login for psql
-	OpCareful   Operation[Switch, bool]          = "careful"  // returns whether the host makes only careful merges in the ledger
 
 	OpLocate   Operation[Identified, string] = "locate" // returns the place that the ledger has now
 	OpMoved    Operation[Moved, None]        = "moved"
@@ -160,12 +159,6 @@ type Identified struct {
 type Moved struct {
 	Place   string `json:"place"`
 	Address string `json:"address"`
-}
-
-// Switch reads a setting of a ledger. An admin changes it by giving To.
-type Switch struct {
-	Place string `json:"place"`
-	To    *bool  `json:"to,omitempty"`
 }
 
 // TokenChange stores a token, or deletes it if Token is nil.

@@ -23,20 +23,10 @@ type Setting struct {
 
 // The values of Setting.Kind.
 const (
-	carefulSetting  = "careful"
 	archivedSetting = "archived"
 	tokenSetting    = "token"
 	passwordSetting = "password"
 )
-
-// SetCareful makes every merge that the host makes in a ledger a careful one, or ends that.
-func (c *Client) SetCareful(ctx context.Context, place string, isCareful bool) error {
-	if _, err := OpCareful.Do(ctx, c, Switch{Place: place, To: &isCareful}); err != nil {
-		return err
-	}
-	c.Known.noteSetting(Setting{Place: place, Kind: carefulSetting, Value: strconv.FormatBool(isCareful)})
-	return nil
-}
 
 // SetArchived makes a ledger read-only, or ends that.
 func (c *Client) SetArchived(ctx context.Context, place string, isArchived bool) error {
@@ -111,9 +101,6 @@ func (c *Client) ForgetSetting(s Setting) {
 // presentValue returns the value of a setting on the host. It is empty if the host lacks the ledger or the token.
 func (c *Client) presentValue(ctx context.Context, s Setting) (string, error) {
 	switch s.Kind {
-	case carefulSetting:
-		isCareful, err := OpCareful.Do(ctx, c, Switch{Place: s.Place})
-		return strconv.FormatBool(isCareful), err
 	case archivedSetting:
 		list, err := OpList.Do(ctx, c, OwnerOf(s.Place))
 		i := slices.IndexFunc(list.Ledgers, func(l Ledger) bool { return l.Place == s.Place })
@@ -131,15 +118,13 @@ func (c *Client) presentValue(ctx context.Context, s Setting) (string, error) {
 		}
 		return limitsOf(list[i]), nil
 	}
-	return "", nil // a newer program has noted it
+	return "", nil // another release has noted it
 }
 
 // UndoneText says that the host no longer has a setting, and how to make it again.
 func (s Setting) UndoneText() string {
 	const remedy = "Unless another admin has changed that since, run"
 	switch {
-	case s.Kind == carefulSetting:
-		return fmt.Sprintf("%s: host.merge.careful is not %s, as you had set it. %s in a clone: aergo config host.merge.careful %[2]s", s.Place, s.Value, remedy)
 	case s.Kind == passwordSetting:
 		return s.Place + ": the password for psql is not the one that you have made last, so an old one may work again. To end that, run in a clone: aergo db password"
 	case s.Kind == tokenSetting:

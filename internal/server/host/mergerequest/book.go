@@ -105,7 +105,6 @@ func (q Request) IsOpen() bool { return q.State == "open" || q.State == string(U
 
 // Book reads the merge requests of a ledger, and makes the calls that change them.
 type Book struct {
-	Careful bool // a review shows the careful merge
 	// Approvals returns the accounts whose approvals the producer of a branch has, or ErrApprovalsUnknown. It may be nil.
 	Approvals func(into string, source objectstore.Hash) ([]objectstore.Account, error)
 

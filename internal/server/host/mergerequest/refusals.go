@@ -129,7 +129,7 @@ func (b *Book) isBarred(all []Request, refused Request, block, source objectstor
 }
 
 func builtOnRefusedError(refused Request, source objectstore.Hash) error {
-	next := fmt.Sprintf("To merge only the later work: aergo switch -c NAME %s, then: aergo cherry-pick %s..%s --careful, and open a request for that.\n"+
+	next := fmt.Sprintf("To merge only the later work: aergo switch -c NAME %s, then: aergo cherry-pick %s..%s, and open a request for that.\n"+
 		"To ask for all of it again, withdraw the open request if there is one, and open a new one.",
 		refused.Into, hashOf(refused.Source).Short(), source.Short())
 	return fault.New(fault.MergeRequestClosed, next, "the merge would bring the changes of merge request %d, which is refused", refused.Number)

@@ -125,12 +125,12 @@ func (v Review) IsAuthor(account objectstore.Account) bool {
 	return slices.Contains(v.Preview.Authors, account)
 }
 
-// preview computes the merge that is under review. If the target has changed a cell since somebody chose its value, a careful review has the
+// preview computes the merge that is under review. If the target has changed a cell since somebody chose its value, the review has the
 // conflicts again, so that they can be resolved anew.
 func (b *Book) preview(ctx context.Context, source, into string) (repo.MergeResult, error) {
-	o := repo.MergeOptions{Into: into, DryRun: true, NoFF: true, AsRequested: true, Careful: b.Careful}
+	o := repo.MergeOptions{Into: into, DryRun: true, NoFF: true, AsRequested: true}
 	asked, err := b.r.Merge(ctx, nil, source, o)
-	if !b.Careful || !fault.Is(err, fault.MergeRequestOutdated) {
+	if !fault.Is(err, fault.MergeRequestOutdated) {
 		return asked, err
 	}
 
@@ -187,7 +187,7 @@ func (b *Book) MayMerge(q Request, v Review, by objectstore.Account) error {
 	if err := cmp.Or(b.May(q, Merged, by), v.Problem, v.Waiting); err != nil {
 		return err
 	}
-	rebase := fmt.Sprintf("Ask %s to run on %s: aergo rebase %s --careful, and to push it. Then have it approved.", b.l.Called(q.Author), q.From, q.Into)
+	rebase := fmt.Sprintf("Ask %s to run on %s: aergo rebase %s, and to push it. Then have it approved.", b.l.Called(q.Author), q.From, q.Into)
 	if v.NeedsRebase() {
 		return fault.New(fault.ReplayDiffers, rebase,
 			"%s takes only approved blocks, and the edits of %s cannot be replayed there without a loss", q.Into, q.From)

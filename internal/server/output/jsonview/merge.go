@@ -34,8 +34,6 @@ type Merge struct {
 
 	OverwrittenUnknown string `json:"overwritten_unknown,omitempty"` // why this replica cannot list them
 
-	Losses int `json:"losses,omitempty"` // number of edits that overwrite a value or do not arrive; with --careful they are conflicts
-
 	TakenBack []Verdict `json:"taken_back,omitempty"` // calls that no longer count on the target, because the source has excluded them
 
 	Skipped []Call `json:"skipped,omitempty"` // calls that a cherry-pick has left out, because their meaning has changed
@@ -133,7 +131,7 @@ func MergeOf(m repo.MergeResult) Merge {
 		Kind: m.Kind, Block: ID(m.Block), Source: ID(m.Source), Target: ID(m.Target), Bases: IDs(m.Bases), Included: m.Included, Excluded: m.Excluded,
 		Verdicts: []Verdict{}, Part: ID(m.Part), Left: m.Left, Policy: m.Policy, Rows: m.Rows, Conflicts: Conflicts(m.Conflicts), Patch: ID(m.Patch),
 		Approved: Accounts(m.Approved), Missing: m.Missing, ShownTo: Accounts(m.Shown), Uncovers: m.Uncovered, Chosen: slicesx.Map(m.Chosen, ChoiceOf), Changes: Rows(m.Changes),
-		Losses: m.Losses, Void: Accounts(m.Void), Restarted: m.Restarted, NewRowids: m.NewRowids, ByCellBecause: m.ByCellBecause, SideEffects: slicesx.Map(m.SideEffects, sideEffectOf),
+		Void: Accounts(m.Void), Restarted: m.Restarted, NewRowids: m.NewRowids, ByCellBecause: m.ByCellBecause, SideEffects: slicesx.Map(m.SideEffects, sideEffectOf),
 	}
 	j.Schema = SchemaChanges(m.Schema)
 	for _, p := range m.Proposals {

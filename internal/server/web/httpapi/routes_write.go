@@ -83,7 +83,7 @@ func writeRoutes(api huma.API) {
 			Into     string        `json:"into,omitempty" doc:"target branch (default: main)"`
 			Kind     string        `json:"kind,omitempty" enum:"automatic,consistent" doc:"automatic replays transactions; consistent is a three-way merge by cell (default: the branch's merge policy)"`
 			Disclose bool          `json:"disclose,omitempty" doc:"merge even if this reveals the source branch or hidden data to accounts that cannot read it"`
-			Careful  bool          `json:"careful,omitempty" doc:"treat an edit that would overwrite a value of the target, or would not arrive, as a conflict"`
+			Unused   bool          `json:"careful,omitempty" doc:"has no effect, because every merge treats an edit that would be lost as a conflict"`
 			Choices  []MergeChoice `json:"choices,omitempty" doc:"resolutions for all conflicts"`
 			Message  string        `json:"message,omitempty" doc:"text that explains the merge; with it, the merge is never a fast-forward"`
 			Key      []byte        `json:"key" doc:"ed25519 public key of the signer (32 bytes, base64)"`
@@ -92,7 +92,6 @@ func writeRoutes(api huma.API) {
 		w := in.Body
 		what := repo.Merge{Source: w.Source, Choices: []request.Choice{}}
 		what.MergeOptions = repo.MergeOptions{Into: w.Into, Automatic: w.Kind == "automatic", Consistent: w.Kind == "consistent", Disclose: w.Disclose, NoFF: w.Message != ""}
-		what.Careful = w.Careful
 		for _, x := range w.Choices {
 			choice, err := mergechoice.Parse(c.view.Ledger(), w.Into, x.Path, x.Take, x.Value)
 			if err != nil {

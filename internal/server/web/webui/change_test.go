@@ -89,7 +89,7 @@ func TestRestatedMergeIsOneChange(t *testing.T) {
 		if isProtected { // it takes the edit from a side branch
 			s.change(sure(change.Protection(s.Ledger(), "main", ledger.Protection{})))
 		}
-		merged := sure(s.Merge(t.Context(), keyOf("alice"), "work", repo.MergeOptions{Careful: true}))
+		merged := sure(s.Merge(t.Context(), keyOf("alice"), "work", repo.MergeOptions{}))
 		if !isProtected && merged.Blocks < 2 {
 			t.Fatalf("the merge has only %d blocks", merged.Blocks)
 		}

@@ -47,7 +47,7 @@ func comparePage(v *visit) (page, error) {
 	}
 	c := Compare{Into: into, Source: source, Rows: []jsonview.Row{}}
 	kind := v.Asked("kind")
-	p, err := v.repo.Merge(v, nil, source, repo.MergeOptions{DryRun: true, Into: into, Automatic: kind == "automatic", Consistent: kind == "consistent", Careful: true})
+	p, err := v.repo.Merge(v, nil, source, repo.MergeOptions{DryRun: true, Into: into, Automatic: kind == "automatic", Consistent: kind == "consistent"})
 	if err != nil {
 		return page{}, err
 	}
@@ -131,7 +131,7 @@ func (v *visit) review(c *Compare, shown repo.MergeResult) (repo.MergeResult, er
 	}
 	m := shown
 	if len(approved)+missing+len(c.Requests) > 0 {
-		m, err = v.repo.Merge(v, nil, shown.Source.String(), repo.MergeOptions{DryRun: true, Into: c.Into, AsRequested: true, Careful: true})
+		m, err = v.repo.Merge(v, nil, shown.Source.String(), repo.MergeOptions{DryRun: true, Into: c.Into, AsRequested: true})
 		if err != nil && (fault.Of(err) == nil || fault.IsLocalFailure(err)) {
 			return shown, err
 		}

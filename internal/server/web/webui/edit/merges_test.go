@@ -47,7 +47,7 @@ func (o office) sides() input {
 
 // decision returns what the page of request 1 sends about its preview, together with more input.
 func (o office) decision(more input) input {
-	m, err := o.repo.Merge(o.Context(), nil, "draft", repo.MergeOptions{Into: "main", DryRun: true, NoFF: true, AsRequested: true, Careful: true})
+	m, err := o.repo.Merge(o.Context(), nil, "draft", repo.MergeOptions{Into: "main", DryRun: true, NoFF: true, AsRequested: true})
 	o.check(err)
 	return joined(o.sides(), input{"number": "1", "target": m.Target, "request": m.Request, "effect": m.Effect}, more)
 }

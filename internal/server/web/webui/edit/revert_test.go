@@ -61,7 +61,7 @@ func TestTheRevertOfAMergeLeavesItsNewColumn(t *testing.T) {
 	o.editsGrid("alice", "after", `[{"old": {"id": "2", "x": "b"}, "new": {"x": "B"}}]`)
 	o.editsGrid("alice", "before", `[{"old": {"id": "2", "x": "b"}, "new": {"x": "B"}}]`)
 	for _, into := range []string{"before", "after"} {
-		_, err := o.repo.Merge(t.Context(), ledgertest.Key("alice"), "main", repo.MergeOptions{Into: into, Careful: true})
+		_, err := o.repo.Merge(t.Context(), ledgertest.Key("alice"), "main", repo.MergeOptions{Into: into})
 		o.check(err)
 		o.has(into, allRows, "1A12 2B22 3c30")
 		o.has(into, "count(y)", "0")

@@ -53,7 +53,6 @@ func (o office) review() mergerequest.Review {
 	o.Helper()
 	book, err := mergerequest.Open(o.repo)
 	o.check(err)
-	book.Careful = true
 	q, err := book.Get(o.Context(), 1)
 	o.check(err)
 	review, err := book.Review(o.Context(), q)
