@@ -24,13 +24,11 @@ const (
 	Reader Role = "reader"
 	// Writer may also call the PUBLIC actions of contracts, and create branches.
 	Writer Role = "writer"
-	// Editor may also run INSERT, UPDATE and DELETE in plain databases, and in contracts that have only tables. A contract with actions
-	// decides by itself, as in "ROLE (clerk) MAY WRITE;". A grant or a revocation of this role takes effect on main. An older branch
-	// follows when you merge main into it. Until then a former Editor can write there, but that work cannot be merged into main.
+	// Editor may also run INSERT, UPDATE and DELETE in plain databases and in contracts that have only tables, and change stored files.
+	// A contract with actions decides by itself, as in "ROLE (clerk) MAY WRITE;". An older ledger needs [Options].Team first.
 	Editor Role = "editor"
-	// Admin may also change the tables of the team's plain databases, so that a device can run its migrations: see [Options].Team.
-	// An Admin can grant and revoke every role too, so give it only to devices that you trust. A ledger has room for 14 keys of admins,
-	// including the owner's.
+	// Admin may also change the schemas of those databases and contracts, so that a device can run its migrations. An Admin can grant
+	// and revoke every role too, so give it only to devices that you trust.
 	Admin Role = "admin"
 )
 
@@ -41,7 +39,7 @@ func (db *DB) Grant(ctx context.Context, publicKey string, role Role) error {
 }
 
 // Revoke removes a role that [DB.Grant] has given, and the roles that include it. So revoking Reader ends all access, and revoking
-// Editor leaves a Writer. Revoking Writer ends all access too, unless you have granted Reader. Clones keep what they have fetched.
+// Editor leaves a Reader. Revoking Writer ends all access too, unless you have granted Reader. Clones keep what they have fetched.
 // The roles of contracts stay, and apply again if the key becomes a Writer again, so revoke them separately.
 func (db *DB) Revoke(ctx context.Context, publicKey string, role Role) error {
 	return db.changeRole(ctx, publicKey, role, false)
@@ -72,6 +70,8 @@ func (db *DB) changeRole(ctx context.Context, publicKey string, role Role, grant
 	grant := dd.Grant{Role: dd.Role(role), Pattern: "*", Account: account}
 	var changes []dd.Change
 	switch {
+	case !grants && role == Editor:
+		changes, err = editorRevocations(state, grant)
 	case !grants:
 		changes, err = revocations(state, grant)
 	case role == Admin:
@@ -143,6 +143,25 @@ func revocations(state dd.State, of dd.Grant) ([]dd.Change, error) {
 		return nil, err
 	}
 	return slices.Concat(leaving, admins, editors, others), nil
+}
+
+// editorRevocations is revocations for the role Editor. It also ends the role Writer that came with it, as the command does.
+func editorRevocations(state dd.State, of dd.Grant) ([]dd.Change, error) {
+	of.Role = dd.Admin
+	changes, err := revocations(state, of)
+	if err != nil {
+		return nil, err
+	}
+	held, err := state.RolesOf(of.Account)
+	if err != nil {
+		return nil, err
+	}
+	if !roles.HasGrant(held, dd.EditorGrant(of.Account)) {
+		return changes, nil
+	}
+
+	remaining := slices.DeleteFunc(held, func(r dd.RoleRecord) bool { return r.Role == dd.Admin })
+	return append(changes, roles.EditorRevocations(remaining, of.Account)...), nil
 }
 
 // changeDirectory makes changes one by one, each of which the key can sign alone. It skips those that the directory has already.

@@ -7,19 +7,20 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/tool/roles"
+	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// Only the owner of a database changes its schema, and the owner never changes. So several keys can run migrations only on a database
-// of the team's account, for which the key of each admin signs.
-
-// addTeam adds the team's account, unless the ledger has it.
-func (db *DB) addTeam(ctx context.Context) error {
-	state, err := db.repo.Ledger().DD().Head()
-	if err != nil {
-		return err
+// bringToTeam makes an older ledger the team's. It needs no key and writes nothing if there is nothing to do.
+func (db *DB) bringToTeam(ctx context.Context) error {
+	var account objectstore.Account
+	if db.Key() != nil {
+		var err error
+		if account, err = db.repo.Ledger().AccountFor(db.Key()); err != nil {
+			return err
+		}
 	}
-	changes, err := state.MissingTeamAccount()
-	if err != nil || len(changes) == 0 {
+	plan, err := roles.PlanTeam(db.repo.Ledger(), account, nil)
+	if err != nil || plan.IsEmpty() {
 		return err
 	}
 
@@ -28,7 +29,8 @@ func (db *DB) addTeam(ctx context.Context) error {
 		return err
 	}
 	defer end()
-	return db.changeDirectory(ctx, changes)
+	_, err = plan.MoveTables(ctx, db.sending(), db.Key())
+	return err
 }
 
 // adminGrants returns the changes that make an account an editor and an admin. key is its public key, or nil if the caller has not given it.
@@ -55,8 +57,12 @@ func adminGrants(state dd.State, admin dd.Grant, key []byte) ([]dd.Change, error
 	return append(changes, identity, admin), nil
 }
 
-// checkRoomForAdmin fails if the team's account cannot take the key of another admin.
+// checkRoomForAdmin fails if the team holds accounts, and these cannot take the key of another admin.
 func checkRoomForAdmin(state dd.State, admin dd.Grant) error {
+	held, err := state.TeamAccounts()
+	if err != nil || len(held) == 0 {
+		return err
+	}
 	others, err := state.TeamKeys(admin.Account)
 	if err != nil || len(others) < dd.MaxTeamKeys {
 		return err

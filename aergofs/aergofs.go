@@ -1,5 +1,6 @@
 // Package aergofs has the files of a ledger by their paths. A file is a row of aergofs.file, whose bytes lie in the folder
-// .aergo/files. So branches, merges, history and rights of files are those of rows. To store a file:
+// .aergo/files. So branches, merges, history and rights of files are those of rows: editors change them, and
+// writers propose changes. To store a file:
 //
 //	err := aergofs.Start(ctx, r, key, "")
 //	// write the bytes to r.Files(), which gives their files.Info

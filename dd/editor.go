@@ -17,24 +17,15 @@ func (r RoleRecord) Shown() RoleRecord {
 	return r
 }
 
-// MissingTeamAccount returns the changes of NewTeamAccount, or none if the directory has that account. They precede each EditorGrant.
-// A team's ledger needs no such account.
-func (s State) MissingTeamAccount() ([]Change, error) {
-	if isTeams, err := s.IsTeams(); err != nil || isTeams {
-		return nil, err
+// CheckMayGrant fails for the role Editor, if it would allow nothing because the ledger is not the team's.
+func (s State) CheckMayGrant(role Role) error {
+	if role != Editor {
+		return nil
 	}
-	team, exists, err := s.Identity(TeamName)
-	if err != nil {
-		return nil, err
+	isTeams, err := s.IsTeams()
+	if err != nil || isTeams {
+		return err
 	}
-	if !exists {
-		return s.NewTeamAccount()
-	}
-
-	isHeld, err := s.IsHeldByTeam(team.Account)
-	if err != nil || isHeld {
-		return nil, err
-	}
-	return nil, fault.New(fault.StateConflict, "Grant the roles of each contract instead: aergo grant ROLE --contract C --to WHO",
-		"this ledger cannot have editors, because the name %s belongs to somebody else", TeamName)
+	return fault.New(fault.StateConflict, "An admin makes it the team's with: aergo share\nA Go program sets Options.Team.",
+		"nobody can become an editor, because this older ledger is not the team's yet")
 }

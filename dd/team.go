@@ -11,13 +11,13 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
-// The owner of a contract never changes, but its keys can. So tables belong to a team through accounts that the team holds: each admin can sign
-// for such an account with their own key. These are the account TeamName, and the accounts that people have handed over.
+// The owner of a contract never changes, but its keys can. So the admins take over the contracts of a person who has left by holding that
+// account: each of them can sign for it with their own key. In an older ledger they may also hold the account TeamName.
 //
 // All of this is a convention. Verifiers see only ordinary identities, keys and grants.
 
 const (
-	// TeamName is the name of the account that owns the tables which admins make.
+	// TeamName is the name of the account that owns the admins' tables in an older ledger. It also begins the patterns of the team's grants.
 	TeamName = "the-team"
 	// editorPattern is the pattern of EditorGrant. No branch is meant.
 	editorPattern = "the-team/editors"
@@ -25,7 +25,7 @@ const (
 	MaxTeamKeys = 14
 )
 
-// EditorGrant returns the grant which says that an account may edit the team's tables. The owners of the tables follow it with their own roles.
+// EditorGrant returns the grant which says that an account may edit the team's tables.
 func EditorGrant(account object.Account) Grant {
 	return Grant{Role: Producer, Pattern: editorPattern, Account: account}
 }
@@ -136,20 +136,6 @@ func (s State) TeamChanges(except ...object.Account) (changes []Change, err erro
 		}
 	}
 	return changes, nil
-}
-
-// NewTeamAccount returns the changes that add the account TeamName.
-func (s State) NewTeamAccount() ([]Change, error) {
-	keys, err := s.TeamKeys()
-	if err != nil {
-		return nil, err
-	}
-	d, err := teamDescriptor(keys)
-	if err != nil {
-		return nil, err
-	}
-	account := object.Account(sign.AccountOf(d))
-	return []Change{AddIdentity{Name: TeamName, Descriptor: d.Bytes()}, Grant{Role: Writer, Pattern: "*", Account: account}}, nil
 }
 
 func teamDescriptor(keys [][]byte) (sign.Descriptor, error) {

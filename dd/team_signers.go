@@ -98,35 +98,3 @@ func (s State) completeForTeam(d sign.Descriptor, purpose sign.Purpose, id objec
 	common := both[1]
 	return []Signature{holder, {Account: holder.Account, Scheme: common.Scheme, Key: common.Key, Bytes: common.Bytes}}, nil
 }
-
-// Editors returns the accounts that may edit the team's tables: the admins, and those with an EditorGrant. It leaves out the accounts
-// that are revoked, or that the team holds.
-func (s State) Editors() ([]object.Account, error) {
-	candidates, err := s.Admins()
-	if err != nil {
-		return nil, err
-	}
-	err = scan(s, []any{"role", string(Producer), editorPattern}, func(r RoleRecord) error {
-		candidates = append(candidates, r.Account)
-		return nil
-	})
-	if err != nil {
-		return nil, err
-	}
-
-	var editors []object.Account
-	for _, account := range candidates {
-		_, isRevoked, err := s.Revoked(account, nil)
-		if err != nil {
-			return nil, err
-		}
-		isHeld, err := s.IsHeldByTeam(account)
-		if err != nil {
-			return nil, err
-		}
-		if !isRevoked && !isHeld {
-			editors = append(editors, account)
-		}
-	}
-	return editors, nil
-}

@@ -4,7 +4,9 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
+	"github.com/aergo-git/aergo-git/objectstore/object"
 )
 
 // TestAdminsSignForTheTeam: each admin signs alone for the team's account, and still for their own.
@@ -12,7 +14,7 @@ func TestAdminsSignForTheTeam(t *testing.T) {
 	w := newWorld(t)
 	bobIsAdmin := Grant{Role: Admin, Pattern: "*", Account: account("bob")}
 	w.ok(w.do("alice", AddIdentity{Name: "bob", Descriptor: descriptor("bob").Bytes()}))
-	for _, c := range must(w.head().NewTeamAccount()) {
+	for _, c := range heldAccount(w.head()) {
 		w.ok(w.do("alice", c))
 	}
 	team := must(w.head().TeamAccounts())[0]
@@ -58,7 +60,7 @@ func TestTheOwnerHandsOver(t *testing.T) {
 // TestOneHolderCompletesASeal: the signature of an admin is enough, and the one that everybody can make is not.
 func TestOneHolderCompletesASeal(t *testing.T) {
 	w := newWorld(t)
-	for _, c := range must(w.head().NewTeamAccount()) {
+	for _, c := range heldAccount(w.head()) {
 		w.ok(w.do("alice", c))
 	}
 	state := w.head()
@@ -74,4 +76,11 @@ func TestOneHolderCompletesASeal(t *testing.T) {
 	if got := must(state.Collect(team, purpose, id, onlyCommon)); got.Seal != nil {
 		t.Error("the common key has made a seal alone")
 	}
+}
+
+// heldAccount returns the changes that add an account which the admins hold.
+func heldAccount(s State) []Change {
+	d := must(teamDescriptor(must(s.TeamKeys())))
+	account := object.Account(sign.AccountOf(d))
+	return []Change{AddIdentity{Name: TeamName, Descriptor: d.Bytes()}, Grant{Role: Writer, Pattern: "*", Account: account}}
 }

@@ -34,7 +34,19 @@ func (r *Ledger) ProposedTo(state objectstore.Hash, q sqlcontract.Request) (obje
 	case sqlcontract.KindPatch:
 		may, err = r.Authority().MayRevert(state, q.Args, q.Account)
 	}
-	if may || err != nil {
+	if err != nil {
+		return "", err
+	}
+	if !may {
+		return owner, nil
+	}
+
+	directory, err := r.directory.Head()
+	if err != nil {
+		return "", err
+	}
+	isBarred, err := barsFromOpenFiles(directory, rights.Contract(), q.Account)
+	if err != nil || !isBarred {
 		return "", err
 	}
 	return owner, nil

@@ -13,7 +13,7 @@ import (
 // the right. This file has that rule.
 
 // SigningAccount returns the account that signs a transaction for which q.Account asks in a state. It is the owner of the contract, if
-// the person lacks the right and can sign for that owner. A new team table gets the team as its owner. Otherwise it is q.Account.
+// the person lacks the right and can sign for that owner. Otherwise it is q.Account.
 func (r *Ledger) SigningAccount(state objectstore.Hash, q sqlcontract.Request) (objectstore.Account, error) {
 	directory, err := r.DD().Head()
 	if err != nil {
@@ -40,11 +40,7 @@ func (r *Ledger) neededOwner(state objectstore.Hash, q sqlcontract.Request) (obj
 		return r.neededGrantor(state, q)
 	}
 	isNew, err := r.MakesTeamTable(state, q)
-	if err != nil {
-		return "", err
-	}
-	isTeams, err := r.IsTeams()
-	if err != nil || isNew && isTeams {
+	if err != nil || isNew {
 		return "", err
 	}
 
@@ -57,9 +53,6 @@ func (r *Ledger) neededOwner(state objectstore.Hash, q sqlcontract.Request) (obj
 		if owner := ownerOfRules(contracts, q.Contract); owner != "" && !exists {
 			return owner, nil
 		}
-	}
-	if isNew {
-		return r.TeamAccount()
 	}
 	return r.ProposedTo(state, q)
 }

@@ -10,14 +10,17 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// IsOfFormerEditor reports whether a call relies on the role editor of a shared contract, although a directory no longer lists its
-// account as an editor. The engine admits such a call until the contract's owner has revoked the role too, and always on older branches.
+// LacksEditorRole reports whether a call needs an editor, although a directory does not list its account as one. The engine admits such
+// a call if it relies on a copied role, or if it changes stored files that are open to all. A merge by cell may also bring its rows.
 //
 // target is the state on which the call is to land. source is a state of the branch on which it has succeeded, or zero for a new call.
 // The contract's owner, and an account to which the owner has granted the role directly, do not depend on the directory.
-func (r *Ledger) IsOfFormerEditor(directory dd.State, h sqlcontract.Header, target, source objectstore.Hash) (bool, error) {
+func (r *Ledger) LacksEditorRole(directory dd.State, h sqlcontract.Header, target, source objectstore.Hash) (bool, error) {
 	if h.Kind != sqlcontract.KindCall || sqlcontract.IsSystem(h.Contract) {
 		return false, nil
+	}
+	if isRefused, err := r.changesOpenFiles(directory, h, target, source); err != nil || isRefused {
+		return isRefused, err
 	}
 	isFormer, isTeams, err := r.isOfFormerTeamEditor(directory, h, target, source)
 	if err != nil || isTeams {
@@ -44,7 +47,7 @@ func (r *Ledger) IsOfFormerEditor(directory dd.State, h sqlcontract.Header, targ
 	return r.needsTeamGrant(source, team, h)
 }
 
-// isOfFormerTeamEditor is IsOfFormerEditor if the contract is the team's. The engine refuses a new call by itself, but a merge by cell
+// isOfFormerTeamEditor is LacksEditorRole if the contract is the team's. The engine refuses a new call by itself, but a merge by cell
 // would bring the rows of an older one.
 func (r *Ledger) isOfFormerTeamEditor(directory dd.State, h sqlcontract.Header, target, source objectstore.Hash) (isFormer, isTeams bool, err error) {
 	if isTeams, err := directory.IsTeams(); err != nil || !isTeams {
@@ -111,8 +114,7 @@ func (r *Ledger) needsTeamGrant(state objectstore.Hash, team objectstore.Account
 	if isMarked {
 		delete(held, importactions.Editor)
 	}
-	editors := teamEditors{team: team, roles: roles}
-	followsTeam := isMarked || editors.isShared(c, owner)
+	followsTeam := isMarked || roles[h.Contract].wasShared(c, owner, team)
 	return followsTeam && needsEditorRole(c, h.Action, held), nil
 }
 

@@ -25,6 +25,7 @@ type Joining struct {
 	Contract     string
 	Owner        objectstore.Account
 	NeedsConsent bool // of its owner, because it has rules of its own
+	NeedsOwner   bool // the engine accepts only the signature of its owner
 
 	// Keeps are the grants that keep rights which would lapse: those of an owner who is a writer but no editor, and of accounts to which
 	// the owner has granted the role editor.
@@ -68,8 +69,8 @@ func (r *Ledger) OutsideTeam(state objectstore.Hash) (list []Joining, err error)
 }
 
 // JoiningFor returns the contracts of main that a person gives to the team: those without rules of their own, and those that consents
-// names. It fails if one of these, or of the contracts that wanted names, cannot join.
-func (r *Ledger) JoiningFor(person objectstore.Account, wanted, consents []string) (list []Joining, err error) {
+// names. It fails if a named one cannot join.
+func (r *Ledger) JoiningFor(person objectstore.Account, consents []string) (list []Joining, err error) {
 	state, err := r.StateOf(string(branch.Main))
 	if err != nil {
 		return nil, err
@@ -85,8 +86,8 @@ func (r *Ledger) JoiningFor(person objectstore.Account, wanted, consents []strin
 	isAdmin := dd.Decide(directory, dd.Question{Account: person, Right: dd.RightAdmin, Name: "*"}) == nil
 
 	for _, j := range outside {
-		refusal := r.checkMayJoin(j, person, isAdmin, slices.Contains(consents, j.Contract))
-		isNamed := slices.Contains(wanted, j.Contract) || slices.Contains(consents, j.Contract)
+		isNamed := slices.Contains(consents, j.Contract)
+		refusal := r.checkMayJoin(j, person, isAdmin, isNamed)
 		if refusal != nil && (isNamed || fault.Of(refusal) == nil) {
 			return nil, refusal
 		}
@@ -94,7 +95,7 @@ func (r *Ledger) JoiningFor(person objectstore.Account, wanted, consents []strin
 			list = append(list, j)
 		}
 	}
-	for _, name := range slices.Concat(wanted, consents) {
+	for _, name := range consents {
 		if slices.ContainsFunc(outside, func(j Joining) bool { return j.Contract == name }) {
 			continue
 		}
@@ -107,19 +108,19 @@ func (r *Ledger) JoiningFor(person objectstore.Account, wanted, consents []strin
 
 // checkMayJoin says why a person cannot give a contract to the team.
 func (r *Ledger) checkMayJoin(j Joining, person objectstore.Account, isAdmin, consents bool) error {
-	if !j.NeedsConsent {
+	if !j.NeedsOwner {
 		if isAdmin {
 			return nil
 		}
-		return fault.New(fault.PermissionDenied, "Ask an admin for: aergo share --team", "only an admin can give %s to the team", j.Contract)
+		return fault.New(fault.PermissionDenied, "Ask an admin for: aergo share", "only an admin can give %s to the team", j.Contract)
 	}
 
 	signsForOwner, err := r.SignsFor(person, j.Owner)
 	switch {
 	case err != nil:
 		return err
-	case !signsForOwner || !consents:
-		return fault.New(fault.PermissionDenied, r.Approver(j.Owner)+" can consent: aergo share --team "+j.Contract,
+	case !signsForOwner || j.NeedsConsent && !consents:
+		return fault.New(fault.PermissionDenied, r.Approver(j.Owner)+" can consent: aergo share "+j.Contract,
 			"%s has rules of its own, so it joins the team only with the consent of its owner", j.Contract)
 	case len(j.Keeps) > 0 && !isAdmin:
 		grant := "aergo grant editor --to " + r.Called(j.Keeps[0].Account)
@@ -147,12 +148,13 @@ func (r *Ledger) checkIsTeams(state objectstore.Hash, name string) error {
 func (held contractRoles) isTeams() bool { return held[sqlcontract.TeamHolder][sqlcontract.TeamRole] }
 
 func (r *Ledger) planJoining(c *sqlcontract.Contract, owner objectstore.Account, held contractRoles) (Joining, error) {
-	j := Joining{Contract: c.Name, Owner: owner, NeedsConsent: sqlcontract.HasOwnRules(c), Changes: []RoleChange{joinGrant}}
+	j := Joining{Contract: c.Name, Owner: owner, Changes: []RoleChange{joinGrant}}
+	j.NeedsConsent, j.NeedsOwner = hasOwnRules(c), sqlcontract.HasOwnRules(c)
 	directory, err := r.directory.Head()
 	if err != nil {
 		return j, err
 	}
-	if !j.NeedsConsent {
+	if !j.NeedsOwner {
 		j.Source = sourceForEditors(c)
 		if err := j.keep(directory, dd.Admin, owner); err != nil {
 			return j, err
@@ -220,7 +222,7 @@ func (r *Ledger) joinsTeam(state objectstore.Hash, q sqlcontract.Request) (bool,
 	if err != nil {
 		return false, err
 	}
-	return !sqlcontract.HasOwnRules(c), nil
+	return !hasOwnRules(c), nil
 }
 
 // isAccount tells an account from a contract, which can hold roles too.

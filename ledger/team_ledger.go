@@ -46,15 +46,6 @@ func (r *Ledger) IsTeams() (bool, error) {
 	return directory.IsTeams()
 }
 
-// HasEditors reports whether new tables are for the team's editors: the ledger is a team's, or has the team's account.
-func (r *Ledger) HasEditors() (bool, error) {
-	if isTeams, err := r.IsTeams(); err != nil || isTeams {
-		return isTeams, err
-	}
-	team, err := r.TeamAccount()
-	return team != "", err
-}
-
 // Authority answers questions about the rights in contracts by the newest directory.
 func (r *Ledger) Authority() sqlcontract.Authority { return r.engine.Under(r.Standing) }
 

@@ -11,9 +11,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A shared contract keeps the role of a former editor until its owner revokes it. So the producer of a registered branch asks the
-// directory, and refuses what relies on such a role: new calls, and calls that a merge brings without adopting them. It cannot exclude
-// the latter, because verifiers would reach another verdict. Unregistered branches keep that work, so that somebody can adopt it.
+// The engine admits some calls of people who are no editors, see ledger.Ledger.LacksEditorRole. So the producer of a registered branch asks
+// the directory, and refuses them: new calls, and calls that a merge brings without adopting them. It cannot exclude the latter, because
+// verifiers would reach another verdict. Unregistered branches keep that work, so that somebody can adopt it.
 
 const formerEditorReason = "the account is no longer an editor"
 
@@ -23,8 +23,8 @@ func (d *draft) refusesFormerEditors() (bool, error) {
 	return isRegistered, err
 }
 
-// isOfFormerEditor is ledger.Ledger.IsOfFormerEditor for the draft. source is a block, or zero.
-func (d *draft) isOfFormerEditor(h sqlcontract.Header, source objectstore.Hash) (bool, error) {
+// lacksEditorRole is ledger.Ledger.LacksEditorRole for the draft. source is a block, or zero.
+func (d *draft) lacksEditorRole(h sqlcontract.Header, source objectstore.Hash) (bool, error) {
 	l := d.r.ledger
 	directory, err := l.DD().At(d.Directory())
 	if err != nil {
@@ -36,12 +36,15 @@ func (d *draft) isOfFormerEditor(h sqlcontract.Header, source objectstore.Hash) 
 			return false, err
 		}
 	}
-	return l.IsOfFormerEditor(directory, h, d.Parent().State, from.State)
+	return l.LacksEditorRole(directory, h, d.Parent().State, from.State)
 }
 
-// checkStillEditor fails if a new transaction relies on the role of a former editor.
+// checkStillEditor fails if a new transaction needs the role editor, which its account lacks. A proposal needs an approval instead.
 func (d *draft) checkStillEditor(h sqlcontract.Header) error {
-	isFormer, err := d.isOfFormerEditor(h, objectstore.Hash{})
+	if h.ProposedTo() != "" {
+		return nil
+	}
+	isFormer, err := d.lacksEditorRole(h, objectstore.Hash{})
 	if err != nil || !isFormer {
 		return err
 	}
@@ -50,8 +53,8 @@ func (d *draft) checkStillEditor(h sqlcontract.Header) error {
 		return err
 	}
 	who := d.r.ledger.Called(h.Account)
-	return fault.New(fault.CallerNotAllowed, "An admin can give the role back: aergo grant editor --to "+who,
-		"%s is no longer an editor, and may not write %s", who, h.Contract)
+	next := "An admin can grant the role: aergo grant editor --to " + who + "\nA writer can also propose the change on a branch: aergo switch -c NAME"
+	return fault.New(fault.CallerNotAllowed, next, "%s is not an editor, and may not write %s", who, h.Contract)
 }
 
 // needsEditorsAdoption reports whether a transaction of a source is a former editor's, so that the draft can bring it only by adopting it.
@@ -61,7 +64,7 @@ func (d *draft) needsEditorsAdoption(t sqlcontract.Transaction, source objectsto
 	if err != nil || h.ProposedTo() != "" {
 		return false, err
 	}
-	isFormer, err := d.isOfFormerEditor(h, source)
+	isFormer, err := d.lacksEditorRole(h, source)
 	if err != nil || !isFormer || d.finalTarget().Name == branch.Main {
 		return isFormer, err
 	}
@@ -76,10 +79,6 @@ func (d *draft) needsEditorsAdoption(t sqlcontract.Transaction, source objectsto
 
 // guardsEditors reports whether a merge has to look for the work of former editors, to refuse it or to adopt it.
 func (d *draft) guardsEditors(adopts bool) (bool, error) {
-	hasEditors, err := d.r.ledger.HasEditors()
-	if err != nil || !hasEditors {
-		return false, err
-	}
 	if adopts {
 		return true, nil
 	}
@@ -178,7 +177,7 @@ func (d *draft) formerEditorError(h sqlcontract.Header, source objectstore.Hash)
 	} else {
 		next += fmt.Sprintf(": aergo merge %s --into %s --automatic --adopt", source.Short(), d.finalTarget().Name)
 	}
-	return fault.New(fault.CallerNotAllowed, next, "the source has changes of %s by %s, who is no longer an editor",
+	return fault.New(fault.CallerNotAllowed, next, "the source has changes of %s by %s, who is not an editor",
 		h.Contract, d.r.ledger.Called(h.Account))
 }
 
@@ -188,7 +187,7 @@ func (d *draft) stillAcceptable(proposals []ledger.Body, approver objectstore.Ac
 	for _, t := range proposals {
 		asApprover := t.Header
 		asApprover.Account = approver
-		isFormer, err := d.isOfFormerEditor(asApprover, objectstore.Hash{})
+		isFormer, err := d.lacksEditorRole(asApprover, objectstore.Hash{})
 		if err != nil {
 			return nil, err
 		}

@@ -43,6 +43,7 @@ type commitOf struct {
 	isOnPresent bool // its row changes were made on the rows of Present, see viewSettings.triesOnPresent
 
 	members       func(emit func(Call) error) error  // of a group
+	hasOneMember  bool                               // it is a group only for the grant that gives a new contract to the team
 	size          int                                // of its row changes, roughly
 	unchanged     func(state objectstore.Hash) error // may refuse the state before it; nil for most single calls
 	tried         func(outcome)                      // gets the outcome of a member; it may be nil
@@ -59,6 +60,9 @@ func onAnyState(objectstore.Hash) error { return nil }
 
 // IsGroup reports whether the call stands for several transactions. Only Repository.Call can run it.
 func (c Call) IsGroup() bool { return c.members != nil }
+
+// IsSplit reports whether the change that the caller has asked for is signed in several parts.
+func (c Call) IsSplit() bool { return c.IsGroup() && !c.hasOneMember }
 
 // Size returns roughly how many bytes a group adds to the ledger.
 func (c Call) Size() int { return c.size }
@@ -197,7 +201,7 @@ type group struct {
 	call   Call
 	rows   uint64 // that the present block has changed
 	result Result
-	grants []Call // for the editors of the team tables that it has made
+	grants []Call // give the team the tables that it has made
 
 	// A group for another producer is only tried here, in one session.
 	isTrial, queues bool
@@ -251,13 +255,20 @@ func (g *group) add(ctx context.Context, member Call) error {
 
 	before := g.result.Receipt
 	g.result, g.rows = out.result, g.rows+out.result.Receipt.Changed
-	_, rows := g.Session().Last()
-	if g.result.Receipt.Gas += before.Gas; member.kind == sqlcontract.KindDeploy {
-		rows = nil
-	}
-	g.result.Receipt.Changed = before.Changed + uint64(slicesx.Sum(rows, func(c sqlcontract.RowChange) int { return ledger.Rank(!c.Derived()) }))
+	g.result.Receipt.Gas += before.Gas
+	g.result.Receipt.Changed = before.Changed + g.rowsChangedBy(member)
 	progress.Report(ctx, int(g.result.Receipt.Changed))
 	return g.noteTeamTable(member)
+}
+
+// rowsChangedBy counts the rows of the user's tables that the member which has just run has changed.
+func (g *group) rowsChangedBy(member Call) uint64 {
+	isSignedRows := member.kind == sqlcontract.KindDeploy || member.Args[sqlcontract.RowsArg] != nil
+	if isSignedRows { // the session also has the rows that store a contract, or the layout of a plain database
+		return uint64(ledger.SignedRows(member.Args))
+	}
+	_, rows := g.Session().Last()
+	return uint64(slicesx.Sum(rows, func(c sqlcontract.RowChange) int { return ledger.Rank(!c.Derived()) }))
 }
 
 // run signs and runs a member.

@@ -122,7 +122,7 @@ func checkMayTrack(l *ledger.Ledger, account objectstore.Account) error {
 		return err
 	}
 	if !isTeams || len(l.Origins()) == 0 {
-		return fault.New(fault.NotForOrigin, "In a private branch, run first: aergo share --team", "this ledger is not a private branch that belongs to a team")
+		return fault.New(fault.NotForOrigin, "In a private branch, run first: aergo share", "this ledger is not a private branch that belongs to a team")
 	}
 	state, err := l.DD().Head()
 	if err != nil {

@@ -230,8 +230,8 @@ func (p Plain) Call(c *plaindb.Comparison, owner *txlock.Owner, signed func(id o
 	if err != nil {
 		return call, false, err
 	}
-	if !fits || isNewTeamTable { // a group also grants the role of the editors
-		call.Args = nil
+	if !fits || isNewTeamTable { // a group also gives the database to the team
+		call.Args, call.hasOneMember = nil, fits
 		if c.HasDatabase() {
 			call.size, err = c.FileSize()
 		}

@@ -7,8 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -80,6 +82,46 @@ func Renew(ctx context.Context, dir string, key crypto.Signer, from From, o Opti
 	return renewed, did, err
 }
 
+// PullsByRenewing reports whether a private branch gets the changes of its origin by [Renew], and not by [Repository.TrackOrigin]. That
+// brings only the team's contracts, so Renew is preferred if the branch has inherited another one, and would lose nothing. The contracts
+// in except do not count.
+func (r *Repository) PullsByRenewing(except ...string) (bool, error) {
+	l := r.live().ledger
+	isTeams, err := l.IsTeams()
+	if err != nil || !isTeams {
+		return true, err
+	}
+	err = renewable(l)
+	if fault.Is(err, fault.OriginsTooDeep) {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	began := l.Parts()[1].Newest
+	tracked, err := lastTracked(l)
+	if err != nil || tracked != began { // Renew would run the merged changes of the origin a second time
+		return false, err
+	}
+
+	fork, err := l.History().Read(began)
+	if err != nil {
+		return false, err
+	}
+	contracts, err := l.Engine().Contracts(fork.State)
+	if err != nil {
+		return false, err
+	}
+	isLeftOut := func(name string) bool { return sqlcontract.IsSystem(name) || slices.Contains(except, name) }
+	inherited := slices.DeleteFunc(slices.Collect(maps.Keys(contracts)), isLeftOut)
+	main, err := l.StateOf(string(branch.Main))
+	if err != nil {
+		return false, err
+	}
+	areTeams, err := l.Engine().AreGivenToTeam(main, inherited...)
+	return !areTeams, err
+}
+
 // replaceStore makes the folder next the store of the repository in dir, and keeps the old store. After an
 // error the repository has the old store.
 func replaceStore(dir, next string) error {
@@ -135,7 +177,7 @@ func renewable(l *ledger.Ledger) error {
 	if len(branches) > 1 || changes > 0 {
 		return fault.New(fault.OriginsTooDeep,
 			"This command recreates the private branch (a forked ledger) and keeps neither other branches nor changes of rights. "+
-				"To merge the changes of the origin instead, run first: aergo share --team\n"+
+				"To merge the changes of the origin's tables instead, run first: aergo share\n"+
 				"Or make another private branch: aergo init NAME --origin PATH",
 			"this private branch has %d branches and %d changes of its directory, which would be lost", len(branches), changes)
 	}

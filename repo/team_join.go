@@ -11,7 +11,54 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// This file is the part of UpdateTeam that gives contracts to the team of a team's ledger.
+// This file is the part of UpdateTeam that gives a ledger and its contracts to the team.
+
+// makeLedgerTeams makes the changes of the directory that an older ledger lacks.
+func (u *teamUpdater) makeLedgerTeams(ctx context.Context) error {
+	directory, err := u.r.ledger.DD().Head()
+	if err != nil {
+		return err
+	}
+	changes, err := directory.MissingForTeam()
+	if err != nil {
+		return err
+	}
+	for _, c := range changes {
+		if err := u.changeDirectory(ctx, c, u.account); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// revokeCopiedRoles revokes the copied roles of the contracts on main for whose owners the key signs.
+func (u *teamUpdater) revokeCopiedRoles(ctx context.Context) error {
+	present, err := u.r.Present(ctx, string(branch.Main))
+	if err != nil {
+		return err
+	}
+	state, err := present.ledger.StateOf(string(branch.Main))
+	if err != nil {
+		return err
+	}
+	copied, err := present.ledger.CopiedRolesIn(state)
+	if err != nil {
+		return err
+	}
+
+	var unit tableChanges
+	for _, c := range copied {
+		signs, err := present.ledger.SignsFor(u.account, c.Owner)
+		if err != nil {
+			return err
+		}
+		if signs {
+			unit.add(c.Contract, roleCalls(c.Contract, c.Revocations)...)
+		}
+	}
+	u.done.Updated, err = u.commit(ctx, unit)
+	return err
+}
 
 // joinTables gives the team the contracts of main that have no rules of their own, and those for which the options have a consent.
 func (u *teamUpdater) joinTables(ctx context.Context) error {
@@ -19,7 +66,7 @@ func (u *teamUpdater) joinTables(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	joining, err := present.ledger.JoiningFor(u.account, u.options.Share, u.options.Consents)
+	joining, err := present.ledger.JoiningFor(u.account, u.options.Consents)
 	if err != nil {
 		return err
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// The first deploy of a team table is followed by the grants for the team's editors, in the same unit.
+// The first deploy of a team table is followed by the grant that gives it to the team, in the same unit.
 
 // groupIfTeamTable returns a call as a group, if it makes a team table after a state. Otherwise it returns the call.
 func groupIfTeamTable(l *ledger.Ledger, state objectstore.Hash, c Call) (Call, error) {
@@ -19,7 +19,7 @@ func groupIfTeamTable(l *ledger.Ledger, state objectstore.Hash, c Call) (Call, e
 
 	c.tried = func(outcome) {} // so its refusal is reported as that of a single deploy
 	members := func(emit func(Call) error) error { return emit(c) }
-	group := commitOf{owner: c.owner, members: members, unchanged: onAnyState}
+	group := commitOf{owner: c.owner, members: members, hasOneMember: true, unchanged: onAnyState}
 	return Call{Contract: c.Contract, Action: sqlcontract.RowChanges, Branch: c.Branch, commitOf: group}, nil
 }
 
@@ -65,7 +65,7 @@ func (s *signer) firstGrants(q sqlcontract.Request) ([]Call, error) {
 	}
 	s.noteNewOwner(q)
 
-	changes, err := s.r.ledger.FirstGrants(s.state, q.Contract, q.Account)
+	changes, err := s.r.ledger.FirstGrants(q.Contract, q.Account)
 	return roleCalls(q.Contract, changes), err
 }
 

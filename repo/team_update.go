@@ -7,7 +7,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -17,32 +16,24 @@ import (
 
 // TeamOptions are the options of [Repository.UpdateTeam].
 type TeamOptions struct {
-	// Share names contracts that are to become team tables. ShareAll means all for which the key can sign, and that have no rules of
-	// their own.
-	Share    []string
+	// ShareAll brings an older ledger along. It makes the ledger the team's, which takes an admin and cannot be undone. It also revokes
+	// the roles that were copied from the directory into those contracts of the key's account which do not join the team.
 	ShareAll bool
-	// Consents names contracts of the key's account that have rules of their own. In a team's ledger, they become the team's too.
+	// Consents names contracts of the key's account that have rules of their own. They become the team's too.
 	Consents []string
-	// Invited get their roles before they join.
-	Invited []ledger.Invitee
 }
 
-// TeamUpdate says what [Repository.UpdateTeam] has done, and what is left to others.
+// TeamUpdate says what [Repository.UpdateTeam] has done.
 type TeamUpdate struct {
-	Shared  []string              // contracts that have become team tables
-	Updated []string              // other contracts whose roles have changed
-	Rekeyed []objectstore.Account // accounts of the team that have got the admins' present keys
+	Shared  []string              // contracts that have become the team's
+	Updated []string              // other contracts, whose copied roles are revoked
+	Rekeyed []objectstore.Account // held accounts that have got the admins' present keys
 	Queued  bool                  // some of this waits for a push
-
-	Waiting  []ledger.TeamTable // their roles must be changed by their owners
-	Unshared []ledger.TeamTable // they could be shared
 }
 
-// UpdateTeam brings what the team holds in line with the directory, as far as the key can sign for it: the keys of the team's accounts,
-// and the role editor of the team's tables on main. If the key's account has brought the team's account, UpdateTeam also shares its own
-// older contracts that have no rules. It writes nothing if there is nothing to do.
-//
-// In a team's ledger, an admin's key gives the team each contract on main that has no rules of its own.
+// UpdateTeam brings what the team holds in line with the directory, as far as the key can sign for it. An admin's key renews the keys
+// of the held accounts, and gives the team each contract on main that has no rules of its own. It writes nothing if there is nothing
+// to do.
 func (r *Repository) UpdateTeam(ctx context.Context, key crypto.Signer, o TeamOptions) (TeamUpdate, error) {
 	r = r.live()
 	main := string(branch.Main)
@@ -58,15 +49,22 @@ func (r *Repository) UpdateTeam(ctx context.Context, key crypto.Signer, o TeamOp
 	if err := u.updateKeys(ctx); err != nil { // first, because this key may be a new one
 		return u.done, err
 	}
-	if u.isTeams, err = r.ledger.IsTeams(); err != nil {
-		return u.done, err
-	}
-	if u.isTeams {
-		if err := u.joinTables(ctx); err != nil {
+	if o.ShareAll {
+		if err := u.makeLedgerTeams(ctx); err != nil {
 			return u.done, err
 		}
 	}
-	err = u.updateTables(ctx)
+	isTeams, err := r.ledger.IsTeams()
+	if err != nil || !isTeams {
+		return u.done, err
+	}
+
+	if err := u.joinTables(ctx); err != nil {
+		return u.done, err
+	}
+	if o.ShareAll {
+		err = u.revokeCopiedRoles(ctx)
+	}
 	return u.done, err
 }
 
@@ -76,7 +74,6 @@ type teamUpdater struct {
 	key     crypto.Signer
 	account objectstore.Account
 	options TeamOptions
-	isTeams bool // the ledger is a team's
 	done    TeamUpdate
 }
 
@@ -135,6 +132,9 @@ func (u *teamUpdater) changeDirectory(ctx context.Context, c dd.Change, as objec
 	if err != nil {
 		return err
 	}
+	if !st.Ready {
+		return st.Whole(u.r.ledger)
+	}
 	answers, err := u.r.Deliver(ctx, u.key, nil, st.Request)
 	if err != nil {
 		return err
@@ -150,45 +150,6 @@ func hasPendingKeys(l *ledger.Ledger, account objectstore.Account) (bool, error)
 		c, setsKeys := st.Change.Change.(dd.SetKeys)
 		return setsKeys && c.Account == account && st.Ready && st.Problem == nil
 	}), err
-}
-
-// updateTables changes the roles of the team's tables, and then shares contracts. These are two units, because a branch that refuses
-// a deploy must still get the roles.
-func (u *teamUpdater) updateTables(ctx context.Context) error {
-	present, err := u.r.Present(ctx, string(branch.Main))
-	if err != nil {
-		return err
-	}
-	tables, err := u.readTables(present.ledger)
-	if err != nil {
-		return err
-	}
-
-	var updates, shares tableChanges
-	for _, t := range tables {
-		signs, err := present.ledger.SignsFor(u.account, t.Owner)
-		if err != nil {
-			return err
-		}
-		switch {
-		case u.isTeams && !sqlcontract.HasOwnRules(t.Contract): // it joins the team instead
-		case t.MayBeShared:
-			if err := u.planSharing(present.ledger, t, signs, &shares); err != nil {
-				return err
-			}
-		case len(t.Changes) > 0 && signs:
-			updates.add(t.Name, roleCalls(t.Name, t.Changes)...)
-		case len(t.Changes) > 0:
-			u.done.Waiting = append(u.done.Waiting, t)
-		}
-	}
-
-	if u.done.Updated, err = u.commit(ctx, updates); err != nil {
-		return err
-	}
-	shared, err := u.commit(ctx, shares)
-	u.done.Shared = append(u.done.Shared, shared...)
-	return err
 }
 
 // tableChanges has the transactions of one unit, and the contracts that they are for.
@@ -214,78 +175,6 @@ func (u *teamUpdater) commit(ctx context.Context, changes tableChanges) ([]strin
 	return changes.contracts, nil
 }
 
-// readTables returns the contracts of main. It fails if one that the options name cannot be shared.
-func (u *teamUpdater) readTables(l *ledger.Ledger) ([]ledger.TeamTable, error) {
-	team, err := l.TeamAccount()
-	if err != nil {
-		return nil, err
-	}
-	if team == "" && !u.isTeams && (u.options.ShareAll || len(u.options.Share) > 0) {
-		return nil, fault.New(fault.StateConflict, "An admin can make the first one: aergo grant editor --to WHO",
-			"this ledger has no editors with whom tables could be shared")
-	}
-	if team == "" {
-		return nil, nil
-	}
-	state, err := l.StateOf(string(branch.Main))
-	if err != nil {
-		return nil, err
-	}
-	tables, err := l.TeamTables(state, u.options.Invited...)
-	if err != nil || u.isTeams {
-		return tables, err
-	}
-
-	for _, name := range u.options.Share {
-		if err := u.checkShareable(tables, name); err != nil {
-			return nil, err
-		}
-	}
-	return tables, nil
-}
-
-func (u *teamUpdater) checkShareable(tables []ledger.TeamTable, name string) error {
-	i := slices.IndexFunc(tables, func(t ledger.TeamTable) bool { return t.Name == name })
-	if i < 0 {
-		return fault.New(fault.NotDeployed, "To list the contracts and tracked files: aergo status", "main has no contract %s", name)
-	}
-	t := tables[i]
-	if !t.IsShared && !t.MayBeShared {
-		return fault.New(fault.InvalidChoice, "Grant one of its own roles: aergo grant ROLE --contract "+name+" --to WHO",
-			"%s has actions or rules of its own, which decide who writes it", name)
-	}
-
-	signs, err := u.r.ledger.SignsFor(u.account, t.Owner)
-	if err != nil || signs {
-		return err
-	}
-	return fault.New(fault.PermissionDenied, "Ask "+u.r.ledger.Approver(t.Owner)+" for: aergo share "+name, "only the owner of %s can share it", name)
-}
-
-// planSharing adds the transactions that share a contract, if that is wanted. signs tells whether the key signs for its owner.
-func (u *teamUpdater) planSharing(l *ledger.Ledger, t ledger.TeamTable, signs bool, shares *tableChanges) error {
-	_, active, err := l.Contract(string(branch.Main), t.Name)
-	if err != nil {
-		return err
-	}
-	isOlderOwn, err := u.ownedBeforeTeam(active)
-	if err != nil {
-		return err
-	}
-	isWanted := u.options.ShareAll || slices.Contains(u.options.Share, t.Name) || isOlderOwn
-	if !isWanted || !signs {
-		u.done.Unshared = append(u.done.Unshared, t)
-		return nil
-	}
-
-	var calls []Call
-	if t.Source != "" {
-		calls = append(calls, deployShared(t.Name, t.Source, active))
-	}
-	shares.add(t.Name, append(calls, roleCalls(t.Name, t.Changes)...)...)
-	return nil
-}
-
 // deployShared returns the deploy of a source that differs from the active version only in what it allows editors.
 func deployShared(contract, source string, active ledger.ContractInfo) Call {
 	replaces := int64(active.Version)
@@ -293,27 +182,6 @@ func deployShared(contract, source string, active ledger.ContractInfo) Call {
 	deploy := Call{Contract: contract, Args: map[string]any{"source": source}, GasLimit: sqlcontract.MaxGas}
 	deploy.kind, deploy.deployOptions = sqlcontract.KindDeploy, []DeployOptions{{Replaces: &replaces}}
 	return deploy
-}
-
-// ownedBeforeTeam reports whether the key's account has brought the team's account, and had deployed a version of its own contract by then.
-func (u *teamUpdater) ownedBeforeTeam(c ledger.ContractInfo) (bool, error) {
-	if c.Owner != u.account {
-		return false, nil
-	}
-	directory, err := u.r.ledger.DD().Head()
-	if err != nil {
-		return false, err
-	}
-	team, _, err := directory.Identity(dd.TeamName)
-	if err != nil {
-		return false, err
-	}
-	roles, err := directory.RolesOf(team.Account)
-	if err != nil {
-		return false, err
-	}
-	hasBroughtTeam := slices.ContainsFunc(roles, func(r dd.RoleRecord) bool { return r.By == u.account })
-	return hasBroughtTeam && c.Created.UnixMilli() <= team.Added, nil
 }
 
 // unitOnMain returns the group of some calls.

@@ -62,29 +62,23 @@ func (c *plainConn) submit(call repo.Call) (repo.Result, error) {
 // schemaDeniedError says who may change the schema. Its text names the role, because migration tools show no hint.
 func (c *plainConn) schemaDeniedError(refusal error) error {
 	l := c.repo.Ledger()
-	_, database, err := l.Contract(c.rev, c.plain.name)
+	_, _, err := l.Contract(c.rev, c.plain.name)
 	if fault.Is(err, fault.NotDeployed) { // its first commit still waits in this clone
 		return refusal
 	}
 	if err != nil {
 		return errors.Join(refusal, err)
 	}
-	team, err := l.TeamAccount()
-	if err != nil {
-		return errors.Join(refusal, err)
-	}
-
 	isTeams, err := l.IsTeams()
 	if err != nil {
 		return errors.Join(refusal, err)
 	}
-	if database.Owner == team || isTeams {
-		return fault.New(fault.ContractOwnerChanged, "An admin can grant it: aergo grant admin --to WHO",
-			"this key needs the role admin to change the schema of %s", c.plain.name)
+
+	next := "An admin can grant it: aergo grant admin --to WHO"
+	if !isTeams {
+		next = "An admin first makes this older ledger the team's, with aergo share or Options.Team. Then: aergo grant admin --to WHO"
 	}
-	return fault.New(fault.ContractOwnerChanged, "Let the owner run the migration, and sync before you run it here. Or open this clone with the owner's key.",
-		"only %s can change the schema of %s, and no grant gives that right, because the team does not own this database",
-		l.Called(database.Owner), c.plain.name)
+	return fault.New(fault.ContractOwnerChanged, next, "this key needs the role admin to change the schema of %s", c.plain.name)
 }
 
 func (c *plainConn) run(ctx context.Context, query string, args []driver.NamedValue) (plainsql.Result, error) {

@@ -36,7 +36,6 @@ var networkScript = []networkStep{
 	{remark: "Ann makes a ledger with one table, which her team may edit.", who: "ann", line: "aergo init shop"},
 	{who: "ann", line: `aergo sql "CREATE TABLE shop.item (sku TEXT PRIMARY KEY, price INTEGER, shelf TEXT)" --yes`},
 	{who: "ann", line: `aergo sql "INSERT INTO item VALUES ('rice', 250, 'A1'), ('tea', 400, 'A2')"`},
-	{who: "ann", line: "aergo share --team --yes --quiet"},
 	{remark: "Her server is the first peer.", who: "ann", line: demoServe + " --gossip-key ../machines.key &"},
 	{remark: "A new peer takes three commands.", who: "ann", line: "aergo invite ben --role editor --peer"},
 	{who: "ben", line: "aergo clone " + demoLink},

@@ -57,7 +57,7 @@ func (run *syncRun) exchange(ctx context.Context) error {
 	}
 
 	if _, err := run.Repository.UpdateTeam(ctx, run.Key, repo.TeamOptions{}); err != nil {
-		run.report.Problems = append(run.report.Problems, fmt.Errorf("updating the roles of the editors: %w", err))
+		run.report.Problems = append(run.report.Problems, fmt.Errorf("updating the team's keys and tables: %w", err))
 	}
 	if err := run.push(ctx); err != nil || run.holdsWork() {
 		return err

@@ -25,7 +25,7 @@ type Command struct {
 	Requestable  bool       // it can follow aergo request
 	ShowsWaiting bool       // it only reads, and includes the work that waits for a push
 	Completes    Completion // what the Tab key offers for its arguments
-	UpdatesTeam  bool       // it may change or reveal who edits the team's tables, so their roles are updated afterwards
+	UpdatesTeam  bool       // it may bring new tables or change the admins, see rights.UpdateTeamAfter
 	Copies       CopyRule   // what it does to the working copies
 
 	// RunsLocally tells whether the command stays in the user's process although a daemon has the repository open. It also holds for

@@ -13,7 +13,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/cli/keyring"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
-	"github.com/aergo-git/aergo-git/internal/tool/roles"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -65,9 +64,9 @@ type Context struct {
 	WaitingBranch string // for which the command has stored a change; copies.RunWithCopies says how to send it
 	PushDeclined  bool   // see sending.DeliverForBranch
 
-	OnlyAskedHost bool          // the command has worked on a host, so the clone lacks its changes
-	TeamUpdated   bool          // see rights.UpdateTeamAfter
-	Invitee       roles.Invitee // gets the roles of the team's tables before joining
+	OnlyAskedHost bool // the command has worked on a host, so the clone lacks its changes
+	TeamUpdated   bool // see rights.UpdateTeamAfter
+
 }
 
 // A Program runs a command line in a context, and returns its exit status. It knows all commands, so a family of commands gets it

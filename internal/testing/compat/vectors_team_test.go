@@ -2,6 +2,7 @@ package compat_test
 
 import (
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger/change"
@@ -115,9 +116,9 @@ func (s *ruleStory) playHeldAccount() {
 	s.change("bob gets a name", dd.AddIdentity{Name: "bob", Descriptor: descriptor})
 	s.change("bob becomes an admin", adminBob)
 	directory := must(s.repository.Ledger().DD().Head())
-	for _, c := range must(directory.NewTeamAccount()) {
-		s.change("the admins get an account that they hold", c)
-	}
+	held := must(sign.TeamDescriptor(must(directory.TeamKeys())...))
+	s.change("the admins get an account that they hold", dd.AddIdentity{Name: dd.TeamName, Descriptor: held.Bytes()})
+	s.change("the admins get an account that they hold", dd.Grant{Role: dd.Writer, Pattern: "*", Account: objectstore.Account(sign.AccountOf(held))})
 	s.step("bob", "writes for the account that the admins hold", s.forHeldAccount(s.insertInto("shop")), applied, notAllowed)
 
 	s.change("bob stops being an admin", dd.Revoke(adminBob))

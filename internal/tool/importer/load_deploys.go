@@ -6,33 +6,25 @@ import (
 	"fmt"
 
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
 // sources returns the source of a new contract while its rows are loaded, and after that.
-func (f *File) sources(l *ledger.Ledger) (loading, whole string, err error) {
+func (f *File) sources() (loading, whole string) {
 	inForce := sourceOf(f.options.Deployed)
 	loading, whole = f.Draft.loading(), f.Draft.Source()
 	if bare := f.Draft.withoutRules(); inForce != "" && len(f.Draft.rules) > 0 && inForce == bare.loading() {
 		loading, whole = inForce, bare.Source() // the import was begun by a release that translated no rules
 	}
-	hasEditors, err := l.HasEditors()
-	if err != nil {
-		return "", "", err
+	if inForce == "" || importactions.IsShared(inForce) {
+		return importactions.Share(loading), importactions.Share(whole)
 	}
-	if inForce == "" && hasEditors || importactions.IsShared(inForce) {
-		return importactions.Share(loading), importactions.Share(whole), nil
-	}
-	return loading, whole, nil
+	return loading, whole
 }
 
 // deployBeforeRows deploys a new contract, or the change of a deployed one.
 func (s *sender) deployBeforeRows(ctx context.Context, present *repo.Repository, f *File) error {
-	loading, whole, err := f.sources(present.Ledger())
-	if err != nil {
-		return err
-	}
+	loading, whole := f.sources()
 	inForce := cmp.Or(sourceOf(f.options.Deployed), loading)
 	if inForce == loading && loading != whole { // also after an import that was interrupted
 		s.afterRows = append(s.afterRows, deployment{contract: f.Draft.Contract, source: whole})
@@ -45,7 +37,7 @@ func (s *sender) deployBeforeRows(ctx context.Context, present *repo.Repository,
 	if c == nil || s.writesStatements && !c.isBeyondActions() {
 		return nil
 	}
-	err = f.checkNeedlessProposal(present.Ledger(), s.LoadOptions)
+	err := f.checkNeedlessProposal(present.Ledger(), s.LoadOptions)
 	if err == nil {
 		err = s.deploy(ctx, deployment{contract: f.Draft.Contract, source: c.Source, replaces: &c.replaces})
 	}

@@ -15,73 +15,63 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// GrantChanges returns the changes that grant a role. Only the role editor needs several: the team's account, the role writer, and its own grant.
-func GrantChanges(state dd.State, g dd.Grant) ([]dd.Change, error) {
+// GrantChanges returns the changes that grant a role. Only the role editor needs two: the role writer, and its own grant.
+func GrantChanges(state dd.State, g dd.Grant) (changes []dd.Change, err error) {
 	if g.Role != dd.Editor {
 		return []dd.Change{g}, nil
-	}
-	changes, err := state.MissingTeamAccount()
-	if err != nil {
-		return nil, err
 	}
 	roles, err := state.RolesOf(g.Account)
 	if err != nil {
 		return nil, err
+	}
+	editor := dd.EditorGrant(g.Account)
+	if !HasGrant(roles, editor) {
+		if err := state.CheckMayGrant(dd.Editor); err != nil {
+			return nil, err
+		}
 	}
 
 	writer := dd.Grant{Role: dd.Writer, Pattern: "*", Account: g.Account}
 	if !HasGrant(roles, writer) {
 		changes = append(changes, writer)
 	}
-	return append(changes, dd.EditorGrant(g.Account)), nil
+	return append(changes, editor), nil
 }
 
 // RevokeChanges returns the changes that revoke a role. A former writer is no editor.
 func RevokeChanges(state dd.State, g dd.Grant) ([]dd.Change, error) {
-	editor := dd.EditorGrant(g.Account)
-	if g.Role == dd.Editor {
-		return editorRevocations(state, g.Account)
-	}
-	if g.Role != dd.Writer || g.Pattern != "*" {
-		return []dd.Change{dd.Revoke(g)}, nil
-	}
-
-	roles, err := state.RolesOf(g.Account)
+	held, err := state.RolesOf(g.Account)
 	if err != nil {
 		return nil, err
 	}
-	if HasGrant(roles, editor) {
+	if g.Role == dd.Editor {
+		return EditorRevocations(held, g.Account), nil
+	}
+
+	editor := dd.EditorGrant(g.Account)
+	if g.Role == dd.Writer && g.Pattern == "*" && HasGrant(held, editor) {
 		return []dd.Change{dd.Revoke(editor), dd.Revoke(g)}, nil
 	}
 	return []dd.Change{dd.Revoke(g)}, nil
 }
 
-// editorRevocations returns the changes that end the role editor. In a team's ledger they leave a reader, unless another role of the account
-// needs the role writer. Elsewhere they leave a writer.
-func editorRevocations(state dd.State, account objectstore.Account) ([]dd.Change, error) {
+// EditorRevocations returns the changes that end the role editor of an account that holds some roles. They leave a reader, unless another
+// role needs the role writer. So they also stop somebody in an older ledger, where a writer can write the tables that they own.
+func EditorRevocations(held []dd.RoleRecord, account objectstore.Account) []dd.Change {
 	editor := dd.EditorGrant(account)
 	changes := []dd.Change{dd.Revoke(editor)}
-	isTeams, err := state.IsTeams()
-	if err != nil || !isTeams {
-		return changes, err
-	}
-	held, err := state.RolesOf(account)
-	if err != nil {
-		return nil, err
-	}
-
 	writer := dd.Grant{Role: dd.Writer, Pattern: "*", Account: account}
 	needsWriter := slices.ContainsFunc(held, func(r dd.RoleRecord) bool {
 		_, contract := r.Grant().OfContract()
 		return r.Role == dd.Admin || contract != ""
 	})
 	if needsWriter || !HasGrant(held, editor) || !HasGrant(held, writer) {
-		return changes, nil
+		return changes
 	}
 	if reader := (dd.Grant{Role: dd.Reader, Pattern: "*", Account: account}); !HasGrant(held, reader) {
 		changes = append(changes, reader)
 	}
-	return append(changes, dd.Revoke(writer)), nil
+	return append(changes, dd.Revoke(writer))
 }
 
 // OnlyChanges returns the changes after which an account has the grants of an invitation with a role, and no others.
@@ -97,10 +87,8 @@ func OnlyChanges(state dd.State, g dd.Grant) (changes []dd.Change, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if g.Role == dd.Editor {
-		if changes, err = state.MissingTeamAccount(); err != nil {
-			return nil, err
-		}
+	if err := state.CheckMayGrant(g.Role); err != nil {
+		return nil, err
 	}
 
 	for _, grant := range wanted {
@@ -138,13 +126,10 @@ func HigherRole(state dd.State, g dd.Grant) (dd.Role, error) {
 	return "", nil
 }
 
-// IsTeamReader reports whether a ledger is a team's, and reader is the highest role of an account for all its branches.
-func IsTeamReader(l *ledger.Ledger, account objectstore.Account) (bool, error) {
+// OnlyReads reports whether reader is the highest role of an account for all its branches.
+func OnlyReads(l *ledger.Ledger, account objectstore.Account) (bool, error) {
 	state, err := l.DD().Head()
 	if err != nil {
-		return false, err
-	}
-	if isTeams, err := state.IsTeams(); err != nil || !isTeams {
 		return false, err
 	}
 	reader := dd.Grant{Role: dd.Reader, Pattern: "*", Account: account}

@@ -31,7 +31,7 @@ ledger's record of rights. At least N admins of all branches must exist.`,
 			Description: `The engine is the version of the execution rules: SQLite, the contract language and gas. It can
 only increase, by one at a time, and your program must support the new engine. All ids and proofs
 stay valid. The upgrade cannot be undone, and programs without the new engine can no longer use the
-ledger, so update every replica first. aergo share --team and aergo grant deployer activate engine 3.
+ledger, so update every replica first. A new ledger has engine 3, and aergo share activates it.
 In that engine, links also follow changes of validators, and strangers can relay coins.`,
 		},
 		{

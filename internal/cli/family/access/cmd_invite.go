@@ -15,8 +15,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/shared/places"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
-	"github.com/aergo-git/aergo-git/internal/tool/roles"
-	"github.com/aergo-git/aergo-git/keys"
 )
 
 func InviteCommand(a *command.Context) *cmdline.Command {
@@ -101,7 +99,6 @@ func runInvite(a *command.Context, c *ucli.Context, s hosts.HostSession) error {
 		return err
 	}
 	if linked {
-		a.Invitee = roles.Invitee{Ledger: d.Ledger(), Account: keys.Account(once), Role: who.Role, Until: who.Expires}
 		return printInvitation(a, s, d, who, once)
 	}
 	a.Done("%s is %s, and keeps any other role. No link is needed, because %[1]s has joined before.", who.Name, hosting.Position(who.Role, d.Place))

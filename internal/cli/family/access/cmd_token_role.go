@@ -24,26 +24,15 @@ func callsOfNewToken(c *ucli.Context, r *repo.Repository) ([]string, error) {
 	if hasOtherRole {
 		return nil, fault.New(fault.InvalidChoice, "aergo help token new", "the other flags give the token another role than %s, so leave out --role", role)
 	}
-	if role == dd.Editor {
-		if err := checkHasEditors(r); err != nil {
-			return nil, err
-		}
+	state, err := r.Ledger().DD().Head()
+	if err != nil {
+		return nil, err
+	}
+	if err := state.CheckMayGrant(role); err != nil {
+		return nil, err
 	}
 	if role == dd.Reader || len(calls) > 0 {
 		return calls, nil
 	}
 	return []string{token.All}, nil
-}
-
-// checkHasEditors fails unless the role editor takes effect at once, as it does in a team's ledger.
-func checkHasEditors(r *repo.Repository) error {
-	state, err := r.Ledger().DD().Head()
-	if err != nil {
-		return err
-	}
-	isTeams, err := state.IsTeams()
-	if err != nil || isTeams {
-		return err
-	}
-	return fault.New(fault.StateConflict, "aergo share --team · aergo token new NAME --call 'CONTRACT.*'", "--role editor needs a ledger that is a team's")
 }

@@ -97,7 +97,7 @@ func changeTeamRole(a *command.Context, verb, branch, contract, role string, acc
 		return false, nil
 	}
 
-	onlyReads, err := roles.IsTeamReader(a.Repo.Ledger(), account)
+	onlyReads, err := roles.OnlyReads(a.Repo.Ledger(), account)
 	if err != nil {
 		return true, err
 	}

@@ -2,13 +2,10 @@ package access
 
 import (
 	"errors"
-	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/command"
-	"github.com/aergo-git/aergo-git/internal/cli/shared/rights"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
@@ -25,7 +22,6 @@ func revoking(a *command.Context, r *repo.Repository, account objectstore.Accoun
 		if failed != nil && !fault.Is(failed, fault.NoSuchEntry) { // with AG0203 the role was granted with another pattern, if at all
 			return nil, failed
 		}
-		rights.UpdateTeamAfter(a, a.Invocation.Command()) // before the remaining roles are listed
 		did, held, err := revoked(a, r, account)
 		if err != nil {
 			return nil, errors.Join(failed, err)
@@ -94,10 +90,6 @@ func sayAccess(a *command.Context, account objectstore.Account, did jsonview.Rev
 		a.Say("  Nothing is revoked until the request has run. Access that still remains for %s: %s.", who, human.Clean(strings.Join(left, "; ")))
 	default:
 		a.Say("  Access that still remains for %s: %s.", who, human.Clean(strings.Join(left, "; ")))
-	}
-	listsEditor := slices.ContainsFunc(is.ContractRoles, func(c jsonview.ContractRole) bool { return c.Role == string(dd.Editor) })
-	if listsEditor && rights.NamesEditors(a) && !did.Pending {
-		a.Say("  On main and other registered branches, a former editor can use a contract's role editor only if its owner has granted it directly.")
 	}
 	if len(is.Unchecked) > 0 {
 		a.Say("  This replica lacks the rows of %s, so roles of contracts may remain there.", human.Clean(strings.Join(is.Unchecked, ", ")))

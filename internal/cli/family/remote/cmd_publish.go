@@ -27,9 +27,7 @@ func PublishCommand(a *command.Context) *cmdline.Command {
 		Description: `The host stores the ledger and makes its blocks, so that merges and invitations take effect without
 your machine. It cannot sign a call or grant a role. It becomes the remote origin. If you have
 joined only one host, OWNER/NAME is enough. The name of a remote stands for its address. If you
-are the first admin of the host, a new OWNER becomes an organisation.
-
-At a terminal, the command then offers to make the ledger the team's, as aergo share --team does.`,
+are the first admin of the host, a new OWNER becomes an organisation.`,
 	}
 }
 
@@ -73,15 +71,7 @@ func runPublish(a *command.Context, c *ucli.Context, r *repo.Repository) error {
 	if err := hosts.WarnOfFewAdmins(a, state, at.Path()); err != nil {
 		return err
 	}
-	isTeams, err := rights.OfferTeam(a, r)
-	if err != nil {
-		return err
-	}
-	if isTeams {
-		a.Next("aergo invite NAME --role editor")
-	} else {
-		a.Next("aergo share --team, then: aergo invite NAME --role editor")
-	}
+	a.Next("aergo invite NAME --role editor")
 	return a.Document(serving.ServingJSON{Ledger: jsonview.ID(at.Ledger), Clone: at.Address().String()})
 }
 

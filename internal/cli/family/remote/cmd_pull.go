@@ -37,9 +37,10 @@ repository, it also runs the changes that wait there for main, if you make its b
 If you added blocks to one branch on two machines, aergo pull takes the other machine's head and
 merges your local blocks into it, unless they were already published.
 
-In a private branch (aergo init --origin), SOURCE can be the folder of its origin. After
-aergo share --team, an admin's pull merges the origin's changes of the team's tables into main.
-Before that, it creates the private branch again, with another id.`,
+In a private branch (aergo init --origin), SOURCE can be the folder of its origin. An admin's pull
+merges the origin's changes of the team's tables into main. If the private branch has inherited a
+contract with rules of its own, and has no other users or branches, the pull creates it again
+instead, with another id.`,
 	}
 }
 

@@ -57,8 +57,8 @@ A pushed request (a signed change that waits to be run) never runs twice. If the
 create the branch's blocks, it keeps the request for the machine that can. The request is then
 reported as "waiting", and the next push checks again.
 
-A new branch is sent if you name it, or add -u. Later pushes then send its new blocks. On a team's
-ledger (aergo share --team), a push to origin also sends the current branch without that.
+A new branch is sent if you name it, or add -u. Later pushes then send its new blocks. A push to
+origin also sends the current branch without that.
 If you renamed a branch, aergo push renames it on the server. :BRANCH is short for --delete, and
 +BRANCH for --force. The push fails if any branch or request is rejected.
 
@@ -201,20 +201,16 @@ func pushArguments(a *command.Context, c *ucli.Context, r *repo.Repository) (sou
 	case c.Bool("force"):
 		mark = "+"
 	case len(names) == 0 && !c.Bool("tags") && cmp.Or(source, tracking.Origin) == tracking.Origin:
-		if names, err = newBranchOfTeam(a, r); err != nil {
+		if names, err = newCurrentBranch(a, r); err != nil {
 			return "", nil, err
 		}
 	}
 	return source, slicesx.Map(names, func(name string) string { return mark + name }), nil
 }
 
-// newBranchOfTeam returns the name of the current branch if the ledger is a team's, and its origin lacked the branch at the last fetch or
-// push. Otherwise the list is empty.
-func newBranchOfTeam(a *command.Context, r *repo.Repository) ([]string, error) {
-	isTeams, err := r.Ledger().IsTeams()
-	if err != nil || !isTeams {
-		return nil, err
-	}
+// newCurrentBranch returns the name of the current branch if the origin lacked it at the last fetch or push.
+// Otherwise the list is empty.
+func newCurrentBranch(a *command.Context, r *repo.Repository) ([]string, error) {
 	origin, err := places.RemoteNamed(a, tracking.Origin)
 	if err != nil || origin.Address == "" {
 		return nil, err

@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/merging"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/places"
+	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
 	"github.com/aergo-git/aergo-git/repo"
@@ -46,11 +47,11 @@ func originToPull(a *command.Context, given string) (from repo.From, isOrigin bo
 
 // pullOrigin brings the changes of its origin into a private branch.
 func pullOrigin(a *command.Context, c *ucli.Context, from repo.From) error {
-	isTeams, err := a.Repo.Ledger().IsTeams()
+	renews, err := a.Repo.PullsByRenewing(mergerequest.Contract) // the requests are about the branches of the origin
 	if err != nil {
 		return err
 	}
-	if isTeams {
+	if !renews {
 		return mergeOrigin(a, c, from)
 	}
 	noMerge(a)

@@ -14,7 +14,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/logview"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/places"
-	"github.com/aergo-git/aergo-git/internal/cli/shared/rights"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/sending"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -64,13 +63,9 @@ func (l *statusList) addSetup(a *command.Context, s repo.Status, isPlain func(co
 	}
 }
 
-// addWaiting adds the work and the roles that wait, and what the upstream has gained.
+// addWaiting adds the work that waits, and what the upstream has gained.
 func (l *statusList) addWaiting(a *command.Context, r *repo.Repository, s repo.Status) error {
-	roles, err := rights.WaitingRoleLines(a, r, a.Account())
-	if err != nil {
-		return err
-	}
-	l.lines = slices.Concat(l.lines, roles, aliasLines(s.Branch, a.Account()))
+	l.lines = append(l.lines, aliasLines(s.Branch, a.Account())...)
 
 	ahead, err := aheadText(a, r)
 	if err != nil {

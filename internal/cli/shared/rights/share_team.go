@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/sending"
 	"github.com/aergo-git/aergo-git/internal/tool/roles"
@@ -18,8 +16,7 @@ func SayTeamPlan(a *command.Context, plan roles.TeamPlan) {
 		a.Say("This makes the ledger the team's:")
 		a.Say("  Admins manage its tables and editors write them, as soon as they have the role.")
 		a.Say("  New tables are the team's too.")
-		a.Say("  Every merge stops before it discards somebody's change.")
-		a.Say("  The ledger gets engine 3, for good. Release 1.2 and earlier can then only read it.")
+		a.Say("  The ledger gets engine 3, for good.")
 	}
 	if len(plan.Joining) > 0 {
 		a.Say("The team gets %s.", strings.Join(roles.ContractsOf(plan.Joining), ", "))
@@ -33,17 +30,23 @@ func SayTeamPlan(a *command.Context, plan roles.TeamPlan) {
 			a.Say("  %s no editor of the team, and gets the role %s of %s alone.", a.WhoDoes(grant.Account, "is"), role, j.Contract)
 		}
 	}
+	for _, c := range plan.Revoked {
+		a.Say("%s loses the roles that were copied from the directory, so this ends the role editor of %s there.", c.Contract, a.WhoAll(c.Holders))
+	}
 	SayStaying(a, plan)
 }
 
 // SayStaying prints the contracts that stay with their owners.
 func SayStaying(a *command.Context, plan roles.TeamPlan) {
 	for _, j := range plan.Staying {
-		if j.NeedsConsent {
-			a.Say("%s has rules of its own, and stays with its owner (%s), who can consent: aergo share --team %[1]s", j.Contract, a.Who(j.Owner))
+		if j.NeedsOwner {
+			a.Say("%s has rules of its own, and stays with its owner (%s), who can consent: aergo share %[1]s", j.Contract, a.Who(j.Owner))
 		} else {
-			a.Say("%s becomes the team's when an admin runs: aergo share --team", j.Contract)
+			a.Say("%s becomes the team's when an admin runs: aergo share", j.Contract)
 		}
+	}
+	for _, c := range plan.Kept {
+		a.Say("%s keeps the roles that were copied from the directory until its owner (%s) runs: aergo share", c.Contract, a.Who(c.Owner))
 	}
 }
 
@@ -60,40 +63,19 @@ func RunTeamPlan(a *command.Context, r *repo.Repository, plan roles.TeamPlan) (d
 	}
 	a.TeamUpdated = true
 	if done, err = plan.MoveTables(a.Ctx, sending.Sending(a, r), key); err != nil {
-		return done, fmt.Errorf("the ledger is the team's, but its tables are not yet; run aergo share --team again: %w", err)
+		return done, fmt.Errorf("the ledger is the team's, but its tables are not yet; run aergo share again: %w", err)
 	}
 
 	if len(plan.Changes) > 0 {
 		a.Done("The ledger is the team's.")
-	} else {
+	} else if len(done.Shared) > 0 {
 		a.Done("The team has %s.", strings.Join(done.Shared, ", "))
+	}
+	if len(done.Updated) > 0 {
+		a.Done("Revoked the copied roles of %s.", strings.Join(done.Updated, ", "))
 	}
 	if done.Queued {
 		a.Note("This takes effect with your next push.")
 	}
 	return done, nil
-}
-
-// OfferTeam asks at a terminal whether a ledger that was just published is to be the team's. --yes is no answer to that.
-func OfferTeam(a *command.Context, r *repo.Repository) (isTeams bool, err error) {
-	if isTeams, err := r.Ledger().IsTeams(); err != nil || isTeams {
-		return isTeams, err
-	}
-	if !a.InTerminal || a.JSON || a.Flags.Bool("yes") {
-		return false, nil
-	}
-	plan, err := roles.PlanTeam(sending.Ahead(a, r, string(branch.Main)).Ledger(), a.Account(), nil)
-	if err != nil {
-		return false, err
-	}
-	SayTeamPlan(a, plan)
-	err = a.Confirm("Make it the team's now?", "")
-	if fault.Is(err, fault.Declined) {
-		return false, nil
-	}
-	if err != nil {
-		return false, err
-	}
-	_, err = RunTeamPlan(a, r, plan)
-	return err == nil, err
 }

@@ -7,7 +7,6 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/command"
@@ -16,27 +15,22 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/shared/signing"
 	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
-	"github.com/aergo-git/aergo-git/internal/tool/roles"
 	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// The roles of the team's tables follow the directory only when somebody signs for their owners. This file does that after a command, and
-// tells people what still waits.
-
-// UpdateTeamAfter runs roles.Follow after a command that has succeeded. A failure is only a warning, because the command
+// UpdateTeamAfter runs repo.Repository.UpdateTeam after a command of an admin that has succeeded. A failure is only a warning, because the command
 // has done what was asked, and the next one tries again.
 func UpdateTeamAfter(a *command.Context, command *cmdline.Command) {
-	mergesOnHost := command.Name == "merge" && AsksHost(a) // its source may bring a role that has been revoked since
+	mergesOnHost := command.Name == "merge" && AsksHost(a) // its source may bring the tables of a writer
 	changesNothing := IsPreview(a.Flags) || a.Flags.Bool("read-only") || a.Request != nil && !mergesOnHost
 	if !command.UpdatesTeam || changesNothing || a.TeamUpdated {
 		return
 	}
 	a.TeamUpdated = true
 	if err := updateTeam(a); err != nil {
-		fmt.Fprintf(a.Err, "Warning: the roles of the team's tables were not updated: %s\n  To try again, run in a clone: aergo pull\n", human.Clean(err.Error()))
+		fmt.Fprintf(a.Err, "Warning: the team's keys and tables were not updated: %s\n  To try again, run in a clone: aergo pull\n", human.Clean(err.Error()))
 	}
 }
 
@@ -50,61 +44,49 @@ func updateTeam(a *command.Context) error {
 		return err
 	}
 
-	command := a.Invocation.Name()
-	a.AtOnce = a.AtOnce || command == "push"
-	done, err := roles.Follow(a.Ctx, sending.Sending(a, r), key, a.Invitee)
+	a.AtOnce = a.AtOnce || a.Invocation.Name() == "push"
+	done, err := sending.Sending(a, r).UpdateTeam(a.Ctx, key, repo.TeamOptions{})
 	if err != nil {
 		return err
 	}
-	SayTeamUpdate(a, done, a.Note)
-	if NamesEditors(a) || a.Invitee.BecomesEditor(r.Ledger()) || command == "remove" {
-		SayLeftToOwners(a, done)
+
+	if len(done.Rekeyed) > 0 {
+		a.Note("The present admins now sign for %s.", a.WhoAll(done.Rekeyed))
+	}
+	if len(done.Shared) > 0 {
+		a.Note("Shared with the team's editors: %s.", strings.Join(done.Shared, ", "))
+	}
+	if done.Queued {
+		a.Note("This takes effect with your next push.")
 	}
 	return nil
 }
 
-// NamesEditors reports whether the command line gives or takes the role editor.
-func NamesEditors(a *command.Context) bool {
-	words := append(a.Flags.Args().Slice(), a.Flags.String("role"))
-	return slices.Contains(words, string(dd.Editor)) && !a.Flags.IsSet("contract")
-}
-
-// teamRepository returns the repository of the command, or nil if it has none with a team.
+// teamRepository returns the repository of the command, with what the command has changed on a host. It is nil unless the user is
+// one of its admins.
 func teamRepository(a *command.Context) (*repo.Repository, error) {
-	if a.OnlyAskedHost {
-		if isCurrent, err := refreshForTeam(a); err != nil || !isCurrent {
-			return nil, err
-		}
-	}
 	if a.Repo == nil {
 		return nil, nil
 	}
+	if a.OnlyAskedHost {
+		err := sending.RefreshIfHosted(a)
+		if hasLeft := fault.Of(err) != nil && fault.Of(err).Class() == fault.ClassDenied; hasLeft {
+			return nil, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
 
-	hasTeam, err := roles.HasTeam(a.Repo.Ledger(), a.Account())
-	if err != nil || !hasTeam {
+	directory, err := a.Repo.Ledger().DD().Head()
+	if err != nil {
+		return nil, err
+	}
+	admins, err := directory.Admins()
+	if err != nil || !slices.Contains(admins, a.Account()) {
 		return nil, err
 	}
 	return a.Repo, nil
-}
-
-// refreshForTeam fetches what a command has changed on a host, if it ran in a clone that has a team, or may just have got one.
-func refreshForTeam(a *command.Context) (isCurrent bool, err error) {
-	if a.Repo == nil {
-		if NamesEditors(a) {
-			a.Note("Unless the ledger is a team's, the roles of its tables follow when an admin next runs aergo pull or aergo push in a clone.")
-		}
-		return false, nil
-	}
-	hasTeam, err := roles.HasTeam(a.Repo.Ledger(), a.Account())
-	if err != nil || !hasTeam && !NamesEditors(a) {
-		return false, err
-	}
-
-	err = sending.RefreshIfHosted(a)
-	if hasLeft := fault.Of(err) != nil && fault.Of(err).Class() == fault.ClassDenied; hasLeft {
-		return false, nil
-	}
-	return err == nil, err
 }
 
 // RefreshForWrite fetches from a host before a change is planned.
@@ -116,61 +98,15 @@ func RefreshForWrite(a *command.Context) error {
 	return nil // a change of the user's own branch needs no host, and any other meets this error again when it is sent
 }
 
-// SayTeamUpdate prints what an update has changed.
-func SayTeamUpdate(a *command.Context, done repo.TeamUpdate, say func(format string, args ...any)) {
-	if len(done.Rekeyed) > 0 {
-		say("The present admins now sign for %s.", a.WhoAll(done.Rekeyed))
-	}
-	if len(done.Shared) > 0 {
-		say("Shared with the team's editors: %s.", strings.Join(done.Shared, ", "))
-	}
-	if len(done.Updated) > 0 {
-		say("Updated who edits %s.", strings.Join(done.Updated, ", "))
-	}
-	if done.Queued {
-		a.Note("This takes effect with your next push.")
-	}
-}
-
-// SayLeftToOwners prints the tables that an update has left as they are.
-func SayLeftToOwners(a *command.Context, done repo.TeamUpdate) {
-	for _, t := range done.Waiting {
-		if t.AwaitsGrants() {
-			a.Note("Who edits %s changes only at the next pull or push of %s.", t.Name, a.Repo.Ledger().Approver(t.Owner))
-		}
-	}
-	for _, t := range done.Unshared {
-		a.Note("%s is not shared with the editors. To share it, %s runs: aergo share %[1]s", t.Name, a.Repo.Ledger().Approver(t.Owner))
-	}
-}
-
-// WaitingRoleLines returns the lines of status about the team's tables that an editor cannot write yet.
-func WaitingRoleLines(a *command.Context, r *repo.Repository, account objectstore.Account) (lines [][]string, err error) {
-	tables, err := roles.AwaitedTables(r.Ledger(), account)
-	for _, t := range tables {
-		lines = append(lines, []string{"  waiting", "you can edit " + t.Name + " after the next pull or push of " + r.Ledger().Approver(t.Owner)})
-	}
-	return lines, err
-}
-
-// NoteOwnTables says that the tables of a new contract stay the user's, if the ledger has a team for which the user does not sign.
+// NoteOwnTables says that the tables of a new contract stay the user's, if the user is no editor.
 func NoteOwnTables(a *command.Context, l *ledger.Ledger, contract string) error {
 	standing, err := l.Standing(contract, a.Account())
+	if err != nil {
+		return err
+	}
 	if standing == sqlcontract.Outsider {
 		a.Note("You are no editor, so the tables of %s stay yours until an admin gives them to the team.", contract)
 	}
-	if err != nil || standing != sqlcontract.NoTeam {
-		return err
-	}
-	team, err := l.TeamAccount()
-	if err != nil || team == "" {
-		return err
-	}
-	signsForTeam, err := l.SignsFor(a.Account(), team)
-	if err != nil || signsForTeam {
-		return err
-	}
-	a.Note("The tables of %s stay yours, so only you can change their schema. The team owns the tables that an admin makes.", contract)
 	return nil
 }
 

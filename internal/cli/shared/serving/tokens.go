@@ -166,11 +166,20 @@ func AdmitToken(a *command.Context, r *repo.Repository, t token.Token, branch st
 	if a.Flags.String("role") == string(dd.Editor) && !roles.HasGrant(grants, editor) {
 		list = append(list, editor)
 	}
+	if filesEditor := dd.ContractGrant(dd.Editor, ledger.FilesContract, account); writesFiles(t) && !roles.HasGrant(grants, filesEditor) {
+		list = append(list, filesEditor)
+	}
 	binding, err := schemaBinding(r.Ledger(), t)
 	if err != nil {
 		return false, err
 	}
 	return rights.Changes(a, r.WithMessage(repo.TokenGrant), append(list, binding...))
+}
+
+// writesFiles reports whether a token was made to change the stored files of the ledger, which takes their role editor.
+func writesFiles(t token.Token) bool {
+	isOfFiles := func(call string) bool { return strings.HasPrefix(call, ledger.FilesContract+".") }
+	return !t.Proposes && !t.NoRead && slices.ContainsFunc(t.Calls, isOfFiles)
 }
 
 // NeededRole returns the role that a token needs on its branch. calls tells whether it writes.

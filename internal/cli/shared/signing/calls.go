@@ -186,9 +186,13 @@ func CallReadOnly(a *command.Context, r *repo.Repository, rev string, call repo.
 // changeText says what a call has changed, and how that was signed.
 func changeText(call repo.Call, res repo.Result, subject string) string {
 	text := human.ChangeSummaryAfter(subject, res.Changes)
-	if call.IsGroup() {
+	if call.IsSplit() {
 		return human.Plural(int(res.Receipt.Changed), "row") + " changed, signed in several parts"
-	} else if call.Args[sqlcontract.RowsArg] == nil {
+	}
+	if call.IsGroup() { // it has made a contract, and given it to the team
+		return "new schema, " + human.Plural(int(res.Receipt.Changed), "row") + " changed"
+	}
+	if call.Args[sqlcontract.RowsArg] == nil {
 		return text
 	}
 	if res.Changes == nil && call.Action != "" {

@@ -61,7 +61,7 @@ func explainedWrite(a *command.Context, err error, f *sqlcontract.Refusal, contr
 	if lacksRole {
 		return command.Refused{Err: err, Why: *f, Text: Why(a, *f, a.Account()), What: what}
 	}
-	onlyReads, failed := roles.IsTeamReader(a.Repo.Ledger(), a.Account())
+	onlyReads, failed := roles.OnlyReads(a.Repo.Ledger(), a.Account())
 	if failed != nil {
 		return errors.Join(err, failed)
 	}

@@ -17,8 +17,6 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/host/hosting"
-	"github.com/aergo-git/aergo-git/keys"
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -54,8 +52,7 @@ type pageResult struct {
 	Link string      `json:"link,omitempty"` // the path of an invitation, which lacks its secret
 	Go   string      `json:"go,omitempty"`   // the path of the next page
 
-	AdminOf  []string         `json:"adminOf,omitempty"`  // the places where the key that has joined may have to sign for the team
-	Invitees []ledger.Invitee `json:"invitees,omitempty"` // the new account of an invitation
+	AdminOf []string `json:"adminOf,omitempty"` // the places where the key that has joined may have to sign for the team
 
 	Devices       []hosting.Device `json:"devices,omitempty"`
 	NeedsRecovery bool             `json:"needsRecovery,omitempty"` // the person has only one key
@@ -209,7 +206,6 @@ func (c caller) inviteByPage(client *hosting.Client, a pageAction, once crypto.S
 	if !linked {
 		return pageResult{Text: fmt.Sprintf("%s is known here already, is now %s, and keeps any other role.", a.Name, a.Role)}, err
 	}
-	link.Invitees = []ledger.Invitee{{Account: keys.Account(once), Until: who.Expires}}
 	return link, err
 }
 

@@ -205,7 +205,7 @@ func grantNow(ctx context.Context, seats []seat, p Person) error {
 		if err != nil {
 			return err
 		}
-		if err := s.d.prepareFor(s.role); err != nil {
+		if err := s.d.checkMayGrant(s.role); err != nil {
 			return err
 		}
 		if err := s.d.grant(account, s.role); err != nil {
@@ -231,7 +231,7 @@ func (c *Client) inviteByLink(ctx context.Context, seats []seat, who Invited, on
 	invitation := Invitation{Invited: who, Owner: OwnerOf(first.Place)}
 
 	for _, s := range seats {
-		if err := s.d.prepareFor(s.role); err != nil { // an invitation may wait for days, and the admins can change meanwhile
+		if err := s.d.checkMayGrant(s.role); err != nil {
 			return err
 		}
 		if err := s.d.send(ctx); err != nil {

@@ -110,14 +110,10 @@ func (d *Directory) DetachFromTeams(ctx context.Context, message string, grants 
 	return found, d.send(ctx)
 }
 
-// prepareFor signs what a ledger needs before anybody gets a role: its first editor brings the team's account.
-func (d *Directory) prepareFor(role dd.Role) error {
-	if role != dd.Editor || IsOrg(d.Place) {
+// checkMayGrant fails if a role would allow nothing in the ledger.
+func (d *Directory) checkMayGrant(role dd.Role) error {
+	if IsOrg(d.Place) {
 		return nil
 	}
-	changes, err := d.MissingTeamAccount()
-	if err != nil {
-		return err
-	}
-	return d.sign("", changes...)
+	return d.CheckMayGrant(role)
 }

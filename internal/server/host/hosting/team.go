@@ -199,7 +199,7 @@ func (c *Client) SetRole(ctx context.Context, org, d *Directory, team string, ro
 	if err := org.signTeamRole(account, d.Ledger(), role); err != nil {
 		return nil, err
 	}
-	if err := d.prepareFor(role); err != nil {
+	if err := d.checkMayGrant(role); err != nil {
 		return nil, err
 	}
 	if err := org.send(ctx); err != nil {
@@ -293,14 +293,10 @@ func (d *Directory) follow(ctx context.Context, org *Directory, isMeant membersh
 		}
 	}
 
-	unended := d.endFormerEditors(ctx) // first, because the client may lose its own access; a failure must not keep the roles
-	if errors.Is(unended, ErrUnsigned) {
-		return nil, unended
-	}
 	if err := d.send(ctx); err != nil {
 		return nil, err
 	}
-	return changes, unended
+	return changes, nil
 }
 
 // teamGrants returns the grants that the teams of an organisation have in a ledger, each with its message, and those of them that a command is

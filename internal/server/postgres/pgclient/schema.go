@@ -30,7 +30,7 @@ func CheckSchema(r *repo.Repository, t token.Token) (isOfOther bool, err error) 
 		return true, err
 	}
 	next := "Choose another schema. To write only the rows of this one: aergo token new " + t.Name + " --call '" + t.Schema + ".*'\n" +
-		"To let admins give it to a token: aergo share --team"
+		"To let admins give it to a token: aergo share"
 	return true, fault.New(fault.AlreadyExists, next, "the contract %s exists, and only its owner can change its tables", t.Schema)
 }
 

@@ -1,20 +1,28 @@
 package webui
 
-import "github.com/aergo-git/aergo-git/dd"
+import "github.com/aergo-git/aergo-git/objectstore"
 
-// HasTeam reports whether the ledger has the team's account, and the visitor can ask for an update of what that holds.
+// HasTeam reports whether the team holds an account, and the visitor can ask for an update of its keys.
 func (v *visit) HasTeam() (bool, error) {
+	held, err := v.heldAccounts()
+	return len(held) > 0, err
+}
+
+func (v *visit) heldAccounts() ([]objectstore.Account, error) {
 	if v.Account == "" || v.access != nil {
-		return false, nil
+		return nil, nil
 	}
-	team, err := v.TeamAccount()
-	return team != "", err
+	directory, err := v.Ledger.DD().Head()
+	if err != nil {
+		return nil, err
+	}
+	return directory.TeamAccounts()
 }
 
 // TeamKeys returns the keys that sign for the team, if the visitor is an admin. Each of their devices should have one of them.
 func (v *visit) TeamKeys() ([]string, error) {
-	hasTeam, err := v.HasTeam()
-	if err != nil || !hasTeam {
+	held, err := v.heldAccounts()
+	if err != nil || len(held) == 0 {
 		return nil, err
 	}
 	isAdmin, err := v.IsAdmin()
@@ -22,7 +30,7 @@ func (v *visit) TeamKeys() ([]string, error) {
 		return nil, err
 	}
 
-	team, _, err := v.Ledger.Identity(dd.TeamName)
+	team, _, err := v.Ledger.Identity(v.Ledger.Called(held[0])) // all held accounts get the same keys
 	if err != nil {
 		return nil, err
 	}

@@ -1,11 +1,11 @@
 // Invitations, new ledgers, devices and recovery files. The server's side is page.go of the Go package hostapi.
 import { Key, askHost, enter } from '../aergo.js'
 import { UnusedFile, askToKeepKey, readRecoveryFile, saveRecoveryFile } from './recovery.js'
-import { Cancelled, change, confirmSigning, element } from './sign.js'
+import { Cancelled, confirmSigning, element } from './sign.js'
 
 /**
  * @typedef {{ id: string, this: boolean, ledgers: string[] }} Device
- * @typedef {{ text?: string, link?: string, go?: string, warning?: string, devices?: Device[], needsRecovery?: boolean, adminOf?: string[], invitees?: object[] }} Answer
+ * @typedef {{ text?: string, link?: string, go?: string, warning?: string, devices?: Device[], needsRecovery?: boolean, adminOf?: string[] }} Answer
  * @typedef {Record<string, string>} Action
  * @typedef {{ title: string, fields: string[][], warning?: string }} Summary
  */
@@ -70,29 +70,15 @@ function hasSecondKeyEverywhere (devices) {
 }
 
 /**
- * Invites a person. An editor or admin also gets the right to write the team's tables.
+ * Invites a person.
  * @param {Action} action
  * @param {Summary} summary
  */
 async function invite (action, summary) {
   const edits = action.role === 'editor' || action.role === 'admin'
-  const fields = edits ? [...summary.fields, ['Also edits', "The team's tables. The first editor makes your own imported tables the team's too."]] : summary.fields
+  const fields = edits ? [...summary.fields, ['Also edits', "The team's tables and files"]] : summary.fields
   const warning = action.same && `The link gives back the account of ${action.name}, with its rows and roles. Its present devices stop signing at once.`
-  const answer = await confirmAndAsk(action, { ...summary, fields, warning })
-  return edits ? { ...answer, text: `${await updateTeam(answer.invitees)} ${answer.text}`.trim() } : answer
-}
-
-/**
- * Updates who edits the team's tables, and returns what to tell. A failure must not hide the link of the invitation.
- * @param {object[]} [invited]
- */
-async function updateTeam (invited) {
-  try {
-    const { text, warning = '' } = await change('update-team', { invited }, async () => {})
-    return `${text} ${warning}`.trim()
-  } catch (error) {
-    return `The person cannot write the team's tables yet: ${messageOf(error)} After they have joined, choose “Update the team”.`
-  }
+  return confirmAndAsk(action, { ...summary, fields, warning })
 }
 
 /** @param {unknown} error */
