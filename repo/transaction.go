@@ -382,17 +382,15 @@ func (t *Transaction) read(ctx context.Context, r *Repository, sql string, args 
 	}
 
 	past := sqlcontract.Past{Access: access, Load: func() sqlcontract.Past { return pastOf(r.ledger, t.Block, access) }}
-	return openQuery(ctx, r.ledger, past, func(ctx context.Context, past sqlcontract.Past) (*sqlcontract.Rows, error) {
-		rows, err := t.lookUp(ctx, r, access, sql, args)
-		if rows != nil || err != nil {
-			return rows, err
-		}
-		err = t.inWorkspace(r, func(w *sqlcontract.Workspace) (err error) {
-			rows, err = w.Query(ctx, past, sql, args...)
-			return err
-		})
+	rows, err := t.lookUp(ctx, r, access, sql, args)
+	if rows != nil || err != nil {
 		return rows, err
+	}
+	err = t.inWorkspace(r, func(w *sqlcontract.Workspace) (err error) {
+		rows, err = w.Query(ctx, past, sql, args...)
+		return err
 	})
+	return rows, err
 }
 
 // lookUp tries to answer a query without a workspace, which pays only while the log is short. It returns nil if it cannot.

@@ -143,9 +143,6 @@ func (r *run) collectResult(q *Query) error {
 		}
 	}
 	r.answers = query.HashOfAnswer(r.answers, hashes)
-	if r.s.open != nil {
-		r.s.open.written = counts.changed
-	}
 	if r.s.tried != nil {
 		*r.s.tried = Answer{Columns: columns, Rows: rows, Changed: r.matched.rows, Hash: r.answers, Types: query.TypeNames(ir.TypingOf(q).Results, len(columns))}
 	}

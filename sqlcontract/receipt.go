@@ -28,11 +28,6 @@ type Receipt txformat.Receipt
 // Output is what the contracts of a transaction return, emit, or give as the reason for a refusal.
 type Output = txformat.Output
 
-// Said is the former name of Output, and the name of the field of this type in a Receipt.
-//
-// Deprecated: Use [Output].
-type Said = Output
-
 // Event is one EMIT, in order.
 type Event = txformat.Event
 

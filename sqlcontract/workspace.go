@@ -187,7 +187,6 @@ type Effect struct {
 	Draws    *Draws
 	Used     []string // the contracts that it has used
 	Size     int      // of its changes, see rowset.Change.Size
-	Written  int      // rows that its last statement has written, with those of triggers and cascades
 	Gas      uint64   // with the work that no receipt counts
 	NoRows   string   // why its changes cannot be signed as row changes, or ""
 	Deferred bool     // it leaves a deferred foreign key violated
@@ -241,7 +240,6 @@ func (w *Workspace) Run(ctx context.Context, step Input) (e Effect, err error) {
 		e.Used = slices.Sorted(maps.Keys(s.touched))
 	}
 	db := s.touched[step.Contract]
-	e.Written = s.open.written
 	e.WritesUnlisted = s.open.writesUnlisted
 	if !e.WritesUnlisted {
 		e.Writes = s.lastWrites
@@ -302,7 +300,6 @@ type openStep struct {
 	drawn *Draws // by its last attempt
 	tier  int    // of its last attempt
 
-	written        int        // see Effect.Written
 	writesUnlisted bool       // see Effect.WritesUnlisted
 	execution      *Execution // of its last attempt; may be nil
 

@@ -134,7 +134,6 @@ New fields may be added, but existing fields are never renamed.
 |---|---|
 | ` + "`AERGO_KEYS`" + ` | the key folder; the default is aergo-git/keys in the user's configuration folder |
 | ` + "`AERGO_KEY`" + ` | the signing key (a name or file) when --key is not given; if unset, the key in .aergo/key, then your only key, then the key named ` + "`default`" + ` |
-| ` + "`AERGO_COMPAT`" + ` | the value 1.0 or 1.1 asks for [the results of that release](compatibility.md#the-results-of-an-earlier-release); any other value is refused |
 | ` + "`AERGO_EVM`" + ` | the folder of EVM modules; the default is aergo-git/evm in the user's configuration folder |
 | ` + "`AERGO_LOCKING`" + ` | what the transactions of a SQL session lock unless its token or data source says so: rows, or contracts (the default); any other value is refused |
 | ` + "`AERGO_TEMP_MB`" + ` | the megabytes of [temporary disk space](health.md#temporary-disk-space-of-queries) that one query may use; the default is 1000 |

@@ -2,5 +2,5 @@
 //
 // Flags may appear anywhere, also before the command. [ParseCommandLine] puts them in the order that the flag library needs. After
 // the command's name, its own declaration says whether a flag takes a value. Before the name, a flag takes a value if it does so in
-// any command. Before that, [Translate] replaces the spellings of earlier releases and of other programs.
+// any command. Before that, [Translate] replaces the spellings of other programs.
 package cmdline

@@ -23,7 +23,7 @@ func TestOtherSpellings(t *testing.T) {
 		"schema show item":                              "sql .tables item",
 		"branch --list":                                 "branch",
 	} {
-		got, _, err := Translate(translateFlags, nil, strings.Fields(typed))
+		got, err := Translate(translateFlags, nil, strings.Fields(typed))
 		if err != nil || strings.Join(got, " ") != want {
 			t.Errorf("%s: got %q, %v; want %s", typed, got, err, want)
 		}
@@ -39,7 +39,7 @@ func TestLinesThatKeepTheirSpelling(t *testing.T) {
 		"help request",
 		"sql -- -c",
 	} {
-		got, _, err := Translate(translateFlags, nil, strings.Fields(typed))
+		got, err := Translate(translateFlags, nil, strings.Fields(typed))
 		if err != nil || strings.Join(got, " ") != typed {
 			t.Errorf("%s: got %q, %v", typed, got, err)
 		}
@@ -53,7 +53,7 @@ func TestRefusedSpellings(t *testing.T) {
 		"pr create --body":          fault.InvalidFlagValue,
 		"pr review 3 --approve=yes": fault.InvalidFlagValue,
 	} {
-		if _, _, err := Translate(translateFlags, nil, strings.Fields(typed)); !fault.Is(err, code) {
+		if _, err := Translate(translateFlags, nil, strings.Fields(typed)); !fault.Is(err, code) {
 			t.Errorf("%s: got %v, want %s", typed, err, code)
 		}
 	}

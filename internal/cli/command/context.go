@@ -51,8 +51,6 @@ type Context struct {
 	OnServer objectstore.Account // the user's account in the ledger of --server
 	TokenKey string              // the name of the key that stands for the access token of aergo clone
 
-	OthersSign bool // see cmdline.Translate
-
 	toldAhead bool        // the command has said that its result includes waiting work
 	Requested bool        // the command has left a request that has not run
 	Changed   []dd.Change // what the command has applied to the directory, or requested

@@ -71,7 +71,7 @@ func (t *Table) fitKey(d *Draft, c *sqlcontract.Contract, table *sqlcontract.Tab
 		if counter != table.Columns[0].Name {
 			t.hiddenKey = counter
 		}
-	} else if generated := t.lackedGeneratedKey(d, table); generated != "" {
+	} else if generated := t.lackedGeneratedKey(table); generated != "" {
 		t.numberRows("")
 		t.Columns[0].Name, t.Columns[0].isComputedDefault = generated, true
 		d.noteOnce(table.Name+"."+generated, "is not in the file, so the table generates it for new rows, and rows are compared by their other values")

@@ -161,7 +161,7 @@ func (g *Group) Open(ctx context.Context, o Options) (*File, error) {
 		return nil, fault.New(fault.InvalidArgument, "Name each file after its table, and name only the files that you want.", "--table is for a single file")
 	}
 
-	f := newFile(ctx, g.Path(), o)
+	f := newFile(g.Path(), o)
 	f.isOneOfSeveral = true
 	if len(g.members) > 1 {
 		f.Draft.From = cmp.Or(g.members[0].folder, f.Draft.From+" and other files")

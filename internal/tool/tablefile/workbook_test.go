@@ -4,6 +4,7 @@ import (
 	"archive/zip"
 	"fmt"
 	"html"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -95,7 +96,7 @@ func cellXML(cell string) string {
 	case cell[0] == '=':
 		formula, result, _ := strings.Cut(cell[1:], ">")
 		return "><f>" + formula + "</f><v>" + result + "</v>"
-	case bareNumber().MatchString(cell):
+	case regexp.MustCompile(`^-?\d+(\.\d+)?$`).MatchString(cell):
 		return "><v>" + cell + "</v>"
 	}
 	return `t="inlineStr"><is><t>` + cell + "</t></is>"

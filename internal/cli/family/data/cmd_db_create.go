@@ -64,7 +64,7 @@ func dbCreate(a *command.Context, c *ucli.Context) error {
 	} else if err != nil {
 		return fault.New(fault.FileAccess, "", "the folder of the ledger cannot be made: %w", err)
 	}
-	if a.Repo, err = repo.Init(dir, key, repo.Options{Threshold: 1, Engine: a.DefaultEngine()}); err == nil {
+	if a.Repo, err = repo.Init(dir, key, repo.Options{Threshold: 1}); err == nil {
 		err = a.RecordKey(dir)
 	}
 	if err == nil && known.Home != "" {

@@ -104,7 +104,6 @@ func runInit(a *command.Context, c *ucli.Context) error {
 	} else if c.IsSet("ledger") {
 		return fault.New(fault.InvalidArgument, "aergo init NAME --origin PATH --ledger ID", "--ledger works only with --origin")
 	} else {
-		o.Engine = cmp.Or(o.Engine, a.DefaultEngine())
 		r, err = repo.Init(dir, key, o)
 	}
 	if err != nil {
