@@ -5,7 +5,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/merge/internal/finding"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
-	"github.com/aergo-git/aergo-git/merge/internal/restate"
 	"github.com/aergo-git/aergo-git/merge/internal/verdict"
 	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -106,6 +105,3 @@ func Restated(r sqlcontract.Receipt) bool { return verdict.Restated(r) }
 
 // RestatedInPart tells whether a receipt is that of a restated edit, some or all of whose values may not have arrived.
 func RestatedInPart(r sqlcontract.Receipt) bool { return verdict.RestatedInPart(r) }
-
-// HasOtherKey tells whether the text of an exclusion says that a table has got another primary key. The text is part of the engine.
-func HasOtherKey(reason string) bool { return restate.HasOtherKey(reason) }

@@ -40,7 +40,7 @@ func (s Node) FollowWith(to Peer, o FollowOptions, tell func(Pushed)) *sync.Link
 		tell = func(Pushed) {}
 	}
 	report := func(fetched Fetched, sent []SentBranch) { tell(Pushed{Fetched: fetched, Sent: sent}) }
-	pair := s.replica().Pair(s.key, to, o.Recipient, linkRequests{s, to, o, tell}, report)
+	pair := s.replica().Pair(s.key, to, o.Recipient, linkRequests{s, to, tell}, report)
 	return &sync.Link{Pair: gatedPair{pair, s.Repository}}
 }
 

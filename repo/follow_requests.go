@@ -15,9 +15,8 @@ import (
 // linkRequests implements replicate.Requests, which describes its methods.
 type linkRequests struct {
 	Node
-	to    Peer
-	plans FollowOptions
-	tell  func(Pushed)
+	to   Peer
+	tell func(Pushed)
 }
 
 func (p linkRequests) RunStored(ctx context.Context) error {

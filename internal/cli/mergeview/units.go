@@ -78,11 +78,6 @@ func partsText(unit []ledger.CallSummary) string {
 	return human.Clean(strings.Join(names, ", "))
 }
 
-// HasOtherKey tells whether a transaction is excluded because its table has got another primary key.
-func HasOtherKey(v ledger.Verdict) bool {
-	return !v.Included && merge.HasOtherKey(v.Reason)
-}
-
 // unitsNext prints the next steps for conflicts that are all about units.
 func (p View) unitsNext(m repo.MergeResult) {
 	first := m.Conflicts[slices.IndexFunc(m.Conflicts, isAboutUnit)].Unit[0]

@@ -24,10 +24,6 @@ type decisions struct {
 	joinsRows bool
 }
 
-func (d decisions) isAbout(u *unit) bool {
-	return slices.Contains(d.leftOut, u) || slices.Contains(d.accepted, u)
-}
-
 // A place is a cell or a row about which a person has chosen.
 type place struct {
 	key    int

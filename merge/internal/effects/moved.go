@@ -234,15 +234,3 @@ func (comp *Comparer) contestMovedRows(e *incoming.Step, x *Effect, gone [][]byt
 	}
 	return nil
 }
-
-// UpsertsMovedRow tells whether a step is an upsert that has updated a row which the target has moved. Its replay would insert a second one.
-func (comp *Comparer) UpsertsMovedRow(s *sqlcontract.Session, e *incoming.Step) (bool, error) {
-	if e.Class != incoming.AdHoc || !e.SQL().Upserts {
-		return false, nil
-	}
-	x, err := comp.MergeRows(s, e, nil)
-	if err != nil {
-		return false, err
-	}
-	return x.MissesMoved, nil
-}

@@ -20,7 +20,7 @@ import (
 
 // signForOtherKey restates an excluded AdHoc step by its statements, if a table has another key here and they make the same changes.
 func (r *Restater) signForOtherKey(step *incoming.Step, receipt sqlcontract.Receipt) (done bool, err error) {
-	if !HasOtherKey(receipt.Said.Text) || step.SQL().Calls || r.Comparer.IsConverted(step) || step.Unit.Migrates() {
+	if !hasOtherKey(receipt.Said.Text) || step.SQL().Calls || r.Comparer.IsConverted(step) || step.Unit.Migrates() {
 		return false, nil
 	}
 	request, ok, err := r.requestWithSQL(step, step.Header.Action)
@@ -38,8 +38,8 @@ func (r *Restater) signForOtherKey(step *incoming.Step, receipt sqlcontract.Rece
 	return r.runSignedAgain(step, request, &effects.Effect{Here: here})
 }
 
-// HasOtherKey tells whether the text of an exclusion says that a table has got another primary key. The text is part of the engine.
-func HasOtherKey(reason string) bool {
+// hasOtherKey tells whether the text of an exclusion says that a table has got another primary key. The text is part of the engine.
+func hasOtherKey(reason string) bool {
 	return strings.HasSuffix(reason, "has another primary key here")
 }
 

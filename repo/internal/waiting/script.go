@@ -13,30 +13,6 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// ExcludesNeededEdit reports whether a script excludes an edit without a choice, although an included one needs it.
-func ExcludesNeededEdit(script merge.Script) (bool, error) {
-	isExcluded := map[sqlcontract.Once]bool{}
-	for _, step := range script.Steps {
-		h := step.Transaction.Header()
-		if !step.Included && !step.IsSettled() {
-			isExcluded[h.Once()] = IsEditHeader(h)
-			continue
-		}
-		if isLeftOut := !step.Included && len(step.Requests) == 0; isLeftOut {
-			continue
-		}
-
-		needs, err := h.Needs()
-		if err != nil {
-			return false, err
-		}
-		if slices.ContainsFunc(needs, func(need sqlcontract.Once) bool { return isExcluded[need] }) {
-			return true, nil
-		}
-	}
-	return false, nil
-}
-
 // UnitsOf returns a step for each list of transactions.
 func UnitsOf(lists [][]sqlcontract.Transaction) []request.Step {
 	return slicesx.Map(lists, func(members []sqlcontract.Transaction) request.Step {
