@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -17,8 +18,8 @@ import (
 // FilesContract and FilesTable name the table whose rows are the files of a ledger that have a path. Its first columns are path and
 // version.
 const (
-	FilesContract = "aergofs"
-	FilesTable    = "file"
+	FilesContract = merge.FilesContract
+	FilesTable    = merge.FilesTable
 )
 
 // fileRows is the prefix of the state keys of that table's rows.

@@ -14,6 +14,12 @@ import (
 // A plan protects edits: ad-hoc SQL, imports, row changes and deploys. This file lets a caller recognise them before it has a plan. For
 // example, a large source with edits must be planned as a whole before it is merged in parts.
 
+// FilesContract and FilesTable name the table of stored files, whose actions a merge treats as edits.
+const (
+	FilesContract = verdict.FilesContract
+	FilesTable    = verdict.FilesTable
+)
+
 // MayBeEdit tells from a header alone whether a transaction may be an edit.
 func MayBeEdit(h sqlcontract.Header) bool { return verdict.MayBeEdit(h) }
 

@@ -14,7 +14,7 @@ type Pick struct {
 	exclusion string // if it is not empty, the transaction does not run, and gets AG0750 with this text
 }
 
-// MayBeEdit tells whether the transaction may be a deploy, ad-hoc SQL, row changes or the call of an import.
+// MayBeEdit tells whether the transaction may be a deploy, ad-hoc SQL, row changes, the call of an import or the change of a stored file.
 func (p Pick) MayBeEdit() bool { return verdict.MayBeEdit(p.Transaction.Header()) }
 
 // Excluding returns a pick that does not run, but gets a receipt with AG0750 and a text.

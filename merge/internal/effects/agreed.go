@@ -27,9 +27,9 @@ func (comp *Comparer) noteAgreedCells(e *incoming.Step, r RowStates) {
 	}
 }
 
-// noteTwin remembers a twin: a row that a statement or an import has inserted on the source, and that the target has with equal values.
+// noteTwin remembers a twin: a row that a statement, an import or a stored file has inserted on the source, and that the target has with equal values.
 func (comp *Comparer) noteTwin(e *incoming.Step, r RowStates) {
-	isInsertion := (e.Class == incoming.AdHoc || e.Class == incoming.Imported) && r.Base == nil && r.Theirs != nil
+	isInsertion := e.EditsRows() && e.Class != incoming.SignedRows && r.Base == nil && r.Theirs != nil
 	if isInsertion && tablerow.Same(r.Theirs, r.Ours) {
 		comp.hasTwin[e] = true
 		comp.twins[string(r.Key)] = r.Row()

@@ -21,6 +21,7 @@ const (
 	AdHoc                   // SQL statements
 	Imported                // a call that an import has made
 	SignedRows              // row changes of a contract
+	StoredFile              // a call that stores or removes a file
 	Tracked                 // a commit of a plain database
 	Deployment
 )
@@ -47,6 +48,8 @@ func (w *Work) classify(step *Step) error {
 		step.Class = Tracked
 	case h.Kind == sqlcontract.KindDeploy:
 		step.Class = Deployment
+	case verdict.ChangesStoredFile(h):
+		step.Class = StoredFile
 	case h.HasRowChanges():
 		step.Class = SignedRows
 		step.Original, err = w.restatedImport(h)

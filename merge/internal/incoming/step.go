@@ -46,7 +46,7 @@ func (step *Step) Contract() string { return step.Header.Contract }
 
 // EditsRows tells whether a step is an edit that can be restated as changes of rows.
 func (step *Step) EditsRows() bool {
-	return step.Class == AdHoc || step.Class == Imported || step.Class == SignedRows
+	return step.Class == AdHoc || step.Class == Imported || step.Class == SignedRows || step.Class == StoredFile
 }
 
 // IsGenerated tells whether an import or a merge has made a step in its author's place.

@@ -16,8 +16,11 @@ import (
 // history of an older release, the answer is inferred from how the tools sign: an import has a fixed order of calls, and the parts of a SQL
 // transaction share their signer and time.
 
-// canShareUnit tells whether a step is an edit of a contract. A call runs again by itself, and a plain database merges by its versions.
-func (step *Step) canShareUnit() bool { return step.Class != Action && step.Class != Tracked }
+// canShareUnit tells whether a step is an edit of a contract's tables. A call runs again by itself, each stored file arrives by itself,
+// and a plain database merges by its versions.
+func (step *Step) canShareUnit() bool {
+	return step.Class != Action && step.Class != StoredFile && step.Class != Tracked
+}
 
 // ContinuesUnit tells whether a step belongs to the unit of an earlier one, which may be nil. In doubt it says yes, because joining two
 // units causes at worst a needless stop, whereas splitting one could let half of it arrive.

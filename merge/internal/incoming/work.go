@@ -92,7 +92,7 @@ func (w *Work) Join(steps []*Step) {
 func (w *Work) StoredStep(at facts.Location, id objectstore.Hash, h sqlcontract.Header) *Step {
 	step := &Step{work: w, texts: w.texts, Pick: model.Pick{Block: at.Block}, ID: id, Header: h, Position: at.Position, Unit: &Unit{}}
 	switch {
-	case h.HasRowChanges(), verdict.MayBeImport(h):
+	case h.HasRowChanges(), verdict.MayBeImport(h), verdict.ChangesStoredFile(h):
 		step.Class = SignedRows
 	case sqlcontract.IsTyped(h.Action):
 		step.Class = AdHoc

@@ -31,7 +31,7 @@ func (j *Judge) Traits() traits {
 	hazards := j.comparer.Hazards()
 
 	t := j.traits
-	t.NeedsReplay = t.NeedsReplay || hazards.NeedsReplay || sourceCallsAction
+	t.NeedsReplay = t.NeedsReplay || hazards.NeedsReplay || sourceCallsAction || j.Source.HasClass[incoming.StoredFile]
 	t.ReusesKey = t.ReusesKey || hazards.ReusesKey
 	return t
 }

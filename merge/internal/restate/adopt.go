@@ -219,7 +219,7 @@ func (r *Restater) dependsOnCaller(step *incoming.Step) (bool, error) {
 		return false, err
 	}
 
-	if step.Class == incoming.Action {
+	if step.Class == incoming.Action || step.Class == incoming.StoredFile {
 		return facts.ActionsMayReadCaller(c), nil
 	}
 	if step.Class != incoming.AdHoc {

@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/merge/internal/lineage"
 	"github.com/aergo-git/aergo-git/merge/internal/tablepair"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
+	"github.com/aergo-git/aergo-git/merge/internal/verdict"
 	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -33,6 +34,9 @@ func (r *Restater) runChanges(step *incoming.Step, effect *effects.Effect, chang
 	mayHaveTemporaryRow := step.Class == incoming.AdHoc && !hasCalls && step.SQL().Inserts && step.SQL().Deletes // its triggers run in any case
 	if len(changes) == 0 && !mayHaveTemporaryRow {
 		return attempt{}, nil
+	}
+	if step.Class == incoming.StoredFile || step.Restores && step.Contract() == verdict.FilesContract {
+		return r.runFileCalls(step, changes)
 	}
 	if hasCalls {
 		return attempt{failure: cannotWrite("it has a CALL or an EMIT")}, nil

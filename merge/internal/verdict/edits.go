@@ -14,7 +14,19 @@ func MayBeEdit(h sqlcontract.Header) bool {
 	if h.Undoes() != nil { // like a patch, it fails if its sums have changed: a merge by cell could subtract twice
 		return false
 	}
-	return h.HasRowChanges() || sqlcontract.IsTyped(h.Action) || HasImportName(h)
+	return h.HasRowChanges() || sqlcontract.IsTyped(h.Action) || HasImportName(h) || ChangesStoredFile(h)
+}
+
+// FilesContract and FilesTable name the table whose rows are the stored files of a ledger.
+const (
+	FilesContract = "aergofs"
+	FilesTable    = "file"
+)
+
+// ChangesStoredFile tells whether a transaction stores or removes a file. These actions only replace one row, and fail if it has another
+// version than their author saw. That is a collision of two edits, and no rule of an application.
+func ChangesStoredFile(h sqlcontract.Header) bool {
+	return h.Kind == sqlcontract.KindCall && h.Contract == FilesContract && (h.Action == "put" || h.Action == "remove")
 }
 
 // MayBeImport tells from a header alone whether an import may have made a call.
