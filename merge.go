@@ -130,8 +130,7 @@ func (s *resolution) complete(ctx context.Context, res repo.MergeResult) (Merged
 	}
 	writes := &writeReader{ledger: s.db.repo.Ledger(), branch: s.branch}
 	for _, v := range res.Verdicts {
-		repeatsOthers := v.Code == merge.StaleCode // the patch of an earlier merge; a revert that is lost is a conflict
-		if v.Included || v.CallSummary.Restated || repeatsOthers || s.isLeftOut[v.Transaction] {
+		if !v.IsLost || s.isLeftOut[v.Transaction] {
 			continue
 		}
 		refusal, err := writes.refusalOf(v.CallSummary, fault.New(v.Code, "", "%s", v.Reason))

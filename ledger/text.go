@@ -172,6 +172,7 @@ func Summary(at contracts, b Body, receipt sqlcontract.Receipt) CallSummary {
 	s := CallSummary{Transaction: b.Id, Text: b.Text(at), Account: b.Header.Account, Status: receipt.Status, Code: receipt.Code,
 		Gas: receipt.Gas, Changed: receipt.Changed, Message: b.Header.Message(), Proposed: b.Header.ProposedTo() != ""}
 	s.Restated, s.InPart = merge.Restated(receipt), merge.RestatedInPart(receipt)
+	s.IsLost = merge.IsLost(b.Header, receipt)
 	s.IsAction = callsAction(at, b.Header)
 	if receipt.Status != sqlcontract.StatusOK {
 		s.Reason = sqlcontract.Explain(receipt)

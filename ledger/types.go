@@ -93,6 +93,7 @@ type CallSummary struct {
 	InPart      bool                // it is restated, but some or all of its values may not have arrived
 	IsAction    bool                // it calls a hand-written action, and is no SQL, import, deploy or other work on ordinary tables
 
+	IsLost           bool // it is excluded, its change has not arrived in another way, and nobody has chosen to leave it out
 	IsOfEarlierMerge bool // it is excluded only because it is the result of an earlier merge, whose work is merged separately
 }
 

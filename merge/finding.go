@@ -105,3 +105,6 @@ func Restated(r sqlcontract.Receipt) bool { return verdict.Restated(r) }
 
 // RestatedInPart tells whether a receipt is that of a restated edit, some or all of whose values may not have arrived.
 func RestatedInPart(r sqlcontract.Receipt) bool { return verdict.RestatedInPart(r) }
+
+// IsLost tells whether a merge has excluded work that its target lacks, although nobody has chosen to leave it out.
+func IsLost(h sqlcontract.Header, r sqlcontract.Receipt) bool { return verdict.IsLost(h, r) }

@@ -52,6 +52,9 @@ func dispatch(a *command.Context, c *ucli.Context) error {
 			err = rights.FollowValidators(a)
 			sending.NextPushChange(a)
 		}
+		if err == nil {
+			return a.CheckAllArrived()
+		}
 		if places.IsDeniedByHost(a, err) && hosts.GiveBackMembership(a) {
 			if slices.Contains([]string{"fetch", "pull", "push"}, a.Invocation.Name()) {
 				continue

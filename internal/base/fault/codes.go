@@ -266,6 +266,7 @@ const (
 	WorkingCopyBehind      = "AG0761"
 	UnitTooLarge           = "AG0762"
 	NeededChangeMissing    = "AG0763"
+	MergeIncomplete        = "AG0764"
 )
 
 // Network.

@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/cli/keyring"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -40,6 +41,8 @@ type Context struct {
 	Request *cmdline.RequestFlags // flags of aergo request; nil if the command does not begin with it
 	Message string                // --message
 	Status  int                   // exit status of a successful command, such as 1 for diff --exit-code
+
+	excluded []ledger.CallSummary // see NoteMerge
 
 	Flags    *ucli.Context
 	Repo     *repo.Repository

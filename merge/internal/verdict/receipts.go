@@ -71,6 +71,12 @@ func IsOmission(r sqlcontract.Receipt) bool {
 	return r.Status == sqlcontract.StatusExcluded && !Restated(r) && r.Code != fault.PatchNotApplicable
 }
 
+// IsLost tells whether a merge has excluded work that its target lacks, although nobody has chosen to leave it out.
+func IsLost(h sqlcontract.Header, r sqlcontract.Receipt) bool {
+	deletesTwice := MayBeImport(h) && FindsNoRow(r)
+	return IsOmission(r) && !IsLeftOut(r) && !deletesTwice
+}
+
 // IsRestatedWithChoices tells whether a receipt is that of an edit that was restated with people's choices.
 func IsRestatedWithChoices(r sqlcontract.Receipt) bool {
 	return Restated(r) && r.Said.Text == RestatedWithChoicesText

@@ -104,8 +104,11 @@ func lastOfRange(rev string) string {
 }
 
 func pickedLines(a *command.Context, m repo.MergeResult, into string, dry bool) error {
-	if m.Excluded > 0 || len(m.Conflicts) > 0 {
+	if len(m.Conflicts) > 0 {
 		a.Status = 1
+	}
+	if !dry {
+		a.NoteMerge(m)
 	}
 	a.Merges().Uncovered(m, dry)
 	if dry {

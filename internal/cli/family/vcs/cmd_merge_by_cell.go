@@ -138,6 +138,7 @@ func settled(a *command.Context, r *repo.Repository, m repo.MergeResult, into st
 	if m.Block.IsZero() && !done {
 		return openState(a, m, a.Merges().Between(m).ConflictLines)
 	}
+	a.NoteMerge(m)
 	into = cmp.Or(into, r.Ledger().Current())
 	if a.JSON {
 		return merging.EmitMerge(a, m, into)

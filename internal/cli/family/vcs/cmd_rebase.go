@@ -71,6 +71,7 @@ func runRebase(a *command.Context, c *ucli.Context) error {
 		if err != nil {
 			return merging.ShowStop(a, res.MergeResult, jsonview.RebaseOf(res), err)
 		}
+		a.NoteMerge(res.MergeResult)
 	}
 	stops = len(res.Conflicts) > 0
 	if stops {

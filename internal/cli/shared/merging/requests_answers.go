@@ -31,6 +31,9 @@ func Answered(a *command.Context, answers []repo.Answer, dry bool) error {
 		}
 		sum.Verdicts[i] = v
 		a.Chosen(s.Chosen)
+		if s.Merge != nil && !dry {
+			a.NoteMerge(*s.Merge)
+		}
 		if s.Merge != nil && !a.JSON {
 			a.Merges().ShortVerdicts(*s.Merge)
 			if err := a.Merges().Overwritten(*s.Merge, "This merge overwrites", s.Branch, "aergo diff "+s.Merge.Target.Short()+" "+s.Block.Short()); err != nil {

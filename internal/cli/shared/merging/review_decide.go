@@ -84,6 +84,9 @@ func (e Reviewer) Approve(number int64) error {
 	if report.Review.IsAuthor(e.app.Account()) {
 		e.Say("  You have signed some of its changes, and your approval does not count for those.")
 	}
+	if report.HasReleased {
+		e.app.NoteMerge(report.Review.Preview)
+	}
 	if report.IsMerged {
 		SayMergedAfterApproval(e.app, q.Into, report.HasReleased)
 	}
