@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/engine/mergechoice"
+	"github.com/aergo-git/aergo-git/internal/engine/plainrules"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -42,7 +43,8 @@ type Conflict struct {
 	// CanKeepBoth says that each side has a new row, and the two have one number or one UNIQUE value. See [Conflict.KeepBoth].
 	CanKeepBoth bool
 	// SuspectedReferences has the columns that look like references to Table, such as "item.list_id", but have neither a foreign key nor a
-	// merge rule. They do not follow [Conflict.KeepBoth].
+	// merge rule. If there are some, [Conflict.KeepBoth] decides nothing: choose [Conflict.KeepBothWithReferences] or
+	// [Conflict.KeepBothWithoutReferences].
 	SuspectedReferences []string
 
 	// Reason is empty if the sides merely have different values. Otherwise it names the constraint that their rows break together, or
@@ -64,7 +66,7 @@ type Choice struct {
 	value any
 	err   error // the value cannot be used
 
-	followsReferences bool
+	references plainrules.Answer
 }
 
 // TakeOurs keeps our side. As aergo.Conflict.TakeOurs, it is a resolver. It cannot bring a transaction that does not fit at all.
@@ -78,12 +80,19 @@ func (Conflict) TakeTheirs() Choice { return Choice{take: merge.Theirs} }
 
 // KeepBoth loses neither of two new rows. If they have one UNIQUE value, they become one row under the key of the side that receives the
 // work, and the resolver is then asked about each column in which they differ. If they have only one number, the row that is merged or
-// delivered gets another number. In both cases, the rows that refer to it follow. It decides nothing unless CanKeepBoth is set.
+// delivered gets another number. In both cases, the rows that refer to it follow. It decides nothing unless CanKeepBoth is set, and
+// there are no SuspectedReferences.
 func (Conflict) KeepBoth() Choice { return Choice{take: merge.Both} }
 
 // KeepBothWithReferences is [Conflict.KeepBoth], but the SuspectedReferences follow too. [DB.AcceptMergeRules] accepts them for all merges.
+// It decides nothing if the name of such a column tells no table, until a [MergeRule] says what that column is.
 func (Conflict) KeepBothWithReferences() Choice {
-	return Choice{take: merge.Both, followsReferences: true}
+	return Choice{take: merge.Both, references: plainrules.Follow}
+}
+
+// KeepBothWithoutReferences is [Conflict.KeepBoth], and says that the SuspectedReferences are none, so they keep their values.
+func (Conflict) KeepBothWithoutReferences() Choice {
+	return Choice{take: merge.Both, references: plainrules.Stay}
 }
 
 // Set gives the Column of the conflict a new value, which must fit its type, as the argument of a CALL must. Without a Column it decides nothing.
@@ -176,7 +185,7 @@ func (s *resolution) choose(open repo.MergeResult) (choices []request.Choice, er
 	}
 	types := newColumnTypes(s.db.repo.Ledger(), revisions...)
 	writes := &writeReader{ledger: s.db.repo.Ledger(), branch: s.branch}
-	suspects := mergechoice.NewSuspects(s.db.repo.Ledger(), open.Target, open.Source)
+	finder := mergechoice.NewSuspects(s.db.repo.Ledger(), open.Target, open.Source)
 
 	s.undecided, s.hasKeptJoined = nil, false
 	round := map[string]bool{}
@@ -189,16 +198,18 @@ func (s *resolution) choose(open repo.MergeResult) (choices []request.Choice, er
 		if err != nil {
 			return nil, err
 		}
+		var suspects []plainrules.Suspect
 		if conflict.CanKeepBoth {
-			if conflict.SuspectedReferences, err = suspects.Of(found.KeptTable()); err != nil {
+			if suspects, err = finder.Of(found.KeptTable()); err != nil {
 				return nil, err
 			}
+			conflict.SuspectedReferences = mergechoice.Columns(suspects)
 		}
 		if len(found.Unit) == 0 && !found.Open() {
 			conflict.Reason += remainingChanges(found, open.SideEffects)
 		}
 		texts := slices.Clone(conflict.Writes) // the resolver may change them
-		choice, isDecided, err := s.ask(found, conflict)
+		choice, isDecided, err := s.ask(found, conflict, suspects)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", conflict, err)
 		}
@@ -250,7 +261,7 @@ func (s *resolution) leaveOut(unit []ledger.CallSummary, texts []string) {
 }
 
 // ask returns the choice of the resolver. isDecided is false if it has made none that can settle the conflict.
-func (s *resolution) ask(found repo.Conflict, conflict Conflict) (_ request.Choice, isDecided bool, err error) {
+func (s *resolution) ask(found repo.Conflict, conflict Conflict, suspects []plainrules.Suspect) (_ request.Choice, isDecided bool, err error) {
 	if s.resolve == nil {
 		return request.Choice{}, false, nil
 	}
@@ -258,7 +269,8 @@ func (s *resolution) ask(found repo.Conflict, conflict Conflict) (_ request.Choi
 	if given.err != nil {
 		return request.Choice{}, false, unusableValueError(given.err)
 	}
-	isUnfit := given.take == merge.Value && conflict.Column == "" || given.take == merge.Both && !conflict.CanKeepBoth
+	mayKeepBoth := conflict.CanKeepBoth && given.references.Settles(suspects)
+	isUnfit := given.take == merge.Value && conflict.Column == "" || given.take == merge.Both && !mayKeepBoth
 	if given.take == 0 || isUnfit {
 		return request.Choice{}, false, nil
 	}
@@ -274,7 +286,8 @@ func (s *resolution) ask(found repo.Conflict, conflict Conflict) (_ request.Choi
 		s.hasKeptJoined = true
 		return request.Choice{}, false, nil
 	}
-	choice.FollowsReferences = given.followsReferences
+	choice.FollowsReferences = given.references == plainrules.Follow
+	choice.HasNoReferences = given.references == plainrules.Stay
 	return choice, isDecided, nil
 }
 
@@ -385,6 +398,9 @@ func (s *resolution) undecidedError() error {
 	}
 	if slices.ContainsFunc(conflicts, func(c Conflict) bool { return c.CanKeepBoth }) {
 		next += " Conflict.KeepBoth keeps two new rows with one number, and joins two with one UNIQUE value."
+	}
+	if slices.ContainsFunc(conflicts, func(c Conflict) bool { return len(c.SuspectedReferences) > 0 }) {
+		next += " If a conflict has SuspectedReferences, choose KeepBothWithReferences or KeepBothWithoutReferences, or give them a MergeRule."
 	}
 	return fault.New(fault.OpenConflicts, next, "conflicts are not resolved: %s", strings.Join(lines, "; "))
 }

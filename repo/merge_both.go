@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/mergechoice"
+	"github.com/aergo-git/aergo-git/internal/engine/plainrules"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/merge/model"
 	"github.com/aergo-git/aergo-git/request"
@@ -96,6 +98,31 @@ func (m MergeResult) RowsKeptBy(choices ...request.Choice) (rows []Conflict) {
 		}
 	}
 	return rows
+}
+
+// checkReferencesAnswered fails if a choice keeps both rows of a conflict, and does not say whether the columns that look like references
+// follow.
+func (r *Repository) checkReferencesAnswered(m MergeResult, choices []request.Choice) error {
+	const howToAnswer = "Choose " + request.BothWithReferences + " if they are, or " + request.BothWithoutReferences + " if they are not."
+	finder := mergechoice.NewSuspects(r.ledger, m.Target, m.Source)
+	byAnswer := map[plainrules.Answer][]request.Choice{}
+	for _, want := range choices {
+		answer := plainrules.AnswerOf(want.FollowsReferences, want.HasNoReferences)
+		byAnswer[answer] = append(byAnswer[answer], want)
+	}
+
+	for _, answer := range []plainrules.Answer{plainrules.Unanswered, plainrules.Follow} {
+		for _, row := range m.RowsKeptBy(byAnswer[answer]...) {
+			suspects, err := finder.Of(row.Contract, row.Table)
+			if err != nil {
+				return err
+			}
+			if err := answer.Check(row.Contract, suspects, howToAnswer); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // rowsJoinedBy returns the rows of a conflict about a unit to which a choice applies. Only merge.Both does.

@@ -255,6 +255,9 @@ func (r *Repository) continuePlan(ctx context.Context, by signer, p resumedPlan,
 		if err != nil {
 			return shown, err
 		}
+		if err := r.checkReferencesAnswered(shown, more); err != nil {
+			return shown, err
+		}
 		chosen, err := shown.resolve(resolutions{cells: p.cells, units: p.Units}, more)
 		if err != nil {
 			return shown, err

@@ -255,6 +255,9 @@ func (m Merge) preview(ctx context.Context, r *Repository, by signer) (res Merge
 	for choices := m.Choices; len(choices) > 0; {
 		var now []request.Choice
 		now, choices = res.splitChoices(choices)
+		if err := r.checkReferencesAnswered(res, now); err != nil {
+			return res, o, err
+		}
 		if o.resolved, err = res.resolve(o.resolved, now); err != nil {
 			return res, o, err
 		}

@@ -31,8 +31,9 @@ type Choice struct {
 	// other side added. See repo.MergeResult.GivenUp.
 	GiveUp bool
 
-	// FollowsReferences lets merge.Both also change the columns that look like references to the row, but have no foreign key.
-	FollowsReferences bool
+	// If columns look like references to the row, but have no foreign key, merge.Both needs one of these two answers. With
+	// FollowsReferences they follow the row to its new key, and with HasNoReferences they keep their values.
+	FollowsReferences, HasNoReferences bool
 }
 
 // String returns the path of the choice in the form that the command accepts.
@@ -125,22 +126,29 @@ func parseKey(text string) (key []string, rest string, ok bool) {
 	}
 }
 
-// BothWithReferences is the word for merge.Both with Choice.FollowsReferences.
-const BothWithReferences = "both-with-references"
+// The words for merge.Both with Choice.FollowsReferences, and with Choice.HasNoReferences.
+const (
+	BothWithReferences    = "both-with-references"
+	BothWithoutReferences = "both-without-references"
+)
 
-// ParseChoice parses a choice for a merge into a branch (empty: the current one). take is "ours", "theirs", "both", BothWithReferences or
-// "set". Only "set" uses value; nil means NULL. A path that is the whole id of a transaction makes a choice for its unit of work.
+// ParseChoice parses a choice for a merge into a branch (empty: the current one). take is "ours", "theirs", "both", BothWithReferences,
+// BothWithoutReferences or "set". Only "set" uses value; nil means NULL. A path that is the whole id of a transaction makes a choice for its
+// unit of work.
 func ParseChoice(l *ledger.Ledger, into, path, take string, value *string) (Choice, error) {
+	follows, stays := take == BothWithReferences, take == BothWithoutReferences
+	if follows || stays {
+		take = merge.Both.String()
+	}
 	for _, side := range []merge.Side{merge.Ours, merge.Theirs, merge.Both} {
-		follows := side == merge.Both && take == BothWithReferences
-		if take != side.String() && !follows {
+		if take != side.String() {
 			continue
 		}
 		if _, err := objectstore.ParseHash(path); err == nil {
-			return Choice{Transaction: path, Take: side, FollowsReferences: follows}, nil
+			return Choice{Transaction: path, Take: side, FollowsReferences: follows, HasNoReferences: stays}, nil
 		}
 		c, err := ParsePath(path)
-		c.Take, c.FollowsReferences = side, follows
+		c.Take, c.FollowsReferences, c.HasNoReferences = side, follows, stays
 		return c, err
 	}
 	return SetPath(l, into, path, value)

@@ -3,9 +3,9 @@ package workcopy
 import (
 	"context"
 	"crypto"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/plainrules"
 	"github.com/aergo-git/aergo-git/internal/tool/tabletext"
 	"github.com/aergo-git/aergo-git/internal/tool/workingcopy"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -15,9 +15,9 @@ import (
 
 // program is the workingcopy.Session of a Go program. It asks nothing, prints nothing, and uses no network.
 type program struct {
-	message           string
-	allowsEmpty       bool
-	followsReferences bool
+	message     string
+	allowsEmpty bool
+	references  plainrules.Answer
 
 	ctx      context.Context
 	r        *repo.Repository
@@ -36,11 +36,9 @@ func (p *program) ConfirmEmptied(path, database string) error {
 		"%s has become empty, and a commit would delete all of %s on this branch", path, database)
 }
 
-func (p *program) AcceptsSuspects(columns []string) (bool, error) {
-	if !p.followsReferences {
-		p.Warn("these columns look like references to rows that get other keys, and keep their values: " + strings.Join(columns, ", "))
-	}
-	return p.followsReferences, nil
+func (p *program) AcceptsSuspects(database string, suspects []plainrules.Suspect) (bool, error) {
+	err := p.references.Check(database, suspects, "Set FollowReferences if they are, or NotReferences if they are not.")
+	return p.references == plainrules.Follow, err
 }
 
 func (p *program) ChooseKey(q tabletext.KeyQuestion) ([]string, error) { return q.Likely(), nil }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/plainrules"
 	"github.com/aergo-git/aergo-git/internal/tool/csvfile"
 	"github.com/aergo-git/aergo-git/internal/tool/tabletext"
 	"github.com/aergo-git/aergo-git/internal/tool/workingcopy"
@@ -42,7 +43,7 @@ type Result struct {
 	Migrated bool     // the signed changes include one of the schema
 	Waiting  bool     // the commit is stored in this clone, and the next sync delivers it
 	Notes    []string // about table files: their keys, and the columns that were renamed, dropped or retyped
-	Warnings []string // about values that the application's SQLite may compute differently, and suspected references
+	Warnings []string // about values that the application's SQLite may compute differently
 }
 
 // TrackOptions say how to store a file.
@@ -105,8 +106,9 @@ type CommitOptions struct {
 	KeepBoth   bool   // join two new rows that have one UNIQUE value; if they have only one number, renumber that of the file (--both)
 	AllowEmpty bool   // commit a file that has become empty, which deletes the whole database on the branch
 
-	// FollowReferences lets KeepBoth also change the columns that look like references to a row, but have no foreign key (--yes).
-	FollowReferences bool
+	// If columns look like references to a row, but have no foreign key, KeepBoth needs one of these two answers.
+	FollowReferences bool // they follow the row to its new key (--yes)
+	NotReferences    bool // they keep their values (--not-references)
 }
 
 // Commit signs the rows and the schema that have changed in the working copy of a database. If the branch has changed meanwhile, it
@@ -116,7 +118,7 @@ func Commit(ctx context.Context, db DB, database string, o CommitOptions) (Resul
 	if err != nil {
 		return Result{}, err
 	}
-	p := &program{message: o.Message, allowsEmpty: o.AllowEmpty, followsReferences: o.FollowReferences}
+	p := &program{message: o.Message, allowsEmpty: o.AllowEmpty, references: plainrules.AnswerOf(o.FollowReferences, o.NotReferences)}
 	return runOnCopy(ctx, db, p, database, func(op *operation, file *workingcopy.Copy) error {
 		err := op.withPlan(file, func() error { return file.Commit(op.submit, take) })
 		op.result.Notes = file.Notes()

@@ -2,7 +2,6 @@ package mergechoice
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/plainrules"
@@ -23,21 +22,27 @@ func NewSuspects(l *ledger.Ledger, heads ...objectstore.Hash) *Suspects {
 	return &Suspects{ledger: l, heads: heads, found: map[string][]plainrules.Suspect{}}
 }
 
-// Of returns the columns that are named after a table, as TABLE.COLUMN. They follow a row to another key only if somebody accepts them.
-// For an empty table, it returns those whose names do not tell their parents.
-func (s *Suspects) Of(contract, table string) (columns []string, err error) {
+// Of returns the columns that may refer to a table, each once.
+func (s *Suspects) Of(contract, table string) (suspects []plainrules.Suspect, err error) {
 	if _, isKnown := s.found[contract]; !isKnown {
 		if s.found[contract], err = s.find(contract); err != nil {
 			return nil, err
 		}
 	}
 	for _, suspect := range s.found[contract] {
-		column := suspect.Column.String()
-		if strings.EqualFold(suspect.Parent.Table, table) && !slices.Contains(columns, column) {
-			columns = append(columns, column)
+		if suspect.MayReferTo(table) && !slices.Contains(suspects, suspect) {
+			suspects = append(suspects, suspect)
 		}
 	}
-	return columns, nil
+	return suspects, nil
+}
+
+// Columns returns the names of some suspects, as TABLE.COLUMN.
+func Columns(suspects []plainrules.Suspect) (names []string) {
+	for _, suspect := range suspects {
+		names = append(names, suspect.Column.String())
+	}
+	return names
 }
 
 func (s *Suspects) find(name string) (found []plainrules.Suspect, err error) {

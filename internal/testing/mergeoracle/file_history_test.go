@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/engine/plainrules"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/internal/tool/workingcopy"
 	"github.com/aergo-git/aergo-git/ledger/audit"
@@ -324,4 +325,4 @@ type scriptUser struct{ *driver }
 func (u scriptUser) Warn(text string)               { u.note("# warning: %q", text) }
 func (scriptUser) ConfirmEmptied(_, _ string) error { return nil }
 
-func (scriptUser) AcceptsSuspects([]string) (bool, error) { return false, nil }
+func (scriptUser) AcceptsSuspects(string, []plainrules.Suspect) (bool, error) { return false, nil }

@@ -147,16 +147,16 @@ func (c *Copy) mergeWithChoices(in plainmerge.Input, take Take) (merged plainmer
 
 // mergeWithSuspects repeats a merge if the user says that the columns which look like references to some tables follow their rows.
 func (c *Copy) mergeWithSuspects(in plainmerge.Input, merged plainmerge.Result, kept []string) (plainmerge.Result, error) {
-	var columns []string
+	var suspects []plainrules.Suspect
 	for _, suspect := range plainrules.Suspects(merged.Schema, in.Rules) {
-		if slices.Contains(kept, suspect.Parent.Table) {
-			columns = append(columns, c.Name+"."+suspect.Column.String()+" → "+suspect.Parent.Table)
+		if slices.ContainsFunc(kept, suspect.MayReferTo) {
+			suspects = append(suspects, suspect)
 		}
 	}
-	if len(columns) == 0 {
+	if len(suspects) == 0 {
 		return merged, nil
 	}
-	follows, err := c.set.User.AcceptsSuspects(columns)
+	follows, err := c.set.User.AcceptsSuspects(c.Name, suspects)
 	if err != nil || !follows {
 		return merged, err
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
+	"github.com/aergo-git/aergo-git/internal/engine/plainrules"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
@@ -54,7 +55,7 @@ func (s *shop) Warn(text string) {
 
 func (s *shop) ConfirmEmptied(_, _ string) error { return nil }
 
-func (s *shop) AcceptsSuspects([]string) (bool, error) { return false, nil }
+func (s *shop) AcceptsSuspects(string, []plainrules.Suspect) (bool, error) { return false, nil }
 
 func (s *shop) submit(call repo.Call) (repo.Result, error) {
 	return s.repo.Call(s.Context(), s.key, call)

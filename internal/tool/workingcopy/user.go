@@ -1,6 +1,7 @@
 package workingcopy
 
 import (
+	"github.com/aergo-git/aergo-git/internal/engine/plainrules"
 	"github.com/aergo-git/aergo-git/internal/tool/tabletext"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -11,8 +12,8 @@ type User interface {
 	Warn(text string)
 	// ConfirmEmptied fails unless a file that has become empty may be committed.
 	ConfirmEmptied(path, database string) error
-	// AcceptsSuspects shows the columns that look like references to rows which get other keys, and tells whether they follow these.
-	AcceptsSuspects(columns []string) (bool, error)
+	// AcceptsSuspects tells whether the columns that look like references to rows which get other keys follow these. It fails without an answer.
+	AcceptsSuspects(database string, suspects []plainrules.Suspect) (bool, error)
 }
 
 // Session has the steps that a command and a Go program take differently. If the DB that package workcopy is given is also a Session,

@@ -33,6 +33,7 @@ func CommitCommand(a *command.Context) *cmdline.Command {
 			&ucli.BoolFlag{Name: "ours", Usage: "in a conflict, take the values of the branch"},
 			&ucli.BoolFlag{Name: "theirs", Usage: "in a conflict, take the values of the file"},
 			&ucli.BoolFlag{Name: "both", Usage: "keep two new rows: join them if they have one UNIQUE value, and otherwise renumber that of the file"},
+			copies.NotReferencesFlag(),
 		},
 		TakesMessage: true,
 		Description: `Signs the rows and the schema that have changed in each working copy. It reads a consistent

@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/command"
+	"github.com/aergo-git/aergo-git/internal/cli/shared/copies"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/places"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/sending"
 	"github.com/aergo-git/aergo-git/internal/engine/mergechoice"
@@ -25,6 +26,7 @@ func ResolveCommand(a *command.Context) *cmdline.Command {
 			&ucli.BoolFlag{Name: "ours", Usage: "take the values of this branch"},
 			&ucli.BoolFlag{Name: "theirs", Usage: "take the values of the source branch"},
 			&ucli.BoolFlag{Name: "both", Usage: "keep two new rows: join them if they have one UNIQUE value, and otherwise renumber that of the source"},
+			copies.NotReferencesFlag(),
 			&ucli.StringFlag{Name: "where", Usage: "with --ours or --theirs: only the conflicts that meet an SQL `CONDITION` on conflicts()"},
 			&ucli.StringSliceFlag{Name: "set", Usage: "set a cell to another value, `PATH=VALUE`"},
 			&ucli.StringSliceFlag{Name: "set-null", Usage: "set the cell `PATH` to NULL"},
@@ -49,8 +51,8 @@ your waiting changes into the branch, so there --theirs keeps them, and --ours g
 If each side has a new row, --both loses neither. Two rows with one UNIQUE value become one row under
 the target's key, and each cell in which they differ is then a conflict. If they have only one number,
 the source's row gets a new one. In both cases, the rows that refer to it follow. If columns such as
-list_id look like references but have no foreign key, the command asks whether they follow too, and
---yes accepts them.
+list_id look like references but have no foreign key, the command asks whether they follow too. Without
+a terminal it needs the answer as a flag: --yes lets them follow, and --not-references keeps their values.
 
 --leave-out and --accept decide about a whole SQL transaction or import. Without PATH, the target's
 side also leaves these out, and the source's side accepts a drop, a stale read or doubled rows.

@@ -2,13 +2,12 @@ package copies
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/sending"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/signing"
+	"github.com/aergo-git/aergo-git/internal/engine/plainrules"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/tool/workingcopy"
 	"github.com/aergo-git/aergo-git/repo"
@@ -37,8 +36,8 @@ func (u *Session) ConfirmEmptied(path, database string) error {
 	return u.A.ConfirmOnTerminal(human.Clean(question))
 }
 
-func (u *Session) AcceptsSuspects(columns []string) (bool, error) {
-	return AcceptsSuspects(u.A, columns)
+func (u *Session) AcceptsSuspects(database string, suspects []plainrules.Suspect) (bool, error) {
+	return AcceptsSuspects(u.A, database, suspects)
 }
 
 func (u *Session) Queue(revision string) workingcopy.Queue {
@@ -71,35 +70,4 @@ func (u *Session) PlanWork(file *workingcopy.Copy) error {
 		return nil
 	}
 	return planWaitingCommits(u.A, u.R, file)
-}
-
-// AcceptsSuspects shows some columns that look like references, and tells whether they are to follow their rows. Without a terminal or
-// --yes, they keep their values.
-func AcceptsSuspects(a *command.Context, columns []string) (bool, error) {
-	a.Note("These columns look like references to rows that get other keys, but have no foreign key:\n  %s", DistinctLines(columns))
-	if a.Flags.Bool("yes") {
-		a.Note("They follow these rows.")
-		return true, nil
-	}
-	if !a.InTerminal || a.JSON {
-		a.Note("Warning: they keep their values, and may now point to other rows. To let them follow, abort or undo this merge, and repeat it with --both --yes.")
-		return false, nil
-	}
-
-	answer, err := a.Prompt("Are they references, which must follow these rows? [y]es, [n]o, [q]uit:")
-	switch {
-	case err != nil:
-		return false, err
-	case answer == "y" || answer == "yes":
-		return true, nil
-	case answer == "n" || answer == "no":
-		return false, nil
-	}
-	return false, fault.New(fault.Declined, "", "you did not answer, so nothing was changed")
-}
-
-// DistinctLines returns some texts in order, each once, on indented lines.
-func DistinctLines(texts []string) string {
-	distinct := slices.Compact(slices.Sorted(slices.Values(texts)))
-	return human.CleanLines(strings.Join(distinct, "\n  "))
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/headers"
 	"github.com/aergo-git/aergo-git/internal/engine/mergechoice"
+	"github.com/aergo-git/aergo-git/internal/engine/plainrules"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/gateway/preview"
@@ -68,6 +69,9 @@ func (in choiceInput) describe(choice request.Choice, places placeNamer) signing
 	if choice.FollowsReferences {
 		text += "; the columns that look like references to it follow"
 	}
+	if choice.HasNoReferences {
+		text += "; the columns that look like references to it keep their values"
+	}
 	if in.Take == "set" && in.Value != nil {
 		text = *in.Value
 	}
@@ -127,8 +131,8 @@ func describeStored(choices []request.Choice, places placeNamer) (fields []signi
 }
 
 // BothOptions returns the words and the labels of the choices that lose neither of two new rows. It has none if they do not apply to a
-// conflict, and two if columns look like undeclared references.
-func BothOptions(c repo.Conflict, suspects *mergechoice.Suspects) ([][2]string, error) {
+// conflict, and one for each answer if columns look like undeclared references.
+func BothOptions(c repo.Conflict, finder *mergechoice.Suspects) ([][2]string, error) {
 	if !c.CanKeepBoth() {
 		return nil, nil
 	}
@@ -136,16 +140,17 @@ func BothOptions(c repo.Conflict, suspects *mergechoice.Suspects) ([][2]string, 
 	if c.JoinsRows() {
 		label = "Make one row of the two, with all that refers to them"
 	}
-	columns, err := suspects.Of(c.KeptTable())
-	if err != nil || len(columns) == 0 {
+	suspects, err := finder.Of(c.KeptTable())
+	if err != nil || len(suspects) == 0 {
 		return [][2]string{{"both", label}}, err
 	}
 
-	list := strings.Join(columns, ", ")
-	return [][2]string{
-		{request.BothWithReferences, label + ". Also change the references in " + list},
-		{"both", label + ". Leave the values in " + list + " as they are"},
-	}, nil
+	var options [][2]string
+	list := strings.Join(mergechoice.Columns(suspects), ", ")
+	if plainrules.Follow.Settles(suspects) {
+		options = append(options, [2]string{request.BothWithReferences, label + ". Also change the references in " + list})
+	}
+	return append(options, [2]string{request.BothWithoutReferences, label + ". Leave the values in " + list + " as they are"}), nil
 }
 
 // furtherConflict is a conflict that only the choices for others have caused, so the page has not shown it yet.
