@@ -13,10 +13,7 @@ export interface ConnectOptions {
   token?: string
   /** Limits each request with its retries, in milliseconds. After an error with the name TimeoutError, a call may still run. */
   timeout?: number
-  /**
-   * Whether call returns the receipt of a call that has not run yet, or throws Waiting.
-   * By default the installed package throws, and a copied file warns and returns, as its older programs expect.
-   */
+  /** If true, call returns the receipt of a call that has not run yet. By default it throws Waiting. */
   allowWaiting?: boolean
 }
 
@@ -39,7 +36,7 @@ export interface MergeOptions {
   kind?: 'automatic' | 'consistent'
   /** Treats an edit that would overwrite a value, or would not arrive, as a conflict. */
   careful?: boolean
-  choices?: Array<{ path: string, take: 'ours' | 'theirs' | 'set', value?: string }>
+  choices?: Array<{ path: string, take: 'ours' | 'theirs' | 'both' | 'both-with-references' | 'both-without-references' | 'set', value?: string }>
   disclose?: boolean
   message?: string
 }

@@ -37,7 +37,7 @@ export const version = '' // set in the npm package
  * options are a branch's name, or those that aergo.d.ts describes.
  */
 export async function connect (address, key, options = {}) {
-  const { branch = 'main', token, timeout, allowWaiting = version ? false : undefined, ...unknown } = typeof options === 'string' ? { branch: options } : options
+  const { branch = 'main', token, timeout, allowWaiting = false, ...unknown } = typeof options === 'string' ? { branch: options } : options
   if (Object.keys(unknown).length) throw new TypeError(`connect has no option ${Object.keys(unknown)}`)
   if (key && !key.sign) throw new TypeError('the second argument is a Key or null, and the options follow it')
   if (token !== undefined && (key || !token.includes(':'))) throw new TypeError("a token is 'NAME:SECRET', and takes the place of a key")
@@ -61,7 +61,7 @@ export async function enter (key, server) {
 
 /** For the pages of a server: returns the bearer token of a new session there. */
 export async function sessionToken (key, server) {
-  return hex(new Uint8Array(await (await greet(key, location, server, '/v1/session')).arrayBuffer()))
+  return new Uint8Array(await (await greet(key, location, server, '/v1/session')).arrayBuffer()).toHex()
 }
 
 /**
@@ -70,7 +70,7 @@ export async function sessionToken (key, server) {
  */
 export async function askHost (key, other, server, action) {
   const token = await sessionToken(key, server)
-  const form = { ...action, other: base64(other.public), seed: base64(random(32)), time: Date.now(), signatures: [] }
+  const form = { ...action, other: other.public.toBase64(), seed: random(32).toBase64(), time: Date.now(), signatures: [] }
   for (;;) {
     const answer = await fetch('/-/host/page', { method: 'POST', headers: { Authorization: 'Bearer ' + token }, body: JSON.stringify(form) })
     if (!answer.ok) throw await refusal(answer)
@@ -78,7 +78,7 @@ export async function askHost (key, other, server, action) {
     if (!result.sign) return result
     for (const wanted of result.sign) {
       const signer = wanted.key === form.other ? other : key
-      form.signatures.push({ ...wanted, bytes: base64(await signer.signBytes(bytes(atob(wanted.message)))) })
+      form.signatures.push({ ...wanted, bytes: (await signer.signBytes(Uint8Array.fromBase64(wanted.message))).toBase64() })
     }
   }
 }
@@ -125,16 +125,16 @@ export class Key {
 
   /** Reads the text of such a file, which may come from your store of secrets. */
   static async parse (pem) {
-    const data = bytes(atob(pem.replace(/-----[^-]+-----|\s/g, '')))
+    const data = Uint8Array.fromBase64(pem.replace(/-----[^-]+-----|\s/g, ''))
     const openssh = pem.includes('OPENSSH')
-    if (openssh && text(data.slice(19, 23)) !== 'none') throw new Refused('AG0102', 'the key is encrypted')
+    if (openssh && new TextDecoder().decode(data.slice(19, 23)) !== 'none') throw new Refused('AG0102', 'the key is encrypted')
     const at = openssh ? 161 : 16 // both forms have the 32 secret bytes at a fixed place
-    return Key.ofSeed(hex(data.slice(at, at + 32)))
+    return Key.ofSeed(data.slice(at, at + 32).toHex())
   }
 
   /** Returns the key with these 32 secret bytes, in hexadecimal digits. */
   static async ofSeed (seed) {
-    const privateKey = await crypto.subtle.importKey('pkcs8', join(PKCS8, unhex(seed)), 'Ed25519', true, ['sign'])
+    const privateKey = await crypto.subtle.importKey('pkcs8', join(PKCS8, Uint8Array.fromHex(seed)), 'Ed25519', true, ['sign'])
     const { x } = await crypto.subtle.exportKey('jwk', privateKey)
     const publicKey = await crypto.subtle.importKey('jwk', { kty: 'OKP', crv: 'Ed25519', x }, 'Ed25519', true, ['verify'])
     return Key.#of({ privateKey, publicKey })
@@ -161,13 +161,13 @@ export class Key {
   /** Writes a new file that load can read, and nobody but you. Only for Node. */
   async save (file) {
     const { writeFile } = await import('node:fs/promises')
-    const data = base64(new Uint8Array(await crypto.subtle.exportKey('pkcs8', this.#private)))
+    const data = new Uint8Array(await crypto.subtle.exportKey('pkcs8', this.#private)).toBase64()
     await writeFile(file, `-----BEGIN PRIVATE KEY-----\n${data}\n-----END PRIVATE KEY-----\n`, { flag: 'wx', mode: 0o600 })
   }
 
   /** Gives the public key as OpenSSH writes it, for aergo identity add. */
   get line () {
-    return 'ssh-ed25519 ' + base64(join(unhex('0000000b'), utf8('ssh-ed25519'), unhex('00000020'), this.public))
+    return 'ssh-ed25519 ' + join(Uint8Array.fromHex('0000000b'), utf8('ssh-ed25519'), Uint8Array.fromHex('00000020'), this.public).toBase64()
   }
 
   /** Signs an id for one purpose and one ledger. */
@@ -188,7 +188,7 @@ class Ledger {
 
   constructor (url, key, branch, server, { transport, token, timeout, allowWaiting }) {
     this.#transport = transport
-    this.#basic = token && 'Basic ' + base64(utf8(token))
+    this.#basic = token && 'Basic ' + utf8(token).toBase64()
     this.#timeout = timeout
     this.#allowWaiting = allowWaiting
     this.#url = url
@@ -209,16 +209,13 @@ class Ledger {
    */
   async call (action, args = {}, options = {}) {
     const receipt = this.#basic ? await this.#callWithToken(action, args, options) : (await this.submit([await this.sign(action, args, options)]))[0]
-    if (receipt.status === 'waiting' && !this.#allowWaiting) {
-      if (this.#allowWaiting !== undefined) throw new Waiting(receipt)
-      console.warn(new Waiting(receipt).message)
-    }
+    if (receipt.status === 'waiting' && !this.#allowWaiting) throw new Waiting(receipt)
     return accepted(receipt)
   }
 
   /** Lets the server sign a call. It always has an idempotency key, so that a retry does not run it again. */
   async #callWithToken (name, args, { idempotencyKey, gasLimit = 1_000_000, message }) {
-    idempotencyKey ??= hex(random(16))
+    idempotencyKey ??= random(16).toHex()
     if (typeof idempotencyKey !== 'string' || !idempotencyKey) throw new TypeError('with a token, idempotencyKey is a string that is not empty')
     const { contract, action, cells } = await this.#convert(name, args)
     for (const [k, v] of cells) {
@@ -254,7 +251,7 @@ class Ledger {
    */
   async accept (line, keys, directory) {
     if (!keys.includes(this.key.line)) throw new Refused('AG0506', 'this key does not sign for the account', 'Accept the device where you have used the account before.')
-    const points = [...keys, line].map(pointOf).sort((a, b) => hex(a) < hex(b) ? -1 : 1)
+    const points = [...keys, line].map(pointOf).sort((a, b) => a.toHex() < b.toHex() ? -1 : 1)
     return this.#change(9, [this.account, cbor([2, 1, points])], directory) // one signature is enough
   }
 
@@ -267,12 +264,12 @@ class Ledger {
 
   /** Signs and sends an operation of docs/formats/directory.md. */
   async #change (kind, fields, directory) {
-    const id = unhex(this.id)
+    const id = Uint8Array.fromHex(this.id)
     const body = cbor(new Map(fields.map((v, i) => [i + 1, v])))
-    const change = cbor(new Map([[1, 1], [2, id], [3, kind], [4, body], [5, this.account], [6, random(32)], [7, Date.now()], [8, unhex(directory)]]))
+    const change = cbor(new Map([[1, 1], [2, id], [3, kind], [4, body], [5, this.account], [6, random(32)], [7, Date.now()], [8, Uint8Array.fromHex(directory)]]))
     const signature = await this.key.sign('directory', id, await digest(0x22, change))
     const request = cbor(new Map([[1, 1], [2, 3], [3, change], [6, [[this.account, ...signature]]]]))
-    return accepted((await this.submit(['aergo-request-v1 ' + base64(request)]))[0])
+    return accepted((await this.submit(['aergo-request-v1 ' + request.toBase64()]))[0])
   }
 
   /** Lets the server make a request, and signs it if it is about this branch and source. Only the server knows which block a name means. */
@@ -280,25 +277,25 @@ class Ledger {
     this.#needKey()
     const post = (path, body) => this.#json(path, { body: JSON.stringify(body), type: 'application/json' })
     const source = /^[0-9a-f]{64}$/.test(what.source) ? what.source : (await this.get('blocks/' + encodeURIComponent(what.source))).block
-    const made = await post('prepare/' + purpose, { ...what, source, key: base64(this.key.public) })
-    const data = byteString(bytes(atob(made.request.split(' ')[1])).slice(6)) // after version and kind
-    const about = hex(cbor(new Map([[1, 1], [2, unhex(this.id)], [3, unhex(this.branchID)], [4, unhex(source)], [5, this.account]]))).slice(2) + '06'
+    const made = await post('prepare/' + purpose, { ...what, source, key: this.key.public.toBase64() })
+    const data = byteString(Uint8Array.fromBase64(made.request.split(' ')[1]).slice(6)) // after version and kind
+    const about = cbor(new Map([[1, 1], [2, Uint8Array.fromHex(this.id)], [3, Uint8Array.fromHex(this.branchID)], [4, Uint8Array.fromHex(source)], [5, this.account]])).toHex().slice(2) + '06'
     const inPatch = purpose === 'merge' && this.#mergeIn(data)
     if (inPatch && what.kind === 'automatic') throw new Refused('AG0601', 'the server has made a request for a merge by cell, as it does if a replay would lose edits', 'Nothing was signed. To allow that, leave out kind.')
-    const asks = hex(inPatch || data).slice(2)
+    const asks = (inPatch || data).toHex().slice(2)
     const [, flags = ''] = asks.slice(about.length).match(/^1b.{16}((?:0[789a]f5)*)/) ?? [] // after the time
     if (!asks.startsWith(about) || flags.includes('0af5') && !what.disclose) throw new Refused('AG0601', 'the server has made a request for something else', 'Nothing was signed. Do not trust this server.')
     const [as, kind] = inPatch ? ['transaction', 0x32] : [purpose, purpose === 'merge' ? 0x25 : 0x24]
-    const [,, signature] = await this.key.sign(as, unhex(this.id), await digest(kind, data))
-    return accepted(await post('prepared', { ...made, signature: base64(signature) }))
+    const [,, signature] = await this.key.sign(as, Uint8Array.fromHex(this.id), await digest(kind, data))
+    return accepted(await post('prepared', { ...made, signature: signature.toBase64() }))
   }
 
   /** Returns the merge that the header of a patch asks for, as in docs/formats/request.md. For other data the result is null. */
   #mergeIn (data) {
-    const begins = hex(cbor(new Map([[1, 1], [2, 3], [3, unhex(this.id)], [4, unhex(this.branchID)], [5, 'aergo_merge'], [6, '']]))).slice(2)
-    const by = this.by ? '13' + hex(cbor(this.by)) : ''
-    const found = hex(data).match(`^..${begins}075820.{64}08${hex(cbor(this.account))}095820.{64}0a1b.{16}0b1b.{16}0d1a.{8}(?:10f5)?${by}1818(.*)`)
-    return found && byteString(unhex(found[1]))
+    const begins = cbor(new Map([[1, 1], [2, 3], [3, Uint8Array.fromHex(this.id)], [4, Uint8Array.fromHex(this.branchID)], [5, 'aergo_merge'], [6, '']])).toHex().slice(2)
+    const by = this.by ? '13' + cbor(this.by).toHex() : ''
+    const found = data.toHex().match(`^..${begins}075820.{64}08${cbor(this.account).toHex()}095820.{64}0a1b.{16}0b1b.{16}0d1a.{8}(?:10f5)?${by}1818(.*)`)
+    return found && byteString(Uint8Array.fromHex(found[1]))
   }
 
   /** Signs a call without sending it. The result is a line of text, good for one run within 90 days, or 12 hours without a role. */
@@ -309,18 +306,18 @@ class Ledger {
     const keyed = idempotencyKey !== undefined && idempotencyKey !== null
     if (keyed) exact('idempotencyKey', idempotencyKey)
     const owner = await this.#owner(contract === 'aergo_role' ? args.account : contract)
-    const id = unhex(this.id)
+    const id = Uint8Array.fromHex(this.id)
     const blind = random(32)
     const now = Date.now()
     const of = contract.startsWith('aergo_') ? '' : owner
     const salt = keyed
       ? await digest(0x71, cbor([id, contract, of, action, idempotencyKey]))
-      : join(unhex(now.toString(16).padStart(12, '0')), random(26))
+      : join(Uint8Array.fromHex(now.toString(16).padStart(12, '0')), random(26))
     const fields = [
       [1, 1], // version
       [2, 1], // a call
       [3, id],
-      [4, unhex(this.branchID)],
+      [4, Uint8Array.fromHex(this.branchID)],
       [5, contract],
       [6, action],
       [7, await digest(0x33, blind, values)],
@@ -340,7 +337,7 @@ class Ledger {
     const header = cbor(present)
     const signature = await this.key.sign('transaction', id, await digest(0x32, header))
     const request = [[1, 1], [2, 1], [3, header], [4, blind], [5, values], [6, [[this.account, ...signature]]]]
-    return 'aergo-request-v1 ' + base64(cbor(new Map(request)))
+    return 'aergo-request-v1 ' + cbor(new Map(request)).toBase64()
   }
 
   /**
@@ -374,7 +371,7 @@ class Ledger {
     })
     const { rows } = await this.#json('query', { body: stringify({ sql, at, params: values, ...binary && { binary } }), type: 'application/json' })
     if (!binary) return rows
-    return rows.map(row => Object.fromEntries(Object.entries(row).map(([name, v]) => [name, v?.blob ? unhex(v.blob.slice(2)) : v])))
+    return rows.map(row => Object.fromEntries(Object.entries(row).map(([name, v]) => [name, v?.blob ? Uint8Array.fromHex(v.blob.slice(2)) : v])))
   }
 
   /**
@@ -436,7 +433,7 @@ class Ledger {
     for (let pause of [0.1, 0.5, 2, 5, 10, undefined]) {
       let cause
       try {
-        if (this.key && !this.#token) this.#token = hex(new Uint8Array(await (await greet(this.key, this.#url, this.#server, '/v1/session', send)).arrayBuffer()))
+        if (this.key && !this.#token) this.#token = new Uint8Array(await (await greet(this.key, this.#url, this.#server, '/v1/session', send)).arrayBuffer()).toHex()
         const authorization = this.#token ? 'Bearer ' + this.#token : this.#basic
         const answer = await send(this.#url.origin + (path.startsWith('/') ? path : `/api/v1${this.#url.pathname}/${path}`), {
           method: body === undefined ? 'GET' : 'POST',
@@ -510,7 +507,7 @@ async function pinnedFetch (at, pin) {
     const socket = tls.connect({ host, port: at.port || 443, servername: isIP(host) ? undefined : host, rejectUnauthorized: false }) // nothing is sent on it
     const certificate = await once(socket, 'secureConnect', { signal }).then(() => socket.getPeerX509Certificate()).finally(() => setImmediate(() => socket.destroy())) // after the handshake's last message
     const hash = await crypto.subtle.digest('SHA-256', certificate.publicKey.export({ type: 'spki', format: 'der' }))
-    if (hex(new Uint8Array(hash, 0, 16)) !== pin.toLowerCase()) throw new Refused('AG0802', 'the server has another key than the address says')
+    if (new Uint8Array(hash, 0, 16).toHex() !== pin.toLowerCase()) throw new Refused('AG0802', 'the server has another key than the address says')
     return certificate.toString()
   }
 
@@ -542,7 +539,7 @@ function * batches (lines) {
 function pointOf (line) {
   const [kind, data = ''] = line.trim().split(/\s+/)
   if (kind !== 'ssh-ed25519' || data.length !== 68) throw new Refused('AG0102', 'this is not the line of a key', 'It begins with ssh-ed25519.')
-  return bytes(atob(data)).slice(19)
+  return Uint8Array.fromBase64(data).slice(19)
 }
 
 async function accountOf (key) {
@@ -563,7 +560,7 @@ function accepted (receipt) {
 
 /** Proves to a server who we are. The answer has the token of the session. */
 async function greet (key, url, server, path, send = fetch) {
-  const greeting = cbor(new Map([[1, 1], [2, url.host], [3, server ? unhex(server) : new Uint8Array(16)], [4, Date.now()], [5, random(16)]]))
+  const greeting = cbor(new Map([[1, 1], [2, url.host], [3, server ? Uint8Array.fromHex(server) : new Uint8Array(16)], [4, Date.now()], [5, random(16)]]))
   const signature = await key.sign('session', new Uint8Array(32), await digest(0x50, greeting))
   const answer = await send(url.origin + path, { method: 'POST', body: cbor(new Map([[1, greeting], [2, signature]])) })
   if (!answer.ok) throw await refusal(answer)
@@ -577,7 +574,7 @@ async function refusal (answer) {
   return new Refused('AG0803', 'the server does not believe who we are', 'Compare the clocks of both machines. A proxy must pass on the header Host.')
 }
 
-const PKCS8 = unhex('302e020100300506032b657004220420') // what comes before the 32 secret bytes, RFC 8410
+const PKCS8 = Uint8Array.fromHex('302e020100300506032b657004220420') // what comes before the 32 secret bytes, RFC 8410
 const MAX_VALUE = 16 << 20 // bytes of a TEXT or BLOB
 const MAX_BATCH = 2 << 20 // bytes of the signed calls in one request, unless it has only one
 const MAX_VERSION_1 = 2 ** 20 - 106 // bytes of the header and arguments of a transaction of version 1, which has one signature
@@ -585,12 +582,6 @@ const sleep = seconds => new Promise(resolve => setTimeout(resolve, seconds * 10
 const done = request => new Promise((resolve, reject) => { request.onsuccess = () => resolve(request.result); request.onerror = () => reject(request.error) })
 const random = n => crypto.getRandomValues(new Uint8Array(n))
 const utf8 = s => new TextEncoder().encode(exact('a text', s))
-const bytes = s => Uint8Array.from(s, c => c.charCodeAt(0))
-const base64 = data => globalThis.Buffer?.from(data).toString('base64') ?? btoa(text(data)) // Node's Buffer is many times faster
-const hex = data => globalThis.Buffer?.from(data).toString('hex') ?? inParts(data, part => Array.from(part, b => b.toString(16).padStart(2, '0')).join(''))
-const text = data => inParts(data, part => String.fromCharCode(...part))
-const inParts = (data, convert) => Array.from({ length: Math.ceil(data.length / 8192) }, (_, i) => convert(data.subarray(i * 8192, (i + 1) * 8192))).join('')
-function unhex (s) { return new Uint8Array(s.length >> 1).map((_, i) => parseInt(s.slice(2 * i, 2 * i + 2), 16)) }
 
 function join (...parts) {
   const all = new Uint8Array(parts.reduce((n, p) => n + p.length, 0))
@@ -600,32 +591,22 @@ function join (...parts) {
 
 /** Reads JSON. A whole number that a number of JavaScript would change becomes a BigInt. */
 function parse (json) {
-  const token = /"|-?\d[\d.eE+-]*/g
-  let marked = '', copied = 0
-  for (let found; (found = token.exec(json));) {
-    if (found[0] === '"') {
-      token.lastIndex = endOfString(json, token.lastIndex)
-    } else if (/^-?\d{16,}$/.test(found[0]) && !Number.isSafeInteger(Number(found[0]))) {
-      marked += `${json.slice(copied, found.index)}{"\\u0000":"${found[0]}"}`
-      copied = token.lastIndex
-    }
-  }
-  return marked ? JSON.parse(marked + json.slice(copied), (_, v) => v?.['\0'] ? BigInt(v['\0']) : v) : JSON.parse(json)
+  const mayHaveOne = /\d{16}/.test(json) // otherwise no reviver needs to slow the parser down
+  return JSON.parse(json, mayHaveOne ? keepDigits : undefined)
 }
 
-/** Returns the position after the closing quote. A regular expression would overflow the stack in a long string. */
-function endOfString (json, at) {
-  while (at < json.length && json[at] !== '"') at += json[at] === '\\' ? 2 : 1
-  return at + 1
+function keepDigits (_, v, { source }) {
+  const losesDigits = typeof v === 'number' && !Number.isSafeInteger(v) && /^-?\d+$/.test(source)
+  return losesDigits ? BigInt(source) : v
 }
 
 /** Writes JSON, in which a BigInt keeps its digits, and a Uint8Array is the text of a BLOB. */
-function stringify (v) {
-  if (typeof v === 'bigint') return String(v)
-  if (v instanceof Uint8Array) return `"0x${hex(v)}"`
-  if (Array.isArray(v)) return `[${v.map(stringify)}]`
-  if (v === null || typeof v !== 'object') return JSON.stringify(v)
-  return `{${Object.entries(v).map(([k, x]) => `${JSON.stringify(k)}:${stringify(x)}`)}}`
+function stringify (value) {
+  return JSON.stringify(value, function (name, v) {
+    const given = this[name] // v is the result of toJSON, which a Buffer has
+    if (given instanceof Uint8Array) return '0x' + given.toHex()
+    return typeof v === 'bigint' ? JSON.rawJSON(String(v)) : v
+  })
 }
 
 /** Hashes an object. Its kind comes first, so that no object is taken for one of another kind. */
@@ -644,7 +625,7 @@ function argument (what, v, declared = '') {
 }
 
 function cellOf (what, v, kind) {
-  if (kind === 'BLOB' && typeof v === 'string' && v.length % 2 === 0 && v.startsWith('0x') && !/[^0-9a-f]/i.test(v.slice(2))) return unhex(v.slice(2))
+  if (kind === 'BLOB' && typeof v === 'string' && v.length % 2 === 0 && v.startsWith('0x') && !/[^0-9a-f]/i.test(v.slice(2))) return Uint8Array.fromHex(v.slice(2))
   if (kind === 'DECIMAL' && typeof v === 'number' && !Number.isSafeInteger(v)) throw new TypeError(`${what} is a DECIMAL, which a number cannot hold exactly: give a string, such as '12.50'`)
   if (!kindsOf(v)?.includes(kind)) return exact(what, v)
   if (kind === 'REAL' && !Number.isFinite(v)) throw new RangeError(`${what} is ${v}, which is not a finite number`)
@@ -695,7 +676,7 @@ function exact (what, v) {
       if (BigInt.asIntN(64, v) !== v) throw new RangeError(`${what} is ${v}, which does not fit an INTEGER of 64 bits`)
       return v
     case 'string':
-      if (/\p{Surrogate}/u.test(v)) throw new RangeError(`${what} has half of a surrogate pair, which UTF-8 cannot encode`)
+      if (!v.isWellFormed()) throw new RangeError(`${what} has half of a surrogate pair, which UTF-8 cannot encode`)
       return v
   }
   if (v === null || v instanceof Uint8Array) return v
@@ -717,7 +698,7 @@ function cbor (v) {
   if (Array.isArray(v)) return join(head(4, v.length), ...v.map(cbor))
   if (v instanceof Map) {
     const pairs = Array.from(v, ([k, x]) => [cbor(k), cbor(x)])
-    return join(head(5, v.size), ...pairs.sort(([a], [b]) => hex(a) < hex(b) ? -1 : 1).flat())
+    return join(head(5, v.size), ...pairs.sort(([a], [b]) => a.toHex() < b.toHex() ? -1 : 1).flat())
   }
   throw new TypeError(`a ledger has no ${typeof v}: give a whole number, BigInt, boolean, string, Uint8Array or null`)
 }
@@ -725,13 +706,13 @@ function cbor (v) {
 function head (major, n) {
   if (n < 24) return Uint8Array.of(major << 5 | Number(n))
   const size = [0, 1, 2, 3].find(i => BigInt(n) < 1n << (8n << BigInt(i))) // 1, 2, 4 or 8 bytes
-  return join([major << 5 | 24 + size], unhex(n.toString(16).padStart(2 << size, '0')))
+  return join([major << 5 | 24 + size], Uint8Array.fromHex(n.toString(16).padStart(2 << size, '0')))
 }
 
 /** Reads the CBOR byte string at the beginning of data. */
 function byteString (data) {
   const more = [0x58, 0x59, 0x5a].includes(data[0]) ? 1 << data[0] - 0x58 : 0 // bytes of the length
-  const length = more ? parseInt(hex(data.slice(1, 1 + more)), 16) : data[0] & 31
+  const length = more ? parseInt(data.slice(1, 1 + more).toHex(), 16) : data[0] & 31
   return data.slice(1 + more, 1 + more + length)
 }
 

@@ -47,7 +47,6 @@ import urllib.error
 import urllib.parse
 import urllib.request
 import uuid
-import warnings
 
 from cryptography import x509
 from cryptography.hazmat.primitives import serialization
@@ -60,13 +59,12 @@ MAX_BATCH = 2 << 20  # bytes of the signed calls in one request, unless it has o
 MAX_VERSION_1 = (1 << 20) - 106  # bytes of the header and arguments of a transaction of version 1, which has one signature
 
 
-def connect(address, key=None, branch="main", *, token=None, timeout=None, allow_waiting=None):
+def connect(address, key=None, branch="main", *, token=None, timeout=None, allow_waiting=False):
     """Connects to the ledger at an address, with or without its part after #. Without a key, you can read a public ledger.
 
     token is "NAME:SECRET" of aergo token new, in place of a key: the server then signs the calls.
     timeout limits each request with its retries, in seconds. After a TimeoutError, a call may still run.
-    allow_waiting says whether call returns the receipt of a call that has not run yet, or raises Waiting.
-    By default the installed package raises, and a copied file warns and returns, as its older programs expect.
+    With allow_waiting, call returns the receipt of a call that has not run yet. By default it raises Waiting.
     """
     return Ledger(address, key, branch, token=token, timeout=timeout, allow_waiting=allow_waiting)
 
@@ -136,13 +134,13 @@ class Key:
 class Ledger:
     """One branch of a ledger. connect makes it."""
 
-    def __init__(self, address, key, branch, *, token=None, timeout=None, allow_waiting=None):
+    def __init__(self, address, key, branch, *, token=None, timeout=None, allow_waiting=False):
         if token is not None and (key or ":" not in token):
             raise ValueError('a token is "NAME:SECRET", and takes the place of a key')
         if timeout is not None and not 0 < timeout < math.inf:
             raise ValueError("timeout is a positive number of seconds")
         self._timeout = timeout
-        self._allow_waiting = False if allow_waiting is None and __version__ else allow_waiting
+        self._allow_waiting = allow_waiting
         self._basic = token and "Basic " + base64.b64encode(token.encode()).decode()
         url, _, about = address.partition("#")
         ledger, _, server = about.partition(".")
@@ -179,9 +177,7 @@ class Ledger:
         else:
             receipt, = self.submit([self.sign(action, args, idempotency_key, gas_limit, message)])
         if receipt["status"] == "waiting" and not self._allow_waiting:
-            if self._allow_waiting is not None:
-                raise Waiting(receipt)
-            warnings.warn(str(Waiting(receipt)), RuntimeWarning, stacklevel=2)
+            raise Waiting(receipt)
         if receipt["status"] not in ("ok", "waiting"):
             raise Refused(receipt["code"], receipt["reason"], receipt.get("next", ""), receipt)
         return receipt

@@ -69,7 +69,7 @@ class Receipt(TypedDict):
 
 def connect(
     address: str, key: Key | None = None, branch: str = "main", *,
-    token: str | None = None, timeout: float | None = None, allow_waiting: bool | None = None,
+    token: str | None = None, timeout: float | None = None, allow_waiting: bool = False,
 ) -> Ledger: ...
 
 class Refused(Exception):
@@ -103,7 +103,7 @@ class Ledger:
     price: int | None
     def __init__(
         self, address: str, key: Key | None, branch: str, *,
-        token: str | None = None, timeout: float | None = None, allow_waiting: bool | None = None,
+        token: str | None = None, timeout: float | None = None, allow_waiting: bool = False,
     ) -> None: ...
     def call(
         self, action: str, args: Mapping[str, object] = {}, idempotency_key: str | int | bytes | None = None,

@@ -45,10 +45,7 @@ for (const path of ['silent', 'unfinished']) {
 
 // Without its producer, a call waits. Its idempotency key gets the outcome later.
 const order = ledger => ledger.call('shop.put', { id: 3 }, { idempotencyKey: 'note 3' })
-const warnings = []
-console.warn = text => warnings.push(text.slice(0, 6))
-await assert.rejects(order(await connect(replica, key, { allowWaiting: false })), Waiting)
-await assert.rejects(order(await connect(replica, null, { token, allowWaiting: false })), Waiting)
-for (const allowWaiting of [true, undefined]) assert.equal((await order(await connect(replica, key, { allowWaiting }))).status, 'waiting')
-assert.deepEqual(warnings, ['AG0808'])
+await assert.rejects(order(await connect(replica, key)), Waiting)
+await assert.rejects(order(await connect(replica, null, { token })), Waiting)
+assert.equal((await order(await connect(replica, key, { allowWaiting: true }))).status, 'waiting')
 assert.deepEqual((await order(shop)).rows, [{ id: 3 }])

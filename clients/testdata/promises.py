@@ -58,9 +58,7 @@ for path in ("silent", "unfinished"):
 order = ("shop.put", {"id": 3}, "note 3")
 for credentials in ({"key": key}, {"token": "till:secret"}):
     with raises(aergo.Waiting, "AG0808") as waiting:
-        aergo.connect(replica, **credentials, allow_waiting=False).call(*order)
+        aergo.connect(replica, **credentials).call(*order)
     assert pickle.loads(pickle.dumps(waiting.exception)).receipt["status"] == "waiting"
 assert aergo.connect(replica, key, allow_waiting=True).call(*order)["status"] == "waiting"
-with unittest.TestCase().assertWarnsRegex(RuntimeWarning, "AG0808"):
-    assert aergo.connect(replica, key).call(*order)["status"] == "waiting"
 assert shop.call(*order)["rows"] == [{"id": 3}]

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { connect, Key } from '../aergo.js'
 
 const [url, file] = process.argv.slice(2)
-const bytes = hex => Uint8Array.from(Buffer.from(hex, 'hex'))
+const bytes = hex => Uint8Array.fromHex(hex)
 for (const [i, v] of JSON.parse(await readFile(file, 'utf8')).entries()) {
   const ledger = await connect(`${url}/${i}`, await Key.parse(v.key))
   if (ledger.key.account !== v.first) throw new Error(ledger.key.account)
