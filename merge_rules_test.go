@@ -1,6 +1,7 @@
 package aergo_test
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -121,7 +122,7 @@ func TestRulesBelongToTheOwnerOfTheirDatabase(t *testing.T) {
 	}
 }
 
-func TestKeepBothReportsSuspectedReferences(t *testing.T) {
+func TestKeepBothNeedsAnAnswerAboutSuspectedReferences(t *testing.T) {
 	for follows, want := range map[bool]string{false: "van11", true: "van21"} {
 		db := newShop(t)
 		must(db.Database("app").Exec(planner))
@@ -131,6 +132,9 @@ func TestKeepBothReportsSuspectedReferences(t *testing.T) {
 		}
 		must(phone.Database("app").Exec("INSERT INTO item (list_id) VALUES (2)"))
 
+		if _, err := db.Merge(ctx, "phone", aergo.Conflict.KeepBoth); !errors.Is(err, aergo.ErrConflict) {
+			t.Fatalf("without an answer, the merge gives %v", err)
+		}
 		must(db.Merge(ctx, "phone", func(c aergo.Conflict) aergo.Choice {
 			if !slices.Equal(c.SuspectedReferences, []string{"item.list_id"}) {
 				t.Errorf("the suspected columns are %q", c.SuspectedReferences)
@@ -138,7 +142,7 @@ func TestKeepBothReportsSuspectedReferences(t *testing.T) {
 			if follows {
 				return c.KeepBothWithReferences()
 			}
-			return c.KeepBoth()
+			return c.KeepBothWithoutReferences()
 		}))
 		wantValue(t, db.Database("app"), want, "SELECT list.name FROM item JOIN list ON list.id = list_id")
 	}
