@@ -10,7 +10,7 @@ import (
 // Both sides may make the same change, such as setting a price to 5 or inserting equal rows. That is no conflict. But a later step that overwrites
 // the cell or deletes the row undoes the target's work too. This file remembers such cells and rows, and judge/agreed.go finds the later step.
 
-// noteAgreedCells remembers each cell that a statement has set to the value which the target has already. It stores the conflict that a
+// noteAgreedCells remembers each cell that a step has set to the value which the target has already. It stores the conflict that a
 // later step would cause.
 func (comp *Comparer) noteAgreedCells(e *incoming.Step, r RowStates) {
 	if r.Base == nil || r.Theirs == nil || r.Ours == nil || r.Result == nil || e.Sweeps() {

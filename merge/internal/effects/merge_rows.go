@@ -30,6 +30,9 @@ func (comp *Comparer) MergeRows(s *sqlcontract.Session, e *incoming.Step, here [
 		if comp.skipCorrected(e, r) {
 			return nil
 		}
+		if e.Class == incoming.StoredFile {
+			comp.noteAgreedCells(e, r)
+		}
 		x.ReadsChanged = x.ReadsChanged || comp.readsChangedCell(e, r)
 		x.MissesMoved = x.MissesMoved || r.isMoved && !r.replayed
 		isGone, err := comp.leavesKeyOfGoneRow(e, r)

@@ -13,9 +13,10 @@ import (
 // effect shows no conflict. Yet it overwrites a change of main that its author never saw. The same holds if both sides insert equal rows,
 // called twins, and the branch later deletes its own. The Comparer remembers such cells and rows, and this file finds the later step.
 
-// judgeAgreedCells adds a finding if a statement assigns another value to a cell on which both sides had agreed, or deletes its row.
+// judgeAgreedCells adds a finding if a statement or a stored file assigns another value to a cell on which both sides had agreed, or deletes its row.
 func (j *Judge) judgeAgreedCells(e *incoming.Step, changes []sqlcontract.RowChange) error {
-	if e.Class != incoming.AdHoc || !j.Terms.Contained.IsZero() {
+	assignsCells := e.Class == incoming.AdHoc || e.Class == incoming.StoredFile
+	if !assignsCells || !j.Terms.Contained.IsZero() {
 		return nil
 	}
 	var rows []tablerow.Row
@@ -54,7 +55,7 @@ func (j *Judge) undoesAgreement(e *incoming.Step, agreed tablerow.Row, c sqlcont
 	}
 	written := moves.Before(agreed.KeyThere)
 	isDeleted := change.New == nil && (written == nil || written.To == nil)
-	isAssigned := change.New != nil && change.Sets(i) && e.SQL().Assigns(column.Name)
+	isAssigned := change.New != nil && change.Sets(i) && (e.Class == incoming.StoredFile || e.SQL().Assigns(column.Name))
 	if !isDeleted && !isAssigned || !sqlcontract.SameCell(change.Old[i], agreed.Ours[i]) {
 		return nil, false, nil
 	}

@@ -32,6 +32,9 @@ func (r *Restater) restateFromSource(step *incoming.Step, failed *model.Outcome)
 		return r.excludeAsMissing(step)
 	}
 
+	if err := r.closeEqualFiles(step, effect); err != nil {
+		return err
+	}
 	if err := r.addDifferences(step, effect); err != nil {
 		return err
 	}

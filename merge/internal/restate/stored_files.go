@@ -3,6 +3,7 @@ package restate
 import (
 	"slices"
 
+	"github.com/aergo-git/aergo-git/merge/internal/effects"
 	"github.com/aergo-git/aergo-git/merge/internal/incoming"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
 	"github.com/aergo-git/aergo-git/merge/internal/verdict"
@@ -74,4 +75,19 @@ func (r *Restater) tryAsAuthor(step *incoming.Step, request sqlcontract.Request)
 	request.Account, request.ProposedTo, request.Owners = step.Header.Account, step.Header.ProposedTo(), step.Header.Owners
 	_, failure, err = r.tryUnsigned(request)
 	return failure, err
+}
+
+// closeEqualFiles ends the conflict about an earlier version of a file if a step stores the version that the target has.
+func (r *Restater) closeEqualFiles(step *incoming.Step, effect *effects.Effect) error {
+	if step.Class != incoming.StoredFile || len(effect.Rows) > 0 {
+		return nil
+	}
+	changes, err := step.Changes()
+	if err != nil {
+		return err
+	}
+	for _, change := range changes {
+		r.closeCollisions(change.Key)
+	}
+	return nil
 }
