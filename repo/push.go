@@ -52,7 +52,7 @@ type Pushed struct {
 // branch that its creator has renamed here gets the new name there.
 //
 // Push deletes a request here when a block with the request has arrived, or when the other replica did
-// not admit it, unless that replica is too old for it. Other requests stay and can be pushed again, because no request runs twice. If the
+// not admit it. Other requests stay and can be pushed again, because no request runs twice. If the
 // connection breaks, Push returns the error and the results so far. Pushed.Err returns the errors of single branches and requests.
 func (r *Repository) Push(ctx context.Context, key crypto.Signer, to Target, branches []string, o FetchOptions) (_ Pushed, err error) {
 	if err := r.admitWrite(ctx); err != nil {
@@ -265,8 +265,6 @@ func checkVerdict(l *ledger.Ledger, st request.Status, v sync.Verdict, e *change
 	switch {
 	case v.Word == sync.Waiting:
 		a.Waiting = true
-	case v.Word == sync.NotAdmitted && st.Request.Version > 1 && fault.Is(v.Err, fault.NewerFormat): // it can run after an upgrade
-		a.Err = serverTooOld(st)
 	case v.Word == sync.NotAdmitted:
 		a.Err, done = v.Err, true
 	case st.Request.HasTransactions() && onlyHeader: // a shallow replica has to trust the server's verdict
@@ -289,16 +287,6 @@ func checkVerdict(l *ledger.Ledger, st request.Status, v sync.Verdict, e *change
 		}
 	}
 	return a, done, nil
-}
-
-// serverTooOld returns the error of a request of version 2 that a server could not read.
-func serverTooOld(st request.Status) error {
-	if st.Request.Kind == request.Merge {
-		return fault.New(fault.NewerFormat, "Upgrade the server, or merge without the option.",
-			"nothing was written, because the server is too old to merge with, --all-or-nothing or --ff-only on request")
-	}
-	next := fmt.Sprintf("Upgrade the server, and run: aergo push\nOr drop the request with aergo request drop %s, make the change on a branch of your own, and merge that.", st.ID.Short())
-	return fault.New(fault.NewerFormat, next, "nothing was written, because the server is too old to commit several transactions together")
 }
 
 // Err returns the reasons of all branches and requests that were rejected, in either direction, or nil. A push is complete only if

@@ -11,7 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Validators, relays and servers of release 1.2 cannot hold a branch for a push. There an edit may run after a write that its plan has not
+// Validators and relays cannot hold a branch for a push. There an edit may run after a write that its plan has not
 // seen, and fail in a block, which uses up its salt. This file lets such an edit wait again.
 
 // noteTried notes for some stored edits that their authors count on them, see request.Overtaken.

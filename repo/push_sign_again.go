@@ -12,7 +12,7 @@ import (
 )
 
 // signingAgain signs waiting transactions again without their needs that are gone. They get new ids, so the later ones whose basis names them
-// are signed again too. Each request keeps its kind, which a server of release 1.1 can therefore still read.
+// are signed again too. Each request keeps its kind.
 type signingAgain struct {
 	by     signer
 	lookup *waiting.NeedLookup

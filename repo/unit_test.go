@@ -2,7 +2,6 @@ package repo_test
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -228,13 +227,6 @@ func TestWaitingSteps(t *testing.T) {
 	}
 }
 
-// olderServer is a server that does not know version 2 of a request.
-type olderServer struct{ *sync.Client }
-
-func (s olderServer) Push(ctx context.Context, list [][]byte, fn func(sync.Verdict) error) error {
-	return s.Client.Push(ctx, [][]byte{asLaterVersion(list[0])}, fn)
-}
-
 // asLaterVersion gives version 3 to the units and the merges with terms in a message.
 func asLaterVersion(message []byte) []byte {
 	message = bytes.ReplaceAll(message, []byte{0xa4, 1, 2, 2, 5, 3}, []byte{0xa4, 1, 3, 2, 5, 3})
@@ -247,13 +239,8 @@ func TestUnitIsPushed(t *testing.T) {
 	server := s.asks(s.serve(), keyOf("bob"))
 	bob, _ := s.clone(keyOf("bob"), server, full)
 	bob.keepsRequest(bob.unitOfSales(1, 2))
-
-	answers, _, err := bob.push(olderServer{server})
-	if err != nil || code(answers[0].Err) != fault.NewerFormat || !strings.Contains(answers[0].Err.Error(), "too old") || bob.waiting() != 1 {
-		t.Errorf("to an older server: %+v, %v", answers, err)
-	}
 	bob.keepsRequest(bob.unitOfSales(4, 1000))
-	answers, _, err = bob.push(server)
+	answers, _, err := bob.push(server)
 	if err != nil || answers[0].Err != nil || answers[0].Block != mustBlock(s, "main").ID || code(answers[1].Err) != fault.CheckViolation {
 		t.Errorf("%+v, %v", answers, err)
 	}

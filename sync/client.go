@@ -15,7 +15,6 @@ import (
 	"net/http"
 	"net/url"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -48,8 +47,6 @@ type Client struct {
 
 	ledger   objectstore.Hash // of the last Fetch
 	location string           // see Location
-
-	takesPacked atomic.Bool // the server's latest response has said that it reads packed lists
 }
 
 // trust says how a client recognizes its server. Only a Client.Peer leaves byAddress.
@@ -383,7 +380,7 @@ func (c *Client) post(ctx context.Context, to, token string, b body, p pace) (An
 		return Answer{}, 0, err
 	}
 	c.noteLocation(resp)
-	if err := c.proxyError(resp); err != nil {
+	if err := cmp.Or(c.proxyError(resp), c.checkRelease(resp)); err != nil {
 		_ = resp.Body.Close()
 		end()
 		return Answer{}, 0, err
@@ -393,8 +390,6 @@ func (c *Client) post(ctx context.Context, to, token string, b body, p pace) (An
 	from := &paced{resp.Body, p, func(left time.Duration) { late.Reset(left) }, func() { late.Stop() }}
 	reader := &Reader{Live: true, from: reading{from, func(err error) error { return c.cut(ctx, err) }}}
 	reader.isForeign = resp.Header.Get("Content-Type") != answerType
-	reader.serverTakesPacked = readsPacked(resp.Header)
-	c.takesPacked.Store(reader.serverTakesPacked)
 	return Answer{reader, func() { _ = resp.Body.Close(); end() }}, resp.StatusCode, nil
 }
 

@@ -17,7 +17,7 @@ const conditionHeader = "Aergo-Condition"
 // moved, the push fails with AG0605, and none of its requests run. The server then holds the branch for the sender's next push, so that a
 // busy branch cannot outrun every plan. A push without requests only gives that turn up.
 //
-// Validators and servers that only relay cannot hold a branch, see ChecksOnArrival. Releases before 1.3 ignore the condition.
+// Validators and servers that only relay cannot hold a branch, see ChecksOnArrival.
 type Condition struct {
 	Sender objectstore.Hash `cbor:"1,keyasint"` // random, and the same for all tries of one exchange
 	Heads  []PlannedHead    `cbor:"2,keyasint,omitempty"`

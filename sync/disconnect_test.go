@@ -36,7 +36,9 @@ func TestADisconnectedClientIsNoFailureOfTheServer(t *testing.T) {
 			Failed: func(_ string, err error) { reported = err },
 		})
 		response := httptest.NewRecorder()
-		handler.ServeHTTP(response, httptest.NewRequestWithContext(ctx, http.MethodPost, "/shop/v1/blocks", strings.NewReader("")))
+		push := httptest.NewRequestWithContext(ctx, http.MethodPost, "/shop/v1/blocks", strings.NewReader(""))
+		push.Header.Set(listsHeader, packedLists)
+		handler.ServeHTTP(response, push)
 		disconnect()
 
 		if !errors.Is(reported, cause) || errors.Is(reported, context.Canceled) != disconnects {

@@ -137,7 +137,7 @@ func TestSilentClient(t *testing.T) {
 		for _, body := range []string{"", "x", pushed.String(), "\x0c\x00\x00\x00\x00"} {
 			for _, deaf := range []bool{false, true} {
 				c := &silence{client: "192.0.2.1", deaf: deaf, ended: make(chan struct{}), endless: make(chan string, 100)}
-				c.in.Reset([]byte("POST " + path + " HTTP/1.1\r\nHost: shop\r\nContent-Length: 100\r\n\r\n" + body))
+				c.in.Reset([]byte("POST " + path + " HTTP/1.1\r\nHost: shop\r\nAergo-Lists: packed\r\nContent-Length: 100\r\n\r\n" + body))
 				server := http.Server{Handler: Handler(Options{Find: func(string, []byte) (Repository, bool) { return open{}, true }}), ReadHeaderTimeout: time.Minute, IdleTimeout: time.Minute}
 				go func() { _ = server.Serve(c) }()
 				select {
@@ -155,7 +155,7 @@ func TestSilentClient(t *testing.T) {
 func TestLateAnswer(t *testing.T) {
 	for _, path := range []string{"/v1/session", "/nothing", "/shop/v1/push"} {
 		c := &silence{client: "192.0.2.1", writes: time.Now().Add(-time.Minute), ended: make(chan struct{}), endless: make(chan string, 100)}
-		c.in.Reset([]byte("POST " + path + " HTTP/1.1\r\nHost: shop\r\nExpect: 100-continue\r\nContent-Length: 5\r\n\r\n\x0c\x00\x00\x00\x00"))
+		c.in.Reset([]byte("POST " + path + " HTTP/1.1\r\nHost: shop\r\nAergo-Lists: packed\r\nExpect: 100-continue\r\nContent-Length: 5\r\n\r\n\x0c\x00\x00\x00\x00"))
 		server := http.Server{Handler: Handler(Options{Find: func(string, []byte) (Repository, bool) { return open{}, true }}), ReadHeaderTimeout: time.Minute, IdleTimeout: time.Minute}
 		go func() { _ = server.Serve(c) }()
 		<-c.ended

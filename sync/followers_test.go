@@ -17,7 +17,7 @@ func TestAFrozenFollowerIsNotListed(t *testing.T) {
 	post := func(query string) *http.Request {
 		return httptest.NewRequest(http.MethodPost, "/shop/v1/watch"+query, nil)
 	}
-	for _, query := range []string{"?id=frozen", "?id=awake", ""} { // the last is an older client, which sends no heartbeats
+	for _, query := range []string{"?id=frozen", "?id=awake", ""} { // no heartbeat of the last one reaches this server
 		defer h.followers.begin(&asked{Request: post(query), h: h, from: query}, ledger)()
 	}
 	beat := func(id string) { h.ServeHTTP(httptest.NewRecorder(), post("?alive="+id)) }

@@ -34,7 +34,7 @@ type Request struct {
 	// Namings is the [DigestOf] the client's namings. A server that has the same ones leaves them out.
 	Namings objectstore.Hash `cbor:"-"`
 
-	takesPacked bool // the receiver reads packed lists
+	takesPacked bool // lists may be packed, as everywhere but in a bundle and between validators
 }
 
 // Shallow asks for the newest blocks of each branch, the state before them, and only the headers of older blocks.
@@ -232,8 +232,7 @@ type Reader struct {
 	limits      []func(n int) error // see Limit
 	takesPacked bool                // the other side was told that it may send packed lists
 
-	isForeign         bool // the HTTP response is not that of a ledger server
-	serverTakesPacked bool // the HTTP response says that its server reads packed lists
+	isForeign bool // the HTTP response is not that of a ledger server
 }
 
 // NewReader reads an answer from a file or a pipe.

@@ -15,7 +15,7 @@ import (
 // A naming is a signed statement that gives an unregistered branch its name, or deletes it. This package only carries their bytes.
 
 const (
-	// namingsWord begins a message of kindRequest that has namings. Earlier releases skip a request that they cannot parse.
+	// namingsWord begins a message of kindRequest that has namings.
 	namingsWord = "aergo-namings 1\n"
 	// namingsHeader has Request.Namings. A client that does not send it gets no namings.
 	namingsHeader = "Aergo-Namings"

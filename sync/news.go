@@ -187,7 +187,7 @@ func (h *Server) watch(w http.ResponseWriter, a *asked) {
 			over = h.followers.begin(a, what.Directories[0].Ledger())
 		}
 		news, err := newsOf(what)
-		if IsPeer(ctx) { // earlier releases refuse the field
+		if IsPeer(ctx) { // only peers follow the names of each other's branches
 			news.Namings = DigestOf(what.Namings)
 		}
 		return news, err
@@ -293,15 +293,12 @@ func (c *Client) Ping(ctx context.Context, wait time.Duration) error {
 }
 
 // heartbeats tells the server at each tick that the client of a watch is alive, until ctx ends. They carry no token, so
-// they never need a signature. An older server takes a heartbeat for another watch, and gets no second one.
+// they never need a signature.
 func (c *Client) heartbeats(ctx context.Context, id string) {
-	for understood := false; ; {
+	for {
 		if a, _, err := c.post(ctx, c.Address.URL+"/v1/watch?alive="+id, "", bytesOf(nil), pace{left: firstWait, pause: firstWait}); err == nil {
-			k, _, err := read(a.from)
+			_, _, _ = read(a.from) // only so that the connection can be used again
 			a.Close()
-			if understood = understood || err == nil && k == kindEnd; !understood {
-				return
-			}
 		}
 		select {
 		case <-time.After(tick):

@@ -54,6 +54,7 @@ func TestSlowServer(t *testing.T) {
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			_, _ = io.Copy(io.Discard, r.Body) // only then the server notices that the client leaves
+			w.Header().Set(listsHeader, packedLists)
 			answer(w, func() bool {
 				select {
 				case <-r.Context().Done():

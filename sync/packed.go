@@ -4,22 +4,12 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
-	"net/http"
 
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-const (
-	// A client or server that sets listsHeader to packedLists may get lists in their packed form. Releases before 1.3 neither send nor read it.
-	listsHeader = "Aergo-Lists"
-	packedLists = "packed"
-
-	// packedBit is set in the first byte of a message with a packed list, which is otherwise the kind of the list.
-	packedBit = 0x80
-)
-
-// readsPacked reports whether the sender of a request or response reads packed lists.
-func readsPacked(header http.Header) bool { return header.Get(listsHeader) == packedLists }
+// packedBit is set in the first byte of a message with a packed list, which is otherwise the kind of the list.
+const packedBit = 0x80
 
 // writePackedList writes a message with a packed list. Its size is not known beforehand.
 func writePackedList(w io.Writer, kind objectstore.Kind, list *objectstore.List) error {

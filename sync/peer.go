@@ -12,7 +12,7 @@ type peerKey struct{}
 
 // AsPeer returns a context for an exchange between equals, in which neither replica is the other's origin. Branches then have the names
 // that their creators have signed, and the server publishes no branch that its user has not pushed. A [Client] tells the server, which
-// passes such a context to its [Take]. Releases before 1.3 ignore it.
+// passes such a context to its [Take].
 func AsPeer(ctx context.Context) context.Context { return context.WithValue(ctx, peerKey{}, true) }
 
 // IsPeer reports whether a context comes from [AsPeer].

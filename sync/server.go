@@ -143,7 +143,7 @@ func (h *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", answerType)
 	w.Header().Set("X-Accel-Buffering", "no") // nginx would hold back news and verdicts
 	w.Header().Set("Cache-Control", "no-store")
-	w.Header().Set(listsHeader, packedLists) // also in a denial, which precedes the first push to a host
+	w.Header().Set(listsHeader, packedLists)
 	w = &patient{w, http.NewResponseController(w), pace{left: frameWait, pause: frameWait}, activity.From(r.Context())}
 	conn := http.NewResponseController(w)
 	place, fetch := strings.CutSuffix(r.URL.Path, "/v1/fetch")
@@ -351,6 +351,11 @@ func (a *asked) ends(from *incoming) {
 
 // answer finds the client's key and the ledger, and calls do.
 func (h *Server) answer(w http.ResponseWriter, r *http.Request, conn *http.ResponseController, place string, room *crowd, do func(http.ResponseWriter, *asked)) {
+	if isOfOldRelease(r.Header) {
+		h.refuse(w, http.StatusBadRequest, errOldClient)
+		return
+	}
+
 	r = readPeer(r)
 	from := fairshare.Sender(r)
 	who := "nobody at " + from
@@ -459,7 +464,7 @@ func (h *Server) fetch(w http.ResponseWriter, a *asked) {
 	if !a.wantsNamings(what.Namings) {
 		what.Namings = nil
 	}
-	q.takesPacked = readsPacked(a.Header)
+	q.takesPacked = true
 	_ = a.conn.Flush() // send the HTTP header now, because reading a long history takes time
 	err = Send(a.Context(), w, what, q)
 	if err == nil {

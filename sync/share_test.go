@@ -33,6 +33,7 @@ func TestAnswersAreShared(t *testing.T) {
 	h := Handler(Options{Find: func(string, []byte) (Repository, bool) { return ledger, true }})
 	begins := func(address, behind string, key int) bool {
 		r := httptest.NewRequest(http.MethodPost, "/shop/v1/fetch", http.NoBody)
+		r.Header.Set(listsHeader, packedLists)
 		if r.RemoteAddr = address; behind != "" {
 			r.Header.Set("X-Forwarded-For", behind)
 		}

@@ -132,7 +132,7 @@ func (n *node) refreshUnits(ctx context.Context, own []request.Step) error {
 	return nil
 }
 
-// forwardUnit sends a unit in a message of its own. A validator of release 1.1 logs it as newer and drops it.
+// forwardUnit sends a unit in a message of its own.
 func (n *node) forwardUnit(s request.Step) error {
 	q, err := request.OfUnit(s.Transactions)
 	if err != nil {

@@ -52,6 +52,7 @@ func TestStrangersAtEveryEndpoint(t *testing.T) {
 			path, body, _ := strings.Cut(path, " ")
 			q, err := http.NewRequest(method, at.URL+path, strings.NewReader(body))
 			must(err)
+			q.Header.Set("Aergo-Lists", "packed")
 			before := r.Ledger().Store().Reads()
 			answer, err := http.DefaultClient.Do(q)
 			if key != nil {

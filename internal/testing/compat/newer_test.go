@@ -161,7 +161,9 @@ func (s shell) serve() (c *sync.Client, post func(path string, body []byte) stri
 	server := httptest.NewServer(sync.Handler(sync.Options{Find: func(string, []byte) (sync.Repository, bool) { return r.Node(owner), true }}))
 	c = &sync.Client{Address: sync.Address{URL: server.URL + "/shop"}, Key: owner}
 	return c, func(path string, body []byte) string {
-			answer := must(c.Do(must(http.NewRequest(http.MethodPost, server.URL+path, bytes.NewReader(body)))))
+			q := must(http.NewRequest(http.MethodPost, server.URL+path, bytes.NewReader(body)))
+			q.Header.Set("Aergo-Lists", "packed")
+			answer := must(c.Do(q))
 			defer answer.Body.Close()
 			return string(must(io.ReadAll(answer.Body)))
 		}, func() {
@@ -181,6 +183,7 @@ func TestNewerBlocks(t *testing.T) {
 	var answer atomic.Pointer[[]byte]
 	peer := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
+		w.Header().Set("Aergo-Lists", "packed")
 		if r.URL.Path == "/v1/session" {
 			_, _ = w.Write(make([]byte, 32))
 		} else {

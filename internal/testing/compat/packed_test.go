@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"io"
-	"net/http"
 	"net/http/httputil"
 	"net/url"
 	"os"
@@ -78,7 +77,6 @@ func pushBranch(s shell, name, to string) {
 	s.ok("-C shop push " + to + " " + name)
 }
 
-// TestPushedListsTravelPacked also has a proxy hide the server's support after a fetch, as an older server behind it would.
 func TestPushedListsTravelPacked(t *testing.T) {
 	t.Parallel()
 	s := newShell(t)
@@ -87,14 +85,7 @@ func TestPushedListsTravelPacked(t *testing.T) {
 	server := s.daemon("-C hub serve")
 
 	var pushed atomic.Int64
-	var actsOlder atomic.Bool
 	proxy := &httputil.ReverseProxy{}
-	proxy.ModifyResponse = func(r *http.Response) error {
-		if strings.HasSuffix(r.Request.URL.Path, "/v1/blocks") && actsOlder.Load() {
-			r.Header.Del("Aergo-Lists")
-		}
-		return nil
-	}
 	proxy.Rewrite = func(r *httputil.ProxyRequest) {
 		r.SetURL(must(url.Parse(server.url)))
 		r.Out.Host = r.In.Host
@@ -111,16 +102,17 @@ func TestPushedListsTravelPacked(t *testing.T) {
 	s.ok("-C shop push origin work")
 	s.wantFormat("hub", "3")
 
+	s.ok("-C shop bundle create ../before.bundle")
 	pushed.Store(0)
 	pushBranch(s, "packed", "origin")
-	packed := pushed.Swap(0)
-	actsOlder.Store(true)
-	pushBranch(s, "plain", "origin")
-	if plain := pushed.Load() - packed; packed*3 > plain {
-		t.Errorf("a push has %d bytes, and %d when it is repeated unpacked", packed, plain)
+	// A bundle has unpacked lists. The difference between two of them is what the push would have without packing.
+	s.ok("-C shop bundle create ../after.bundle")
+	unpacked := int64(len(s.read("after.bundle")) - len(s.read("before.bundle")))
+	if packed := pushed.Load(); packed*3 > unpacked {
+		t.Errorf("a push has %d bytes, and its block has %d in a bundle", packed, unpacked)
 	}
 	s.ok("-C hub verify --full")
-	s.ok("-C hub "+countItems+" --at plain", "2000,8000")
+	s.ok("-C hub "+countItems+" --at packed", "2000,6000")
 }
 
 func TestEngine1GetsNoPackedLists(t *testing.T) {

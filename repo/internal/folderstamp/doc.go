@@ -14,6 +14,4 @@
 // marks), and the same rules apply to it. A folder without a record was last written by a version without stamps, so its producer is trusted.
 //
 // A cache that must not come from elsewhere has a file of its own with such an identity: see [MarkCache].
-//
-// Release 1.1 reads and writes the same files, so that a folder needs no attention after an upgrade or a downgrade.
 package folderstamp

@@ -6,9 +6,8 @@ import (
 	"strings"
 )
 
-// A place is a name for a folder of votes or for a cache. It is spelled as release 1.1 expects it: the device number, the inode number
-// and the time of the last change of the folder's mark file, and the folder's quoted path. That release takes a folder for a copy
-// whenever this spelling changes. Here a changed spelling proves nothing.
+// A place is a name for a folder of votes or for a cache: the device number, the inode number and the time of the last change of the
+// folder's mark file, and the folder's quoted path. Saved votes have this spelling. A changed place alone does not prove a copy.
 type place string
 
 const (

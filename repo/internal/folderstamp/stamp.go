@@ -221,7 +221,7 @@ func (s *Stamp) write(name string) error {
 	return atomicfile.Replace(filepath.Join(s.Dir, recordFile), record, 0o600)
 }
 
-// createStamp makes a file that has its own handle if it needs one. The record has no room for the handle, because release 1.1 reads it.
+// createStamp makes a file that has its own handle if it needs one. The format of the record has no field for the handle.
 func createStamp(path string) (err error) {
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {

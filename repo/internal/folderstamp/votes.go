@@ -69,7 +69,7 @@ func (s *Stamp) hasHadPlace(saved place) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	return saved == first || saved == here, nil // release 1.1 saves the present place after a downgrade
+	return saved == first, nil
 }
 
 // ensurePlace returns the place for new votes, and makes their folder if it is missing or incomplete.

@@ -75,7 +75,7 @@ func (r *Replica) receiveBranches(ctx context.Context, did *Fetched, next any, f
 		}
 		var is FetchedBranch
 		is, next, err = r.receiveBranch(ctx, in, h, from, o)
-		if !o.wants(h) || o.admitBranch == nil && fault.Is(is.Refused, fault.BranchDeleted) { // a bundle has all branches, and an older server offers deleted ones
+		if !o.wants(h) || o.admitBranch == nil && fault.Is(is.Refused, fault.BranchDeleted) { // a bundle has all branches, and a server that is behind offers deleted ones
 			continue
 		}
 		did.Branches, all = append(did.Branches, is), append(all, h)

@@ -225,8 +225,7 @@ func (p *pair) sendOwnNamings(ctx context.Context, there sync.News) error {
 			p.sentNamings[h.Branch] = e.Time
 		}
 	}
-	isTooOld := there.Namings.IsZero()
-	if len(unsent) == 0 || isTooOld || there.Namings == sync.DigestOf(bytesOfNamings(table.All())) {
+	if len(unsent) == 0 || there.Namings == sync.DigestOf(bytesOfNamings(table.All())) {
 		return nil
 	}
 	return p.sendNamings(ctx, p.peer, unsent, there.Directory)

@@ -61,20 +61,11 @@ func TestACommandFailsIfItHasLostItsLease(t *testing.T) {
 	client := &hosting.Client{Send: func(ctx context.Context, _ crypto.Signer, operation string, request []byte) ([]byte, error) {
 		return caller{s, ctx, nil}.run(operation, request)
 	}}
-	hasRun := false
-	err := client.Exclusively(t.Context(), "acme", func() error {
-		hasRun = true
-		return nil
-	})
-	if err != nil || !hasRun {
-		t.Fatalf("on a host without leases: ran %t, %v", hasRun, err)
-	}
-
 	handle(s, hosting.OpLease, func(_ caller, request hosting.LeaseRequest) (hosting.Lease, error) {
 		return s.leases.take([]string{request.Owner}, time.Now()), nil
 	})
 	handle(s, hosting.OpEndLease, void(caller.endLease))
-	err = client.Exclusively(t.Context(), "acme", func() error {
+	err := client.Exclusively(t.Context(), "acme", func() error {
 		s.leases.take([]string{"acme"}, time.Now().Add(hosting.LeaseLife))
 		return nil
 	})

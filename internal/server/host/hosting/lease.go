@@ -35,7 +35,7 @@ var ErrLeaseLost = fault.New(fault.StateConflict, "Run the command again. Then c
 	"another command has changed people, teams or devices at the same time, so this change may be incomplete")
 
 // Exclusively runs fn while no other command changes the rights in the ledgers of an owner, or in all of the client's if owner is empty.
-// fn must read the directories itself, and must not call Exclusively. A host of release 1.2 has no leases, and fn runs there at once.
+// fn must read the directories itself, and must not call Exclusively.
 func (c *Client) Exclusively(ctx context.Context, owner string, fn func() error) error {
 	return c.withLease(ctx, c.Key, LeaseRequest{Owner: owner}, fn)
 }
@@ -50,9 +50,6 @@ func (c *Client) withLease(ctx context.Context, key crypto.Signer, request Lease
 		Key:  key,
 	}
 	lease, err := holder.awaitLease(ctx, request)
-	if isOlderHost := fault.Is(err, fault.InvalidArgument); isOlderHost {
-		return fn()
-	}
 	if err != nil {
 		return err
 	}

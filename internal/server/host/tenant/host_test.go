@@ -109,6 +109,7 @@ func TestOneDenial(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
+					r.Header.Set("Aergo-Lists", "packed")
 					if token != "" {
 						r.Header.Set("Authorization", token)
 					}

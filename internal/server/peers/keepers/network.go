@@ -108,7 +108,7 @@ func (n *Network) Failures() error {
 	for _, peer := range n.Peers {
 		l := n.links[peer]
 		if fault.Is(l.failure, fault.PermissionDenied) {
-			all = append(all, fmt.Errorf("peer %s refuses this key, is a host, or runs a release before 1.3: %w", l.peer.Name, l.failure))
+			all = append(all, fmt.Errorf("peer %s refuses this key, or is a host: %w", l.peer.Name, l.failure))
 		} else if l.failure != nil {
 			all = append(all, fmt.Errorf("peer %s: %w", l.peer.Name, l.failure))
 		}
