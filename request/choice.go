@@ -2,11 +2,11 @@ package request
 
 import (
 	"encoding/json"
+	"encoding/json/jsontext"
 	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/jsontext"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
@@ -103,7 +103,7 @@ func parseKey(text string) (key []string, rest string, ok bool) {
 		var word string
 		if strings.HasPrefix(text, `"`) {
 			d := json.NewDecoder(strings.NewReader(text))
-			if err := d.Decode(&word); err != nil || jsontext.Check([]byte(text[:d.InputOffset()])) != nil {
+			if err := d.Decode(&word); err != nil || !jsontext.Value(text[:d.InputOffset()]).IsValid() {
 				return nil, "", false
 			}
 			text = text[d.InputOffset():]

@@ -22,7 +22,7 @@ const module = "github.com/aergo-git/aergo-git/"
 // openToAll has the packages that every other one may import.
 var openToAll = []string{
 	"decimal", "internal/base/activity", "internal/base/ahead", "internal/base/atomicfile", "internal/base/fault", "internal/base/gcpace",
-	"internal/base/health", "internal/base/jsontext", "internal/base/lazyregexp", "internal/base/membudget", "internal/base/memo",
+	"internal/base/health", "internal/base/lazyregexp", "internal/base/membudget", "internal/base/memo",
 	"internal/base/metadir", "internal/base/notify", "internal/base/opaque", "internal/base/personal", "internal/base/progress",
 	"internal/base/slicesx", "internal/base/tempdir", "internal/base/unicode15",
 }
@@ -63,7 +63,6 @@ var allowed = map[string]string{
 	"internal/base/ahead":                 "",
 	"internal/base/retry":                 "",
 	"internal/base/slicesx":               "",
-	"internal/base/jsontext":              "",
 	"internal/base/tempdir":               "",
 	"internal/base/lazyregexp":            "",
 	"internal/base/unicode15":             "",

@@ -2,13 +2,12 @@ package tablefile
 
 import (
 	"bytes"
-	tokens "encoding/json/jsontext"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"io"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/jsontext"
 )
 
 // member is a key of a JSON object with the JSON of its value.
@@ -20,17 +19,17 @@ type member struct {
 // noKind is what a decoder peeks where no token can be read.
 const noKind = 0
 
-// newDecoder returns a decoder that checks only the syntax. membersOf has better messages for the other faults,
-// and a nested value may repeat a key.
+// newDecoder returns a decoder that allows duplicate keys. membersOf has a better message for them, and a nested value may
+// repeat a key.
 //
 // The decoder of encoding/json takes several times as long to list the members of an object in their order.
-func newDecoder(in io.Reader) *tokens.Decoder {
-	return tokens.NewDecoder(in, tokens.AllowDuplicateNames(true), tokens.AllowInvalidUTF8(true))
+func newDecoder(in io.Reader) *jsontext.Decoder {
+	return jsontext.NewDecoder(in, jsontext.AllowDuplicateNames(true))
 }
 
 // jsonObjects reads the objects of an array, or of a stream of values.
 type jsonObjects struct {
-	decoder *tokens.Decoder
+	decoder *jsontext.Decoder
 	from    string
 	array   bool
 	count   int64
@@ -90,7 +89,7 @@ func (o *jsonObjects) endArray() error {
 
 // syntaxError words an error of the decoder for the owner of the file.
 func syntaxError(err error) error {
-	if syntax, ok := errors.AsType[*tokens.SyntacticError](err); ok {
+	if syntax, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
 		return fmt.Errorf("it is not valid JSON: %w", syntax.Err)
 	}
 	return err
@@ -98,9 +97,6 @@ func syntaxError(err error) error {
 
 // membersOf splits a value whose syntax is valid. The members share its bytes.
 func membersOf(object []byte) (members []member, err error) {
-	if err := jsontext.Check(object); err != nil {
-		return nil, err
-	}
 	d := newDecoder(bytes.NewBuffer(object))
 	if first, err := d.ReadToken(); err != nil || first.Kind() != '{' {
 		return nil, errors.New("it is not an object")
@@ -133,6 +129,6 @@ func unquote(value []byte) (string, error) {
 	if bytes.IndexByte(value, '\\') < 0 {
 		return string(value[1 : len(value)-1]), nil
 	}
-	text, err := tokens.AppendUnquote(nil, value)
+	text, err := jsontext.AppendUnquote(nil, value)
 	return string(text), err
 }

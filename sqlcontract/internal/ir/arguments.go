@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/hex"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"regexp"
@@ -12,7 +13,6 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/jsontext"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/evm"
@@ -48,7 +48,11 @@ func (a *Action) JSONArgs(raw json.RawMessage) (map[string]any, error) {
 	if len(raw) > 0 {
 		d := json.NewDecoder(bytes.NewReader(raw))
 		d.UseNumber()
-		if err := cmp.Or(jsontext.Check(raw), d.Decode(&args)); err != nil {
+		err := d.Decode(&args)
+		if err == nil && !jsontext.Value(raw).IsValid(jsontext.AllowDuplicateNames(true)) { // the decoder has replaced a character
+			err = errors.New("they are not one value in UTF-8, or have half of a surrogate pair")
+		}
+		if err != nil {
 			return nil, fault.New(fault.ArgumentMismatch, "Arguments are a JSON object, for example {\"sku\": \"tea\"}.", "the arguments of %s cannot be read: %w", a.Name, err)
 		}
 	}
