@@ -161,11 +161,11 @@ freeze: ## records the folders of a new release: make freeze RELEASE=1.1 COMMIT=
 	go test -count=1 $(FROZEN)
 
 OTHER_SQLITE ?= v1.60.1
-other-sqlite: ## builds the command with another SQLite, which must make the same blocks of engine 2, and none of engine 1; the first build takes minutes
+other-sqlite: ## builds the command with another SQLite, which must make the same blocks, and upgrade the ledgers of all releases; the first build takes minutes
 	mkdir -p bin && cp go.mod bin/other-sqlite.mod && cp go.sum bin/other-sqlite.sum
 	go mod edit -replace modernc.org/sqlite=modernc.org/sqlite@$(OTHER_SQLITE) bin/other-sqlite.mod
 	go build -mod=mod -modfile bin/other-sqlite.mod -o bin/aergo-other-sqlite ./cmd/aergo
-	AERGO_OTHER_SQLITE=$(CURDIR)/bin/aergo-other-sqlite go test -count=1 -run TestAnotherSQLite -v $(FROZEN)
+	AERGO_OTHER_SQLITE=$(CURDIR)/bin/aergo-other-sqlite go test -count=1 -timeout 1h -run TestAnotherSQLite -v $(FROZEN)
 	go test -mod=mod -modfile bin/other-sqlite.mod -count=1 -v ./internal/testing/corpus
 
 VULNDB ?= https://vuln.go.dev

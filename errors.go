@@ -71,6 +71,7 @@ var adviceByKind = map[fault.AdviceKind]string{
 // adviceForPrograms replaces the advice for users of the command, by the code of the error.
 var adviceForPrograms = map[string]string{
 	fault.DeployBreaksConstraint: "Query the rows that break the new constraints or foreign keys. Correct them first, or in a MIGRATION.",
+	fault.NeedsEngine2:           "An admin upgrades the ledger with DB.Upgrade. In a clone, then call DB.Sync.",
 	fault.NoSuchBranch:           "DB.Branches lists the branches, DB.Branch creates one, and DB.Sync fetches those of the remote.",
 	fault.NoSuchObject:           "Check the name. DB.Branches lists the branches, and DB.Sync fetches new ones from the remote.",
 	fault.NoSuchRevision:         "DB.Branches lists the branches, and DB.Sync fetches those of the remote.",

@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/base/portable"
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -186,7 +187,8 @@ func (f *contractFile) prepare(r *repo.Repository, branch string) (differs bool,
 	return f.compareWithVersions(r, branch, active)
 }
 
-// compareWithVersions is prepare for a file that differs from the deployed source. What the ledger has added for imports and editors is no change.
+// compareWithVersions is prepare for a file that differs from the deployed source. What the ledger has added for imports and editors is no change,
+// and neither is the move to dialect 2 of an upgrade.
 func (f *contractFile) compareWithVersions(r *repo.Repository, branch, deployed string) (differs bool, err error) {
 	written := f.replaces // the last version that a person has changed
 	var older int64       // an earlier version that the file has
@@ -197,7 +199,8 @@ func (f *contractFile) compareWithVersions(r *repo.Repository, branch, deployed 
 		}
 		source := f.withoutStale(earlier.Source)
 		isFile := source == f.source || importactions.Share(source) == f.source
-		if written == n+1 && importactions.DifferOnlyInGenerated(source, deployed) {
+		isUnedited := importactions.DifferOnlyInGenerated(source, deployed) || importactions.DifferOnlyInGenerated(sqltext.InDialect2(source), deployed)
+		if written == n+1 && isUnedited {
 			written = n
 		}
 		if isFile {

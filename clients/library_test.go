@@ -33,11 +33,11 @@ type world struct {
 	keyFile string
 }
 
-func newWorld(t *testing.T, engine uint64, source string) world {
+func newWorld(t *testing.T, source string) world {
 	t.Helper()
 	tier.Slow(t)
 	alice, file := ledgertest.Key("alice"), filepath.Join(t.TempDir(), "alice")
-	r, err := repo.Init(filepath.Join(t.TempDir(), "shop"), alice, repo.Options{Engine: engine})
+	r, err := repo.Init(filepath.Join(t.TempDir(), "shop"), alice, repo.Options{})
 	check(t, err)
 	t.Cleanup(func() { _ = r.Close() })
 	_, err = r.Deploy(t.Context(), alice, "", "shop", source)
@@ -73,7 +73,7 @@ func TestPromises(t *testing.T) {
 	for program := range languages {
 		t.Run(program, func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t, 2, notes)
+			w := newWorld(t, notes)
 			play(t, program, "promises", listen(t, w.Repository, w.owner, true, stall), w.keyFile, w.withoutProducer())
 		})
 	}
@@ -104,7 +104,7 @@ func TestLargestValues(t *testing.T) {
 	}
 	for program := range languages {
 		t.Run(program, func(t *testing.T) {
-			w := newWorld(t, 2, notes)
+			w := newWorld(t, notes)
 			play(t, program, "largest", listen(t, w.Repository, w.owner, true, nil), w.keyFile)
 		})
 	}
@@ -116,7 +116,7 @@ func TestRelease(t *testing.T) {
 		for name, replaced := range map[string][]string{"released": nil, "present": {"aergo.js", "aergo.py"}} {
 			t.Run(program+" "+name, func(t *testing.T) {
 				t.Parallel()
-				w, dir := newWorld(t, 1, shop), t.TempDir()
+				w, dir := newWorld(t, shop), t.TempDir()
 				_, err := w.Call(t.Context(), w.owner, repo.Call{Contract: "shop", Action: "add_item", Args: map[string]any{"sku": "tea", "stock": 100}})
 				check(t, err)
 				released, err := zip.OpenReader("testdata/released.zip")

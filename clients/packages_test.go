@@ -26,7 +26,7 @@ func project(t *testing.T) string {
 func TestWheel(t *testing.T) {
 	t.Parallel()
 	needs(t, "python3")
-	dir, w := project(t), newWorld(t, 2, notes)
+	dir, w := project(t), newWorld(t, notes)
 	run(t, dir, "python3", "-m", "venv", "--system-site-packages", "--without-pip", "venv")
 	python := filepath.Join(dir, "venv/bin/python")
 	run(t, dir, python, "-m", "pip", "install", "--no-index", "--disable-pip-version-check", "aergo_git-1.2.0rc3-py3-none-any.whl")
@@ -44,7 +44,7 @@ func TestWheel(t *testing.T) {
 func TestNpmPackage(t *testing.T) {
 	t.Parallel()
 	tier.Needs(t, "node", "npm")
-	dir, w := project(t), newWorld(t, 2, notes)
+	dir, w := project(t), newWorld(t, notes)
 	run(t, dir, "npm", "install", "--offline", "--no-audit", "--no-update-notifier", "--cache", "cache", "--prefix", ".", "./aergo-git-1.2.0-rc.3.tgz")
 	address := listen(t, w.Repository, w.owner, true, nil)
 	run(t, dir, "node", "app.mjs", address, w.keyFile, w.withoutProducer())

@@ -88,12 +88,12 @@ BEGIN INSERT INTO %[1]s VALUES (:id, :v); EMIT put_%[1]s(v => :v); RETURN :v; EN
 // TestRandomValues sends values of every type through both clients, with a key and with a token. Each comes back equal in
 // receipts, events and queries, or is refused before it is signed. Go reads what the ledger has stored.
 func TestRandomValues(t *testing.T) {
-	for engine := uint64(1); engine <= 2; engine++ {
-		types := valueTypes(rand.New(rand.NewPCG(seed.New(t), engine)))
-		if engine == 1 {
+	for dialect := uint64(1); dialect <= 2; dialect++ {
+		types := valueTypes(rand.New(rand.NewPCG(seed.New(t), dialect)))
+		if dialect == 1 {
 			types = types[:3]
 		}
-		source, samples := fmt.Sprintf("DIALECT %d;", engine), []sample{}
+		source, samples := fmt.Sprintf("DIALECT %d;", dialect), []sample{}
 		for i, typ := range types {
 			table := "t" + strconv.Itoa(i)
 			source += fmt.Sprintf(typeTable, table, typ.name)
@@ -112,9 +112,9 @@ func TestRandomValues(t *testing.T) {
 		check(t, os.WriteFile(file, data, 0o600))
 
 		for program := range languages {
-			t.Run(fmt.Sprint(program, " on engine ", engine), func(t *testing.T) {
+			t.Run(fmt.Sprint(program, " in dialect ", dialect), func(t *testing.T) {
 				t.Parallel()
-				w := newWorld(t, engine, source)
+				w := newWorld(t, source)
 				play(t, program, "roundtrip", listen(t, w.Repository, w.owner, false, nil), w.keyFile, file)
 				for i, s := range samples {
 					want := []string{s.Text, s.Text}

@@ -21,7 +21,7 @@ func TestTypes(t *testing.T) {
 		t.Run(program, func(t *testing.T) {
 			t.Parallel()
 			alice, file := ledgertest.Key("alice"), filepath.Join(t.TempDir(), "alice")
-			r, err := repo.InMemory(alice, repo.Options{Engine: 2})
+			r, err := repo.InMemory(alice, repo.Options{})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -78,7 +78,7 @@ func (c DeleteTag) records(s State, op Operation) ([]record, error) {
 func (s State) needsEngine2(what string) error {
 	engine, err := s.Engine()
 	if err == nil && engine < 2 {
-		err = fault.New(fault.NeedsEngine2, "An admin can upgrade the ledger: aergo dd engine 2", "%s needs engine 2, and this ledger has engine 1", what)
+		err = fault.New(fault.NeedsEngine2, "An admin can upgrade the ledger: aergo migrate", "%s needs engine 2, and this ledger has engine 1", what)
 	}
 	return err
 }

@@ -232,25 +232,16 @@ func (l *Ledger) Used(branch string, account objectstore.Account, key string) (b
 	return status != 0, err
 }
 
-// Reshape gives the source of a contract after CREATE, ALTER or DROP; see sqlcontract.Engine.Reshape.
-// Deploy puts it in force.
-func (l *Ledger) Reshape(branch, sql string) (contract, source string, err error) {
-	d, err := l.Alter(branch, sqlcontract.Draft{}, sql)
-	return d.Contract, d.Source, err
-}
-
 // Alter returns a draft after further CREATE, ALTER and DROP statements at a revision; see sqlcontract.Engine.Alter.
 func (l *Ledger) Alter(rev string, d sqlcontract.Draft, statements ...string) (sqlcontract.Draft, error) {
 	state, err := l.StateOf(rev)
 	if err != nil {
 		return d, err
 	}
-	engine, err := l.CurrentEngine()
-	for i := 0; i < len(statements) && err == nil; i++ {
-		d, err = l.Engine().Alter(state, engine, d, statements[i])
-	}
-	if err != nil {
-		return d, err
+	for _, sql := range statements {
+		if d, err = l.Engine().Alter(state, d, sql); err != nil {
+			return d, err
+		}
 	}
 	return d, d.CheckReferences(d.Described(), nil)
 }

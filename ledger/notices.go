@@ -8,7 +8,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // Notice is something unusual that an admin should look at.
@@ -27,8 +26,8 @@ func (r *Ledger) notices(s dd.State, info DirectoryInfo) ([]Notice, error) {
 	if err := NeedEngine(info.Engine, "a block"); err != nil {
 		list = append(list, Notice{fault.NewerEngine, err.Error(), fault.Of(err).Next})
 	}
-	if f := fault.Shown(sqlcontract.CheckSQLiteFor(info.Engine)); f != nil {
-		list = append(list, Notice{f.ID, f.What + ", and makes no blocks", f.Next})
+	if f := fault.Of(CheckEngineWrites(info.Engine)); f != nil {
+		list = append(list, Notice{f.ID, f.What, f.Next})
 	}
 	trust, err := r.trustNotices(s)
 	if err != nil {
@@ -80,7 +79,7 @@ func (r *Ledger) notices(s dd.State, info DirectoryInfo) ([]Notice, error) {
 // urgency orders notices. Notices about something that stops work come first.
 func urgency(n Notice) int {
 	switch n.Code {
-	case fault.DirectoryFork, fault.BranchEquivocation, fault.NewerEngine, fault.WrongSQLite:
+	case fault.DirectoryFork, fault.BranchEquivocation, fault.NewerEngine, fault.NeedsEngine2:
 		return 0
 	case fault.KeyRevoked:
 		return 2

@@ -9,17 +9,13 @@ import (
 )
 
 // Alter runs CREATE, ALTER and DROP statements on one contract as one deploy, so that all of them take effect or none. The result is
-// empty if they change nothing. From engine 2 on it is brief, see [DeployOptions].
+// empty if they change nothing. It is brief, see [DeployOptions].
 func (r *Repository) Alter(ctx context.Context, key crypto.Signer, branch string, statements ...string) (Result, error) {
 	r = r.live()
 	if err := r.admitWrite(ctx, &branch); err != nil {
 		return Result{}, err
 	}
 
-	engine, err := r.ledger.CurrentEngine()
-	if err != nil {
-		return Result{}, err
-	}
 	for overtaken := int64(-1); ; {
 		present, err := r.Present(ctx, branch)
 		if err != nil {
@@ -36,7 +32,7 @@ func (r *Repository) Alter(ctx context.Context, key crypto.Signer, branch string
 		if err != nil {
 			return Result{}, err
 		}
-		res, err := r.Deploy(ctx, key, branch, d.Contract, source, DeployOptions{Replaces: &d.Replaces, Brief: engine > 1})
+		res, err := r.Deploy(ctx, key, branch, d.Contract, source, DeployOptions{Replaces: &d.Replaces, Brief: true})
 		if !fault.Is(err, fault.DeployOutdated) || d.Replaces == overtaken {
 			return res, err
 		}

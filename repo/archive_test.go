@@ -88,7 +88,7 @@ func TestArchiveWhileMerging(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	rng := rand.New(rand.NewPCG(seed.New(t), 16))
-	s := begin(t, fixedAt(161, 1+rng.Uint64N(2)).Losing(nil))
+	s := begin(t, fixed(161).Losing(nil))
 	s.deploy("", "people", people)
 	s.branch("eu")
 	names, rows, last := []string{"main", "eu"}, map[string][]int64{}, int64(0)

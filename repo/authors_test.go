@@ -22,7 +22,7 @@ CREATE ACTION paint(:id INTEGER, :top TEXT, :bottom TEXT) PUBLIC AS BEGIN UPDATE
 type painters struct{ *story }
 
 func beginPainters(t *testing.T) painters {
-	s := painters{begin(t, fixedAt(5600, 2))}
+	s := painters{begin(t, fixed(5600))}
 	s.deploy("", "board", signboard)
 	s.signs("alice", "main", "add", 1, "old", "old")
 	for _, who := range []string{"bob", "carol"} {
@@ -195,7 +195,7 @@ func TestOutcomeOfARequestOnASideBranch(t *testing.T) {
 
 // TestWideningRevealsNoHiddenChange: a migration that widens a visible column and changes a hidden one shows no change to a restricted reader.
 func TestWideningRevealsNoHiddenChange(t *testing.T) {
-	s := begin(t, fixedAt(5601, 2))
+	s := begin(t, fixed(5601))
 	s.grant(dd.Writer, "*", "bob")
 	const rules = `READ RULE ON item FOR ROLE (clerk); READ RULE ON item (price) FOR PUBLIC;`
 	s.deploy("", "shop", `DIALECT 2; CREATE TABLE item (id INTEGER PRIMARY KEY, price DECIMAL(9,2), note TEXT);`+rules)

@@ -112,6 +112,11 @@ func (s bftAdapter) Encode(ctx context.Context, id objectstore.Hash, has ...obje
 }
 
 func (s bftAdapter) Take(ctx context.Context, last objectstore.Hash, body []byte, as validator.Purpose) error {
+	if as == validator.Proposal { // a vote helps to make the block
+		if err := s.r.ledger.CheckWritable(); err != nil {
+			return fault.Mark(err, fault.NeedsEngine2, "") // no verdict on the leader
+		}
+	}
 	if as == validator.Proposal && s.r.replica().ConfirmProposal(ctx, s.rec, last, body, s.lineage, s.r.slow) == nil {
 		return nil
 	}

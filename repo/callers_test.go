@@ -76,7 +76,7 @@ func livesTwoDays(q *sqlcontract.Request) { q.Expiry = q.Created.Add(48 * time.H
 
 func TestACallerOnlyCalls(t *testing.T) {
 	tier.Slow(t)
-	s := begin(t, fixedAt(5501, 2))
+	s := begin(t, fixed(5501))
 	s.deploy("", "shop", shop)
 	s.call("", "shop", "add_item", args{"sku": "tea", "price": 400, "stock": 10})
 	s.branch("eu")
@@ -107,7 +107,7 @@ func TestACallerOnlyCalls(t *testing.T) {
 
 func TestWhoPaysForAStranger(t *testing.T) {
 	tier.Slow(t)
-	s := openShop(t, fixedAt(5502, 2))
+	s := openShop(t, fixed(5502))
 	s.posts("AG0591", s.ownSale("eve"))
 	s.call("", "coin", "transfer", args{"to": holder("eve"), "amount": 5 * aCoin})
 	own := s.posts("", s.ownSale("eve"))
@@ -133,7 +133,7 @@ func TestWhoPaysForAStranger(t *testing.T) {
 
 func TestWhatAStrangerCannotDo(t *testing.T) {
 	tier.Slow(t)
-	s := openShop(t, fixedAt(5503, 2))
+	s := openShop(t, fixed(5503))
 	s.sponsorAnybody(100 * aCoin)
 	head := s.head("main").Head
 	for _, edit := range beyondCalls {
@@ -172,7 +172,7 @@ func TestWhatAStrangerCannotDo(t *testing.T) {
 
 func TestAVerifierChecksEachCallOfAStranger(t *testing.T) {
 	tier.Slow(t)
-	s := openShop(t, fixedAt(5504, 2))
+	s := openShop(t, fixed(5504))
 	s.branch("eu")
 	s.sponsorAnybody(100 * aCoin)
 	good, bad := s.ownSale("eve"), s.ownSale("eve", livesTwoDays)
@@ -189,7 +189,7 @@ func TestAVerifierChecksEachCallOfAStranger(t *testing.T) {
 
 func TestABranchKeepsUpWithStrangers(t *testing.T) {
 	tier.Slow(t)
-	s := openShop(t, fixedAt(5505, 2))
+	s := openShop(t, fixed(5505))
 	s.sponsorAnybody(100 * aCoin)
 	ways := map[string]repo.MergeOptions{"replayed": {}, "cells": {Consistent: true}}
 	for name := range ways {
@@ -206,7 +206,7 @@ func TestABranchKeepsUpWithStrangers(t *testing.T) {
 
 func TestAStrangerPushesFromAClone(t *testing.T) {
 	tier.Slow(t)
-	s := openShop(t, fixedAt(5506, 2))
+	s := openShop(t, fixed(5506))
 	s.directs(dd.SetVisibility{Public: true}, dd.OpenContract{Contract: "coin", Owner: accountOf("alice")})
 	s.call("", "coin", "transfer", args{"to": holder("eve"), "amount": 5 * aCoin})
 	server := s.asks(s.serve(), keyOf("eve"))
@@ -221,7 +221,7 @@ func TestAStrangerPushesFromAClone(t *testing.T) {
 
 func TestStrangersShareTheRoomForWaitingCalls(t *testing.T) {
 	tier.Slow(t)
-	s := openShop(t, fixedAt(5507, 2))
+	s := openShop(t, fixed(5507))
 	box := sure(request.OpenBox(s.Ledger()))
 	keeps := func(name string) error {
 		large := s.ownSale(name, func(q *sqlcontract.Request) { q.Args = args{"sku": make([]byte, 11<<20)} })
@@ -260,7 +260,7 @@ func TestValidatorsRunTheCallsOfStrangers(t *testing.T) {
 func TestStrangersHaveOnePlaceInTheQueue(t *testing.T) {
 	tier.Slow(t)
 	const strangers = 20
-	s := openShop(t, fixedAt(5508, 2))
+	s := openShop(t, fixed(5508))
 	s.sponsorAnybody(100 * aCoin)
 	answers, node := make(chan repo.Answer, strangers+1), s.Node(s.key)
 	queue := func(name string) {

@@ -6,8 +6,6 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
-	"github.com/aergo-git/aergo-git/internal/engine/evm"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -235,6 +233,9 @@ func (r *Repository) Plan(ctx context.Context, branch, contract, source string) 
 	if err := r.ledger.CheckUnrestricted("plan a deploy"); err != nil {
 		return sqlcontract.Plan{}, err
 	}
+	if err := r.ledger.CheckWritable(); err != nil {
+		return sqlcontract.Plan{}, err
+	}
 	rec, err := r.ledger.Record(branch)
 	if err != nil {
 		return sqlcontract.Plan{}, err
@@ -251,13 +252,6 @@ func (r *Repository) Plan(ctx context.Context, branch, contract, source string) 
 	state, err := r.ledger.DD().Head()
 	if err != nil {
 		return plan, err
-	}
-	if engine, err := state.Engine(); err != nil {
-		return plan, err
-	} else if engine < 2 && aergosql.DialectOf(source) > 1 {
-		return plan, fault.New(fault.NeedsEngine2, "An admin can upgrade the ledger: aergo dd engine 2", "contract %s has dialect 2, which needs engine 2, and this ledger has engine 1", contract)
-	} else if engine < 2 && evm.Names(source, evm.Module2) {
-		return plan, fault.New(fault.NeedsEngine2, "An admin can upgrade the ledger: aergo dd engine 2", "the EVM module of contract %s needs engine 2, and this ledger has engine 1", contract)
 	}
 	keep, err := audit.KeepsInvariants(state, rec.ID)
 	if keep {

@@ -92,7 +92,7 @@ func (s signer) spec(kind commit.Kind) commit.Spec {
 func (s signer) authorize(state dd.State, parent branch.Block, kind commit.Kind) error {
 	r, rec, producer := s.r, s.record, s.sealer.account
 	engine, err := state.Engine()
-	if err := cmp.Or(err, r.ledger.Store().Writable(), mayMakeBlocks(engine)); err != nil {
+	if err := cmp.Or(err, r.ledger.Store().Writable(), ledger.CheckEngineWrites(engine)); err != nil {
 		return err
 	}
 	if s.round == nil { // otherwise the validators have made the producer the leader of this round

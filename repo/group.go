@@ -343,9 +343,7 @@ func (g *group) fitDeploy(p *preparedCall, member Call) error {
 		if err != nil {
 			return err
 		}
-		if err := g.addSeenBlock(&p.request, seen); err != nil {
-			return err
-		}
+		addSeenBlock(&p.request, seen)
 	}
 	if member.checkActive != nil {
 		return member.checkActive(p.request.Replaces)

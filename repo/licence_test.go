@@ -16,14 +16,9 @@ import (
 func TestLicences(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	t.Run("engine 1", func(t *testing.T) { licences(t, 1) })
-	t.Run("engine 2", func(t *testing.T) { licences(t, 2) })
-}
-
-func licences(t *testing.T, engine uint64) {
 	const day = 24 * time.Hour
 	now := time.Date(2026, 11, 1, 12, 0, 0, 0, time.UTC)
-	s := begin(t, repo.Options{Engine: engine, Now: func() time.Time { return now }})
+	s := begin(t, repo.Options{Now: func() time.Time { return now }})
 	s.deployTemplate("coin")
 	s.deployTemplate("market")
 	s.grant(dd.Writer, "*", "bob")
@@ -56,7 +51,7 @@ func licences(t *testing.T, engine uint64) {
 		if _, err := proof.CheckLicence(file, challenge, answer, terms, now); code(err) != want || (err == nil) != (want == "") {
 			t.Errorf("%s: %v, want %q", what, err, want)
 		}
-		if _, err := short.CheckLicence(file, challenge, answer, short.Terms(terms), now); engine > 1 && (code(err) != want || (err == nil) != (want == "")) {
+		if _, err := short.CheckLicence(file, challenge, answer, short.Terms(terms), now); code(err) != want || (err == nil) != (want == "") {
 			t.Errorf("%s, by the light verifier: %v, want %q", what, err, want)
 		}
 	}
@@ -99,10 +94,8 @@ func licences(t *testing.T, engine uint64) {
 	}
 	relayed(prove("", "licence", "lite-1"))
 
-	if engine > 1 {
-		buys("", "pro-4", "pro")
-		check("a block that can be undone", "AG0620", sure(s.ProveRow(ctx, nil, "", "market", "licence", []any{"pro-4"})))
-	}
+	buys("", "pro-4", "pro")
+	check("a block that can be undone", "AG0620", sure(s.ProveRow(ctx, nil, "", "market", "licence", []any{"pro-4"})))
 	check("another offer", "AG0620", prove("", "licence", "lite-1"))
 	check("another table", "AG0620", prove("", "sale", "pro-1"))
 	s.branch("mine")
@@ -134,8 +127,8 @@ func licences(t *testing.T, engine uint64) {
 }
 
 // soldTo begins a ledger in which each buyer has the licence "sale-" + name.
-func soldTo(t *testing.T, engine uint64, buyers ...string) *story {
-	s := begin(t, repo.Options{Engine: engine})
+func soldTo(t *testing.T, buyers ...string) *story {
+	s := begin(t, repo.Options{})
 	s.deployTemplate("coin")
 	s.deployTemplate("market")
 	s.call("", "market", "offer", args{"id": "pro", "what": "pro", "price": 100, "invoice": 1})
@@ -154,7 +147,7 @@ func TestALicenceShowsNoOtherBuyer(t *testing.T) {
 	for i := range 80 {
 		buyers = append(buyers, fmt.Sprintf("%02d-limited", i))
 	}
-	s := soldTo(t, 2, buyers...)
+	s := soldTo(t, buyers...)
 	for _, name := range buyers {
 		file := sure(s.ProveRow(ctx, s.key, "", "market", "licence", []any{"sale-" + name}))
 		rest := strings.NewReplacer(name, "", holder(name), "", holder("alice"), "").Replace(string(file))
@@ -164,16 +157,14 @@ func TestALicenceShowsNoOtherBuyer(t *testing.T) {
 	}
 }
 
-// TestALicenceKnowsTheKeysOfItsHolder also covers a licence that was sold before the upgrade.
 func TestALicenceKnowsTheKeysOfItsHolder(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	s := soldTo(t, 1, "bob")
+	s := soldTo(t, "bob")
 	terms, challenge := proof.Terms{Ledger: s.Ledger().ID(), Offer: "pro"}, []byte("sixteen bytes or more")
 	prove := func() []byte { return sure(s.ProveRow(ctx, s.key, "", "market", "licence", []any{"sale-bob"})) }
 	old := sure(proof.AnswerChallenge(prove(), challenge, keyOf("bob")))
 	s.call("", "market", "close", args{"offer": "pro"})
-	sure(0, s.Change(ctx, s.key, dd.SetEngine{Engine: 2}))
 	s.rotate("bob", "bob's new key")
 	inOldBlock := prove()
 	s.call("", "market", "offer", args{"id": "lite", "what": "lite", "price": 1})

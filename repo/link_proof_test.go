@@ -35,21 +35,16 @@ func (s *story) splitsLikeAFullProof(view *repo.Repository, rev, contract, table
 }
 
 func TestOrdinaryProofsServeALink(t *testing.T) {
-	for _, engine := range []uint64{1, 2} {
-		s := begin(t, fixedAt(1, engine))
-		s.deploy("", "coin", string(sure(os.ReadFile("../internal/tool/templates/coin.sql"))))
-		s.deploy("", "notes", linkedNotes)
-		if engine == 1 {
-			s.directs(dd.SetEngine{Engine: 2})
-		}
-		s.call("", "notes", "deliver", args{"id": "d1"})
-		s.tea(100)
-		s.sales("", 8)
-		for _, row := range [][3]string{{"main", "notes", "delivery"}, {"main~8", "notes", "delivery"}, {"main", "notes", "draft"}, {"main", "coin", "sent"}} {
-			file := s.splitsLikeAFullProof(s.Repository, row[0], row[1], row[2])
-			if t.Log(row, len(file), "bytes"); len(file) > 10_000 || bytes.Contains(file, []byte("CREATE")) {
-				t.Errorf("%v: the proof is too long, or has the source", row)
-			}
+	s := begin(t, fixed(1))
+	s.deploy("", "coin", string(sure(os.ReadFile("../internal/tool/templates/coin.sql"))))
+	s.deploy("", "notes", linkedNotes)
+	s.call("", "notes", "deliver", args{"id": "d1"})
+	s.tea(100)
+	s.sales("", 8)
+	for _, row := range [][3]string{{"main", "notes", "delivery"}, {"main~8", "notes", "delivery"}, {"main", "notes", "draft"}, {"main", "coin", "sent"}} {
+		file := s.splitsLikeAFullProof(s.Repository, row[0], row[1], row[2])
+		if t.Log(row, len(file), "bytes"); len(file) > 10_000 || bytes.Contains(file, []byte("CREATE")) {
+			t.Errorf("%v: the proof is too long, or has the source", row)
 		}
 	}
 }

@@ -160,7 +160,7 @@ func TestEachCloneCatchesALyingHost(t *testing.T) {
 }
 
 func TestOnlyTheOwnerNamesTheOwner(t *testing.T) {
-	s := begin(t, fixedAt(1, 2))
+	s := begin(t, fixed(1))
 	s.grant(dd.Admin, "*", "bob")
 	if _, err := s.Propose(keyOf("bob"), dd.NameOwner{Name: "nobody"}); code(err) != "AG0501" {
 		t.Errorf("an admin names the owner: %v", err)

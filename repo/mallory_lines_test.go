@@ -2,7 +2,6 @@ package repo_test
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -149,17 +148,16 @@ func TestMovedHeads(t *testing.T) {
 }
 
 // TestForgedRestarts: alice replaces the published head of a branch by a merge block whose second parent is that head. The sale that
-// she has published would no longer count. Only an unprotected branch of engine 2 may restart like this.
+// she has published would no longer count. Only an unprotected branch may restart like this.
 func TestForgedRestarts(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	for _, c := range []struct {
 		name    string
-		engine  uint64
 		allowed bool
-	}{{"reg", 2, true}, {"reg", 1, false}, {"main", 2, false}, {"safe", 2, false}} {
-		t.Run(fmt.Sprint(c.name, " on engine ", c.engine), func(t *testing.T) {
-			s, _ := sitesWith(t, fixedAt(66, c.engine))
+	}{{"reg", true}, {"main", false}, {"safe", false}} {
+		t.Run(c.name, func(t *testing.T) {
+			s, _ := sitesWith(t, fixed(66))
 			if c.name != "main" {
 				s.branch(c.name)
 				s.register(c.name)

@@ -78,10 +78,6 @@ var questions = []question{
 		draft, err := l.Alter(x.branch, sqlcontract.Draft{}, "CREATE TABLE bank.note (id INTEGER PRIMARY KEY)")
 		return draft.Source, err
 	}},
-	{"Reshape", func(l *ledger.Ledger, x asked) (any, error) {
-		_, source, err := l.Reshape(x.branch, "CREATE TABLE bank.note (id INTEGER PRIMARY KEY)")
-		return source, err
-	}},
 	{"Names", func(l *ledger.Ledger, x asked) (any, error) { return l.Names() }},
 	{"Block", func(l *ledger.Ledger, x asked) (any, error) { return l.Block(x.block.String()) }},
 	{"Transaction", func(l *ledger.Ledger, x asked) (any, error) { return l.Transaction(x.tx.String()) }},

@@ -13,7 +13,6 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/marks"
-	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // staleBeforeSigning is marks.MayBeStale for a caller that is about to sign.
@@ -62,16 +61,8 @@ func staleError(what, name string, number uint64, id objectstore.Hash) error {
 		"%s was copied up to block #%d %s, and the original may have newer blocks. If you make a second block #%d here, the two blocks contradict each other, and anybody can prove it", what, number, id.Short(), number+1)
 }
 
-// mayMakeBlocks fails if other programs would reject the blocks of this one.
-func mayMakeBlocks(engine uint64) error {
-	if err := sqlcontract.CheckSQLiteFor(engine); err != nil {
-		return fmt.Errorf("no block was made: %w", err)
-	}
-	return nil
-}
-
 // CannotSign returns an error if one of the accounts, or this machine, is a producer but would be refused a block here: because
-// the folder was restored from a backup (AG0557), because the program has another SQLite (AG0940), or because the directory
+// the folder was restored from a backup (AG0557), or because the directory
 // rejects the history of a registered branch (AG0509, AG0552). It changes nothing.
 func (s Node) CannotSign(accounts ...objectstore.Account) error {
 	if err := s.checkOpen(); err != nil {
@@ -93,39 +84,25 @@ func (s Node) CannotSign(accounts ...objectstore.Account) error {
 // restoredCause explains a staleError to somebody who has not asked for a block.
 const restoredCause = "this folder was restored from a backup, or copied: %w"
 
-func signingObstacle(store *ledger.Ledger, accounts []objectstore.Account) error {
-	l, otherSQLite := store, sqlcontract.CheckSQLite()
+func signingObstacle(l *ledger.Ledger, accounts []objectstore.Account) error {
 	marked, err := marks.AnyRestored(l.Store())
-	if err != nil || !marked && otherSQLite == nil { // the health check asks often
+	if err != nil || !marked { // the health check asks often
 		return err
 	}
 	state, err := l.DD().Head()
 	if err != nil {
 		return err
 	}
-	engine, err := state.Engine()
-	if err != nil {
-		return err
-	}
-	otherSQLite = sqlcontract.CheckSQLiteFor(engine)
 	records, err := branch.Branches(l.Store())
 	if err != nil {
 		return err
 	}
 	for _, rec := range records {
-		validators, err := validatorset.Producers(l, rec.ID)
-		if err != nil {
-			return err
-		}
 		produces := slices.ContainsFunc(accounts, func(a objectstore.Account) bool { return l.MayProduce(state, a, rec) == nil })
-		votes := slices.ContainsFunc(accounts, func(a objectstore.Account) bool { return slices.Contains(validators, a) })
-		if otherSQLite != nil && (produces || votes) {
-			return otherSQLite
-		}
 		if is, err := marks.Restored(l.Store(), rec.ID); err != nil {
 			return err
 		} else if is && produces {
-			return fmt.Errorf(restoredCause, staleBranchError(store, rec))
+			return fmt.Errorf(restoredCause, staleBranchError(l, rec))
 		}
 	}
 	if is, err := marks.Restored(l.Store(), l.ID()); err != nil || !is || !slices.Contains(accounts, state.Producer()) {

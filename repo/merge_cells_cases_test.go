@@ -196,7 +196,7 @@ func TestMergeByCellCases(t *testing.T) {
 }
 
 // Both add a column of their own to one table: rows of one must not be read by
-// the columns of the other, and engine 1 cannot convert them. One more on one side only, or the same on both, is
+// the columns of the other. One more on one side only, or the same on both, is
 // fine; a MIGRATION is not.
 func TestMergeByCellOfSchemas(t *testing.T) {
 	tier.Slow(t)
@@ -206,15 +206,11 @@ func TestMergeByCellOfSchemas(t *testing.T) {
 	migrated := strings.Replace(strings.Replace(box, "v TEXT);", "w TEXT NOT NULL DEFAULT 'w', v TEXT);", 1), "INVARIANT few", "MIGRATION FROM 1 AS BEGIN INSERT INTO flag(id, v) SELECT id, v FROM old.flag; END;\nINVARIANT few", 1)
 	for _, c := range []struct{ name, main, eu, code string }{
 		{"the same", x, x, ""}, {"there only", "", x, ""}, {"here only", x, "", ""}, {"each another", x, y, ""},
-		{"each another on engine 1", x, y, "AG0713"}, {"migrated here", migrated, "", "AG0713"}, {"migrated there", "", migrated, "AG0713"}, {"migrated on both", migrated, migrated, "AG0713"},
+		{"migrated here", migrated, "", "AG0713"}, {"migrated there", "", migrated, "AG0713"}, {"migrated on both", migrated, migrated, "AG0713"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			o := fixed(51)
-			if strings.HasSuffix(c.name, "engine 1") {
-				o = engine1(o)
-			}
-			s := begin(t, o)
+			s := begin(t, fixed(51))
 			s.deploy("", "box", box)
 			s.play("main flag id=a v=1\nbranch eu main")
 			for on, source := range map[string]string{"main": c.main, "eu": c.eu} {

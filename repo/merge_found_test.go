@@ -179,17 +179,13 @@ func TestExcludedInTheBase(t *testing.T) {
 
 // main and eu both lack what mallory paid in: they have tried to pick it, in vain.
 // Where they had merged her branch before, it is their base, which has the payment:
-// no sum of that is right. Else that merge brought nothing more: on engine 1 it made
-// no base, and on engine 2 its block without transactions is one.
+// no sum of that is right. Else that merge brought nothing more: its
+// block without transactions is one.
 func TestExcludedAndPickedInVain(t *testing.T) {
 	tier.Slow(t)
-	for _, c := range []struct {
-		first  string
-		engine uint64
-		want   string
-	}{{"merge", 2, "twice box[a] n"}, {"pick", 2, "twice box[a] n"}, {"pick", 1, ""}} {
-		first, want := c.first, c.want
-		s := begin(t, fixedAt(76, c.engine))
+	const want = "twice box[a] n"
+	for _, first := range []string{"merge", "pick"} {
+		s := begin(t, fixed(76))
 		s.deploy("", "box", box)
 		s.grant(dd.Writer, "m/*", "mallory")
 		s.play("main put id=a n=10\nbranch eu main")
@@ -215,7 +211,7 @@ func TestExcludedAndPickedInVain(t *testing.T) {
 		}
 		m := s.merge("eu", "main", repo.MergeOptions{Consistent: true})
 		if n := s.query("", "SELECT n FROM box.box WHERE id = 'a'"); conflictsOf(m) != want || n != "10\n" {
-			t.Fatalf("%s first, engine %d: %q, want %q; a is %s", first, c.engine, conflictsOf(m), want, n)
+			t.Fatalf("%s first: %q, want %q; a is %s", first, conflictsOf(m), want, n)
 		}
 		s.verify()
 	}

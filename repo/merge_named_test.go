@@ -127,32 +127,6 @@ func TestRolesOfAStranger(t *testing.T) {
 	}
 }
 
-// One column that both sides added by the same source is one; two are none of a
-// merge by cell on engine 1.
-func TestColumnsOfBothSides(t *testing.T) {
-	tier.Slow(t)
-	with := func(column string) string {
-		return strings.Replace(box, "  tag  TEXT UNIQUE,\n", "  tag  TEXT UNIQUE,\n  "+column+" INTEGER NOT NULL DEFAULT 1,\n", 1)
-	}
-	for column, want := range map[string]string{"more": "", "less": "AG0713"} {
-		s := begin(t, engine1(fixed(84)))
-		s.deploy("", "box", box)
-		s.play("main put id=a n=10\nbranch eu main\nmain bare id=a v=1\neu zero id=a v=2")
-		s.deploy("main", "box", with("more"))
-		s.deploy("eu", "box", with(column))
-		m, err := s.Merge(ctx, s.key, "eu", repo.MergeOptions{Consistent: true})
-		if code(err) != want && !(want == "" && err == nil) {
-			t.Fatalf("%s: %+v %v", column, m, err)
-		}
-		if want == "" {
-			if got := s.query("", "SELECT bare, zero, more FROM box.box"); m.Block.IsZero() || got != "1|2|1\n" {
-				t.Errorf("%s: %s %+v", column, got, m)
-			}
-		}
-		s.verify()
-	}
-}
-
 // A hundred conflicts in a table of 10,000 rows are listed, and settled at once.
 // AERGO_SOAK makes it a million.
 func TestManyConflicts(t *testing.T) {

@@ -116,25 +116,6 @@ func TestAMigrationIsSignedAgainForMoreRows(t *testing.T) {
 	s.verify()
 }
 
-// TestOnEngine1ALossStopsTheMerge: there is no other way than a replay, so nothing stays open.
-func TestOnEngine1ALossStopsTheMerge(t *testing.T) {
-	s := begin(t, repo.Options{Engine: 1})
-	s.execOn("", "CREATE TABLE d.kept (id INTEGER PRIMARY KEY)")
-	s.execOn("", "CREATE TABLE d.t (id INTEGER PRIMARY KEY)")
-	s.branch("work")
-	s.execOn("work", "DROP TABLE d.t")
-	s.execOn("", "INSERT INTO d.t VALUES (1)")
-	s.execOn("work", "INSERT INTO d.kept VALUES (1)")
-
-	m, err := s.Merge(ctx, s.key, "work", repo.MergeOptions{})
-	if err == nil && m.Excluded == 0 {
-		t.Error("the merge has dropped the table")
-	}
-	if got := s.query("main", "SELECT count(*) FROM d.t"); got != "1\n" {
-		t.Errorf("the table has %s rows", got)
-	}
-}
-
 // twoCounters has two rows on main and on the branch work.
 func twoCounters(t *testing.T) *story {
 	s := begin(t, repo.Options{})

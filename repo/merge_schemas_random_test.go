@@ -24,9 +24,7 @@ import (
 func TestRandomMergesOfSchemas(t *testing.T) {
 	t.Parallel()
 	play := func(t *testing.T, seed uint64) {
-		o := fixed(seed)
-		o.Engine = 2
-		m := &schemaModel{story: begin(t, o), rng: rand.New(rand.NewPCG(seed, 44)),
+		m := &schemaModel{story: begin(t, fixed(seed)), rng: rand.New(rand.NewPCG(seed, 44)),
 			keys: map[string]any{}, payers: map[string]string{}, amounts: map[string]writtenAmount{}, gifts: map[string]string{}}
 		t.Cleanup(func() {
 			if t.Failed() {

@@ -16,7 +16,7 @@ CREATE ACTION lend(:id INTEGER) PUBLIC AS BEGIN UPDATE book SET title = title ||
 
 // bookstores returns a ledger of engine 2 with a book, and a branch try.
 func bookstores(t *testing.T, source string) *story {
-	s := begin(t, repo.Options{Engine: 2})
+	s := begin(t, repo.Options{})
 	s.does("", source, "INSERT INTO book VALUES (1, 'Emma', 12)")
 	s.branch("try")
 	return s
@@ -109,7 +109,7 @@ func TestBothBranchesCreateTheContract(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	for _, o := range []repo.MergeOptions{{}, {Consistent: true}} {
-		s := begin(t, repo.Options{Engine: 2})
+		s := begin(t, repo.Options{})
 		s.branch("try")
 		s.does("try", "CREATE TABLE a (id INTEGER PRIMARY KEY)", "INSERT INTO a VALUES (1)", "CREATE TABLE both (id INTEGER PRIMARY KEY)", "INSERT INTO both VALUES (3)")
 		s.does("main", "CREATE TABLE b (id INTEGER PRIMARY KEY)", "INSERT INTO b VALUES (2)", "CREATE TABLE both (id INTEGER PRIMARY KEY)", "ALTER TABLE both ADD COLUMN n INTEGER")
@@ -167,7 +167,7 @@ func TestMigrationsMerge(t *testing.T) {
 func TestUnitsOfTwoImports(t *testing.T) {
 	t.Parallel()
 	const prices = "DIALECT 1;\nCREATE TABLE item (id INTEGER PRIMARY KEY, price INTEGER -- in 1/100\n);"
-	s := begin(t, repo.Options{Engine: 2})
+	s := begin(t, repo.Options{})
 	s.branch("try")
 	s.does("main", prices)
 	s.does("try", strings.Replace(prices, "1/100", "1/1000", 1), "INSERT INTO item VALUES (1, 12500)", "INSERT INTO item (id) VALUES (2)")
@@ -238,7 +238,7 @@ func TestNewKeysStayWithTheirRows(t *testing.T) {
 			"INSERT INTO tag VALUES ('a', 0)": true, "DELETE FROM tag WHERE name = 'b'": true,
 			"INSERT INTO tag VALUES ('z', 0)": false, "UPDATE tag SET uses = 9": false,
 		} {
-			s := begin(t, repo.Options{Engine: 2})
+			s := begin(t, repo.Options{})
 			s.does("", source, "INSERT INTO tag VALUES ('b', 1), ('c', 2)")
 			s.branch("try")
 			s.does("try", "ALTER TABLE tag "+alter)

@@ -233,7 +233,7 @@ func (r *Repository) stopError(d *detour, by signer, source objectstore.Hash, by
 func lossAdvice(d *detour, by signer) string {
 	switch {
 	case d.isEngine1:
-		return "On engine 2 these are conflicts that you can resolve. An admin can upgrade the ledger: aergo dd engine 2"
+		return "After an upgrade these are conflicts that you can resolve. An admin can upgrade the ledger: aergo migrate"
 	case by.onRequest || by.mergeRequest != nil:
 		return fmt.Sprintf("Fetch, and ask for the merge again. If it changes the schema, the contract's owner must make that merge.\n"+
 			"Or resolve this on the source first: aergo rebase %s", by.record.Name)

@@ -25,7 +25,7 @@ CREATE ACTION sell(:n DECIMAL(5,2)) PUBLIC AS BEGIN UPDATE day SET sales = sales
 `
 
 func typedDay(t *testing.T) *story {
-	s := begin(t, repo.Options{Engine: 2})
+	s := begin(t, repo.Options{})
 	s.does("", typedRules, "INSERT INTO day (at, sales, worked) VALUES ('2026-03-01', 10.10, '1 hour')")
 	s.branch("try")
 	return s
@@ -128,7 +128,7 @@ func TestAlterStatementsMerge(t *testing.T) {
 // TestRefusalsShowTypedValues: the explanation has the statement as it was written, and values as a query shows them.
 func TestRefusalsShowTypedValues(t *testing.T) {
 	t.Parallel()
-	s := begin(t, repo.Options{Engine: 2})
+	s := begin(t, repo.Options{})
 	s.does("", `DIALECT 2;
 CREATE TABLE acc (id UUID PRIMARY KEY DEFAULT gen_random_uuid(), due DATE UNIQUE, open BOOLEAN DEFAULT true, sum DECIMAL(6,2) CHECK (sum >= 0.5));
 CREATE ACTION add(:due DATE, :n DECIMAL(6,2)) PUBLIC AS BEGIN
@@ -156,7 +156,7 @@ END;`, "CALL app.add('2026-03-01', 19)")
 // TestKeysWithSeveralForms: 1.5 and 1.50 are one key, so the history and the proof of either are those of the row.
 func TestKeysWithSeveralForms(t *testing.T) {
 	t.Parallel()
-	s := begin(t, repo.Options{Engine: 2})
+	s := begin(t, repo.Options{})
 	s.does("", "DIALECT 2; CREATE TABLE rate (n NUMERIC, per INTERVAL, PRIMARY KEY (n, per));", "INSERT INTO rate VALUES (1.50, '1 day')")
 	s.gives(s.query("", "SELECT count(*) FROM history('app.rate', '1.5', '24 hours')"), "1\n")
 	if _, err := s.ProveRow(ctx, s.key, "", "app", "rate", []any{"1.5", "24 hours"}); err != nil {

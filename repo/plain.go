@@ -10,7 +10,6 @@ import (
 	"sync"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/txlock"
 	"github.com/aergo-git/aergo-git/internal/engine/claims"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
@@ -33,8 +32,8 @@ type Plain struct {
 // Plain returns the plain database with a name, which need not exist.
 func (r *Repository) Plain(revision, name string) (Plain, error) {
 	p := Plain{r: r, revision: revision, key: txlock.Key{Contract: name}}
-	if engine, err := r.ledger.CurrentEngine(); err != nil || engine < 2 {
-		return p, cmp.Or[error](err, fault.New(fault.NeedsEngine2, "An admin can upgrade the ledger: aergo dd engine 2", "a plain database needs engine 2, and this ledger has engine 1"))
+	if err := r.ledger.CheckWritable(); err != nil { // a ledger of engine 1 has no plain database to read
+		return p, err
 	}
 	if access, err := r.ledger.Access(); err != nil || access.Restricts(name) {
 		return p, cmp.Or(err, access.Refuse("open "+name+" as a plain database"))

@@ -16,7 +16,7 @@ import (
 // counters has the same table in the contract one, of dialect 1, and in two.
 func counters(t *testing.T) *story {
 	const table = "CREATE TABLE t (id TEXT PRIMARY KEY, n INTEGER DEFAULT 7);"
-	s := begin(t, fixedAt(1, 2))
+	s := begin(t, fixed(1))
 	s.deploy("", "one", "DIALECT 1;"+table)
 	s.deploy("", "two", "DIALECT 2;"+table+`CREATE UNIQUE INDEX folded ON t (pg_lower(id)); CREATE VIEW v AS SELECT pg_upper(id) AS id FROM t;
 		CREATE TABLE u (id TEXT PRIMARY KEY CHECK (pg_match(id, '^\w+$')), at TIMESTAMP DEFAULT (pg_timezone('UTC', now())));`)

@@ -157,20 +157,12 @@ func TestWhoPaysWhat(t *testing.T) {
 // Transactions of one block fail in ways that undo much: each pays, and the others keep their rows.
 func TestFailuresInOneBlockPay(t *testing.T) {
 	tier.Slow(t)
-	o := fixed(6805)
-	o.Engine = 1 // which records calls that run out of gas
-	s := priced(t, o)
+	s := priced(t, fixed(6805))
 	s.call("", "coin", "transfer", args{"to": holder("bob"), "amount": 1000 * aCoin})
-	const endless = "DIALECT 1; CREATE TABLE t (i INTEGER PRIMARY KEY); CREATE ACTION fill() PUBLIC AS BEGIN INSERT INTO t WITH RECURSIVE c(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM c) SELECT i FROM c; END;"
-	s.deploy("", "endless", endless)
 	gives := coinCall("transfer", args{"to": holder("dave"), "amount": 1})
-	matters := []repo.RequestBody{gives, repo.Call{Contract: "endless", Action: "fill", GasLimit: 20_000},
+	matters := []repo.RequestBody{gives,
 		repo.Deploy{Contract: "refuses", Source: "DIALECT 1; CREATE ACTION start() CONSTRUCTOR AS BEGIN REQUIRE 0; END;"},
 		repo.Deploy{Contract: "spends", Source: "DIALECT 1; USE coin AS c; CREATE ACTION start() CONSTRUCTOR AS BEGIN CALL c.transfer(@contract, 0); END;"}}
-	for gas := uint64(100); gas < 500; gas += 20 { // the coin runs out of gas at each of its statements
-		gives.GasLimit = gas
-		matters = append(matters, gives)
-	}
 	var list []request.Request
 	for _, m := range matters {
 		list = append(list, s.askedBy(keyOf("bob"), m))
@@ -189,7 +181,7 @@ func TestFailuresInOneBlockPay(t *testing.T) {
 			given++
 		}
 	}
-	if got := slices.Compact(codes); !slices.Equal(got, []string{"", "AG0420", "AG0410", "", "AG0420", ""}) || s.coins("", holder("dave")) != given {
+	if got := slices.Compact(codes); !slices.Equal(got, []string{"", "AG0410", ""}) || s.coins("", holder("dave")) != given {
 		t.Errorf("%q, and dave has %d of %d", got, s.coins("", holder("dave")), given)
 	}
 	s.feesAreThoseOfTheReceipts("main")

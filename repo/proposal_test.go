@@ -24,7 +24,7 @@ CREATE ACTION sell(:sku TEXT) PUBLIC AS BEGIN UPDATE item SET stock = stock - 1 
 type proposing struct{ *story }
 
 func beginProposing(t *testing.T, more string) proposing {
-	s := proposing{begin(t, fixedAt(1, 2))}
+	s := proposing{begin(t, fixed(1))}
 	s.deploy("", "shop", pricesSource)
 	s.exec("alice", "main", "INSERT INTO shop.item VALUES ('tea', 400, 10, NULL), ('jam', 300, 10, NULL)")
 	if more != "" {

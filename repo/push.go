@@ -265,6 +265,8 @@ func checkVerdict(l *ledger.Ledger, st request.Status, v sync.Verdict, e *change
 	switch {
 	case v.Word == sync.Waiting:
 		a.Waiting = true
+	case v.Word == sync.NotAdmitted && fault.Is(v.Err, fault.NeedsEngine2): // it can run after aergo migrate
+		a.Err = v.Err
 	case v.Word == sync.NotAdmitted:
 		a.Err, done = v.Err, true
 	case st.Request.HasTransactions() && onlyHeader: // a shallow replica has to trust the server's verdict

@@ -60,7 +60,7 @@ const (
 // bankWithRules returns a ledger in which bob, who may write everywhere, sees only the account b.
 func bankWithRules(t *testing.T, secret string) *story {
 	t.Helper()
-	o := fixedAt(5500, 2)
+	o := fixed(5500)
 	o.Now = func() time.Time { return time.Date(2026, 11, 1, 12, 0, 0, 0, time.UTC) }
 	o.Sealer = keyOf("alice")
 	s := begin(t, o)

@@ -147,7 +147,7 @@ func TestRulesAreNotOlderThanRows(t *testing.T) {
 		"a first rule": {tables, sql("DELETE FROM member;"), repo.Deploy{Contract: "desk", Source: tables + rules}},
 		"a subquery":   {tables + rules, sql("INSERT INTO member VALUES ('" + bob + "');"), sql("DELETE FROM member;")},
 	} {
-		s := begin(t, fixedAt(5501, 2))
+		s := begin(t, fixed(5501))
 		s.grant(dd.Writer, "*", "bob")
 		s.deploy("", "desk", c.source)
 		sure(s.Call(ctx, s.key, role("grant", "staff")))
@@ -243,7 +243,7 @@ func TestReplicaWithHeaders(t *testing.T) {
 func TestValidatorsApplyReadRules(t *testing.T) {
 	tier.Slow(t)
 	virtually(t, func(t *testing.T) {
-		_, _, servers := gatherLate(t, repo.Options{Engine: 2}, func(s *story) { s.grant(dd.Writer, "*", "bob") }, "acme", "bolt", "cargo", "dock")
+		_, _, servers := gatherLate(t, repo.Options{}, func(s *story) { s.grant(dd.Writer, "*", "bob") }, "acme", "bolt", "cargo", "dock")
 		bolt, bob := servers["bolt"], keyOf("bob")
 		bolt.openBank("secret")
 		if res, err := bolt.Call(ctx, bob, pay("main")); err != nil || len(res.Changes) != 1 || strings.Contains(fmt.Sprint(res.Changes), "secret") {

@@ -86,14 +86,13 @@ func TestRebaseRunsOwnCallsAgain(t *testing.T) {
 }
 
 // TestRebaseOfACallThatMainPicked: a block of main names the first block of eu. That holds eu back only if main has published it.
-// Then engine 1 refuses, and engine 2 keeps the old head as a second parent.
+// Then the rebase keeps the old head as a second parent.
 func TestRebaseOfACallThatMainPicked(t *testing.T) {
 	for _, c := range []struct {
-		engine    uint64
 		published bool
-		parents   int // of the new head; 0: refused
-	}{{1, false, 1}, {2, false, 1}, {1, true, 0}, {2, true, 2}} {
-		s, eu := sitesWith(t, fixedAt(93, c.engine))
+		parents   int // of the new head
+	}{{false, 1}, {true, 2}} {
+		s, _ := sitesWith(t, fixed(93))
 		s.pick("eu~2", repo.PickOptions{})
 		if c.published {
 			if _, err := s.ProveRow(ctx, s.key, "main", "shop", "item", []any{"tea"}); err != nil {
@@ -102,12 +101,6 @@ func TestRebaseOfACallThatMainPicked(t *testing.T) {
 		}
 		res, err := s.Rebase(ctx, s.key, "main", "eu", false)
 		b := mustBlock(s, "eu")
-		if c.parents == 0 {
-			if code(err) != "AG0726" || b.ID != eu[2].Block {
-				t.Errorf("%+v: main names eu's block: %v", c, err)
-			}
-			continue
-		}
 		if got := verdictsOf(res.MergeResult); err != nil || got != "shop.sell(sku=tea, n=2) included; shop.sell(sku=coffee, n=1) included" || len(b.Parents) != c.parents {
 			t.Errorf("%+v: %s, parents %v, %v", c, got, b.Parents, err)
 		}
@@ -137,40 +130,33 @@ func TestWhoIsNotRebased(t *testing.T) {
 	refused("eu", "still has open conflicts")
 }
 
-// TestPublishedBranchComesHome: eu is registered and published. On engine 1 main must merge it first, and on engine 2 it
+// TestPublishedBranchComesHome: eu is registered and published. It
 // restarts by a merge block. Its producer publishes that its line began again, so verify knows it, and proofs go on.
 func TestPublishedBranchComesHome(t *testing.T) {
-	for _, engine := range []uint64{1, 2} {
-		s, eu := sitesWith(t, fixedAt(97, engine))
-		s.register("eu")
-		prove := func() {
-			t.Helper()
-			if _, err := s.ProveRow(ctx, s.key, "eu", "shop", "item", []any{"tea"}); err != nil {
-				t.Fatal(err)
-			}
+	s, eu := sitesWith(t, fixed(97))
+	s.register("eu")
+	prove := func() {
+		t.Helper()
+		if _, err := s.ProveRow(ctx, s.key, "eu", "shop", "item", []any{"tea"}); err != nil {
+			t.Fatal(err)
 		}
-		prove()
-		res, err := s.Rebase(ctx, s.key, "main", "eu", false)
-		b := mustBlock(s, "eu")
-		if engine == 1 && (code(err) != "AG0726" || b.ID != eu[2].Block) {
-			t.Errorf("main lacks what eu has published: %v", err)
-		}
-		if engine == 2 {
-			if err != nil || !res.Restarted || res.Included != 3 || !slices.Equal(b.Parents, []objectstore.Hash{mustBlock(s, "main").ID, eu[2].Block}) {
-				t.Fatalf("%+v, parents %v, %v", res, b.Parents, err)
-			}
-			s.stock("eu", "coffee|9 tea|1")
-			prove()
-			s.verify()
-			s.call("", "shop", "sell", args{"sku": "coffee", "n": int64(1)})
-		}
-		s.merge("eu", "main", repo.MergeOptions{})
-		s.rebase("main", "eu")
-		s.verify()
-		s.call("eu", "shop", "sell", args{"sku": "tea", "n": int64(1)})
-		prove()
-		s.verify()
 	}
+	prove()
+	res, err := s.Rebase(ctx, s.key, "main", "eu", false)
+	b := mustBlock(s, "eu")
+	if err != nil || !res.Restarted || res.Included != 3 || !slices.Equal(b.Parents, []objectstore.Hash{mustBlock(s, "main").ID, eu[2].Block}) {
+		t.Fatalf("%+v, parents %v, %v", res, b.Parents, err)
+	}
+	s.stock("eu", "coffee|9 tea|1")
+	prove()
+	s.verify()
+	s.call("", "shop", "sell", args{"sku": "coffee", "n": int64(1)})
+	s.merge("eu", "main", repo.MergeOptions{})
+	s.rebase("main", "eu")
+	s.verify()
+	s.call("eu", "shop", "sell", args{"sku": "tea", "n": int64(1)})
+	prove()
+	s.verify()
 }
 
 // walks counts the blocks that a merge reads.

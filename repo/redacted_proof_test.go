@@ -134,7 +134,7 @@ func TestAHeaderNeedsItsTrueRedactedState(t *testing.T) {
 }
 
 func TestStateFormat1GivesARestrictedReaderNoProof(t *testing.T) {
-	s := begin(t, fixedAt(2, 1))
+	s := beginOn(t, 1, fixed(2))
 	sure(0, s.Change(ctx, s.key, dd.SetEngine{Engine: 2}))
 	s.withPersonnel().hires("", 3, "bob")
 	s.wants(fault.Restricted, second(s.proofForBob("", "person", 3)))

@@ -189,16 +189,9 @@ func (r *Repository) prepareBehindWaiting(ctx context.Context, by signer, q *sql
 	return err == nil, err
 }
 
-// addDeployBasis lets a deploy carry the source that it replaces, if the ledger's engine can merge deploys.
-func (s signer) addDeployBasis(q *sqlcontract.Request) error {
-	state, err := s.r.ledger.DD().Head()
-	if err != nil {
-		return err
-	}
-	engine, err := state.Engine()
-	if err == nil && engine >= 2 {
-		q.Basis, err = s.r.ledger.Engine().DeployBasis(s.state, *q)
-	}
+// addDeployBasis lets a deploy carry the source that it replaces, so that a merge can combine it with another deploy.
+func (s signer) addDeployBasis(q *sqlcontract.Request) (err error) {
+	q.Basis, err = s.r.ledger.Engine().DeployBasis(s.state, *q)
 	return err
 }
 
@@ -208,22 +201,21 @@ func (s signer) addSeenHead(q *sqlcontract.Request) error {
 	if err != nil {
 		return err
 	}
-	return s.addSeenBlock(q, uint64(head.Number))
+	addSeenBlock(q, uint64(head.Number))
+	return nil
 }
 
 // addSeenBlock adds to a deploy that may wait the last block that its signer has, from which a push plans. The deploy may have no basis
-// yet, as that of a plain database. There is nothing to plan for the first version of a contract, or on engine 1.
-func (s signer) addSeenBlock(q *sqlcontract.Request, number uint64) error {
-	engine, err := s.r.ledger.CurrentEngine()
-	if err != nil || engine < 2 || q.Replaces == nil {
-		return err
+// yet, as that of a plain database. There is nothing to plan for the first version of a contract.
+func addSeenBlock(q *sqlcontract.Request, number uint64) {
+	if q.Replaces == nil {
+		return
 	}
 	basis := sqlcontract.Basis{Seen: number}
 	if q.Basis != nil {
 		basis.Replaced = q.Basis.Replaced
 	}
 	q.Basis = &basis
-	return nil
 }
 
 // basisAtHead returns the basis of a call that relies on no waiting call.

@@ -140,10 +140,8 @@ func (c replayCase) ended(s *story, err error) {
 	}
 }
 
-func branched(t *testing.T) *story { return branchedOn(t, 0) }
-
-func branchedOn(t *testing.T, engine uint64) *story {
-	s := begin(t, repo.Options{Engine: engine})
+func branched(t *testing.T) *story {
+	s := begin(t, repo.Options{})
 	s.deploy("", "app", replayApp)
 	if _, err := s.CreateBranch("site", "main", s.key, false); err != nil {
 		t.Fatal(err)
@@ -151,48 +149,7 @@ func branchedOn(t *testing.T, engine uint64) *story {
 	return s
 }
 
-// TestReplayKeepsMeaning: on engine 1 a merge, its preview, a cherry-pick and a rebase all stop at the same calls, and change nothing.
-// A cherry-pick that skips these calls brings the rest.
-func TestReplayKeepsMeaning(t *testing.T) {
-	tier.Slow(t)
-	t.Parallel()
-	for _, c := range replayCases() {
-		t.Run(c.name, func(t *testing.T) {
-			t.Parallel()
-			s := branchedOn(t, 1)
-			s.does("site", c.site...)
-			s.does("main", c.office...)
-			if c.stops == "" {
-				_, err := s.Merge(ctx, s.key, "site", repo.MergeOptions{Into: "main"})
-				c.ended(s, err)
-				s.verify()
-				return
-			}
-			before := s.heads()
-			for way, err := range map[string]error{
-				"preview":     second(s.Merge(ctx, nil, "site", repo.MergeOptions{Into: "main", DryRun: true})),
-				"merge":       second(s.Merge(ctx, s.key, "site", repo.MergeOptions{Into: "main"})),
-				"request":     second(s.Ask(ctx, s.key, repo.Merge{Source: "site", MergeOptions: repo.MergeOptions{Into: "main"}}, "")),
-				"cherry-pick": second(s.CherryPick(ctx, s.key, "..site", repo.PickOptions{Into: "main"})),
-				"rebase":      second(s.Rebase(ctx, s.key, "main", "site", false)),
-			} {
-				if code(err) != c.stops || !strings.Contains(err.Error(), c.cause) || s.heads() != before {
-					t.Errorf("%s: %v", way, err)
-				}
-			}
-			res, err := s.CherryPick(ctx, s.key, "..site", repo.PickOptions{Into: "main", SkipChanged: true})
-			if err != nil || len(res.Skipped) != 1 || len(res.Verdicts) != len(c.site)-1 {
-				t.Fatalf("%+v, %v", res, err)
-			}
-			// The rest is stopped, too, now that the earlier calls have run in another block.
-			_, err = s.Merge(ctx, s.key, "site", repo.MergeOptions{Into: "main"})
-			c.ended(s, err)
-			s.verify()
-		})
-	}
-}
-
-// TestChangedCallsGetVerdicts: on engine 2 a merge, a cherry-pick and a rebase exclude a call whose meaning has changed, and say why.
+// TestChangedCallsGetVerdicts: a merge, a cherry-pick and a rebase exclude a call whose meaning has changed, and say why.
 // A call with a moved key still stops them.
 func TestChangedCallsGetVerdicts(t *testing.T) {
 	t.Parallel()
@@ -202,7 +159,7 @@ func TestChangedCallsGetVerdicts(t *testing.T) {
 				tier.Slow(t)
 			}
 			t.Parallel()
-			s := branchedOn(t, 2)
+			s := branched(t)
 			s.does("site", c.site...)
 			s.does("main", c.office...)
 			if c.stops != sqlcontract.CodeMeaningChanged {
@@ -314,8 +271,7 @@ func TestWaitingCallsKeepMeaning(t *testing.T) {
 	}
 }
 
-// TestReplayInBothDirections: a call that was made after a migration does not run where the migration has not run, and a
-// key that moved in a merge into main is not used on the branch.
+// TestReplayInBothDirections: a key that moved in a merge into main is not used on the branch.
 func TestReplayInBothDirections(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
@@ -328,14 +284,6 @@ func TestReplayInBothDirections(t *testing.T) {
 	s.does("main", "CALL app.remove(2)")
 	if _, err := s.Merge(ctx, s.key, "main", repo.MergeOptions{Into: "site"}); code(err) != sqlcontract.CodeKeyChanged {
 		t.Errorf("ann has the key 1 on the branch: %v", err)
-	}
-
-	s = branchedOn(t, 1)
-	s.does("main", toCents, "CALL app.book('ben', 500)")
-	s.does("site", replayApp+"CREATE TABLE more (id INTEGER PRIMARY KEY);") // so the deploy of main is excluded there
-	_, err := s.Merge(ctx, s.key, "main", repo.MergeOptions{Into: "site"})
-	if code(err) != sqlcontract.CodeMeaningChanged || !strings.Contains(err.Error(), "has not run here") {
-		t.Errorf("cents among euros: %v", err)
 	}
 }
 

@@ -114,9 +114,7 @@ func TestRestoreRows(t *testing.T) {
 			s.verify()
 		},
 	} {
-		for _, engine := range []uint64{1, 2} {
-			t.Run(fmt.Sprint(name, " on engine ", engine), func(t *testing.T) { play(begin(t, fixedAt(1, engine))) })
-		}
+		t.Run(name, func(t *testing.T) { play(begin(t, fixed(1))) })
 	}
 }
 

@@ -175,12 +175,9 @@ func (w *rewinder) runStep(d *draft, s rewind.Step) error {
 
 // addRewindBasis records in a waiting step of a revert or restore the number of the block from which its push is planned.
 func (d *draft) addRewindBasis(q *sqlcontract.Request, seen uint64) error {
-	engine, err := d.r.ledger.CurrentEngine()
-	if err != nil || engine < 2 { // engine 1 cannot restate it
-		return err
-	}
 	if q.Kind == sqlcontract.KindDeploy {
-		return d.addSeenBlock(q, seen)
+		addSeenBlock(q, seen)
+		return nil
 	}
 	versions, err := d.Session().Versions(q.Contract)
 	if err != nil {

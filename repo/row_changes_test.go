@@ -23,7 +23,7 @@ INVARIANT bounded ON account TOTAL sum(n) CHECK (total <= 100);
 
 // vault has accounts, and a contract sealed whose owner may not write. ben may write on main, and has no role in either.
 func vault(t *testing.T) *story {
-	s := begin(t, fixedAt(1, 2))
+	s := begin(t, fixed(1))
 	s.deploy("", "vault", vaultSource)
 	s.deploy("", "sealed", vaultSource+"OWNER MAY NOT (WRITE);")
 	s.inOne("main", "INSERT INTO vault.account VALUES ('a', 100), ('b', 0), ('c', 0)", "INSERT INTO vault.card VALUES ('x', 'b')", "INSERT INTO vault.entry VALUES ('e', 1)")

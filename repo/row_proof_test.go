@@ -6,7 +6,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/definitions"
@@ -31,9 +30,8 @@ func (s *story) provesRow(want, rev, contract, table string, key ...any) {
 func TestShortProofsFollowATablesDefinition(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	s := begin(t, fixedAt(5, 1))
+	s := begin(t, fixed(5))
 	s.deploy("", "shop", shop)
-	sure(0, s.Change(ctx, s.key, dd.SetEngine{Engine: 2}))
 	s.call("", "shop", "add_item", args{"sku": "tea", "price": 4})
 	s.provesRow("item[sku price stock] [tea 4 0]", "", "shop", "item", "tea")
 	s.provesRow("current[name version owner] [shop 1 "+holder("alice")+"]", "", "aergo_contract", "current", "shop")

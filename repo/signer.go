@@ -146,6 +146,11 @@ func (r *Repository) signerOn(key crypto.Signer, rec branch.Record) (signer, err
 
 // complete fills in a request for the branch and its present contracts.
 func (s signer) complete(q sqlcontract.Request) (sqlcontract.Request, error) {
+	if !s.preview { // in a clone, the transaction would wait for a block that nobody makes
+		if err := s.r.ledger.CheckWritable(); err != nil {
+			return q, err
+		}
+	}
 	if err := s.chooseAccount(&q); err != nil {
 		return q, err
 	}

@@ -52,6 +52,9 @@ func (r *Repository) Status() (Status, error) {
 	if s.Engine, err = state.Engine(); err != nil {
 		return Status{}, err
 	}
+	if err := ledger.CheckEngineWrites(s.Engine); err != nil {
+		s.Unusual = append(s.Unusual, err)
+	}
 	if s.Contracts, err = r.ledger.Contracts(""); err != nil && !fault.Is(err, branch.ShallowCode) { // s.Shallow reports that
 		return Status{}, err
 	}
@@ -85,7 +88,7 @@ type Status struct {
 	Shallow   *ledger.Shallow  // nil if all is here
 	Elsewhere *BucketStatus    // nil if only this machine has the ledger
 	Together  *ValidatorStatus // nil if one producer makes the blocks of the branch alone
-	// Unusual has problems that the admins must decide: the producer of the directory made two
+	// Unusual has problems that the admins must decide: the ledger has engine 1, or the producer of the directory made two
 	// chains (AG0607), or the producer of the branch published two heads (AG0606).
 	Unusual []error
 

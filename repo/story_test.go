@@ -1,6 +1,7 @@
 package repo_test
 
 import (
+	"archive/zip"
 	"context"
 	"crypto"
 	"crypto/ed25519"
@@ -9,6 +10,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"sync"
@@ -18,6 +20,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
+	"github.com/aergo-git/aergo-git/internal/testing/oldledger"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -66,13 +70,6 @@ func fixed(seed uint64) repo.Options {
 	return repo.Options{Now: w.tick, Random: w}.Losing(func() bool { return rand.NewPCG(seed, reads.Add(1)).Uint64()%8 == 0 })
 }
 
-// fixedAt is fixed for a new ledger of an engine.
-func fixedAt(seed, engine uint64) repo.Options {
-	o := fixed(seed)
-	o.Engine = engine
-	return o
-}
-
 // sameEachTime is the clock and the random bytes of fixed. It has its own lock, because all copies and servers of a story share it,
 // and a repository locks out only its own goroutines.
 type sameEachTime struct {
@@ -112,6 +109,27 @@ func begin(t *testing.T, o repo.Options) *story {
 		t.Fatal(err)
 	}
 	s.Repository = r
+	t.Cleanup(func() { _ = s.Repository.Close() })
+	return s
+}
+
+// beginOn is begin for a ledger of an earlier release, which has an older engine and is not the team's.
+func beginOn(t *testing.T, engine uint64, o repo.Options) *story {
+	s := &story{T: t, key: keyOf("alice"), dir: t.TempDir(), o: o}
+	s.Repository = sure(oldledger.Init(s.dir, s.key, engine, o))
+	t.Cleanup(func() { _ = s.Repository.Close() })
+	return s
+}
+
+// openFirstRelease continues a copy of a ledger that release 1.0 has written, with the key of its owner.
+func openFirstRelease(t *testing.T, name string) *story {
+	archive := sure(zip.OpenReader("../testdata/ledgers-1.0.zip"))
+	defer archive.Close()
+	dir := t.TempDir()
+	sure(0, os.CopyFS(dir, archive))
+
+	s := &story{T: t, key: ledgertest.Key("default"), dir: filepath.Join(dir, name)}
+	s.Repository = sure(repo.Open(s.dir, s.o))
 	t.Cleanup(func() { _ = s.Repository.Close() })
 	return s
 }

@@ -25,12 +25,12 @@ import (
 // Transaction has the statements between BEGIN and COMMIT. They see one block and their own writes. Others see the writes only after Commit.
 //
 // Commit signs the statements as one call if they can be replayed. A merge runs them again, and excludes the call if a statement then returns other rows or
-// changes another number of rows. On engine 2, any other transaction is signed as the rows that it has changed. The
+// changes another number of rows. Any other transaction is signed as the rows that it has changed. The
 // statements of a migration may change any number of rows in a merge, unless the client has read stored rows before.
 //
-// On engine 2 a transaction waits for those before it that use the same contracts, and misses none of their writes. So end it with Commit or Rollback. If it is
+// A transaction waits for those before it that use the same contracts, and misses none of their writes. So end it with Commit or Rollback. If it is
 // idle for five seconds, or has only read and is older than one second, others go ahead. Commit then fails (AG0444) if they have changed what it has read,
-// so no update is lost. The locks of Lock and FOR UPDATE last until its end. On engine 1 nobody waits. With [Transaction.SetIsolation] it locks only
+// so no update is lost. The locks of Lock and FOR UPDATE last until its end. With [Transaction.SetIsolation] it locks only
 // rows, and its queries are not signed.
 //
 // A Transaction can outlive the Repository. It is not safe for concurrent use. A copy of the struct is a savepoint: later statements on the original do not
@@ -128,7 +128,7 @@ func (t *Transaction) Alone() *Transaction {
 }
 
 // AsRows makes Commit sign the rows that the transaction changes in place of its statements, as far as their tables allow it. A merge then
-// brings only the cells that have changed, whatever else the statements have assigned. It needs engine 2, and returns t.
+// brings only the cells that have changed, whatever else the statements have assigned. It returns t.
 func (t *Transaction) AsRows() *Transaction {
 	t.open.noText = true
 	return t
@@ -235,7 +235,7 @@ func (t *Transaction) lock(ctx context.Context, r *Repository, mode txlock.Mode,
 	var fresh []string
 	for _, name := range contracts {
 		known := slices.Contains(t.used, name)
-		if t.engine < 2 || !t.on.isBranch || known && mode == txlock.Read {
+		if !t.on.isBranch || known && mode == txlock.Read {
 			continue
 		}
 		if mode == txlock.Write || t.authorize(name) == nil { // who cannot write keeps nobody waiting
@@ -312,9 +312,7 @@ func (t *Transaction) Query(ctx context.Context, r *Repository, sql string, args
 		if err := t.charge(ctx, t.open.textBytes(s.Text, s.Args)); err != nil {
 			return nil, errors.Join(err, rows.Close())
 		}
-		if err := t.noteRead(sql, s, replayable, rows); err != nil {
-			return nil, errors.Join(err, rows.Close())
-		}
+		t.noteRead(sql, s, replayable, rows)
 	}
 	return rows, nil
 }
@@ -452,7 +450,7 @@ func (t *Transaction) prepare(ctx context.Context, r *Repository, sql string, ar
 		})
 		return s, err
 	}
-	s.Typed, s.once, err = r.ledger.Engine().TypedOnceContext(ctx, t.state, t.engine, sql, args...)
+	s.Typed, s.once, err = r.ledger.Engine().TypedOnceContext(ctx, t.state, sql, args...)
 	return s, err
 }
 
@@ -502,12 +500,10 @@ func (t *Transaction) callReadOnly(ctx context.Context, r *Repository, c *sqlcon
 		return nil, err
 	}
 	receipt, err := t.runReadOnly(ctx, r, call)
-	if err == nil {
-		err = t.noteRead(c.Text, statement{}, false, nil)
-	}
 	if err != nil {
 		return nil, err
 	}
+	t.noteRead(c.Text, statement{}, false, nil)
 	return sqlcontract.Answer{Columns: receipt.Columns, Rows: receipt.Rows}.Result(ctx), nil
 }
 
@@ -538,11 +534,7 @@ func (t *Transaction) alterUnchanged(r *Repository, d sqlcontract.Draft, sql str
 	if err != nil {
 		return d, err
 	}
-	engine, err := r.ledger.CurrentEngine()
-	if err != nil {
-		return d, err
-	}
-	return r.ledger.Engine().Alter(state, engine, d, sql)
+	return r.ledger.Engine().Alter(state, d, sql)
 }
 
 // Deployed returns the newest version of each contract that the transaction has deployed.

@@ -217,9 +217,7 @@ func changedError(contract string) error {
 func (t *Transaction) own(c Call) Call {
 	c.ends = &t.ended
 	c.claims.ReplacesList = t.ReplacesList
-	if c.Branch, c.owner = t.Branch, t.owner; t.engine > 1 {
-		c.created = t.created
-	}
+	c.Branch, c.owner, c.created = t.Branch, t.owner, t.created
 	return c
 }
 

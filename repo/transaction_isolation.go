@@ -36,10 +36,9 @@ const (
 // maxRowLocks is the number of locks from which a transaction locks whole contracts instead.
 const maxRowLocks = 200_000
 
-// SetIsolation chooses the isolation before the first statement. Later it can only change RepeatableRead to ReadCommitted. Engine 1 has no
-// locks, so there it does nothing.
+// SetIsolation chooses the isolation before the first statement. Later it can only change RepeatableRead to ReadCommitted.
 func (t *Transaction) SetIsolation(level Isolation) {
-	if t.begun == nil || t.engine < 2 || t.target.Name == "" {
+	if t.begun == nil || t.target.Name == "" {
 		return
 	}
 	isFresh := len(t.used) == 0 && !t.reads && !t.writes()

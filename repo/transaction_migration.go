@@ -53,5 +53,5 @@ func (s statement) readsRows() bool {
 func (t *Transaction) backfills(p part) bool {
 	deploys := slices.ContainsFunc(t.parts, func(p part) bool { return p.deploys != nil })
 	fitsOneCall := 2*p.gas <= sqlcontract.MaxGas
-	return t.engine > 1 && (deploys || t.recordsMigration) && p.blind && fitsOneCall
+	return (deploys || t.recordsMigration) && p.blind && fitsOneCall
 }

@@ -57,7 +57,7 @@ func (t *Transaction) FollowPresent(r *Repository) error {
 		t.noteView(r)
 		return nil
 	}
-	if t.engine < 2 || t.target.ID.IsZero() { // it has not noted what it has used
+	if t.target.ID.IsZero() { // it has not noted what it has used
 		return changedError(t.Branch)
 	}
 

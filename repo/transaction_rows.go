@@ -29,7 +29,7 @@ func (t *Transaction) lockFor(ctx context.Context, r *Repository, s statement) e
 	}
 
 	key := t.keyOf(s.Contract)
-	first := t.engine > 1 && t.on.isBranch && len(t.used) == 0 && !t.reads
+	first := t.on.isBranch && len(t.used) == 0 && !t.reads
 	if !s.OneRow || s.once || !first && (t.claim == nil || t.claim.lock != key) {
 		return t.lock(ctx, r, txlock.Write, s.Contract)
 	}

@@ -22,7 +22,7 @@ CREATE TRIGGER noted AFTER UPDATE ON watched BEGIN DELETE FROM till WHERE n = 11
 `
 
 func tills(t *testing.T) *story {
-	s := begin(t, fixedAt(1, 2))
+	s := begin(t, fixed(1))
 	s.deploy("", "tills", tillSource)
 	s.inOne("main", "INSERT INTO till VALUES (1, 10), (2, 10), (3, 10), (4, 10)", "INSERT INTO seat VALUES (1, 1)", "INSERT INTO pair VALUES (1, 1, 1)", "INSERT INTO watched VALUES (1, 1)")
 	return s

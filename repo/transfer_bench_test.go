@@ -11,14 +11,14 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// BenchmarkDecimalTransfer compares whole transfers, from the signature to the stored block: DECIMAL amounts on engine 2 and INTEGER
-// amounts on engine 1. The two ledgers take turns, and the ratio is that of the medians.
+// BenchmarkDecimalTransfer compares whole transfers, from the signature to the stored block: DECIMAL amounts in dialect 2 and INTEGER
+// amounts in dialect 1. The two ledgers take turns, and the ratio is that of the medians.
 func BenchmarkDecimalTransfer(b *testing.B) {
 	const rows, calls = 10_000, 1000
 	key := keyOf("alice")
 	amounts, ledgers := []any{int64(125), decimal.MustParse("1.25")}, []*repo.Repository(nil)
 	for i, typ := range []string{"INTEGER", "DECIMAL(18,2)"} {
-		r, err := repo.Init(b.TempDir(), key, repo.Options{Engine: uint64(i + 1)})
+		r, err := repo.Init(b.TempDir(), key, repo.Options{})
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -5,8 +5,6 @@ import (
 	"crypto"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -41,22 +39,13 @@ func (r *Repository) Typed(ctx context.Context, branch, sql string, args ...any)
 	if err != nil {
 		return call, err
 	}
-	call.isTooLarge, err = needsTransactionAtOnce(r.ledger, state, t)
+	call.isTooLarge, err = r.ledger.Engine().ExceedsDefaultGas(state, t)
 	return call, err
 }
 
 // IsTooLarge reports whether the statement of a call from Typed is known to write more rows than the default gas allows, and can run in a
 // Transaction instead.
 func (c Call) IsTooLarge() bool { return c.isTooLarge }
-
-func needsTransactionAtOnce(l *ledger.Ledger, state objectstore.Hash, t sqlcontract.Typed) (bool, error) {
-	exceeds, err := l.Engine().ExceedsDefaultGas(state, t)
-	if err != nil || !exceeds {
-		return false, err
-	}
-	engine, err := l.CurrentEngine()
-	return engine > 1, err
-}
 
 // Exec runs a typed SQL statement, and returns when its block is synced to disk. For INSERT, UPDATE,
 // DELETE and CALL, see Typed. CREATE, ALTER and DROP deploy a changed version of the contract.
@@ -114,7 +103,6 @@ func (r *Repository) NeedsTransaction(sql string, err error) bool {
 	if !fault.Is(err, fault.OutOfGas) && !fault.Is(err, fault.ChangesTooLarge) && !sqlcontract.MayRunOnce(err) {
 		return false
 	}
-	engine, _ := r.ledger.CurrentEngine() // after an error, the first one stands
 	call, _ := sqlcontract.ParseCall(sql)
-	return engine > 1 && call == nil
+	return call == nil
 }

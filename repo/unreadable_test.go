@@ -13,7 +13,7 @@ import (
 
 func TestADamagedBlockIsNoEmptyHistory(t *testing.T) {
 	t.Parallel()
-	r, err := repo.InMemory(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), repo.Options{Engine: 1})
+	r, err := repo.InMemory(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), repo.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,9 +1,9 @@
 package repo_test
 
 import (
-	"bytes"
 	"encoding/hex"
 	"encoding/json"
+	"fmt"
 	"os"
 	"reflect"
 	"testing"
@@ -37,55 +37,12 @@ type proofVector struct {
 
 const proofVectorsFile = "../testdata/vectors/proof.json"
 
-// TestProofVectors makes the proofs of a fixed history and holds them against
-// the golden ones; with UPDATE=1 it writes them.
+// TestProofVectors verifies the golden proofs, which a ledger of engine 1 has made.
 func TestProofVectors(t *testing.T) {
-	o := fixed(77)
-	o.Engine = 1
-	s := begin(t, o)
-	s.deploy("", "shop", shop)
-	s.call("", "shop", "add_item", args{"sku": "tea", "price": int64(400), "stock": int64(10)})
-	sold := s.call("", "shop", "sell", args{"sku": "tea", "n": int64(3)})
-	v := proofVectors{About: "Proof files of docs/formats/proof.md: verify each for the ledger and compare.", Ledger: s.Ledger().ID().String()}
-	add := func(name string, data []byte, err error) {
-		if err != nil {
-			t.Fatal(err)
-		}
-		ledger := s.Ledger().ID()
-		rep, err := proof.Verify(data, &ledger)
-		if err != nil {
-			t.Fatal(err)
-		}
-		v.Proofs = append(v.Proofs, proofVector{Name: name, Proof: hex.EncodeToString(data), Kind: rep.Kind, Block: rep.Block.String(), Row: rep.Row, Call: rep.Call})
-	}
-	p, err := s.ProveRow(ctx, s.key, "", "shop", "item", []any{"tea"})
-	add("row of the head", p, err)
-	v.Known, v.Paper = s.paper(p)
-	p, err = s.ProveRow(ctx, s.key, "", "shop", "item", []any{"coffee"})
-	add("no such row", p, err)
-	p, err = s.ProveRow(ctx, s.key, "main~1", "shop", "item", []any{"tea"})
-	add("row of an earlier block", p, err)
-	p, err = s.ProveTransaction(ctx, s.key, sold.Transaction.String())
-	add("transaction", p, err)
-
-	got, err := json.MarshalIndent(v, "", "  ")
-	if err != nil {
-		t.Fatal(err)
-	}
-	got = append(got, '\n')
-	if os.Getenv("UPDATE") != "" {
-		if err := os.WriteFile(proofVectorsFile, got, 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
 	want, err := os.ReadFile(proofVectorsFile)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !bytes.Equal(got, want) {
-		t.Error("the proofs of a fixed history have changed: a format did, which is final (UPDATE=1 writes them anew)")
-	}
-	// The golden bytes verify by themselves, too.
 	var golden proofVectors
 	if err := json.Unmarshal(want, &golden); err != nil {
 		t.Fatal(err)
@@ -107,7 +64,7 @@ func TestProofVectors(t *testing.T) {
 			t.Fatal(err)
 		}
 		rep, err := proof.Verify(data, &ledger)
-		if err != nil || rep.Kind != g.Kind || rep.Block.String() != g.Block {
+		if err != nil || rep.Kind != g.Kind || rep.Block.String() != g.Block || rep.Call != g.Call || fmt.Sprint(rep.Row) != fmt.Sprint(g.Row) {
 			t.Errorf("%s: %+v, %v", g.Name, rep, err)
 		}
 	}

@@ -11,8 +11,6 @@ import (
 
 // This file has all that TestATeamsWeek needs beyond the API of release 1.0. With other bodies here, the test runs on that release.
 
-func weekOptions(seed, engine uint64) repo.Options { return fixedAt(seed, engine) }
-
 func updating() repo.MergeOptions       { return repo.MergeOptions{Update: true} }
 func updates(o repo.MergeOptions) bool  { return o.Update }
 func restarted(m repo.MergeResult) bool { return m.Restarted }

@@ -29,7 +29,7 @@ import (
 //  4. A pushed name means the pushed work, and a deleted one nothing.
 //  5. An erasure removes one person from every replica, and changes no other row.
 //
-// SQLite judges the rows of every call and replay, see week_judge_test.go. One week in four has engine 1. AERGO_WEEKS sets the number of
+// SQLite judges the rows of every call and replay, see week_judge_test.go. AERGO_WEEKS sets the number of
 // weeks; make weeks draws 10,000.
 func TestATeamsWeek(t *testing.T) {
 	t.Parallel()
@@ -64,7 +64,6 @@ func playWeek(t *testing.T, seed uint64) {
 type week struct {
 	*testing.T
 	rng    *rand.Rand
-	engine uint64
 	server *story
 	people []*person
 	judge  *weekJudge
@@ -85,9 +84,9 @@ type person struct {
 }
 
 func newWeek(t *testing.T, seed uint64) *week {
-	w := &week{T: t, rng: rand.New(rand.NewPCG(seed, 45)), engine: min(1+seed%4, 2), disputed: map[objectstore.Hash]bool{}, read: map[replicaBlock]string{}}
+	w := &week{T: t, rng: rand.New(rand.NewPCG(seed, 45)), disputed: map[objectstore.Hash]bool{}, read: map[replicaBlock]string{}}
 	w.revertOf = map[objectstore.Hash]objectstore.Hash{}
-	w.server, w.judge = begin(t, weekOptions(seed, w.engine)), newWeekJudge(t)
+	w.server, w.judge = begin(t, fixed(seed)), newWeekJudge(t)
 	w.server.deploy("", "app", weekContract())
 	for _, c := range []weekCall{{"join", 1, "Person-1x"}, {"join", 2, "Person-2x"}, {"join", 3, "Person-3x"}, {"order", 1, 1}, {"order", 2, 2}} {
 		w.call(w.server, "main", c)
@@ -142,7 +141,7 @@ func (w *week) step() {
 	case n < 28:
 		w.land(p, own, kind)
 	case n < 30:
-		if w.merge(p.story, own, other, kind) && w.merge(p.story, other, own, repo.MergeOptions{}) && w.engine > 1 {
+		if w.merge(p.story, own, other, kind) && w.merge(p.story, other, own, repo.MergeOptions{}) {
 			w.same("merges in both directions", w.rows(p.story, own), w.rows(p.story, other))
 		}
 	case n < 32:
@@ -300,7 +299,7 @@ func (w *week) rebase(p *person, own string) bool {
 	was := p.head(own).Head
 	res, err := p.Rebase(ctx, p.key, "main", own, false)
 	if err != nil {
-		if w.stopped(p.story, own, was, err); w.engine > 1 && code(err) == "AG0726" && !strings.Contains(err.Error(), "conflict") {
+		if w.stopped(p.story, own, was, err); code(err) == "AG0726" && !strings.Contains(err.Error(), "conflict") {
 			w.Fatalf("a branch of one's own cannot be rebased: %v", err)
 		}
 		return false
@@ -402,7 +401,7 @@ func (w *week) erase(p *person, id int64) {
 	w.fetch(p)
 	own := p.name + "/a"
 	steps := len(w.steps)
-	if w.merge(p.story, "main", own, updating()) && len(w.steps) == steps+2 && w.engine > 1 && strings.Contains(w.rows(p.story, own), name) {
+	if w.merge(p.story, "main", own, updating()) && len(w.steps) == steps+2 && strings.Contains(w.rows(p.story, own), name) {
 		w.Fatalf("the deletion of %s has not reached %s", name, own)
 	}
 }

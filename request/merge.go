@@ -36,7 +36,7 @@ type Merging struct {
 	// Picks has the transactions of a cherry-pick in order. Then Source is empty, and the new block
 	// must follow Target.
 	Picks []objectstore.Hash `cbor:"13,keyasint,omitempty"`
-	// Message explains the merge. It needs engine 2. The patch of a merge by cell has its message in its header instead.
+	// Message explains the merge. The patch of a merge by cell has its message in its header instead.
 	Message string `cbor:"14,keyasint,omitempty"`
 	// Choices settle the conflicts of a merge by cell. They are the arguments of the patch, so they can be erased.
 	Choices []merge.Choice `cbor:"-"`
@@ -107,15 +107,15 @@ func decodeMerging(data []byte) (m Merging, err error) {
 	return m, err
 }
 
-// CheckEngine refuses a request that the programs of the ledger's engine could not read. The request for a merge that replays
+// checkEngine refuses the request in a merge record if the engine of its block does not allow it. The request for a merge that replays
 // transactions has no extensions, so it has no room for a message in engine 1.
-func (m Merging) CheckEngine(s dd.State) error {
+func (m Merging) checkEngine(s dd.State) error {
 	if m.Message == "" || m.ByCell {
 		return nil
 	}
 	engine, err := s.Engine()
 	if err == nil && engine < 2 {
-		err = fault.New(fault.InvalidRequest, "Leave the message out, or ask an admin to upgrade the ledger to engine 2.", "on engine 1, the request for an automatic merge or a cherry-pick cannot have a message")
+		err = fault.New(fault.InvalidRequest, "", "on engine 1, the request for an automatic merge or a cherry-pick cannot have a message")
 	}
 	return err
 }
@@ -128,7 +128,7 @@ func VerifyMerging(s dd.State, data, seal []byte) (Merging, error) {
 		err = fmt.Errorf("it is for another ledger, %s", m.Ledger.Short())
 	}
 	if err == nil {
-		err = m.CheckEngine(s)
+		err = m.checkEngine(s)
 	}
 	if err == nil {
 		err = dd.Decide(s, dd.Question{Account: m.Account, Right: dd.RightMerge, Branch: m.Branch})
@@ -189,7 +189,7 @@ func (s *Status) readMerge(l *ledger.Ledger, state dd.State) (err error) {
 	}
 	s.merging.Terms = s.Request.terms()
 	m := s.merging
-	if err := cmp.Or(isOf(l, m.Ledger), m.CheckEngine(state)); err != nil {
+	if err := isOf(l, m.Ledger); err != nil {
 		return err
 	}
 	s.Kind, s.Account, s.Created, s.Message = "merge", m.Account, time.UnixMilli(m.Created).UTC(), m.Message

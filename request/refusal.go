@@ -100,10 +100,11 @@ func (f *Refusal) check() error {
 func (f *Refusal) Fault() error { return fault.New(f.Code, f.Next, "%s", f.Text) }
 
 // RefusalOf returns the refusal for an error, or nil if the request may still run: the error has no code
-// (a problem of this machine), the branch or the source of a merge has not arrived yet, or this program is too old.
+// (a problem of this machine), the branch or the source of a merge has not arrived yet, this program is too old, or the
+// ledger has to be upgraded first.
 func RefusalOf(err error) *Refusal {
 	why := fault.Of(err)
-	if why == nil || why.ID == fault.NoSuchBranch || why.ID == fault.NewerFormat {
+	if why == nil || why.ID == fault.NoSuchBranch || why.ID == fault.NewerFormat || why.ID == fault.NeedsEngine2 {
 		return nil
 	}
 	plain := func(s string) string {

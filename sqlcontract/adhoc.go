@@ -31,25 +31,14 @@ func (e *Engine) TypedContext(ctx context.Context, state objectstore.Hash, sql s
 	return adhoc.Rewrite(c, sql, after, args)
 }
 
-// Reshape gives the source of a contract after a statement that shapes tables by hand: CREATE or DROP
-// of a TABLE, INDEX, VIEW or TRIGGER, or ALTER TABLE … ADD COLUMN. A deploy activates the source.
-// The name of the table may begin with its contract. Column types of other databases are replaced
-// where no value changes: VARCHAR(20) becomes TEXT with a CHECK of its length. A table that has rows
-// is dropped by an empty MIGRATION. The contract is "" if there is nothing to do, as after DROP … IF
-// EXISTS. Reshape writes for engine 1; see Alter.
-func (e *Engine) Reshape(state objectstore.Hash, sql string) (contract, source string, err error) {
-	d, err := e.Alter(state, EngineNumber, Draft{}, sql)
-	return d.Contract, d.Source, err
-}
-
 // A Draft is a contract after some CREATE, ALTER and DROP statements. A deploy of its Source applies them together.
 type Draft = adhoc.Draft
 
-// Alter is Reshape for a ledger with the given engine, and after the statements of a draft. From engine 2 on, a new contract has
-// dialect 2, in which ALTER can also rename and drop columns and constraints and change types. A contract of dialect 1 moves to dialect 2
-// if the statement needs that.
-func (e *Engine) Alter(state objectstore.Hash, engine uint64, d Draft, sql string) (Draft, error) {
-	next, err := adhoc.ApplyDDL(withoutPlain{e.catalogAt(state)}, engine, d, sql)
+// Alter returns a draft after one more statement that shapes tables by hand: CREATE, ALTER or DROP of a TABLE, INDEX, VIEW or TRIGGER.
+// The name of the table may begin with its contract. A table that has rows is dropped by an empty MIGRATION. A new contract has
+// dialect 2, and a contract of dialect 1 moves to dialect 2 if the statement needs that.
+func (e *Engine) Alter(state objectstore.Hash, d Draft, sql string) (Draft, error) {
+	next, err := adhoc.ApplyDDL(withoutPlain{e.catalogAt(state)}, d, sql)
 	if err != nil {
 		return d, err
 	}
@@ -105,23 +94,21 @@ func MayRunOnce(err error) bool {
 	return unbound || fault.Is(err, fault.NotDeterministic) || fault.Is(err, fault.UnknownName) || fault.Is(err, fault.InvalidSchema) || fault.Is(err, fault.ContractTooLarge)
 }
 
-// TypedOnce is Typed for a statement of a Workspace. From engine 2 on it may have functions whose results differ between replicas. Then once is set, and only
+// TypedOnce is Typed for a statement of a Workspace. It may have functions whose results differ between replicas. Then once is set, and only
 // its changes can be signed.
-func (e *Engine) TypedOnce(state objectstore.Hash, engine uint64, sql string, args ...any) (t Typed, once bool, err error) {
-	return e.TypedOnceContext(context.Background(), state, engine, sql, args...)
+func (e *Engine) TypedOnce(state objectstore.Hash, sql string, args ...any) (t Typed, once bool, err error) {
+	return e.TypedOnceContext(context.Background(), state, sql, args...)
 }
 
 // TypedOnceContext is TypedOnce, but the end of ctx stops the compiler.
-func (e *Engine) TypedOnceContext(ctx context.Context, state objectstore.Hash, engine uint64, sql string, args ...any) (t Typed, once bool, err error) {
-	return clientCatalog{e.catalogAt(state), ctx}.typed(engine, sql, args)
+func (e *Engine) TypedOnceContext(ctx context.Context, state objectstore.Hash, sql string, args ...any) (t Typed, once bool, err error) {
+	return clientCatalog{e.catalogAt(state), ctx}.typed(sql, args)
 }
 
-func (c clientCatalog) typed(engine uint64, sql string, args []any) (t Typed, once bool, err error) {
+func (c clientCatalog) typed(sql string, args []any) (t Typed, once bool, err error) {
 	cache := &c.engine.rewritten
-	if t, err = cache.Rewrite(c, false, sql, args); engine < 2 && errors.Is(err, adhoc.ErrNotDeterministic) {
-		t, err = adhoc.Rewrite(c, sql, 0, args)
-	}
-	if engine < 2 || !MayRunOnce(err) || !Writes(sql) {
+	t, err = cache.Rewrite(c, false, sql, args)
+	if !MayRunOnce(err) || !Writes(sql) {
 		return t, false, err
 	}
 	t, err = cache.Rewrite(c, true, sql, args)

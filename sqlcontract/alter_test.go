@@ -24,7 +24,7 @@ func newAlterWorld(t testing.TB, source string) *world {
 
 func (w *world) draftOf(statements ...string) (d Draft, err error) {
 	for i := 0; i < len(statements) && err == nil; i++ {
-		d, err = w.engine.Alter(w.tree.Root(), w.rules, d, statements[i])
+		d, err = w.engine.Alter(w.tree.Root(), d, statements[i])
 	}
 	return d, err
 }

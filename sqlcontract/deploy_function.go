@@ -164,9 +164,11 @@ func (l loader) load() (fresh map[objectstore.Hash][]byte, err error) {
 	return fresh, nil
 }
 
+// mostStart is the highest cost of starting a module.
+const mostStart = wasm.StartSteps / stepsPerCost
+
 // start compiles and starts a module, or the scripts if code is nil. The gas is checked before the work is done.
 func (l loader) start(f *Function, code []byte) (*function.Library, error) {
-	const mostStart = wasm.StartSteps / stepsPerCost
 	m := l.meter
 	if f.Path != "" {
 		if m.add(uint64(len(code)) * gasModule); m.over() {

@@ -7,19 +7,20 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
-func TestReshape(t *testing.T) {
+// TestAlterInDialect1 changes a contract that an earlier release has made, in ways that keep its dialect.
+func TestAlterInDialect1(t *testing.T) {
 	w := newWorld(t, "")
+	w.good(w.deployTx("alice", "db", "DIALECT 1;\n", nil))
 	shape := func(sql string) {
 		t.Helper()
-		name, source, err := w.engine.Reshape(w.tree.Root(), sql)
+		d, err := w.draftOf(sql)
 		if err != nil {
 			t.Fatalf("%s: %v", sql, err)
 		}
-		if r := w.block(w.deployTx("alice", name, source, nil))[0]; r.Status != StatusOK {
+		if r := w.block(w.deployTx("alice", d.Contract, d.Source, nil))[0]; r.Status != StatusOK {
 			t.Fatalf("%s: %s %s", sql, r.Code, r.Text)
 		}
 	}
-	shape("CREATE TABLE stamps.stamped_head (number INTEGER PRIMARY KEY)") // new tables still go to db
 	shape("create table employees (id int, name varchar(20), note text, primary key(id));")
 	shape("CREATE TABLE IF NOT EXISTS teams (id BIGINT PRIMARY KEY, name VARCHAR(20) NOT NULL)")
 	shape("CREATE TABLE member (team_id int, employee int, primary key(team_id, employee), foreign key (team_id) references teams(id))")
@@ -34,35 +35,31 @@ func TestReshape(t *testing.T) {
 	shape("ALTER TABLE ONLY db.actor ADD COLUMN age int -- new")
 	shape("DROP TABLE actor")
 	shape("DROP TABLE member")
-	if name, _, err := w.engine.Reshape(w.tree.Root(), "DROP TABLE IF EXISTS nobody_has_this"); name != "" || err != nil {
-		t.Error(name, err)
+	if d, err := w.draftOf("DROP TABLE IF EXISTS nobody_has_this"); d.Contract != "" || err != nil {
+		t.Error(d.Contract, err)
 	}
-	shape("CREATE TABLE shop.item (sku TEXT PRIMARY KEY)")
+	w.good(w.deployTx("alice", "shop", "DIALECT 1; CREATE TABLE item (sku TEXT PRIMARY KEY);", nil))
 	c, _, version, err := w.tree.Contract("db")
 	if want := `DIALECT 1;
 create table employees (id INTEGER, name TEXT CHECK (length(name) <= 20), note text, start TEXT, hours INTEGER not null default 40, primary key(id));
 CREATE TABLE  teams (id INTEGER PRIMARY KEY, name TEXT CHECK (length(name) <= 20) NOT NULL);
 
-MIGRATION FROM 9 AS BEGIN END;
 MIGRATION FROM 10 AS BEGIN END;
-`; err != nil || c.Source != want || version != 11 {
+MIGRATION FROM 11 AS BEGIN END;
+`; err != nil || c.Source != want || version != 12 {
 		t.Errorf("%v version %d\n%s", err, version, c.Source)
 	}
 	for sql, want := range map[string]string{
 		"CREATE TABLE x (id INTEGER PRIMARY KEY)":   "AG0203 it is not clear which contract is meant: db, shop",
-		"CREATE TABLE db.x (a DECIMAL(8, 2))":       "AG0304",
-		"ALTER TABLE teams DROP COLUMN name":        "AG0304 ALTER TABLE can only ADD a COLUMN here",
-		"ALTER TABLE item RENAME TO thing":          "AG0304",
 		"DROP TABLE nothing":                        "AG0203",
 		"DROP DATABASE shop":                        "AG0301",
 		"DROP TABLE teams, employees":               "AG0301 DROP takes one table",
-		"ALTER TABLE teams ADD a INT, ADD b INT":    "AG0301 ALTER TABLE adds one column",
 		"CREATE INDEX IF NOT EXISTS i ON nobody(x)": "AG0203",
 		"ALTER TABLE teams ADD COLUMN":              "AG0301",
 		"ALTER TABLE teams ADD COLUMN ;; a b":       "AG03",
 		"CREATE TABLE db.teams (id INT)":            "AG0304",
 	} {
-		_, _, err := w.engine.Reshape(w.tree.Root(), sql)
+		_, err := w.draftOf(sql)
 		if f := fault.Of(err); f == nil || !strings.HasPrefix(f.ID+" "+f.What, want) {
 			t.Errorf("%s: %v", sql, err)
 		}

@@ -77,7 +77,7 @@ func (e *Engine) AlterVersion(state objectstore.Hash, v ContractVersion, stateme
 	var d Draft
 	for _, sql := range statements {
 		var err error
-		if d, err = adhoc.ApplyDDL(withVersion{e.catalogAt(state), v}, LatestEngine, d, sql); err != nil {
+		if d, err = adhoc.ApplyDDL(withVersion{e.catalogAt(state), v}, d, sql); err != nil {
 			return "", err
 		}
 	}

@@ -9,26 +9,17 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// engineSQLite is the source id of SQLite 3.54.1. Gas counts the steps of its query plans, so no other SQLite can run engine 1.
+// engineSQLite is the source id of SQLite 3.54.1, which has made all blocks of engine 1. Their gas counts the steps of its query plans.
 const engineSQLite = "2026-10-16 14:45:20 555e07ef33f69a0957d24d8e555b702464a131d6f1607f4c3c1e4551e8e6ca76"
 
-// CheckSQLite fails with AG0940 if this program was built with another SQLite than that of engine 1. Such a program can read and
-// replicate ledgers, but it makes no blocks of engine 1 and cannot recompute their gas. The error says nothing about any ledger
-// or peer.
+// CheckSQLite fails with AG0940 if this program was built with another SQLite than that of engine 1. Such a program cannot recompute
+// the gas of that engine's blocks. The error says nothing about any ledger or peer.
 func CheckSQLite() error {
 	if sqlite.Source == engineSQLite {
 		return nil
 	}
-	return fault.Mark(fmt.Errorf("this program was built with another SQLite (%.32s) than engine 1 needs (%.32s), so it computes other gas", sqlite.Source, engineSQLite),
-		fault.WrongSQLite, "Use a release of aergo, or build the program with modernc.org/sqlite v1.64.0 and modernc.org/libc v1.80.1: see docs/how-to/embed.md.")
-}
-
-// CheckSQLiteFor is CheckSQLite for the blocks of an engine. Any SQLite can run engine 2, but see Session.DependsOnSQLite.
-func CheckSQLiteFor(engine uint64) error {
-	if engine >= 2 {
-		return nil
-	}
-	return CheckSQLite()
+	return fault.Mark(fmt.Errorf("this program was built with another SQLite (%.32s) than that of engine 1 (%.32s), so it computes other gas", sqlite.Source, engineSQLite),
+		fault.WrongSQLite, "Check the block with release 1.3 of aergo, which has that SQLite.")
 }
 
 // DependsOnSQLite reports whether the transactions so far have used a plain database whose results can differ between builds of SQLite. A
@@ -50,6 +41,10 @@ func (s *Session) noteVarying(schema *plaindb.Schema) {
 // gasMargin is how many times its recorded gas a transaction may use after TrustGas.
 const gasMargin = 16
 
+// startReserve is mostStart in whole units. The deploy of a function holds that much until the function has started, and its receipt
+// has only what the start has used.
+const startReserve = mostStart/gasUnit + 1
+
 // TrustGas makes the session take the gas of transactions from the receipts of an existing block, and so their fees and whether
 // they run out of gas. All other results are computed. It lets a program for which CheckSQLite fails compare those results. Call it
 // before the first transaction, and never for a new block. It has no effect on engine 2.
@@ -69,7 +64,7 @@ func (s *Session) meterOf(tx VerifiedTransaction) meter {
 		return s.block.newMeter(tx.header.GasLimit)
 	}
 	gas := min(recorded.Gas, tx.header.GasLimit)
-	m := newMeter(gas * gasMargin)
+	m := newMeter(gas*gasMargin + startReserve)
 	if recorded.Code == fault.OutOfGas {
 		m, gas = newMeter(0), tx.header.GasLimit
 	}

@@ -69,7 +69,7 @@ func (s *Session) checkVersion(tx VerifiedTransaction) error {
 	if tx.header.Version == 1 || !s.block.hashesWork() {
 		return nil
 	}
-	const next = "An admin can upgrade the ledger: aergo dd engine 2"
+	const next = "An admin can upgrade the ledger: aergo migrate"
 	why := checkArguments1(&tx.header, tx.args)
 	if why == nil && tx.header.HasReservation() {
 		why = errors.New("it reserves generated keys")

@@ -119,7 +119,7 @@ func (w *Workspace) Typed(sql string, args ...any) (t Typed, once bool, err erro
 
 // TypedContext is Typed, but the end of ctx stops the compiler.
 func (w *Workspace) TypedContext(ctx context.Context, sql string, args ...any) (t Typed, once bool, err error) {
-	return clientCatalog{w.catalog(), ctx}.typed(w.block.Engine, sql, args)
+	return clientCatalog{w.catalog(), ctx}.typed(sql, args)
 }
 
 // CallReadOnly is Tree.CallReadOnly in the workspace.
@@ -136,7 +136,7 @@ func (w *Workspace) Alter(d Draft, sql string) (Draft, error) {
 	if err := w.flush(); err != nil {
 		return d, err
 	}
-	return adhoc.ApplyDDL(withoutPlain{w.catalog()}, w.block.Engine, d, sql)
+	return adhoc.ApplyDDL(withoutPlain{w.catalog()}, d, sql)
 }
 
 // Query is Tree.QueryAt in the workspace.

@@ -50,16 +50,15 @@
 // transaction (DB.Begin, any isolation level) read the same state and what the transaction itself has written. SAVEPOINT, RELEASE and
 // ROLLBACK TO work in a transaction.
 //
-// On engine 2 a transaction waits for earlier ones that use the same contracts, so always end it. It may contain DDL, the clock and any query. It is signed as
+// A transaction waits for earlier ones that use the same contracts, so always end it. It may contain DDL, the clock and any query. It is signed as
 // its statements if they can be replayed, and otherwise as the rows that it has changed. [repo.Transaction] says when others stop waiting for it.
-// On engine 1 nobody waits, and a transaction cannot contain CREATE, ALTER or DROP.
 //
 // Commit fails with AG0444 if a row that the transaction has read has changed since: begin again.
 //
 // # Row locks
 //
 // With locking=rows or Options.Locking, transactions on different rows do not wait for each other. AERGO_LOCKING=rows in the environment
-// does the same for every DB that does not choose. It takes effect on engine 2, and not for plain databases.
+// does the same for every DB that does not choose. It has no effect on plain databases.
 //
 // Transactions then have PostgreSQL's isolation levels, which sql.TxOptions selects. The default is READ COMMITTED: each statement reads the
 // newest state, and Commit does not check what the transaction has read. So if you compute a write from a query, end the query with FOR UPDATE,
@@ -77,8 +76,8 @@
 // text, which scans into a decimal.Decimal, a string or a float64.
 //
 // Arguments may also be any integer, a decimal.Decimal and a time.Duration. For an INTEGER column, a bool is 0 or 1, and a
-// time.Time is milliseconds since 1970. Beside a text, a time.Time is refused (AG0136), except on engine 1,
-// where it is milliseconds, too. A nil slice is NULL, but an empty BLOB for a NOT NULL column.
+// time.Time is milliseconds since 1970. Beside a text, a time.Time is refused (AG0136).
+// A nil slice is NULL, but an empty BLOB for a NOT NULL column.
 //
 // Parameters are ?, ?1, or :name with
 // sql.Named. Each parameter needs a value, and each value a parameter. An argument named
@@ -87,7 +86,7 @@
 //
 // # Plain databases
 //
-// A plain database needs engine 2, and its first write creates it. SQLite runs each statement as it is, so the sections above do not apply. Each COMMIT
+// The first write creates a plain database. SQLite runs each statement as it is, so the sections above do not apply. Each COMMIT
 // that has changed something is one signed transaction of row changes, and so is a write outside a transaction. A very large one is signed in
 // parts that take effect together. The rights of the key are checked then.
 //

@@ -23,7 +23,7 @@ func TestTypes(t *testing.T) {
 		}
 	}
 	key := ledgertest.Key("alice")
-	r, err := repo.InMemory(key, repo.Options{Engine: 2})
+	r, err := repo.InMemory(key, repo.Options{})
 	must(err)
 	defer r.Close()
 	_, err = r.Deploy(t.Context(), key, "", "books", `DIALECT 2;

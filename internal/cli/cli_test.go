@@ -118,6 +118,7 @@ func scripts() testscript.Params {
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
 			"exits": exits, "only": only, "plain": plain, "capture": capture, "flip": flip, "module": module, "port": port, "evmstandin": evmStandIn, "follow": followAdvice,
 			"authority": startAuthority, "laststamp": lastStamp, "overdue": overdue, "receiver": startReceiver,
+			"oldledger": oldLedger,
 		},
 	}
 }

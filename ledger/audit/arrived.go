@@ -125,9 +125,6 @@ func (v *run) later(id objectstore.Hash) error {
 	if err != nil {
 		return err
 	}
-	if err := sqlcontract.CheckSQLiteFor(b.Engine); err != nil { // a merge or a vote relies on the execution
-		return err
-	}
 	parent, err := v.r.History().Read(b.Parents[0])
 	if err != nil {
 		return err

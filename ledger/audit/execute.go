@@ -299,9 +299,10 @@ func (v *run) withoutEVM(b branch.Block, err error) error {
 	return nil
 }
 
-// skipped returns the number of blocks that were not checked as far as asked.
+// skipped returns the number of blocks that were not checked as far as asked. A block whose gas was not recomputed is not among
+// them: all its rows and results were compared, and no later SQLite can do more.
 func (r Report) skipped() int {
-	return r.Shallow + r.OtherEngine + r.Unexecuted + r.WithoutEVM + r.Unjudged + r.WithoutGas
+	return r.Shallow + r.OtherEngine + r.Unexecuted + r.WithoutEVM + r.Unjudged
 }
 
 // Incomplete returns an error with IncompleteCode if blocks were skipped, wholly or in part.
@@ -309,12 +310,8 @@ func (r Report) Incomplete() error {
 	if r.skipped() == 0 {
 		return nil
 	}
-	why := ""
-	if r.WithoutGas > 0 {
-		why = "; it has not recomputed gas, because this program was built with another SQLite than that of engine 1"
-	}
 	return fault.New(IncompleteCode, "No error was found. For the results that were not checked, you rely on the producers.",
-		"the verification is not complete: it could not check %d of the blocks in full%s", r.skipped(), why)
+		"the verification is not complete: it could not check %d of the blocks in full", r.skipped())
 }
 
 // incomplete fails if a full verification has skipped a block, because a producer could hide false results there.

@@ -31,7 +31,7 @@ func workMargin() (uint64, error) {
 }
 
 // otherSQLite tells whether this program cannot recompute the gas of a block, because it has another SQLite than the block's engine.
-func otherSQLite(b branch.Block) bool { return sqlcontract.CheckSQLiteFor(b.Engine) != nil }
+func otherSQLite(b branch.Block) bool { return b.Engine == 1 && sqlcontract.CheckSQLite() != nil }
 
 const withoutExecuting = "To replicate the ledger without executing it, add --verify state to aergo clone or aergo fetch."
 

@@ -230,7 +230,7 @@ func tooOld(block objectstore.Hash, limit int, than string) error {
 // issue returns a new proof, unless a verifier would reject it, with this replica or without any.
 func issue(r *ledger.Ledger, data []byte) ([]byte, error) {
 	if len(data) > MaxFileSize {
-		return nil, fault.New(fault.InvalidProof, "Short proofs leave out the directory. They are the default after: aergo dd engine 2", "the proof would have %d bytes, but a verifier accepts at most %d", len(data), MaxFileSize)
+		return nil, fault.New(fault.InvalidProof, "Short proofs leave out the directory. They are the default after: aergo migrate", "the proof would have %d bytes, but a verifier accepts at most %d", len(data), MaxFileSize)
 	}
 	id := r.ID()
 	in, err := open(data, &id, r.Engine())

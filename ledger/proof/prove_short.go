@@ -27,7 +27,7 @@ func ConsistencyProof(r *ledger.Ledger, w HeadWord, earlier objectstore.Hash) ([
 		return nil, err
 	}
 	if p == nil {
-		return nil, fault.New(fault.NeedsEngine2, "An admin can upgrade the ledger: aergo dd engine 2", "a consistency proof is a short proof, and needs a head that was signed under engine 2")
+		return nil, fault.New(fault.NeedsEngine2, "An admin can upgrade the ledger: aergo migrate", "a consistency proof is a short proof, and needs a head that was signed under engine 2")
 	}
 	return p.issue(p.finish())
 }

@@ -39,11 +39,9 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-func newBook(t *testing.T) *book { return newBookOf(t, sqlcontract.LatestEngine) }
-
-func newBookOf(t *testing.T, engine uint64) *book {
+func newBook(t *testing.T) *book {
 	key := must(keys.New(nil))
-	r := must(repo.Init(t.TempDir(), key, repo.Options{Engine: engine}))
+	r := must(repo.Init(t.TempDir(), key, repo.Options{}))
 	t.Cleanup(func() { _ = r.Close() })
 	return &book{T: t, Repository: r, key: key, me: string(keys.Account(key)), branch: "main"}
 }
@@ -240,23 +238,6 @@ func TestNoContractIsEnteredTwice(t *testing.T) {
 	b.stored("a", "1")
 }
 
-// The module and the actions that it calls draw on one limit, and the gas of a call does not depend on that limit.
-func TestGasIsExact(t *testing.T) {
-	b := addPuppet(newBookOf(t, 1)) // from engine 2 on, the limit also bounds work that the receipt does not count
-	script := func(key string) args {
-		return do(store(key, "1"), call("", "evm_load", key), []any{"knows", "bank"}, []any{"request"})
-	}
-	used := b.call("puppet.act", script("a"), "").Receipt.Gas
-	b.gas = used
-	if got := b.call("puppet.act", script("b"), "").Receipt.Gas; got != used {
-		t.Errorf("%d gas with a tight limit, %d with the usual one", got, used)
-	}
-	for b.gas = used - 1; b.gas > used/2; b.gas -= 7 {
-		b.call("puppet.act", script("c"), "AG0420")
-	}
-	b.verify(0)
-}
-
 // Both branches spend the same balance, and leave the same value in its slot.
 func TestMergeByCellDoesNotMixStorage(t *testing.T) {
 	b := withPuppet(t)
@@ -427,22 +408,5 @@ func TestACallDependsOnTheActionsThatSolidityMayCall(t *testing.T) {
 	b.fork("eu").call("puppet.act", do(call("bank", "pay", int64(5))), "bank.paid[puppet]")
 	b.deploy("bank", strings.Replace(bank, "(@caller, :n)", "(@caller, 100 * :n)", 1))
 	b.merged("eu", 0, 1)
-	b.verify(0)
-}
-
-// Release 1.0 does not know the hash of Module2, so engine 1 must treat it like any other.
-func TestEngine1KnowsNoLaterModule(t *testing.T) {
-	b := addPuppet(newBookOf(t, 1))
-	if err := os.WriteFile(filepath.Join(evm.Dir(), evm.Module2+".wasm"), nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	b.compare("the default of engine 1", must(evm.Default(1)), evmtest.Hash())
-	b.compare("the default of engine 2", must(evm.Default(2)), evm.Module2)
-	_, err := b.Plan(t.Context(), "", "second", puppet(evm.Module2))
-	b.refused(err, "AG0449")
-	res, _ := b.Deploy(t.Context(), b.key, "", "second", puppet(evm.Module2))
-	if res.Receipt.Text != "AG0301" {
-		t.Errorf("the receipt has no syntax error: %s", said(res.Receipt))
-	}
 	b.verify(0)
 }

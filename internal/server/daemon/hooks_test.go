@@ -26,7 +26,7 @@ func TestHooksFollowReadRules(t *testing.T) {
 		END;`
 	key := ed25519.NewKeyFromSeed(bytes.Repeat([]byte{1}, ed25519.SeedSize))
 	bob := keys.Account(ed25519.NewKeyFromSeed(bytes.Repeat([]byte{2}, ed25519.SeedSize)))
-	r, err := repo.Init(t.TempDir(), key, repo.Options{Engine: 2})
+	r, err := repo.Init(t.TempDir(), key, repo.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

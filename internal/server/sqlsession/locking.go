@@ -58,7 +58,7 @@ func (s *Session) chooseLocks(t Target, st Statement) Statement {
 	if st.locking == "" {
 		return st
 	}
-	needsClauses := (t.RowLocks || st.avoidsWaiting) && hasEngine2(t)
+	needsClauses := t.RowLocks || st.avoidsWaiting
 	if !needsClauses || s.mayWrite(t) != nil {
 		st.locking, st.locks = "", st.Kind == Query
 	}

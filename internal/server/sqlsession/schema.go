@@ -24,11 +24,8 @@ func (s *Session) alter(ctx context.Context, t Target, st Statement) error {
 	if s.tx == nil {
 		return t.Alter(st.Text)
 	}
-	if s.tx.writes > 0 && !hasEngine2(t) {
-		return errSchemaWithRows()
-	}
 	draft, err := s.tx.Alter(t.Repository, s.tx.draft, st.Text)
-	if err != nil && len(s.tx.schema) > 0 && hasEngine2(t) { // one deploy changes one contract, and not in every way
+	if err != nil && len(s.tx.schema) > 0 { // one deploy changes one contract, and not in every way
 		before := s.tx.progress
 		if err = s.ApplySchema(ctx, t); err == nil {
 			draft, err = s.tx.Alter(t.Repository, s.tx.draft, st.Text)
@@ -43,7 +40,7 @@ func (s *Session) alter(ctx context.Context, t Target, st Statement) error {
 	return err
 }
 
-// Alter runs a CREATE, ALTER or DROP on one contract in the open transaction. It needs engine 2.
+// Alter runs a CREATE, ALTER or DROP on one contract in the open transaction.
 func (s *Session) Alter(ctx context.Context, t Target, contract, sql string) error {
 	if s.inPlain() {
 		return errMixed
@@ -70,18 +67,11 @@ func (s *Session) Validate(ctx context.Context, t Target) error {
 // HasDeferred is [repo.Transaction.HasDeferred] for the open transaction.
 func (s *Session) HasDeferred() bool { return s.tx != nil && s.tx.HasDeferred() }
 
-func hasEngine2(t Target) bool {
-	engine, _ := t.Repository.Ledger().CurrentEngine() // BEGIN has read it
-	return engine > 1
-}
-
 // ApplySchema lets the next statement of the transaction see the changed tables.
 func (s *Session) ApplySchema(ctx context.Context, t Target) error {
 	switch {
 	case s.tx == nil || len(s.tx.schema) == 0:
 		return nil
-	case !hasEngine2(t):
-		return errSchemaWithRows()
 	case s.tx.draft.Contract != "":
 		if err := s.tx.Deploy(ctx, t.Repository, s.tx.draft); err != nil {
 			return err
@@ -140,8 +130,4 @@ func (s *Session) commitSchema(t Target, tx *transaction) (Result, error) {
 	}
 	s.message = tx.message.kept
 	return Result{}, nil
-}
-
-func errSchemaWithRows() error {
-	return fault.New(fault.InvalidArgument, "COMMIT; or ROLLBACK; Engine 2 has no such limit.", "%w", ErrSchemaInTransaction)
 }

@@ -18,16 +18,6 @@ func TestSchemaChangesInATransaction(t *testing.T) {
 	gives(t, db, "7", "SELECT b FROM note")
 }
 
-func TestEngine1SignsNoRowChanges(t *testing.T) {
-	t.Parallel()
-	db := openOn(t, 1).db()
-	must(t, db, "CREATE TABLE crm.note (id INTEGER PRIMARY KEY); CREATE TABLE other.tag (id INTEGER PRIMARY KEY)")
-	refused(t, db, "AG0113", "BEGIN; ALTER TABLE note ADD a INT; SELECT * FROM note; COMMIT")
-	refused(t, db, "AG0445", "BEGIN; DELETE FROM note; SAVEPOINT a; DELETE FROM tag; COMMIT")
-	refused(t, db, "AG0445", "BEGIN; SELECT avg(id) FROM note; SAVEPOINT a; DELETE FROM note; COMMIT")
-	refused(t, db, "AG0302", "INSERT INTO note VALUES (random())")
-}
-
 func TestAScriptWritesSeveralContracts(t *testing.T) {
 	t.Parallel()
 	db := open(t).db()

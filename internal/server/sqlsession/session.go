@@ -45,7 +45,7 @@ type Target struct {
 	// again, and may be nil.
 	ExplainCommit func(error) error
 	// Alter runs CREATE, ALTER and DROP statements as one deploy, and signs [Session.Message] into it. If it is nil, they need a
-	// transaction on engine 2, and Submit gets the deploy.
+	// transaction, and Submit gets the deploy.
 	Alter func(statements ...string) error
 	// MayAlter is asked before such a statement. It may be nil.
 	MayAlter func() error
@@ -289,7 +289,7 @@ func (s *Session) write(ctx context.Context, t Target, st Statement, args []any)
 	}
 	res, err := s.writeCall(ctx, t, st, args)
 	needsTransaction := errors.Is(err, errTooLargeForCall) || t.Repository.NeedsTransaction(st.Text, err)
-	if !needsTransaction && !(st.splits(t, args) && sqlcontract.MayRunOnce(err)) {
+	if !needsTransaction && !(st.splits(args) && sqlcontract.MayRunOnce(err)) {
 		return res, err
 	}
 	if err := s.beginImplicit(t); err != nil {
@@ -397,7 +397,7 @@ func (s *Session) add(ctx context.Context, t Target, st Statement, args []any) (
 	if err := s.beginImplicit(t); err != nil {
 		return Result{}, err
 	}
-	if st.splits(t, args) {
+	if st.splits(args) {
 		return s.addEach(ctx, t, cmp.Or(st.locking, st.Text))
 	}
 	rows, err := s.tx.Query(ctx, t.Repository, cmp.Or(st.locking, st.Text), args...)
@@ -418,8 +418,8 @@ func (s *Session) add(ctx context.Context, t Target, st Statement, args []any) (
 }
 
 // splits reports whether a transaction runs the statements of a Write one by one, so that they need not fit one call.
-func (st Statement) splits(t Target, args []any) bool {
-	return st.several && !st.steps && len(args) == 0 && hasEngine2(t)
+func (st Statement) splits(args []any) bool {
+	return st.several && !st.steps && len(args) == 0
 }
 
 // addEach runs all statements of a script in the open transaction, or none. The result is that of the last one.
@@ -474,9 +474,8 @@ func (r Result) Drain() error {
 // ErrReadOnly is the error of a write in a READ ONLY transaction.
 var ErrReadOnly error = fault.New(fault.ReadOnlyQuery, "End it, and begin a transaction that is READ WRITE.", "the transaction is READ ONLY")
 
-// These errors are wrapped with the code AG0113. Clients of PostgreSQL expect a warning for the first two.
+// These errors are wrapped with the code AG0113. Clients of PostgreSQL expect a warning for them.
 var (
-	ErrNoTransaction       = errors.New("no transaction has begun")
-	ErrInTransaction       = errors.New("a transaction has begun already")
-	ErrSchemaInTransaction = errors.New("tables cannot be changed within a transaction that writes rows, or that reads rows afterwards; end it first")
+	ErrNoTransaction = errors.New("no transaction has begun")
+	ErrInTransaction = errors.New("a transaction has begun already")
 )

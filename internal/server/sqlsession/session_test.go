@@ -29,14 +29,12 @@ type fixture struct {
 	key crypto.Signer
 }
 
-func open(t *testing.T) *fixture { return openOn(t, 0) }
-
-func openOn(t *testing.T, engine uint64) *fixture {
+func open(t *testing.T) *fixture {
 	key, err := keys.New(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := repo.InMemory(key, repo.Options{Engine: engine})
+	r, err := repo.InMemory(key, repo.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,7 @@ import (
 
 // convertTimes checks each time.Time among the arguments against the type of its parameter. For a date or time it stays as it is,
 // and for a number it becomes milliseconds since 1970. Any other use is refused, because SQLite would store that number in a text
-// column, or compare it with a date in one, without an error. Programs for engine 1 rely on that number, so they get it.
+// column, or compare it with a date in one, without an error.
 func (s *Session) convertTimes(r *repo.Repository, revision string, st Statement, args []any) ([]any, error) {
 	if !slices.ContainsFunc(args, func(arg any) bool { _, is := valueOf(arg).(time.Time); return is }) {
 		return args, nil
@@ -25,11 +25,7 @@ func (s *Session) convertTimes(r *repo.Repository, revision string, st Statement
 	if err != nil {
 		return nil, err
 	}
-	engine, err := r.Ledger().CurrentEngine()
-	if err != nil {
-		return nil, err
-	}
-	strict := engine > 1 && st.Kind != Call // an action checks its own arguments
+	strict := st.Kind != Call // an action checks its own arguments
 
 	converted, isNumber := slices.Clone(args), map[int]bool{}
 	for _, u := range uses {

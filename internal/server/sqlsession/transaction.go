@@ -226,7 +226,7 @@ func (s *Session) setModes(t Target, st Statement) error {
 		if err := s.beginImplicit(t); err != nil {
 			return err
 		}
-		if s.tx.used && hasEngine2(t) && st.Isolation != s.tx.Isolation() {
+		if s.tx.used && st.Isolation != s.tx.Isolation() {
 			return fault.New(fault.UnsupportedTransactionControl, "Name it in BEGIN.", "the isolation level cannot change after the first query")
 		}
 		s.tx.askedFor = st.Isolation

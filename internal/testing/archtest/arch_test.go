@@ -31,11 +31,12 @@ var openToAll = []string{
 // Those of openToAll need no entry. A package that is not listed fails the test:
 // a new package gets its rule here first.
 var allowed = map[string]string{
-	".":                                   "internal/tool/mergerules internal/engine/mergechoice internal/engine/plainrules internal/base/compatmode internal/engine/sqltext internal/base/lockmode branch dd keys ledger ledger/proof merge objectstore repo request sqlcontract sqldriver sync internal/base/goarg internal/base/portable internal/base/sign internal/base/tracking internal/engine/aergosql internal/engine/importactions internal/engine/rowset internal/engine/sqlvalue internal/server/host/mergerequest internal/client internal/client/rejoin internal/server/host/hosting internal/base/txlock internal/tool/roles internal/base/timeformat ledger/audit",
+	".":                                   "internal/tool/mergerules internal/engine/mergechoice internal/engine/plainrules internal/base/compatmode internal/engine/sqltext internal/base/lockmode branch dd keys ledger ledger/proof merge objectstore repo request sqlcontract sqldriver sync internal/base/goarg internal/base/portable internal/base/sign internal/base/tracking internal/engine/aergosql internal/engine/importactions internal/engine/rowset internal/engine/sqlvalue internal/server/host/mergerequest internal/client internal/client/rejoin internal/server/host/hosting internal/base/txlock internal/tool/roles internal/tool/upgrade internal/base/timeformat ledger/audit",
 	"internal/client":                     "dd keys merge sqlcontract internal/server/output/human branch ledger objectstore repo request sync internal/base/tracking internal/base/txlock internal/server/host/hosting",
 	"internal/client/gitremote":           "branch dd files keys ledger ledger/audit ledger/change objectstore repo request sync internal/base/gitstore internal/base/wire",
 	"internal/base/gitstore":              "internal/base/agefile internal/base/wire",
 	"internal/client/rejoin":              "branch ledger merge objectstore repo request sqlcontract sync internal/base/wire internal/client internal/engine/sqltype internal/server/host/hosting internal/server/host/mergerequest internal/server/output/human",
+	"internal/tool/upgrade":               "branch ledger objectstore repo sqlcontract internal/engine/sqltext internal/tool/roles",
 	"internal/tool/roles":                 "branch request internal/base/sign internal/server/host/hosting internal/server/output/jsonview sqlcontract dd ledger objectstore repo",
 	"decimal":                             "",
 	"internal/base/metadir":               "",
@@ -97,6 +98,7 @@ var allowed = map[string]string{
 	"internal/engine/aergosql":            "",
 	"internal/engine/importactions":       "internal/engine/aergosql internal/engine/sqlvalue",
 	"internal/engine/sqlfunc":             "internal/engine/sqlite",
+	"internal/testing/oldledger":          "branch dd keys ledger objectstore repo sqlcontract internal/base/prolly internal/base/sign",
 	"internal/testing/ledgertest":         "internal/base/sign",
 	"branch":                              "objectstore internal/base/sign internal/base/wire branch/header",
 	"dd":                                  "internal/bft/simplex internal/base/prolly objectstore/object internal/base/sign internal/base/wire",

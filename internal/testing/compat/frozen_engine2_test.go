@@ -1,7 +1,6 @@
 package compat_test
 
 import (
-	"os"
 	"strings"
 	"testing"
 
@@ -11,37 +10,6 @@ import (
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 )
-
-// TestFreezeEngine2 makes an archive like testdata/ledgers-engine2.zip.
-func TestFreezeEngine2(t *testing.T) {
-	archive := os.Getenv("AERGO_ENGINE2_ARCHIVE")
-	if archive == "" {
-		t.Skip("the archive is frozen; this runs only if AERGO_ENGINE2_ARCHIVE names a file to write")
-	}
-	s := newShell(t)
-	for _, name := range []string{"books.sql", "pay.sql"} {
-		s.write(name, must(os.ReadFile("testdata/"+name)))
-	}
-	s.changeFile("app.db", "CREATE TABLE note (id INTEGER PRIMARY KEY, body); INSERT INTO note VALUES (1, 'plain'), (2, 2.5)")
-	s.play("story2.txt")
-	r := must(repo.Open(s.path("firm"), repo.Options{}))
-	s.write("firm.id", []byte(r.Ledger().ID().String()))
-	s.write("firm.head", []byte(must(r.Ledger().Resolve("main")).String()))
-	check(r.Close())
-	s.write("notary.id", []byte(s.field("-C notary status", "ledger")))
-	s.write("club/.aergo/machine", s.read("keys/bob"))
-	s.ok("-C club token new till")
-	s.makeHost()
-	old := unzip(t, stored(story0)).withKeysOfStory0()
-	old.ok("migrate old new")
-	old.ok("-C new bundle create ../migrated.bundle")
-	s.write("migrated.bundle", old.read("migrated.bundle"))
-	if !t.Failed() {
-		check(os.WriteFile(archive, s.pack("firm", "firm.id", "firm.head", "firm.bundle", "firm.directory", "bucket", "shop", "shop.archive",
-			"row.proof", "absent.proof", "consistency.proof", "report.html", "report.html.sig", "notary.id", "club", "migrated.bundle",
-			"host", "host-store", "host.token", "host.link"), 0o644))
-	}
-}
 
 // TestLedgersOfEngine2 opens, verifies, reads and writes the frozen ledgers of engine 2, a century later.
 func TestLedgersOfEngine2(t *testing.T) {

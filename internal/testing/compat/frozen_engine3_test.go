@@ -31,7 +31,7 @@ func TestFreezeEngine3(t *testing.T) {
 	s.makeTableFiles()
 	s.makeGitRemotes()
 	s.makePeers()
-	largeShop(s, "--engine 3")
+	largeShop(s)
 	s.wantFormat("shop", "3")
 	if t.Failed() {
 		return
@@ -148,7 +148,7 @@ func goodsFile(tea, mint, rum string) []byte {
 
 // makeTableFiles leaves a tracked CSV file, and a merge of it in which one of two conflicts is resolved.
 func (s shell) makeTableFiles() {
-	s.ok("init lists --engine 3")
+	s.ok("init lists")
 	s.write("lists/goods.csv", goodsFile("4.50", "3.00", "9.00"))
 	s.ok("-C lists track goods.csv")
 	s.ok("-C lists switch -c sale")

@@ -26,47 +26,7 @@ func (s shell) openHost() *tenant.Host {
 	return h
 }
 
-// makeHost fills a host's store with a team, an invitation, a token, a renamed ledger and merge requests. Of the host's folder it keeps
-// the keys, as a backup does.
-func (s shell) makeHost() {
-	check(os.Mkdir(s.path("host-store"), 0o700))
-	h := s.openHost()
-	first := must(hostapi.New(h).InviteFirstAdmin())
-	check(h.Close())
-	s.write("host/.aergo/config.toml", fmt.Appendf(nil, "[store]\naddress = %q\nencrypt = true\n", s.path("host-store")))
-	host := s.daemon("serve --root host")
-	s.ok(fmt.Sprintf("join %s/-/join/-#%x --name acme", host.url, first.Seed()))
-	s.ok("init web")
-	s.ok("-C web deploy ../books.sql --yes")
-	s.ok("-C web call books.bill customer=mill total=1")
-	s.ok("-C web publish " + host.url + "/acme/web")
-	s.ok("join --key ben " + s.field("-C web invite ben --role writer", "link"))
-	s.ok("team add sales ben")
-	s.ok("-C web team grant sales writer")
-	s.ok("clone --key ben " + host.url + "/acme/web bens")
-	s.ok("-C bens switch -c paid")
-	s.ok("-C bens sql UPDATE~books.invoice~SET~paid=TRUE", "as a proposal")
-	s.ok("-C bens request open --title Paid")
-	s.ok("-C web request comment 1 Thanks")
-	s.ok("-C web request approve 1")
-	s.ok("-C web request merge 1")
-	s.ok("-C bens pull")
-	s.ok("-C bens call books.bill customer=farm total=2")
-	s.ok("-C bens request open --title Farm")
-	s.ok("-C web request approve 2")
-	s.write("host.token", []byte(s.field("-C web token new till --call books.bill", "secret")))
-	s.write("host.link", []byte(s.field("-C web invite ann --role reader", "link")))
-	s.ok("db rename acme/web books")
-	host.stop()
-
-	check(os.Rename(s.path("host"), s.path("host-cache")))
-	check(os.MkdirAll(s.path("host/.aergo"), 0o700))
-	for _, name := range []string{"store.key", "producer.key"} {
-		s.write("host/.aergo/"+name, s.read("host-cache/.aergo/"+name))
-	}
-}
-
-// checkHost reads what makeHost has stored. It starts no server, because sockets would stop virtual time.
+// checkHost reads a stored host with a team, an invitation, a token, a renamed ledger and merge requests. It starts no server, because sockets would stop virtual time.
 func (s shell) checkHost() {
 	h := s.openHost()
 	defer func() { check(h.Close()) }()

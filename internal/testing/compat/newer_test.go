@@ -90,8 +90,11 @@ type next struct {
 // sale makes a block with a sale in another copy, by today's program.
 func sale(t *testing.T) (n next, format3Root hash) {
 	s := unpack(t)
+	s.ok("-C shop dd engine 2")
 	s.ok("-C shop call shop.sell sku=tea n=1")
-	f := must(dd.DecodeDirectoryFile(s.read("shop.directory")))
+	s.ok("-C shop dd export -o ../upgraded.directory")
+	f := must(dd.DecodeDirectoryFile(s.read("upgraded.directory")))
+	n.directory = slices.Clip(f.Directory[len(f.Directory)-1:]) // the other copies lack the new engine
 	n.genesis, n.state = f.Genesis, must(dd.DirectoryOf(f.Genesis, f.Directory, nil))
 	s.inside("shop", func(l *ledger.Ledger) {
 		b := must(l.History().Read(must(l.Resolve("main"))))
@@ -116,10 +119,10 @@ func (n *next) direct(kind dd.OperationKind, change any) {
 	op := must(wire.Marshal(dd.Operation{Version: 1, Ledger: last.Ledger, Kind: kind, Body: must(wire.Marshal(change)), Account: who, Salt: hash{1}, Created: last.Time, Base: last.ID}))
 	b := must(wire.Marshal(dd.Header{Version: 1, Ledger: last.Ledger, Parent: last.ID, Number: last.Number + 1, Time: last.Time, Operations: [][]byte{op}, State: hash{1}, Producer: who}))
 	n.header.Directory = objectstore.Sum(objectstore.KindDirectoryBlock, b)
-	n.directory = []dd.SealedBlock{{Data: b, Seal: must(wire.Marshal(map[int]any{
+	n.directory = append(n.directory, dd.SealedBlock{Data: b, Seal: must(wire.Marshal(map[int]any{
 		1: signed(sign.PurposeDirectory, last.Ledger, n.header.Directory),
 		2: [][]byte{signed(sign.PurposeDirectory, last.Ledger, objectstore.Sum(objectstore.KindDirectoryOp, op))},
-	}))}}
+	}))})
 }
 
 // by lets a key of P-256 make the sale.
@@ -231,8 +234,8 @@ func TestNewerBlocks(t *testing.T) {
 		n.direct(dd.KindKeys, dd.SetKeys{Account: keys.Account(owner), Descriptor: cbor(4, []byte(owner.Public().(ed25519.PublicKey)), "alice@acme.example")})
 	})
 	try("a directory block of version 2", func(n *next) {
-		n.direct(dd.KindEngine, dd.SetEngine{Engine: 2})
-		n.directory[0].Data = version2(n.directory[0].Data)
+		n.direct(dd.KindEngine, dd.SetEngine{Engine: 3})
+		n.directory[1].Data = version2(n.directory[1].Data)
 	})
 	try("a new operation of the directory", func(n *next) { n.direct(100, map[int]string{1: "new"}) })
 
@@ -247,7 +250,7 @@ func TestNewerBlocks(t *testing.T) {
 	// A later state format comes with a later engine. The directory's part of that is valid today, and is taken.
 	s = unpack(t)
 	try("state format 3", func(n *next) {
-		for _, engine := range []uint64{2, 3, 4} {
+		for _, engine := range []uint64{3, 4} {
 			op := must(dd.Propose(n.state, dd.SetEngine{Engine: engine}, n.header.Time, hash{byte(engine)}, nil, owner))
 			b, after, err := n.state.Make(n.header.Time, []dd.SignedOperation{op}, nil, owner)
 			check(err)
@@ -268,6 +271,7 @@ func TestNewerRequests(t *testing.T) {
 	t.Parallel()
 	n, _ := sale(t)
 	s, today := unpack(t), must(request.Of(n.tx))
+	s.ok("-C shop dd engine 2")
 	later := today
 	later.Data = withVersion(3, today.Data)
 	n.by(t, newPasskey())

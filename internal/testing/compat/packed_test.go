@@ -17,8 +17,8 @@ import (
 const countItems = "query SELECT~count(*),sum(qty)~FROM~shop.item --format csv"
 
 // largeShop makes the ledger shop, whose import and update are large enough for packed lists.
-func largeShop(s shell, flags string) {
-	s.ok("init shop " + flags)
+func largeShop(s shell) {
+	s.ok("init shop")
 	fillShop(s)
 }
 
@@ -43,7 +43,7 @@ func (s shell) wantFormat(folder, want string) {
 func TestPackedListsRaiseTheFolderFormat(t *testing.T) {
 	t.Parallel()
 	s := newShell(t)
-	largeShop(s, "--engine 2")
+	largeShop(s)
 	s.wantFormat("shop", "3")
 
 	server := s.daemon("-C shop serve")
@@ -80,7 +80,7 @@ func pushBranch(s shell, name, to string) {
 func TestPushedListsTravelPacked(t *testing.T) {
 	t.Parallel()
 	s := newShell(t)
-	s.ok("init hub --engine 2")
+	s.ok("init hub")
 	s.wantFormat("hub", "2")
 	server := s.daemon("-C hub serve")
 
@@ -113,17 +113,4 @@ func TestPushedListsTravelPacked(t *testing.T) {
 	}
 	s.ok("-C hub verify --full")
 	s.ok("-C hub "+countItems+" --at packed", "2000,6000")
-}
-
-func TestEngine1GetsNoPackedLists(t *testing.T) {
-	t.Parallel()
-	s := newShell(t)
-	largeShop(s, "--engine 1")
-	s.ok("-C shop gc --now")
-	s.ok("clone shop copy")
-	server := s.daemon("-C copy serve")
-	pushBranch(s, "work", server.url+"/copy")
-	server.stop()
-	s.wantFormat("shop", "")
-	s.wantFormat("copy", "")
 }

@@ -1,6 +1,8 @@
 package compat_test
 
 import (
+	"cmp"
+	"encoding/json"
 	"os"
 	"regexp"
 	"strings"
@@ -33,78 +35,61 @@ func (s shell) refuses(line, code string) {
 
 var accuses = regexp.MustCompile(`(?i)AG060\d|not valid|invalid|damaged|forged|trust|proves nothing`)
 
-// TestAnotherSQLite uses a ledger with a build that has another SQLite. make other-sqlite gives it a real one. Otherwise only the
+// TestAnotherSQLite uses the ledgers of the releases with a build that has another SQLite. make other-sqlite gives it a real one. Otherwise only the
 // source id and the digits of a REAL differ.
 func TestAnotherSQLite(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	s := newShell(t)
-	other := s.with(must(os.Executable()))
-	if real := os.Getenv("AERGO_OTHER_SQLITE"); real != "" {
-		other = s.with(real)
-	}
-	s.write("library.sql", must(os.ReadFile("testdata/plans.sql")))
-	s.write("towns.csv", []byte("id,name\n1,Bonn\n"))
-	for line := range strings.Lines(`init town --engine 1
-		-C town deploy ../library.sql --yes
-		-C town call library.buy
-		-C town call library.lend id=1 isbn=b1 --branch east -c
-		-C town call library.survey --branch east
-		-C town call library.restock
-		-C town merge east
-		-C town call library.lend id=2 isbn=b2 --branch west -c
-		contract new coin --supply 1000
-		-C town deploy ../coin.sql --yes
-		-C town branch price main 0.001 --coin coin
-		-C town call library.restock
-		-C town request call library.restock -o ../restock.request`) {
-		s.ok(line)
-	}
-	s.refuses("-C town call library.survey --gas 200", "AG0420") // its block records that it ran out of gas
-	s.ok("-C town call library.survey")
-	survey := s.field("-C town log -n 1", "transaction")
-	s.ok("-C town bundle create ../town.bundle")
+	program := cmp.Or(os.Getenv("AERGO_OTHER_SQLITE"), must(os.Executable()))
+	t.Run("folders", func(t *testing.T) { upgradeReleasedFolders(t, program) })
+	t.Run("samples", func(t *testing.T) { cloneSamples(unpack(t), program) })
+	t.Run("plans", func(t *testing.T) { shareTown(unpackEngine1(t), program) })
+}
 
-	before := s.ok("-C town branch --json")
-	other.ok("version", "AG0940")
-	other.ok("-C town dd show", "AG0940")
-	other.ok("-C town status", "AG0940")
-	other.refuses("init village --engine 1", "AG0940")
-	for _, line := range []string{
-		"call library.restock", "deploy ../library.sql --name second --yes", "sql UPDATE~library.book~SET~copies=9", "import ../towns.csv --yes",
-		"merge west", "merge west --consistent", "cherry-pick west", "revert main", "submit ../restock.request", "put ../towns.csv /towns.csv",
-	} {
-		other.refuses("-C town "+line, "AG0940")
-	}
-	server := other.daemon("-C town serve")
-	other.refuses("-C town call library.restock", "AG0940")
-	s.ok("clone " + server.url + "/town honest --verify full")
-	server.stop()
-	if after := s.ok("-C town branch --json"); after != before {
-		t.Errorf("a head has moved:\n%s\n%s", before, after)
-	}
+// cloneSamples executes the blocks of release 1.0, among them the deploy of a script.
+func cloneSamples(s shell, program string) {
+	other := s.with(program)
+	other.ok("clone shop.bundle copy --verify full", "gas of", "not recomputed")
+	other.ok("-C copy "+items, stock)
+	other.ok("-C copy verify --full", "gas was not recomputed")
+}
 
+// shareTown lets both builds use a contract whose gas on engine 1 depends on query plans.
+func shareTown(s shell, program string) {
+	other := s.with(program)
 	other.ok("clone town.bundle copy --verify full", "gas of", "not recomputed")
 	other.ok("init private --origin town")
 	other.ok("-C copy query SELECT~n~FROM~library.figure~WHERE~name='lent' --format csv", "n\n1\n")
-	other.ok("-C copy show " + survey + " --trace")
-	other.ok("-C copy verify")
+	other.ok("-C copy show " + s.field("-C town log -n 1", "transaction") + " --trace")
 	for _, line := range []string{"-C copy verify --full", "-C town verify --full", "bundle verify town.bundle"} {
-		other.refuses(line, "has not recomputed gas")
+		other.ok(line, "gas was not recomputed")
 	}
-	s.ok("-C town submit ../restock.request") // the other build has not refused it for good
-	server = s.daemon("-C town serve")
-	other.ok("-C copy pull "+server.url+"/town --verify full", "not recomputed")
-	server.stop()
-	s.ok("-C copy verify --full")
+	var verified struct {
+		OK         bool
+		WithoutGas int `json:"without_gas"`
+	}
+	check(json.Unmarshal([]byte(other.ok("-C town verify --full --json")), &verified))
+	if !verified.OK || verified.WithoutGas == 0 {
+		s.Errorf("verify --full --json: %+v", verified)
+	}
 
 	// After the upgrade both builds write the ledger, and verify each other's blocks. Only the old gas is not recomputed.
-	other.ok("-C town dd engine 2")
+	other.refuses("-C town call library.restock", "aergo migrate")
+	other.ok("-C town migrate")
 	other.ok("-C town call library.survey")
 	other.ok("-C town call library.restock --branch west")
 	s.ok("-C town call library.restock")
-	s.ok("-C town verify --full")
-	other.refuses("-C town verify --full", "has not recomputed gas")
+	if out := s.ok("-C town verify --full"); strings.Contains(out, "not recomputed") {
+		s.Errorf("the SQLite of engine 1 has not recomputed all gas:\n%s", out)
+	}
+	other.ok("-C town verify --full", "gas was not recomputed")
+
+	// A merge first executes the old blocks that have arrived unexecuted.
+	other.ok("clone town.bundle unexecuted --verify state")
+	other.ok("-C unexecuted branch restore --all --yes")
+	other.ok("-C unexecuted migrate")
+	other.ok("-C unexecuted merge west")
+	s.ok("-C unexecuted verify --full")
 
 	other.ok("init village")
 	for i, line := range []string{"deploy ../library.sql --yes", "call library.buy", "call library.lend id=1 isbn=b1 --branch east -c", "call library.restock", "call library.survey", "merge east"} {

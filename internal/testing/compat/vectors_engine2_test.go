@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
+	"github.com/aergo-git/aergo-git/internal/testing/oldledger"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
@@ -27,7 +28,7 @@ func TestElectionVectors(t *testing.T) {
 		Receipt   string `json:"receipt,omitempty"`
 	}
 	var steps []step
-	r := must(repo.InMemory(owner, repo.Options{Engine: 2, Now: func() time.Time { return written }, Random: rand.NewChaCha8([32]byte{26})}))
+	r := must(oldledger.Init(t.TempDir(), owner, 2, repo.Options{Now: func() time.Time { return written }, Random: rand.NewChaCha8([32]byte{26})}))
 	defer r.Close()
 	l, ctx := r.Ledger(), t.Context()
 	account := func(name string) objectstore.Account { return keys.Account(ledgertest.Key(name)) }

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
+	"github.com/aergo-git/aergo-git/internal/testing/oldledger"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -91,8 +92,8 @@ type ruleStory struct {
 }
 
 func newRuleStory(t *testing.T, engine uint64) *ruleStory {
-	options := repo.Options{Engine: 2, Now: func() time.Time { return written }, Random: rand.NewChaCha8([32]byte{3})}
-	s := &ruleStory{T: t, repository: must(repo.InMemory(owner, options)), engine: engine, branch: "main", producer: "default"}
+	options := repo.Options{Now: func() time.Time { return written }, Random: rand.NewChaCha8([32]byte{3})}
+	s := &ruleStory{T: t, repository: must(oldledger.Init(t.TempDir(), owner, 2, options)), engine: engine, branch: "main", producer: "default"}
 	if engine == 3 {
 		s.change("engine 3 is activated", dd.SetEngine{Engine: 3})
 	}

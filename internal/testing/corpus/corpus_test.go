@@ -19,6 +19,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
+	"github.com/aergo-git/aergo-git/internal/testing/oldledger"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -61,7 +62,7 @@ func TestEngine2Vectors(t *testing.T) {
 	tier.Slow(t)
 	t.Log("SQLite", sqlite.Source)
 	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
-	p := &player{T: t, branch: "main", Repository: must(repo.InMemory(owner, repo.Options{Engine: 2, Now: func() time.Time { return now }, Random: rand.NewChaCha8([32]byte{2})}))}
+	p := &player{T: t, branch: "main", Repository: must(oldledger.Init(t.TempDir(), owner, 2, repo.Options{Now: func() time.Time { return now }, Random: rand.NewChaCha8([32]byte{2})}))}
 	defer p.Close()
 	var got []step
 	for line := range strings.Lines(string(must(os.ReadFile("testdata/steps.txt")))) {

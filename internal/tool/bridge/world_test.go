@@ -59,7 +59,7 @@ type company struct {
 
 func newCompany(t *testing.T, name string, now *time.Time, source string) *company {
 	key := keyOf(name)
-	r := sure(repo.InMemory(key, repo.Options{Engine: 1, Sealer: key, Now: func() time.Time { return *now }, Random: rand.NewChaCha8(sha256.Sum256([]byte(name)))}))
+	r := sure(repo.InMemory(key, repo.Options{Sealer: key, Now: func() time.Time { return *now }, Random: rand.NewChaCha8(sha256.Sum256([]byte(name)))}))
 	t.Cleanup(func() { _ = r.Close() })
 	c := &company{t, bridge.Side{Repository: r, Key: key, Branch: "main"}, name, r.Ledger().ID().String(), string(keys.Account(key)), now}
 	c.deploy("main", "coin", source)

@@ -33,7 +33,7 @@ func books(t *testing.T) (*repo.Repository, LoadOptions) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := repo.InMemory(key, repo.Options{Engine: 2})
+	r, err := repo.InMemory(key, repo.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -30,11 +30,7 @@ func (p *Plan) FitTo(account objectstore.Account) error {
 			continue
 		}
 
-		obstacle, err := p.obstacleToRowChanges(tables)
-		if err != nil {
-			return err
-		}
-		if obstacle != "" {
+		if obstacle := obstacleToRowChanges(tables); obstacle != "" {
 			p.NoEdit = obstacle
 			continue
 		}
@@ -48,21 +44,13 @@ func (p *Plan) FitTo(account objectstore.Account) error {
 func inOneContract(a, b *table) bool { return a.contract.Name == b.contract.Name }
 
 // obstacleToRowChanges says why tables take no row changes, or returns "".
-func (p *Plan) obstacleToRowChanges(tables []*table) (string, error) {
-	engine, err := p.l.CurrentEngine()
-	if err != nil {
-		return "", err
-	}
-	if engine < 2 {
-		return "the ledger has engine 1", nil
-	}
-
+func obstacleToRowChanges(tables []*table) string {
 	for _, t := range tables {
 		if why := sqlcontract.RefusesRowChanges(t.contract, t.Table); why != "" {
-			return why, nil
+			return why
 		}
 	}
-	return "", nil
+	return ""
 }
 
 // Forbidden names a table in which an account may not set the cells that the patches of the plan change, or returns "". The executor would

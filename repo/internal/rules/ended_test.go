@@ -13,7 +13,7 @@ import (
 )
 
 func TestEveryMethodOfAClosedRepositoryRefuses(t *testing.T) {
-	s := newShop(t, 2)
+	s := newShop(t)
 	writer := must(s.NewWriter(s.key, "", 0, nil))
 	check(writer.Add(ctx, 1, sell))
 	counter := must(s.KeyCounter("", s.owner, sqlcontract.Sequence{}))
@@ -42,7 +42,7 @@ func TestEveryMethodOfAClosedRepositoryRefuses(t *testing.T) {
 
 func TestTheDriverRefusesAClosedRepository(t *testing.T) {
 	for _, o := range []sqldriver.Options{{}, {Branch: "main"}, {Database: "site"}} {
-		s := newShop(t, 2)
+		s := newShop(t)
 		o.Key = s.key
 		db := s.db(o)
 		tx := must(db.Begin())
@@ -63,7 +63,7 @@ func TestTheDriverRefusesAClosedRepository(t *testing.T) {
 }
 
 func TestEveryMethodOfAnEndedTransactionRefuses(t *testing.T) {
-	s := newShop(t, 2)
+	s := newShop(t)
 	for how, end := range map[string]func(*repo.Transaction){
 		"Rollback": (*repo.Transaction).Rollback,
 		"Commit":   func(tx *repo.Transaction) { must(tx.Commit(ctx, s.Repository, s.key)) },
@@ -89,7 +89,7 @@ func TestEveryMethodOfAnEndedTransactionRefuses(t *testing.T) {
 }
 
 func TestEveryMethodOfAClosedWriterRefuses(t *testing.T) {
-	s := newShop(t, 2)
+	s := newShop(t)
 	writer := must(s.NewWriter(s.key, "", 1, nil))
 	check(writer.Add(ctx, 1, sell))
 	check(writer.Add(ctx, 2, repo.Call{Contract: "shop", Action: "put"}))
@@ -106,7 +106,7 @@ func TestEveryMethodOfAClosedWriterRefuses(t *testing.T) {
 }
 
 func TestCloseWakesWhateverWaits(t *testing.T) {
-	s := newShop(t, 2)
+	s := newShop(t)
 	node, last := s.Node(s.key), s.head("main~1")
 	stored := []request.Request{must(s.Ask(ctx, s.key, sell, "")).Request}
 	defer s.selling().Rollback()

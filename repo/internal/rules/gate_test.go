@@ -35,7 +35,7 @@ var writing = map[string][]any{
 }
 
 func TestAReadOnlyViewWritesNothing(t *testing.T) {
-	s := newShop(t, 2)
+	s := newShop(t)
 	view, before := s.As(s.owner), s.refs()
 	for _, v := range []*repo.Repository{view, view.Ahead().WithMessage("mine").With(repo.Options{Sealer: s.key})} {
 		for _, m := range methodsOf(v.Node(s.key)) {
@@ -69,7 +69,7 @@ func TestAReadOnlyViewWritesNothing(t *testing.T) {
 }
 
 func TestACancelledContextWritesNothing(t *testing.T) {
-	s := newShop(t, 2)
+	s := newShop(t)
 	writer := must(s.NewWriter(s.key, "", 0, nil))
 	check(writer.Add(ctx, 1, sell))
 	before := s.refs()
@@ -100,7 +100,7 @@ func TestACancelledContextWritesNothing(t *testing.T) {
 }
 
 func TestViewsKeepTheirSettings(t *testing.T) {
-	s := newShop(t, 2)
+	s := newShop(t)
 	for _, m := range methodsOf(s.Ahead()) {
 		if m.Type().NumOut() != 1 || m.Type().Out(0) != reflect.TypeFor[*repo.Repository]() {
 			continue

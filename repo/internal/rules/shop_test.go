@@ -45,12 +45,14 @@ type shop struct {
 	owner objectstore.Account
 }
 
-func newShop(t *testing.T, engine uint64) *shop {
+func newShop(t *testing.T) *shop { return newShopIn(t, 2) }
+
+func newShopIn(t *testing.T, dialect int) *shop {
 	key := must(keys.New(nil))
-	r := must(repo.InMemory(key, repo.Options{Engine: engine}))
+	r := must(repo.InMemory(key, repo.Options{}))
 	t.Cleanup(func() { check(r.Close()) })
 
-	must(r.Deploy(ctx, key, "", "shop", fmt.Sprintf(source, engine)))
+	must(r.Deploy(ctx, key, "", "shop", fmt.Sprintf(source, dialect)))
 	must(r.Exec(ctx, key, "", "INSERT INTO shop.stock VALUES ('tea', 100)"))
 	must(r.CreateBranch("trial", "main", key, false))
 	return &shop{r, t, key, keys.Account(key)}

@@ -69,7 +69,7 @@ func TestASwitchRedirectsNoMethod(t *testing.T) {
 		if !takes[crypto.Signer](m) || m.isIn(others) || m.isIn(reading) || m.isIn(serving) {
 			continue
 		}
-		s := newShop(t, 2)
+		s := newShop(t)
 		must(s.CreateBranch("sale", "main", s.key, false))
 		must(s.Exec(ctx, s.key, "sale", takeTen))
 		must(s.Exec(ctx, s.key, "main", "UPDATE shop.stock SET n = 50"))
@@ -88,7 +88,7 @@ func TestASwitchRedirectsNoMethod(t *testing.T) {
 }
 
 func TestASwitchRedirectsNoTransaction(t *testing.T) {
-	s := newShop(t, 2)
+	s := newShop(t)
 	s.wantOn("main", "Transaction", func() error {
 		tx := s.selling()
 		check(s.Switch("trial"))
@@ -120,7 +120,7 @@ func TestASwitchRedirectsNoTransaction(t *testing.T) {
 }
 
 func TestATransactionDoesNotFollowItsNameToAnotherBranch(t *testing.T) {
-	s := newShop(t, 2)
+	s := newShop(t)
 	check(s.Switch("trial"))
 	tx := s.selling()
 	check(s.RenameBranch("trial", "old"))

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"testing"
-	"time"
 
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/ledger/audit"
@@ -166,10 +165,10 @@ func TestBytesAreTheSameAtEveryMethod(t *testing.T) {
 		{[]byte(nil), "[]", "<nil>"},
 		{json.RawMessage(nil), "[]", "<nil>"},
 	}
-	for _, engine := range []uint64{1, 2} {
-		s := newShop(t, engine)
+	for _, dialect := range []int{1, 2} {
+		s := newShopIn(t, dialect)
 		for _, v := range values {
-			what := fmt.Sprintf(" with a %T on engine %d", v.value, engine)
+			what := fmt.Sprintf(" with a %T in dialect %d", v.value, dialect)
 			for name, store := range stores {
 				copy(buffer, []byte{1, 2, 3})
 				finish := store(s, v.value)
@@ -196,7 +195,7 @@ func TestBytesAreTheSameAtEveryMethod(t *testing.T) {
 }
 
 func TestValuers(t *testing.T) {
-	s := newShop(t, 2)
+	s := newShop(t)
 	tea, price := sql.NullString{String: "tea", Valid: true}, decimal.New(150, 2)
 	s.wantRow("a text", "[100]", "SELECT n FROM shop.stock WHERE sku = ?", tea)
 	s.wantRow("NULL", "[<nil> <nil>]", "SELECT ?, ?", sql.NullInt64{}, (*sql.NullString)(nil))
@@ -214,19 +213,11 @@ func TestValuers(t *testing.T) {
 }
 
 func TestANilSliceInAnUpdate(t *testing.T) {
-	s := newShop(t, 2)
+	s := newShop(t)
 	must(s.Call(ctx, s.key, put([]byte{7})))
 	var none []byte
 	must(s.Exec(ctx, s.key, "", "UPDATE shop.doc SET seal = coalesce(?, seal), body = ?", none, none))
 	s.wantRow("coalesce", "[[7] <nil>]", "SELECT seal, body FROM shop.doc")
 	must(s.Exec(ctx, s.key, "", "UPDATE shop.doc SET seal = CAST(? AS BLOB)", none))
 	s.wantRow("a cast", "[[]]", "SELECT seal FROM shop.doc WHERE seal = $2 AND body IS $1", none, none)
-}
-
-func TestTheDriverPassesATimeAsMillisecondsOnEngine1(t *testing.T) {
-	s := newShop(t, 1)
-	db, when := s.db(sqldriver.Options{}), time.Unix(1700000000, 123456789)
-	must(db.Exec("INSERT INTO shop.doc (id, seal, note) VALUES (?1, x'', ?1)", when))
-	s.wantRow("a time", "[1700000000123 1700000000123]", "SELECT id, note FROM shop.doc")
-	check(db.QueryRow("SELECT id FROM shop.doc WHERE note = ?", when).Scan(new(int64)))
 }

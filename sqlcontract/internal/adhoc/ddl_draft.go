@@ -33,18 +33,18 @@ type Draft struct {
 // Described returns the contract of a draft with statements. Use it only to look at its declarations.
 func (d Draft) Described() *ir.Contract { return d.edited }
 
-// ApplyDDL returns a draft after one more CREATE, DROP or ALTER. From engine 2 on, a new contract has dialect 2, and a contract of
+// ApplyDDL returns a draft after one more CREATE, DROP or ALTER. A new contract has dialect 2, and a contract of
 // dialect 1 moves to it if the statement needs that.
-func ApplyDDL(state Catalog, engine uint64, d Draft, sql string) (Draft, error) {
-	s, err := readDDL(state, engine, d, sql)
+func ApplyDDL(state Catalog, d Draft, sql string) (Draft, error) {
+	s, err := readDDL(state, d, sql)
 	if err != nil || s.contract == "" || s.old == nil && s.conditional && s.command != "CREATE" {
 		return d, err
 	}
 	err = s.apply()
-	if fault.Of(err) == nil || engine < 2 || s.dialect > 1 || s.command == "DROP" {
+	if fault.Of(err) == nil || s.dialect > 1 || s.command == "DROP" {
 		return s.draft, err
 	}
-	moved, e := readDDL(state, engine, d, sql)
+	moved, e := readDDL(state, d, sql)
 	if e != nil {
 		return d, e
 	}
@@ -58,8 +58,8 @@ func ApplyDDL(state Catalog, engine uint64, d Draft, sql string) (Draft, error) 
 	return moved.draft, err
 }
 
-func readDDL(state Catalog, engine uint64, d Draft, sql string) (*ddl, error) {
-	s := &ddl{Editor: sqltext.NewEditor("statement", terminated(sql)), state: drafted{state, d}, engine: engine, draft: d}
+func readDDL(state Catalog, d Draft, sql string) (*ddl, error) {
+	s := &ddl{Editor: sqltext.NewEditor("statement", terminated(sql)), state: drafted{state, d}, draft: d}
 	if err := s.read(); err != nil {
 		return nil, locate(s.Source, nil, err)
 	}
@@ -70,7 +70,7 @@ func readDDL(state Catalog, engine uint64, d Draft, sql string) (*ddl, error) {
 		s.draft = Draft{Contract: s.contract, base: s.old, Replaces: s.version}
 	}
 	s.draft.fills = maps.Clone(d.fills)
-	if s.dialect = int(min(max(engine, 1), 2)); s.old != nil {
+	if s.dialect = 2; s.old != nil {
 		s.dialect = s.old.Dialect
 	}
 	return s, nil
@@ -99,9 +99,7 @@ func (c drafted) Names() ([]string, error) {
 
 // move gives the contract dialect 2.
 func (s *ddl) move() (err error) {
-	m := sqltext.NewEditor(s.contract, s.old.Source)
-	m.Replace(1, 2, "2")
-	if s.old, err = s.state.Compile(s.contract, m.Edited()); fault.Of(err) != nil {
+	if s.old, err = s.state.Compile(s.contract, sqltext.InDialect2(s.old.Source)); fault.Of(err) != nil {
 		return fault.New(fault.Of(err).ID, "Write DIALECT 2 in the source that aergo contract show "+s.contract+" prints, correct this place, and deploy it.",
 			"the statement needs DIALECT 2, to which contract %s cannot move as it is: %w", s.contract, err)
 	}

@@ -37,6 +37,6 @@ func addressResolver(a *command.Context, r *repo.Repository, rev, module, self s
 func warnOfModule1(a *command.Context, name, source string) {
 	if evm.Names(source, evm.Module1) {
 		a.Note("Warning: %s has the EVM module %.7s, which takes a contract that --use does not name for an empty account: a low-level call to it succeeds and does nothing.", name, evm.Module1)
-		a.Note("  The module %s refuses such a call, and needs engine 2. To upgrade, see docs/how-to/run-solidity.md.", evm.Module2)
+		a.Note("  The module %s refuses such a call. To upgrade, see docs/how-to/run-solidity.md.", evm.Module2)
 	}
 }

@@ -177,9 +177,8 @@ func eraseShellHistory(a *command.Context, values []string) error {
 
 // tellErasure prints what will be erased, what stays, and which checks become impossible.
 func tellErasure(a *command.Context, r *repo.Repository, e change.Erasure, held holders, elsewhere []jsonview.Found) error {
-	status, err := r.Status()
-	if err != nil || a.JSON {
-		return err
+	if a.JSON {
+		return nil
 	}
 	a.Say("To be erased: the arguments and results of %s, and %s in rows.", human.Plural(e.Transactions, "transaction"), human.Plural(e.Values, "value"))
 	if e.Rows > 1 {
@@ -205,9 +204,7 @@ func tellErasure(a *command.Context, r *repo.Repository, e change.Erasure, held 
 		a.Columns(slicesx.Map(shown, command.FoundLine))
 		a.SayOmitted(left, "aergo erase … --dry-run --json")
 	}
-	if names := strings.Join(e.Branches, ", "); names != "" && status.Engine < 2 {
-		a.Say("Erased calls cannot be replayed. A merge between main and %s stops if that would lose rows; then add --consistent.", names)
-	} else if names != "" {
+	if names := strings.Join(e.Branches, ", "); names != "" {
 		a.Say("Erased calls cannot be replayed. A merge between main and %s brings their other rows by cell, unless a MIGRATION lies between the branches.", names)
 	}
 	if len(e.Tags) > 0 {

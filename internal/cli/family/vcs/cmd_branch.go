@@ -46,7 +46,7 @@ rights) has the same name in all replicas. Renaming (-m) or deleting (-d) such a
 replicas, and requires the admin role on the branch. Other replicas keep their blocks.
 
 -d refuses a branch that is not merged, or whose calls a merge excluded; -D deletes it anyway. Both
-print the head, from which you can create the branch again. From engine 2 on, a branch name may
+print the head, from which you can create the branch again. A branch name may
 contain capital letters, but two names cannot differ only in case.`,
 		Subcommands: append([]*cmdline.Command{{
 			Name: "policy", Usage: "set the kind of merge that a branch uses by default", ArgsUsage: "NAME automatic|consistent", Action: a.Action(branchPolicy),

@@ -20,7 +20,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 type initJSON struct {
@@ -41,7 +40,6 @@ func InitCommand(a *command.Context) *cmdline.Command {
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "origin", Usage: "create a private branch of the ledger in `PATH[:REV]`"},
 			&ucli.Uint64Flag{Name: "threshold", Usage: "once there are `N` admins, require N signatures for each multi-admin operation", Value: 1},
-			&ucli.Uint64Flag{Name: "engine", Usage: "run contracts by engine `N`; release 1.0 can open only engine 1", DefaultText: "2"},
 			&ucli.StringFlag{Name: "store", Usage: "also keep the ledger in the store at `ADDRESS`: s3://BUCKET/NAME, or a folder"},
 			&ucli.StringFlag{Name: "ledger", Usage: "with --origin: check that the origin is ledger `ID`"},
 			&ucli.BoolFlag{Name: "final", Usage: "with --origin: a quorum of validators must have signed the block"},
@@ -62,10 +60,7 @@ func runInit(a *command.Context, c *ucli.Context) error {
 	if threshold == 0 || threshold > dd.MaxThreshold {
 		return fault.New(fault.InvalidFlagValue, "aergo init NAME --threshold 2", "--threshold is %d, but it must be from 1 to %d", threshold, dd.MaxThreshold)
 	}
-	o := repo.Options{Threshold: threshold, Engine: c.Uint64("engine")}
-	if c.IsSet("engine") && (o.Engine == 0 || o.Engine > sqlcontract.MaxEngine) {
-		return fault.New(fault.InvalidFlagValue, "Leave --engine out to get the usual engine.", "--engine is %d, but it must be from 1 to %d", o.Engine, sqlcontract.MaxEngine)
-	}
+	o := repo.Options{Threshold: threshold}
 	if c.Bool("final") && !c.IsSet("origin") {
 		return fault.New(fault.InvalidArgument, "aergo init NAME --origin PATH --final", "--final needs --origin")
 	}

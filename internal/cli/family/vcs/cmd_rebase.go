@@ -33,8 +33,7 @@ some of the branch's calls fail there, or failed when it was merged, a rebase dr
 confirmation. main and protected branches cannot be rebased.
 
 If the branch is pushed or registered, or has resolved conflicts or erased calls, the rebase makes
-one merge block on top of UPSTREAM, so you can push it as usual. Engine 1 refuses such a rebase
-(AG0726); merge instead.`,
+one merge block on top of UPSTREAM, so you can push it as usual.`,
 	}
 }
 

@@ -150,7 +150,11 @@ func conflictsText(a *command.Context, r *repo.Repository) (text string, err err
 
 func (l *statusList) addStorage(a *command.Context, s repo.Status, storeProblems []health.Problem, archives []branch.Archive) {
 	for _, err := range s.Unusual {
-		l.add("unusual", a.Paint("33", "!")+" "+fault.Of(err).ID+" "+human.Clean(err.Error())+": aergo dd show")
+		next := "aergo dd show"
+		if fault.Is(err, fault.NeedsEngine2) {
+			next = "aergo migrate"
+		}
+		l.add("unusual", a.Paint("33", "!")+" "+fault.Of(err).ID+" "+human.Clean(err.Error())+": "+next)
 	}
 	size := s.Size
 	l.detail("size", fmt.Sprintf("%s: blocks %s, states %s, working trees %s",

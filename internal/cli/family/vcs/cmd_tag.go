@@ -25,7 +25,7 @@ func TagCommand(a *command.Context) *cmdline.Command {
 		},
 		Action:      a.InRepo(runTag),
 		Requestable: true, Completes: cmdline.Revisions,
-		Description: `A tag is a signed name for a block, visible to everyone. It cannot be moved. From engine 2 on, -d
+		Description: `A tag is a signed name for a block, visible to everyone. It cannot be moved. -d
 withdraws a tag in all replicas, and its name can then be used again.`,
 	}
 }

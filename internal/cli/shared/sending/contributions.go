@@ -41,13 +41,5 @@ func MayProposeElsewhere(a *command.Context) bool {
 	}
 	l := a.Repo.Ledger()
 	b, err := l.Branch(a.Flags.String("branch"))
-	if err != nil || b.Registered || b.Creator == a.Account() { // after an error the hint is left out
-		return false
-	}
-	state, err := l.DD().Head()
-	if err != nil {
-		return false
-	}
-	engine, err := state.Engine()
-	return err == nil && engine >= 2
+	return err == nil && !b.Registered && b.Creator != a.Account() // after an error the hint is left out
 }

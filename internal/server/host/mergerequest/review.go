@@ -20,7 +20,7 @@ type Review struct {
 	Preview repo.MergeResult
 	Problem error  // why there is no preview, or nil
 	Waiting error  // why the merge must wait for changes that colleagues have sent or have asked for, or nil
-	Message string // for the merge; empty on engine 1, where its request cannot have one
+	Message string // for the merge
 
 	Approved []objectstore.Account
 	Void     []objectstore.Account // have approved an earlier block, or other rows
@@ -85,11 +85,7 @@ func (b *Book) Review(ctx context.Context, q Request) (v Review, err error) {
 	if err != nil {
 		return v, err
 	}
-	if engine, err := state.Engine(); err != nil {
-		return v, err
-	} else if engine >= 2 {
-		v.Message = fmt.Sprintf("Merge request %d: %s", q.Number, q.Title)
-	}
+	v.Message = fmt.Sprintf("Merge request %d: %s", q.Number, q.Title)
 	if v.isRequired, err = state.RequiresReview(q.target); err != nil {
 		return v, err
 	}

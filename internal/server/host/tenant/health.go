@@ -99,7 +99,7 @@ func (h *Host) Ready() error {
 
 // needsOperator reports whether a ledger's problem is one that the host's installation causes, and no client can.
 func needsOperator(err error) bool {
-	return hasCode(err, fault.RestoredFolder, fault.NotHosted, fault.WrongSQLite)
+	return hasCode(err, fault.RestoredFolder, fault.NotHosted)
 }
 
 // hasCode reports whether an error or a local failure has one of the codes.

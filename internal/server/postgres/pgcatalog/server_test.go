@@ -42,7 +42,7 @@ type served struct {
 func serve(t testing.TB) served {
 	key, err := keys.New(nil)
 	ok(t, err)
-	r, err := repo.InMemory(key, repo.Options{Engine: 2})
+	r, err := repo.InMemory(key, repo.Options{})
 	ok(t, err)
 	login, err := token.NewLogin("secret")
 	ok(t, err)

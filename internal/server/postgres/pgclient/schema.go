@@ -35,13 +35,6 @@ func CheckSchema(r *repo.Repository, t token.Token) (isOfOther bool, err error) 
 }
 
 func checkSchemaName(l *ledger.Ledger, schema string) error {
-	engine, err := l.CurrentEngine()
-	if err != nil {
-		return err
-	}
-	if engine < 2 {
-		return fault.New(fault.NeedsEngine2, "An admin can upgrade the ledger: aergo dd engine 2", "a token can have a schema only on engine 2")
-	}
 	if _, err := l.Engine().Compile(schema, "DIALECT 2;"); err != nil {
 		return err
 	}

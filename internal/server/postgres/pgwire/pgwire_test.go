@@ -78,7 +78,7 @@ func openReleased(t testing.TB) *market {
 
 func openOn(t testing.TB, engine uint64) *market {
 	t.Helper()
-	r, err := repo.InMemory(keyOf("alice"), repo.Options{Engine: engine})
+	r, err := repo.InMemory(keyOf("alice"), repo.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -66,12 +66,12 @@ type world struct {
 }
 
 // newWorld returns a ledger that is the same each time. relay calls south, and north is unrelated to both.
-func newWorld(t *testing.T, engine uint64) world {
+func newWorld(t *testing.T, dialect int) world {
 	cores := runtime.GOMAXPROCS(4)
 	t.Cleanup(func() { runtime.GOMAXPROCS(cores) })
 	random := rand.NewChaCha8([32]byte{})
-	w := world{key: must(keys.New(random)), dialect: fmt.Sprintf("DIALECT %d;", engine)}
-	w.Repository = must(repo.Init(t.TempDir(), w.key, repo.Options{Engine: engine, Random: random, Now: func() time.Time { return time.Unix(1_800_000_000, 0) }}))
+	w := world{key: must(keys.New(random)), dialect: fmt.Sprintf("DIALECT %d;", dialect)}
+	w.Repository = must(repo.Init(t.TempDir(), w.key, repo.Options{Random: random, Now: func() time.Time { return time.Unix(1_800_000_000, 0) }}))
 	t.Cleanup(func() { _ = w.Close() })
 	for _, c := range [][2]string{{"north", counters}, {"south", counters}, {"relay", relay}} {
 		must(w.Deploy(t.Context(), w.key, "", c[0], w.dialect+c[1]))
@@ -88,9 +88,9 @@ func (w world) block(id objectstore.Hash) branch.Block { return must(w.Ledger().
 func (w world) head() objectstore.Hash { return must(w.Ledger().Resolve("main")) }
 
 // compareWithSerial makes the blocks again in another ledger, one transaction after another, and then verifies them in parallel.
-func (w world) compareWithSerial(t *testing.T, engine uint64) {
+func (w world) compareWithSerial(t *testing.T, dialect int) {
 	t.Helper()
-	serial := newWorld(t, engine)
+	serial := newWorld(t, dialect)
 	var blocks []branch.Block
 	for b := w.block(w.head()); b.ID != serial.head(); b = w.block(b.Parents[0]) {
 		blocks = append(blocks, b)
@@ -113,8 +113,8 @@ func (w world) compareWithSerial(t *testing.T, engine uint64) {
 
 func TestParallelExecutionGivesTheBlocksOfSerialExecution(t *testing.T) {
 	from := seed.New(t)
-	for engine := uint64(1); engine <= sqlcontract.LatestEngine; engine++ {
-		w := newWorld(t, engine)
+	for dialect := 1; dialect <= 2; dialect++ {
+		w := newWorld(t, dialect)
 		var yields atomic.Int64
 		w.Observe(func(s sqlcontract.Step) {
 			if s.Discarded {
@@ -135,7 +135,7 @@ func TestParallelExecutionGivesTheBlocksOfSerialExecution(t *testing.T) {
 		if callers.Wait(); yields.Load() == 0 {
 			t.Error("no call has yielded")
 		}
-		w.compareWithSerial(t, engine)
+		w.compareWithSerial(t, dialect)
 	}
 }
 

@@ -13,13 +13,13 @@ import (
 // A block that repeats a call, has an undecided one or exceeds its budget must fail at the same call as in serial execution.
 func TestParallelExecutionRefusesWhatSerialExecutionRefuses(t *testing.T) {
 	random := rand.New(rand.NewPCG(seed.New(t), 0))
-	for engine := uint64(1); engine <= sqlcontract.LatestEngine; engine++ {
-		w := newWorld(t, engine)
+	for dialect := 1; dialect <= 2; dialect++ {
+		w := newWorld(t, dialect)
 		l, head := w.Ledger(), w.block(w.head())
 		tree := must(l.TreeOf(head.State))
 		defer tree.Close()
 		outcome := func(run func(*sqlcontract.Session) error) string {
-			s := must(tree.Begin(sqlcontract.Block{Branch: head.Branch, Number: 9, Time: head.Time, Engine: engine, Margin: 1}))
+			s := must(tree.Begin(sqlcontract.Block{Branch: head.Branch, Number: 9, Time: head.Time, Engine: head.Engine, Margin: 1}))
 			defer s.Rollback()
 			if err := run(s); err != nil {
 				return fmt.Sprint(s.Len(), err)
@@ -38,7 +38,7 @@ func TestParallelExecutionRefusesWhatSerialExecutionRefuses(t *testing.T) {
 				return err
 			})
 			if parallel != serial {
-				t.Fatalf("engine %d\nparallel: %s\nserial:   %s", engine, parallel, serial)
+				t.Fatalf("dialect %d\nparallel: %s\nserial:   %s", dialect, parallel, serial)
 			}
 		}
 	}
