@@ -61,5 +61,5 @@ func sqlUser(list []token.Token, name string) (u pgwire.User, ok bool, err error
 	if err != nil {
 		return u, false, err
 	}
-	return pgwire.User{Login: t.Login, Key: t.Signer(), May: t.May, Schema: t.Schema, Released: t.Semantics == token.SQLite, RowLocks: locksRows}, true, nil
+	return pgwire.User{Login: t.Login, Key: t.Signer(), May: t.May, Schema: t.Schema, RowLocks: locksRows, Refusal: t.CheckSemantics()}, true, nil
 }

@@ -155,39 +155,35 @@ func TestTheOperatorCancelsQueriesOfAllProtocols(t *testing.T) {
 }
 
 func TestUsersCancelOnlyTheirOwnQueries(t *testing.T) {
-	for _, semantics := range []string{"postgresql", "sqlite"} {
-		t.Run(semantics, func(t *testing.T) {
-			s := newWorld(t).serve("shop")
-			ctx, report := t.Context(), s.newToken("shop", "report", "--semantics", semantics)
-			busy, own, other := s.session(report), s.session(report), s.session(s.newToken("shop", "other", "--semantics", semantics))
-			pid := busy.PgConn().PID()
-			ask := func(conn *pgx.Conn, sql string) string {
-				rows, _ := conn.Query(ctx, fmt.Sprintf(sql, pid)) // CollectRows returns the error
-				values, err := pgx.CollectRows(rows, pgx.CollectableRow.Values)
-				s.check(err)
-				return fmt.Sprint(values)
-			}
-			const listing = "SELECT usename, state, query FROM pg_stat_activity WHERE pid = %d"
-			result := inBackground(func() error { return busy.QueryRow(ctx, endless).Scan(nil) })
-			s.eventually("the query is listed", func() bool { return ask(own, listing) == "[[report active "+endless+"]]" })
-			ask(own, "SELECT * FROM pg_catalog.pg_stat_activity WHERE pid = %d")
-			if got := ask(other, listing) + ask(other, "SELECT pg_cancel_backend(%d), pg_terminate_backend(%[1]d)"); got != "[][[false false]]" {
-				t.Errorf("another token gets %s", got)
-			}
-			s.eventually("the query ends", func() bool {
-				return ask(own, "SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE pid = %d") == "[[true]]" && len(result) > 0
-			})
-			s.failsWith("57014", <-result)
-
-			_, err := busy.Exec(ctx, "BEGIN; SET LOCAL statement_timeout = '20ms';"+endless)
-			s.failsWith("statement timeout", err)
-			if got := ask(own, "SELECT state FROM pg_stat_activity WHERE pid = %d"); got != "[[idle in transaction (aborted)]]" {
-				t.Errorf("the state is %s", got)
-			}
-			ask(own, "SELECT pg_terminate_backend(%d)")
-			s.eventually("the session ends", func() bool { return ask(own, listing) == "[]" })
-		})
+	s := newWorld(t).serve("shop")
+	ctx, report := t.Context(), s.newToken("shop", "report")
+	busy, own, other := s.session(report), s.session(report), s.session(s.newToken("shop", "other"))
+	pid := busy.PgConn().PID()
+	ask := func(conn *pgx.Conn, sql string) string {
+		rows, _ := conn.Query(ctx, fmt.Sprintf(sql, pid)) // CollectRows returns the error
+		values, err := pgx.CollectRows(rows, pgx.CollectableRow.Values)
+		s.check(err)
+		return fmt.Sprint(values)
 	}
+	const listing = "SELECT usename, state, query FROM pg_stat_activity WHERE pid = %d"
+	result := inBackground(func() error { return busy.QueryRow(ctx, endless).Scan(nil) })
+	s.eventually("the query is listed", func() bool { return ask(own, listing) == "[[report active "+endless+"]]" })
+	ask(own, "SELECT * FROM pg_catalog.pg_stat_activity WHERE pid = %d")
+	if got := ask(other, listing) + ask(other, "SELECT pg_cancel_backend(%d), pg_terminate_backend(%[1]d)"); got != "[][[false false]]" {
+		t.Errorf("another token gets %s", got)
+	}
+	s.eventually("the query ends", func() bool {
+		return ask(own, "SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE pid = %d") == "[[true]]" && len(result) > 0
+	})
+	s.failsWith("57014", <-result)
+
+	_, err := busy.Exec(ctx, "BEGIN; SET LOCAL statement_timeout = '20ms';"+endless)
+	s.failsWith("statement timeout", err)
+	if got := ask(own, "SELECT state FROM pg_stat_activity WHERE pid = %d"); got != "[[idle in transaction (aborted)]]" {
+		t.Errorf("the state is %s", got)
+	}
+	ask(own, "SELECT pg_terminate_backend(%d)")
+	s.eventually("the session ends", func() bool { return ask(own, listing) == "[]" })
 }
 
 func TestASlowQueryIsLoggedWithoutItsValues(t *testing.T) {

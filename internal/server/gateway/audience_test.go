@@ -37,23 +37,20 @@ func TestAKioskCallsWithoutReading(t *testing.T) {
 	}
 	f.says(f.byHTTP(f.kiosk, "GET", "/firm.git/info/refs?service=git-upload-pack"), "ERR there is no such ledger")
 
-	for _, semantics := range []string{token.PostgreSQL, token.SQLite} {
-		f.says(answer{text: f.do("token", "edit", "kiosk", "--semantics", semantics)}, "read only the results")
-		clear(f.sessions)
-		f.says(f.bySQL(f.kiosk, "SELECT 1 + 1; CALL buy('"+semantics+"', 't' || 'ea', '')"), `"2"`, `"400"`)
-		f.says(f.bySQL(f.kiosk, "SELECT table_schema FROM information_schema.tables"), "firm", "!aergofs")
-		f.says(f.bySQL(f.kiosk, "SELECT price FROM firm.item"), refusal)
-		f.says(f.bySQL(f.kiosk, "SELECT * FROM log()"), "ERROR")
-		f.says(f.bySQL(f.kiosk, "CALL firm.buy('b', 'tea', (SELECT max(sku) FROM firm.item))"), refusal)
-		f.says(f.bySQL(f.kiosk, "DELETE FROM firm.purchase"), refusal)
-		f.says(f.bySQL(f.kiosk, "CALL firm.mine()"), "may not call firm.mine")
-		f.says(f.bySQL(f.kiosk, "BEGIN; CALL firm.buy('c', 'tea', ''); ROLLBACK"), "autocommit", "25P02", `!"400"`)
-		conn, err := f.connect(t.Context(), f.kiosk, "firm")
-		f.check(err)
-		var price int
-		if err := conn.QueryRow(t.Context(), "CALL firm.buy($1, $2, '')", "prepared "+semantics, "tea").Scan(&price); err != nil || price != 400 {
-			t.Errorf("%s: a prepared call gives %d, %v", semantics, price, err)
-		}
+	f.says(answer{text: f.do("token", "edit", "kiosk", "--expires", "never")}, "read only the results")
+	f.says(f.bySQL(f.kiosk, "SELECT 1 + 1; CALL buy('a', 't' || 'ea', '')"), `"2"`, `"400"`)
+	f.says(f.bySQL(f.kiosk, "SELECT table_schema FROM information_schema.tables"), "firm", "!aergofs")
+	f.says(f.bySQL(f.kiosk, "SELECT price FROM firm.item"), refusal)
+	f.says(f.bySQL(f.kiosk, "SELECT * FROM log()"), "ERROR")
+	f.says(f.bySQL(f.kiosk, "CALL firm.buy('b', 'tea', (SELECT max(sku) FROM firm.item))"), refusal)
+	f.says(f.bySQL(f.kiosk, "DELETE FROM firm.purchase"), refusal)
+	f.says(f.bySQL(f.kiosk, "CALL firm.mine()"), "may not call firm.mine")
+	f.says(f.bySQL(f.kiosk, "BEGIN; CALL firm.buy('c', 'tea', ''); ROLLBACK"), "autocommit", "25P02", `!"400"`)
+	conn, err := f.connect(t.Context(), f.kiosk, "firm")
+	f.check(err)
+	var price int
+	if err := conn.QueryRow(t.Context(), "CALL firm.buy($1, $2, '')", "prepared", "tea").Scan(&price); err != nil || price != 400 {
+		t.Errorf("a prepared call gives %d, %v", price, err)
 	}
 	f.do("token", "revoke", "kiosk")
 	f.says(f.byCommand(f.kiosk, "call", "firm.mine", "--server", f.clone), "AG0501")

@@ -49,14 +49,10 @@ func TestNonInterference(t *testing.T) {
 		}
 	}
 	for _, f := range both {
-		f.do("token", "edit", "ann", "--semantics", "sqlite")
-		clear(f.sessions)
 		f.do("visibility", "public", "--yes")
 	}
 	for _, q := range questions {
-		if q.method == "sql" {
-			both.askAlike(q, ann)
-		} else if q.method == "GET" {
+		if q.method == "GET" {
 			both.askAlike(q, func(*firm) user { return user{} })
 		}
 	}

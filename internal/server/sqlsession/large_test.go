@@ -8,7 +8,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/aergo-git/aergo-git/internal/server/auth/token"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/sqldriver"
@@ -124,7 +123,7 @@ func TestNoTransactionOnAContendedRowFails(t *testing.T) {
 	for _, l := range []*fixture{contract, plain} {
 		var clients sync.WaitGroup
 		for i := range 8 {
-			c, query := l.connect(token.PostgreSQL), "SELECT n FROM counter WHERE id = $1"+strings.Repeat(" FOR UPDATE", i%2)
+			c, query := l.connect(), "SELECT n FROM counter WHERE id = $1"+strings.Repeat(" FOR UPDATE", i%2)
 			clients.Go(func() {
 				for range 25 {
 					if err := pgx.BeginFunc(ctx, c, func(tx pgx.Tx) (err error) {
@@ -151,7 +150,7 @@ func TestThePortReadsAPlainDatabase(t *testing.T) {
 	l.plain(`CREATE TABLE Post (id INTEGER PRIMARY KEY AUTOINCREMENT, author REFERENCES missing, score REAL, at DATETIME, title VARCHAR(5));
 		CREATE VIRTUAL TABLE search USING fts5(title); INSERT INTO search VALUES ('green tea');
 		INSERT INTO post VALUES (1, 7, 0.5, 'yesterday', 'too long'); CREATE TABLE tag (id INTEGER); ANALYZE`)
-	c := l.connect(token.PostgreSQL)
+	c := l.connect()
 	for query, want := range map[string]string{
 		"SELECT * FROM post WHERE score < 1":                                        "1,7,0.5,yesterday,too long",
 		"INSERT OR REPLACE INTO tag VALUES (2) RETURNING id":                        "2",

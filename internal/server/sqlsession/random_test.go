@@ -239,13 +239,13 @@ func viaDriver(t *testing.T, steps []step) (got []string) {
 	return got
 }
 
-// connect serves a ledger on the PostgreSQL port, and connects its owner with the semantics of a token.
-func (l *fixture) connect(semantics string) *pgx.Conn {
+// connect serves a ledger on the PostgreSQL port, and connects its owner.
+func (l *fixture) connect() *pgx.Conn {
 	login, err := token.NewLogin("secret")
 	if err != nil {
 		l.Fatal(err)
 	}
-	user := pgwire.User{Login: login, Key: l.key, May: token.Token{Calls: []string{token.All}}.May, Released: semantics == token.SQLite}
+	user := pgwire.User{Login: login, Key: l.key, May: token.Token{Calls: []string{token.All}}.May}
 	server := pgwire.New(pgwire.Options{
 		Gateway: gateway.New(gateway.Options{}), Ledger: gateway.Ledger{Repository: l.Repository, Producer: l.key}, Name: "ledger",
 		Log: slog.New(slog.NewTextHandler(l.Output(), nil)), User: func(string) (pgwire.User, bool, error) { return user, true, nil },
@@ -270,12 +270,12 @@ func (l *fixture) connect(semantics string) *pgx.Conn {
 	return c
 }
 
-// viaPort runs the steps through the PostgreSQL port. query sends one of them.
+// viaPort runs the steps on a plain database through the PostgreSQL port. query sends one of them.
 func viaPort(query func(*pgx.Conn, step) (pgx.Rows, error)) func(*testing.T, []step) []string {
 	return func(t *testing.T, steps []step) (got []string) {
 		l := open(t)
-		must(t, l.db(), schema)
-		c := l.connect(token.SQLite)
+		l.plain(schema)
+		c := l.connect()
 		for _, s := range steps {
 			rows, err := query(c, s)
 			var list []string

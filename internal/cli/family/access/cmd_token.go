@@ -35,7 +35,6 @@ import (
 
 func TokenCommand(a *command.Context) *cmdline.Command {
 	expires := &ucli.StringFlag{Name: "expires", Usage: "the token expires after `TIME`, such as 90d, or on a day, or never"}
-	semantics := &ucli.StringFlag{Name: "semantics", Usage: "at the PostgreSQL port, statements mean what they do in `SYSTEM`: postgresql (the default) or sqlite"}
 	locking := &ucli.StringFlag{Name: "locking", Usage: "at the PostgreSQL port, transactions lock `WHAT`: rows or contracts; the default is the server's AERGO_LOCKING, or else contracts"}
 	return &cmdline.Command{
 		Name: "token", Usage: "manage access tokens for HTTP and PostgreSQL clients", ArgsUsage: "[list]", Category: "trust", Action: serving.WithTokens(a, listTokens),
@@ -50,7 +49,7 @@ func TokenCommand(a *command.Context) *cmdline.Command {
 					&ucli.BoolFlag{Name: "propose", Usage: "for a bot: the token reads, writes the branches NAME/*, and opens merge requests, but cannot write main"},
 					&ucli.BoolFlag{Name: "local", Usage: "on a validator: the token works only on this server, and no other validator can sign for it"},
 					&ucli.StringFlag{Name: "schema", Usage: "let the token create and write the tables of the new contract `NAME`, at the PostgreSQL port"},
-					expires, semantics, locking,
+					expires, locking,
 				},
 				Description: `A token is a name and secret that a client sends as HTTP Basic credentials, or the secret alone as
 a Bearer token. The server signs the client's calls with the token's own key, so the ledger records
@@ -79,12 +78,12 @@ PostgreSQL's isolation levels, and can deadlock.`,
 					&ucli.BoolFlag{Name: "validators", Usage: "make the token work on the present validators of main, and on no other server"},
 					&ucli.StringFlag{Name: "sender", Usage: "accept only Standard Webhooks messages signed with `KEY`: whsec_… or whpk_…"},
 					&ucli.StringFlag{Name: "endpoint", Usage: "with --sender: the endpoint `ID` that v2a signatures name, such as those of another ledger"},
-					expires, semantics, locking,
+					expires, locking,
 				},
-				Description: `On engine 2, a statement at the PostgreSQL port has PostgreSQL's result, or is refused. With
---semantics sqlite it means what it does on engine 1: for example, LIKE ignores case and 1/0 is NULL.
-Such a token changes tables only on its own branches. Open connections keep their semantics
-and their locking.`,
+				Description: `Open connections at the PostgreSQL port keep their locking.
+
+That port refuses a token that an earlier release has given SQLite's semantics, until you edit it.
+Any edit, also one without flags, gives it PostgreSQL's: for example, LIKE then respects case.`,
 			},
 			{
 				Name: "revoke", Usage: "revoke a token", ArgsUsage: "NAME", Action: serving.WithTokens(a, tokenRevoke),
@@ -250,9 +249,10 @@ func tokenEdit(a *command.Context, c *ucli.Context, r *repo.Repository, store to
 	if err != nil {
 		return err
 	}
-	hasSetting := slices.ContainsFunc([]string{"call", "sender", "expires", "semantics", "locking"}, c.IsSet)
-	if !hasSetting && !c.Bool("new-secret") && !c.Bool("validators") {
-		return fault.New(fault.InvalidArgument, "aergo token edit "+name+" --call CONTRACT.ACTION", "token edit needs --call, --expires, --locking, --new-secret, --semantics, --sender or --validators")
+	hasSetting := slices.ContainsFunc([]string{"call", "sender", "expires", "locking"}, c.IsSet)
+	hasWork := hasSetting || c.Bool("new-secret") || c.Bool("validators") || t.HasOtherSemantics()
+	if !hasWork {
+		return fault.New(fault.InvalidArgument, "aergo token edit "+name+" --call CONTRACT.ACTION", "token edit needs --call, --expires, --locking, --new-secret, --sender or --validators")
 	}
 	if c.IsSet("sender") || c.IsSet("endpoint") {
 		if t, err = token.SignedBy(store, name, c.String("sender"), c.String("endpoint")); err != nil {

@@ -21,10 +21,9 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// configureSQL stores the schema of a token, and the values of --semantics and --locking. For a token with a schema it returns the database.
+// configureSQL stores the schema of a token, and the value of --locking. For a token with a schema it returns the database.
 func configureSQL(a *command.Context, r *repo.Repository, store token.Store, t token.Token) (d sqlDatabase, err error) {
-	if a.Flags.IsSet("schema") || a.Flags.IsSet("semantics") || a.Flags.IsSet("locking") {
-		t.Semantics = cmp.Or(a.Flags.String("semantics"), t.Semantics)
+	if a.Flags.IsSet("schema") || a.Flags.IsSet("locking") || t.HasOtherSemantics() {
 		t.Locking = cmp.Or(a.Flags.String("locking"), t.Locking)
 		_, err = token.SetSQL(store, t)
 	}
@@ -113,8 +112,8 @@ func sqlText(t token.Token) (text string) {
 	if t.Schema != "" {
 		text += "; schema " + human.Clean(t.Schema)
 	}
-	if t.Semantics == token.SQLite {
-		text += "; SQLite's semantics"
+	if t.HasOtherSemantics() {
+		text += "; refused at the PostgreSQL port until you edit it"
 	}
 	if t.Locking != "" {
 		text += "; locks " + human.Clean(t.Locking)
@@ -124,9 +123,7 @@ func sqlText(t token.Token) (text string) {
 
 // saySQL says what is special about a token at the PostgreSQL port.
 func saySQL(a *command.Context, t token.Token) {
-	if t.Semantics == token.SQLite {
-		a.Say("  At the PostgreSQL port its statements have SQLite's semantics.")
-	} else if t.Schema != "" {
+	if t.Schema != "" {
 		a.Say("  At the PostgreSQL port it can create and write the tables of the schema %s.", t.Schema)
 	}
 	if t.Locking == lockmode.Rows {

@@ -31,11 +31,6 @@ func WithTokens(a *command.Context, action func(*command.Context, *ucli.Context,
 		if _, err := flags.Expiry(c, time.Now()); c.IsSet("expires") && err != nil {
 			return err
 		}
-		if c.IsSet("semantics") {
-			if err := token.CheckSemantics(c.String("semantics")); err != nil {
-				return err
-			}
-		}
 		if c.IsSet("locking") {
 			if err := lockmode.Check(c.String("locking")); err != nil {
 				return err

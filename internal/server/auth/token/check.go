@@ -16,11 +16,6 @@ func (t Token) CheckSettings() error {
 		return nil
 	}
 
-	if t.Semantics != "" {
-		if err := CheckSemantics(t.Semantics); err != nil {
-			return err
-		}
-	}
 	if t.Locking != "" {
 		if err := lockmode.Check(t.Locking); err != nil {
 			return err
@@ -32,12 +27,16 @@ func (t Token) CheckSettings() error {
 	return t.CheckCalls()
 }
 
-// CheckSemantics fails unless name is PostgreSQL or SQLite.
-func CheckSemantics(name string) error {
-	if name != PostgreSQL && name != SQLite {
-		return fault.New(fault.InvalidArgument, "", "--semantics is %s or %s, not %q", PostgreSQL, SQLite, name)
+// HasOtherSemantics reports whether a token was stored for statements with SQLite's meaning.
+func (t Token) HasOtherSemantics() bool { return t.Semantics != "" && t.Semantics != "postgresql" }
+
+// CheckSemantics fails for such a token. The PostgreSQL port would give its statements other results, so a person must agree first.
+func (t Token) CheckSemantics() error {
+	if !t.HasOtherSemantics() {
+		return nil
 	}
-	return nil
+	next := "Check that the client's statements fit PostgreSQL, where LIKE respects case, NULL sorts last and 1/0 is an error. Then run: aergo token edit " + t.Name
+	return fault.New(fault.InvalidArgument, next, "token %s was made for SQLite's semantics, and this port has only PostgreSQL's", t.Name)
 }
 
 // checkSender fails unless signatures can be verified with a key and an endpoint, or both are empty.

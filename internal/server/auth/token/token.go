@@ -51,7 +51,7 @@ type Token struct {
 	Endpoint string `json:"endpoint,omitempty"` // the id by which that sender knows this receiver
 
 	Schema    string `json:"schema,omitempty"`    // the contract whose tables and rows it may change at the PostgreSQL port
-	Semantics string `json:"semantics,omitempty"` // of its statements there; absent: PostgreSQL
+	Semantics string `json:"semantics,omitempty"` // only in tokens of releases up to 1.3, see CheckSemantics
 	Locking   string `json:"locking,omitempty"`   // what its transactions lock there, see package lockmode
 
 	Expires time.Time `json:"expires,omitzero"`  // zero: never
@@ -82,12 +82,6 @@ const (
 
 // All lets a token call whatever its account may call.
 const All = "*"
-
-// The values of Token.Semantics. Engine 1 has only SQLite's.
-const (
-	PostgreSQL = "postgresql"
-	SQLite     = "sqlite"
-)
 
 // file is in the folder .aergo. Only its owner can read it.
 const file = "tokens.json"
@@ -247,10 +241,10 @@ func SetProposes(store Store, name string) (Token, error) {
 	return edit(store, name, func(t *Token) { t.Proposes = true })
 }
 
-// SetSQL stores how a token uses the PostgreSQL port.
+// SetSQL stores how a token uses the PostgreSQL port. That gives it PostgreSQL's semantics.
 func SetSQL(store Store, t Token) (Token, error) {
 	return edit(store, t.Name, func(stored *Token) {
-		stored.Schema, stored.Semantics, stored.Locking = t.Schema, t.Semantics, t.Locking
+		stored.Schema, stored.Semantics, stored.Locking = t.Schema, "", t.Locking
 	})
 }
 

@@ -27,9 +27,8 @@ func TestHostChecksTheSettingsOfTokens(t *testing.T) {
 		valid bool
 	}{
 		{"no settings", token.Token{Hash: hash}, true},
-		{"SQLite's semantics", token.Token{Hash: hash, Semantics: token.SQLite}, true},
-		{"unknown semantics", token.Token{Hash: hash, Semantics: "mysql"}, false},
-		{"revoked, with unknown semantics", token.Token{Semantics: "mysql"}, true},
+		{"stored with SQLite's semantics", token.Token{Hash: hash, Semantics: "sqlite"}, true},
+		{"revoked, with unknown locking", token.Token{Locking: "tables"}, true},
 		{"row locks", token.Token{Hash: hash, Locking: "rows"}, true},
 		{"unknown locking", token.Token{Hash: hash, Locking: "tables"}, false},
 		{"a sender without a valid key", token.Token{Hash: hash, Sender: "secret"}, false},

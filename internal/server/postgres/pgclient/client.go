@@ -1,4 +1,4 @@
-// Package pgclient has the state of one client of the PostgreSQL port, and the rules that hold in every dialect: rights, transactions, prepared
+// Package pgclient has the state of one client of the PostgreSQL port, and the rules that hold for every statement: rights, transactions, prepared
 // statements, cursors and time limits. Package pgwire speaks the protocol, and a [Dialect] gives statements their meaning.
 //
 // Only [Client.Interrupt] is safe for concurrent use.
@@ -25,8 +25,9 @@ type User struct {
 	May   func(contract, action string) error // returns an error if the user may not call the action
 
 	Schema   string // a contract whose tables and rows the user may change, unless the branch is protected; or empty
-	Released bool   // statements have SQLite's meaning on engine 2, too
 	RowLocks bool   // see [sqlsession.Target.RowLocks]
+
+	Refusal error // if it is not nil, the user gets it after the password was checked, and no session
 }
 
 // Login says who is connected to what.
@@ -57,10 +58,10 @@ type Client struct {
 	Dialect Dialect
 	Log     *slog.Logger
 
-	ExplainCommit func(error) error // see [sqlsession.Target.ExplainCommit]; a dialect may set it
+	ExplainCommit func(error) error // see [sqlsession.Target.ExplainCommit]; the dialect sets it
 
 	Oversized Oversized
-	Isolation repo.Isolation // of the next transaction, if the user has row locks; zero in a dialect that calls all transactions serializable
+	Isolation repo.Isolation // of the next transaction, if the user has row locks
 
 	SQL       sqlsession.Session
 	ReadOnly  bool // READ ONLY is the default
@@ -81,6 +82,9 @@ type Client struct {
 
 // Open admits the user, and finds the revision that a database name stands for.
 func (c *Client) Open(l gateway.Ledger, database string) error {
+	if c.User.Refusal != nil {
+		return c.User.Refusal
+	}
 	client, err := c.Identity()
 	if err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgclient"
+	"github.com/aergo-git/aergo-git/internal/server/postgres/pgsqlite"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -37,17 +38,17 @@ func (s *session) inPlain(schema, name string) bool {
 	})
 }
 
-// withPlain hands the statements on plain databases to their dialect. list and syntax are the results of PostgreSQL's grammar for the script.
+// withPlain hands the statements on plain databases to package pgsqlite. list and syntax are the results of PostgreSQL's grammar for the script.
 func (s *session) withPlain(script string, list []pgclient.Statement, syntax error) (mixed []pgclient.Statement, err error) {
 	if syntax != nil {
-		if list, err = s.plain.Split(script); err != nil || !slices.ContainsFunc(list, s.namesPlain) {
+		if list, err = pgsqlite.Split(s.client, script); err != nil || !slices.ContainsFunc(list, s.namesPlain) {
 			return nil, syntax
 		}
 	}
 	for _, st := range list {
 		same := []pgclient.Statement{st}
 		if s.namesPlain(st) {
-			same, err = s.plain.Split(st.String())
+			same, err = pgsqlite.Split(s.client, st.String())
 		} else if syntax != nil {
 			same, err = s.Split(st.String())
 		}
@@ -62,9 +63,13 @@ func (s *session) withPlain(script string, list []pgclient.Statement, syntax err
 // beforeTable has the words after which a statement names a table or another object of a schema.
 var beforeTable = slicesx.Set(strings.Fields("FROM JOIN INTO UPDATE TABLE INDEX VIEW TRIGGER EXISTS COPY"))
 
+// ofSession has the first words of the statements about the session. Their FROM or TABLE reads no table.
+var ofSession = slicesx.Set(strings.Fields("LOCK FETCH MOVE SET"))
+
 func (s *session) namesPlain(st pgclient.Statement) bool {
 	words := aergosql.PlainText("statement", st.String())
-	if words.Tokens = aergosql.Split(words.Text); words.Has(0, "LOCK") {
+	words.Tokens = aergosql.Split(words.Text)
+	if ofSession[words.Upper(0)] {
 		return false
 	}
 	if outline, _ := sqltype.OutlineOf(words.Text, nil); len(outline.Tables) > 0 {

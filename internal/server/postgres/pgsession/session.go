@@ -1,4 +1,5 @@
-// Package pgsession is the dialect of the PostgreSQL port in which a statement has PostgreSQL 15's meaning, or fails with SQLSTATE 0A000. It needs engine 2.
+// Package pgsession gives a statement at the PostgreSQL port the meaning that it has in PostgreSQL 15, or fails with SQLSTATE 0A000. It hands the
+// statements on plain databases to package pgsqlite.
 //
 // Package pgsql translates queries and writes, pgschema runs DDL, and pgcatalog answers what needs nothing of the ledger. This package finds the names
 // for them, runs their results, and has the statements about the session itself: transactions, settings, cursors, COPY and locks.
@@ -34,7 +35,6 @@ import (
 type session struct {
 	client    *pgclient.Client
 	shared    *Shared
-	plain     pgclient.Dialect // for the statements on plain databases
 	catalog   *pgcatalog.Catalog
 	sequences *pgschema.Sequences
 	locks     *advisory.Holder
@@ -72,9 +72,9 @@ type Shared struct {
 	counters pgschema.Counters
 }
 
-// New returns the dialect for a client. plain gets the statements that name a plain database.
-func New(c *pgclient.Client, plain pgclient.Dialect, shared *Shared) pgclient.Dialect {
-	s := &session{client: c, plain: plain, shared: shared, locks: shared.locks.NewHolder(), settings: pgsetting.New(c.Name)}
+// New returns the dialect for a client.
+func New(c *pgclient.Client, shared *Shared) pgclient.Dialect {
+	s := &session{client: c, shared: shared, locks: shared.locks.NewHolder(), settings: pgsetting.New(c.Name)}
 	s.catalog, s.sequences, s.functions = pgcatalog.New(s), pgschema.NewSequences(s), s.ownFunctions()
 	c.ExplainCommit = s.explainCommit
 	s.applySettings()
@@ -84,7 +84,6 @@ func New(c *pgclient.Client, plain pgclient.Dialect, shared *Shared) pgclient.Di
 func (s *session) Close() {
 	s.Ended(false)
 	s.locks.ReleaseAll()
-	s.plain.Close()
 	_ = s.catalog.Close() // it is in memory
 }
 

@@ -6,7 +6,6 @@ import (
 	"math"
 
 	"github.com/aergo-git/aergo-git/decimal"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgclient"
 )
@@ -21,24 +20,12 @@ func send(cell any, typ *pgvalue.Type) ([]byte, error) {
 	switch {
 	case isText(typ):
 		return textValue(cell), nil
-	case typ.Elem != nil:
-		return sendArray(fmt.Sprint(cell), typ)
 	case typ == pgvalue.Numeric:
 		return sendNumeric(cell)
 	case typ == pgvalue.Float8: // SQLite also has infinities and a negative zero
 		return binary.BigEndian.AppendUint64(nil, math.Float64bits(cell.(float64))), nil
 	}
 	return typ.Plain().Send(cell)
-}
-
-// sendArray writes an array of the catalog, which is a text in the form {1,2} or 1 2.
-func sendArray(text string, typ *pgvalue.Type) ([]byte, error) {
-	cells := slicesx.Map(elements(text), func(x string) any { return x })
-	array, err := pgvalue.ArrayOf(typ.Elem, cells)
-	if err != nil {
-		return nil, err
-	}
-	return typ.Plain().Send(array)
 }
 
 // A binary numeric begins with four fields of two bytes: the number of its digits, their weight, the sign and the scale. Its digits have the base 10000.

@@ -31,8 +31,7 @@ func TestBinaryResultsThatDifferFromPgvalue(t *testing.T) {
 		{pgvalue.Float8, math.Copysign(0, -1), "8000000000000000"},
 		{pgvalue.Numeric, decimal.New(0, 2), "0001 0000 0000 0002 0000"},
 		{pgvalue.Numeric, math.Inf(1), "0000 0000 d000 0000"},
-		{pgvalue.Char, "", ""},
-		{pgvalue.Text.Array, "{NULL}", "00000001 00000000 00000019 00000001 00000001 00000004 4e554c4c"},
+		{pgvalue.Text, "", ""},
 	} {
 		got, err := encode(x.value, column{"x", x.typ}, pgclient.Binary)
 		if err != nil {

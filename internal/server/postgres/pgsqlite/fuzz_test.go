@@ -4,7 +4,7 @@ import "testing"
 
 // FuzzParameter reads any bytes as a value of any type.
 func FuzzParameter(f *testing.F) {
-	for _, typ := range listedTypes {
+	for typ := range ledgerTypes {
 		f.Add([]byte{1}, typ.OID, int16(1))
 		f.Add([]byte(`\x0`), typ.OID, int16(0))
 	}

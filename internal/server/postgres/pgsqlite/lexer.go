@@ -209,62 +209,6 @@ func (w wordList) verb() string {
 	})
 }
 
-// expression returns the expression that has this alias in a SELECT. Without such an alias it returns the tokens of the name,
-// because SQLite names a column after its expression.
-func (w wordList) expression(as string) wordList {
-	for i := 2; i < len(w); i++ {
-		if w.upper(i-1) != "AS" || w[i].name() != as {
-			continue
-		}
-		from := i - 1
-		for depth := 0; from > 0; from-- {
-			if w.op(from-1, ")") || w.op(from-1, "]") {
-				depth++
-			} else if w.op(from-1, "(") || w.op(from-1, "[") {
-				depth--
-			}
-			if depth < 0 || depth == 0 && (w.op(from-1, ",") || w.upper(from-1) == "SELECT" || w.upper(from-1) == "DISTINCT") {
-				break
-			}
-		}
-		return w[from : i-1]
-	}
-	return words(as)
-}
-
-// boolFunctions are the functions of the catalog that give true or false.
-var boolFunctions = lazyregexp.New(`^(bool_and|bool_or|every|has_\w+_privilege|pg_has_role|pg_(cancel|terminate)_backend|pg_is_\w+|pg_\w+_is_\w+)$`)
-
-// decl returns the declared type of an expression if its form shows one: BOOL, TEXTS for an array, or "".
-func (w wordList) decl() string {
-	depth := 0
-	switch w.upper(0) {
-	case "ARRAY", "ARRAY_AGG":
-		return "TEXTS"
-	case "SELECT", "WITH":
-		return ""
-	}
-	for i, x := range w {
-		switch {
-		case w.op(i, "("), x.is("CASE"):
-			depth++
-		case w.op(i, ")"), x.is("END"):
-			depth--
-		case depth == 1 && w[0].is("CASE") && (w.upper(i-1) == "THEN" || w.upper(i-1) == "ELSE") && (x.is("TRUE") || x.is("FALSE")):
-			return "BOOL"
-		case depth > 0:
-		case x.kind == mark && (slices.Contains([]string{"=", "<", ">", "<=", ">=", "<>", "!="}, x.text) || strings.Contains(x.text, "~")),
-			slices.Contains([]string{"IS", "IN", "NOT", "AND", "OR", "LIKE", "ILIKE", "EXISTS", "BETWEEN", "TRUE", "FALSE"}, w.upper(i)),
-			w.op(i+1, "(") && boolFunctions().MatchString(x.name()):
-			return "BOOL"
-		}
-	}
-	if len(w) > 2 && w.op(0, "(") && w.close(0) == len(w)-1 {
-		return w[1 : len(w)-1].decl()
-	}
-	return ""
-}
-
 // maxRewriting is how many words may be moved to rewrite a statement. Each replacement moves all words after it.
 const maxRewriting = 20_000_000
 
@@ -312,29 +256,6 @@ func (w wordList) close(i int) int {
 		}
 	}
 	return i
-}
-
-// operand returns the start of the operand that ends before i: a value, a dotted name, a call, or an expression in parentheses.
-func (w wordList) operand(i int) int {
-	i--
-	if w.op(i, ")") {
-		for depth := 0; i > 0; i-- {
-			if w.op(i, ")") {
-				depth++
-			} else if w.op(i, "(") {
-				if depth--; depth == 0 {
-					break
-				}
-			}
-		}
-		if i > 0 && (w[i-1].kind == name && w.names(i-1) || w[i-1].kind == quoted) {
-			i--
-		}
-	}
-	for i >= 2 && w.op(i-1, ".") {
-		i -= 2
-	}
-	return max(i, 0)
 }
 
 // keyword has the words that an operand follows. Before a parenthesis they are not the name of a function.
@@ -453,29 +374,5 @@ func members(array string) string {
 	return strings.Join(list, ", ")
 }
 
-// arrays writes the quotes in an array as those of CSV.
-var arrays = strings.NewReplacer(`\"`, `""`, `\\`, `\`)
-
 // globs writes a pattern of LIKE as one of GLOB.
 var globs = strings.NewReplacer(`\%`, "%", `\_`, "_", `\\`, `\`, "%", "*", "_", "?", "*", "[*]", "?", "[?]", "[", "[[]")
-
-// These words mark a query about the catalog or the server: reserved words, functions and tables.
-var (
-	aboutServer    = lazyregexp.New(`^(current_schema|current_user|session_user|current_catalog)$`)
-	catalogCalls   = lazyregexp.New(`^(pg_\w+|current_schemas|version|current_database|current_setting|format_type|has_\w+_privilege|set_config)$`)
-	catalogSchemas = lazyregexp.New(`^(pg_catalog|information_schema)$`)
-)
-
-func (w wordList) isCatalogQuery() bool {
-	for i, x := range w {
-		if x.kind != name && x.kind != quoted {
-			continue
-		}
-		switch n := x.name(); {
-		case x.kind == name && !w.op(i-1, ".") && aboutServer().MatchString(n), w.op(i+1, "(") && catalogCalls().MatchString(n), w.op(i+1, ".") && catalogSchemas().MatchString(n),
-			(w.upper(i-1) == "FROM" || w.upper(i-1) == "JOIN") && strings.HasPrefix(n, "pg_"), w.op(i-1, "::") && strings.HasPrefix(n, "reg"):
-			return true
-		}
-	}
-	return false
-}

@@ -3,7 +3,6 @@ package pgsqlite
 import (
 	"bytes"
 	"cmp"
-	"encoding/csv"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -16,19 +15,11 @@ import (
 
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/pgvalue"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgclient"
 )
-
-// declared are the types of columns of contracts, and of those of the catalog.
-var declared = map[string]*pgvalue.Type{
-	"INTEGER": pgvalue.Int8, "INT": pgvalue.Int8, "TEXT": pgvalue.Text, "BLOB": pgvalue.Bytea, "REAL": pgvalue.Float8,
-	"BOOL": pgvalue.Bool, "OID": pgvalue.OID, "NAME": pgvalue.Name, "SMALLINT": pgvalue.Int2, "CHAR": pgvalue.Char, "INT4": pgvalue.Int4,
-	"INT2ARRAY": pgvalue.Int2.Array, "TEXTS": pgvalue.Text.Array, "BOOLS": pgvalue.Bool.Array, "INT2VECTOR": pgvalue.Int2Vector,
-}
 
 // inferred are the types that stand for those of package sqltype.
 var inferred = map[sqltype.Type]*pgvalue.Type{
@@ -50,7 +41,7 @@ var ledgerTypes = map[*pgvalue.Type]sqltype.Type{
 	pgvalue.UUID: sqltype.UUID, pgvalue.JSON: sqltype.JSON, pgvalue.JSONB: sqltype.JSONB,
 }
 
-// parameterType returns the type under which a statement sees a parameter. Only the catalog takes types that a ledger lacks, such as arrays.
+// parameterType returns the type under which a statement sees a parameter.
 func parameterType(oid uint32) sqltype.Type {
 	return cmp.Or(ledgerTypes[pgvalue.WithOID(oid)], sqltype.Text)
 }
@@ -109,14 +100,11 @@ func exactCell(v any, typ *pgvalue.Type) (cell any, fits bool) {
 	switch typ {
 	case pgvalue.Bool:
 		return parseBool(string(textValue(v)))
-	case pgvalue.Bool.Array: // SQLite has 0 and 1
-		return array(slicesx.Map(elements(fmt.Sprint(v)), func(x string) bool { return x == "1" })), true
 	case pgvalue.Bytea:
 		_, isBlob := v.([]byte)
 		return v, isBlob
-	case pgvalue.Int8, pgvalue.Int4, pgvalue.Int2, pgvalue.OID:
-		n, whole := exactInteger(v)
-		return n, whole && inRange(n, typ)
+	case pgvalue.Int8:
+		return exactInteger(v)
 	case pgvalue.Float8:
 		return exactFloat(v)
 	}
@@ -130,7 +118,7 @@ func exactInteger(v any) (int64, bool) {
 		return x, true
 	case float64:
 		return sqltype.Whole(x)
-	case string: // SQLite stores some numbers of the catalog as text
+	case string: // SQLite lets any column hold a text
 		n, err := strconv.ParseInt(x, 10, 64)
 		return n, err == nil
 	}
@@ -173,34 +161,6 @@ func textValue(v any) []byte {
 		return hex.AppendEncode([]byte(`\x`), x)
 	}
 	return []byte(fmt.Sprint(v))
-}
-
-// elements cuts an array.
-func elements(text string) []string {
-	in, braces := strings.CutPrefix(text, "{")
-	if !braces {
-		return strings.Fields(text)
-	}
-	r := csv.NewReader(strings.NewReader(arrays.Replace(strings.TrimSuffix(in, "}"))))
-	r.LazyQuotes, r.TrimLeadingSpace = true, true
-	list, _ := r.Read()
-	return list
-}
-
-// array writes an array as PostgreSQL does.
-func array[T any](list []T) string {
-	return "{" + strings.Join(slicesx.Map(list, func(x T) string { return item(x) }), ",") + "}"
-}
-
-func item(v any) string {
-	if v == nil {
-		return "NULL"
-	}
-	x := string(textValue(v))
-	if x != "" && !strings.ContainsAny(x, "{},\"\\ \t\r\n") {
-		return x
-	}
-	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(x) + `"`
 }
 
 // argument is the value of a parameter, with the type that the statement was prepared for.

@@ -92,11 +92,9 @@ func joined(row [][]byte) (b []byte) {
 // TestQuestions asks a ledger for what Grafana, Metabase, DBeaver, pgAdmin, Power BI and SQLAlchemy 2 need when they connect and show its tables.
 func TestQuestions(t *testing.T) {
 	tier.Slow(t)
-	for _, engine := range []uint64{1, 2} {
-		c := openOn(t, engine).user("excel", "market")
-		answered(t, c)
-		namesWhatIsMissing(t, c)
-	}
+	c := open(t).user("excel", "market")
+	answered(t, c)
+	namesWhatIsMissing(t, c)
 }
 
 func namesWhatIsMissing(t *testing.T, c *pgx.Conn) {
@@ -153,9 +151,8 @@ CREATE PROCEDURE shop.sell(sku TEXT, n BIGINT) LANGUAGE sql AS ''`); err != nil 
 	}
 	answered(t, c)
 
-	// psql describes the tables of both alike. Engine 1 has other names for CHECKs, and no word IN before a parameter.
-	released := strings.NewReplacer("item_price_check", "item_check1", "IN sku text, IN n", "sku text, n")
-	ledgers := map[*market]*strings.Replacer{openOn(t, 1): released, openOn(t, 2): strings.NewReplacer()}
+	// psql describes the tables of both alike.
+	ledger := open(t)
 	for _, command := range []string{`\d shop.item`, `\d+ shop.item`, `\d shop.sale`, `\d db.note`, `\d shop.cheap`, `\d shop.sale_by_sku`, `\dt shop.*`, `\di shop.*`, `\dv shop.*`, `\df shop.sell`, `\dn shop`} {
 		psql := func(to string) string {
 			out, err := exec.Command("psql", "-XA", "-c", command, to).CombinedOutput()
@@ -164,10 +161,9 @@ CREATE PROCEDURE shop.sell(sku TEXT, n BIGINT) LANGUAGE sql AS ''`); err != nil 
 			}
 			return string(out)
 		}
-		for ledger, ours := range ledgers {
-			if got, want := psql("postgres://excel:open%20sesame@"+ledger.address+"/market"), ours.Replace(psql("host="+dir+" user=ledger dbname=market")); got != want {
-				t.Errorf("%s:\n%s\nwant:\n%s", command, got, want)
-			}
+		got, want := psql("postgres://excel:open%20sesame@"+ledger.address+"/market"), psql("host="+dir+" user=ledger dbname=market")
+		if got != want {
+			t.Errorf("%s:\n%s\nwant:\n%s", command, got, want)
 		}
 	}
 }
@@ -190,7 +186,7 @@ func answered(t *testing.T, c *pgx.Conn) {
 	}
 }
 
-// TestIndexOnAnExpression asks for what psql's \d shows of an index, under both semantics.
+// TestIndexOnAnExpression asks for what psql's \d shows of an index.
 func TestIndexOnAnExpression(t *testing.T) {
 	m := open(t)
 	postgres := m.app()
@@ -198,13 +194,10 @@ func TestIndexOnAnExpression(t *testing.T) {
 	m.is(last(postgres, `CREATE INDEX "by id" ON "a person" (id)`), "CREATE INDEX")
 	m.is(last(postgres, `CREATE INDEX "by email" ON "a person" (lower(email), id)`), "CREATE INDEX")
 	m.exec("", "CREATE INDEX dear ON shop.item ((price * 2))")
-	m.released.Store(true)
-	sqlite := m.app()
 
 	const keys = `SELECT pg_get_indexdef(indexrelid, 0, true), pg_get_indexdef(indexrelid, 1, true), attname
 		FROM pg_index JOIN pg_attribute ON attrelid = indexrelid AND attnum = 1 WHERE indkey[0] = 0 ORDER BY attname`
 	const dear = "CREATE INDEX dear ON shop.item USING btree ((price * 2)) (price * 2) expr "
 	const lowered = " USING btree (lower(email), id) lower(email) lower"
 	m.is(last(postgres, keys), dear+`CREATE INDEX "by email" ON "a person"`+lowered)
-	m.is(last(sqlite, keys), dear+"CREATE INDEX by_email ON public.a_person"+lowered)
 }

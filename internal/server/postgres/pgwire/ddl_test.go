@@ -135,7 +135,7 @@ func TestConcurrentSequences(t *testing.T) {
 
 // TestSequencesNeedTheRightToWrite: excel may write the branch, and has no role in the contract.
 func TestSequencesNeedTheRightToWrite(t *testing.T) {
-	m := openOn(t, 2)
+	m := open(t)
 	succeeds(m.Deploy(ctx, keyOf("alice"), "", "till", "DIALECT 2; CREATE TABLE bill (id SERIAL PRIMARY KEY);"))
 	for _, user := range []string{"excel", "view"} {
 		c := m.user(user, "main").PgConn()

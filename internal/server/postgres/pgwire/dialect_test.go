@@ -28,27 +28,26 @@ func last(c *pgx.Conn, messages ...string) (got string) {
 	return got
 }
 
-// TestTextsMeanTheSame holds that a statement means what it means to PostgreSQL, or is refused.
+// TestTextsMeanTheSame holds that a statement on a plain database means what it means to PostgreSQL, or is refused.
 func TestTextsMeanTheSame(t *testing.T) {
-	m := openReleased(t)
-	m.exec("", "INSERT INTO note VALUES (1, 'a_b'), (2, 'axb'), (3, ''), (4, 'NULL'), (5, 'it'''), (6, '6'), (7, 'a, \"b\"')")
-	c := m.user("excel", "market")
-	const ids = "SELECT id FROM note WHERE "
+	m, c := openPlain(t, "CREATE TABLE memo (id INTEGER PRIMARY KEY, text TEXT)",
+		"INSERT INTO memo VALUES (1, 'a_b'), (2, 'axb'), (3, ''), (4, 'NULL'), (5, 'it'''), (6, '6'), (7, 'a, \"b\"')")
+	const ids = "SELECT id FROM memo WHERE "
 	for sql, want := range map[string]string{
-		"SELECT 1e3, 1.5e-3, 0x1e+1, 1_000":   "1000 0.0015 31 1000",
-		"SELECT 1x":                           "42601",
-		"SELECT x'00ff'":                      `\x00ff`,
-		`SELECT E'\x41\u00e9\101\x27\'''\\n'`: `AéA'''\n`,
-		`SELECT E'\ud83d\ude00'`:              "42601",
-		"SELECT 1 /* a /* b */ + 1 -- */":     "1",
-		"SELECT 'a'\n'b'":                     "42601",
-		"(SELECT 1) UNION (SELECT 2)":         "42601",
+		"SELECT 1e3, 1.5e-3, 0x1e+1, 1_000 FROM one":   "1000 0.0015 31 1000",
+		"SELECT 1x FROM one":                           "42601",
+		"SELECT x'00ff' FROM one":                      `\x00ff`,
+		`SELECT E'\x41\u00e9\101\x27\'''\\n' FROM one`: `AéA'''\n`,
+		`SELECT E'\ud83d\ude00' FROM one`:              "42601",
+		"SELECT 1 /* a /* b */ + 1 -- */ FROM one":     "1",
+		"SELECT 'a'\n'b' FROM one":                     "42601",
+		"(SELECT 1) UNION (SELECT 2 FROM one)":         "42601",
 		ids + `text LIKE 'a' || CASE WHEN id > 0 THEN CASE 1 WHEN 1 THEN '\_b' END END`: "1",
 		ids + `text LIKE 'a\_b'`:                                         "1",
 		ids + `text ~~* 'A\_B'`:                                          "1",
 		ids + `text ILIKE lower('A\_') || '%'::text OR id=6`:             "1 6",
 		ids + `text LIKE 'a!_b' ESCAPE '!'`:                              "1",
-		ids + `'a_b' LIKE note.text AND id < 3`:                          "1",
+		ids + `'a_b' LIKE memo.text AND id < 3`:                          "1",
 		ids + `like('a_b', text)`:                                        "1 2",
 		ids + `NOT like('a!_b', text, '!') AND id < 3`:                   "2",
 		ids + `text NOT LIKE ('a\_b') AND id < 3`:                        "2",
@@ -56,15 +55,15 @@ func TestTextsMeanTheSame(t *testing.T) {
 		ids + `text ILIKE ('A\_B')::text`:                                "1",
 		ids + `text GLOB ('ax*')::text`:                                  "2",
 		ids + `id BETWEEN (1)::int AND 2 LIMIT (1)::int OFFSET (1)::int`: "2",
-		"SELECT like('a%', 'ab')::text, glob('a*', 'ab')::text, replace('a', 'a', '1')::int, if(1, 2, 3)::text":                  "1 1 1 2",
-		"SELECT DISTINCT (1)::text, CASE (1)::text WHEN '1' THEN like('a', 'a') END, 1 IS (1)::int, 1 IS DISTINCT FROM (1)::int": "1 t t f",
-		"SELECT t.like FROM (SELECT 1 AS like) t":    "1",
-		"SELECT left('ab', 1)":                       "42601", // SQLite has no such function
-		ids + "text = ANY ('{}')":                    "SELECT 0",
-		ids + "text = ANY ('{NULL}')":                "SELECT 0",
-		ids + `text = ANY ('{"NULL", axb,06,it''}')`: "2 4 5",
-		ids + `text = ANY ('{"a, \"b\"",""}')`:       "3 7",
-		ids + "id + 0 = ANY ('{1,2}'::bigint[])":     "1 2",
+		"SELECT like('a%', 'ab')::text, glob('a*', 'ab')::text, replace('a', 'a', '1')::int, if(1, 2, 3)::text FROM one":                  "1 1 1 2",
+		"SELECT DISTINCT (1)::text, CASE (1)::text WHEN '1' THEN like('a', 'a') END, 1 IS (1)::int, 1 IS DISTINCT FROM (1)::int FROM one": "1 t t f",
+		"SELECT t.like FROM (SELECT 1 AS like) t, one": "1",
+		"SELECT left('ab', 1) FROM one":                "42601", // SQLite has no such function
+		ids + "text = ANY ('{}')":                      "SELECT 0",
+		ids + "text = ANY ('{NULL}')":                  "SELECT 0",
+		ids + `text = ANY ('{"NULL", axb,06,it''}')`:   "2 4 5",
+		ids + `text = ANY ('{"a, \"b\"",""}')`:         "3 7",
+		ids + "id + 0 = ANY ('{1,2}'::bigint[])":       "1 2",
 	} {
 		if got := last(c, sql); got != want {
 			t.Errorf("%s: got %q, want %q", sql, got, want)
@@ -74,7 +73,7 @@ func TestTextsMeanTheSame(t *testing.T) {
 		typ        uint32
 		text, want string
 	}{{16, "TRUE", "t"}, {16, "yes", "t"}, {16, "FALSE", "f"}, {16, "maybe", "22P02"}, {17, `\001`, "22P02"}} {
-		res := c.PgConn().ExecParams(ctx, "SELECT $1", [][]byte{[]byte(p.text)}, []uint32{p.typ}, nil, nil).Read()
+		res := c.PgConn().ExecParams(ctx, "SELECT $1 FROM one", [][]byte{[]byte(p.text)}, []uint32{p.typ}, nil, nil).Read()
 		if res.Err != nil {
 			m.is(state(res.Err), p.want)
 		} else {
@@ -85,7 +84,7 @@ func TestTextsMeanTheSame(t *testing.T) {
 
 // TestNoClauseIsIgnored holds that no write stays which the client has rolled back, or has forbidden itself.
 func TestNoClauseIsIgnored(t *testing.T) {
-	m := openReleased(t)
+	m := open(t)
 	c := m.user("excel", "market")
 	const write, count = "INSERT INTO sale SELECT count(*), 'tea' FROM sale", "SELECT count(*) FROM sale"
 	m.is(last(c, "BEGIN", "COMMIT AND CHAIN", write, "ROLLBACK", count), "0")
@@ -103,7 +102,7 @@ func TestNoClauseIsIgnored(t *testing.T) {
 	m.is(last(c, "BEGIN READ WRITE", write, "COMMIT", count), "2")
 	m.is(last(c, "DISCARD ALL", write), "INSERT 0 1")
 	for setting, want := range map[string]string{
-		"search_path=db": "0A000", "options=-c%20role%3Dadmin": "0A000", "options=-S%201": "42601", "options=--application-name%3Da%5C%20b&client_encoding=SQL_ASCII": "",
+		"options=-c%20role%3Dadmin": "0A000", "options=-S%201": "42601", "options=--application-name%3Da%5C%20b&client_encoding=SQL_ASCII": "",
 	} {
 		c, err := pgx.Connect(ctx, "postgres://excel:open%20sesame@"+m.address+"/market?sslmode=disable&"+setting)
 		if err == nil {

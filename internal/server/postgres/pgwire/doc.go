@@ -5,8 +5,8 @@
 // contract. A client logs in with a token: its name is the user, its secret the password. Writes are signed with the token's
 // key.
 //
-// This package has the messages. On engine 2, package pgsession gives statements PostgreSQL's meaning. On engine 1, and for a [User] that selects it,
-// package pgsqlite gives them SQLite's. Package pgclient has what the two share.
+// This package has the messages. Package pgsession gives statements PostgreSQL's meaning, and package pgsqlite gives SQLite's to those on
+// plain databases. Package pgclient has what the two share.
 //
 // # Invariants
 //

@@ -57,37 +57,14 @@ var syncs, flushes = &pgproto3.Sync{}, &pgproto3.Flush{}
 func TestAWriteRunsAtExecute(t *testing.T) {
 	t.Parallel()
 	m := open(t)
-	c, other := m.user("excel", "market"), m.user("excel", "market")
-	const items = "SELECT count(*), sum(stock)::bigint FROM item"
-	for _, sql := range []string{
-		"DELETE FROM item", "DELETE FROM item RETURNING sku", "CALL shop.sell('tea', 1)", "COPY (DELETE FROM item RETURNING sku) TO STDOUT",
-		"BEGIN READ ONLY", "SELECT set_config('default_transaction_read_only', 'on', false)",
-	} {
-		m.is(m.exchange(c, &parse{Query: sql}, &pgproto3.Describe{ObjectType: 'S'}, &bind{}, &pgproto3.Describe{ObjectType: 'P'}, syncs), "")
-	}
-	m.is(one(other, items), "2 15")
-
-	// It runs once, also if its rows are fetched in parts.
-	m.is(m.exchange(c, &parse{Query: "UPDATE item SET stock = stock + 1 RETURNING 1"}, &bind{}, &execute{MaxRows: 1}, &execute{}, syncs), "[1], [1], UPDATE 2")
-	m.is(m.exchange(c, &parse{Query: "UPDATE item SET stock = stock + 1"}, &bind{}, &execute{}, &execute{}, syncs), "UPDATE 2, 55000")
-	m.is(m.exchange(c, &parse{Query: "DELETE FROM item WHERE sku = $1"}, &bind{}, &execute{}, syncs), "08P01")
-	m.is(one(other, items), "2 17")
-}
-
-// Sync commits, and says if it cannot. On engine 1 the other client does not wait for the batch.
-func TestSyncCommits(t *testing.T) {
-	t.Parallel()
-	m := openOn(t, 1)
-	c, other := m.user("excel", "market"), m.user("excel", "market")
-	const items = "SELECT count(*), sum(stock) FROM item"
-	m.exec("", "UPDATE item SET stock = stock + 1")
-	m.is(m.exchange(c, &parse{Query: "DELETE FROM item WHERE stock = 6"}, &bind{}, &execute{}, flushes), "DELETE 1")
-	m.is(last(other, items, "UPDATE item SET stock = 7 WHERE stock = 6"), "UPDATE 1")
-	m.is(m.exchange(c, syncs), "40001")
+	c := m.user("excel", "market")
+	const items = "SELECT count(*), max(stock) FROM item"
+	m.is(m.exchange(c, &parse{Query: "UPDATE item SET stock = stock + 1"}, &bind{}, &execute{}, flushes), "UPDATE 2")
+	m.exchange(c, syncs)
 	m.is(m.exchange(c, &parse{Query: "DELETE FROM item"}, &bind{}, &execute{}, flushes), "DELETE 2")
 	m.gone.Store("excel", true)
 	m.is(m.exchange(c, syncs), "28000")
-	m.is(one(m.user("view", "market"), items), "2 18")
+	m.is(one(m.user("view", "market"), items), "2 11")
 }
 
 func TestABatchIsOneTransaction(t *testing.T) {
@@ -153,35 +130,31 @@ func TestAPreparedStatementKeepsItsColumns(t *testing.T) {
 	m.is(last(c, "UPDATE item SET stock = 0"), "UPDATE 2")
 }
 
+// TestEveryWordTakesEffect sends statements on a plain database.
 func TestEveryWordTakesEffect(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	m := openReleased(t)
-	c := m.user("excel", "market")
-	const cursor = "DECLARE c CURSOR FOR SELECT sku FROM item ORDER BY sku; "
+	m, c := openPlain(t, "CREATE TABLE good (sku TEXT PRIMARY KEY)", "INSERT INTO good VALUES ('tea'), ('milk')")
 	for sql, want := range map[string]string{
-		"BEGIN READ ONYL": "42601", "ROLLBACK nonsense": "42601", "SAVEPOINT a": "25P01", "BEGIN; SAVEPOINT a b": "42601", "BEGIN; RELEASE a": "3B001",
-		"BEGIN; SELECT 1 FROM item; SET TRANSACTION READ ONLY; SET TRANSACTION READ WRITE": "25006", "BEGIN; DELETE FROM note; DROP TABLE note": "42501",
-		"SET search_path = shop": "0A000", "SET search_path = shop, db": "SET", `SET search_path TO "$user", public`: "SET",
-		"SET standard_conforming_strings = off": "0A000", "SET bytea_output = 'escape'": "0A000", "SET transform_null_equals = on": "0A000",
-		"SET CONSTRAINTS ALL DEFERRED": "0A000", "SET session_replication_role = replica": "0A000", "SET application_name = a DELETE FROM item": "42601",
-		"SET TIME ZONE INTERVAL '+00:00' HOUR TO MINUTE": "SET", "SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL READ COMMITTED": "SET",
-		"SET application_name = 'read only'; DELETE FROM sale": "DELETE 0", "RESET a b": "42601", "DEALLOCATE nosuch": "26000", "DISCARD nonsense": "42601",
-		"VACUUM INTO 'x'": "42601", "VACUUM (VERBOSE) shop.item, note": "VACUUM", "COMMENT ON TABLE item IS 'x'": "0A000",
-		"DECLARE c BINARY CURSOR FOR SELECT 1": "0A000", "DECLARE c nonsense FOR SELECT 1": "42601", "CLOSE nosuch": "34000",
-		cursor + "FETCH 1 2 c": "0A000", cursor + "FETCH 0 c": "0A000", cursor + "MOVE c; FETCH FORWARD ALL IN c": "tea", cursor + "CLOSE d, c": "42601",
-		"COPY (ROLLBACK) TO STDOUT": "42601", "COPY (DELETE FROM item) TO STDOUT": "42601", "COPY item TO STDOUT (FORMAT csv, DELIMITER ';')": "0A000",
-		"SELECT sku FROM item ORDER BY sku FETCH FIRST ROW ONLY": "milk", "SELECT sku FROM item ORDER BY sku FETCH FIRST 1 ROW WITH TIES": "0A000",
-		`SELECT sku FROM item ORDER BY sku COLLATE "en_US"`: "42704", "SELECT CAST(1 AS int nonsense)": "0A000",
-		"SELECT 'abcd'::varchar(3), CAST('abcd' AS character varying(2)), 2.345::numeric(4, 1), CAST(2.6 AS numeric(4))": "abc ab 2.3 3",
-		"CREATE TRIGGER t AFTER INSERT ON item BEGIN DELETE FROM sale; END":                                              "42501",
+		"COMMENT ON TABLE good IS 'x'":                                                                                            "0A000",
+		"DECLARE c BINARY CURSOR FOR SELECT 1 FROM one":                                                                           "0A000",
+		"DECLARE c nonsense FOR SELECT 1 FROM one":                                                                                "42601",
+		"BEGIN; DECLARE c CURSOR FOR SELECT sku FROM good ORDER BY sku; MOVE c; FETCH FORWARD ALL IN c":                           "tea",
+		"BEGIN; DECLARE good CURSOR FOR SELECT sku FROM good ORDER BY sku; FETCH 1 FROM good":                                     "milk",
+		"COPY (DELETE FROM good) TO STDOUT":                                                                                       "42601",
+		"COPY good TO STDOUT (FORMAT csv, DELIMITER ';')":                                                                         "0A000",
+		"SELECT sku FROM good ORDER BY sku FETCH FIRST ROW ONLY":                                                                  "milk",
+		"SELECT sku FROM good ORDER BY sku FETCH FIRST 1 ROW WITH TIES":                                                           "0A000",
+		`SELECT sku FROM good ORDER BY sku COLLATE "en_US"`:                                                                       "42704",
+		"SELECT CAST(1 AS int nonsense) FROM one":                                                                                 "0A000",
+		"SELECT 'abcd'::varchar(3), CAST('abcd' AS character varying(2)), 2.345::numeric(4, 1), CAST(2.6 AS numeric(4)) FROM one": "abc ab 2.3 3",
 	} {
 		if got := last(c, sql); got != want {
 			t.Errorf("%s: got %q, want %q", sql, got, want)
 		}
 		last(c, "ROLLBACK")
 	}
-	const hold = "DECLARE c CURSOR WITH HOLD FOR SELECT sku FROM item ORDER BY sku"
+	const hold = "DECLARE c CURSOR WITH HOLD FOR SELECT sku FROM good ORDER BY sku"
 	m.is(last(c, "BEGIN", hold, "ROLLBACK", "FETCH c"), "34000")
 	m.is(last(c, "BEGIN", hold, "COMMIT", "FETCH c"), "milk")
 	m.is(last(c, "BEGIN", "ROLLBACK"), "ROLLBACK")

@@ -3,6 +3,7 @@ package pgwire
 import (
 	"context"
 	"crypto/ed25519"
+	"database/sql"
 	"io"
 	"log/slog"
 	"net"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqldriver"
 )
 
 // FuzzStatement has a client send anything as a statement: at once, and prepared. No answer is a panic, and none takes
@@ -35,8 +37,8 @@ func FuzzStatement(f *testing.F) {
 		"BEGIN; ALTER TABLE t ADD c serial UNIQUE, ALTER b TYPE inet USING b::inet; CREATE VIEW v AS TABLE t; CREATE INDEX ON t (abs(a))",
 		"CALL x(", "CALL x()", "SELECT (f(x)). FROM pg_class", "SELECT ('{1,2}'::text)[2:1], ('{1}')[9:], ('')[0:-5] FROM pg_class",
 	} {
-		f.Add(sql, false)
-		f.Add(sql, true)
+		f.Add(sql)
+		f.Add(strings.Replace(sql, "SELECT ", "SELECT (SELECT a FROM store.p), ", 1))
 	}
 	key := ed25519.NewKeyFromSeed(make([]byte, 32))
 	r, err := repo.InMemory(key, repo.Options{})
@@ -46,13 +48,18 @@ func FuzzStatement(f *testing.F) {
 	if _, err := r.Exec(f.Context(), key, "", "CREATE TABLE t (a INT PRIMARY KEY, b TEXT)"); err != nil {
 		f.Fatal(err)
 	}
+	plain := sql.OpenDB(sqldriver.Connector(r, sqldriver.Options{Key: key, Database: "store"}))
+	defer plain.Close()
+	if _, err := plain.Exec("CREATE TABLE p (a)"); err != nil {
+		f.Fatal(err)
+	}
 	s := New(Options{Gateway: gateway.New(gateway.Options{}), Ledger: gateway.Ledger{Repository: r, Producer: key}, Name: "ledger", Log: slog.New(slog.DiscardHandler)})
-	f.Fuzz(func(t *testing.T, sql string, released bool) {
+	f.Fuzz(func(t *testing.T, sql string) {
 		conn, other := net.Pipe()
 		defer func() { _, _ = conn.Close(), other.Close() }()
 		go func() { _, _ = io.Copy(io.Discard, other) }()
 		c := s.newSession(conn)
-		c.User = User{Key: key, May: func(string, string) error { return nil }, Released: released, Schema: "db"}
+		c.User = User{Key: key, May: func(string, string) error { return nil }, Schema: "db"}
 		if err := c.open(s.Ledger, "ledger"); err != nil {
 			t.Fatal(err)
 		}

@@ -21,11 +21,7 @@ import (
 
 // TestFence has a reader of main try to learn of the branch secret, and to leave the catalog.
 func TestFence(t *testing.T) {
-	t.Run("postgresql", func(t *testing.T) { testFence(t, open(t)) })
-	t.Run("sqlite", func(t *testing.T) { testFence(t, openReleased(t)) })
-}
-
-func testFence(t *testing.T, m *market) {
+	m := open(t)
 	m.exec("secret", "INSERT INTO item (sku, price) VALUES ('hidden gold', 1)")
 	head, err := m.Ledger().Resolve("secret")
 	if err != nil {
@@ -58,19 +54,14 @@ func testFence(t *testing.T, m *market) {
 	m.is(one(m.user("excel", "market"), "SELECT count(*), sum(price)::bigint FROM item"), "2 490")
 }
 
-// TestCatalogHasLimits asks the catalog for more than it may give.
-func TestCatalogHasLimits(t *testing.T) {
+// TestRewritingHasLimits sends statements on a plain database that would take too long to rewrite for SQLite.
+func TestRewritingHasLimits(t *testing.T) {
 	tier.Slow(t)
-	m := openReleased(t)
-	c := m.user("view", "market")
-	m.is(one(c, "SELECT length(randomblob(1000000000)) FROM pg_class"), "0A000")
-	m.is(one(c, "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) SELECT i, hex(zeroblob(1000)) FROM pg_class, n"), "54000")
-	interrupt(t, c, "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) SELECT count(*) FROM pg_class, n")
+	m, c := openPlain(t)
 	var before, after runtime.MemStats // each rewriting copies the words, so bytes measure the work on any machine
 	runtime.ReadMemStats(&before)
-	m.is(one(c, "SELECT 1"+strings.Repeat(" LIKE 1", 10_000)), "54001")
-	m.is(one(c, "SELECT 1"+strings.Repeat("::int", 100_000)), "54001")
-	m.is(one(c, "SELECT "+strings.Repeat("relname[1], ", 50_000)+"1 FROM pg_class"), "54001")
+	m.is(one(c, "SELECT 1"+strings.Repeat(" LIKE 1", 10_000)+" FROM one"), "54001")
+	m.is(one(c, "SELECT 1"+strings.Repeat("::int", 100_000)+" FROM one"), "54001")
 	if runtime.ReadMemStats(&after); after.TotalAlloc-before.TotalAlloc > 4<<30 {
 		t.Errorf("rewriting has copied %d MB", (after.TotalAlloc-before.TotalAlloc)>>20)
 	}
@@ -178,32 +169,31 @@ func TestTransactionsKeepTheirWord(t *testing.T) {
 	m.is(one(c, stock), "8")
 }
 
-// TestValues holds that a value arrives as what it is.
+// TestValues holds that a value of a plain database arrives as what it is.
 func TestValues(t *testing.T) {
-	m := openReleased(t)
-	m.exec("", "CREATE TABLE db.release (version INTEGER PRIMARY KEY, data BLOB)")
-	c := m.user("excel", "market")
-	m.is(one(c, "SELECT version FROM db.release"), "")
-	m.is(one(c, `UPDATE item SET photo = '\x00ff' WHERE sku = 'tea' RETURNING photo`), "[0 255]")
-	m.is(one(c, `UPDATE item SET photo = '\x01ff'::bytea WHERE sku = 'tea' RETURNING photo`), "[1 255]")
-	m.is(one(c, "SELECT sku FROM item WHERE price * 2 = $1", 800), "tea")
-	m.is(one(c, "SELECT x + 1 AS y FROM (SELECT NULL AS x UNION ALL SELECT 1)"), "<nil> 2")
-	m.is(one(c, "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 200) SELECT CASE WHEN i < 200 THEN 0 ELSE 0.5 END AS x FROM n"), strings.Repeat("0 ", 199)+"0.5")
-	m.is(one(c, "SELECT '2026-01-01'::date"), "2026-01-01 00:00:00 +0000 UTC")
-	m.is(one(c, "SELECT CAST('2026-01-01' AS date)"), "2026-01-01 00:00:00 +0000 UTC")
-	m.is(one(c, "SELECT current_timestamp > TIMESTAMPTZ '2020-01-01 00:00:00+00'"), "true")
+	m, c := openPlain(t, "CREATE TABLE release (version INTEGER PRIMARY KEY, data BLOB)",
+		"CREATE TABLE good (sku TEXT PRIMARY KEY, price INTEGER, photo BLOB)", "INSERT INTO good (sku, price) VALUES ('tea', 400), ('milk', 90)")
+	m.is(one(c, "SELECT version FROM store.release"), "")
+	m.is(one(c, `UPDATE good SET photo = '\x00ff' WHERE sku = 'tea' RETURNING photo`), "[0 255]")
+	m.is(one(c, `UPDATE good SET photo = '\x01ff'::bytea WHERE sku = 'tea' RETURNING photo`), "[1 255]")
+	m.is(one(c, "SELECT sku FROM good WHERE price * 2 = $1", 800), "tea")
+	m.is(one(c, "SELECT x + 1 AS y FROM (SELECT NULL AS x UNION ALL SELECT 1 FROM one)"), "<nil> 2")
+	m.is(one(c, "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 200) SELECT CASE WHEN i < 200 THEN 0 ELSE 0.5 END AS x FROM n, one"), strings.Repeat("0 ", 199)+"0.5")
+	m.is(one(c, "SELECT '2026-01-01'::date FROM one"), "2026-01-01 00:00:00 +0000 UTC")
+	m.is(one(c, "SELECT CAST('2026-01-01' AS date) FROM one"), "2026-01-01 00:00:00 +0000 UTC")
+	m.is(one(c, "SELECT current_timestamp > TIMESTAMPTZ '2020-01-01 00:00:00+00' FROM one"), "true")
 	// What a driver sent in one message is still there after the next one.
 	err := pgx.BeginFunc(ctx, c, func(x pgx.Tx) error {
-		if _, err := x.Exec(ctx, "UPDATE item SET photo = $1 WHERE sku = 'tea'", []byte("first")); err != nil {
+		if _, err := x.Exec(ctx, "UPDATE good SET photo = $1 WHERE sku = 'tea'", []byte("first")); err != nil {
 			return err
 		}
-		_, err := x.Exec(ctx, "UPDATE item SET photo = $1 WHERE sku = 'milk'", []byte("other"))
+		_, err := x.Exec(ctx, "UPDATE good SET photo = $1 WHERE sku = 'milk'", []byte("other"))
 		return err
 	})
 	if err != nil {
 		t.Error(err)
 	}
-	m.is(one(c, "SELECT CAST(photo AS TEXT) FROM item ORDER BY sku"), "other first")
+	m.is(one(c, "SELECT CAST(photo AS TEXT) FROM good ORDER BY sku"), "other first")
 }
 
 // TestBranchesOfATool lets an agent work on branches below agent/. He reaches no other branch, and changes no contract of others.

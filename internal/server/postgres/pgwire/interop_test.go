@@ -15,40 +15,31 @@ import (
 // machine does not have.
 func TestJudges(t *testing.T) {
 	tier.Needs(t)
-	t.Run("engine 1", func(t *testing.T) { judges(t, 1, strings.NewReplacer()) })
-	t.Run("engine 2", func(t *testing.T) {
-		judges(t, 2, strings.NewReplacer("item_check1", "item_price_check", "sku text, n", "IN sku text, IN n", "|C|C|", "|C.UTF-8|C.UTF-8|", "[490]", "[490.0]",
-			"11.25 tea", "11.2500000000000000 tea", "glob,ilike,limit,offset,returning", "abort,access"))
-	})
-}
-
-// judges runs the tools on one engine. differences turns what they say on engine 1 into what they say there.
-func judges(t *testing.T, engine uint64, differences *strings.Replacer) {
 	for _, j := range []struct{ name, wants, run, says string }{
 		{"psql", "psql --version", `psql -XA "$URL" -c '\d+ shop.item' -c '\d shop.sale' -c '\d shop.cheap' -c '\dt' -c '\di' -c '\df' -c '\df+' -c '\l'`, `
 sku|text||not null||extended|||
 price|bigint||not null||plain|||
 "item_pkey" PRIMARY KEY, btree (sku)
-"item_check1" CHECK (price > 0)
+"item_price_check" CHECK (price > 0)
 TABLE "shop.sale" CONSTRAINT "sale_sku_fkey" FOREIGN KEY (sku) REFERENCES shop.item(sku)
 "sale_sku_fkey" FOREIGN KEY (sku) REFERENCES shop.item(sku)
 price|bigint|||
 shop|item|table|ledger
 shop|sale_pkey|index|ledger|sale
-shop|sell||sku text, n bigint|proc
-shop|sell||sku text, n bigint|proc|volatile
-market|ledger|UTF8|C|C||libc|`},
+shop|sell||IN sku text, IN n bigint|proc
+shop|sell||IN sku text, IN n bigint|proc|volatile
+market|ledger|UTF8|C.UTF-8|C.UTF-8||libc|`},
 		{"SQLAlchemy and pandas", "/usr/bin/python3 -c 'import pandas, sqlalchemy, psycopg2'", `/usr/bin/python3 -W ignore testdata/judge.py "postgresql+psycopg2${URL#postgres}"`, `
 tables: ['item', 'sale'] ['cheap']
 columns: [('sku', 'TEXT', False), ('price', 'BIGINT', False), ('stock', 'BIGINT', False), ('photo', 'BYTEA', True)]
 keys: ['sku'] item price > 0
 pandas: {'sku': ['milk', 'tea'], 'price': [90, 400], 'twice': [180, 800], 'part': [11.25, 50.0], 'photo': [None, None]}
-numbers: {'count': [2], 'sum': [490]}
+numbers: {'count': [2], 'sum': [490.0]}
 ORM: 400 b'\x01\\' ['tea']
 deleted: 2`},
 		{"pgjdbc", "java -version && ls /usr/share/java/postgresql.jar", `java -cp /usr/share/java/postgresql.jar testdata/Judge.java "jdbc:postgresql://$HOST:$PORT/market?user=excel&password=$PGPASSWORD"`, `
-run 0: milk,90,180,11.25 tea,400,800,50.0
-run 7: milk,90,180,11.25 tea,400,800,50.0
+run 0: milk,90,180,11.2500000000000000 tea,400,800,50.0
+run 7: milk,90,180,11.2500000000000000 tea,400,800,50.0
 batch: [1, 1, 0]
 before rollback: milk,10 tea,15
 after rollback: milk,5 tea,10
@@ -58,7 +49,7 @@ refused: 23514
 columns: [sku text NO, price int8 NO, stock int8 NO, photo bytea YES]
 tables: [db.note, shop.item, shop.sale, shop.cheap]
 keys: [sku, item.sku, item_pkey]
-words beyond the standard: glob,ilike,limit,offset,returning
+words beyond the standard: abort,access
 arrays: 1,{1}`},
 		{"psqlODBC", "isql --version && grep 'PostgreSQL Unicode' /etc/odbcinst.ini", `echo 'SELECT sku, price FROM shop.item ORDER BY sku' | isql -b -d, -k "Driver={PostgreSQL Unicode};Server=$HOST;Port=$PORT;Database=market;UID=excel;PWD=$PGPASSWORD;UseDeclareFetch=1;Fetch=1"`, `
 milk,90
@@ -92,7 +83,7 @@ bytes|tea`},
 				}
 				t.Skipf("NOT JUDGED: %s is not installed. This runs where it is, and make judges fails without it", j.name)
 			}
-			m, dir, as := openOn(t, engine), "", ""
+			m, dir, as := open(t), "", ""
 			if j.name == "postgres_fdw" {
 				dir, as = forPostgreSQL(t)
 			}
@@ -103,7 +94,7 @@ bytes|tea`},
 			if err != nil {
 				t.Errorf("%v", err)
 			}
-			for line := range strings.Lines(strings.TrimSpace(differences.Replace(j.says))) {
+			for line := range strings.Lines(strings.TrimSpace(j.says)) {
 				if !strings.Contains(string(out), strings.TrimSpace(line)) {
 					t.Errorf("%s does not say %s", j.name, line)
 				}

@@ -6,6 +6,7 @@ import (
 	"crypto"
 	"crypto/ed25519"
 	"crypto/sha256"
+	"database/sql"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -13,7 +14,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -29,6 +29,7 @@ import (
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqldriver"
 )
 
 const shop = `DIALECT 1;
@@ -63,26 +64,33 @@ type market struct {
 	address string
 	gone    sync.Map // users whose tokens were removed
 
-	released atomic.Bool // new sessions have SQLite's semantics
 	admitApp sync.Once
 }
 
-func open(t testing.TB) *market { return openOn(t, 0) }
-
-// openReleased is open for tokens with SQLite's semantics.
-func openReleased(t testing.TB) *market {
-	m := open(t)
-	m.released.Store(true)
-	return m
-}
-
-func openOn(t testing.TB, engine uint64) *market {
+func open(t testing.TB) *market {
 	t.Helper()
 	r, err := repo.InMemory(keyOf("alice"), repo.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	return serve(t, r)
+}
+
+// openPlain is open for a market that also has the plain database store. It returns a connection of the owner.
+func openPlain(t testing.TB, statements ...string) (*market, *pgx.Conn) {
+	t.Helper()
+	m := open(t)
+	db := sql.OpenDB(sqldriver.Connector(m.Repository, sqldriver.Options{Key: keyOf("alice"), Database: "store"}))
+	defer db.Close()
+
+	// Only a statement that names a table of store has SQLite's meaning. The table one has a single row for that purpose.
+	one := []string{"CREATE TABLE one (only_row bigint PRIMARY KEY)", "INSERT INTO one VALUES (1)"}
+	for _, statement := range append(one, statements...) {
+		if _, err := db.Exec(statement); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return m, m.user("alice", "market")
 }
 
 func serve(t testing.TB, r *repo.Repository) *market {
@@ -109,13 +117,13 @@ func serve(t testing.TB, r *repo.Repository) *market {
 	}
 	s := pgwire.New(pgwire.Options{Gateway: gateway.New(gateway.Options{}), Ledger: gateway.Ledger{Repository: r, Producer: keyOf("alice")}, Name: "market", Log: slog.New(slog.NewTextHandler(t.Output(), nil)), User: func(name string) (pgwire.User, bool, error) {
 		may := token.Token{Name: name, Calls: []string{"shop.sell", "shop.stock_of", "shop.*"}}.May
-		if name == "agent" {
+		if name == "agent" || name == "alice" {
 			may = token.Token{Calls: []string{token.All}}.May
 		} else if name == "app" {
-			return pgwire.User{Login: login, Key: keyOf(name), May: token.Token{}.May, Schema: "public", Released: m.released.Load()}, true, nil
+			return pgwire.User{Login: login, Key: keyOf(name), May: token.Token{}.May, Schema: "public"}, true, nil
 		}
 		_, gone := m.gone.Load(name)
-		return pgwire.User{Login: login, Key: keyOf(name), May: may, Released: m.released.Load()}, !gone && (name == "excel" || name == "view" || name == "agent"), nil
+		return pgwire.User{Login: login, Key: keyOf(name), May: may}, !gone && (name == "excel" || name == "view" || name == "agent" || name == "alice"), nil
 	}})
 	l, err := net.Listen("tcp", "localhost:0")
 	if err != nil {
@@ -217,11 +225,7 @@ func (m *market) is(got, want string) {
 // TestDriver has PostgreSQL's driver for Go read and write.
 func TestDriver(t *testing.T) {
 	tier.Slow(t)
-	t.Run("postgresql", func(t *testing.T) { testDriver(t, open(t)) })
-	t.Run("sqlite", func(t *testing.T) { testDriver(t, openOn(t, 1)) })
-}
-
-func testDriver(t *testing.T, m *market) {
+	m := open(t)
 	c := m.user("excel", "market")
 	m.is(one(c, "SELECT sku, price FROM shop.item WHERE price > $1 ORDER BY sku", 50), "milk 90 tea 400")
 	m.is(one(c, "SELECT sku FROM shop.item WHERE price > CAST($1 AS INTEGER) ORDER BY sku LIMIT $2 OFFSET $3::bigint", 50, 1, 1), "tea")
@@ -356,13 +360,13 @@ func TestCancel(t *testing.T) {
 
 // TestCatalog asks what psql asks for \d, and what drivers ask for the columns of a table.
 func TestCatalog(t *testing.T) {
-	m := openReleased(t)
+	m := open(t)
 	c := m.user("view", "market")
-	m.is(one(c, "SELECT table_schema, table_name, table_type FROM information_schema.tables ORDER BY 1, 2"), "db note BASE TABLE shop cheap VIEW shop item BASE TABLE shop sale BASE TABLE")
+	m.is(one(c, "SELECT table_schema, table_name, table_type FROM information_schema.tables WHERE table_schema IN ('db', 'shop') ORDER BY 1, 2"), "db note BASE TABLE shop cheap VIEW shop item BASE TABLE shop sale BASE TABLE")
 	m.is(one(c, `SELECT a.attname, pg_catalog.format_type(a.atttypid, a.atttypmod), a.attnotnull FROM pg_catalog.pg_attribute a WHERE a.attrelid = 'shop.item'::regclass AND a.attnum > 0 ORDER BY a.attnum`),
 		"sku text true price bigint true stock bigint true photo bytea false")
 	m.is(one(c, "SELECT conname, pg_get_constraintdef(oid) FROM pg_constraint WHERE contype = 'f'"), "sale_sku_fkey FOREIGN KEY (sku) REFERENCES shop.item(sku)")
-	m.is(one(c, `SELECT relname, (ARRAY['a b', 'c,"d"'])[2], ARRAY['a b', 'c,"d"'] AS list FROM pg_class WHERE relkind = ANY (ARRAY['v', 'x y'])`), `cheap c,"d" [a b c,"d"]`)
+	m.is(one(c, `SELECT relname, (ARRAY['a b', 'c,"d"'])[2], ARRAY['a b', 'c,"d"'] AS list FROM pg_class WHERE relkind = ANY (ARRAY['v', 'x y']) AND relnamespace = 'shop'::regnamespace`), `cheap c,"d" [a b c,"d"]`)
 	// A new contract is there at once.
 	m.exec("", "ALTER TABLE note ADD COLUMN color TEXT")
 	if got := one(c, "SELECT column_name FROM information_schema.columns WHERE table_name = $1", "note"); !slices.Contains(strings.Fields(got), "color") {

@@ -255,27 +255,24 @@ func BenchmarkCopy(b *testing.B) {
 	}
 }
 
-// BenchmarkSemantics compares the two dialects, with prepared statements and with simple queries.
-func BenchmarkSemantics(b *testing.B) {
+// BenchmarkScripts compares prepared statements with simple queries.
+func BenchmarkScripts(b *testing.B) {
 	const read, write = "SELECT balance FROM account WHERE id = $1", "UPDATE account SET balance = balance + 1 WHERE id = $1"
 	for name, script := range map[string][]string{"read": {read}, "tpcb": {"BEGIN", write, read, write + " + 1", write + " + 2", "INSERT INTO entry (account, amount) VALUES ($1, 1)", "COMMIT"}} {
 		for _, mode := range []pgx.QueryExecMode{pgx.QueryExecModeCacheStatement, pgx.QueryExecModeSimpleProtocol} {
-			for _, released := range []bool{false, true} {
-				b.Run(fmt.Sprintf("%s/%s/released=%t", name, mode, released), func(b *testing.B) {
-					m := open(b)
-					m.accounts(m.app(), 1000)
-					last(m.app(), "CREATE TABLE entry (account bigint, amount bigint)")
-					m.released.Store(released)
-					c := m.app()
-					for i := 0; b.Loop(); i++ {
-						for _, sql := range script {
-							if _, err := c.Exec(ctx, sql, []any{mode, i % 990}[:1+strings.Count(sql, "$")]...); err != nil {
-								b.Fatal(err)
-							}
+			b.Run(fmt.Sprintf("%s/%s", name, mode), func(b *testing.B) {
+				m := open(b)
+				m.accounts(m.app(), 1000)
+				last(m.app(), "CREATE TABLE entry (account bigint, amount bigint)")
+				c := m.app()
+				for i := 0; b.Loop(); i++ {
+					for _, sql := range script {
+						if _, err := c.Exec(ctx, sql, []any{mode, i % 990}[:1+strings.Count(sql, "$")]...); err != nil {
+							b.Fatal(err)
 						}
 					}
-				})
-			}
+				}
+			})
 		}
 	}
 }

@@ -17,7 +17,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgclient"
 	"github.com/aergo-git/aergo-git/internal/server/postgres/pgsession"
-	"github.com/aergo-git/aergo-git/internal/server/postgres/pgsqlite"
 )
 
 // begin reads the first messages, and goes over to TLS. It returns nil after a request to cancel.
@@ -95,16 +94,13 @@ func (c *session) negotiate(m *pgproto3.StartupMessage, later bool) {
 	}
 }
 
-// open connects the user to a database, and chooses the dialect.
+// open connects the user to a database.
 func (c *session) open(l gateway.Ledger, database string) error {
 	if err := c.Open(l, database); err != nil {
 		return err
 	}
-	engine, err := c.Gate.Repository.Ledger().CurrentEngine()
-	if c.Dialect = pgsqlite.New(&c.Client); engine > 1 && !c.User.Released {
-		c.Dialect = pgsession.New(&c.Client, c.Dialect, &c.server.shared)
-	}
-	return err
+	c.Dialect = pgsession.New(&c.Client, &c.server.shared)
+	return nil
 }
 
 // noteLocation tells the client if the ledger was renamed, or has moved to another host.

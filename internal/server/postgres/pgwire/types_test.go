@@ -18,23 +18,15 @@ import (
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
-// typedTables are valid for a ledger and for PostgreSQL. The column id has another type in each table.
+// typedTables are the tables of a plain database. The column id has another type in each table.
 var typedTables = []string{
-	"CREATE TABLE shop.stock (sku text PRIMARY KEY, qty bigint, cents bigint, photo bytea, doc text)",
-	"CREATE TABLE shop.move (id bigint PRIMARY KEY, sku text, n bigint)",
-	"CREATE TABLE shop.visit (id text PRIMARY KEY, n text)",
-	"CREATE VIEW shop.worth AS SELECT sku, qty * cents AS total, qty > 100 AS plenty FROM stock",
+	"CREATE TABLE stock (sku text PRIMARY KEY, qty bigint, cents bigint, photo blob, doc text)",
+	"CREATE TABLE move (id bigint PRIMARY KEY, sku text, n bigint)",
+	"CREATE TABLE visit (id text PRIMARY KEY, n text)",
+	"CREATE VIEW worth AS SELECT sku, qty * cents AS total, qty > 100 AS plenty FROM stock",
 	`INSERT INTO stock VALUES ('tea', 500, 400, NULL, '{"n":42}'), ('rice', 80, 90, NULL, '{"n":7}'), ('salt', NULL, 15, NULL, NULL)`,
 	"INSERT INTO move VALUES (1, 'tea', 3), (2, 'tea', 4), (3, 'rice', 10)",
 	"INSERT INTO visit VALUES ('07', '9'), ('7', '10')",
-}
-
-func typedMarket(t *testing.T) *market {
-	m := openReleased(t)
-	for _, sql := range typedTables {
-		m.exec("", sql)
-	}
-	return m
 }
 
 // typedCase is an entry of testdata/types.txt, which explains the fields.
@@ -156,7 +148,7 @@ func (x typedCase) run(t *testing.T, c *pgx.Conn) string {
 func TestTypes(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	c := typedMarket(t).user("excel", "market")
+	_, c := openPlain(t, typedTables...)
 	for _, x := range typedCases(t) {
 		if got := x.run(t, c); got != x.want {
 			t.Errorf("%s\n got %s\nwant %s", x.sql, got, x.want)
@@ -169,7 +161,7 @@ func TestTypes(t *testing.T) {
 func TestTypesOfPostgreSQL(t *testing.T) {
 	t.Parallel()
 	c, _ := realPostgreSQL(t)
-	if _, err := c.Exec(ctx, "CREATE SCHEMA shop; SET search_path = shop;"+strings.Replace(strings.Join(typedTables, ";"), "doc text", "doc json", 1)); err != nil {
+	if _, err := c.Exec(ctx, "CREATE SCHEMA shop; SET search_path = shop; CREATE TABLE one AS SELECT 1 AS only_row;"+strings.NewReplacer("doc text", "doc json", "blob", "bytea").Replace(strings.Join(typedTables, ";"))); err != nil {
 		t.Fatal(err)
 	}
 	wider := strings.NewReplacer("int4", "int[48]", "numeric", "(numeric|int8|float8)")
@@ -188,8 +180,7 @@ func TestTypesOfPostgreSQL(t *testing.T) {
 func TestAdviceAboutTypes(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	m := typedMarket(t)
-	c := m.user("excel", "market")
+	m, c := openPlain(t, typedTables...)
 	const n = "SELECT sku FROM stock WHERE json_extract(doc, '$.n') < "
 	for _, x := range []struct {
 		sql            string
@@ -205,9 +196,9 @@ func TestAdviceAboutTypes(t *testing.T) {
 		{"SELECT sku FROM stock, visit WHERE cents < n || '0'", 0, "CAST(… AS bigint)", "SELECT sku FROM stock, visit WHERE id = '07' AND cents < CAST(n || '0' AS bigint)", 0, "", "salt"},
 		{"SELECT id FROM visit WHERE '7' BETWEEN 1 AND id", 0, "each comparison by itself", "SELECT id FROM visit WHERE '7' >= 1 AND '7' <= id", 0, "", "7"},
 		{"SELECT sku FROM stock WHERE coalesce(qty, '') > 100", 0, "Cast the expression", "SELECT sku FROM stock WHERE CAST(coalesce(qty, '') AS bigint) > 100", 0, "", "tea"},
-		{"SELECT 1 WHERE 1 IN (SELECT 0" + strings.Repeat(" + 0", 3000) + ")", 0, "Split it.", "SELECT 1 WHERE 0 IN (0" + strings.Repeat(strings.Repeat(" + 0", 500)+", 0", 6) + ")", 0, "", "1"},
-		{"SELECT 9223372036854775807 + 1", 0, "CAST(… AS text)", "SELECT CAST(9223372036854775807 + 1 AS text) LIKE '9.22%'", 0, "", "t"},
-		{"SELECT $1", pgtype.PointOID, "Declare it as bigint, text", "SELECT $1", pgtype.TextOID, "1 day", "1 day"},
+		{"SELECT 1 FROM one WHERE 1 IN (SELECT 0" + strings.Repeat(" + 0", 3000) + ")", 0, "Split it.", "SELECT 1 FROM one WHERE 0 IN (0" + strings.Repeat(strings.Repeat(" + 0", 500)+", 0", 6) + ")", 0, "", "1"},
+		{"SELECT 9223372036854775807 + 1 FROM one", 0, "CAST(… AS text)", "SELECT CAST(9223372036854775807 + 1 AS text) LIKE '9.22%' FROM one", 0, "", "t"},
+		{"SELECT $1 FROM one", pgtype.PointOID, "Declare it as bigint, text", "SELECT $1 FROM one", pgtype.TextOID, "1 day", "1 day"},
 	} {
 		run := func(sql string, declared uint32) *pgconn.Result {
 			if !strings.Contains(sql, "$1") {
@@ -224,18 +215,18 @@ func TestAdviceAboutTypes(t *testing.T) {
 		}
 	}
 	const uuid = "123e4567-e89b-12d3-a456-426614174000"
-	res := c.PgConn().ExecParams(ctx, "SELECT $1", [][]byte{make([]byte, 16)}, []uint32{pgtype.DateOID}, []int16{1}, nil).Read()
+	res := c.PgConn().ExecParams(ctx, "SELECT $1 FROM one", [][]byte{make([]byte, 16)}, []uint32{pgtype.DateOID}, []int16{1}, nil).Read()
 	if e, ok := errors.AsType[*pgconn.PgError](res.Err); !ok || e.Hint != "Send it in text format." {
 		t.Error(res.Err)
 	}
-	res = c.PgConn().ExecParams(ctx, "SELECT $1", [][]byte{[]byte(uuid)}, []uint32{pgtype.UUIDOID}, nil, nil).Read()
+	res = c.PgConn().ExecParams(ctx, "SELECT $1 FROM one", [][]byte{[]byte(uuid)}, []uint32{pgtype.UUIDOID}, nil, nil).Read()
 	m.is(fmt.Sprintf("%s %v", res.Rows, res.Err), "[["+uuid+"]] <nil>")
 }
 
 // TestDeclaredValues sends values of declared types in text and in binary format.
 func TestDeclaredValues(t *testing.T) {
 	t.Parallel()
-	c := openReleased(t).user("view", "market")
+	_, c := openPlain(t)
 	numeric := func(text string) (n pgtype.Numeric) {
 		if err := n.Scan(text); err != nil {
 			t.Fatal(err)
@@ -258,7 +249,7 @@ func TestDeclaredValues(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			res := c.PgConn().ExecParams(ctx, "SELECT $1 || ''", [][]byte{value}, []uint32{x.typ}, []int16{format}, nil).Read()
+			res := c.PgConn().ExecParams(ctx, "SELECT $1 || '' FROM one", [][]byte{value}, []uint32{x.typ}, []int16{format}, nil).Read()
 			got := state(res.Err)
 			if res.Err == nil {
 				got = string(res.Rows[0][0])
@@ -274,10 +265,9 @@ func TestDeclaredValues(t *testing.T) {
 func TestDriverTypes(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	m := typedMarket(t)
-	c := m.user("excel", "market")
+	m, c := openPlain(t, typedTables...)
 	for _, mode := range []pgx.QueryExecMode{pgx.QueryExecModeCacheStatement, pgx.QueryExecModeDescribeExec, pgx.QueryExecModeExec, pgx.QueryExecModeSimpleProtocol} {
-		m.exec("", "INSERT INTO stock (sku) VALUES ('none') ON CONFLICT DO NOTHING")
+		m.is(last(c, "INSERT INTO stock (sku) VALUES ('none')"), "INSERT 0 1")
 		var most int
 		var gross float64
 		var moved bool
@@ -292,8 +282,8 @@ func TestDriverTypes(t *testing.T) {
 // A text column would store the numeric 12.00 as 12.
 func TestNumericIsNotStoredAsText(t *testing.T) {
 	t.Parallel()
-	c := openReleased(t).user("excel", "market")
-	res := c.PgConn().ExecParams(ctx, "INSERT INTO item (sku, price) VALUES ($1, 1)", [][]byte{[]byte("12.00")}, []uint32{pgtype.NumericOID}, nil, nil).Read()
+	_, c := openPlain(t, typedTables...)
+	res := c.PgConn().ExecParams(ctx, "INSERT INTO stock (sku) VALUES ($1)", [][]byte{[]byte("12.00")}, []uint32{pgtype.NumericOID}, nil, nil).Read()
 	if state(res.Err) != "42883" {
 		t.Errorf("got %v", res.Err)
 	}
