@@ -114,7 +114,7 @@ laptop "aergo clone '$hosted' hosted; aergo -C hosted verify --full"
 
 step "The service with one ledger"
 cat >"$work/server/home/ann/rule.sql" <<'END'
-DIALECT 1;
+DIALECT 2;
 CREATE FUNCTION twice(:n INTEGER) RETURNS INTEGER LANGUAGE SCRIPT AS $$
 def twice(n): return 2 * n
 $$;

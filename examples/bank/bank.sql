@@ -1,7 +1,7 @@
 -- A small bank. Amounts are integers in the smallest unit (cents, hellers).
 -- Every change of a balance is a posting, and the ledger itself holds that the
 -- postings of an account add up to its balance.
-DIALECT 1;
+DIALECT 2;
 
 CREATE TABLE account (
   id      INTEGER PRIMARY KEY,

@@ -6,7 +6,7 @@
 -- appear twice because two branches did not know of each other.
 --
 -- Amounts are grams (or pieces), times are milliseconds since 1970.
-DIALECT 1;
+DIALECT 2;
 
 CREATE TABLE company (
   id      TEXT PRIMARY KEY CHECK (length(id) BETWEEN 1 AND 40),
@@ -339,5 +339,5 @@ BEGIN
     SELECT depth + 1, source FROM back JOIN made_of ON made_of.lot = back.id WHERE depth < 100)
   SELECT min(depth), lot.id, product, step.id, step.kind, step.site
   FROM back JOIN lot ON lot.id = back.id JOIN line ON line.lot = lot.id AND line.amount > 0 JOIN step ON step.id = line.step
-  GROUP BY lot.id ORDER BY min(depth), lot.id;
+  GROUP BY lot.id, step.id ORDER BY min(depth), lot.id;
 END;

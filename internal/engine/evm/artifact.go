@@ -356,7 +356,7 @@ func literals(params []param, args map[string]string) (constants []string, err e
 	return constants, nil
 }
 
-const frame = `DIALECT 1;
+const frame = `DIALECT 2;
 -- aergo deploy wrote this source for a Solidity contract. docs/how-to/run-solidity.md explains it.
 %s
 -- The hash of the EVM module, and the selectors of the functions that the contract calls, of its events and of its errors.

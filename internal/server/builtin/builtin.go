@@ -1,10 +1,16 @@
 // Package builtin recognises the contracts that the program deploys for its own use, such as that of merge requests.
 package builtin
 
-import "github.com/aergo-git/aergo-git/internal/base/portable"
+import (
+	"strings"
 
-// Same reports whether a deployed source is that of a built-in contract. Line ends do not count, because release 1.1
-// deploys the sources with CRLF if it is built from such a checkout.
+	"github.com/aergo-git/aergo-git/internal/base/portable"
+)
+
+// Same reports whether a deployed source is that of a built-in contract. Stored ledgers have two more forms of each source: releases
+// up to 1.3 have deployed it in dialect 1, and release 1.1 with CRLF if it was built from such a checkout.
 func Same(deployed, builtIn string) bool {
-	return portable.Source(deployed) == portable.Source(builtIn)
+	deployed, builtIn = portable.Source(deployed), portable.Source(builtIn)
+	inDialect1 := strings.Replace(builtIn, "DIALECT 2;", "DIALECT 1;", 1)
+	return deployed == builtIn || deployed == inDialect1
 }

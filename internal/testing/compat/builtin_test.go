@@ -11,6 +11,7 @@ import (
 )
 
 func withCRLF(source string) string    { return strings.ReplaceAll(source, "\n", "\r\n") }
+func inDialect1(source string) string  { return strings.Replace(source, "DIALECT 2;", "DIALECT 1;", 1) }
 func withComment(source string) string { return source + "-- edited\n" }
 
 // deployBuiltIn deploys a variant of a built-in contract. The command deploy would convert its line ends.
@@ -40,8 +41,15 @@ func withBuiltIns(t *testing.T, edit func(string) string) shell {
 	return s
 }
 
+func TestBuiltInContractsOfDialect1Work(t *testing.T) {
+	withBuiltIns(t, inDialect1).useBuiltIns()
+}
+
 func TestBuiltInContractsWithCRLFWork(t *testing.T) {
-	s := withBuiltIns(t, withCRLF)
+	withBuiltIns(t, func(source string) string { return withCRLF(inDialect1(source)) }).useBuiltIns()
+}
+
+func (s shell) useBuiltIns() {
 	s.ok("-C shop request enable")
 	s.ok("-C shop request open --title Notes")
 	s.ok("-C shop request reject 1 -m no")

@@ -1,5 +1,5 @@
 -- A bank: accounts of its customers, and no money that nobody paid in.
-DIALECT 1;
+DIALECT 2;
 
 CREATE TABLE account (
   id      TEXT PRIMARY KEY,

@@ -1,7 +1,7 @@
 -- A coin with a fixed supply. Amounts are billionths: 1 coin is 1000000000.
 -- A holder is an account, a contract, or a pocket. The pocket market/7 belongs to
 -- the contract market, and pockets that begin with / belong to this contract.
-DIALECT 1;
+DIALECT 2;
 
 -- Only the actions below write rows. The owner can still deploy another version,
 -- so let an account of several keys own the coin, or add DEPLOY to this list.

@@ -39,5 +39,5 @@ func Confidential(template, source, tests string) (newSource, newTests string, o
 		source, tests = closeCoin.Replace(source), closeCoinTests.Replace(tests)
 	}
 	// The new tests come first, because SplitCoin may cut off the last ones.
-	return Latest(source) + "\n" + string(rules), strings.Replace(tests, "\nTEST ", "\n"+string(checks)+"\nTEST ", 1), true
+	return source + "\n" + string(rules), strings.Replace(tests, "\nTEST ", "\n"+string(checks)+"\nTEST ", 1), true
 }

@@ -1,6 +1,6 @@
 -- Exchange rates: several sources report them, and the median of the fresh ones
 -- counts. Who asks while too few are fresh gets an error, never an old rate.
-DIALECT 1;
+DIALECT 2;
 
 CREATE TABLE pair (
   name    TEXT PRIMARY KEY,                              -- EURUSD

@@ -1,6 +1,6 @@
 -- Machines that keep other people's ledgers. Every node reads the tables node and job,
 -- computes the same placement, and does its part. Deploy it under the name horde.
-DIALECT 1;
+DIALECT 2;
 
 CREATE TABLE node (
   account TEXT PRIMARY KEY,                    -- the key of the machine

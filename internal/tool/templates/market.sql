@@ -1,6 +1,6 @@
 -- A market for licences and other things. The buyer's coins are held until he accepts
 -- what came, or stays silent for some days. If nothing comes, he takes them back.
-DIALECT 1;
+DIALECT 2;
 USE coin AS coin;
 OWNER MAY NOT (WRITE);
 

@@ -1,6 +1,6 @@
 -- Names that are rented by the year. A name is sealed first and opened later, so that
 -- nobody who sees the call, not even the producer, can take the name first.
-DIALECT 1;
+DIALECT 2;
 USE coin AS coin;
 OWNER MAY NOT (WRITE);
 

@@ -1,7 +1,7 @@
 -- Books that two companies keep together: one delivers, the other accepts and pays.
 -- Their owner is an account of two keys that sign together, so neither company
 -- changes the rules or the roles alone: aergo identity add partners KEY KEY --threshold 2
-DIALECT 1;
+DIALECT 2;
 
 CREATE TABLE delivery (
   id    TEXT PRIMARY KEY,

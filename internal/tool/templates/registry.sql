@@ -1,5 +1,5 @@
 -- A registry: names that belong to somebody, first come, first served.
-DIALECT 1;
+DIALECT 2;
 
 CREATE TABLE entry (
   name  TEXT PRIMARY KEY CHECK (length(name) BETWEEN 3 AND 40 AND name NOT GLOB '*[^a-z0-9-]*'),

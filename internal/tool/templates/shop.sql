@@ -1,5 +1,5 @@
 -- A shop that never sells what it does not have, on however many branches.
-DIALECT 1;
+DIALECT 2;
 
 CREATE TABLE item (
   sku   TEXT PRIMARY KEY,

@@ -1,6 +1,6 @@
 -- A supply chain: lots that are made, divided, mixed and handed over, and a recall
 -- that finds all that was made of one.
-DIALECT 1;
+DIALECT 2;
 
 CREATE TABLE lot (
   id       TEXT PRIMARY KEY CHECK (length(id) BETWEEN 1 AND 40),

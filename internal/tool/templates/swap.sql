@@ -2,7 +2,7 @@
 -- locks coins for Bob under its hash. Bob locks his side, here or on another ledger,
 -- under the same hash and with a deadline well before hers. To take it, Ann must show
 -- the secret, and with the secret Bob takes her coins. Otherwise both get theirs back.
-DIALECT 1;
+DIALECT 2;
 USE coin AS coin;
 OWNER MAY NOT (WRITE);
 

@@ -2,7 +2,7 @@ package templates_test
 
 import (
 	"context"
-	"strings"
+	"io/fs"
 	"testing"
 	"testing/fstest"
 
@@ -11,24 +11,10 @@ import (
 	"github.com/aergo-git/aergo-git/internal/tool/templates"
 )
 
-// TestLatest: each template passes its tests in the dialect in which a new ledger gets it.
-func TestLatest(t *testing.T) {
+func TestTemplatesPassTheirTests(t *testing.T) {
 	tier.Slow(t)
-	files := fstest.MapFS{}
 	for _, name := range templates.Names {
-		for _, file := range []string{name + ".sql", name + contracttest.Suffix} {
-			text, err := templates.Files.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
-			files[file] = &fstest.MapFile{Data: []byte(templates.Latest(string(text)))}
-		}
-	}
-	for _, name := range templates.Names {
-		if !strings.Contains(string(files[name+".sql"].Data), "\nDIALECT 2;") {
-			t.Errorf("%s is not in dialect 2", name)
-		}
-		passes(t, files, name)
+		passes(t, templates.Files, name)
 	}
 }
 
@@ -48,7 +34,7 @@ func TestConfidential(t *testing.T) {
 	}
 }
 
-func passes(t *testing.T, files fstest.MapFS, name string) {
+func passes(t *testing.T, files fs.FS, name string) {
 	t.Helper()
 	f := contracttest.Run(context.Background(), files, name+contracttest.Suffix, contracttest.Options{})
 	if f.Err != nil {

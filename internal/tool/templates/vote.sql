@@ -1,5 +1,5 @@
 -- Votes: one voice for each member, counted until a proposal closes.
-DIALECT 1;
+DIALECT 2;
 
 CREATE TABLE proposal (
   id     TEXT PRIMARY KEY,

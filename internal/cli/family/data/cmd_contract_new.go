@@ -44,7 +44,7 @@ func contractNewCommand(a *command.Context) *cmdline.Command {
 		},
 		Description: `Writes NAME.sql and NAME_test.sql, without overwriting files.
 Templates: shop, bank, coin, vote, supply, registry, partners, feed, swap, names, market, horde, invoices.
-The last has exact amounts, dates and generated keys, and needs a ledger of engine 2.
+The last has exact amounts, dates and generated keys.
 
 For a new coin contract, --split names a CSV file that says who receives the coins. Its columns are
 account, coins (a number, or a share such as 20%) and until (an optional date until which the coins
@@ -89,17 +89,6 @@ func contractNew(a *command.Context, c *ucli.Context) error {
 		}
 	} else if c.IsSet("supply") || c.IsSet("split") {
 		return fault.New(fault.InvalidArgument, "aergo contract new "+name+" --template coin", "--supply and --split work only with the template coin, not with %s", template)
-	}
-	if r, err := a.Open(); errors.Is(err, command.ErrServed) {
-		return err
-	} else if err == nil { // without a ledger, the template stays in the dialect that most ledgers run
-		engine, err := r.Ledger().CurrentEngine()
-		if err != nil {
-			return err
-		}
-		if engine > 1 {
-			source = templates.Latest(source)
-		}
 	}
 	files, err := writeContract(a, name, []byte(source), []byte(tests))
 	if err != nil {

@@ -187,7 +187,7 @@ func readTables(a *command.Context, o *importer.Options, open importer.Opener) (
 	return file, err
 }
 
-// runDraft drafts a new contract for a file. That needs no ledger, but one that exists decides the dialect.
+// runDraft drafts a new contract for a file. That needs no ledger, but a deployed contract of that name decides the dialect.
 func runDraft(a *command.Context, c *ucli.Context, paths []string, o importer.Options) error {
 	groups, err := importer.Groups(paths, o.Contract)
 	if err != nil {

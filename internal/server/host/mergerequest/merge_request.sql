@@ -1,4 +1,4 @@
-DIALECT 1;
+DIALECT 2;
 OWNER MAY NOT (DEPLOY, WRITE);
 
 -- branch and target are the ids of branches. name is the name that the branch had for its author.

@@ -1,4 +1,4 @@
-DIALECT 1;
+DIALECT 2;
 
 -- Any writer can add a stamp. Readers verify it, and ignore one whose block is not in the history.
 CREATE TABLE stamped_head (

@@ -1,4 +1,4 @@
-DIALECT 1;
+DIALECT 2;
 OWNER MAY NOT (DEPLOY, WRITE);
 
 -- A ledger that lacks a recorded block fails verification. So only its own reporters may record its heads.
