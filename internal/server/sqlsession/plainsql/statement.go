@@ -2,6 +2,7 @@ package plainsql
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
@@ -203,12 +204,29 @@ func (a *arguments) bind(st *sqlite.Stmt) error {
 		v, ok := a.valueFor(st.ParamName(i), i)
 		if !ok {
 			return fault.New(fault.ArgumentMismatch, "", "the parameter %s has no value", cmp.Or(st.ParamName(i), fmt.Sprint("?", i)))
-		} else if err := st.Bind(i, v); err != nil {
+		}
+		cell, err := cellOf(v)
+		if err != nil {
+			return err
+		}
+		if err := st.Bind(i, cell); err != nil {
 			return err
 		}
 	}
 	a.taken += n
 	return nil
+}
+
+// cellOf returns a value as SQLite takes it. The SQL port passes a numeric as a json.Number.
+func cellOf(v any) (any, error) {
+	number, isNumber := v.(json.Number)
+	if !isNumber {
+		return v, nil
+	}
+	if whole, err := number.Int64(); err == nil {
+		return whole, nil
+	}
+	return number.Float64()
 }
 
 func (a *arguments) valueFor(name string, position int) (any, bool) {
