@@ -128,11 +128,7 @@ func overtakenMembers(l *ledger.Ledger, st request.Status) (ids []objectstore.Ha
 // makes the same, and the edit still runs only once.
 func (s signingAgain) withNewSalt(t sqlcontract.VerifiedTransaction) (sqlcontract.VerifiedTransaction, error) {
 	l, h := s.by.r.ledger, t.Header()
-	directory, err := l.DD().Head()
-	if err != nil {
-		return t, err
-	}
-	reserved, err := request.SameKeys(directory, h)
+	reserved, err := h.Reservation()
 	if err != nil {
 		return t, err
 	}

@@ -85,15 +85,11 @@ func memberToRedo(t sqlcontract.Transaction, of objectstore.Hash) (call Call, er
 }
 
 // keepKeys lets a call that redoes a transaction generate the same keys, also those that came from the salt of that, such as UUIDs.
-func keepKeys(l *ledger.Ledger, c *Call) error {
+func keepKeys(c *Call) (err error) {
 	if c.redoes == nil {
 		return nil
 	}
-	directory, err := l.DD().Head()
-	if err != nil {
-		return err
-	}
-	c.reservation, err = request.SameKeys(directory, *c.redoes)
+	c.reservation, err = c.redoes.Reservation()
 	return err
 }
 

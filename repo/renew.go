@@ -19,7 +19,6 @@ import (
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
-	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -281,11 +280,7 @@ func (r *Repository) repeat(ctx context.Context, key crypto.Signer, account obje
 		_, modules := sqlcontract.SplitModules(t.Args)
 		return r.Deploy(ctx, key, "", h.Contract, source, DeployOptions{Modules: modules})
 	case h.Kind == sqlcontract.KindCall:
-		directory, err := r.ledger.DD().Head()
-		if err != nil {
-			return Result{}, err
-		}
-		same, err := request.SameKeys(directory, h)
+		same, err := h.Reservation()
 		if err != nil {
 			return Result{}, err
 		}

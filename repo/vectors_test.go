@@ -70,35 +70,6 @@ func TestProofVectors(t *testing.T) {
 	}
 }
 
-// paper puts a proof on paper, with what a checker has to know about the table item.
-func (s *story) paper(file []byte) (proof.Known, string) {
-	s.Helper()
-	paper, err := proof.Paper(file)
-	if err != nil {
-		s.Fatal(err)
-	}
-	b, err := s.Ledger().Branch("")
-	if err != nil {
-		s.Fatal(err)
-	}
-	k, err := proof.Take(ctx, s.Ledger(), b)
-	if err != nil {
-		s.Fatal(err)
-	}
-	is, _, err := s.Ledger().Contract("", "shop")
-	if err != nil {
-		s.Fatal(err)
-	}
-	for _, t := range is.Tables {
-		form, err := proof.TableSince(1, "shop", t)
-		if err != nil {
-			s.Fatal(err)
-		}
-		k.Tables = append(k.Tables, form)
-	}
-	return k, proof.Digits(paper)
-}
-
 // finalVector is a proof from a branch of several producers. It has other signatures each time it is made.
 type finalVector struct {
 	About     string      `json:"about"`

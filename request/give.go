@@ -129,7 +129,7 @@ func giveOne(l *ledger.Ledger, key crypto.Signer, there dd.State, keys []byte, f
 	if err != nil {
 		return sqlcontract.Transaction{}, err
 	}
-	same, err := SameKeys(there, f.Header)
+	same, err := f.Header.Reservation() // so that it generates the same keys there
 	if err != nil {
 		return sqlcontract.Transaction{}, err
 	}
@@ -140,13 +140,4 @@ func giveOne(l *ledger.Ledger, key crypto.Signer, there dd.State, keys []byte, f
 		Claims: claims.Of(f.Header.Extensions),
 	}, key, rand.Reader)
 	return t.Raw(), err
-}
-
-// SameKeys returns the reservation with which a transaction that is signed again for another ledger generates the same keys. It is
-// empty if that ledger has engine 1, which generates none.
-func SameKeys(there dd.State, h sqlcontract.Header) (sqlcontract.Reservation, error) {
-	if engine, err := there.Engine(); err != nil || engine < 2 && !h.HasReservation() {
-		return sqlcontract.Reservation{}, err
-	}
-	return h.Reservation()
 }

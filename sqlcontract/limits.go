@@ -15,8 +15,6 @@ const (
 	// SQLite 3.54.1 with its compile options, the connection settings, dialect 1 and the gas table. Only a directory record
 	// changes the engine of a ledger.
 	EngineNumber = 1
-	// LatestEngine is the last engine that changed how SQL runs.
-	LatestEngine = 2
 	// TeamEngine is engine 2 with the authority of a team, see [Team]. It is the engine of a new ledger.
 	TeamEngine = 3
 	// MaxEngine is the highest engine that this program has. It has all earlier ones, too.

@@ -19,7 +19,7 @@
 // If the application runs in your process, its driver must be modernc.org/sqlite, or its connections must be closed during every
 // call. Two copies of SQLite in one process cancel each other's POSIX locks, which can corrupt the file.
 //
-// No call uses the network. In a clone, a commit waits for the next sync. The ledger needs engine 2, and a folder for the list of
+// No call uses the network. In a clone, a commit waits for the next sync. The ledger needs a folder for the list of
 // files, so one in memory is refused.
 //
 // Each call asks db for its branch once, and keeps none of its arguments. A closed db fails with repo.ErrClosed, and a

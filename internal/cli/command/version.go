@@ -25,7 +25,7 @@ type VersionJSON struct {
 
 // ThisVersion returns the version of this program, and what it was built with.
 func ThisVersion() VersionJSON {
-	v := VersionJSON{Version: releaseVersion, Revision: releaseRevision, Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH, Engine: sqlcontract.LatestEngine}
+	v := VersionJSON{Version: releaseVersion, Revision: releaseRevision, Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH, Engine: sqlcontract.TeamEngine}
 	v.MaxEngine = sqlcontract.MaxEngine
 	if info, ok := debug.ReadBuildInfo(); ok {
 		if info.Main.Version != "" && info.Main.Version != "(devel)" {

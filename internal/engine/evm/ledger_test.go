@@ -288,7 +288,7 @@ func TestOnlyKnownModulesCount(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(evm.Dir(), other+".wasm"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	b.compare("the default", must(evm.Default(sqlcontract.LatestEngine)), evmtest.Hash())
+	b.compare("the default", must(evm.Default()), evmtest.Hash())
 	_, err := b.Deploy(t.Context(), b.key, "", "second", puppet(other))
 	b.refused(err, "AG0301")
 }

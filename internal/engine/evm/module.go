@@ -67,12 +67,9 @@ func Dir() string {
 	return filepath.Join(dir, "aergo-git", "evm")
 }
 
-// Default returns the hash for a new contract: that of the newest known module that is installed, and that the engine can run.
-func Default(engine uint64) (hash string, err error) {
+// Default returns the hash for a new contract: that of the newest known module that is installed.
+func Default() (hash string, err error) {
 	for _, hash := range Known {
-		if hash == Module2 && engine < 2 {
-			continue
-		}
 		if _, err := os.Stat(filepath.Join(Dir(), hash+".wasm")); err == nil {
 			return hash, nil
 		}

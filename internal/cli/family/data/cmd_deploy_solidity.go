@@ -96,15 +96,7 @@ func moduleFor(r *repo.Repository, branch, name string) (string, error) {
 	if active, _, none := r.Ledger().Contract(branch, name); none == nil && active.EVM != nil {
 		return active.EVM.Module, nil
 	}
-	directory, err := r.Ledger().DD().Head()
-	if err != nil {
-		return "", err
-	}
-	engine, err := directory.Engine()
-	if err != nil {
-		return "", err
-	}
-	return evm.Default(engine)
+	return evm.Default()
 }
 
 // solidityFunctions returns the actions of a Solidity contract, by the signature that each passes to the EVM.

@@ -95,7 +95,7 @@ func migratedRecord(engine uint64, done upgrade.Result) migratedJSON {
 		Waiting: done.Queued,
 	}
 	for _, s := range done.Staying {
-		j.Staying = append(j.Staying, stayingJSON(s))
+		j.Staying = append(j.Staying, stayingJSON{Contract: s.Contract, Reason: s.Reason})
 	}
 	return j
 }

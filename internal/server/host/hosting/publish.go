@@ -91,7 +91,7 @@ func (c *Client) handOver(l *ledger.Ledger, me Person, host []byte, apply func([
 		}
 		list = append(list, dd.SetKeys{Account: account, Descriptor: all.Bytes()})
 	}
-	// The owner stays "owner" on engine 1, and if the name is taken.
+	// The owner stays "owner" if the name is taken.
 	if p, err := dd.NewProposal(state, dd.NameOwner{Name: me.Name}, account, c.Now.UnixMilli(), c.random("name")); err != nil {
 		return err
 	} else if p.Check(state, c.Now.UnixMilli()) == nil {
