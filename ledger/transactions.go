@@ -336,13 +336,8 @@ func (r *Ledger) Forget() {
 	r.recent.changed, r.recent.changes, r.recent.deploys = objectstore.Hash{}, nil, nil
 }
 
-// RecentChanges is Changes with a cache for the last block. Callers share the result, and must not change it.
-func (r *Ledger) RecentChanges(b branch.Block) (map[int][]sqlcontract.RowChange, error) {
-	changes, _, err := r.RecentLayouts(nil, b)
-	return changes, err
-}
-
-// RecentLayouts returns RecentChanges, and their LayoutsOf. state has the contracts after the block.
+// RecentLayouts returns Changes and their LayoutsOf, with a cache for the last block. state has the contracts after the block. Callers
+// share the result, and must not change it.
 func (r *Ledger) RecentLayouts(state contracts, b branch.Block) (map[int][]sqlcontract.RowChange, Layouts, error) {
 	if err := r.CheckUnrestricted(wholeBlocks); err != nil {
 		return nil, Layouts{}, err

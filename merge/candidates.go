@@ -22,9 +22,6 @@ type Candidate struct {
 	entry history.Entry
 }
 
-// OK tells whether the last execution on the source's line succeeded.
-func (c Candidate) OK() bool { return c.entry.OK() }
-
 // OfMerge tells whether the transaction is the patch of a merge.
 func (c Candidate) OfMerge() bool { return c.entry.OfMerge }
 

@@ -11,15 +11,9 @@ import (
 )
 
 // The basis of a call says what it relied on when it was made: the versions of its contracts, and the newly inserted rows to which it
-// refers. An order for customer 7 relies on the earlier call that gave a customer that number. This file computes the basis. BasisFor
+// refers. An order for customer 7 relies on the earlier call that gave a customer that number. This file computes the basis. basisFor
 // serves a new call that will wait for its producer, and carries the basis in its header. BasisIn derives the basis of a replayed call from
 // its block.
-
-// BasisFor gives the basis for a new call that will wait behind the transactions of a session. q must have been completed by
-// Engine.Complete.
-func (g *Guard) BasisFor(s *sqlcontract.Session, q sqlcontract.Request) (b sqlcontract.Basis, err error) {
-	return g.basisFor(s, q, trialOf(s, q))
-}
 
 // A trial gives the rows that a new call writes.
 type trial func() ([]sqlcontract.RowChange, error)

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/cellmerge"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/merge/internal/tablerow"
@@ -22,48 +21,10 @@ type Reverted struct {
 	Patch sqlcontract.PatchRow // empty where Row has conflicts
 }
 
-// Revert computes the revert of changes by a three-way merge of each cell: base is the value
-// after the change, theirs the value before it, ours the value now. A cell that has not
-// changed since gets its old value. In a column with the rule DELTA the difference is
-// subtracted, if the result fits the column. Any other cell is a conflict; a row that was
-// inserted or deleted is in conflict as a whole.
-//
-// changes are in order of key, without system contracts. get reads the present state; contract
-// and rule give the contracts and merge rules in force now.
-func Revert(changes []sqlcontract.RowChange, get func(key []byte) ([]byte, bool, error),
-	contract func(name string) (*sqlcontract.Contract, error), rule func(contract, table, column string) (Rule, error)) ([]Reverted, error) {
-
-	var list []Reverted
-	for _, c := range changes {
-		name, table, _, err := sqlcontract.RowKey(c.Key)
-		if err != nil {
-			return nil, err
-		}
-		in, err := contract(name)
-		if err != nil {
-			return nil, err
-		}
-		t := in.TableStoredAs(table)
-		if t == nil {
-			return nil, fault.New(fault.RevertSchemaChanged, correctByCall, "contract %s no longer has table %s, so the changes of its rows cannot be reverted", name, table)
-		}
-		now, _, err := get(c.Key)
-		if err != nil {
-			return nil, err
-		}
-		r, err := RevertRow(name, t, c, now, func(column int) (bool, error) {
-			by, err := rule(name, t.Name, t.Columns[t.Values[column]].Name)
-			return by.By == "DELTA", err
-		})
-		if err != nil {
-			return nil, err
-		}
-		list = append(list, r)
-	}
-	return list, nil
-}
-
-// RevertRow is Revert for one row, whose present value is now. delta tells whether a value cell has the rule DELTA.
+// RevertRow computes the revert of a change by a three-way merge of each cell: base is the value after the change, theirs the value before
+// it, and ours the value in now, the present row. A cell that has not changed since gets its old value. Where delta reports the rule DELTA
+// for a value cell, the difference is subtracted, if the result fits the column. Any other cell is a conflict; a row that was inserted or
+// deleted is in conflict as a whole.
 func RevertRow(contract string, t *sqlcontract.Table, c sqlcontract.RowChange, now []byte, delta func(cell int) (bool, error)) (Reverted, error) {
 	l, r := &tablerow.Layout{Contract: contract, Table: t}, Reverted{Row: Row{Key: c.Key, Contract: contract, Table: t}}
 	var errs [3]error

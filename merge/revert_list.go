@@ -7,11 +7,10 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/merge/internal/history"
 	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // Two sides can revert the same transaction by different reverts, and a merge must not undo it twice. So each revert names the transactions
-// that it reverts. This file computes and reads that list. The list is in the revert itself, because a node may lack the block for which
+// that it reverts. This file computes that list. The list is in the revert itself, because a node may lack the block for which
 // the revert was made.
 
 // TakesBack gives the list that a revert names. position -1 stands for a revert of the whole block: the block id, then,
@@ -59,13 +58,4 @@ func takenBackSince(graph *branch.History, last, since, named objectstore.Hash) 
 	}
 	slices.SortFunc(brought, func(a, b objectstore.Hash) int { return bytes.Compare(a[:], b[:]) })
 	return append([]objectstore.Hash{named}, slices.Compact(brought)...), nil
-}
-
-// NamedBy returns the ids that a revert in a block's list reverts, or nil for any other transaction.
-func NamedBy(l objectstore.Leaf) ([]objectstore.Hash, error) {
-	h, err := sqlcontract.DecodeHeader(l.Data)
-	if err != nil {
-		return nil, err
-	}
-	return h.TakenBack(), nil
 }

@@ -15,10 +15,6 @@ const (
 	MaxRefName  = 1 << 10
 	MaxRefValue = 20<<20 + 64<<10
 
-	// MaxRef is the largest value of a ref on a ledger of engine 1, whose largest requests are
-	// deploys of 1 MiB with 8 MiB of modules.
-	MaxRef = 9<<20 + 64<<10
-
 	// MaxIndexKey has room for a prefix and a key of the state map.
 	MaxIndexKey = 4 << 10
 

@@ -157,7 +157,7 @@ func TestDraftsOpenNoFiles(t *testing.T) {
 	if _, did, err := home.push(struct{ repo.Target }{home.asks(at, bob)}, "bob/x"); err != nil || len(did.Sent) != 1 || code(did.Sent[0].Err) != "AG0228" || code(did.Err()) != "AG0228" || !errors.Is(reads(), objectstore.ErrNotFound) {
 		t.Errorf("a hash opens a file: %v %v, %v", did.Sent, err, reads())
 	}
-	if plan, err := home.PlanPush(ctx, home.key, home.asks(at, bob), []string{"bob/x"}); err != nil || len(plan.Branches) != 1 || plan.Files != 1 {
+	if plan, err := home.PlanPushTo(ctx, home.key, home.asks(at, bob), "", []string{"bob/x"}); err != nil || len(plan.Branches) != 1 || plan.Files != 1 {
 		t.Errorf("the plan lacks the branch or its file: %+v, %v", plan, err)
 	}
 	if _, did, err := home.push(home.asks(at, bob), "bob/x"); err != nil || did.Err() != nil || len(did.Sent) != 1 || did.Sent[0].Err != nil || reads() != nil {

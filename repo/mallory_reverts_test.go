@@ -122,7 +122,7 @@ func (c *cells) does(key crypto.Signer, rows ...sqlcontract.PatchRow) []sqlcontr
 	c.must(err)
 	q := sqlcontract.Request{Kind: sqlcontract.KindPatch, Account: keys.Account(key), Args: args{"rows": data}}
 	c.must(c.engine.Complete(c.parent.State, &q))
-	list, err := c.engine.RevertRows(c.state().Get, sqlcontract.Header{Account: q.Account, Owners: q.Owners}, rows)
+	list, err := c.engine.Under(nil).RevertRows(c.state().Get, sqlcontract.Header{Account: q.Account, Owners: q.Owners}, rows)
 	c.must(err)
 	return list
 }

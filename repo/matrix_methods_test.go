@@ -70,13 +70,6 @@ var methods = []method{
 		}
 		return err
 	}},
-	{"SignCall", "AG0501", func(s *story, k crypto.Signer) error {
-		node, signed, err := s.Node(s.key).SignCall(ctx, k, pay("main"))
-		if err == nil {
-			_, err = node.Accept(ctx, "", []request.Request{signed})
-		}
-		return err
-	}},
 	{"SignFor", "AG0501", func(s *story, k crypto.Signer) error {
 		_, err := s.Node(s.key).SignFor(ctx, k, pay("main"))
 		return err
@@ -222,12 +215,12 @@ var methods = []method{
 
 // harmless are the methods that no right is asked for, and why not.
 var harmless = map[string]string{
-	"it reads what is here, and who reads the folder asks nobody": `AwaitForwarded BucketStatus CannotProduce CannotSign CannotStore WriteSnapshot QueueLength ValidatorStatus Elsewhere Names Ahead IsAhead Waiting Begin CallReadOnly Carried Close ConflictsWhere Dir GitDir Inspect Ledger
-		BaseOf Brief CheckWaitingImports TakesSource Offline OwnWaiting OwnWork ParsedCall PlanWork Present PresentForStatement SettledMerge Via
-		AllowChanged FullProofs LinkProofs Failed RetryFailed Observe OnErase OnMerge OnReview Outdated NeedsTransaction Plain Sealing Plan PlanPush PlanPushTo PushRequests MustPublish Query RowsAffected Status Together Typed Verify Watch With WithMessage WithoutQueue WithPromises`,
+	"it reads what is here, and who reads the folder asks nobody": `AwaitForwarded BucketStatus CannotProduce CannotSign CannotStore WriteSnapshot QueueLength ValidatorStatus Names Ahead IsAhead Waiting Begin CallReadOnly Close ConflictsWhere Dir GitDir Inspect Ledger
+		BaseOf CheckWaitingImports TakesSource Offline OwnWaiting OwnWork ParsedCall PlanWork Present PresentForStatement SettledMerge Via
+		AllowChanged FullProofs LinkProofs Failed RetryFailed Observe OnErase OnMerge OnReview Outdated NeedsTransaction Plain Sealing Plan PlanPushTo PushRequests MustPublish Query RowsAffected Status Typed Verify Watch With WithMessage WithoutQueue WithPromises`,
 	"only the producer's key can: TestABranchBelongsToItsCreator in webui/edit":                    `PublishHead`,
-	"it signs only ballots, and the directory says whose count: TestFourCompaniesShareABranch":     `RunValidator Sit`,
-	"it signs what its key's account asks for; Submit and the origin judge it":                     `Sign CallAhead CallFinal Follow FollowWith MergeWaitingImports PrepareWork Push PushWork RequestMerge UpdateTeam WithOwnersApprovals`,
+	"it signs only ballots, and the directory says whose count: TestFourCompaniesShareABranch":     `RunValidator`,
+	"it signs what its key's account asks for; Submit and the origin judge it":                     `Sign CallAhead Follow FollowWith MergeWaitingImports PrepareWork Push PushWork RequestMerge UpdateTeam WithOwnersApprovals`,
 	"it is CreateBranch, or makes a branch that never leaves this replica; mallory.txtar tries it": `CreateOwnBranch`,
 	"it asks the directory for the role admin; team_private_branch.txtar lets an editor try it":    `TrackOrigin`,
 	"it changes what only this repository has: names, a setting, an open merge, what is kept of files": `AbortMerge Archive Collect DeleteBranch Drop
@@ -235,9 +228,9 @@ var harmless = map[string]string{
 	"it keeps what has been verified, and its signers are asked for":                                                  `Fetch FetchFile FollowBucket Keep KeepGitTag NoteFile Refresh TakeBackDirectory TakeDirectory`,
 	"it asks the right to read for whoever asks":                                                                      `As Files Hear Judge Moved Node Readable ReadableByPeer Reconfigured Take Unpublished WriteBundle`,
 	"it executes blocks that are here, to note that they are right":                                                   `ExecuteBranch`,
-	"it needs a branch that has diverged: TestOnlyTheProducerReconciles":                                              `Reconcile ReconcileWith`,
+	"it needs a branch that has diverged: TestOnlyTheProducerReconciles":                                              `ReconcileWith`,
 	"it puts a head back to where this package had it":                                                                `RestoreHead`,
-	"a grant of its key's account stands in the bucket, and whoever reads there judges it: TestScripts/mallory_verbs": `TakeStore MendStore RepairStore Recipients ChangeRecipients`,
+	"a grant of its key's account stands in the bucket, and whoever reads there judges it: TestScripts/mallory_verbs": `TakeStore RepairStore Recipients ChangeRecipients`,
 	"it does what Run and Reject do, with requests that a fetch has brought":                                          `ReturnRefusals RunContributions RunStored`,
 	"it is Run, or it hands signed requests to the origin, which judges them":                                         `Deliver`,
 	"it only plans, or it is Ask, Deliver and Call: TestPrepareRevocationRefusesBeforeAnyChange":                      `PrepareRevocation`,
@@ -353,12 +346,12 @@ func TestOnlyTheProducerReconciles(t *testing.T) {
 	}
 	before := contents(t, c.Repository)
 	for _, key := range []crypto.Signer{keyOf("mallory"), keyOf("dave"), nil} {
-		if _, err := c.Reconcile(ctx, key, from, did.Branches[i], full); err == nil {
+		if _, err := c.ReconcileWith(ctx, key, from, did.Branches[i], full, repo.MergeOptions{}); err == nil {
 			t.Error("it was not refused")
 		}
 		unchanged(t, "Reconcile", before, contents(t, c.Repository))
 	}
-	if _, err := c.Reconcile(ctx, c.key, from, did.Branches[i], full); err != nil {
+	if _, err := c.ReconcileWith(ctx, c.key, from, did.Branches[i], full, repo.MergeOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	c.stock("eu", "coffee|7 tea|4")

@@ -211,7 +211,7 @@ var unasked = map[string]string{
 		Hosted MayAccept ProposedTo AcceptingAccount SigningAccount SignsFor Approver TeamAccount MakesTeamTable SourceToDeploy TeamTables IsOfFormerEditor FirstGrants EditAdvice
 		ActsAsOwner ApproverOf Authority DeploysOnlyPersonal HasEditors IsOpen IsTeams JoiningFor MayAcceptAt OutsideTeam RightsIn Standing
 		SignedForTeam CloseMerge ForgetMoves LogMove RemoveBranch WithHeldValues`,
-	"they take what the caller has read": `Bodies RecentBodies Changes EachChange RecentChanges RecentLayouts ContractStates Entry Describe BranchByID DiffTable DiffWith HeadState ContractState TreeOf TreeIn Nearest Judged Ran Since Partial MergeInput Overwritten OverwrittenAgain OverwrittenByCell TakenBack Held PastFor
+	"they take what the caller has read": `Bodies RecentBodies Changes EachChange RecentLayouts ContractStates Entry Describe BranchByID DiffTable DiffWith HeadState ContractState TreeOf TreeIn Nearest Judged Ran Since Partial MergeInput Overwritten OverwrittenAgain OverwrittenByCell TakenBack Held PastFor
 		Pins Speaker Remains Counts MayContinue MayMerge Within CutOff Stands Later Behind DirectoryBranches StateFor OtherLine ChosenAt Message TableName BroughtEvents MissingEvents StoredKey DeploysOf RowDiffs
 		RetryCommand CheckShareableBlock MayMergeInto SharedHead`,
 	"they tell a reader nothing, or what he gave: TestReaderSeesNoLocalPast": `Reflog MovesOf RowName`,

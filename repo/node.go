@@ -45,13 +45,6 @@ func (s Node) WithoutQueue() Node {
 	return s
 }
 
-// Brief returns a node whose Accept may leave out Answer.Changes, Answer.Call and all of Answer.Summary but the id.
-// That saves decoding the rows.
-func (s Node) Brief() Node {
-	s.options.Brief = true
-	return s
-}
-
 // Unpublished returns a node that also sends unpublished heads, as OpenFolder does. It serves a local
 // process that may read the folder, but cannot open it while this process has it open. It also serves on a full disk.
 func (s Node) Unpublished() Node {

@@ -61,13 +61,6 @@ func (s Node) SignFor(ctx context.Context, key crypto.Signer, c Call) (SignedCal
 	return SignedCall{request: q, own: &batch{on: by.record, txs: []sqlcontract.Transaction{t.Raw()}, own: &t, commits: c.commitOf}}, nil
 }
 
-// SignCall is SignFor for a server that passes the request to Accept of the returned node. [Node.CallFor] is faster, because Accept
-// verifies the signature.
-func (s Node) SignCall(ctx context.Context, key crypto.Signer, c Call) (Node, request.Request, error) {
-	signed, err := s.SignFor(ctx, key, c)
-	return s, signed.request, err
-}
-
 // CallFor is Accept for a call of SignFor, whose client is account. If the node makes the block, the call goes into the queue of its
 // branch without being decoded or verified. After an error of this machine, pass the same SignedCall again: it takes effect only once.
 func (s Node) CallFor(ctx context.Context, account objectstore.Account, call SignedCall, o CallOptions) (Answer, error) {

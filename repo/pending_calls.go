@@ -327,21 +327,6 @@ func (p pendingRun) runTransaction(d *draft, t sqlcontract.VerifiedTransaction, 
 	return err
 }
 
-// CallFinal calls CallAhead and PushWork, and returns the answer on which the validators have agreed. If the
-// call lacks signatures, it is only stored here, as after CallAhead.
-func (r *Repository) CallFinal(ctx context.Context, key crypto.Signer, call Call, to Target) (st request.Status, res Result, err error) {
-	if st, res, err = r.CallAhead(ctx, key, call); err != nil || !st.Ready || res.Repeated {
-		return st, res, err
-	}
-
-	list, answers := []request.Request{st.Request}, make([]Answer, 1)
-	defer r.outbox.await(list)()
-	if err := r.live().pushAwaited(ctx, key, to, FetchOptions{}, list, answers); err != nil {
-		return st, res, err
-	}
-	return st, answers[0].Result, outcomeOfAnswer(answers[0]).why
-}
-
 // finalAnswer returns the answer to a request after a push, which has ended with the error cut. It fails if the request still waits.
 func finalAnswer(l *ledger.Ledger, q request.Request, did Pushed, cut error) (Answer, error) {
 	effects := changeReader{l: l}

@@ -162,13 +162,8 @@ func settleRefused(l *ledger.Ledger, b objectstore.Batch, a Answer, stays bool) 
 	return err
 }
 
-// PlanPush returns what Push would send with the same arguments. It asks the server for its heads, and changes nothing
-// here or there.
-func (r *Repository) PlanPush(ctx context.Context, key crypto.Signer, to Target, branches []string) (PushPlan, error) {
-	return r.PlanPushTo(ctx, key, to, "", branches)
-}
-
-// PlanPushTo is PlanPush for a push whose options name a FetchOptions.Remote.
+// PlanPushTo returns what Push would send with the same arguments, and with remote as FetchOptions.Remote. It asks the server for its
+// heads, and changes nothing here or there.
 func (r *Repository) PlanPushTo(ctx context.Context, key crypto.Signer, to Target, remote string, branches []string) (_ PushPlan, err error) {
 	if err := r.checkOpen(); err != nil {
 		return PushPlan{}, err

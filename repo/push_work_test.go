@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -37,20 +36,6 @@ func (r stockroom) collide() {
 		}
 	}
 	r.server.execOn("main", "INSERT INTO room.item VALUES ('salt', 7)")
-}
-
-// TestCallFinalPlansWaitingEdits: a call that needs its answer now takes no unchecked edit with it.
-func TestCallFinalPlansWaitingEdits(t *testing.T) {
-	r := newStockroom(t, fixed(110))
-	r.collide()
-
-	_, _, err := r.clone.CallFinal(ctx, r.clone.key, repo.Call{Contract: "room", Action: "restock"}, r.to)
-	if !fault.Is(err, fault.ReplayDiffers) {
-		t.Errorf("the call gets %v", err)
-	}
-	if got := r.server.query("", "SELECT n FROM room.item"); got != "7\n" || r.clone.waiting() != 3 {
-		t.Errorf("the server has %s, and %d requests wait", got, r.clone.waiting())
-	}
 }
 
 // TestFollowRelaysClientsUnplanned: a client of a follower gets the producer's own answer, although the follower's edits have conflicts.

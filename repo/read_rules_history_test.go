@@ -19,6 +19,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger/history"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // discreetBank shows customers their own accounts, without the clerks' notes.
@@ -131,7 +132,10 @@ var aboutRows = []question{
 	{"OverwrittenIn", ofEachBlock(func(l *ledger.Ledger, b branch.Block) (any, error) { return l.OverwrittenIn(b.ID) })},
 	{"Message", ofEachBlock((*ledger.Ledger).Message)},
 	{"Changes", ofEachBlock((*ledger.Ledger).Changes)},
-	{"RecentChanges", ofEachBlock((*ledger.Ledger).RecentChanges)},
+	{"RecentLayouts", ofEachBlock(func(l *ledger.Ledger, b branch.Block) (map[int][]sqlcontract.RowChange, error) {
+		changes, _, err := l.RecentLayouts(nil, b)
+		return changes, err
+	})},
 	{"BroughtEvents", ofEachBlock((*ledger.Ledger).BroughtEvents)},
 	{"MissingEvents", ofEachBlock((*ledger.Ledger).MissingEvents)},
 	{"DeploysOf", ofEachBlock((*ledger.Ledger).DeploysOf)},
@@ -178,7 +182,7 @@ var aboutRows = []question{
 
 // besideRules are the other methods that take what the caller has read, by the reason why they are not in aboutRows.
 var besideRules = map[string]string{
-	"they share the check of one that is asked": `EachChange RecentLayouts DiffWith Ran RowDiffs`,
+	"they share the check of one that is asked": `EachChange DiffWith Ran RowDiffs`,
 	"they begin with CheckUnrestricted":         `Overwritten OverwrittenAgain OverwrittenByCell TakenBack Held`,
 	"they return a visible key, or their input": `StoredKey ChosenAt`,
 	"they are tools that no client reaches":     `TreeOf TreeIn ContractStates MergeInput PastFor`,

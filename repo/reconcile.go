@@ -13,16 +13,11 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// Reconcile joins a branch that has got different blocks here and at a source, as when one person works on two machines. diverged is
+// ReconcileWith joins a branch that has got different blocks here and at a source, as when one person works on two machines. diverged is
 // the result of a fetch from that source, which has refused the branch with AG0733. The branch takes the blocks of the source, and then
-// merges its own former head. So the result can be pushed.
+// merges its own former head with the options how, of which Into and Keep are ignored. So the result can be pushed.
 //
 // It returns the error of the fetch if key does not make the blocks of the branch, or has published the local ones.
-func (r *Repository) Reconcile(ctx context.Context, key crypto.Signer, from Source, diverged FetchedBranch, o FetchOptions) (MergeResult, error) {
-	return r.ReconcileWith(ctx, key, from, diverged, o, MergeOptions{})
-}
-
-// ReconcileWith is Reconcile with options for its merge. It sets Into and Keep itself.
 func (r *Repository) ReconcileWith(ctx context.Context, key crypto.Signer, from Source, diverged FetchedBranch, o FetchOptions, how MergeOptions) (MergeResult, error) {
 	if err := r.admitWrite(ctx); err != nil {
 		return MergeResult{}, err

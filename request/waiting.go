@@ -60,13 +60,8 @@ func (b *Backlog) Advance(from, to objectstore.Hash) {
 	}
 }
 
-// Waiting is like the function Waiting. head is the present head of the branch.
-func (b *Backlog) Waiting(l *ledger.Ledger, branch, head objectstore.Hash) (list []sqlcontract.Transaction, err error) {
-	steps, err := b.Requests(l, branch, head)
-	return transactionsOf(steps), err
-}
-
-// Requests is Waiting with a step for each request: a single transaction or a unit. The caller must not change their transactions.
+// Requests is like the function Waiting, with a step for each request: a single transaction or a unit. head is the present head of the
+// branch. The caller must not change the transactions.
 func (b *Backlog) Requests(l *ledger.Ledger, branch, head objectstore.Hash) (list []Step, err error) {
 	found, err := b.list(l, branch, head)
 	list = slices.Grow(list, len(found))

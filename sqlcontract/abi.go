@@ -11,9 +11,6 @@ type ABI = ir.ABI
 // ABIAction is one action. Private actions are included, because merge rules use them.
 type ABIAction = ir.ABIAction
 
-// ABIFunction is one function. Only the contract's actions can call it.
-type ABIFunction = ir.ABIFunction
-
 // ABIParam is a parameter or returned column. Default is a literal: 0, 'text', x'00ff' or NULL;
 // empty means no default.
 type ABIParam = ir.ABIParam
@@ -23,9 +20,3 @@ type ABITable = ir.ABITable
 
 // ABIReference is a FOREIGN KEY: its columns name a row of a table of the same contract.
 type ABIReference = ir.ABIReference
-
-// ABIColumn is one column. Default has the form of ABIParam.Default.
-type ABIColumn = ir.ABIColumn
-
-// ABIInvariant is one invariant with its condition as text.
-type ABIInvariant = ir.ABIInvariant

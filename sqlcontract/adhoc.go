@@ -66,12 +66,12 @@ func ParseCall(text string) (*CallStatement, error) {
 	return adhoc.ParseCall(text)
 }
 
-// Reshapes tells whether a statement is one for Reshape.
+// Reshapes tells whether a statement is one for Alter.
 func Reshapes(sql string) bool {
 	return adhoc.Reshapes(sql)
 }
 
-// Additions gives the statements for Engine.Reshape that lead from one source of a contract to another: ALTER TABLE … ADD COLUMN,
+// Additions gives the statements for Engine.Alter that lead from one source of a contract to another: ALTER TABLE … ADD COLUMN,
 // and CREATE. It gives nil if the sources differ in any other way than by new columns and by new objects at the end.
 func Additions(contract, before, after string) (list []string) {
 	return adhoc.Additions(contract, before, after)
@@ -94,13 +94,8 @@ func MayRunOnce(err error) bool {
 	return unbound || fault.Is(err, fault.NotDeterministic) || fault.Is(err, fault.UnknownName) || fault.Is(err, fault.InvalidSchema) || fault.Is(err, fault.ContractTooLarge)
 }
 
-// TypedOnce is Typed for a statement of a Workspace. It may have functions whose results differ between replicas. Then once is set, and only
-// its changes can be signed.
-func (e *Engine) TypedOnce(state objectstore.Hash, sql string, args ...any) (t Typed, once bool, err error) {
-	return e.TypedOnceContext(context.Background(), state, sql, args...)
-}
-
-// TypedOnceContext is TypedOnce, but the end of ctx stops the compiler.
+// TypedOnceContext is TypedContext for a statement of a Workspace. It may have functions whose results differ between replicas. Then once
+// is set, and only its changes can be signed.
 func (e *Engine) TypedOnceContext(ctx context.Context, state objectstore.Hash, sql string, args ...any) (t Typed, once bool, err error) {
 	return clientCatalog{e.catalogAt(state), ctx}.typed(sql, args)
 }

@@ -36,10 +36,3 @@ func PinModules(name, source string, read func(path string) ([]byte, error)) (pi
 func Check(name, source string) (*Contract, error) {
 	return compiler.Check(name, source)
 }
-
-// CompileMigration prepares the block MIGRATION FROM from of the contract new, with old as that
-// version. It gives nil if new has no such block. An error is a *fault.Error that shows the place.
-// The block sees the new tables, without triggers, and the tables of old as old.name.
-func CompileMigration(old, new *Contract, from int) (*Migration, error) {
-	return compiler.CompileMigration(old, new, from)
-}

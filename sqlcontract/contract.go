@@ -53,19 +53,9 @@ type Query = ir.Query
 // Require ends the action with AG0410 and the text unless Cond is true.
 type Require = ir.Require
 
-// Let sets a local variable. Name has no colon.
-type Let = ir.Let
-
-// If runs Then if Cond is true, otherwise Else. An ELSEIF is an If inside Else.
-type If = ir.If
-
 // For runs Body for each row of Rows. Column c of the row is the variable Row+"$"+c. All rows are
 // read before the body runs first.
 type For = ir.For
-
-// Return ends the action. Value is a SELECT whose rows are returned, or nil for a RETURN without a
-// value.
-type Return = ir.Return
 
 // Emit adds an event. Values is a SELECT with a column for each name.
 type Emit = ir.Emit
@@ -95,9 +85,6 @@ type Migration = ir.Migration
 
 // Function is a CREATE FUNCTION: foreign code that computes a value from its arguments. It reads and writes no table.
 type Function = ir.Function
-
-// EVM is the statement LANGUAGE EVM of a contract.
-type EVM = ir.EVM
 
 // RowOf says which rows a parameter ROW OF or NO ROW OF takes. The argument is a BLOB that proves the row or its absence; see
 // package ledger/proof.

@@ -93,11 +93,6 @@ func (s *Session) Settle(contract, action string, base, ours, theirs any) (v any
 	return r.output.Rows[0][0], true, nil
 }
 
-// MaySet is [Authority.MaySet] in a ledger that is not a team's.
-func (e *Engine) MaySet(get func(key []byte) (value []byte, ok bool, err error), contract, table, column string, account objectstore.Account) (bool, error) {
-	return e.Under(nil).MaySet(get, contract, table, column, account)
-}
-
 // HoldsRole tells whether an account was granted one of the roles of a contract.
 func HoldsRole(get func(key []byte) (value []byte, ok bool, err error), contract string, roles []string, account objectstore.Account) (bool, error) {
 	for _, role := range roles {

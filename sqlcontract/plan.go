@@ -26,10 +26,7 @@ type Plan = deployplan.Plan
 // PlanEntry is one difference between two versions of a contract.
 type PlanEntry = deployplan.PlanEntry
 
-// PlanClass says how a change affects the users of the contract.
-type PlanClass = deployplan.PlanClass
-
-// The classes, from harmless to impossible.
+// The classes of a PlanEntry, from harmless to impossible.
 const (
 	PlanSafe      = deployplan.PlanSafe      // nobody needs to do anything
 	PlanChecked   = deployplan.PlanChecked   // allowed if every stored row satisfies it

@@ -23,12 +23,8 @@ func (e *Engine) Rebuild(parent objectstore.Hash, time int64, txs []Transaction,
 	return e.RebuildList(&Sealed{State: parent}, time, txs, receipts, objectstore.ListOf(changes))
 }
 
-// RebuildNext is Rebuild for the block after parent, whose state need not be stored.
-func (e *Engine) RebuildNext(parent *Sealed, time int64, txs []Transaction, receipts []Receipt, changes []objectstore.Leaf) (*Sealed, error) {
-	return e.RebuildList(parent, time, txs, receipts, objectstore.ListOf(changes))
-}
-
-// RebuildList is RebuildNext for a change list that need not be in memory. For a stored state, parent needs only the field State.
+// RebuildList is Rebuild for the block after parent, whose state need not be stored, and for a change list that need not be in memory.
+// For a stored state, parent needs only the field State.
 func (e *Engine) RebuildList(parent *Sealed, time int64, txs []Transaction, receipts []Receipt, changes *objectstore.List) (*Sealed, error) {
 	if len(txs) != len(receipts) {
 		return nil, fmt.Errorf("rebuilding a state: %d transactions have %d receipts", len(txs), len(receipts))

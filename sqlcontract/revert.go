@@ -20,11 +20,6 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract/txformat"
 )
 
-// RevertRows is [Authority.RevertRows] in a ledger that is not a team's.
-func (e *Engine) RevertRows(get func(key []byte) (value []byte, ok bool, err error), h Header, rows []PatchRow) ([]RowChange, error) {
-	return e.Under(nil).RevertRows(get, h, rows)
-}
-
 // RevertRows computes the changes of a revert on a state that get reads. The error is AG0501 if the
 // signer has no right to make them, AG0728 if a contract has another owner than the signer meant,
 // and AG0401 or AG0436 if the contract, the table or an expected value is missing.
@@ -70,11 +65,6 @@ func (p revert) whose(h Header, rows []PatchRow) error {
 		}
 	}
 	return err
-}
-
-// MayRevert is [Authority.MayRevert] in a ledger that is not a team's.
-func (e *Engine) MayRevert(state objectstore.Hash, args map[string]any, account objectstore.Account) (bool, error) {
-	return e.Under(nil).MayRevert(state, args, account)
 }
 
 // MayRevert tells whether an account has the right to make the revert with these arguments in a state.

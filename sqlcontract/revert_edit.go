@@ -5,7 +5,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
 // A role with MAY WRITE may not sign the patch of a revert, but it may sign the same change as row changes.
@@ -39,13 +38,4 @@ func withUndone(e wire.Extensions, ids []objectstore.Hash) (wire.Extensions, err
 		return nil, fmt.Errorf("encoding the reverted transactions: %w", err)
 	}
 	return with, nil
-}
-
-// HoldsWriterRole tells whether an account has a role that may write the tables of a contract with SQL. get reads the state that decides.
-// It knows no team: see [Rights.MayWrite].
-func HoldsWriterRole(get func(key []byte) (value []byte, ok bool, err error), c *Contract, account objectstore.Account) (bool, error) {
-	if !c.OwnerMay(ir.RightWrite) {
-		return false, nil
-	}
-	return HoldsRole(get, c.Name, c.Writers, account)
 }

@@ -128,9 +128,6 @@ func (s *Session) CountKeys(next func(Sequence) (int64, error)) (trial *KeyTrial
 	return trial, func() { set(nil) }
 }
 
-// Generated tells whether the transaction has generated any key or UUID.
-func (t *KeyTrial) Generated() bool { return t.draws != nil }
-
 // Needs returns the keys that the transaction's reservation lacks.
 func (t *KeyTrial) Needs() []KeyNeed {
 	if t.draws == nil {

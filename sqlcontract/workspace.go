@@ -112,7 +112,7 @@ func (s *Session) violatesDeferred() bool {
 
 func (w *Workspace) catalog() catalog { return catalog{engine: w.tree.engine, state: w.tree.state} }
 
-// Typed is Engine.TypedOnce in the workspace.
+// Typed is Engine.TypedOnceContext in the workspace.
 func (w *Workspace) Typed(sql string, args ...any) (t Typed, once bool, err error) {
 	return w.TypedContext(context.Background(), sql, args...)
 }
@@ -166,7 +166,7 @@ type Draws = sequence.Draws
 // Input is a statement or a deploy for a workspace.
 type Input struct {
 	Request      // needs no Complete
-	Once    bool // see Engine.TypedOnce
+	Once    bool // see Engine.TypedOnceContext
 	// After is the Answer.Hash of the statements before it in the same call.
 	After objectstore.Hash
 	// Draws is the Effect.Draws of the previous statement with the same Reservation, or nil. Reserve gives it one more key, or none.

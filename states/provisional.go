@@ -5,17 +5,6 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// HoldProvisional keeps the state of a block that is never stored, until unpin is called or an erasure drops it. The state of the block's
-// parent must be whole.
-func (s *Store) HoldProvisional(made *sqlcontract.Sealed) (unpin func(), err error) {
-	nodes, err := NewNodes(made)
-	if err != nil {
-		return func() {}, err
-	}
-	unpin = s.Pin(made.State)
-	return unpin, s.HoldNodes(nodes)
-}
-
 // NewNodes takes the nodes and large values that a block adds to the state of its parent.
 func NewNodes(made *sqlcontract.Sealed) (nodes []objectstore.Loaded, err error) {
 	err = made.WriteState(func(id objectstore.Hash, kind objectstore.Kind, data []byte) error {
@@ -25,7 +14,8 @@ func NewNodes(made *sqlcontract.Sealed) (nodes []objectstore.Loaded, err error) 
 	return nodes, err
 }
 
-// HoldNodes is HoldProvisional for the NewNodes of consecutive blocks. The caller has pinned their states.
+// HoldNodes keeps the NewNodes of consecutive blocks that are never stored, until their states are unpinned or an erasure drops them. The
+// caller has pinned these states, and the state before the first block must be whole.
 func (s *Store) HoldNodes(nodes []objectstore.Loaded) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

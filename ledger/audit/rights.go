@@ -7,7 +7,6 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -17,11 +16,6 @@ import (
 // orRestate is the way for an account that only signs for the owner, such as an admin of a team.
 const orRestate = "\nIf you have asked for a consistent merge and may write the table, abort it, and run: aergo merge SRC" +
 	"\nIf aergo request lists an earlier merge of this work, abort this one, cancel that with aergo request reject ID, and merge again."
-
-// MayChoose is MayChooseUnder in a ledger that is not a team's.
-func MayChoose(engine *sqlcontract.Engine, state *prolly.Map, account objectstore.Account, choices []merge.Choice) error {
-	return MayChooseUnder(engine.Under(nil), state.Get, account, choices)
-}
 
 // MayChooseUnder checks the choices for the conflicts of a merge. For ours and theirs, the account must
 // have the right to make blocks of the target, which the caller has checked. To set another value,

@@ -9,10 +9,6 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// LicenceLife is how long a licence file counts after the time at which it is known to have been true. A file does not know of
-// a later refund.
-const LicenceLife = check.LicenceLife
-
 // Terms say which licences a vendor's program accepts.
 type Terms struct {
 	Ledger   objectstore.Hash

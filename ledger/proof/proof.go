@@ -20,11 +20,8 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract/txformat"
 )
 
-// MaxFileSize is the maximum size of a proof file. MaxProof is enough for the rows of engine 1.
-const (
-	MaxFileSize = check.MaxFileSize
-	MaxProof    = 16 << 20
-)
+// MaxFileSize is the maximum size of a proof file.
+const MaxFileSize = check.MaxFileSize
 
 // maxChain is the maximum number of headers between the published head and the block of the proof.
 const maxChain = 10_000

@@ -99,23 +99,6 @@ func (l Log) store() (err error) {
 	return nil
 }
 
-// Since is ReadSince for a log that fits in memory. ok is also false if the log cannot be read.
-func (l Log) Since(earlier Log) (changes iter.Seq[Change], ok bool) {
-	read, ok := l.ReadSince(earlier)
-	if !ok {
-		return nil, false
-	}
-
-	var all []Change
-	for c, err := range read {
-		if err != nil {
-			return nil, false
-		}
-		all = append(all, c)
-	}
-	return slices.Values(all), true
-}
-
 // ReadSince returns the changes that the log has after an earlier one. ok is false if it does not come from that log. The sequence ends
 // after an error.
 func (l Log) ReadSince(earlier Log) (changes iter.Seq2[Change, error], ok bool) {

@@ -167,16 +167,6 @@ func (ed *Editor) ColumnTexts(from, to int) (columns []string) {
 	return columns
 }
 
-// Declared gives the tokens of the statement that creates an object.
-func (ed *Editor) Declared(kind, name string) (from, to int) {
-	for _, d := range ed.Declarations() {
-		if d.Kind == kind && d.Name == aergosql.Fold(name) {
-			return d.From, d.To
-		}
-	}
-	return 0, 0
-}
-
 // Cut removes tokens with the blanks before them, or with their lines if nothing else is on these.
 func (ed *Editor) Cut(from, to int) {
 	start, end := len(strings.TrimRight(ed.Text[:ed.Tokens[from].Start], " \t")), ed.Tokens[to-1].End

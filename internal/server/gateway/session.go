@@ -67,10 +67,7 @@ func (g *Gateway) Enter(c Client, path string) (*Session, string, error) {
 	return s, rest, nil
 }
 
-// Attach is Open for a ledger that the caller has open already.
-func Attach(l Ledger, c Client) (*Session, error) { return AttachFor(Unrestricted, l, c) }
-
-// AttachFor is Attach for a wider audience.
+// AttachFor is OpenFor for a ledger that the caller has open already.
 func AttachFor(audience Audience, l Ledger, c Client) (*Session, error) {
 	s := &Session{Ledger: l, Client: c, audience: audience}
 	if err := s.identify(); err != nil {

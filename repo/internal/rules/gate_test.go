@@ -14,14 +14,14 @@ import (
 
 // Each method of a Node that can fail counts as a write, unless it is listed here.
 const (
-	reading = `AwaitForwarded BaseOf Begin BucketStatus CallReadOnly CannotProduce CannotSign CannotStore Carried CheckWaitingImports Conflicts ConflictsWhere PeekConflicts Elsewhere Failed
-		MayWriteRows TakesSource MustPublish Names NextKey Outdated ParsedCall Plain Plan PlanPush PlanPushTo PlanWork Present PresentForStatement Query Recipients
-		Refresh RowsAffected SettledMerge Status Together Typed ValidatorStatus Verify Waiting OwnWaiting OwnWork Watch WriteSnapshot`
+	reading = `AwaitForwarded BaseOf Begin BucketStatus CallReadOnly CannotProduce CannotSign CannotStore CheckWaitingImports Conflicts ConflictsWhere PeekConflicts Failed
+		MayWriteRows TakesSource MustPublish Names NextKey Outdated ParsedCall Plain Plan PlanPushTo PlanWork Present PresentForStatement Query Recipients
+		Refresh RowsAffected SettledMerge Status Typed ValidatorStatus Verify Waiting OwnWaiting OwnWork Watch WriteSnapshot`
 	// A server runs these for its readers. They may publish a head or reserve keys, but change no row and no branch.
-	serving = "Ask KeyCounter ProveConsistency ProveRow ProveTransaction Readable ReadableByPeer SignCall SignFor WithOwnersApprovals WriteBundle"
+	serving = "Ask KeyCounter ProveConsistency ProveRow ProveTransaction Readable ReadableByPeer SignFor WithOwnersApprovals WriteBundle"
 	// These return no error.
-	infallible = `Ahead AllowChanged As Brief Dir Follow FollowWith FullProofs GitDir IsAhead Ledger LinkProofs Moved
-		NeedsTransaction Node Observe Offline OnErase OnMerge OnReview QueueLength Reconfigured RetryFailed RunValidator Sealing SetCallTimeout Sit
+	infallible = `Ahead AllowChanged As Dir Follow FollowWith FullProofs GitDir IsAhead Ledger LinkProofs Moved
+		NeedsTransaction Node Observe Offline OnErase OnMerge OnReview QueueLength Reconfigured RetryFailed RunValidator Sealing SetCallTimeout
 		Unpublished Via With WithMessage WithPromises WithoutQueue`
 )
 

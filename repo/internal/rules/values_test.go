@@ -71,11 +71,6 @@ var stores = map[string]store{
 		check(err)
 		return s.runLater(status.Request)
 	},
-	"Node.SignCall": func(s *shop, value any) func() {
-		node, signed, err := s.Node(s.key).SignCall(ctx, s.key, put(value))
-		check(err)
-		return func() { must(node.Accept(ctx, s.owner, []request.Request{signed})) }
-	},
 	"Node.SignFor": func(s *shop, value any) func() {
 		node := s.Node(s.key)
 		signed := must(node.SignFor(ctx, s.key, put(value)))
@@ -134,7 +129,7 @@ func TestEveryMethodThatTakesValuesIsTried(t *testing.T) {
 			takesValues := takes[any](m) || takes[[]any](m) || takes[map[string]any](m)
 			takesCall := takes[repo.Call](m) || takes[repo.RequestBody](m)
 			tried := stores[name] != nil || echoes[name] != nil
-			if (takesValues || takesCall) && !tried && !m.isIn("CallFinal ProveRow") { // see CallAhead and TestValuers
+			if (takesValues || takesCall) && !tried && !m.isIn("ProveRow") { // see TestValuers
 				t.Errorf("%s takes Go values: add it to stores or echoes", name)
 			}
 		}

@@ -6,7 +6,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 )
 
-// Additions gives the statements for Engine.Reshape that lead from one source of a contract to another: ALTER TABLE … ADD COLUMN,
+// Additions gives the statements for Engine.Alter that lead from one source of a contract to another: ALTER TABLE … ADD COLUMN,
 // and CREATE. It gives nil if the sources differ in any other way than by new columns and by new objects at the end.
 func Additions(contract, before, after string) (list []string) {
 	was, is := sqltext.NewEditor(contract, before), sqltext.NewEditor(contract, after)

@@ -24,7 +24,7 @@ func keepsOnlyFiles(c *ir.Contract) bool {
 	return c.Name == "aergofs" && len(c.Tables) == 1 && ir.HasRelation(c, "file")
 }
 
-// Reshapes tells whether a statement is one for Reshape.
+// Reshapes tells whether a statement is one for Alter.
 func Reshapes(sql string) bool {
 	s := sqltext.NewEditor("", sql)
 	return slices.Contains([]string{"CREATE", "DROP", "ALTER"}, s.Upper(0))
