@@ -41,15 +41,18 @@ func TestABranchOfTheOfficeReachesTheVans(t *testing.T) {
 	wantTea(t, van, "stock", "4")
 }
 
-func TestABranchPublishesNothingWithTheResultsOfTheSecondRelease(t *testing.T) {
-	t.Setenv("AERGO_COMPAT", "1.1")
+func TestABranchOrAMergePublishesNoWaitingWrite(t *testing.T) {
 	o := newOffice(t)
 	van := o.van(nil)
+	side := must(van.Branch(ctx, "side"))
 	exec(van, "CALL shop.sell('tea', 3)")
 
-	wantTea(t, must(van.Branch(ctx, "tour")), "stock", "10")
+	wantError(t, errorOf(van.Branch(ctx, "tour")), aergo.ErrConflict)
+	wantHint(t, errorOf(side.Merge(ctx, "main", nil)), "DB.Sync")
 	wantTea(t, o.DB, "stock", "10")
-	wantTea(t, van, "stock", "7")
+
+	must(van.Sync(ctx))
+	wantTea(t, must(van.Branch(ctx, "tour")), "stock", "7")
 }
 
 func TestABranchWhoseNameIsTakenContinuesUnderAnother(t *testing.T) {

@@ -41,8 +41,8 @@ type Merged struct {
 //
 // Merge waits up to 30 seconds for the transactions that write on the branch, so end your own one first.
 //
-// In a clone, Merge first delivers the waiting writes of the two branches. A merge into a branch of the remote needs the network, and
-// the right to make that branch's blocks.
+// In a clone, Merge fails with [ErrConflict] while writes wait for one of the two branches, so call [DB.Sync] first. A merge into a branch
+// of the remote needs the network, and the right to make that branch's blocks.
 func (db *DB) Merge(ctx context.Context, source string, resolve func(Conflict) Choice) (_ Merged, err error) {
 	end, err := db.beginWrite(ctx)
 	if err != nil {
@@ -51,7 +51,7 @@ func (db *DB) Merge(ctx context.Context, source string, resolve func(Conflict) C
 	defer end()
 
 	source = db.revision(source)
-	if err := db.deliverWaiting(ctx, db.branch, source); err != nil {
+	if err := db.requireBlocks(ctx, db.branch, source); err != nil {
 		return Merged{}, err
 	}
 	isOpen, err := db.hasOpenMerge()

@@ -75,9 +75,8 @@ func (db *DB) Discard(ctx context.Context, id string) error {
 	return db.repo.Drop(transaction)
 }
 
-// deliverWaiting syncs if writes wait for one of some branches, for an operation that needs real blocks. It fails unless all of them
-// take effect. The caller has the turn.
-func (db *DB) deliverWaiting(ctx context.Context, revisions ...string) error {
+// requireBlocks fails if writes wait for one of some branches, for an operation that needs real blocks.
+func (db *DB) requireBlocks(ctx context.Context, revisions ...string) error {
 	present, err := db.repo.Present(ctx, revisions...)
 	if err != nil {
 		return err
@@ -85,10 +84,7 @@ func (db *DB) deliverWaiting(ctx context.Context, revisions ...string) error {
 	if l := present.Ledger(); l.Real() == l {
 		return nil
 	}
-	if _, err := db.sync(ctx); err != nil {
-		return fmt.Errorf("the writes that wait in this clone must be delivered first: %w", err)
-	}
-	return nil
+	return fault.New(fault.StateConflict, "Send them with DB.Sync first.", "nothing was changed, because writes still wait in this clone")
 }
 
 // A syncRun answers the questions of one exchange, and turns its report into a Synced.

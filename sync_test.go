@@ -30,7 +30,7 @@ func TestAVanSellsOfflineAndLearnsWhatWasRefused(t *testing.T) {
 	synced, err := van.Sync(ctx)
 	wantError(t, err, aergo.ErrNetwork)
 	wantCounts(t, synced, "0 delivered, 0 refused, 2 waiting, 0 conflicts")
-	wantError(t, errorOf(van.Branch(ctx, "without-my-writes")), aergo.ErrNetwork)
+	wantError(t, errorOf(van.Branch(ctx, "without-my-writes")), aergo.ErrConflict)
 
 	exec(o.DB, "CALL shop.sell('tea', 5)")
 	o.isDown.Store(false)
@@ -149,6 +149,7 @@ func TestABranchOfTheVanIsMergedByTheOffice(t *testing.T) {
 	o := newOffice(t)
 	van := o.van(nil)
 	exec(van, "CALL shop.sell('tea', 1)")
+	must(van.Sync(ctx))
 	tour := must(van.Branch(ctx, "tour"))
 	exec(tour, "CALL shop.sell('tea', 2)")
 	wantTea(t, tour, "stock", "7")

@@ -8,7 +8,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/repo/internal/waiting"
@@ -44,7 +43,7 @@ func (c courier) queues() bool { return c.to == toOrigin || c.to == toWaiting }
 // triesInTurn reports whether changes are tried and stored one after another, so that later reads here see what the trial has done.
 func (c courier) triesInTurn() bool { return c.to == toWaiting && c.r.await == nil }
 
-// prepare fetches before a change is planned for the origin. If that is unreachable, or earlier changes wait, the change waits too.
+// prepare fetches before a change is planned for the origin, and sends the earlier changes that wait. If the origin is unreachable, the change waits too.
 func (c *courier) prepare(ctx context.Context, p pace) error {
 	r := c.r
 	if admit := r.origin.Admit; admit != nil && p == atOnce && c.queues() {
@@ -55,66 +54,17 @@ func (c *courier) prepare(ctx context.Context, p pace) error {
 	if c.to != toOrigin || r.origin.Always && p != withAnswer {
 		return nil
 	}
-
-	err := r.Refresh(ctx)
 	if p == withAnswer {
-		return err
+		return r.Refresh(ctx)
 	}
+
+	err := r.CatchUp(ctx, c.key)
 	if fault.Is(err, fault.Unreachable) {
 		c.to = toWaiting
-		if r.slow != nil {
-			r.slow("The host is unreachable, so this command changes only your clone.")
-		}
+		r.sayHostIsUnreachable()
 		return nil
 	}
-	if err != nil {
-		return err
-	}
-
-	isBehind, err := r.hasOwnWaiting(c.key)
-	if isBehind {
-		c.to = toWaiting
-	}
 	return err
-}
-
-// hasOwnWaiting reports whether transactions of a key wait here for a push.
-func (r *Repository) hasOwnWaiting(key crypto.Signer) (bool, error) {
-	account, err := r.ledger.AccountFor(key)
-	if err != nil {
-		return false, err
-	}
-	found := errors.New("one waits") // a script asks before each statement, so the search must end early
-	err = request.Each(r.ledger, func(_ objectstore.Hash, data []byte) error {
-		q, err := request.Parse(data)
-		if err != nil {
-			return err
-		}
-		waits, err := waitsForPushOf(r.ledger, account, q)
-		if err != nil || !waits {
-			return err
-		}
-		return found
-	})
-	if errors.Is(err, found) {
-		return true, nil
-	}
-	return false, err
-}
-
-// waitsForPushOf reports whether a stored request has transactions of an account that can run, and that no server has.
-func waitsForPushOf(l *ledger.Ledger, account objectstore.Account, q request.Request) (bool, error) {
-	if !q.HasTransactions() {
-		return false, nil
-	}
-	if isSent, err := request.Sent(l, q.ID()); err != nil || isSent {
-		return false, err
-	}
-	st, err := request.Look(l, q)
-	if err != nil || !st.Ready {
-		return false, err
-	}
-	return l.SignsFor(account, st.Account)
 }
 
 // takeWritersTurn waits until no other change is between its trial and the store. Otherwise two changes could both succeed in their trials, although

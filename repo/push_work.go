@@ -75,10 +75,7 @@ func (r *Repository) pushWork(ctx context.Context, key crypto.Signer, to Target,
 		push.ready = blocks.Sendable(push.ready)
 		return nil
 	}
-	x.refused = func(b objectstore.Batch, st request.Status, a Answer) error {
-		needsBranch := fault.Is(a.Err, fault.ReviewRequired) && !r.outbox.isAwaited(st.ID) // see withoutUnreviewed
-		return settleRefused(r.ledger, b, a, needsBranch || r.staysIfRefused(st.Request))
-	}
+	x.refused = r.settleRefusedWork
 
 	err = x.run(ctx, blocks.Ready)
 	if err == nil {
@@ -89,6 +86,12 @@ func (r *Repository) pushWork(ctx context.Context, key crypto.Signer, to Target,
 	}
 	x.did.Answers = append(x.did.Answers, x.planned.failing...)
 	return x.did, x.planned.plans, err
+}
+
+// settleRefusedWork is the refusalHandler for people's edits.
+func (r *Repository) settleRefusedWork(b objectstore.Batch, st request.Status, a Answer) error {
+	needsBranch := fault.Is(a.Err, fault.ReviewRequired) && !r.outbox.isAwaited(st.ID) // see withoutUnreviewed
+	return settleRefused(r.ledger, b, a, needsBranch || r.staysIfRefused(st.Request))
 }
 
 // PlanWork returns the plans that PushWork would make on the heads that this replica has. It changes nothing.

@@ -2,6 +2,8 @@ package repo
 
 import (
 	"bytes"
+	"context"
+	"crypto"
 	"errors"
 	"fmt"
 
@@ -36,6 +38,9 @@ func CallToRedo(old request.Status) (Call, error) {
 		if old.Problem == nil {
 			call.restates = &sqlcontract.Original{Transaction: t.ID(), Account: call.redoes.Account, Created: call.redoes.Created}
 		}
+		if old.Problem == nil && call.redoes.Keyed { // after a failure, the key would only give that result again
+			call.keySalt = call.redoes.Salt
+		}
 		calls = append(calls, call)
 	}
 	if len(calls) == 0 {
@@ -58,6 +63,44 @@ func CallToRedo(old request.Status) (Call, error) {
 	}
 	unit := commitOf{members: emitAll, unchanged: func(objectstore.Hash) error { return nil }}
 	return Call{Contract: last.Contract, Action: sqlcontract.RowChanges, commitOf: unit, replaces: q.Transactions()}, nil
+}
+
+// A Redone is a stored request whose change has been made again on another branch.
+type Redone struct {
+	request.Status
+	call Call
+	by   objectstore.Hash // the new transaction, or the last one
+}
+
+// Redo makes the changes of stored requests again on a branch, in order. The requests stay as they are, so after an error the caller can
+// delete the branch, and nothing has changed. Unless that is a scratch branch, the caller then calls [Repository.NoteRedone] for each
+// request, and drops it.
+func (r *Repository) Redo(ctx context.Context, key crypto.Signer, name string, list []request.Status) ([]Redone, error) {
+	var all []Redone
+	for _, st := range list {
+		call, err := CallToRedo(st)
+		if err != nil {
+			return nil, err
+		}
+		call.Branch = name
+
+		copied := call
+		copied.replaces = nil
+		res, err := r.Call(ctx, key, copied)
+		if err != nil {
+			return nil, fmt.Errorf("request %s fails there: %w", st.ID.Short(), err)
+		}
+		all = append(all, Redone{Status: st, call: call, by: res.Transaction})
+	}
+	return all, nil
+}
+
+// NoteRedone records that a change of [Repository.Redo] takes the place of its request.
+func (r *Repository) NoteRedone(done Redone) error {
+	if err := r.admitWrite(context.Background()); err != nil {
+		return err
+	}
+	return r.noteRedone(done.call, done.by)
 }
 
 // memberToRedo returns the call that does what a transaction of a request has asked for.

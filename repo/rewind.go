@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
@@ -62,9 +64,42 @@ func (w *rewinder) run(ctx context.Context) error {
 		request: func(to courier) (struct{}, error) {
 			w.queues = to.queues()
 			w.whole = w.queues || !w.resumable
-			return struct{}{}, w.repeat(requestAttempts, func() error { return w.request(ctx, to) })
+			err := w.repeat(requestAttempts, func() error { return w.request(ctx, to) })
+			if isStored := err == nil && w.queues && w.writes() && !w.failed; !isStored {
+				return struct{}{}, err
+			}
+			return struct{}{}, w.sendToHost(ctx)
 		},
 	})
+	return err
+}
+
+// sendToHost pushes the stored transactions if the origin is a host. Unlike a statement, they are planned before the earlier waiting work is
+// sent, because they may undo one step of it, which has no block of its own afterwards.
+func (w *rewinder) sendToHost(ctx context.Context) error {
+	to, err := w.r.remoteDestination(atOnce)
+	if err != nil || to != toOrigin {
+		return err
+	}
+	answers, err := w.r.sendWaiting(ctx, w.key, slicesx.Map(w.signed, sqlcontract.VerifiedTransaction.ID)...)
+	if fault.Is(err, fault.Unreachable) {
+		w.r.sayHostIsUnreachable()
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+
+	for _, a := range answers {
+		if a.Waiting { // the host keeps the work for the producer of the branch
+			return nil
+		}
+		if a.Transaction == w.transaction {
+			w.block = a.Block
+			return nil
+		}
+	}
+	w.block, err = branch.Head(w.r.ledger.Store(), w.record.ID) // the plan of the push has restated the transactions
 	return err
 }
 

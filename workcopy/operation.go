@@ -77,13 +77,13 @@ func (op *operation) withPlan(file *workingcopy.Copy, try func() error) error {
 	return try()
 }
 
-// deliverOtherWork has the waiting work of a revision delivered, if that changes a database by other means than the commits of its
+// checkNoOtherWork fails if the waiting work of a revision changes a database by other means than the commits of its
 // working copy. A file gets such work only from a real block.
-func (op *operation) deliverOtherWork(revision, database string) error {
+func (op *operation) checkNoOtherWork(revision, database string) error {
 	queue := op.session.Queue(cmp.Or(revision, op.branch))
 	waits, err := op.set.WaitsBesideCopy(queue, database)
 	if err != nil || !waits {
 		return err
 	}
-	return op.session.Deliver(revision, database)
+	return op.session.RequireBlock(revision, database)
 }

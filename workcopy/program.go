@@ -79,7 +79,7 @@ func (p *program) Submit(call repo.Call) (repo.Result, error) {
 	return r.Call(p.ctx, p.key, call)
 }
 
-func (p *program) Deliver(_, database string) error {
+func (p *program) RequireBlock(_, database string) error {
 	return fault.New(fault.StateConflict, "Sync, and try again.", "the file was not written, because changes of %s that are not its commits wait for a sync", database)
 }
 

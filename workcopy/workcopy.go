@@ -134,7 +134,7 @@ func Commit(ctx context.Context, db DB, database string, o CommitOptions) (Resul
 // branch lacks the database.
 func Update(ctx context.Context, db DB, database string) (Result, error) {
 	return runOnCopy(ctx, db, &program{}, database, func(op *operation, file *workingcopy.Copy) error {
-		if err := op.deliverOtherWork("", database); err != nil {
+		if err := op.checkNoOtherWork("", database); err != nil {
 			return err
 		}
 		return op.withPlan(file, func() (err error) {
@@ -161,7 +161,7 @@ func Checkout(ctx context.Context, db DB, database, path string, o CheckoutOptio
 		if err != nil {
 			return err
 		}
-		if err := op.deliverOtherWork(o.At, database); err != nil {
+		if err := op.checkNoOtherWork(o.At, database); err != nil {
 			return err
 		}
 		tracked, err := op.set.Checkout(database, path, o.At, o.Force)

@@ -62,9 +62,6 @@ type Context struct {
 	Recovery  HostRecovery
 	Unpushed  bool // the command has changed rights or run requests, and has not pushed them
 
-	WaitingBranch string // for which the command has stored a change; copies.RunWithCopies says how to send it
-	PushDeclined  bool   // see sending.DeliverForBranch
-
 	OnlyAskedHost bool // the command has worked on a host, so the clone lacks its changes
 	TeamUpdated   bool // see rights.UpdateTeamAfter
 

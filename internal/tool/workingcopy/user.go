@@ -26,8 +26,8 @@ type Session interface {
 	Queue(revision string) Queue
 	// Submit is the function Submit.
 	Submit(repo.Call) (repo.Result, error)
-	// Deliver gets the waiting work of a revision into a block, or fails. The revision is empty for the branch of the set.
-	Deliver(revision, database string) error
+	// RequireBlock fails if a file must wait until the work of a revision is in a block. The revision is empty for the branch of the set.
+	RequireBlock(revision, database string) error
 	// PlanWork merges the waiting work with the newest head, as a push would. It fails if that opens conflicts.
 	PlanWork(*Copy) error
 }

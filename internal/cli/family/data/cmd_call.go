@@ -1,6 +1,7 @@
 package data
 
 import (
+	"crypto"
 	"strings"
 	"unicode/utf8"
 
@@ -17,6 +18,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/shared/signing"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -153,15 +155,21 @@ func runCall(a *command.Context, c *ucli.Context) error {
 		return err
 	}
 	if c.Bool("create") {
-		if err := sending.DeliverOrWarn(a, r, ""); err != nil {
-			return err
-		}
-		if _, err := r.CreateBranch(branch, r.Ledger().Current(), key, c.Bool("scratch")); err != nil {
+		if err := createBranchForCall(a, r, key, branch, c.Bool("scratch")); err != nil {
 			return err
 		}
 	}
 	_, err = signing.SubmitCall(a, r, key, call)
 	sayBranchRemains(a, c, err)
+	return err
+}
+
+// createBranchForCall creates the branch of -c at the head of the current one.
+func createBranchForCall(a *command.Context, r *repo.Repository, key crypto.Signer, name string, isScratch bool) error {
+	_, err := sending.CreateBranch(a, r, sending.NewBranch{
+		Start: r.Ledger().Current(), IsScratch: isScratch,
+		Create: func(start string) (ledger.Branch, error) { return r.CreateBranch(name, start, key, isScratch) },
+	})
 	return err
 }
 

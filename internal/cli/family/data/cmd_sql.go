@@ -190,8 +190,8 @@ func (s sqlRun) runStatement(ctx context.Context, r *repo.Repository, st sqlsess
 }
 
 // needsNewestBlocks reports whether a statement must follow a fetch from the host. The directory decides who owns and edits a new table. And
-// a write that goes to the host at once may be signed as the rows that it changes here. A COMMIT fetches even if its transaction
-// will wait behind other work, and may fail for any block that its BEGIN has not seen.
+// a write that goes to the host at once may be signed as the rows that it changes here. A COMMIT fetches, and may fail for any block that its
+// BEGIN has not seen.
 func (s sqlRun) needsNewestBlocks(r *repo.Repository, st sqlsession.Statement) bool {
 	if s.Session.InTransaction() || !hosts.Direct(s.a) {
 		return false
@@ -200,10 +200,7 @@ func (s sqlRun) needsNewestBlocks(r *repo.Repository, st sqlsession.Statement) b
 		return st.Kind == sqlsession.Schema
 	}
 	name := cmp.Or(s.Branch, r.Ledger().Current())
-	if s.At != "" || client.Produces(r, s.a.Account(), name) {
-		return false
-	}
-	return st.Kind == sqlsession.Begin || !s.a.HasWaiting(name)
+	return s.At == "" && !client.Produces(r, s.a.Account(), name)
 }
 
 // target tells the session where the shell's statements run.

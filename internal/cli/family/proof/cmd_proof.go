@@ -81,7 +81,7 @@ func proofRow(a *command.Context, c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	name, table, _ := strings.Cut(full, ".")
-	if err := sending.DeliverFirst(a, r, c.String("at")); err != nil {
+	if err := sending.RequireBlocks(a, r, c.String("at")); err != nil {
 		return err
 	}
 	key, err := a.KeyBegin(r, c.String("at"), name, table, c.Args().Tail(), true)

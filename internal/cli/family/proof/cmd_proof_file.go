@@ -24,7 +24,7 @@ func proofFile(a *command.Context, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	if err := sending.DeliverFirst(a, r, rev); err != nil {
+	if err := sending.RequireBlocks(a, r, rev); err != nil {
 		return err
 	}
 	f, err := aergofs.Find(a.Ctx, r, rev, path)

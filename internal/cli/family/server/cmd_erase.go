@@ -131,7 +131,7 @@ func fetchBeforeErasure(a *command.Context, c *ucli.Context, r *repo.Repository)
 	if c.Bool("dry-run") {
 		return sending.TryFetchFirst(a)
 	}
-	if err := sending.DeliverWaiting(a, r, nil, ""); err != nil { // waiting changes may have the values, too
+	if err := sending.PrepareToWrite(a, r, ""); err != nil { // waiting changes may have the values, too
 		return false, err
 	}
 	return sending.FetchFirst(a, r)

@@ -138,11 +138,7 @@ func newBranch(a *command.Context, c *ucli.Context, r *repo.Repository, args []s
 	if err != nil {
 		return err
 	}
-	if err := sending.DeliverOrWarn(a, r, plan.start); err != nil {
-		return err
-	}
-
-	b, err := createBranch(a, r, plan)
+	b, err := createBranch(a, r, plan, false)
 	if err != nil {
 		return err
 	}

@@ -79,7 +79,7 @@ func runCherryPick(a *command.Context, c *ucli.Context) error {
 	into := cmp.Or(o.Into, r.Ledger().Current())
 	if !o.DryRun {
 		source := lastOfRange(rev) // with --tx alone, the current branch
-		if err := sending.DeliverFirst(a, r, into, source); err != nil {
+		if err := sending.PrepareToMerge(a, r, source, into); err != nil {
 			return err
 		}
 	}

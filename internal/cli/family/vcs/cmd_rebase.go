@@ -45,7 +45,7 @@ func runRebase(a *command.Context, c *ucli.Context) error {
 	r = flags.View(c, r)
 	upstream := c.Args().First()
 	if !c.Bool("dry-run") {
-		if err := sending.DeliverFirst(a, r, upstream); err != nil {
+		if err := sending.RequireBlocks(a, r, upstream); err != nil {
 			return err
 		}
 	}

@@ -2,7 +2,6 @@ package vcs
 
 import (
 	"crypto"
-	"fmt"
 	"slices"
 
 	ucli "github.com/urfave/cli/v2"
@@ -74,16 +73,12 @@ func requestRedo(a *command.Context, c *ucli.Context, r *repo.Repository) error 
 		_, err = signing.SubmitCall(a, r, key, call)
 	}
 	if fault.Is(err, fault.SerializationFailure) && st.Branch != "" {
-		return fault.New(fault.SerializationFailure, moveAllAdvice(st.Branch), "request %s does not fit the rows of this branch", id)
+		return fault.New(fault.SerializationFailure, client.MoveAllAdvice(st.Branch), "request %s does not fit the rows of this branch", id)
 	}
 	if err != nil {
 		return err
 	}
 	return dropRequest(a, r, st.ID)
-}
-
-func moveAllAdvice(from string) string {
-	return fmt.Sprintf("To move all changes to a branch that you can merge: aergo switch -c NAME %[1]s~0, then: aergo request redo %[1]s", human.ShellWord(from))
 }
 
 // checkNeedsNoStored fails if a request has row changes that were made on another stored request. Without that one, a number in them could
@@ -139,7 +134,13 @@ func redoWaiting(a *command.Context, r *repo.Repository, from string) error {
 	if err := work.CheckStart(r, to); err != nil {
 		return err
 	}
-	if err := moveStuckWork(a, r, stuckWork{work, from}, to.Name); err != nil {
+	key, err := a.Key()
+	if err != nil {
+		return err
+	}
+	moved, err := work.Move(a.Ctx, sending.Sending(a, r), key, to.Name)
+	sending.SayMoved(a, from, moved)
+	if err != nil {
 		return err
 	}
 	a.Note("If you have passed on a file of these requests, nobody may submit it now, or they could run twice.")

@@ -181,7 +181,7 @@ func sayRestored(a *command.Context, res repo.RestoreResult, o repo.RestoreOptio
 		a.Say("Dry run: nothing was changed.")
 	case res.Block.IsZero():
 		a.Done("Restored %s in this replica of %s.", rows, o.Into)
-		a.WaitingBranch = o.Into
+		sending.NextPush(a)
 	default:
 		a.Done("Restored %s in block %s on %s. The block before the restore is %s.", rows, res.Block.Short(), o.Into, res.Target.Short())
 	}

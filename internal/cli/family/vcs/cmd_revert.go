@@ -9,6 +9,10 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/command"
+	"github.com/aergo-git/aergo-git/internal/cli/shared/hosts"
+	"github.com/aergo-git/aergo-git/internal/cli/shared/rights"
+	"github.com/aergo-git/aergo-git/internal/cli/shared/sending"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -55,7 +59,11 @@ func runRevert(a *command.Context, c *ucli.Context) error {
 
 	rev := c.Args().First()
 	o := repo.RevertOptions{Into: c.String("into"), Transaction: c.String("tx"), DryRun: c.Bool("dry-run"), Brief: !a.JSON, KeepSchema: c.Bool("keep-schema")}
-	res, err := r.Revert(a.Ctx, key, rev, o)
+	pinned, err := fetchBeforeRevert(a, r, rev, o)
+	if err != nil {
+		return a.BranchError(r, rev, err)
+	}
+	res, err := r.Revert(a.Ctx, key, pinned, o)
 	if err != nil && o.Transaction == "" {
 		err = withSchemaAdvice(r.Ledger(), res, rev, err)
 	}
@@ -71,6 +79,32 @@ func runRevert(a *command.Context, c *ucli.Context) error {
 		a.Note("The schema stays. %s", advice)
 	}
 	return err
+}
+
+// fetchBeforeRevert fetches if the revert goes to a host at once, so that it is planned on the newest rows. It returns the revision with the
+// blocks that it has named before, because HEAD must not come to mean a colleague's change.
+func fetchBeforeRevert(a *command.Context, r *repo.Repository, rev string, o repo.RevertOptions) (string, error) {
+	into := cmp.Or(o.Into, r.Ledger().Current())
+	if !hosts.Direct(a) || client.Produces(r, a.Account(), into) || a.HasWaiting(into) { // a fetch would replace the provisional blocks
+		return rev, nil
+	}
+
+	from, to, isRange := strings.Cut(rev, "..")
+	if strings.HasPrefix(to, ".") { // the revert says what is wrong with A...B
+		return rev, nil
+	}
+	pinned, err := client.PinRevision(r, from)
+	if err != nil {
+		return "", err
+	}
+	if isRange {
+		last, err := client.PinRevision(r, cmp.Or(to, into))
+		if err != nil {
+			return "", err
+		}
+		pinned += ".." + last
+	}
+	return pinned, rights.RefreshForWrite(a)
 }
 
 func sayReverted(a *command.Context, res repo.RevertResult, rev, into string, dry bool) error {
@@ -106,7 +140,7 @@ func sayReverted(a *command.Context, res repo.RevertResult, rev, into string, dr
 	}
 	if res.Block.IsZero() {
 		a.Done("Reverted %s in this replica of %s: %s.", what, into, human.CountSummary(res.Counts))
-		a.WaitingBranch = into
+		sending.NextPush(a)
 		return nil
 	}
 	a.Done("Reverted %s in block %s on %s: %s.", what, res.Block.Short(), into, human.CountSummary(res.Counts))

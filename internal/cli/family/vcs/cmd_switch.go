@@ -36,7 +36,10 @@ func SwitchCommand(a *command.Context) *cmdline.Command {
 			}
 			return forward.Rights{}
 		},
-		Description: `To return to the previous branch, run "aergo switch -".`,
+		Description: `To return to the previous branch, run "aergo switch -".
+
+In a clone, -c moves the changes that wait for a push to the new branch, and sends nothing. A scratch
+branch gets a copy of them. To begin without them, name the last real block as START, such as main~0.`,
 	}
 }
 
@@ -100,30 +103,20 @@ func switchBranch(a *command.Context, c *ucli.Context, args []string, create boo
 	if create {
 		start = strings.Join(args[1:], "")
 	}
-	takesWork := create && start == "" && !c.Bool("scratch")
 	if create && start == before+"~0" { // the files stay as they are, and aergo request redo can move their waiting commits
 		start = ""
+	} else if c.Bool("scratch") && a.HasWaiting(start) { // the waiting commits of a file stay behind, and their copies are not its own
+		start = before + "~0"
 	}
 	if err := guardWorkingCopies(a, start); err != nil {
 		return err
 	}
-	var stuck stuckWork
 	if create {
 		plan, err := planBranch(a, c, args)
 		if err != nil {
 			return err
 		}
-		err = sending.DeliverForBranch(a, r, plan.start)
-		if takesWork {
-			stuck, err = findStuckWork(a, r, before, err)
-		}
-		if err != nil {
-			return err
-		}
-		if plan.start, err = stuck.Start(r, plan.start); err != nil {
-			return err
-		}
-		if _, err := createBranch(a, r, plan); err != nil {
+		if _, err := createBranch(a, r, plan, true); err != nil {
 			return err
 		}
 		how = "On new branch"
@@ -135,9 +128,6 @@ func switchBranch(a *command.Context, c *ucli.Context, args []string, create boo
 		if err := atomicfile.Replace(metadir.Path(r.Dir(), "previous"), []byte(before+"\n"), 0o644); err != nil {
 			return fault.MarkOS(err)
 		}
-	}
-	if err := moveStuckWork(a, r, stuck, name); err != nil {
-		return err
 	}
 	b, err := r.Ledger().Branch("")
 	if err != nil {

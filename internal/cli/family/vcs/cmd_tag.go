@@ -36,7 +36,7 @@ func runTag(a *command.Context, c *ucli.Context, r *repo.Repository) error {
 	}
 	if c.NArg() > 0 {
 		name := c.Args().First()
-		if err := sending.DeliverFirst(a, r, c.Args().Get(1)); err != nil {
+		if err := sending.RequireBlocks(a, r, c.Args().Get(1)); err != nil {
 			return err
 		}
 		change, err := change.Tag(r.Ledger(), name, c.Args().Get(1), c.String("message"))

@@ -18,8 +18,7 @@ import (
 type Session struct {
 	CommandDB
 	leavesWaiting bool // commits that no longer apply to the branch stay as they are
-	mayNotPush    bool // Deliver fails instead
-	undelivered   bool // Deliver has failed
+	lacksBlock    bool // RequireBlock has failed
 }
 
 var _ workingcopy.Session = (*Session)(nil)
@@ -55,13 +54,9 @@ func (u *Session) Submit(call repo.Call) (repo.Result, error) {
 	return res, err
 }
 
-func (u *Session) Deliver(revision, _ string) error {
-	if u.mayNotPush {
-		u.undelivered = true
-		return sending.NeedsBlockError(u.A, revision, nil)
-	}
-	err := sending.DeliverWaiting(u.A, u.R, nil, revision)
-	u.undelivered = err != nil
+func (u *Session) RequireBlock(revision, _ string) error {
+	err := sending.RequireBlocks(u.A, u.R, revision)
+	u.lacksBlock = err != nil
 	return err
 }
 

@@ -118,8 +118,7 @@ func (e Reviewer) Accept(number int64, o repo.MergeOptions) error {
 	if err := e.noteUnshared(q); err != nil {
 		return err
 	}
-	undelivered := sending.DeliverFirst(e.app, e.Repo, q.Into)
-	if err := sending.WarnIfUndelivered(e.app, q.Into, undelivered); err != nil {
+	if err := sending.PrepareToWrite(e.app, e.Repo, q.Into); err != nil {
 		return err
 	}
 

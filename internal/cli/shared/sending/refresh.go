@@ -27,6 +27,7 @@ func Sending(a *command.Context, r *repo.Repository) *repo.Repository {
 // AllowedOrigin is origin, but without a connection if the command may not use one.
 func AllowedOrigin(a *command.Context) repo.Origin {
 	o := hosts.Origin(a)
+	o.CaughtUp = func(answers []repo.Answer, plans []repo.PlannedWork) { sayCaughtUp(a, answers, plans) }
 	if !mayLogIn(a) && !o.Always {
 		o.Use = nil
 	}

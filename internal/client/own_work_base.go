@@ -15,7 +15,7 @@ import (
 // author never saw, and no merge could notice that.
 
 // outdatedBase returns the base of the oldest change, or zero if a head has no newer block of its branch.
-func (w StuckWork) outdatedBase(r *repo.Repository, head objectstore.Hash) (objectstore.Hash, error) {
+func (w OwnWork) outdatedBase(r *repo.Repository, head objectstore.Hash) (objectstore.Hash, error) {
 	var none objectstore.Hash
 	base, err := r.BaseOf(w.Requests[0].Request)
 	if err != nil || base.IsZero() {
@@ -38,24 +38,33 @@ func (w StuckWork) outdatedBase(r *repo.Repository, head objectstore.Hash) (obje
 	return none, nil
 }
 
-// Start returns the revision at which a new branch for the work begins. That is the usual one, unless the work is older.
-func (w StuckWork) Start(r *repo.Repository, usual string) (string, error) {
-	if len(w.Requests) == 0 {
-		return usual, nil
-	}
+// Start returns the revision at which a new branch for the work begins. That is the last real block of its branch, unless the work is older.
+// It fails if the changes were made on different blocks.
+func (w OwnWork) Start(r *repo.Repository) (string, error) {
 	from, err := r.Ledger().Branch(w.Branch)
 	if err != nil {
 		return "", err
 	}
-	base, err := w.outdatedBase(r, from.Head)
-	if err != nil || base.IsZero() {
-		return usual, err
+	start, err := w.outdatedBase(r, from.Head)
+	if err != nil || start.IsZero() {
+		return from.Head.String(), err
 	}
-	return base.String(), nil
+
+	for _, st := range w.Requests {
+		missing, err := missingBase(r, st, start)
+		if err != nil {
+			return "", err
+		}
+		if !missing.IsZero() {
+			next := fmt.Sprintf("To move them in steps: aergo switch -c NAME %s, then: aergo request redo %s", start.Short(), human.ShellWord(w.Branch))
+			return "", fault.New(fault.StateConflict, next, "no branch was created, because you have fetched between the changes that wait for %s", w.Branch)
+		}
+	}
+	return start.String(), nil
 }
 
 // CheckStart fails if a branch has blocks that the author of the work had not seen.
-func (w StuckWork) CheckStart(r *repo.Repository, to ledger.Branch) error {
+func (w OwnWork) CheckStart(r *repo.Repository, to ledger.Branch) error {
 	base, err := w.outdatedBase(r, to.Head)
 	if err != nil || base.IsZero() {
 		return err
@@ -64,18 +73,28 @@ func (w StuckWork) CheckStart(r *repo.Repository, to ledger.Branch) error {
 	return fault.New(fault.InvalidChoice, next, "your changes were made on block %s, and could overwrite the newer values that %s has", base.Short(), to.Name)
 }
 
-// checkHasBase fails if a branch lacks the block on which one of the changes was made.
-func (w StuckWork) checkHasBase(r *repo.Repository, st request.Status, name string) error {
+// missingBase returns the block on which a change was made, or zero if a head has that.
+func missingBase(r *repo.Repository, st request.Status, head objectstore.Hash) (objectstore.Hash, error) {
+	var none objectstore.Hash
 	base, err := r.BaseOf(st.Request)
 	if err != nil || base.IsZero() {
-		return err
+		return none, err
 	}
+	hasBase, err := r.Ledger().History().IsAncestor(base, head)
+	if err != nil || hasBase {
+		return none, err
+	}
+	return base, nil
+}
+
+// checkHasBase fails if a branch lacks the block on which one of the changes was made.
+func (w OwnWork) checkHasBase(r *repo.Repository, st request.Status, name string) error {
 	to, err := r.Ledger().Branch(name)
 	if err != nil {
 		return err
 	}
-	hasBase, err := r.Ledger().History().IsAncestor(base, to.Head)
-	if err != nil || hasBase {
+	base, err := missingBase(r, st, to.Head)
+	if err != nil || base.IsZero() {
 		return err
 	}
 	next := fmt.Sprintf("Run: aergo rebase %s, then: aergo request redo %s", base.Short(), human.ShellWord(w.Branch))

@@ -14,9 +14,8 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-// StuckWork has waiting changes that can never reach their branch, because it requires review or their author has been removed. They can
-// move to a branch of their author, which somebody else merges.
-type StuckWork struct {
+// OwnWork has the changes of one author that wait for a branch. They can move to a branch of that author, which is merged later.
+type OwnWork struct {
 	Requests []request.Status // oldest first
 	Branch   string           // for which they wait
 }
@@ -43,45 +42,43 @@ func ownRequests(l *ledger.Ledger, account objectstore.Account, on string) (own 
 }
 
 // UnreviewedWork returns the changes of an account that cannot run because their branch requires review.
-func UnreviewedWork(l *ledger.Ledger, account objectstore.Account, on string) (StuckWork, error) {
+func UnreviewedWork(l *ledger.Ledger, account objectstore.Account, on string) (OwnWork, error) {
 	own, err := ownRequests(l, account, on)
 	unreviewed := slices.DeleteFunc(own, func(st request.Status) bool { return !fault.Is(st.Problem, fault.ReviewRequired) })
-	return StuckWork{Requests: unreviewed, Branch: on}, err
+	return OwnWork{Requests: unreviewed, Branch: on}, err
 }
 
-// DeniedWork returns the changes of an account that the origin does not let in. It returns none if a server may still run one of them.
-func DeniedWork(l *ledger.Ledger, account objectstore.Account, on string) (StuckWork, error) {
+// UnsentWork is MovableWork for the changes that a new branch takes along: those that reads include, and the unreviewed ones.
+func UnsentWork(l *ledger.Ledger, account objectstore.Account, on string) (OwnWork, error) {
 	own, err := ownRequests(l, account, on)
 	if err != nil {
-		return StuckWork{}, err
+		return OwnWork{}, err
 	}
-	waiting := slices.DeleteFunc(own, func(st request.Status) bool { return st.Problem != nil || !st.Request.HasTransactions() })
-	for _, st := range waiting {
-		isSent, err := request.Sent(l, st.ID)
-		if err != nil || isSent {
-			return StuckWork{}, err
-		}
-	}
-	return StuckWork{Requests: waiting, Branch: on}, nil
+	return movable(l, on, slices.DeleteFunc(own, func(st request.Status) bool { return !st.Ready && !fault.Is(st.Problem, fault.ReviewRequired) }))
 }
 
 // MovableWork returns all changes of an account that wait for a branch. It fails if a server is known to keep one that can still run.
-func MovableWork(l *ledger.Ledger, account objectstore.Account, on string) (StuckWork, error) {
+func MovableWork(l *ledger.Ledger, account objectstore.Account, on string) (OwnWork, error) {
 	own, err := ownRequests(l, account, on)
 	if err != nil {
-		return StuckWork{}, err
+		return OwnWork{}, err
 	}
+	return movable(l, on, own)
+}
+
+// movable is MovableWork for some stored requests.
+func movable(l *ledger.Ledger, on string, own []request.Status) (OwnWork, error) {
 	waiting := slices.DeleteFunc(own, func(st request.Status) bool { return st.Ran() || !st.Request.HasTransactions() })
 	for _, st := range waiting {
 		isSent, err := request.Sent(l, st.ID)
 		if err != nil {
-			return StuckWork{}, err
+			return OwnWork{}, err
 		}
 		if isSent && st.Problem == nil {
-			return StuckWork{}, CanStillRunError(st)
+			return OwnWork{}, CanStillRunError(st)
 		}
 	}
-	return StuckWork{Requests: waiting, Branch: on}, nil
+	return OwnWork{Requests: waiting, Branch: on}, nil
 }
 
 // CanStillRunError refuses to sign the change of a request again.
@@ -90,14 +87,40 @@ func CanStillRunError(st request.Status) error {
 	return fault.New(fault.InvalidChoice, "Withdraw it first: aergo request reject "+id, "request %s can still run, so the change would be made twice", id)
 }
 
+// MoveAllAdvice says how to move the changes that wait for a branch one by one, with a way out for each that does not fit.
+func MoveAllAdvice(from string) string {
+	return fmt.Sprintf("To move all changes to a branch that you can merge: aergo switch -c NAME %[1]s~0, then: aergo request redo %[1]s", human.ShellWord(from))
+}
+
+// CannotMoveError says that no branch was created, because one of the changes cannot be made again on it.
+func (w OwnWork) CannotMoveError(why error) error {
+	next := fmt.Sprintf("To begin the branch without them: aergo switch -c NAME %[1]s~0. To move them then, as far as they fit: aergo request redo %[1]s", human.ShellWord(w.Branch))
+	return fault.New(fault.StateConflict, next, "no branch was created, because it cannot take the changes that wait for %s: %v", w.Branch, why)
+}
+
 // A MovedChange is a request whose change was made again on another branch.
 type MovedChange struct {
 	request.Status
 	IsOnServer bool // see [DropRequest]
 }
 
+// Replace deletes the requests whose changes have been made again. It returns those that are deleted, also beside an error.
+func Replace(r *repo.Repository, redone []repo.Redone) (moved []MovedChange, err error) {
+	for _, done := range redone {
+		if err := r.NoteRedone(done); err != nil {
+			return moved, err
+		}
+		isOnServer, err := DropRequest(r, done.ID)
+		if err != nil {
+			return moved, err
+		}
+		moved = append(moved, MovedChange{done.Status, isOnServer})
+	}
+	return moved, nil
+}
+
 // Move makes the changes again on another branch, and deletes their requests. It returns those that have moved, also beside an error.
-func (w StuckWork) Move(ctx context.Context, r *repo.Repository, key crypto.Signer, to string) (moved []MovedChange, err error) {
+func (w OwnWork) Move(ctx context.Context, r *repo.Repository, key crypto.Signer, to string) (moved []MovedChange, err error) {
 	for _, st := range w.Requests {
 		if err := w.checkHasBase(r, st, to); err != nil {
 			return moved, err
