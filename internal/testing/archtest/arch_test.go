@@ -41,7 +41,6 @@ var allowed = map[string]string{
 	"decimal":                             "",
 	"internal/base/metadir":               "",
 	"internal/base/fault":                 "",
-	"internal/base/compatmode":            "",
 	"internal/base/lockmode":              "",
 	"internal/base/timeformat":            "",
 	"internal/testing/lockwait":           "",
