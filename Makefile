@@ -139,6 +139,7 @@ FROZEN = ./$(dir $(shell find internal -name frozen_test.go))
 FIRST_RELEASE = 8e4403e7
 LATER_RELEASES = 7b43f767 3e22f973 634e2403
 COMMITS ?= $(HOME)/.cache/aergo/commits
+LATEST_RELEASE = $(COMMITS)/$(lastword $(LATER_RELEASES))
 
 # The source of a commit with its program, which is built with the Go that its release script names. This needs the Git history.
 $(COMMITS)/%/bin/aergo:
@@ -173,8 +174,8 @@ vulnerabilities: ## known vulnerabilities in the Go code that the programs call;
 	go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 -db $(VULNDB) ./cmd/...
 
 KILLS ?= 1000
-kills: $(LATER_RELEASES:%=$(COMMITS)/%/bin/aergo) ## a server is killed under transfers and a job queue, for SOAK; the machine that writes to an S3 engine is killed and replaced, KILLS times
-	AERGO_SOAK=$(SOAK) AERGO_LATER_RELEASES='$(LATER_RELEASES:%=$(COMMITS)/%)' go test -count=1 -timeout 6h -run 'TestTransfersAndJobs' -v ./internal/cli
+kills: $(LATEST_RELEASE)/bin/aergo ## a server is killed under transfers and a job queue, for SOAK; the machine that writes to an S3 engine is killed and replaced, KILLS times
+	AERGO_SOAK=$(SOAK) AERGO_LATER_RELEASES=$(LATEST_RELEASE) go test -count=1 -timeout 6h -run 'TestTransfersAndJobs' -v ./internal/cli
 	AERGO_KILLS=$(KILLS) go test -count=1 -timeout 6h -run 'TestKilledMachinesAreReplaced' -v ./repo
 
 # It needs minio, nginx, slapd, prometheus, promtool and openssl, and root on Linux, to mount a small tmpfs.
@@ -215,8 +216,8 @@ weeks: ## WEEKS random weeks of a team, which SQLite judges; about a second each
 
 .PHONY: merges
 HISTORIES ?= 5000
-merges: $(LATER_RELEASES:%=$(COMMITS)/%/bin/aergo) ## HISTORIES random histories of edits and merges in a folder, as many of a tracked file and of related tables, and a fifth as many each through a server and a host; nobody's work may get lost
-	AERGO_HISTORIES=$(HISTORIES) AERGO_LATER_RELEASES='$(LATER_RELEASES:%=$(COMMITS)/%)' go test -count=1 -timeout 0 -v ./internal/testing/mergeoracle
+merges: $(LATEST_RELEASE)/bin/aergo ## HISTORIES random histories of edits and merges in a folder, as many of a tracked file and of related tables, and a fifth as many each through a server and a host; nobody's work may get lost
+	AERGO_HISTORIES=$(HISTORIES) AERGO_LATER_RELEASES=$(LATEST_RELEASE) go test -count=1 -timeout 0 -v ./internal/testing/mergeoracle
 
 .PHONY: devices
 RUNS ?= 300

@@ -19,7 +19,7 @@ import (
 // A racingNetwork lets the office write between the plan of a sync and its push.
 type racingNetwork struct {
 	*office
-	ignoresCondition bool // as a validator, a relay or release 1.2 does
+	ignoresCondition bool // as a validator or a relay does
 	races            int  // the number of pushes before which write is still to be called
 	write            func()
 	pushes           int

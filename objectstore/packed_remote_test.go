@@ -13,7 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore/storetest"
 )
 
-// Release 1.2 may restore a bucket, and cannot read packed lists.
+// The format of a bucket has no packed lists.
 func TestABucketGetsNoPackedList(t *testing.T) {
 	ok := func(err error) {
 		if t.Helper(); err != nil {

@@ -94,7 +94,7 @@ func (db *DB) storedPieces(list Hash, count int) iter.Seq2[[]byte, error] {
 	}
 }
 
-// unpackAll stores each packed list in the form that release 1.2 reads, and removes the packed form from the files, so that it is not
+// unpackAll stores each packed list unpacked, as the format of a bucket has it, and removes the packed form from the files, so that it is not
 // uploaded. Nobody else uses the store meanwhile.
 func (db *DB) unpackAll(ctx context.Context) error {
 	var roots []Hash

@@ -7,8 +7,8 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-// A client of release 1.2 rejects an answer whose refusal has a character that Unicode 15 lacks, such as the emoji U+1FAE9.
-func TestARefusalHasOnlyCharactersThatEarlierReleasesAccept(t *testing.T) {
+// A client rejects an answer whose refusal has a character that Unicode 15 lacks, such as the emoji U+1FAE9.
+func TestARefusalHasOnlyCharactersThatClientsAccept(t *testing.T) {
 	why := fault.New(fault.RequireFailed, "", "sold out 😀\U0001FAE9")
 
 	if got, want := request.RefusalOf(why).Text, "sold out 😀"; got != want {

@@ -20,7 +20,7 @@ import (
 type network struct {
 	*httptest.Server
 	office          *http.Transport
-	stripsCondition bool // as a server of release 1.2 ignores it
+	stripsCondition bool // as a validator or a relay ignores it
 
 	isOffline     atomic.Bool
 	losesResponse atomic.Bool   // to the next push

@@ -111,7 +111,7 @@ func openDeploys(a *command.Context, state dd.State) error {
 		return fault.New(fault.NoChange, "", "anybody can deploy already")
 	}
 	if _, raisesEngine := changes[0].(dd.SetEngine); raisesEngine {
-		a.Say("The ledger gets engine 3, for good. Release 1.2 and earlier can then only read it.")
+		a.Say("The ledger gets engine 3, for good.")
 		if err := a.Confirm("Continue?", "aergo grant deployer --to anybody --yes"); err != nil {
 			return err
 		}
