@@ -133,7 +133,7 @@ func PartingOf(chain, other []SealedBlock) (int, error) {
 const (
 	// MaxExport is the largest size of an exported directory: some 300,000 members.
 	MaxExport = 256 << 20
-	// MaxDirectory is the largest exported directory that release 1.0 reads: some 80,000 blocks with one operation each.
+	// MaxDirectory is the largest directory in a file of format 0, and bounds the responses of a host: some 80,000 blocks with one operation each.
 	MaxDirectory = 64 << 20
 )
 

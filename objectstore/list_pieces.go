@@ -39,9 +39,8 @@ type pendingList struct {
 }
 
 // Put adds the list to a batch, unless it is empty: like Batch.Put if it was received or read from a store, or else like Batch.PutHashed.
-// With inPieces, a long list is stored without being in memory, but release 1.0 cannot read it. A store with Options.BeforePacking
-// then also packs a large list.
-func (l *List) Put(to Batch, kind Kind, inPieces bool) error {
+// A long list is stored in pieces, without being in memory. A store with Options.BeforePacking also packs a large list.
+func (l *List) Put(to Batch, kind Kind) error {
 	b, own := to.(*batch)
 	switch {
 	case l.Len() == 0:
@@ -49,7 +48,7 @@ func (l *List) Put(to Batch, kind Kind, inPieces bool) error {
 	case !kind.IsList() || l.Size() > MaxObject || l.Len() > MaxListLeaves:
 		return fmt.Errorf("a list of %d leaves and %d bytes cannot be stored as a %s", l.Len(), l.Size(), kind)
 	case own:
-		return b.putPending(pendingList{List: l, kind: kind, isPacked: b.db.packs(l, inPieces)}, inPieces && l.long())
+		return b.putPending(pendingList{List: l, kind: kind, isPacked: b.db.packs(l)})
 	}
 	data, err := l.Bytes()
 	switch {
@@ -62,10 +61,10 @@ func (l *List) Put(to Batch, kind Kind, inPieces bool) error {
 	return err
 }
 
-// putPending adds a list to the batch. isLong says that it has to be stored in pieces.
-func (b *batch) putPending(l pendingList, isLong bool) error {
+// putPending adds a list to the batch.
+func (b *batch) putPending(l pendingList) error {
 	switch {
-	case isLong:
+	case l.long():
 		b.long = append(b.long, l)
 		return b.room(0)
 	case b.db.over != nil && l.data != nil:

@@ -54,7 +54,7 @@ func receiveList(data []byte) (*List, error) {
 func (s *longStory) put(b Batch) error {
 	l, err := receiveList(s.data)
 	s.ok(err)
-	return l.Put(b, KindChangeList, true)
+	return l.Put(b, KindChangeList)
 }
 
 // want checks the bytes of the list, of which nil means absent, and whether any piece is stored.
@@ -105,9 +105,10 @@ func TestLongListOfAFailedCommitLeavesNothing(t *testing.T) {
 	s.want(s.db, nil, false)
 }
 
-func TestLongListForTheFirstReleaseIsOneValue(t *testing.T) {
+// Release 1.0 has stored each list as one value.
+func TestLongListInOneValueIsRead(t *testing.T) {
 	s := newLongStory(t)
-	s.ok(s.db.Update(func(b Batch) error { return ListOf(s.leaves).Put(b, KindChangeList, false) }))
+	s.ok(s.db.Update(func(b Batch) error { return b.PutHashed(s.root, KindChangeList, s.data) }))
 	s.want(s.db, s.data, false)
 }
 

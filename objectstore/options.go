@@ -43,7 +43,7 @@ type Options struct {
 	// cold files are read from the bucket; then only Bucket and Name count, and without a Bucket such a read fails.
 	Remote *Remote
 	// BeforePacking lets the store keep large lists in their packed form, which releases before 1.3 cannot read. It is called before
-	// each such write, and its error stops the write. A store with a Remote packs nothing, because those releases may read its bucket.
+	// each such write, and its error stops the write. A store with a Remote packs nothing, because the format of a bucket has no packed lists.
 	BeforePacking func() error
 
 	cold    *coldFS      // see DB.cold

@@ -22,7 +22,7 @@ func TestABucketGetsNoPackedList(t *testing.T) {
 	}
 	put := func(db *objectstore.DB, name string) objectstore.Hash {
 		l := objectstore.ListOf([]objectstore.Leaf{{Data: []byte(name), Beside: bytes.Repeat([]byte(name), 100_000)}})
-		ok(db.Update(func(b objectstore.Batch) error { return l.Put(b, objectstore.KindChangeList, true) }))
+		ok(db.Update(func(b objectstore.Batch) error { return l.Put(b, objectstore.KindChangeList) }))
 		return l.Root()
 	}
 	hasPacked := func(db *objectstore.DB) (found bool) {
@@ -89,7 +89,7 @@ func TestAListThatWasPackedIsUploadedOnce(t *testing.T) {
 	o := objectstore.Options{FS: vfs.NewMem(), BeforePacking: func() error { return nil }}
 	db, err := objectstore.Open("store", o)
 	ok(err)
-	ok(db.Update(func(b objectstore.Batch) error { return list.Put(b, objectstore.KindChangeList, true) }))
+	ok(db.Update(func(b objectstore.Batch) error { return list.Put(b, objectstore.KindChangeList) }))
 	ok(db.Close())
 
 	bucket := &countingBucket{}

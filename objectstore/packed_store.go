@@ -16,9 +16,9 @@ func packedKey(list Hash, number int) []byte {
 	return binary.BigEndian.AppendUint32(hashKey(spacePacked, list), uint32(number))
 }
 
-// packs reports whether the store keeps a list in its packed form. The argument is that of List.Put.
-func (db *DB) packs(l *List, inPieces bool) bool {
-	return inPieces && db.beforePacking != nil && l.IsWorthPacking()
+// packs reports whether the store keeps a list in its packed form.
+func (db *DB) packs(l *List) bool {
+	return db.beforePacking != nil && l.IsWorthPacking()
 }
 
 // putPacked writes the pieces of a packed list, and returns their number. The caller holds DB.pieces.

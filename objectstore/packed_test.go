@@ -121,7 +121,7 @@ func TestPackedListIsKeptAsItArrives(t *testing.T) {
 		s.ok(err)
 		over := s.db.Over()
 		defer over.Close()
-		s.ok(over.Update(func(b Batch) error { return l.Put(b, KindChangeList, true) }))
+		s.ok(over.Update(func(b Batch) error { return l.Put(b, KindChangeList) }))
 		s.want(over, s.data, false)
 		s.wantNothingPacked()
 
@@ -166,10 +166,6 @@ func TestNothingIsPackedWithoutPermission(t *testing.T) {
 			s.Fatalf("the commit gives %v", err)
 		}
 		s.want(s.db, nil, false)
-		s.wantNothingPacked()
-
-		s.ok(s.db.Update(func(b Batch) error { return ListOf(s.leaves).Put(b, KindChangeList, false) }))
-		s.want(s.db, s.data, false)
 		s.wantNothingPacked()
 	})
 }

@@ -359,7 +359,7 @@ func TestLongListReachesTheBucket(t *testing.T) {
 	one, err := attach(vfs.NewMem(), machine("one", shared))
 	must(t, err)
 	defer one.Close()
-	put(t, one, func(b objectstore.Batch) error { return list.Put(b, objectstore.KindChangeList, true) })
+	put(t, one, func(b objectstore.Batch) error { return list.Put(b, objectstore.KindChangeList) })
 	two, err := openFar(vfs.NewMem(), machine("two", shared))
 	must(t, err)
 	defer two.Close()

@@ -17,8 +17,7 @@ import (
 // Version 1 of the program does not open a folder with that file.
 const folderFormat = "2"
 
-// packedFormat replaces folderFormat before the store gets its first packed list, which releases before 1.3 cannot read. Only the lists of
-// blocks of engine 2 or later are packed.
+// packedFormat replaces folderFormat before the store gets its first packed list, which releases before 1.3 cannot read.
 const packedFormat = "3"
 
 func formatFile(dir string) string { return filepath.Join(dir, metaDir, "format") }

@@ -124,7 +124,7 @@ func checkStaysValid(l *ledger.Ledger, before, after dd.State, b branchAtStake, 
 	if err := change.CheckHasLastBlock(l, revocation, rejected.Invalid); err != nil {
 		return err
 	}
-	next := fmt.Sprintf("%s\nIf the account keeps writing, take its roles first: aergo remove %s\nTo give up its later blocks on purpose, add --last %s=BLOCK, with a program newer than release 1.1.",
+	next := fmt.Sprintf("%s\nIf the account keeps writing, take its roles first: aergo remove %s\nTo give up its later blocks on purpose, add --last %s=BLOCK",
 		repeatAdvice, l.Called(revocation.Account), b.Name)
 	return fault.New(fault.StaleBranch, next, "the revocation was planned on other blocks than the producer has, and would make %s invalid", block)
 }
@@ -146,7 +146,7 @@ func checkErasesAll(l *ledger.Ledger, state dd.State, c dd.Erase, branches []bra
 				return err
 			}
 			if has {
-				return fault.New(fault.StaleBranch, repeatAdvice+"\nTo erase only the transaction that inserted the row, use a program newer than release 1.1.",
+				return fault.New(fault.StaleBranch, repeatAdvice,
 					"the erasure was planned on an outdated replica: block %s of branch %s has changed the row, and would keep its values", block.Short(), b.Name)
 			}
 		}

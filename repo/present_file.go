@@ -53,7 +53,7 @@ func (r *Repository) removePresentFile() error {
 }
 
 // updatePresentFile writes the blocks in memory to the file. If there are no new ones, it deletes a file that is damaged or outdated, as
-// after a crash or a command of an earlier release.
+// after a crash.
 func (r *Repository) updatePresentFile() {
 	path := r.presentPath()
 	if path == "" {

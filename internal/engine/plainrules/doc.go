@@ -9,5 +9,5 @@
 //
 // The accepted rules of the database app are rows of a second plain database, app_merge_rules. So they replicate, branch and merge as any
 // rows do, and stay out of the application's file. [Load] reads them, and [Change] writes them. Package plainmerge applies them, and its
-// result is signed as an ordinary commit. So no verifier needs this package, and older releases ignore the rules.
+// result is signed as an ordinary commit. So no verifier needs this package.
 package plainrules

@@ -20,7 +20,7 @@ import (
 	"github.com/aergo-git/aergo-git/repo/internal/folderstamp"
 )
 
-// FolderName is the name of the folder among the working trees. An earlier release takes it for an unfinished tree, and deletes it.
+// FolderName is the name of the folder among the working trees.
 const FolderName = "conflicts"
 
 // maxSize bounds the disk space of a file, and the memory for reading it.

@@ -298,7 +298,7 @@ func (a *receiver) putBlock(b sync.Block, from *sync.Reader, check func(objectst
 	}
 	return a.db.Update(func(batch objectstore.Batch) error {
 		return from.OpenLists(func(kind objectstore.Kind, list *objectstore.List) error {
-			if err := list.Put(batch, kind, b.Is.Engine > 1); err != nil || check == nil {
+			if err := list.Put(batch, kind); err != nil || check == nil {
 				return err
 			}
 			return check(batch, kind, list)

@@ -26,5 +26,5 @@
 //	another boot, device or inode, or no proof      yes   refused
 //	no record, or a log that the record lacks       any   refused
 //
-// Release 1.1 keeps a checksum of the whole file under the name of the record. Each release refuses what the other one has written.
+// Release 1.1 keeps a checksum of the whole file under the name of the record. Such a file is refused.
 package treefile
