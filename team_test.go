@@ -1,18 +1,22 @@
 package aergo_test
 
 import (
+	"archive/zip"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	aergo "github.com/aergo-git/aergo-git"
+	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/keys"
 )
 
-// newTeamOffice returns an office without tables, whose databases will belong to the team.
+// newTeamOffice returns an office without tables, whose databases belong to the team.
 func newTeamOffice(t *testing.T) *office {
-	o := &office{DB: open(t, "", aergo.Options{Team: true}), t: t}
+	o := &office{DB: open(t, "", aergo.Options{}), t: t}
 	mux := http.NewServeMux()
 	mux.Handle("/ledger/", o.Handler())
 	server := httptest.NewServer(mux)
@@ -58,7 +62,6 @@ func TestTheErrorOfAMigrationNamesTheGrant(t *testing.T) {
 	office.wantSame(device)
 }
 
-// Each new admin changes the keys of the team, which has signed the waiting migration.
 func TestAWaitingMigrationOutlastsANewAdmin(t *testing.T) {
 	for name, meanwhile := range map[string]string{
 		"an idle office":  "SELECT 1",
@@ -93,14 +96,42 @@ func TestRevokingReaderEndsTheAccessOfAnAdmin(t *testing.T) {
 	check(addStars(office.DB))
 }
 
-func TestNoGrantOpensTheSchemaOfAPersonalDatabase(t *testing.T) {
-	office := newOffice(t)
+func TestRevokingEditorLeavesAReader(t *testing.T) {
+	office := newTeamOffice(t)
 	writeApp(office.DB, notesSchema)
 	device := open(t, "", office.options(office.hire(aergo.Admin)))
 
-	err := addStars(device)
-	wantMessage(t, err, "no grant gives that right")
-	wantHint(t, err, "Let the owner run the migration")
+	check(office.Revoke(ctx, keys.PublicLine(device.Key(), ""), aergo.Editor))
+	writeApp(office.DB, "INSERT INTO note VALUES ('rice', 'brown')")
+	must(device.Sync(ctx))
+	office.wantSame(device)
+	roles := must(must(office.Repository().Ledger().DD().Head()).RolesOf(keys.Account(device.Key())))
+	if len(roles) != 1 || roles[0].Role != dd.Reader {
+		t.Fatalf("the device has the roles %v, want only reader", roles)
+	}
+}
+
+// The stored ledger is that of the script team_older_ledger.txtar.
+func TestTheOptionTeamBringsAnOlderLedgerAlong(t *testing.T) {
+	archive := must(zip.OpenReader("internal/cli/testdata/copied-roles.zip"))
+	defer archive.Close()
+	dir := t.TempDir()
+	check(os.CopyFS(dir, archive))
+	keyFile := filepath.Join(dir, "keys", "default")
+	check(os.Chmod(keyFile, 0o600))
+	folder, key := filepath.Join(dir, "shop"), must(keys.LoadOrCreate(keyFile))
+	newcomer := keys.PublicLine(must(keys.New(nil)), "")
+
+	db := must(aergo.Open(ctx, folder, aergo.Options{Key: key}))
+	wantMessage(t, db.Grant(ctx, newcomer, aergo.Editor), "not the team's yet")
+	check(db.Close())
+
+	db = must(aergo.Open(ctx, folder, aergo.Options{Key: key, Team: true}))
+	check(db.Grant(ctx, newcomer, aergo.Editor))
+	wantValue(t, db.SQL(), "desk", "SELECT group_concat(DISTINCT contract) FROM aergo_role.role WHERE role = 'editor'")
+	check(db.Close())
+
+	check(must(aergo.Open(ctx, folder, aergo.Options{Team: true})).Close()) // nothing is left to do, so no key is needed
 }
 
 func TestAGrantOfAdminIsWholeOrNothing(t *testing.T) {
@@ -108,10 +139,6 @@ func TestAGrantOfAdminIsWholeOrNothing(t *testing.T) {
 	key := must(keys.New(nil))
 	wantError(t, office.Grant(ctx, string(keys.Account(key)), aergo.Admin), aergo.ErrInvalid)
 
-	for range 13 {
-		office.hire(aergo.Admin)
-	}
-	wantError(t, office.Grant(ctx, keys.PublicLine(key, ""), aergo.Admin), aergo.ErrConflict)
 	wantError(t, errorOf(aergo.Open(ctx, "", office.options(key))), aergo.ErrDenied)
 	check(office.Grant(ctx, keys.PublicLine(office.Key(), ""), aergo.Admin))
 

@@ -71,7 +71,7 @@ func openSite(t *testing.T, name string, o aergo.Options) site {
 
 // newSites returns an office that has started its first release, and two devices with keys of their own that have cloned it then.
 func newSites(t *testing.T, firstStart func(office site)) (office, van, till site) {
-	office = openSite(t, "office", aergo.Options{Team: true})
+	office = openSite(t, "office", aergo.Options{})
 	firstStart(office)
 	mux := http.NewServeMux()
 	mux.Handle("/ledger/", office.Handler())

@@ -64,9 +64,8 @@ func TestTeamTablesInBrowsers(t *testing.T) {
 	cat.savesRecoveryFile()
 	cat.does("she is in", finds("#account"))
 	cat.imports(shop, "item", "sku,price\ntea,400\n", "1 row")
-	cat.does("she signs for the team", finds(teamNotice+"[hidden]"))
 	m.runs("dan/shop", "pull")
-	m.reads("cat for the-team", "dan/shop", "log", "--verbose")
+	m.reads("by cat", "dan/shop", "log", "--verbose")
 	m.runs("dan/shop", "sql", "UPDATE stock.item SET price = 410")
 
 	ben.joins(cat.invitesAs(shop, "ben", "editor"), clicks(declineRecovery))
@@ -85,7 +84,10 @@ func TestTeamTablesInBrowsers(t *testing.T) {
 	m.runs("dan/shop", "pull")
 	m.reads("urn,900,Oslo,kg", "dan/shop", "query", "SELECT * FROM stock.item", "--format", "csv")
 
-	// At a threshold of 2, a new device cannot add itself to the team's keys.
+	// The admins take over the account of somebody who leaves. At a threshold of 2, a new device cannot add itself to its keys.
+	m.runs("eve/shop", "sql", "CREATE TABLE own.note (id INTEGER PRIMARY KEY)", "--yes")
+	m.runs("eve/shop", "push")
+	m.runs("ann/shop", "remove", "eve", "--yes")
 	m.runs("ann/shop", "dd", "threshold", "2")
 	m.reads("Invite the person as a writer", "ann/shop", "invite", "fay", "--role", "admin")
 	ben.does("another profile", ben.clearsProfile())

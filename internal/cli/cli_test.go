@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"archive/zip"
 	"flag"
 	"math/rand/v2"
 	"net"
@@ -118,7 +119,7 @@ func scripts() testscript.Params {
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
 			"exits": exits, "only": only, "plain": plain, "capture": capture, "flip": flip, "module": module, "port": port, "evmstandin": evmStandIn, "follow": followAdvice,
 			"authority": startAuthority, "laststamp": lastStamp, "overdue": overdue, "receiver": startReceiver,
-			"oldledger": oldLedger,
+			"oldledger": oldLedger, "unzip": unzipStored,
 		},
 	}
 }
@@ -134,6 +135,20 @@ func storyEnv(t *testing.T, extra ...string) []string {
 	}
 	t.Cleanup(stop)
 	return slices.Clip(append(env, vars...))
+}
+
+// unzipStored puts the folders and keys of an archive in testdata into the script's folder: unzip NAME
+func unzipStored(ts *testscript.TestScript, _ bool, args []string) {
+	archive, err := zip.OpenReader(filepath.Join("testdata", args[0]))
+	ts.Check(err)
+	defer archive.Close()
+	ts.Check(os.CopyFS(ts.MkAbs("."), archive))
+
+	keyFiles, err := filepath.Glob(ts.MkAbs("keys/*"))
+	ts.Check(err)
+	for _, file := range keyFiles { // the command refuses a key that others can read
+		ts.Check(os.Chmod(file, 0o600))
+	}
 }
 
 // evmStandIn installs the stand-in for the EVM module: evmstandin FOLDER

@@ -66,7 +66,7 @@ var unguarded = map[string]string{
 	"they are about keys and ledgers of one's own":                                                          `key_new key_list key_show demo migrate serve activity config db_create`,
 	"they use the credentials for a store that whoever runs them has, and change no ledger":                 `store_cache store_check store_detach store_mend store_recipients`,
 	"they take what proves itself, or forget a local copy: repo.TestMethodsMatrix":                          `dd_import request_drop branch_restore gc`,
-	"it signs only for contracts that the key owns: team_tables.txtar":                                      `share`,
+	"it signs only for contracts that the key owns: team_older_ledger.txtar":                                `share`,
 	"it makes a call of the user's own, as aergo call does":                                                 `request_redo`,
 	"they list links, or make calls that the engine judges: link.txtar, bridge.TestAccidentsOfOtherBridges": `link link_list link_add link_relay send`,
 	"they read stamps, or make calls and grants that the ledger judges: stamp.txtar, stamp_witness.txtar":   `stamp_now stamp_schedule stamp_list stamp_keep stamp_accept`,

@@ -156,8 +156,6 @@ func (o *orgLife) found(link string) {
 		o.makeTable(device, l)
 		o.inClone(device, l, "publish", o.addressOf(l))
 	}
-	o.inClone(device, o.ledgers[0], "share", "--team", "--yes")
-	o.ledgers[0].shareWithTeam()
 }
 
 func (o *orgLife) addressOf(l *orgLedger) string { return o.host + "/" + orgName + "/" + l.name }

@@ -66,8 +66,6 @@ type orgLedger struct {
 	name       string
 	grants     map[*orgAccount]map[string]grantSource // has everybody who has ever had a name here
 	handedOver map[*orgAccount]bool
-	hasEditors bool // it has had an editor, so new tables are shared
-	isTeams    bool // since aergo share --team
 	tables     []*orgTable
 }
 
@@ -82,16 +80,16 @@ const (
 
 // orgTable is a contract with one table of the same name.
 type orgTable struct {
-	name     string
-	kind     tableKind
-	owner    *orgAccount // nil if the admins own it
-	isShared bool
-	isTeams  bool                 // the directory decides who edits and alters it
-	editors  map[*orgAccount]bool // the ledger's editors when somebody last signed for the owner
+	name  string
+	kind  tableKind
+	owner *orgAccount // nil if the admins own it
 
 	columns []string
 	rows    []int // their keys, in ascending order
 }
+
+// isTeams reports whether the directory decides who edits and alters the table.
+func (t *orgTable) isTeams() bool { return t.kind != writtenTable }
 
 func (l *orgLedger) has(a *orgAccount, grants ...string) bool {
 	return slices.ContainsFunc(grants, func(g string) bool { return l.grants[a][g] != 0 })
@@ -104,7 +102,7 @@ func (l *orgLedger) isEditor(a *orgAccount) bool { return l.has(a, "editor", "ad
 
 // mayAlter reports whether an account may change the schema of a table, and who edits it.
 func (l *orgLedger) mayAlter(a *orgAccount, t *orgTable) bool {
-	if t.isTeams {
+	if t.isTeams() {
 		return l.isAdmin(a) || t.owner == a && l.isEditor(a)
 	}
 	if t.owner == nil {
@@ -115,10 +113,10 @@ func (l *orgLedger) mayAlter(a *orgAccount, t *orgTable) bool {
 
 // mayEditAsSelf reports whether an account may write rows without signing for the team, which only a clone does.
 func (l *orgLedger) mayEditAsSelf(a *orgAccount, t *orgTable) bool {
-	if t.isTeams {
+	if t.isTeams() {
 		return l.isEditor(a)
 	}
-	return l.mayCall(a) && (t.owner == a || t.editors[a])
+	return l.mayCall(a) && t.owner == a
 }
 
 func (l *orgLedger) mayEdit(a *orgAccount, t *orgTable) bool {
@@ -143,7 +141,7 @@ func (l *orgLedger) revoke(a *orgAccount, grant string) {
 		delete(l.grants[a], "editor")
 	}
 
-	becomesReader := l.isTeams && grant == "editor" && l.has(a, "writer") && !l.isAdmin(a)
+	becomesReader := grant == "editor" && l.has(a, "writer") && !l.isAdmin(a)
 	if becomesReader {
 		delete(l.grants[a], "writer")
 	}
@@ -152,76 +150,20 @@ func (l *orgLedger) revoke(a *orgAccount, grant string) {
 	}
 }
 
-// noteRoleGiven shares the older tables of the admin who brings the first editor.
-func (l *orgLedger) noteRoleGiven(admin *orgAccount, role string) {
-	if role != "editor" || l.hasEditors || l.isTeams {
-		return
-	}
-	l.hasEditors = true
-	for _, t := range l.tables {
-		t.isShared = t.owner == admin && t.kind != writtenTable
-	}
-}
-
-func (l *orgLedger) presentEditors() map[*orgAccount]bool {
-	editors := map[*orgAccount]bool{}
-	for a := range l.grants {
-		editors[a] = l.isEditor(a)
-	}
-	return editors
-}
-
-// updateEditors is what a pull does, and each command in a clone that changes roles. The tables of other owners wait for those.
-func (l *orgLedger) updateEditors(by *orgAccount) {
-	for _, t := range l.tables {
-		if t.isShared && l.mayAlter(by, t) {
-			t.editors = l.presentEditors()
-		}
-	}
-}
-
 func (l *orgLedger) addTable(maker *orgAccount, name string, kind tableKind) *orgTable {
 	t := &orgTable{name: name, kind: kind, owner: maker, columns: []string{"id", "note"}}
-	if l.isTeams {
-		t.isShared, t.isTeams = true, true
-	}
-	if l.hasEditors {
-		t.isShared, t.editors = true, l.presentEditors()
-	}
-	if l.hasEditors && l.isAdmin(maker) {
-		t.owner = nil
-	}
 	l.tables = append(l.tables, t)
 	return t
 }
 
-// shareWithTeam gives the team all tables that have no rules of their own.
-func (l *orgLedger) shareWithTeam() {
-	l.isTeams = true
-	for _, t := range l.tables {
-		t.isTeams = t.kind != writtenTable
-		t.isShared = t.isTeams
-	}
-}
-
-// mayMakeTable reports whether the steps let an account make a table. In a team's ledger, that of a mere writer would be the team's only
+// mayMakeTable reports whether the steps let an account make a table. That of a mere writer would be the team's only
 // after an admin's next pull.
 func (l *orgLedger) mayMakeTable(a *orgAccount) bool {
-	return l.isEditor(a) || l.mayCall(a) && !l.isTeams
-}
-
-// endEditing takes an account from the editors of the tables for which an admin signs. It needs no clone.
-func (l *orgLedger) endEditing(a, admin *orgAccount) {
-	for _, t := range l.tables {
-		if l.mayAlter(admin, t) {
-			delete(t.editors, a)
-		}
-	}
+	return l.isEditor(a)
 }
 
 // remove ends the access of an account, and gives its tables to the admins.
-func (l *orgLedger) remove(a, remover *orgAccount) {
-	l.endEditing(a, remover)
+func (l *orgLedger) remove(a *orgAccount) {
 	for _, t := range l.tables {
 		if t.owner == a {
 			t.owner, l.handedOver[a] = nil, true
@@ -230,15 +172,15 @@ func (l *orgLedger) remove(a, remover *orgAccount) {
 	clear(l.grants[a])
 }
 
-func (m *orgModel) remove(leaver, remover *orgAccount) {
+func (m *orgModel) remove(leaver *orgAccount) {
 	for _, token := range m.tokens {
 		if token.holder == leaver {
 			token.hasLeft = true
-			token.ledger.remove(token.orgAccount, remover)
+			token.ledger.remove(token.orgAccount)
 		}
 	}
 	for _, l := range m.ledgers {
-		l.remove(leaver, remover)
+		l.remove(leaver)
 	}
 	for _, team := range m.teams {
 		delete(team.members, leaver)
@@ -254,14 +196,10 @@ func (m *orgModel) grantTeamRole(team *orgTeam, member *orgAccount, l *orgLedger
 }
 
 // endTeamGrants ends the grants that came from a team, and that no team gives any longer.
-func (m *orgModel) endTeamGrants(manager *orgAccount) {
+func (m *orgModel) endTeamGrants() {
 	for _, l := range m.ledgers {
 		for a, grants := range l.grants {
-			wasEditor := l.isEditor(a)
 			maps.DeleteFunc(grants, func(g string, source grantSource) bool { return source == grantedByTeam && !m.teamGives(a, l, g) })
-			if wasEditor && !l.isEditor(a) {
-				l.endEditing(a, manager)
-			}
 		}
 	}
 }
@@ -297,7 +235,6 @@ func (d *orgDevice) hasClone(l *orgLedger) bool { return d.clones[l] > 0 }
 // notePull records that a device has pulled or cloned a ledger.
 func (d *orgDevice) notePull(l *orgLedger) {
 	d.clones[l] = len(l.tables)
-	l.updateEditors(d.person)
 }
 
 // signsFor returns the account of a device, or nil if it is removed. No rule allows anything for nil, because it has no grants.

@@ -68,7 +68,7 @@ func (o *orgLife) tableToProbe(d *orgDevice, l *orgLedger) *orgTable {
 	if d.hasClone(l) && !l.mayRead(d.signsFor()) {
 		tables = tables[:d.clones[l]]
 	}
-	shared := those(tables, func(t *orgTable) bool { return t.isShared })
+	shared := those(tables, func(t *orgTable) bool { return t.isTeams() })
 	return oneOf(o, slices.Concat(tables, shared))
 }
 
@@ -124,9 +124,6 @@ func (o *orgLife) probeInClone(d *orgDevice, l *orgLedger, table *orgTable) {
 func (o *orgLife) probeInvitation(d *orgDevice, l *orgLedger) {
 	guest := o.newName("guest")
 	isInvited := o.judge(l.isAdmin(d.signsFor()), o.run(d, l.name, "invite", guest))
-	if isInvited {
-		l.updateEditors(d.person)
-	}
 
 	withdrawal := o.run(o.deviceOf(o.anyManager()), "", "remove", guest)
 	if isInvited {

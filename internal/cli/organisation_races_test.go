@@ -107,7 +107,7 @@ func (o *orgLife) teamRemoval(team *orgTeam, person *orgAccount) racingCommand {
 		args:   []string{"team", "remove", team.name, person.name},
 		change: func() {
 			delete(team.members, person)
-			o.endTeamGrants(manager)
+			o.endTeamGrants()
 		},
 	}
 }
@@ -128,6 +128,6 @@ func (o *orgLife) personRemoval(person *orgAccount) racingCommand {
 	return racingCommand{
 		device: o.deviceOf(manager),
 		args:   []string{"remove", person.name, "--yes"},
-		change: func() { o.remove(person, manager) },
+		change: func() { o.remove(person) },
 	}
 }

@@ -36,7 +36,7 @@ func (o *orgLife) step() (*orgAccount, *orgLedger) {
 			o.inviteNewcomer, o.inviteNewcomer, o.inviteNewcomer, o.inviteMember, o.appointManager,
 			o.addToTeam, o.removeFromTeam, o.grantToTeam, o.revokeFromTeam, o.grantDirectly, o.revokeDirectly,
 			o.addDevice, o.removeDevice, o.replaceLostDevices,
-			o.createTable, o.createTable, o.shareTable, o.createToken, o.mergeProposal, o.mergeProposal,
+			o.createTable, o.createTable, o.createToken, o.mergeProposal, o.mergeProposal,
 			o.removePerson, o.removeFounder, o.inviteLeaver,
 			o.changeSimultaneously, o.changeSimultaneously, o.changeSimultaneously)
 	}
@@ -55,14 +55,12 @@ func (o *orgLife) isFull() bool { return len(o.members(everybody)) >= maxMembers
 func (o *orgLife) administer(admin *orgAccount, l *orgLedger, change func(), args ...string) string {
 	output := o.inClone(o.deviceOf(admin), l, args...)
 	change()
-	l.updateEditors(admin)
 	return output
 }
 
 // giveRole runs a command that gives somebody a role directly.
 func (o *orgLife) giveRole(admin, person *orgAccount, l *orgLedger, role string, args ...string) string {
 	change := func() {
-		l.noteRoleGiven(admin, role)
 		l.grant(person, role, grantedDirectly)
 	}
 	return o.administer(admin, l, change, args...)
@@ -152,7 +150,7 @@ func (o *orgLife) removeFromTeam(l *orgLedger) *orgAccount {
 	manager := o.anyManager()
 	change := func() {
 		delete(team.members, person)
-		o.endTeamGrants(manager)
+		o.endTeamGrants()
 	}
 	o.administer(manager, l, change, "team", "remove", team.name, person.name)
 	return person
@@ -165,12 +163,11 @@ func (o *orgLife) grantToTeam(l *orgLedger) *orgAccount {
 	}
 	manager, role := o.anyManager(), oneOf(o, orgRoles)
 	change := func() {
-		l.noteRoleGiven(manager, role)
 		team.roles[l] = role
 		for _, member := range members {
 			o.grantTeamRole(team, member, l)
 		}
-		o.endTeamGrants(manager)
+		o.endTeamGrants()
 	}
 	o.administer(manager, l, change, "team", "grant", team.name, role)
 	return oneOf(o, members)
@@ -184,7 +181,7 @@ func (o *orgLife) revokeFromTeam(l *orgLedger) *orgAccount {
 	manager := o.anyManager()
 	change := func() {
 		delete(team.roles, l)
-		o.endTeamGrants(manager)
+		o.endTeamGrants()
 	}
 	o.administer(manager, l, change, "team", "revoke", team.name)
 	return oneOf(o, members)
@@ -263,7 +260,6 @@ func (o *orgLife) inviteSamePerson(manager, person *orgAccount, l *orgLedger, fl
 		d.isRemoved = true
 	}
 	o.joinWithNewDevice(person, invitation)
-	l.updateEditors(manager)
 }
 
 func (o *orgLife) createTable(l *orgLedger) *orgAccount {
@@ -285,24 +281,11 @@ func (o *orgLife) makeTable(d *orgDevice, l *orgLedger) {
 	l.addTable(d.person, name, importedTable).rows = []int{0, 1}
 }
 
-func (o *orgLife) shareTable(l *orgLedger) *orgAccount {
-	table := oneOf(o, those(l.tables, func(t *orgTable) bool { return !t.isShared && t.kind != writtenTable }))
-	if table == nil || !l.hasEditors {
-		return nil
-	}
-	owner := oneOf(o, o.members(func(a *orgAccount) bool { return l.mayAlter(a, table) }))
-	if owner == nil {
-		return nil
-	}
-	o.administer(owner, l, func() { table.isShared = true }, "share", table.name)
-	return oneOf(o, o.members(l.isEditor))
-}
-
 var requestNumber = regexp.MustCompile(`Merge request (\d+) is open`)
 
 // mergeProposal lets a writer add a column and a row to one of the team's tables on a branch. Only an admin can merge that.
 func (o *orgLife) mergeProposal(l *orgLedger) *orgAccount {
-	table := oneOf(o, those(l.tables, func(t *orgTable) bool { return t.isTeams }))
+	table := oneOf(o, those(l.tables, func(t *orgTable) bool { return t.isTeams() }))
 	if table == nil {
 		return nil
 	}
@@ -333,7 +316,7 @@ var tokenSecret = regexp.MustCompile(`only now: (\S+)`)
 func (o *orgLife) createToken(l *orgLedger) *orgAccount {
 	admin := oneOf(o, o.members(l.isAdmin))
 	token := &orgToken{orgAccount: &orgAccount{name: o.newName("token")}, holder: admin, ledger: l, calls: !o.oneIn(3)}
-	token.writes = oneOf(o, those(l.tables, func(t *orgTable) bool { return t.isShared }))
+	token.writes = oneOf(o, those(l.tables, func(t *orgTable) bool { return t.isTeams() }))
 
 	args, role := []string{"token", "new", token.name}, "reader"
 	if token.calls {
@@ -367,14 +350,14 @@ func (o *orgLife) removePerson(l *orgLedger) *orgAccount {
 	if o.oneIn(2) {
 		o.removeAtHome(person, manager)
 	} else {
-		o.administer(manager, l, func() { o.remove(person, manager) }, "remove", person.name)
+		o.administer(manager, l, func() { o.remove(person) }, "remove", person.name)
 	}
 	return person
 }
 
 func (o *orgLife) removeAtHome(leaver, remover *orgAccount) {
 	o.atHome(o.deviceOf(remover), "remove", leaver.name, "--yes")
-	o.remove(leaver, remover)
+	o.remove(leaver)
 }
 
 // removeFounder lets the founder leave, or two other managers remove her. The first of them alone must fail.
@@ -412,7 +395,6 @@ func (o *orgLife) inviteLeaver(l *orgLedger) *orgAccount {
 		return leaver
 	}
 
-	l.noteRoleGiven(manager, role)
 	o.inviteSamePerson(manager, leaver, l, "--role", role)
 	l.grant(leaver, role, grantedDirectly) // the tables follow at the next pull
 	leaver.hasLeft = false

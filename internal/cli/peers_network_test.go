@@ -73,7 +73,6 @@ func (n *peerNetwork) found(size int, flags func(*networkPeer) []string) {
 	first := n.add()
 	first.must("init", "shop")
 	first.must("sql", "CREATE TABLE shop.item (id INTEGER PRIMARY KEY, author TEXT)", "--yes")
-	first.must("share", "--team", "--yes")
 	first.start(append(flags(first), "--gossip-key", n.gossipKey())...)
 	for range size - 1 {
 		p := n.add()

@@ -87,7 +87,7 @@ func (v *validatedTeam) found() {
 	f.must("import", "../item.csv", "--primary-key", "id", "--yes")
 	f.must("deploy", "../pay.sql", "--yes")
 	f.must("sql", "INSERT INTO salary VALUES (1, 'ann', 900)")
-	f.must("share", "--team", "pay", "--yes")
+	f.must("share", "pay", "--yes")
 	for _, name := range []string{"ben", "cat"} {
 		f.must("key", "new", name)
 		f.must("identity", "add", name, name)
