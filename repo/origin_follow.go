@@ -32,7 +32,7 @@ type Tracked struct {
 	Block   objectstore.Hash // of the origin
 	Number  uint64           // of that block
 	Branch  string           // the new tracking branch; empty if main has all that it would have
-	Skipped []string         // the contracts of the origin that are not the team's here, and so are not followed
+	Skipped []string         // the contracts that the origin has changed since the fork, but that are not the team's here
 }
 
 // TrackOrigin makes a branch that has the tables and rows of a newer block of the origin. Merge it into main to bring the origin's changes.
@@ -183,7 +183,7 @@ type tracker struct {
 	hasWritten bool
 }
 
-// followAll brings each contract to its state at a block of the origin. It returns the contracts that it cannot follow.
+// followAll brings each contract to its state at a block of the origin. It returns the changed contracts that it cannot follow.
 func (t *tracker) followAll(ctx context.Context, newest branch.Block) (skipped []string, err error) {
 	deploys, err := t.deploysUpTo(ctx, newest)
 	if err != nil {
@@ -193,6 +193,11 @@ func (t *tracker) followAll(ctx context.Context, newest branch.Block) (skipped [
 	if err != nil {
 		return nil, err
 	}
+	fork, err := t.origin.History().Read(t.r.ledger.Parts()[1].Newest)
+	if err != nil {
+		return nil, err
+	}
+
 	for _, name := range slices.Sorted(maps.Keys(contracts)) {
 		if sqlcontract.IsSystem(name) {
 			continue
@@ -202,7 +207,13 @@ func (t *tracker) followAll(ctx context.Context, newest branch.Block) (skipped [
 			return nil, err
 		}
 		if !isFollowed {
-			skipped = append(skipped, name)
+			isUnchanged, err := t.origin.Engine().SameContract(fork.State, newest.State, name)
+			if err != nil {
+				return nil, err
+			}
+			if !isUnchanged {
+				skipped = append(skipped, name)
+			}
 			continue
 		}
 		if err := t.follow(ctx, name, deploys[name], newest); err != nil {

@@ -82,9 +82,8 @@ func Renew(ctx context.Context, dir string, key crypto.Signer, from From, o Opti
 }
 
 // PullsByRenewing reports whether a private branch gets the changes of its origin by [Renew], and not by [Repository.TrackOrigin]. That
-// brings only the team's contracts, so Renew is preferred if the branch has inherited another one, and would lose nothing. The contracts
-// in except do not count.
-func (r *Repository) PullsByRenewing(except ...string) (bool, error) {
+// brings only the team's contracts, so Renew is preferred if the branch has inherited another one, and would lose nothing.
+func (r *Repository) PullsByRenewing() (bool, error) {
 	l := r.live().ledger
 	isTeams, err := l.IsTeams()
 	if err != nil || !isTeams {
@@ -111,8 +110,7 @@ func (r *Repository) PullsByRenewing(except ...string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	isLeftOut := func(name string) bool { return sqlcontract.IsSystem(name) || slices.Contains(except, name) }
-	inherited := slices.DeleteFunc(slices.Collect(maps.Keys(contracts)), isLeftOut)
+	inherited := slices.DeleteFunc(slices.Collect(maps.Keys(contracts)), sqlcontract.IsSystem)
 	main, err := l.StateOf(string(branch.Main))
 	if err != nil {
 		return false, err

@@ -9,9 +9,11 @@ import (
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/cli/shared/rights"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/sending"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/signing"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -58,6 +60,7 @@ func writeFiles(a *command.Context, r *repo.Repository, key crypto.Signer, branc
 			return err
 		}
 	}
+	first = rights.WithEditAdvice(a, first, ledger.FilesContract)
 	if !last.Block.IsZero() {
 		sum.Block = last.Block.String()
 	}

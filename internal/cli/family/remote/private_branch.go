@@ -13,7 +13,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/flags"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/merging"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/places"
-	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
 	"github.com/aergo-git/aergo-git/repo"
@@ -47,7 +46,7 @@ func originToPull(a *command.Context, given string) (from repo.From, isOrigin bo
 
 // pullOrigin brings the changes of its origin into a private branch.
 func pullOrigin(a *command.Context, c *ucli.Context, from repo.From) error {
-	renews, err := a.Repo.PullsByRenewing(mergerequest.Contract) // the requests are about the branches of the origin
+	renews, err := a.Repo.PullsByRenewing()
 	if err != nil {
 		return err
 	}
@@ -75,7 +74,8 @@ func mergeOrigin(a *command.Context, c *ucli.Context, from repo.From) error {
 	if len(did.Skipped) == 0 {
 		return mergeTracked(a, c, did)
 	}
-	if !a.JSON { // also with --quiet, because the pull is incomplete
+	a.Status = 1 // the pull is incomplete
+	if !a.JSON { // also with --quiet
 		fmt.Fprintf(a.Err, "These contracts are not the team's, so their changes in the origin are not pulled: %s.\n", strings.Join(did.Skipped, ", "))
 	}
 	return a.Extended(func() (any, error) { return partlyPulled{did.Skipped}, mergeTracked(a, c, did) })
@@ -89,7 +89,7 @@ type partlyPulled struct {
 // mergeTracked merges the branch that has the changes of the origin into main.
 func mergeTracked(a *command.Context, c *ucli.Context, did repo.Tracked) error {
 	if did.Branch == "" {
-		a.Say("main has the changes of the origin up to its block %s (number %d).", did.Block.Short(), did.Number)
+		a.Say("main has the changes of the team's tables in the origin up to its block %s (number %d).", did.Block.Short(), did.Number)
 		return a.Document(jsonview.FetchedOf(a.Repo.Ledger().ID(), repo.Fetched{}))
 	}
 	a.Say("Branch %s has the tables of the origin at its block %s (number %d).", did.Branch, did.Block.Short(), did.Number)
