@@ -183,7 +183,7 @@ func (l library) addHelpers() {
 	for name, column := range map[string]string{"char_max_length": "character_maximum_length", "char_octet_length": "character_octet_length",
 		"numeric_precision": "", "numeric_precision_radix": "", "numeric_scale": "", "datetime_precision": ""} {
 		l.define("_pg_"+name+"(oid int4) int4", func(_ *model, a arguments) (any, error) {
-			t := WithModifier(cmp.Or(pgvalue.WithOID(uint32(a.number(0))), pgvalue.Unknown), int(a.number(1)))
+			t := withModifier(cmp.Or(pgvalue.WithOID(uint32(a.number(0))), pgvalue.Unknown), int(a.number(1)))
 			return sqlValue(sizes(t)[cmp.Or(column, name)], pgsql.Column{Type: pgvalue.Int4.Plain()}), nil
 		})
 	}

@@ -132,11 +132,11 @@ func (m *model) formatType(oid int64, modifier any) string {
 	if t == nil || !given {
 		return cmp.Or(m.typeName(oid), choose(oid == 0, "-", "???"))
 	}
-	return WithModifier(t, int(n)).String()
+	return withModifier(t, int(n)).String()
 }
 
-// WithModifier applies an atttypmod.
-func WithModifier(t *pgvalue.Type, n int) pgvalue.Sized {
+// withModifier applies an atttypmod.
+func withModifier(t *pgvalue.Type, n int) pgvalue.Sized {
 	const header = 4 // PostgreSQL adds it to the modifiers of types with a varying size
 	switch cmp.Or(t.Elem, t) {
 	case pgvalue.Varchar, pgvalue.Bpchar:
