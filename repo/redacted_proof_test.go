@@ -249,7 +249,7 @@ func TestTheFeeOfAFailedCallHasItsCommitments(t *testing.T) {
 	t.Parallel()
 	s := priced(t, fixed(6))
 	coin, _, err := s.Ledger().Contract("", "coin")
-	s.deploy("", "coin", strings.Replace(sure(coin, err).Source, "DIALECT 1", "DIALECT 2", 1)+"READ RULE ON aergo_fee FOR PUBLIC WHERE holder = @caller;")
+	s.deploy("", "coin", sure(coin, err).Source+"READ RULE ON aergo_fee FOR PUBLIC WHERE holder = @caller;")
 	var rows []string
 	for _, n := range []int{1, 5000} {
 		s.as("bob", repo.Call{Contract: "shop", Action: "sell", Args: args{"sku": "tea", "n": n}})

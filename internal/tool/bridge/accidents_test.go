@@ -180,7 +180,7 @@ func TestAccidentsOfOtherBridges(t *testing.T) {
 			guest.deploy("main", "wrapper", wrapper)
 			guest.ok(guest.Bring(ctx, sent))
 			guest.refuses("AG0412", "received", guest.try("main", "wrapper.twice", args{"proof": sent.Argument}))
-			guest.deploy("main", "coin", strings.Replace(coin, "DIALECT 1;", "DIALECT 1; USE wrapper AS w;", 1)+
+			guest.deploy("main", "coin", strings.Replace(coin, "DIALECT 2;", "DIALECT 2; USE wrapper AS w;", 1)+
 				"CREATE ACTION tell(:proof BLOB) PUBLIC AS BEGIN CALL w.once(:proof); END;")
 			guest.refuses("AG0404", "coin", guest.try("main", "coin.tell", args{"proof": sent.Argument}))
 		},
