@@ -43,7 +43,7 @@ fast-forward. Otherwise a flag chooses the kind of merge, or else this branch's 
 else that of SRC. The default is an automatic merge.
 
 --automatic replays the transactions of the source branch SRC on this branch. A transaction that
-fails here is excluded and changes nothing.
+fails here is excluded and changes nothing. The merge is made, and the exit status is 1 (AG0764).
 --consistent is a three-way merge by cell. If both sides changed a cell, the MERGE RULE that the
 column declares combines the changes. Without a rule, the cell is a conflict, and the merge waits
 for aergo resolve.
