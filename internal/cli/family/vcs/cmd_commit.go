@@ -82,9 +82,14 @@ func commitWithoutFiles(a *command.Context) error {
 }
 
 func commitAll(a *command.Context, take workcopy.CommitOptions) (signed bool, err error) {
-	if _, err := sending.OpenForRows(a); err != nil {
+	opened, err := sending.OpenForRows(a)
+	if err != nil {
 		return false, err
 	}
+	if err := sending.CatchUp(a, opened, ""); err != nil { // a commit fails if the head moves while it reads the file
+		return false, err
+	}
+
 	err = copies.EachTrackedDatabase(a, func(r *repo.Repository, name, _ string) error {
 		done, err := workcopy.Commit(a.Ctx, copies.NewSession(a, r), name, take)
 		signed = signed || done.Changed
