@@ -302,6 +302,9 @@ func (ac *acceptor) submitBatch(ctx context.Context, b batch) ([]Answer, error) 
 	if fault.Is(err, fault.NotProducer) || fault.Is(err, fault.NotDirectoryProducer) { // another producer, or none
 		return nil, nil
 	}
+	if fault.Is(err, fault.NeedsEngine2) { // the push goes on, because a later request may upgrade the ledger
+		return slices.Repeat([]Answer{{Err: err}}, len(b.txs)), nil
+	}
 	return answers, err
 }
 

@@ -62,7 +62,7 @@ func shareTown(s shell, program string) {
 	other.ok("-C copy query SELECT~n~FROM~library.figure~WHERE~name='lent' --format csv", "n\n1\n")
 	other.ok("-C copy show " + s.field("-C town log -n 1", "transaction") + " --trace")
 	for _, line := range []string{"-C copy verify --full", "-C town verify --full", "bundle verify town.bundle"} {
-		other.ok(line, "gas was not recomputed")
+		other.ok(line, "was not recomputed")
 	}
 	var verified struct {
 		OK         bool
@@ -88,7 +88,7 @@ func shareTown(s shell, program string) {
 	other.ok("clone town.bundle unexecuted --verify state")
 	other.ok("-C unexecuted branch restore --all --yes")
 	other.ok("-C unexecuted migrate")
-	other.ok("-C unexecuted merge west")
+	other.ok("-C unexecuted merge west --consistent")
 	s.ok("-C unexecuted verify --full")
 
 	other.ok("init village")

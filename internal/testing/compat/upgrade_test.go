@@ -2,6 +2,7 @@ package compat_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
@@ -32,42 +33,39 @@ func unpackEngine1(t *testing.T) shell {
 	return s
 }
 
-// rowsOf returns the rows of all tables on the current branch of a folder, by the names of the tables.
-func (s shell) rowsOf(dir string) map[string]string {
-	var tables []string
+// allRowsQuery returns the command that prints all tables on the current branch of a folder.
+func (s shell) allRowsQuery(dir string) string {
+	var queries []string
 	s.inside(dir, func(l *ledger.Ledger) {
 		for _, info := range must(l.Contracts("")) {
 			c, _, err := l.Contract("", info.Name)
 			check(err)
 			for _, t := range c.Tables {
 				if !t.Internal {
-					tables = append(tables, c.Name+`."`+t.Name+`"`)
+					queries = append(queries, fmt.Sprintf(`SELECT~'%[1]s.%[2]s',*~FROM~%[1]s."%[2]s"`, c.Name, t.Name))
 				}
 			}
 		}
 	})
-	if len(tables) == 0 {
+	if len(queries) == 0 {
 		s.Fatalf("%s has no tables to compare", dir)
 	}
-
-	rows := map[string]string{}
-	for _, table := range tables {
-		lines := strings.Split(s.ok("-C "+dir+" query -q --format csv SELECT~*~FROM~"+table), "\n")
-		slices.Sort(lines)
-		rows[table] = strings.Join(lines, "\n")
-	}
-	return rows
+	return "-C " + dir + " sql -q --format csv " + strings.Join(queries, ";")
 }
 
-// upgradeFolder checks that a ledger takes a write, after aergo migrate if it has engine 1, and keeps its rows. before has them as
-// the build of the releases reads them.
-func (s shell) upgradeFolder(dir string, before map[string]string) {
+// sortedLines returns the output of a command in an order that no query plan decides.
+func (s shell) sortedLines(line string) string {
+	return strings.Join(slices.Sorted(strings.Lines(s.ok(line))), "")
+}
+
+// upgradeFolder checks that a ledger takes a write, after aergo migrate if it has engine 1. Its rows must stay those that this code reads first.
+func (s shell) upgradeFolder(dir string) {
 	s.Helper()
+	query := s.allRowsQuery(dir)
+	before := s.with("").sortedLines(query)
 	wantRows := func(when string) {
-		for table, rows := range s.rowsOf(dir) {
-			if want, isOld := before[table]; isOld && rows != want {
-				s.Errorf("%s, %s: %s has the rows\n%s\ninstead of\n%s", dir, when, table, rows, want)
-			}
+		if rows := s.sortedLines(query); rows != before {
+			s.Errorf("%s has, %s, the rows\n%s\ninstead of\n%s", dir, when, rows, before)
 		}
 	}
 	wantRows("as stored")
@@ -100,7 +98,7 @@ func upgradeReleasedFolders(t *testing.T, program string) {
 			s := unzip(t, archive)
 			s.makePrivate()
 			for _, dir := range folders {
-				s.with(program).upgradeFolder(dir, s.rowsOf(dir))
+				s.with(program).upgradeFolder(dir)
 			}
 		})
 	}
@@ -122,7 +120,7 @@ func TestEngine1IsReadOnly(t *testing.T) {
 		"call shop.sell sku=tea n=1", "request call shop.sell sku=tea n=1", "deploy ../shop.sql --name second --yes", "sql UPDATE~note~SET~body='x'",
 		"sql BEGIN;UPDATE~note~SET~body='x';COMMIT", "sql --yes ALTER~TABLE~town~ADD~size~INTEGER", "import ../towns.csv --as more --yes",
 		"track ../towns.csv", "put ../towns.csv /towns.csv", "merge main --into later", "merge main --into later --consistent",
-		"cherry-pick main --into later", "rebase main --into later", "revert later --branch later", "resolve --theirs",
+		"cherry-pick main --into later", "rebase later --into side", "revert later --into later", "resolve --theirs",
 	} {
 		s.refuses("-C office "+line, "aergo migrate")
 	}
@@ -205,11 +203,25 @@ func TestMigrateWaitsForOtherAdmins(t *testing.T) {
 	for range 2 { // an engine follows only the one before it
 		s.refuses("-C office migrate", "other admins must sign")
 		request := s.field("-C office request", "id")
-		s.ok("-C office sign --yes --key ann " + request)
+		s.ok("-C office request sign --yes --key ann " + request)
 		s.ok("-C office submit " + request)
 	}
 	s.ok("-C office migrate", "Moved to dialect 2", "engine 3")
 	s.ok("-C office call shop.sell sku=tea n=1")
+}
+
+func TestMigrateInTheCloneOfAServer(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	s := unpackEngine1(t)
+	s.ok("-C office identity add ann ann")
+	s.ok("-C office grant admin --to ann")
+	server := s.daemon("-C office serve")
+	s.ok("clone --key ann " + server.url + "/office anns")
+
+	s.ok("-C anns migrate", "Moved to dialect 2: towns.", "next push")
+	s.ok("-C anns push")
+	s.ok("-C office contract show towns", "DIALECT 2;")
 }
 
 func TestMigrateOnAHost(t *testing.T) {
@@ -244,7 +256,7 @@ func TestUpgradeFromGo(t *testing.T) {
 	defer func() { check(office.Close()) }()
 	server := httptest.NewServer(office.Handler())
 	defer server.Close()
-	van := must(aergo.Open(ctx, s.path("van"), aergo.Options{Key: ledgertest.Key("bob"), Remote: server.URL, Repo: clock}))
+	van := must(aergo.Open(ctx, s.path("van"), aergo.Options{Key: ledgertest.Key("bob"), Remote: server.URL + "/office", Repo: clock}))
 	defer func() { check(van.Close()) }()
 
 	_, err := office.SQL().Exec("UPDATE notes.note SET body = 'x'")

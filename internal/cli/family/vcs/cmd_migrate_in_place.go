@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/rights"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/sending"
@@ -47,7 +48,7 @@ func migrateInPlace(a *command.Context) error {
 		if err := a.ConfirmOnTerminal("Upgrade the ledger?"); err != nil {
 			return err
 		}
-		if err := rights.ChangeAll(a, team.Changes); err != nil {
+		if err := changeDirectoryAtOnce(a, team.Changes); err != nil {
 			return err
 		}
 	}
@@ -71,6 +72,13 @@ func migrateInPlace(a *command.Context) error {
 		a.Note("This takes effect with your next push.")
 	}
 	return a.Document(migratedRecord(engine, done))
+}
+
+// changeDirectoryAtOnce lets no change wait for a push, because each one needs the engine that the one before it activates.
+func changeDirectoryAtOnce(a *command.Context, changes []dd.Change) error {
+	a.AtOnce = true
+	defer func() { a.AtOnce = false }()
+	return rights.ChangeAll(a, changes)
 }
 
 func sayContractMoves(a *command.Context, done upgrade.Result) {
