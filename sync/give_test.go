@@ -13,6 +13,7 @@ import (
 func TestGiveWithoutBranches(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
+		w.Header().Set(listsHeader, packedLists)
 		_ = refuse(w, fault.New("AG0801", "", "the disk is full"))
 	}))
 	defer server.Close()
