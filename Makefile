@@ -147,9 +147,11 @@ $(COMMITS)/%/bin/aergo:
 	rm -rf $(COMMITS)/$* && mkdir -p $(COMMITS)/$* && git archive $* | tar -x -C $(COMMITS)/$*
 	cd $(COMMITS)/$* && env "$$(grep -o 'GOTOOLCHAIN=go[0-9.]*' packaging/release.sh)" go build -o bin/aergo ./cmd/aergo
 
-released: $(patsubst %,$(COMMITS)/%/bin/aergo,3e22f973 $(FIRST_RELEASE) $(LATER_RELEASES)) ## continues the hosts, open merges and waiting work of each release
+released: $(patsubst %,$(COMMITS)/%/bin/aergo,3e22f973 $(FIRST_RELEASE) $(LATER_RELEASES)) ## continues the hosts, open merges and waiting work of each release; makes a ledger of release 1.2 the team's
 	AERGO_FIRST_RELEASE=$(COMMITS)/$(FIRST_RELEASE) AERGO_LATER_RELEASES='$(LATER_RELEASES:%=$(COMMITS)/%)' \
 	  go test -count=1 -run 'Test(Hosts|OpenMerges|WaitingWork)OfEveryRelease' -v $(FROZEN)
+	ln -sf aergo $<-1.2
+	PATH='$(<D)':"$$PATH" go test -count=1 -v -run TestScripts/team_upgrade ./internal/cli
 
 # It only adds files. The line of a new golden vector goes to the end of testdata/SHA256SUMS by hand.
 freeze: ## records the folders of a new release: make freeze RELEASE=1.1 COMMIT=HASH

@@ -30,7 +30,7 @@ The recipient WHO is an account (ag1…), one of your keys, or another contract 
 The grant is a call on the current branch, and reaches other branches by merge. SELECT * FROM
 aergo_role.role lists the grants.
 
-In a team's ledger, admins grant the roles of the team's contracts. The roles editor and admin can
-then be granted for one contract too, and take effect on all branches at once.`,
+Admins grant the roles of the team's contracts. The roles editor and admin can be granted for one
+such contract too, and take effect on all branches at once.`,
 	}
 }

@@ -14,7 +14,7 @@ func RevokeCommand(a *command.Context) *cmdline.Command {
 		Flags:        roleFlags("from"),
 		Action:       func(c *ucli.Context) error { return changeRole(a, c, "revoke", "from") },
 		TakesMessage: true, Requestable: true, Completes: cmdline.Role,
-		Description: `In a team's ledger, a former editor is a reader, unless they are an admin or the editor of a single
-contract. To give a person exactly one role: aergo grant ROLE --to WHO --only`,
+		Description: `A former editor is a reader, unless they are an admin or the editor of a single contract.
+To give a person exactly one role: aergo grant ROLE --to WHO --only`,
 	}
 }

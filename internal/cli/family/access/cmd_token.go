@@ -64,8 +64,8 @@ With --propose, a bot or another program can clone, make branches whose names be
 them, and open and discuss merge requests. Its changes reach main only when a person merges them.
 
 With --schema, an application can use the printed DATABASE_URL and run its own migrations, on the
-current branch and in previews. The token becomes the owner of that contract. In a team's ledger the
-contract is the team's, so an admin can give its schema to a new token.
+current branch and in previews. The token becomes the owner of that contract. The contract is the
+team's, so an admin can give its schema to a new token.
 
 With --locking rows, transactions on different rows do not wait for each other. They then have
 PostgreSQL's isolation levels, and can deadlock.`,
