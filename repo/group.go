@@ -219,12 +219,20 @@ func (g *group) addAll(ctx context.Context) error {
 	}
 
 	changed := g.result.Receipt.Changed
+	var changes []ledger.RowDiff
+	if g.call.hasOneMember { // its result is to be that of a single call
+		var err error
+		if changes, err = g.changes(g.account); err != nil {
+			return err
+		}
+	}
+
 	for _, grant := range g.grants {
 		if err := g.add(ctx, grant); err != nil {
 			return err
 		}
 	}
-	g.result.Receipt.Changed = changed // the user has asked only for the other rows
+	g.result.Receipt.Changed, g.result.Changes = changed, changes // the user has asked only for the other rows
 	return nil
 }
 

@@ -235,6 +235,9 @@ func (p Plain) Call(c *plaindb.Comparison, owner *txlock.Owner, signed func(id o
 			call.size, err = c.FileSize()
 		}
 		call.members = func(emit func(Call) error) error {
+			if fits {
+				return emit(p.callOf(step))
+			}
 			return c.Steps(func(step plaindb.Step) error { return emit(p.callOf(step)) })
 		}
 		call.unchanged = func(state objectstore.Hash) error { return p.Check(c.Old, state) }

@@ -190,7 +190,10 @@ func changeText(call repo.Call, res repo.Result, subject string) string {
 		return human.Plural(int(res.Receipt.Changed), "row") + " changed, signed in several parts"
 	}
 	if call.IsGroup() { // it has made a contract, and given it to the team
-		return "new schema, " + human.Plural(int(res.Receipt.Changed), "row") + " changed"
+		if res.Changes == nil {
+			text = human.Plural(int(res.Receipt.Changed), "row") + " changed"
+		}
+		return "new schema, " + text
 	}
 	if call.Args[sqlcontract.RowsArg] == nil {
 		return text
