@@ -88,7 +88,8 @@ func shareTown(s shell, program string) {
 	other.ok("clone town.bundle unexecuted --verify state")
 	other.ok("-C unexecuted branch restore --all --yes")
 	other.ok("-C unexecuted migrate")
-	other.ok("-C unexecuted merge west --consistent")
+	other.refuses("-C unexecuted merge west --consistent", "1 conflict")
+	other.ok("-C unexecuted resolve --theirs")
 	s.ok("-C unexecuted verify --full")
 
 	other.ok("init village")

@@ -215,6 +215,7 @@ func TestMigrateInTheCloneOfAServer(t *testing.T) {
 	t.Parallel()
 	s := unpackEngine1(t)
 	s.ok("-C office identity add ann ann")
+	s.ok("-C office grant writer --to ann")
 	s.ok("-C office grant admin --to ann")
 	server := s.daemon("-C office serve")
 	s.ok("clone --key ann " + server.url + "/office anns")
