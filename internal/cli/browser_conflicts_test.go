@@ -54,7 +54,7 @@ func TestConflictsInTheBrowser(t *testing.T) {
 
 	diverge("UPDATE d.t SET m = m + 3", "ALTER TABLE d.t RENAME m TO k")
 	m.runs("ann/shop", "branch", "protect", "main", "--approvals", "1")
-	ann.does("approvals need an updated branch", chromedp.Navigate(shop+"/merge-requests/4"), sees("p.no", "must update work"), sees("p.no code", "aergo rebase main --careful"))
+	ann.does("approvals need an updated branch", chromedp.Navigate(shop+"/merge-requests/4"), sees("p.no", "must update work"), sees("p.no code", "aergo rebase main"))
 
 	m.runs("ben/shop", "fetch")
 	m.runs("ben/shop", "verify", "--full")

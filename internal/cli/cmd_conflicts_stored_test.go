@@ -73,7 +73,7 @@ func TestIndependentChoicesNeedNoPlan(t *testing.T) {
 		},
 	}
 	for kind, newSite := range sites {
-		for _, command := range []string{"merge other --careful", "merge other --consistent", "cherry-pick ..other --careful", "rebase main --careful"} {
+		for _, command := range []string{"merge other", "merge other --consistent", "cherry-pick ..other", "rebase main"} {
 			t.Run(kind+" "+command, func(t *testing.T) {
 				s := newSite(t)
 				main, other := "--ours", "--theirs"

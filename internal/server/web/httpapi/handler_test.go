@@ -427,7 +427,7 @@ func TestPrepareCarefulMerge(t *testing.T) {
 	expect(`"careful":true,`, "1 open conflict, d.t[1].n")
 	expect(`"careful":true,"choices":[{"path":"d.t[1].n","take":"ours"}],`, "by cell, with 1 choice")
 	run("main", "ALTER TABLE d.t RENAME n TO m")
-	expect(`"careful":true,`, "aergo rebase main --careful")
+	expect(`"careful":true,`, "aergo rebase main")
 }
 
 // TestIdempotencyHeader: a tool repeats a call with the usual header.
