@@ -19,7 +19,12 @@ import (
 // CatchUp does what a view of [Repository.Via] does before it sends a change to a host. It fetches, and sends the transactions of a key
 // that wait here. It fails unless all of them are sent and succeed. Conflicts are then open, as after [Repository.PushWork].
 func (r *Repository) CatchUp(ctx context.Context, key crypto.Signer) error {
-	_, err := r.live().sendWaiting(ctx, key)
+	r = r.live()
+	if err := r.admitWrite(ctx); err != nil {
+		return err
+	}
+
+	_, err := r.sendWaiting(ctx, key)
 	if _, isHeld := errors.AsType[heldWork](err); isHeld {
 		return fmt.Errorf("nothing new was written, because your earlier changes come first: %w", err)
 	}

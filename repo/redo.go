@@ -76,6 +76,10 @@ type Redone struct {
 // delete the branch, and nothing has changed. Unless that is a scratch branch, the caller then calls [Repository.NoteRedone] for each
 // request, and drops it.
 func (r *Repository) Redo(ctx context.Context, key crypto.Signer, name string, list []request.Status) ([]Redone, error) {
+	if err := r.live().admitWrite(ctx, &name); err != nil {
+		return nil, err
+	}
+
 	var all []Redone
 	for _, st := range list {
 		call, err := CallToRedo(st)
