@@ -77,7 +77,7 @@ func (w *rewinder) run(ctx context.Context) error {
 // sendToHost pushes the stored transactions if the origin is a host. Unlike a statement, they are planned before the earlier waiting work is
 // sent, because they may undo one step of it, which has no block of its own afterwards.
 func (w *rewinder) sendToHost(ctx context.Context) error {
-	to, err := w.r.remoteDestination(atOnce)
+	to, err := w.destination(atOnce)
 	if err != nil || to != toOrigin {
 		return err
 	}

@@ -82,6 +82,12 @@ func (p TeamPlan) MoveTables(ctx context.Context, r *repo.Repository, key crypto
 	return r.UpdateTeam(ctx, key, repo.TeamOptions{ShareAll: true, Consents: p.consents})
 }
 
+// FollowDirectory renews the keys of the team's accounts, and gives the team the tables that have come to main. Unlike a TeamPlan, it does
+// nothing that needs consent.
+func FollowDirectory(ctx context.Context, r *repo.Repository, key crypto.Signer) (repo.TeamUpdate, error) {
+	return r.UpdateTeam(ctx, key, repo.TeamOptions{})
+}
+
 // ContractsOf returns the names of joining contracts.
 func ContractsOf(list []ledger.Joining) []string {
 	return slicesx.Map(list, func(j ledger.Joining) string { return j.Contract })

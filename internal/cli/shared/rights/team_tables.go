@@ -15,12 +15,13 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/shared/signing"
 	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/tool/roles"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// UpdateTeamAfter runs repo.Repository.UpdateTeam after a command of an admin that has succeeded. A failure is only a warning, because the command
+// UpdateTeamAfter runs roles.FollowDirectory after a command of an admin that has succeeded. A failure is only a warning, because the command
 // has done what was asked, and the next one tries again.
 func UpdateTeamAfter(a *command.Context, command *cmdline.Command) {
 	mergesOnHost := command.Name == "merge" && AsksHost(a) // its source may bring the tables of a writer
@@ -45,7 +46,7 @@ func updateTeam(a *command.Context) error {
 	}
 
 	a.AtOnce = a.AtOnce || a.Invocation.Name() == "push"
-	done, err := sending.Sending(a, r).UpdateTeam(a.Ctx, key, repo.TeamOptions{})
+	done, err := roles.FollowDirectory(a.Ctx, sending.Sending(a, r), key)
 	if err != nil {
 		return err
 	}
