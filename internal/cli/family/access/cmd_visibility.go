@@ -25,6 +25,12 @@ existing replicas.`,
 	}
 }
 
+// isCaller reports whether a grant gives somebody the role caller. The grants to marks have that role too, but only record a setting.
+func isCaller(g dd.RoleRecord) bool {
+	isMark := g.Account == dd.TeamMark || g.Account == dd.ReviewMark || g.Account == dd.CopiesMark
+	return g.Role == dd.Caller && !isMark
+}
+
 func runVisibility(a *command.Context, c *ucli.Context, r *repo.Repository) error {
 	d, err := r.Ledger().DirectoryHead()
 	if err != nil {
@@ -41,7 +47,6 @@ func runVisibility(a *command.Context, c *ucli.Context, r *repo.Repository) erro
 		if err != nil {
 			return err
 		}
-		isCaller := func(g dd.RoleRecord) bool { return g.Role == dd.Caller && g.Account != dd.CopiesMark }
 		if want == "public" && slices.ContainsFunc(grants, isCaller) {
 			a.Note("In a public ledger, tokens with --no-read and accounts with the role caller can query all that no READ RULE hides.")
 		}
