@@ -33,8 +33,20 @@ func usualDeployments() []string {
 	return []string{"folder", "clone", "member", "validator"}
 }
 
-// writerGroups are the groups of operations for which a member is only a writer. For the others, they are also producer and admin.
-var writerGroups = []string{"call", "deploy", "sql", "import", "files", "copy", "revert", "branch"}
+// memberRoles returns the least roles with which a member can run a group of operations.
+func memberRoles(group []operation) []string {
+	roles := []string{"writer"}
+	for _, op := range group {
+		switch path.Dir(op.name) {
+		case "call", "deploy", "sql", "import", "copy", "revert", "branch":
+		case "files":
+			roles = []string{"editor"}
+		default:
+			return []string{"writer", "producer", "admin"}
+		}
+	}
+	return roles
+}
 
 // TestMatrix runs each operation in each deployment. After at most one push, a fresh clone of the authoritative replica must show the rows
 // that the operation states. AERGO_MATRIX=1 runs all operations, and AERGO_MATRIX=merge/ those whose names begin so.
@@ -242,11 +254,6 @@ func (m matrix) selectGroups(t *testing.T, prefix string) (groups [][]operation)
 
 // playGroup runs operations in one deployment. It builds a new one after a failure, which may have left work behind.
 func (m matrix) playGroup(t *testing.T, group []operation, deploymentName string, build func(*deployment, *testing.T)) {
-	roles := []string{"writer"}
-	if slices.ContainsFunc(group, func(op operation) bool { return !slices.Contains(writerGroups, path.Dir(op.name)) }) {
-		roles = append(roles, "producer", "admin")
-	}
-
 	var d *deployment
 	discard := func() {
 		if d != nil {
@@ -263,7 +270,7 @@ func (m matrix) playGroup(t *testing.T, group []operation, deploymentName string
 				t.Skip(reason)
 			}
 			if d == nil {
-				d = newDeployment(t, column.TempDir(), roles)
+				d = newDeployment(t, column.TempDir(), memberRoles(group))
 				build(d, t)
 			}
 			m.newCell(t, d, op).play(op.steps)
