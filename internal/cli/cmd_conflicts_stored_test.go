@@ -116,7 +116,7 @@ func TestDependentChoicesArePlanned(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := divergedItems(t, c.schema, c.ours, c.theirs)
-			s.refuses("conflict", "cherry-pick", "..other", "--careful")
+			s.refuses("conflict", "cherry-pick", "..other")
 			s.listsAsPlanned(false, "conflicts")
 			s.listsAsPlanned(true, "resolve", "--set", c.choice)
 			s.listsAsPlanned(false, "conflicts")
@@ -126,7 +126,7 @@ func TestDependentChoicesArePlanned(t *testing.T) {
 
 func TestStoredConflictsAreOnlyACache(t *testing.T) {
 	s := divergedItems(t, itemTable, ourNames, theirNames)
-	s.refuses("conflict", "merge", "other", "--careful")
+	s.refuses("conflict", "merge", "other")
 
 	path, content := s.storedConflicts()
 	s.must(os.WriteFile(path, []byte(strings.ReplaceAll(content, "our 1", "bad 1")), 0o600))

@@ -58,7 +58,6 @@ func foundGitTeam(t *testing.T, serve func(gitHost) (string, map[string]string),
 	ana := team.ana
 	ana.must("init", "shop")
 	ana.must("sql", "CREATE TABLE shop.item (id INTEGER PRIMARY KEY, author TEXT)", "--yes")
-	ana.must("share", "--team", "--yes")
 	for name, p := range map[string]*networkPeer{"ben": team.ben, "ci": team.ci} {
 		p.must("key", "new", name)
 		ana.must("identity", "add", name, p.path("keys", name+".pub"))

@@ -17,7 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
-// openChain is two public ledgers of engine 3 on real servers, with a link to each other. The bank issues a coin, and has open elections.
+// openChain is two public ledgers on real servers, with a link to each other. The bank issues a coin, and has open elections.
 // The shop has one producer, and is a guest of that coin. Both charge fees.
 type openChain struct {
 	*producers
@@ -97,7 +97,6 @@ func (o *openChain) foundLedgers() {
 	bank.must("key", "new", "owner")
 	for _, m := range []*machine{bank, o.shop} {
 		m.must("init")
-		m.must("dd", "engine", "3", "--yes")
 		m.must("visibility", "public", "--yes")
 		m.must("contract", "new", "coin")
 		m.must("deploy", "coin.sql", "--yes")

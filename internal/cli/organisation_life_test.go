@@ -136,7 +136,7 @@ CREATE ACTION ring(:id INTEGER) PUBLIC AS BEGIN
 END;
 `
 
-// found lets the founder join, and publish two ledgers that have no editors yet. The first one is the team's.
+// found lets the founder join, and publish two ledgers that have no editors yet.
 func (o *orgLife) found(link string) {
 	o.founder = &orgAccount{name: orgName, isOrgAdmin: true}
 	o.people = []*orgAccount{o.founder}

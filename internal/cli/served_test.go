@@ -131,7 +131,7 @@ var opensRepository = regexp.MustCompile(`(?m)^only `)
 // each kind, standard input, the editor of the shell. make served plays all others, too.
 var quickServed = []string{
 	"archive", "calls", "clone", "batch", "csv", "sql", "export", "files", "import_sqlite", "completion", "identity_keys",
-	"joined", "proof_judged", "named_files", "merge_excluded_import",
+	"proof_judged", "named_files", "merge_excluded_import",
 }
 
 // TestScriptsServed plays the same stories while aergo serve has each repository.

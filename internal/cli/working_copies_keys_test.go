@@ -39,7 +39,7 @@ func TestKeysAndTotalsFollowTheChoices(t *testing.T) {
 		"a deletion is undone":     {cancels, cancels + then + "INSERT INTO sale VALUES (1, 'A', 2)", "", "A|Ann|Rome|3, A|3"},
 		"it may be the same row":   {leaves, cancels + "; DELETE FROM sale;" + toB + ", city = 'Oslo'", "--ours", ""},
 	} {
-		for _, command := range [][]string{{"merge", "other", "--careful"}, {"cherry-pick", "main..other", "--careful"}} {
+		for _, command := range [][]string{{"merge", "other"}, {"cherry-pick", "main..other"}} {
 			t.Run(name+" in a "+command[0], func(t *testing.T) {
 				s := tracked(t, customersWithTotals)
 				s.diverge(c.ours, c.theirs)
@@ -73,7 +73,7 @@ func TestATotalAddsUpBesideARevertThatDoesNotFit(t *testing.T) {
 	s.aergo("revert", "HEAD")
 	s.commit("UPDATE customer SET city = 'Bern'; INSERT INTO sale VALUES (4, 'A', 40)")
 	s.aergo("switch", "main")
-	s.refuses("CONFLICT", "merge", "other", "--careful")
+	s.refuses("CONFLICT", "merge", "other")
 	s.aergo("resolve", "--ours")
 	s.has("SELECT city, total FROM customer", "Oslo|43")
 }
