@@ -57,7 +57,9 @@ func TestDamagedFiles(t *testing.T) {
 	s.must("call", "shop.add_item", "sku=tea", "price=400", "stock=10")
 	s.must("call", "shop.sell", "sku=tea", "n=8", "--branch", "eu", "-c")
 	s.must("call", "shop.sell", "sku=tea", "n=5")
-	s.must("merge", "eu")
+	if code, out := s.run("", "merge", "eu"); code != 1 || !strings.Contains(out, "on main: 0 included, 1 excluded") {
+		t.Fatalf("the merge must exclude the sale of eu, but has the status %d:\n%s", code, out)
+	}
 
 	var files []string
 	for _, pattern := range []string{"*", "*/*"} {
