@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/iotest"
 
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
@@ -61,7 +62,7 @@ func TestEventsFollow(t *testing.T) {
 		_ = out.Close()
 		ended <- code
 	}()
-	lines := bufio.NewScanner(in)
+	lines := bufio.NewScanner(iotest.OneByteReader(in))
 	next := func() string {
 		t.Helper()
 		if !lines.Scan() {
@@ -69,14 +70,13 @@ func TestEventsFollow(t *testing.T) {
 		}
 		return strings.Join(strings.SplitN(lines.Text(), ",", 4)[:3], ",")
 	}
-	for _, want := range []string{"contract,name,fields", `bell,rung,"{""id"":2}"`} {
-		if got := next(); got != want {
-			t.Errorf("%s, want %s", got, want)
-		}
+	if header := next(); header != "contract,name,fields" {
+		t.Errorf("the header is %s", header)
 	}
+	// The follower still waits for its reader, and that must not keep a writer out.
 	do("-C", dir, "call", "bell.ring", "id=3")
 	do("-C", dir, "call", "bell.ring", "id=4")
-	for _, want := range []string{`bell,rung,"{""id"":3}"`, `bell,rung,"{""id"":4}"`} {
+	for _, want := range []string{`bell,rung,"{""id"":2}"`, `bell,rung,"{""id"":3}"`, `bell,rung,"{""id"":4}"`} {
 		if got := next(); got != want {
 			t.Errorf("%s, want %s", got, want)
 		}

@@ -80,7 +80,7 @@ func runEvents(a *command.Context, c *ucli.Context) error {
 		default:
 			from, shown = head, head
 		}
-		if err := errors.Join(l.flush(), a.Close()); err != nil {
+		if err := errors.Join(a.Close(), l.flush()); err != nil { // in this order, so that a slow reader does not keep the ledger open
 			return err
 		}
 		if !notify.Sleep(a.Ctx, followEvery) {
