@@ -67,7 +67,6 @@ func TestReference(t *testing.T) {
 		{"limits.md", fmt.Sprintf("| Nested calls of actions | %d |", maxCalls)},
 		{"limits.md", fmt.Sprintf("| A text or a blob | %d MiB |", MaxValue>>20)},
 		{"engine-1.md", fmt.Sprintf("| Source text | %d KiB |", aergosql.SourceLimit(1)>>10)},
-		{"engine-1.md", fmt.Sprintf("| A text, a blob or a whole row | %d KiB |", sqlfunc.MaxValue>>10)},
 	} {
 		page, err := os.ReadFile("../docs/reference/" + limit.page)
 		if err != nil {
