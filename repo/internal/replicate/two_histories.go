@@ -85,7 +85,7 @@ func (in *receiver) publishedBlocks(state dd.State, is *FetchedBranch) (blocks [
 // twoHistoriesAdvice begins with a push, because that also returns the lost merges and the lost blocks of the directory.
 func twoHistoriesAdvice(name branch.Name, producer string) string {
 	return fmt.Sprintf(`Both histories are published, as after a write to a server that was restored from an older backup. To keep the work of both:
-1. In the clone with the blocks that the server has lost: aergo branch rescued %[1]s, then: aergo push origin rescued
+1. In the clone with the blocks that the server has lost: aergo branch rescued %[1]s~0, then: aergo push origin rescued
    That push sends the branch, although it prints this error again.
 2. An admin, on the server: aergo merge rescued --into %[1]s, then: aergo branch producer %[1]s %[2]s
    Make each call again that the merge lists as excluded, as it does if both histories have generated the same key.
