@@ -77,6 +77,24 @@ func (p *Past) AlreadyReverted(named []objectstore.Hash) (objectstore.Hash, erro
 	return objectstore.Hash{}, nil
 }
 
+// CountReverted returns how many of the transactions that a revert undoes are reverted on the target, and how many it undoes.
+func (p *Past) CountReverted(revert sqlcontract.Header) (reverted, all int, err error) {
+	named := revert.TakenBack()
+	if len(named) > 1 { // the first id is that of a block
+		named = named[1:]
+	}
+	for _, id := range named {
+		by, err := p.RevertedBy(id, p.Target, named)
+		if err != nil {
+			return 0, 0, err
+		}
+		if !by.IsZero() {
+			reverted++
+		}
+	}
+	return reverted, len(named), nil
+}
+
 // RevertedBy returns a revert that names id and is active at the block head, or zero. It ignores the reverts in except.
 func (p *Past) RevertedBy(id, head objectstore.Hash, except []objectstore.Hash) (objectstore.Hash, error) {
 	reverts, err := p.revertsOf(id)

@@ -122,6 +122,19 @@ func (r *Restater) bringExcludedRevert(step *incoming.Step, o model.Outcome) err
 		return r.addAndJudge(step, o)
 	}
 
+	// The rows cannot tell that the target has undone the same transactions, so their merge would refund a payment twice.
+	reverted, all, err := r.Past.CountReverted(step.Header)
+	if err != nil {
+		return err
+	}
+	if reverted > 0 && reverted < all {
+		return r.addAndJudge(step, o)
+	}
+	if reverted > 0 {
+		r.addNeedless(step)
+		return nil
+	}
+
 	// From here on, the revert is treated as row changes of its one contract.
 	edit := *step
 	edit.Class, edit.Header.Contract = incoming.SignedRows, contracts[0]
