@@ -78,7 +78,6 @@ func TestMerges(t *testing.T) {
 		"same column":         {ours: "ALTER TABLE post ADD n;" + writes("ben"), theirs: "ALTER TABLE post ADD n;" + writes("cat"), want: three},
 		"two tables":          {ours: "ALTER TABLE post ADD n;" + writes("ben"), theirs: "ALTER TABLE author DROP mail;" + writes("cat"), want: three},
 		"two columns":         {ours: "ALTER TABLE post ADD a", theirs: "ALTER TABLE post ADD b DEFAULT 2", query: "SELECT title, a, b FROM post", want: "by ann||2"},
-		"made equal":          {ours: "ALTER TABLE post ADD a\n\nALTER TABLE post ADD b;" + writes("ben"), theirs: "ALTER TABLE post ADD b\n\nALTER TABLE post DROP b; ALTER TABLE post ADD a; ALTER TABLE post ADD b;" + writes("cat"), want: three},
 		"renamed column":      {ours: writes("ben"), theirs: "ALTER TABLE post RENAME title TO text", query: "SELECT text FROM post ORDER BY 1", want: "by ann, by ben"},
 		"dropped table":       {ours: "DROP TABLE post", theirs: writes("cat"), stops: "dropped the table post"},
 		"new unique index":    {ours: "INSERT INTO post VALUES (NULL, 2, 'by ann')", theirs: "CREATE UNIQUE INDEX i ON post (title)", stops: "UNIQUE", want: "ann|by ann"},
@@ -117,6 +116,17 @@ func TestMerges(t *testing.T) {
 			s.aergo("verify", "--full")
 		})
 	}
+}
+
+// The source's first schema does not fit that of main, so the merge excludes it, and says so. Its second one is the same as that of main.
+func TestSchemasThatWereMadeEqual(t *testing.T) {
+	const three = "ann|by ann, ben|by ben, cat|by cat"
+	s := tracked(t, blog)
+	s.diverge("ALTER TABLE post ADD a\n\nALTER TABLE post ADD b;"+writes("ben"),
+		"ALTER TABLE post ADD b\n\nALTER TABLE post DROP b; ALTER TABLE post ADD a; ALTER TABLE post ADD b;"+writes("cat"))
+	s.refuses("1 change was excluded: app: schema and row changes: both branches have changed table post", "merge", "other")
+	s.has(posts, three)
+	s.mergesBack(posts, three)
 }
 
 // Both branches give the key 1 to a tag. The source's tag is renumbered with its label, and its later changes still find it.
