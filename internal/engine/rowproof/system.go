@@ -7,7 +7,7 @@ import (
 )
 
 // systemEngine is the latest engine whose system tables are known.
-const systemEngine = 2
+const systemEngine = 3
 
 // SystemTables returns the tables of the system contracts. They belong to the engine, so no header commits to them. A test compares
 // them with the sources in sqlcontract/system.
