@@ -100,7 +100,13 @@ func TestEngine2Vectors(t *testing.T) {
 
 func (p *player) step(line string) step {
 	text, withBytes := strings.CutPrefix(line, "* ")
-	s := step{Step: text, Result: p.run(text)}
+	text, isReplay := strings.CutSuffix(text, " as a bare replay")
+	s := step{Step: text}
+	if isReplay {
+		s.Result = p.replay(strings.TrimPrefix(text, "merge "))
+	} else {
+		s.Result = p.run(text)
+	}
 	l := p.Ledger()
 	b := must(l.History().Read(must(l.Resolve(p.branch))))
 	s.Block = b.ID.String()

@@ -63,14 +63,15 @@ func TestConflictsLeaveNoOpenMerge(t *testing.T) {
 		"UPDATE t SET n = 3", "",
 		"CALL aergo_branch.merge('b', 'gently')", "22023")
 
-	for _, verb := range []string{"merge", "rebase"} {
-		_, err := c.Exec(ctx, "CALL aergo_branch."+verb+"('b', 'careful')")
+	for _, call := range []string{"merge('b')", "merge('b', 'careful')", "rebase('b')", "rebase('b', 'careful')"} {
+		_, err := c.Exec(ctx, "CALL aergo_branch."+call)
 		if err == nil || !strings.Contains(err.Error(), `t[1].n is "3" on one branch, and "2" on the other`) {
-			t.Errorf("a careful %s: %v", verb, err)
+			t.Errorf("%s: %v", call, err)
 		}
 	}
 	expectAnswers(t, c,
 		"SELECT n FROM t", "3",
+		"UPDATE t SET n = 2", "",
 		"CALL aergo_branch.merge('b')", "",
 		"SELECT n FROM t", "2")
 }

@@ -399,8 +399,8 @@ func TestPrepareMerge(t *testing.T) {
 	}
 }
 
-// TestPrepareCarefulMerge settles an overwritten value, and is told who can restate an edit.
-func TestPrepareCarefulMerge(t *testing.T) {
+// TestPrepareMergeWithConflict settles an overwritten value, and is told who can restate an edit.
+func TestPrepareMergeWithConflict(t *testing.T) {
 	m := open(t)
 	run := func(on, statement string) {
 		t.Helper()
@@ -423,11 +423,12 @@ func TestPrepareCarefulMerge(t *testing.T) {
 	run("eu", "UPDATE d.t SET n = 2")
 	run("main", "UPDATE d.t SET n = 3")
 
-	expect(``, "merge block")
+	expect(``, "1 open conflict, d.t[1].n")
 	expect(`"careful":true,`, "1 open conflict, d.t[1].n")
-	expect(`"careful":true,"choices":[{"path":"d.t[1].n","take":"ours"}],`, "by cell, with 1 choice")
+	expect(`"careful":false,`, "1 open conflict, d.t[1].n")
+	expect(`"choices":[{"path":"d.t[1].n","take":"ours"}],`, "by cell, with 1 choice")
 	run("main", "ALTER TABLE d.t RENAME n TO m")
-	expect(`"careful":true,`, "aergo rebase main")
+	expect(``, "aergo rebase main")
 }
 
 // TestIdempotencyHeader: a tool repeats a call with the usual header.

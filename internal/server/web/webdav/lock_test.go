@@ -42,6 +42,7 @@ func TestALockedFileStays(t *testing.T) {
 
 	// Bob sees who has the lock, and cannot use its token.
 	d.must(d.Change(ctx, alice, dd.Grant{Role: dd.Writer, Pattern: "main", Account: keys.Account(keyOf("bob"))}))
+	d.must(d.Change(ctx, alice, dd.EditorGrant(keys.Account(keyOf("bob")))))
 	bob := []string{"Stranger", "1", "Token", "bob", "Depth", "0", "If", "(" + token + ")", "Lock-Token", token}
 	if text := d.wants(http.StatusMultiStatus, "PROPFIND", onMac, "", bob...); !strings.Contains(text, "<D:href>R&amp;D<") || strings.Contains(text, "locktoken") {
 		t.Errorf("Bob sees %s", text)

@@ -33,7 +33,7 @@ func keyOf(name string) crypto.Signer {
 	return ed25519.NewKeyFromSeed(seed[:])
 }
 
-// deals is a served ledger of alice. The token tool writes main, and may read no other branch.
+// deals is a served ledger of alice. The token tool is an editor, writes main, and may read no other branch.
 type deals struct {
 	*testing.T
 	*repo.Repository
@@ -60,6 +60,7 @@ func serveWith(t *testing.T, o repo.Options) deals {
 	t.Cleanup(func() { _ = r.Close() })
 	d.must(aergofs.Start(ctx, r, alice, ""))
 	d.must(r.Change(ctx, alice, dd.Grant{Role: dd.Writer, Pattern: "main", Account: keys.Account(tool)}))
+	d.must(r.Change(ctx, alice, dd.EditorGrant(keys.Account(tool))))
 	refused := fault.New("AG0501", "", "the token may not call this")
 	g := gateway.New(gateway.Options{
 		Find: func(path string, _ []byte) (gateway.Ledger, string, error) {

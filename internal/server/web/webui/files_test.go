@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // put stores a file on a branch.
@@ -111,9 +112,8 @@ func TestCompareTellsWhatIsLost(t *testing.T) {
 			t.Errorf("the page does not say %q:\n%s", want, text)
 		}
 	}
-	if _, err := s.Merge(context.Background(), keyOf("alice"), "eu", repo.MergeOptions{Automatic: true}); err != nil {
-		t.Fatal(err)
-	}
+	sure(s.Merge(t.Context(), keyOf("alice"), "eu", repo.MergeOptions{Consistent: true}))
+	sure(s.Settle(t.Context(), keyOf("alice"), "main", sure(request.ParseChoice(s.Ledger(), "main", "shop.item[tea].name", "theirs", nil))))
 	if _, text := s.get("alice", "/shop/history"); !strings.Contains(text, "merged the branch eu") {
 		t.Error("the history does not name the merged branch:", text)
 	}

@@ -6,9 +6,11 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 func sure[T any](value T, err error) T {
@@ -103,7 +105,10 @@ func TestMergedRequestShowsWhatDidNotArrive(t *testing.T) {
 	s.call("", "sell", map[string]any{"sku": "tea", "day": 2, "n": 8})
 	sure(s.Exec(ctx, alice, "", "UPDATE shop.item SET name = 'Black'"))
 	s.openRequest()
-	sure(s.Merge(ctx, alice, "work", repo.MergeOptions{}))
+	if _, err := s.Merge(ctx, alice, "work", repo.MergeOptions{}); !fault.Is(err, fault.ReplayDiffers) {
+		t.Fatalf("the two names are no conflict: %v", err)
+	}
+	sure(s.Settle(ctx, alice, "main", sure(request.ParseChoice(s.Ledger(), "main", "shop.item[tea].name", "theirs", nil))))
 
 	s.expect("/shop/merge-requests/1", "✗ 1 change did not arrive", "shop.sell(sku=tea, day=1, n=8)", "AG0411", "<del>Black</del> → <ins>Green</ins>", "!All its changes")
 	s.expect("/shop/merge-requests/1.json", `"outcome"`, `"code": "AG0411"`)

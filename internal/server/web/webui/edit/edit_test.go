@@ -75,6 +75,15 @@ func newOffice(t *testing.T) office {
 	return o
 }
 
+// withEditors returns an office in which bob and carol are editors, so that they can store files.
+func withEditors(t *testing.T) office {
+	o := newOffice(t)
+	for _, who := range []string{"bob", "carol"} {
+		o.check(o.repo.Change(t.Context(), ledgertest.Key("alice"), dd.EditorGrant(keys.Account(ledgertest.Key(who)))))
+	}
+	return o
+}
+
 func (o office) check(err error) {
 	o.Helper()
 	if err != nil {
@@ -192,7 +201,7 @@ func TestOthersWriteWhileABrowserIsSilent(t *testing.T) {
 // A change of the directory needs all locks of the ledger. If it had to wait for one, the browser's signature would come too late.
 func TestNoLockIsHeldWhileABrowserSigns(t *testing.T) {
 	tier.Slow(t)
-	o := newOffice(t)
+	o := withEditors(t)
 	o.does("bob", "create-branch", draft, "is created")
 	grant := func(guest string) {
 		o.check(o.repo.Change(t.Context(), ledgertest.Key("alice"), dd.Grant{Role: dd.Reader, Pattern: "*", Account: keys.Account(ledgertest.Key(guest))}))
@@ -218,7 +227,7 @@ func TestNoLockIsHeldWhileABrowserSigns(t *testing.T) {
 }
 
 func TestTextFiles(t *testing.T) {
-	o := newOffice(t)
+	o := withEditors(t)
 	o.does("bob", "create-branch", draft, "is created")
 	for _, branch := range []string{"draft", "main"} {
 		file := func(text string) input { return input{"branch": branch, "path": "/a.txt", "text": text} }

@@ -94,7 +94,7 @@ func TestAWaitingMergeEndsWithoutAnError(t *testing.T) {
 	}
 }
 
-func TestAnApprovalIsOfTheCarefulMerge(t *testing.T) {
+func TestAnApprovalIsOfTheMergeThatKeepsBothEdits(t *testing.T) {
 	o, _ := diverged(t, "UPDATE d.t SET x = 'alice'", "UPDATE d.t SET n = 5, x = 'a'")
 	o.needsApproval()
 	o.does("carol", "approve-request", o.decision(nil), "Done")

@@ -20,7 +20,7 @@ func (o office) sends(who, path, text string) input {
 }
 
 func TestUploads(t *testing.T) {
-	o := newOffice(t)
+	o := withEditors(t)
 	onMain := func(files ...input) input { return input{"branch": "main", "files": files} }
 	a := o.sends("bob", "/a", "one")
 	o.does("bob", "upload-files", onMain(a, a), "two files")
@@ -34,7 +34,7 @@ func TestUploads(t *testing.T) {
 }
 
 func TestANewerVersionIsNotReplaced(t *testing.T) {
-	o := newOffice(t)
+	o := withEditors(t)
 	head, err := o.repo.Ledger().Resolve("main")
 	o.check(err)
 	seen := head.String()
@@ -47,7 +47,7 @@ func TestANewerVersionIsNotReplaced(t *testing.T) {
 
 // The command and WebDAV look for é as one letter, so a page must not store it as e and an accent.
 func TestAPathHasOneSpelling(t *testing.T) {
-	o := newOffice(t)
+	o := withEditors(t)
 	const composed, decomposed = "/caf\u00e9", "/cafe\u0301"
 	both := []input{o.sends("bob", composed, "one"), o.sends("bob", decomposed, "two")}
 	o.does("bob", "upload-files", input{"branch": "main", "files": both}, "two files")
