@@ -96,7 +96,7 @@ func TestMigrationKeepsTheRowsOfEveryBlock(t *testing.T) {
 		s.ok("-C new whatif --contract ../shop.sql --since v1", "The rows would be the same")
 		s.ok("-C new events", "paid")
 		s.ok("-C new show "+s.field("-C new log -n 1", "transaction"), "imported")
-		s.ok("-C new merge prices --consistent --dry-run", "AG0431") // its deploy has expired, as it would have in the old ledger
+		s.fails("-C new merge prices --consistent --dry-run", "deploy notes would be excluded: it has expired [AG0431]") // as it would have in the old ledger
 		s.ok("-C new merge late --consistent --disclose")
 		s.ok("-C new gc")
 		s.ok("clone new copy --verify full --key owner-new")

@@ -19,7 +19,7 @@ func TestSettingsOfferWhatTheVisitorMayDo(t *testing.T) {
 	s.pageHas("bob", "/shop/settings", "An admin can change this", "!require-review")
 	s.pageHas("alice", table, "drop-table", "!create-branch")
 	s.pageHas("alice", table+"?at=main~1", "city", "!drop-table", "!create-branch")
-	s.pageHas("bob", table, "only owner can change", "create-branch", "!drop-table")
+	s.pageHas("bob", table, "only an admin can change", "create-branch", "!drop-table")
 
 	s.change(dd.ReviewGrant("main"))
 	s.change(sure(change.Protection(s.Ledger(), "main", ledger.Protection{})))

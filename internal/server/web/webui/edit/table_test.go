@@ -58,7 +58,7 @@ func TestTableSettings(t *testing.T) {
 	o.does("alice", "add-column", firms("main", "name", " ", "type", "TEXT"), "cannot be the name")
 	o.does("alice", "add-column", firms("main", "name", "Order", "type", "TEXT"), "Done")
 
-	o.does("bob", "drop-table", firms("main"), "only owner can")
+	o.does("bob", "drop-table", firms("main"), "only an admin can")
 	o.does("bob", "create-branch", draft, "is created")
 	o.does("bob", "drop-column", firms("draft", "column", "town"), "as a proposal")
 	o.warns("drop-table", firms("main"), "deletes 2 rows")
