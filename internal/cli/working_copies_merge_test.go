@@ -118,15 +118,20 @@ func TestMerges(t *testing.T) {
 	}
 }
 
-// The source's first schema does not fit that of main, so the merge excludes it, and says so. Its second one is the same as that of main.
+// Both branches end with the same schema. The first schema of each does not fit that, so a merge in either direction excludes it, and says so.
 func TestSchemasThatWereMadeEqual(t *testing.T) {
+	const excluded = "1 change was excluded: app: schema and row changes: both branches have changed table post"
 	const three = "ann|by ann, ben|by ben, cat|by cat"
 	s := tracked(t, blog)
 	s.diverge("ALTER TABLE post ADD a\n\nALTER TABLE post ADD b;"+writes("ben"),
 		"ALTER TABLE post ADD b\n\nALTER TABLE post DROP b; ALTER TABLE post ADD a; ALTER TABLE post ADD b;"+writes("cat"))
-	s.refuses("1 change was excluded: app: schema and row changes: both branches have changed table post", "merge", "other")
+	s.refuses(excluded, "merge", "other")
 	s.has(posts, three)
-	s.mergesBack(posts, three)
+
+	s.aergo("switch", "other")
+	s.refuses(excluded, "merge", "main")
+	s.has(posts, three)
+	s.aergo("verify", "--full")
 }
 
 // Both branches give the key 1 to a tag. The source's tag is renumbered with its label, and its later changes still find it.
