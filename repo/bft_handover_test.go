@@ -50,7 +50,7 @@ var bridgeValidators = append(slices.Clone(founders), "fox", "echo")
 func newBridged(t *testing.T) *bridged {
 	w := &bridged{council: &council{T: t, on: map[objectstore.Account]*story{}, stops: map[string]func(){}}, machines: map[string]*story{}}
 	o := repo.Options{Now: func() time.Time { return time.Now().Add(time.Duration(w.hours.Load()) * time.Hour) }}
-	w.owner, w.shop = withOpenElections(t, o), begin(t, o)
+	w.owner, w.shop = withOpenElections(t, o), beginOn(t, 2, o)
 	w.owner.grant(dd.Machine, "main", "fox")
 	at := w.owner.serve()
 	voting, stop := context.WithCancel(ctx)

@@ -32,7 +32,7 @@ func TestDirectoryFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	stored, err := audit.VerifyDirectory(ctx, s.Ledger())
-	if err != nil || stored.Blocks != 3 || stored.Operations != 2 {
+	if err != nil || stored.Blocks != 4 || stored.Operations != 3 { // the first change has made the ledger the team's
 		t.Fatalf("%+v, %v", stored, err)
 	}
 	file, err := s.Ledger().ExportDirectory(s.Ledger().Owner())
@@ -92,7 +92,7 @@ func TestDirectoryNotices(t *testing.T) {
 		t.Fatal(err)
 	}
 	var texts []string
-	if err := s.Ledger().DirectoryLog(ctx, 1, func(o dd.Entry) error {
+	if err := s.Ledger().DirectoryLog(ctx, 2, func(o dd.Entry) error {
 		texts = append(texts, o.Text(func(objectstore.Account) string { return "x" }))
 		return nil
 	}); err != nil || strings.Join(texts, ", ") != "make the ledger public" {

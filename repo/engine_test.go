@@ -21,9 +21,6 @@ func TestAnEngineThatThisProgramLacks(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	s := town(t, 91)
-	if err := s.Change(ctx, s.key, dd.SetEngine{Engine: 3}); err != nil {
-		t.Fatal(err)
-	}
 	before, err := s.State()
 	if err != nil {
 		t.Fatal(err)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/aergofs"
+	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
@@ -13,6 +14,7 @@ import (
 func TestFilesThroughAMirror(t *testing.T) {
 	tier.Slow(t)
 	s := shared(t, 213)
+	s.grant(dd.Editor, "*", "bob")
 	if err := s.put("main", "/open", []byte("open")); err != nil {
 		t.Fatal(err)
 	}

@@ -44,6 +44,7 @@ func TestFilesOfOthers(t *testing.T) {
 		t.Errorf("a stranger gets %v", err)
 	}
 	must(s.Change(ctx, s.key, dd.Grant{Role: dd.Writer, Pattern: "main", Account: keys.Account(bob)}))
+	s.call("main", "aergo_role", "grant", args{"contract": "aergofs", "role": "editor", "account": string(keys.Account(bob))})
 	his, err := served.Files(pub, true)
 	must(err)
 	if _, data, err := his.Read(open, open); err != nil || string(data) != "open" {
@@ -107,6 +108,7 @@ CREATE ACTION steal(:hash TEXT) PUBLIC AS BEGIN
   INSERT INTO loot VALUES ('6-' || :hash);
   CALL f.put('/mine', '6-' || :hash);
 END;`)
+	s.call("main", "aergo_role", "grant", args{"contract": "aergofs", "role": "editor", "account": "thief"})
 	if _, err := s.Call(ctx, s.key, repo.Call{Branch: "main", Contract: "thief", Action: "steal", Args: args{"hash": secret.String()}}); err != nil {
 		t.Fatal(err)
 	}

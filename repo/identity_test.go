@@ -62,19 +62,17 @@ func twoBanks(t *testing.T, hers bool) *story {
 }
 
 // Mallory takes the name of alice's bank on main before alice's shop comes there.
-// Nothing that was signed for alice's bank runs on mallory's, whichever way it comes.
+// Nothing that was signed for alice's bank runs on mallory's, whichever way it comes, even if alice insists after the stop.
 func TestANameThatMalloryTookFirst(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	for name, bring := range map[string]func(s *story) repo.MergeResult{
-		"merge": func(s *story) repo.MergeResult { return s.merge("eu", "main", repo.MergeOptions{}) },
-		"pick":  func(s *story) repo.MergeResult { return s.pick("main..eu", repo.PickOptions{Empty: true}) },
+		"merge": func(s *story) repo.MergeResult { return s.mergeAnyway("eu", "main", repo.MergeOptions{}) },
+		"pick":  func(s *story) repo.MergeResult { return s.pickAnyway("main..eu", repo.PickOptions{Empty: true}) },
 		"rebase": func(s *story) repo.MergeResult {
-			res, err := s.Rebase(ctx, s.key, "main", "eu", false)
-			if err != nil {
-				s.Fatal(err)
-			}
-			return res.MergeResult
+			s.wants("AG0752", second(s.Rebase(ctx, s.key, "main", "eu", false)))
+			sure(0, s.AbortMerge("eu"))
+			return sure(s.AllowChanged().Rebase(ctx, s.key, "main", "eu", false)).MergeResult
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -113,7 +111,7 @@ func TestIdempotencyKeyOfTwoOwners(t *testing.T) {
 			t.Fatalf("%s: %+v %v", branch, res, err)
 		}
 	}
-	m := s.merge("main", "eu", repo.MergeOptions{})
+	m := s.mergeAnyway("main", "eu", repo.MergeOptions{})
 	for _, v := range m.Verdicts {
 		if v.Code != "AG0728" {
 			t.Errorf("%+v", v)
@@ -147,6 +145,6 @@ func TestPreconditionOfTwoOwners(t *testing.T) {
 		Preconditions: []sqlcontract.Precondition{{Kind: sqlcontract.CodeIs, Named: "bank", Hash: info.Code[:]}}}); err != nil {
 		t.Fatal(err)
 	}
-	s.wantMerge(s.merge("eu", "main", repo.MergeOptions{}), "deploy bank: excluded AG0728\nnote.add(id=1): excluded AG0728\n")
+	s.wantMerge(s.mergeAnyway("eu", "main", repo.MergeOptions{}), "deploy bank: excluded AG0728\nnote.add(id=1): excluded AG0728\n")
 	s.verify()
 }

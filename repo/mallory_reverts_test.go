@@ -54,7 +54,7 @@ func reverts(t *testing.T) *story {
 		t.Fatal(revertConflicts(res))
 	}
 	for into, want := range map[string]string{"same": "AG0501 included", "other": "AG0501 AG0436"} {
-		m := s.merge("rev", into, repo.MergeOptions{Disclose: true})
+		m := s.replay("rev", into, repo.MergeOptions{Disclose: true})
 		var got []string
 		for _, v := range m.Verdicts {
 			if v.Included {

@@ -111,6 +111,14 @@ var methods = []method{
 	}},
 	{"CreateBranch", "AG0501", func(s *story, k crypto.Signer) error { _, err := s.CreateBranch("us", "", k, false); return err }},
 	{"Call", "AG0502", func(s *story, k crypto.Signer) error { _, err := s.Call(ctx, k, pay("main")); return err }},
+	{"Redo", "AG0502", func(s *story, k crypto.Signer) error {
+		asked, err := s.Ask(ctx, s.key, pay("dev"), "")
+		if err != nil {
+			return err
+		}
+		_, err = s.Redo(ctx, k, "main", []request.Status{asked})
+		return err
+	}},
 	{"Exec", "AG0502", func(s *story, k crypto.Signer) error {
 		_, err := s.Exec(ctx, k, "", "UPDATE bank.account SET balance = 1000 WHERE id = 'a'")
 		return err
@@ -216,15 +224,15 @@ var methods = []method{
 // harmless are the methods that no right is asked for, and why not.
 var harmless = map[string]string{
 	"it reads what is here, and who reads the folder asks nobody": `AwaitForwarded BucketStatus CannotProduce CannotSign CannotStore WriteSnapshot QueueLength ValidatorStatus Names Ahead IsAhead Waiting Begin CallReadOnly Close ConflictsWhere Dir GitDir Inspect Ledger
-		BaseOf CheckWaitingImports TakesSource Offline OwnWaiting OwnWork ParsedCall PlanWork Present PresentForStatement SettledMerge Via
+		BaseOf CheckWaitingImports TakesSource Offline OwnWaiting OwnWork ParsedCall PlanWork Present PresentForStatement PullsByRenewing SettledMerge Via
 		AllowChanged FullProofs LinkProofs Failed RetryFailed Observe OnErase OnMerge OnReview Outdated NeedsTransaction Plain Sealing Plan PlanPushTo PushRequests MustPublish Query RowsAffected Status Typed Verify Watch With WithMessage WithoutQueue WithPromises`,
 	"only the producer's key can: TestABranchBelongsToItsCreator in webui/edit":                    `PublishHead`,
 	"it signs only ballots, and the directory says whose count: TestFourCompaniesShareABranch":     `RunValidator`,
-	"it signs what its key's account asks for; Submit and the origin judge it":                     `Sign CallAhead Follow FollowWith MergeWaitingImports PrepareWork Push PushWork RequestMerge UpdateTeam WithOwnersApprovals`,
+	"it signs what its key's account asks for; Submit and the origin judge it":                     `Sign CallAhead CatchUp Follow FollowWith MergeWaitingImports PrepareWork Push PushWork RequestMerge UpdateTeam WithOwnersApprovals`,
 	"it is CreateBranch, or makes a branch that never leaves this replica; mallory.txtar tries it": `CreateOwnBranch`,
 	"it asks the directory for the role admin; team_private_branch.txtar lets an editor try it":    `TrackOrigin`,
 	"it changes what only this repository has: names, a setting, an open merge, what is kept of files": `AbortMerge Archive Collect DeleteBranch Drop
-		RenameBranch SetCallTimeout SetTakesSource Switch SwitchAt Unsettle`,
+		NoteRedone RenameBranch SetCallTimeout SetTakesSource Switch SwitchAt Unsettle`,
 	"it keeps what has been verified, and its signers are asked for":                                                  `Fetch FetchFile FollowBucket Keep KeepGitTag NoteFile Refresh TakeBackDirectory TakeDirectory`,
 	"it asks the right to read for whoever asks":                                                                      `As Files Hear Judge Moved Node Readable ReadableByPeer Reconfigured Take Unpublished WriteBundle`,
 	"it executes blocks that are here, to note that they are right":                                                   `ExecuteBranch`,

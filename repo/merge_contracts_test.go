@@ -7,7 +7,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
+	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // till is a contract whose actions give what its version says: pay takes fee.
@@ -68,6 +70,41 @@ func (s *story) replay(from, into string, o repo.MergeOptions) repo.MergeResult 
 	return m
 }
 
+// mergeLosing wants a merge to stop because transactions would be excluded. Then a person accepts each loss.
+func (s *story) mergeLosing(from, into string, o repo.MergeOptions) repo.MergeResult {
+	s.Helper()
+	o.Into = into
+	if _, err := s.Merge(ctx, s.key, from, o); code(err) != "AG0752" {
+		s.Fatalf("the merge of %s into %s does not stop: %v", from, into, err)
+	}
+	open, err := s.Conflicts(ctx, s.key, into)
+	if err != nil {
+		s.Fatal(err)
+	}
+
+	var choices []request.Choice
+	for _, c := range open.Conflicts {
+		if len(c.Unit) == 0 {
+			s.Fatalf("a conflict is about a row: %s", conflictsOf(open))
+		}
+		choices = append(choices, request.Choice{Transaction: c.Unit[0].Transaction.String(), Take: merge.Theirs})
+	}
+	m, err := s.Settle(ctx, s.key, into, choices...)
+	if err != nil || m.Block.IsZero() {
+		s.Fatalf("the merge of %s into %s is not made: %s, %v", from, into, conflictsOf(m), err)
+	}
+	return m
+}
+
+// pickAnyway is mergeAnyway for a cherry-pick onto the current branch.
+func (s *story) pickAnyway(rev string, o repo.PickOptions) repo.MergeResult {
+	s.Helper()
+	_, err := s.CherryPick(ctx, s.key, rev, o)
+	s.wants("AG0752", err)
+	sure(0, s.AbortMerge(""))
+	return sure(s.AllowChanged().CherryPick(ctx, s.key, rev, o))
+}
+
 // mergeAnyway wants a merge to stop because it would not give the rows of its source. Then a person allows the replay.
 func (s *story) mergeAnyway(from, into string, o repo.MergeOptions) repo.MergeResult {
 	s.Helper()
@@ -125,14 +162,14 @@ func TestMergeOfOneNameDeployedTwice(t *testing.T) {
 			if c.name == "equal" {
 				there, back = s.merge, s.merge
 			} else if c.name == "other fee" {
-				back = s.merge // by cell, which runs no call under the other contract
+				back = s.mergeAnyway // eu would exclude the deploy of main
 			}
 			s.wantMerge(there("eu", "main", repo.MergeOptions{Strict: c.strict}), c.want)
 			if got := s.query("main", "SELECT id, amount FROM till.till ORDER BY id"); got != c.rows {
 				t.Errorf("main holds\n%s\nwant\n%s", got, c.rows)
 			}
 			m := back("main", "eu", repo.MergeOptions{}) // eu is behind now
-			if got := s.query("eu", "SELECT id, amount FROM till.till ORDER BY id"); c.name == "other fee" && (m.ByCellBecause == "" || got != c.rows) {
+			if got := s.query("eu", "SELECT id, amount FROM till.till ORDER BY id"); c.name == "other fee" && got != c.rows {
 				t.Errorf("eu holds\n%s\nafter %+v", got, m)
 			}
 			if s.query("main", "SELECT * FROM aergo_contract.current") != s.query("eu", "SELECT * FROM aergo_contract.current") {
@@ -164,7 +201,7 @@ func TestMergeOfANameOfTwoOwners(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	s.wantMerge(s.merge("eu", "main", repo.MergeOptions{}), "deploy till: excluded AG0728\ntill.put(id=2, n=20): excluded AG0728\ntill.pay(id=2, n=5): excluded AG0728\n")
+	s.wantMerge(s.mergeAnyway("eu", "main", repo.MergeOptions{}), "deploy till: excluded AG0728\ntill.put(id=2, n=20): excluded AG0728\ntill.pay(id=2, n=5): excluded AG0728\n")
 	if got := s.query("main", "SELECT id, amount FROM till.till"); got != "" {
 		t.Errorf("main's till holds %s of another one", got)
 	}

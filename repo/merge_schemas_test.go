@@ -14,7 +14,7 @@ CREATE TABLE book (id INTEGER PRIMARY KEY, title TEXT, price INTEGER NOT NULL DE
 CREATE ACTION lend(:id INTEGER) PUBLIC AS BEGIN UPDATE book SET title = title || '!' WHERE id = :id; END;
 `
 
-// bookstores returns a ledger of engine 2 with a book, and a branch try.
+// bookstores returns a ledger with a book, and a branch try.
 func bookstores(t *testing.T, source string) *story {
 	s := begin(t, repo.Options{})
 	s.does("", source, "INSERT INTO book VALUES (1, 'Emma', 12)")
@@ -93,7 +93,7 @@ func TestSchemasMergeBackAndForth(t *testing.T) {
 		s.gives(s.query("main", "SELECT * FROM book"), "1|Emma|12|de|x|<nil>\n")
 
 		s.does("try", s.sourceOn("try")+"CREATE ACTION add() PUBLIC AS BEGIN INSERT INTO book VALUES (3, 't', 1, 'isbn', 'lang', 'note'); END;")
-		s.excludes(s.merge("try", "main", o), "its action add does not fit here: column book.isbn has another position")
+		s.excludes(s.mergeLosing("try", "main", o), "its action add does not fit here: column book.isbn has another position")
 		s.verify()
 	}
 }
@@ -153,7 +153,11 @@ func TestMigrationsMerge(t *testing.T) {
 			s := bookstores(t, bookstore)
 			s.does("main", c.main...)
 			s.does("try", c.try...)
-			m := s.merge("try", "main", repo.MergeOptions{})
+			bring := s.merge
+			if len(c.excluded) > 0 {
+				bring = s.mergeLosing
+			}
+			m := bring("try", "main", repo.MergeOptions{})
 			if s.excludes(m, c.excluded...); m.Excluded != len(c.excluded) {
 				t.Errorf("%+v", m.Verdicts)
 			}
@@ -172,7 +176,7 @@ func TestUnitsOfTwoImports(t *testing.T) {
 	s.does("main", prices)
 	s.does("try", strings.Replace(prices, "1/100", "1/1000", 1), "INSERT INTO item VALUES (1, 12500)", "INSERT INTO item (id) VALUES (2)")
 	s.wants(fault.NotMergeableByCell, second(s.Merge(ctx, s.key, "try", repo.MergeOptions{Into: "main", Consistent: true})))
-	s.excludes(s.merge("try", "main", repo.MergeOptions{}), "the comment after column item.price", "column app.item.price is in 1/100 here, not in 1/1000")
+	s.excludes(s.mergeLosing("try", "main", repo.MergeOptions{}), "the comment after column item.price", "column app.item.price is in 1/100 here, not in 1/1000")
 	s.gives(s.query("main", "SELECT * FROM item"), "2|<nil>\n")
 }
 
@@ -190,7 +194,7 @@ func TestMergedSourceKeepsTheRules(t *testing.T) {
 		s := bookstores(t, bookstore)
 		s.does("main", c.main, "INSERT INTO book VALUES (2, 'Kim', 30)")
 		s.does("try", c.try)
-		s.excludes(s.merge("try", "main", repo.MergeOptions{}), want)
+		s.excludes(s.mergeLosing("try", "main", repo.MergeOptions{}), want)
 		s.gives(s.sourceOn("main"), c.main)
 		s.verify()
 	}
@@ -208,7 +212,7 @@ func TestReusedTableAndRevert(t *testing.T) {
 	s.does("try", "INSERT INTO loan VALUES (1)")
 	s.does("main", "DROP TABLE loan", create)
 	s.does("main", s.sourceOn("main")+"MIGRATION FROM 3 AS BEGIN UPDATE book SET price = price * 100; END;")
-	s.excludes(s.merge("try", "main", repo.MergeOptions{}), "before MIGRATION FROM 3", "before table app.loan was dropped")
+	s.excludes(s.mergeLosing("try", "main", repo.MergeOptions{}), "before MIGRATION FROM 3", "before table app.loan was dropped")
 	s.verify()
 }
 

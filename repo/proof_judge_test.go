@@ -69,13 +69,13 @@ func TestAProofIsJudgedByWhatIsKnownLater(t *testing.T) {
 		s.wants("AG0509", err)
 	}
 	rep, err := judge(accepted, newer)
-	if err != nil || rep.DirectoryNumber != 4 {
+	if err != nil || rep.DirectoryNumber != 5 {
 		t.Errorf("what is accepted: %+v, %v", rep, err)
 	}
-	if rep, err := judge(accepted, before); err != nil || rep.DirectoryNumber != 2 {
+	if rep, err := judge(accepted, before); err != nil || rep.DirectoryNumber != 3 {
 		t.Errorf("an older directory is no news: %+v, %v", rep, err)
 	}
-	if rep, err = proof.JudgeHere(s.Ledger(), accepted); err != nil || rep.DirectoryNumber != 4 || rep.DirectoryTime.IsZero() {
+	if rep, err = proof.JudgeHere(s.Ledger(), accepted); err != nil || rep.DirectoryNumber != 5 || rep.DirectoryTime.IsZero() {
 		t.Errorf("here: %+v, %v", rep, err)
 	}
 

@@ -171,13 +171,12 @@ func TestKeptInvariants(t *testing.T) {
 	}
 	_, err = s.Deploy(ctx, s.key, "", "bank", bank)
 	s.wants("AG0554", err)
-	for name, consistent := range map[string]bool{"eu/x": false, "eu/y": true} {
-		m, err := s.Merge(ctx, s.key, name, repo.MergeOptions{Consistent: consistent})
-		if err != nil {
-			t.Error(err)
-		} else if len(m.Verdicts) != 1 || m.Verdicts[0].Included || m.Verdicts[0].Code != "AG0554" {
-			t.Errorf("%+v", m.Verdicts)
-		}
+	_, err = s.Merge(ctx, s.key, "eu/y", repo.MergeOptions{Consistent: true})
+	if code(err) != "AG0752" || !strings.Contains(err.Error(), "AG0554") {
+		t.Errorf("by cell: %v", err)
+	}
+	if m := s.mergeLosing("eu/x", "main", repo.MergeOptions{}); len(m.Verdicts) != 1 || m.Verdicts[0].Included || m.Verdicts[0].Code != "AG0554" {
+		t.Errorf("%+v", m.Verdicts)
 	}
 	if k, _, err := s.Ledger().Contract("", "bank"); err != nil || len(k.Invariants) != 1 {
 		t.Errorf("the INVARIANT is gone: %v", err)

@@ -305,7 +305,11 @@ func TestReusedKey(t *testing.T) {
 			}
 			s.does("site", c.site...)
 			s.does("main", c.office...)
-			c.ended(s, second(s.Merge(ctx, s.key, "site", repo.MergeOptions{Into: "main"})))
+			want := c
+			if c.name == "the same row again" { // unlike the producer of a call, a merge also doubts a key that somebody has chosen
+				want.stops, want.cause, want.want = sqlcontract.CodeKeyChanged, "has given the key to a new row", "1|Ann\n"
+			}
+			want.ended(s, second(s.Merge(ctx, s.key, "site", repo.MergeOptions{Into: "main"})))
 		})
 		t.Run(c.name+", waiting", func(t *testing.T) {
 			s := begin(t, repo.Options{})

@@ -204,11 +204,11 @@ func TestKeyCollision(t *testing.T) {
 	s.does("main", "INSERT INTO app.customer VALUES ("+ann+", 'ben')", "INSERT INTO app.ticket VALUES ("+ticket+")")
 
 	m := s.merge("site", "main", repo.MergeOptions{DryRun: true})
-	if m.Excluded != 2 || m.Verdicts[0].Code != fault.KeyCollision || !strings.Contains(m.Verdicts[0].Reason, "customer.id = "+ann) {
-		t.Errorf("%+v", m.Verdicts)
+	if len(m.Conflicts) != 1 || m.Conflicts[0].Table != "customer" || !m.Verdicts[1].IsNeedless { // the two tickets are equal
+		t.Errorf("%s: %+v", conflictsOf(m), m.Verdicts)
 	}
 	s.does("site", "CALL app.bill("+ann+", 'ann')")
-	if _, err := s.Merge(ctx, s.key, "site", repo.MergeOptions{Into: "main"}); code(err) != fault.RowKeyChanged {
+	if _, err := s.Merge(ctx, s.key, "site", repo.MergeOptions{Into: "main"}); code(err) != "AG0752" || !strings.Contains(err.Error(), "(misplaced)") {
 		t.Errorf("the invoice goes to ben: %v", err)
 	}
 

@@ -228,7 +228,7 @@ func TestRevertsAndMerges(t *testing.T) {
 	}
 	// us sold since, so the revert of the revert does not fit its tea.
 	s.call("us", "shop", "sell", args{"sku": "tea", "n": int64(1)})
-	if m = s.merge("main", "us", repo.MergeOptions{}); m.Excluded != 1 || m.Verdicts[0].Code != "AG0436" {
+	if m = s.mergeAnyway("main", "us", repo.MergeOptions{}); m.Excluded != 1 || m.Verdicts[0].Code != "AG0436" {
 		t.Errorf("a revert that does not fit: %s", verdictsOf(m))
 	}
 	s.stock("us", "coffee|10 tea|5")
@@ -480,7 +480,7 @@ func TestRevertOfWhatDoesNotCount(t *testing.T) {
 		l.pay("", 2, 3, 10)
 		taken := l.revert("", repo.RevertOptions{Into: "eu", Transaction: good}).Transaction.String()
 		never := l.pay("eu", 1, 2, 95).Transaction.String()
-		if m := l.merge("eu", "main", byReplay); m.Excluded != 2 {
+		if m := l.mergeAnyway("eu", "main", byReplay); m.Excluded != 2 {
 			t.Fatalf("%+v", m.Verdicts)
 		}
 		l.pay("", 1, 2, 90)
@@ -529,6 +529,16 @@ func TestRevertTakesBackWhatItDidHere(t *testing.T) {
 	}
 }
 
+// bringsNothing tells whether each transaction of a merge is excluded or not needed.
+func bringsNothing(m repo.MergeResult) bool {
+	for _, v := range m.Verdicts {
+		if v.Included && !v.IsNeedless {
+			return false
+		}
+	}
+	return true
+}
+
 // TestBothSitesTakeBackOnePayment: main made another payment of the same amount since.
 // eu's revert finds the balances that it expects, and that payment stays all the same.
 func TestBothSitesTakeBackOnePayment(t *testing.T) {
@@ -538,7 +548,7 @@ func TestBothSitesTakeBackOnePayment(t *testing.T) {
 	l.revert("", repo.RevertOptions{Transaction: paid})
 	l.revert("", repo.RevertOptions{Into: "eu", Transaction: paid})
 	l.pay("", 1, 2, 10)
-	if m := l.merge("eu", "main", byReplay); m.Included != 0 {
+	if m := l.merge("eu", "main", byReplay); !bringsNothing(m) {
 		t.Errorf("%s", verdictsOf(m))
 	}
 	l.has("main", "90 10 0")
@@ -553,7 +563,7 @@ func TestRevertOfWhatAMergeExcludes(t *testing.T) {
 	for name, bring := range map[string]func(*later) repo.MergeResult{
 		"merge":  func(l *later) repo.MergeResult { return l.merge("eu", "main", byReplay) },
 		"pick":   func(l *later) repo.MergeResult { return l.pick("..eu", repo.PickOptions{Empty: true}) },
-		"revert": func(l *later) repo.MergeResult { return l.pick("eu", repo.PickOptions{Empty: true}) },
+		"revert": func(l *later) repo.MergeResult { return l.pickAnyway("eu", repo.PickOptions{Empty: true}) },
 		"rebase": func(l *later) repo.MergeResult {
 			m, err := l.Rebase(ctx, l.key, "main", "eu", false)
 			if err != nil {

@@ -19,7 +19,7 @@ func TestRevertOfAnUnknownPayment(t *testing.T) {
 	paid := l.pay("eu", 1, 2, 60).Transaction.String()
 	l.revert("", repo.RevertOptions{Into: "eu", Transaction: paid})
 	l.pay("", 1, 2, 60)
-	if m := l.pick("eu", repo.PickOptions{Empty: true}); m.Included != 0 {
+	if m := l.pickAnyway("eu", repo.PickOptions{Empty: true}); m.Included != 0 {
 		t.Error(verdictsOf(m))
 	}
 	l.has("main", "40 60 0")
@@ -42,7 +42,7 @@ func TestRevertOfTwoPayments(t *testing.T) {
 		l.revert("", repo.RevertOptions{Transaction: first})
 		l.pick("eu", repo.PickOptions{})
 		l.pay("", 1, 2, 10)
-		if m := l.merge("us", "main", byReplay); m.Included != 0 {
+		if m := l.mergeLosing("us", "main", byReplay); m.Included != 0 {
 			t.Error(verdictsOf(m))
 		}
 		l.has("main", "70 30 0")
@@ -62,7 +62,7 @@ func TestPaidAndTakenBackInOneBlock(t *testing.T) {
 		l.revert("", repo.RevertOptions{Into: "us", Transaction: paid})
 		l.merge("eu", "main", how)
 		l.pay("", 1, 2, 10)
-		if m := l.merge("us", "main", byReplay); m.Included != 0 {
+		if m := l.merge("us", "main", byReplay); !bringsNothing(m) {
 			t.Error(verdictsOf(m))
 		}
 		if r, err := l.Revert(ctx, l.key, "", repo.RevertOptions{Transaction: paid}); code(err) != "AG0721" {
@@ -113,7 +113,7 @@ func TestTakenBackByAnotherRevert(t *testing.T) {
 		l.has("main", "50 50 0")
 		l.revert("", repo.RevertOptions{Into: "eu", Transaction: second})
 		l.has("eu", "50 50 0")
-		if m := l.merge("eu", "main", how); m.Included != 0 || how.Consistent && (len(m.Conflicts) != 2 || m.Conflicts[0].Kind != "twice") {
+		if m := l.merge("eu", "main", how); !bringsNothing(m) || how.Consistent && (len(m.Conflicts) != 2 || m.Conflicts[0].Kind != "twice") {
 			t.Errorf("%s, conflicts %+v", verdictsOf(m), m.Conflicts)
 		}
 		l.has("main", "50 50 0")

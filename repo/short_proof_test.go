@@ -129,7 +129,7 @@ func TestAFormerProducerProvesNothing(t *testing.T) {
 			his.sales("", 1)
 			sealed := sure(his.ProveRow(ctx, nil, "", "shop", "item", []any{"tea"}))
 			for _, file := range [][]byte{sealed, his.publish(), sure(his.FullProofs().ProveRow(ctx, s.key, "", "shop", "item", []any{"tea"}))} {
-				if rep := sure(proof.Verify(file, nil)); rep.DirectoryNumber != 2 || rep.DirectoryTime.IsZero() {
+				if rep := sure(proof.Verify(file, nil)); rep.DirectoryNumber != 3 || rep.DirectoryTime.IsZero() {
 					t.Errorf("the report does not date the rights: %+v", rep)
 				}
 				s.wants("AG0502", second(proof.Judge(file, proof.Options{Directory: s.export()})))
@@ -214,7 +214,7 @@ func TestShortProofsAfterAnUpgrade(t *testing.T) {
 	}
 	old := sure(proof.Verify(sure(os.ReadFile(filepath.Join(s.dir, "..", "tx.proof"))), nil))
 	s.wants(fault.NeedsEngine2, second(s.ProveConsistency(ctx, nil, "", "#1")))
-	s.directs(dd.SetEngine{Engine: 2})
+	sure(0, s.Direct(s.key, dd.SetEngine{Engine: 2}))
 	row := s.publish()
 	if rep := sure(proof.Verify(row, nil)); rep.Version != 2 || rep.Row[1] != int64(475) {
 		t.Errorf("a row of engine 1: %+v", rep)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -337,6 +338,12 @@ CREATE ACTION put(:id INTEGER, :text TEXT) PUBLIC AS BEGIN UPDATE doc SET text =
 				t.Fatal(err)
 			}
 			need(b.State)
+			const indexExtension = 2 // has the root of the directory's index
+			if data := b.Extensions[indexExtension]; data != nil {
+				var index objectstore.Hash
+				sure(0, wire.Unmarshal(data, &index))
+				need(index)
+			}
 		}
 		all, err := db.Prefix("", 1e6)
 		if err != nil {
