@@ -384,7 +384,9 @@ func TestVehiclesMatrix(t *testing.T) {
 			return m.Verdicts, nil
 		},
 		"by cell": func(s *story) ([]ledger.Verdict, error) {
-			m, err := s.Merge(ctx, s.key, "m/x", repo.MergeOptions{Consistent: true, Disclose: true})
+			o := repo.MergeOptions{Consistent: true, Disclose: true}
+			s.wants("AG0752", second(s.Merge(ctx, s.key, "m/x", o)))
+			m, err := s.AllowChanged().Merge(ctx, s.key, "m/x", o)
 			if err == nil && len(m.Conflicts) == 0 {
 				s.Error("nothing of hers asks for a decision")
 			}
@@ -394,8 +396,7 @@ func TestVehiclesMatrix(t *testing.T) {
 			return m.Verdicts, err
 		},
 		"cherry-pick": func(s *story) ([]ledger.Verdict, error) {
-			m, err := s.CherryPick(ctx, s.key, "main..m/x", repo.PickOptions{Disclose: true, Empty: true})
-			return m.Verdicts, err
+			return s.pickAnyway("main..m/x", repo.PickOptions{Disclose: true, Empty: true}).Verdicts, nil
 		},
 		"submit": func(s *story) (list []ledger.Verdict, err error) {
 			for _, rev := range []string{"m/x", "m/x~1", "m/x~2"} {

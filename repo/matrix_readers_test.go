@@ -208,15 +208,15 @@ func asks(sql string) func(l *ledger.Ledger, x asked) (any, error) {
 // unasked are the other methods, by the reason why they do not ask who reads.
 var unasked = map[string]string{
 	"they are the tools of the packages that judge and write a ledger": `FileBlocks Files FilesIn FilesOf WantedFiles Store States Now Nodes History DD Engine Verifier Parts PartOf PastOf Load LoadAt Over Provisional Real Forget Index IndexRows Unindexed DistrustIndex
-		Hosted MayAccept ProposedTo AcceptingAccount SigningAccount SignsFor Approver TeamAccount MakesTeamTable SourceToDeploy TeamTables IsOfFormerEditor FirstGrants EditAdvice
-		ActsAsOwner ApproverOf Authority DeploysOnlyPersonal HasEditors IsOpen IsTeams JoiningFor MayAcceptAt OutsideTeam RightsIn Standing
+		Hosted MayAccept ProposedTo AcceptingAccount SigningAccount SignsFor Approver MakesTeamTable SourceToDeploy CopiedRolesIn LacksEditorRole FirstGrants EditAdvice
+		ActsAsOwner ApproverOf Authority DeploysOnlyPersonal IsOpen IsTeams JoiningFor MayAcceptAt OutsideTeam RightsIn Standing
 		SignedForTeam CloseMerge ForgetMoves LogMove RemoveBranch WithHeldValues`,
 	"they take what the caller has read": `Bodies RecentBodies Changes EachChange RecentLayouts ContractStates Entry Describe BranchByID DiffTable DiffWith HeadState ContractState TreeOf TreeIn Nearest Judged Ran Since Partial MergeInput Overwritten OverwrittenAgain OverwrittenByCell TakenBack Held PastFor
 		Pins Speaker Remains Counts MayContinue MayMerge Within CutOff Stands Later Behind DirectoryBranches StateFor OtherLine ChosenAt Message TableName BroughtEvents MissingEvents StoredKey DeploysOf RowDiffs
 		RetryCommand CheckShareableBlock MayMergeInto SharedHead`,
 	"they tell a reader nothing, or what he gave: TestReaderSeesNoLocalPast": `Reflog MovesOf RowName`,
 	"they tell what an account may do, which they are given":                 `Access AccessOf GuardStatements CheckUnrestricted HasReadRules Filter CheckAction CheckHeader CheckTransaction MayProduce MayWrite MayRun CheckRead ExportDirectory AccountFor KeysOf`,
-	"they tell nothing that the ledger id and main do not":                   `ID Owner ErasedIDs ErasedFile Origins Current CurrentName Shallow Period Free Called For CurrentEngine`,
+	"they tell nothing that the ledger id and main do not":                   `ID Owner ErasedIDs ErasedFile Origins Current CurrentName Shallow Period Free Called For CurrentEngine CheckWritable`,
 }
 
 func logOf(l *ledger.Ledger, rev string) (any, error) {

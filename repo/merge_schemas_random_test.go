@@ -293,6 +293,15 @@ func (m *schemaModel) combine(into string) {
 	}
 	m.steps = append(m.steps, fmt.Sprintf("%s: %s of %s: %v, %d conflicts", into, way, from, err, len(res.Conflicts)))
 	wouldDrop := code(err) == fault.ReplayDiffers && m.protectsAmounts(target, err, res.Conflicts)
+	if losesEdit(err, res.Conflicts) {
+		if mustBlock(m.story, into).ID != before {
+			m.Fatalf("%s has moved, although the %s has stopped: %v", into, way, err)
+		}
+		if len(res.Conflicts) > 0 {
+			sure(0, m.AbortMerge(into))
+		}
+		return
+	}
 	isOpen := err == nil || wouldDrop && way != "merge by cell"
 	if isOpen && len(res.Conflicts) > 0 {
 		if err := m.AbortMerge(into); err != nil {
@@ -318,6 +327,19 @@ func (m *schemaModel) combine(into string) {
 	m.included, m.excluded = m.included+res.Included, m.excluded+res.Excluded
 	m.partial = m.partial || res.Excluded > 0 || way == "pick one"
 	m.check(m.on(into), m.on(from))
+}
+
+// losesEdit reports whether a merge has stopped because an edit would be excluded, or collides with one of the target. It is false for a
+// stop at a drop, which protectsAmounts must justify.
+func losesEdit(err error, conflicts []repo.Conflict) bool {
+	if code(err) != fault.ReplayDiffers || !strings.Contains(err.Error(), "work would be lost") {
+		return false
+	}
+	cause := err.Error()
+	for _, c := range conflicts {
+		cause += c.Text
+	}
+	return !strings.Contains(cause, "would drop") && !strings.Contains(cause, "would empty cells")
 }
 
 // cells returns the amounts in a column, each with the tag of its invoice.
