@@ -118,7 +118,7 @@ func (e Reviewer) Accept(number int64, o repo.MergeOptions) error {
 	if err := e.noteUnshared(q); err != nil {
 		return err
 	}
-	if err := sending.PrepareToWrite(e.app, e.Repo, q.Into); err != nil {
+	if err := sending.PrepareToMergeInto(e.app, e.Repo, q.Into); err != nil {
 		return err
 	}
 
