@@ -14,7 +14,7 @@ import (
 func TestFilesThroughAMirror(t *testing.T) {
 	tier.Slow(t)
 	s := shared(t, 213)
-	s.grant(dd.Editor, "*", "bob")
+	s.directs(dd.EditorGrant(accountOf("bob")))
 	if err := s.put("main", "/open", []byte("open")); err != nil {
 		t.Fatal(err)
 	}

@@ -44,7 +44,7 @@ func TestFilesOfOthers(t *testing.T) {
 		t.Errorf("a stranger gets %v", err)
 	}
 	must(s.Change(ctx, s.key, dd.Grant{Role: dd.Writer, Pattern: "main", Account: keys.Account(bob)}))
-	s.call("main", "aergo_role", "grant", args{"contract": "aergofs", "role": "editor", "account": string(keys.Account(bob))})
+	must(s.Change(ctx, s.key, dd.EditorGrant(keys.Account(bob))))
 	his, err := served.Files(pub, true)
 	must(err)
 	if _, data, err := his.Read(open, open); err != nil || string(data) != "open" {

@@ -200,6 +200,11 @@ func (w *brute) byCell(name, from string) {
 	if w.plain(name, theirs, noFF, nothing, m, err) {
 		return
 	}
+	isExcludedDeploy := func(t bruteTx) bool { return t.kind == "deploy" && t.verdict != "ok" }
+	if code(err) == "AG0752" && slices.ContainsFunc(want.replayed, isExcludedDeploy) { // the merge stops rather than lose it
+		w.kinds["stopped"]++
+		return
+	}
 	if want.refused != (code(err) == "AG0713") || err != nil && !want.refused {
 		w.Fatalf("merging %s into %s: %v, refused in the model: %v", from, name, err, want.refused)
 	}

@@ -381,7 +381,7 @@ func TestKeyWithinATransaction(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.does("main", "CALL app.enroll('ben')")
-	c := replayCase{stops: sqlcontract.CodeKeyChanged, cause: "that it has inserted with the key 1, but here that row has the key 2", query: "SELECT * FROM app.customer", want: "1|ben\n"}
+	c := replayCase{stops: "AG0752", cause: "(misplaced)", query: "SELECT * FROM app.customer", want: "1|ben\n"}
 	c.ended(s, second(s.Merge(ctx, s.key, "site", repo.MergeOptions{Into: "main"})))
 }
 

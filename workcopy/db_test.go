@@ -51,11 +51,11 @@ func (db testDB) newBranch(name string) testDB {
 	return testDB{db.r, db.key, name}
 }
 
-// cloneOffline closes the ledger, and returns the clone of another editor of the database app.
+// cloneOffline closes the ledger, and returns the clone of an editor.
 func (db testDB) cloneOffline() testDB {
 	ctx, key, id := context.Background(), must(keys.New(nil)), db.r.Ledger().ID()
 	check(db.r.Change(ctx, db.key, dd.Grant{Role: dd.Writer, Pattern: "*", Account: keys.Account(key)}))
-	must(db.r.Call(ctx, db.key, repo.Call{Contract: "aergo_role", Action: "grant", Args: map[string]any{"contract": "app", "role": "editor", "account": string(keys.Account(key))}}))
+	check(db.r.Change(ctx, db.key, dd.EditorGrant(keys.Account(key))))
 	check(db.r.Close())
 
 	source := must(repo.OpenFolder(db.r.Dir(), key, repo.Options{}))
