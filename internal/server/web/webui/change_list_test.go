@@ -91,7 +91,7 @@ func TestAnImportIsOneLine(t *testing.T) {
 	s.historyBegins("/shop/history",
 		"owner imported a file into firms: 1 new",
 		"owner imported a file into firms: 1 new, 1 changed, 1 removed",
-		"owner imported april.csv into firms: 3 new · created the table firms",
+		"owner imported april.csv into firms: 3 new · created the table firms · gave firms to the team",
 		"owner created the tables item, sale",
 		"owner created the ledger")
 	s.historyBegins("/shop/", "owner imported a file into firms: 1 new")
@@ -127,7 +127,7 @@ func TestEditsAndSchemaChangesInWords(t *testing.T) {
 	sure(s.Call(t.Context(), keyOf("alice"), repo.Call{Contract: ledger.RoleContract, Action: "grant", Args: role}))
 	s.historyBegins("/shop/history", "owner gave owner the role clerk in shop")
 	s.put("main", "/a.txt", "<b>")
-	s.historyBegins("/shop/history", "owner saved the file /a.txt · set up the files")
+	s.historyBegins("/shop/history", "owner saved the file /a.txt · set up the files · gave aergofs to the team")
 }
 
 func TestAMergeIsOneLine(t *testing.T) {

@@ -56,6 +56,7 @@ func listPeople(state dd.State, from string, limit int) (list peopleList, err er
 		if err != nil {
 			return list, err
 		}
+		unnamed = slices.DeleteFunc(unnamed, func(a objectstore.Account) bool { return a == dd.TeamMark }) // it is no person
 		first, _ := slices.BinarySearch(unnamed, firstUnnamed)
 		for _, account := range unnamed[first:] {
 			list.People = append(list.People, Person{Account: string(account)})
