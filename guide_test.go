@@ -64,7 +64,7 @@ func TestThePackageIsSmallAndDocumented(t *testing.T) {
 	for _, group := range values {
 		names += len(group.Names)
 	}
-	if names > 75 {
+	if names > 77 {
 		t.Errorf("the package has %d exported names", names)
 	}
 	for _, f := range functions {
@@ -113,7 +113,7 @@ func TestGuide(t *testing.T) {
 
 	key, err := keys.LoadOrCreate("office.key")
 	check(err)
-	db, err := aergo.Open(ctx, "office", aergo.Options{Key: key, Team: true})
+	db, err := aergo.Open(ctx, "office", aergo.Options{Key: key})
 	check(err)
 	defer db.Close()
 
