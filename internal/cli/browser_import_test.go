@@ -37,6 +37,7 @@ func TestImportInBrowser(t *testing.T) {
 		sees("#attention", "Update them"), reaches("[name=mode]", `e.value = "update"; e.dispatchEvent(new Event("change", {bubbles: true}))`),
 		sees("#change del", "10115"), sees("#change ins", "<u>1"), submits("#confirm"), sees("#done", "1 updated"))
 
+	aergo("grant", "editor", "--to", "anna") // a writer cannot store files on main
 	clerk.does("she stores a file", chromedp.Navigate(host+"/shop/files"), types("[name=folder]", "letters"), dropsFile("<b>.txt", "Dear Ann", 1),
 		sees("dialog.sign", "/letters/<b>.txt"), clicks("dialog.sign [value=sign]"), sees("td a", "<b>.txt"))
 	if got := aergo("cat", "/letters/<b>.txt"); got != "Dear Ann" {
