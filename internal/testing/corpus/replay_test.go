@@ -11,7 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// replay makes a merge block in which the engine alone decides about each transaction of a source. Stored ledgers have such blocks also
+// replay makes a merge block in which only the engine and the guard decide about a source. Stored ledgers have such blocks also
 // where an edit is excluded. Repository.Merge would restate that edit, so it cannot make them.
 func (p *player) replay(name string) string {
 	l, history := p.Ledger(), p.Ledger().History()
@@ -28,7 +28,9 @@ func (p *player) replay(name string) string {
 	defer tree.Close()
 	session := must(tree.Begin(sqlcontract.Block{Parent: target.State, Branch: h.Branch, Number: uint64(h.Number), Time: h.Time, Engine: h.Engine, Merge: true}))
 	candidates := must(merge.Candidates(history, source.ID, target.ID))
-	outcomes := must(merge.Automatic(p.Context(), l.PastFor(directory, target.ID), session, l.Verifier(), candidates, merge.Options{}))
+	past := l.PastFor(directory, target.ID)
+	past.Guard = merge.NewGuard(l.PastOf(target.ID), merge.Sources{Scan: l.Store().ScanIndex, Contracts: p.contractsOf})
+	outcomes := must(merge.Automatic(p.Context(), past, session, l.Verifier(), candidates, merge.Options{}))
 	sealed := must(session.Seal())
 
 	record := branch.MergeRecord{Version: 1, Kind: branch.Automatic, Source: source.ID, Bases: must(history.MergeBases(source.ID, target.ID))}
@@ -42,6 +44,11 @@ func (p *player) replay(name string) string {
 	p.store(h, target, record, sealed)
 	p.check(session.Rollback())
 	return fmt.Sprint(len(outcomes)-excluded, " included, ", excluded, " excluded")
+}
+
+// contractsOf returns a state that has the contracts of a block.
+func (p *player) contractsOf(id objectstore.Hash) (objectstore.Hash, error) {
+	return p.Ledger().ContractStates().Of(must(p.Ledger().History().Read(id)))
 }
 
 // store completes the header of a merge block, signs it, and makes it the head of its branch.
