@@ -73,7 +73,7 @@ func (r *Repository) Deploy(ctx context.Context, key crypto.Signer, branch, cont
 		return Result{}, err
 	}
 	if unit.IsGroup() && r.holding == nil {
-		change.produce = func() (Result, error) { return by.callGroup(ctx, unit) }
+		change.produce = func() (Result, error) { return by.produceTeamTable(ctx, unit, q, opts) }
 		change.request = func(to courier) (Result, error) { return by.requestGroup(ctx, to, unit) }
 	}
 	return deliver(ctx, change)

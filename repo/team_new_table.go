@@ -2,9 +2,11 @@ package repo
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -21,6 +23,32 @@ func groupIfTeamTable(l *ledger.Ledger, state objectstore.Hash, c Call) (Call, e
 	members := func(emit func(Call) error) error { return emit(c) }
 	group := commitOf{owner: c.owner, members: members, hasOneMember: true, unchanged: onAnyState}
 	return Call{Contract: c.Contract, Action: sqlcontract.RowChanges, Branch: c.Branch, commitOf: group}, nil
+}
+
+// produceTeamTable runs the first deploy of a team table with its grants. unit is their group.
+//
+// A group locks its branch while it signs, and a browser may take long to answer. So a remote key signs one transaction after the other.
+// If it stops in between, the table joins the team at an admin's next pull, push or merge.
+func (s signer) produceTeamTable(ctx context.Context, unit Call, deploy sqlcontract.Request, opts []DeployOptions) (Result, error) {
+	if !commit.IsRemote(s.key) {
+		return s.callGroup(ctx, unit)
+	}
+
+	res, err := s.produceDeploy(ctx, deploy, opts)
+	if err != nil {
+		return res, err
+	}
+	grants, err := s.firstGrants(deploy)
+	if err != nil {
+		return res, err
+	}
+	for _, grant := range grants {
+		grant.Branch = string(s.record.Name)
+		if _, err := s.r.Call(ctx, s.key, grant); err != nil {
+			return res, fmt.Errorf("%s is deployed, but is not the team's yet: %w", deploy.Contract, err)
+		}
+	}
+	return res, nil
 }
 
 // noteTeamTable plans the grants of a group, if the member that has just succeeded has made a team table.

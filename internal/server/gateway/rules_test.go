@@ -35,6 +35,7 @@ func TestAccessRules(t *testing.T) {
 			return s.till
 		}, false, false},
 		{"a revoked role", func(s *server) user {
+			s.ok("shop", "revoke", "editor", "--from", "till", "--contract", "aergofs")
 			s.ok("shop", "revoke", "writer", "--from", "till", "--branch", "main")
 			return s.till
 		}, false, false},

@@ -17,6 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
@@ -501,7 +502,7 @@ func TestInterrupted(t *testing.T) {
 	}
 	judge(t, path, r, f.Draft.Tables[0])
 	c, _, err := r.Ledger().Contract("", "file")
-	if err != nil || c.Source != f.Draft.Source() {
+	if err != nil || c.Source != importactions.Share(f.Draft.Source()) {
 		t.Errorf("the contract in force is not whole: %v", err)
 	}
 }
