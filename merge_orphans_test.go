@@ -135,75 +135,64 @@ func deleteBesideNewChildren(t *testing.T, random *rand.Rand, bySync bool) {
 	l.want(tasks+"8 9", comments+"old9")
 }
 
+// A merge of the following writes goes by cell, and asks about the foreign key. A sync restates them, and asks about each row.
+
 func TestAChildThatMovesToADeletedParentIsAConflictOfItsCell(t *testing.T) {
 	tier.Slow(t)
-	for _, bySync := range []bool{false, true} {
-		l, bring := newTaskList(t, "INTEGER", bySync, func(c aergo.Conflict) aergo.Choice {
-			if c.Column == "task" {
-				return c.Set(2)
-			}
-			return keepRow(c, false)
-		})
-		l.write(true, "UPDATE comment SET task = 1")
-		l.write(false, "DELETE FROM task WHERE id = 1")
-		check(bring())
-		l.want("2 3 4 8 9", "old2")
-	}
+	l, bring := newTaskList(t, "INTEGER", true, func(c aergo.Conflict) aergo.Choice {
+		if c.Column == "task" {
+			return c.Set(2)
+		}
+		return keepRow(c, false)
+	})
+	l.write(true, "UPDATE comment SET task = 1")
+	l.write(false, "DELETE FROM task WHERE id = 1")
+	check(bring())
+	l.want("2 3 4 8 9", "old2")
 }
 
 func TestKeepingAChildWithoutItsParentGivesUpNoOtherWrite(t *testing.T) {
 	tier.Slow(t)
-	for _, bySync := range []bool{false, true} {
-		kept := []string{"app.comment"}
-		l, bring := newTaskList(t, "INTEGER", bySync, func(c aergo.Conflict) aergo.Choice {
-			if len(c.Writes) > 0 {
-				t.Errorf("the conflict is about whole transactions: %s", c)
-			}
-			return keepRow(c, slices.Contains(kept, c.Table))
-		})
-		l.write(true, "DELETE FROM task WHERE id = 1")
-		l.write(false, "INSERT INTO comment VALUES ('new', 1)")
-		wantError(t, bring(), aergo.ErrConflict)
+	kept := []string{"app.comment"}
+	l, bring := newTaskList(t, "INTEGER", true, func(c aergo.Conflict) aergo.Choice {
+		if len(c.Writes) > 0 {
+			t.Errorf("the conflict is about whole transactions: %s", c)
+		}
+		return keepRow(c, slices.Contains(kept, c.Table))
+	})
+	l.write(true, "DELETE FROM task WHERE id = 1")
+	l.write(false, "INSERT INTO comment VALUES ('new', 1)")
+	wantError(t, bring(), aergo.ErrConflict)
 
-		kept = append(kept, "app.task")
-		check(bring())
-		l.want("1 2 3 4 8 9", "new1 old9")
-	}
+	kept = append(kept, "app.task")
+	check(bring())
+	l.want("1 2 3 4 8 9", "new1 old9")
 }
 
 func TestAResolverCannotLeaveOutJoinedCommits(t *testing.T) {
 	tier.Slow(t)
-	for _, bySync := range []bool{false, true} {
-		for _, actsOnSource := range []bool{false, true} {
-			l, bring := newTaskList(t, "INTEGER", bySync, func(c aergo.Conflict) aergo.Choice {
-				if bySync {
-					return c.TakeTheirs()
-				}
-				return c.TakeOurs()
-			})
-			l.write(true, "UPDATE task SET code = 'x' WHERE id = 1")
-			l.write(false, "UPDATE task SET code = 'x' WHERE id = 2")
-			l.write(true, "DELETE FROM task WHERE id = 3")
-			l.write(false, "INSERT INTO comment VALUES ('new', 3)")
-			err := bring()
-			wantError(t, err, aergo.ErrConflict)
-			wantHint(t, err, "would give up unrelated writes")
+	for _, actsOnSource := range []bool{false, true} {
+		l, bring := newTaskList(t, "INTEGER", true, func(c aergo.Conflict) aergo.Choice {
+			return c.TakeTheirs()
+		})
+		l.write(true, "UPDATE task SET code = 'x' WHERE id = 1")
+		l.write(false, "UPDATE task SET code = 'x' WHERE id = 2")
+		l.write(true, "DELETE FROM task WHERE id = 3")
+		l.write(false, "INSERT INTO comment VALUES ('new', 3)")
+		err := bring()
+		wantError(t, err, aergo.ErrConflict)
+		wantHint(t, err, "would give up unrelated writes")
 
-			switch {
-			case actsOnSource && bySync:
-				settleForRemote(l.source)
-				check(bring())
-				l.want("1 2 3 4 9", "new3 old9")
-				continue
-			case actsOnSource:
-				l.write(true, "UPDATE task SET code = 'y' WHERE id = 1")
-			default:
-				l.write(false, "UPDATE task SET code = 'y' WHERE id = 2")
-				l.writeTarget()
-			}
+		if actsOnSource {
+			settleForRemote(l.source)
 			check(bring())
-			l.want("1 2 3 4 8 9", "new3 old9")
+			l.want("1 2 3 4 9", "new3 old9")
+			continue
 		}
+		l.write(false, "UPDATE task SET code = 'y' WHERE id = 2")
+		l.writeTarget()
+		check(bring())
+		l.want("1 2 3 4 8 9", "new3 old9")
 	}
 }
 

@@ -96,10 +96,11 @@ func TestOnlyTheOwnerStoresTheFirstRules(t *testing.T) {
 		t.Error("an editor has stored rules")
 	}
 
-	// A store of somebody else is no rule of the database.
-	must(van.Database("app_merge_rules").Exec(`CREATE TABLE merge_rule (table_name, column_name, rule);
+	// A store that is not the team's is no rule of the database.
+	writer := open(t, t.TempDir(), o.options(o.hire(aergo.Writer)))
+	must(writer.Database("app_merge_rules").Exec(`CREATE TABLE merge_rule (table_name, column_name, rule);
 		INSERT INTO merge_rule VALUES ('list', 'name', 'MAX')`))
-	must(van.Sync(ctx))
+	must(writer.Sync(ctx))
 	if accepted, _, err := o.MergeRules(ctx, "app"); err != nil || len(accepted) > 0 {
 		t.Errorf("the accepted rules are %v, %v", accepted, err)
 	}

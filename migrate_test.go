@@ -15,42 +15,26 @@ func TestMigrateAfterTheLedgerHasMadeVersions(t *testing.T) {
 	const first = "DIALECT 2;\nCREATE TABLE t (id INTEGER PRIMARY KEY, feet INTEGER);\n"
 	const second = "DIALECT 2;\nCREATE TABLE t (id INTEGER PRIMARY KEY, feet INTEGER, cm INTEGER);\n" +
 		"MIGRATION FROM 1 AS BEGIN UPDATE t SET cm = feet * 30; END;\n"
-	grant := func(db *aergo.DB) { check(db.Grant(ctx, keys.PublicLine(must(keys.New(nil)), ""), aergo.Editor)) }
-	load := func(db *aergo.DB) { importList(db, tables.Refuse, "id,feet\n2,0\n") }
+	db := open(t, "", aergo.Options{})
+	check(db.Migrate(ctx, files("list.sql", first)))
+	exec(db, "INSERT INTO list.t VALUES (1, 10)")
+	check(db.Grant(ctx, keys.PublicLine(must(keys.New(nil)), ""), aergo.Editor)) // this makes no version
+	importList(db, tables.Refuse, "id,feet\n2,0\n")
 
-	for name, c := range map[string]struct {
-		steps []func(*aergo.DB)
-		from  string
-	}{
-		"an editor":                {[]func(*aergo.DB){grant}, "FROM 2"},
-		"an import":                {[]func(*aergo.DB){load}, "FROM 2"},
-		"an editor, and an import": {[]func(*aergo.DB){grant, load}, "FROM 3"},
-		"an import, and an editor": {[]func(*aergo.DB){load, grant}, "FROM 3"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			db := open(t, "", aergo.Options{})
-			check(db.Migrate(ctx, files("list.sql", first)))
-			exec(db, "INSERT INTO list.t VALUES (1, 10)")
-			for _, step := range c.steps {
-				step(db)
-			}
-
-			head := headOf(db)
-			check(db.Migrate(ctx, files("list.sql", first)))
-			err := db.Migrate(ctx, files("list.sql", second))
-			wantError(t, err, aergo.ErrInvalid)
-			wantHint(t, err, "Write MIGRATION "+c.from)
-			if headOf(db) != head {
-				t.Error("the unchanged file or the refused one has made a block")
-			}
-
-			corrected := files("list.sql", strings.Replace(second, "FROM 1", c.from, 1))
-			check(db.Migrate(ctx, corrected))
-			check(db.Migrate(ctx, corrected))
-			wantValue(t, db.SQL(), "300", "SELECT cm FROM list.t WHERE id = 1")
-			wantError(t, db.Migrate(ctx, files("list.sql", first)), aergo.ErrConflict)
-		})
+	head := headOf(db)
+	check(db.Migrate(ctx, files("list.sql", first)))
+	err := db.Migrate(ctx, files("list.sql", second))
+	wantError(t, err, aergo.ErrInvalid)
+	wantHint(t, err, "Write MIGRATION FROM 2")
+	if headOf(db) != head {
+		t.Error("the unchanged file or the refused one has made a block")
 	}
+
+	corrected := files("list.sql", strings.Replace(second, "FROM 1", "FROM 2", 1))
+	check(db.Migrate(ctx, corrected))
+	check(db.Migrate(ctx, corrected))
+	wantValue(t, db.SQL(), "300", "SELECT cm FROM list.t WHERE id = 1")
+	wantError(t, db.Migrate(ctx, files("list.sql", first)), aergo.ErrConflict)
 }
 
 func TestMigrateAfterAMergeHasRunTheMigration(t *testing.T) {

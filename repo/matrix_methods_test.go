@@ -391,7 +391,7 @@ func TestVehiclesMatrix(t *testing.T) {
 				s.Error("nothing of hers asks for a decision")
 			}
 			if err == nil {
-				m, err = s.Settle(ctx, s.key, "main", request.Choice{Take: merge.Ours, GiveUp: true})
+				m, err = s.AllowChanged().Settle(ctx, s.key, "main", request.Choice{Take: merge.Ours, GiveUp: true})
 			}
 			return m.Verdicts, err
 		},

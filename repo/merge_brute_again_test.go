@@ -324,6 +324,10 @@ func (w *brute) cherry(name, from string) {
 		}
 	}
 	m, err := w.CherryPick(ctx, keyOf(w.owner(name)), rev, o)
+	if code(err) == "AG0752" { // it would lose an edit, which the model excludes
+		sure(0, w.AbortMerge(name))
+		m, err = w.AllowChanged().CherryPick(ctx, keyOf(w.owner(name)), rev, o)
+	}
 	w.Logf("%s: pick %s %v: %s %v", name, rev, o.Transactions, verdicts(m), err)
 	switch {
 	case refused && code(err) != "AG0720", !refused && len(list) == 0 && code(err) != "AG0721", !refused && len(list) > 0 && err != nil:

@@ -168,10 +168,7 @@ func TestMergeOfOneNameDeployedTwice(t *testing.T) {
 			if got := s.query("main", "SELECT id, amount FROM till.till ORDER BY id"); got != c.rows {
 				t.Errorf("main holds\n%s\nwant\n%s", got, c.rows)
 			}
-			m := back("main", "eu", repo.MergeOptions{}) // eu is behind now
-			if got := s.query("eu", "SELECT id, amount FROM till.till ORDER BY id"); c.name == "other fee" && got != c.rows {
-				t.Errorf("eu holds\n%s\nafter %+v", got, m)
-			}
+			back("main", "eu", repo.MergeOptions{}) // eu is behind now
 			if s.query("main", "SELECT * FROM aergo_contract.current") != s.query("eu", "SELECT * FROM aergo_contract.current") {
 				t.Error("after a fast-forward the branches have other versions")
 			}

@@ -93,7 +93,11 @@ func TestSchemasMergeBackAndForth(t *testing.T) {
 		s.gives(s.query("main", "SELECT * FROM book"), "1|Emma|12|de|x|<nil>\n")
 
 		s.does("try", s.sourceOn("try")+"CREATE ACTION add() PUBLIC AS BEGIN INSERT INTO book VALUES (3, 't', 1, 'isbn', 'lang', 'note'); END;")
-		s.excludes(s.mergeLosing("try", "main", o), "its action add does not fit here: column book.isbn has another position")
+		if o.Consistent { // it has no conflict for a deploy
+			o.Into = "main"
+			s.wants("AG0752", second(s.Merge(ctx, s.key, "try", o)))
+		}
+		s.excludes(s.mergeLosing("try", "main", repo.MergeOptions{}), "its action add does not fit here: column book.isbn has another position")
 		s.verify()
 	}
 }
@@ -136,11 +140,10 @@ func TestMigrationsMerge(t *testing.T) {
 		main, try, excluded []string
 		want                string
 	}{
-		"another version there": {steps(bookstore+shelf, "INSERT INTO book VALUES (2, 'Kim', 3)"), steps(bookstore+cents, "UPDATE book SET price = price + 1"), nil, "1|Emma|1201\n2|Kim|301\n"},
-		"on both branches":      {steps(bookstore + cents + shelf), steps(bookstore+cents, "UPDATE book SET price = price + 1"), nil, "1|Emma|1201\n"},
-		"on both, and forgotten": {steps(bookstore+cents, bookstore+shelf), steps(bookstore + cents),
-			steps("AG0750 it would have another meaning here: it was made before MIGRATION FROM"), "1|Emma|1200\n"},
-		"and a new column": {steps("ALTER TABLE book ADD COLUMN year INTEGER", "UPDATE book SET year = 1815"), steps(asText), nil, "1|Emma|12.00|1815\n"},
+		"another version there":  {steps(bookstore+shelf, "INSERT INTO book VALUES (2, 'Kim', 3)"), steps(bookstore+cents, "UPDATE book SET price = price + 1"), nil, "1|Emma|1201\n2|Kim|301\n"},
+		"on both branches":       {steps(bookstore + cents + shelf), steps(bookstore+cents, "UPDATE book SET price = price + 1"), nil, "1|Emma|1201\n"},
+		"on both, and forgotten": {steps(bookstore+cents, bookstore+shelf), steps(bookstore + cents), nil, "1|Emma|1200\n"},
+		"and a new column":       {steps("ALTER TABLE book ADD COLUMN year INTEGER", "UPDATE book SET year = 1815"), steps(asText), nil, "1|Emma|12.00|1815\n"},
 		"and a view in the old unit": {steps(bookstore + cheap), steps(bookstore+cents, "UPDATE book SET price = 1300", "CALL app.lend(1)"),
 			steps("table app.book (column price), on which view cheap of this branch depends", "has not run here"), "1|Emma!|12\n"},
 		"before a view in the old unit": {steps(bookstore+cents, bookstore), steps(bookstore+shelf, bookstore+shelf+cheap),

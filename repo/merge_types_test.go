@@ -91,17 +91,18 @@ func TestAlterStatementsMerge(t *testing.T) {
 	)
 	steps := func(list ...string) []string { return list }
 	for name, c := range map[string]struct {
-		main, try, excluded []string
-		want, byCell        string // byCell is empty if that merge is refused
+		main, try    []string
+		stops        bool
+		want, byCell string // byCell is empty if that merge is refused
 	}{
-		"cents and a DECIMAL":      {steps(retype), steps(cents, title), steps("column app.book.price has the type DECIMAL(8,2) here, not INTEGER"), "1|Kim|0.12\n", ""},
-		"a type and a new column":  {steps(year, "UPDATE book SET year = 1815"), steps(retype, "UPDATE book SET price = price + 1"), nil, "1|Emma|1.12|1815\n", ""},
-		"a rename and an index":    {steps(rename), steps("CREATE INDEX by_price ON book (price)", cents, title), steps("has the name cost here"), "1|Kim|12\n", "1|Kim|1250\n"},
-		"a reused name":            {steps(rename, "ALTER TABLE book ADD COLUMN price INTEGER"), steps(cents), steps("has the name cost here"), "1|Emma|12|<nil>\n", "1|Emma|1250|<nil>\n"},
-		"a table and its referrer": {steps("CREATE TABLE loan (book INTEGER PRIMARY KEY REFERENCES book)", title), steps("ALTER TABLE book RENAME TO tome", "UPDATE tome SET price = 3", "ALTER TABLE tome RENAME TO book"), nil, "1|Kim|3\n", "1|Kim|3\n"},
-		"a drop and a new column":  {steps("ALTER TABLE book DROP COLUMN price"), steps(year, "UPDATE book SET year = 1815"), nil, "1|Emma|1815\n", "1|Emma|1815\n"},
-		"a drop and a value":       {steps("ALTER TABLE book DROP COLUMN price"), steps(cents), steps("column app.book.price does not exist here"), "1|Emma\n", ""},
-		"a longer text":            {steps("ALTER TABLE book ALTER COLUMN title TYPE VARCHAR(20)"), steps(title), nil, "1|Kim|12\n", "1|Kim|12\n"},
+		"cents and a DECIMAL":      {steps(retype), steps(cents, title), false, "1|Kim|12.5\n", ""},
+		"a type and a new column":  {steps(year, "UPDATE book SET year = 1815"), steps(retype, "UPDATE book SET price = price + 1"), false, "1|Emma|1.12|1815\n", ""},
+		"a rename and an index":    {steps(rename), steps("CREATE INDEX by_price ON book (price)", cents, title), false, "1|Kim|1250\n", "1|Kim|1250\n"},
+		"a reused name":            {steps(rename, "ALTER TABLE book ADD COLUMN price INTEGER"), steps(cents), false, "1|Emma|1250|<nil>\n", "1|Emma|1250|<nil>\n"},
+		"a table and its referrer": {steps("CREATE TABLE loan (book INTEGER PRIMARY KEY REFERENCES book)", title), steps("ALTER TABLE book RENAME TO tome", "UPDATE tome SET price = 3", "ALTER TABLE tome RENAME TO book"), false, "1|Kim|3\n", "1|Kim|3\n"},
+		"a drop and a new column":  {steps("ALTER TABLE book DROP COLUMN price"), steps(year, "UPDATE book SET year = 1815"), false, "1|Emma|1815\n", "1|Emma|1815\n"},
+		"a drop and a value":       {steps("ALTER TABLE book DROP COLUMN price"), steps(cents), true, "1|Emma\n", ""},
+		"a longer text":            {steps("ALTER TABLE book ALTER COLUMN title TYPE VARCHAR(20)"), steps(title), false, "1|Kim|12\n", "1|Kim|12\n"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -109,9 +110,10 @@ func TestAlterStatementsMerge(t *testing.T) {
 			s.does("main", c.main...)
 			s.does("try", c.try...)
 			s.branch("cells")
-			m := s.merge("try", "main", repo.MergeOptions{})
-			if s.excludes(m, c.excluded...); m.Excluded != len(c.excluded) {
-				t.Errorf("%+v", m.Verdicts)
+			if c.stops {
+				s.wants(fault.ReplayDiffers, second(s.Merge(ctx, s.key, "try", repo.MergeOptions{})))
+			} else {
+				s.mergesAll("try", "main", repo.MergeOptions{})
 			}
 			s.gives(s.query("main", "SELECT * FROM book"), c.want)
 			if c.byCell == "" {

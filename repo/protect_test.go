@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/ledger/change"
+	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -175,9 +176,13 @@ func TestKeptInvariants(t *testing.T) {
 	if code(err) != "AG0752" || !strings.Contains(err.Error(), "AG0554") {
 		t.Errorf("by cell: %v", err)
 	}
-	if m := s.mergeLosing("eu/x", "main", repo.MergeOptions{}); len(m.Verdicts) != 1 || m.Verdicts[0].Included || m.Verdicts[0].Code != "AG0554" {
-		t.Errorf("%+v", m.Verdicts)
+	stopped, err := s.Merge(ctx, s.key, "eu/x", repo.MergeOptions{})
+	if code(err) != "AG0752" || len(stopped.Conflicts) != 1 {
+		t.Fatalf("the replay has %d conflicts: %v", len(stopped.Conflicts), err)
 	}
+	accept := request.Choice{Transaction: stopped.Conflicts[0].Unit[0].Transaction.String(), Take: merge.Theirs}
+	_, err = s.Settle(ctx, s.key, "", accept)
+	s.wants("AG0752", err)
 	if k, _, err := s.Ledger().Contract("", "bank"); err != nil || len(k.Invariants) != 1 {
 		t.Errorf("the INVARIANT is gone: %v", err)
 	}

@@ -2,10 +2,12 @@ package repo_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
@@ -149,6 +151,11 @@ func branched(t *testing.T) *story {
 	return s
 }
 
+// casesWithConflicts are the replayCases in which a merge would lose a statement, so it asks instead of giving a verdict.
+var casesWithConflicts = []string{
+	"a statement and a migration", "a statement with a key", "a key in a change of all rows", "a chosen key that the office has used",
+}
+
 // TestChangedCallsGetVerdicts: a merge, a cherry-pick and a rebase exclude a call whose meaning has changed, and say why.
 // A call with a moved key still stops them.
 func TestChangedCallsGetVerdicts(t *testing.T) {
@@ -162,6 +169,10 @@ func TestChangedCallsGetVerdicts(t *testing.T) {
 			s := branched(t)
 			s.does("site", c.site...)
 			s.does("main", c.office...)
+			if slices.Contains(casesWithConflicts, c.name) {
+				s.wants(fault.ReplayDiffers, second(s.Merge(ctx, s.key, "site", repo.MergeOptions{Into: "main"})))
+				return
+			}
 			if c.stops != sqlcontract.CodeMeaningChanged {
 				if _, err := s.Merge(ctx, s.key, "site", repo.MergeOptions{Into: "main"}); c.stops == "" {
 					c.ended(s, err)

@@ -120,7 +120,18 @@ func (r *Repository) restateAndLand(ctx context.Context, by signer, planned Merg
 		return planned, err
 	}
 
+	// The landing must be a mere replay. Restating it again would wait for the lock that the caller holds.
 	landing := landingOptions(o)
+	trial := landing
+	trial.DryRun = true
+	tried, err := r.mergePlanned(ctx, by, side, "", r.ledger.Now(), trial)
+	if err == nil && (tried.restates || len(tried.Conflicts) > 0) {
+		err = unlandedError(by, planned, tried)
+	}
+	if err != nil {
+		return planned, errors.Join(err, r.dropSideBranch(by.account, side))
+	}
+
 	landed, err := r.mergePlanned(ctx, by, side, "", r.ledger.Now(), landing)
 	if fault.Is(err, fault.ApprovalsMissing) {
 		next := fmt.Sprintf("Ask a colleague for: aergo approve %[1]s --into %[2]s. Then: aergo merge %[1]s --into %[2]s", side.Short(), by.record.Name)

@@ -16,6 +16,8 @@ func TestUndoneDeletionsOfFilesLoseNoWork(t *testing.T) {
 func TestRareHistoriesWithUndos(t *testing.T) {
 	tier.Needs(t, "sqlite3")
 	playAll(t, newFileStoryWithUndos, map[string]uint64{
+		"a source has merged by cell what a third branch has left out":    23,
+		"the same after the rename of a table":                            66791130773652,
 		"a restored row in commits that are merged one by one":            109507551867850,
 		"a restored row after a dropped column was left out":              47626398280989,
 		"an edit of a row that the source has deleted and restored":       52274119592688,

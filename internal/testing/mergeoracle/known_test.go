@@ -18,7 +18,6 @@ var knownFailures = map[deployment]map[uint64]string{
 	},
 	onHost: {
 		148424272626427: "a merge back after a migration is refused, as if main had got another block",
-		32591929570336:  "a push refuses a call of another table, which was made after a migration that it refuses",
 		177954110969804: "a migration that somebody has let run twice also converts a later row of main",
 	},
 }
@@ -32,21 +31,16 @@ var knownFileFailures = []struct {
 	{newFileStoryWithRules(169133448246039), "a choice brings a row with a picked edit, and the pick of its insertion doubles it"},
 	{newFileStoryWithRules(169133448246112), "a choice brings a row with a picked child, and a rebase onto its insertion doubles it"},
 	{newFileStoryWithRules(48), "a choice brings a row with a picked edit, and a rebase of its picked insertion doubles it"},
-	{newFileStoryWithUndos(23), "a source has merged by cell what a third branch has excluded, and its merge stops without a conflict to resolve"},
-	{newFileStoryWithUndos(66791130773652), "the same stop follows the rename of a table, which also rules out a merge by cell"},
 	{newFileStoryWithUndos(224240421945820), "a crosswise merge takes a restored row for a new one, and stops without a conflict to resolve"},
 }
 
 // knownShopFailures has the histories of TestShopsKeepTheLaws, with the ways in which they fail.
 var knownShopFailures = map[uint64]string{
 	258308531391717: "merge",                                  // a merge back asks again, after a migration and two changes of one key
-	80653657212618:  "merge-source",                           // a merge back loses a chosen value that a trigger has written
-	80653657213442:  "reverse",                                // a merge back keeps the total of a sale that it excludes
 	80653657215368:  "merge-source rebase-source push-source", // a row returns by an INSERT, whose trigger assigns a cell
 	167132256193289: "reverse pick",                           // a row is lost although its parent stays
 	167132256193633: "reverse pick",                           // a value is overwritten without a question
 	167132256193988: "merge-source rebase-source push-source", // an edited row is lost without a question
-	167132256194513: "merge merge-source",                     // a total differs from the sum of its sales
 	167132256194939: "reverse pick",                           // a trigger's value reaches another row
 	167132256195275: "merge-source rebase-source push-source", // a row is lost although its parent stays
 	167132256195800: "reverse pick",                           // a row arrives twice
@@ -56,7 +50,6 @@ var knownShopFailures = map[uint64]string{
 	205198548080658: "push",                                   // an edit misses its row
 	205198548081101: "merge reverse rebase pick push",         // a trigger overwrites a chosen value
 	104844190378912: "pick-source",                            // a row is lost although its parent stays
-	104844190379575: "merge-source",                           // a chosen value is lost
 	104844190380190: "merge rebase push",                      // a trigger overwrites a chosen value
 	104844190381269: "merge-source rebase-source push-source", // a chosen value lacks its audit row
 	86728314537903:  "merge rebase push",                      // a trigger overwrites a chosen value
@@ -68,7 +61,6 @@ var knownShopFailures = map[uint64]string{
 	86728314541362:  "merge-source rebase-source push-source", // a trigger's value reaches another row
 	86728314541439:  "merge-source rebase-source push-source", // a row is lost although its parent stays
 	86728314541455:  "reverse reverse-source pick",            // a trigger overwrites a chosen value
-	205702805056579: "reverse-source",                         // a merge back loses a chosen value, after a change of the row's key
 	231772305621183: "merge-source rebase-source push-source", // a row is lost although its parent stays
 }
 

@@ -98,6 +98,7 @@ func TestRarePushes(t *testing.T) {
 	playAll(t, onHost.story, map[string]uint64{
 		"a picked edit of a row that a pull has put in the place of the target's": 274807814598448,
 		"a waiting edit of a row that a choice in another push has replaced":      113794466819519,
+		"a waiting call of another table, after a migration that fails":           32591929570336,
 		"a requested merge that repeats a migration by choice":                    43500871996998,
 		"a chosen value whose edit is left out":                                   43500871996959,
 	})
@@ -108,6 +109,11 @@ func TestRareShopHistories(t *testing.T) {
 	tier.Slow(t)
 	for name, seed := range map[string]uint64{
 		"a merge back restores a sale, whose trigger counts":              258308531391505,
+		"a merge back keeps a chosen value":                               104844190379575,
+		"a merge back keeps a chosen value that a trigger has written":    80653657212618,
+		"a merge back keeps a chosen value, after a change of the key":    205702805056579,
+		"a merge back has no total of a sale that is left out":            80653657213442,
+		"a total equals the sum of its sales after a merge back":          167132256194513,
 		"a swap and a deletion hide a sale that a choice should keep":     258308531392061,
 		"an edit of a deleted row, whose key an equal row has taken":      108045676306158,
 		"a chosen deletion of a row whose key follows its parent":         258308531391192,
