@@ -112,7 +112,7 @@ func FuzzDirectoryFile(f *testing.F) {
 	}
 	ledger := r.Ledger().ID()
 	f.Add(file)
-	good := [][]byte{file, forkedFile(f, r, fixed(23))}
+	good := [][]byte{file, forkedFile(f, r, fixed(24))}
 	f.Add(good[1])
 	f.Add(good[1][:len(good[1])-400])
 	f.Add(file[:len(file)/2])
