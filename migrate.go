@@ -176,7 +176,8 @@ func (f *contractFile) prepare(r *repo.Repository, branch string) (differs bool,
 	if err := f.findStale(l, branch); err != nil {
 		return false, err
 	}
-	f.source = f.withoutStale(f.source)
+	whole := f.source
+	f.source = f.withoutStale(whole)
 	active := f.withoutStale(deployed.Source)
 	if active == f.source {
 		return false, nil
@@ -184,12 +185,12 @@ func (f *contractFile) prepare(r *repo.Repository, branch string) (differs bool,
 	if err := f.checkUndoesNothing(l, branch, deployed, compiled); err != nil {
 		return false, err
 	}
-	return f.compareWithVersions(r, branch, active)
+	return f.compareWithVersions(r, branch, active, whole)
 }
 
 // compareWithVersions is prepare for a file that differs from the deployed source. What the ledger has added for imports and editors is no change,
-// and neither is the move to dialect 2 of an upgrade.
-func (f *contractFile) compareWithVersions(r *repo.Repository, branch, deployed string) (differs bool, err error) {
+// and neither is the move to dialect 2 of an upgrade. whole is the file with its stale migrations, which help to tell from which version it was made.
+func (f *contractFile) compareWithVersions(r *repo.Repository, branch, deployed, whole string) (differs bool, err error) {
 	written := f.replaces // the last version that a person has changed
 	var older int64       // an earlier version that the file has
 	for n := f.replaces - 1; n > 0 && older == 0; n-- {
@@ -212,7 +213,7 @@ func (f *contractFile) compareWithVersions(r *repo.Repository, branch, deployed 
 	}
 
 	if older == 0 {
-		origin, err := r.Outdated(branch, f.name, f.source)
+		origin, err := r.Outdated(branch, f.name, whole)
 		if err != nil {
 			return false, err
 		}

@@ -124,7 +124,9 @@ func lacksOnlyMigrations(older, newer, file string, version int) bool {
 		past = append(past, int64(n))
 	}
 	bare := func(source string) string {
-		return strings.TrimSpace(sqltext.WithoutMigrationsFrom(source, past...)) + "\n"
+		lines := slices.Collect(strings.Lines(sqltext.WithoutMigrationsFrom(source, past...) + "\n"))
+		isBlank := func(line string) bool { return strings.TrimSpace(line) == "" } // a removed block leaves such lines
+		return strings.Join(slices.DeleteFunc(lines, isBlank), "")
 	}
 	older, newer = bare(older), bare(newer)
 	_, undone := linemerge.CompareChanges(older, newer, bare(file))

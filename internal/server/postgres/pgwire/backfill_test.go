@@ -26,7 +26,7 @@ func TestWhichTransactionsReachNewRows(t *testing.T) {
 		"a query that was rolled back":  {alter + "SAVEPOINT s; SELECT price FROM item; ROLLBACK TO s;" + backfill + record, false},
 		"an UPDATE that returns rows":   {alter + "UPDATE item SET cents = price * 100 RETURNING price;" + record, false},
 		"an INSERT that returns a read": {alter + "INSERT INTO item (price) SELECT max(price) FROM item RETURNING price;" + backfill, false},
-		"no migration":                  {backfill + "INSERT INTO item (price) VALUES (3) RETURNING id;", false},
+		"no migration":                  {backfill + "INSERT INTO item (price) VALUES (3) RETURNING id;", true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

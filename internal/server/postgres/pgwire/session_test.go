@@ -150,7 +150,7 @@ func TestOwnSchema(t *testing.T) {
 	m.is(last(c, "SELECT * FROM sale"), "42P01")
 	m.is(last(excel, "SELECT count(*) FROM item"), "0") // public comes first
 	m.is(last(excel, "SET search_path = shop", "SELECT count(*) FROM item"), "2")
-	m.is(last(excel, "SELECT count(*) FROM item AS OF 'main~1', aergo_role.role WHERE EXISTS (SELECT 1 FROM dd.identities)"), "2")
+	m.is(last(excel, "SELECT count(*) FROM item AS OF 'main~1', aergo_role.role WHERE EXISTS (SELECT 1 FROM dd.identities)"), "4") // two items, and two roles
 	m.is(last(excel, "DROP TABLE public.item"), "42501")
 	described, err := c.Prepare(ctx, "", "SELECT price FROM item")
 	if err != nil || described.Fields[0].TypeModifier != 5<<16+2+4 {
