@@ -20,6 +20,7 @@ type ledger struct {
 	wire
 	dir    string
 	server *exec.Cmd
+	work   map[string][]string // the statements that were committed on each branch
 }
 
 func newLedger(command, dir string) (*ledger, error) {
@@ -36,7 +37,7 @@ func newLedger(command, dir string) (*ledger, error) {
 			return nil, fmt.Errorf("aergo %s: %w\n%s", line, err, out)
 		}
 	}
-	l := &ledger{dir: dir, server: aergo("serve --listen localhost:0 --sql localhost:0")}
+	l := &ledger{dir: dir, work: map[string][]string{}, server: aergo("serve --listen localhost:0 --sql localhost:0")}
 	out, err := l.server.StdoutPipe()
 	if err != nil {
 		return nil, err
@@ -79,6 +80,7 @@ func (l *ledger) Commit(branch string, sql ...string) (string, error) {
 	if _, err := l.run(branch, sql...); err != nil {
 		return "", err
 	}
+	l.work[branch] = append(l.work[branch], sql...)
 	return l.run(branch, "SELECT block FROM log() LIMIT 1")
 }
 
@@ -96,7 +98,16 @@ func (l *ledger) Log(revision string) ([]string, error) {
 	return strings.Split(out, "\n"), err
 }
 
-func (l *ledger) Merge(into, source string) error { return l.call(into, "merge", source) }
+// Merge lets the source win where both branches have set a cell. The SQL port cannot answer a conflict, so the agent then repeats its work
+// on the target.
+func (l *ledger) Merge(into, source string) error {
+	err := l.call(into, "merge", source)
+	if err == nil || !strings.Contains(err.Error(), "on one branch, and") {
+		return err
+	}
+	_, err = l.Commit(into, l.work[source]...)
+	return err
+}
 
 func (l *ledger) Revert(branch, commit string) error { return l.call(branch, "revert", commit) }
 
@@ -106,6 +117,7 @@ func (l *ledger) Reset(branch, commit string) error { return l.call(branch, "res
 
 func (l *ledger) Delete(branch string) error {
 	l.hangUp(branch)
+	delete(l.work, branch)
 	return l.call(trunk, "delete", branch)
 }
 
