@@ -95,7 +95,7 @@ func TestAlterStatementsMerge(t *testing.T) {
 		stops        bool
 		want, byCell string // byCell is empty if that merge is refused
 	}{
-		"cents and a DECIMAL":      {steps(retype), steps(cents, title), false, "1|Kim|12.5\n", ""},
+		"cents and a DECIMAL":      {steps(retype), steps(cents, title), false, "1|Kim|12.50\n", ""},
 		"a type and a new column":  {steps(year, "UPDATE book SET year = 1815"), steps(retype, "UPDATE book SET price = price + 1"), false, "1|Emma|1.12|1815\n", ""},
 		"a rename and an index":    {steps(rename), steps("CREATE INDEX by_price ON book (price)", cents, title), false, "1|Kim|1250\n", "1|Kim|1250\n"},
 		"a reused name":            {steps(rename, "ALTER TABLE book ADD COLUMN price INTEGER"), steps(cents), false, "1|Emma|1250|<nil>\n", "1|Emma|1250|<nil>\n"},

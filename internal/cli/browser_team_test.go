@@ -72,6 +72,7 @@ func TestTeamTablesInBrowsers(t *testing.T) {
 	ben.setsPrice(shop, "420")
 	cat.imports(shop, "item", "sku,price,origin\nurn,900,Oslo\n", "1 row") // a new column
 
+	m.runs("eve/shop", "sql", "CREATE TABLE own.note (id INTEGER PRIMARY KEY)", "--yes")
 	m.runs("ann/shop", "branch", "protect", "main", "--require-review")
 	m.runs("eve/shop", "pull")
 	m.reads("420", "eve/shop", "query", "SELECT price FROM stock.item")
@@ -85,8 +86,6 @@ func TestTeamTablesInBrowsers(t *testing.T) {
 	m.reads("urn,900,Oslo,kg", "dan/shop", "query", "SELECT * FROM stock.item", "--format", "csv")
 
 	// The admins take over the account of somebody who leaves. At a threshold of 2, a new device cannot add itself to its keys.
-	m.runs("eve/shop", "sql", "CREATE TABLE own.note (id INTEGER PRIMARY KEY)", "--yes")
-	m.runs("eve/shop", "push")
 	m.runs("ann/shop", "remove", "eve", "--yes")
 	m.runs("ann/shop", "dd", "threshold", "2")
 	m.reads("Invite the person as a writer", "ann/shop", "invite", "fay", "--role", "admin")
