@@ -304,7 +304,8 @@ func TestTheOwnerCanGiveUpTheStorage(t *testing.T) {
 	must(b.Exec(t.Context(), b.key, "before", forge))
 	_, err = b.Merge(t.Context(), b.key, "before", repo.MergeOptions{Consistent: true})
 	b.refused(err, "AG0713")
-	b.merged("before", 0, 1)
+	_, err = b.Merge(t.Context(), b.key, "before", repo.MergeOptions{})
+	b.refused(err, "AG0752")
 	b.stored("a", "")
 }
 
