@@ -38,7 +38,7 @@ func TestAKioskCallsWithoutReading(t *testing.T) {
 	f.says(f.byHTTP(f.kiosk, "GET", "/firm.git/info/refs?service=git-upload-pack"), "ERR there is no such ledger")
 
 	f.says(answer{text: f.do("token", "edit", "kiosk", "--expires", "never")}, "read only the results")
-	f.says(f.bySQL(f.kiosk, "SELECT 1 + 1; CALL buy('a', 't' || 'ea', '')"), `"2"`, `"400"`)
+	f.says(f.bySQL(f.kiosk, "SELECT 1 + 1; CALL buy('by sql', 't' || 'ea', '')"), `"2"`, `"400"`)
 	f.says(f.bySQL(f.kiosk, "SELECT table_schema FROM information_schema.tables"), "firm", "!aergofs")
 	f.says(f.bySQL(f.kiosk, "SELECT price FROM firm.item"), refusal)
 	f.says(f.bySQL(f.kiosk, "SELECT * FROM log()"), "ERROR")
