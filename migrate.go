@@ -176,8 +176,7 @@ func (f *contractFile) prepare(r *repo.Repository, branch string) (differs bool,
 	if err := f.findStale(l, branch); err != nil {
 		return false, err
 	}
-	whole := f.source
-	f.source = f.withoutStale(whole)
+	f.source = f.withoutStale(f.source)
 	active := f.withoutStale(deployed.Source)
 	if active == f.source {
 		return false, nil
@@ -185,12 +184,12 @@ func (f *contractFile) prepare(r *repo.Repository, branch string) (differs bool,
 	if err := f.checkUndoesNothing(l, branch, deployed, compiled); err != nil {
 		return false, err
 	}
-	return f.compareWithVersions(r, branch, active, whole)
+	return f.compareWithVersions(r, branch, active)
 }
 
 // compareWithVersions is prepare for a file that differs from the deployed source. What the ledger has added for imports and editors is no change,
-// and neither is the move to dialect 2 of an upgrade. whole is the file with its stale migrations, which help to tell from which version it was made.
-func (f *contractFile) compareWithVersions(r *repo.Repository, branch, deployed, whole string) (differs bool, err error) {
+// and neither is the move to dialect 2 of an upgrade.
+func (f *contractFile) compareWithVersions(r *repo.Repository, branch, deployed string) (differs bool, err error) {
 	written := f.replaces // the last version that a person has changed
 	var older int64       // an earlier version that the file has
 	for n := f.replaces - 1; n > 0 && older == 0; n-- {
@@ -213,7 +212,7 @@ func (f *contractFile) compareWithVersions(r *repo.Repository, branch, deployed,
 	}
 
 	if older == 0 {
-		origin, err := r.Outdated(branch, f.name, whole)
+		origin, err := r.Outdated(branch, f.name, f.source)
 		if err != nil {
 			return false, err
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltext"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -91,17 +92,19 @@ func (r *Repository) Outdated(branch, contract, source string) (j Joined, err er
 	j = Joined{Contract: contract, Version: current, Ours: ours.Source}
 	var base string
 	nearest := 0
+	newer, file := withoutEditorRule(ours.Source), withoutEditorRule(source)
 	for n := current - 1; n > 0; n-- {
 		v, err := t.Version(contract, n)
 		if err != nil {
 			return j, err
 		}
-		kept, undone := linemerge.CompareChanges(v.Source, ours.Source, source)
+		older := withoutEditorRule(v.Source)
+		kept, undone := linemerge.CompareChanges(older, newer, file)
 		if kept {
 			break
 		}
-		undone = undone && !lacksOnlyMigrations(v.Source, ours.Source, source, current)
-		if far := linemerge.Distance(v.Source, source); undone && (j.From == 0 || far < nearest) {
+		undone = undone && !lacksOnlyMigrations(older, newer, file, current)
+		if far := linemerge.Distance(older, file); undone && (j.From == 0 || far < nearest) {
 			j.From, base, nearest = n, v.Source, far
 		}
 	}
@@ -109,6 +112,13 @@ func (r *Repository) Outdated(branch, contract, source string) (j Joined, err er
 		j.Source, j.Open = linemerge.Merge(base, ours.Source, source, contract+"@"+strconv.Itoa(current), "the file")
 	}
 	return j, nil
+}
+
+// withoutEditorRule removes the lines that the ledger appends to a source of the team. Later declarations follow them in the ledger, but
+// precede them in a file, so a comparison of lines would not find those declarations.
+func withoutEditorRule(source string) string {
+	appended := strings.TrimPrefix(importactions.Share(""), "\n")
+	return strings.Replace(source, appended, "", 1)
 }
 
 // lacksOnlyMigrations tells whether a file undoes nothing but the text of MIGRATION blocks. One that has run may be deleted, and a merge may
@@ -124,9 +134,7 @@ func lacksOnlyMigrations(older, newer, file string, version int) bool {
 		past = append(past, int64(n))
 	}
 	bare := func(source string) string {
-		lines := slices.Collect(strings.Lines(sqltext.WithoutMigrationsFrom(source, past...) + "\n"))
-		isBlank := func(line string) bool { return strings.TrimSpace(line) == "" } // a removed block leaves such lines
-		return strings.Join(slices.DeleteFunc(lines, isBlank), "")
+		return strings.TrimSpace(sqltext.WithoutMigrationsFrom(source, past...)) + "\n"
 	}
 	older, newer = bare(older), bare(newer)
 	_, undone := linemerge.CompareChanges(older, newer, bare(file))

@@ -79,6 +79,7 @@ func TestAReplicaIsReadyWhileItCanForwardCalls(t *testing.T) {
 	replica.measures("aergo_ready 0")
 	s.ok("replica", "follow", "origin", "--key", s.till.keyFile)
 	replica.measures("aergo_ready 1", `aergo_replication_links{state="connected"} 1`, `aergo_replication_lag_blocks{branch="main"} 0`)
+	s.ok("shop", "revoke", "editor", "--from", "till", "--contract", "aergofs")
 	s.ok("shop", "revoke", "writer", "--from", "till", "--branch", "main")
 	replica.measures("aergo_ready 0", `aergo_failing_tasks{kind="replication"} 1`)
 	replica.logs("following origin fails")
