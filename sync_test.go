@@ -136,7 +136,7 @@ func TestEditorsWriteTablesAndPlainDatabases(t *testing.T) {
 
 	check(o.Revoke(ctx, keys.PublicLine(editor, ""), aergo.Editor))
 	must(van.Sync(ctx))
-	wantError(t, errorOf(van.SQL().Exec("DELETE FROM newer.c")), aergo.ErrRefused)
+	wantError(t, errorOf(van.SQL().Exec("DELETE FROM newer.c")), aergo.ErrDenied) // a former editor is a reader
 	must(aergo.VerifyProof(must(van.Prove(ctx, "newer.c", 1)), o.ID()))
 
 	check(o.Grant(ctx, keys.PublicLine(editor, ""), aergo.Editor))
