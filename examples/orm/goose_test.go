@@ -14,7 +14,7 @@ func TestGooseUpAndDown(t *testing.T) {
 	up := func() error { _, err := migrations.Up(ctx); return err }
 	down := func() error { _, err := migrations.Down(ctx); return err }
 
-	l.signs(3, up) // goose's own table, and each migration
+	l.signs(4, up) // goose's own table, the grant that gives it to the team, and each migration
 	l.signs(0, up)
 	_, err = l.db.Exec("INSERT INTO note (body, stars) VALUES ('black tea', 4.5)")
 	l.ok(err)

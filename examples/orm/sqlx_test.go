@@ -21,7 +21,7 @@ func TestSqlxStructs(t *testing.T) {
 	l := newLedger(t)
 	db := sqlx.NewDb(l.db, sqldriver.Name)
 	items := []item{{Name: "soup"}, {"tea", sql.NullFloat64{Float64: 0.1, Valid: true}, true, []byte{0, 255}, time.Now().UTC()}}
-	l.signs(1, func() error {
+	l.signs(2, func() error { // the commit, and the grant that gives the new database to the team
 		tx := db.MustBegin()
 		tx.MustExec("CREATE TABLE item (name TEXT PRIMARY KEY, price REAL, sold BOOLEAN, photo BLOB, added TIMESTAMP)")
 		_, err := tx.NamedExec("INSERT INTO item (name, price, sold, photo, added) VALUES (:name, :price, :sold, :photo, :added)", items)
