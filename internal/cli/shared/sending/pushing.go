@@ -17,9 +17,20 @@ import (
 
 // SayPlans prints what the waiting work overwrites, and its conflicts. It returns the reasons why work stays here.
 func SayPlans(a *command.Context, plans []repo.PlannedWork, dry bool) error {
+	if err := printPlans(a, plans, dry); err != nil {
+		return err
+	}
 	var held []error
 	for _, p := range plans {
-		if held = append(held, p.Err); p.Err != nil {
+		held = append(held, p.Err)
+	}
+	return errors.Join(held...)
+}
+
+// printPlans is SayPlans for a caller that reports those reasons itself. It fails if the overwritten values cannot be read.
+func printPlans(a *command.Context, plans []repo.PlannedWork, dry bool) error {
+	for _, p := range plans {
+		if p.Err != nil {
 			a.Merges().ConflictLines(p.Conflicts)
 			a.Merges().SidesOfPush(p.Conflicts)
 			continue
@@ -39,7 +50,7 @@ func SayPlans(a *command.Context, plans []repo.PlannedWork, dry bool) error {
 			return err
 		}
 	}
-	return errors.Join(held...)
+	return nil
 }
 
 // SayWhatWaits ends the resolution of a push's conflicts. The choices may have given up all waiting changes of the branch.
