@@ -53,7 +53,7 @@ func dispatch(a *command.Context, c *ucli.Context) error {
 			sending.NextPushChange(a)
 		}
 		if err == nil {
-			return a.CheckAllArrived()
+			return a.CheckComplete()
 		}
 		if places.IsDeniedByHost(a, err) && hosts.GiveBackMembership(a) {
 			if slices.Contains([]string{"fetch", "pull", "push"}, a.Invocation.Name()) {

@@ -33,6 +33,7 @@ const (
 	UnsupportedTransactionControl = "AG0134"
 	RowCountUnknown               = "AG0135"
 	AmbiguousTime                 = "AG0136"
+	LossNotAccepted               = "AG0137"
 )
 
 // Not found.
@@ -267,6 +268,9 @@ const (
 	UnitTooLarge           = "AG0762"
 	NeededChangeMissing    = "AG0763"
 	MergeIncomplete        = "AG0764"
+	PartlyDone             = "AG0765"
+	WouldBeIncomplete      = "AG0766"
+	StillReadable          = "AG0767"
 )
 
 // Network.

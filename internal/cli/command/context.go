@@ -43,6 +43,7 @@ type Context struct {
 	Status  int                   // exit status of a successful command, such as 1 for diff --exit-code
 
 	excluded []ledger.CallSummary // see NoteMerge
+	undone   []string             // see LeftUndone
 
 	Flags    *ucli.Context
 	Repo     *repo.Repository

@@ -25,11 +25,11 @@ func (a *Context) NoteMerge(m repo.MergeResult) {
 	}
 }
 
-// listedExclusions is the number of transactions that the error of CheckAllArrived names.
+// listedExclusions is the number of transactions that the error of checkAllArrived names.
 const listedExclusions = 3
 
-// CheckAllArrived fails if a merge of the command has excluded work.
-func (a *Context) CheckAllArrived() error {
+// checkAllArrived fails if a merge of the command has excluded work.
+func (a *Context) checkAllArrived() error {
 	n := len(a.excluded)
 	if n == 0 {
 		return nil
