@@ -274,6 +274,11 @@ func (f *contractFile) checkWithoutState(r *repo.Repository, branch string) erro
 }
 
 func checkKeepsRows(plan sqlcontract.Plan) error {
+	if len(plan.Dropped) > 0 {
+		next := fmt.Sprintf("Keep the table, or copy its rows in the MIGRATION. To give them up, write there: "+
+			"LET :dropped = (SELECT count(*) FROM old.%s);", plan.Dropped[0])
+		return fault.New(fault.InvalidValue, next, "the table %s would be dropped with its rows, which the MIGRATION does not read", plan.Dropped[0])
+	}
 	if len(plan.Emptied) == 0 {
 		return nil
 	}

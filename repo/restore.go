@@ -34,6 +34,7 @@ type RestoreResult struct {
 	Changes   []ledger.RowDiff // the first 10,000
 	Created   []string         // the dropped tables that come back, as CONTRACT.TABLE
 	Notes     []string         // sentences about what stays as it is
+	Missing   []string         // the Notes about rows that do not come back, so that the restore is incomplete
 	Conflicts []Conflict       // the declarations that the rows would break; then nothing was changed
 	InParts   bool             // it takes several blocks, whose constraints a dry run does not check
 }
@@ -71,6 +72,7 @@ func (r *Repository) RestoreRows(ctx context.Context, key crypto.Signer, rev str
 	}
 	if res.Block = w.block; err == nil {
 		res.Effect, res.Counts, res.Changes, res.Created, res.Notes = w.plan.Digest(), w.plan.Counts, w.plan.Changes, w.plan.Created, w.plan.Notes
+		res.Missing = w.plan.Missing
 		res.Conflicts, res.InParts = w.violations, w.inParts()
 	}
 	return res, err

@@ -20,12 +20,15 @@ import (
 
 // ExportOptions say what to export. The zero value means all tables, at the head of the branch.
 type ExportOptions struct {
-	Database string   // only the tables of this contract or plain database (--contract)
-	Tables   []string // only these, each as TABLE or DATABASE.TABLE (--table)
-	At       string   // a revision: a branch, a tag or a block (--at); HEAD is the head of the DB's branch
+	Database  string   // only the tables of this contract or plain database (--contract)
+	Databases []string // the same for several, in addition to Database
+	Tables    []string // only these, each as TABLE or DATABASE.TABLE (--table)
+	At        string   // a revision: a branch, a tag or a block (--at); HEAD is the head of the DB's branch
 
 	// OriginalHeaders calls each column by the header that it had in an imported file (--original-headers). It is for CSV and xlsx only.
 	OriginalHeaders bool
+	// PartialSchema accepts a SQLite file without the constraints, views or triggers that SQLite cannot have (--partial-schema).
+	PartialSchema bool
 }
 
 // Exported says what an export has written. All of it is the state after one block.
@@ -48,7 +51,7 @@ type ExportedTable struct {
 //
 //   - .csv and .jsonl hold one table.
 //   - .xlsx has a sheet for each table.
-//   - .sqlite and .db also have the constraints, indexes, views and triggers, except those that the result's Notes name.
+//   - .sqlite and .db also have the constraints, indexes, views and triggers. If SQLite cannot have one, that needs PartialSchema.
 //   - .sql is a script for PostgreSQL.
 //   - A name without the ending of a file format is a folder with one CSV file for each table.
 //
@@ -150,15 +153,20 @@ func (o ExportOptions) job(ctx context.Context, db DB) (export.Job, Exported, er
 	if err != nil {
 		return export.Job{}, Exported{}, err
 	}
-	job := export.Job{Repo: r, At: id.String(), Contracts: contracts, Only: o.Tables, OriginalHeaders: o.OriginalHeaders}
+	job := export.Job{Repo: r, At: id.String(), Contracts: contracts, Only: o.Tables, OriginalHeaders: o.OriginalHeaders, PartialSchema: o.PartialSchema}
 	return job, Exported{Block: id, Number: block.Number, Notes: notes}, nil
 }
 
-// contractsAt returns the contract of o.Database, or else all contracts. Personal ones must be named, so that a stranger's deploy cannot
+// contractsAt returns the contracts that o names, or else all contracts. Personal ones must be named, so that a stranger's deploy cannot
 // change or break an export.
 func (o ExportOptions) contractsAt(l *ledger.Ledger, block string) (contracts []*sqlcontract.Contract, notes []string, err error) {
-	names := []string{o.Database}
-	if o.Database == "" {
+	var names []string
+	for _, name := range slices.Concat([]string{o.Database}, o.Databases) {
+		if name != "" && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	if len(names) == 0 {
 		deployed, err := l.Contracts(block)
 		if err != nil {
 			return nil, nil, err

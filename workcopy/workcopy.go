@@ -72,7 +72,8 @@ func Track(ctx context.Context, db DB, path string, o TrackOptions) (Result, err
 	if err != nil {
 		return Result{}, err
 	}
-	return run(ctx, db, &program{message: o.Message}, func(op *operation) error {
+	var skipped []string
+	result, err := run(ctx, db, &program{message: o.Message}, func(op *operation) error {
 		name := o.Database
 		if name == "" {
 			name = op.set.NameFor(path)
@@ -87,8 +88,13 @@ func Track(ctx context.Context, db DB, path string, o TrackOptions) (Result, err
 			return err
 		}
 		op.result.Notes = op.set.Named(name).Notes()
+		skipped = op.set.SkippedVersions
 		return nil
 	})
+	if err == nil && len(skipped) > 0 {
+		err = fault.New(fault.PartlyDone, "", "%s is tracked, but its history is incomplete:\n  %s", result.Database, strings.Join(skipped, "\n  "))
+	}
+	return result, err
 }
 
 // Untrack forgets the working copy of a database. The file and the database stay.
@@ -104,10 +110,10 @@ type CommitOptions struct {
 	TakeFile   bool   // in a conflict, take the values of the file (--theirs)
 	TakeBranch bool   // in a conflict, take the values of the branch (--ours)
 	KeepBoth   bool   // join two new rows that have one UNIQUE value; if they have only one number, renumber that of the file (--both)
-	AllowEmpty bool   // commit a file that has become empty, which deletes the whole database on the branch
+	AllowEmpty bool   // commit a file that has become empty, which deletes the whole database on the branch (--delete-all)
 
 	// If columns look like references to a row, but have no foreign key, KeepBoth needs one of these two answers.
-	FollowReferences bool // they follow the row to its new key (--yes)
+	FollowReferences bool // they follow the row to its new key (--follow-references)
 	NotReferences    bool // they keep their values (--not-references)
 }
 

@@ -42,9 +42,6 @@ func dispatch(a *command.Context, c *ucli.Context) error {
 		if done, err := forwardToDaemon(a, c.String("repo")); done || err != nil {
 			return err
 		}
-		for _, flag := range a.Invocation.Overridden {
-			a.Note("Warning: %s takes one value, so only the last %[1]s is used.", flag)
-		}
 		err := a.Tracked(name, func() error { return copies.RunWithCopies(a, declared, c) })
 		hosts.CopyOrganisation(a)
 		if err == nil {
@@ -55,6 +52,7 @@ func dispatch(a *command.Context, c *ucli.Context) error {
 		if err == nil {
 			return a.CheckComplete()
 		}
+		a.WarnOfUndone()
 		if places.IsDeniedByHost(a, err) && hosts.GiveBackMembership(a) {
 			if slices.Contains([]string{"fetch", "pull", "push"}, a.Invocation.Name()) {
 				continue

@@ -117,6 +117,18 @@ func commandReference() string {
 
 Every error has a code. ` + "`aergo explain CODE`" + ` and [the list of codes](errors.md) say what it means and what to do.
 
+## Scripts
+
+A script gets the result that a person gets, or an error.
+
+- The exit status 0 means that the command has done all of its work. A command that would leave a part out refuses to begin (AG0766), and may name a flag
+  that asks for the smaller result. If that shows only later, the command does the other parts and then fails (AG0765).
+- Without a terminal, a command that would ask for a confirmation fails (AG0114). ` + "`--yes`" + ` confirms its plan. As in other databases, a script's
+  ` + "`UPDATE`" + ` or ` + "`DELETE`" + ` without ` + "`WHERE`" + ` needs no confirmation.
+- ` + "`--yes`" + ` accepts no loss that the command finds, such as a tracked file that has become empty. The error (AG0137) names the flag that accepts this loss.
+- A flag that is repeated with another value is an error, unless it takes several values.
+- ` + "`--quiet`" + ` leaves out hints and progress, but no warning.
+
 ## JSON
 
 With ` + "`--json`" + `, a command writes one JSON document to standard output. The exceptions are ` + "`log`" + ` (one line per block), ` + "`events`" + ` (one line per event)
@@ -124,6 +136,9 @@ and ` + "`sql`" + ` (one document per statement). A proof or key printed without
 
 An error is written to standard error as ` + "`{\"error\": {\"code\", \"what\", \"next\", \"exit\"}}`" + `.
 If a contract refuses a call, the command writes both the receipt, with its ` + "`status`" + `, to standard output and the error to standard error.
+
+The warnings and notes that a person would read are the field ` + "`messages`" + ` of the document, a list of texts. A document without any lacks the field.
+If the output is a list or a stream, they are one line ` + "`{\"messages\": […]}`" + ` on standard error, or a field beside ` + "`error`" + `.
 
 An INTEGER is a 64-bit number, a BLOB is a string ` + "`0x…`" + `, NULL is null, and times are RFC 3339 in UTC.
 New fields may be added, but existing fields are never renamed.

@@ -22,8 +22,6 @@ type Invocation struct {
 	Argv []string   // the command line for the flag parser
 	Help bool       // --help or -h was among the flags
 
-	Overridden []string // the command's flags that take one value, and have got different ones
-
 	Request *RequestFlags // the command after aergo request, or nil
 }
 
@@ -127,6 +125,11 @@ func ParseCommandLine(global []ucli.Flag, verbs []*Command, args []string) (Invo
 	}
 
 	own := v.Command().Flags
+	declared := slices.Concat(own, global)
+	if v.Request != nil {
+		declared = slices.Concat(v.Request.declared, declared)
+	}
+	values := flagValues{}
 	var before, after []string
 	for _, f := range flags {
 		token := func(first string) string {
@@ -135,13 +138,17 @@ func ParseCommandLine(global []ucli.Flag, verbs []*Command, args []string) (Invo
 			}
 			return "--" + first
 		}
+		value := f.value
+		if !f.hasValue {
+			value = "true"
+		}
+		if err := values.add(declared, f.name, value); err != nil {
+			return v, err
+		}
 		if v.Request != nil && v.Request.set(f.name, f.value) {
 			continue
 		}
 		if first := CanonicalFlag(own, f.name); first != "" {
-			if overrides(own, after, token(first)) {
-				v.Overridden = append(v.Overridden, dashed(first))
-			}
 			after = append(after, token(first))
 		} else if first := CanonicalFlag(global, f.name); first != "" {
 			before = append(before, token(first))
@@ -157,14 +164,25 @@ func ParseCommandLine(global []ucli.Flag, verbs []*Command, args []string) (Invo
 	return v, nil
 }
 
-// overrides tells whether a flag, written as --NAME=VALUE, replaces a text that an earlier one has set.
-func overrides(declared []ucli.Flag, earlier []string, flag string) bool {
-	name := flagName(flag)
-	takesText := slices.ContainsFunc(declared, func(f ucli.Flag) bool {
-		text, is := f.(*ucli.StringFlag)
-		return is && text.Name == name
-	})
-	return takesText && slices.ContainsFunc(earlier, func(other string) bool { return flagName(other) == name && other != flag })
+// flagValues has the value of each flag of a command line that takes only one, by its first name.
+type flagValues map[string]string
+
+// add fails if a flag that takes one value has got another one before. The flag parser would keep only the last.
+func (values flagValues) add(declared []ucli.Flag, name, value string) error {
+	i := slices.IndexFunc(declared, func(f ucli.Flag) bool { return slices.Contains(namesOf(f), name) })
+	if i < 0 {
+		return nil
+	}
+	if list, is := declared[i].(ucli.DocGenerationSliceFlag); is && list.IsSliceFlag() {
+		return nil
+	}
+
+	first := namesOf(declared[i])[0]
+	if earlier, isRepeated := values[first]; isRepeated && earlier != value {
+		return fault.New(fault.InvalidFlagValue, "Give it once.", "flag %s takes one value, but has got several", dashed(first))
+	}
+	values[first] = value
+	return nil
 }
 
 // descend removes the command, and the subcommand if there is one, from the arguments. After aergo

@@ -45,6 +45,8 @@ type Context struct {
 	excluded []ledger.CallSummary // see NoteMerge
 	undone   []string             // see LeftUndone
 
+	partialPresent error // see CheckPresentIsWhole
+
 	Flags    *ucli.Context
 	Repo     *repo.Repository
 	CloneDir string                   // the folder of the clone that the command makes
@@ -76,7 +78,7 @@ type Program func(a *Context, args []string) int
 func New(ctx context.Context, p Program, stdin io.Reader, stdout, stderr io.Writer, terminals [3]bool, env func(string) string) *Context {
 	a := &Context{Ctx: ctx, Program: p, Env: env, Stdin: stdin, Stdout: stdout, InTerminal: terminals[0]}
 	a.Printer = render.Printer{
-		Out: bufio.NewWriterSize(stdout, 32<<10), Err: stderr, OutTerminal: terminals[1], ErrTerminal: terminals[2],
+		Out: render.NewOutput(stdout), Err: stderr, OutTerminal: terminals[1], ErrTerminal: terminals[2],
 		NoColour: env("NO_COLOR") != "" || env("TERM") == "dumb", NameOf: a.accountName,
 	}
 	a.Keyring = a.KeyFiles()

@@ -9,11 +9,18 @@ import (
 	"syscall"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
+
+// errorDocument is an error with the notes that no record has taken.
+type errorDocument struct {
+	jsonview.ErrorDocument
+	render.Messages
+}
 
 // Fail prints an error and returns its exit status.
 func (a *Context) Fail(err error) int {
@@ -38,7 +45,7 @@ func (a *Context) Fail(err error) int {
 		if why.Err != nil {
 			j.Why = jsonview.RefusalOf(&why.Why)
 		}
-		a.WriteJSON(a.Err, jsonview.ErrorDocument{Error: j})
+		a.WriteJSON(a.Err, errorDocument{jsonview.ErrorDocument{Error: j}, a.Out.TakeMessages()})
 		return status
 	}
 	var b strings.Builder

@@ -13,6 +13,14 @@ func (a *Context) LeftUndone(format string, args ...any) {
 	a.undone = append(a.undone, fmt.Sprintf(format, args...))
 }
 
+// WarnOfUndone names the parts that are left undone, for a command that ends with another error.
+func (a *Context) WarnOfUndone() {
+	for _, part := range a.undone {
+		a.Warn("%s", part)
+	}
+	a.undone = nil
+}
+
 // CheckComplete fails if the command has left a part of its work undone, or if one of its merges has excluded work.
 func (a *Context) CheckComplete() error {
 	excluded := a.checkAllArrived()

@@ -21,27 +21,38 @@ import (
 	"github.com/aergo-git/aergo-git/internal/tool/tablefile"
 )
 
-// Confirm asks for a confirmation. Without a terminal it returns an error that names --yes.
+// CanAsk reports whether a person can answer a question, and has not turned questions off with --yes.
+func (a *Context) CanAsk() bool { return a.InTerminal && !a.JSON && !a.Flags.Bool("yes") }
+
+// Confirm asks for the confirmation of a plan. Without a terminal it returns an error that names --yes.
 func (a *Context) Confirm(question, command string) error {
 	if a.Flags.Bool("yes") {
 		return nil
 	}
-	if !a.InTerminal || a.JSON {
+	if !a.CanAsk() {
 		return fault.New(fault.ConfirmationNeeded, command, "this command needs a confirmation, but there is no terminal")
 	}
-	s, err := a.Prompt(question + " [y/N]")
-	if err == nil && !shell.IsYes(s) {
+	return a.ask(question)
+}
+
+// AcceptLoss is Confirm for a loss that the command has found, and that the user has not named. --yes does not accept it, because
+// scripts give that flag to each command. loss is a clause such as "3 calls of main will be undone", and next says how to add the flag.
+func (a *Context) AcceptLoss(loss, flag, next string) error {
+	if a.Flags.Bool(flag) {
+		return nil
+	}
+	if !a.CanAsk() {
+		return fault.New(fault.LossNotAccepted, next, "%s", loss)
+	}
+	return a.ask("Warning: " + loss + ". Continue?")
+}
+
+func (a *Context) ask(question string) error {
+	answer, err := a.Prompt(question + " [y/N]")
+	if err == nil && !shell.IsYes(answer) {
 		return shell.ErrDeclined
 	}
 	return err
-}
-
-// ConfirmOnTerminal asks for a confirmation only if there is a terminal.
-func (a *Context) ConfirmOnTerminal(question string) error {
-	if !a.InTerminal || a.JSON {
-		return nil
-	}
-	return a.Confirm(question, "")
 }
 
 // UntilClear reads a table. On a terminal it asks about what is ambiguous, and reads again with the answer in the format.
@@ -49,7 +60,7 @@ func (a *Context) UntilClear(format *tablefile.Format, read func() error) error 
 	for {
 		err := read()
 		q, ok := errors.AsType[*tablefile.Question](err)
-		if !ok || !a.InTerminal || a.JSON || a.Flags.Bool("yes") {
+		if !ok || !a.CanAsk() {
 			return err
 		}
 		answer, failed := a.Prompt(human.CleanLines(q.Prompt()))

@@ -1,10 +1,12 @@
 package command
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 )
 
@@ -14,7 +16,17 @@ func (a *Context) Emit(v any) error {
 		*a.Held = append(*a.Held, v)
 		return nil
 	}
-	a.WriteJSON(a.Out, v)
+	return a.writeDocument(v)
+}
+
+func (a *Context) writeDocument(v any) error {
+	var document bytes.Buffer
+	if err := jsonview.Write(&document, v); err != nil {
+		return fmt.Errorf("writing the result as JSON: %w", err)
+	}
+	if err := a.Out.WriteDocument(document.Bytes()); err != nil && !fault.ReaderGone(err) {
+		return fault.New(fault.OutputFailed, "", "standard output cannot be written: %w", err)
+	}
 	return nil
 }
 
@@ -32,7 +44,9 @@ func (a *Context) Extended(fn func() (more any, err error)) error {
 			}
 			v = extended
 		}
-		a.WriteJSON(a.Out, v)
+		if failed := a.writeDocument(v); failed != nil {
+			return errors.Join(err, failed)
+		}
 	}
 	return err
 }

@@ -100,7 +100,7 @@ func (a *Context) OpenWith(o repo.Options) (*repo.Repository, error) {
 func (a *Context) openReal(o repo.Options) (*repo.Repository, error) {
 	dir := a.RepoDir()
 	o.Untouched, o.Bucket, o.Now = a.Flags.Bool("read-only"), bucket.Open, LedgerClock
-	o.Slow = func(why string) { a.Note("%s", why) }
+	o.Slow = func(why string) { a.Aside("%s", why) }
 	o.Patience = a.Flags.Duration("patience") // only submit has the flag
 	if a.Forwarded != nil {
 		if a.Forwarded.Err != nil {
@@ -121,7 +121,7 @@ func (a *Context) openReal(o repo.Options) (*repo.Repository, error) {
 			}
 			if !told && time.Since(began) > control.SlowAfter {
 				told = true
-				a.Note("Waiting for %s, which has the ledger open.", cmp.Or(UserOf(dir), "another program"))
+				a.Aside("Waiting for %s, which has the ledger open.", cmp.Or(UserOf(dir), "another program"))
 			}
 		}
 	}, func() { _ = r.Close() })

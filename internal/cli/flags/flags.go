@@ -47,8 +47,8 @@ func Global() []ucli.Flag {
 		&ucli.BoolFlag{Name: "read-only", Usage: "do not write to the repository's folder"},
 		&ucli.BoolFlag{Name: "json", Usage: "print JSON"},
 		&ucli.StringFlag{Name: "format", Usage: "print rows as `F`: table, csv, md or json"},
-		&ucli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "answer all questions with yes"},
-		&ucli.BoolFlag{Name: "quiet", Aliases: []string{"q"}, Usage: "print only results and errors"},
+		&ucli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "confirm a plan without a question; this accepts no loss that the command finds"},
+		&ucli.BoolFlag{Name: "quiet", Aliases: []string{"q"}, Usage: "print only results, warnings and errors"},
 		&ucli.BoolFlag{Name: "version", Usage: "print the version"},
 	}
 }
@@ -77,4 +77,9 @@ func Texts(c *ucli.Context) map[string][]string {
 		}
 	}
 	return texts
+}
+
+// DropCalls returns the flag that accepts the loss of a branch's own calls.
+func DropCalls() ucli.Flag {
+	return &ucli.BoolFlag{Name: "drop-calls", Usage: "go on even if this undoes calls of the branch that it changes"}
 }

@@ -48,7 +48,7 @@ func (p View) WithRows(m repo.MergeResult) repo.MergeResult {
 		return m
 	}
 	rows, counts, err := p.readRows(before(m), m.Block)
-	if err != nil { // the merge is made, so the command must not fail
+	if err != nil { // the merge is made, so the command must go on
 		p.noteUnlisted(err)
 		return m
 	}
@@ -69,7 +69,11 @@ func (p View) readRows(from, to objectstore.Hash) (first []ledger.RowDiff, count
 }
 
 func (p View) noteUnlisted(cause error) {
-	p.Note("The changed rows cannot be listed: %s", human.CleanLines(cause.Error()))
+	tell := p.LeftUndone
+	if fault.Is(cause, branch.ShallowCode) { // the user has asked for a replica without them
+		tell = p.Note
+	}
+	tell("The changed rows cannot be listed: %s", human.CleanLines(cause.Error()))
 }
 
 // Arrived prints what a finished merge of edits has changed, without the values that Overwritten lists. m comes from WithRows.

@@ -34,7 +34,7 @@ func (p View) Between(m repo.MergeResult) View {
 	}
 	branches, err := p.Ledger.Branches()
 	if err != nil {
-		p.Note("The branches of the two sides cannot be named: %s", human.CleanLines(err.Error()))
+		p.LeftUndone("The branches of the two sides cannot be named: %s", human.CleanLines(err.Error()))
 		return p
 	}
 	target, source := p.branchAt(m.Target, branches), p.branchAt(m.Source, branches)

@@ -31,6 +31,8 @@ type View struct {
 	*render.Printer
 	Ctx    context.Context
 	Ledger *ledger.Ledger
+	// LeftUndone lets the command fail at its end, if a part of the output cannot be made.
+	LeftUndone func(format string, args ...any)
 
 	Approval string // the command that approves the merge, if that is not aergo approve
 

@@ -67,7 +67,7 @@ func (p View) Walk(terminal io.Reader, into string, list []repo.Conflict) ([]req
 				set, _, err = open[i].Choose(merge.Value, text)
 			}
 			if err != nil {
-				p.Note("%v", err)
+				p.Aside("%v", err)
 				continue
 			}
 			chosen[i] = &set

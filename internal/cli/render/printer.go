@@ -1,7 +1,6 @@
 package render
 
 import (
-	"bufio"
 	"cmp"
 	"fmt"
 	"io"
@@ -9,16 +8,17 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
 // A Printer writes the output of one command.
 type Printer struct {
-	Out *bufio.Writer // standard output
-	Err io.Writer     // standard error
+	Out *Output   // standard output
+	Err io.Writer // standard error
 
 	JSON   bool   // the command prints JSON, so text for people is left out
-	Quiet  bool   // suggestions and notes are left out
+	Quiet  bool   // suggestions and notes are left out of the text, but warnings are not
 	Format string // for rows: table, csv, md or json; empty means the default
 
 	OutTerminal, ErrTerminal bool
@@ -55,11 +55,44 @@ func (p *Printer) Next(format string, args ...any) {
 	}
 }
 
-// Note prints a message on standard error, so that standard output has only results.
+// Warn tells the user something that they must know about a complete and right result. The text goes to standard error, also with
+// --quiet. With --json it becomes a message of the JSON: see Output.
+func (p *Printer) Warn(format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	if p.JSON {
+		p.Out.messages = append(p.Out.messages, strings.TrimSpace(text))
+		return
+	}
+	fmt.Fprintln(p.Err, text)
+}
+
+// Note is Warn for a hint, which --quiet leaves out of the text.
 func (p *Printer) Note(format string, args ...any) {
+	if p.JSON || !p.Quiet {
+		p.Warn(format, args...)
+	}
+}
+
+// Aside prints a line on standard error that only helps a person who watches, such as progress. It is in no JSON.
+func (p *Printer) Aside(format string, args ...any) {
 	if !p.JSON && !p.Quiet {
 		fmt.Fprintf(p.Err, format+"\n", args...)
 	}
+}
+
+// FlushMessages writes the notes that no record has taken as one line of JSON on standard error. A command that runs until it is
+// interrupted calls it after each flush of its output.
+func (p *Printer) FlushMessages() error {
+	left := p.Out.TakeMessages()
+	if len(left.Messages) == 0 {
+		return nil
+	}
+	line, err := jsonview.Line(left)
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprintln(p.Err, line)
+	return err
 }
 
 func (p *Printer) colour() bool {

@@ -87,7 +87,7 @@ func (b *ProgressBar) Set(done, total int) {
 	if total > 0 {
 		of = fmt.Sprintf(" of %d", total)
 	}
-	b.p.Note("  %d%s %s", done, of, b.what)
+	b.p.Aside("  %d%s %s", done, of, b.what)
 }
 
 // SetDetail shows a text beside the bar on a terminal.

@@ -238,8 +238,8 @@ func (w *RowWriter) Close() error {
 			w.begin()
 		}
 		if w.p.OutTerminal {
-			_ = w.p.Out.Flush() // flush standard output before the note on standard error
-			w.p.Note("%s", human.Plural(w.n, "row"))
+			_ = w.p.Out.Flush() // flush standard output before the count on standard error
+			w.p.Aside("%s", human.Plural(w.n, "row"))
 		}
 	}
 	return nil
@@ -316,7 +316,7 @@ func (p *Printer) PrintQuery(rows *sqlcontract.Rows) (err error) {
 	return w.Close()
 }
 
-// WarnErased says so on standard error if a query has read an erased row, also with --quiet and --json. what is the sentence's subject.
+// WarnErased warns if a query has read an erased row. what is the sentence's subject.
 func (p *Printer) WarnErased(rows *sqlcontract.Rows, what string) {
 	if rows.SawErased() {
 		p.WarnOfErasedRow(what)
@@ -326,5 +326,5 @@ func (p *Printer) WarnErased(rows *sqlcontract.Rows, what string) {
 // WarnOfErasedRow prints the warning of WarnErased.
 func (p *Printer) WarnOfErasedRow(what string) {
 	_ = p.Out.Flush() // the command's last flush reports an error
-	fmt.Fprintf(p.Err, "! %s has read an erased row. Its texts are (erased), and its other values NULL.\n", what)
+	p.Warn("! %s has read an erased row. Its texts are (erased), and its other values NULL.", what)
 }

@@ -182,7 +182,7 @@ func (s *Shell) dotAt(args []string) error {
 	if s.At != "" {
 		where = "at " + s.At
 	}
-	s.Note("Reading %s: block %s (number %d, %s).", human.Clean(where), b.ID.Short(), b.Number, s.Date(b.Time))
+	s.Aside("Reading %s: block %s (number %d, %s).", human.Clean(where), b.ID.Short(), b.Number, s.Date(b.Time))
 	return nil
 }
 
@@ -214,7 +214,7 @@ func (s *Shell) dotBranch(args []string) error {
 
 func (s *Shell) dotFormat(args []string) error {
 	if len(args) == 0 {
-		s.Note("%s", s.Format)
+		s.Aside("%s", s.Format)
 		return nil
 	}
 	return s.SetFormat(args[0])

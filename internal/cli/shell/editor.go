@@ -153,7 +153,7 @@ func (e *editor) readLine(prompt string) (string, error) {
 				return "", io.EOF
 			}
 			// Without editing, the terminal has dropped the line itself and keeps reading.
-			e.s.Note("\n" +
+			e.s.Aside("\n" +
 				"^C: the line is cancelled. To leave the shell: .quit or Ctrl-D")
 			_, _ = io.WriteString(e.s.Err, prompt)
 		case got := <-answers:
@@ -161,7 +161,7 @@ func (e *editor) readLine(prompt string) (string, error) {
 			case errors.Is(got.err, liner.ErrPromptAborted):
 				return "", errDropped
 			case errors.Is(got.err, io.EOF) || errors.Is(got.err, syscall.EIO): // the terminal was closed
-				e.s.Note("")
+				e.s.Aside("")
 				return "", io.EOF
 			case got.err != nil:
 				return "", got.err

@@ -95,7 +95,7 @@ func (s *Shell) RunTerminal(ctx context.Context, t Terminal) error {
 	if err := s.release(); err != nil {
 		return err
 	}
-	s.Note("Ledger %s, branch %s. A statement ends with a semicolon; .help shows the commands, .quit ends.", human.Clean(s.ledger), s.Branch)
+	s.Aside("Ledger %s, branch %s. A statement ends with a semicolon; .help shows the commands, .quit ends.", human.Clean(s.ledger), s.Branch)
 	return s.run(ctx, &statements{read: s.editor.read})
 }
 

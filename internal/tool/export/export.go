@@ -66,6 +66,8 @@ type Job struct {
 	Format    Format
 	// OriginalHeaders calls the columns by the headers that they had in an imported file.
 	OriginalHeaders bool
+	// PartialSchema lets a SQLite file lack the parts of the schema that it cannot have.
+	PartialSchema bool
 
 	// Create makes the file of the export, or the file of this name in its folder. Make lets a function make the file at a path.
 	Create func(name string) (io.WriteCloser, error)

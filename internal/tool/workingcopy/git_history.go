@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/plaindb"
 	"github.com/aergo-git/aergo-git/internal/tool/githistory"
@@ -26,7 +27,7 @@ func (c tableFiles) commitWithHistory(submit Submit) error {
 	c.options.Keys = present.Keys
 
 	if history.IsShallow {
-		c.set.User.Warn("the Git repository is shallow, so the history begins with its first commit. To get all of it first: git fetch --unshallow")
+		return fault.New(fault.WouldBeIncomplete, "Get all of it first: git fetch --unshallow", "the Git repository is shallow, so it lacks the older versions")
 	}
 	for _, commit := range history.Commits {
 		if err := c.set.ctx.Err(); err != nil {
@@ -46,7 +47,8 @@ func (c tableFiles) commitWithHistory(submit Submit) error {
 func (c tableFiles) commitPast(history *githistory.History, commit githistory.Commit, submit Submit) error {
 	options := tabletext.Options{Format: c.options.Format, Keys: c.options.Keys}
 	options.Skip = func(why error) {
-		c.set.User.Warn(fmt.Sprintf("the version in Git commit %.7s of %s is skipped: %v", commit.ID, commit.Date.Format(time.DateOnly), why))
+		skipped := fmt.Sprintf("the version in Git commit %.7s of %s is skipped: %v", commit.ID, commit.Date.Format(time.DateOnly), why)
+		c.set.SkippedVersions = append(c.set.SkippedVersions, skipped)
 	}
 
 	change := tabletext.Change{Removed: commit.Removed, IsFolder: c.Kind == TableFolder}

@@ -120,6 +120,8 @@ func Paths(dir string) ([]string, error) {
 type Set struct {
 	Copies []*Copy
 	User   User
+	// SkippedVersions has a sentence for each version in Git that Track could not read.
+	SkippedVersions []string
 
 	ctx    context.Context
 	r      *repo.Repository

@@ -27,6 +27,7 @@ type Plan struct {
 	Created   []string         // the dropped tables that come back, as CONTRACT.TABLE
 	Altered   []string         // the plain databases whose schema a revert changes
 	Notes     []string         // what stays as it is
+	Missing   []string         // the Notes about rows that do not come back
 	SetsSums  bool             // a cell with MERGE RULE DELTA changes
 	TakesBack []objectstore.Hash
 	Unit      claims.Unit // that its transactions claim

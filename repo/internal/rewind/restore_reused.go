@@ -188,7 +188,7 @@ func (k *reusedKeys) noteMissing(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	k.note("Deleted rows of %s do not come back, because newer rows have their keys: %d. The first key is %s.", k, len(k.reused), keyText(first))
+	k.noteMissingRows("Deleted rows of %s do not come back, because newer rows have their keys: %d. The first key is %s.", k, len(k.reused), keyText(first))
 	k.note(keptRowRemark)
 	return nil
 }

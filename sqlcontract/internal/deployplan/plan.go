@@ -74,6 +74,8 @@ type Plan struct {
 	Skipped string
 	// Emptied has the tables that stay but lose their rows, because the MIGRATION does not fill them. A plan on a state omits empty ones.
 	Emptied []string
+	// Dropped has the tables that go with their rows, and that the MIGRATION does not read. A plan on a state omits empty ones.
+	Dropped []string
 
 	replaced   map[string]bool // tables of the previous version whose rows are not copied
 	alteration *Alteration

@@ -70,6 +70,9 @@ func Preview(state Catalog, next *ir.Contract) (Plan, error) {
 		if t := next.TableStoredAs(e.emptied); t != nil && n == 0 {
 			p.Emptied = slices.DeleteFunc(p.Emptied, func(table string) bool { return table == t.Name })
 		}
+		if n == 0 {
+			p.Dropped = slices.DeleteFunc(p.Dropped, func(table string) bool { return table == e.table })
+		}
 		switch {
 		case e.Class == PlanChecked && n == 0:
 			e.Class, e.Why = PlanSafe, ""

@@ -31,6 +31,10 @@ func (p *Plan) dropTable(t *ir.Table) {
 	p.replaced[t.Name] = true
 	if p.Migration != nil {
 		p.add(PlanMigrated, "-", "table "+t.Name, "its rows are deleted")
+		isRead := slices.ContainsFunc(ir.AccessOf(p.Migration).Reads, func(name string) bool { return aergosql.Fold(name) == aergosql.Fold(t.Name) })
+		if !isRead {
+			p.Dropped = append(p.Dropped, t.Name)
+		}
 	} else {
 		p.add(PlanChecked, "-", "table "+t.Name, "it must be empty")
 	}

@@ -78,7 +78,7 @@ func removeDevice(a *command.Context, c *ucli.Context, s hosts.HostSession) erro
 	for _, place := range slices.DeleteFunc(slices.Clone(places), hosting.IsOrg) {
 		work, err := s.OwnWork(a.Ctx, place)
 		if err != nil {
-			a.Note("Your unmerged work in %s cannot be listed: %s", human.Clean(place), human.Clean(err.Error()))
+			a.LeftUndone("Your unmerged work in %s cannot be listed: %s", human.Clean(place), human.Clean(err.Error()))
 		} else if work.String() != "" {
 			a.Say("  In %s, this work of yours was signed before, and is not merged yet: %s.", human.Clean(place), human.Clean(work.String()))
 		}

@@ -47,6 +47,7 @@ admin of all branches can add a key.`,
 			},
 			{
 				Name: "rotate", Usage: "replace all keys of an account by a new key", ArgsUsage: "NAME KEY|FILE…", Action: identityNewKeys(a, false),
+				Flags:       []ucli.Flag{&ucli.BoolFlag{Name: "drop-unmerged", Usage: "go on even if calls or approvals of the account that are not merged yet become invalid"}},
 				Requestable: true, Rights: sending.Fetches,
 				Description: `Replaces an account's keys, keeping its name and rights. The old keys stay valid only in existing
 blocks, and can never be reused. The account or an admin of all branches can do this.

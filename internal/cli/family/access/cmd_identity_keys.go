@@ -49,7 +49,8 @@ func identityNewKeys(a *command.Context, add bool) ucli.ActionFunc {
 			if waits, err := tellUnsettled(a, r, i); err != nil {
 				return err
 			} else if waits {
-				if err := a.Confirm("Change the keys?", "Merge these calls first, or add --yes."); err != nil {
+				loss := "the new keys make the unmerged work of " + human.Clean(i.Name) + " invalid"
+				if err := a.AcceptLoss(loss, "drop-unmerged", "Merge that work first, or add --drop-unmerged."); err != nil {
 					return err
 				}
 			}
@@ -86,11 +87,11 @@ func tellUnsettled(a *command.Context, r *repo.Repository, i dd.Identity) (waits
 	}
 	who := human.Clean(i.Name)
 	if n := len(branches); n > 0 {
-		a.Note("Calls of %s on %s are not merged into main yet. A later merge will exclude them, because these keys are no longer valid then (AG0506).", who, some(branches))
+		a.Warn("Calls of %s on %s are not merged into main yet. A later merge will exclude them, because these keys are no longer valid then (AG0506).", who, some(branches))
 	}
 	if n := len(approvals); n > 0 {
 		blocks := slicesx.Map(approvals, func(p request.KeptApproval) string { return p.Source.Short() + " into " + human.Clean(p.Branch) })
-		a.Note("The merges that %s approved are not made yet: %s. These approvals will no longer be valid.", who, some(blocks))
+		a.Warn("The merges that %s approved are not made yet: %s. These approvals will no longer be valid.", who, some(blocks))
 	}
 	return true, nil
 }

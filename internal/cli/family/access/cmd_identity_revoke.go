@@ -214,7 +214,7 @@ func sayRejectedHistories(a *command.Context, r *repo.Repository, ids []branch.I
 		if err != nil {
 			return err
 		}
-		a.Note("Branch %s takes no more blocks, because its block #%d is invalid now. %s", rec.Name, rejected.Block.Number, human.Clean(audit.RepairAdvice(l, known, head, rejected.Cause)))
+		a.Warn("Branch %s takes no more blocks, because its block #%d is invalid now. %s", rec.Name, rejected.Block.Number, human.Clean(audit.RepairAdvice(l, known, head, rejected.Cause)))
 	}
 	return nil
 }

@@ -143,7 +143,7 @@ func warnInviter(a *command.Context, s hosts.HostSession, d *hosting.Directory) 
 		return nil
 	}
 	if err != nil { // the invitation exists, and its link must reach the user
-		a.Note("Warning: the admins of %s could not be counted: %s", human.Clean(s.Owner), human.Clean(err.Error()))
+		a.LeftUndone("The admins of %s could not be counted: %s", human.Clean(s.Owner), human.Clean(err.Error()))
 		return nil
 	}
 	return hosts.WarnOfFewAdmins(a, org.State, org.Place)

@@ -60,18 +60,18 @@ func runRemove(a *command.Context, c *ucli.Context, s hosts.HostSession) error {
 	return cmp.Or(a.Document(done), err)
 }
 
-// confirmRemoval names the tokens that a removal revokes, and asks. Without a terminal, only a handover needs --yes.
+// confirmRemoval names the tokens that a removal revokes, and asks before it revokes any or hands anything over.
 func confirmRemoval(a *command.Context, who, owner string, will hosting.Consequences) error {
-	if len(will.Tokens) > 0 && !a.JSON {
-		a.Note("This revokes the tokens whose secrets %s has seen: %s.", who, human.Clean(strings.Join(will.Tokens, ", ")))
-		a.Note("  Their programs stop until another admin makes tokens with new names: aergo token new NAME")
+	if len(will.Tokens) > 0 {
+		a.Warn("This revokes the tokens whose secrets %s has seen: %s.", who, human.Clean(strings.Join(will.Tokens, ", ")))
+		a.Warn("  Their programs stop until another admin makes tokens with new names: aergo token new NAME")
 	}
 	switch {
 	case will.HandsOver:
 		question := fmt.Sprintf("Remove %s from %s, and give all that %[1]s owns to the other admins for good?", who, owner)
 		return a.Confirm(question, "aergo remove "+human.ShellWord(who)+" --yes")
 	case len(will.Tokens) > 0:
-		return a.ConfirmOnTerminal(fmt.Sprintf("Remove %s from %s?", who, owner))
+		return a.Confirm(fmt.Sprintf("Remove %s from %s?", who, owner), "aergo remove "+human.ShellWord(who)+" --yes")
 	}
 	return nil
 }
@@ -136,7 +136,7 @@ func removalChanges(
 
 	handover, err := state.HandToTeam(account)
 	if fault.Of(err) != nil {
-		a.Note("The admins cannot take over the contracts of %s: %s", a.Who(account), human.Clean(err.Error()))
+		a.LeftUndone("The admins cannot take over the contracts of %s: %s", a.Who(account), human.Clean(err.Error()))
 		return changes, false, nil
 	}
 	if err != nil {
@@ -166,7 +166,7 @@ func endContractRoles(a *command.Context, r *repo.Repository, grants []hosting.C
 
 		_, err = sending.Sending(a, r).Call(a.Ctx, key, roles.ContractCall("revoke", g.Branch, g.Contract, g.Role, g.Account))
 		if fault.Of(err) != nil {
-			a.Note("The role %s of the contract %s cannot be revoked: %s", g.Role, g.Contract, human.Clean(err.Error()))
+			a.LeftUndone("The role %s of the contract %s cannot be revoked: %s", g.Role, g.Contract, human.Clean(err.Error()))
 		} else if err != nil {
 			return err
 		}

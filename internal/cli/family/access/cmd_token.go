@@ -326,7 +326,7 @@ func issueToken(a *command.Context, r *repo.Repository, store token.Store, t tok
 	}
 	if done, err := serving.PublishTokens(a, r, store); done || err != nil {
 		if err == nil && renew {
-			a.Note("Once this request has run, the token has the secret %s, which is shown only now.", secret)
+			a.Warn("Once this request has run, the token has the secret %s, which is shown only now.", secret)
 		}
 		return err
 	}

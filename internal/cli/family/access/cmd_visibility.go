@@ -48,7 +48,7 @@ func runVisibility(a *command.Context, c *ucli.Context, r *repo.Repository) erro
 			return err
 		}
 		if want == "public" && slices.ContainsFunc(grants, isCaller) {
-			a.Note("In a public ledger, tokens with --no-read and accounts with the role caller can query all that no READ RULE hides.")
+			a.Warn("In a public ledger, tokens with --no-read and accounts with the role caller can query all that no READ RULE hides.")
 		}
 		if done, err := rights.Change(a, r, dd.SetVisibility{Public: want == "public"}); done || err != nil {
 			return err

@@ -36,11 +36,11 @@ func secureRevocation(a *command.Context, r *repo.Repository, i dd.Identity, w c
 
 func confirmUnprepared(a *command.Context, i dd.Identity, kept []change.Kept, reason string) error {
 	for _, name := range change.StoppableBranches(kept) {
-		a.Note("%[1]s has been a producer or validator of %[2]s, and this command cannot stop the key first: %[3]s. If a block with its signature becomes "+
+		a.Warn("%[1]s has been a producer or validator of %[2]s, and this command cannot stop the key first: %[3]s. If a block with its signature becomes "+
 			"final while the revocation travels, %[2]s stops for good. To rule that out, replace the key with aergo identity rotate, and wait for a new block of %[2]s.",
 			human.Clean(i.Name), human.Clean(name), reason)
 	}
-	return a.ConfirmOnTerminal("Revoke all the same?")
+	return a.Confirm("Revoke all the same?", "Repeat the command with --yes.")
 }
 
 // prepareRevocation takes the steps that must precede a revocation on a branch with validators, and returns its new plan.

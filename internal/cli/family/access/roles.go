@@ -180,7 +180,7 @@ func changeContractRole(a *command.Context, c *ucli.Context, verb, who string, d
 	has := map[string]string{"grant": "has", "revoke": "no longer has"}[verb]
 	a.Done("%s the role %s of %s  %s%s", a.WhoDoes(account, has), role, contract, signing.RanIn(res), signing.OnBranch(a, res.Branch))
 	a.Unpushed, a.Requested = !res.Block.IsZero() && !places.Hosted(a), res.Block.IsZero()
-	if a.Requested && !a.JSON {
+	if a.Requested {
 		sending.NextPush(a)
 	}
 	return nil
@@ -274,7 +274,7 @@ func changeRoleOn(a *command.Context, r *repo.Repository, verb, role, pattern st
 // noteHigherRole tells a user who may have meant a demotion that a grant takes nothing away.
 func noteHigherRole(a *command.Context, state dd.State, g dd.Grant) error {
 	higher, err := roles.HigherRole(state, g)
-	if higher != "" && !a.JSON {
+	if higher != "" {
 		a.Note("  The role %s stays. To take it away: aergo grant %s --to %s --only", higher, g.Role, human.ShellWord(a.Flags.String("to")))
 	}
 	return err

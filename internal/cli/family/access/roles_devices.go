@@ -37,7 +37,7 @@ func readmit(a *command.Context, r *repo.Repository, account objectstore.Account
 		return err
 	})
 	if fault.Is(err, fault.Unreachable) || fault.Is(err, fault.SignaturesMissing) { // the grant itself may wait for a push, and needs only one admin
-		a.Note("Warning: this ledger may not know the present devices of %s. To compare them: aergo access %[1]s", name)
+		a.LeftUndone("This ledger may not know the present devices of %s. To compare them: aergo access %[1]s", name)
 		return nil
 	}
 	if err != nil || !isChanged {

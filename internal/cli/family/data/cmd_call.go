@@ -176,7 +176,7 @@ func createBranchForCall(a *command.Context, r *repo.Repository, key crypto.Sign
 // sayBranchRemains says that the branch of -c exists although the command has failed with err.
 func sayBranchRemains(a *command.Context, c *ucli.Context, err error) {
 	if err != nil && c.Bool("create") {
-		a.Note("Branch %s was created, and remains. To call on it again, leave out -c. To delete it with its calls: aergo branch -D %[1]s", c.String("branch"))
+		a.Warn("Branch %s was created, and remains. To call on it again, leave out -c. To delete it with its calls: aergo branch -D %[1]s", c.String("branch"))
 	}
 }
 

@@ -94,7 +94,7 @@ func dbCreate(a *command.Context, c *ucli.Context) error {
 	if j.SQL, err = newPassword(a, at, key); err == nil {
 		psql = j.SQL + "  (read-only; the password is shown only now)"
 	} else if !fault.Is(err, fault.PasswordNotAccepted) {
-		a.Note("The ledger has no password for psql yet: %s. To try again: aergo db password", err)
+		a.LeftUndone("The ledger has no password for psql yet: %s. To try again: aergo db password", err)
 	}
 	a.Done("Ledger %s was created on the host, with a replica in the folder %[1]s.", name)
 	a.Say("  aergo clone %s\n  API   %s\n  psql  %s", j.Clone, j.API, psql)

@@ -78,7 +78,7 @@ func newPassword(a *command.Context, at sync.Address, key crypto.Signer) (string
 		return "", fault.New(fault.PasswordNotAccepted, next, "%s did not accept a password for psql", at.URL)
 	}
 	if err := rememberPassword(a, at, login); err != nil {
-		a.Note("Warning: aergo rejoin will not be able to check this password: %s", err)
+		a.LeftUndone("The password is set, but aergo rejoin will not be able to check it: %s", err)
 	}
 	return fmt.Sprintf("postgres://%s:%s@%s%s", daemon.PasswordUser, secret, net.JoinHostPort(u.Hostname(), fmt.Sprint(port)), u.Path), nil
 }

@@ -29,6 +29,7 @@ func DeployCommand(a *command.Context) *cmdline.Command {
 			&ucli.StringFlag{Name: "origin", Usage: "record that the source came from `URL`, such as the address of a commit"},
 			&ucli.StringSliceFlag{Name: "use", Usage: "let a Solidity contract call a contract of the ledger through an interface: `CONTRACT=INTERFACE`"},
 			&ucli.BoolFlag{Name: "dry-run", Usage: "try the deploy on the stored rows, and change nothing"},
+			&ucli.BoolFlag{Name: "drop-rows", Usage: "deploy even if a table loses all its rows, because the MIGRATION does not copy them"},
 			signing.ServerFlag(),
 		},
 		Action:   a.Action(runDeploy),

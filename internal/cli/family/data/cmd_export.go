@@ -1,10 +1,12 @@
 package data
 
 import (
+	"fmt"
 	"io"
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
@@ -26,9 +28,10 @@ func ExportCommand(a *command.Context) *cmdline.Command {
 		Name: "export", Usage: "write tables as CSV, xlsx, JSON Lines, SQLite or SQL", ArgsUsage: "FILE|DIR", Category: "work",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "at", Usage: "export the state at revision `REV`"},
-			&ucli.StringFlag{Name: "contract", Usage: "export only the tables of contract `N`"},
+			&ucli.StringSliceFlag{Name: "contract", Usage: "export only the tables of contract `N`; may be repeated"},
 			&ucli.StringSliceFlag{Name: "table", Usage: "export only table `T`; may be repeated"},
 			&ucli.BoolFlag{Name: "original-headers", Usage: "in CSV and xlsx, call the columns by the headers of the imported file"},
+			&ucli.BoolFlag{Name: "partial-schema", Usage: "write a SQLite file even if it cannot have some constraints, views or triggers"},
 		},
 		Action: a.Action(runExport), ShowsWaiting: true,
 		Rights: func(c *ucli.Context) forward.Rights {
@@ -57,25 +60,33 @@ func runExport(a *command.Context, c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	o := tables.ExportOptions{Database: c.String("contract"), Tables: c.StringSlice("table"), At: c.String("at"), OriginalHeaders: c.Bool("original-headers")}
-	if o.Database != "" {
-		if _, err := a.Contract(r, o.At, o.Database); err != nil { // its error suggests a similar name
+	o := tables.ExportOptions{
+		Databases:       c.StringSlice("contract"),
+		Tables:          c.StringSlice("table"),
+		At:              c.String("at"),
+		OriginalHeaders: c.Bool("original-headers"),
+		PartialSchema:   c.Bool("partial-schema"),
+	}
+	for _, database := range o.Databases {
+		if _, err := a.Contract(r, o.At, database); err != nil { // its error suggests a similar name
 			return err
 		}
+	}
+	if err := a.CheckPresentIsWhole(); err != nil {
+		return err
+	}
+	choosesNothing := len(o.Tables)+len(o.Databases) == 0
+	if format == export.Folder && choosesNothing && command.TableNamed(r, o.At, name) != "" {
+		next := fmt.Sprintf("To export that table: aergo export %s --table %s\nTo export all tables to a folder: aergo export %s",
+			human.ShellWord(name+".csv"), human.ShellWord(name), human.ShellWord("./"+name))
+		return fault.New(fault.InvalidArgument, next, "%s is a table, but the argument names the output", name)
 	}
 
 	done, err := tables.Export(a.Ctx, exportDB{copies.OnCurrentBranch(a, r), disk}, name, o)
 	if err != nil {
 		return err
 	}
-	if err := sayExported(a, name, format, done); err != nil {
-		return err
-	}
-	looksLikeTable := format == export.Folder && len(o.Tables) == 0 && len(done.Tables) > 1 && command.TableNamed(r, o.At, name) != ""
-	if looksLikeTable {
-		a.Say("  The argument names the output, not a table. To export one table: aergo export %s --table %s", human.ShellWord(name+".csv"), human.ShellWord(name))
-	}
-	return nil
+	return sayExported(a, name, format, done)
 }
 
 func sayExported(a *command.Context, name string, format export.Format, done tables.Exported) error {

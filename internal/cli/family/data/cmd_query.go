@@ -63,5 +63,8 @@ func runQuery(a *command.Context, c *ucli.Context) (err error) {
 	if err != nil {
 		return suggest.WithDialectAdvice(sql, err)
 	}
-	return a.PrintQuery(rows)
+	if err := a.PrintQuery(rows); err != nil {
+		return err
+	}
+	return a.CheckPresentIsWhole()
 }

@@ -169,22 +169,22 @@ func (s sqlRun) runStatement(ctx context.Context, r *repo.Repository, st sqlsess
 	case res.Unprinted && res.Rows != nil:
 		return s.PrintQuery(res.Rows)
 	case res.Unprinted && !res.Submitted && !s.Session.InTransaction():
-		s.Note("Nothing has changed.")
+		s.Aside("Nothing has changed.")
 	case res.Submitted && !res.Unprinted && st.Kind == sqlsession.Write && !submitted.Transaction.IsZero():
-		s.noteMatched(res, submitted.Changes)
+		return s.noteMatched(res, submitted.Changes)
 	case res.Submitted: // submit has printed the result
 	case res.Rows != nil:
-		return s.PrintQuery(res.Rows)
+		return s.printRead(res.Rows)
 	case st.Kind == sqlsession.Write:
 		n, err := res.RowsAffected()
-		s.Note("%s written, not yet committed", human.Plural(n, "row"))
+		s.Aside("%s written, not yet committed", human.Plural(n, "row"))
 		return err
 	case st.Kind == sqlsession.Schema && s.Session.InTransaction():
-		s.Note("Changed, not yet committed.")
+		s.Aside("Changed, not yet committed.")
 	case res.Withheld:
 		s.Note("Called, not yet committed. An action returns no rows in a transaction.")
 	case st.Kind == sqlsession.Call && s.Session.InTransaction():
-		s.Note("Called, not yet committed.")
+		s.Aside("Called, not yet committed.")
 	}
 	return nil
 }
@@ -229,6 +229,14 @@ func (s sqlRun) findAction(r *repo.Repository, st sqlsession.Statement) error {
 	return err
 }
 
+// printRead prints the rows of a statement that has only read.
+func (s sqlRun) printRead(rows *sqlcontract.Rows) error {
+	if err := s.PrintQuery(rows); err != nil {
+		return err
+	}
+	return s.a.CheckPresentIsWhole()
+}
+
 // noteNoReplay warns if a statement on a contract was signed as its rows, on a branch that is likely to be merged.
 func (s sqlRun) noteNoReplay(r *repo.Repository, call repo.Call) error {
 	name := cmp.Or(s.Branch, r.Ledger().Current())
@@ -249,13 +257,16 @@ func (s sqlRun) noteNoReplay(r *repo.Repository, call repo.Call) error {
 }
 
 // noteMatched says how many rows a committed statement has matched, if that is not the number of changed rows that was printed.
-func (s sqlRun) noteMatched(res sqlsession.Result, changes []ledger.RowDiff) {
+func (s sqlRun) noteMatched(res sqlsession.Result, changes []ledger.RowDiff) error {
 	changes = slices.DeleteFunc(slices.Clone(changes), func(d ledger.RowDiff) bool { return sqlcontract.IsFeeTable(d.Table) })
-	if n, err := res.RowsAffected(); err != nil {
-		s.Note("%v", err)
-	} else if n != len(changes) {
+	n, err := res.RowsAffected()
+	if err != nil {
+		return fmt.Errorf("the statement was submitted, but its rows cannot be counted: %w", err)
+	}
+	if n != len(changes) {
 		s.Note("The statement matched %s.", human.Plural(n, "row"))
 	}
+	return nil
 }
 
 // alter applies CREATE, ALTER and DROP statements to the contract and deploys the result.
@@ -269,7 +280,7 @@ func (s sqlRun) alter(r *repo.Repository, statements []string) error {
 		return err
 	}
 	if d.Contract == "" {
-		s.Note("Nothing to do.")
+		s.Aside("Nothing to do.")
 		return nil
 	}
 	source, err := r.Ledger().SourceToDeploy(d)

@@ -17,7 +17,7 @@ import (
 
 // confirmWholeWrites asks on a terminal before a statement deletes or updates all rows of a table on a shared main.
 func (s sqlRun) confirmWholeWrites(ctx context.Context, t sqlsession.Target, st sqlsession.Statement) error {
-	if st.Kind != sqlsession.Write || !s.a.InTerminal || s.a.Flags.Bool("yes") || !s.writesSharedMain(t.Repository) {
+	if st.Kind != sqlsession.Write || !s.a.CanAsk() || !s.writesSharedMain(t.Repository) {
 		return nil
 	}
 
@@ -46,7 +46,7 @@ func (s sqlRun) confirmWholeWrites(ctx context.Context, t sqlsession.Target, st 
 	if s.IsInteractive() {
 		return s.Confirm(question + "Continue?")
 	}
-	return s.a.ConfirmOnTerminal(question + "Continue?")
+	return s.a.Confirm(question+"Continue?", "")
 }
 
 // writesSharedMain reports whether statements go to main, and others get them without a push: a host has the ledger, or a server runs here.

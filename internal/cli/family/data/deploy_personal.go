@@ -75,7 +75,7 @@ func deployOnServer(a *command.Context, c *ucli.Context, name, file string) erro
 		return err
 	}
 	server := human.ShellWord(c.String("server"))
-	if err := a.Confirm("Deploy?", "aergo deploy "+human.ShellWord(file)+" --name "+name+" --server "+server+" --yes"); err != nil {
+	if err := confirmDeploy(a, deploy.Plan, "aergo deploy "+human.ShellWord(file)+" --name "+name+" --server "+server+" --yes"); err != nil {
 		return err
 	}
 	receipt, err := client.Deploy(a.Ctx, deploy, a.Message)
@@ -90,7 +90,7 @@ func deployOnServer(a *command.Context, c *ucli.Context, name, file string) erro
 		return err
 	}
 	if receipt.Waiting {
-		a.Note("%s is not deployed yet. It waits on the server for the producer of main.", name)
+		a.LeftUndone("%s is not deployed yet. It waits on the server for the producer of main.", name)
 		return nil
 	}
 	fee := signing.FeeText(sqlcontract.Receipt{

@@ -36,7 +36,7 @@ func addressResolver(a *command.Context, r *repo.Repository, rev, module, self s
 // warnOfModule1 warns if a source names the EVM module of engine 1.
 func warnOfModule1(a *command.Context, name, source string) {
 	if evm.Names(source, evm.Module1) {
-		a.Note("Warning: %s has the EVM module %.7s, which takes a contract that --use does not name for an empty account: a low-level call to it succeeds and does nothing.", name, evm.Module1)
-		a.Note("  The module %s refuses such a call. To upgrade, see docs/how-to/run-solidity.md.", evm.Module2)
+		a.Warn("Warning: %s has the EVM module %.7s, which takes a contract that --use does not name for an empty account: a low-level call to it succeeds and does nothing.", name, evm.Module1)
+		a.Warn("  The module %s refuses such a call. To upgrade, see docs/how-to/run-solidity.md.", evm.Module2)
 	}
 }

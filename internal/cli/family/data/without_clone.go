@@ -90,12 +90,11 @@ func callOnServer(a *command.Context, c *ucli.Context) error {
 }
 
 func printReceipt(a *command.Context, r apiclient.Receipt) error {
-	if err := cmp.Or(a.Document(r), r.Err()); err != nil || a.JSON {
-		return err
-	}
 	if r.Waiting {
-		a.Note("%s has not run yet. It waits on the server for the producer of the branch.", r.Call)
-		return nil
+		a.LeftUndone("%s has not run yet. It waits on the server for the producer of the branch.", r.Call)
+	}
+	if err := cmp.Or(a.Document(r), r.Err()); err != nil || a.JSON || r.Waiting {
+		return err
 	}
 	if r.Transaction == "" { // a READONLY action
 		return a.PrintRows(r.Columns, apiclient.Cells(r.Columns, r.Rows))
@@ -110,14 +109,14 @@ func printReceipt(a *command.Context, r apiclient.Receipt) error {
 	}
 	tell := a.Say
 	if format, _ := a.RowFormat(); format != "table" { // checkServerFlags has reported the error
-		tell = a.Note
+		tell = a.Aside
 	}
 	tell("%s %s", a.Paint("32", "✓"), human.Clean(text))
 	for _, e := range r.Events {
 		tell("  %s", human.Clean(render.EventText(apiclient.Event(e))))
 	}
 	if r.Warning != "" {
-		a.Note("Warning: %s", human.Clean(r.Warning))
+		a.Warn("Warning: %s", human.Clean(r.Warning))
 	}
 	if len(r.Columns) == 0 {
 		return nil

@@ -96,7 +96,7 @@ func runGet(a *command.Context, c *ucli.Context, r *repo.Repository) error {
 		}
 		if fault.Is(err, fault.Erased) || fault.Is(err, fault.FileAccess) && !fault.DiskFull(err) {
 			left++
-			a.Note("Left out: %s", human.Clean(fault.Of(err).What))
+			a.Warn("Left out: %s", human.Clean(fault.Of(err).What))
 		} else if err != nil {
 			return err
 		}

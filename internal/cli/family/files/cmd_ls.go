@@ -58,7 +58,7 @@ func runLs(a *command.Context, c *ucli.Context, r *repo.Repository) error {
 func noteTables(a *command.Context, r *repo.Repository, rev string) {
 	contracts, err := shell.DeployedContracts(r, rev)
 	if err != nil {
-		a.Note("The tables cannot be listed: %s", human.Clean(err.Error()))
+		a.LeftUndone("The tables cannot be listed: %s", human.Clean(err.Error()))
 		return
 	}
 	var names []string

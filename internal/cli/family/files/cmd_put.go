@@ -26,6 +26,7 @@ func PutCommand(a *command.Context) *cmdline.Command {
 		Name: "put", Usage: "store files in the ledger", ArgsUsage: "FILE… PATH", Category: "files",
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "recursive", Aliases: []string{"r"}, Usage: "store folders recursively"},
+			&ucli.BoolFlag{Name: "regular-only", Usage: "leave out symbolic links, devices and pipes, which cannot be stored"},
 			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "write to branch `B`, not the current one"},
 		},
 		Action:       a.Action(runPut),
@@ -85,6 +86,15 @@ func runPut(a *command.Context, c *ucli.Context) error {
 	return writeFiles(a, r, key, branch, "put", changed, len(stored)-len(changed), func(f aergofs.File) (*repo.Call, error) { return aergofs.Put(r, branch, f, was[f.Path]) })
 }
 
+// leaveOut fails unless the user has asked to store only regular files.
+func leaveOut(a *command.Context, file, kind string) error {
+	if !a.Flags.Bool("regular-only") {
+		return fault.New(fault.WouldBeIncomplete, "To store the other files, add --regular-only.", "nothing was stored, because %s is %s", file, kind)
+	}
+	a.Note("%s is left out, because it is %s.", file, kind)
+	return nil
+}
+
 // putSources finds the files that the command line names, and their size together.
 func putSources(a *command.Context, from []string, to string) (list []contents.Local, total int64, err error) {
 	folder := strings.HasSuffix(to, "/") || len(from) > 1
@@ -100,8 +110,7 @@ func putSources(a *command.Context, from []string, to string) (list []contents.L
 			list, total = append(list, contents.Local{From: file, Path: portable.Path(to)}), total+info.Size()
 			return nil
 		case !info.IsDir():
-			a.Note("%s is left out, because it is not a regular file.", file)
-			return nil
+			return leaveOut(a, file, "not a regular file")
 		case !a.Flags.Bool("recursive"):
 			return fault.New(fault.InvalidArgument, "aergo put -r "+human.ShellWord(from[0])+" "+human.ShellWord(to), "%s is a folder", file)
 		}
@@ -114,7 +123,9 @@ func putSources(a *command.Context, from []string, to string) (list []contents.L
 				continue
 			}
 			if e.Type() == fs.ModeSymlink || e.Type() == fs.ModeIrregular { // a link, or a junction of Windows, may lead out of the folder, in a circle or nowhere
-				a.Note("%s is left out, because it is a symbolic link.", filepath.Join(file, e.Name()))
+				if err := leaveOut(a, filepath.Join(file, e.Name()), "a symbolic link"); err != nil {
+					return err
+				}
 				continue
 			}
 			if err := walk(filepath.Join(file, e.Name()), to+"/"+e.Name(), false); err != nil {

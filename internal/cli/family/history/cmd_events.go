@@ -3,7 +3,6 @@ package history
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
 	"strconv"
 	"time"
 
@@ -80,7 +79,7 @@ func runEvents(a *command.Context, c *ucli.Context) error {
 		default:
 			from, shown = head, head
 		}
-		if err := errors.Join(a.Close(), l.flush()); err != nil { // in this order, so that a slow reader does not keep the ledger open
+		if err := errors.Join(a.Close(), l.flush(), a.FlushMessages()); err != nil { // in this order, so that a slow reader does not keep the ledger open
 			return err
 		}
 		if !notify.Sleep(a.Ctx, followEvery) {
@@ -121,6 +120,11 @@ func noteMissingEvents(a *command.Context, r *repo.Repository, head objectstore.
 		return err
 	}
 	defer func() { err = errors.Join(err, rows.Close()) }()
+
+	tell := a.LeftUndone
+	if a.Flags.Bool("follow") { // it has no end at which it could fail
+		tell = a.Warn
+	}
 	for rows.Next() {
 		id, err := objectstore.ParseHash(rows.Values()[0].(string))
 		if err != nil {
@@ -135,7 +139,7 @@ func noteMissingEvents(a *command.Context, r *repo.Repository, head objectstore.
 			return err
 		}
 		for _, reason := range missing {
-			fmt.Fprintf(a.Err, "Events may be missing: %s.\n", reason) // also with --json
+			tell("Events may be missing: %s.", reason)
 		}
 	}
 	return rows.Err()

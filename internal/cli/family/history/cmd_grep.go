@@ -23,7 +23,11 @@ import (
 func GrepCommand(a *command.Context) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "grep", Usage: "search the whole history for a value", ArgsUsage: "TEXT", Category: "history",
-		Flags: []ucli.Flag{flags.All()}, Action: a.InRepo(runGrep), ShowsWaiting: true,
+		Flags: []ucli.Flag{
+			flags.All(),
+			&ucli.BoolFlag{Name: "shallow", Usage: "search even if this replica has only the headers of some blocks"},
+		},
+		Action: a.InRepo(runGrep), ShowsWaiting: true,
 		Description: `Searches all blocks and waiting requests in this replica for TEXT, ignoring case. Use it to confirm
 that aergo erase has removed a value. The exit status is 1 if nothing is found.`,
 	}
@@ -54,8 +58,9 @@ func runGrep(a *command.Context, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	if headers > 0 {
-		a.Note("This replica has only the headers of %s, which were not searched%s.", human.Plural(headers, "block"), command.ArchivesText(r.Ledger()))
+	if headers > 0 && !c.Bool("shallow") {
+		return fault.New(fault.WouldBeIncomplete, "To get them: aergo fetch --unshallow. To search only the others, add --shallow.",
+			"%s cannot be searched, because this replica has only the headers%s", human.Plural(headers, "block"), command.ArchivesText(r.Ledger()))
 	}
 	if len(found) == 0 {
 		a.Status = 1

@@ -129,7 +129,7 @@ func marketDeliver(a *command.Context, c *ucli.Context, m remoteMarket) error {
 		if delivery.Skipped == "" {
 			a.Done("Delivered %s for sale %s.", id, human.Clean(delivery.Sale))
 		} else {
-			a.Note("Sale %s is not delivered: %s.", human.Clean(delivery.Sale), delivery.Skipped)
+			a.LeftUndone("Sale %s is not delivered: %s.", human.Clean(delivery.Sale), delivery.Skipped)
 		}
 	}
 	if err != nil {

@@ -127,7 +127,7 @@ func awaitDelivery(a *command.Context, c *ucli.Context, m remoteMarket, sale mar
 		if err := flushBeforeNextStep(a); err != nil {
 			return sale, err
 		}
-		a.Note("Waiting for the seller. If you interrupt, repeat the command later.")
+		a.Aside("Waiting for the seller. If you interrupt, repeat the command later.")
 	}
 	sale, err := m.Await(a.Ctx, sale, c.Duration("wait"))
 	if err != nil || !sale.Waits() {

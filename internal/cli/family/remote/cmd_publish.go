@@ -62,7 +62,7 @@ func runPublish(a *command.Context, c *ucli.Context, r *repo.Repository) error {
 	}
 	a.Done("Published as %s. The host makes its blocks, and people still sign every change.", at.Address().URL)
 	if wasHosted {
-		a.Note("Whoever was removed while the host lacked this ledger still has their role in it. Check its people: aergo team")
+		a.Warn("Whoever was removed while the host lacked this ledger still has their role in it. Check its people: aergo team")
 	}
 	state, err := r.Ledger().DD().Head()
 	if err != nil {
@@ -82,7 +82,7 @@ func takeBack(a *command.Context, r *repo.Repository) error {
 	}
 	unreached := sending.Refresh(a)
 	if unreached != nil {
-		a.Note("The newest blocks cannot be fetched, so those that only the host has would be left out: %s", human.CleanLines(unreached.Error()))
+		a.Warn("The newest blocks cannot be fetched, so those that only the host has would be left out: %s", human.CleanLines(unreached.Error()))
 		if err := a.Confirm("Go on with the blocks of this replica?", "aergo publish --revoke --yes"); err != nil {
 			return err
 		}

@@ -144,6 +144,6 @@ func pullBranch(a *command.Context, c *ucli.Context, source string, isUpstream b
 // noMerge tells a user who has given a message that nothing will carry it.
 func noMerge(a *command.Context) {
 	if a.Message != "" {
-		a.Note("This pull makes no merge, so the message is not recorded.")
+		a.LeftUndone("This pull makes no merge, so the message is not recorded.")
 	}
 }

@@ -139,7 +139,7 @@ func (v *rejoinView) Tell(kind rejoin.Kind, line string) {
 	case rejoin.Outcome:
 		v.a.Say("%s", line)
 	case rejoin.Warning:
-		v.a.Note("%s", line)
+		v.a.Warn("%s", line)
 	case rejoin.Recovery:
 		hosts.WarnOfHost(v.a, "%s", line)
 	}

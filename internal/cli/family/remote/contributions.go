@@ -46,7 +46,7 @@ func sayContributions(a *command.Context, did repo.Fetched) {
 
 	list, err := client.Contributions(a.Repo.Ledger())
 	if err != nil {
-		a.Note("The changes that wait for branches cannot be listed: %s", human.CleanLines(err.Error()))
+		a.LeftUndone("The changes that wait for branches cannot be listed: %s", human.CleanLines(err.Error()))
 		return
 	}
 	for _, c := range list {

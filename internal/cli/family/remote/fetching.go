@@ -188,7 +188,7 @@ func sayFetched(a *command.Context, did repo.Fetched) {
 	}
 	sending.NotExecuted(a, did.Report)
 	if did.Directory.Fork != nil {
-		a.Note("! The record of rights has two histories, so a grant or a revocation may be lost. Tell an admin: aergo explain %s", fault.DirectoryFork)
+		a.Warn("! The record of rights has two histories, so a grant or a revocation may be lost. Tell an admin: aergo explain %s", fault.DirectoryFork)
 	}
 	if f := fault.Shown(did.Stale); f != nil { // also with --quiet and --json, as in WarnOfStore
 		if what := human.WithoutPasswords(did.Stale.Error()); a.JSON {

@@ -1,7 +1,6 @@
 package remote
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -74,10 +73,7 @@ func mergeOrigin(a *command.Context, c *ucli.Context, from repo.From) error {
 	if len(did.Skipped) == 0 {
 		return mergeTracked(a, c, did)
 	}
-	a.Status = 1 // the pull is incomplete
-	if !a.JSON { // also with --quiet
-		fmt.Fprintf(a.Err, "These contracts are not the team's, so their changes in the origin are not pulled: %s.\n", strings.Join(did.Skipped, ", "))
-	}
+	a.LeftUndone("These contracts are not the team's, so their changes in the origin are not pulled: %s.", strings.Join(did.Skipped, ", "))
 	return a.Extended(func() (any, error) { return partlyPulled{did.Skipped}, mergeTracked(a, c, did) })
 }
 

@@ -124,7 +124,7 @@ func nodeJoin(a *command.Context, c *ucli.Context) error {
 	}
 	config.Announce = func(s daemon.Started) error {
 		if s.Node.State == horde.Out {
-			a.Note("Other nodes have evicted this node, because it missed their checks. It rejoins at %s.", a.Date(s.Node.Until))
+			a.Warn("Other nodes have evicted this node, because it missed their checks. It rejoins at %s.", a.Date(s.Node.Until))
 		}
 		return serving.Announce(a, config, s, "This machine is the node %s, with %s. To stop: Ctrl-C", human.Clean(s.Node.Name), horde.Size(store))
 	}

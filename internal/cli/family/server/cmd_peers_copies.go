@@ -138,7 +138,7 @@ func checkCopies(a *command.Context, r *repo.Repository, n *keepers.Network) err
 		a.Say("  %s  proved by %d  %s", file.Hash[:7], file.Proved, human.Clean(file.Path))
 	}
 	if failures := n.Failures(); failures != nil {
-		a.Note("%s", failures)
+		a.Warn("%s", failures)
 	}
 	return fault.New(fault.FileIncomplete, "After a change, the peers need some time. If one is lost for good, remove it: aergo peers remove NAME",
 		"too few copies are proved for %d of %s", len(report.TooFew), human.Plural(report.Files, "file"))

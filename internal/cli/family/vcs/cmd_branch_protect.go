@@ -58,6 +58,7 @@ review, so a team of two needs no --approvals.`,
 		branchPriceCommand(a),
 		{
 			Name: "takeover", Usage: "take over a branch as its standby producer", ArgsUsage: "[NAME]", Action: a.InRepo(takeOver),
+			Flags:       []ucli.Flag{rights.AbandonBlocksFlag()},
 			Requestable: true, Rights: sending.Fetches,
 			Description: `Makes you a branch's producer (its block signer) after the producer's machine is lost. The change is
 recorded in the directory, the ledger's record of rights. If the lost machine also signed the
@@ -71,7 +72,7 @@ machine is the standby, its server key becomes the signer.`,
 		},
 		{
 			Name: "producer", Usage: "appoint the producer of a registered branch", ArgsUsage: "[NAME] WHO", Action: a.InRepo(appointProducer),
-			Flags:       []ucli.Flag{&ucli.StringFlag{Name: "at", Usage: "continue after block `REV`"}},
+			Flags:       []ucli.Flag{&ucli.StringFlag{Name: "at", Usage: "continue after block `REV`"}, rights.AbandonBlocksFlag()},
 			Requestable: true, Rights: sending.Fetches,
 			Description: `Makes WHO the branch's producer (its block signer), starting after this replica's head or after REV.
 Blocks that only other replicas have are abandoned. To continue a branch whose newest blocks were
@@ -266,7 +267,9 @@ func beginEpoch(a *command.Context, r *repo.Repository, name string, who objects
 	if err != nil {
 		return err
 	}
-	rights.SayLost(a, lost, change)
+	if err := rights.AcceptLost(a, lost, change); err != nil {
+		return err
+	}
 	if done, err := rights.Change(a, r, change); done || err != nil {
 		return err
 	}

@@ -33,7 +33,9 @@ func CommitCommand(a *command.Context) *cmdline.Command {
 			&ucli.BoolFlag{Name: "ours", Usage: "in a conflict, take the values of the branch"},
 			&ucli.BoolFlag{Name: "theirs", Usage: "in a conflict, take the values of the file"},
 			&ucli.BoolFlag{Name: "both", Usage: "keep two new rows: join them if they have one UNIQUE value, and otherwise renumber that of the file"},
+			copies.FollowReferencesFlag(),
 			copies.NotReferencesFlag(),
+			&ucli.BoolFlag{Name: "delete-all", Usage: "commit a file that has lost all its rows or tables"},
 		},
 		TakesMessage: true,
 		Description: `Signs the rows and the schema that have changed in each working copy. It reads a consistent
@@ -115,7 +117,7 @@ const (
 
 // watchAndCommit commits until the command is interrupted. In between the ledger is closed, for at least as long as the last commit took.
 func watchAndCommit(a *command.Context, take workcopy.CommitOptions) error {
-	a.Note("Committing each change. To stop: Ctrl-C")
+	a.Aside("Committing each change. To stop: Ctrl-C")
 	for seen, told := "", ""; ; {
 		began := time.Now()
 		now, err := fileStamp(a)
@@ -125,7 +127,7 @@ func watchAndCommit(a *command.Context, take workcopy.CommitOptions) error {
 			} else if mayPass(err) {
 				told, err = noteRetry(a, fault.Of(err), told), nil
 			}
-			err = errors.Join(err, a.Close(), a.Out.Flush())
+			err = errors.Join(err, a.Close(), a.Out.Flush(), a.FlushMessages())
 		}
 		if err != nil && a.Ctx.Err() == nil {
 			return err
@@ -150,9 +152,9 @@ func noteRetry(a *command.Context, why *fault.Error, told string) string {
 	if why.What == told {
 		return told
 	}
-	a.Note("Trying again: %s", human.CleanLines(why.What))
+	a.Warn("Trying again: %s", human.CleanLines(why.What))
 	for line := range strings.Lines(why.Next) {
-		a.Note("  %s", human.Clean(strings.TrimSpace(line)))
+		a.Warn("  %s", human.Clean(strings.TrimSpace(line)))
 	}
 	return why.What
 }

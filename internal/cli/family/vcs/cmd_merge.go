@@ -34,6 +34,7 @@ func MergeCommand(a *command.Context) *cmdline.Command {
 			flags.Careful(),
 			flags.Adopt(),
 			flags.AllowChanged(),
+			flags.DropCalls(),
 		},
 		Action:   a.Action(runMerge),
 		Everyday: 12, TakesMessage: true, Requestable: true, Completes: cmdline.Branch,
@@ -60,7 +61,7 @@ If SRC contains this branch's head, the merge must give the rows of SRC. If a re
 other rows, the command merges in another way, or stops (AG0752).
 
 A call may have succeeded on this branch, but failed when a merge replayed it on the branch SRC.
-Merging SRC back by cell would undo that call here too, so the command asks for confirmation.`,
+Merging SRC back by cell would undo that call here too, so the command asks, or needs --drop-calls.`,
 	}
 }
 

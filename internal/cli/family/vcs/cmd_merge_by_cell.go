@@ -85,7 +85,7 @@ func saySettledMerge(a *command.Context, r *repo.Repository, into string) (done 
 	}
 	a.Done("The last merge is complete: block %s on %s.", made.ID.Short(), into)
 	if a.Message != "" {
-		a.Note("That block is signed already, so it does not get your message.")
+		a.LeftUndone("That block is signed already, so it does not get your message.")
 	}
 	return true, a.Document(jsonview.MergeOf(repo.MergeResult{Merged: *made.Merge}))
 }
@@ -103,6 +103,10 @@ func openState(a *command.Context, m repo.MergeResult, list func([]repo.Conflict
 	if len(m.Conflicts) > 0 {
 		a.Status = 1
 	}
+	if len(m.Conflicts) == 0 && client.ExcludesForSigner(m) {
+		a.Warn("Warning: the merge would exclude work whose signer may not write here, whatever you have chosen for it.\n" +
+			"To sign that work yourself, run aergo merge --abort, and merge again with --adopt.")
+	}
 	if a.JSON {
 		return a.Emit(jsonview.MergeOf(m))
 	}
@@ -110,10 +114,6 @@ func openState(a *command.Context, m repo.MergeResult, list func([]repo.Conflict
 	a.Merges().SideEffects(m)
 	if len(m.Conflicts) == 0 {
 		a.Say("All conflicts are resolved.")
-		if client.ExcludesForSigner(m) {
-			a.Say("Warning: the merge would exclude work whose signer may not write here, whatever you have chosen for it.")
-			a.Say("To sign that work yourself, run aergo merge --abort, and merge again with --adopt.")
-		}
 		a.Next("%s", mergeview.ContinueCommand(m))
 		return nil
 	}

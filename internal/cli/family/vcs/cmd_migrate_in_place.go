@@ -45,7 +45,7 @@ func migrateInPlace(a *command.Context) error {
 
 	rights.SayTeamPlan(a, team)
 	if len(team.Changes) > 0 {
-		if err := a.ConfirmOnTerminal("Upgrade the ledger?"); err != nil {
+		if err := a.Confirm("Upgrade the ledger?", "aergo migrate --yes"); err != nil {
 			return err
 		}
 		if err := changeDirectoryAtOnce(a, team.Changes); err != nil {

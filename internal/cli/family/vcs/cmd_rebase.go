@@ -25,12 +25,13 @@ func RebaseCommand(a *command.Context) *cmdline.Command {
 			&ucli.BoolFlag{Name: "dry-run", Usage: "show what would happen, and change nothing"},
 			flags.Careful(),
 			flags.AllowChanged(),
+			flags.DropCalls(),
 		},
 		Action:       a.Action(runRebase),
 		TakesMessage: true, Completes: cmdline.Branch, Copies: cmdline.MustFollow,
 		Description: `Moves a branch to the head of the branch UPSTREAM, and replays the calls that UPSTREAM lacks. If
-some of the branch's calls fail there, or failed when it was merged, a rebase drops them after
-confirmation. main and protected branches cannot be rebased.
+some of the branch's calls fail there, or failed when it was merged, a rebase asks whether to
+drop them, or needs --drop-calls. main and protected branches cannot be rebased.
 
 If the branch is pushed or registered, or has resolved conflicts or erased calls, the rebase makes
 one merge block on top of UPSTREAM, so you can push it as usual.`,
@@ -131,6 +132,7 @@ func confirmRebase(a *command.Context, tried repo.RebaseResult, upstream string)
 	if len(tried.Conflicts) > 0 || tried.Excluded == 0 {
 		return nil
 	}
-	question := fmt.Sprintf("%s of %s will be undone. Continue?", human.Plural(tried.Excluded, "call"), tried.Branch)
-	return a.Confirm(question, "aergo rebase "+human.ShellWord(upstream)+" --into "+human.ShellWord(tried.Branch)+" --yes")
+	loss := fmt.Sprintf("%s of %s will be undone", human.Plural(tried.Excluded, "call"), tried.Branch)
+	next := "To accept that: aergo rebase " + human.ShellWord(upstream) + " --into " + human.ShellWord(tried.Branch) + " --drop-calls"
+	return a.AcceptLoss(loss, "drop-calls", next)
 }

@@ -143,7 +143,7 @@ func redoWaiting(a *command.Context, r *repo.Repository, from string) error {
 	if err != nil {
 		return err
 	}
-	a.Note("If you have passed on a file of these requests, nobody may submit it now, or they could run twice.")
+	a.Warn("If you have passed on a file of these requests, nobody may submit it now, or they could run twice.")
 	a.Done("Moved %s from %s to %s.", human.Plural(len(work.Requests), "change"), from, to.Name)
 	a.Next("to hand them over without a server: aergo bundle create FILE")
 	return a.Document(map[string]any{"branch": to.Name, "moved": len(work.Requests)})

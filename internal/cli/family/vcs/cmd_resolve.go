@@ -26,7 +26,9 @@ func ResolveCommand(a *command.Context) *cmdline.Command {
 			&ucli.BoolFlag{Name: "ours", Usage: "take the values of this branch"},
 			&ucli.BoolFlag{Name: "theirs", Usage: "take the values of the source branch"},
 			&ucli.BoolFlag{Name: "both", Usage: "keep two new rows: join them if they have one UNIQUE value, and otherwise renumber that of the source"},
+			copies.FollowReferencesFlag(),
 			copies.NotReferencesFlag(),
+			&ucli.BoolFlag{Name: "drop-sums", Usage: "take one side of a column with MERGE RULE DELTA, and discard the change of the other side"},
 			&ucli.StringFlag{Name: "where", Usage: "with --ours or --theirs: only the conflicts that meet an SQL `CONDITION` on conflicts()"},
 			&ucli.StringSliceFlag{Name: "set", Usage: "set a cell to another value, `PATH=VALUE`"},
 			&ucli.StringSliceFlag{Name: "set-null", Usage: "set the cell `PATH` to NULL"},
@@ -52,7 +54,7 @@ If each side has a new row, --both loses neither. Two rows with one UNIQUE value
 the target's key, and each cell in which they differ is then a conflict. If they have only one number,
 the source's row gets a new one. In both cases, the rows that refer to it follow. If columns such as
 list_id look like references but have no foreign key, the command asks whether they follow too. Without
-a terminal it needs the answer as a flag: --yes lets them follow, and --not-references keeps their values.
+a terminal it needs the answer as a flag: --follow-references or --not-references.
 
 --leave-out and --accept decide about a whole SQL transaction or import. Without PATH, the target's
 side also leaves these out, and the source's side accepts a drop, a stale read or doubled rows.
@@ -172,7 +174,7 @@ func runResolve(a *command.Context, c *ucli.Context, r *repo.Repository) error {
 		if c.IsSet("where") {
 			command += " --where " + human.ShellWord(c.String("where"))
 		}
-		if err := confirmSums(a, open, choices, command+" --yes"); err != nil {
+		if err := confirmSums(a, open, choices, command+" --drop-sums"); err != nil {
 			return err
 		}
 	}
@@ -181,7 +183,7 @@ func runResolve(a *command.Context, c *ucli.Context, r *repo.Repository) error {
 	}
 	m, err := sending.Sending(a, r).Settle(listingContext(a), key, into, choices...)
 	if m.HasChanged && fault.Is(err, fault.ReplayDiffers) {
-		a.Note("Nothing was resolved, because the branch has got other values since the conflicts were shown. Choose again.")
+		a.Warn("Nothing was resolved, because the branch has got other values since the conflicts were shown. Choose again.")
 		return openState(a, m, a.Merges().Between(m).AllConflictLines)
 	}
 	if err != nil {

@@ -22,7 +22,8 @@ func confirmSums(a *command.Context, m repo.MergeResult, choices []request.Choic
 		a.Note("and %s more", human.Grouped(len(lost)-mostSums))
 	}
 	a.Note("  To keep both changes run the calls again: aergo merge --abort, then %s %s --automatic", mergeview.Command(m), m.Source.Short())
-	if err := a.Confirm("Discard the other side's change of "+human.Plural(len(lost), "sum")+"?", command); err != nil {
+	loss := "this discards the other side's change of " + human.Plural(len(lost), "sum")
+	if err := a.AcceptLoss(loss, "drop-sums", "To accept that: "+command); err != nil {
 		return err
 	}
 	for i := range choices {

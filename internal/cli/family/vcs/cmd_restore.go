@@ -80,6 +80,11 @@ func runRestore(a *command.Context, c *ucli.Context) error {
 			return err
 		}
 	}
+	if !dry && len(res.Conflicts) == 0 {
+		for _, rows := range res.Missing {
+			a.LeftUndone("%s", human.Clean(rows))
+		}
+	}
 	return sayRestored(a, res, o)
 }
 

@@ -38,7 +38,7 @@ The signed requests run in order, and each gets a result:
 - not admitted: it was neither run nor recorded
 
 If a request (a signed command) needs more signatures, aergo submit stores it as pending. The exit
-status is 7 unless all requests ran successfully. On a terminal, submit asks before each merge.`,
+status is 7 unless all requests ran successfully. It asks before each merge, or needs --yes.`,
 	}
 }
 
@@ -107,9 +107,9 @@ func explainOutdated(answers []repo.Answer) {
 	}
 }
 
-// confirmMerges shows each merge on a terminal, and returns the requests without the merges that the user declines.
+// confirmMerges shows each merge, and returns the requests without the merges that the user declines.
 func confirmMerges(a *command.Context, r *repo.Repository, list []request.Request) (confirmed []request.Request, err error) {
-	if !a.InTerminal || a.JSON || a.Flags.Bool("yes") {
+	if a.Flags.Bool("yes") {
 		return list, nil
 	}
 	all, err := looked(a, r, list)
@@ -117,7 +117,7 @@ func confirmMerges(a *command.Context, r *repo.Repository, list []request.Reques
 		if st.Request.Kind == request.Merge && st.Ready {
 			a.Say("%s asks to %s.", a.Who(st.Account), human.Clean(st.Text(a.Who)))
 			showApproved(a, r, st.Merging().Source.String(), st.Branch)
-			if err := a.Confirm("Merge it?", ""); fault.Is(err, fault.Declined) {
+			if err := a.Confirm("Merge it?", "To run the merges too, repeat the command with --yes."); fault.Is(err, fault.Declined) {
 				a.Say("  It was not merged. To refuse it for good: aergo request reject %s", st.ID.Short())
 				continue
 			} else if err != nil {

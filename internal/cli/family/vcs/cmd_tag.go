@@ -100,7 +100,7 @@ func noteOlderTag(a *command.Context, l *ledger.Ledger, t ledger.Tag, revision s
 	if err != nil || head == t.Block {
 		return err
 	}
-	a.Note("The branch already has newer blocks than the tag, as when this clone was behind. "+
+	a.Warn("The branch already has newer blocks than the tag, as when this clone was behind. "+
 		"To include them: aergo tag -d %[1]s, then: aergo tag %[1]s", human.ShellWord(t.Name))
 	return nil
 }

@@ -47,8 +47,8 @@ func keyColumns(names []string) []string {
 // ChooseKey asks at a terminal, unless the file is one of a folder and has a likely key.
 func (u *Session) ChooseKey(q tabletext.KeyQuestion) ([]string, error) {
 	proposal := &importer.KeyProposal{Likely: q.Likely()}
-	isDecided := u.A.Flags.Bool("yes") || q.IsInFolder && proposal.Likely != nil
-	if !u.A.InTerminal || u.A.JSON || isDecided {
+	isDecided := q.IsInFolder && proposal.Likely != nil
+	if !u.A.CanAsk() || isDecided {
 		return proposal.Likely, nil
 	}
 

@@ -42,7 +42,7 @@ func NoteUncommitted(a *command.Context) error {
 	list, err := WorkingCopyStatuses(a)
 	for _, s := range list {
 		if len(s.Rows)+len(s.Schema) > 0 {
-			a.Note("The request lacks the uncommitted changes of %s. To add them: aergo commit, then: aergo push", human.Clean(s.File))
+			a.Warn("The request lacks the uncommitted changes of %s. To add them: aergo commit, then: aergo push", human.Clean(s.File))
 		}
 	}
 	return err

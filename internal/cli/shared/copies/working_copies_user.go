@@ -28,11 +28,12 @@ func NewSession(a *command.Context, r *repo.Repository) *Session {
 	return &Session{CommandDB: OnCurrentBranch(a, r)}
 }
 
-func (u *Session) Warn(text string) { u.A.Note("Warning: %s", human.CleanLines(text)) }
+func (u *Session) Warn(text string) { u.A.Warn("Warning: %s", human.CleanLines(text)) }
 
 func (u *Session) ConfirmEmptied(path, database string) error {
-	question := fmt.Sprintf("%s has become empty. Commit that, and delete all of %s on this branch?", path, database)
-	return u.A.ConfirmOnTerminal(human.Clean(question))
+	loss := fmt.Sprintf("%s has become empty, so a commit deletes all of %s on this branch", path, database)
+	next := "To get the content back: aergo checkout " + database + " --force\nTo delete it: aergo commit --delete-all"
+	return u.A.AcceptLoss(human.Clean(loss), "delete-all", next)
 }
 
 func (u *Session) AcceptsSuspects(database string, suspects []plainrules.Suspect) (bool, error) {

@@ -81,6 +81,6 @@ func TellFormerHost(a *command.Context, former string, now places.HostPlace) {
 		return err
 	})
 	if err != nil {
-		a.Note("The former host cannot tell others the new address, so tell them yourself: %s", human.CleanLines(err.Error()))
+		a.Warn("The former host cannot tell others the new address, so tell them yourself: %s", human.CleanLines(err.Error()))
 	}
 }

@@ -19,11 +19,9 @@ func IsOrigin(a *command.Context, address string) bool {
 	return err == nil && tracking.SourceOf(origin) == tracking.SourceOf(address)
 }
 
-// WarnOfHost prints a line about a restored host, also with --quiet.
+// WarnOfHost warns with a text about a restored host, which may have words of that host.
 func WarnOfHost(a *command.Context, format string, args ...any) {
-	if !a.JSON {
-		fmt.Fprintln(a.Err, human.CleanLines(fmt.Sprintf(format, args...)))
-	}
+	a.Warn("%s", human.CleanLines(fmt.Sprintf(format, args...)))
 }
 
 // SayGivenBack prints what a fetch has returned to the host.
@@ -61,7 +59,7 @@ func RecoverHost(a *command.Context, did repo.Fetched) {
 		return
 	}
 	if err := ResendApprovals(a); err != nil {
-		WarnOfHost(a, "! Your approvals could not be compared with the host's: %v", err)
+		a.LeftUndone("Your approvals could not be compared with the host's: %v", err)
 	}
 	if did.GivenBack == nil {
 		a.Recovery.NoteRights(did)
@@ -71,7 +69,7 @@ func RecoverHost(a *command.Context, did repo.Fetched) {
 		return
 	}
 	if err := WithOwnHost(a, func(s HostSession) error { return compareAll(a, s) }); err != nil {
-		WarnOfHost(a, "! The host may lack more: %v\n  To find out: aergo rejoin", err)
+		a.LeftUndone("The host may lack more: %v\n  To find out: aergo rejoin", err)
 	}
 }
 
@@ -84,7 +82,7 @@ func CopyOrganisation(a *command.Context) {
 	a.Recovery.HasNewRights = false
 	err := WithOwnHost(a, func(s HostSession) error { return s.CopyOrg(a.Ctx, s.Owner) })
 	if err != nil && !fault.Is(err, fault.NotHosted) { // somebody who has joined no host is in no organisation
-		WarnOfHost(a, "! Your copy of the organisation could not be updated: %v", err)
+		a.LeftUndone("Your copy of the organisation could not be updated: %v", err)
 	}
 }
 
@@ -98,7 +96,7 @@ func finishRecovery(a *command.Context, s HostSession) {
 		WarnOfHost(a, "%s", line)
 	}
 	if err != nil {
-		WarnOfHost(a, "! The host may lack more: %v\n  To find out: aergo rejoin", err)
+		a.LeftUndone("The host may lack more: %v\n  To find out: aergo rejoin", err)
 	}
 }
 

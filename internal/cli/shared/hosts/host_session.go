@@ -76,7 +76,7 @@ func noteSkipped(a *command.Context, list []hosting.SkippedLedger) {
 	named := map[string]bool{}
 	for _, l := range list {
 		if !named[l.Place] {
-			a.Note("Skipped %s: %s", human.Clean(l.Place), human.Clean(l.Why.Error()))
+			a.LeftUndone("Skipped %s: %s", human.Clean(l.Place), human.Clean(l.Why.Error()))
 		}
 		named[l.Place] = true
 	}
@@ -94,7 +94,7 @@ func WithOwnHost(a *command.Context, fn func(HostSession) error) error {
 // WarnOfFewAdmins says if a ledger or organisation depends on one person.
 func WarnOfFewAdmins(a *command.Context, state dd.State, place string) error {
 	warning, err := hosting.FewAdminsWarning(state, place)
-	if warning != "" && !a.JSON {
+	if warning != "" {
 		a.Note("%s", human.Clean(warning))
 	}
 	return err

@@ -24,10 +24,10 @@ func warnOfMigrations(a *command.Context, did repo.Fetched) {
 		}
 		tables, err := migratedTables(a.Repo.Ledger(), b)
 		if err != nil {
-			a.Note("Warning: the new blocks of %s could not be checked for migrations: %v", human.Clean(b.Name), err)
+			a.LeftUndone("The new blocks of %s could not be checked for migrations: %v", human.Clean(b.Name), err)
 		}
 		if len(tables) > 0 {
-			a.Note("Warning: since your last pull, a migration has converted values of %s on %s. Check the units and references of what you write there.",
+			a.Warn("Warning: since your last pull, a migration has converted values of %s on %s. Check the units and references of what you write there.",
 				human.Clean(strings.Join(tables, ", ")), human.Clean(b.Name))
 		}
 	}

@@ -132,9 +132,9 @@ func joinTeamAccounts(a *command.Context, s HostSession, i hosting.Invitation) {
 	WarnOfTeamKeys(a, failed)
 }
 
-// WarnOfTeamKeys reports an error that must not fail a command whose own change is made.
+// WarnOfTeamKeys records an error after which the command must still make its own change.
 func WarnOfTeamKeys(a *command.Context, err error) {
 	if err != nil {
-		a.Note("Warning: the keys that sign for the team are not those of the admins yet: %s", human.CleanLines(err.Error()))
+		a.LeftUndone("The keys that sign for the team are not those of the admins yet: %s", human.CleanLines(err.Error()))
 	}
 }

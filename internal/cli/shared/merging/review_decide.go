@@ -7,7 +7,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/command"
-	"github.com/aergo-git/aergo-git/internal/cli/mergeview"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/sending"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/review"
@@ -41,24 +40,6 @@ func showCommandOf(q mergerequest.Request) string {
 	return fmt.Sprintf("aergo request show %d --json", q.Number)
 }
 
-// confirmMerge is confirm for a merge.
-func (e Reviewer) confirmMerge(q mergerequest.Request, v mergerequest.Review) error {
-	var listedLater []ledger.RowDiff
-	if !e.app.InTerminal { // nobody is asked, and the result lists them
-		listedLater = v.Preview.Overwritten
-	}
-	e.showChanges(q, v, listedLater)
-	return e.confirm(q, v, "Accept")
-}
-
-// confirm asks whether to go on with a request whose changes are shown.
-func (e Reviewer) confirm(q mergerequest.Request, v mergerequest.Review, verb string) error {
-	if objectors := q.Reviewers(mergerequest.ChangesRequested); len(objectors) > 0 {
-		e.Note("Changes are requested by %s.", e.Approvers(objectors))
-	}
-	return e.app.ConfirmOnTerminal(fmt.Sprintf("%s merge request %d (%s)?", verb, q.Number, mergeview.WouldBe(v.Preview)))
-}
-
 // Approve approves the rows that a merge request changes.
 func (e Reviewer) Approve(number int64) error {
 	p, seen, err := e.fetchToDecide(number)
@@ -71,12 +52,15 @@ func (e Reviewer) Approve(number int64) error {
 	}
 	q := approval.Request
 
-	confirm := func(v mergerequest.Review) error {
+	show := func(v mergerequest.Review) error {
 		e.ShortVerdicts(v.Preview)
 		e.showChanges(q, v, nil)
-		return e.confirm(q, v, "Approve")
+		if objectors := q.Reviewers(mergerequest.ChangesRequested); len(objectors) > 0 {
+			e.Warn("Changes are requested by %s.", e.Approvers(objectors))
+		}
+		return nil
 	}
-	report, err := approval.Run(e.Ctx, review.ApprovalOptions{Confirm: confirm})
+	report, err := approval.Run(e.Ctx, review.ApprovalOptions{Confirm: show})
 	if err != nil && !report.IsMerged {
 		return err
 	}
@@ -125,7 +109,10 @@ func (e Reviewer) Accept(number int64, o repo.MergeOptions) error {
 	report, err := merge.Run(e.Ctx, review.MergeOptions{
 		MergeOptions: o,
 		Message:      e.app.Message,
-		Confirm:      func(v mergerequest.Review) error { return e.confirmMerge(q, v) },
+		Confirm: func(v mergerequest.Review) error {
+			e.showChanges(q, v, v.Preview.Overwritten) // the result lists those
+			return nil
+		},
 	})
 	if !report.IsMerged {
 		return err

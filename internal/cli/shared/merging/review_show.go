@@ -82,7 +82,7 @@ func (e Reviewer) noteUnshared(q mergerequest.Request) error {
 	}
 	hasMore, err := book.HasUnsharedEdits(q)
 	if hasMore {
-		e.Note("Your branch %s has edits that are not pushed, so merge request %d lacks them. To add them: aergo push origin %s",
+		e.Warn("Your branch %s has edits that are not pushed, so merge request %d lacks them. To add them: aergo push origin %s",
 			human.Clean(q.From), q.Number, human.ShellWord(q.From))
 	}
 	return err

@@ -32,7 +32,7 @@ func UsesLinkedLedger(*ucli.Context) forward.Rights {
 // Hangs returns a function that says which daemon does not answer.
 func Hangs(a *command.Context, dir string) func() {
 	return func() {
-		a.Note("Waiting for %s, which has the ledger in %s open and does not answer. If it hangs, end its process.", cmp.Or(command.UserOf(dir), "aergo serve"), dir)
+		a.Aside("Waiting for %s, which has the ledger in %s open and does not answer. If it hangs, end its process.", cmp.Or(command.UserOf(dir), "aergo serve"), dir)
 	}
 }
 

@@ -111,7 +111,7 @@ func (readableCommits) Close() {}
 // SayRefusedInGit tells the author of requests that their refusals wait in a Git repository.
 func SayRefusedInGit(a *command.Context, from repo.Source) {
 	if remote, isGit := from.(*gitremote.Remote); isGit && len(remote.Refused) > 0 {
-		a.Note("! The producer has not accepted %s of yours. To see why, and to send again what can be merged: aergo push", human.Plural(len(remote.Refused), "change"))
+		a.Warn("! The producer has not accepted %s of yours. To see why, and to send again what can be merged: aergo push", human.Plural(len(remote.Refused), "change"))
 	}
 }
 

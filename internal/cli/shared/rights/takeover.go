@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 
+	ucli "github.com/urfave/cli/v2"
+
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/internal/cli/command"
@@ -28,7 +30,9 @@ func TakeOverBranch(a *command.Context, r *repo.Repository, b ledger.Branch, key
 	if a.Request != nil { // the directory's producer is there to run the request
 		list = list[len(list)-1:]
 	}
-	SayLost(a, lost, epoch)
+	if err := AcceptLost(a, lost, epoch); err != nil {
+		return err
+	}
 	for _, change := range list {
 		if done, err := changeBy(a, r, key, as, change); done || err != nil {
 			return err
@@ -64,11 +68,19 @@ func Standby(a *command.Context, r *repo.Repository, standbys []objectstore.Acco
 	return key, as, nil
 }
 
-// SayLost prints what a new epoch leaves behind, if anything.
-func SayLost(a *command.Context, lost string, epoch dd.BeginEpoch) {
-	if lost != "" {
-		a.Note("%s, is missing before block #%d %s and is abandoned. If another replica has these blocks, run aergo fetch and aergo push there: that repeats their calls.", lost, epoch.Number, epoch.Block.Short())
+// AbandonBlocksFlag returns the flag that answers the question of AcceptLost.
+func AbandonBlocksFlag() ucli.Flag {
+	return &ucli.BoolFlag{Name: "abandon-blocks", Usage: "go on even if this replica lacks a block that is known to be published"}
+}
+
+// AcceptLost fails if a new epoch leaves a published block behind, unless the user accepts that.
+func AcceptLost(a *command.Context, lost string, epoch dd.BeginEpoch) error {
+	if lost == "" {
+		return nil
 	}
+	loss := fmt.Sprintf("%s, is missing before block #%d %s and is abandoned", lost, epoch.Number, epoch.Block.Short())
+	next := "Fetch it from a replica that has it, or add --abandon-blocks. Such a replica can then repeat its calls with aergo fetch and aergo push."
+	return a.AcceptLoss(loss, "abandon-blocks", next)
 }
 
 // SayEpoch prints who makes the blocks of a branch now.

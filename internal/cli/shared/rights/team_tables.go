@@ -1,7 +1,6 @@
 package rights
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -21,8 +20,8 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// UpdateTeamAfter runs roles.FollowDirectory after a command of an admin that has succeeded. A failure is only a warning, because the command
-// has done what was asked, and the next one tries again.
+// UpdateTeamAfter runs roles.FollowDirectory after a command of an admin that has succeeded. After a failure, the next such command
+// tries again.
 func UpdateTeamAfter(a *command.Context, command *cmdline.Command) {
 	mergesOnHost := command.Name == "merge" && AsksHost(a) // its source may bring the tables of a writer
 	changesNothing := IsPreview(a.Flags) || a.Flags.Bool("read-only") || a.Request != nil && !mergesOnHost
@@ -31,7 +30,7 @@ func UpdateTeamAfter(a *command.Context, command *cmdline.Command) {
 	}
 	a.TeamUpdated = true
 	if err := updateTeam(a); err != nil {
-		fmt.Fprintf(a.Err, "Warning: the team's keys and tables were not updated: %s\n  To try again, run in a clone: aergo pull\n", human.Clean(err.Error()))
+		a.LeftUndone("The team's keys and tables were not updated: %s\n  To try again, run in a clone: aergo pull", human.Clean(err.Error()))
 	}
 }
 

@@ -28,7 +28,7 @@ func SayStranded(a *command.Context, kept []request.Status) {
 		if !IsStuck(a, st) || !IsContribution(a, st) {
 			continue
 		}
-		a.Note("  ✗ %s  will not run: %s.", human.Clean(st.Text(a.Who)), human.Clean(st.Problem.Error()))
+		a.Warn("  ✗ %s  will not run: %s.", human.Clean(st.Text(a.Who)), human.Clean(st.Problem.Error()))
 		a.Note("      To keep the work, switch to another branch and run: aergo request redo %s", st.ID.Short())
 		a.Note("      To delete it: aergo request drop %s", st.ID.Short())
 	}

@@ -54,7 +54,7 @@ func TryFetchFirst(a *command.Context) (fetched bool, err error) {
 }
 
 func noteNotFetched(a *command.Context, cause error) {
-	a.Note("The command uses the blocks of this replica, because the newest ones cannot be fetched: %s", human.CleanLines(cause.Error()))
+	a.Warn("The command uses the blocks of this replica, because the newest ones cannot be fetched: %s", human.CleanLines(cause.Error()))
 }
 
 // validatesBranch reports whether the daemon that runs the command is a validator of the branch that a revision names.

@@ -30,7 +30,7 @@ func mergeOutdatedCommits(a *command.Context, r *repo.Repository, branch string)
 	case isMerged:
 		a.Note("Your waiting changes are merged with the new rows of %s.", human.Clean(branch))
 	default:
-		a.Note("Warning: your waiting changes collide with the new rows of %s, so reads may omit them or show them on other rows. "+
+		a.Warn("Warning: your waiting changes collide with the new rows of %s, so reads may omit them or show them on other rows. "+
 			"Decide that before you write again: aergo push", human.Clean(branch))
 	}
 	return nil

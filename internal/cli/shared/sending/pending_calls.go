@@ -25,7 +25,7 @@ func NextPushChange(a *command.Context) {
 // NextPush says how a call that waits here reaches its producer.
 func NextPush(a *command.Context) {
 	if err := hosts.DeniedByHost(a); err != nil {
-		a.Note("This stays in your clone, because the host refuses you: %s", human.Clean(err.Error()))
+		a.LeftUndone("This stays in your clone, because the host refuses you: %s", human.Clean(err.Error()))
 		return
 	}
 	if a.Sends() && a.HasOpenConflicts() {

@@ -54,6 +54,9 @@ func AddHook(a *command.Context, r *repo.Repository, h hook.Hook, actions []stri
 	if err != nil {
 		return err
 	}
+	if h.URL != "" && hosts.Direct(a) {
+		a.Note("This webhook runs only in this clone. To let the host send it, an admin adds --host.")
+	}
 	if a.JSON {
 		return a.Emit(j)
 	}
@@ -75,9 +78,6 @@ func AddHook(a *command.Context, r *repo.Repository, h hook.Hook, actions []stri
 	}
 	if a.DaemonTarget() == nil {
 		a.Next("aergo serve, because hooks run only while a server is running")
-	}
-	if h.URL != "" && hosts.Direct(a) {
-		a.Note("This webhook runs only in this clone. To let the host send it, an admin adds --host.")
 	}
 	return nil
 }

@@ -51,7 +51,7 @@ func SubmitCall(a *command.Context, r *repo.Repository, key crypto.Signer, call 
 	}
 	tell := a.Say
 	if format != "table" {
-		tell = a.Note // standard output is for rows
+		tell = a.Aside // standard output is for rows
 	}
 	cost := FeeText(res.Receipt)
 	if isAction || cost != "" {
@@ -67,7 +67,7 @@ func SubmitCall(a *command.Context, r *repo.Repository, key crypto.Signer, call 
 		tell("  %s", render.EventText(e))
 	}
 	if warning := election.Warning(a.Ctx, r.Ahead(), a.Account(), call); warning != "" {
-		a.Note("Warning: %s", warning)
+		a.Warn("Warning: %s", warning)
 	}
 	if res.Block.IsZero() {
 		defer sending.NextFor(a, res.Transaction)

@@ -183,7 +183,7 @@ func SayStuck(a *command.Context, kept []request.Status) error {
 		if sending.IsContribution(a, st) {
 			continue
 		}
-		a.Note("  ✗ %s  not sent: %s. To delete it: aergo request drop %s", human.Clean(st.Text(a.Who)), human.Clean(st.Problem.Error()), st.ID.Short())
+		a.Warn("  ✗ %s  not sent: %s. To delete it: aergo request drop %s", human.Clean(st.Text(a.Who)), human.Clean(st.Problem.Error()), st.ID.Short())
 		if st.Request.HasTransactions() {
 			a.Note("      To sign it anew for the current branch: aergo request redo %s", st.ID.Short())
 		}
