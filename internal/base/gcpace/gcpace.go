@@ -37,7 +37,7 @@ func allowanceOf(available, operatorLimit int64) int64 {
 	case available == memlimit.None:
 		return leastAllowance
 	}
-	return max(available/4, leastAllowance)
+	return min(max(available/4, leastAllowance), available/5*4)
 }
 
 // Delay delays the collections of a small heap and enables Bulk and Scan, unless GOGC is set. Only an init function may call it.

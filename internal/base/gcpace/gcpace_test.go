@@ -29,6 +29,7 @@ func TestAllowance(t *testing.T) {
 	for name, c := range map[string]struct{ available, operator, want int64 }{
 		"a large machine":              {16 * gb, memlimit.None, 4 * gb},
 		"a small container":            {512 * mb, memlimit.None, leastAllowance},
+		"a tiny container":             {100 * mb, memlimit.None, 80 * mb},
 		"an unknown system":            {memlimit.None, memlimit.None, leastAllowance},
 		"a low GOMEMLIMIT":             {16 * gb, 100 * mb, 100 * mb},
 		"a high GOMEMLIMIT":            {16 * gb, 8 * gb, 8 * gb},

@@ -35,17 +35,26 @@ func Live() int64 {
 
 // unusedMemory returns Linux's estimate of the memory that programs can get without swapping. root is the root of the file system.
 func unusedMemory(root fs.FS) int64 {
-	text, err := fs.ReadFile(root, "proc/meminfo")
+	kibibytes := labelledNumber(root, "proc/meminfo", "MemAvailable:")
+	if kibibytes == None {
+		return None
+	}
+	return kibibytes << 10
+}
+
+// labelledNumber returns the number that follows a label at the start of a line of a file, or None.
+func labelledNumber(root fs.FS, name, label string) int64 {
+	text, err := fs.ReadFile(root, name)
 	if err != nil {
 		return None // another system
 	}
 	for line := range strings.Lines(string(text)) {
 		words := strings.Fields(line)
-		if len(words) != 3 || words[0] != "MemAvailable:" {
+		if len(words) < 2 || words[0] != label {
 			continue
 		}
-		if kibibytes, err := strconv.ParseInt(words[1], 10, 64); err == nil {
-			return kibibytes << 10
+		if n, err := strconv.ParseInt(words[1], 10, 64); err == nil {
+			return n
 		}
 	}
 	return None
@@ -66,6 +75,8 @@ func cgroupLimit(root fs.FS) int64 {
 			limit = min(limit, lowestLimit(root, "sys/fs/cgroup", group, "memory.max"), lowestLimit(root, "sys/fs/cgroup", group, "memory.high"))
 		case slices.Contains(strings.Split(controllers, ","), "memory"):
 			limit = min(limit, lowestLimit(root, "sys/fs/cgroup/memory", group, "memory.limit_in_bytes"))
+			// A container cannot see the folders of its ancestors. Only this line has their limit.
+			limit = min(limit, labelledNumber(root, "sys/fs/cgroup/memory/memory.stat", "hierarchical_memory_limit"))
 		}
 	}
 	return limit

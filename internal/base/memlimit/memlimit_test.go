@@ -16,6 +16,10 @@ func TestCgroupLimit(t *testing.T) {
 		"version 1, in a container": {map[string]string{
 			"proc/self/cgroup": "5:cpu:/\n4:blkio,memory:/docker/1f\n0::/\n", "sys/fs/cgroup/memory/memory.limit_in_bytes": "500\n",
 		}, 500},
+		"version 1, with the limit on a hidden parent": {map[string]string{
+			"proc/self/cgroup": "4:memory:/ecs/task/1f\n", "sys/fs/cgroup/memory/memory.limit_in_bytes": "9223372036854771712\n",
+			"sys/fs/cgroup/memory/memory.stat": "cache 7\nhierarchical_memory_limit 400\n",
+		}, 400},
 	} {
 		root := fstest.MapFS{}
 		for file, text := range c.files {
