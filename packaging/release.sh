@@ -163,7 +163,7 @@ deb() {
 internal/cli/completion/bash usr/share/bash-completion/completions/aergo
 internal/cli/completion/zsh usr/share/zsh/vendor-completions/_aergo
 internal/cli/completion/fish usr/share/fish/vendor_completions.d/aergo.fish
-packaging/debian/aergo.service lib/systemd/system/aergo.service
+packaging/debian/aergo.service usr/lib/systemd/system/aergo.service
 packaging/debian/default etc/default/aergo
 packaging/debian/lintian-overrides usr/share/lintian/overrides/aergo-git
 packaging/debian/copyright usr/share/doc/aergo-git/copyright
@@ -174,7 +174,7 @@ END
 
   install -Dt "$to/DEBIAN" packaging/debian/{postinst,prerm,postrm}
   echo /etc/default/aergo >"$to/DEBIAN/conffiles"
-  (cd "$to" && find lib usr -type f | sort | xargs -d '\n' md5sum >DEBIAN/md5sums)
+  (cd "$to" && find usr -type f | sort | xargs -d '\n' md5sum >DEBIAN/md5sums)
   {
     cat packaging/debian/control
     printf 'Version: %s\nArchitecture: %s\nMaintainer: %s\n' "$version" "$GOARCH" "$maintainer"

@@ -7,7 +7,6 @@ import (
 	"crypto/sha3"
 	"errors"
 	"fmt"
-	"math/big"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/keys"
@@ -55,12 +54,6 @@ func deriveCredential(p *poll, secret crypto.Signer) (*credential, error) {
 	blinded, state, err := client.Blind(random, prepared)
 	if err != nil {
 		return nil, err
-	}
-
-	// RFC 9474 requires this check, and the library omits it. A common factor would survive the blinding, and mark the ballot.
-	common := new(big.Int).GCD(nil, nil, new(big.Int).SetBytes(blinded), p.key.N)
-	if common.Cmp(big.NewInt(1)) != 0 {
-		return nil, errors.New("the registrar's key has a small factor, which could identify your ballot")
 	}
 	return &credential{voter: voter, prefix: prepared[:prefixSize], blinded: blinded, client: client, state: state}, nil
 }

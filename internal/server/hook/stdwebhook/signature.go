@@ -4,7 +4,7 @@
 //	v1a  whpk_…                Ed25519 of ID.TIMESTAMP.BODY
 //	v2a  whpk_… and endpoint   Ed25519 of the SHA-256 of ENDPOINT.ID.TIMESTAMP.BODY
 //
-// The reference library for Go has only v1, so the one for JavaScript judges this package.
+// The tests let the reference library for JavaScript judge this package.
 package stdwebhook
 
 import (

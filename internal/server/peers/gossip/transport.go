@@ -69,7 +69,7 @@ func isLocalAddress(ip net.IP) bool {
 }
 
 // FinalAdvertiseAddr implements memberlist.Transport. It returns the address at which others reach this machine: the local
-// address of the route to them. Without a network it returns the loopback address.
+// address of the route to them, or else that of an interface. Without a network it returns the loopback address.
 func (s *udpTCPTransport) FinalAdvertiseAddr(string, int) (net.IP, int, error) {
 	port := s.GetAutoBindPort()
 	if s.configuredIP != nil {
@@ -78,7 +78,6 @@ func (s *udpTCPTransport) FinalAdvertiseAddr(string, int) (net.IP, int, error) {
 	if s.advertisedIP != nil && !s.advertisedIP.IsLoopback() && isLocalAddress(s.advertisedIP) {
 		return s.advertisedIP, port, nil
 	}
-	s.advertisedIP = net.IPv4(127, 0, 0, 1)
 	for _, to := range append(s.join[:len(s.join):len(s.join)], "192.0.2.1:9") { // last: default route; nothing is sent
 		c, err := net.DialTimeout("udp", to, probeTimeout)
 		if err != nil {
@@ -88,10 +87,50 @@ func (s *udpTCPTransport) FinalAdvertiseAddr(string, int) (net.IP, int, error) {
 		_ = c.Close()
 		if !ip.IsLoopback() {
 			s.advertisedIP = ip
-			break
+			return ip, port, nil
 		}
 	}
+	addresses, err := runningAddresses()
+	if err != nil {
+		return nil, 0, err
+	}
+	s.advertisedIP = reachableAmong(addresses)
 	return s.advertisedIP, port, nil
+}
+
+// runningAddresses returns the addresses of the interfaces that have a link. An idle bridge, such as that of Docker, has none.
+func runningAddresses() (all []net.Addr, err error) {
+	interfaces, err := net.Interfaces()
+	if err != nil {
+		return nil, err
+	}
+	for _, each := range interfaces {
+		if each.Flags&net.FlagRunning == 0 {
+			continue
+		}
+		addresses, err := each.Addrs()
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, addresses...)
+	}
+	return all, nil
+}
+
+// reachableAmong returns an address that other machines can dial, of IPv4 if there is one. Otherwise it returns the loopback address.
+func reachableAmong(addresses []net.Addr) net.IP {
+	found := net.IPv4(127, 0, 0, 1)
+	for _, address := range addresses {
+		network, isIP := address.(*net.IPNet)
+		switch {
+		case !isIP || !network.IP.IsGlobalUnicast(): // which includes private networks
+		case network.IP.To4() != nil:
+			return network.IP
+		case found.IsLoopback():
+			found = network.IP
+		}
+	}
+	return found
 }
 
 // StreamCh implements memberlist.Transport.
