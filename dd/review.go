@@ -18,11 +18,14 @@ func (s State) HasReviewGrant(branch string) (bool, error) {
 	return s.HasGrant(ReviewGrant(branch))
 }
 
-// RequiresReview reports whether a branch is protected, and has its ReviewGrant.
+// RequiresReview reports whether a branch is protected, and has its ReviewGrant or needs approvals. A direct write would bypass those.
 func (s State) RequiresReview(id object.Hash) (bool, error) {
 	b, _, err := s.Branch(id)
 	if err != nil || b.Protection == nil {
 		return false, err
+	}
+	if b.Protection.Approvals > 0 {
+		return true, nil
 	}
 	return s.HasReviewGrant(b.Name)
 }

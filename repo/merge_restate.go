@@ -32,10 +32,11 @@ func (r *Repository) restateMerge(ctx context.Context, by signer, first MergeRes
 	if err != nil || o.DryRun {
 		return res, err
 	}
-	protected, err := r.checkRestatable(by, res)
+	target, err := r.ledger.Branch(string(by.record.Name))
 	if err != nil {
 		return res, err
 	}
+	protected := target.Protection != nil // so it takes restated edits only through a merge
 	if !o.restarts && !o.resumes {
 		preview := o
 		preview.DryRun = true

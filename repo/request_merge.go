@@ -144,9 +144,6 @@ func checkContains(l *ledger.Ledger, source string, rec branch.Record) error {
 
 // checkRestates fails if the request cannot restate the edits of its source.
 func (m Merge) checkRestates(ctx context.Context, r *Repository, by signer, res MergeResult, o runningMerge) error {
-	if _, err := r.checkRestatable(by, res); err != nil {
-		return err
-	}
 	if m.key != nil {
 		return r.checkMayRestate(ctx, by, res, o)
 	}

@@ -36,21 +36,6 @@ func rebaseAdvice(target branch.Name) string {
 	return fmt.Sprintf("run on the source: aergo rebase %s, and push it.", target)
 }
 
-// checkRestatable tells whether the signer's branch is protected, so that it takes restated edits only through a merge. It fails if that merge
-// would need approvals, because nobody has approved the restated edits. But adopted work may have no author left who could rebase it, and required
-// review promises that an approved change lands. In these cases the side branch waits for approvals.
-func (r *Repository) checkRestatable(by signer, res MergeResult) (protected bool, err error) {
-	known, err := r.ledger.Branch(string(by.record.Name))
-	if err != nil || known.Protection == nil {
-		return false, err
-	}
-	if known.Protection.Approvals == 0 || len(res.Adopted) > 0 || known.RequiresReview {
-		return true, nil
-	}
-	return true, fault.New(fault.ReplayDiffers, "The author can "+rebaseAdvice(by.record.Name)+" Then have it approved, and merge it.",
-		"nothing was merged: %s takes only approved blocks, and a replay of these would lose edits:\n  %s", by.record.Name, firstLines(res.reasons))
-}
-
 // restateForReviewers turns a planned merge by cell into a restating one, if it has a value of neither side that colleagues must approve.
 // Their clones can fetch a side branch, but not the choices of a request.
 func (m Merge) restateForReviewers(
@@ -61,7 +46,7 @@ func (m Merge) restateForReviewers(
 		return res, o, nil
 	}
 	target, err := r.ledger.Branch(string(by.record.Name))
-	if err != nil || !target.RequiresReview || target.Protection == nil || target.Protection.Approvals == 0 {
+	if err != nil || target.Protection == nil || target.Protection.Approvals == 0 {
 		return res, o, err
 	}
 

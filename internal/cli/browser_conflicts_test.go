@@ -52,10 +52,6 @@ func TestConflictsInTheBrowser(t *testing.T) {
 	ann.does("she keeps both, and the note follows", clicks("#conflicts input[value=both]"), submits(finish), sees("#state", "merged"))
 	mainHas("2,ann,0\n3,ben,1\n", "id, x, (SELECT count(*) FROM d.note WHERE note.t = id)")
 
-	diverge("UPDATE d.t SET m = m + 3", "ALTER TABLE d.t RENAME m TO k")
-	m.runs("ann/shop", "branch", "protect", "main", "--approvals", "1")
-	ann.does("approvals need an updated branch", chromedp.Navigate(shop+"/merge-requests/4"), sees("p.no", "must update work"), sees("p.no code", "aergo rebase main"))
-
 	m.runs("ben/shop", "fetch")
 	m.runs("ben/shop", "verify", "--full")
 }

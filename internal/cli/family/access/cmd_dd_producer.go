@@ -35,10 +35,6 @@ func directoryProducer(a *command.Context, c *ucli.Context, r *repo.Repository) 
 			return err
 		}
 	}
-	named, err := a.AccountsOf(c.StringSlice("standby"))
-	if err != nil {
-		return err
-	}
 	standbys, err := state.Standbys()
 	if err != nil {
 		return err
@@ -50,7 +46,14 @@ func directoryProducer(a *command.Context, c *ucli.Context, r *repo.Repository) 
 			return rights.ChangeAndTellBy(a, r, key, as, dd.TakeDirectory{})
 		}
 	}
-	change, err := change.DirectoryProducer(r.Ledger(), who, named, c.String("after"))
+	if c.IsSet("standby") {
+		if standbys, err = rights.NamedStandbys(a, c.StringSlice("standby")); err != nil {
+			return err
+		}
+	} else {
+		standbys = slices.DeleteFunc(slices.Clone(standbys), func(s objectstore.Account) bool { return s == who })
+	}
+	change, err := change.DirectoryProducer(r.Ledger(), who, standbys, c.String("after"))
 	if err != nil {
 		return err
 	}

@@ -39,7 +39,7 @@ func branchProtectCommands(a *command.Context) []*cmdline.Command {
 				&ucli.StringSliceFlag{Name: "standby", Usage: "make `WHO` a standby, who may take over from a producer that fails or equivocates; may be repeated"},
 				&ucli.BoolFlag{Name: "require-invariants", Usage: "no deploy can remove an INVARIANT, and each new contract must declare one"},
 				&ucli.StringFlag{Name: "merge", Usage: "allow only this kind of merge, `automatic|consistent`"},
-				&ucli.IntFlag{Name: "approvals", Usage: "require each merge to be approved by `N` accounts, not counting its producer"},
+				&ucli.IntFlag{Name: "approvals", Usage: "require each merge to be approved by `N` accounts, not counting its producer; implies --require-review"},
 				&ucli.BoolFlag{Name: "require-review", Usage: "refuse direct writes; somebody else than its author must approve or merge each change"},
 			},
 			Requestable: true, Rights: sending.Fetches, Completes: cmdline.Branch,
@@ -49,7 +49,10 @@ of this command adds a rule for merges, and existing rules remain. To remove a r
 
 With --require-review, nobody writes to the branch directly. People work on their own branches, and
 run aergo request open. Roles of contracts can still be granted and revoked. Merging counts as a
-review, so a team of two needs no --approvals.`,
+review, so a team of two needs no --approvals.
+
+--standby replaces the list of standbys, and --standby '' empties it. If the branch's producer also
+produces the directory, the same accounts can take over the directory.`,
 		},
 		{
 			Name: "unprotect", Usage: "remove the protection of a branch", ArgsUsage: "[NAME]", Action: a.InRepo(unprotectBranch),
@@ -131,7 +134,7 @@ func protectBranch(a *command.Context, c *ucli.Context, r *repo.Repository) erro
 		p.Crash = c.Bool("crash")
 	}
 	if c.IsSet("standby") {
-		if p.Standbys, err = a.AccountsOf(c.StringSlice("standby")); err != nil {
+		if p.Standbys, err = rights.NamedStandbys(a, c.StringSlice("standby")); err != nil {
 			return err
 		}
 	}
@@ -151,9 +154,16 @@ func protectBranch(a *command.Context, c *ucli.Context, r *repo.Repository) erro
 	if err != nil {
 		return err
 	}
-	changes, err := protectionChanges(c, r, b, protect)
+	changes, err := protectionChanges(c, r, b, protect, p.Approvals)
 	if err != nil {
 		return err
+	}
+	if c.IsSet("standby") && len(p.Council) == 0 {
+		ofDirectory, err := directoryStandbyChanges(a, r, b, p)
+		if err != nil {
+			return err
+		}
+		changes = append(ofDirectory, changes...) // first, because it names the newest block of the directory
 	}
 	if done, err := changeProtection(a, r, changes); done || err != nil {
 		return err
@@ -165,14 +175,8 @@ func protectBranch(a *command.Context, c *ucli.Context, r *repo.Repository) erro
 		return a.Emit(jsonview.BranchOf(b))
 	}
 	a.Done("Branch %s is protected: %s.", b.Name, a.Protection(b))
-	if c.Int("approvals") > 0 && !b.RequiresReview {
-		a.Say("  Approvals apply only to merges. To refuse direct writes too: aergo branch protect %s --require-review", human.ShellWord(b.Name))
-	}
 	if err := a.SayHandover(r, b); err != nil {
 		return err
-	}
-	if c.IsSet("standby") && len(p.Council) == 0 {
-		return nextStandby(a, r, b)
 	}
 	peers, err := r.Ledger().Peers()
 	lost := slices.DeleteFunc(slices.Clone(p.Council), func(who objectstore.Account) bool {

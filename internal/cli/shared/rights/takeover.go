@@ -44,6 +44,14 @@ func TakeOverBranch(a *command.Context, r *repo.Repository, b ledger.Branch, key
 	return SayEpoch(a, r, b.Name, epoch)
 }
 
+// NamedStandbys returns the accounts that the flags --standby name. A single empty one names nobody.
+func NamedStandbys(a *command.Context, names []string) ([]objectstore.Account, error) {
+	if len(names) == 1 && names[0] == "" {
+		return nil, nil
+	}
+	return a.AccountsOf(names)
+}
+
 // Standby returns the key that acts for a stand-by: the user's key or, if this machine is the stand-by,
 // the key of its folder.
 func Standby(a *command.Context, r *repo.Repository, standbys []objectstore.Account) (key crypto.Signer, as objectstore.Account, err error) {

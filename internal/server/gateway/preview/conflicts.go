@@ -25,20 +25,6 @@ func Merge(ctx context.Context, r *repo.Repository, user crypto.Signer, source s
 	return res.Verdicts, refuseConflicts(r, o.Into, res.Conflicts, err)
 }
 
-// RebaseChoosing rebases a branch of a user, with choices for all its conflicts. If any remain, the branch stays as it was.
-func RebaseChoosing(ctx context.Context, r *repo.Repository, user crypto.Signer, name, onto string, choices []request.Choice) error {
-	res, err := r.RebaseWith(ctx, user, onto, repo.RebaseOptions{Into: name})
-	if len(res.Conflicts) == 0 || len(choices) == 0 || !fault.Is(err, fault.ReplayDiffers) {
-		return refuseConflicts(r, name, res.Conflicts, err)
-	}
-
-	settled, err := r.Settle(ctx, user, name, choices...)
-	if err != nil {
-		return errors.Join(err, r.AbortMerge(name))
-	}
-	return refuseConflicts(r, name, settled.Conflicts, nil)
-}
-
 // refuseConflicts aborts a merge or a rebase that has stopped with conflicts, and returns their error. Without conflicts it returns err.
 func refuseConflicts(r *repo.Repository, into string, conflicts []repo.Conflict, err error) error {
 	hasStopped := len(conflicts) > 0 && (err == nil || fault.Is(err, fault.ReplayDiffers))

@@ -2,8 +2,18 @@ package mergerequest
 
 import (
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 )
+
+// CheckMayLiftReview fails if a branch needs approvals, because these imply review.
+func CheckMayLiftReview(name string, approvals int) error {
+	if approvals == 0 {
+		return nil
+	}
+	return fault.New(fault.InvalidChoice, "To drop the approvals too: aergo branch protect "+name+" --approvals 0 --require-review=false",
+		"a branch that needs approvals always requires review, because a direct write would bypass them")
+}
 
 // RequireReview returns the changes of the directory after which a branch is protected, and requires review or does not. protect is
 // the protection that it is to have. Unless that has a new rule, a protected branch whose review changes keeps its protection.

@@ -148,13 +148,10 @@ func (v Review) TakesChoices(decides bool) bool {
 // is of the source, and not of the merged rows.
 func (v Review) TakesApprovals() bool {
 	if len(v.Preview.Conflicts) == 0 {
-		return !v.NeedsRebase()
+		return true
 	}
 	return v.isRequired && v.Needed == 0
 }
-
-// NeedsRebase reports whether the edits must be restated on the source, because the target takes only blocks that somebody has approved.
-func (v Review) NeedsRebase() bool { return v.Needed > 0 && Restates(v.Preview) && !v.restatesFirst() }
 
 // restatesFirst reports whether the merge signs the edits again before their approval, see Book.Subject.
 func (v Review) restatesFirst() bool {
@@ -184,10 +181,6 @@ func (b *Book) MayMerge(q Request, v Review, by objectstore.Account) error {
 		return err
 	}
 	rebase := fmt.Sprintf("Ask %s to run on %s: aergo rebase %s, and to push it. Then have it approved.", b.l.Called(q.Author), q.From, q.Into)
-	if v.NeedsRebase() {
-		return fault.New(fault.ReplayDiffers, rebase,
-			"%s takes only approved blocks, and the edits of %s cannot be replayed there without a loss", q.Into, q.From)
-	}
 	ask := fmt.Sprintf("aergo request approve %d", q.Number)
 	others := slices.DeleteFunc(slices.Clone(v.Approved), func(a objectstore.Account) bool { return a == by })
 	if len(others) < v.Needed && !v.restatesFirst() {

@@ -88,7 +88,7 @@ func (b *Book) checkNoObjection(q Request) error {
 	if err != nil {
 		return err
 	}
-	if needsReviews := target.RequiresReview || target.Protection != nil && target.Protection.Approvals > 0; !needsReviews {
+	if !target.RequiresReview {
 		return nil
 	}
 	who := b.l.Called(objectors[0])

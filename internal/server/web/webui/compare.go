@@ -24,7 +24,6 @@ type Compare struct {
 	More     bool           `json:"more"`     // there are more of them
 	Review   Review         `json:"review"`
 
-	NeedsRebase bool   `json:"-"` // see mergerequest.Review.NeedsRebase
 	Change      Change `json:"-"`
 	Step        step   `json:"-"`
 }
@@ -112,7 +111,7 @@ func (v *visit) comparedChange(c Compare, shown, reviewed repo.MergeResult) (Cha
 	case v.Asked("kind") != "" && reviewed.Kind != shown.Kind:
 		change.RowsNote = "These are the rows of the usual merge for this branch, until somebody asks for this one."
 	}
-	change.Conflicts.Chooses = c.Step.Kind == askStep || c.Step.Kind == rebaseStep
+	change.Conflicts.Chooses = c.Step.Kind == askStep
 	if c.Step.Kind == openStep || c.Step.Kind == followStep {
 		change.Conflicts.Advice += " That is done in the request."
 	}
@@ -136,12 +135,6 @@ func (v *visit) review(c *Compare, shown repo.MergeResult) (repo.MergeResult, er
 			return shown, err
 		}
 	}
-	target, failed := v.repo.Ledger().Branch(c.Into)
-	if failed != nil {
-		return shown, failed
-	}
-	restatesFirst := len(m.Adopted) > 0 || target.RequiresReview
-	c.NeedsRebase = len(approved)+missing > 0 && mergerequest.Restates(shown) && mergerequest.Restates(m) && !restatesFirst
 	rows := m.Changes[:min(len(m.Changes), rowLines)]
 	c.Review = Review{Target: jsonview.ID(m.Target), Request: jsonview.ID(m.Request), Rows: jsonview.Rows(rows), Omitted: len(m.Changes) - len(rows)}
 	c.Review.Schema = jsonview.SchemaChanges(m.Schema)

@@ -19,8 +19,6 @@ const (
 	followStep = "follow" // go to the open merge request
 	openStep   = "open"   // open or update a merge request
 	askStep    = "ask"    // ask for the merge itself, or approve it
-	rebaseStep = "rebase" // update the source, so that it can be approved
-	waitStep   = "wait"   // only the author of the source can update it
 )
 
 // nextStep leads to a merge request wherever there can be one. The exceptions are a merge that somebody has asked for without one, and a
@@ -40,17 +38,8 @@ func (v *visit) nextStep(c Compare) (next step, err error) {
 	if next.Kind != "" && !isAskedFor && v.Asked("kind") == "" {
 		return next, nil
 	}
-
-	mayRebase, err := v.mayRebase(c.Source)
-	switch {
-	case !c.NeedsRebase:
-		next.Kind = askStep
-	case mayRebase:
-		next.Kind = rebaseStep
-	default:
-		next.Kind = waitStep
-	}
-	return next, err
+	next.Kind = askStep
+	return next, nil
 }
 
 // stepToRequest returns the zero step if the merge has no request, and the visitor cannot open one.
@@ -72,26 +61,4 @@ func (v *visit) stepToRequest(book *mergerequest.Book, c Compare) (step, error) 
 		return step{}, nil
 	}
 	return step{Kind: openStep, Number: number}, err
-}
-
-// mayRebase tells whether the visitor has created a branch, and this server may make its next block. It may not if a clone makes them.
-func (v *visit) mayRebase(name string) (bool, error) {
-	l := v.repo.Ledger()
-	rec, err := l.Record(name)
-	if fault.Of(err) != nil || err == nil && rec.Creator != v.Account { // the source may be a block
-		return false, nil
-	}
-	if err != nil {
-		return false, err
-	}
-	state, err := l.DD().Head()
-	if err != nil {
-		return false, err
-	}
-
-	_, err = l.Speaker(state, rec)
-	if fault.Of(err) != nil {
-		return false, nil
-	}
-	return err == nil, err
 }

@@ -31,7 +31,7 @@ type MergeRequest struct {
 
 	Change   Change          `json:"-"`
 	May      map[string]bool `json:"-"` // the kinds of entries that the visitor can add
-	Decides  string          `json:"-"` // what the form with the choices does: finish, choose or rebase; empty: there is none
+	Decides  string          `json:"-"` // what the form with the choices does: finish or choose; empty: there is none
 	NoMerge  string          `json:"-"` // why a visitor who decides cannot merge yet
 	Reviewed string          `json:"-"` // the stored request whose choices decide the rows
 	Chooser  string          `json:"-"` // the account that has signed these choices
@@ -131,12 +131,6 @@ func (v *visit) addDecision(m *MergeRequest, book *mergerequest.Book) error {
 
 	isAuthor, decides := m.Author == v.Account, m.May[string(mergerequest.Refused)]
 	switch {
-	case m.Review.NeedsRebase() && isAuthor:
-		mayRebase, err := v.mayRebase(m.From)
-		if mayRebase {
-			m.Decides = "rebase"
-		}
-		return err
 	case m.Review.TakesChoices(decides) && (isAuthor || decides):
 		mayAsk, err := v.mayWriteOn(m.Into)
 		if mayAsk {

@@ -42,7 +42,7 @@ func revertPage(v *visit) (page, error) {
 	if err != nil {
 		return page{}, err
 	}
-	plan := RevertPlan{Branch: target.Name, Blocks: v.r.PathValue("blocks"), NeedsReview: edit.RevertNeedsReview(target)}
+	plan := RevertPlan{Branch: target.Name, Blocks: v.r.PathValue("blocks"), NeedsReview: target.RequiresReview}
 	p := page{name: "revert", Title: "Revert a change", Data: &plan}
 
 	res, err := edit.PlanRevert(v, v.repo, target.Name, plan.Blocks, v.Asked("tx"))

@@ -32,7 +32,6 @@ func Changes(read rowedit.Reader) map[string]signing.Planner {
 		"update-team":           signing.Typed(updateTeam),
 		"save-rows":             rowSaver(read),
 		"merge":                 signing.Typed(askForMerge),
-		"rebase":                signing.Typed(rebaseBranch),
 		"revert":                signing.Typed(revertChange),
 		"approve":               signing.Typed(approveMerge),
 		"open-request":          signing.Typed(openRequest),

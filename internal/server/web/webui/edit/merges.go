@@ -75,40 +75,6 @@ func askForMerge(_ context.Context, s *gateway.Session, in mergeInput) (signing.
 	return signing.Change{Summary: summary, Run: run}, nil
 }
 
-// rebaseBranch restates the edits of the person's branch on the head of the target, so that others can approve them as they will be merged.
-func rebaseBranch(_ context.Context, s *gateway.Session, in mergeInput) (signing.Change, error) {
-	own, err := s.View.Ledger().Branch(in.From)
-	if err != nil {
-		return signing.Change{}, err
-	}
-	if own.Head != in.Source {
-		return signing.Change{}, errOutdated
-	}
-	summary := signing.Summary{Title: "Update " + in.From, Fields: []signing.Field{{"Begins again at", in.Into}}}
-	choices, err := readChoices(s, in.Into, in.Target, in.Choices, &summary)
-	if err != nil {
-		return signing.Change{}, err
-	}
-	for i, choice := range choices { // in a rebase, "ours" is the branch that the page shows as the source
-		if choice.Transaction == "" && choice.Take != merge.Value {
-			choices[i].Take = map[merge.Side]merge.Side{merge.Ours: merge.Theirs, merge.Theirs: merge.Ours}[choice.Take]
-		}
-	}
-
-	run := func(ctx context.Context, key crypto.Signer) (signing.Result, error) {
-		if err := preview.RebaseChoosing(ctx, s.Repository, key, in.From, in.Into, choices); err != nil {
-			return signing.Result{}, err
-		}
-		res := signing.Result{Text: in.From + " is up to date.", Warning: publish(s, key, in.From)}
-		if in.Number == 0 {
-			return res, nil
-		}
-		_, err := openRequestFor(ctx, s, in.From, in.Into, "")
-		return res, err
-	}
-	return signing.Change{Summary: summary, Run: run}, nil
-}
-
 func approveMerge(_ context.Context, s *gateway.Session, in reviewed) (signing.Change, error) {
 	approval := repo.ApprovePreview{Approve: repo.Approve{Source: in.Source.String(), Into: in.Into}, Review: in.Review}
 	run := func(ctx context.Context, _ crypto.Signer) (signing.Result, error) {

@@ -102,22 +102,6 @@ func TestAnApprovalIsOfTheMergeThatKeepsBothEdits(t *testing.T) {
 	o.has("main", "n || x", "5alice")
 }
 
-func TestTheAuthorUpdatesABranchForItsApprovers(t *testing.T) {
-	o, sides := diverged(t, "UPDATE d.t SET x = 'alice'", "UPDATE d.t SET n = n - 1, x = 'bob'")
-	o.runs("alice", "main", "ALTER TABLE d.t RENAME n TO m")
-	o.needsApproval()
-	o.does("alice", "finish-request", o.decision(nil), "takes only approved blocks")
-	o.does("carol", "rebase", sides, "may not")
-	o.does("bob", "rebase", sides, "work would be lost")
-	o.does("bob", "rebase", joined(sides, choosing("d.t[1].x", "ours")), "is up to date")
-	o.has("draft", "m || x", "9alice")
-
-	o.does("bob", "open-request", o.sides(), "Done")
-	o.does("carol", "approve-request", o.decision(nil), "Done")
-	o.does("alice", "finish-request", o.decision(nil), "Done")
-	o.has("main", "m || x", "9alice")
-}
-
 func TestTheMergeOfARequestAdoptsTheWorkOfAFormerWriter(t *testing.T) {
 	o, _ := diverged(t, "UPDATE d.t SET x = 'alice'", "UPDATE d.t SET n = n - 1")
 	mergerequest.EnforceRefusals(o.repo)

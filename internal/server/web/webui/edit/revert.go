@@ -25,11 +25,6 @@ type revertInput struct {
 	Message     string
 }
 
-// RevertNeedsReview reports whether a revert must be made on a branch of its own, and merged from there.
-func RevertNeedsReview(b ledger.Branch) bool {
-	return b.RequiresReview || b.Protection != nil && b.Protection.Approvals > 0
-}
-
 // revertOptions returns the options with which the pages revert. They undo the rows of a change, and leave its tables and columns.
 func revertOptions(branch, transaction string) repo.RevertOptions {
 	return repo.RevertOptions{Into: branch, Transaction: transaction, Brief: true, KeepSchema: true}
@@ -62,7 +57,7 @@ func revertChange(ctx context.Context, s *gateway.Session, in revertInput) (sign
 		rows := fmt.Sprintf("%d new, %d changed, %d removed", t.Added, t.Changed, t.Removed)
 		summary.Fields = append(summary.Fields, signing.Field{"Rows of " + TableName(t.Contract, t.Table), rows})
 	}
-	if !RevertNeedsReview(target) {
+	if !target.RequiresReview {
 		run := func(ctx context.Context, key crypto.Signer) (signing.Result, error) {
 			return in.revertOn(ctx, s, key, target.Name)
 		}

@@ -50,6 +50,9 @@ func requireReview(_ context.Context, s *gateway.Session, in reviewInput) (signi
 	if b.Protection != nil {
 		rules = *b.Protection
 	}
+	if err := mergerequest.CheckMayLiftReview(b.Name, rules.Approvals); err != nil { // with approvals, that is the only possible change
+		return signing.Change{}, err
+	}
 	rules.Producer, rules.Policy = "", "" // they stay as they are
 	protect, err := change.Protection(l, b.Name, rules)
 	if err != nil {

@@ -232,7 +232,7 @@ for (const field of document.querySelectorAll('[data-value]')) {
 submits('form[data-merge]', async (form, say) => {
   const { merge: source, from, into, target, kind, number } = form.dataset
   const input = { source, from, into, target, number, byCell: kind === 'consistent', disclose: form.elements.disclose?.checked }
-  await showResult(await changeWithChoices(kind === 'rebase' ? 'rebase' : 'merge', input), say)
+  await showResult(await changeWithChoices('merge', input), say)
 })
 submits('form[data-approve]', async (form, say) => {
   const { approve: source, ...reviewed } = form.dataset
