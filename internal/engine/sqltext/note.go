@@ -16,7 +16,7 @@ type Notes map[string]string
 // The keys of notes.
 const (
 	NameNote     = "NAME"     // a name that a contract cannot have
-	TypeNote     = "TYPE"     // the exact type of a column, or the enum whose labels a view has
+	TypeNote     = "TYPE"     // the exact type of a column, the enum whose labels a view has, or the mark of a CHECK that holds a type
 	ValueNote    = "VALUE"    // the default of a column in PostgreSQL's SQL, or the sort positions of an enum's labels
 	SerialNote   = "SERIAL"   // the sequence that a column owns
 	SequenceNote = "SEQUENCE" // the sequence of an identity column, or the options of the one whose position a table has

@@ -14,8 +14,8 @@ import (
 // This file reads the PostgreSQL types of a contract from the notes in its source, and tells whether a value fits one, as 'draft' fits an
 // enum with that label. invalid_values.go uses it to check the merged rows.
 
-// labels has the column types of a contract that only the PostgreSQL port enforces: enums, arrays, inet, and integers of
-// 16 or 32 bits. The engine stores any text or integer in such a column, so a merge can bring a value that the type lacks.
+// labels has the column types of a contract that are narrower than their columns: enums, arrays, inet, and integers of
+// 16 or 32 bits. A table of an earlier release has no CHECK for them, so a merge can bring a value that the type lacks.
 //
 // The keys are the name of a table and that of a column, as the contract declares them.
 type labels map[string]map[string]pgvalue.Sized

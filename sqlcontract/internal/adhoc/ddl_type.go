@@ -150,6 +150,7 @@ func (a *alteration) changeType(t declaredTable, d sqltext.Definition) error {
 	t.Replace(d.From+1, end, written)
 	t.CutNote(d.From, d.To, sqltext.TypeNote)
 	name := aergosql.NameOf(t.Val(d.From))
+	t.cutTypeCheck(name)
 	if ir.FindColumn(a.old.Table(a.object), name) == nil { // an earlier action of the statement has added it
 		if err := a.compile(); err != nil {
 			return err
@@ -179,6 +180,18 @@ func (a *alteration) changeType(t declaredTable, d sqltext.Definition) error {
 		}
 	}
 	return a.convert(c)
+}
+
+// cutTypeCheck removes the CHECK that keeps a column within its type of PostgreSQL, if it has one. Its condition begins with the column.
+func (t declaredTable) cutTypeCheck(column string) {
+	_, byName := t.constraints()
+	for _, c := range byName {
+		isTypeCheck := c.Of.Constraint && c.Kind == sqltext.Check && sqltext.NotesIn(t.Source, c.From, c.To)[sqltext.TypeNote] != ""
+		if isTypeCheck && aergosql.NameOf(t.Val(c.Body+2)) == column {
+			t.cut([]sqltext.Constraint{c})
+			return
+		}
+	}
 }
 
 // canonicalType returns the name of a type as Column.Type has it.

@@ -153,7 +153,11 @@ func (d *ddl) addColumn(t *Table, n *ast.ColumnDef) {
 	if c.NotNull && !supplied {
 		c.body += " NOT NULL"
 	}
-	d.alterTable(t, "ADD COLUMN "+c.sql())
+	actions := []string{"ADD COLUMN " + c.sql()}
+	if k, isNeeded := t.newTypeCheck(&c.Column); isNeeded {
+		actions = append(actions, k.add())
+	}
+	d.alterTable(t, actions...)
 	d.validate(t.hasNulls(&c.Column))
 	if q := c.sequence; q != nil {
 		at := position{last: q.Start}
@@ -220,12 +224,16 @@ func (d *ddl) changeType(t *Table, c *pgsql.Column, n *ast.ColumnDef) {
 	using := d.conversion(t, c, &next, n.RawDefault)
 	s.checkRetyped(t, &next)
 	if using == "" && next.Type == c.Type && keepsCollation {
+		d.addTypeCheck(t, c.Name) // a table of an earlier release lacks it
 		return
 	}
 	sql, note := s.columnType(next.Type)
 	actions := []string{"TYPE " + sql + using, setNote(sqltext.TypeNote, note)}
 	if !keepsCollation {
 		actions = append(actions, setNote(collationNote, next.Collation))
+	}
+	if k, isNeeded := t.newTypeCheck(&next); isNeeded { // the change of the type removes the old one
+		actions = append(actions, k.add())
 	}
 	if value := optionalExpression(t.Defaults[c.Name]); value != nil {
 		actions = slices.Concat([]string{"DROP DEFAULT"}, actions, d.defaultActions(&next, value))

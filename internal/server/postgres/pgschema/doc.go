@@ -14,7 +14,7 @@
 //
 // [FailedWrite] and [ExplainCommit] give the violation of a constraint PostgreSQL's words, and search for the values that it shows.
 //
-// A table without a primary key gets a hidden one. An enum is a view of its labels.
+// A table without a primary key gets a hidden one. An enum is a view of its labels. Hidden checks keep other writers within the types.
 //
 // A sequence has one of two forms, and changes it when a statement requires that. If it counts up by one for the column that owns it, the ledger generates the
 // keys of that column, so branches can be merged. Any other sequence is a table with at most one row, see [Counters]. That row has the position of

@@ -162,9 +162,11 @@ func (d *ddl) alterEnum(n *ast.AlterEnumStmt) {
 	// A translation has the labels where it orders or checks them.
 	for t, c := range s.columnsOf(e) {
 		refuseIf(c.Generated || t.generatedFrom(c.Name) != nil, "changing an enum that a generated column uses")
+		restoreTypeCheck := d.detachTypeCheck(d.fresh(t), c.Name)
 		if n.OldVal != "" {
 			d.renameLabel(d.fresh(t), c, n.OldVal, n.NewVal)
 		}
+		restoreTypeCheck()
 		restore := d.detachExpressions(d.fresh(t), c.Name)
 		restore()
 	}

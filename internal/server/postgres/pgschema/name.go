@@ -104,9 +104,7 @@ func (t *Table) declareConstraint(name string) declaration {
 	if t.constraint(name) != nil {
 		panic(errorf("42710", "constraint %q for relation %q already exists", name, t.Name))
 	}
-	return declare(name, reservedColumn(), func(stored string) bool {
-		return slices.ContainsFunc(t.Constraints, func(k Constraint) bool { return strings.EqualFold(k.stored, stored) })
-	})
+	return declare(name, reservedColumn(), t.storesConstraint)
 }
 
 // clip shortens a name to whole characters of at most n bytes.

@@ -159,7 +159,7 @@ func (s *Schema) newTable(d declaration) *Table {
 	t := &Table{
 		Relation: pgsql.Relation{Schema: s.Name, Name: d.name(), Stored: unless(d.stored, d.name()), Unique: map[string][]string{}},
 		Defaults: map[string]string{}, Comments: map[string]string{},
-		declaration: d, columnNotes: map[string]sqltext.Notes{}, generators: map[string][]string{},
+		declaration: d, columnNotes: map[string]sqltext.Notes{}, typeChecks: map[string]Constraint{}, generators: map[string][]string{},
 	}
 	t.readComment("", d.notes)
 	return t
@@ -266,6 +266,10 @@ func (t *Table) readConstraints(o object, tables map[string]*Table) {
 			k.Columns = t.named(o.names(x.Body))
 		default:
 			k.Columns = t.named([]string{unquote(o.Val(x.Of.From))})
+		}
+		if x.Of.Constraint && k.Kind == 'c' && k.notes[sqltext.TypeNote] != "" && len(k.Columns) == 1 {
+			t.typeChecks[k.Columns[0]] = k
+			continue
 		}
 		if k.Kind == 0 || k.Kind != 'c' && k.Columns == nil || k.Kind == 'f' && !k.readReference(o, x.Clause, tables) {
 			continue

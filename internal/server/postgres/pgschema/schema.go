@@ -41,6 +41,7 @@ type Table struct {
 
 	declaration
 	columnNotes map[string]sqltext.Notes
+	typeChecks  map[string]Constraint // by column; they are not among Constraints
 	generators  map[string][]string // by generated column: those that it uses
 	sequences   []*Sequence         // of the columns whose keys the ledger generates
 

@@ -190,6 +190,11 @@ func (d *ddl) create(t *Table, columns []*newColumn) {
 	for _, k := range t.Constraints {
 		list = append(list, "CONSTRAINT "+k.sql())
 	}
+	for _, c := range columns {
+		if k, isNeeded := t.newTypeCheck(&c.Column); isNeeded {
+			t.typeChecks[c.Name], list = k, append(list, "CONSTRAINT "+k.sql())
+		}
+	}
 	d.alter(t.Schema, "CREATE TABLE "+t.path()+" (\n  "+strings.Join(list, ",\n  ")+"\n)"+t.notes.String())
 	for _, c := range columns {
 		if c.sequence != nil {
