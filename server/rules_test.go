@@ -2,6 +2,7 @@ package server_test
 
 import (
 	"bytes"
+	"database/sql"
 	"errors"
 	"strings"
 	"testing"
@@ -10,10 +11,11 @@ import (
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/server"
+	"github.com/aergo-git/aergo-git/sqldriver"
 )
 
-// An operator switches the branch under a running program, and is warned. Then the program closes its repository.
-func TestSwitchWarnsAndCloseEndsTheServer(t *testing.T) {
+// An operator switches the branch under a running program, which stays on its own. Then the program closes its repository.
+func TestSwitchRedirectsNothingAndCloseEndsTheServer(t *testing.T) {
 	t.Parallel()
 	dir, home, key := t.TempDir(), t.TempDir(), orExit(keys.New(nil))
 	r := orExit(repo.Init(dir, key, repo.Options{}))
@@ -29,17 +31,24 @@ func TestSwitchWarnsAndCloseEndsTheServer(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	switchTo := func(branch string, wantWarning bool) {
+	switchTo := func(branch string) {
 		t.Helper()
 		var out bytes.Buffer
 		env := func(name string) string { return map[string]string{"AERGO_KEYS": home}[name] }
 		status := cli.Run(t.Context(), []string{"aergo", "-C", dir, "switch", branch}, strings.NewReader(""), &out, &out, env)
-		if status != 0 || strings.Contains(out.String(), "Warning: a running program") != wantWarning {
-			t.Errorf("switch %s, with a warning expected: %t; status %d: %s", branch, wantWarning, status, &out)
+		if status != 0 {
+			t.Errorf("switch %s: status %d: %s", branch, status, &out)
 		}
 	}
-	switchTo("main", false)
-	switchTo("look", true)
+	db := sql.OpenDB(sqldriver.Connector(r, sqldriver.Options{Key: key}))
+	switchTo("look")
+	orExit(db.Exec("CREATE TABLE shop.item (sku TEXT PRIMARY KEY)"))
+	if _, _, err := r.Ledger().Contract("main", "shop"); err != nil {
+		t.Errorf("the program has left main: %v", err)
+	}
+	if err := db.Close(); err != nil {
+		t.Fatal(err)
+	}
 
 	if err := r.Close(); err != nil {
 		t.Fatal(err)
@@ -49,5 +58,5 @@ func TestSwitchWarnsAndCloseEndsTheServer(t *testing.T) {
 			t.Errorf("serving a closed repository: got %v, want ErrClosed", err)
 		}
 	}
-	switchTo("main", false)
+	switchTo("main")
 }

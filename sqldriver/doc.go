@@ -28,7 +28,8 @@
 // The data source is the path of the folder with .aergo, or of an existing folder below it. After a
 // question mark it may have these options:
 //
-//	branch=eu    read the head of this branch instead of the current one
+//	branch=eu    read the head of this branch; without it, the DB stays on the branch that is
+//	             current when it opens the ledger
 //	at=main~10   read a revision. One that begins with # @ ~ or ^ is meant on the
 //	             branch (branch=eu&at=~3 is eu~3), any other stands for itself
 //	wait=2s      how long to wait for another process that has the ledger open

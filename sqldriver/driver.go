@@ -32,7 +32,7 @@ var opened folders
 // Options say what a Connector reads. The zero value means the head of the current
 // branch.
 type Options struct {
-	Branch string        // empty means the current branch
+	Branch string        // empty means the branch that is current when the DB opens the ledger
 	At     string        // a revision; see the package comment
 	Key    crypto.Signer // signs the writes; nil: the DB only reads
 	// Locking says what transactions lock: "rows" or "contracts". If it is empty, AERGO_LOCKING in the environment decides, and then
@@ -79,6 +79,7 @@ func Connector(r *repo.Repository, o Options) driver.Connector {
 	if c.invalid == nil {
 		c.invalid = o.checkTimeFormat()
 	}
+	c.pinBranch(r)
 	return c
 }
 
@@ -195,8 +196,17 @@ func (c *connector) open() (*repo.Repository, error) {
 			return nil, err
 		}
 		c.repo, c.release = r, release
+		c.pinBranch(r)
 	}
 	return c.repo, nil
+}
+
+// pinBranch gives a connector without a branch the current one for good, so that aergo switch cannot redirect a running program.
+func (c *connector) pinBranch(r *repo.Repository) {
+	if c.branch == "" {
+		c.branch = r.Ledger().Current()
+		c.rev = Options{Branch: c.branch, At: c.rev}.revision()
+	}
 }
 
 func (c *connector) Connect(ctx context.Context) (driver.Conn, error) {

@@ -49,7 +49,6 @@ type Config struct {
 type Target struct {
 	Repository *repo.Repository
 	Err        error // why the repository cannot be opened, or nil
-	Embedded   bool  // see Config
 
 	Host *tenant.Host // nil unless the server has many ledgers
 

@@ -219,7 +219,6 @@ func (o ledgerService) describe(s *server, started *Started) error {
 func (o ledgerService) target(s *server, _ string) (Target, func()) {
 	t := Target{
 		Repository: o.With(repo.Options{Await: o.awaitPresentProducer(s)}), Curl: s.curl(o.place), SQLAddress: s.sqlAddress(),
-		Embedded: s.Embedded,
 		Follower: o.follower, HooksChanged: o.hooks.Reload, Problems: append(health.Of(s.health.Err()), o.silentValidators()...),
 	}
 	if s.web != nil {

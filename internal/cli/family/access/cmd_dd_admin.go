@@ -36,12 +36,12 @@ In that engine, links also follow changes of validators, and strangers can relay
 		},
 		{
 			Name: "producer", Usage: "appoint the producer of the directory and its standbys, or its validators", ArgsUsage: "[WHO]", Action: a.InRepo(directoryProducer),
-			Flags:       []ucli.Flag{&ucli.StringSliceFlag{Name: "standby", Usage: "make `WHO` a standby, who may take over; may be repeated (default: no standby)"}, &ucli.StringFlag{Name: "after", Usage: "continue after directory block `BLOCK`, and drop the blocks after it"}},
+			Flags:       []ucli.Flag{&ucli.StringSliceFlag{Name: "standby", Usage: "make `WHO` a standby, who may take over; may be repeated (default: the present standbys)"}, &ucli.StringFlag{Name: "after", Usage: "continue after directory block `BLOCK`, and drop the blocks after it"}},
 			Requestable: true, Rights: sending.Fetches,
 			Description: `Makes WHO the producer (signer) of the directory, the ledger's record of rights. The old producer
 need not cooperate. Without WHO, the producer stays. --standby names an account that may take over
 later. That account runs this command to take over only the directory, or aergo branch takeover to
-take over a branch too.
+take over a branch too. The flag replaces the list of standbys, and --standby '' empties it.
 
 A list such as acme,bolt,cargo,dock appoints BFT validators, which sign the directory together.
 The present producer or validators must record that change. One name replaces them again.

@@ -18,7 +18,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/shared/serving"
 	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
-	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"

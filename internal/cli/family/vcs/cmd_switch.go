@@ -134,9 +134,5 @@ func switchBranch(a *command.Context, c *ucli.Context, args []string, create boo
 		return err
 	}
 	a.Done("%s %s, block %s (number %d)%s.", how, b.Name, b.Head.Short(), b.Number, branchNote(b))
-	if name != before && a.Forwarded != nil && a.Forwarded.Embedded {
-		a.Note("Warning: a running program has this ledger open. Wherever it names no branch, it follows the current one, "+
-			"so it now reads and writes %s. To go back: aergo switch %s", b.Name, before)
-	}
 	return a.Document(jsonview.BranchOf(b))
 }

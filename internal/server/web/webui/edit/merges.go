@@ -7,10 +7,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
-	"github.com/aergo-git/aergo-git/internal/server/gateway/preview"
 	"github.com/aergo-git/aergo-git/internal/server/review"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui/signing"
-	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
