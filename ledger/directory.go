@@ -293,18 +293,24 @@ func (r *Ledger) ExportDirectory(account objectstore.Account) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	other, err := r.OtherLine(head)
+	if err != nil {
+		return nil, err
+	}
+	return r.exportChain(head.Block().ID, other)
+}
+
+// exportChain returns the file with the directory up to a block, and with the other chain of a fork if there is one.
+func (r *Ledger) exportChain(last objectstore.Hash, other []dd.SealedBlock) ([]byte, error) {
 	g, err := r.directory.Genesis()
 	if err != nil {
 		return nil, err
 	}
-	f := dd.File{Version: 1}
+	f := dd.File{Version: 1, Other: other}
 	if f.Genesis, err = g.Encode(); err != nil {
 		return nil, err
 	}
-	if f.Directory, err = dd.ChainTo(r.directory, head.Block().ID); err != nil {
-		return nil, err
-	}
-	if f.Other, err = r.OtherLine(head); err != nil {
+	if f.Directory, err = dd.ChainTo(r.directory, last); err != nil {
 		return nil, err
 	}
 	data, err := wire.Marshal(f)

@@ -70,6 +70,7 @@ type service interface {
 	// target returns what a command in a repository's folder works on. done is called after the command.
 	target(s *server, dir string) (t Target, done func())
 	work(ctx context.Context, s *server) // runs background work until ctx ends
+	inquiries(*server) ([]inquiry, error)
 	close() error
 }
 
@@ -148,15 +149,18 @@ func (s *server) run(ctx context.Context, what service, socket *control.Socket) 
 	admit.Certificate, admit.Ending, admit.Failed, admit.Activity = s.cert, ending.Done(), s.logFailure, s.activity
 	admit.RequestTimeout = s.timeouts.request
 	s.gateway = gateway.New(admit)
+	ready := make(chan struct{})
+	admitClients := gosync.OnceFunc(func() { close(ready) })
 	if s.web != nil {
-		s.web.Handler, s.web.Checks, s.web.Activity = what.handler(s), s.checks, s.activity
+		s.web.Handler, s.web.Checks, s.web.Activity = holdClients(what.handler(s), ready), s.checks, s.activity
 		go func() { s.failed <- s.web.Serve(s.listener) }()
 	}
 	stopMetrics, err := s.serveMetrics(what)
 	if err == nil {
 		defer stopMetrics()
-		err = s.announce(what)
+		err = s.announce(ctx, what, admitClients)
 	}
+	admitClients() // also after a failure, because the server waits for its requests before it ends
 
 	working, stopWork := context.WithCancel(ctx)
 	running, stopCommands := context.WithCancel(context.WithoutCancel(ctx))
@@ -165,6 +169,7 @@ func (s *server) run(ctx context.Context, what service, socket *control.Socket) 
 	if err == nil {
 		work.Go(func() { what.work(working, s) })
 		work.Go(func() { s.watchMemory(working) })
+		work.Go(func() { s.watchReplacement(working, what) })
 		commands.Go(func() { s.serveCommands(running, what, socket) })
 		select {
 		case <-ctx.Done():
@@ -204,12 +209,14 @@ func (s *server) serveCommands(ctx context.Context, what service, socket *contro
 	})
 }
 
-// announce joins the gossip, and tells the caller how clients connect.
-func (s *server) announce(what service) (err error) {
+// announce joins the gossip, admits clients once the server knows what it produces, and tells the caller how they connect.
+func (s *server) announce(ctx context.Context, what service, admitClients func()) (err error) {
 	started := Started{SQLAddress: s.sqlAddress(), SelfSigned: s.cert != nil}
 	if started.NewGossipKey, err = s.joinGossip(); err != nil {
 		return err
 	}
+	s.learnOfReplacement(ctx, what)
+	admitClients()
 	if s.gossip != nil {
 		started.GossipAddress = s.gossip.Address()
 	}

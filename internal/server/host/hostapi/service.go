@@ -55,6 +55,7 @@ type ledgers interface {
 	Current(place string) (string, error)
 	Stay(place string, key []byte) (gateway.Ledger, error)
 	Write(place string, fn func(repo.Node) error) error
+	Replacement(known hosting.DirectoryHead, key []byte) ([]byte, error)
 	// isOwner reports whether a name can be the owner in the link of an invitation.
 	isOwner(name string) bool
 	// checkProducer fails unless the server makes the blocks of a directory.
@@ -118,6 +119,7 @@ func newService(all ledgers, records tenant.Records) *Service {
 	handle(s, hosting.OpInvitation, caller.invitation)
 	handle(s, hosting.OpJoin, void(caller.join))
 	handle(s, opPage, caller.page)
+	handle(s, hosting.OpReplacements, caller.replacements)
 	return s
 }
 
@@ -190,7 +192,7 @@ func (s *Service) Mount(mux *http.ServeMux, g *gateway.Gateway, keyOf func(*http
 
 	offered := []string{"{operation}"}
 	if s.host == nil {
-		offered = []string{string(opPage), string(hosting.OpInvitation), hosting.SinglePrefix + "{operation}"}
+		offered = []string{string(opPage), string(hosting.OpInvitation), string(hosting.OpReplacements), hosting.SinglePrefix + "{operation}"}
 	}
 	for _, operation := range offered {
 		mux.HandleFunc("POST "+hosting.Path+operation, answer)

@@ -84,6 +84,10 @@ func (s single) Write(place string, fn func(repo.Node) error) error {
 	return gateway.Unfenced(func() error { return fn(s.served.Node(s.served.Producer)) })
 }
 
+func (s single) Replacement(known hosting.DirectoryHead, key []byte) ([]byte, error) {
+	return hosting.ReplacementIn(s.served.Ledger(), known, key)
+}
+
 func (s single) checkProducer(_ string, state dd.State) error {
 	machine, err := repo.MachineKey(s.served.Dir())
 	if err != nil {

@@ -170,8 +170,8 @@ type TokenChange struct {
 // A Transport sends a request to a host, authenticated by a key, and returns the response. The key may be nil.
 type Transport func(ctx context.Context, key crypto.Signer, operation string, request []byte) ([]byte, error)
 
-// SinglePrefix comes before the operations of a server with one ledger, so that no command takes it for a host. Only OpInvitation needs none,
-// because the holder of a link does not know the kind of server.
+// SinglePrefix comes before the operations of a server with one ledger, so that no command takes it for a host. OpInvitation and
+// OpReplacements need none, because their callers do not know the kind of server.
 const SinglePrefix = "ledger/"
 
 // AsSingle returns a client of the same key for a server with one ledger. It remembers nothing about that server.

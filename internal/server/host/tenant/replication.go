@@ -94,3 +94,32 @@ func (h *Host) Receive(place string, fn func(*repo.Repository) error) error {
 	defer done()
 	return fn(r)
 }
+
+// DirectoryHeads returns the newest directory block of each ledger, without opening any.
+func (h *Host) DirectoryHeads() (heads []hosting.DirectoryHead, err error) {
+	err = h.index.each(func(place string, e entry) {
+		if !e.Directory.IsZero() && !hosting.IsOrg(place) {
+			heads = append(heads, hosting.DirectoryHead{Ledger: e.Ledger, Block: e.Directory})
+		}
+	})
+	return heads, err
+}
+
+// Replacement returns ledger.Ledger.ExportReplacement for the holder of a key, or nil if the host lacks the ledger.
+func (h *Host) Replacement(known hosting.DirectoryHead, key []byte) ([]byte, error) {
+	place := h.Find(known.Ledger).Place
+	if place == "" {
+		return nil, nil
+	}
+	e, _, err := h.index.get(place)
+	if err != nil || e.Directory.IsZero() || e.Directory == known.Block { // usually the ledger need not be opened
+		return nil, err
+	}
+
+	is, err := h.use(place)
+	if err != nil {
+		return nil, err
+	}
+	defer h.unref(is)
+	return hosting.ReplacementIn(is.r.Ledger(), known, key)
+}
