@@ -103,7 +103,6 @@ func TestPeopleComeAndGoInBrowsers(t *testing.T) {
 	browser := newBrowser(t)
 	m, first := newTeam(t)
 	ann, shop := browser.user(m.host, false), m.host+"/ann/shop"
-	m.keepsDeletedLedgers()
 	const create, remove, erase = "form[data-host=create]", "form[data-host=remove]", "form[data-host=delete]"
 	ann.does("she joins", chromedp.Navigate(first), types(joinForm+" [name=name]", "ann"), presses(joinForm))
 	ann.savesRecoveryFile()
@@ -128,17 +127,4 @@ func TestPeopleComeAndGoInBrowsers(t *testing.T) {
 	ann.does("she restores it", submits("form[data-host=restore]"), sees("li a", "ann/shop"))
 	m.runs("dan/shop", "sql", "UPDATE stock.item SET price = 430")
 	m.runs("dan/shop", "verify", "--full")
-}
-
-func (m *team) keepsDeletedLedgers() {
-	m.Helper()
-	path := filepath.Join(m.dir, "operator", "ledgers", ".aergo", "config.toml")
-	settings, err := os.ReadFile(path)
-	if err != nil {
-		m.Fatal(err)
-	}
-	changed := strings.Replace(string(settings), "# keep-days", "keep-days", 1)
-	if err := os.WriteFile(path, []byte(changed), 0o600); err != nil {
-		m.Fatal(err)
-	}
 }

@@ -31,7 +31,7 @@ requests = 60_000 # in a minute
 cpu = 60 # seconds in a minute
 
 [deleted] # how long an admin can bring a deleted ledger back with: aergo db restore
-# keep-days = 30
+# keep-days = 30 # 0: a deletion is final
 
 [store] # several hosts that have the same store serve the same ledgers; it counts when the server starts again
 # address = "s3://bucket/ledgers"

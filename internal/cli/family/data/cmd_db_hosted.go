@@ -41,10 +41,11 @@ func dbLedgerCommands(a *command.Context) []*cmdline.Command {
 		},
 		{
 			Name: "delete", Usage: "delete a ledger from its host", ArgsUsage: "OWNER/NAME", Action: manageHostedLedger(a, deleteHostedLedger),
-			Flags:       []ucli.Flag{&ucli.BoolFlag{Name: "purge", Usage: "delete it for good, also if the host keeps deleted ledgers"}},
+			Flags:       []ucli.Flag{&ucli.BoolFlag{Name: "purge", Usage: "delete it for good"}},
 			RunsLocally: cmdline.Always,
-			Description: `Deletes a ledger with its history and tokens. If the host's configuration has keep-days, the ledger can
-be restored for that long, and its bytes still count towards the quota. Its name is free at once.
+			Description: `Deletes a ledger with its history and tokens. The ledger can be restored for 30 days, or for the
+keep-days of the host's configuration, and its bytes count towards the quota meanwhile. Its name is
+free at once. A host with a store cannot restore a ledger, and needs --purge.
 
 If no ledger has the name now, --purge purges the deleted ledgers that had it.`,
 		},

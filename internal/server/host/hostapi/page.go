@@ -169,6 +169,9 @@ func (c caller) actOnHost(client *hosting.Client, a pageAction) (pageResult, err
 		if a.Name != a.Place {
 			return pageResult{}, fault.New(fault.ConfirmationNeeded, "", "to delete the ledger, type %s", a.Place)
 		}
+		if c.host.KeepDays() == 0 { // the page has said that the deletion is final
+			return pageResult{Go: "/"}, c.purge(a.Place)
+		}
 		_, err := c.delete(a.Place)
 		return pageResult{Go: "/"}, err
 	case "restore":

@@ -16,27 +16,37 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// A host can keep a deleted ledger for some days. Each one gets a folder of its own below deletedFolder, so its place is free at once.
+// A host keeps a deleted ledger for some days. Each one gets a folder of its own below deletedFolder, so its place is free at once.
 //
 // Moving the repository into that folder, or out of it, is the commit point. A folder without a repository is left over from a crash.
 
 // deletedFolder has the deleted ledgers, in the folder with the ledgers.
 var deletedFolder = filepath.Join(".aergo", "deleted")
 
-// maxKeepDays is a hundred years, which a time.Duration can still hold.
-const maxKeepDays = 36_500
+const (
+	defaultKeepDays = 30
+	// maxKeepDays is a hundred years, which a time.Duration can still hold.
+	maxKeepDays = 36_500
+)
 
 // Retention says how long a host keeps deleted ledgers. A change applies to later deletions.
 type Retention struct {
-	KeepDays int `toml:"keep-days"` // 0: a deletion purges at once
+	KeepDays *int `toml:"keep-days"` // nil: defaultKeepDays; 0: a deletion purges at once
+}
+
+func (r Retention) days() int {
+	if r.KeepDays == nil {
+		return defaultKeepDays
+	}
+	return *r.KeepDays
 }
 
 func (r Retention) check(hasStore bool) error {
-	if r.KeepDays < 0 || r.KeepDays > maxKeepDays {
+	if r.days() < 0 || r.days() > maxKeepDays {
 		return fault.New(fault.InvalidValue, "Give a number of days, or 0 to purge a ledger when it is deleted.",
-			"keep-days is %d, but it must be from 0 to %d", r.KeepDays, maxKeepDays)
+			"keep-days is %d, but it must be from 0 to %d", r.days(), maxKeepDays)
 	}
-	if r.KeepDays > 0 && hasStore {
+	if r.KeepDays != nil && r.days() > 0 && hasStore {
 		return fault.New(fault.InvalidValue, "Remove keep-days, and keep backups of the ledgers instead.",
 			"keep-days is set, but a host with a store cannot keep deleted ledgers")
 	}
@@ -57,24 +67,33 @@ func (k keptLedger) file() string       { return filepath.Join(k.dir, "deleted.j
 func (k keptLedger) repository() string { return filepath.Join(k.dir, "ledger") }
 func (k keptLedger) records() string    { return filepath.Join(k.dir, "records") }
 
-// Delete deletes the ledger at a place, and ends the sessions that use it. It keeps the ledger and its tokens for Restore if the settings
-// say so, and is otherwise Purge.
+// Delete deletes the ledger at a place, and ends the sessions that use it. It keeps the ledger and its tokens for Restore, unless the settings
+// say that a deletion is Purge. A host with a store cannot keep it, and refuses.
 func (h *Host) Delete(place string) (hosting.Deleted, error) {
-	retention := h.retention()
-	if retention.KeepDays == 0 || !h.hasFolder(place) {
-		return hosting.Deleted{Place: place}, h.Purge(place)
+	days := h.retention().days()
+	if days > 0 && h.store != nil {
+		return hosting.Deleted{}, fault.New(fault.LossNotAccepted, "To delete it for good: aergo db delete "+place+" --purge",
+			"nothing was deleted, because a host with a store cannot restore a deleted ledger")
 	}
-	if err := retention.check(h.store != nil); err != nil {
-		return hosting.Deleted{}, err
+	if days == 0 || !h.hasFolder(place) {
+		return hosting.Deleted{Place: place}, h.Purge(place)
 	}
 
 	now := time.Now().UTC()
-	k := keptLedger{Deleted: hosting.Deleted{Place: place, Until: now.AddDate(0, 0, retention.KeepDays)}, At: now}
+	k := keptLedger{Deleted: hosting.Deleted{Place: place, Until: now.AddDate(0, 0, days)}, At: now}
 	err := h.closedForDeletion(place, func(e entry) error {
 		k.Ledger, k.Bytes = e.Ledger, e.Bytes
 		return h.keep(k)
 	})
 	return k.Deleted, err
+}
+
+// KeepDays returns for how long the host can restore a ledger that is deleted now.
+func (h *Host) KeepDays() int {
+	if h.store != nil {
+		return 0
+	}
+	return h.retention().days()
 }
 
 func (h *Host) retention() Retention {

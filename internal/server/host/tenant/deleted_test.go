@@ -16,7 +16,7 @@ func keeping(t *testing.T) *Host {
 	t.Helper()
 	h, _ := hosted(t, Quota{})
 	set := h.settings
-	set.Deleted.KeepDays = 1
+	set.Deleted.KeepDays = new(1)
 	h.Set(set)
 	return h
 }
@@ -84,7 +84,7 @@ func TestDamagedLedgerCanBeDeleted(t *testing.T) {
 }
 
 func TestRetentionNeedsAHostWithoutAStore(t *testing.T) {
-	set := Settings{Deleted: Retention{KeepDays: 30}}
+	set := Settings{Deleted: Retention{KeepDays: new(30)}}
 	set.Store.Address = "s3://bucket/ledgers"
 	if err := set.Check(); !fault.Is(err, fault.InvalidValue) {
 		t.Errorf("keep-days with a store: %v", err)

@@ -210,7 +210,7 @@ func (h *Host) List(owner string, key []byte) (list hosting.Listing, err error) 
 	list.Ledgers = slices.DeleteFunc(list.Ledgers, func(l hosting.Ledger) bool {
 		return !l.Member && !l.Public && !slices.Contains(list.Owners, hosting.OwnerOf(l.Place))
 	})
-	list.Deleted, list.KeepDays = h.deletedOf(list.Owners), h.retention().KeepDays
+	list.Deleted, list.KeepDays = h.deletedOf(list.Owners), h.KeepDays()
 	return list, nil
 }
 
