@@ -569,7 +569,7 @@ async function greet (key, url, server, path, send = fetch) {
 
 async function refusal (answer) {
   const said = await answer.json().catch(() => undefined)
-  if (said?.what) return new Refused(said.code, said.what, said.next)
+  if (said?.what) return new Refused(said.code, said.what, said.next, said.status ? said : undefined)
   if (answer.status !== 403) return new Refused('AG0801', `the server answered ${answer.status}`)
   return new Refused('AG0803', 'the server does not believe who we are', 'Compare the clocks of both machines. A proxy must pass on the header Host.')
 }

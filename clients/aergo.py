@@ -419,7 +419,7 @@ def answered(e):
     """Makes a Refused of an answer with an error."""
     try:
         said = json.load(e)
-        return Refused(said["code"], said["what"], said["next"])
+        return Refused(said["code"], said["what"], said["next"], said if "status" in said else None)
     except (ValueError, LookupError, TypeError, OSError, http.client.HTTPException):  # a proxy may answer anything
         if e.code != 403:
             return Refused("AG0801", f"the server answered {e.code} {e.reason}")

@@ -79,8 +79,15 @@ func (c *Client) do(ctx context.Context, method, path string, body []byte, out a
 	decoder := json.NewDecoder(io.LimitReader(response.Body, maxResponse))
 	decoder.UseNumber()
 	if response.StatusCode != http.StatusOK {
-		var problem struct{ Code, What, Next string }
+		var problem struct {
+			Receipt
+			What string
+		}
 		_ = decoder.Decode(&problem) // a proxy may answer anything
+		if receipt, wantsOne := out.(*Receipt); wantsOne && problem.Status != "" {
+			*receipt = problem.Receipt
+			return nil
+		}
 		return refusal(problem.Code, cmp.Or(problem.What, "the server has answered "+response.Status), problem.Next)
 	}
 	if raw, ok := out.(*[]byte); ok {

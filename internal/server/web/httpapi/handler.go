@@ -179,6 +179,7 @@ func config() huma.Config {
 	json := huma.Format{Marshal: jsonview.Write, Unmarshal: unmarshal}
 	c.Formats = map[string]huma.Format{
 		"application/json":                  json,
+		"json":                              json, // any type with the suffix +json, such as that of CloudEvents
 		"application/x-www-form-urlencoded": json, // the default content type of curl -d
 	}
 	added := 0

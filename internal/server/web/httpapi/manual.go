@@ -59,7 +59,7 @@ var manual = map[string]entry{
 		"A protected branch can require approvals before a merge into it. An approval names the source branch's current head, so a later call on that branch requires a new approval."},
 	"submit-prepared": {"Write", `curl URL/prepared -d @signed.json`, ""},
 	"call": {"Write", `curl URL/calls -u "$TOKEN" -d '{"contract": "CONTRACT", "action": "ACTION", "args": ARGUMENTS}'`,
-		"This operation is for tools that cannot sign. They send an API token instead (TOKEN is NAME:SECRET). The server keeps a separate signing key for each token, and the ledger records the token's name. A client that has logged in with its own key can call only READONLY actions here, which then make no transaction and cost no fee."},
+		"This operation is for tools that cannot sign. They send an API token instead (TOKEN is NAME:SECRET). The server keeps a separate signing key for each token, and the ledger records the token's name. A refused call gets the status 422, and its receipt with the fields of an error. A client that has logged in with its own key can call only READONLY actions here, which then make no transaction and cost no fee."},
 	"receive": {"Write", `curl URL/in/shop.receive -u "$TOKEN" -d '{"order": 1017}'`,
 		"Other services can send webhooks here, with an API token in the URL: https://NAME:SECRET@…. The action reads the JSON with json_extract. The sender should retry after any status other than 2xx."},
 	"preview": {"Write", `curl -X POST URL/previews/pr-41 -u "$TOKEN"`,

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"net/http"
 	"errors"
 	"fmt"
 	"strings"
@@ -148,27 +149,46 @@ func writeRoutes(api huma.API) {
 		}
 		return answers[0], nil
 	})
-	addRoute(api, "POST", "/calls", "call", "Call an action, and let the server sign the call", func(ctx context.Context, c *call, in *struct {
+	addRawRoute(api, "POST", "/calls", "call", "Call an action, and let the server sign the call", jsonOf[Receipt](api), func(ctx context.Context, c *call, in *struct {
 		Key  string `header:"Idempotency-Key" doc:"alternative to idempotency_key in the body"`
 		Body CallRequest
-	}) (out Receipt, err error) {
-		if c.client.Signer == nil {
-			return c.callReadOnly(ctx, in.Body)
-		}
+	}) (func(huma.Context), error) {
 		in.Body.Key = cmp.Or(in.Body.Key, in.Key)
-		if err := c.client.May(in.Body.Contract, in.Body.Action); err != nil {
-			return out, err
-		}
-		call, err := c.call(in.Body)
-		if err != nil {
-			return out, err
-		}
-		a, err := c.Call(ctx, call)
-		if err != nil {
-			return out, err
-		}
-		return c.answerOf(ctx, a), nil
+		receipt, err := c.callAction(ctx, in.Body)
+		return func(to huma.Context) { c.writeReceipt(to, receipt) }, err
 	})
+	api.OpenAPI().Paths["/calls"].Post.Responses["422"] = &huma.Response{Description: "The call was refused", Content: jsonOf[RefusedCall](api)}
+}
+
+// callAction runs a call that the server signs for a token.
+func (c *call) callAction(ctx context.Context, w CallRequest) (Receipt, error) {
+	if c.client.Signer == nil {
+		return c.callReadOnly(ctx, w)
+	}
+	if err := c.client.May(w.Contract, w.Action); err != nil {
+		return Receipt{}, err
+	}
+	call, err := c.call(w)
+	if err != nil {
+		return Receipt{}, err
+	}
+	a, err := c.Call(ctx, call)
+	if err != nil {
+		return Receipt{}, err
+	}
+	return c.answerOf(ctx, a), nil
+}
+
+// writeReceipt answers a single call. A refusal has the status 422, so that a tool notices it without reading the body.
+func (c *call) writeReceipt(to huma.Context, r Receipt) {
+	if r.Status == "ok" || r.Status == "waiting" {
+		c.writeRecord(to, r)
+		return
+	}
+	to.SetHeader("Content-Type", "application/json") // no header can follow the status
+	to.SetHeader("Cache-Control", "no-store")
+	to.SetStatus(http.StatusUnprocessableEntity)
+	c.writeRecord(to, RefusedCall{Receipt: r, What: r.Reason, Next: r.Next})
 }
 
 // callReadOnly answers a client that has logged in with its own key. The server cannot sign for it, so it can only read.
