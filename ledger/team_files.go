@@ -57,3 +57,34 @@ func (r *Ledger) changesOpenFiles(directory dd.State, h sqlcontract.Header, targ
 	}
 	return barsFromOpenFiles(directory, rights.Contract(), h.Account)
 }
+
+// MayChangeFiles reports whether the roles of an account let it store or remove files in a state.
+func (r *Ledger) MayChangeFiles(state objectstore.Hash, account objectstore.Account) (bool, error) {
+	directory, err := r.directory.Head()
+	if err != nil {
+		return false, err
+	}
+	rights, err := r.RightsIn(state, FilesContract, account)
+	if err != nil {
+		return false, err
+	}
+	c := rights.Contract()
+	if c == nil { // the first file deploys it
+		standing, err := TeamOf(directory)(FilesContract, account)
+		return standing != sqlcontract.Outsider, err
+	}
+	isBarred, err := barsFromOpenFiles(directory, c, account)
+	if err != nil || isBarred {
+		return false, err
+	}
+
+	for _, a := range c.Actions {
+		if a.Name != "put" && a.Name != "remove" {
+			continue
+		}
+		if may, err := rights.MayRun(a); err != nil || may {
+			return may, err
+		}
+	}
+	return false, nil
+}

@@ -92,7 +92,8 @@ func (t Token) May(contract, action string) error {
 	if strings.HasSuffix(action, ";") {
 		name = contract + ".*"
 	}
-	if slices.Contains(t.Calls, name) || slices.Contains(t.Calls, All) {
+	writesFiles := (name == "aergofs.put" || name == "aergofs.remove") && slices.Contains(t.Calls, "aergofs.*") // files are written only by these
+	if writesFiles || slices.Contains(t.Calls, name) || slices.Contains(t.Calls, All) {
 		return nil
 	}
 	return fault.New(fault.PermissionDenied, "Ask the person who runs the server: aergo token edit "+t.Name+" --call "+strings.Join(append(slices.Clone(t.Calls), name), " --call "), "the token may not call %s", name)

@@ -38,6 +38,9 @@ func (i lockInfo) owner() string {
 
 // lock answers LOCK. A request without a body refreshes a lock, and one for a new path creates an empty file.
 func (t *tree) lock(w http.ResponseWriter, r *http.Request, c *change, name string, exists bool) error {
+	if err := t.checkMayLock(); err != nil {
+		return err
+	}
 	expires := time.Now().Add(lockTime(r))
 	var asked lockInfo
 	err := xml.NewDecoder(r.Body).Decode(&asked)
@@ -67,6 +70,20 @@ func (t *tree) lock(w http.ResponseWriter, r *http.Request, c *change, name stri
 	w.Header().Set("Lock-Token", "<"+l.token+">")
 	t.sendLock(w, status, l)
 	return nil
+}
+
+// checkMayLock refuses an account that cannot change files. A lock makes no call that the ledger could refuse, but keeps the writers out.
+func (t *tree) checkMayLock() error {
+	head, err := t.block()
+	if err != nil {
+		return err
+	}
+	may, err := t.Repository.Ledger().MayChangeFiles(head.State, t.Account)
+	if err != nil || may {
+		return err
+	}
+	return fault.New(fault.PermissionDenied, "An admin can allow it: aergo grant editor --contract aergofs --to WHO",
+		"you may not lock files, because your account lacks the right to change them")
 }
 
 // lockTime returns how long the lock of a request lasts.
