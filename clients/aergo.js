@@ -123,17 +123,17 @@ export class Key {
     return Key.parse(await readFile(file, 'utf8'))
   }
 
-  /** Reads the text of such a file, which may come from your store of secrets. */
+  /** Reads the text of such a file, which may come from your store of secrets. Any other key or file is Refused. */
   static async parse (pem) {
-    const data = Uint8Array.fromBase64(pem.replace(/-----[^-]+-----|\s/g, ''))
-    const openssh = pem.includes('OPENSSH')
-    if (openssh && new TextDecoder().decode(data.slice(19, 23)) !== 'none') throw new Refused('AG0102', 'the key is encrypted')
-    const at = openssh ? 161 : 16 // both forms have the 32 secret bytes at a fixed place
-    return Key.ofSeed(data.slice(at, at + 32).toHex())
+    const { seed, publicKey } = readKeyFile(pem)
+    const key = await Key.ofSeed(seed.toHex())
+    if (publicKey && publicKey.toHex() !== key.public.toHex()) throw unusableKey(DAMAGED)
+    return key
   }
 
   /** Returns the key with these 32 secret bytes, in hexadecimal digits. */
   static async ofSeed (seed) {
+    if (!/^[0-9a-f]{64}$/i.test(seed)) throw new RangeError('a seed has 64 hexadecimal digits')
     const privateKey = await crypto.subtle.importKey('pkcs8', join(PKCS8, Uint8Array.fromHex(seed)), 'Ed25519', true, ['sign'])
     const { x } = await crypto.subtle.exportKey('jwk', privateKey)
     const publicKey = await crypto.subtle.importKey('jwk', { kty: 'OKP', crv: 'Ed25519', x }, 'Ed25519', true, ['verify'])
@@ -535,6 +535,81 @@ function * batches (lines) {
   if (batch.length) yield batch
 }
 
+function unusableKey (cause) {
+  return new Refused('AG0102', `this is not an unencrypted Ed25519 private key: it ${cause}`, 'Make a key with: aergo key new NAME')
+}
+
+/** Returns the error for a key of another algorithm, by its name in OpenSSH or in a PEM label. */
+function keyOfAnotherKind (name) {
+  if (name.startsWith('sk-')) return unusableKey('is a hardware key')
+  if (/rsa/i.test(name)) return unusableKey('is an RSA key')
+  return unusableKey(/^ec/i.test(name) ? 'is an ECDSA key' : 'is a key of another algorithm')
+}
+
+/** Returns the 32 secret bytes of a key file, and the public key if the file has it too. */
+function readKeyFile (text) {
+  const [, label, body] = text.match(/-----BEGIN ([A-Z0-9 ]*)PRIVATE KEY-----(.*?)-----END \1PRIVATE KEY-----/s) ?? []
+  if (body === undefined) {
+    if (text.includes('PRIVATE KEY')) throw unusableKey(DAMAGED)
+    throw unusableKey(/PUBLIC KEY|(^|\s)(ssh|ecdsa|sk)-\S+ AAAA/.test(text) ? 'is a public key' : 'is no key file')
+  }
+  if (label === 'ENCRYPTED ' || body.includes('Proc-Type: 4,ENCRYPTED')) throw unusableKey(ENCRYPTED)
+  if (label !== 'OPENSSH ' && label !== '') throw keyOfAnotherKind(label)
+  let data
+  try {
+    data = Uint8Array.fromBase64(body)
+  } catch {
+    throw unusableKey(DAMAGED)
+  }
+  return label ? readOpenSSH(data) : readPKCS8(data)
+}
+
+/** Reads the format of ssh-keygen, which OpenSSH describes in PROTOCOL.key. */
+function readOpenSSH (data) {
+  const file = sshReader(data)
+  if (latin1(file.bytes(15)) !== 'openssh-key-v1\0') throw unusableKey(DAMAGED)
+  const cipher = latin1(file.string())
+  file.string() // how a passphrase becomes the cipher's key
+  file.string() // the options of that
+  if (file.number() !== 1) throw unusableKey(DAMAGED) // the number of keys
+
+  const open = sshReader(file.string())
+  const kind = latin1(open.string())
+  if (kind !== 'ssh-ed25519') throw keyOfAnotherKind(kind)
+  if (cipher !== 'none') throw unusableKey(ENCRYPTED)
+  const publicKey = open.string()
+
+  const secret = sshReader(file.string())
+  const check = secret.number()
+  if (secret.number() !== check || latin1(secret.string()) !== kind) throw unusableKey(DAMAGED)
+  const repeated = secret.string()
+  const pair = secret.string() // the secret bytes, and the public key once more
+  const isWhole = pair.length === 64 && [repeated, pair.subarray(32)].every(copy => copy.toHex() === publicKey.toHex())
+  if (!isWhole) throw unusableKey(DAMAGED)
+  return { seed: pair.subarray(0, 32), publicKey }
+}
+
+/** Returns functions that read the values of RFC 4251 one after another. */
+function sshReader (data) {
+  let at = 0
+  const bytes = n => {
+    if (at + n > data.length) throw unusableKey(DAMAGED)
+    at += n
+    return data.subarray(at - n, at)
+  }
+  const number = () => parseInt(bytes(4).toHex(), 16)
+  return { bytes, number, string: () => bytes(number()) }
+}
+
+/** Reads the format of openssl, RFC 8410. DER gives such a key only one encoding, so its beginning is fixed. */
+function readPKCS8 (data) {
+  const digits = data.toHex()
+  if (digits.startsWith(PKCS8.toHex()) && data.length === PKCS8.length + 32) return { seed: data.subarray(PKCS8.length) }
+  const [, algorithm = ''] = digits.match(/^30(?:..|81..|82....)02010030(?:..|81..|82....)06..(2a864886f70d0101|2a8648ce3d0201|2a8648ce380401|2b656e|2b656f|2b6571)/) ?? []
+  if (!algorithm) throw unusableKey(DAMAGED)
+  throw keyOfAnotherKind({ '2a864886f70d0101': 'RSA', '2a8648ce3d0201': 'EC' }[algorithm] ?? '')
+}
+
 /** Reads the public key in a line of OpenSSH. */
 function pointOf (line) {
   const [kind, data = ''] = line.trim().split(/\s+/)
@@ -575,12 +650,15 @@ async function refusal (answer) {
 }
 
 const PKCS8 = Uint8Array.fromHex('302e020100300506032b657004220420') // what comes before the 32 secret bytes, RFC 8410
+const DAMAGED = 'is damaged'
+const ENCRYPTED = 'is encrypted with a passphrase'
 const MAX_VALUE = 16 << 20 // bytes of a TEXT or BLOB
 const MAX_BATCH = 2 << 20 // bytes of the signed calls in one request, unless it has only one
 const MAX_VERSION_1 = 2 ** 20 - 106 // bytes of the header and arguments of a transaction of version 1, which has one signature
 const sleep = seconds => new Promise(resolve => setTimeout(resolve, seconds * 1000))
 const done = request => new Promise((resolve, reject) => { request.onsuccess = () => resolve(request.result); request.onerror = () => reject(request.error) })
 const random = n => crypto.getRandomValues(new Uint8Array(n))
+const latin1 = bytes => new TextDecoder('latin1').decode(bytes)
 const utf8 = s => new TextEncoder().encode(exact('a text', s))
 
 function join (...parts) {

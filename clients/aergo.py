@@ -35,6 +35,7 @@ import datetime
 import decimal
 import hashlib
 import http.client
+import io
 import json
 import math
 import os
@@ -49,12 +50,15 @@ import urllib.request
 import uuid
 
 from cryptography import x509
+from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 __version__ = ""  # set in the wheel
 
 MAX_VALUE = 16 << 20  # bytes of a TEXT or BLOB
+DAMAGED = "is damaged"
+ENCRYPTED = "is encrypted with a passphrase"
 MAX_BATCH = 2 << 20  # bytes of the signed calls in one request, unless it has only one
 MAX_VERSION_1 = (1 << 20) - 106  # bytes of the header and arguments of a transaction of version 1, which has one signature
 
@@ -101,6 +105,8 @@ class Key:
     """A private key. Key() makes a new one. Whoever has the key can sign as .account."""
 
     def __init__(self, private=None):
+        if private is not None and not isinstance(private, Ed25519PrivateKey):
+            raise key_of_another_kind(type(private).__name__)
         self._private = private or Ed25519PrivateKey.generate()
         self.public = self._private.public_key().public_bytes(
             serialization.Encoding.Raw, serialization.PublicFormat.Raw)
@@ -109,14 +115,28 @@ class Key:
     @classmethod
     def load(cls, file):
         """Reads a file of aergo key new, ssh-keygen -t ed25519 or openssl genpkey that is not encrypted."""
-        with open(os.path.expanduser(file)) as f:
+        with open(os.path.expanduser(file), encoding="ascii", errors="replace") as f:
             return cls.parse(f.read())
 
     @classmethod
     def parse(cls, text):
-        """Reads the text of such a file, which may come from your store of secrets."""
-        read = serialization.load_ssh_private_key if "OPENSSH" in text else serialization.load_pem_private_key
-        return cls(read(text.encode(), None))
+        """Reads the text of such a file, which may come from your store of secrets. Any other key or file is Refused."""
+        if "PRIVATE KEY" not in text:
+            is_public = re.search(r"PUBLIC KEY|(^|\s)(ssh|ecdsa|sk)-\S+ AAAA", text)
+            raise unusable_key("is a public key" if is_public else "is no key file")
+        public = openssh_public_key(text) if "OPENSSH" in text else None
+        read = serialization.load_ssh_private_key if public else serialization.load_pem_private_key
+        try:
+            key = cls(read(text.encode(), None))
+        except TypeError:
+            raise unusable_key(ENCRYPTED) from None
+        except UnsupportedAlgorithm:
+            raise key_of_another_kind("") from None
+        except ValueError:
+            raise unusable_key(DAMAGED) from None
+        if public and public != key.public:
+            raise unusable_key(DAMAGED)
+        return key
 
     def save(self, file):
         """Writes a new file that load and aergo can read, and nobody but you."""
@@ -380,6 +400,48 @@ class Ledger:
         if contract not in self._owners and not contract.startswith(("aergo_", "ag1")):
             self._owners = {c["name"]: c["owner"] for c in self.get("contracts", at=self.branch)}
         return self._owners.get(contract, self.account)
+
+
+def unusable_key(cause):
+    return Refused("AG0102", f"this is not an unencrypted Ed25519 private key: it {cause}", "Make a key with: aergo key new NAME")
+
+
+def key_of_another_kind(name):
+    """Returns the error for a key of another algorithm, by its name in OpenSSH or the name of its class."""
+    if name.startswith("sk-"):
+        return unusable_key("is a hardware key")
+    if "rsa" in name.lower():
+        return unusable_key("is an RSA key")
+    return unusable_key("is an ECDSA key" if name.lower().startswith(("ec", "_elliptic")) else "is a key of another algorithm")
+
+
+def openssh_public_key(text):
+    """Returns the public half in a file of ssh-keygen, which OpenSSH describes in PROTOCOL.key. The secret half must be readable Ed25519."""
+    def take(n):
+        part = file.read(n)
+        if len(part) < n:
+            raise unusable_key(DAMAGED)
+        return part
+
+    def string():
+        return take(int.from_bytes(take(4), "big"))
+
+    try:
+        file = io.BytesIO(base64.b64decode(re.sub(r"-----[^-]+-----", "", text)))
+    except ValueError:
+        raise unusable_key(DAMAGED) from None
+    if take(15) != b"openssh-key-v1\0":
+        raise unusable_key(DAMAGED)
+    cipher = string()
+    string()  # how a passphrase becomes the cipher's key
+    string()  # the options of that
+    take(8)  # the number of keys, and the length of the first public one
+    kind = string().decode("latin-1")
+    if kind != "ssh-ed25519":
+        raise key_of_another_kind(kind)
+    if cipher != b"none":
+        raise unusable_key(ENCRYPTED)
+    return string()
 
 
 def batches(lines):

@@ -1,11 +1,10 @@
 // A recovery file is a second private key of a person, in the PEM format that the command and the clients read too. It never reaches the server.
-import { Key } from '../aergo.js'
+import { Key, Refused } from '../aergo.js'
 import { Cancelled, element } from './sign.js'
 
 /** What precedes the 32 secret bytes of an Ed25519 key in PKCS #8 (RFC 8410). */
 const pkcs8Prefix = '302e020100300506032b657004220420'
-const keyFile = /^-----BEGIN PRIVATE KEY-----\s+[A-Za-z0-9+/]{64}\s+-----END PRIVATE KEY-----\s*$/
-const maxFileSize = 1024
+const maxFileSize = 16 << 10 // room for an RSA key, whose refusal names its kind
 
 /** The person has downloaded a recovery file, and then cancelled. */
 export class UnusedFile extends Cancelled {}
@@ -55,7 +54,10 @@ export async function saveRecoveryFile (secret, decline) {
 
 /** @param {File} file */
 export async function readRecoveryFile (file) {
-  const text = file.size <= maxFileSize ? await file.text() : ''
-  if (!keyFile.test(text)) throw new Error(`${file.name} is not a recovery file. Look for one whose name begins with aergo-recovery.`)
-  return Key.parse(text)
+  try {
+    return await Key.parse(file.size <= maxFileSize ? await file.text() : '')
+  } catch (cause) {
+    if (!(cause instanceof Refused)) throw cause
+    throw new Error(`${file.name} is not a recovery file, because ${cause.what}. Look for one whose name begins with aergo-recovery.`, { cause })
+  }
 }
