@@ -42,8 +42,8 @@ type Table struct {
 	declaration
 	columnNotes map[string]sqltext.Notes
 	typeChecks  map[string]Constraint // by column; they are not among Constraints
-	generators  map[string][]string // by generated column: those that it uses
-	sequences   []*Sequence         // of the columns whose keys the ledger generates
+	generators  map[string][]string   // by generated column: those that it uses
+	sequences   []*Sequence           // of the columns whose keys the ledger generates
 
 	parents    []string // the stored names of the tables that it refers to, in small letters
 	choseNames bool     // the name of a sequence is not in the source, and so depends on the other relations

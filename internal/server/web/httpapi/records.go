@@ -59,6 +59,13 @@ type Receipt struct {
 	Warning string `json:"warning,omitempty" doc:"why a successful call may not have its intended effect, such as stake that can elect nobody"`
 }
 
+// RefusedCall is the receipt of a refused call, with the fields that every error response has.
+type RefusedCall struct {
+	Receipt
+	What string `json:"what" doc:"error message, the same as reason"`
+	Next string `json:"next" doc:"suggested next step; may be empty"`
+}
+
 // Prepared is a request that nobody has signed yet. With its signature it goes back to the server.
 type Prepared struct {
 	Transaction string `json:"transaction" doc:"transaction id"`

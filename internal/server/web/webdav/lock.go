@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/aergofs"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
 // lockInfo is the body of a LOCK request.

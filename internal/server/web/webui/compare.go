@@ -24,8 +24,8 @@ type Compare struct {
 	More     bool           `json:"more"`     // there are more of them
 	Review   Review         `json:"review"`
 
-	Change      Change `json:"-"`
-	Step        step   `json:"-"`
+	Change Change `json:"-"`
+	Step   step   `json:"-"`
 }
 
 // Review is the effect of a merge on the head of its target. An approval is of these rows.
