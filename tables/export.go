@@ -27,7 +27,7 @@ type ExportOptions struct {
 
 	// OriginalHeaders calls each column by the header that it had in an imported file (--original-headers). It is for CSV and xlsx only.
 	OriginalHeaders bool
-	// PartialSchema accepts a SQLite file without the constraints, views or triggers that SQLite cannot have (--partial-schema).
+	// PartialSchema accepts a .sqlite or .sql file without the constraints, indexes or views that it cannot have (--partial-schema).
 	PartialSchema bool
 }
 
@@ -51,11 +51,12 @@ type ExportedTable struct {
 //
 //   - .csv and .jsonl hold one table.
 //   - .xlsx has a sheet for each table.
-//   - .sqlite and .db also have the constraints, indexes, views and triggers. If SQLite cannot have one, that needs PartialSchema.
+//   - .sqlite and .db also have the constraints, indexes, views and triggers.
 //   - .sql is a script for PostgreSQL.
 //   - A name without the ending of a file format is a folder with one CSV file for each table.
 //
-// A value that the format cannot hold is an error. To write a plain database as a SQLite file, use package workcopy.
+// A value that the format cannot hold is an error, and so is a part of the schema, unless PartialSchema is set.
+// To write a plain database as a SQLite file, use package workcopy.
 func Export(ctx context.Context, db DB, path string, o ExportOptions) (Exported, error) {
 	disk, isCommand := db.(export.Disk)
 	if !isCommand {

@@ -351,7 +351,7 @@ func (c *chaos) submit() {
 	for _, m := range []*machine{c.producer, c.standby} { // perhaps one does not know yet that the other one took over
 		for _, q := range m.requests() {
 			if q.Ready && q.Kind == "merge" {
-				m.aergo("AG0490 AG0502 AG0524 AG0705 AG0730", "submit", q.ID)
+				m.aergo("AG0490 AG0502 AG0524 AG0705 AG0730", "submit", q.ID, "--yes")
 			}
 		}
 	}

@@ -66,7 +66,7 @@ type Job struct {
 	Format    Format
 	// OriginalHeaders calls the columns by the headers that they had in an imported file.
 	OriginalHeaders bool
-	// PartialSchema lets a SQLite file lack the parts of the schema that it cannot have.
+	// PartialSchema lets a SQLite file or a script for PostgreSQL lack the parts of the schema that it cannot have.
 	PartialSchema bool
 
 	// Create makes the file of the export, or the file of this name in its folder. Make lets a function make the file at a path.
@@ -93,10 +93,18 @@ type exporter struct {
 	Result
 	ctx    context.Context
 	erased map[*sqlcontract.Table]bool
+
+	omissions []string // the notes about parts of the schema that are missing
 }
 
 func (e *exporter) note(format string, args ...any) {
 	e.Notes = append(e.Notes, fmt.Sprintf(format, args...))
+}
+
+// noteOmission is note for a part of the schema that the format should have, and cannot.
+func (e *exporter) noteOmission(format string, args ...any) {
+	e.note(format, args...)
+	e.omissions = append(e.omissions, fmt.Sprintf(format, args...))
 }
 
 type table struct {
@@ -134,6 +142,10 @@ func Run(ctx context.Context, j Job) (Result, error) {
 		err = e.file("", func(out *bufio.Writer) error { return e.postgreSQL(out, tables) })
 	case SQLite:
 		err = j.Make(e.sqlite)
+	}
+	if err == nil && len(e.omissions) > 0 && !j.PartialSchema {
+		next := "Export another format, or accept that with --partial-schema (in Go: PartialSchema)."
+		err = fault.New(fault.WouldBeIncomplete, next, "the export would lack parts of the schema:\n  %s", strings.Join(e.omissions, "\n  "))
 	}
 	return e.Result, err
 }

@@ -182,11 +182,11 @@ func (d *dump) writeView(v *pgschema.Table) bool {
 // report notes all that the script lacks.
 func (d *dump) report() {
 	if len(d.omitted) > 0 {
-		d.note("Not exported, because PostgreSQL would refuse them, give them another meaning, or lack what they use: %s.", strings.Join(d.omitted, ", "))
+		d.noteOmission("Not exported, because PostgreSQL would refuse them, give them another meaning, or lack what they use: %s.", strings.Join(d.omitted, ", "))
 	}
 
 	if len(d.erased) > 0 {
-		d.note("Tables with erased rows have NOT NULL only in their primary keys. Checks and foreign keys that such rows may break are NOT VALID.")
+		d.noteOmission("Tables with erased rows have NOT NULL only in their primary keys. Checks and foreign keys that such rows may break are NOT VALID.")
 	}
 	hasProgram := func(s *pgschema.Schema) bool { return hasRulesOrCode(s.Contract) }
 	if slices.ContainsFunc(d.schemas, hasProgram) {

@@ -24,18 +24,14 @@ func (e *exporter) sqlite(path string) error {
 		}
 	}
 	if len(loose) > 0 {
-		e.note("Tables with erased rows have no indexes, and no constraints but their primary and foreign keys.")
+		e.noteOmission("Tables with erased rows have no indexes, and no constraints but their primary and foreign keys.")
 	}
 	if list := simplified(e.Contracts); len(list) > 0 {
-		e.note("These tables have their keys, but no UNIQUE, CHECK, DEFAULT or ON DELETE, which an export as .sql has: %s.",
+		e.noteOmission("These tables have their keys, but no UNIQUE, CHECK, DEFAULT or ON DELETE, which an export as .sql has: %s.",
 			strings.Join(list, ", "))
 	}
 	if list := omitted(e.Contracts); len(list) > 0 {
-		e.note("Not exported, because SQLite lacks the types with which they compute: %s.", strings.Join(list, ", "))
-	}
-	if err == nil && len(e.Notes) > 0 && !e.PartialSchema {
-		next := "Export another format, or accept that with --partial-schema (in Go: PartialSchema)."
-		return fault.New(fault.WouldBeIncomplete, next, "the SQLite file would lack parts of the schema:\n  %s", strings.Join(e.Notes, "\n  "))
+		e.noteOmission("Not exported, because SQLite lacks the types with which they compute: %s.", strings.Join(list, ", "))
 	}
 	return err
 }

@@ -46,7 +46,8 @@ func exported(t *testing.T, r *repo.Repository, ending string) string {
 	c, _, err := r.Ledger().Contract("", "file")
 	if err == nil {
 		_, err = export.Run(t.Context(), export.Job{
-			Repo: r, Contracts: []*sqlcontract.Contract{c}, Format: format,
+			PartialSchema: true,
+			Repo:          r, Contracts: []*sqlcontract.Contract{c}, Format: format,
 			Create: func(string) (io.WriteCloser, error) { return os.Create(path) }, Make: func(write func(string) error) error { return write(path) },
 		})
 	}

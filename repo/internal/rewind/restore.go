@@ -107,12 +107,6 @@ func (r *restorer) note(format string, args ...any) {
 	r.Notes = append(r.Notes, fmt.Sprintf(format, args...))
 }
 
-// noteMissingRows is note for rows that the user has asked for, and that do not come back.
-func (r *restorer) noteMissingRows(format string, args ...any) {
-	r.note(format, args...)
-	r.Missing = append(r.Missing, fmt.Sprintf(format, args...))
-}
-
 // versions are those of one contract.
 type versions struct {
 	was, is *sqlcontract.Contract
@@ -228,7 +222,7 @@ func (r *restorer) addTable(ctx context.Context, v versions, was *sqlcontract.Ta
 		return err
 	}
 	if rows.moved > 0 {
-		r.noteMissingRows("Rows of %s have other keys now, and do not come back: %d.", t, rows.moved)
+		r.note("Rows of %s have other keys now, and do not come back: %d.", t, rows.moved)
 	}
 	if rows.erased > 0 {
 		r.note("Erased rows of %s do not come back: %d.", t, rows.erased)

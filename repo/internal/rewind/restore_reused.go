@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -188,7 +189,9 @@ func (k *reusedKeys) noteMissing(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	k.noteMissingRows("Deleted rows of %s do not come back, because newer rows have their keys: %d. The first key is %s.", k, len(k.reused), keyText(first))
+	missing := fmt.Sprintf("Deleted rows of %s do not come back, because newer rows have their keys: %d. The first key is %s.", k, len(k.reused), keyText(first))
+	k.Missing = append(k.Missing, missing)
+	k.note("%s", missing)
 	k.note(keptRowRemark)
 	return nil
 }

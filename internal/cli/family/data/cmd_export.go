@@ -31,7 +31,7 @@ func ExportCommand(a *command.Context) *cmdline.Command {
 			&ucli.StringSliceFlag{Name: "contract", Usage: "export only the tables of contract `N`; may be repeated"},
 			&ucli.StringSliceFlag{Name: "table", Usage: "export only table `T`; may be repeated"},
 			&ucli.BoolFlag{Name: "original-headers", Usage: "in CSV and xlsx, call the columns by the headers of the imported file"},
-			&ucli.BoolFlag{Name: "partial-schema", Usage: "write a SQLite file even if it cannot have some constraints, views or triggers"},
+			&ucli.BoolFlag{Name: "partial-schema", Usage: "write a .sqlite or .sql file even if it cannot have some constraints, indexes or views"},
 		},
 		Action: a.Action(runExport), ShowsWaiting: true,
 		Rights: func(c *ucli.Context) forward.Rights {

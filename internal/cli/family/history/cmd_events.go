@@ -120,11 +120,6 @@ func noteMissingEvents(a *command.Context, r *repo.Repository, head objectstore.
 		return err
 	}
 	defer func() { err = errors.Join(err, rows.Close()) }()
-
-	tell := a.LeftUndone
-	if a.Flags.Bool("follow") { // it has no end at which it could fail
-		tell = a.Warn
-	}
 	for rows.Next() {
 		id, err := objectstore.ParseHash(rows.Values()[0].(string))
 		if err != nil {
@@ -139,7 +134,7 @@ func noteMissingEvents(a *command.Context, r *repo.Repository, head objectstore.
 			return err
 		}
 		for _, reason := range missing {
-			tell("Events may be missing: %s.", reason)
+			a.Warn("Events may be missing: %s.", reason)
 		}
 	}
 	return rows.Err()

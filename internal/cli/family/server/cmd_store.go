@@ -60,7 +60,7 @@ on the machine that writes the ledger. KEY is the other machine's public key, wh
 ADDRESS prints there.`,
 			},
 			{
-				Name: "take", Usage: "take over the write lease: make this machine the ledger's writer", Action: a.Action(storeTake), Flags: []ucli.Flag{flags.DecryptWith()},
+				Name: "take", Usage: "take over the write lease: make this machine the ledger's writer", Action: a.Action(storeTake), Flags: []ucli.Flag{flags.DecryptWith(), rights.AbandonBlocksFlag()},
 				RunsLocally: cmdline.Always,
 				Description: `Makes this machine the only writer of the ledger's store (its bucket), for a failover or a move. The
 previous writer's next write is refused, even if it is still running. No write that reached the

@@ -29,6 +29,7 @@ func exported(t *testing.T, l served, job export.Job, contracts ...string) (scri
 	job.Repo, job.Format = l.Repository, export.PostgreSQL
 	job.Create = func(string) (io.WriteCloser, error) { return os.Create(path) }
 
+	job.PartialSchema = true
 	result, err := export.Run(t.Context(), job)
 	ok(t, err)
 	return read(t, path), strings.Join(result.Notes, "\n")
