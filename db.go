@@ -27,8 +27,9 @@ type shared struct {
 	remote   *sync.Client // nil if there is none
 	noRemote error        // why remote is nil
 
-	mu    gosync.Mutex // guards pools
+	mu    gosync.Mutex // guards pools and named
 	pools map[poolName]*pool
+	named []string // the branches for which the program has asked, see Handler
 }
 
 // Close closes the ledger, with all of its branches and database/sql handles. Methods that wait return [ErrClosed]. A second Close

@@ -9,18 +9,19 @@ import (
 	gosync "sync"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// Handler serves the whole ledger to clones, which may be Go programs or the aergo command. It admits only the keys to which [DB.Grant]
+// Handler serves the ledger to clones, which may be Go programs or the aergo command. It admits only the keys to which [DB.Grant]
 // has given a role, and runs the writes that they deliver. Mount it below a path other than "/", which is then
 // their Options.Remote:
 //
 //	mux.Handle("/ledger/", db.Handler("office.example"))
 //
-// Clones also get the branches that you create with [DB.Branch], and can write on them.
+// Clones also get the branches that you create or open with [DB.Branch], and can write on them. Other drafts in the folder stay private.
 //
 // hosts are the host names in that address. A client signs the name when it logs in, so that no other server can reuse its login.
 // Without names, the handler accepts localhost. Between machines, clients require HTTPS.
@@ -65,7 +66,7 @@ func (n servedNode) Readable(key []byte) (sync.Readable, error) {
 	return n.Node.Readable(key)
 }
 
-// publishOwnBranches signs the heads of the key's own branches that are not among the offered ones.
+// publishOwnBranches signs the newest heads of the key's own branches that the program has named, or that are offered with an older head.
 func (n servedNode) publishOwnBranches(offered []sync.Head) (hasPublished bool, err error) {
 	l := n.db.repo.Ledger()
 	account, err := l.AccountFor(n.db.Key())
@@ -78,8 +79,9 @@ func (n servedNode) publishOwnBranches(offered []sync.Head) (hasPublished bool, 
 	}
 
 	for _, b := range branches {
-		isOffered := slices.ContainsFunc(offered, func(h sync.Head) bool { return h.Name == b.Name && h.Block == b.Head })
-		if isOffered || b.Scratch || !client.IsDraftOf(b, account) {
+		published := slicesx.Find(offered, func(h sync.Head) bool { return h.Name == b.Name }).Block
+		isShared := !published.IsZero() || n.db.hasNamed(b.Name)
+		if !isShared || published == b.Head || b.Scratch || !client.IsDraftOf(b, account) {
 			continue
 		}
 		err := n.PublishHead(b.Name)

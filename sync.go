@@ -57,7 +57,7 @@ func (db *DB) Sync(ctx context.Context) (Synced, error) {
 	return db.sync(ctx)
 }
 
-// Discard removes a write that waits in this clone. id is that of its [Refusal].
+// Discard removes a write that waits in this clone. id is that of its [Refusal]. It fails with [ErrConflict] if the remote may still run it.
 func (db *DB) Discard(ctx context.Context, id string) error {
 	end, err := db.beginWrite(ctx)
 	if err != nil {
@@ -69,7 +69,7 @@ func (db *DB) Discard(ctx context.Context, id string) error {
 	if err != nil {
 		return fault.New(fault.InvalidValue, "Pass the ID of a Refusal.", "%q is not the id of a write", id)
 	}
-	if _, err := request.Stored(db.repo.Ledger(), transaction); err != nil {
+	if err := client.CheckStaysHere(db.repo.Ledger(), transaction); err != nil {
 		return err
 	}
 	return db.repo.Drop(transaction)

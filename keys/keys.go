@@ -15,6 +15,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/gitignore"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -67,8 +68,11 @@ func Load(path string, passphrase func() ([]byte, error)) (crypto.Signer, error)
 }
 
 // LoadOrCreate loads the unencrypted key in a file, or makes one and saves it there. Processes that call it at the same time get the
-// same key.
+// same key. In a Git work tree, it adds the file to the .gitignore beside it.
 func LoadOrCreate(path string) (crypto.Signer, error) {
+	if err := gitignore.File(path); err != nil {
+		return nil, err
+	}
 	key, err := Load(path, nil)
 	if !errors.Is(err, fs.ErrNotExist) {
 		return key, err
@@ -98,7 +102,7 @@ func undamaged(path string, key ed25519.PrivateKey) (crypto.Signer, error) {
 }
 
 // Save writes a private key as an OpenSSH file that only its owner can read. It never
-// overwrites a file. With an empty passphrase the file is not encrypted.
+// overwrites a file. With an empty passphrase the file is not encrypted. In a Git work tree, it adds the file to the .gitignore beside it.
 func Save(path string, key crypto.Signer, comment string, passphrase []byte) error {
 	private, ok := key.(ed25519.PrivateKey)
 	if !ok {
@@ -109,6 +113,9 @@ func Save(path string, key crypto.Signer, comment string, passphrase []byte) err
 		return fmt.Errorf("saving key %s: %w", path, err)
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		return fmt.Errorf("saving key %s: %w", path, err)
+	}
+	if err := gitignore.File(path); err != nil {
 		return fmt.Errorf("saving key %s: %w", path, err)
 	}
 	err = atomicfile.Create(path, pem, 0o600)

@@ -38,6 +38,7 @@ func (s Node) Judge(key []byte) (sync.Judge, error) {
 	ac := s.newAcceptor(account, s.options)
 	return ac.withCondition(func(ctx context.Context, list [][]byte, tell func([]sync.Verdict) error) error {
 		ac := *ac
+		ac.isPush = true
 		ac.waitsIfBusy = func() bool { return ctx.Err() == nil }
 		for part := range slices.Chunk(list, verdictBatch) {
 			if err := ctx.Err(); err != nil {
@@ -119,6 +120,7 @@ type acceptor struct {
 	asked   CallOptions         // how the client wants to be answered
 	// unauthenticated is set if only the signature of a request shows who has sent it.
 	unauthenticated bool
+	isPush          bool
 	callsOnly       bool // see withoutView
 	fileCheck       *replicate.FileCheck
 	// waitsIfBusy reports whether the client still waits for a busy branch. If it is nil, the client gets the Busy.
@@ -297,7 +299,7 @@ func (ac *acceptor) submitBatch(ctx context.Context, b batch) ([]Answer, error) 
 		return nil, nil
 	}
 
-	b.brief = ac.asked.Brief
+	b.brief, b.isDirect = ac.asked.Brief, !ac.isPush
 	answers, err := ac.submit(ctx, ac.key, b)
 	if fault.Is(err, fault.NotProducer) || fault.Is(err, fault.NotDirectoryProducer) { // another producer, or none
 		return nil, nil

@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/gitignore"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/keys"
@@ -387,7 +388,7 @@ func restoreBucket(dir string, at BucketConfig, ledger objectstore.Hash, o Optio
 	if has, err := hasStore(dir); err != nil || has {
 		return nil, cmp.Or[error](err, fault.New(fault.AlreadyExists, "Choose another folder.", "%s has a ledger already", dir))
 	}
-	if err := os.MkdirAll(meta, 0o700); err != nil {
+	if err := gitignore.MakeFolder(meta); err != nil {
 		return nil, fmt.Errorf("making a copy: %w", err)
 	}
 	if err = at.write(dir); err == nil { // after this, Open goes on if the process dies

@@ -46,7 +46,7 @@
 //
 // Test for a kind of error with [errors.Is] and [ErrNotFound], [ErrDenied], [ErrRefused], [ErrConflict] or one of their
 // siblings. [errors.As] with an [Error] gives the stable code and a hint. If a contract refuses a call, the error matches
-// ErrRefused, and the Result still names the block that records the attempt.
+// ErrRefused, and the Result still names the block that records the attempt. No block has a refused edit, such as an SQL statement.
 //
 // # Concurrency
 //

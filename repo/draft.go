@@ -27,7 +27,9 @@ type draft struct {
 	ignoresNeeds bool
 	// findsOutdated is set where such a trial must still refuse an import whose rows have changed, as its producer will.
 	findsOutdated bool
-	gate          *rowGate // for the next transaction; may be nil
+	// recordsFailures is set for requests that have waited. A receipt is the only answer that is sure to reach their authors.
+	recordsFailures bool
+	gate            *rowGate // for the next transaction; may be nil
 }
 
 // draftOf returns the signer's draft of a block that the pipeline has begun.

@@ -6,8 +6,10 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/evm"
+	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
+	"github.com/aergo-git/aergo-git/repo/internal/waiting"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -79,6 +81,11 @@ func (d *draft) runTransaction(t sqlcontract.VerifiedTransaction, timeout time.D
 		d.Session().SetTimeout(timeout)
 		defer d.Session().SetTimeout(0)
 	}
+	if d.omitsFailure(t.Header()) {
+		d.Session().OmitUnpaidFailures(true)
+		defer d.Session().OmitUnpaidFailures(false)
+	}
+	recorded := d.Session().Len()
 	receipt, err := d.runSigned(t)
 	if err == nil || fault.Is(err, fault.IdempotencyKeyReused) {
 		if err := d.updateCursors(t.Header(), receipt.Status != sqlcontract.StatusOK); err != nil {
@@ -97,7 +104,18 @@ func (d *draft) runTransaction(t sqlcontract.VerifiedTransaction, timeout time.D
 		return outcome{}, err
 	}
 	proposed := t.Header().ProposedTo() != ""
-	return outcomeOfResult(Result{Transaction: t.ID(), Branch: string(d.record.Name), Receipt: receipt, Proposed: proposed}), nil
+	out := outcomeOfResult(Result{Transaction: t.ID(), Branch: string(d.record.Name), Receipt: receipt, Proposed: proposed})
+	out.isOmitted = d.Session().Len() == recorded
+	if out.isOmitted && receipt.Gas >= sqlcontract.DefaultGas { // as above
+		d.Cut()
+	}
+	return out, nil
+}
+
+// omitsFailure reports whether the block leaves out a transaction that fails. That holds for edits, whose refused values would otherwise
+// reach every reader. The call of an action keeps its receipt, even if it has a name that imports use.
+func (d *draft) omitsFailure(h sqlcontract.Header) bool {
+	return !d.recordsFailures && !d.preview && waiting.IsEditHeader(h) && !merge.MayBeImport(h)
 }
 
 // addChanges adds the changed rows to the outcome of the last transaction, as its signer may see them. It leaves them out if they are

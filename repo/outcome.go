@@ -13,7 +13,7 @@ type txState int
 const (
 	txWaiting txState = iota // it is stored for its producer, which has not answered yet
 	txDone                   // it has taken effect
-	txRefused                // it was not admitted, or a block records that it has failed
+	txRefused                // it was not admitted, or has failed
 )
 
 // An outcome is what has become of a transaction. An error that a function returns beside it is never about the transaction, but about
@@ -23,7 +23,8 @@ type outcome struct {
 	why    error  // Invariant: it is set exactly if state is txRefused.
 	result Result // empty unless the transaction was admitted
 
-	deferred deferredChanges
+	isOmitted bool // it has failed, and its block leaves it out
+	deferred  deferredChanges
 }
 
 // notAdmitted returns the outcome of a transaction that no block has.
@@ -56,7 +57,7 @@ func (o *outcome) ranNow() bool { return o.admitted() && !o.result.Repeated }
 
 // setBlock names the block of the transaction when that is durable. A repeated call keeps the earlier block of the first one.
 func (o *outcome) setBlock(block objectstore.Hash) {
-	if o.admitted() && o.result.Block.IsZero() {
+	if o.admitted() && !o.isOmitted && o.result.Block.IsZero() {
 		o.result.Block = block
 	}
 }

@@ -65,8 +65,8 @@ func (r *Repository) Push(ctx context.Context, key crypto.Signer, to Target, bra
 	return r.finishPush(ctx, to, o, blocks, err)
 }
 
-// PushRequests stores requests, and is a Push that sends no other requests. If there are requests, and none of them is a merge, it sends blocks
-// only if branches are named. If a branch is rejected, it deletes the requests instead of sending them.
+// PushRequests stores requests, and is a Push that sends no other work: only these, the named branches, and the sources of their merges.
+// If a branch is rejected, it deletes the requests instead of sending them.
 func (r *Repository) PushRequests(ctx context.Context, key crypto.Signer, to Target, branches []string, o FetchOptions, list ...request.Request) (did Pushed, err error) {
 	if err := r.admitWrite(ctx); err != nil {
 		return did, err
@@ -82,7 +82,7 @@ func (r *Repository) PushRequests(ctx context.Context, key crypto.Signer, to Tar
 		}
 	}
 	if len(branches) > 0 || len(list) == 0 || slices.ContainsFunc(list, func(q request.Request) bool { return q.Kind == request.Merge }) {
-		blocks, err = r.replica().PushBlocks(ctx, key, to, branches, o)
+		blocks, err = r.replica().PushBlocksFor(ctx, key, to, branches, ready, o)
 	}
 	if blocks.Ready = ready; slices.ContainsFunc(blocks.Sent, func(b SentBranch) bool { return b.Err != nil }) {
 		blocks.Ready = nil
@@ -190,11 +190,17 @@ func (r *Repository) deliver(ctx context.Context, to Target, ready []request.Sta
 	if err := r.replica().SendRequestFiles(ctx, to, ready); err != nil {
 		return err
 	}
+	if err := r.NoteOffered(ready); err != nil {
+		return err
+	}
 	var verdicts []sync.Verdict
 	cut := to.Push(ctx, list, func(v sync.Verdict) error {
 		verdicts = append(verdicts, v)
 		return nil
 	})
+	if err := r.forgetDeclined(ready, verdicts, cut); err != nil {
+		return errors.Join(cut, err)
+	}
 	if len(verdicts) == 0 {
 		return replicate.BlamePeer(ctx, cut)
 	}
@@ -226,6 +232,9 @@ func (r *Repository) deliver(ctx context.Context, to Target, ready []request.Sta
 			if err := request.NoteSent(r.ledger, b, ready[i].ID); err != nil {
 				return err
 			}
+			if err := request.ForgetOffered(r.ledger, b, ready[i].ID); err != nil {
+				return err
+			}
 		}
 		for i, a := range judged {
 			var err error
@@ -244,6 +253,35 @@ func (r *Repository) deliver(ctx context.Context, to Target, ready []request.Sta
 		err = replicate.BlamePeer(ctx, cut)
 	}
 	return err
+}
+
+// NoteOffered notes that stored requests leave this replica, so that deleting them here no longer undoes them.
+func (r *Repository) NoteOffered(list []request.Status) error {
+	return r.pipeline.Update(func(b objectstore.Batch) error {
+		for _, st := range list {
+			if err := request.NoteOffered(r.ledger, b, st.ID); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// forgetDeclined reverses NoteOffered for the requests that the other replica has certainly not taken. cut is the error of the push.
+func (r *Repository) forgetDeclined(offered []request.Status, verdicts []sync.Verdict, cut error) error {
+	_, isRefused := errors.AsType[*sync.Refused](cut)
+	isRefused = isRefused && !fault.Is(cut, fault.Unreachable)
+	var declined []objectstore.Hash
+	for i, st := range offered {
+		hasVerdict := i < len(verdicts)
+		if hasVerdict && verdicts[i].Word == sync.NotAdmitted || !hasVerdict && isRefused {
+			declined = append(declined, st.ID)
+		}
+	}
+	if len(declined) == 0 {
+		return nil
+	}
+	return r.pipeline.Update(func(b objectstore.Batch) error { return request.ForgetOffered(r.ledger, b, declined...) })
 }
 
 // checkVerdict returns the answer to a pushed request. If the server says that the request ran, this replica must have

@@ -48,11 +48,7 @@ func (p PlannedWork) Blocker() objectstore.Hash {
 func (r *Repository) PushWork(ctx context.Context, key crypto.Signer, to Target, o PushOptions) (_ Pushed, plans []PlannedWork, err error) {
 	ctx, endTask := txlock.BeginTask(ctx)
 	defer endTask()
-	return r.pushWork(ctx, key, to, o)
-}
 
-// pushWork is PushWork for a caller that may be an open transaction itself.
-func (r *Repository) pushWork(ctx context.Context, key crypto.Signer, to Target, o PushOptions) (_ Pushed, plans []PlannedWork, err error) {
 	r = r.live()
 	if err := r.admitWrite(ctx); err != nil {
 		return Pushed{}, nil, err
@@ -390,14 +386,16 @@ func (r *Repository) staysIfRefused(q request.Request) bool {
 	return waiting.IsEditRequest(q) && !r.outbox.isAwaited(q.ID())
 }
 
-// pushAwaited pushes all that waits here, and fills in the answers to some of the requests. It fails if one of them still waits.
+// pushAwaited pushes some stored requests and no other work, and fills in their answers. It fails if one of them still waits.
 func (r *Repository) pushAwaited(ctx context.Context, key crypto.Signer, to Target, o FetchOptions, list []request.Request, answers []Answer) (err error) {
-	did, plans, cut := r.pushWork(ctx, key, to, PushOptions{FetchOptions: o})
-	for _, p := range plans {
-		if p.Err != nil {
-			cut = errors.Join(cut, p.Err)
+	ready := make([]request.Status, len(list))
+	for i, q := range list {
+		if ready[i], err = request.Look(r.ledger, q); err != nil {
+			return err
 		}
 	}
+	blocks, cut := r.replica().PushBlocksFor(ctx, key, to, nil, ready, o)
+	did, cut := r.finishPush(ctx, to, o, blocks, cut)
 	for i, q := range list {
 		if answers[i], err = finalAnswer(r.ledger, q, did, cut); err != nil {
 			return err

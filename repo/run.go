@@ -195,7 +195,8 @@ type batch struct {
 	own   *sqlcontract.VerifiedTransaction // the only one of txs, if this process has signed it
 	brief bool                             // see CallOptions
 
-	commits commitOf // of own
+	isDirect bool     // the transactions have not waited anywhere, and their author gets the answers
+	commits  commitOf // of own
 }
 
 // header returns the header of a transaction. It is empty if it is invalid, which verifying it reports.
@@ -246,6 +247,7 @@ func (r *Repository) submit(ctx context.Context, producer crypto.Signer, b batch
 func (r *Repository) submitInTurn(ctx context.Context, by signer, b batch, gate *rowGate) ([]Answer, error) {
 	h, txs := b.header(0), b.txs
 	answers, verified := make([]Answer, len(txs)), make([]sqlcontract.VerifiedTransaction, len(txs))
+	isOmitted := make([]bool, len(txs))
 	called := ""
 	if len(txs) == 1 {
 		called = calledContract(h.Kind, h.Contract)
@@ -260,7 +262,7 @@ func (r *Repository) submitInTurn(ctx context.Context, by signer, b batch, gate 
 			}
 		},
 		Stored: func(i int, block objectstore.Hash) {
-			if answers[i].Err == nil {
+			if answers[i].Err == nil && !isOmitted[i] {
 				answers[i].Block = block
 			}
 		},
@@ -275,7 +277,7 @@ func (r *Repository) submitInTurn(ctx context.Context, by signer, b batch, gate 
 		if a.Err != nil {
 			return nil
 		}
-		d.gate = gate
+		d.gate, d.recordsFailures = gate, !b.isDirect
 		out, err := d.runTransaction(verified[i], r.timeout)
 		if err != nil {
 			return err
@@ -287,8 +289,8 @@ func (r *Repository) submitInTurn(ctx context.Context, by signer, b batch, gate 
 		}
 
 		out.copyTo(a)
-		deferred[i] = out.deferred
-		if out.admitted() && r.onPromise != nil {
+		deferred[i], isOmitted[i] = out.deferred, out.isOmitted
+		if out.admitted() && !out.isOmitted && r.onPromise != nil {
 			promised := *a
 			d.Promise(func(block objectstore.Hash, promise []byte) {
 				promised.Block = block

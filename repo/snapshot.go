@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/files"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/gitignore"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -71,7 +72,7 @@ func RestoreSnapshot(dir string, fill func(SnapshotWriter) error) (*Repository, 
 
 // loadSnapshot fills a new database and a new store of files in the folder .aergo of a repository.
 func loadSnapshot(meta string, fill func(SnapshotWriter) error) (err error) {
-	if err := os.MkdirAll(meta, 0o700); err != nil {
+	if err := gitignore.MakeFolder(meta); err != nil {
 		return fault.MarkOS(err)
 	}
 	if err := os.Mkdir(filepath.Join(meta, "db"), 0o700); err != nil {

@@ -19,7 +19,7 @@ import (
 // that its producer has refused. refSender has the sender of a refused request, to save parsing it. refAhead has the
 // answer that this copy gave to a stored call. refSent exists if a server also stores the request for its producer.
 // refStep has the same value for the transactions of one KeepTogether. refRelayed exists if a transaction or a unit is relayed.
-// refTried has the block of NoteTried. refReturned exists after NoteReturned.
+// refTried has the block of NoteTried. refReturned exists after NoteReturned, and refOffered after NoteOffered.
 const (
 	refRequest  = "request/"
 	refRefused  = "refused/"
@@ -30,10 +30,11 @@ const (
 	refRelayed  = "relayed/"
 	refTried    = "tried/"
 	refReturned = "returned/"
+	refOffered  = "offered/"
 )
 
 // notePlaces has the prefixes of all refs that belong to a request, except refRequest.
-var notePlaces = []string{refRefused, refSender, refAhead, refSent, refStep, refRelayed, refRejected, refTried, refReturned}
+var notePlaces = []string{refRefused, refSender, refAhead, refSent, refStep, refRelayed, refRejected, refTried, refReturned, refOffered}
 
 // IsRequestRef reports whether a ref of the store holds a request that is not refused.
 func IsRequestRef(name string) bool { return strings.HasPrefix(name, refRequest) }

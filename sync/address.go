@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -52,7 +53,7 @@ type Address struct {
 // ParseAddress reads an address. It allows http only for this machine.
 func ParseAddress(text string) (Address, error) {
 	bad := func(why string) (Address, error) {
-		return Address{}, fault.New(fault.InvalidValue, "Paste the whole line that aergo serve prints: https://host:7070/shop#LEDGERID.KEY", "%q is not the address of a ledger: %s", text, why)
+		return Address{}, fault.New(fault.InvalidValue, "Paste the whole line that aergo serve prints: https://host:7070/shop#LEDGERID.KEY", "%q is not the address of a ledger: %s", tracking.WithoutLogin(text), why)
 	}
 	at, about, _ := strings.Cut(text, "#")
 	a := Address{URL: strings.TrimRight(at, "/")}

@@ -98,34 +98,27 @@ func (w OwnWork) CannotMoveError(why error) error {
 	return fault.New(fault.StateConflict, next, "no branch was created, because it cannot take the changes that wait for %s: %v", w.Branch, why)
 }
 
-// A MovedChange is a request whose change was made again on another branch.
-type MovedChange struct {
-	request.Status
-	IsOnServer bool // see [DropRequest]
-}
-
 // Replace deletes the requests whose changes have been made again. It returns those that are deleted, also beside an error.
-func Replace(r *repo.Repository, redone []repo.Redone) (moved []MovedChange, err error) {
+func Replace(r *repo.Repository, redone []repo.Redone) (moved []request.Status, err error) {
 	for _, done := range redone {
 		if err := r.NoteRedone(done); err != nil {
 			return moved, err
 		}
-		isOnServer, err := DropRequest(r, done.ID)
-		if err != nil {
+		if err := r.Drop(done.ID); err != nil {
 			return moved, err
 		}
-		moved = append(moved, MovedChange{done.Status, isOnServer})
+		moved = append(moved, done.Status)
 	}
 	return moved, nil
 }
 
 // Move makes the changes again on another branch, and deletes their requests. It returns those that have moved, also beside an error.
-func (w OwnWork) Move(ctx context.Context, r *repo.Repository, key crypto.Signer, to string) (moved []MovedChange, err error) {
+func (w OwnWork) Move(ctx context.Context, r *repo.Repository, key crypto.Signer, to string) (moved []request.Status, err error) {
 	for _, st := range w.Requests {
 		if err := w.checkHasBase(r, st, to); err != nil {
 			return moved, err
 		}
-		isOnServer, err := redoOn(ctx, r, key, st, to)
+		err := redoOn(ctx, r, key, st, to)
 		if fault.Is(err, fault.SerializationFailure) {
 			next := fmt.Sprintf("Make its change again here, with the same keys. Then: aergo request drop %s, and: aergo request redo %s",
 				st.ID.Short(), human.ShellWord(w.Branch))
@@ -134,32 +127,61 @@ func (w OwnWork) Move(ctx context.Context, r *repo.Repository, key crypto.Signer
 		if err != nil {
 			return moved, fmt.Errorf("you are on the new branch %s, but request %s and the later ones still wait for aergo request redo: %w", to, st.ID.Short(), err)
 		}
-		moved = append(moved, MovedChange{st, isOnServer})
+		moved = append(moved, st)
 	}
 	return moved, nil
 }
 
-func redoOn(ctx context.Context, r *repo.Repository, key crypto.Signer, st request.Status, on string) (isOnServer bool, err error) {
+func redoOn(ctx context.Context, r *repo.Repository, key crypto.Signer, st request.Status, on string) error {
 	call, err := repo.CallToRedo(st)
 	if err != nil {
-		return false, err
+		return err
 	}
 	call.Branch = on
 	if _, err := r.Call(ctx, key, call); err != nil {
-		return false, err
+		return err
 	}
-	return DropRequest(r, st.ID)
+	return r.Drop(st.ID)
 }
 
-// DropRequest deletes a stored request. isOnServer tells that its producer can still run it, because a server has it.
-func DropRequest(r *repo.Repository, id objectstore.Hash) (isOnServer bool, err error) {
-	isSent, err := request.Sent(r.Ledger(), id)
+// CheckStaysHere fails if deleting a stored request may not undo it, because it can still run and has left this replica.
+func CheckStaysHere(l *ledger.Ledger, id objectstore.Hash) error {
+	q, err := request.Stored(l, id)
 	if err != nil {
-		return false, err
+		return err
 	}
-	_, isRefused, err := request.Has(r.Ledger(), id)
+	st, err := request.Look(l, q)
 	if err != nil {
-		return false, err
+		return err
 	}
-	return isSent && !isRefused, r.Drop(id)
+	isOffered, err := request.Offered(l, id)
+	if err != nil {
+		return err
+	}
+	if isOffered && st.Problem == nil {
+		return hasLeftError(id)
+	}
+	return CheckOnNoServer(l, st)
+}
+
+// CheckOnNoServer fails if a server or a Git repository is known to keep a request that this replica has made, and that can still run.
+func CheckOnNoServer(l *ledger.Ledger, st request.Status) error {
+	isSent, err := request.Sent(l, st.ID)
+	if err != nil || !isSent || st.Problem != nil {
+		return err
+	}
+	isRelayed, err := request.Relayed(l, st.ID)
+	if err != nil || isRelayed {
+		return err
+	}
+	isCopy, err := request.Received(l, st.ID)
+	if err != nil || isCopy {
+		return err
+	}
+	return hasLeftError(st.ID)
+}
+
+func hasLeftError(id objectstore.Hash) error {
+	return fault.New(fault.StateConflict, "To withdraw it: aergo request reject "+id.Short()+", and then: aergo push",
+		"nothing was deleted, because request %s has left this replica, and its producer can still run it", id.Short())
 }

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"context"
 	"maps"
 	"slices"
 
@@ -32,19 +33,20 @@ func SetRemotes(r *repo.Repository, list []tracking.Remote) error {
 }
 
 // RememberOrigin makes an address the origin of a repository, unless that has an origin, or knows the address by another name.
+// It stores no login.
 func RememberOrigin(r *repo.Repository, address string) (isAdded bool, err error) {
 	list, err := tracking.ReadFile(r.Dir())
 	if err != nil {
 		return false, err
 	}
 	isKnown := slices.ContainsFunc(list, func(known tracking.Remote) bool {
-		return known.Name == tracking.Origin || known.Address == address
+		return known.Name == tracking.Origin || tracking.SourceOf(known.Address) == tracking.SourceOf(address)
 	})
 	if isKnown {
 		return false, nil
 	}
 
-	list = append(list, tracking.Remote{Name: tracking.Origin, Address: address})
+	list = append(list, tracking.Remote{Name: tracking.Origin, Address: tracking.WithoutLogin(address)})
 	if err := SetRemotes(r, list); err != nil {
 		return false, err
 	}
@@ -72,5 +74,33 @@ func TrackRemotes(r *repo.Repository) error {
 	if maps.Equal(stored, remotes) || !isWritable {
 		return nil
 	}
-	return store.Update(func(b objectstore.Batch) error { return tracking.WriteRemotes(b, stored, remotes) })
+	if err := store.Update(func(b objectstore.Batch) error { return tracking.WriteRemotes(b, stored, remotes) }); err != nil {
+		return err
+	}
+	return forgetLogins(store, stored)
+}
+
+// forgetLogins completes the replacement of the sources that an earlier release has stored with their logins.
+func forgetLogins(store *objectstore.DB, replaced tracking.Remotes) error {
+	for _, old := range replaced {
+		source := tracking.SourceOf(old)
+		if source == old {
+			continue
+		}
+		heads, err := tracking.ReadHeads(store, old)
+		if err != nil {
+			return err
+		}
+		stored, err := tracking.ReadHeads(store, source)
+		if err != nil {
+			return err
+		}
+		if err := store.Update(func(b objectstore.Batch) error { return tracking.WriteHeads(b, source, stored, heads) }); err != nil {
+			return err
+		}
+		if err := store.Compact(context.Background()); err != nil { // the files of the database still have the login
+			return err
+		}
+	}
+	return nil
 }

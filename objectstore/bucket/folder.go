@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
+	"github.com/aergo-git/aergo-git/internal/base/gitignore"
 	"github.com/aergo-git/aergo-git/internal/base/retry"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -23,6 +24,11 @@ func (f Folder) Create(_ context.Context, name string, data []byte) (err error) 
 	path := f.path(name)
 	if _, err := os.Stat(string(f)); err != nil { // a file server that is not mounted
 		return err
+	}
+	if !strings.HasPrefix(name, checkPrefix) { // a check must leave any folder as it was
+		if err := gitignore.Folder(string(f)); err != nil {
+			return err
+		}
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return retry.Final.Mark(err)
@@ -89,7 +95,7 @@ func (f Folder) List(_ context.Context, prefix, after string) (names []string, e
 	}
 	top := prefix[:strings.LastIndex(prefix, "/")+1]
 	err = filepath.WalkDir(f.path(top), func(path string, e fs.DirEntry, err error) error {
-		if errors.Is(err, fs.ErrNotExist) || err == nil && (e.IsDir() || strings.HasPrefix(e.Name(), unfinished)) {
+		if errors.Is(err, fs.ErrNotExist) || err == nil && (e.IsDir() || strings.HasPrefix(e.Name(), unfinished) || e.Name() == gitignore.Name) {
 			return nil
 		}
 		if err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
+	"github.com/aergo-git/aergo-git/internal/base/tracking"
 )
 
 // Prefix marks an address as that of a Git repository, as in git+https://HOST/PATH.
@@ -69,11 +70,5 @@ func locationOf(address string) (string, error) {
 
 func badAddress(address string) error {
 	return fault.New(fault.InvalidValue, "Write https://HOST/PATH.git, git@HOST:PATH, ssh://HOST/PATH, or the name of a folder.",
-		"%q is not the address of a Git repository", WithoutSecret(address))
+		"%q is not the address of a Git repository", tracking.WithoutLogin(address))
 }
-
-// login matches the user and the password of an HTTP address. Either can be a token.
-var login = lazyregexp.New(`(https?://)[^/\s]*@`)
-
-// WithoutSecret removes the logins from the HTTP addresses in a text.
-func WithoutSecret(text string) string { return login().ReplaceAllString(text, "$1") }

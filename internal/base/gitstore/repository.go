@@ -17,6 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/tempdir"
+	"github.com/aergo-git/aergo-git/internal/base/tracking"
 )
 
 // Options say how a Repository is reached.
@@ -94,7 +95,7 @@ func (r *Repository) Close() {
 }
 
 // String returns the address without a login.
-func (r *Repository) String() string { return WithoutSecret(Canonical(r.address)) }
+func (r *Repository) String() string { return tracking.WithoutLogin(Canonical(r.address)) }
 
 // folderLocks has a *sync.Mutex for each local folder. A server can run several commands at once.
 var folderLocks sync.Map
@@ -205,7 +206,7 @@ func transferError(ctx context.Context, what, reason string) error {
 		return ctx.Err()
 	}
 	var lines []string
-	for line := range strings.Lines(WithoutSecret(reason)) {
+	for line := range strings.Lines(tracking.WithoutLogin(reason)) {
 		line = strings.Map(printable, strings.TrimSpace(line))
 		if line != "" && !strings.HasPrefix(line, "hint:") {
 			lines = append(lines, line)

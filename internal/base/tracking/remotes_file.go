@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
 )
 
@@ -21,9 +22,15 @@ type Remote struct {
 	Followed bool   `json:"followed,omitempty"` // aergo follow keeps the two replicas in sync
 }
 
-// SourceOf identifies a source by its address, without the key that may follow.
+// login matches the user and the password of an HTTP address. Either can be a token.
+var login = lazyregexp.New(`(https?://)[^/\s]*@`)
+
+// WithoutLogin removes the logins from the HTTP addresses in a text.
+func WithoutLogin(text string) string { return login().ReplaceAllString(text, "$1") }
+
+// SourceOf identifies a source by its address, without its login and without the key that may follow.
 func SourceOf(address string) string {
-	address, _, _ = strings.Cut(address, "#")
+	address, _, _ = strings.Cut(WithoutLogin(address), "#")
 	return strings.TrimSuffix(address, "/")
 }
 

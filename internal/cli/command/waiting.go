@@ -96,8 +96,3 @@ func (a *Context) OnTheWay(last objectstore.Hash) (string, error) {
 	}
 	return "The server holds them until the producer runs them.", nil
 }
-
-// ReadRemotes returns the remotes of the open repository.
-func (a *Context) ReadRemotes() ([]tracking.Remote, error) {
-	return tracking.ReadFile(a.Repo.Dir())
-}

@@ -8,7 +8,7 @@ type Rights struct {
 	LogsIn        bool   // it signs sessions with other servers
 	OtherLedgers  bool   // it signs for more than one ledger
 	Decrypts      bool   // it gets the key of one encrypted file
-	RunsGit       bool   // it gets the variables with which the user logs in at a Git host
+	RunsGit       bool   // it gets the variables and the stored token with which the user logs in at a Git host
 	ErasesHistory bool   // it removes statements from the history of the SQL shell
 	TextNamespace string // it signs texts in this namespace
 

@@ -93,6 +93,16 @@ func (r remoteKeys) PublicLine(given string) (string, error) {
 	return k.Line, err
 }
 
+func (r remoteKeys) SaveLogin(address string) error {
+	_, err := r.list("savelogin", address)
+	return err
+}
+
+func (r remoteKeys) WithLogin(address string) (string, error) {
+	k, err := r.one("login", address)
+	return k.Line, err
+}
+
 func (r remoteKeys) Open(name string) (crypto.Signer, error) {
 	k, err := r.one("open", name)
 	if err != nil {

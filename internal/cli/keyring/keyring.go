@@ -25,4 +25,7 @@ type Keyring interface {
 	// OwnRecipient returns the public line of a key, if the user can decrypt with it. Identity decrypts, also with a key of age-keygen.
 	OwnRecipient(name string) (string, error)
 	Identity(name string) age.Identity
+	// SaveLogin stores the login in the address of a Git repository. WithLogin adds the stored one to an address that has none.
+	SaveLogin(address string) error
+	WithLogin(address string) (string, error)
 }

@@ -92,6 +92,11 @@ func (f *Local) Open(k string) (crypto.Signer, error) {
 	if err != nil {
 		return nil, err
 	}
+	if dir, noFolder := f.Folder(); noFolder == nil {
+		if err := f.ignoreInGit(dir); err != nil {
+			return nil, fault.MarkOS(err)
+		}
+	}
 	if token, isToken := readToken(path); isToken {
 		return token, nil
 	}
@@ -210,7 +215,7 @@ func (f *Local) Known(name string) Key {
 
 // Create makes a key file and its .pub file in the key folder.
 func (f *Local) Create(name string, passphrase []byte) (Key, error) {
-	dir, err := f.Folder()
+	path, err := f.newFile(name)
 	if err != nil {
 		return Key{}, err
 	}
@@ -218,7 +223,6 @@ func (f *Local) Create(name string, passphrase []byte) (Key, error) {
 	if err != nil {
 		return Key{}, err
 	}
-	path := filepath.Join(dir, name)
 	if err := keys.Save(path, key, name, passphrase); err != nil {
 		return Key{}, err
 	}

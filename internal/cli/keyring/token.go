@@ -58,20 +58,17 @@ func (f *Local) SaveToken(ctx context.Context, at sync.Address, name, secret str
 		return "", fault.New(fault.ProtocolViolation, "", "%s has sent no valid key for the token", at.URL)
 	}
 
-	dir, err := f.Folder()
-	if err != nil {
-		return "", err
-	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return "", fmt.Errorf("making the key folder: %w", err)
-	}
 	data, err := json.Marshal(k)
 	if err != nil {
 		return "", err
 	}
 	ofLedger := sha256.Sum256([]byte(at.URL + " " + name))
 	file := tokenPrefix + hex.EncodeToString(ofLedger[:6])
-	if err := atomicfile.Replace(filepath.Join(dir, file), data, 0o600); err != nil {
+	path, err := f.newFile(file)
+	if err != nil {
+		return "", err
+	}
+	if err := atomicfile.Replace(path, data, 0o600); err != nil {
 		return "", fmt.Errorf("writing the token: %w", err)
 	}
 	return file, nil

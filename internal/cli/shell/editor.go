@@ -14,6 +14,7 @@ import (
 	"github.com/peterh/liner"
 
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
+	"github.com/aergo-git/aergo-git/internal/base/gitignore"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 )
@@ -85,7 +86,7 @@ func (e *editor) close() {
 // save writes the history. Only the user can read the file, because statements contain data.
 // Errors are ignored: the shell works without a history.
 func (t *terminalLine) save() {
-	if t.history == "" || os.MkdirAll(filepath.Dir(t.history), 0o700) != nil {
+	if t.history == "" || os.MkdirAll(filepath.Dir(t.history), 0o700) != nil || gitignore.File(t.history) != nil {
 		return
 	}
 	var text bytes.Buffer

@@ -15,17 +15,25 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// firstHeads returns those of some heads that a first push sends: main and the named ones, or without names all.
+// firstHeads returns those of some heads that a first push sends: main and the named ones, or without names the registered ones.
 func firstHeads(l *ledger.Ledger, offered []sync.Head, named []string) ([]sync.Head, error) {
-	if len(named) == 0 {
-		return offered, nil
-	}
 	for _, name := range named {
 		if _, err := l.Record(name); err != nil {
 			return nil, err
 		}
 	}
-	return sync.Wanted(offered, sync.Request{Branches: append([]string{string(branch.Main)}, named...)}), nil
+	branches, err := l.Branches()
+	if err != nil {
+		return nil, err
+	}
+
+	wanted := append([]string{string(branch.Main)}, named...)
+	for _, b := range branches {
+		if b.Registered && len(named) == 0 {
+			wanted = append(wanted, b.Name)
+		}
+	}
+	return sync.Wanted(offered, sync.Request{Branches: wanted}), nil
 }
 
 // putFirst publishes and stores the branches of a first push. It returns their heads.

@@ -3,6 +3,7 @@ package gitremote
 import (
 	"bytes"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 
@@ -12,7 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/sync"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // refSeen, with a hash of the address, is the ref with what a replica has seen in a Git repository.
@@ -20,13 +21,14 @@ const refSeen = "git-remote/"
 
 // seen is the newest state that a Git repository is known to have had. It holds no commit id, because the host can make any commit.
 type seen struct {
-	Address   string           `cbor:"1,keyasint"` // without a login
-	KeyID     objectstore.Hash `cbor:"2,keyasint,omitzero"`
-	Directory objectstore.Hash `cbor:"3,keyasint,omitzero"`
-	Heads     []seenHead       `cbor:"4,keyasint,omitempty"`
-	HasPushed bool             `cbor:"5,keyasint,omitempty"`
-	IsMirror  bool             `cbor:"6,keyasint,omitempty"` // this replica has sent readable commits there
-	Shared    []branch.ID      `cbor:"7,keyasint,omitempty"` // the branches that this replica has pushed there
+	Address   string             `cbor:"1,keyasint"` // without a login
+	KeyID     objectstore.Hash   `cbor:"2,keyasint,omitzero"`
+	Directory objectstore.Hash   `cbor:"3,keyasint,omitzero"`
+	Heads     []seenHead         `cbor:"4,keyasint,omitempty"`
+	HasPushed bool               `cbor:"5,keyasint,omitempty"`
+	IsMirror  bool               `cbor:"6,keyasint,omitempty"` // this replica has sent readable commits there
+	Shared    []branch.ID        `cbor:"7,keyasint,omitempty"` // only earlier releases use it
+	Requests  []objectstore.Hash `cbor:"8,keyasint,omitempty"` // those that this replica has left there
 }
 
 type seenHead struct {
@@ -124,6 +126,10 @@ func (r *Remote) remember(l *ledger.Ledger, c *contents) (Loss, error) {
 	if err != nil {
 		return lost, err
 	}
+	requests, err := r.forgetRemoved(l, c)
+	if err != nil {
+		return lost, err
+	}
 	heads := slices.Clone(lost.heads)
 	for _, h := range c.liveHeads() {
 		isLost := slices.ContainsFunc(lost.heads, func(old seenHead) bool { return old.Branch == idOf(h) })
@@ -132,7 +138,7 @@ func (r *Remote) remember(l *ledger.Ledger, c *contents) (Loss, error) {
 		}
 	}
 	return lost, r.editSeen(l, func(s *seen) {
-		s.Heads = heads
+		s.Heads, s.Requests = heads, requests
 		if !lost.Directory {
 			s.Directory = c.chain[len(c.chain)-1]
 		}
@@ -210,17 +216,42 @@ func (t *Target) NoteMirror() error {
 	return t.editSeen(t.local.Ledger(), func(s *seen) { s.IsMirror = true })
 }
 
-// noteShared records that the user has pushed some branches to the repository, or has deleted them there.
-func (t *Target) noteShared(heads []sync.Head) error {
-	return t.editSeen(t.local.Ledger(), func(s *seen) {
-		for _, h := range heads {
-			at := slices.Index(s.Shared, idOf(h))
-			switch {
-			case h.Delete && at >= 0:
-				s.Shared = slices.Delete(s.Shared, at, at+1)
-			case !h.Delete && at < 0:
-				s.Shared = append(s.Shared, idOf(h))
-			}
+// forgetRemoved notes that the repository holds no more of the replica's requests than it has now, as after a rewrite. It returns those.
+func (r *Remote) forgetRemoved(l *ledger.Ledger, c *contents) (held []objectstore.Hash, err error) {
+	before, err := r.readSeen(l)
+	if err != nil || l.Store().Writable() != nil {
+		return before.Requests, err
+	}
+	var removed []objectstore.Hash
+	for _, id := range before.Requests {
+		isThere, err := c.files.Has(nameOf(requestsFolder, id))
+		if err != nil {
+			return nil, err
 		}
+		if isThere {
+			held = append(held, id)
+		} else {
+			removed = append(removed, id)
+		}
+	}
+	if len(removed) == 0 {
+		return held, nil
+	}
+	return held, l.Store().Update(func(b objectstore.Batch) error { return request.NoteLost(l, b, removed) })
+}
+
+// noteLeft records that the replica has pushed some requests to the repository.
+func (t *Target) noteLeft(requests [][]byte) error {
+	left := map[objectstore.Hash]bool{}
+	for _, data := range requests {
+		q, err := request.Parse(data)
+		if err != nil {
+			return err
+		}
+		left[q.ID()] = true
+	}
+	return t.editSeen(t.local.Ledger(), func(s *seen) {
+		others := slices.DeleteFunc(s.Requests, func(id objectstore.Hash) bool { return left[id] })
+		s.Requests = slices.AppendSeq(others, maps.Keys(left))
 	})
 }

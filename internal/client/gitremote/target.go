@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/gitstore"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
@@ -24,6 +25,8 @@ type Target struct {
 	Recipients []string
 	// IsCopy says that the local replica goes on making blocks without a look at the repository, as a server does.
 	IsCopy bool
+	// Disclose allows to send a ledger with read rules unencrypted.
+	Disclose bool
 
 	returned map[objectstore.Hash]bool // the requests whose refusals were stored
 }
@@ -55,7 +58,7 @@ type Begun struct {
 	Added      int         // of the recipients
 }
 
-// Begin prepares a push. If the repository has no ledger, it sends the named branches, or else all that the key may read.
+// Begin prepares a push. If the repository has no ledger, it sends the named branches, or else the registered ones.
 func (t *Target) Begin(ctx context.Context, named []string) (did Begun, err error) {
 	if err := t.checkMember(); err != nil {
 		return did, err
@@ -82,9 +85,6 @@ func (t *Target) Begin(ctx context.Context, named []string) (did Begun, err erro
 		return w.markOrigin()
 	})
 	if err != nil {
-		return did, err
-	}
-	if err := t.noteShared(did.Sent); err != nil {
 		return did, err
 	}
 	did.Recipients = len(t.last.files.Recipients())
@@ -121,17 +121,7 @@ func (t *Target) Give(ctx context.Context, what sync.Readable, _ sync.Request) (
 		verdicts, err = w.putHeads(what.Heads)
 		return err
 	})
-	if err != nil {
-		return nil, err
-	}
-
-	var taken []sync.Head
-	for i, v := range verdicts {
-		if v.Err == nil {
-			taken = append(taken, what.Heads[i])
-		}
-	}
-	return verdicts, t.noteShared(taken)
+	return verdicts, err
 }
 
 // Push implements repo.Target. No request runs there, so each one waits, or has a refusal of its producer.
@@ -146,6 +136,9 @@ func (t *Target) Push(ctx context.Context, requests [][]byte, fn func(sync.Verdi
 		return nil
 	})
 	if err != nil {
+		return err
+	}
+	if err := t.noteLeft(requests); err != nil {
 		return err
 	}
 	for _, v := range verdicts {
@@ -239,6 +232,9 @@ func (t *Target) commit(ctx context.Context, isRewrite bool, edit func(*writer) 
 		if err != nil {
 			return err
 		}
+		if err := t.CheckHidesNothing(ctx); err != nil {
+			return err
+		}
 		if err := w.putDirectory(); err != nil {
 			return err
 		}
@@ -260,6 +256,28 @@ func (t *Target) commit(ctx context.Context, isRewrite bool, edit func(*writer) 
 	}
 	_, err = t.remember(t.local.Ledger(), c)
 	return err
+}
+
+// CheckHidesNothing fails if the repository would show what read rules hide, because it is not encrypted. Each commit checks that.
+func (t *Target) CheckHidesNothing(ctx context.Context) error {
+	c, err := t.contents(ctx)
+	if err != nil || t.Recipients != nil || c.files.Recipients() != nil {
+		return err
+	}
+	return CheckNoReadRules(t.local.Ledger(), t.Disclose)
+}
+
+// CheckNoReadRules fails if a ledger has read rules, which Git cannot enforce, unless the user discloses what they hide.
+func CheckNoReadRules(l *ledger.Ledger, discloses bool) error {
+	if discloses {
+		return nil
+	}
+	hasRules, err := l.HasReadRules()
+	if err != nil || !hasRules {
+		return err
+	}
+	return fault.New(fault.WouldDisclose, "To send it encrypted: aergo push ADDRESS --encrypt, with --rewrite if the ledger is there already. To send it readable, add --disclose.",
+		"nothing was sent, because every reader of the Git repository would see the data that read rules hide")
 }
 
 // encrypt applies the recipients to a change. Without any, it insists on the key that the repository had before: anybody can make

@@ -2,26 +2,22 @@ package gitremote
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 )
 
-// Any push sends the new blocks of the branches that its target is known to have. A head without a block of its own branch proves nothing,
-// because the host could have written it to get a private branch. This file finds the branches that members mean to share all the same.
-
-// Unnamed returns the branches that a push without names must name: the current one, those that the user has pushed there before, and those on which
-// the user has run requests from the repository. It leaves out those that another account produces, and the registered ones that the repository lacks.
+// Unnamed returns the branches that a push without names must name: the current one, the registered ones that the repository has, and those
+// on which the user has run requests from there. It leaves out those that another account produces, and the registered ones that the
+// repository lacks. A push finds other branches by itself, but only once they have a block of their own there.
 func (t *Target) Unnamed(ctx context.Context) (names []string, err error) {
 	c, err := t.contents(ctx)
 	l := t.local.Ledger()
 	if err != nil || c.ledger != l.ID() {
 		return nil, err
 	}
-	shared, err := t.sharedBranches(c)
+	shared, err := registeredBranches(l, c)
 	if err != nil {
 		return nil, err
 	}
@@ -42,25 +38,16 @@ func (t *Target) Unnamed(ctx context.Context) (names []string, err error) {
 	return names, nil
 }
 
-// sharedBranches returns the registered branches that the user has pushed to the repository, and that both still have.
-func (t *Target) sharedBranches(c *contents) (names []string, err error) {
-	l := t.local.Ledger()
-	before, err := t.readSeen(l)
+// registeredBranches returns the registered branches that the replica and the repository both have.
+func registeredBranches(l *ledger.Ledger, c *contents) (names []string, err error) {
+	branches, err := l.Branches()
 	if err != nil {
 		return nil, err
 	}
-	for _, id := range before.Shared {
-		if there := c.heads[id]; !there.IsRegistered || there.Head.Delete {
-			continue
+	for _, b := range branches {
+		if _, isThere := c.heads[b.ID]; isThere && b.Registered && !b.Deleted {
+			names = append(names, b.Name)
 		}
-		rec, err := l.BranchByID(id)
-		if errors.Is(err, objectstore.ErrNotFound) {
-			continue
-		}
-		if err != nil {
-			return nil, err
-		}
-		names = append(names, string(rec.Name))
 	}
 	return names, nil
 }

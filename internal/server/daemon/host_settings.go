@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/gitignore"
 	"github.com/aergo-git/aergo-git/internal/server/host/tenant"
 )
 
@@ -67,7 +68,7 @@ func initHost(root, text string) (set HostSettings, err error) {
 		return set, err
 	}
 	file := SettingsFile(root)
-	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+	if err := gitignore.MakeFolder(filepath.Dir(file)); err != nil {
 		return set, fault.New(fault.FileAccess, "", "the folder of the host cannot be made: %w", err)
 	}
 	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {

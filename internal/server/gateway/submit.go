@@ -84,7 +84,7 @@ func (s *Session) Commit(ctx context.Context, call repo.Call) (repo.Result, erro
 	}
 
 	err = a.ReceiptError()
-	if why := fault.Of(err); why != nil && why.Next == "" {
+	if why := fault.Of(err); why != nil && why.Next == "" && !a.Block.IsZero() {
 		why.Next = s.adviceAfterFailure(a.Summary.Transaction.Short())
 	}
 	return a.Result, err

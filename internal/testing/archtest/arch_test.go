@@ -21,7 +21,7 @@ const module = "github.com/aergo-git/aergo-git/"
 
 // openToAll has the packages that every other one may import.
 var openToAll = []string{
-	"decimal", "internal/base/activity", "internal/base/ahead", "internal/base/atomicfile", "internal/base/fault", "internal/base/gcpace",
+	"decimal", "internal/base/activity", "internal/base/ahead", "internal/base/atomicfile", "internal/base/fault", "internal/base/gcpace", "internal/base/gitignore",
 	"internal/base/health", "internal/base/lazyregexp", "internal/base/membudget", "internal/base/memo",
 	"internal/base/metadir", "internal/base/notify", "internal/base/opaque", "internal/base/personal", "internal/base/progress",
 	"internal/base/slicesx", "internal/base/tempdir", "internal/base/unicode15",
@@ -34,11 +34,12 @@ var allowed = map[string]string{
 	".":                                   "internal/tool/mergerules internal/engine/mergechoice internal/engine/plainrules internal/engine/sqltext internal/base/lockmode branch dd keys ledger ledger/proof merge objectstore repo request sqlcontract sqldriver sync internal/base/goarg internal/base/portable internal/base/sign internal/base/tracking internal/engine/aergosql internal/engine/importactions internal/engine/rowset internal/engine/sqlvalue internal/server/host/mergerequest internal/client internal/client/rejoin internal/server/host/hosting internal/base/txlock internal/tool/roles internal/tool/upgrade internal/base/timeformat ledger/audit",
 	"internal/client":                     "dd keys merge sqlcontract internal/server/output/human branch ledger objectstore repo request sync internal/base/tracking internal/base/txlock internal/server/host/hosting",
 	"internal/client/gitremote":           "branch dd files keys ledger ledger/audit ledger/change objectstore repo request sync internal/base/gitstore internal/base/wire",
-	"internal/base/gitstore":              "internal/base/agefile internal/base/wire",
+	"internal/base/gitstore":              "internal/base/agefile internal/base/tracking internal/base/wire",
 	"internal/client/rejoin":              "branch ledger merge objectstore repo request sqlcontract sync internal/base/wire internal/client internal/engine/sqltype internal/server/host/hosting internal/server/host/mergerequest internal/server/output/human",
 	"internal/tool/upgrade":               "branch ledger objectstore repo sqlcontract internal/engine/sqltext internal/tool/roles",
 	"internal/tool/roles":                 "branch request internal/base/sign internal/server/host/hosting internal/server/output/jsonview sqlcontract dd ledger objectstore repo",
 	"decimal":                             "",
+	"internal/base/gitignore":             "",
 	"internal/base/metadir":               "",
 	"internal/base/fault":                 "",
 	"internal/base/lockmode":              "",
@@ -124,7 +125,7 @@ var allowed = map[string]string{
 	"ledger/proof/short":                  "ledger/proof/internal/check internal/engine/rowproof ledger/stamp objectstore/object",
 	"ledger/history":                      "ledger sqlcontract dd branch internal/base/prolly objectstore internal/base/wire internal/engine/sqlvalue merge",
 	"ledger/change":                       "internal/bft/simplex ledger/audit ledger sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire internal/engine/sqlvalue",
-	"sync":                                "dd branch objectstore internal/base/fairshare internal/base/sign internal/base/wire",
+	"sync":                                "dd branch objectstore internal/base/fairshare internal/base/sign internal/base/tracking internal/base/wire",
 	"request":                             "ledger merge sqlcontract dd branch objectstore internal/base/fairshare internal/base/sign internal/base/wire internal/engine/claims",
 	"internal/bft/directory":              "internal/bft/simplex internal/base/notify dd objectstore objectstore/object internal/base/wire",
 	"internal/bft/validator":              "internal/bft/quorum internal/bft/validatorset internal/bft/simplex internal/engine/evm internal/base/fairshare internal/base/notify sync request ledger/audit ledger sqlcontract dd branch objectstore internal/base/wire",

@@ -14,6 +14,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/gitignore"
 )
 
 // A workspace is the folder beside the destination in which the new ledger is built. The next migration to the same destination
@@ -32,7 +33,7 @@ func newWorkspace(from, to string) (*workspace, error) {
 		return nil, fault.MarkOS(err)
 	}
 	w := &workspace{from: from, to: to, dir: filepath.Join(filepath.Dir(to), "."+filepath.Base(to)+".migrating")}
-	if err := os.MkdirAll(w.dir, 0o777); err != nil {
+	if err := gitignore.MakeFolder(w.dir); err != nil {
 		return nil, fault.MarkOS(err)
 	}
 	if w.lock, err = vfs.Default.Lock(filepath.Join(w.dir, "lock")); err != nil {

@@ -197,6 +197,7 @@ func (r *Replica) receive(ctx context.Context, from *sync.Reader, did *Fetched, 
 	if e != nil {
 		return e
 	}
+	did.signers = from.Producers
 	if err := r.markUpToDate(from, did, o); err != nil {
 		return err
 	}

@@ -78,6 +78,7 @@ type Fetched struct {
 	hostLacks          []branch.ID // the host's own branches on which it is behind
 	hostLacksDirectory bool        // valid only with FetchOptions.probeDirectory
 
+	signers         []string           // the accounts for which the source signs blocks
 	rejectedThere   []objectstore.Hash // the stored requests whose rejection the source has
 	commonDirectory objectstore.Hash   // a directory block of this replica that the source has; set only with FetchOptions.probeDirectory
 }

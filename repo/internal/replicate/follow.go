@@ -52,6 +52,7 @@ type pair struct {
 	requests  Requests
 	report    func(Fetched, []SentBranch)
 
+	signers        []string // see Fetched
 	declined       declined
 	forwarded      map[objectstore.Hash]int  // requests that were sent or need not be, with their sizes
 	undelivered    map[objectstore.Hash]bool // those of them whose transfer has failed; they go with the next new request, or the next retry
@@ -131,6 +132,9 @@ func (p *pair) give(ctx context.Context, there *sync.News) error {
 	if reads, err := p.recipientReads(nil); err != nil || !reads {
 		return err
 	}
+	if err := p.checkOperator(p.signers); err != nil {
+		return err
+	}
 	if err := p.sendBlocks(ctx, there); err != nil {
 		return err
 	}
@@ -150,7 +154,7 @@ func (p *pair) fetchMissing(ctx context.Context, there *sync.News, anew bool) er
 	did, err := p.Fetch(ctx, p.peer, FetchOptions{})
 	updateNews(there, did)
 	if err == nil {
-		p.seenNamings = there.Namings
+		p.seenNamings, p.signers = there.Namings, did.signers
 	}
 	if did.Blocks+did.Requests+len(did.Renamed)+len(did.Pruned) > 0 || did.Directory.Before != did.Directory.Block {
 		p.report(did, nil)

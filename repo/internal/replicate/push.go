@@ -67,21 +67,35 @@ func (p PushResult) Sendable(ready []request.Status) []request.Status {
 
 // PushBlocks is the first half of a push. It fetches, and then sends the directory, the named branches, the new blocks of the
 // branches that key produces, and the sources of the merges that are ready. After an error it returns the results so far.
-func (r *Replica) PushBlocks(ctx context.Context, key crypto.Signer, to Target, branches []string, o FetchOptions) (did PushResult, err error) {
+func (r *Replica) PushBlocks(ctx context.Context, key crypto.Signer, to Target, branches []string, o FetchOptions) (PushResult, error) {
+	return r.pushBlocks(ctx, key, to, pushScope{named: branches}, o)
+}
+
+// PushBlocksFor is PushBlocks for some requests only. Besides the directory and the named branches, it sends only the blocks that they need.
+func (r *Replica) PushBlocksFor(ctx context.Context, key crypto.Signer, to Target, branches []string, list []request.Status, o FetchOptions) (PushResult, error) {
+	return r.pushBlocks(ctx, key, to, pushScope{named: branches, ready: list, isLimited: true}, o)
+}
+
+func (r *Replica) pushBlocks(ctx context.Context, key crypto.Signer, to Target, scope pushScope, o FetchOptions) (did PushResult, err error) {
 	o.probeDirectory = true
 	if did.Fetched, err = r.Fetch(ctx, to, o); fault.Is(err, fault.PermissionDenied) {
-		return r.pushToEmptyHost(ctx, key, to, branches, o.Remote, err)
+		return r.pushToEmptyHost(ctx, key, to, scope.named, o.Remote, err)
 	} else if err != nil {
 		return did, err
 	}
 	if did.Fetched.contradictsHost() {
 		return did, fault.Advised(fault.Diverged, rejoinAdvice, "nothing was sent, because the host has another history than it had before")
 	}
-	ready, err := r.ReadyToPush(key) // includes the calls of blocks that the fetch has just dropped
-	if err != nil {
+	if err := r.checkOperator(did.Fetched.signers); err != nil {
 		return did, err
 	}
-	out, err := r.planBlocks(key, key, branches, ready, did.Fetched, o.Remote)
+	if !scope.isLimited {
+		scope.ready, err = r.ReadyToPush(key) // includes the calls of blocks that the fetch has just dropped
+		if err != nil {
+			return did, err
+		}
+	}
+	out, err := r.planBlocks(key, key, scope, did.Fetched, o.Remote)
 	if err != nil {
 		return did, err
 	}
@@ -103,7 +117,7 @@ func (r *Replica) PushBlocks(ctx context.Context, key crypto.Signer, to Target, 
 	if err != nil {
 		return did, err
 	}
-	did.Directory, did.Ready = did.Fetched.commonDirectory != state.Block().ID, did.Sendable(ready)
+	did.Directory, did.Ready = did.Fetched.commonDirectory != state.Block().ID, did.Sendable(scope.ready)
 	did.Rejections, err = r.sendRejections(ctx, to, did.Fetched)
 	return did, err
 }
@@ -154,14 +168,14 @@ func (r *Replica) forwardable(key crypto.Signer, kept []request.Status) (ready [
 	return ready, nil
 }
 
-// pushToEmptyHost sends the owner's whole ledger to a host that denied the fetch. The host accepts it if the
+// pushToEmptyHost sends the owner's ledger to a host that denied the fetch. The host accepts it if the
 // owner has an empty place there.
 func (r *Replica) pushToEmptyHost(ctx context.Context, key crypto.Signer, to Target, named []string, remote string, denied error) (did PushResult, err error) {
 	names, err := r.firstPushBranches(key, named, denied)
 	if err != nil {
 		return did, err
 	}
-	out, err := r.planBlocks(key, key, names, nil, Fetched{}, "")
+	out, err := r.planBlocks(key, key, pushScope{named: names}, Fetched{}, "")
 	if err != nil {
 		return did, err
 	}
@@ -199,7 +213,7 @@ func (r *Replica) locallyRunnable(key crypto.Signer) (map[objectstore.Hash]bool,
 
 // sendBranches sends the blocks that the other replica does not have. It must follow a fetch from this replica.
 func (r *Replica) sendBranches(ctx context.Context, key crypto.Signer, to Target, named []string, ready []request.Status, has Fetched) ([]SentBranch, error) {
-	out, err := r.planBlocks(key, key, named, ready, has, "")
+	out, err := r.planBlocks(key, key, pushScope{named: named, ready: ready}, has, "")
 	if err != nil {
 		return nil, err
 	}
@@ -249,6 +263,9 @@ func give(ctx context.Context, to Target, what sync.Readable, known sync.Request
 // get newer blocks. Every reader of the directory knows the ids and beginnings of all branches. So head
 // must have been made on the branch, unless the branch is public or unregistered.
 func (r *Replica) hasBranch(state dd.State, rec branch.Record, head objectstore.Hash) (bool, error) {
+	if rec.Scratch { // an earlier release may have sent it
+		return false, nil
+	}
 	if b, err := r.ledger.History().Read(head); err == nil && b.Branch == rec.ID {
 		return true, nil
 	} else if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
@@ -280,7 +297,7 @@ func (r *Replica) sourceOf(source objectstore.Hash, known []objectstore.Hash) (h
 	if err != nil {
 		return h, err
 	}
-	if err := ledger.CheckShareable(rec); err != nil {
+	if err := checkSendable(rec); err != nil {
 		return h, err
 	}
 	h = sync.Head{Name: string(rec.Name), Scratch: rec.Scratch, Policy: rec.Policy, Block: source, Begin: rec.From}

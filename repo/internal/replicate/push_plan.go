@@ -43,7 +43,7 @@ func (r *Replica) PlanPush(ctx context.Context, key crypto.Signer, to Target, br
 			return plan, err
 		}
 	}
-	out, err := r.planBlocks(key, nil, branches, plan.Requests, has, remote)
+	out, err := r.planBlocks(key, nil, pushScope{named: branches, ready: plan.Requests}, has, remote)
 	if err != nil {
 		return plan, err
 	}
@@ -64,13 +64,20 @@ type blockPlan struct {
 	unsent   []string     // see Pushed.Unsent
 }
 
+// A pushScope says what a push is for.
+type pushScope struct {
+	named     []string
+	ready     []request.Status
+	isLimited bool // to the named branches, and those that the ready requests need
+}
+
 // planBlocks chooses the branches of a push:
 //   - the named ones, whose names may begin with + or :, see repo.Repository.Push
 //   - those on which the other replica is behind, if key produces them or has work for them
 //   - the sources of the ready merges
 //
 // has describes the other replica. publisher signs the head statements. If it is nil, nothing is written.
-func (r *Replica) planBlocks(key, publisher crypto.Signer, named []string, ready []request.Status, has Fetched, remote string) (out blockPlan, err error) {
+func (r *Replica) planBlocks(key, publisher crypto.Signer, scope pushScope, has Fetched, remote string) (out blockPlan, err error) {
 	state, err := r.ledger.DD().Head()
 	if err != nil {
 		return out, err
@@ -82,7 +89,7 @@ func (r *Replica) planBlocks(key, publisher crypto.Signer, named []string, ready
 	var records []branch.Record
 	chosen := map[branch.ID]bool{}
 	var deleted []FetchedBranch
-	for _, name := range named {
+	for _, name := range scope.named {
 		rec, replaced, err := r.pushed(name, has)
 		if err != nil {
 			return out, err
@@ -120,6 +127,13 @@ func (r *Replica) planBlocks(key, publisher crypto.Signer, named []string, ready
 		if err != nil {
 			return out, err
 		}
+		isInScope, err := r.isInScope(scope, rec)
+		if err != nil {
+			return out, err
+		}
+		if !isInScope {
+			continue
+		}
 		denied := r.ledger.MayProduce(state, account, rec)
 		if denied != nil && fault.Of(denied) == nil {
 			return out, denied
@@ -137,7 +151,7 @@ func (r *Replica) planBlocks(key, publisher crypto.Signer, named []string, ready
 		if !hasBranch {
 			continue
 		}
-		isNeeded, err := isNeededBy(ready, state, rec)
+		isNeeded, err := isNeededBy(scope.ready, state, rec)
 		if err != nil {
 			return out, err
 		}
@@ -169,7 +183,7 @@ func (r *Replica) planBlocks(key, publisher crypto.Signer, named []string, ready
 		h.Rename = renamed[rec.ID]
 		out.heads = append(out.heads, h)
 	}
-	for _, st := range ready {
+	for _, st := range scope.ready {
 		if st.Request.Kind != request.Merge {
 			continue
 		}
@@ -192,6 +206,26 @@ func (r *Replica) planBlocks(key, publisher crypto.Signer, named []string, ready
 		out.branches = slices.Insert(out.branches, 0, SentBranch{Name: b.remoteName, Head: b.remoteHead, Deleted: true, id: b.id})
 	}
 	return out, nil
+}
+
+// isInScope reports whether a push may send a branch that it does not name.
+func (r *Replica) isInScope(scope pushScope, rec branch.Record) (bool, error) {
+	if !scope.isLimited {
+		return true, nil
+	}
+	for _, st := range scope.ready {
+		if st.Branch == string(rec.Name) {
+			return true, nil
+		}
+		if st.Request.Kind != request.Merge {
+			continue
+		}
+		source, err := r.ledger.History().Read(st.Merging().Source)
+		if err != nil || source.Branch == rec.ID {
+			return err == nil, err
+		}
+	}
+	return false, nil
 }
 
 // checkNameFree fails with AG0504 if the other replica has another unregistered branch under the name of a new one, and the push neither
@@ -232,7 +266,7 @@ func (r *Replica) pushed(name string, has Fetched) (rec branch.Record, deleted [
 		if rec, err = r.ledger.Record(name); err != nil {
 			return rec, nil, err
 		}
-		if err := ledger.CheckShareable(rec); err != nil {
+		if err := checkSendable(rec); err != nil {
 			return rec, nil, err
 		}
 	}
@@ -289,23 +323,31 @@ func (r *Replica) describeHeads(list []sync.Head, known []objectstore.Hash) (bra
 	return branches, nil
 }
 
-// firstPushBranches returns the branches of the first push to a host, or denied if key is not the owner's. It checks the named
-// branches, which are among them.
+// firstPushBranches returns the branches of the first push to a host: the registered and the named ones. It returns denied if key is
+// not the owner's.
 func (r *Replica) firstPushBranches(key crypto.Signer, named []string, denied error) (names []string, err error) {
 	if isOwner, err := r.signsForOwner(key); err != nil || !isOwner {
 		return nil, errors.Join(err, denied)
 	}
-	for _, name := range named {
-		if _, err := r.ledger.Record(name); err != nil {
-			return nil, err
-		}
-	}
-	state, err := r.ledger.DD().Head()
+	branches, err := r.ledger.Branches()
 	if err != nil {
 		return nil, err
 	}
-	shared, err := r.Server(nil, false).sharedHeads(state, r.ledger.Owner())
-	return slicesx.Map(shared, func(h sync.Head) string { return h.Name }), err
+	for _, b := range branches {
+		if b.Registered && !b.Deleted && !b.Head.IsZero() {
+			names = append(names, b.Name)
+		}
+	}
+	return append(names, named...), nil
+}
+
+// checkSendable fails for a branch that no push may send.
+func checkSendable(rec branch.Record) error {
+	if rec.Scratch {
+		return fault.New(fault.NotForThisBranch, "Make the changes again on another branch: aergo switch -c NEW main",
+			"%s is a scratch branch, which stays in this replica", rec.Name)
+	}
+	return ledger.CheckShareable(rec)
 }
 
 // signsForOwner reports whether a key signs for the ledger's owner: as its own account, or as one that a team holds.

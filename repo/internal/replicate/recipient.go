@@ -58,3 +58,32 @@ func (p *pair) readableByRecipient(list []request.Status) (readable []request.St
 	}
 	return readable, nil
 }
+
+// checkOperator fails if the other replica is the server of a member from whom read rules hide data. It may have got the ledger before
+// the rules were deployed. signers are the accounts for which it signs.
+func (r *Replica) checkOperator(signers []string) error {
+	state, err := r.ledger.DD().Head()
+	if err != nil {
+		return err
+	}
+	var restricted objectstore.Account
+	for _, signer := range signers {
+		account := objectstore.Account(signer)
+		restrictions, err := r.ledger.AccessOf(account)
+		if err != nil || restrictions == nil {
+			return err
+		}
+		isMember, err := state.IsMember(account)
+		if err != nil {
+			return err
+		}
+		if isMember {
+			restricted = account
+		}
+	}
+	if restricted == "" {
+		return nil
+	}
+	return fault.New(fault.WouldDisclose, "To let that server have all data: aergo peers add NAME "+string(restricted)+" --disclose",
+		"nothing was sent, because read rules hide data from %s, who runs that server", r.ledger.Called(restricted))
+}

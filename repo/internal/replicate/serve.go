@@ -110,6 +110,9 @@ func (r *Replica) offer() (what sync.Readable, err error) {
 // sharedHeads returns the heads that an account gets.
 func (s Server) sharedHeads(state dd.State, account objectstore.Account) ([]sync.Head, error) {
 	return s.heads(state, func(rec branch.Record) (sync.Head, error) {
+		if rec.Scratch && s.audience != ForBackup {
+			return sync.Head{}, nil
+		}
 		if reads, err := ledger.Reads(state, account, rec); err != nil || !reads {
 			return sync.Head{}, err
 		}

@@ -5,12 +5,13 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/command"
+	"github.com/aergo-git/aergo-git/internal/cli/shared/rights"
 )
 
 func GrantCommand(a *command.Context) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "grant", Usage: "grant an account a role in a contract or on branches", ArgsUsage: "ROLE [--contract=C] --to=WHO", Category: "trust",
-		Flags:        append(roleFlags("to"), &ucli.BoolFlag{Name: "only", Usage: "also revoke the account's other roles on branches, as to make an editor or admin a reader"}),
+		Flags:        append(roleFlags("to"), rights.DiscloseFlag(), &ucli.BoolFlag{Name: "only", Usage: "also revoke the account's other roles on branches, as to make an editor or admin a reader"}),
 		Action:       func(c *ucli.Context) error { return changeRole(a, c, "grant", "to") },
 		TakesMessage: true, Requestable: true, Completes: cmdline.Role,
 		UpdatesTeam: true,

@@ -224,6 +224,12 @@ func changeRoleOn(a *command.Context, r *repo.Repository, verb, role, pattern st
 		return err
 	}
 	grant := dd.Grant{Role: dd.Role(role), Pattern: pattern, Account: account}
+	makesBlocks := grant.Role == dd.Producer || grant.Role == dd.Machine
+	if verb == "grant" && makesBlocks && (pattern == "*" || pattern == "main") {
+		if err := rights.CheckLiftsNoRules(a, account, "a "+role+" of main"); err != nil {
+			return err
+		}
+	}
 	changesFor, what := roles.GrantChanges, "now"
 	if verb == "revoke" {
 		changesFor, what = roles.RevokeChanges, "no longer"

@@ -145,6 +145,9 @@ func runCall(a *command.Context, c *ucli.Context) error {
 		if err := validatorset.CheckCanFinalize(r.Ledger(), branch); err != nil {
 			return err
 		}
+		if err := sending.PrepareToWrite(a, r, branch); err != nil { // the call would overtake the work that it was tried on
+			return err
+		}
 	}
 	if action.ReadOnly {
 		call.Branch = at // a READONLY action creates no branch

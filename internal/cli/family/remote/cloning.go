@@ -63,7 +63,7 @@ func clone(a *command.Context, c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	source, err = takeToken(a, source)
+	source, err = takeToken(a, source, a.Env("AERGO_TOKEN"))
 	if err != nil {
 		return err
 	}
@@ -124,6 +124,9 @@ func clone(a *command.Context, c *ucli.Context) error {
 		return cloneRefusal(a, key, source, err)
 	}
 	a.Repo = r
+	if address, err = a.KeepLogin(address); err != nil {
+		return err
+	}
 	if err := errors.Join(client.SetRemotes(a.Repo, []tracking.Remote{{Name: tracking.Origin, Address: address}}), remember()); err != nil {
 		return err
 	}

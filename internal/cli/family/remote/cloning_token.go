@@ -10,13 +10,13 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// takeToken makes an access token the key of a clone, if its source or AERGO_TOKEN has one. It returns the source without the token.
-func takeToken(a *command.Context, source string) (string, error) {
+// takeToken makes an access token the command's key: that in the address of a server, or else the given one, which may be empty. It
+// returns the source without the token.
+func takeToken(a *command.Context, source, token string) (string, error) {
 	at, err := url.Parse(source)
 	if err != nil || at.Scheme != "http" && at.Scheme != "https" || places.IsInvitation(source) {
 		return source, nil // what is wrong with it is reported later
 	}
-	token := a.Env("AERGO_TOKEN")
 	if at.User != nil {
 		secret, _ := at.User.Password()
 		token, at.User = at.User.Username()+":"+secret, nil
@@ -31,6 +31,9 @@ func takeToken(a *command.Context, source string) (string, error) {
 	}
 	if a.Flags.IsSet("key") {
 		return "", fault.New(fault.InvalidArgument, "Leave out one of them.", "a clone takes either a token or --key")
+	}
+	if a.Forwarded != nil {
+		return "", fault.New(fault.LedgerLocked, "Stop it, and run the command again.", "aergo serve has this ledger open, and its key cannot change meanwhile")
 	}
 	address, err := sync.ParseAddress(at.String())
 	if err != nil {

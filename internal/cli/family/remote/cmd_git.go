@@ -28,6 +28,7 @@ func GitCommand(a *command.Context) *cmdline.Command {
 		Subcommands: []*cmdline.Command{
 			{
 				Name: "export", Usage: "export the ledger to a bare Git repository, or update an export", ArgsUsage: "DIR", Action: a.Action(gitExport),
+				Flags: []ucli.Flag{discloseFlag()},
 				Rights: func(c *ucli.Context) forward.Rights {
 					return forward.Rights{TextNamespace: sign.GitNamespace, Trees: map[string]forward.Access{c.Args().First(): forward.Everything}}
 				},
@@ -39,6 +40,7 @@ and aergo clone and aergo push take it as a remote. It has no contents of files,
 			{
 				Name: "push", Usage: "push the ledger to a Git host as readable commits", ArgsUsage: "REMOTE", Action: a.Action(gitPush), Flags: []ucli.Flag{
 					&ucli.BoolFlag{Name: "force", Usage: "delete the branches and tags on the Git host that are not from this ledger"},
+					discloseFlag(),
 				},
 				Rights: func(*ucli.Context) forward.Rights {
 					return forward.Rights{TextNamespace: sign.GitNamespace, RunsGit: true}

@@ -26,7 +26,9 @@ import (
 
 // mirrorTarget returns the replication data of a mirror. It cannot decrypt, because readable commits would reveal an encrypted ledger.
 func mirrorTarget(repository *gitstore.Repository, r *repo.Repository, key crypto.Signer) *gitremote.Target {
-	return gitremote.New(gitstore.NewStore(repository, nil), key).Target(r)
+	to := gitremote.New(gitstore.NewStore(repository, nil), key).Target(r)
+	to.Disclose = true // the command has checked that before it wrote the readable commits
+	return to
 }
 
 // mirrorData stores the replication data of a mirror, and replaces the old data if the commits are replaced.
@@ -65,6 +67,9 @@ func sayNotMirrored(a *command.Context, r *repo.Repository, m gitbridge.Mirror) 
 func gitPush(a *command.Context, c *ucli.Context) (err error) {
 	r, key, err := a.OpenSigning()
 	if err != nil {
+		return err
+	}
+	if err := gitremote.CheckNoReadRules(r.Ledger(), c.Bool("disclose")); err != nil {
 		return err
 	}
 	address, err := mirrorAddress(a, c.Args().First())
@@ -119,6 +124,9 @@ func mirrorAddress(a *command.Context, given string) (string, error) {
 func gitExport(a *command.Context, c *ucli.Context) (err error) {
 	r, key, err := a.OpenSigning()
 	if err != nil {
+		return err
+	}
+	if err := gitremote.CheckNoReadRules(r.Ledger(), c.Bool("disclose")); err != nil {
 		return err
 	}
 	e := gitExporter{a: a, given: c.Args().First(), section: fmt.Sprintf("[aergo]\n\tledger = %s\n", r.Ledger().ID())}

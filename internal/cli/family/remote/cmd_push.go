@@ -63,9 +63,10 @@ If you renamed a branch, aergo push renames it on the server. :BRANCH is short f
 +BRANCH for --force. The push fails if any branch or request is rejected.
 
 SOURCE can be a Git repository, also one with source code: a folder, git@HOST:PATH or
-https://HOST/PATH.git. The first push there sends all that your key may read, or main and the named
-branches. A later one also sends the current branch, if it is an unregistered one of yours. Whoever
-reads that repository reads the ledger, unless you add --encrypt.`,
+https://HOST/PATH.git. The first push there sends the registered branches, or main and the named
+ones. A later one also sends the current branch, if it is an unregistered one of yours. Whoever
+reads that repository reads the ledger, unless you add --encrypt. A ledger with read rules needs
+that, or --disclose with each push.`,
 	}
 }
 
@@ -279,8 +280,13 @@ func storedAs(b repo.SentBranch) string {
 // sayUnsent says how to send the branches on which the server stays behind.
 func sayUnsent(a *command.Context, source string, names []string) {
 	for _, name := range names {
-		a.Say("  Branch %s has newer blocks here, which another key made. To send them: aergo push %s %[1]s", name, human.ShellWord(cmp.Or(source, tracking.Origin)))
+		a.Say("  Branch %s has newer blocks here, which another key made. To send them: aergo push %s %[1]s", name, sourceWord(source))
 	}
+}
+
+// sourceWord returns the source of a command line for a suggested command.
+func sourceWord(source string) string {
+	return human.ShellWord(tracking.WithoutLogin(cmp.Or(source, tracking.Origin)))
 }
 
 // rememberOrigin makes the server to which a push went the origin of a repository that has none.
@@ -290,6 +296,9 @@ func rememberOrigin(a *command.Context, conn counterpart) error {
 	}
 	isAdded, err := client.RememberOrigin(a.Repo, conn.address)
 	if err != nil || !isAdded {
+		return err
+	}
+	if _, err := a.KeepLogin(conn.address); err != nil {
 		return err
 	}
 	kind := "server"
@@ -326,7 +335,7 @@ func currentIfMissing(r *repo.Repository, has repo.Fetched) ([]string, error) {
 // sayOnlyHere says how to send branches to a server that lacks them.
 func sayOnlyHere(a *command.Context, source string, names []string) {
 	for _, name := range names {
-		a.Say("Branch %s was not pushed, and is only in this replica. To send it: aergo push %s %[1]s", name, human.ShellWord(cmp.Or(source, tracking.Origin)))
+		a.Say("Branch %s was not pushed, and is only in this replica. To send it: aergo push %s %[1]s", name, sourceWord(source))
 	}
 }
 

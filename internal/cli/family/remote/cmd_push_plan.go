@@ -39,7 +39,7 @@ func pushDry(a *command.Context, r *repo.Repository, key crypto.Signer, source s
 		return err
 	}
 	if plan.New {
-		a.Say("  The server does not have this ledger, or hides it from you. If it is a host that accepts your ledgers, the whole ledger would be sent.")
+		a.Say("  The server does not have this ledger, or hides it from you. If it is a host that accepts your ledgers, the registered and the named branches would be sent.")
 	}
 	for _, e := range plan.Directory {
 		a.Say("  Directory block #%d would be sent: %s", e.Number, human.Clean(e.Text(a.Who)))

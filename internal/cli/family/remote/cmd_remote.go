@@ -38,7 +38,8 @@ func listRemotes(a *command.Context, c *ucli.Context, _ *repo.Repository) error 
 	}
 	lines := make([][]string, len(list))
 	for i, r := range list {
-		lines[i] = []string{human.Clean(r.Name), human.Clean(r.Address)}
+		list[i].Address = tracking.WithoutLogin(r.Address) // a folder that is only read may still have one
+		lines[i] = []string{human.Clean(r.Name), human.Clean(list[i].Address)}
 		if r.Followed {
 			lines[i] = append(lines[i], "followed")
 		}
@@ -56,6 +57,9 @@ func remoteSet(a *command.Context, c *ucli.Context, _ *repo.Repository) error {
 	if err != nil {
 		return err
 	}
+	if given, err = takeToken(a, given, ""); err != nil {
+		return err
+	}
 	from, address, _, err := places.Source(a, given, nil)
 	if err != nil {
 		return err
@@ -63,6 +67,9 @@ func remoteSet(a *command.Context, c *ucli.Context, _ *repo.Repository) error {
 	from.Close()
 	list, err := a.ReadRemotes()
 	if err != nil {
+		return err
+	}
+	if address, err = a.KeepLogin(address); err != nil {
 		return err
 	}
 	now := tracking.Remote{Name: name, Address: address}
@@ -76,9 +83,28 @@ func remoteSet(a *command.Context, c *ucli.Context, _ *repo.Repository) error {
 	}
 	a.Done("%s is %s", name, human.Clean(address))
 	if before != address {
-		a.Say("  It replaces %s", human.Clean(human.WithoutPasswords(before)))
+		a.Say("  It replaces %s", human.Clean(before))
+	}
+	if err := useToken(a, name); err != nil {
+		return err
 	}
 	return a.Document(now)
+}
+
+// useToken makes the token in the origin's new address the key of the replica, as in a clone. Another remote must not replace that key.
+func useToken(a *command.Context, remote string) error {
+	if a.TokenKey == "" {
+		return nil
+	}
+	if remote != tracking.Origin {
+		a.Say("  Its token is in your key folder. To use it: aergo fetch %s --key %s", remote, a.TokenKey)
+		return nil
+	}
+	if err := a.RecordKey(a.Repo.Dir()); err != nil {
+		return err
+	}
+	a.Say("  This replica works under its token, which is in your key folder as %s.", a.TokenKey)
+	return nil
 }
 
 func remoteSetURL(a *command.Context, c *ucli.Context, r *repo.Repository) error {

@@ -43,6 +43,8 @@ func typedAddress(a *command.Context, given string) (string, error) {
 		for _, known := range remotes {
 			if source := tracking.SourceOf(known.Address); source == tracking.SourceOf(given) {
 				return given, nil
+			} else if source == tracking.SourceOf(asGit) && at.User != nil {
+				return asGit, nil
 			} else if source == tracking.SourceOf(asGit) {
 				return known.Address, nil
 			}

@@ -25,8 +25,13 @@ func gitPushFlags() []ucli.Flag {
 		&ucli.BoolFlag{Name: "encrypt", Usage: "in a Git repository: encrypt the ledger with age, for your key"},
 		&ucli.StringSliceFlag{Name: "recipient", Usage: "in a Git repository: encrypt also for `KEY`: a name, a .pub file, ssh-ed25519 … or age1…; may be repeated"},
 		&ucli.BoolFlag{Name: "rewrite", Usage: "in a Git repository: replace the ledger's old commits, to remove erased values or recipients"},
+		discloseFlag(),
 		flags.DecryptWith(),
 	}
+}
+
+func discloseFlag() ucli.Flag {
+	return &ucli.BoolFlag{Name: "disclose", Usage: "in a Git repository: store also the data that read rules hide, unencrypted"}
 }
 
 // pushTarget returns a counterpart as the target of a push. It closes one that is none.
@@ -47,7 +52,7 @@ func pushTarget(a *command.Context, conn counterpart, key crypto.Signer) (repo.T
 		return nil, err
 	}
 	to := remote.Target(a.Repo)
-	to.IsCopy = a.Forwarded != nil
+	to.IsCopy, to.Disclose = a.Forwarded != nil, a.Flags.Bool("disclose")
 	if to.Recipients, err = gitRecipients(a); err != nil {
 		to.Close()
 		return nil, err
@@ -189,6 +194,9 @@ func sayBegun(a *command.Context, to *gitremote.Target, begun gitremote.Begun, i
 
 // planGitPush is repo.Repository.PlanPushTo for a Git repository, which may have no ledger yet.
 func planGitPush(a *command.Context, to *gitremote.Target, key crypto.Signer, conn counterpart, names []string) (plan repo.PushPlan, err error) {
+	if err := to.CheckHidesNothing(a.Ctx); err != nil {
+		return plan, err
+	}
 	isNew, err := to.IsNew(a.Ctx)
 	if err != nil {
 		return plan, err

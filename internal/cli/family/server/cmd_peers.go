@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/command"
@@ -25,13 +26,14 @@ import (
 func PeersCommand(a *command.Context) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "peers", Usage: "list and change the servers that replicate the ledger", ArgsUsage: "[list]", Category: "trust", Action: a.InRepo(runPeers),
-		Description: `Lists the peers: servers that the ledger records as its replicas. Being a peer gives no rights.
-Anyone who can read the ledger's record of rights sees the peers' addresses.`,
+		Description: `Lists the peers: servers that the ledger records as its replicas. Being a peer gives no role,
+but read rules hide nothing from a peer. Anyone who can read the ledger's record of rights sees the
+peers' addresses.`,
 		Subcommands: []*cmdline.Command{
 			{Name: "list", Usage: "list the peers", Action: a.InRepo(runPeers)},
 			{
 				Name: "add", Usage: "add or change a peer", ArgsUsage: "NAME [KEY|WHO] ADDRESS…", Action: a.InRepo(peersAdd),
-				Flags:       []ucli.Flag{&ucli.BoolFlag{Name: "mirror", Usage: "the peer is a mirror: it only passes on data that others can verify"}},
+				Flags:       []ucli.Flag{&ucli.BoolFlag{Name: "mirror", Usage: "the peer is a mirror: it only passes on data that others can verify"}, rights.DiscloseFlag()},
 				Requestable: true,
 				Description: `Records a peer, a server that keeps a replica of the ledger. Identify the peer by its public key (a
 line, file or key name) or by an account known to the ledger. ADDRESS is https://HOST:PORT/PATH;
@@ -89,6 +91,13 @@ func peersAdd(a *command.Context, c *ucli.Context, r *repo.Repository) error {
 	}
 	if c.IsSet("mirror") {
 		change.Mirror = c.Bool("mirror")
+	}
+	descriptor, err := sign.ParseDescriptor(change.Descriptor)
+	if err != nil {
+		return err
+	}
+	if err := rights.CheckLiftsNoRules(a, objectstore.Account(sign.AccountOf(descriptor)), "a peer"); err != nil {
+		return err
 	}
 	if done, err := rights.Change(a, r, change); done || err != nil {
 		return err

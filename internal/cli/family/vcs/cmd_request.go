@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/shared/places"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/sending"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/signing"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -101,6 +102,9 @@ func requestList(a *command.Context, c *ucli.Context) error {
 			}
 		}
 		return printRequests(a, list)
+	}
+	if err := r.NoteOffered(list); err != nil {
+		return err
 	}
 	_ = signing.SayStuck(a, list) // the file is written for the others
 	if list = slices.DeleteFunc(list, func(st request.Status) bool { return !st.Ready }); len(list) == 0 {
@@ -195,7 +199,12 @@ func requestDrop(a *command.Context, c *ucli.Context, r *repo.Repository) error 
 	if err != nil {
 		return err
 	}
-	if err := dropRequest(a, r, p.ID); err != nil {
+	if p.Account == a.Account() {
+		if err := client.CheckOnNoServer(r.Ledger(), p); err != nil {
+			return err
+		}
+	}
+	if err := r.Drop(p.ID); err != nil {
 		return err
 	}
 	if a.JSON {

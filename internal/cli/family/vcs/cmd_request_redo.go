@@ -78,7 +78,7 @@ func requestRedo(a *command.Context, c *ucli.Context, r *repo.Repository) error 
 	if err != nil {
 		return err
 	}
-	return dropRequest(a, r, st.ID)
+	return r.Drop(st.ID)
 }
 
 // checkNeedsNoStored fails if a request has row changes that were made on another stored request. Without that one, a number in them could

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/sending"
+	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -76,14 +77,20 @@ func undoWaiting(a *command.Context, r *repo.Repository, branch string, n int) (
 	}
 	waiting = slices.DeleteFunc(waiting, func(w repo.Answer) bool { // a unit has the id of its last transaction
 		_, err := request.Stored(r.Ledger(), w.Summary.Transaction)
-		isCopy, _ := request.Received(r.Ledger(), w.Summary.Transaction) // dropRequest meets the same error
+		isCopy, _ := request.Received(r.Ledger(), w.Summary.Transaction) // CheckStaysHere meets the same error
 		return isCopy || errors.Is(err, objectstore.ErrNotFound)
 	})
 	if len(waiting) < n {
 		return false, nil
 	}
 
-	for _, w := range waiting[len(waiting)-n:] {
+	last := waiting[len(waiting)-n:]
+	for _, w := range last {
+		if err := client.CheckStaysHere(r.Ledger(), w.Summary.Transaction); err != nil {
+			return false, err
+		}
+	}
+	for _, w := range last {
 		if err := undoRequest(a, r, w.Summary); err != nil {
 			return false, err
 		}
@@ -106,7 +113,7 @@ func undoRequest(a *command.Context, r *repo.Repository, last ledger.CallSummary
 		noun, text = "Request", st.Text(a.Who)
 	}
 
-	if err := dropRequest(a, r, last.Transaction); err != nil {
+	if err := r.Drop(last.Transaction); err != nil {
 		return err
 	}
 	a.Done("%s %s is deleted from this replica: %s", noun, last.Transaction.Short(), human.Clean(text))

@@ -6,10 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/command"
-	"github.com/aergo-git/aergo-git/internal/cli/shared/sending"
-	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
-	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -68,13 +65,4 @@ func keptRequest(a *command.Context, r *repo.Repository, prefix string) (request
 		return kept[0], nil
 	}
 	return request.Status{}, fault.New(fault.NoSuchRequest, "Write more digits of the id: aergo request --json prints it in full.", "%d requests begin with %s", len(kept), prefix)
-}
-
-// dropRequest deletes a stored request, and warns if a server still has it.
-func dropRequest(a *command.Context, r *repo.Repository, id objectstore.Hash) error {
-	isOnServer, err := client.DropRequest(r, id)
-	if isOnServer {
-		a.Note(sending.ServerHasRequest, id.Short())
-	}
-	return err
 }

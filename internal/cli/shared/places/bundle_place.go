@@ -15,6 +15,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/gitignore"
 	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
@@ -90,6 +91,9 @@ func (p FilePlace) Create(write func(io.Writer) error) error {
 	path, err := p.env.Output(p.given)
 	if err != nil {
 		return err
+	}
+	if err := gitignore.File(p.Absolute); err != nil { // it has drafts and hidden cells, and that of a host has keys
+		return fault.MarkOS(err)
 	}
 	f, err := p.env.Disk.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if errors.Is(err, fs.ErrExist) { // a process that was killed may not have synced it

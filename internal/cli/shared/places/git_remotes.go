@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/gitstore"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
+	"github.com/aergo-git/aergo-git/internal/base/tracking"
 	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/internal/client/gitremote"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
@@ -40,6 +41,10 @@ func GitOptions(a *command.Context, cache string) gitstore.Options {
 
 // OpenGit opens a Git repository with one of its caches, which is in the folder of the open or the future ledger.
 func OpenGit(a *command.Context, address, kind string) (*gitstore.Repository, error) {
+	address, err := a.Keyring.WithLogin(address)
+	if err != nil {
+		return nil, err
+	}
 	dir := a.CloneDir
 	if a.Repo != nil {
 		dir = a.Repo.Dir()
@@ -47,11 +52,11 @@ func OpenGit(a *command.Context, address, kind string) (*gitstore.Repository, er
 	if dir == "" || a.Flags.Bool("read-only") {
 		return gitstore.Open(address, GitOptions(a, ""))
 	}
-	dir, err := filepath.Abs(metadir.Path(dir, metadir.GitRemotes))
+	dir, err = filepath.Abs(metadir.Path(dir, metadir.GitRemotes))
 	if err != nil {
 		return nil, err
 	}
-	name := objectstore.Sum(objectstore.KindSalt, []byte(gitstore.WithoutSecret(address))).String()[:16] + "-" + kind
+	name := objectstore.Sum(objectstore.KindSalt, []byte(tracking.WithoutLogin(address))).String()[:16] + "-" + kind
 	return gitstore.Open(address, GitOptions(a, filepath.Join(dir, name)))
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // A branch begins at a real block, so it gets the work that waits for its start only by running that again. The work moves if the user
@@ -97,15 +98,9 @@ func (b NewBranch) take(a *command.Context, r *repo.Repository, work client.OwnW
 	return err
 }
 
-// ServerHasRequest is the format of the warning about a deleted request that its producer can still run.
-const ServerHasRequest = "A server has %s already, so its producer can still run it."
-
 // SayMoved lists the changes that have left a branch.
-func SayMoved(a *command.Context, from string, moved []client.MovedChange) {
+func SayMoved(a *command.Context, from string, moved []request.Status) {
 	for _, change := range moved {
-		if change.IsOnServer {
-			a.Note(ServerHasRequest, change.ID.Short())
-		}
 		a.Note("Moved from %s: %s", from, human.Clean(change.Text(a.Who)))
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/gitignore"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
@@ -65,7 +67,12 @@ func CheckRestored(root string) error {
 }
 
 // MarkFolder makes a folder that of a host. The host fills its index when it starts.
-func MarkFolder(root string) error { return os.MkdirAll(filepath.Join(root, indexFolder), 0o700) }
+func MarkFolder(root string) error {
+	if err := os.MkdirAll(filepath.Join(root, indexFolder), 0o700); err != nil {
+		return err
+	}
+	return gitignore.Add(root, metadir.Name+"/") // also in the ledgers that nobody opens
+}
 
 // Dir returns the folder of a place, or of a path that Deleted has returned.
 func (f Folder) Dir(place string) string { return filepath.Join(f.Root, filepath.FromSlash(place)) }
@@ -231,6 +238,6 @@ func (f Folder) Strays(places []string) (paths []string, err error) {
 	}
 
 	isKnown := slicesx.Set(places)
-	isKnown[".aergo"] = true
+	isKnown[".aergo"], isKnown[gitignore.Name] = true, true
 	return slices.DeleteFunc(paths, func(path string) bool { return isKnown[path] }), nil
 }

@@ -161,7 +161,7 @@ type openRepo struct {
 
 // Open opens the host in a folder.
 func Open(root string, set Settings, log *slog.Logger) (*Host, error) {
-	if err := os.MkdirAll(filepath.Join(root, indexFolder), 0o700); err != nil {
+	if err := MarkFolder(root); err != nil {
 		return nil, fmt.Errorf("opening the host's folder: %w", err)
 	}
 	var shared *store

@@ -34,8 +34,13 @@ func Clean(s string) string {
 // password finds the password in a URL.
 var password = regexp.MustCompile(`(://[^\s/:@]*):[^\s/]+@`)
 
-// WithoutPasswords hides the passwords of the URLs in a text, which may end up in a log.
-func WithoutPasswords(text string) string { return password.ReplaceAllString(text, "$1:xxxxx@") }
+// loneUser finds the user of an HTTP address that has no password, which is how Git hosts take a token.
+var loneUser = regexp.MustCompile(`(https?://)[^\s/:@]+@`)
+
+// WithoutPasswords hides the passwords and tokens of the URLs in a text, which may end up in a log.
+func WithoutPasswords(text string) string {
+	return loneUser.ReplaceAllString(password.ReplaceAllString(text, "$1:xxxxx@"), "${1}xxxxx@")
+}
 
 // CleanLines is like clean, but keeps line ends and tabs.
 func CleanLines(s string) string {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/gitignore"
 )
 
 // keySize is that of AES-256.
@@ -38,6 +39,9 @@ func MakeKeys(file string) (made bool, err error) {
 
 // WriteKey is MakeKeys with the key of another machine.
 func WriteKey(file string, key []byte) (made bool, err error) {
+	if err := gitignore.File(file); err != nil {
+		return false, fault.MarkOS(err)
+	}
 	err = atomicfile.Create(file, fmt.Appendf(nil, keyFile, base64.StdEncoding.EncodeToString(key)), 0o600)
 	if errors.Is(err, fs.ErrExist) {
 		return false, nil
