@@ -234,7 +234,6 @@ func (c *chaos) begin(machines, mirrors int) {
 	c.producer, c.standby = owner, c.machines[machines-1]
 	owner.aergo("", "grant", "producer", "--to", c.standby.name, "--branch", "main")
 	owner.aergo("", "branch", "protect", "--standby", c.standby.name)
-	owner.aergo("", "dd", "producer", "--standby", c.standby.name)
 	c.standby.aergo("", "fetch") // it has to know that it is one
 	for _, m := range c.machines {
 		m.start()

@@ -140,3 +140,19 @@ func TestWildcardIsNotAdvertised(t *testing.T) {
 		t.Errorf("the address is %v, with the error %v", ip, err)
 	}
 }
+
+func TestWithoutARouteAnInterfaceIsAdvertised(t *testing.T) {
+	for want, list := range map[string][]string{
+		"10.9.0.1":  {"127.0.0.1", "fe80::1", "fd00::1", "10.9.0.1"},
+		"fd00::1":   {"::1", "fd00::1"},
+		"127.0.0.1": {"127.0.0.1", "fe80::1"},
+	} {
+		var addresses []net.Addr
+		for _, ip := range list {
+			addresses = append(addresses, &net.IPNet{IP: net.ParseIP(ip)})
+		}
+		if got := reachableAmong(addresses).String(); got != want {
+			t.Errorf("of %v, got %s, want %s", list, got, want)
+		}
+	}
+}

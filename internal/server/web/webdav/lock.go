@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/aergofs"
-
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
